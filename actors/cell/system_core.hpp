@@ -62,6 +62,12 @@ class SystemCore {
   [[nodiscard]] Lease& lease() { return lease_; }
   [[nodiscard]] const Lease& lease() const { return lease_; }
 
+  /// Grows with each call, from 1. A name keeps its epoch while it sleeps or is erased, so an actor
+  /// cannot count its messages of deliver() itself.
+  [[nodiscard]] std::uint64_t next_delivery_number() {
+    return last_delivery_number_.fetch_add(1, std::memory_order_relaxed) + 1;
+  }
+
   /// Turns references in messages into sinks. Null outside of a node.
   void set_resolver(RefResolver* resolver) { resolver_ = resolver; }
   [[nodiscard]] RefResolver* resolver() const { return resolver_; }
@@ -138,6 +144,7 @@ class SystemCore {
   /// Asks point to it. Its memory stays readable after the system has ended.
   std::unique_ptr<PendingRequests> requests_;
   Errands errands_;
+  std::atomic<std::uint64_t> last_delivery_number_{0};
 };
 
 }  // namespace troupe::actors

@@ -184,6 +184,19 @@ TEST_F(Deliver, AMessageArrivesOnce) {
   EXPECT_EQ(book("b").deposits, Amounts{5});
 }
 
+TEST_F(Deliver, ASenderThatStartsAgainWithTheSameEpochLosesNothing) {
+  start("a");
+  for (const std::int64_t amount : {1, 2, 3}) {
+    transfer(amount);
+    run_for(1s);
+    running_["a"]->system.stop(last_);
+    run_for(1s);
+    last_ = running_["a"]->spawn<Account>("a", epoch_, &crashes_);
+    names_.bind("a", last_);
+  }
+  EXPECT_EQ(book("b").deposits, (Amounts{1, 2, 3}));
+}
+
 TEST_F(Deliver, AMessageOutlivesItsSender) {
   running_["b"].reset();
   transfer(5);

@@ -74,7 +74,7 @@ void Deliveries::add(const AnyRef& to, const MessageBlock& message) {
   const bool has_name = cell_.epoch() != 0;
   Message added{.to = to,
                 .content = {.key = {has_name ? std::string{cell_.label()} : key_of(cell_.ref()),
-                                    cell_.epoch(), ++last_number_},
+                                    cell_.epoch(), cell_.system().next_delivery_number()},
                             .type_id = message.type_id,
                             .shape = message.shape()}};
   encode_body(message, added.content.body, true);

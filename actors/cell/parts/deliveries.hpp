@@ -87,7 +87,6 @@ class Deliveries {
   StateKeeper& state_;
   ActorCell& cell_;
   std::map<std::string, Line> lines_;  ///< by receiver: its name, or else its number
-  std::uint64_t last_number_ = 0;
   std::uint64_t last_attempt_ = 0;
   std::set<std::uint32_t> places_;
   std::map<std::uint32_t, base::Bytes> added_;  ///< by place
