@@ -107,6 +107,14 @@ class Names {
     return find_any(name);
   }
   virtual void start_any(const std::string& name) = 0;
+  enum class Order : std::uint8_t { start, stop };
+  /// The same as start_any() or stop(). Calls `recorded`, from any thread, once the order outlives
+  /// this node or can have no effect. It does not wait until an actor has started or ended. Never
+  /// calls it if the node ends first. The orders for one name take effect in sequence.
+  virtual void give_order(Order order, const std::string& name, std::function<void()> recorded) {
+    order == Order::start ? start_any(name) : stop(name);
+    recorded();
+  }
   [[nodiscard]] virtual base::Outcome publish_any(const std::string& topic, Envelope&& message) = 0;
   virtual void subscribe_any(const std::string& topic, Subscription subscription) = 0;
   /// What stands for the "*" of the pattern that hosts the name: "7" for account/7. Else empty.

@@ -34,6 +34,10 @@ TimePoint SteadyClock::coarse_now() const {
   return read(CLOCK_MONOTONIC_COARSE) + slept.load(std::memory_order_relaxed);
 }
 
+WallTime SteadyClock::wall_now() const {
+  return std::chrono::system_clock::now();
+}
+
 std::uint64_t wall_clock_ms() {
   const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
   return static_cast<std::uint64_t>(

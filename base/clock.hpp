@@ -26,6 +26,9 @@ inline constexpr TimePoint time_never = TimePoint::max();
   return duration > time_never - positive ? time_never : now + duration;
 }
 
+/// A time of the calendar. Unlike a TimePoint it may be stored, and it may jump.
+using WallTime = std::chrono::time_point<std::chrono::system_clock, Duration>;
+
 /// The only source of time. Thread-safe.
 class Clock {
  public:
@@ -33,6 +36,8 @@ class Clock {
   [[nodiscard]] virtual TimePoint now() const = 0;
   /// A cheaper clock that may be 10 ms behind. Use it for times of seconds.
   [[nodiscard]] virtual TimePoint coarse_now() const { return now(); }
+  /// The calendar of a simulated clock begins in 1970.
+  [[nodiscard]] virtual WallTime wall_now() const { return WallTime{now().time_since_epoch()}; }
 };
 
 /// The machine's monotonic clock. It goes on while the machine sleeps, so a node whose machine wakes
@@ -41,6 +46,7 @@ class SteadyClock final : public Clock {
  public:
   [[nodiscard]] TimePoint now() const override;
   [[nodiscard]] TimePoint coarse_now() const override;
+  [[nodiscard]] WallTime wall_now() const override;
 };
 
 /// Milliseconds since 1970. Use it to number the incarnations of a process, never to measure time.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -24,18 +25,24 @@ class StateStore {
  public:
   /// Values that are stored together with the fields, each under a key of its own.
   using Entries = std::map<std::string, Bytes>;
+  static constexpr WallTime due_at_once{};
+  static constexpr WallTime never_due = WallTime::max();
+
   /// What an actor remembers.
   struct State {
     std::uint64_t version = 0;  ///< grows with each save; 0: nothing was saved yet
     Bytes fields;
     /// open() gives all of them. A save has only those that are new or changed; the others stay as
-    /// they are. read() leaves them out.
+    /// they are. An empty value deletes its entry. read() leaves them out.
     Entries entries{};
+    /// When the actor has work to do without a message. Each save sets it anew; see list_due().
+    WallTime due = never_due;
 
     /// Makes this the state after a later save.
     void apply(State save) {
       version = save.version;
       fields = std::move(save.fields);
+      due = save.due;
       for (auto& [key, value] : save.entries) {
         entries.insert_or_assign(key, std::move(value));
       }
@@ -48,6 +55,20 @@ class StateStore {
     std::uint64_t version = 0;
     std::size_t bytes = 0;
   };
+  /// A state whose actor has work to do.
+  struct Due {
+    WallTime time = due_at_once;
+    std::string name{};
+
+    auto operator<=>(const Due&) const = default;
+  };
+  struct DueQuery {
+    std::bitset<256> slots{};      ///< by number: the slot hash of a name, modulo 256
+    WallTime until = due_at_once;  ///< included
+    Due after{};                   ///< the last one of the page before
+    std::size_t count_max = 1'000;
+  };
+
   /// How a store is doing, for people.
   struct Health {
     std::size_t waiting = 0;               ///< requests that were not carried out yet
@@ -77,6 +98,13 @@ class StateStore {
 
   /// All names with this prefix that have a state, in order.
   virtual void list(std::string prefix, Callback<std::vector<Row>> done) = 0;
+
+  /// One page of the states that are due, the oldest first. A page with fewer than `count_max` is
+  /// the last one. A store without this function wakes no actor.
+  virtual void list_due(DueQuery query, Callback<std::vector<Due>> done) {
+    (void)query;
+    done(std::vector<Due>{});
+  }
 
   [[nodiscard]] virtual Health health() const = 0;
 };

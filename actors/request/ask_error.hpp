@@ -23,6 +23,15 @@ struct AskError {
   base::Errc code = base::Errc::refused;  ///< of a refusal, for programs
   TROUPE_MESSAGE(AskError, kind, outcome, reason, code)
 
+  /// The receiver's own code has failed: a handler, its constructor or on_start().
+  [[nodiscard]] static AskError of_exception(Kind kind, std::string reason) {
+    return {kind, base::Outcome::stopped, std::move(reason), base::Errc::internal};
+  }
+  /// An exception is an answer: Troupe does not repeat the ask.
+  [[nodiscard]] bool is_exception() const {
+    return kind != Kind::refusal && code == base::Errc::internal;
+  }
+
   /// For example "may_have_run (expired): no reply within the deadline". For a refusal, only its
   /// reason.
   [[nodiscard]] std::string text() const;

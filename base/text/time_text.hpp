@@ -8,9 +8,6 @@
 
 namespace troupe::base {
 
-/// The time of day, as messages carry it.
-using WallTime = std::chrono::time_point<std::chrono::system_clock, Duration>;
-
 /// Reads a number with a unit: "1500ms", "1.5s", "-2m". The units are ns, us, ms, s, m, h and d.
 /// Without a unit, the number means seconds. Empty for any other text.
 [[nodiscard]] std::optional<Duration> parse_duration(std::string_view text);

@@ -48,6 +48,7 @@ class Deliveries {
   /// The actor ends. Messages that are not stored become dead letters.
   void end();
 
+  [[nodiscard]] std::size_t size() const { return places_.size(); }
   [[nodiscard]] bool is_empty() const { return lines_.empty(); }
   /// Whether the running handler has changed what is to be stored.
   [[nodiscard]] bool has_noted() const { return !added_.empty() || !ended_.empty(); }

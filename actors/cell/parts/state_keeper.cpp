@@ -32,6 +32,11 @@ bool StateKeeper::is_at_work() const {
   return (once_ && once_->has_open()) || (deliveries_ && !deliveries_->is_empty());
 }
 
+base::WallTime StateKeeper::due() const {
+  return deliveries_ && deliveries_->size() > 0 ? base::StateStore::due_at_once
+                                                : base::StateStore::never_due;
+}
+
 void StateKeeper::ask() {
   state_.store->open(
       cell_.parts().label, state_.epoch, [&cell = cell_, owner = cell_.id()](const auto& stored) {
@@ -118,7 +123,7 @@ void StateKeeper::save() {
     return;
   }
   state_.store->save(
-      cell_.parts().label, state_.epoch, {version, state_.bytes(), std::move(entries)},
+      cell_.parts().label, state_.epoch, {version, state_.bytes(), std::move(entries), due()},
       [this, &cell = cell_, owner = cell_.id(), version](const base::Result<void>& result) {
         cell.push_control(control_envelope(
             Control::stored, owner, Call{[this, version, result] { saved(version, result); }}));

@@ -33,6 +33,8 @@ class StateKeeper {
   [[nodiscard]] bool is_empty() const;
   /// Whether a request with `once` is open, or a message of deliver() is on its way.
   [[nodiscard]] bool is_at_work() const;
+  /// When the stored state has work that needs its actor; see base::StateStore::State::due.
+  [[nodiscard]] base::WallTime due() const;
 
   [[nodiscard]] bool is_loaded() const { return state_.is_loaded(); }
   /// Asks the store for the state. ActorCell::state_loaded() follows.
