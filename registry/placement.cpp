@@ -3,18 +3,11 @@
 #include <algorithm>
 #include <tuple>
 
-#include "base/wire/message.hpp"
+#include "base/name_hash.hpp"
 
 namespace troupe::registry {
 
 namespace {
-
-/// The finisher of SplitMix64 (Steele, Lea, Flood 2014): spreads close inputs.
-std::uint64_t mix(std::uint64_t z) {
-  z = (z ^ (z >> 30U)) * 0xBF58476D1CE4E5B9U;
-  z = (z ^ (z >> 27U)) * 0x94D049BB133111EBU;
-  return z ^ (z >> 31U);
-}
 
 std::uint64_t load_of(const Loads& loads, const base::NodeId& node) {
   const auto at = loads.find(node);
@@ -58,7 +51,7 @@ bool is_better(const Placement& placement, std::string_view name, const Loads& l
 }  // namespace
 
 std::uint64_t weight(std::string_view name, const base::NodeId& node) {
-  return mix((std::uint64_t{base::fnv1a(name)} << 32U) ^ base::fnv1a(node.name));
+  return base::name_hash(name, node.name);
 }
 
 base::Result<Placement> parse_placement(std::string_view text) {

@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "base/name_hash.hpp"
 #include "base/wire/message.hpp"
 #include "registry/placement.hpp"
 
@@ -56,7 +57,7 @@ std::string_view key_of(std::string_view name, std::string_view kind) {
 }
 
 std::uint64_t slot_hash(std::string_view name) {
-  return weight(name, {});
+  return base::name_hash(name);
 }
 
 std::string slot_of(std::string_view name, std::string_view pattern) {

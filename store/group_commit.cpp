@@ -72,6 +72,7 @@ void GroupCommit::open(std::string name, std::uint64_t epoch, Callback<State> do
 }
 
 void GroupCommit::save(std::string name, std::uint64_t epoch, State state, Callback<void> done) {
+  state.due = std::max(state.due, due_at_once);  // the first page of list_due() begins there
   add([&](Requests& next) {
     std::vector<Callback<void>> callbacks;
     callbacks.push_back(std::move(done));
@@ -91,6 +92,11 @@ void GroupCommit::erase(std::string name, Callback<void> done) {
 void GroupCommit::list(std::string prefix, Callback<std::vector<StateStore::Row>> done) {
   ask(std::move(done),
       [prefix = std::move(prefix)](StateTable& table) { return table.list(prefix); });
+}
+
+void GroupCommit::list_due(DueQuery query, Callback<std::vector<Due>> done) {
+  ask(std::move(done),
+      [query = std::move(query)](StateTable& table) { return table.list_due(query); });
 }
 
 StateStore::Health GroupCommit::health() const {

@@ -33,6 +33,7 @@ class GroupCommit final : public StateStore {
   void read(std::string name, Callback<State> done) override;
   void erase(std::string name, Callback<void> done) override;
   void list(std::string prefix, Callback<std::vector<StateStore::Row>> done) override;
+  void list_due(DueQuery query, Callback<std::vector<Due>> done) override;
   [[nodiscard]] StateStore::Health health() const override;
 
   /// Carries out what has gathered; waits for the table. Returns after which time to try again, or

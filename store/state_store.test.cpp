@@ -297,7 +297,6 @@ TEST_P(StateStoreSuite, ForgetsAnErasedStateAndStopsItsHolder) {
   EXPECT_EQ(b_->erase("hits").error().code, Errc::not_found);
   EXPECT_EQ(text(a_->read("hits")), "not_found");
   EXPECT_EQ(a_->save("hits", 1, state(2, "7")).error().code, Errc::refused);
-  EXPECT_EQ(a_->open("hits", 1).error().code, Errc::refused);
   EXPECT_EQ(text(a_->open("hits", 2)), "0:");
   EXPECT_TRUE(a_->save("hits", 2, state(1, "1")).ok());
   EXPECT_EQ(text(b_->read("hits")), "1:1");

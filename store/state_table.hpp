@@ -40,6 +40,9 @@ class StateTable {
   virtual base::Result<State> read(const std::string& name) = 0;
   virtual base::Result<void> erase(const std::string& name) = 0;
   virtual base::Result<std::vector<StateStore::Row>> list(const std::string& prefix) = 0;
+  virtual base::Result<std::vector<StateStore::Due>> list_due(const StateStore::DueQuery&) {
+    return std::vector<StateStore::Due>{};
+  }
 };
 
 }  // namespace troupe::store

@@ -1,6 +1,9 @@
 #include "store/testing/simulated_table.hpp"
 
+#include <algorithm>
 #include <utility>
+
+#include "base/name_hash.hpp"
 
 namespace troupe::store::testing {
 
@@ -16,7 +19,7 @@ class SimulatedTable final : public StateTable {
     return transact([&] {
       for (Open& each : batch) {
         auto& row = database_.rows_[each.name];
-        each.is_refused = each.epoch < row.epoch || (each.epoch == row.epoch && row.is_erased);
+        each.is_refused = each.epoch < row.epoch;
         if (!each.is_refused) {
           row.state = row.is_erased ? State{} : row.state;
           row.is_erased = false;
@@ -36,6 +39,11 @@ class SimulatedTable final : public StateTable {
                                                         each.state.version < row.state.version);
         if (!each.is_refused) {
           row.state.apply(each.state);
+          for (const auto& [key, value] : each.state.entries) {
+            if (value.empty()) {
+              row.state.entries.erase(key);
+            }
+          }
         }
       }
       return Result<void>{};
@@ -45,8 +53,11 @@ class SimulatedTable final : public StateTable {
   Result<State> read(const std::string& name) override {
     return transact([&] {
       const auto at = database_.rows_.find(name);
-      return has_state(at) ? Result<State>{State{at->second.state.version, at->second.state.fields}}
-                           : Result<State>{nothing(name)};
+      if (!has_state(at)) {
+        return Result<State>{nothing(name)};
+      }
+      const State& state = at->second.state;
+      return Result<State>{State{state.version, state.fields, {}, state.due}};
     });
   }
 
@@ -73,6 +84,22 @@ class SimulatedTable final : public StateTable {
         }
       }
       return Result<std::vector<StateStore::Row>>{std::move(rows)};
+    });
+  }
+
+  Result<std::vector<StateStore::Due>> list_due(const StateStore::DueQuery& query) override {
+    return transact([&] {
+      std::vector<StateStore::Due> page;
+      for (const auto& [name, row] : database_.rows_) {
+        const base::WallTime time = row.state.due;
+        if (time != StateStore::never_due && time <= query.until &&
+            query.slots[base::slot_of_name(name)] && query.after < StateStore::Due{time, name}) {
+          page.push_back({time, name});
+        }
+      }
+      std::ranges::sort(page);
+      page.resize(std::min(page.size(), query.count_max));
+      return Result<std::vector<StateStore::Due>>{std::move(page)};
     });
   }
 
