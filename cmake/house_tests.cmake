@@ -9,6 +9,8 @@ house_test(layering
 house_test(layering-check ${Python3_EXECUTABLE} cmake/check_layers.test.py)
 house_test(docs ${Python3_EXECUTABLE} cmake/check_docs.py ${PROJECT_SOURCE_DIR})
 house_test(docs-check ${Python3_EXECUTABLE} cmake/check_docs.test.py)
+house_test(lint-selection ${Python3_EXECUTABLE} -B .ci/lint.test.py Selection)
+house_test(skips-check ${Python3_EXECUTABLE} .ci/check_skips.test.py)
 
 # Each header alone is a translation unit of this target.
 house_test(headers
