@@ -3,19 +3,23 @@ troupe_module(store
     commit_thread.hpp group_commit.hpp local_folder.hpp log.hpp log_file.hpp log_sync.hpp
     process_lock.hpp shared_log.hpp state_table.hpp
     postgres/postgres_log.hpp postgres/postgres_place.hpp postgres/postgres_table.hpp
-    sqlite/sqlite_table.hpp
+    sqlite/sqlite_table.hpp sqlite/sqlite_upgrade.hpp
   SOURCES
     commit_thread.cpp group_commit.cpp local_folder.cpp log_file.cpp log_sync.cpp process_lock.cpp
     shared_log.cpp
-    postgres/postgres_connection.cpp postgres/postgres_log.cpp postgres/postgres_table.cpp
-    sqlite/sqlite_connection.cpp sqlite/sqlite_table.cpp
+    format/folder_upgrade.cpp format/format.cpp
+    postgres/postgres_connection.cpp postgres/postgres_log.cpp postgres/postgres_schema.cpp
+    postgres/postgres_table.cpp
+    sqlite/sqlite_connection.cpp sqlite/sqlite_table.cpp sqlite/sqlite_upgrade.cpp
+    sqlite/state_file.cpp
   TESTS
     group_commit.test.cpp process_lock.test.cpp shared_log.test.cpp state_store.test.cpp
-    postgres/postgres_log.test.cpp sqlite/sqlite_table.test.cpp
+    format/format.test.cpp postgres/postgres_log.test.cpp postgres/postgres_schema.test.cpp
+    sqlite/sqlite_table.test.cpp sqlite/sqlite_upgrade.test.cpp
     testing/postgres_server.cpp testing/simulated_store.cpp testing/simulated_table.cpp
   LINKS troupe::base
   PRIVATE_LINKS troupe_postgres troupe_sqlite
-  TEST_LINKS troupe_sqlite)
+  TEST_LINKS troupe_postgres troupe_sqlite)
 
 if(TROUPE_TESTS)
   add_test(NAME ${TROUPE_TEST_PREFIX}StoresOnPostgres

@@ -34,6 +34,16 @@ Error refused(const std::string& name) {
   return {Errc::refused, "'" + name + "' has another holder, or its state was erased"};
 }
 
+Result<State> answer_to(StateTable::Open open) {
+  if (open.is_refused) {
+    return refused(open.name);
+  }
+  if (!open.damage.empty()) {
+    return Error{Errc::malformed, std::move(open.damage)};
+  }
+  return std::move(open.state);
+}
+
 template <class T>
 void move_to_end(std::vector<T>& to, std::vector<T>&& from) {
   to.insert(to.end(), std::move_iterator{from.begin()}, std::move_iterator{from.end()});
@@ -187,10 +197,10 @@ Result<void> GroupCommit::carry_out(Requests& requests) {
     result = table_->open(requests.opens);
     if (result) {
       answers_.push_back(
-          [opens = std::move(requests.opens), callbacks = std::move(requests.open_callbacks)] {
+          [opens = std::move(requests.opens),
+           callbacks = std::move(requests.open_callbacks)]() mutable {
             for (std::size_t i = 0; i < opens.size(); ++i) {
-              callbacks[i](opens[i].is_refused ? Result<State>{refused(opens[i].name)}
-                                               : Result<State>{opens[i].state});
+              callbacks[i](answer_to(std::move(opens[i])));
             }
           });
       requests.opens.clear();

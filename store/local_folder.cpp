@@ -1,6 +1,7 @@
 #include "store/local_folder.hpp"
 
 #include <sys/vfs.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -23,7 +24,7 @@ bool is_network_file_system(std::uint64_t type) {
 
 Result<void> require_local_folder(const std::string& folder) {
   struct statfs about {};
-  if (statfs(folder.c_str(), &about) != 0) {
+  if (TEMP_FAILURE_RETRY(statfs(folder.c_str(), &about)) != 0) {
     return system_error(folder);
   }
   // f_type is signed and may have 32 bits.

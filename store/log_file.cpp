@@ -23,7 +23,8 @@ using base::Result;
 namespace {
 
 /// The file begins with this text and its mark. The last letter is the version of the layout.
-constexpr std::string_view magic = "trouped1";
+constexpr std::string_view magic = "trouped2";
+constexpr std::string_view old_magic = "trouped1";  // the same layout
 constexpr std::size_t head_bytes = 16;
 
 /// In front of each entry. Only processes of one machine read it, so its layout is the compiler's.
@@ -58,7 +59,7 @@ void add_frame(base::Bytes& to, std::uint64_t mark, EntryKind kind, ByteView bod
 
 bool write_all(int file, ByteView bytes) {
   while (!bytes.empty()) {
-    const ssize_t written = ::write(file, bytes.data(), bytes.size());
+    const ssize_t written = TEMP_FAILURE_RETRY(::write(file, bytes.data(), bytes.size()));
     if (written <= 0) {
       return false;
     }
@@ -106,12 +107,24 @@ Result<std::unique_ptr<LogFile>> LogFile::open(const std::string& path) {
   if (content.size() < head_bytes || !content.starts_with(name)) {
     return std::unique_ptr<LogFile>{};
   }
-  if (!content.starts_with(magic)) {
+  if (!content.starts_with(magic) && !content.starts_with(old_magic)) {
     return Error{Errc::version_mismatch, path + " was written by another version of this program"};
   }
   std::memcpy(&file->mark_, content.data() + magic.size(), sizeof file->mark_);
   file->position_ = head_bytes;
   return file;
+}
+
+Result<void> LogFile::upgrade(const std::string& path) {
+  const int descriptor = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
+  if (descriptor < 0) {
+    return system_error(path);
+  }
+  LogFile file{path, descriptor};
+  if (auto loaded = file.load(); !loaded || !base::as_text(file.loaded_).starts_with(old_magic)) {
+    return loaded;
+  }
+  return write_all(descriptor, base::as_bytes(magic)) ? file.sync() : system_error(path);
 }
 
 LogFile::~LogFile() {
@@ -122,7 +135,8 @@ Result<std::uint64_t> LogFile::append(EntryKind kind, ByteView body) {
   frame_.clear();
   add_frame(frame_, mark_, kind, body);
   errno = ENOSPC;  // for a write that ends early
-  if (::write(file_, frame_.data(), frame_.size()) != static_cast<ssize_t>(frame_.size())) {
+  if (TEMP_FAILURE_RETRY(::write(file_, frame_.data(), frame_.size())) !=
+      static_cast<ssize_t>(frame_.size())) {
     return system_error(path_);
   }
   // After a write with O_APPEND, the descriptor stands behind what it wrote.
@@ -141,8 +155,8 @@ Result<void> LogFile::load() {
   loaded_at_ = position_;
   loaded_.resize(static_cast<std::uint64_t>(about.st_size) - position_);
   for (std::size_t done = 0; done < loaded_.size();) {
-    const ssize_t size = ::pread(file_, loaded_.data() + done, loaded_.size() - done,
-                                 static_cast<off_t>(position_ + done));
+    const ssize_t size = TEMP_FAILURE_RETRY(::pread(
+        file_, loaded_.data() + done, loaded_.size() - done, static_cast<off_t>(position_ + done)));
     if (size <= 0) {
       loaded_.clear();
       return system_error(path_);
@@ -185,13 +199,13 @@ std::optional<LogFile::Entry> LogFile::entry_at(std::size_t index) const {
 }
 
 Result<void> LogFile::sync() {
-  if (::fdatasync(file_) != 0) {
+  if (TEMP_FAILURE_RETRY(::fdatasync(file_)) != 0) {
     return system_error(path_);
   }
   if (!is_name_synced_.exchange(true)) {
     const std::string folder = std::filesystem::path{path_}.parent_path().string();
     const int descriptor = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    (void)::fsync(descriptor);
+    (void)TEMP_FAILURE_RETRY(::fsync(descriptor));
     ::close(descriptor);
   }
   return {};

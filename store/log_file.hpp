@@ -38,6 +38,8 @@ class LogFile {
                                  const std::string& boot, base::ByteView state);
   /// Null if there is no whole beginning, because a power cut destroyed it.
   static base::Result<std::unique_ptr<LogFile>> open(const std::string& path);
+  /// Marks a file of format 1, so that nodes of that format refuse it. Leaves other files alone.
+  static base::Result<void> upgrade(const std::string& path);
 
   ~LogFile();
   LogFile(const LogFile&) = delete;

@@ -13,12 +13,20 @@ namespace troupe::store {
 // flock() and not fcntl(): the latter's locks vanish when any descriptor of the file is closed.
 
 base::Result<ProcessLock> ProcessLock::take(const std::string& path) {
+  return take(path, LOCK_EX | LOCK_NB);
+}
+
+base::Result<ProcessLock> ProcessLock::wait_for(const std::string& path) {
+  return take(path, LOCK_EX);
+}
+
+base::Result<ProcessLock> ProcessLock::take(const std::string& path, int how) {
   const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (file < 0) {
     return system_error(path);
   }
   ProcessLock lock{file};
-  if (flock(file, LOCK_EX | LOCK_NB) != 0) {
+  if (TEMP_FAILURE_RETRY(flock(file, how)) != 0) {
     return errno == EWOULDBLOCK
                ? base::Error{base::Errc::already_exists, path + " is locked by another process"}
                : system_error(path);

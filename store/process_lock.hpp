@@ -16,6 +16,8 @@ class ProcessLock {
  public:
   /// Creates the file if needed. Fails with `already_exists` if a living process has the lock.
   static base::Result<ProcessLock> take(const std::string& path);
+  /// The same, but waits for that process.
+  static base::Result<ProcessLock> wait_for(const std::string& path);
   ProcessLock(ProcessLock&& other) noexcept : file_(std::exchange(other.file_, -1)) {}
   ProcessLock& operator=(ProcessLock&&) = delete;
   /// Unlocks and leaves the file, so that others see that the owner is gone.
@@ -23,6 +25,7 @@ class ProcessLock {
 
  private:
   explicit ProcessLock(int file) : file_(file) {}
+  static base::Result<ProcessLock> take(const std::string& path, int how);
 
   int file_;
 };

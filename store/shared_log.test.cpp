@@ -232,7 +232,7 @@ TEST(SharedLog, RefusesAFileOfAnotherVersionAndAnEntryThatIsTooLarge) {
     const base::Bytes large(SharedLog::entry_bytes_max + 1);
     EXPECT_EQ(a.log->append(large).error().code, base::Errc::limit_exceeded);
   }
-  add_to(folder.path() + "/names.2", "trouped2 and what follows in that version");
+  add_to(folder.path() + "/names.2", "trouped3 and what follows in that version");
   Books books;
   const auto opened = SharedLog::open({.folder = folder.path()}, books, base::Random{1});
   EXPECT_EQ(opened.error().code, base::Errc::version_mismatch);

@@ -5,6 +5,7 @@
 
 #include <cstdlib>
 
+#include "base/name_hash.hpp"
 #include "store/commit_thread.hpp"
 #include "store/postgres/postgres_table.hpp"
 #include "store/sqlite/sqlite_table.hpp"
@@ -246,16 +247,16 @@ std::string entries(const base::Result<State>& state) {
 
 TEST_P(StateStoreSuite, KeepsEntriesThatALaterSaveDoesNotChange) {
   EXPECT_EQ(entries(a_->open("hits", 1)), "");
-  ASSERT_TRUE(a_->save("hits", 1, with_entries(1, {{"x", "1"}, {"größe", ""}})).ok());
-  EXPECT_EQ(entries(b_->open("hits", 2)), "größe= x=1 ");
+  ASSERT_TRUE(a_->save("hits", 1, with_entries(1, {{"x", "1"}, {"größe", "9"}})).ok());
+  EXPECT_EQ(entries(b_->open("hits", 2)), "größe=9 x=1 ");
   EXPECT_FALSE(a_->save("hits", 1, with_entries(2, {{"x", "late"}, {"z", "late"}})).ok());
   ASSERT_TRUE(b_->save("hits", 2, with_entries(2, {{"x", "2"}, {"y", "1"}})).ok());
   ASSERT_TRUE(b_->save("hits", 2, state(3, "new")).ok());
   b_.reset();
   const auto opened = a_->open("hits", 3);
   EXPECT_EQ(text(opened), "3:new");
-  EXPECT_EQ(entries(opened), "größe= x=2 y=1 ");
-  EXPECT_EQ(entries(a_->open("hits", 3)), "größe= x=2 y=1 ") << "the answer may have been lost";
+  EXPECT_EQ(entries(opened), "größe=9 x=2 y=1 ");
+  EXPECT_EQ(entries(a_->open("hits", 3)), "größe=9 x=2 y=1 ") << "the answer may have been lost";
   EXPECT_EQ(entries(a_->open("other", 3)), "");
 }
 
@@ -300,6 +301,86 @@ TEST_P(StateStoreSuite, ForgetsAnErasedStateAndStopsItsHolder) {
   EXPECT_EQ(text(a_->open("hits", 2)), "0:");
   EXPECT_TRUE(a_->save("hits", 2, state(1, "1")).ok());
   EXPECT_EQ(text(b_->read("hits")), "1:1");
+}
+
+TEST_P(StateStoreSuite, OpensAnErasedNameAgainWithTheSameEpoch) {
+  for (StoreProcess* const eraser : {b_.get(), a_.get(), b_.get(), b_.get()}) {
+    const auto opened = a_->open("hits", 1);
+    EXPECT_EQ(text(opened), "0:");
+    EXPECT_EQ(entries(opened), "");
+    ASSERT_TRUE(a_->save("hits", 1, with_entries(5, {{"x", "1"}})).ok());
+    EXPECT_EQ(text(b_->read("hits")), "5:");
+    ASSERT_TRUE(eraser->erase("hits").ok());
+    EXPECT_EQ(a_->save("hits", 1, with_entries(6, {{"y", "1"}})).error().code, Errc::refused);
+  }
+  ASSERT_TRUE(a_->open("hits", 1).ok());
+  ASSERT_TRUE(a_->save("hits", 1, state(1, "new")).ok());
+  EXPECT_EQ(text(b_->open("hits", 2)), "1:new");
+}
+
+TEST_P(StateStoreSuite, DeletesEntriesWhoseValueIsEmpty) {
+  const std::string binary{"k\0\xff", 3};
+  ASSERT_TRUE(a_->open("hits", 1).ok());
+  ASSERT_TRUE(a_->save("hits", 1, with_entries(1, {{"", "0"}, {"k", "1"}, {binary, "2"}})).ok());
+  ASSERT_TRUE(b_->open("hits", 2).ok());
+  EXPECT_FALSE(a_->save("hits", 1, with_entries(2, {{binary, ""}})).ok());
+  ASSERT_TRUE(b_->save("hits", 2, with_entries(2, {{"k", ""}, {"unknown", ""}})).ok());
+  EXPECT_EQ(entries(b_->open("hits", 2)), "=0 " + binary + "=2 ");
+  EXPECT_EQ(entries(a_->open("hits", 3)), "=0 " + binary + "=2 ");
+}
+
+base::WallTime at_second(int second) {
+  return base::WallTime{std::chrono::seconds{second}};
+}
+void save_due(StoreProcess& process, const std::string& name, std::uint64_t epoch,
+              base::WallTime due) {
+  ASSERT_TRUE(process.open(name, epoch).ok());
+  ASSERT_TRUE(process.save(name, epoch, {.version = epoch, .fields = {}, .due = due}).ok());
+}
+/// All pages, each with a "|" behind it.
+std::string due_names(StoreProcess& process, StateStore::DueQuery query) {
+  std::string names;
+  for (bool is_full = true; is_full; names += '|') {
+    const auto page = process.list_due(query).value();
+    for (const StateStore::Due& due : page) {
+      names += due.name;
+      query.after = due;
+    }
+    is_full = page.size() == query.count_max;
+  }
+  return names;
+}
+
+TEST_P(StateStoreSuite, ListsDueStatesOfSomeSlotsInPagesTheOldestFirst) {
+  save_due(*a_, "a", 1, at_second(3));
+  save_due(*b_, "b", 1, at_second(2));
+  save_due(*a_, "c", 1, at_second(2));
+  save_due(*b_, "d", 1, at_second(-1));
+  save_due(*a_, "e", 1, StateStore::never_due);
+  save_due(*a_, "f", 1, at_second(4));
+  StateStore::DueQuery query{.until = at_second(3), .count_max = 2};
+  EXPECT_EQ(due_names(*a_, query), "|");
+  query.slots.set();
+  EXPECT_EQ(due_names(*a_, query), "db|ca||");
+  query.until = StateStore::never_due;
+  EXPECT_EQ(due_names(*b_, query), "db|ca|f|");
+  query.slots.reset().set(base::slot_of_name("c"));
+  EXPECT_EQ(due_names(*b_, query), "c|");
+}
+
+TEST_P(StateStoreSuite, TakesTheDueTimeOfTheNewestState) {
+  for (const char* const name : {"done", "erased", "later", "moved", "stays"}) {
+    save_due(*a_, name, 1, at_second(1));
+  }
+  save_due(*b_, "done", 2, StateStore::never_due);
+  save_due(*b_, "later", 2, at_second(9));
+  ASSERT_TRUE(b_->erase("erased").ok());
+  EXPECT_EQ(b_->open("moved", 2).value().due, at_second(1));
+  EXPECT_EQ(a_->read("later").value().due, at_second(9));
+  StateStore::DueQuery query{.until = at_second(5), .count_max = 1};
+  query.slots.set();
+  EXPECT_EQ(due_names(*b_, query), "moved|stays||");
+  EXPECT_EQ(due_names(*a_, query), "moved|stays||");
 }
 
 TEST_P(StateStoreSuite, ListsNamesByPrefix) {

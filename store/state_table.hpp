@@ -25,6 +25,7 @@ class StateTable {
     std::uint64_t epoch = 0;
     State state;              ///< the answer
     bool is_refused = false;  ///< the other answer
+    std::string damage{};     ///< not empty: why this one state cannot be read
   };
   struct Save {
     std::string name;

@@ -18,11 +18,12 @@
 #include "node/names/shared_names.hpp"
 #include "registry/options.hpp"
 #include "store/commit_thread.hpp"
+#include "store/format/folder_upgrade.hpp"
 #include "store/postgres/postgres_log.hpp"
 #include "store/postgres/postgres_table.hpp"
-#include "store/process_lock.hpp"
 #include "store/shared_log.hpp"
 #include "store/sqlite/sqlite_table.hpp"
+#include "store/sqlite/sqlite_upgrade.hpp"
 
 namespace troupe::node {
 
@@ -94,16 +95,6 @@ void remember_folder(const std::string& data, const std::string& folder) {
   }
 }
 
-bool is_used(const fs::path& folder) {
-  std::error_code ignored;
-  for (const auto& file : fs::directory_iterator{folder / "names", ignored}) {
-    if (file.path().extension() == ".lock" && !store::is_owner_dead(file.path().string())) {
-      return true;
-    }
-  }
-  return false;
-}
-
 fs::path temporary(const std::string& name) {
   std::error_code ignored;
   return fs::temp_directory_path(ignored) / name;
@@ -147,6 +138,7 @@ void ClusterStore::open_own() {
   if (auto id = found(folder, options_.seed)) {
     own_ = std::move(*id);
     used_.insert(own_.folder);
+    usable_ = store::upgrade_store_folder(own_.folder, options_.cluster);
     return;
   }
   fs::create_directories(folder, error);
@@ -157,7 +149,7 @@ void ClusterStore::open_own() {
 ClusterStore::~ClusterStore() {
   for (const std::string& folder : used_) {
     std::error_code ignored;
-    if (is_temporary({.folder = folder}) && !is_used(folder)) {
+    if (is_temporary({.folder = folder}) && !store::has_living_owner(folder + "/names")) {
       fs::remove_all(folder, ignored);
     }
   }
@@ -206,12 +198,15 @@ std::unique_ptr<NamesStore> ClusterStore::open_names(const StoreId& store,
   fs::create_directories(names_folder, ignored);
   return std::make_unique<SharedNames>(
       names_folder, life,
-      [names_folder, random, &clock = clock_](
+      [folder, names_folder, random, cluster = options_.cluster, &clock = clock_](
           store::StateMachine& names) mutable -> base::Result<std::unique_ptr<store::Log>> {
         // Before this machine was started anew, nodes of other machines may have got leases for
         // names that the log has lost.
         if (clock.now().time_since_epoch() < registry::NamesOptions{}.takeover_after) {
           return Error{Errc::unavailable, "this machine has just been started"};
+        }
+        if (auto upgraded = store::upgrade_store_folder(folder, cluster); !upgraded) {
+          return upgraded.error();
         }
         return store::SharedLog::open({.folder = names_folder}, names, random.split());
       });
@@ -229,6 +224,9 @@ base::Result<std::shared_ptr<base::StateStore>> ClusterStore::open_states(
                                           store.folder +
                                           (store.machine.empty() ? "" : " on " + store.machine) +
                                           "); give all nodes the same --store"};
+    }
+    if (auto upgraded = store::upgrade_store_folder(folder, options_.cluster); !upgraded) {
+      return upgraded.error();
     }
     std::error_code ignored;  // the table tells that the folder is missing
     fs::create_directories(folder + "/states", ignored);

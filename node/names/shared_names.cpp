@@ -108,13 +108,6 @@ std::string SharedNames::lock_of(const base::NodeId& life) const {
 }
 
 base::Result<void> SharedNames::open() {
-  if (!lock_) {
-    auto lock = store::ProcessLock::take(lock_of(life_));
-    if (!lock) {
-      return lock.error();
-    }
-    lock_.emplace(std::move(lock).value());
-  }
   if (log_ == nullptr) {
     state_ = std::make_unique<State>();
     state_->reboot();  // a new store begins with epochs above those of a deleted one
@@ -123,6 +116,14 @@ base::Result<void> SharedNames::open() {
       return log.error();
     }
     log_ = std::move(log).value();
+  }
+  // Not earlier: an upgrade of the store takes each lock for that of an old node.
+  if (!lock_) {
+    auto lock = store::ProcessLock::take(lock_of(life_));
+    if (!lock) {
+      return lock.error();
+    }
+    lock_.emplace(std::move(lock).value());
   }
   return {};
 }

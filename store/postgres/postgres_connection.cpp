@@ -17,17 +17,13 @@ std::string to_bigint(std::uint64_t value) {
   return bytes;
 }
 
-namespace {
-
-std::string quoted(const std::string& name) {
+std::string quoted_name(const std::string& name) {
   std::string quoted = "\"";
   for (const char c : name) {
     quoted += c == '"' ? "\"\"" : std::string{c};
   }
   return quoted + '"';
 }
-
-}  // namespace
 
 base::Result<std::string> name_of(const PostgresPlace& place) {
   char* problem = nullptr;
@@ -68,10 +64,10 @@ void PostgresConnection::connect() {
   checked(PQexec(connection_.get(),
                  "SELECT set_config('synchronous_commit', 'on', false)"
                  " WHERE current_setting('synchronous_commit')='off'"));
+  // The server keeps the plan that it has made while a table was small.
+  run_script("SET enable_seqscan=off; SET enable_bitmapscan=off; SET jit=off");
   if (!place_.schema.empty()) {
-    const std::string schema = quoted(place_.schema);
-    checked(PQexec(connection_.get(), ("CREATE SCHEMA IF NOT EXISTS " + schema).c_str()));
-    checked(PQexec(connection_.get(), ("SET search_path TO " + schema).c_str()));
+    run_script("SET search_path TO " + quoted_name(place_.schema));
   }
   on_connect_();
 }
@@ -89,6 +85,13 @@ PostgresRows PostgresConnection::checked(PGresult* result) {
     throw error();
   }
   return rows;
+}
+
+PostgresRows PostgresConnection::run_script(const std::string& sql) {
+  if (!connection_) {
+    connect();
+  }
+  return checked(PQexec(connection_.get(), sql.c_str()));
 }
 
 PostgresRows PostgresConnection::run(const char* sql, int size, const char* const* values,

@@ -16,6 +16,7 @@
 
 #include "base/bytes.hpp"
 #include "base/errors.hpp"
+#include "store/format/format.hpp"
 #include "store/postgres/postgres_place.hpp"
 
 namespace troupe::store {
@@ -28,6 +29,8 @@ class PostgresError : public std::runtime_error {
 /// A parameter or a number in PostgreSQL's binary format.
 void put_big_endian(std::string& to, std::uint64_t value, int bytes);
 [[nodiscard]] std::string to_bigint(std::uint64_t value);
+/// Any text as a name in SQL.
+[[nodiscard]] std::string quoted_name(const std::string& name);
 
 /// An array parameter in PostgreSQL's binary format (src/backend/utils/adt/arrayfuncs.c,
 /// array_recv).
@@ -77,6 +80,11 @@ class PostgresRows {
     }
     return value;
   }
+  /// NULL stands for WallTime::max().
+  [[nodiscard]] base::WallTime time(int row, int column) const {
+    return PQgetisnull(result_.get(), row, column) != 0 ? base::WallTime::max()
+                                                        : time_of_column(number(row, column));
+  }
 
  private:
   std::unique_ptr<PGresult, void (*)(PGresult*)> result_;
@@ -112,6 +120,10 @@ class PostgresConnection {
     }
     return run(sql, static_cast<int>(size), values.data(), lengths.data());
   }
+  /// Carries out statements without parameters, and returns the rows of the last one as text.
+  PostgresRows run_script(const std::string& sql);
+
+  [[nodiscard]] const PostgresPlace& place() const { return place_; }
 
  private:
   PostgresRows run(const char* sql, int size, const char* const* values, const int* lengths);

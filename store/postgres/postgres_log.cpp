@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "store/postgres/postgres_connection.hpp"
+#include "store/postgres/postgres_schema.hpp"
 
 namespace troupe::store {
 
@@ -13,29 +14,22 @@ using base::Result;
 
 namespace {
 
-constexpr std::array create_tables{
-    "CREATE TABLE IF NOT EXISTS troupe_log(log BYTEA PRIMARY KEY, last BIGINT NOT NULL)"
-    " WITH (fillfactor=50)",
-    "CREATE TABLE IF NOT EXISTS troupe_log_entry(log BYTEA, number BIGINT, entry BYTEA NOT NULL,"
-    " PRIMARY KEY(log, number))",
-    "CREATE TABLE IF NOT EXISTS troupe_log_state(log BYTEA PRIMARY KEY, number BIGINT NOT NULL,"
-    " state BYTEA NOT NULL)"};
-
 // Each request is one statement. A transaction of several would keep its locks while this process
 // is frozen between two of them.
 constexpr const char* find_log = "SELECT 1 FROM troupe_log WHERE log=$1::bytea";
 constexpr const char* begin_log =
     "WITH begun AS (INSERT INTO troupe_log VALUES($1::bytea, $2::bigint)"
-    " ON CONFLICT DO NOTHING RETURNING log, last)"
+    " ON CONFLICT DO NOTHING RETURNING log, last_number AS last)"
     " INSERT INTO troupe_log_state SELECT log, last, $3::bytea FROM begun"
     " ON CONFLICT(log) DO UPDATE SET number=excluded.number, state=excluded.state";
 // The row of the log is locked until the entry is committed. So numbers are committed in their
 // order, and whoever reads misses none.
 constexpr const char* append_entry =
-    "WITH next AS (UPDATE troupe_log SET last=last+1 WHERE log=$1::bytea RETURNING log, last)"
+    "WITH next AS (UPDATE troupe_log SET last_number=last_number+1 WHERE log=$1::bytea"
+    " RETURNING log, last_number AS last)"
     " INSERT INTO troupe_log_entry SELECT log, last, $2::bytea FROM next RETURNING number";
 constexpr const char* read_entries =
-    "SELECT last, s.number, coalesce(e.number, 0), coalesce(entry, '')"
+    "SELECT last_number, s.number, coalesce(e.number, 0), coalesce(entry, '')"
     " FROM troupe_log l JOIN troupe_log_state s USING(log)"
     " LEFT JOIN troupe_log_entry e ON e.log=l.log AND e.number>$2::bigint"
     " WHERE l.log=$1::bytea ORDER BY e.number LIMIT 1000";
@@ -70,9 +64,7 @@ class PostgresLog final : public Log {
 
 /// Begins the log, unless there is one.
 void PostgresLog::begin() {
-  for (const char* table : create_tables) {
-    connection_.run(table);
-  }
+  prepare_schema(connection_);
   if (connection_.run(find_log, std::array{options_.name}).size() != 0) {
     return;
   }

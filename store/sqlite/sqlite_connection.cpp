@@ -4,6 +4,8 @@
 #include <atomic>
 #include <span>
 
+#include "store/format/format.hpp"
+
 namespace troupe::store {
 
 namespace {
@@ -32,12 +34,17 @@ bool is_whole(const Header& header) {
   return header[0] == known_version && header[10] == first && header[11] == second;
 }
 
+SqliteError last_error(sqlite3* database) {
+  return SqliteError{std::string{sqlite3_db_filename(database, "main")} + ": " +
+                     sqlite3_errmsg(database)};
+}
+
 }  // namespace
 
 bool SqliteRows::next() {
   const int code = sqlite3_step(statement_);
   if (code != SQLITE_ROW && code != SQLITE_DONE) {
-    throw SqliteError{sqlite3_errmsg(sqlite3_db_handle(statement_))};
+    throw last_error(sqlite3_db_handle(statement_));
   }
   return code == SQLITE_ROW;
 }
@@ -54,6 +61,11 @@ std::string SqliteRows::text(int column) const {
 base::Bytes SqliteRows::bytes(int column) const {
   const auto* const data = static_cast<const std::byte*>(sqlite3_column_blob(statement_, column));
   return {data, data + sqlite3_column_bytes(statement_, column)};
+}
+
+base::WallTime SqliteRows::time(int column) const {
+  return sqlite3_column_type(statement_, column) == SQLITE_NULL ? base::WallTime::max()
+                                                                : time_of_column(number(column));
 }
 
 SqliteConnection::SqliteConnection(const std::string& path, int flags) {
@@ -104,7 +116,7 @@ sqlite3_stmt* SqliteConnection::compiled(const char* sql) {
   sqlite3_stmt*& statement = statements_[sql];
   if (statement == nullptr && sqlite3_prepare_v3(database_, sql, -1, SQLITE_PREPARE_PERSISTENT,
                                                  &statement, nullptr) != SQLITE_OK) {
-    throw SqliteError{sqlite3_errmsg(database_)};
+    throw last_error(database_);
   }
   return statement;
 }
@@ -117,7 +129,15 @@ void SqliteConnection::bind(sqlite3_stmt* statement, int index, const std::strin
   sqlite3_bind_text64(statement, index, value.data(), value.size(), SQLITE_STATIC, SQLITE_UTF8);
 }
 
-void SqliteConnection::bind(sqlite3_stmt* statement, int index, const base::Bytes& value) {
+void SqliteConnection::bind(sqlite3_stmt* statement, int index, base::WallTime value) {
+  if (value == base::WallTime::max()) {
+    sqlite3_bind_null(statement, index);
+  } else {
+    bind(statement, index, to_column(value));
+  }
+}
+
+void SqliteConnection::bind(sqlite3_stmt* statement, int index, base::ByteView value) {
   if (value.empty()) {
     sqlite3_bind_zeroblob(statement, index, 0);  // an empty vector's pointer may be null
   } else {

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/bytes.hpp"
+#include "base/clock.hpp"
 
 namespace troupe::store {
 
@@ -31,6 +32,8 @@ class SqliteRows {
   [[nodiscard]] std::uint64_t number(int column) const;
   [[nodiscard]] std::string text(int column) const;
   [[nodiscard]] base::Bytes bytes(int column) const;
+  /// NULL stands for WallTime::max(), here and in a parameter.
+  [[nodiscard]] base::WallTime time(int column) const;
 
  private:
   sqlite3_stmt* const statement_;
@@ -69,7 +72,8 @@ class SqliteConnection {
   sqlite3_stmt* compiled(const char* sql);
   static void bind(sqlite3_stmt* statement, int index, std::uint64_t value);
   static void bind(sqlite3_stmt* statement, int index, const std::string& value);
-  static void bind(sqlite3_stmt* statement, int index, const base::Bytes& value);
+  static void bind(sqlite3_stmt* statement, int index, base::ByteView value);
+  static void bind(sqlite3_stmt* statement, int index, base::WallTime value);
 
   sqlite3* database_ = nullptr;
   std::map<const char*, sqlite3_stmt*> statements_;

@@ -12,6 +12,7 @@ namespace troupe::store {
 /// Everybody reads all files. Of several rows for a name, the one with the highest epoch counts.
 /// The file of a dead process goes to the next process that is started, with what is in it.
 ///
+/// Upgrades files of format 1; see sqlite_upgrade.hpp.
 /// Fails if the folder is missing or on a network file system.
 [[nodiscard]] base::Result<std::unique_ptr<StateTable>> open_sqlite_table(
     const std::string& folder);

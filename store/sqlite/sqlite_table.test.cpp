@@ -18,6 +18,7 @@
 #include "store/commit_thread.hpp"
 #include "store/sqlite/sqlite_connection.hpp"
 #include "store/testing/child_process.hpp"
+#include "store/testing/table_calls.hpp"
 #include "store/testing/test_folder.hpp"
 
 namespace troupe::store {
@@ -172,6 +173,59 @@ TEST(SqliteTable, TakesADamagedFileForAnErrorAndNotForAnEmptyOne) {
   const auto table = open_sqlite_table(folder.path()).value();
   EXPECT_EQ(table->read("hits").error().code, base::Errc::unavailable);
   EXPECT_FALSE(open(*table, "hits", 2, state));
+}
+
+TEST(SqliteTable, NamesTheFileOfADamagedStateAndServesTheOthers) {
+  for (const char* const damage :
+       {"UPDATE state SET fields=x'37'", "UPDATE state SET epoch=0", "UPDATE state SET erased=1",
+        "UPDATE state SET due=5", "UPDATE entry SET value=x'37'", "UPDATE entry SET key=x'37'",
+        "DELETE FROM entry"}) {
+    const TestFolder folder{testing::fast_folder()};
+    const auto first = open_sqlite_table(folder.path()).value();
+    ASSERT_TRUE(testing::put(*first, "hits", 1, testing::state_with_entry()));
+    SqliteConnection{folder.path() + "/state.1.db"}.run(damage);
+    const auto second = open_sqlite_table(folder.path()).value();
+    for (StateTable* const table : {second.get(), first.get()}) {
+      std::vector<StateTable::Open> batch{{"hits", 2, {}}, {"other", 2, {}}};
+      ASSERT_TRUE(table->open(batch).ok());
+      EXPECT_NE(batch[0].damage.find("state.1.db: the state of 'hits'"), std::string::npos)
+          << damage;
+      EXPECT_EQ(batch[1].damage, "");
+    }
+  }
+}
+
+TEST(SqliteTable, WritesNothingToWakeAnActorOfItsOwnFile) {
+  const TestFolder folder{testing::fast_folder()};
+  const auto table = open_sqlite_table(folder.path()).value();
+  State state = testing::state_with_entry();
+  state.entries["large"].resize(500'000);
+  ASSERT_TRUE(testing::put(*table, "hits", 1, state));
+  const auto written = [&] { return std::filesystem::file_size(folder.path() + "/state.1.db-wal"); };
+  const auto before = written();
+  ASSERT_TRUE(open(*table, "hits", 1, state));
+  EXPECT_EQ(written(), before);
+  ASSERT_TRUE(open(*table, "hits", 2, state));
+  EXPECT_LT(written(), before + 50'000) << "a new epoch leaves the entries alone";
+  EXPECT_EQ(state.entries.size(), 2U);
+}
+
+TEST(SqliteTable, RemovesTheDueTimesThatMovedActorsLeftBehind) {
+  for (const bool is_alive : {true, false}) {
+    const TestFolder folder{testing::fast_folder()};
+    auto first = open_sqlite_table(folder.path()).value();
+    const auto second = open_sqlite_table(folder.path()).value();
+    ASSERT_TRUE(testing::put(*first, "hits", 1, {1, {}, {}, StateStore::due_at_once}));
+    ASSERT_TRUE(testing::put(*second, "hits", 2, {2, {}}));
+    if (is_alive) {
+      ASSERT_TRUE(first->list_due({}).ok());
+    } else {
+      first.reset();
+    }
+    EXPECT_EQ(testing::all_due(*second), "");
+    SqliteConnection file{folder.path() + "/state.1.db"};
+    EXPECT_FALSE(file.query("SELECT 1 FROM state WHERE due IS NOT NULL").next());
+  }
 }
 
 TEST(SqliteTable, TellsThatItsFileWasDeleted) {

@@ -35,6 +35,9 @@ class StoreProcess {
   base::Result<std::vector<StateStore::Row>> list(const std::string& prefix) {
     return wait<std::vector<StateStore::Row>>([&](auto done) { store().list(prefix, done); });
   }
+  base::Result<std::vector<StateStore::Due>> list_due(const StateStore::DueQuery& query) {
+    return wait<std::vector<StateStore::Due>>([&](auto done) { store().list_due(query, done); });
+  }
 
  private:
   template <class T, class Call>

@@ -1,0 +1,66 @@
+#include "store/format/format.hpp"
+
+#include <endian.h>
+
+#include <algorithm>
+#include <cstring>
+
+namespace troupe::store {
+
+Checksum& Checksum::add(std::uint64_t number) {
+  sum_ = (sum_ ^ number) * 0x9E3779B97F4A7C15U;
+  sum_ ^= sum_ >> 32U;
+  return *this;
+}
+
+Checksum& Checksum::add(std::string_view bytes) {
+  add(bytes.size());
+  std::uint64_t word = 0;
+  for (; bytes.size() >= sizeof word; bytes.remove_prefix(sizeof word)) {
+    std::memcpy(&word, bytes.data(), sizeof word);
+    add(le64toh(word));
+  }
+  word = 0;
+  std::ranges::copy(bytes, reinterpret_cast<char*>(&word));
+  return add(le64toh(word));
+}
+
+std::uint64_t state_checksum(std::string_view name, const base::StateStore::State& state) {
+  Checksum sum;
+  sum.add(name).add(state.version).add(to_column(state.due));
+  return sum.add(base::as_text(state.fields)).value();
+}
+
+std::uint64_t entry_checksum(std::string_view name, std::string_view key, base::ByteView value) {
+  return Checksum{}.add(name).add(key).add(base::as_text(value)).value();
+}
+
+std::uint64_t to_column(base::WallTime time) {
+  return static_cast<std::uint64_t>(time.time_since_epoch().count());
+}
+
+base::WallTime time_of_column(std::uint64_t column) {
+  return base::WallTime{base::Duration{static_cast<base::Duration::rep>(column)}};
+}
+
+base::Error damaged_state(const std::string& place, const std::string& name) {
+  return {base::Errc::malformed, place + ": the state of '" + name +
+                                     "' is damaged: it does not match its checksum. "
+                                     "Restore the store from a backup"};
+}
+
+base::Error other_format(const std::string& place, const std::string& format) {
+  return {base::Errc::version_mismatch,
+          place + " has store format " + format + "\n  why: this program uses format " +
+              std::to_string(store_format) + "\n  try: run the version of Troupe that wrote it"};
+}
+
+base::Error used_by_old_node(const std::string& place) {
+  return {base::Errc::version_mismatch,
+          place +
+              " cannot be upgraded from store format 1"
+              "\n  why: a node of an older version of Troupe still uses it"
+              "\n  try: stop all old nodes, then start the new ones"};
+}
+
+}  // namespace troupe::store

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/errors.hpp"
+#include "base/state_store.hpp"
+
+/// What all engines share of the format of a store. docs/store-format.md describes it.
+namespace troupe::store {
+
+inline constexpr std::uint64_t store_format = 2;
+
+/// Notices damage, not forgery. A change within eight aligned bytes always changes the value.
+class Checksum {
+ public:
+  Checksum& add(std::uint64_t number);
+  Checksum& add(std::string_view bytes);
+  [[nodiscard]] std::uint64_t value() const { return sum_; }
+
+ private:
+  std::uint64_t sum_ = 1;
+};
+
+/// Covers all of the state but its entries.
+[[nodiscard]] std::uint64_t state_checksum(std::string_view name,
+                                           const base::StateStore::State& state);
+[[nodiscard]] std::uint64_t entry_checksum(std::string_view name, std::string_view key,
+                                           base::ByteView value);
+
+/// A time in a table: nanoseconds since 1970.
+[[nodiscard]] std::uint64_t to_column(base::WallTime time);
+[[nodiscard]] base::WallTime time_of_column(std::uint64_t column);
+
+/// `place` is a file, a folder or a table.
+[[nodiscard]] base::Error damaged_state(const std::string& place, const std::string& name);
+[[nodiscard]] base::Error other_format(const std::string& place, const std::string& format);
+[[nodiscard]] base::Error used_by_old_node(const std::string& place);
+
+}  // namespace troupe::store

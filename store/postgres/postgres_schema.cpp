@@ -1,0 +1,200 @@
+#include "store/postgres/postgres_schema.hpp"
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <string>
+
+#include "base/log.hpp"
+#include "base/name_hash.hpp"
+#include "store/format/format.hpp"
+
+namespace troupe::store {
+
+namespace {
+
+// Names are bytes, so that none fails for its encoding, and all engines sort them alike. With a
+// fill factor, an update finds room in its page.
+constexpr const char* create_missing = R"(
+  CREATE TABLE IF NOT EXISTS troupe_store(key TEXT PRIMARY KEY, value TEXT NOT NULL);
+  CREATE TABLE IF NOT EXISTS troupe_state(name BYTEA PRIMARY KEY, epoch BIGINT NOT NULL,
+    version BIGINT NOT NULL, fields BYTEA NOT NULL, generation BIGINT NOT NULL DEFAULT 0,
+    is_erased BOOLEAN NOT NULL DEFAULT false, slot SMALLINT NOT NULL DEFAULT 0, due BIGINT,
+    checksum BIGINT NOT NULL DEFAULT 0) WITH (fillfactor=70);
+  CREATE INDEX IF NOT EXISTS troupe_state_due ON troupe_state(due, name, slot)
+    WHERE due IS NOT NULL;
+  CREATE TABLE IF NOT EXISTS troupe_entry(name BYTEA, key BYTEA, value BYTEA NOT NULL,
+    generation BIGINT NOT NULL DEFAULT 0, checksum BIGINT NOT NULL DEFAULT 0,
+    PRIMARY KEY(name, key));
+  CREATE TABLE IF NOT EXISTS troupe_log(log BYTEA PRIMARY KEY, last_number BIGINT NOT NULL)
+    WITH (fillfactor=50);
+  CREATE TABLE IF NOT EXISTS troupe_log_entry(log BYTEA, number BIGINT, entry BYTEA NOT NULL,
+    PRIMARY KEY(log, number));
+  CREATE TABLE IF NOT EXISTS troupe_log_state(log BYTEA PRIMARY KEY, number BIGINT NOT NULL,
+    state BYTEA NOT NULL))";
+
+// The server ends the transaction of a frozen process. The number of the lock spells "trou".
+constexpr const char* begin_alone = R"(
+  BEGIN ISOLATION LEVEL READ COMMITTED;
+  SET LOCAL statement_timeout=0;
+  SET LOCAL idle_in_transaction_session_timeout='10s';
+  SELECT pg_advisory_xact_lock(1953656693, hashtext(current_setting('search_path'))))";
+
+// Each statement of format 1 about states names the column `erased`, and fails without it.
+constexpr const char* alter_old_states = R"(
+  SET LOCAL enable_seqscan=on;
+  CREATE TABLE IF NOT EXISTS troupe_entry(name BYTEA, key BYTEA, epoch BIGINT NOT NULL,
+    value BYTEA NOT NULL, PRIMARY KEY(name, key));
+  ALTER TABLE troupe_state ADD generation BIGINT NOT NULL DEFAULT 0,
+    ADD is_erased BOOLEAN NOT NULL DEFAULT false, ADD slot SMALLINT NOT NULL DEFAULT 0,
+    ADD due BIGINT, ADD checksum BIGINT NOT NULL DEFAULT 0;
+  DELETE FROM troupe_entry e USING troupe_state s
+    WHERE e.name=s.name AND (e.epoch<=s.erased OR e.value='');
+  UPDATE troupe_state SET is_erased=true, version=0 WHERE erased>=epoch;
+  UPDATE troupe_state SET due=0
+    WHERE name IN (SELECT name FROM troupe_entry WHERE substr(key, 1, 3)='to/');
+  ALTER TABLE troupe_state DROP erased;
+  ALTER TABLE troupe_entry DROP epoch, ADD generation BIGINT NOT NULL DEFAULT 0,
+    ADD checksum BIGINT NOT NULL DEFAULT 0;
+  SET LOCAL enable_seqscan=off)";
+
+using Columns = std::set<std::string>;  ///< as "table.column"
+
+std::string place_of(const PostgresConnection& connection) {
+  const std::string& schema = connection.place().schema;
+  return schema.empty() ? "the database" : "the schema '" + schema + "'";
+}
+
+/// Throws if the store has a newer format.
+Columns read_columns(PostgresConnection& connection) {
+  const PostgresRows rows = connection.run_script(
+      "SELECT relname||'.'||attname FROM pg_class c JOIN pg_attribute ON attrelid=c.oid"
+      " JOIN pg_namespace n ON n.oid=relnamespace"
+      " WHERE nspname=current_schema() AND relname LIKE 'troupe%' AND attnum>0");
+  Columns columns;
+  for (int i = 0; i < rows.size(); ++i) {
+    columns.insert(rows.text(i, 0));
+  }
+  if (columns.contains("troupe_store.value")) {
+    const PostgresRows format = connection.run("SELECT value FROM troupe_store WHERE key='format'");
+    if (format.size() == 0) {
+      columns.erase("troupe_store.value");
+    } else if (format.text(0, 0) != std::to_string(store_format)) {
+      throw PostgresError{other_format(place_of(connection), format.text(0, 0)).context};
+    }
+  }
+  return columns;
+}
+
+bool is_complete(const Columns& columns) {
+  constexpr std::array wanted{"troupe_store.value",     "troupe_state_due.due",
+                              "troupe_entry.checksum",  "troupe_log.last_number",
+                              "troupe_log_entry.entry", "troupe_log_state.state"};
+  return std::ranges::all_of(wanted, [&](const char* each) { return columns.contains(each); });
+}
+
+/// A living node renews its lease in the log each second. Afterwards no old node can.
+void upgrade_log(PostgresConnection& connection) {
+  const std::string count = "SELECT sum(last) FROM troupe_log";
+  const std::string before = connection.run_script(count).text(0, 0);
+  for (const char* first : {"SELECT pg_sleep(1);", "SELECT pg_sleep(1);", "SELECT pg_sleep(1);",
+                            "LOCK TABLE troupe_log;"}) {
+    if (connection.run_script(first + count).text(0, 0) != before) {
+      throw PostgresError{used_by_old_node(place_of(connection)).context};
+    }
+  }
+  connection.run_script("ALTER TABLE troupe_log RENAME last TO last_number");
+}
+
+/// Calls `visit` with the rows of a query, some at a time.
+template <class Visit>
+void visit_pages(PostgresConnection& connection, const std::string& query, Visit visit) {
+  connection.run_script("DECLARE pages BINARY CURSOR FOR " + query);
+  for (;;) {
+    const PostgresRows rows = connection.run_script("FETCH 200 FROM pages");
+    if (rows.size() == 0) {
+      break;
+    }
+    visit(rows, static_cast<std::size_t>(rows.size()));
+  }
+  connection.run_script("CLOSE pages");
+}
+
+// These two write with ON CONFLICT, because that finds each row by its key whatever the plan.
+
+void add_state_checksums(PostgresConnection& connection) {
+  const auto add = [&](const PostgresRows& rows, std::size_t size) {
+    PostgresArray names{PostgresArray::bytea, size};
+    PostgresArray slots{PostgresArray::bigint, size};
+    PostgresArray sums{PostgresArray::bigint, size};
+    for (int i = 0; i < rows.size(); ++i) {
+      const std::string name = rows.text(i, 0);
+      names.add(name);
+      slots.add(base::slot_of_name(name));
+      sums.add(state_checksum(name, {rows.number(i, 1), rows.bytes(i, 2), {}, rows.time(i, 3)}));
+    }
+    connection.run(
+        "INSERT INTO troupe_state(name, slot, checksum, epoch, version, fields)"
+        " SELECT *, 0, 0, '' FROM unnest($1::bytea[], $2::bigint[], $3::bigint[])"
+        " ON CONFLICT(name) DO UPDATE SET slot=excluded.slot, checksum=excluded.checksum",
+        std::array{names.data(), slots.data(), sums.data()});
+  };
+  visit_pages(connection, "SELECT name, version, fields, due FROM troupe_state", add);
+}
+
+void add_entry_checksums(PostgresConnection& connection) {
+  const auto add = [&](const PostgresRows& rows, std::size_t size) {
+    PostgresArray names{PostgresArray::bytea, size};
+    PostgresArray keys{PostgresArray::bytea, size};
+    PostgresArray sums{PostgresArray::bigint, size};
+    for (int i = 0; i < rows.size(); ++i) {
+      names.add(rows.text(i, 0));
+      keys.add(rows.text(i, 1));
+      sums.add(entry_checksum(rows.text(i, 0), rows.text(i, 1), rows.bytes(i, 2)));
+    }
+    connection.run(
+        "INSERT INTO troupe_entry(name, key, checksum, value)"
+        " SELECT *, '' FROM unnest($1::bytea[], $2::bytea[], $3::bigint[])"
+        " ON CONFLICT(name, key) DO UPDATE SET checksum=excluded.checksum",
+        std::array{names.data(), keys.data(), sums.data()});
+  };
+  visit_pages(connection, "SELECT name, key, value FROM troupe_entry", add);
+}
+
+void complete(PostgresConnection& connection, const Columns& columns) {
+  const std::string& schema = connection.place().schema;
+  // IF NOT EXISTS would need the right to create schemas, also if this one exists.
+  if (!schema.empty() && connection.run_script("SELECT current_schema()").text(0, 0).empty()) {
+    connection.run_script("CREATE SCHEMA " + quoted_name(schema));
+  }
+  if (columns.contains("troupe_log.last")) {
+    upgrade_log(connection);
+  }
+  if (columns.contains("troupe_state.erased")) {
+    base::log(base::LogLevel::info, "store", "upgrading {} to store format {}",
+              place_of(connection), store_format);
+    connection.run_script(alter_old_states);
+    add_state_checksums(connection);
+    add_entry_checksums(connection);
+  }
+  connection.run_script(create_missing);
+  connection.run(
+      "INSERT INTO troupe_store VALUES('format', $1::text), ('cluster', $2::text),"
+      " ('identity', (random()*2^52)::bigint::text) ON CONFLICT DO NOTHING",
+      std::array{std::to_string(store_format), schema});
+}
+
+}  // namespace
+
+void prepare_schema(PostgresConnection& connection) {
+  if (is_complete(read_columns(connection))) {
+    return;
+  }
+  connection.run_script(begin_alone);
+  if (const Columns columns = read_columns(connection); !is_complete(columns)) {
+    complete(connection, columns);
+  }
+  connection.run_script("COMMIT");
+}
+
+}  // namespace troupe::store

@@ -1,0 +1,168 @@
+#include "store/postgres/postgres_schema.hpp"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <cstdlib>
+#include <thread>
+
+#include "base/name_hash.hpp"
+#include "store/postgres/postgres_table.hpp"
+#include "store/testing/postgres_server.hpp"
+#include "store/testing/table_calls.hpp"
+
+namespace troupe::store {
+namespace {
+
+constexpr const char* states_of_format_1 = R"(
+  CREATE SCHEMA shop;
+  CREATE TABLE troupe_state(name BYTEA PRIMARY KEY, epoch BIGINT NOT NULL, erased BIGINT NOT NULL,
+    version BIGINT NOT NULL, fields BYTEA NOT NULL);
+  CREATE TABLE troupe_entry(name BYTEA, key BYTEA, epoch BIGINT NOT NULL, value BYTEA NOT NULL,
+    PRIMARY KEY(name, key));
+  INSERT INTO troupe_state VALUES('sender',1,-1,3,'s'), ('gone',1,1,4,''), ('again',2,1,2,'new');
+  INSERT INTO troupe_state SELECT g::text::bytea,1,-1,1,'x' FROM generate_series(1,500) g;
+  INSERT INTO troupe_entry VALUES('sender','to/0',1,''), ('sender','to/1',1,'m'),
+    ('again','to/0',1,'erased'), ('again','to/1',2,''), ('again','once',2,'a'))";
+
+/// All tests share one server. One test of ctest's runs them.
+class PostgresSchema : public ::testing::TestWithParam<bool> {
+ protected:
+  void SetUp() override {
+    static const auto server = testing::PostgresServer::start();
+    if (!server) {
+      GTEST_SKIP() << "PostgreSQL is not installed";
+    }
+    place_ = {server->url(), "shop"};
+    sql("DROP SCHEMA IF EXISTS shop CASCADE");
+    table_ = make_postgres_table(place_);
+  }
+
+  /// Returns the first value, if there is one.
+  std::string sql(const std::string& script) {
+    const PostgresRows rows = PostgresConnection{place_, [] {}}.run_script(script);
+    return rows.size() == 0 ? "" : rows.text(0, 0);
+  }
+  void start_nodes_together() {
+    std::vector<std::thread> nodes(6);
+    for (std::thread& node : nodes) {
+      node = std::thread{
+          [&] { EXPECT_EQ(testing::opened(*make_postgres_table(place_), "new", 1), "0:"); }};
+    }
+    for (std::thread& node : nodes) {
+      node.join();
+    }
+  }
+  void expect_whole() {
+    EXPECT_EQ(testing::opened(*table_, "sender", 3), "3:s to/1=m");
+    EXPECT_EQ(testing::opened(*table_, "again", 3), "2:new once=a");
+    EXPECT_EQ(testing::opened(*table_, "gone", 3), "0:");
+    EXPECT_EQ(testing::opened(*table_, "500", 3), "1:x");
+    EXPECT_EQ(testing::all_due(*table_), "sender ");
+    EXPECT_EQ(sql("SELECT slot FROM troupe_state WHERE name='sender'"),
+              std::to_string(base::slot_of_name("sender")));
+  }
+  void expect_failure(const std::string& name, const std::string& part) {
+    const std::string said = testing::opened(*table_, name, 3);
+    EXPECT_NE(said.find(part), std::string::npos) << said;
+  }
+
+  PostgresPlace place_;
+  std::unique_ptr<StateTable> table_;
+};
+GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(PostgresSchema);
+INSTANTIATE_TEST_SUITE_P(Engines, PostgresSchema,
+                         ::testing::ValuesIn(secure_getenv("TROUPE_POSTGRES") != nullptr
+                                                 ? std::vector<bool>{true}
+                                                 : std::vector<bool>{}));
+
+TEST_P(PostgresSchema, IsMadeOnceByNodesThatStartTogether) {
+  std::set<std::string> identities;
+  for (int round = 0; round < 3; ++round) {
+    start_nodes_together();
+    EXPECT_EQ(sql("SELECT value FROM troupe_store WHERE key='cluster'"), "shop");
+    identities.insert(sql("SELECT value FROM troupe_store WHERE key='identity'"));
+    sql("DROP SCHEMA shop CASCADE");
+  }
+  EXPECT_EQ(identities.size(), 3U);
+}
+
+TEST_P(PostgresSchema, IsUpgradedOnceByNodesThatStartTogether) {
+  sql(states_of_format_1);
+  start_nodes_together();
+  expect_whole();
+}
+
+TEST_P(PostgresSchema, StaysAsItWasIfItsUpgradeIsKilled) {
+  sql(states_of_format_1);
+  sql("CREATE FUNCTION die() RETURNS trigger LANGUAGE plpgsql"
+      " AS 'BEGIN PERFORM pg_terminate_backend(pg_backend_pid()); RETURN NEW; END';"
+      "CREATE TRIGGER die BEFORE UPDATE ON troupe_entry EXECUTE FUNCTION die()");
+  expect_failure("sender", "PostgreSQL: ");
+  EXPECT_EQ(sql("SELECT count(epoch) FROM troupe_entry"), "5");
+  sql("DROP TRIGGER die ON troupe_entry");
+  expect_whole();
+}
+
+TEST_P(PostgresSchema, IsUpgradedOnlyWithoutOldNodesAndKeepsThemAway) {
+  sql(states_of_format_1);
+  sql("CREATE TABLE troupe_log(log BYTEA PRIMARY KEY, last BIGINT NOT NULL);"
+      "INSERT INTO troupe_log VALUES('names', 1)");
+  std::atomic<bool> is_alive{true};
+  std::thread old_node{[&] {
+    while (is_alive) {
+      sql("SELECT pg_sleep(0.1); UPDATE troupe_log SET last=last+1");
+    }
+  }};
+  expect_failure("sender", "stop all old nodes");
+  is_alive = false;
+  old_node.join();
+  expect_whole();
+  EXPECT_THROW(sql("UPDATE troupe_log SET last=last+1"), PostgresError);
+  EXPECT_THROW(sql("UPDATE troupe_state SET version=9 WHERE erased<epoch"), PostgresError);
+}
+
+TEST_P(PostgresSchema, RefusesANewerFormatByName) {
+  ASSERT_TRUE(make_postgres_table(place_)->list("").ok());
+  sql("UPDATE troupe_store SET value='3' WHERE key='format'");
+  expect_failure("hits", "the schema 'shop' has store format 3");
+}
+
+TEST_P(PostgresSchema, NamesTheTableOfADamagedStateAndServesTheOthers) {
+  for (const char* const name : {"a", "b", "c"}) {
+    ASSERT_TRUE(testing::put(*table_, name, 1, testing::state_with_entry()));
+  }
+  sql("UPDATE troupe_state SET fields='7' WHERE name='a';"
+      "UPDATE troupe_entry SET value='7' WHERE name='b'");
+  expect_failure("a", "troupe_state: the state of 'a' is damaged");
+  expect_failure("b", "troupe_entry: the state of 'b' is damaged");
+  EXPECT_EQ(table_->read("a").error().code, base::Errc::malformed);
+  EXPECT_EQ(testing::opened(*table_, "c", 3), "1:6 key=1");
+}
+
+TEST_P(PostgresSchema, ReadsFewRowsOfTablesThatWereSmallAtFirst) {
+  const auto work = [&] {
+    for (int i = 0; i < 10; ++i) {
+      State state = testing::state_with_entry();
+      state.entries["deleted"] = {};
+      ASSERT_TRUE(testing::put(*table_, "hits", 1, state));
+      EXPECT_EQ(testing::all_due(*table_), "");
+    }
+  };
+  work();
+  sql("ANALYZE troupe_state, troupe_entry");
+  work();
+  sql("INSERT INTO troupe_state SELECT g::text::bytea,1,1,'' FROM generate_series(1,5000) g;"
+      "INSERT INTO troupe_entry SELECT g::text::bytea,'k','v' FROM generate_series(1,5000) g");
+  work();
+  table_.reset();  // the server counts when a connection ends
+  while (sql("SELECT n_tup_upd FROM pg_stat_user_tables WHERE relname='troupe_entry'") != "29") {
+    ASSERT_FALSE(HasFailure());
+  }
+  EXPECT_LT(std::stoi(sql("SELECT (SELECT sum(seq_tup_read) FROM pg_stat_user_tables)"
+                          " + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes)")),
+            2'000);
+}
+
+}  // namespace
+}  // namespace troupe::store

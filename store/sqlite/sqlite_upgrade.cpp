@@ -1,0 +1,125 @@
+#include "store/sqlite/sqlite_upgrade.hpp"
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "base/log.hpp"
+#include "store/format/folder_upgrade.hpp"
+#include "store/format/format.hpp"
+#include "store/log_file.hpp"
+#include "store/sqlite/state_file.hpp"
+
+namespace troupe::store {
+
+namespace {
+
+/// A node of format 1 locks this file before it touches any state. It cannot lock a folder.
+constexpr const char* first_old_lock = "state.1.lock";
+
+void copy_old_rows(StateFile& file) {
+  auto rows = file.connection().query(
+      "SELECT name, holder, epoch, is_erased, version, fields FROM old_state");
+  while (rows.next()) {
+    const std::string name = rows.text(0);
+    State state{.version = rows.number(4), .fields = rows.bytes(5)};
+    auto entries = file.connection().query(
+        "SELECT key, value FROM old_entry WHERE name=?1 AND length(value)>0", name);
+    while (entries.next()) {
+      state.entries.emplace(entries.text(0), entries.bytes(1));
+      if (entries.text(0).starts_with("to/")) {  // a delivery that waits
+        state.due = StateStore::due_at_once;
+      }
+    }
+    file.write(
+        name, {.holder = rows.number(1), .epoch = rows.number(2), .is_erased = rows.number(3) != 0},
+        state);
+  }
+}
+
+void upgrade_file(const std::string& path) {
+  StateFile file{path};
+  if (file.format() != 1) {
+    return;
+  }
+  base::log(base::LogLevel::info, "store", "upgrading {} to store format {}", path, store_format);
+  SqliteConnection& connection = file.connection();
+  connection.run("PRAGMA synchronous=FULL");
+  connection.run("BEGIN IMMEDIATE");
+  connection.run("ALTER TABLE state RENAME TO old_state");
+  connection.run("ALTER TABLE entry RENAME TO old_entry");
+  file.create_tables();
+  copy_old_rows(file);
+  connection.run("DROP TABLE old_state");
+  connection.run("DROP TABLE old_entry");
+  connection.run("COMMIT");
+}
+
+base::Result<void> upgrade_all_files(const std::string& folder) {
+  if (has_living_owner(folder)) {
+    return used_by_old_node(folder);
+  }
+  const std::string fence = folder + "/" + first_old_lock;
+  (void)::unlink(fence.c_str());
+  try {
+    std::filesystem::create_directory(fence);
+    for (const auto& file : std::filesystem::directory_iterator{folder}) {
+      if (file.path().extension() == ".db") {
+        upgrade_file(file.path().string());
+      }
+    }
+  } catch (const std::exception& error) {
+    return base::Error{base::Errc::unavailable, error.what()};
+  }
+  return {};
+}
+
+base::Result<void> upgrade_names_and_states(const std::string& folder) {
+  const std::string names = folder + "/names";
+  const std::string states = folder + "/states";
+  if (has_living_owner(names) || has_living_owner(states)) {
+    return used_by_old_node(folder);
+  }
+  std::error_code ignored;  // a new store has no names
+  for (const auto& file : std::filesystem::directory_iterator{names, ignored}) {
+    if (auto upgraded = LogFile::upgrade(file.path().string()); !upgraded) {
+      return upgraded;
+    }
+  }
+  // An old node takes its lock before it opens the log. So it is seen here, or it is refused there.
+  if (has_living_owner(names)) {
+    return used_by_old_node(folder);
+  }
+  return std::filesystem::exists(states, ignored) ? upgrade_state_files(states)
+                                                  : base::Result<void>{};
+}
+
+}  // namespace
+
+base::Result<void> upgrade_state_files(const std::string& folder) {
+  return upgrade_once({.folder = folder,
+                       .marker = std::string{first_old_lock} + "/README",
+                       .text = "This folder keeps nodes of store format 1 away. Leave it here.\n",
+                       .steps = [&] { return upgrade_all_files(folder); }});
+}
+
+base::Result<void> upgrade_store_folder(const std::string& folder, const std::string& cluster) {
+  const std::string present = std::to_string(store_format);
+  auto upgraded = upgrade_once({.folder = folder,
+                                .marker = "format",
+                                .text = "format " + present + "\ncluster " + cluster + "\n",
+                                .steps = [&] { return upgrade_names_and_states(folder); }});
+  if (!upgraded) {
+    return upgraded;
+  }
+  std::string key;
+  std::string format;
+  if (!(std::ifstream{folder + "/format"} >> key >> format) || key != "format") {
+    return base::Error{base::Errc::malformed,
+                       folder + "/format does not name a format; restore it from a backup"};
+  }
+  return format == present ? base::Result<void>{} : other_format(folder, format);
+}
+
+}  // namespace troupe::store
