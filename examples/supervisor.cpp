@@ -85,7 +85,10 @@ int main(int argc, char** argv) {
   troupe::Node node{troupe::Config::from_command_line(argc, argv)};
   node.host<Witness>("witness");
   node.host<Services>("services", {.strategy = troupe::Strategy::rest_for_one});
-  node.host<Service>("services/*", {.restart = {.restarts_max = 3, .backoff_min = 20ms}});
+  // Say `transient`: a policy that leaves it out is `permanent`, and restarts after stop(), too.
+  const troupe::RestartPolicy after_failures{
+      .restart = troupe::Restart::transient, .restarts_max = 3, .backoff_min = 20ms};
+  node.host<Service>("services/*", {.restart = after_failures});
   node.start<Services>("services");
 
   auto starts = node.find<Witness>("witness").ask(GetStarts{}, 30s).get().value();
