@@ -20,6 +20,7 @@ NOT_CODE = re.compile("|".join([
 class Rules:
     def __init__(self, path):
         self.layers, self.libraries, self.forbidden, self.testing = {}, [], [], []
+        self.frozen = []
         for number, line in enumerate(path.read_text().splitlines(), 1):
             if line.strip() and not line.startswith("#"):
                 try:
@@ -46,6 +47,8 @@ class Rules:
             self.forbidden.append((re.compile(pattern), where.split(), homes.split(), reason))
         elif kind == "testing":
             self.testing = rest.removeprefix("in ").split()
+        elif kind == "frozen":
+            self.frozen = rest.removeprefix("in ").split()
         else:
             raise ValueError(f"unknown rule '{kind}'")
 
@@ -106,7 +109,8 @@ def main():
     rules, root = Rules(Path(sys.argv[1])), Path(sys.argv[2])
     folders = {layer.split("/")[0] for layer in rules.layers}
     files = sorted(path for folder in folders for path in (root / folder).rglob("*")
-                   if path.suffix in SOURCE_SUFFIXES)
+                   if path.suffix in SOURCE_SUFFIXES
+                   and not matches(path.relative_to(root).as_posix(), rules.frozen))
     problems = [problem for path in files for problem in check_file(rules, root, path)]
     print("\n".join(problems) if problems else f"{len(files)} files follow {sys.argv[1]}")
     sys.exit(1 if problems else 0)

@@ -1,0 +1,72 @@
+# The programs and stores of each release, against today's library.
+if(NOT TARGET troupe_node OR TROUPE_SANITIZE)
+  return()
+endif()
+
+function(release_test name)
+  add_test(NAME release.${name} COMMAND ${ARGN})
+  set_tests_properties(release.${name} PROPERTIES LABELS releases TIMEOUT 300)
+endfunction()
+
+# Sets VARIABLE to the target that builds a release's example. That is the target of today's example
+# as long as the two have the same bytes.
+function(release_example variable release name)
+  set(frozen ${CMAKE_CURRENT_SOURCE_DIR}/${release}/examples/${name}.cpp)
+  set(today ${PROJECT_SOURCE_DIR}/examples/${name}.cpp)
+  if(EXISTS ${today})
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${today})
+    file(SHA256 ${frozen} frozen_hash)
+    file(SHA256 ${today} today_hash)
+    if(frozen_hash STREQUAL today_hash)
+      set(${variable} example-${name} PARENT_SCOPE)
+      return()
+    endif()
+  endif()
+
+  set(target release-${release}-${name})
+  if(name STREQUAL "plugin")
+    add_library(${target} MODULE ${frozen})
+  else()
+    add_executable(${target} ${frozen})
+  endif()
+  target_link_libraries(${target} PRIVATE troupe::troupe)
+  if(name STREQUAL "asio")
+    target_link_libraries(${target} PRIVATE troupe::asio)
+  endif()
+  if(name MATCHES "\\.test$")
+    target_link_libraries(${target} PRIVATE troupe::testing GTest::gtest_main)
+    release_test(${release}.${name} ${target})
+  elseif(NOT name MATCHES "^(bank|chat|jobs|plugin|worker)$")  # these do not end by themselves
+    release_test(${release}.${name} ${target} --name ${name} --listen tcp://127.0.0.1:0)
+  endif()
+  set(${variable} ${target} PARENT_SCOPE)
+endfunction()
+
+# pin_release(FOLDER HASH): HASH is the SHA-256 of the folder's SHA256SUMS.
+function(pin_release release hash)
+  set(folder ${CMAKE_CURRENT_SOURCE_DIR}/${release})
+  release_test(${release}.unchanged ${CMAKE_CURRENT_SOURCE_DIR}/check_unchanged ${folder} ${hash})
+
+  set(fixture release-${release}-fixture)
+  add_executable(${fixture} ${folder}/fixture.cpp)
+  target_link_libraries(${fixture} PRIVATE troupe::troupe)
+  foreach(store folder postgres)
+    release_test(${release}.${store}
+      ${CMAKE_CURRENT_SOURCE_DIR}/open_store ${store} ${folder} $<TARGET_FILE:${fixture}>)
+  endforeach()
+  set_tests_properties(release.${release}.postgres PROPERTIES SKIP_RETURN_CODE 77)
+
+  add_custom_target(release-${release})
+  add_dependencies(release-${release} ${fixture})
+  file(STRINGS ${folder}/SHA256SUMS examples REGEX " examples/")
+  list(TRANSFORM examples REPLACE ".* examples/(.+)\\.cpp" "\\1")
+  foreach(name ${examples})
+    release_example(target ${release} ${name})
+    add_dependencies(release-${release} ${target})
+  endforeach()
+  release_test(${release}.programs
+    ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target release-${release})
+  set_tests_properties(release.${release}.programs PROPERTIES RESOURCE_LOCK build)
+endfunction()
+
+pin_release(887ebdd efc4a5a5b85eae266f7de74b650a83823a00029e12a4c1c520c0e6914875025b)
