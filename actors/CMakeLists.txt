@@ -26,7 +26,7 @@ troupe_module(actors
     request/ask_error.hpp request/call_chain.hpp request/index_stack.hpp
     request/pending_requests.hpp request/reply_slot.hpp
     rules/exit_reason.hpp rules/rate_limiter.hpp rules/routing.hpp rules/supervision.hpp
-    rules/tie.hpp
+    rules/after_exit.hpp rules/name_rule.hpp rules/tie.hpp cell/exit_report.hpp
     scheduler/atomics.hpp scheduler/own_thread.hpp scheduler/run_queue.hpp scheduler/run_ring.hpp
     scheduler/run_slot.hpp scheduler/scheduler.hpp scheduler/step_scheduler.hpp
     scheduler/thread_number.hpp scheduler/timer_thread.hpp scheduler/timers.hpp
@@ -49,7 +49,7 @@ troupe_module(actors
     patterns/topic.cpp patterns/topic_relay.cpp patterns/watchdog.cpp
     pool/pool_actor.cpp pool/pool_job.cpp
     request/pending_requests.cpp
-    rules/supervision.cpp
+    rules/after_exit.cpp rules/name_rule.cpp rules/supervision.cpp
     scheduler/atomics.cpp scheduler/driving.cpp scheduler/own_thread.cpp scheduler/step_scheduler.cpp
     scheduler/thread_number.cpp scheduler/timer_thread.cpp scheduler/timers.cpp
     scheduler/worker_pool.cpp

@@ -4,6 +4,8 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/cell_parts.hpp"
+#include "actors/rules/name_rule.hpp"
+#include "base/log.hpp"
 
 namespace troupe::actors {
 
@@ -105,6 +107,10 @@ void Actor::subscribe_any(const std::string& topic, const MessageType& message) 
   if (!type.understands(message.id)) {
     throw std::logic_error{"subscribe<" + std::string{message.name} +
                            ">() wants this message in the Protocol of " + std::string{type.name}};
+  }
+  if (const std::string rule = broken_topic_rule(topic); !rule.empty()) {
+    base::log(base::LogLevel::error, "actors", "'{}' cannot subscribe: {}", name(), rule);
+    throw Refusal{rule, base::Errc::invalid_argument};
   }
   names().subscribe_any(topic, {self(), message.id, type.understands(message_type<Missed>.id),
                                 cell_->hold_messages()});

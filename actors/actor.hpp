@@ -153,6 +153,7 @@ class Actor {
   /// A number that grows with each holder of this actor's name in the cluster, also across restarts
   /// of the whole cluster. 0 if the actor has no such name. To keep late writes of earlier holders
   /// out of a database or a device, write it along, and refuse lower ones there (a fencing token).
+  /// Actors that follow each other on one node, as after sleep or stop(), may have the same epoch.
   [[nodiscard]] std::uint64_t epoch() const;
   /// Seeded with the system's seed and the number of this actor.
   [[nodiscard]] base::Random& random();
@@ -187,7 +188,7 @@ class Actor {
   ///   the next message, if its protocol has that.
   /// - A second subscription to the topic has no effect.
   ///
-  /// Throws std::logic_error if the protocol lacks M.
+  /// Throws std::logic_error if the protocol lacks M, and Refusal unless the topic has 1 to 242 bytes.
   template <base::Message M>
   void subscribe(const std::string& topic) {
     subscribe_any(topic, message_type<M>);

@@ -59,6 +59,9 @@ class Names {
   /// actor that has the name at that time. If no actor runs and the name is hosted, the message
   /// starts it. Throws std::logic_error if this program hosts the name with a class that lacks a
   /// message of A.
+  ///
+  /// A key may have any bytes, but at least one, and the whole name at most 255. Otherwise messages
+  /// end as no_such_actor, and the error of an ask names the rule.
   template <class A, class... Key>
   [[nodiscard]] ActorRef<A> find(const std::string& name, const Key&... key) {
     return ActorRef<A>{find_as(joined(name, key...), {class_name<A>(), &protocol_info<A>})};
@@ -85,7 +88,8 @@ class Names {
 
   /// Sends a message to all actors that have subscribed to the topic, on all nodes; see
   /// Actor::subscribe(). All of them get the messages of a topic in the same order. The outcome is
-  /// that of a tell() to the topic: subscribers without room do not slow it down.
+  /// that of a tell() to the topic: subscribers without room do not slow it down. It is `refused`
+  /// unless the topic has 1 to 242 bytes.
   template <base::Message M>
   [[nodiscard]] base::Outcome publish(const std::string& topic, M message) {
     static_assert(std::is_void_v<ReplyOf<M>>, "what is published has no Reply: who would give it?");

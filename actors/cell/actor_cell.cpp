@@ -175,7 +175,7 @@ std::uint32_t ActorCell::drain_control(std::uint32_t count_max, TurnClock& time)
 /// Whether messages wait for a coroutine, a topic or the store.
 bool ActorCell::is_held_up() const {
   const std::size_t tasks = parts_->tasks.size();
-  return parts_->holds != 0 ||
+  return parts_->holds != 0 || (parts_->deferred && !has_put_aside()) ||
          (tasks != 0 && (!type().is_reentrant || tasks >= parts_->tasks_max)) ||
          (parts_->state && parts_->state->is_full());
 }

@@ -11,6 +11,7 @@
 
 #include "actors/actor.hpp"
 #include "actors/cell/control.hpp"
+#include "actors/cell/exit_report.hpp"
 #include "actors/cell/inbox.hpp"
 #include "actors/cell/maker.hpp"
 #include "actors/cell/parts/family.hpp"
@@ -66,6 +67,7 @@ class ActorCell final : public Inbox {
   using Inbox::type;
   /// For the exit hook: why the actor ended, in words.
   [[nodiscard]] std::string exit_text() const;
+  [[nodiscard]] ExitReport exit_report() const;
   /// Whether the next message is from the actor itself, or a coroutine waits only for the next
   /// turn. Does not see messages in a mailbox with a policy.
   [[nodiscard]] bool keeps_itself_busy();
@@ -112,6 +114,18 @@ class ActorCell final : public Inbox {
   void stay_awake();
   /// For a handler with a ReplyTo: the actor is at work as long as somebody holds this.
   [[nodiscard]] std::shared_ptr<void> late_work();
+
+  // For a node that drains.
+  /// From now on the actor begins only the messages that admit() lets in.
+  void defer_messages();
+  /// Lets the waiting messages in that fit, each with the earlier ones of its sender.
+  void admit(const std::function<bool(const MessageBlock&)>& is_needed);
+  struct OpenHandlers {
+    std::uint32_t coroutines = 0;
+    std::uint32_t replies = 0;  ///< each ReplyTo that has not answered
+    bool has_more = false;      ///< an admitted message, or an answer of `once`, is on its way
+  };
+  [[nodiscard]] OpenHandlers open_handlers();
 
   [[nodiscard]] Family& family() {
     if (!family_) {
@@ -198,6 +212,7 @@ class ActorCell final : public Inbox {
   void rest_if_idle();
   void note_work();
   void move_if_free();
+  [[nodiscard]] bool is_waiting();
 
   // lifecycle.cpp: start, end, watches
   void handle_control(Envelope control);
@@ -218,6 +233,7 @@ class ActorCell final : public Inbox {
   void give_up_object(const char* why);
   void fail(ExitReason reason, std::string text);
   void answer_failure(ExitReason reason, std::string text);
+  void refuse_requests();
   void tell_parent(Control control, Ending ending);
   [[nodiscard]] bool is_root() const {
     return links_.parent.load(std::memory_order_relaxed) == ChildLinks::none;

@@ -73,6 +73,17 @@ struct ActorCell::Parts {
   base::TimePoint worked_at;
   Timers::Id idle_timer = 0;
   std::shared_ptr<void> late_work;
+  /// See defer_messages(). Its messages come after the stash, and before the mailbox.
+  struct Deferred {
+    std::vector<Envelope> messages;
+    bool has_admitted = false;
+  };
+  std::unique_ptr<Deferred> deferred;
+  /// Objects in a row that ended before their first message.
+  std::uint32_t failed_starts = 0;
+  /// See ExitReport.
+  bool was_waiting = false;
+  base::WallTime due = base::StateStore::never_due;
   std::unique_ptr<Stash> stash;
   std::unique_ptr<PipedReplies> piped_replies;
   std::unique_ptr<Interceptor> interceptor;

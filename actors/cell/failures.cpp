@@ -10,6 +10,12 @@
 
 namespace troupe::actors {
 
+namespace {
+
+constexpr base::Duration refusal_interval = std::chrono::milliseconds{250};
+
+}  // namespace
+
 void ActorCell::restart() {
   parts_->restart_wanted = true;
   family_.reset();
@@ -67,6 +73,7 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
       (void)system().timers().add(base::later(now, decision.delay), [this, failed = id()] {
         push_control(control_envelope(Control::restart, failed, Call{}));
       });
+      refuse_requests();
       return;
     case RestartTracker::Action::stop: begin_stop(reason, std::move(text)); return;
     case RestartTracker::Action::escalate:
@@ -74,6 +81,35 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
                   Ending{ref(), reason, std::move(text), std::string{label()}});
       return;
   }
+}
+
+/// The askers of a named actor do not wait for more failed starts than the default policy allows.
+/// Comes again until the restart.
+void ActorCell::refuse_requests() {
+  if (state_ != State::failed || epoch() == 0 || parts_->deferred ||
+      parts_->failed_starts <= RestartPolicy{}.restarts_max) {
+    return;
+  }
+  for (std::uint32_t left = queued(); left > 0 && parts_->use_stash().size() < queued_max(); --left) {
+    MessageInHand message = next_message();
+    if (message && message->reply()) {
+      system().dead_letter(message.take(), AskError::of_exception(
+                                               AskError::Kind::not_run,
+                                               failed_start_text(parts_->label, parts_->crash_text)));
+    } else if (message) {
+      parts_->stash->put_next(message.take());
+      system().count_delivered();
+    }
+  }
+  const Call again{[this, object = parts_->object] {
+    if (parts_->object == object) {
+      refuse_requests();
+    }
+  }};
+  (void)system().timers().add(system().clock().now() + refusal_interval,
+                              [this, failed = id(), again] {
+                                push_control(control_envelope(Control::stored, failed, again));
+                              });
 }
 
 void ActorCell::tell_parent(Control control, Ending ending) {

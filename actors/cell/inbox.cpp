@@ -99,6 +99,12 @@ class Inbox::CountedSender {
   CountedSender(const CountedSender&) = delete;
   CountedSender& operator=(const CountedSender&) = delete;
 
+  /// A named actor that stops takes nothing, even into reserved places. Such a message would reach
+  /// the next actor of the name after later ones.
+  [[nodiscard]] bool is_late() const {
+    return inbox_ != nullptr && inbox_->takes_.load(std::memory_order_seq_cst) == Takes::nothing;
+  }
+
  private:
   Inbox* const inbox_;
 };
@@ -147,7 +153,8 @@ base::Outcome Inbox::push(Envelope&& envelope) {
 
 base::Outcome Inbox::deliver_reserved(Envelope&& envelope, Reservation& reservation) {
   const CountedSender counted{*this};
-  if (envelope->target.value != id_.load(std::memory_order_seq_cst)) [[unlikely]] {
+  if (envelope->target.value != id_.load(std::memory_order_seq_cst) || counted.is_late())
+      [[unlikely]] {
     return base::Outcome::stopped;
   }
   if (envelope->reply() && reservation.places() == 0) {
@@ -175,7 +182,7 @@ base::Outcome Inbox::push_reserved(Envelope&& envelope, Reservation& reservation
 bool Inbox::deliver_reserved(MessageChain::Common common, std::span<const base::ByteView> bodies,
                              Reservation& reservation) {
   const CountedSender counted{*this};
-  if (reservation.actor().value != id_.load(std::memory_order_seq_cst) ||
+  if (reservation.actor().value != id_.load(std::memory_order_seq_cst) || counted.is_late() ||
       takes_.load(std::memory_order_acquire) == Takes::by_policy) [[unlikely]] {
     return false;
   }

@@ -137,6 +137,18 @@ std::string ActorCell::exit_text() const {
   return parts_ ? parts_->exit_text : std::string{};
 }
 
+ExitReport ActorCell::exit_report() const {
+  const bool has_no_state =
+      parts_->state && !parts_->state->is_loaded() && exit_reason() == ExitReason::killed;
+  return {.actor = id(),
+          .reason = exit_reason(),
+          .text = parts_->exit_text,
+          .has_failed_start = parts_->failed_starts > 0 || has_no_state,
+          .was_waiting = parts_->was_waiting,
+          .is_handed_over = static_cast<bool>(parts_->successor),
+          .due = parts_->due};
+}
+
 std::uint64_t ActorCell::epoch() const {
   return parts_ ? parts_->epoch : 0;
 }
@@ -174,6 +186,9 @@ void ActorCell::create_actor() {
       throw std::runtime_error{refusal.what()};
     }
   });
+  if (parts_) {
+    parts_->failed_starts = crashed_ || stop_requested_ ? parts_->failed_starts + 1 : 0;
+  }
   if (parts_ && parts_->state) {
     parts_->state->begin_deliveries();
   }
@@ -248,6 +263,9 @@ void ActorCell::begin_stop(ExitReason reason, std::string text) {
     return;
   }
   const bool was_running = state_ == State::running;
+  if (parts_ && parts_->successor) {
+    parts_->was_waiting = is_waiting();
+  }
   state_ = State::stopping;
   refuse_messages();
   set_exit_reason(reason);
@@ -275,6 +293,7 @@ void ActorCell::finish_stop() {
     return;  // called again when the store has answered
   }
   if (parts_ && parts_->state) {
+    parts_->due = parts_->state->due();
     parts_->state->end_deliveries();
   }
   lease_life_ = 0;  // nothing is left that could act
@@ -351,6 +370,12 @@ void ActorCell::flush_stash() {
   if (parts_ && parts_->stash) {
     for (Envelope& message : parts_->stash->take_all()) {
       system().count_sent();  // it was counted as delivered when it was stashed
+      pass_on(std::move(message));
+    }
+  }
+  if (parts_ && parts_->deferred) {
+    for (Envelope& message : std::exchange(parts_->deferred->messages, {})) {
+      system().count_sent();
       pass_on(std::move(message));
     }
   }

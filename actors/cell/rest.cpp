@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
@@ -32,7 +33,7 @@ Tie ActorCell::Parts::tie() const {
 }
 
 std::shared_ptr<void> ActorCell::late_work() {
-  if (!remembers()) {
+  if (!remembers() && epoch() == 0) {
     return {};
   }
   if (!parts_->late_work) {
@@ -93,6 +94,67 @@ void ActorCell::move_if_free() {
     parts_->successor = std::exchange(parts_->moves_to, {});
     begin_stop(ExitReason::stopped, "it is moved");
   }
+}
+
+/// An actor that has no object now may wait for something once it has one.
+bool ActorCell::is_waiting() {
+  if (family_) {
+    family_->collect();
+  }
+  const Parts& mine = *parts_;
+  return (state_ == State::failed && mine.failed_starts == 0) || has_children() ||
+         (mine.timers && !mine.timers->is_empty()) || !mine.watchers.is_empty() || mine.holds != 0 ||
+         (mine.piped_replies && !mine.piped_replies->is_empty()) ||
+         (mine.interceptor && mine.interceptor->idle_timer().is_set());
+}
+
+void ActorCell::defer_messages() {
+  if (!parts().deferred) {
+    parts_->deferred = std::make_unique<Parts::Deferred>();
+    parts_->moves_to = {};
+  }
+}
+
+void ActorCell::admit(const std::function<bool(const MessageBlock&)>& is_needed) {
+  if (state_ != State::running && state_ != State::failed) {
+    return;
+  }
+  std::vector<Envelope>& deferred = parts_->deferred->messages;
+  while (deferred.size() < 2 * std::size_t{queued_max()}) {
+    MessageInHand message = next_message();
+    if (!message) {
+      break;
+    }
+    deferred.push_back(message.take());
+    system().count_delivered();  // as in the stash
+  }
+  std::map<std::uint64_t, std::size_t> last_needed;  // by sender
+  for (std::size_t i = 0; i < deferred.size(); ++i) {
+    if (is_needed(*deferred[i])) {
+      last_needed[deferred[i]->sender.value] = i;
+    }
+  }
+  for (std::size_t i = 0; i < deferred.size(); ++i) {
+    const auto last = last_needed.find(deferred[i]->sender.value);
+    if (last != last_needed.end() && i <= last->second) {
+      parts_->use_stash().put_next(std::move(deferred[i]));
+      parts_->deferred->has_admitted = true;
+    }
+  }
+  std::erase_if(deferred, [](const Envelope& message) { return !message; });
+}
+
+ActorCell::OpenHandlers ActorCell::open_handlers() {
+  if (state_ != State::running && state_ != State::failed) {
+    return {};
+  }
+  Parts& mine = parts();
+  // A request with `once` is also open while it lies in the stash, which the next actor gets.
+  const bool answers_once = state_ == State::running && mine.state &&
+                            (!mine.stash || mine.stash->is_empty()) && mine.state->once().has_open();
+  return {static_cast<std::uint32_t>(mine.tasks.size()),
+          mine.late_work ? static_cast<std::uint32_t>(mine.late_work.use_count() - 1) : 0,
+          answers_once || (mine.deferred && mine.deferred->has_admitted && has_put_aside())};
 }
 
 }  // namespace troupe::actors

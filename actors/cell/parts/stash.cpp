@@ -35,6 +35,11 @@ void Stash::put_first(Envelope message) {
   ++next_;
 }
 
+void Stash::put_next(Envelope message) {
+  bytes_ += counted_bytes_of(*message);
+  messages_.insert(messages_.begin() + static_cast<std::ptrdiff_t>(next_++), std::move(message));
+}
+
 Envelope Stash::take_next() {
   Envelope next = std::move(messages_.front());
   messages_.pop_front();

@@ -23,6 +23,9 @@ class Stash {
 
   /// It is handled next. There is always room.
   void put_first(Envelope message);
+  /// It is handled after those that are to be handled next. There is always room.
+  void put_next(Envelope message);
+  [[nodiscard]] std::size_t size() const { return messages_.size(); }
   /// The messages that are in the stash now are to be handled next.
   void unstash_all() { next_ = messages_.size(); }
   [[nodiscard]] bool is_empty() const { return messages_.empty(); }
