@@ -151,7 +151,9 @@ node::NodeParts World::parts_of(const std::string& name, Life& life) {
                                 .number = last_incarnation_,
                                 .machine = name,
                                 .folder = "/names"};
-  parts.own_store = last_stores_.try_emplace(name, fresh).first->second;
+  const bool is_given = options_.shares_store && !last_stores_.empty();
+  parts.own_store =
+      last_stores_.try_emplace(name, is_given ? last_stores_.begin()->second : fresh).first->second;
   parts.open_names = [this, name](const registry::StoreId& store, const base::NodeId& owner) {
     last_stores_[name] = store;
     return names_.open(store, owner);

@@ -32,6 +32,8 @@ struct WorldOptions {
   std::vector<std::string> watched_names;
   /// The keys that may connect. Each node shows its own name as its key. Empty: no keys.
   std::optional<transport::AllowList> allowed;
+  /// All nodes are given one store, as with --store. Otherwise the first node brings its own.
+  bool shares_store = false;
 };
 
 /// Options for one node.

@@ -1,8 +1,6 @@
 // The state of named actors, while their nodes are killed and frozen under load.
 
 #include <gtest/gtest.h>
-#include <sched.h>
-#include <sys/mount.h>
 
 #include <csignal>
 #include <filesystem>
@@ -13,6 +11,7 @@
 
 #include "cluster-tests/process/harness/asker.hpp"
 #include "cluster-tests/process/harness/cluster.hpp"
+#include "cluster-tests/process/harness/small_disk.hpp"
 
 namespace troupe::cluster_tests {
 namespace {
@@ -135,36 +134,6 @@ TEST_F(StoredState, GivesARepeatedRequestItsFirstTicketAfterItsNodeHasDied) {
   EXPECT_EQ(ask(R"({"id": "mine"})"), "2\n");
   EXPECT_EQ(ask("{}"), "4\n");
 }
-
-/// A small disk for this thread and the processes that it starts.
-class SmallDisk {
- public:
-  explicit SmallDisk(std::string folder) : folder_(std::move(folder)) {
-    std::filesystem::create_directories(folder_);
-    is_there_ = ::unshare(CLONE_NEWNS) == 0 &&
-                ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
-                ::mount("none", folder_.c_str(), "tmpfs", 0, "size=32m") == 0;
-  }
-  ~SmallDisk() {
-    if (is_there_) {
-      ::umount2(folder_.c_str(), MNT_DETACH);
-    }
-  }
-  SmallDisk(const SmallDisk&) = delete;
-  SmallDisk& operator=(const SmallDisk&) = delete;
-
-  [[nodiscard]] bool is_there() const { return is_there_; }
-  void fill() const {
-    std::ofstream filler{folder_ + "/filler"};
-    while (filler << std::string(4096, 'x') << std::flush) {
-    }
-  }
-  void empty() const { std::filesystem::remove(folder_ + "/filler"); }
-
- private:
-  const std::string folder_;
-  bool is_there_ = false;
-};
 
 TEST(FullDisk, LosesNothingAndEndsNobody) {
   Cluster cluster;

@@ -1,0 +1,218 @@
+#include "cluster-tests/all-features/audit.hpp"
+
+#include <algorithm>
+#include <map>
+#include <sstream>
+#include <unordered_map>
+#include <utility>
+
+#include "cluster-tests/all-features/application.hpp"
+
+namespace troupe::all_features {
+
+namespace {
+
+class Audit {
+ public:
+  Audit(const std::vector<Event>& events, AuditOptions options) : options_(options) {
+    for (const Event& event : events) {
+      by_kind_[event.what].push_back(&event);
+      auto& by_id = by_id_[event.what];
+      for (Id i = 0; i < std::max<Id>(event.count, 1); ++i) {
+        by_id[event.id + i].push_back(&event);
+      }
+    }
+  }
+
+  std::vector<std::string> run() {
+    for (const Event* event : all("wrong")) {
+      expect(false, "ready nodes give right answers", *event);
+    }
+    expect(all("read").size() == senders.size() + receivers.size(), "all books are read", {});
+    expect(!all("credited").empty(), "the run makes payments", {});
+    check_payments();
+    check_order_of_credits();
+    check_notes();
+    check_handlers();
+    check_started_names();
+    check_epochs();
+    check_topic();
+    std::vector<std::string> problems;
+    problems.reserve(broken_.size());
+    for (const auto& [promise, example] : broken_) {
+      problems.push_back(example.first + " (" + std::to_string(example.second) + " times)");
+    }
+    return problems;
+  }
+
+ private:
+  using Events = std::vector<const Event*>;
+
+  void check_payments() {
+    for (const char* kind : {"pay", "pay_even"}) {
+      for_each_id(kind, [this](const Event& pay, Id id) {
+        const std::size_t paid = count("paid", id);
+        const bool is_refused = pay.what == "pay_even" && id % 2 != 0;
+        expect(paid <= 1, "a request with `once` is handled once", pay);
+        check_outcome(pay, paid);
+        expect(count("credited", id) == (is_refused ? 0 : paid),
+               "a delivery takes effect exactly once, and a refused one never", pay);
+        expect(count("returned", id) == (is_refused ? paid : 0),
+               "a delivery comes back exactly if it is refused", pay);
+      });
+    }
+    for (const Event* pay : all("pay_as_guest")) {
+      expect(count("credited", pay->id) <= 1, "an erased sender's delivery arrives once", *pay);
+      check_outcome(*pay, count("credited", pay->id));
+    }
+  }
+
+  void check_outcome(const Event& request, std::size_t effects) {
+    expect(effects > 0 || count("replied", request.id) == 0, "a reply means an effect", request);
+    expect(effects == 0 || count("not_run", request.id) == 0, "not_run means no effect", request);
+  }
+
+  void check_order_of_credits() {
+    std::map<std::pair<std::string, std::string>, std::pair<const Event*, Id>> last;
+    for_each_id("credited", [&](const Event& credit, Id id) {
+      if (const Event* paid = first("paid", id)) {
+        const std::pair place{paid, id};
+        expect(std::exchange(last[{paid->actor, credit.actor}], place) < place,
+               "deliveries keep their order", credit);
+      }
+    });
+  }
+
+  void check_notes() {
+    for_each_id("note", [this](const Event& note, Id id) {
+      const std::size_t noted = count("noted", id);
+      expect(noted <= 1, "a tell arrives at most once", note);
+      if (is_accepted(id)) {
+        expect(noted == 1 || !options_.is_gentle, "an accepted tell arrives", note);
+      } else if (count("accepted", note.id) > 0) {
+        expect(noted == 0, "a tell that was not accepted does not arrive", note);
+      }
+    });
+    std::map<std::pair<std::string, std::string>, Id> last;
+    for_each_id("noted", [&](const Event& noted, Id id) {
+      const Event& note = *first("note", id);
+      expect(std::exchange(last[{note.actor, noted.actor}], id) < id || !options_.is_gentle,
+             "one sender's tells keep their order", note);
+    });
+  }
+
+  void check_handlers() {
+    for (const Event* work : all("work")) {
+      const std::size_t began = count("began", work->id);
+      expect(began <= 1, "a request that is not idempotent begins at most once", *work);
+      check_outcome(*work, began);
+      expect(count("finished", work->id) == began || !options_.is_gentle,
+             "a handler that waits is not cut off", *work);
+    }
+    for (const Event* stumble : all("stumble")) {
+      const std::size_t began = count("began", stumble->id);
+      expect(began <= 1 || !options_.is_gentle, "an exception is no reason to repeat", *stumble);
+      expect(count("credited", stumble->id) == 0, "an exception undoes its handler", *stumble);
+      check_outcome(*stumble, began);
+    }
+  }
+
+  void check_started_names() {
+    for (const Event* on : all("on")) {
+      expect(count("shines", on->id) > 0, "a confirmed start holds", *on);
+    }
+    for (const Event* off : all("off")) {
+      expect(count("shines", off->id) == 0, "a confirmed stop holds", *off);
+    }
+    for (const Event* wind : all("wind")) {
+      expect(count("rang", wind->id) >= count("replied", wind->id) || !options_.is_gentle,
+             "an actor with a timer goes on after a drain", *wind);
+    }
+  }
+
+  void check_epochs() {
+    std::map<std::string, Id> newest;
+    std::map<std::pair<std::string, Id>, int> late;
+    for (const Event* acted : all("acted")) {
+      Id& epoch = newest[acted->actor];
+      epoch = std::max(epoch, acted->id);
+      expect(acted->id == epoch || ++late[{acted->actor, acted->id}] <= options_.late_handlers_max,
+             "only the holder acts", *acted);
+    }
+  }
+
+  void check_topic() {
+    std::map<std::pair<std::string, Id>, Id> last;
+    for (const Event* heard : all("heard")) {
+      expect(count_of(heard->actor, of("heard", heard->id)) == 1,
+             "a subscriber gets a message once", *heard);
+      const Id before = std::exchange(last[{heard->actor, heard->id >> 32U}], heard->id);
+      expect(before < heard->id || !options_.is_gentle, "a topic keeps a publisher's order",
+             *heard);
+    }
+    for (const Event* listens : all("listens")) {
+      if (options_.is_gentle && count_of(listens->actor, all("stayed")) > 0) {
+        check_subscriber(*listens);
+      }
+    }
+  }
+
+  void check_subscriber(const Event& listens) {
+    // A new subscriber that cannot reach the topic goes on without it, and is told so.
+    const auto is_own = [&](const Event* event) { return event->actor == listens.actor; };
+    const auto heard = std::ranges::find_if(all("heard"), is_own);
+    const auto missed = std::ranges::find_if(all("missed"), is_own);
+    const Event* since = &listens;
+    if (missed != all("missed").end() && (heard == all("heard").end() || *missed < *heard)) {
+      since = *missed;
+    }
+    for_each_id("publish", [&](const Event& publish, Id id) {
+      expect(&publish < since || !is_accepted(id) || count_of(listens.actor, of("heard", id)) == 1,
+             "a subscriber with room misses nothing", publish);
+    });
+  }
+
+  void expect(bool holds, const char* promise, const Event& about) {
+    if (!holds && broken_[promise].second++ == 0) {
+      std::ostringstream text;
+      text << "broken: " << promise << ": " << about;
+      broken_[promise].first = text.str();
+    }
+  }
+
+  void for_each_id(const char* what, const std::function<void(const Event&, Id)>& visit) {
+    for (const Event* event : all(what)) {
+      for (Id i = 0; i < event->count; ++i) {
+        visit(*event, event->id + i);
+      }
+    }
+  }
+
+  const Events& all(const char* what) { return by_kind_[what]; }
+  const Events& of(const char* what, Id id) { return by_id_[what][id]; }
+  std::size_t count(const char* what, Id id) { return of(what, id).size(); }
+  const Event* first(const char* what, Id id) {
+    return count(what, id) == 0 ? nullptr : of(what, id).front();
+  }
+  bool is_accepted(Id id) {
+    const Event* accepted = first("accepted", id);
+    return accepted != nullptr && accepted->count > 0;
+  }
+  static std::ptrdiff_t count_of(const std::string& actor, const Events& events) {
+    return std::ranges::count(events, actor, &Event::actor);
+  }
+
+  const AuditOptions options_;
+  // The events lie in one vector, so their addresses are in the order of time.
+  std::map<std::string, Events> by_kind_;
+  std::map<std::string, std::unordered_map<Id, Events>> by_id_;
+  std::map<std::string, std::pair<std::string, int>> broken_;
+};
+
+}  // namespace
+
+std::vector<std::string> audit(const std::vector<Event>& events, AuditOptions options) {
+  return Audit{events, options}.run();
+}
+
+}  // namespace troupe::all_features

@@ -1,0 +1,231 @@
+#include "cluster-tests/all-features/scenario.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <utility>
+
+#include "cluster-tests/all-features/application.hpp"
+#include "cluster-tests/all-features/audit.hpp"
+
+namespace troupe::all_features {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::array<const char*, Machines::count> nodes{"n1", "n2", "n3", "n4"};
+constexpr base::Duration load_time = 20s;
+/// Long enough for a takeover, a delivery's timeout and its longest back-off.
+constexpr base::Duration quiet_time = 35s;
+constexpr base::Duration step = 100ms;
+
+}  // namespace
+
+Scenario::Scenario(std::uint64_t seed, Machines& machines, History& history)
+    : machines_(machines),
+      history_(history),
+      random_(seed),
+      is_gentle_(seed % 2 == 0),
+      has_bursts_(seed % 16 < 2) {}
+
+std::vector<std::string> Scenario::run(int late_handlers_max) {
+  start_missing(3);
+  pass_until("listens", 3);
+  enter(Phase::load, 1s);
+  for (const base::Duration end = now_ + load_time; now_ < end; pass(up_to(2500ms))) {
+    is_gentle_ || random_.chance(0.5) ? add_gentle_fault() : add_harsh_fault();
+  }
+  enter(Phase::quiet, 0s);
+  if (!is_gentle_ && random_.chance(0.5)) {
+    kill_all();
+  }
+  end_faults();
+  pass(quiet_time);
+  if (!is_gentle_ && random_.chance(0.15)) {
+    probe_with_one_broken_link();
+  }
+  enter(Phase::read_receivers, 2s);
+  pass_until("read", receivers.size());
+  enter(Phase::read_senders, 1s);
+  pass_until("read", receivers.size() + senders.size());
+
+  const std::vector<Event> events = history_.events();
+  // Without the store, a drain may run out of time. It has to say so.
+  const bool has_told_loss = std::ranges::count(events, "lost", &Event::what) > 0;
+  auto problems = audit(events, {is_gentle_ && !has_told_loss, late_handlers_max});
+  if (is_gentle_ && has_told_loss && !was_store_away_) {
+    problems.emplace_back("broken: a drain of a healthy cluster loses nothing");
+  }
+  return problems;
+}
+
+void Scenario::add_gentle_fault() {
+  const std::vector<std::string> sound = sound_nodes();
+  const std::uint64_t choice = random_.below(16);
+  if (choice < 5 || sound.size() < 2) {
+    start_missing(1 + random_.below(2));
+    return;
+  }
+  const std::size_t at = random_.below(sound.size());
+  const std::string& node = sound[at];
+  if (choice < 11 && (sound.size() > 2 || !is_gentle_)) {
+    report("drain", node);
+    draining_.insert(node);
+    machines_.drain(node);
+  } else if (choice < 13) {
+    report("rebalance", node);
+    machines_.rebalance(node);
+  } else if (choice < 15) {
+    report("reset", node);
+    machines_.reset_connections(node, sound[(at + 1) % sound.size()]);
+  } else if (!std::exchange(is_store_away_, true)) {
+    report("store away");
+    was_store_away_ = true;
+    machines_.set_store_away(true);
+    mend_within(14s, [this] {
+      report("store back");
+      is_store_away_ = false;
+      machines_.set_store_away(false);
+    });
+  }
+}
+
+void Scenario::add_harsh_fault() {
+  const std::string node = nodes.at(random_.below(nodes.size()));
+  const std::uint64_t choice = random_.below(10);
+  if (choice < 3) {
+    kill(node);
+  } else if (choice < 4) {
+    kill_all();
+    start_missing(nodes.size());
+  } else if (choice < 7) {
+    cut_network();
+  } else if (machines_.is_running(node) && frozen_.insert(node).second) {
+    report("freeze", node);
+    machines_.set_frozen(node, true);
+    mend_within(10s, [this, node] {
+      if (frozen_.erase(node) > 0) {
+        report("thaw", node);
+        machines_.set_frozen(node, false);
+      }
+    });
+  }
+}
+
+/// Either into two sides, or each direction of each link by chance.
+void Scenario::cut_network() {
+  const std::uint64_t sides = random_.chance(0.5) ? random_.below(1U << nodes.size()) : 0;
+  for (std::size_t from = 0; from < nodes.size(); ++from) {
+    for (std::size_t to = 0; to < nodes.size(); ++to) {
+      const bool is_cut =
+          sides == 0 ? random_.chance(0.3) : ((sides >> from ^ sides >> to) & 1U) != 0;
+      if (from != to && is_cut) {
+        report(std::string{"cut to "} + nodes.at(to), nodes.at(from));
+        machines_.cut(nodes.at(from), nodes.at(to));
+      }
+    }
+  }
+  mend_within(10s, [this] {
+    report("heal");
+    machines_.heal();
+  });
+}
+
+void Scenario::kill(const std::string& node) {
+  if (machines_.is_running(node)) {
+    report("kill", node);
+    frozen_.erase(node);
+    machines_.kill(node);
+  }
+}
+
+void Scenario::kill_all() {
+  for (const char* node : nodes) {
+    kill(node);
+  }
+}
+
+void Scenario::end_faults() {
+  const auto is_running = [this](const std::string& node) { return machines_.is_running(node); };
+  const base::Duration end = now_ + 60s;
+  while (!mends_.empty() || std::ranges::any_of(draining_, is_running)) {
+    if (now_ > end) {
+      history_.add({"wrong", 0, 1, "-", "a drain does not end"});
+      break;
+    }
+    pass(step);
+  }
+  start_missing(nodes.size());
+}
+
+void Scenario::probe_with_one_broken_link() {
+  const std::size_t one = random_.below(nodes.size());
+  const std::size_t other = (one + 1 + random_.below(nodes.size() - 1)) % nodes.size();
+  report(std::string{"lasting cut to "} + nodes.at(other), nodes.at(one));
+  machines_.cut(nodes.at(one), nodes.at(other));
+  machines_.cut(nodes.at(other), nodes.at(one));
+  pass(30s);
+  enter(Phase::probe, 9s);
+  machines_.heal();
+  enter(Phase::quiet, 20s);
+}
+
+void Scenario::start_missing(std::size_t count) {
+  for (const char* node : nodes) {
+    if (count > 0 && !machines_.is_running(node)) {
+      --count;
+      draining_.erase(node);
+      report("start as client " + std::to_string(++processes_), node);
+      machines_.start(node, {processes_, has_bursts_});
+    }
+  }
+}
+
+void Scenario::enter(Phase phase, base::Duration time) {
+  report("phase " + std::to_string(static_cast<int>(phase)));
+  history_.set_phase(phase);
+  pass(time);
+}
+
+void Scenario::pass(base::Duration time) {
+  const base::Duration end = now_ + time;
+  while (!mends_.empty() && mends_.begin()->first <= end) {
+    const auto mend = mends_.extract(mends_.begin());
+    machines_.pass(mend.key() - std::exchange(now_, mend.key()));
+    mend.mapped()();
+  }
+  machines_.pass(end - std::exchange(now_, end));
+}
+
+void Scenario::pass_until(const std::string& what, std::size_t count) {
+  for (const base::Duration end = now_ + 30s; now_ < end; pass(5 * step)) {
+    if (std::cmp_greater_equal(std::ranges::count(history_.events(), what, &Event::what), count)) {
+      return;
+    }
+  }
+}
+
+void Scenario::mend_within(base::Duration time, std::function<void()> mend) {
+  mends_.emplace(now_ + up_to(time), std::move(mend));
+}
+
+void Scenario::report(const std::string& fault, const std::string& node) {
+  history_.add({"fault", now_ / 1ms, 1, node, fault});
+}
+
+std::vector<std::string> Scenario::sound_nodes() {
+  std::vector<std::string> sound;
+  for (const char* node : nodes) {
+    if (machines_.is_running(node) && !frozen_.contains(node) && !draining_.contains(node)) {
+      sound.emplace_back(node);
+    }
+  }
+  return sound;
+}
+
+base::Duration Scenario::up_to(base::Duration time) {
+  return base::Duration{random_.below(static_cast<std::uint64_t>(time.count()))};
+}
+
+}  // namespace troupe::all_features

@@ -1,0 +1,79 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/clock.hpp"
+#include "base/random.hpp"
+#include "cluster-tests/all-features/client.hpp"
+#include "cluster-tests/all-features/history.hpp"
+
+namespace troupe::all_features {
+
+/// The machines of a run, simulated or real. Only pass() waits.
+class Machines {
+ public:
+  static constexpr std::size_t count = 4;
+  using Node = const std::string&;
+
+  virtual ~Machines() = default;
+  virtual void pass(base::Duration time) = 0;
+  virtual void start(Node node, ClientOptions client) = 0;
+  [[nodiscard]] virtual bool is_running(Node node) = 0;
+  virtual void kill(Node node) = 0;
+  /// Adds "lost" to the history if the node reports a loss.
+  virtual void drain(Node node) = 0;
+  virtual void set_frozen(Node node, bool is_frozen) = 0;
+  virtual void cut(Node from, Node to) = 0;
+  virtual void heal() = 0;
+  virtual void reset_connections(Node one, Node other) = 0;
+  virtual void set_store_away(bool is_away) = 0;
+  virtual void rebalance(Node at) = 0;
+};
+
+/// One run: load under overlapping faults, a quiet time, and the audit. The seed chooses the
+/// faults. Even seeds have only gentle ones, under which nothing at all may be lost.
+class Scenario {
+ public:
+  Scenario(std::uint64_t seed, Machines& machines, History& history);
+
+  /// Returns the broken promises. See AuditOptions for the argument.
+  [[nodiscard]] std::vector<std::string> run(int late_handlers_max);
+
+ private:
+  void add_gentle_fault();
+  void add_harsh_fault();
+  void cut_network();
+  void kill(const std::string& node);
+  void kill_all();
+  void end_faults();
+  void probe_with_one_broken_link();
+  void start_missing(std::size_t count);
+  void enter(Phase phase, base::Duration time);
+  void pass(base::Duration time);
+  void pass_until(const std::string& what, std::size_t count);
+  void mend_within(base::Duration time, std::function<void()> mend);
+  void report(const std::string& fault, const std::string& node = "-");
+  [[nodiscard]] std::vector<std::string> sound_nodes();
+  [[nodiscard]] base::Duration up_to(base::Duration time);
+
+  Machines& machines_;
+  History& history_;
+  base::Random random_;
+  const bool is_gentle_;
+  const bool has_bursts_;
+  base::Duration now_{};
+  std::multimap<base::Duration, std::function<void()>> mends_;
+  std::set<std::string> frozen_;
+  std::set<std::string> draining_;
+  bool is_store_away_ = false;
+  bool was_store_away_ = false;
+  Id processes_ = 0;
+};
+
+}  // namespace troupe::all_features

@@ -1,0 +1,94 @@
+#include <gtest/gtest.h>
+
+#include <iostream>
+
+#include "cluster-tests/all-features/application.hpp"
+#include "cluster-tests/all-features/scenario.hpp"
+#include "cluster-tests/harness/seeds.hpp"
+#include "cluster-tests/harness/world.hpp"
+
+namespace troupe::all_features {
+namespace {
+
+class SimulatedMachines final : public Machines {
+ public:
+  SimulatedMachines(std::uint64_t seed, History& history)
+      : world(seed, options_of(seed)), history_(history) {
+    world.prepare = [&history](node::Node& node) { host_application(node, history); };
+    world.states().failing = world.states().losing_answers = seed % 3 == 0 ? 0.02 : 0;
+  }
+
+  void pass(base::Duration time) override { world.run_for(time); }
+  void start(Node node, ClientOptions client) override {
+    spawn_client(world.start(node), history_, client);
+  }
+  bool is_running(Node node) override { return world.is_running(node); }
+  void kill(Node node) override { world.crash(node); }
+  void drain(Node node) override {
+    world.node(node).leave([&history = history_](const node::control::DrainReply& reply) {
+      if (reply.lost > 0) {
+        history.add({"lost", reply.lost, 1, reply.node});
+      }
+    });
+    world.leave(node);
+  }
+  void set_frozen(Node node, bool is_frozen) override {
+    is_frozen ? world.freeze(node) : world.thaw(node);
+  }
+  void cut(Node from, Node to) override {
+    world.network().partition(world.address(from), world.address(to),
+                              transport::Direction::one_way);
+  }
+  void heal() override { world.network().heal(); }
+  void reset_connections(Node one, Node other) override {
+    world.network().break_connection(world.address(one), world.address(other));
+  }
+  void set_store_away(bool is_away) override {
+    world.states().is_away = is_away;
+    world.names().down_until =
+        is_away && world.random().chance(0.7) ? base::time_never : base::TimePoint{};
+  }
+  void rebalance(Node at) override {
+    using Rebalance = node::control::Rebalance;
+    const actors::ActorRef<actors::Protocol<Rebalance>> control{world.node(at).control()};
+    (void)world.follow(control.ask(Rebalance{}));
+  }
+
+  harness::World world;
+
+ private:
+  static harness::WorldOptions options_of(std::uint64_t seed) {
+    harness::WorldOptions options{.seeds = {"n1", "n2", "n3", "n4"}, .demo = false};
+    options.shares_store = true;
+    if (seed % 5 == 0) {
+      options.network.delay_max = std::chrono::milliseconds{20};
+    }
+    return options;
+  }
+
+  History& history_;
+};
+
+TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
+  const std::uint64_t offset = harness::from_environment("TROUPE_SEEDS_AFTER", 0);
+  for (const std::uint64_t number : harness::seeds(20 / harness::sanitizer_share)) {
+    const std::uint64_t seed = offset + number;
+    MemoryHistory history;
+    SimulatedMachines machines{seed, history};
+    std::vector<std::string> problems = Scenario{seed, machines, history}.run(0);
+    machines.world.check_ledgers();
+    problems.insert(problems.end(), machines.world.problems().begin(),
+                    machines.world.problems().end());
+    for (const std::string& problem : problems) {
+      ADD_FAILURE() << "TROUPE_SEED=" << seed << ": " << problem;
+    }
+    if (harness::from_environment("TROUPE_LOG", 0) != 0) {
+      for (const Event& event : history.events()) {
+        std::cout << event << '\n';
+      }
+    }
+  }
+}
+
+}  // namespace
+}  // namespace troupe::all_features
