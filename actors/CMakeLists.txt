@@ -7,7 +7,7 @@ troupe_module(actors
     cell/system_core.hpp cell/system_events.hpp cell/turn_clock.hpp
     cell/parts/actor_timers.hpp cell/parts/ask_rings.hpp cell/parts/by_actor.hpp
     cell/parts/deliveries.hpp cell/parts/family.hpp cell/parts/idle_timer.hpp
-    cell/parts/interceptor.hpp
+    cell/parts/backlog.hpp cell/parts/interceptor.hpp cell/parts/name_orders.hpp
     cell/parts/once_requests.hpp cell/parts/piped_replies.hpp cell/parts/stash.hpp
     cell/parts/state_keeper.hpp
     cell/parts/suspended_coroutines.hpp cell/parts/watchers.hpp
@@ -38,7 +38,7 @@ troupe_module(actors
     cell/inbox.cpp cell/lease.cpp cell/lifecycle.cpp cell/rest.cpp cell/stored_state.cpp
     cell/suspension.cpp cell/system_core.cpp
     cell/parts/actor_timers.cpp cell/parts/ask_rings.cpp cell/parts/deliveries.cpp
-    cell/parts/family.cpp
+    cell/parts/backlog.cpp cell/parts/family.cpp cell/parts/name_orders.cpp
     cell/parts/idle_timer.cpp cell/parts/interceptor.cpp cell/parts/once_requests.cpp
     cell/parts/piped_replies.cpp cell/parts/stash.cpp cell/parts/state_keeper.cpp
     cell/parts/watchers.cpp
@@ -76,7 +76,7 @@ troupe_module(actors
     scheduler/driving.test.cpp scheduler/thread_number.test.cpp scheduler/timers.test.cpp
     scheduler/worker_pool.test.cpp
     state/deliver.test.cpp state/once.test.cpp state/stored_actor.test.cpp
-    state/stored_coroutines.test.cpp
+    state/accepted_work.test.cpp state/stored_coroutines.test.cpp
     testing/testing.test.cpp
     ../store/testing/simulated_store.cpp ../store/testing/simulated_table.cpp
   LINKS troupe::base

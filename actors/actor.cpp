@@ -94,6 +94,15 @@ base::Outcome Actor::stash_any(Envelope message, ReplyRight asker) {
       {AskError::Kind::not_run, base::Outcome::mailbox_full, "the actor's stash is full"});
   return base::Outcome::mailbox_full;
 }
+void Actor::give_order(Names::Order order, const std::string& name) const {
+  Names& all = names();
+  if (StateKeeper* state = ActorCell::current_state()) {
+    state->orders().add(order, name);
+  } else {
+    order == Names::Order::start ? all.start_any(name) : all.stop(name);
+  }
+}
+
 void Actor::deliver_any(const AnyRef& to, const Envelope& message) {
   const ActorType& type = cell_->type();
   if (type.state == nullptr || type.undelivered == nullptr) {

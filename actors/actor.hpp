@@ -164,13 +164,17 @@ class Actor {
   [[nodiscard]] ActorRef<A> find(const std::string& name, const Key&... key) const {
     return names().find<A>(name, key...);
   }
-  /// Starts an actor that always runs, on some node that hosts the name.
+  /// Starts an actor that always runs, on some node that hosts the name. With TROUPE_STATE, this
+  /// and stop(name) are stored with the handler's changes, and hold once its reply has left.
   template <class A, class... Key>
   ActorRef<A> start(const std::string& name, const Key&... key) const {
-    return names().start<A>(name, key...);
+    const std::string full = Names::joined(name, key...);
+    const ActorRef<A> started{names().find_any(full)};
+    give_order(Names::Order::start, full);
+    return started;
   }
   /// Ends the actor of a name, wherever it runs.
-  void stop(const std::string& name) const { names().stop(name); }
+  void stop(const std::string& name) const { give_order(Names::Order::stop, name); }
   /// Sends a message to all actors that have subscribed to the topic; see Names::publish().
   template <base::Message M>
   [[nodiscard]] base::Outcome publish(const std::string& topic, M message) const {
@@ -224,8 +228,9 @@ class Actor {
   ///   `void on(const Undelivered&)` is called. Without that handler, this function throws.
   /// - Both actors need TROUPE_STATE and, to outlive their nodes, a name. The reference must be one
   ///   from find().
-  /// - At most 10,000 messages of an actor wait, of at most 64 KiB each. One more throws
-  ///   std::length_error.
+  /// - A Refusal undoes what the receiver's handler has changed and sent.
+  /// - While 10,000 messages of this actor wait, so does its mailbox.
+  /// - A message may take 64 KiB. A larger one throws std::length_error.
   template <class T, base::Message M>
   void deliver(const ActorRef<T>& to, M message) {
     if constexpr (!ProtocolOf<T>::template contains<M>) {
@@ -328,6 +333,7 @@ class Actor {
   }
   TimerId add_timer(base::Duration delay, MessageMaker maker);
   TimerId add_repeated_timer(base::Duration interval, MessageMaker maker);
+  void give_order(Names::Order order, const std::string& name) const;
   void deliver_any(const AnyRef& to, const Envelope& message);
   void subscribe_any(const std::string& topic, const MessageType& message);
   void pipe_any(OpenAsk& ask, std::function<void(Envelope&&)> handler);

@@ -134,6 +134,8 @@ class Names {
   }
 
  private:
+  friend class Actor;
+
   template <class... Key>
   static std::string joined(std::string name, const Key&... key) {
     ((name += '/', name += text_of(key)), ...);

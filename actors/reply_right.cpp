@@ -10,6 +10,19 @@
 
 namespace troupe::actors {
 
+namespace {
+
+base::ActorId asking_actor(ReplyAddress to) {
+  if (!to || !to.sink->exists()) {
+    return {};
+  }
+  const PendingRequests& requests = to.sink->system().requests();
+  const CallLink* link = to.sink == &requests ? requests.link_of(to.request) : nullptr;
+  return link == nullptr ? base::ActorId{} : link->caller().actor;
+}
+
+}  // namespace
+
 bool is_answer(const Envelope& reply) {
   return reply->kind == BlockKind::reply ||
          (reply->kind == BlockKind::failure &&
@@ -41,24 +54,20 @@ ReplyRight::~ReplyRight() {
         "the actor let go of the request without an answer"});
 }
 
-bool ReplyRight::is_given_up() const {
-  if (!to_) {
+bool is_given_up(ReplyAddress asker) {
+  if (!asker) {
     return false;
   }
-  if (!to_.sink->exists()) {
+  if (!asker.sink->exists() || asker.sink->prospect(asker.request) != base::Outcome::accepted) {
     return true;
   }
-  const PendingRequests& requests = to_.sink->system().requests();
-  return to_.sink == &requests && !requests.is_open(to_.request);
+  const base::ActorId actor = asking_actor(asker);
+  MessageSink* const cell = actor ? asker.sink->system().sink_of(actor) : nullptr;
+  return cell != nullptr && cell->prospect(actor) != base::Outcome::accepted;
 }
 
 base::ActorId ReplyRight::asker() const {
-  if (!to_ || !to_.sink->exists()) {
-    return {};
-  }
-  const PendingRequests& requests = to_.sink->system().requests();
-  const CallLink* link = to_.sink == &requests ? requests.link_of(to_.request) : nullptr;
-  return link == nullptr ? base::ActorId{} : link->caller().actor;
+  return asking_actor(to_);
 }
 
 void ReplyRight::fail(AskError error) {

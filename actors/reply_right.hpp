@@ -17,6 +17,9 @@ namespace troupe::actors {
 /// Whether the receiver has handled the request: a reply or a refusal.
 [[nodiscard]] bool is_answer(const Envelope& reply);
 
+/// Whether the asker cancelled the request or has ended. Another node tells that within a second.
+[[nodiscard]] bool is_given_up(ReplyAddress asker);
+
 /// The right to answer one request, once. Move-only; may be used from any thread. If it is
 /// destroyed unused, the asker gets may_have_run.
 class ReplyRight {
@@ -42,8 +45,8 @@ class ReplyRight {
   void move_into(MessageBlock& message);
   /// Moves the right into the message and sends it.
   [[nodiscard]] base::Outcome forward(const AnyRef& to, Envelope message);
-  /// Whether the asker cancelled the request or has ended. Always false for askers on other nodes.
-  [[nodiscard]] bool is_given_up() const;
+  /// Whether the asker cancelled the request or has ended.
+  [[nodiscard]] bool is_given_up() const { return actors::is_given_up(to_); }
   /// The actor that asked. 0 if no actor did, or one of another node.
   [[nodiscard]] base::ActorId asker() const;
 

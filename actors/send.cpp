@@ -192,7 +192,8 @@ bool Send::await_suspend(std::coroutine_handle<> sender) {
   if (state != nullptr && waiting_ && waiting_->to_ != nullptr && waiting_->to_->exists() &&
       waiting_->to_ != &state->cell()) {
     waiting_->begin(sender);
-    state->call_when_stored([waiting = waiting_] { waiting->leave(); });
+    state->call_when_stored([waiting = waiting_] { waiting->leave(); },
+                            {*waiting_->to_, waiting_->target_});
     return true;
   }
   if (is_done_at_once()) {

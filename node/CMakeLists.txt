@@ -15,7 +15,7 @@ troupe_module(node
     routing/peer/known_types.hpp
     routing/name_index.hpp
     routing/name_sink.hpp routing/peer/open_asks.hpp routing/options_codec.hpp
-    routing/peer/peer_replies.hpp
+    routing/peer/given_up_requests.hpp routing/peer/peer_replies.hpp
     routing/permissions.hpp
     routing/peer/peer_watches.hpp routing/remote_sink.hpp routing/peer/room_waits.hpp
     routing/router.hpp

@@ -97,6 +97,11 @@ bool ActorCell::has_lease() {
   return ruling != Lease::Ruling::pause;
 }
 
+/// Asked before each handler: the process may have stood still during the last one.
+inline bool ActorCell::has_lease_run_out() const {
+  return lease_life_ != 0 && !system().lease().is_valid(lease_life_);
+}
+
 Runnable::After ActorCell::run(Turn turn) {
   if (lease_life_ != 0 && !has_lease()) [[unlikely]] {
     return After::idle;
@@ -126,7 +131,7 @@ Runnable::After ActorCell::run(Turn turn) {
       }
       continue;
     }
-    if (handled >= turn.messages_max || time.is_over()) {
+    if (handled >= turn.messages_max || time.is_over() || has_lease_run_out()) {
       if (handled >= turn.messages_max) {
         let_first_sender_in();
       } else {
@@ -163,7 +168,7 @@ Runnable::After ActorCell::run(Turn turn) {
 std::uint32_t ActorCell::drain_control(std::uint32_t count_max, TurnClock& time) {
   std::uint32_t done = 0;
   while (done < count_max && has_control()) {
-    if (time.is_over()) {
+    if (time.is_over() || has_lease_run_out()) {
       return count_max;
     }
     handle_control(take_control());
@@ -182,10 +187,15 @@ bool ActorCell::is_held_up() const {
 
 std::function<void()> ActorCell::hold_messages() {
   ++parts().holds;
-  return [this, actor = id(), object = object_number()] {
-    push_control(control_envelope(Control::stored, actor, Call{[this, object] {
-                                    parts_->holds -= parts_->object == object ? 1 : 0;
-                                  }}));
+  return in_turn(
+      [this, object = object_number()] { parts_->holds -= parts_->object == object ? 1 : 0; });
+}
+
+std::function<void()> ActorCell::in_turn(std::function<void()> function) {
+  return [this, actor = id(), function = std::move(function)] {
+    if (exists()) {
+      push_control(control_envelope(Control::stored, actor, Call{function}));
+    }
   };
 }
 
@@ -223,13 +233,20 @@ void ActorCell::handle_message(MessageInHand& message) {
   after_user_code();
 }
 
-/// Whether piped replies or unstashed messages come before the mailbox.
+/// Whether urgent deliveries, piped replies or unstashed messages come before the mailbox.
 bool ActorCell::has_put_aside() const {
   return parts_ && ((parts_->piped_replies && parts_->piped_replies->has_next()) ||
-                    (parts_->stash && parts_->stash->has_next()));
+                    (parts_->stash && parts_->stash->has_next()) ||
+                    (parts_->state && parts_->state->has_urgent()));
 }
 
 void ActorCell::handle_put_aside() {
+  if (parts_->state && parts_->state->has_urgent()) {
+    MessageInHand message{parts_->state->take_urgent()};
+    system().count_sent();
+    handle_message(message);
+    return;
+  }
   if (parts_->piped_replies && parts_->piped_replies->has_next()) {
     guarded([this] { parts_->piped_replies->call_next(); });
     after_user_code();
@@ -306,11 +323,12 @@ void ActorCell::note_exception() {
     parts().crash_text = detail::text_of_exception();
   }
   crashed_ = true;
-  const std::string why = "the actor crashed: " + parts_->crash_text;
+  const AskError error = AskError::of_exception(AskError::Kind::may_have_run,
+                                                "the actor crashed: " + parts_->crash_text);
   if (parts_->state) {
-    parts_->state->undo(why);
+    parts_->state->undo(error);
   }
-  take_reply_right().fail({AskError::Kind::may_have_run, base::Outcome::stopped, why});
+  take_reply_right().fail(error);
 }
 
 void ActorCell::resume(std::uint64_t token) {

@@ -137,6 +137,9 @@ class ActorCell final : public Inbox {
   /// Calls the function in the actor's turn, unless the actor has ended or restarts by then.
   Timers::Id call_later(base::Duration delay, std::function<void()> function);
 
+  /// Returns a function for any thread, which has `function` called in this actor's turn: also
+  /// while it restarts or stops, but not after its end. `function` must not run user code.
+  [[nodiscard]] std::function<void()> in_turn(std::function<void()> function);
   [[nodiscard]] base::Random& random();
   /// 1 for the actor's first object. Each restart makes another one.
   [[nodiscard]] std::uint64_t object_number();
@@ -158,6 +161,8 @@ class ActorCell final : public Inbox {
   /// Begins a request with `once`, or a message of deliver(). Returns false if it was begun before:
   /// its handler must not run, and its asker gets the first answer.
   [[nodiscard]] bool begin_once(const RequestKey& key);
+  /// An UrgentDelivery has passed the mailbox.
+  void take_urgent(Envelope message);
   /// The store has answered: makes the actor's object, unless the actor was stopped before.
   void state_loaded(const base::Result<base::StateStore::State>& stored);
   /// The store has answered again, and the actor may have waited for that to end.
@@ -181,6 +186,7 @@ class ActorCell final : public Inbox {
 
   // actor_cell.cpp: the turn
   [[nodiscard]] bool has_lease();
+  [[nodiscard]] bool has_lease_run_out() const;
   std::uint32_t drain_control(std::uint32_t count_max, TurnClock& time);
   /// A vacant cell makes dead letters of them.
   [[nodiscard]] bool takes_messages() const {

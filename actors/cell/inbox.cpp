@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/cell/actor_cell.hpp"
 #include "actors/cell/control.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/system_events.hpp"
@@ -17,6 +18,8 @@ namespace {
 
 /// Waiting senders are let in once half of the mailbox, or so much of a large one, is free.
 constexpr std::uint32_t room_max = 4'096;
+
+constexpr std::uint32_t urgent_type = message_type<UrgentDelivery>.id;
 
 /// `answer` is that to a request with `once`. OnceRequests::open() has given the request's number.
 Envelope as_control(Envelope answer, std::uint32_t index) {
@@ -126,7 +129,28 @@ base::Outcome Inbox::deliver(Envelope&& envelope) {
   if (envelope->wants_receipt) [[unlikely]] {
     return deliver_with_receipt(std::move(envelope));
   }
+  if (envelope->type_id == urgent_type) [[unlikely]] {
+    return pass_mailbox(std::move(envelope));
+  }
   return takes == Takes::plain ? push(std::move(envelope)) : intake().deliver(std::move(envelope));
+}
+
+/// Compares the generation only, because `target` may be a request with `once`.
+base::Outcome Inbox::prospect(base::ActorId target) {
+  return target.value >> 32U == id().value >> 32U ? base::Outcome::accepted : base::Outcome::stopped;
+}
+
+[[gnu::noinline]] base::Outcome Inbox::pass_mailbox(Envelope&& urgent) {
+  const auto held = std::make_shared<Envelope>(std::move(urgent));
+  push_control(control_envelope(
+      Control::stored, (*held)->target,
+      Call{[cell = local_cell(), held] { cell->take_urgent(std::move(*held)); }}));
+  return base::Outcome::accepted;
+}
+
+void Inbox::give_places(std::uint32_t places) {
+  // The actor may have ended, and takes_ does not tell any more whose places these are.
+  mailbox_.release(places - intake().lane().release(places));
 }
 
 base::Outcome Inbox::push(Envelope&& envelope) {
@@ -156,6 +180,10 @@ base::Outcome Inbox::deliver_reserved(Envelope&& envelope, Reservation& reservat
   if (envelope->target.value != id_.load(std::memory_order_seq_cst) || counted.is_late())
       [[unlikely]] {
     return base::Outcome::stopped;
+  }
+  if (envelope->type_id == urgent_type) [[unlikely]] {
+    give_places(reservation.take(base::places_for(envelope->body().size())));
+    return deliver(std::move(envelope));
   }
   if (envelope->reply() && reservation.places() == 0) {
     return deliver(std::move(envelope));  // the asker learns if there is no room
@@ -350,10 +378,7 @@ class Inbox::OwnIntake final : public Intake {
     places = taken;
     return base::Outcome::accepted;
   }
-  void give_places(std::uint32_t places) override {
-    // The actor may have ended, and takes_ does not tell any more whose places these are.
-    inbox_.mailbox_.release(places - lane().release(places));
-  }
+  void give_places(std::uint32_t places) override { inbox_.give_places(places); }
   [[nodiscard]] bool is_half_full() const override {
     return inbox_.queued() >= (inbox_.queued_max() + 1) / 2;
   }

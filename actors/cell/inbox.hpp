@@ -32,6 +32,7 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   ~Inbox() override;
 
   base::Outcome deliver(Envelope&& envelope) final;
+  [[nodiscard]] base::Outcome prospect(base::ActorId target) final;
   void push_control(Envelope control);
 
   // For senders on other nodes, which have to know beforehand that there is room.
@@ -145,6 +146,8 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   static constexpr std::uint64_t vacant_bit = std::uint64_t{1} << 63U;
 
   void await_senders() const;
+  base::Outcome pass_mailbox(Envelope&& urgent);
+  void give_places(std::uint32_t places);
   base::Outcome admit(Envelope&& envelope);
   base::Outcome push_reserved(Envelope&& envelope, Reservation& reservation);
   base::Outcome push(Envelope&& envelope);

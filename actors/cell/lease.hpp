@@ -34,6 +34,8 @@ class Lease {
 
   /// A number for the actors that are spawned now. Never 0.
   [[nodiscard]] std::uint8_t life() const { return life_.load(std::memory_order_acquire); }
+  /// Whether rule() would say `act`. Cheaper.
+  [[nodiscard]] bool is_valid(std::uint8_t life) const;
   /// Whether an actor of that life may begin a turn. `pause`: the caller returns at once, and the
   /// lease schedules the actor later.
   [[nodiscard]] Ruling rule(std::uint8_t life, Runnable& actor, Scheduler& scheduler);

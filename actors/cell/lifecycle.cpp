@@ -288,6 +288,9 @@ void ActorCell::finish_stop() {
     end_object(exit_reason());
     destroy_object();
   }
+  if (type().state != nullptr) {
+    parts_->state->hurry();
+  }
   const bool is_killed = exit_reason() == ExitReason::killed;
   if (type().state != nullptr && !is_killed && !parts_->state->is_stored()) {
     return;  // called again when the store has answered

@@ -10,6 +10,22 @@
 
 namespace troupe::actors {
 
+namespace {
+
+constexpr const char* receiver_lacks_state =
+    "only actors with TROUPE_STATE get messages of deliver()";
+
+base::Result<StoredDelivery> delivery_in(MessageBlock& message) {
+  if (message.type == &message_type<StoredDelivery>) {
+    return message.as<StoredDelivery>();
+  }
+  base::Bytes encoded;
+  encode_body(message, encoded, true);
+  return base::from_wire<StoredDelivery>(encoded);
+}
+
+}  // namespace
+
 bool detail::Saved::await_suspend(std::coroutine_handle<> waiting) {
   const Suspension suspension = Suspension::of_current_actor(waiting);
   if (StateKeeper* state = ActorCell::current_state()) {
@@ -34,10 +50,14 @@ bool ActorCell::begin_once(const RequestKey& key) {
   if (key.text.empty() || is_out_of_stash) {
     return true;
   }
+  const bool is_delivered =
+      key.number != 0 || (asker_->to.sink == this && once.is_delivered(asker_->to.request));
   if (Envelope answer = once.answer_to(key)) {
+    if (is_asked()) {
+      once.keep_answer_until(key, asker_->deadline);
+    }
     reply(std::move(answer));
-  } else if (const base::ActorId request =
-                 once.open(key, take_reply_right(), id(), system().clock().now())) {
+  } else if (const base::ActorId request = once.open(key, take_reply_right(), id(), is_delivered)) {
     asker_->to = {this, request};
     return true;
   }
@@ -51,13 +71,10 @@ bool ActorCell::take_delivery(MessageInHand& message) {
     return false;
   }
   if (type().state == nullptr) {
-    make_dead_letter(message, base::Outcome::refused,
-                     "only actors with TROUPE_STATE get messages of deliver()");
+    make_dead_letter(message, base::Outcome::refused, receiver_lacks_state);
     return true;
   }
-  base::Bytes encoded;
-  encode_body(*message, encoded, true);
-  const auto delivery = base::from_wire<StoredDelivery>(encoded);
+  const auto delivery = delivery_in(*message);
   if (!delivery.ok()) {
     make_dead_letter(message, base::Outcome::undecodable, delivery.error().context);
     return true;
@@ -65,8 +82,19 @@ bool ActorCell::take_delivery(MessageInHand& message) {
   Asker asker{message->reply(), message->by_name, message->deadline, message->sender};
   asker_ = &asker;
   guarded([&] {
+    OnceRequests& once = parts_->state->once();
+    once.forget_refusals_before(*delivery);
+    if (once.is_early(*delivery)) {
+      take_reply_right().fail({AskError::Kind::not_run, base::Outcome::mailbox_full,
+                               "an earlier delivery has no answer yet"});
+      skip_state_comparison();
+      return;
+    }
     if (!begin_once(delivery->key)) {
       return;
+    }
+    if (delivery->is_recalled) {
+      throw Refusal{"an operator has recalled it"};
     }
     const Envelope content =
         Envelope::encoded(BlockKind::message, delivery->type_id, delivery->shape, delivery->body);
@@ -82,6 +110,16 @@ bool ActorCell::take_delivery(MessageInHand& message) {
   message.drop();
   system().count_delivered();
   return true;
+}
+
+void ActorCell::take_urgent(Envelope message) {
+  if (type().state != nullptr) {
+    parts_->state->add_urgent(std::move(message));
+    return;
+  }
+  system().count_sent();
+  system().dead_letter(std::move(message),
+                       {AskError::Kind::not_run, base::Outcome::refused, receiver_lacks_state});
 }
 
 void ActorCell::state_loaded(const base::Result<base::StateStore::State>& stored) {

@@ -47,6 +47,13 @@ class MessageSink {
   /// who tells the sender. Never blocks.
   [[nodiscard]] virtual base::Outcome deliver(Envelope&& envelope) = 0;
 
+  /// How each message to this actor would end, or a reply to this request, if that is known without
+  /// sending one. Otherwise `accepted`.
+  [[nodiscard]] virtual base::Outcome prospect(base::ActorId target) {
+    (void)target;
+    return base::Outcome::accepted;
+  }
+
   /// Whether deliver_value() may succeed.
   [[nodiscard]] bool takes_values() const { return (system_ & 1U) != 0; }
   /// Encodes a message for another node, without an envelope. Returns false if it could not leave

@@ -29,6 +29,7 @@ struct MessageType {
   /// may_repeat() of the value. Null if it is always false.
   bool (*may_repeat)(const void* value) = nullptr;
   void (*move)(void* to, void* from) = nullptr;
+  bool has_once = false;
 };
 
 namespace detail {
@@ -88,7 +89,8 @@ inline constexpr MessageType message_type{
     detail::copier<T>(),
     sizeof(T),
     detail::repeater<T>(),
-    [](void* to, void* from) { new (to) T(std::move(*static_cast<T*>(from))); }};
+    [](void* to, void* from) { new (to) T(std::move(*static_cast<T*>(from))); },
+    HandledOnce<T>};
 
 /// The type of a value that never leaves the process.
 template <class T>

@@ -3,6 +3,8 @@
 #include <string>
 #include <type_traits>
 
+#include "base/clock.hpp"
+
 namespace troupe::actors {
 
 /// Whether a message has the same effect if it is handled twice. A message type declares it with
@@ -34,7 +36,8 @@ inline constexpr bool is_idempotent = [] {
 ///
 /// - The actor needs TROUPE_STATE. The answer is stored in one step with the fields, and outlives
 ///   the actor's node as they do.
-/// - An actor knows its last 1,000 answers, of at most 64 KiB each.
+/// - An actor knows its last 1,000 answers, and each one until the deadline of its request, for at
+///   most an hour. An answer may take 64 KiB.
 /// - A refusal is an answer. After any other error the handler runs again.
 /// - A coroutine, or a handler that answers later, begins anew if its node dies before the answer.
 /// - An empty id, or 0, is none: the message is handled each time.
@@ -42,6 +45,9 @@ template <class M>
 concept HandledOnce = requires(const M& message) {
   message.*M::once;
 };
+
+/// Troupe repeats a request with `once` for at most this time, because its answer is kept as long.
+inline constexpr base::Duration once_repeat_time_max = std::chrono::hours{1};
 
 /// Identifies a request among all those with `once`. Empty if the message has no id.
 template <class M>

@@ -220,7 +220,7 @@ bool PoolActor::route_now(const Job& job) {
     job->refuse(system().core(), base::Outcome::expired, "its deadline passed in the pool");
     return true;
   }
-  if (job->asker.is_given_up()) {
+  if (!setup_->is_crew && job->asker.is_given_up()) {
     job->refuse(system().core(), base::Outcome::cancelled,
                 "its asker gave it up while it waited in the pool");
     return true;

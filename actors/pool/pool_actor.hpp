@@ -23,6 +23,8 @@ struct PoolSetup {
   Routing routing = Routing::on_demand;
   /// How many messages wait here before the mailbox is left alone.
   std::uint32_t waiting_max = 1;
+  /// Its asker is another pool, whose jobs it finishes also after that pool has ended.
+  bool is_crew = false;
   std::shared_ptr<PoolDesk> desk = std::make_shared<PoolDesk>();
 };
 

@@ -58,6 +58,10 @@ class PendingRequests final : public MessageSink {
   base::Outcome deliver(Envelope&& reply) override;
   [[nodiscard]] ActorAddress address_of(base::ActorId request) const override;
 
+  [[nodiscard]] base::Outcome prospect(base::ActorId request) override {
+    return is_open(request) ? base::Outcome::accepted : base::Outcome::cancelled;
+  }
+
   /// Whether the request still waits for its reply. Lock-free.
   [[nodiscard]] bool is_open(base::ActorId request) const;
   /// Null if the request is not open.

@@ -30,8 +30,8 @@ AfterExit after_exit(const ActivationEnd& end) {
   if (end.origin == Origin::start) {
     // After stop(name) the origin is `start` only if the name was started once more.
     after.next = AfterExit::Next::after_pause;
-    after.pause = std::max(
-        end.cause == Cause::failed ? AfterExit::pause_max : AfterExit::pause_min, after.back_off);
+    after.pause = std::max(end.cause == Cause::failed ? AfterExit::pause_max : AfterExit::pause_min,
+                           after.back_off);
   } else if (end.due_in) {
     // The long pause after stop(name) leaves time to erase the state.
     after.next = AfterExit::Next::after_pause;

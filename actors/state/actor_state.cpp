@@ -13,6 +13,7 @@ void ActorState::load(base::StateStore::State stored) {
 }
 
 void ActorState::restore(Actor& actor, const void* context) {
+  is_unchanged_ = false;
   unknown_.clear();
   unknown_count_ = 0;
   if (!good_.empty()) {
@@ -41,6 +42,14 @@ void ActorState::restore(Actor& actor, const void* context) {
   }
   good_.clear();
   encode(actor, good_);
+}
+
+void ActorState::roll_back(Actor& actor, const void* context) {
+  next_.clear();
+  encode(actor, next_);
+  if (next_ != good_) {
+    restore(actor, context);
+  }
 }
 
 void ActorState::encode(const Actor& actor, base::Bytes& out) const {

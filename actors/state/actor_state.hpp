@@ -45,6 +45,8 @@ class ActorState {
   /// Gives the last good values to a new object. Throws std::runtime_error if a field does not fit.
   /// `context` resolves references to actors.
   void restore(Actor& actor, const void* context);
+  /// Gives them to the present object again.
+  void roll_back(Actor& actor, const void* context);
   /// Compares the fields with their last good values. If they differ, they become the next version.
   /// Throws std::length_error if they take more than bytes_max.
   [[nodiscard]] bool note_changes(const Actor& actor);
@@ -61,6 +63,11 @@ class ActorState {
   void settle();
   /// The store has this version.
   void note_stored(std::uint64_t version) { stored_ = std::max(stored_, version); }
+  [[nodiscard]] std::uint64_t stored_version() const { return stored_; }
+  /// The version for which the next output waits.
+  [[nodiscard]] std::uint64_t next_output_version() const {
+    return held_.empty() ? version_ : held_.front().version;
+  }
   /// Takes what may leave next.
   [[nodiscard]] std::optional<Output> take_stored();
   /// Takes what the running handler has sent.

@@ -13,6 +13,15 @@
 
 namespace troupe::actors {
 
+/// Orders the messages that one sender gives to Actor::deliver().
+struct DeliverySerial {
+  std::uint64_t epoch = 0;
+  std::uint64_t number = 0;
+
+  auto operator<=>(const DeliverySerial&) const = default;
+  TROUPE_MESSAGE(DeliverySerial, epoch, number)
+};
+
 /// Identifies a request among all that an actor must not handle twice.
 struct RequestKey {
   /// Of a request with `once`: what once_key() returns. Of a message of Actor::deliver(): its
@@ -20,6 +29,7 @@ struct RequestKey {
   std::string text;
   std::uint64_t epoch = 0;   ///< of the sender when it called deliver()
   std::uint64_t number = 0;  ///< grows with each message of this epoch, from 1; 0 for `once`
+  [[nodiscard]] DeliverySerial serial() const { return {epoch, number}; }
   auto operator<=>(const RequestKey&) const = default;
   TROUPE_MESSAGE(RequestKey, text, epoch, number)
 };
@@ -30,7 +40,20 @@ struct StoredDelivery {
   std::uint32_t type_id = 0;
   std::uint32_t shape = 0;
   base::Bytes body{};
-  TROUPE_MESSAGE(StoredDelivery, key, type_id, shape, body)
+  /// The receiver must have answered this one before. Zero if the sender waits for no earlier one.
+  DeliverySerial previous{};
+  /// The sender has stored all refusals before this one, so the receiver may forget them.
+  DeliverySerial first{};
+  /// The receiver refuses it, unless it has handled it.
+  bool is_recalled = false;
+  TROUPE_MESSAGE(StoredDelivery, key, type_id, shape, body, previous, first, is_recalled)
+};
+
+/// A delivery that passes the receiver's mailbox, because two full outboxes may wait for each other.
+struct UrgentDelivery {
+  StoredDelivery delivery;
+  std::uint64_t outbox = 0;  ///< how many messages the sender's has
+  TROUPE_MESSAGE(UrgentDelivery, delivery, outbox)
 };
 
 /// The notice that a message of Actor::deliver() will never arrive, and has changed nothing:

@@ -33,6 +33,7 @@ enum class RecordKind : std::uint8_t {
   cluster = 13,     ///< nothing; body
   offer = 14,       ///< Request; body. A receipt is wanted instead of a reply.
   receipt = 15,     ///< number of the request; body
+  given_up = 17,    ///< number of a request whose asker no longer waits
 };
 
 /// Kinds from here on begin with the number of a request. A node that does not know them answers

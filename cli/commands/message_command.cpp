@@ -3,6 +3,7 @@
 #include <istream>
 #include <sstream>
 
+#include "actors/message/repeatable.hpp"
 #include "base/text/suggest.hpp"
 #include "base/wire/message.hpp"
 #include "cli/commands/commands.hpp"
@@ -119,11 +120,15 @@ bool may_repeat(const control::MessageRow& message, base::ByteView body) {
 /// Sends a request. If its node was lost, sends it again until its time is over, as nodes do for
 /// their actors.
 base::Result<Answer> ask(const Receiver& receiver, Request request, Context& context) {
-  const base::TimePoint end = context.clock.now() + request.timeout;
+  const base::TimePoint end =
+      context.clock.now() +
+      (receiver.message.once.empty() ? request.timeout
+                                     : std::min(request.timeout, actors::once_repeat_time_max));
   auto answer = context.cluster.request(request);
   while (answer.ok()) {
     const auto* failure = std::get_if<Failure>(&*answer);
     const bool is_lost = failure != nullptr && failure->kind == FailureKind::may_have_run &&
+                         failure->code != base::Errc::internal &&  // an exception is an answer
                          (failure->outcome == base::Outcome::node_lost ||
                           failure->outcome == base::Outcome::stopped);
     request.timeout = end - context.clock.now() - repeat_pause;
@@ -135,6 +140,11 @@ base::Result<Answer> ask(const Receiver& receiver, Request request, Context& con
     auto next = context.cluster.request(request);
     if (!next.ok()) {
       break;  // the first answer says what is known
+    }
+    if (auto* again = std::get_if<Failure>(&*next);
+        again != nullptr && again->kind == FailureKind::not_run) {
+      again->kind = FailureKind::may_have_run;
+      again->text += "; it was repeated after: " + failure->text.substr(0, failure->text.find(';'));
     }
     answer = std::move(next);
   }

@@ -76,13 +76,17 @@ void JobQueue::serve(const control::Work& work, const actors::AnyRef& worker, An
     Waiting next = std::move(waiting_.front());
     waiting_.pop_front();
     next.release_mailbox();
-    if (next.message->deadline >= now()) {
+    const bool is_late = next.message->deadline < now();
+    if (!is_late && !actors::is_given_up(next.message->reply())) {
       begin(std::move(next), worker, answer);
       return;
     }
     system().core().count_sent();  // again: it was counted as delivered
-    system().core().dead_letter(std::move(next.message), {AskError::Kind::not_run, Outcome::expired,
-                                                          "no worker took it in time"});
+    system().core().dead_letter(
+        std::move(next.message),
+        is_late ? AskError{AskError::Kind::not_run, Outcome::expired, "no worker took it in time"}
+                : AskError{AskError::Kind::not_run, Outcome::cancelled,
+                           "its asker gave it up while it waited for a worker"});
   }
   idle_.push_back({worker, std::move(answer)});
 }
@@ -141,7 +145,8 @@ void JobQueue::lose(Begun&& job) {
   base::log(base::LogLevel::warn, "node", "a worker of '{}' ended while it handled a message",
             name());
   job.asker.fail({AskError::Kind::may_have_run, Outcome::node_lost,
-                  "the worker ended before it had answered"});
+                  "the worker ended before it had answered",
+                  job.attempts < attempts_max ? base::Errc::refused : base::Errc::internal});
 }
 
 }  // namespace troupe::node

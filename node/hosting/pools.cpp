@@ -75,6 +75,7 @@ base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {
       *kind->type, actors::MakerPtr{new actors::detail::FunctionMaker{std::move(factory).value()}},
       options));
   setup->workers = entry.crew.workers;
+  setup->is_crew = true;
   entry.desk = setup->desk;
   const auto crew = system_.spawn_any(
       actors::detail::pool_type(*kind->type),

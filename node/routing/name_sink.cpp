@@ -137,6 +137,21 @@ actors::MessageSink::Reached NameSink::reached(base::ActorId) {
   return to ? Reached{to.sink(), to.id()} : Reached{};
 }
 
+/// A name that rests may be started before the message leaves.
+Outcome NameSink::prospect(base::ActorId) {
+  if (direct_.load(std::memory_order_acquire) != 0) {
+    return Outcome::accepted;
+  }
+  {
+    base::MutexLock lock{mutex()};
+    if (holder() || is_expected_) {
+      return Outcome::accepted;
+    }
+  }
+  const Outcome start = check_start();
+  return start == Outcome::stopped ? Outcome::accepted : start;
+}
+
 void NameSink::ask_for_reached(std::function<void(Reached)> found) {
   directory_.starter_->locate(std::string{name()}, std::move(found));
 }

@@ -59,6 +59,7 @@ class NameSink final : public actors::MessageSink {
   /// holder before all later ones.
   [[nodiscard]] base::Outcome deliver_left(actors::Envelope&& envelope);
   [[nodiscard]] actors::ActorAddress address_of(base::ActorId actor) const override;
+  [[nodiscard]] base::Outcome prospect(base::ActorId actor) override;
   [[nodiscard]] Reached reached(base::ActorId actor) override;
   void ask_for_reached(std::function<void(Reached)> found) override;
   bool call_when_room(base::ActorId actor, std::function<bool()> retry) override;

@@ -29,6 +29,8 @@ using transport::Lane;
 constexpr base::Duration relay_timeout = std::chrono::seconds{60};
 /// The pause before an ask is sent again that another node could not pass on.
 constexpr base::Duration repeat_pause = std::chrono::milliseconds{100};
+/// How often the peer is told which askers no longer wait.
+constexpr base::Duration askers_interval = std::chrono::milliseconds{250};
 
 /// Sets `problem` if the message can never be sent.
 Outcome encode_and_send(const actors::MessageBlock& message, EncodeOptions options,
@@ -120,6 +122,12 @@ Outcome RemoteSink::deliver(Envelope&& envelope) {
   return outcome;
 }
 
+Outcome RemoteSink::prospect(base::ActorId target) {
+  return is_lost()                    ? Outcome::node_lost
+         : given_up_.contains(target) ? Outcome::cancelled
+                                      : Outcome::accepted;
+}
+
 bool RemoteSink::deliver_value(const actors::MessageType& type, const void* value,
                                base::ActorId target, base::ActorId sender) {
   transport::Link* const to = link();
@@ -196,6 +204,10 @@ Outcome RemoteSink::send_message(Envelope&& envelope, transport::Link& link,
     system().count_passed_on();
     Envelope sent = std::move(envelope);
     if (asker && !name.empty() && !sent->wants_receipt) {
+      if (sent->type != nullptr && sent->type->has_once) {
+        sent->deadline =
+            std::min(sent->deadline, system().clock().coarse_now() + actors::once_repeat_time_max);
+      }
       asks_.keep({{options.request}, std::string{name}, std::move(sent)});
     }
     return outcome;
@@ -240,13 +252,40 @@ std::uint64_t RemoteSink::open_request(actors::MessageBlock& message) {
           actors::ReplyRight{to, by_name, base::time_never}.send(std::move(reply));
         });
   }
-  if (!asks_.add(request)) {
+  if (!asks_.add(request, message.reply())) {
     if (message.reply().sink != &system().requests()) {
       system().requests().close(request);
     }
     return 0;
   }
+  watch_askers();
   return request.value;
+}
+
+void RemoteSink::watch_askers() {
+  if (watches_askers_.load() || watches_askers_.exchange(true)) {
+    return;
+  }
+  (void)system().timers().add(system().clock().now() + askers_interval, [self = weak_from_this()] {
+    if (const std::shared_ptr<RemoteSink> sink = self.lock()) {
+      sink->tell_given_up();
+    }
+  });
+}
+
+/// So that a pool of the peer drops the requests that still wait there.
+void RemoteSink::tell_given_up() {
+  watches_askers_.store(false);
+  for (const base::ActorId request : asks_.take_given_up()) {
+    if (transport::Link* const to = link()) {
+      base::Bytes record;
+      base::append_record(record, RecordKind::given_up, {}, request.value);
+      (void)replies_.send_record(std::move(record), *to);
+    }
+  }
+  if (asks_.size() > 0) {
+    watch_askers();
+  }
 }
 
 Outcome RemoteSink::send_control(Envelope&& envelope, transport::Link& link) {
@@ -290,8 +329,10 @@ void RemoteSink::take_answer(Envelope&& answer) {
   if (ask.message && answer->kind == BlockKind::failure) {
     const actors::AskError error = actors::detail::error_of(answer);
     // The holder has ended, or a node between could not reach it.
-    if (error.outcome == Outcome::node_lost ||
-        (error.outcome == Outcome::stopped && names_.check_start(ask.name) != Outcome::stopped)) {
+    const bool is_lost =
+        error.outcome == Outcome::node_lost ||
+        (error.outcome == Outcome::stopped && names_.check_start(ask.name) != Outcome::stopped);
+    if (is_lost && !error.is_exception()) {
       repeat_later(std::move(ask), error.reason);
       return;
     }
@@ -316,17 +357,20 @@ void RemoteSink::repeat(OpenAsks::Ask&& ask, const std::string& reason) {
   if (!requests.is_open(ask.request)) {
     return;
   }
-  const base::ActorId again = requests.open(ask.message->deadline);
+  const actors::CallLink* first = requests.link_of(ask.request);
+  const base::ActorId again = requests.open(
+      ask.message->deadline, {first != nullptr ? first->caller().actor : base::ActorId{}, {}});
   if (!again) {
     fail(ask, reason);
     return;
   }
   requests.call_when_ready(
-      again, [&requests, request = ask.request, was_sent = ask.was_sent](Envelope&& answer) {
+      again, [&requests, request = ask.request, was_sent = ask.was_sent, reason](Envelope&& answer) {
         if (was_sent && answer->kind == BlockKind::failure) {
           actors::AskError error = actors::detail::error_of(answer);
           if (error.kind == actors::AskError::Kind::not_run) {
             error.kind = actors::AskError::Kind::may_have_run;
+            error.reason += "; it was repeated after: " + reason;
           }
           answer = actors::failure_envelope(std::move(error));
         }

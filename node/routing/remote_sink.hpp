@@ -12,6 +12,7 @@
 #include "actors/message/message_sink.hpp"
 #include "base/ids.hpp"
 #include "base/mutex.hpp"
+#include "node/routing/peer/given_up_requests.hpp"
 #include "node/routing/peer/known_types.hpp"
 #include "node/routing/peer/open_asks.hpp"
 #include "node/routing/peer/peer_replies.hpp"
@@ -45,6 +46,7 @@ class RemoteSink final : public actors::MessageSink,
   ~RemoteSink() override;
 
   base::Outcome deliver(actors::Envelope&& envelope) override;
+  [[nodiscard]] base::Outcome prospect(base::ActorId target) override;
   bool deliver_value(const actors::MessageType& type, const void* value, base::ActorId target,
                      base::ActorId sender) override;
   /// Sends to the holder of a name. If the message has no target, that is whatever actor has the
@@ -77,6 +79,7 @@ class RemoteSink final : public actors::MessageSink,
   /// same number. 0 stays 0.
   [[nodiscard]] base::ActorId number_of_sender(base::ActorId theirs) const;
   [[nodiscard]] PeerWatches& watches() { return watches_; }
+  [[nodiscard]] GivenUpRequests& given_up() { return given_up_; }
   /// Those who wait for room at the peer.
   [[nodiscard]] RoomWaits& waits() { return waits_; }
   bool call_when_room(base::ActorId actor, std::function<bool()> retry) override {
@@ -101,6 +104,8 @@ class RemoteSink final : public actors::MessageSink,
   void repeat(OpenAsks::Ask&& ask, const std::string& reason);
   void repeat_later(OpenAsks::Ask&& ask, const std::string& reason);
   void fail(const OpenAsks::Ask& ask, const std::string& reason);
+  void watch_askers();
+  void tell_given_up();
   void return_unsent();
   bool send_to_successor(Undelivered& undelivered);
   void tell_credit(const base::Credit& credit);
@@ -120,6 +125,8 @@ class RemoteSink final : public actors::MessageSink,
   KnownTypes known_types_;
   const std::uint64_t sender_bits_;
   OpenAsks asks_;
+  std::atomic<bool> watches_askers_{false};
+  GivenUpRequests given_up_;
   PeerWatches watches_;
   PeerReplies replies_{replies_bytes_max};
   const std::shared_ptr<Inflow> inflow_;

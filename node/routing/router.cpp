@@ -259,6 +259,12 @@ bool Router::on_record(const Source& from, const base::Record& record) {
       return false;
     case RecordKind::credit:
     case RecordKind::done: return on_flow(from, record);
+    case RecordKind::given_up: {
+      base::ActorId request;
+      const bool is_valid = base::Record{record}.take(request.value);
+      from.sink->given_up().add(request);
+      return is_valid;
+    }
     case RecordKind::watch:
     case RecordKind::unwatch: return on_watch(from, record);
     case RecordKind::terminated: return on_terminated(from, record);

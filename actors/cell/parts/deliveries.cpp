@@ -18,6 +18,24 @@ constexpr base::Duration attempt_time = std::chrono::seconds{10};
 constexpr std::string_view entry_prefix = "to/";
 /// So many failures in a row are worth a line in the log.
 constexpr std::uint32_t failures_to_log = 5;
+/// The window shrinks if answers take longer, because other senders wait behind it.
+constexpr base::Duration answer_time_wanted = std::chrono::milliseconds{500};
+/// A line of a full outbox that does not advance for so long becomes urgent.
+constexpr base::Duration stuck_time = std::chrono::milliseconds{250};
+
+base::Backoff backoff_after(const AskError& error) {
+  if (error.is_exception()) {
+    return {.min = std::chrono::seconds{1}};  // leaves the receiver some of its default restarts
+  }
+  if (error.outcome == base::Outcome::mailbox_full) {
+    return {.min = std::chrono::milliseconds{10}, .max = std::chrono::seconds{1}};
+  }
+  return {};
+}
+
+std::string entry_key(std::uint64_t place) {
+  return std::string{entry_prefix} + std::to_string(place);
+}
 
 std::string key_of(const AnyRef& to) {
   const ActorAddress address = to.address();
@@ -49,18 +67,31 @@ bool Deliveries::has_entry(std::string_view key) {
   return key.starts_with(entry_prefix);
 }
 
-base::Result<void> Deliveries::load(const base::Bytes& entry) {
-  if (entry.empty()) {
-    return {};
+std::int64_t Deliveries::now_ms() const {
+  return cell_.system().clock().wall_now().time_since_epoch() / std::chrono::milliseconds{1};
+}
+
+// What is stored.
+
+base::Result<void> Deliveries::load(const std::vector<const base::Bytes*>& entries) {
+  std::multimap<RequestKey, Entry> in_order;
+  for (const base::Bytes* bytes : entries) {
+    auto read = base::from_wire<Entry>(*bytes, cell_.decode_context());
+    if (!read.ok()) {
+      return base::Error{read.error().code,
+                         "a stored message cannot be read: " + read.error().context};
+    }
+    in_order.emplace(read->content.key, read.value());
   }
-  auto read = base::from_wire<Message>(entry, cell_.decode_context());
-  if (!read.ok()) {
-    return base::Error{read.error().code,
-                       "a stored message cannot be read: " + read.error().context};
+  for (auto& [key, entry] : in_order) {
+    entry.may_have_arrived = true;
+    entry.added_ms = entry.type.empty() ? now_ms() : entry.added_ms;  // format 1 has neither
+    next_place_ = std::max(next_place_, entry.place + 1);
+    Line& line = line_to(entry.to);
+    line.messages.push_back({std::move(entry), ++last_index_});
   }
-  places_.insert(read->place);
-  read->may_have_arrived = true;
-  enqueue(std::move(read).value());
+  size_ = in_order.size();
+  stored_index_ = last_index_;
   return {};
 }
 
@@ -68,109 +99,146 @@ void Deliveries::add(const AnyRef& to, const MessageBlock& message) {
   if (is_kept() && to && to.address().name.empty()) {
     throw std::invalid_argument{"deliver() needs a reference from find()"};
   }
-  if (places_.size() >= messages_max) {
-    throw std::length_error{std::to_string(messages_max) + " messages of deliver() wait already"};
+  if (size_ + added_.size() >= messages_limit) {
+    throw std::length_error{std::to_string(messages_limit) +
+                            " messages of deliver() wait already: spread them over several handlers"};
   }
   const bool has_name = cell_.epoch() != 0;
-  Message added{.to = to,
-                .content = {.key = {has_name ? std::string{cell_.label()} : key_of(cell_.ref()),
-                                    cell_.epoch(), cell_.system().next_delivery_number()},
-                            .type_id = message.type_id,
-                            .shape = message.shape()}};
-  encode_body(message, added.content.body, true);
-  if (added.content.body.size() > message_bytes_max) {
+  Entry entry{.to = to,
+              .content = {.key = {has_name ? std::string{cell_.label()} : key_of(cell_.ref()),
+                                  cell_.epoch(), cell_.system().next_delivery_number()},
+                          .type_id = message.type_id,
+                          .shape = message.shape()},
+              .place = next_place_++,
+              .type = std::string{message.type->name},
+              .added_ms = now_ms()};
+  encode_body(message, entry.content.body, true);
+  if (entry.content.body.size() > message_bytes_max) {
     throw std::length_error{"a message of deliver() may take " + std::to_string(message_bytes_max) +
                             " bytes"};
   }
-  for (const std::uint32_t taken : places_) {  // finds the first that is free
-    if (taken != added.place) {
-      break;
+  noted_[entry_key(entry.place)] = base::to_wire(entry);
+  added_.push_back({std::move(entry), ++last_index_});
+  state_.call_when_stored([this, receiver = key_of(to), index = last_index_] {
+    stored_index_ = index;
+    if (const auto at = lines_.find(receiver); at != lines_.end()) {
+      send_window(receiver, at->second);
     }
-    ++added.place;
-  }
-  places_.insert(added.place);
-  added_[added.place] = base::to_wire(added);
-  state_.call_when_stored([this, added] {
-    enqueue(added);
-    send_first(key_of(added.to));
   });
 }
 
+/// Takes the first message out of the line. The store is told when the running handler ends.
+void Deliveries::end_first(Line& line) {
+  noted_[entry_key(line.messages.front().entry.place)] = {};
+  ended_.push_back(std::move(line.messages.front()));
+  line.messages.pop_front();
+  --line.sent;
+  line.failures = 0;
+  line.failure.clear();
+  line.has_advanced = true;
+}
+
 Deliveries::Entries Deliveries::keep_noted() {
-  Entries entries;
-  const auto entry_of = [&](std::uint32_t place) -> base::Bytes& {
-    return entries[std::string{entry_prefix} + std::to_string(place)];
-  };
-  for (const Message& message : std::exchange(ended_, {})) {
-    entry_of(message.place).clear();
-    places_.erase(message.place);
+  size_ = size_ + added_.size() - ended_.size();
+  for (Message& message : std::exchange(added_, {})) {
+    Line& line = line_to(message.entry.to);
+    line.messages.push_back(std::move(message));
   }
-  for (auto& [place, entry] : std::exchange(added_, {})) {
-    entry_of(place) = std::move(entry);
-  }
-  return entries;
+  ended_.clear();
+  watch_full_outbox();
+  return std::exchange(noted_, {});
 }
 
 void Deliveries::drop_noted() {
-  for (const auto& [place, entry] : added_) {
-    places_.erase(place);
-  }
+  noted_.clear();
   added_.clear();
-  for (Message& message : std::exchange(ended_, {})) {
-    lines_[key_of(message.to)].is_held = false;
-    enqueue(std::move(message));
+  for (; !ended_.empty(); ended_.pop_back()) {
+    Line& line = line_to(ended_.back().entry.to);
+    line.is_held = false;
+    line.has_failed = true;
+    line.messages.push_front(std::move(ended_.back()));
+    ++line.sent;
   }
 }
 
-/// In the order of sending.
-void Deliveries::enqueue(Message message) {
-  std::deque<Message>& line = lines_[key_of(message.to)].messages;
-  const auto behind = std::upper_bound(
-      line.begin(), line.end(), message,
-      [](const Message& a, const Message& b) { return a.content.key < b.content.key; });
-  line.insert(behind, std::move(message));
+// Sending.
+
+Deliveries::Line& Deliveries::line_to(const AnyRef& to) {
+  const auto [at, is_new] = lines_.try_emplace(key_of(to));
+  if (is_new) {
+    at->second.round = ++last_round_;
+  }
+  return at->second;
+}
+
+/// Null if the round is over.
+Deliveries::Line* Deliveries::find(const std::string& to, std::uint64_t round) {
+  const auto at = lines_.find(to);
+  return at != lines_.end() && at->second.round == round ? &at->second : nullptr;
 }
 
 void Deliveries::begin() {
-  std::vector<std::string> receivers;
+  std::erase_if(lines_, [](const auto& entry) {
+    return entry.second.messages.empty() && !entry.second.is_held;
+  });
   for (auto& [to, line] : lines_) {
-    if (std::exchange(line.attempt, 0) != 0) {
-      line.messages.front().may_have_arrived = true;
-    }
-    receivers.push_back(to);
+    begin_round(to, line);
   }
-  for (const std::string& to : receivers) {
-    send_first(to);
+  (void)cell_.system().timers().cancel(std::exchange(watch_timer_, 0));
+  watch_full_outbox();
+}
+
+/// Sends again from the first message on.
+void Deliveries::begin_round(const std::string& to, Line& line) {
+  for (std::size_t i = 0; i < line.sent; ++i) {
+    Message& message = line.messages[i];
+    message.entry.may_have_arrived |= !message.error;
+    message.is_answered = false;
+    message.error.reset();
+  }
+  line.round = ++last_round_;
+  line.sent = line.open = 0;
+  line.has_failed = false;
+  send_window(to, line);
+}
+
+void Deliveries::send_window(const std::string& to, Line& line) {
+  while (!line.is_held && !line.has_failed &&
+         line.sent < std::min(line.window, line.messages.size()) &&
+         line.messages[line.sent].index <= stored_index_) {
+    send_next(to, line);
   }
 }
 
-/// Sends the first message to this receiver, unless it is on its way.
-void Deliveries::send_first(const std::string& to) {
-  const auto at = lines_.find(to);
-  if (at == lines_.end() || at->second.attempt != 0 || at->second.is_held) {
-    return;
+void Deliveries::send_next(const std::string& to, Line& line) {
+  const std::size_t at = line.sent++;
+  Message& message = line.messages[at];
+  message.sent_at = cell_.system().clock().coarse_now();
+  message.was_first = at == 0;
+  StoredDelivery content = message.entry.content;
+  if (at > 0) {
+    content.previous = line.messages[at - 1].entry.content.key.serial();
   }
-  if (at->second.messages.empty()) {
-    lines_.erase(at);
-    return;
-  }
-  at->second.attempt = ++last_attempt_;
-  const Message& message = at->second.messages.front();
-  Envelope envelope = Envelope::of(BlockKind::message, message_type<StoredDelivery>,
-                                   StoredDelivery{message.content}, Answerable::yes);
+  content.first = line.messages.front().entry.content.key.serial();
+  Envelope envelope = line.is_urgent
+                          ? Envelope::of(BlockKind::message, message_type<UrgentDelivery>,
+                                         UrgentDelivery{std::move(content), size_}, Answerable::yes)
+                          : Envelope::of(BlockKind::message, message_type<StoredDelivery>,
+                                         std::move(content), Answerable::yes);
   envelope->sender = cell_.id();
-  const OnAnswer on_answer = on_answer_to(to, last_attempt_);
+  OnAnswer on_answer = expect_answer(to, line, message.index);
+  const AnyRef& receiver = message.entry.to;
   // Not by the actor: what is stored need not wait for what the running handler changes.
   ActorCell::call_outside([&] {
-    PendingRequests* const requests = message.to.requests();
-    const base::ActorId request = message.to.request(std::move(envelope), attempt_time);
+    PendingRequests* const requests = receiver.requests();
+    const base::ActorId request = receiver.request(std::move(envelope), attempt_time);
     if (request) {
-      requests->call_when_ready(request, [on_answer](Envelope&& reply) {
+      requests->call_when_ready(request, [on_answer = std::move(on_answer)](Envelope&& reply) {
         const bool is_done = reply->kind == BlockKind::reply;
         on_answer(is_done ? std::optional<AskError>{} : detail::error_of(reply));
       });
     } else if (requests == nullptr) {
-      on_answer(AskError{AskError::Kind::not_run, message.to.outcome_of_nobody(),
+      on_answer(AskError{AskError::Kind::not_run, receiver.outcome_of_nobody(),
                          "the reference leads to no actor"});
     } else {
       on_answer(
@@ -179,90 +247,190 @@ void Deliveries::send_first(const std::string& to) {
   });
 }
 
-/// For any thread.
-Deliveries::OnAnswer Deliveries::on_answer_to(const std::string& to, std::uint64_t attempt) {
-  return
-      [this, &cell = cell_, owner = cell_.id(), to, attempt](const std::optional<AskError>& error) {
-        if (cell.exists()) {
-          cell.push_control(control_envelope(Control::call, owner,
-                                             Call{[=, this] { on_answer(to, attempt, error); }}));
-        }
-      };
+// Answers.
+
+/// The function is for any thread.
+Deliveries::OnAnswer Deliveries::expect_answer(const std::string& to, Line& line,
+                                               std::uint64_t index) {
+  ++line.open;
+  return [this, &cell = cell_, owner = cell_.id(), to, round = line.round,
+          index](const std::optional<AskError>& error) {
+    const auto take = [=, this] {
+      if (Line* answered = find(to, round)) {
+        on_answer(*answered, index, error);
+        advance(to);
+      }
+    };
+    if (cell.exists()) {
+      cell.push_control(control_envelope(Control::call, owner, Call{take}));
+    }
+  };
 }
 
-void Deliveries::on_answer(const std::string& to, std::uint64_t attempt,
-                           const std::optional<AskError>& error) {
+void Deliveries::on_answer(Line& line, std::uint64_t index, const std::optional<AskError>& error) {
+  --line.open;
+  Message& message = *std::ranges::lower_bound(line.messages, index, {}, &Message::index);
+  message.error = error;
+  message.is_answered = !error || error->kind == AskError::Kind::refusal;
+  if (!message.is_answered) {
+    message.entry.may_have_arrived |= error->kind == AskError::Kind::may_have_run;
+    line.has_failed = true;
+  } else if (cell_.system().clock().coarse_now() - message.sent_at < answer_time_wanted) {
+    line.window = std::min(line.window + 1, window_max);
+  } else if (line.window > window_first) {
+    --line.window;
+  }
+}
+
+/// Acts on the answers, in the order of the messages.
+void Deliveries::advance(const std::string& to) {
   const auto at = lines_.find(to);
-  if (at == lines_.end() || at->second.attempt != attempt) {
+  if (at == lines_.end() || at->second.is_held) {
     return;
   }
   Line& line = at->second;
-  if (!error) {
+  while (!line.messages.empty() && line.messages.front().is_answered) {
+    if (line.messages.front().error) {
+      give_back(to, line);
+      return;
+    }
     end_first(line);
-    state_.skip_comparison();
-    send_first(to);
+  }
+  if (line.messages.empty()) {
+    lines_.erase(at);
+  } else if (line.has_failed && line.open == 0) {
+    on_failed_round(to, line);
+    return;
+  } else {
+    send_window(to, line);
+  }
+  state_.skip_comparison();
+}
+
+void Deliveries::on_failed_round(const std::string& to, Line& line) {
+  const Message& first = line.messages.front();
+  line.window = 1;
+  if (!first.error || (!first.was_first && first.error->kind == AskError::Kind::not_run)) {
+    begin_round(to, line);  // it may only have come too early
     return;
   }
-  Message& message = line.messages.front();
-  message.may_have_arrived |= error->kind == AskError::Kind::may_have_run;
-  if (error->kind == AskError::Kind::refusal ||
-      (is_final(*error, message.to) && !message.may_have_arrived)) {
-    give_back(
-        to, line,
-        error->outcome == base::Outcome::no_such_actor ? "no actor has this name" : error->reason);
+  const AskError& error = *first.error;
+  if ((is_final(error, first.entry.to) || first.entry.content.is_recalled) &&
+      !first.entry.may_have_arrived) {
+    give_back(to, line);
     return;
   }
-  if (error->kind == AskError::Kind::not_run && error->outcome == base::Outcome::no_such_actor &&
-      is_kept()) {
-    look_for_traces(to, attempt);
+  if (error.kind == AskError::Kind::not_run && is_kept() &&
+      (error.outcome == base::Outcome::no_such_actor ||
+       (error.is_exception() && first.entry.content.is_recalled))) {
+    look_for_traces(to, line);
     return;
   }
+  line.failure = error.reason + " (" + std::string{base::to_string(error.outcome)} + ")";
   if (++line.failures == failures_to_log) {
     base::log(base::LogLevel::warn, "actors", "'{}' repeats a message to '{}': {}", cell_.label(),
-              to, error->text());
+              to, error.text());
   }
-  (void)cell_.call_later(base::Backoff{}.delay(line.failures, cell_.random()),
-                         [this, to, attempt] { try_again(to, attempt); });
+  (void)cell_.call_later(backoff_after(error).delay(line.failures, cell_.random()),
+                         [this, to, round = line.round] {
+                           if (Line* rested = find(to, round)) {
+                             begin_round(to, *rested);
+                           }
+                         });
 }
 
 /// Tells the actor that the first message will never arrive. If the handler crashes, the message
 /// comes back by drop_noted(), and the actor is told again.
-void Deliveries::give_back(const std::string& to, Line& line, const std::string& why) {
+void Deliveries::give_back(const std::string& to, Line& line) {
   end_first(line);
   line.is_held = true;
   state_.call_when_stored([this, to] {
-    lines_[to].is_held = false;
-    send_first(to);
+    lines_.at(to).is_held = false;
+    cell_.push_control(
+        control_envelope(Control::call, cell_.id(), Call{[this, to] { advance(to); }}));
   });
   const Message& lost = ended_.back();
-  cell_.tell_undelivered({lost.to, why, lost.content, cell_.decode_context()});
+  const bool is_nobody = lost.error->outcome == base::Outcome::no_such_actor;
+  cell_.tell_undelivered({lost.entry.to, is_nobody ? "no actor has this name" : lost.error->reason,
+                          lost.entry.content, cell_.decode_context()});
 }
 
-/// The name is free, and the message may have arrived before. An actor that has handled it has a
-/// state, and will answer when it is started again.
-void Deliveries::look_for_traces(const std::string& to, std::uint64_t attempt) {
-  state_.store()->read(to, [on_answer = on_answer_to(to, attempt)](
-                                           const base::Result<base::StateStore::State>& found) {
+/// No actor can start under the name, and the message may have arrived before. An actor that has
+/// handled it has a state, and will answer when it is started again.
+void Deliveries::look_for_traces(const std::string& to, Line& line) {
+  const Message& first = line.messages.front();
+  state_.store()->read(to, [error = *first.error, on_answer = expect_answer(to, line, first.index)](
+                               const base::Result<base::StateStore::State>& found) {
     const bool has_none = !found.ok() && found.error().code == base::Errc::not_found;
     on_answer(AskError{has_none ? AskError::Kind::refusal : AskError::Kind::may_have_run,
-                       base::Outcome::no_such_actor, "its name is free"});
+                       error.outcome, error.reason});
   });
 }
 
-void Deliveries::try_again(const std::string& to, std::uint64_t attempt) {
-  const auto at = lines_.find(to);
-  if (at != lines_.end() && at->second.attempt == attempt) {
-    at->second.attempt = 0;
-    send_first(to);
+// A full outbox.
+
+void Deliveries::watch_full_outbox() {
+  if (is_full() && watch_timer_ == 0) {
+    watch_timer_ = cell_.call_later(stuck_time, [this] {
+      watch_timer_ = 0;
+      find_stuck_lines();
+      watch_full_outbox();
+    });
   }
 }
 
-/// Takes the first message out of the line. The store is told when the running handler ends.
-void Deliveries::end_first(Line& line) {
-  ended_.push_back(std::move(line.messages.front()));
-  line.messages.pop_front();
-  line.attempt = 0;
-  line.failures = 0;
+/// The receiver's outbox may be full too, and wait for this actor.
+void Deliveries::find_stuck_lines() {
+  for (auto& [to, line] : lines_) {
+    if (is_full() && !std::exchange(line.has_advanced, false) && !line.is_urgent) {
+      line.is_urgent = true;
+      begin_round(to, line);
+    }
+  }
+}
+
+bool Deliveries::yields_to(std::uint64_t outbox) const {
+  // Both numbers change by a window while a message travels.
+  return !is_full() || size_ - 2 * window_max <= outbox;
+}
+
+// For operators.
+
+std::optional<Deliveries::Status> Deliveries::recall(const std::string& to) {
+  const auto at = lines_.find(to);
+  if (at == lines_.end() || at->second.messages.empty()) {
+    return std::nullopt;
+  }
+  Entry& first = at->second.messages.front().entry;
+  first.content.is_recalled = true;
+  noted_[entry_key(first.place)] = base::to_wire(first);
+  if (at->second.open == 0) {
+    begin_round(to, at->second);
+  }
+  return status_of(to, at->second);
+}
+
+Deliveries::Status Deliveries::status_of(const std::string& to, const Line& line) const {
+  const Entry& first = line.messages.front().entry;
+  return {.to = to,
+          .count = line.messages.size(),
+          .message = first.type,
+          .age = std::chrono::milliseconds{std::max<std::int64_t>(now_ms() - first.added_ms, 0)},
+          .failures = line.failures,
+          .failure = line.failure,
+          .is_recalled = first.content.is_recalled};
+}
+
+std::vector<Deliveries::Status> Deliveries::status(std::size_t count_max) const {
+  std::vector<Status> all;
+  for (const auto& [to, line] : lines_) {
+    if (!line.messages.empty()) {
+      all.push_back(status_of(to, line));
+    }
+  }
+  std::ranges::stable_sort(all, std::greater{}, &Status::age);
+  all.resize(std::min(all.size(), count_max));
+  return all;
 }
 
 void Deliveries::end() {
@@ -271,12 +439,12 @@ void Deliveries::end() {
   }
   for (auto& [to, line] : std::exchange(lines_, {})) {
     for (const Message& message : line.messages) {
-      const StoredDelivery& content = message.content;
+      const StoredDelivery& content = message.entry.content;
       cell_.system().count_sent();
       cell_.system().dead_letter(
           Envelope::encoded(BlockKind::message, content.type_id, content.shape, content.body),
-          {message.may_have_arrived ? AskError::Kind::may_have_run : AskError::Kind::not_run,
-           base::Outcome::stopped, "its sender ended before it was delivered"});
+          {AskError::Kind::may_have_run, base::Outcome::stopped,
+           "its sender ended before it was delivered"});
     }
   }
 }

@@ -6,7 +6,6 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,74 +22,131 @@ namespace troupe::actors {
 
 class StateKeeper;
 
-/// The messages that an actor has given to deliver(), until their receivers have stored what they
-/// changed. To each receiver one is on its way at a time, so that they arrive in order.
+/// The outbox: the messages that an actor has given to deliver(), until their receivers have stored
+/// what they changed. A window of them is on its way to each receiver, which takes them only in
+/// order. See docs/decisions/deliveries-travel-in-a-window.md.
 ///
-/// Belongs to the actor's turn. Survives restarts. Holds at most messages_max.
+/// Belongs to the actor's turn. Survives restarts. From messages_max on, the actor's mailbox waits.
 class Deliveries {
  public:
   static constexpr std::size_t messages_max = 10'000;
+  /// The handler that fills the outbox goes on, up to this.
+  static constexpr std::size_t messages_limit = 1'000'000;
   static constexpr std::size_t message_bytes_max = std::size_t{64} << 10U;
   using Entries = base::StateStore::Entries;
+
+  /// The messages to one receiver, for people.
+  struct Status {
+    std::string to;
+    std::size_t count = 0;
+    std::string message;  ///< the type of the first one; empty if it is not known
+    base::Duration age{};
+    std::uint32_t failures = 0;
+    std::string failure;
+    bool is_recalled = false;
+  };
 
   explicit Deliveries(StateKeeper& state);
 
   /// Whether an entry of the actor's state is a message of deliver().
   [[nodiscard]] static bool has_entry(std::string_view key);
-  /// Begins with a stored entry.
-  [[nodiscard]] base::Result<void> load(const base::Bytes& entry);
+  /// Begins with the stored entries.
+  [[nodiscard]] base::Result<void> load(const std::vector<const base::Bytes*>& entries);
+
   /// Stores a message with what the running handler changes, and sends it afterwards. Throws
   /// std::length_error if it is too large or one too many, and std::invalid_argument if nobody
   /// could find the receiver after a restart.
   void add(const AnyRef& to, const MessageBlock& message);
+  /// Takes the first message to this receiver back. It returns as Undelivered, unless the receiver
+  /// has handled it. Empty if no message waits.
+  std::optional<Status> recall(const std::string& to);
   /// The actor has an object, maybe a new one. Sends what waits, and again what is on its way.
   void begin();
   /// The actor ends. Messages that are not stored become dead letters.
   void end();
-
-  [[nodiscard]] std::size_t size() const { return places_.size(); }
+  [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] bool is_empty() const { return lines_.empty(); }
+  [[nodiscard]] bool is_full() const { return size_ >= messages_max; }
+  /// Whether this actor takes an UrgentDelivery of a sender whose outbox has this size.
+  [[nodiscard]] bool yields_to(std::uint64_t outbox) const;
+  /// The oldest first.
+  [[nodiscard]] std::vector<Status> status(std::size_t count_max) const;
+
   /// Whether the running handler has changed what is to be stored.
-  [[nodiscard]] bool has_noted() const { return !added_.empty() || !ended_.empty(); }
+  [[nodiscard]] bool has_noted() const { return !noted_.empty(); }
   [[nodiscard]] Entries keep_noted();
   void drop_noted();
 
  private:
-  struct Message {
+  static constexpr std::size_t window_first = 16;
+  static constexpr std::size_t window_max = 512;
+
+  struct Entry {
     AnyRef to;
     StoredDelivery content;
-    std::uint32_t place = 0;  ///< of its entry; an ended message leaves an empty one
+    std::uint64_t place = 0;  ///< in the entry's key
     /// Whether a receiver may have handled it, or may still get it.
     bool may_have_arrived = false;
-    TROUPE_MESSAGE(Message, to, content, place, may_have_arrived)
+    std::string type{};
+    std::int64_t added_ms = 0;  ///< since 1970
+    TROUPE_MESSAGE(Entry, to, content, place, may_have_arrived, type, added_ms)
+  };
+  struct Message {
+    Entry entry;
+    std::uint64_t index = 0;  ///< grows with each message of this outbox
+    base::TimePoint sent_at{};
+    bool was_first = false;    ///< of its line, when it was sent
+    bool is_answered = false;  ///< done or refused
+    std::optional<AskError> error{};
   };
   /// The messages to one receiver.
   struct Line {
     std::deque<Message> messages;
-    std::uint64_t attempt = 0;  ///< with which the first one is on its way; 0: it is not
+    std::uint64_t round = 0;  ///< answers and timers of earlier rounds do not count
+    std::size_t sent = 0;     ///< the first so many messages, in this round
+    std::size_t open = 0;     ///< their requests that have not ended
+    std::size_t window = window_first;
     std::uint32_t failures = 0;
-    /// The receiver must not get the next message before the end of the last one is stored.
+    std::string failure;
+    /// A request of this round has failed. Nothing is sent before the next round.
+    bool has_failed = false;
+    /// A message has come back. The receiver must not forget that before it is stored here.
     bool is_held = false;
+    bool is_urgent = false;
+    bool has_advanced = true;  ///< since find_stuck_lines()
   };
+  using OnAnswer = std::function<void(const std::optional<AskError>& error)>;
 
   [[nodiscard]] bool is_kept() const;
-  void enqueue(Message message);
-  void send_first(const std::string& to);
-  using OnAnswer = std::function<void(const std::optional<AskError>& error)>;
-  [[nodiscard]] OnAnswer on_answer_to(const std::string& to, std::uint64_t attempt);
-  void on_answer(const std::string& to, std::uint64_t attempt,
-                 const std::optional<AskError>& error);
-  void give_back(const std::string& to, Line& line, const std::string& why);
-  void look_for_traces(const std::string& to, std::uint64_t attempt);
-  void try_again(const std::string& to, std::uint64_t attempt);
+  [[nodiscard]] std::int64_t now_ms() const;
+  [[nodiscard]] Status status_of(const std::string& to, const Line& line) const;
+  [[nodiscard]] Line& line_to(const AnyRef& to);
+  [[nodiscard]] Line* find(const std::string& to, std::uint64_t round);
+  void begin_round(const std::string& to, Line& line);
+  void send_window(const std::string& to, Line& line);
+  void send_next(const std::string& to, Line& line);
+  [[nodiscard]] OnAnswer expect_answer(const std::string& to, Line& line, std::uint64_t index);
+  void on_answer(Line& line, std::uint64_t index, const std::optional<AskError>& error);
+  void advance(const std::string& to);
+  void on_failed_round(const std::string& to, Line& line);
+  void give_back(const std::string& to, Line& line);
+  void look_for_traces(const std::string& to, Line& line);
   void end_first(Line& line);
+  void watch_full_outbox();
+  void find_stuck_lines();
 
   StateKeeper& state_;
   ActorCell& cell_;
   std::map<std::string, Line> lines_;  ///< by receiver: its name, or else its number
-  std::uint64_t last_attempt_ = 0;
-  std::set<std::uint32_t> places_;
-  std::map<std::uint32_t, base::Bytes> added_;  ///< by place
+  std::size_t size_ = 0;
+  std::uint64_t last_index_ = 0;
+  std::uint64_t stored_index_ = 0;  ///< messages up to this one may leave
+  std::uint64_t next_place_ = 0;
+  std::uint64_t last_round_ = 0;
+  std::uint64_t watch_timer_ = 0;
+  // Of the running handler.
+  Entries noted_;
+  std::vector<Message> added_;
   std::vector<Message> ended_;
 };
 

@@ -1,22 +1,92 @@
 #include "actors/cell/parts/once_requests.hpp"
 
+#include <algorithm>
 #include <stdexcept>
 #include <utility>
 
 namespace troupe::actors {
 
-base::Result<void> OnceRequests::load(const base::Bytes& entry) {
+namespace {
+
+constexpr const char* once_prefix = "once/";
+constexpr const char* sender_prefix = "from/";
+constexpr const char* refusal_prefix = "refused/";
+/// The calendar of the next holder may be ahead by so much.
+constexpr std::int64_t clock_skew_ms = 5'000;
+
+std::string refusal_entry(const RequestKey& key) {
+  return refusal_prefix + std::to_string(key.epoch) + "/" + std::to_string(key.number) + "/" +
+         key.text;
+}
+
+}  // namespace
+
+bool OnceRequests::has_entry(std::string_view key) {
+  return key.starts_with(once_prefix) || key.starts_with(sender_prefix) ||
+         key.starts_with(refusal_prefix) ||
+         key.find_first_not_of("0123456789") == std::string_view::npos;
+}
+
+/// For an answer to a request with `once`.
+std::string OnceRequests::entry_of(const Answer& answer) {
+  return answer.kept_until_ms == 0 ? std::to_string(answer.number % answers_max)
+                                   : once_prefix + std::to_string(answer.number);
+}
+
+/// At most once_repeat_time_max ahead.
+std::int64_t OnceRequests::wall_ms_at(base::TimePoint time) const {
+  const base::TimePoint now = clock_.now();
+  const base::Duration ahead = std::clamp(time, now, now + once_repeat_time_max) - now;
+  return (clock_.wall_now() + ahead).time_since_epoch() / std::chrono::milliseconds{1};
+}
+
+base::Result<void> OnceRequests::load(std::string_view key, const base::Bytes& entry) {
   auto answer = base::from_wire<Answer>(entry);
   if (!answer.ok()) {
     return base::Error{answer.error().code,
                        "a stored answer cannot be read: " + answer.error().context};
   }
-  keep(std::move(answer).value());
+  if (key.starts_with(refusal_prefix)) {
+    refusals_.emplace(answer->key, answer.value());
+  } else if (answer->key.number != 0) {
+    keep_last(std::move(answer).value());
+  } else {
+    keep_once(std::move(answer).value());
+  }
   return {};
+}
+
+bool OnceRequests::is_early(const StoredDelivery& delivery) const {
+  const auto last = last_.find(delivery.key.text);
+  return (last == last_.end() ? DeliverySerial{} : last->second.key.serial()) < delivery.previous;
+}
+
+void OnceRequests::forget_refusals_before(const StoredDelivery& delivery) {
+  const RequestKey first{delivery.key.text, delivery.first.epoch, delivery.first.number};
+  auto at = refusals_.lower_bound({first.text});
+  for (; at != refusals_.end() && at->first < first; at = refusals_.erase(at)) {
+    unsaved_[refusal_entry(at->first)] = {};
+  }
+}
+
+void OnceRequests::keep_answer_until(const RequestKey& key, base::TimePoint deadline) {
+  if (key.number != 0) {
+    return;
+  }
+  const Answer& answer = *find(key);
+  // Troupe's own repeats have the deadline of the first request, within the error of the clocks.
+  if (const std::int64_t needed = wall_ms_at(deadline);
+      needed + clock_skew_ms * 4 / 5 > answer.kept_until_ms) {
+    noted_.push_back(answer);
+    noted_.back().kept_until_ms = needed + clock_skew_ms;
+  }
 }
 
 const OnceRequests::Answer* OnceRequests::find(const RequestKey& key) const {
   if (key.number != 0) {
+    if (const auto refusal = refusals_.find(key); refusal != refusals_.end()) {
+      return &refusal->second;
+    }
     const auto last = last_.find(key.text);
     return last == last_.end() || last->second.key < key ? nullptr : &last->second;
   }
@@ -42,11 +112,12 @@ bool OnceRequests::is_open(const RequestKey& key, base::ActorId number) const {
 }
 
 base::ActorId OnceRequests::open(const RequestKey& key, ReplyRight asker, base::ActorId actor,
-                                 base::TimePoint now) {
+                                 bool is_delivered) {
+  const base::TimePoint now = clock_.coarse_now();
   const auto [at, is_new] = open_numbers_.try_emplace(key);
   if (is_new) {
     at->second = (actor.value >> 32U << 32U) | ++last_open_;
-    open_[at->second].key = key;
+    open_[at->second] = {key, {}, is_delivered};
   }
   std::vector<ReplyRight>& askers = open_[at->second].askers;
   std::erase_if(askers, [now](const ReplyRight& earlier) { return earlier.deadline() < now; });
@@ -54,6 +125,11 @@ base::ActorId OnceRequests::open(const RequestKey& key, ReplyRight asker, base::
     askers.push_back(std::move(asker));
   }
   return {is_new ? at->second : 0};
+}
+
+bool OnceRequests::is_delivered(base::ActorId number) const {
+  const auto at = open_.find(number.value);
+  return at != open_.end() && at->second.is_delivered;
 }
 
 std::optional<OnceRequests::Open> OnceRequests::close(base::ActorId number) {
@@ -65,13 +141,20 @@ std::optional<OnceRequests::Open> OnceRequests::close(base::ActorId number) {
   return std::move(closed.mapped());
 }
 
-void OnceRequests::note(RequestKey key, const MessageBlock& answer) {
-  Answer noted{.key = std::move(key),
+void OnceRequests::note(const Open& request, const MessageBlock& answer) {
+  Answer noted{.key = request.key,
                .is_refusal = answer.kind == BlockKind::failure,
                .type_id = answer.type_id,
                .shape = answer.shape()};
   if (noted.key.number == 0 || noted.is_refusal) {  // deliver() drops the reply
     encode_body(answer, noted.body, true);
+  }
+  if (noted.key.number == 0) {
+    noted.kept_until_ms = 1;  // a tell is never repeated
+    for (const ReplyRight& asker : request.askers) {
+      noted.kept_until_ms =
+          std::max(noted.kept_until_ms, wall_ms_at(asker.deadline()) + clock_skew_ms);
+    }
   }
   noted_.push_back(std::move(noted));
 }
@@ -89,30 +172,54 @@ bool OnceRequests::check_noted() const {
 }
 
 OnceRequests::Entries OnceRequests::keep_noted() {
-  Entries entries;
   for (Answer& answer : std::exchange(noted_, {})) {
-    std::string place = "from/" + answer.key.text;
-    if (answer.key.number == 0) {
-      answer.number = answers_.empty() ? 1 : answers_.rbegin()->first + 1;
-      // A new answer takes the place of the one that is forgotten.
-      place = std::to_string(answer.number % answers_max);
+    if (answer.key.number != 0) {
+      unsaved_[sender_prefix + answer.key.text] = base::to_wire(answer);
+      keep_last(std::move(answer));
+    } else {
+      forget(std::exchange(answer.number, last_answer_ + 1));
+      unsaved_[entry_of(answer)] = base::to_wire(answer);
+      keep_once(std::move(answer));
     }
-    entries[place] = base::to_wire(answer);
-    keep(std::move(answer));
   }
-  return entries;
+  forget_old_answers();
+  return std::exchange(unsaved_, {});
 }
 
-void OnceRequests::keep(Answer answer) {
-  if (answer.key.number != 0) {
-    last_.insert_or_assign(answer.key.text, std::move(answer));
-    return;
+void OnceRequests::keep_last(Answer answer) {
+  Answer& last = last_[answer.key.text];
+  if (last.is_refusal) {
+    unsaved_[refusal_entry(last.key)] = base::to_wire(last);
+    refusals_.emplace(last.key, last);
   }
+  last = std::move(answer);
+}
+
+void OnceRequests::keep_once(Answer answer) {
+  last_answer_ = std::max(last_answer_, answer.number);
+  newest_.insert(answer.number);
   answer_numbers_[answer.key.text] = answer.number;
   answers_.insert_or_assign(answer.number, std::move(answer));
-  if (answers_.size() > answers_max) {
-    answer_numbers_.erase(answers_.begin()->second.key.text);
-    answers_.erase(answers_.begin());
+}
+
+void OnceRequests::forget(std::uint64_t number) {
+  if (const auto forgotten = answers_.extract(number)) {
+    const Answer& answer = forgotten.mapped();
+    unsaved_[entry_of(answer)] = {};
+    answer_numbers_.erase(answer.key.text);
+    newest_.erase(number);
+    expiring_.erase({answer.kept_until_ms, number});
+  }
+}
+
+void OnceRequests::forget_old_answers() {
+  while (newest_.size() > answers_max) {
+    const std::uint64_t number = newest_.extract(newest_.begin()).value();
+    expiring_.emplace(answers_.at(number).kept_until_ms, number);
+  }
+  const std::int64_t now_ms = expiring_.empty() ? 0 : wall_ms_at({});
+  while (!expiring_.empty() && expiring_.begin()->first <= now_ms + 1) {
+    forget(expiring_.begin()->second);
   }
 }
 

@@ -4,7 +4,10 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "actors/message/envelope.hpp"
@@ -23,7 +26,7 @@ namespace troupe::actors {
 /// that it handles none of them twice. Belongs to the actor's turn.
 class OnceRequests {
  public:
-  /// Older answers are forgotten.
+  /// Older answers are forgotten, once Troupe cannot repeat their requests any more.
   static constexpr std::size_t answers_max = 1'000;
   static constexpr std::size_t answer_bytes_max = std::size_t{64} << 10U;
   using Entries = base::StateStore::Entries;
@@ -33,10 +36,23 @@ class OnceRequests {
     RequestKey key;
     /// All that have sent it, unless it was a tell.
     std::vector<ReplyRight> askers;
+    /// It is a message of deliver(), or came in one.
+    bool is_delivered = false;
   };
 
+  explicit OnceRequests(const base::Clock& clock) : clock_(clock) {}
+
+  /// Whether an entry of the actor's state is an answer.
+  [[nodiscard]] static bool has_entry(std::string_view key);
   /// Begins with an answer that is stored.
-  [[nodiscard]] base::Result<void> load(const base::Bytes& entry);
+  [[nodiscard]] base::Result<void> load(std::string_view key, const base::Bytes& entry);
+
+  /// Whether an earlier message of its sender has no answer yet.
+  [[nodiscard]] bool is_early(const StoredDelivery& delivery) const;
+  /// Forgets the refusals that its sender has stored.
+  void forget_refusals_before(const StoredDelivery& delivery);
+  /// The request has come again, and may be repeated until this deadline.
+  void keep_answer_until(const RequestKey& key, base::TimePoint deadline);
 
   /// What the request was answered, or an empty envelope.
   [[nodiscard]] Envelope answer_to(const RequestKey& key) const;
@@ -46,12 +62,13 @@ class OnceRequests {
   /// Returns the number of a new request. If the request is open already, the asker waits for the
   /// same answer, and the number is 0. The upper half of the number is that of `actor`.
   [[nodiscard]] base::ActorId open(const RequestKey& key, ReplyRight asker, base::ActorId actor,
-                                   base::TimePoint now);
+                                   bool is_delivered);
+  [[nodiscard]] bool is_delivered(base::ActorId number) const;
   /// Ends an open request.
   [[nodiscard]] std::optional<Open> close(base::ActorId number);
 
   /// Notes what the running handler has answered.
-  void note(RequestKey key, const MessageBlock& answer);
+  void note(const Open& request, const MessageBlock& answer);
   void drop_noted() { noted_.clear(); }
   /// Whether anything was noted. Throws std::length_error if it is more than answer_bytes_max.
   [[nodiscard]] bool check_noted() const;
@@ -66,21 +83,34 @@ class OnceRequests {
     std::uint32_t type_id = 0;
     std::uint32_t shape = 0;
     base::Bytes body{};
-    TROUPE_MESSAGE(Answer, number, key, is_refusal, type_id, shape, body)
+    std::int64_t kept_until_ms = 0;  ///< since 1970; 0 in format 1
+    TROUPE_MESSAGE(Answer, number, key, is_refusal, type_id, shape, body, kept_until_ms)
   };
   [[nodiscard]] const Answer* find(const RequestKey& key) const;
-  void keep(Answer answer);
+  [[nodiscard]] static std::string entry_of(const Answer& answer);
+  [[nodiscard]] std::int64_t wall_ms_at(base::TimePoint time) const;
+  void keep_last(Answer answer);
+  void keep_once(Answer answer);
+  void forget(std::uint64_t number);
+  void forget_old_answers();
 
+  const base::Clock& clock_;
   std::map<RequestKey, std::uint64_t> open_numbers_;
   std::map<std::uint64_t, Open> open_;
   std::uint32_t last_open_ = 0;
 
   std::map<std::string, std::uint64_t> answer_numbers_;
   std::map<std::uint64_t, Answer> answers_;
+  std::uint64_t last_answer_ = 0;
+  std::set<std::uint64_t> newest_;                            ///< at most answers_max, after a save
+  std::set<std::pair<std::int64_t, std::uint64_t>> expiring_;  ///< the others, by kept_until_ms
   /// The last answer to each sender of deliver(). They come in order, so all earlier ones are known
   /// there.
   std::map<std::string, Answer> last_;
+  /// Earlier ones that their senders may not have stored yet: at most a window of each.
+  std::map<RequestKey, Answer> refusals_;
   std::vector<Answer> noted_;
+  Entries unsaved_;
 };
 
 }  // namespace troupe::actors

@@ -3,15 +3,39 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/reply_right.hpp"
+
 namespace troupe::node {
 
-bool OpenAsks::add(base::ActorId request) {
+bool OpenAsks::add(base::ActorId request, actors::ReplyAddress asker) {
   base::MutexLock lock{mutex_};
   if (has_ended_) {
     return false;
   }
-  asks_[request.value].number = ++sent_;
+  Open& open = asks_[request.value];
+  open.number = ++sent_;
+  open.asker = asker;
   return true;
+}
+
+std::vector<base::ActorId> OpenAsks::take_given_up() {
+  std::vector<std::pair<std::uint64_t, actors::ReplyAddress>> askers;
+  {
+    base::MutexLock lock{mutex_};
+    for (const auto& [request, open] : asks_) {
+      askers.emplace_back(request, open.asker);
+    }
+  }
+  std::erase_if(askers, [](const auto& each) { return !actors::is_given_up(each.second); });
+  std::vector<base::ActorId> given_up;
+  base::MutexLock lock{mutex_};
+  for (const auto& [request, asker] : askers) {
+    if (const auto found = asks_.find(request); found != asks_.end()) {
+      found->second.asker = {};
+      given_up.push_back({request});
+    }
+  }
+  return given_up;
 }
 
 void OpenAsks::keep(Ask sent) {

@@ -27,7 +27,10 @@ class OpenAsks {
   };
 
   /// Returns false after end_all().
-  [[nodiscard]] bool add(base::ActorId request) TROUPE_EXCLUDES(mutex_);
+  [[nodiscard]] bool add(base::ActorId request, actors::ReplyAddress asker = {})
+      TROUPE_EXCLUDES(mutex_);
+  /// The asks whose askers no longer wait; see actors::is_given_up(). Returns each of them once.
+  [[nodiscard]] std::vector<base::ActorId> take_given_up() TROUPE_EXCLUDES(mutex_);
   /// Keeps the message of an ask that was sent. No effect if its answer is here already, or if the
   /// message must not be handled twice.
   void keep(Ask sent) TROUPE_EXCLUDES(mutex_);
@@ -45,6 +48,7 @@ class OpenAsks {
     std::string name{};
     actors::Envelope message{};
     bool was_sent = true;
+    actors::ReplyAddress asker{};  ///< empty after take_given_up()
   };
   mutable base::Mutex mutex_;
   std::unordered_map<std::uint64_t, Open> asks_ TROUPE_GUARDED_BY(mutex_);

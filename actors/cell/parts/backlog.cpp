@@ -1,0 +1,124 @@
+#include "actors/cell/parts/backlog.hpp"
+
+#include <algorithm>
+
+#include "actors/cell/actor_cell.hpp"
+#include "actors/cell/system_core.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+constexpr base::Duration retry_pause_min = std::chrono::milliseconds{1};
+constexpr base::Duration retry_pause_max = std::chrono::milliseconds{100};
+
+}  // namespace
+
+Backlog::Backlog(ActorCell& cell, std::function<void()> on_progress)
+    : cell_(cell), on_progress_(std::move(on_progress)) {}
+
+Backlog::~Backlog() {
+  drop("its sender ended while it waited for room");
+}
+
+void Backlog::send(const AnyRef& to, Envelope message) {
+  auto line = by_receiver_.find(key_of(to));
+  if (line == by_receiver_.end()) {
+    if (try_send(to, message)) {
+      return;
+    }
+    line = by_receiver_.emplace(key_of(to), &lines_.emplace_back(Line{to})).first;
+  }
+  line->second->messages.push_back(std::move(message));
+  ++size_;
+  retry_later();
+}
+
+/// Returns false if the message has to wait. A request does not: its asker learns the outcome.
+bool Backlog::try_send(const AnyRef& to, Envelope& message) {
+  if (message->kind == BlockKind::control) {
+    ActorCell::call_outside(message->as<Call>().function);
+    return true;
+  }
+  message->target = to.id();
+  message->is_accepted = message->is_accepted || hurries_;
+  base::Outcome outcome = base::Outcome::refused;
+  ActorCell::call_outside([&] { outcome = to.deliver(std::move(message)); });
+  if (outcome == base::Outcome::mailbox_full && !message->reply()) {
+    if (cell_.system().clock().coarse_now() <= message->deadline) {
+      return false;
+    }
+    outcome = base::Outcome::expired;
+  }
+  if (outcome != base::Outcome::accepted && message) {
+    bury(std::move(message), outcome, "the message was not accepted");
+  }
+  return true;
+}
+
+void Backlog::bury(Envelope message, base::Outcome outcome, const std::string& why) {
+  if (message->kind == BlockKind::message) {
+    cell_.system().count_sent();
+    cell_.system().dead_letter(std::move(message), {AskError::Kind::not_run, outcome, why});
+  }
+}
+
+void Backlog::send_waiting() {
+  for (auto line = lines_.begin(); line != lines_.end();) {
+    while (!line->messages.empty() && try_send(line->to, line->messages.front())) {
+      line->messages.pop_front();
+      --size_;
+    }
+    if (line->messages.empty()) {
+      by_receiver_.erase(key_of(line->to));
+      line = lines_.erase(line);
+    } else {
+      ++line;
+    }
+  }
+}
+
+void Backlog::retry_later() {
+  if (timer_ || size_ == 0) {
+    return;
+  }
+  timer_ = std::make_shared<char>();
+  pause_ = std::clamp(2 * pause_, retry_pause_min, retry_pause_max);
+  (void)cell_.system().timers().add(cell_.system().clock().now() + pause_,
+                                    cell_.in_turn([this, timer = std::weak_ptr{timer_}] {
+                                      if (!timer.expired()) {
+                                        retry();
+                                      }
+                                    }));
+}
+
+void Backlog::retry() {
+  timer_.reset();
+  const std::size_t before = size_;
+  send_waiting();
+  const bool has_sent = size_ < before;
+  if (has_sent) {
+    pause_ = {};
+  }
+  retry_later();
+  if (has_sent) {
+    std::function<void()>{on_progress_}();
+  }
+}
+
+void Backlog::hurry() {
+  hurries_ = true;
+  send_waiting();
+}
+
+void Backlog::drop(const std::string& why) {
+  by_receiver_.clear();
+  size_ = 0;
+  for (Line& line : std::exchange(lines_, {})) {
+    for (Envelope& message : line.messages) {
+      bury(std::move(message), base::Outcome::stopped, why);
+    }
+  }
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "actors/actor_ref.hpp"
+#include "actors/message/envelope.hpp"
+#include "base/clock.hpp"
+
+namespace troupe::actors {
+
+/// Sends messages whose sender was told `accepted` already. A message for which the receiver has no
+/// room waits here, and later ones to that receiver wait behind it.
+///
+/// Belongs to the turn of one actor. Refuses nothing: its owner stops accepting at is_full().
+class Backlog {
+ public:
+  static constexpr std::size_t messages_max = 10'000;
+
+  /// `on_progress` is called in the actor's turn after messages have left. It may destroy this.
+  Backlog(ActorCell& cell, std::function<void()> on_progress);
+  /// Makes dead letters of what still waits.
+  ~Backlog();
+  Backlog(const Backlog&) = delete;
+  Backlog& operator=(const Backlog&) = delete;
+
+  /// A Control::call is a function that runs in the place of a message.
+  void send(const AnyRef& to, Envelope message);
+  /// The actor ends, and its receivers may be waiting for that. From now on messages exceed the
+  /// bounds of mailboxes, and wait only for a full link.
+  void hurry();
+  void drop(const std::string& why);
+
+  [[nodiscard]] std::size_t size() const { return size_; }
+  [[nodiscard]] bool is_full() const { return size_ >= messages_max; }
+  [[nodiscard]] bool waits_for(const AnyRef& to) const { return by_receiver_.contains(key_of(to)); }
+
+ private:
+  struct Line {
+    AnyRef to;
+    std::deque<Envelope> messages{};
+  };
+  using Key = std::pair<const MessageSink*, std::uint64_t>;
+
+  [[nodiscard]] static Key key_of(const AnyRef& to) { return {to.sink(), to.id().value}; }
+  [[nodiscard]] bool try_send(const AnyRef& to, Envelope& message);
+  void bury(Envelope message, base::Outcome outcome, const std::string& why);
+  void send_waiting();
+  void retry_later();
+  void retry();
+
+  ActorCell& cell_;
+  const std::function<void()> on_progress_;
+  std::list<Line> lines_;  ///< not by address, so that a seeded run repeats
+  std::map<Key, Line*> by_receiver_;
+  std::size_t size_ = 0;
+  bool hurries_ = false;
+  base::Duration pause_{};
+  std::shared_ptr<char> timer_;  ///< exists while a retry is to come
+};
+
+}  // namespace troupe::actors
