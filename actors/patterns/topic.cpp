@@ -14,11 +14,28 @@ namespace {
 constexpr base::Duration idle_max = std::chrono::minutes{1};
 /// How long the relays of an earlier life may take to announce themselves.
 constexpr base::Duration first_kept = std::chrono::seconds{10};
-constexpr std::size_t first_max = 10'000;
+/// The mailbox of the earlier life, and the messages that waited for the name, come before them.
+constexpr std::size_t first_max = 50'000;
 /// How long the earlier life may take to say which series it had.
 constexpr base::Duration before_wait = std::chrono::milliseconds{1'500};
 
 }  // namespace
+
+template <class M>
+void TopicActor::send(const AnyRef& relay, M message) {
+  Envelope envelope = Envelope::of(BlockKind::message, message_type<M>, std::move(message));
+  envelope->sender = self().id();
+  backlog_.send(relay, std::move(envelope));
+  if (backlog_.is_full() && !release_mailbox_) {
+    release_mailbox_ = cell().hold_messages();
+  }
+}
+
+void TopicActor::take_messages_if_room() {
+  if (release_mailbox_ && !backlog_.is_full()) {
+    std::exchange(release_mailbox_, {})();
+  }
+}
 
 void TopicActor::on_start() {
   topic_ = key();
@@ -29,11 +46,12 @@ void TopicActor::on_start() {
 }
 
 void TopicActor::on_stop(ExitReason) {
+  backlog_.hurry();
   for (const AnyRef& relay : relays_) {
-    (void)ActorRef<TopicRelay>{relay}.tell(TopicClosed{topic_, series_, numbers()});
+    send(relay, TopicClosed{topic_, series_, numbers()});
   }
   if (!relays_.empty()) {
-    (void)find<TopicActor>(name()).tell(TopicBefore{series_});
+    send(find<TopicActor>(name()), TopicBefore{series_});
   }
 }
 
@@ -63,21 +81,18 @@ void TopicActor::on(const TopicRelayHere& m) {
     waiting_.push_back(m);  // it announces itself again, too
     return;
   }
-  const ActorRef<TopicRelay> relay{m.relay};
   const bool is_new = std::find(relays_.begin(), relays_.end(), m.relay) == relays_.end();
   const bool gets_first = is_new && m.had_earlier && now() < forget_at_;
-  // If there is no room, the relay announces itself again.
-  if (relay.tell(TopicJoined{topic_, self(), series_,
-                             gets_first ? std::vector<TopicNumber>{} : numbers(), follows}) !=
-          base::Outcome::accepted ||
-      !is_new) {
+  send(m.relay, TopicJoined{topic_, self(), series_,
+                            gets_first ? std::vector<TopicNumber>{} : numbers(), follows});
+  if (!is_new) {
     return;
   }
   relays_.push_back(m.relay);
   watch(m.relay);
   if (gets_first) {
     for (const TopicMessage& message : first_) {
-      (void)relay.tell(message);
+      send(m.relay, message);
     }
   }
 }
@@ -111,8 +126,7 @@ void TopicActor::on_unhandled(Envelope&& message) {
   }
   copy.number.last = ++numbers_[message->type_id];
   for (const AnyRef& relay : relays_) {
-    // A relay that does not get it sees a gap in the numbers.
-    (void)ActorRef<TopicRelay>{relay}.tell(copy);
+    send(relay, copy);
   }
   if (now() < forget_at_ && first_.size() < first_max) {
     first_.push_back(std::move(copy));

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/actor_system.hpp"
+#include "actors/cell/parts/backlog.hpp"
 #include "base/mutex.hpp"
 
 // How topics work. Each has one actor in the cluster, which numbers the messages and sends one copy
@@ -69,7 +70,8 @@ struct TopicClosed {
   TROUPE_MESSAGE(TopicClosed, topic, series, numbers)
 };
 
-/// The actor of a topic, whose key is the topic's name. It takes messages of any type.
+/// The actor of a topic, whose key is the topic's name. It takes messages of any type. Copies
+/// wait for room at their relay. While the Backlog is full, the mailbox waits, and then publishers.
 ///
 /// Nothing is stored. After its end, the relays announce themselves to the next one. That one has
 /// kept its first messages for them. So nobody misses anything if the earlier one ended in order.
@@ -85,6 +87,9 @@ class TopicActor final : public Actor {
   void on_unhandled(Envelope&& message);
 
  private:
+  template <class M>
+  void send(const AnyRef& relay, M message);
+  void take_messages_if_room();
   void remove(const AnyRef& relay);
   [[nodiscard]] std::vector<TopicNumber> numbers() const;
 
@@ -99,6 +104,8 @@ class TopicActor final : public Actor {
   base::TimePoint forget_at_;
   /// All messages until `forget_at_`, unless there were too many.
   std::vector<TopicMessage> first_;
+  Backlog backlog_{cell(), [this] { take_messages_if_room(); }};
+  std::function<void()> release_mailbox_;
 };
 
 class TopicRelay;

@@ -73,6 +73,10 @@ void TopicRelay::announce(const std::string& name, Topic& topic) {
   ++topic.attempts;
   (void)ActorRef<TopicActor>{find_(name)}.tell(
       TopicRelayHere{self(), topic.series != 0, topic.is_closed ? topic.series : 0});
+  look_again();
+}
+
+void TopicRelay::look_again() {
   if (again_ == 0) {
     again_ = every(retry_interval, Again{});
   }
@@ -82,6 +86,9 @@ void TopicRelay::on(const Again&) {
   bool is_done = true;
   for (auto& [name, topic] : topics_) {
     if (is_here(name) || topic.actor) {
+      for (Subscriber& subscriber : topic.subscribers) {
+        is_done = tell_last_gap(name, subscriber) && is_done;
+      }
       continue;
     }
     is_done = false;
@@ -166,8 +173,8 @@ void TopicRelay::on(const Terminated& notice) {
       topic.actor = {};
       if (topic.is_closed || notice.reason == ExitReason::node_lost) {
         announce(name, topic);
-      } else if (again_ == 0) {  // the notice may have overtaken TopicClosed
-        again_ = every(retry_interval, Again{});
+      } else {  // the notice may have overtaken TopicClosed
+        look_again();
       }
       return;
     }
@@ -184,6 +191,9 @@ bool TopicRelay::advance(Topic& topic, const TopicNumber& to, std::uint64_t got)
   }
   const std::uint64_t missed = to.last - last - got;
   last = to.last;
+  if (missed > 0) {
+    look_again();
+  }
   for (Subscriber& subscriber : topic.subscribers) {
     subscriber.missed += subscriber.type == to.type && !subscriber.is_new ? missed : 0;
   }
@@ -226,16 +236,35 @@ void TopicRelay::give(const std::string& name, Topic& topic, const MessageBlock&
   }
 }
 
+Envelope TopicRelay::notice_for(const std::string& name, const Subscriber& to) {
+  Envelope notice = Envelope::of(BlockKind::message, message_type<Missed>,
+                                 Missed{name, to.is_count_known ? to.missed : 0});
+  notice->target = to.actor.id();
+  return notice;
+}
+
+/// Returns false if the subscriber still has to be told.
+bool TopicRelay::tell_last_gap(const std::string& name, Subscriber& to) {
+  if (!to.wants_missed || (to.missed == 0 && to.is_count_known)) {
+    return true;
+  }
+  if (!std::exchange(to.is_quiet, true) ||
+      to.actor.deliver(notice_for(name, to)) != base::Outcome::accepted) {
+    return false;
+  }
+  to.missed = 0;
+  to.is_count_known = true;
+  return true;
+}
+
 void TopicRelay::give(const std::string& name, Subscriber& to, const MessageBlock& message) {
   Envelope copy = copy_message(message, Answerable::no);
   copy->target = to.actor.id();
+  to.is_quiet = false;
   const bool knows_all = to.missed == 0 && to.is_count_known;
   if (to.wants_missed && !knows_all) {
-    Envelope notice = Envelope::of(BlockKind::message, message_type<Missed>,
-                                   Missed{name, to.is_count_known ? to.missed : 0});
-    notice->target = to.actor.id();
     copy = Envelope::of(BlockKind::message, local_type<MessagePair>,
-                        MessagePair{std::move(notice), std::move(copy)});
+                        MessagePair{notice_for(name, to), std::move(copy)});
     copy->target = to.actor.id();
   }
   const base::Outcome outcome = to.actor.deliver(std::move(copy));
@@ -245,6 +274,7 @@ void TopicRelay::give(const std::string& name, Subscriber& to, const MessageBloc
     return;
   }
   ++to.missed;
+  look_again();
   const bool is_pair = copy->type == &local_type<MessagePair>;
   to.actor.sink()->system().reject(is_pair ? copy->as<MessagePair>().second : copy, outcome);
 }

@@ -16,10 +16,11 @@ namespace troupe::actors {
 ///
 /// A subscriber misses what its full mailbox refuses, and what was lost on the way here: the
 /// numbers have a gap then. The notice of it takes one place in the mailbox together with the next
-/// message. So it comes right before that message, and takes the place of none.
+/// message. So it comes right before that message, and takes the place of none. If no message
+/// follows for a second, the notice comes alone.
 class TopicRelay final : public Actor {
  public:
-  /// To itself: some topics have not answered.
+  /// To itself: some topics have not answered, or subscribers do not know what they missed.
   struct Again {
     TROUPE_MESSAGE(Again)
   };
@@ -50,6 +51,7 @@ class TopicRelay final : public Actor {
     bool is_new = true;        ///< it waits for the topic
     std::uint64_t missed = 0;  ///< messages that it has not been told of
     bool is_count_known = true;
+    bool is_quiet = false;  ///< no message was offered to it since the last Again
   };
   struct Topic {
     std::vector<Subscriber> subscribers;
@@ -69,9 +71,12 @@ class TopicRelay final : public Actor {
   void announce(const std::string& name, Topic& topic);
   static void begin_series(Topic& topic, const TopicJoined& m);
   static void let_go(Topic& topic);
-  static bool advance(Topic& topic, const TopicNumber& to, std::uint64_t got);
-  static void give(const std::string& name, Topic& topic, const MessageBlock& message);
-  static void give(const std::string& name, Subscriber& to, const MessageBlock& message);
+  void look_again();
+  [[nodiscard]] static bool tell_last_gap(const std::string& name, Subscriber& to);
+  [[nodiscard]] static Envelope notice_for(const std::string& name, const Subscriber& to);
+  bool advance(Topic& topic, const TopicNumber& to, std::uint64_t got);
+  void give(const std::string& name, Topic& topic, const MessageBlock& message);
+  void give(const std::string& name, Subscriber& to, const MessageBlock& message);
 
   const Topics::Find find_;
   std::map<std::string, Topic> topics_;
