@@ -43,7 +43,8 @@ class NoSignalsOfWriting {
 
 bool takes_more(int descriptor) {
   pollfd asked{.fd = descriptor, .events = POLLOUT, .revents = 0};
-  return ::poll(&asked, 1, 0) == 1 && (asked.revents & (POLLERR | POLLNVAL)) == 0;
+  return TEMP_FAILURE_RETRY(::poll(&asked, 1, 0)) == 1 &&
+         (asked.revents & (POLLERR | POLLNVAL)) == 0;
 }
 
 }  // namespace

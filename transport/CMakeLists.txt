@@ -22,7 +22,7 @@ troupe_module(transport
     keys/key_folder.test.cpp keys/keys.test.cpp
     memory/memory_keys.test.cpp memory/memory_network.test.cpp
     testing/tcp_relay.cpp
-    zmq/zmq_client.test.cpp zmq/zmq_dealer.test.cpp zmq/zmq_keys.test.cpp
+    zmq/zmq_calls.test.cpp zmq/zmq_client.test.cpp zmq/zmq_dealer.test.cpp zmq/zmq_keys.test.cpp
     zmq/zmq_strange_frames.test.cpp zmq/zmq_strangers.test.cpp
     zmq/zmq_transport.test.cpp
   LINKS troupe::base

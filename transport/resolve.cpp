@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 
 #include "transport/address.hpp"
 
@@ -28,7 +29,9 @@ addrinfo* look_up(const std::string& host, int family, int& failure) {
   hints.ai_family = family;
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
-  failure = ::getaddrinfo(host.c_str(), nullptr, &hints, &found);
+  do {
+    failure = ::getaddrinfo(host.c_str(), nullptr, &hints, &found);
+  } while (failure == EAI_SYSTEM && errno == EINTR);
   return failure == 0 ? found : nullptr;
 }
 

@@ -53,7 +53,8 @@ base::Result<std::string> read_file(const std::string& path, Content content) {
   std::string text;
   std::array<char, 4096> buffer{};
   ssize_t got = 0;
-  while (text.size() < file_bytes_max && (got = ::read(file, buffer.data(), buffer.size())) > 0) {
+  while (text.size() < file_bytes_max &&
+         (got = TEMP_FAILURE_RETRY(::read(file, buffer.data(), buffer.size()))) > 0) {
     text.append(buffer.data(), static_cast<std::size_t>(got));
   }
   ::close(file);
@@ -72,8 +73,9 @@ base::Result<void> write_file(const std::string& path, const std::string& text, 
   const int file = ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
   const bool is_written =
       file >= 0 && ::fchmod(file, mode) == 0 &&
-      ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-      ::fsync(file) == 0;
+      TEMP_FAILURE_RETRY(::write(file, text.data(), text.size())) ==
+          static_cast<ssize_t>(text.size()) &&
+      TEMP_FAILURE_RETRY(::fsync(file)) == 0;
   const int reason = errno;
   if (file >= 0) {
     ::close(file);

@@ -3,6 +3,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "transport/zmq/zmq_calls.hpp"
+
 #if defined(__SANITIZE_THREAD__)
 #include <sanitizer/tsan_interface.h>
 // Debian's libzmq and the libsodium that it encrypts with are not built with ThreadSanitizer, which
@@ -43,19 +45,11 @@ zmq::message_t to_message(const Frame& frame) {
 
 bool send_frame(zmq::socket_t& socket, const Frame& frame) {
   zmq::message_t message = to_message(frame);
-  return socket.send(message, zmq::send_flags::dontwait).has_value();
+  return uninterrupted([&] { return socket.send(message, zmq::send_flags::dontwait); }).has_value();
 }
 
 bool receive_part(zmq::socket_t& socket, zmq::message_t& part) {
-  for (;;) {
-    try {
-      return socket.recv(part, zmq::recv_flags::dontwait).has_value();
-    } catch (const zmq::error_t& error) {
-      if (error.num() != EINTR) {
-        throw;
-      }
-    }
-  }
+  return uninterrupted([&] { return socket.recv(part, zmq::recv_flags::dontwait); }).has_value();
 }
 
 bool receive_frame(zmq::socket_t& socket, zmq::message_t& frame, bool& is_single) {
@@ -97,11 +91,8 @@ ZmqDealer::ZmqDealer(zmq::context_t& context, const std::string& endpoint, std::
   const int events = ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED |
                      ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |
                      ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
-  if (zmq_socket_monitor(socket_.handle(), place.c_str(), events) != 0) {
-    throw zmq::error_t{};
-  }
-  monitor_.connect(place);
-  socket_.connect(endpoint);
+  monitor_socket(socket_, events, place.c_str(), monitor_);
+  uninterrupted([&] { socket_.connect(endpoint); });
 }
 
 // Close the monitor before its reader. Otherwise libzmq's I/O thread may wait for ever to deliver

@@ -4,6 +4,8 @@
 #include <vector>
 
 #include "base/log.hpp"
+#include "transport/zmq/zmq_calls.hpp"
+#include "transport/zmq/zmq_dealer.hpp"
 
 namespace troupe::transport {
 
@@ -25,14 +27,14 @@ std::string key_text(const zmq::message_t& key) {
 
 ZmqGate::ZmqGate(zmq::context_t& context) : socket_(context, zmq::socket_type::rep) {
   socket_.set(zmq::sockopt::linger, 0);
-  socket_.bind("inproc://zeromq.zap.01");
+  uninterrupted([&] { socket_.bind("inproc://zeromq.zap.01"); });
 }
 
 void ZmqGate::answer(const std::function<bool(std::string_view key)>& allows) {
-  while ((socket_.get(zmq::sockopt::events) & ZMQ_POLLIN) != 0) {
+  while ((events_of(socket_) & ZMQ_POLLIN) != 0) {
     std::vector<zmq::message_t> question;
     do {
-      if (!socket_.recv(question.emplace_back(), zmq::recv_flags::dontwait)) {
+      if (!receive_part(socket_, question.emplace_back())) {
         return;
       }
     } while (question.back().more());
@@ -51,8 +53,8 @@ void ZmqGate::answer(const std::function<bool(std::string_view key)>& allows) {
         "1.0", id, is_allowed ? "200" : "400", is_allowed ? "" : "this key is not allowed",
         key,   ""};
     for (std::size_t i = 0; i < reply.size(); ++i) {
-      (void)socket_.send(zmq::buffer(reply[i]),
-                         i + 1 < reply.size() ? zmq::send_flags::sndmore : zmq::send_flags::none);
+      const auto flags = i + 1 < reply.size() ? zmq::send_flags::sndmore : zmq::send_flags::none;
+      (void)uninterrupted([&] { return socket_.send(zmq::buffer(reply[i]), flags); });
     }
   }
 }

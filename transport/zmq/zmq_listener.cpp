@@ -8,6 +8,7 @@
 
 #include "transport/address.hpp"
 #include "transport/resolve.hpp"
+#include "transport/zmq/zmq_calls.hpp"
 
 namespace troupe::transport {
 
@@ -99,8 +100,8 @@ base::Result<ZmqListener> listen(zmq::context_t& context, const ZmqTransportOpti
     router.set(zmq::sockopt::curve_secretkey, options.cluster_key->secret_key);
   }
   try {
-    router.bind("tcp://" + host + ":" +
-                (wanted->port == 0 ? std::string{"*"} : std::to_string(wanted->port)));
+    const std::string port = wanted->port == 0 ? "*" : std::to_string(wanted->port);
+    uninterrupted([&] { router.bind("tcp://" + host + ":" + port); });
   } catch (const zmq::error_t& error) {
     if (error.num() == EADDRINUSE) {
       return base::Error{

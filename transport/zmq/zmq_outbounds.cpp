@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "transport/address.hpp"
+#include "transport/zmq/zmq_calls.hpp"
 
 namespace troupe::transport {
 
@@ -136,12 +137,12 @@ void ZmqOutbounds::serve(Channel channel, Outbound& outbound, Engine& engine, ba
     return;
   }
   // Read frames before events: frames that came before a break still count.
-  int ready = outbound.dealer->socket().get(zmq::sockopt::events);
+  int ready = events_of(outbound.dealer->socket());
   zmq::message_t frame;
   bool is_single = false;
   for (int i = 0; (ready & ZMQ_POLLIN) != 0 && i < frames_a_turn; ++i) {
     if (!receive_frame(outbound.dealer->socket(), frame, is_single)) {
-      ready = outbound.dealer->socket().get(zmq::sockopt::events);
+      ready = events_of(outbound.dealer->socket());
       break;
     }
     const base::ByteView bytes{static_cast<const std::byte*>(frame.data()), frame.size()};
@@ -182,7 +183,7 @@ void ZmqOutbounds::look_for_news() {
     const bool has_news = !outbound.failure.empty() || outbound.has_changed ||
                           outbound.is_blocked ||
                           (outbound.dealer &&
-                           (outbound.dealer->socket().get(zmq::sockopt::events) & ZMQ_POLLIN) != 0);
+                           (events_of(outbound.dealer->socket()) & ZMQ_POLLIN) != 0);
     outbound.is_touched = has_news;
     return !has_news;
   });

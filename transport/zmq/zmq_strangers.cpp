@@ -6,6 +6,9 @@
 #include <cstring>
 #include <utility>
 
+#include "transport/zmq/zmq_calls.hpp"
+#include "transport/zmq/zmq_dealer.hpp"
+
 namespace troupe::transport {
 
 namespace {
@@ -24,10 +27,7 @@ ZmqStrangers::ZmqStrangers(zmq::context_t& context, zmq::socket_t& router, Optio
     : router_(router.handle()), options_(options), events_(context, zmq::socket_type::pair) {
   events_.set(zmq::sockopt::linger, 0);
   events_.set(zmq::sockopt::rcvhwm, 0);  // libzmq's thread must never wait for this one
-  if (zmq_socket_monitor(router_, events_place, ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_DISCONNECTED) != 0) {
-    throw zmq::error_t{};
-  }
-  events_.connect(events_place);
+  monitor_socket(router, ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_DISCONNECTED, events_place, events_);
 }
 
 ZmqStrangers::~ZmqStrangers() {
@@ -37,8 +37,8 @@ ZmqStrangers::~ZmqStrangers() {
 void ZmqStrangers::take_events(base::TimePoint now) {
   zmq::message_t event;
   zmq::message_t address;
-  while (events_.recv(event, zmq::recv_flags::dontwait)) {
-    (void)events_.recv(address, zmq::recv_flags::dontwait);
+  while (receive_part(events_, event)) {
+    (void)receive_part(events_, address);
     std::uint16_t kind = 0;
     std::uint32_t descriptor = 0;
     if (event.size() < sizeof kind + sizeof descriptor) {

@@ -15,6 +15,7 @@
 #include "base/check.hpp"
 #include "base/log.hpp"
 #include "transport/zmq/epoll.hpp"
+#include "transport/zmq/zmq_calls.hpp"
 #include "transport/zmq/zmq_duty.hpp"
 #include "transport/zmq/zmq_listener.hpp"
 #include "transport/zmq/zmq_outbounds.hpp"
@@ -363,7 +364,8 @@ Carrier::Write ZmqTransport::answer(const ConnectionId& connection, const Frame&
   is_router_touched_ = true;
   try {
     zmq::message_t receiver{connection.data(), connection.size()};
-    if (!router_.send(receiver, zmq::send_flags::dontwait | zmq::send_flags::sndmore)) {
+    const auto flags = zmq::send_flags::dontwait | zmq::send_flags::sndmore;
+    if (!uninterrupted([&] { return router_.send(receiver, flags); })) {
       return Write::full;
     }
     return send_frame(router_, frame) ? Write::written : Write::gone;
