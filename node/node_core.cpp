@@ -216,7 +216,7 @@ void NodeCore::on_unreachable(const std::string& address, const Error& error) {
     base::log(LogLevel::warn, "node", "{} cannot be reached, trying again: {}", address,
               error.text());
     base::MutexLock lock{mutex_};
-    if (!ready_) {
+    if (!ready_ && cluster_->awaited().empty()) {
       not_ready_because_ = "not joined yet; " + address + " cannot be reached: " + error.text();
     }
   });

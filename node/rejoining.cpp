@@ -69,6 +69,7 @@ void NodeCore::join_again() {
   transport_.rejoin(id().incarnation);
   registry::ClusterOptions options = cluster_options_;
   options.contacts = down.contacts;
+  options.awaited = down.awaited;
   cluster_.emplace(self(), std::move(options),
                    base::Random{system_.core().seed() ^ id().incarnation});
   publish_view();

@@ -6,11 +6,11 @@ troupe_module(registry
   HEADERS
     cluster.hpp effects.hpp member.hpp messages.hpp options.hpp outbox.hpp placement.hpp
     record.hpp slots.hpp store.hpp tree.hpp
-    membership/membership.hpp
+    membership/detours.hpp membership/membership.hpp
     names/lives.hpp names/name_table.hpp names/names.hpp names/store_state.hpp
   SOURCES
     cluster.cpp member.cpp messages.cpp placement.cpp slots.cpp tree.cpp
-    membership/membership.cpp membership/membership_news.cpp
+    membership/detours.cpp membership/membership.cpp membership/membership_news.cpp
     membership/membership_probe.cpp
     names/lives.cpp names/name_table.cpp names/names.cpp names/names_claims.cpp
     names/names_tree.cpp names/names_write.cpp names/store_state.cpp

@@ -44,7 +44,9 @@ struct Cluster::Parts {
                           .hosts = std::move(self.hosts)},
                    std::move(self.store), std::move(options.seeds), std::move(options.contacts),
                    options.membership, random),
-        names(self.id, options.names) {}
+        names(self.id, options.names) {
+    membership.await(std::move(options.awaited));
+  }
 
   /// Handles one input and all messages that this node sends to itself because of it.
   template <class Input>
@@ -201,6 +203,7 @@ Effects Cluster::on_store(const StoreAnswer& answer, Now now) {
                                   answer.ended, {}, out);
     } else {
       parts_->names.on_store(answer, now, out);
+      parts_->membership.check_links(answer.lives, now, out);
     }
   });
 }
@@ -300,6 +303,9 @@ const StoreId& Cluster::store() const {
 }
 bool Cluster::is_ready() const {
   return parts_->membership.is_ready();
+}
+const std::string& Cluster::awaited() const {
+  return parts_->membership.awaited();
 }
 bool Cluster::has_table() const {
   return parts_->names.has_table();

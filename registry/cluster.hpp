@@ -131,6 +131,8 @@ class Cluster {
   [[nodiscard]] std::vector<Member> members() const;
   [[nodiscard]] Member self() const;
   [[nodiscard]] bool is_ready() const;
+  /// The member that this node has to reach before it joins again. Empty: none.
+  [[nodiscard]] const std::string& awaited() const;
   /// The oldest member that is not leaving. It has no power over names.
   [[nodiscard]] std::optional<base::NodeId> leader() const;
   /// Whether this node has a copy of the table of names. False just after joining.

@@ -53,6 +53,7 @@ struct SelfDown {
   std::string reason;
   std::uint64_t incarnation = 0;
   std::vector<std::string> contacts;  ///< addresses of members
+  std::string awaited{};              ///< for ClusterOptions
 };
 /// This node stood still for `gap`.
 struct SelfPaused {

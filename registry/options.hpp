@@ -60,6 +60,8 @@ struct MembershipOptions {
   std::uint32_t dead_dials = 2;
   /// A node that was lost before it became a member is forgotten after this time.
   base::Duration newcomer_kept = std::chrono::seconds{10};
+  /// If two members reach each other only through others for this time, one of them leaves.
+  base::Duration detour_max = std::chrono::seconds{10};
 };
 
 struct NamesOptions {
@@ -93,6 +95,8 @@ struct ClusterOptions {
   std::vector<std::string> contacts;
   MembershipOptions membership;
   NamesOptions names;
+  /// The name of a node. While that is a member and does not answer, this node does not join.
+  std::string awaited{};
 };
 
 }  // namespace troupe::registry

@@ -45,6 +45,10 @@ void NodeCore::note_pause() {
     if (!problem.empty()) {
       not_ready_because_ = "the store of names does not answer: " + problem;
     }
+    if (const std::string& node = cluster_->awaited(); !node.empty()) {
+      not_ready_because_ = "it has no connection to the member " + node +
+                           ", and joins again when it has; check the network between the two";
+    }
     before = std::exchange(pause_, now);
   }
   if (before.empty() && !now.empty()) {

@@ -20,7 +20,7 @@ Membership::Membership(Member self, StoreId store, std::vector<std::string> seed
 void Membership::start(Now now, Outbox& out) {
   started_at_ = now;
   next_probe_ = now + options_.probe_interval;
-  next_exchange_ = now + options_.exchange_interval;
+  next_exchange_ = awaited_.empty() ? now + options_.exchange_interval : next_probe_;
   next_dial_ = now;
   changed_ = true;
   tick(now, out);
@@ -46,7 +46,7 @@ void Membership::begin(Now now, Outbox& out) {
 }
 
 void Membership::end(Outbox& out) {
-  if (!fresh_.empty() && !over_) {
+  if (!fresh_.empty() && !over_ && awaited_.empty()) {
     News message;
     for (const std::string& name : fresh_) {
       const auto at = entries_.find(name);
@@ -183,6 +183,7 @@ void Membership::become_ready(Outbox& out) {
     return;
   }
   ready_ = true;
+  awaited_.clear();
   self_.state = self_.leaving ? MemberState::leaving : MemberState::up;
   changed_ = true;
   out.event(Ready{store_});
@@ -242,8 +243,19 @@ void Membership::end_life(std::string reason, std::uint64_t known,
       }
     }
   }
-  out.event(
-      SelfDown{std::move(reason), std::max(known, self_.id.incarnation) + 1, std::move(contacts)});
+  out.event(SelfDown{std::move(reason), std::max(known, self_.id.incarnation) + 1,
+                     std::move(contacts), awaited_});
+}
+
+void Membership::check_links(const std::vector<Life>& lives, Now now, Outbox& out) {
+  if (detours_.current(now).empty()) {
+    return;
+  }
+  if (const auto winner = detours_.winner(self_, members(), lives)) {
+    awaited_ = winner->name;
+    end_life("it has no connection to " + awaited_ + ", which the other members reach",
+             self_.id.incarnation, {}, out);
+  }
 }
 
 // ---- Leaving -----------------------------------------------------------------------------------

@@ -11,6 +11,7 @@
 #include "base/ids.hpp"
 #include "base/random.hpp"
 #include "registry/member.hpp"
+#include "registry/membership/detours.hpp"
 #include "registry/messages.hpp"
 #include "registry/options.hpp"
 #include "registry/outbox.hpp"
@@ -51,6 +52,10 @@ class Membership {
   /// through `contacts`; empty: through any member.
   void end_life(std::string reason, std::uint64_t known, std::vector<std::string> contacts,
                 Outbox& out);
+  /// Ends this life if it has to give way because of a broken link; see Detours.
+  void check_links(const std::vector<Life>& lives, Now now, Outbox& out);
+  /// See ClusterOptions::awaited. Call it before start().
+  void await(std::string node) { awaited_ = std::move(node); }
   /// The store has ended the life of this member.
   void declare_down(const base::NodeId& id, Now now, Outbox& out);
 
@@ -83,6 +88,7 @@ class Membership {
   [[nodiscard]] const StoreId& store() const { return store_; }
   /// The suspects whose time to answer is over.
   [[nodiscard]] std::set<base::NodeId> silent() const;
+  [[nodiscard]] const std::string& awaited() const { return awaited_; }
   [[nodiscard]] bool is_ready() const { return ready_; }
   /// Whether this incarnation has left or was declared down. It sends no answers then.
   [[nodiscard]] bool is_over() const { return over_; }
@@ -177,6 +183,8 @@ class Membership {
   std::vector<std::string> order_;                ///< of the current round of probes
   std::map<std::uint64_t, Probe> probes_;
   std::map<std::uint64_t, Relay> relays_;
+  Detours detours_{options_.detour_max};
+  std::string awaited_;
   std::uint64_t sequence_ = 0;
   std::uint32_t health_ = 0;  ///< 0 is well
   base::TimePoint started_at_;

@@ -54,11 +54,22 @@ void Membership::on(const base::NodeId& from, const State& message, Now now, Out
   }
   hear(message.sender, from, now, out);
   if (!message.ready) {
+    if (ready_ && !message.members.empty()) {
+      send_state(from, out);  // it waits for a member, and gets no gossip
+    }
     return;
   }
   store_ = message.store;
   hear_all(message.members, from, now, out);
-  become_ready(out);
+  const auto awaited = entries_.find(awaited_);
+  if (awaited == entries_.end() || !registry::is_live(awaited->second.member)) {
+    become_ready(out);
+    return;
+  }
+  started_at_ = now;  // there is a cluster, so do not form one
+  if (awaited->second.linked) {
+    out.send(awaited->second.member.id, Ping{++sequence_, {}});
+  }
 }
 
 void Membership::on(const base::NodeId& from, const News& message, Now now, Outbox& out) {

@@ -51,6 +51,11 @@ void Membership::probe_next(Now now, Outbox& out) {
       out.send(entry.member.id, Ping{++sequence_, take_news(entry.member.id)});
     }
   }
+  for (const base::NodeId& member : detours_.current(now)) {
+    if (Entry* entry = find(member); entry != nullptr && registry::is_live(entry->member)) {
+      probe(*entry, false, now, out);
+    }
+  }
   const auto may_be_probed = [&](const Entry& entry) {
     return registry::is_live(entry.member) && !entry.suspicion &&
            (entry.linked || now - entry.known_since > options_.suspicion_max);
@@ -139,6 +144,10 @@ void Membership::on(const base::NodeId& from, const Ack& message, Now now, Outbo
   if (over_) {
     return;
   }
+  detours_.note_direct_answer(from);
+  if (from.name == awaited_) {
+    become_ready(out);
+  }
   const auto relay = relays_.find(message.sequence);
   if (relay != relays_.end() && relay->second.target == from) {
     out.send(relay->second.requester,
@@ -178,6 +187,7 @@ void Membership::on(const base::NodeId& from, const PingResult& message, Now now
   Probe& probe = at->second;
   if (message.alive) {
     const base::NodeId target = probe.target;
+    detours_.note_detour(target, now);
     reached(target);
     return;
   }
@@ -256,7 +266,7 @@ void Membership::exchange(Now now, Outbox& out) {
   if (next_exchange_ > now) {
     return;
   }
-  next_exchange_ = now + options_.exchange_interval;
+  next_exchange_ = now + (awaited_.empty() ? options_.exchange_interval : options_.probe_interval);
   for (const base::NodeId& to : pick_linked(1, self_.id)) {
     send_state(to, out);
   }

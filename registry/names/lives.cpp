@@ -94,7 +94,8 @@ void Lives::count_sides() {
     suspects += answers(id) ? 0 : 1;
     oldest = oldest == nullptr || is_older(id, *oldest) ? &id : oldest;
     const auto member = members_.find(id);
-    const bool may_be_warden = member != members_.end() && is_placeable(member->second);
+    const bool may_be_warden =
+        member != members_.end() && member->second.state == MemberState::up;
     warden = may_be_warden && (warden == nullptr || is_older(id, *warden)) ? &id : warden;
   }
   const auto is_minority = [&](std::size_t count, bool has_oldest) {

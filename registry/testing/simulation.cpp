@@ -78,7 +78,7 @@ void Simulation::schedule_tick(Node& node) {
 
 // ---- Nodes -------------------------------------------------------------------------------------
 
-void Simulation::start_node(const std::string& name, std::vector<std::string> contacts) {
+void Simulation::start_node(const std::string& name, const SelfDown& last_life) {
   Node& node = nodes_[name];
   if (node.alive) {
     return;
@@ -92,7 +92,8 @@ void Simulation::start_node(const std::string& name, std::vector<std::string> co
   }
   node.cancelled.clear();
   ClusterOptions options = options_;
-  options.contacts = std::move(contacts);
+  options.contacts = last_life.contacts;
+  options.awaited = last_life.awaited;
   node.cluster = std::make_unique<Cluster>(Self{.id = node.id,
                                                 .address = address(name),
                                                 .labels = {{"zone", name == "n1" ? "a" : "b"}},

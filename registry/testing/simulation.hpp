@@ -56,7 +56,7 @@ class Simulation {
   Simulation(std::uint64_t seed, ClusterOptions options, World world = {});
 
   // By hand.
-  void start_node(const std::string& name, std::vector<std::string> contacts = {});
+  void start_node(const std::string& name, const SelfDown& last_life = {});
   void crash(const std::string& name, bool silent);
   void freeze(const std::string& name, base::Duration time);
   void leave(const std::string& name);

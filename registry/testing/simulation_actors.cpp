@@ -50,9 +50,9 @@ void Simulation::on_event(Node& node, const Event& event, bool is_tick) {
                    node.id.text().c_str(), what, about.c_str());
     }
   };
-  const auto restart = [&](const std::vector<std::string>& contacts) {
+  const auto restart = [&](const SelfDown& down) {
     crash(node.id.name, false);
-    at(delay(300), [this, name = node.id.name, contacts] { start_node(name, contacts); });
+    at(delay(300), [this, name = node.id.name, down] { start_node(name, down); });
   };
   std::visit(
       Overloaded{
@@ -74,7 +74,7 @@ void Simulation::on_event(Node& node, const Event& event, bool is_tick) {
           },
           [&](const SelfDown& e) {
             say("self down", e.reason);
-            restart(e.contacts);
+            restart(e);
           },
           [&](const StartHere& e) {
             say("start", e.record.name + " " + std::to_string(e.record.epoch) + " claim " +
