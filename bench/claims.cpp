@@ -36,7 +36,7 @@ void run_node(int number, const std::string& folder, std::uint64_t names, int pa
   Steps::next_step(parent);
   std::atomic<std::uint64_t> left{names};
   for (std::uint64_t i = 0; i < names; ++i) {
-    node.core().named().start("quiet", {.name = config.name + "/" + std::to_string(i)},
+    node.core().hosting().start_kind("quiet", {.name = config.name + "/" + std::to_string(i)},
                      [&](const auto& row) {
                        require(row.ok(), "a name was not claimed");
                        if (--left == 0) {

@@ -5,15 +5,18 @@ troupe_module(node
     config/config.hpp config/config_sources.hpp
     names/cluster_store.hpp names/names_access.hpp names/names_store.hpp names/shared_names.hpp
     control/control_actor.hpp control/past_ends.hpp control/why.hpp
-    hosting/hosted_kinds.hpp hosting/hosted_names.hpp hosting/job_queue.hpp hosting/kinds.hpp
+    hosting/hosted_kinds.hpp hosting/job_queue.hpp hosting/kinds.hpp
     hosting/name_options.hpp
-    hosting/named_actors.hpp hosting/pools.hpp hosting/tree_names.hpp
+    hosting/activator.hpp hosting/catalog.hpp hosting/claims.hpp hosting/drainer.hpp
+    hosting/handover.hpp hosting/hosting.hpp hosting/locator.hpp hosting/orders.hpp
+    hosting/pools.hpp hosting/rebalancer.hpp hosting/run_after.hpp hosting/supervision.hpp
+    hosting/tree_supervisor.hpp hosting/waker.hpp
     process/http.hpp process/incarnation.hpp process/metrics.hpp process/node_keys.hpp
     process/plugin.hpp
     process/seed_watcher.hpp process/signals.hpp
     routing/envelope_codec.hpp routing/peer/client_asks.hpp routing/peer/inflow.hpp
     routing/peer/known_types.hpp
-    routing/name_index.hpp
+    routing/name_directory.hpp routing/name_index.hpp
     routing/name_sink.hpp routing/peer/open_asks.hpp routing/options_codec.hpp
     routing/peer/given_up_requests.hpp routing/peer/peer_replies.hpp
     routing/permissions.hpp
@@ -25,9 +28,10 @@ troupe_module(node
     config/config.cpp config/config_file.cpp config/config_flags.cpp config/config_settings.cpp
     control/control_actor.cpp control/health.cpp control/tree_control.cpp control/why.cpp
     control/work.cpp
-    hosting/hosted_kinds.cpp hosting/hosted_names.cpp hosting/job_queue.cpp hosting/kinds.cpp
-    hosting/moving.cpp
-    hosting/named_actors.cpp hosting/pools.cpp hosting/tree_names.cpp
+    hosting/hosted_kinds.cpp hosting/job_queue.cpp hosting/kinds.cpp
+    hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/drainer.cpp
+    hosting/handover.cpp hosting/hosting.cpp hosting/locator.cpp hosting/orders.cpp
+    hosting/pools.cpp hosting/rebalancer.cpp hosting/tree_supervisor.cpp hosting/waker.cpp
     names/cluster_store.cpp names/names_access.cpp names/shared_names.cpp
     process/http.cpp process/incarnation.cpp process/metrics.cpp process/node_keys.cpp
     process/plugin.cpp

@@ -4,7 +4,6 @@
 #include "base/log.hpp"
 #include "node/names/cluster_store.hpp"
 #include "node/node_core.hpp"
-#include "registry/slots.hpp"
 
 // How a node leaves the cluster and ends.
 
@@ -18,7 +17,9 @@ constexpr std::uint32_t linger_ms = 1000;
 /// After this time the other nodes know the new holders, and all messages that they sent here
 /// before have been forwarded.
 constexpr base::Duration arrivals_wait = std::chrono::milliseconds{100};
-/// How long a leaving node waits for answers to forwarded requests.
+/// The last part of a drain's time is for handing over what open handlers have held up.
+constexpr base::Duration hand_over_time = std::chrono::seconds{2};
+/// How long a leaving node waits for answers to its own asks, and for names that no node hosts.
 constexpr base::Duration answers_wait_max = std::chrono::seconds{5};
 constexpr base::Duration answers_poll = std::chrono::milliseconds{5};
 constexpr std::size_t names_told_max = 100;
@@ -40,25 +41,21 @@ void NodeCore::leave(Left done) {
       leaving_ = true;
     }
     leave_since_ = clock_.now();
-    for (const registry::Record& record : cluster_->names()) {
-      if (record.holder == id() && record.respawn && record.name != kept_ &&
-          !registry::is_slot(record.name)) {
-        held_at_leave_.emplace(record.name, keeps_state_of(record.actor));
-      }
-    }
-    for (const control::NameRow& row : hosted_.rows()) {
-      if (row.kind != topic_pattern) {
-        held_at_leave_.emplace(row.name, keeps_state_of({row.actor}));
+    for (const auto& [name, actor] : hosting_.movable_actors()) {
+      if (name != kept_) {
+        held_at_leave_.emplace(name, keeps_state_of(actor));
       }
     }
     base::log(LogLevel::info, "node", "leaving the cluster; named actors to hand over: {}",
               held_at_leave_.size());
     (void)system_.timers().add(leave_since_ + config_.drain_timeout, [this] { finish_leave(); });
-    crews_.end_all();
-    apply(cluster_->leave(leave_since_));
-    if (cluster_->next_tick() == base::time_never) {
-      finish_leave();  // not a member any more, so no node takes over its names
-    }
+    const base::Duration time = config_.drain_timeout;
+    hosting_.drain(time - std::min(hand_over_time, time / 4), [this] {
+      apply(cluster_->leave(clock_.now()));
+      if (cluster_->next_tick() == base::time_never) {
+        finish_leave();  // not a member any more, so no node takes over its names
+      }
+    });
   });
 }
 
@@ -82,10 +79,17 @@ void NodeCore::await_answers() {
       })) {
     messages_left_ += names_.close();  // no node is left to hold these names
   }
-  const base::Duration wait_max = std::min(answers_wait_max, config_.drain_timeout / 2);
-  const bool is_done =
-      router_.open_requests() == 0 && names_.parked() == 0 && !crews_.is_busy();
-  if (is_done || clock_.now() >= leave_since_ + wait_max) {
+  const bool is_patient =
+      clock_.now() < leave_since_ + std::min(answers_wait_max, config_.drain_timeout / 2);
+  const auto can_arrive = [this](const std::string& name) {
+    const registry::Record* record = hosting_.record_of(name);
+    return record == nullptr || registry::is_held(record->state);
+  };
+  const std::vector<std::string> awaited = names_.awaited_by([](const auto&) { return true; });
+  const bool has_work = crews_.is_busy() || hosting_.is_handing_over() ||
+                        names_.open_relays() > 0 || std::ranges::any_of(awaited, can_arrive);
+  const bool may_have_work = router_.open_requests() > 0 || names_.parked() > 0;
+  if (has_left_ || !(has_work || (may_have_work && is_patient))) {
     finish_leave();
     return;
   }
@@ -97,19 +101,20 @@ void NodeCore::finish_leave() {
     return;
   }
   messages_left_ += names_.close();
-  const control::DrainReply reply = account();
+  control::DrainReply reply = account();
+  const std::uint32_t cut_off_count = add_cut_off(reply);
   base::log(LogLevel::info, "node", "left the cluster; named actors moved: {}", reply.moved);
   if (reply.lost > 0) {
     base::log(
         LogLevel::warn, "node",
-        "not handed over: named actors: {}{}; messages that waited for a name: {}",
-        reply.lost - messages_left_,
+        "not handed over: named actors: {}{}; messages that waited for a name: {}; cut off: {}",
+        reply.lost - messages_left_ - cut_off_count,
         reply.names_left.empty() ? "" : fmt::format(" ({})", fmt::join(reply.names_left, ", ")),
-        messages_left_);
+        messages_left_, cut_off_count);
   }
   apply(cluster_->depart(clock_.now()));
   has_left_ = true;
-  named_.leave();
+  hosting_.close();
   {
     base::MutexLock lock{mutex_};
     departure_ = reply;
@@ -125,7 +130,7 @@ control::DrainReply NodeCore::account() const {
   reply.node = id().name;
   reply.lost = static_cast<std::uint32_t>(messages_left_);
   for (const auto& [name, is_stored] : held_at_leave_) {
-    const registry::Record* record = cluster_->find(hosted_.record_of(name));
+    const registry::Record* record = hosting_.record_of(name);
     if (record == nullptr) {
       continue;  // its actor has ended
     }
@@ -150,6 +155,27 @@ control::DrainReply NodeCore::account() const {
   return reply;
 }
 
+/// Adds the work that was still open when the time was over. Returns how much that is.
+std::uint32_t NodeCore::add_cut_off(control::DrainReply& reply) const {
+  std::uint32_t cut_off_count = 0;
+  std::map<std::string, std::uint32_t> cut_off = hosting_.cut_off();
+  if (crews_.is_busy()) {
+    cut_off["the workers of a pool"] = 1;
+  }
+  if (const std::size_t relays = names_.open_relays()) {
+    cut_off["replies to forwarded requests"] = static_cast<std::uint32_t>(relays);
+  }
+  for (const auto& [name, count] : cut_off) {
+    cut_off_count += count;
+    if (reply.names_left.size() < names_told_max &&
+        std::ranges::find(reply.names_left, name) == reply.names_left.end()) {
+      reply.names_left.push_back(name);
+    }
+  }
+  reply.lost += cut_off_count;
+  return cut_off_count;
+}
+
 std::optional<control::DrainReply> NodeCore::departure() const {
   base::MutexLock lock{mutex_};
   return departure_;
@@ -160,8 +186,7 @@ void NodeCore::stop_actors(std::function<void()> done) {
     ending_ = true;
     finish_leave();  // if a caller waits for it
     (void)names_.close();
-    named_.close();
-    hosted_.close();
+    hosting_.close();
     system_.stop_all(done);
   });
 }

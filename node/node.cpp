@@ -406,9 +406,9 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
   }
   const std::string name = options.name;
   auto done = std::make_shared<Arrival<base::Result<control::NameRow>>>();
-  core_->named().spawn({&type, std::move(factory), std::move(options)}, may_respawn,
-                       [done](auto result) { done->set(std::move(result)); });
-  const auto result = done->wait_for(NamedActors::grant_wait_max + std::chrono::seconds{5});
+  core_->hosting().spawn({&type, std::move(factory), std::move(options)}, may_respawn,
+                         [done](auto result) { done->set(std::move(result)); });
+  const auto result = done->wait_for(Claims::grant_wait_max + std::chrono::seconds{5});
   if (!result) {
     return Error{Errc::timed_out, "the node did not start '" + name + "' in time"};
   }
@@ -433,6 +433,11 @@ actors::AnyRef Node::find_any(const std::string& name) {
 
 base::Outcome Node::publish_any(const std::string& topic, actors::Envelope&& message) {
   start_or_log();
+  if (const std::string rule = actors::broken_topic_rule(topic); !rule.empty()) {
+    base::log(LogLevel::error, "node", "nothing is published: {}", rule);
+    system().core().reject(message, base::Outcome::refused);
+    return base::Outcome::refused;
+  }
   return core_->topics().publish(topic, std::move(message));
 }
 
@@ -442,24 +447,28 @@ void Node::subscribe_any(const std::string& topic, actors::Subscription subscrip
 
 actors::AnyRef Node::find_as(const std::string& name, const Expected& as) {
   if (!core_->names().contains(name)) {
-    core_->hosted().check_class(name, as);  // once a name, because it takes a while
+    core_->hosting().check_class(name, as);  // once a name, because it takes a while
   }
   return find_any(name);
 }
 
 void Node::start_any(const std::string& name) {
-  (void)find_any(name);  // starts the node
-  core_->tree().start(name);
+  give_order(Order::start, name, nullptr);
 }
 
 void Node::stop(const std::string& name) {
-  (void)control().post(actors::Envelope::of(actors::BlockKind::message,
-                                            actors::message_type<control::Stop>,
-                                            control::Stop{.name = name}));
+  give_order(Order::stop, name, nullptr);
+}
+
+void Node::give_order(Order order, const std::string& name, std::function<void()> recorded) {
+  if (order == Order::start) {
+    start_or_log();
+  }
+  core_->hosting().give_order(order, name, std::move(recorded));
 }
 
 std::string Node::key_of(const std::string& name) const {
-  return std::string{registry::key_of(name, core_->hosted().host_of(name))};
+  return std::string{registry::key_of(name, core_->hosting().host_of(name))};
 }
 
 actors::AnyRef Node::control() {

@@ -76,7 +76,7 @@ class Node : public actors::Names {
   /// goes on with its state there. `options` and `given`, the arguments of the constructor, are for
   /// each actor that starts here; give shared objects by std::ref.
   ///
-  /// An actor of a pattern may stop() when it has nothing to do. The next message starts it again,
+  /// A hosted actor may stop() when it has nothing to do. The next message starts it again,
   /// and so do messages that it leaves behind.
   ///
   /// Call it before start(). All nodes that host a name must do so with the same class. Throws
@@ -133,6 +133,7 @@ class Node : public actors::Names {
   [[nodiscard]] actors::AnyRef find_any(const std::string& name) override;
   [[nodiscard]] actors::AnyRef find_as(const std::string& name, const Expected& as) override;
   void start_any(const std::string& name) override;
+  void give_order(Order order, const std::string& name, std::function<void()> recorded) override;
   [[nodiscard]] std::vector<actors::Member> members() const override;
   [[nodiscard]] base::Outcome publish_any(const std::string& topic,
                                           actors::Envelope&& message) override;

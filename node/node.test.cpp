@@ -122,7 +122,7 @@ TEST(Node, EndsWithoutComplaintWhileANameIsBeingStarted) {
     Node node{std::move(config)};
     ASSERT_TRUE(node.wait_until_ready(10s).ok());
     for (const char* name : {"one", "two", "three"}) {
-      node.core().named().start("counter", {.name = name}, [](const auto&) {});
+      node.core().hosting().start_kind("counter", {.name = name}, [](const auto&) {});
     }
   }
   const std::string log = ::testing::internal::GetCapturedStderr();

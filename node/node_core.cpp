@@ -8,7 +8,6 @@
 #include "base/log.hpp"
 #include "node/control/control_actor.hpp"
 #include "node/hosting/job_queue.hpp"
-#include "registry/slots.hpp"
 
 namespace troupe::node {
 
@@ -44,12 +43,10 @@ NodeCore::NodeCore(Config config, NodeParts parts)
       clock_(parts.clock),
       transport_(parts.transport),
       system_({{config_.name, parts.incarnation}, parts.seed}, parts.clock, parts.scheduler),
-      names_(system_.core(), &hosted_),
+      names_(system_.core()),
       router_(system_.core(), names_, *this),
-      named_(parts_of_names()),
-      hosted_(parts_of_names(), named_),
-      tree_(parts_of_names(), named_, hosted_),
       crews_(system_, kinds_),
+      hosting_(parts_of_hosting()),
       topics_(system_,
               [this](const std::string& topic) { return names_.ref(topic_prefix + topic); }),
       open_states_(std::move(parts.open_states)),
@@ -87,19 +84,17 @@ NodeCore::~NodeCore() {
   }
 }
 
-NamedActors::Parts NodeCore::parts_of_names() {
+Hosting::Parts NodeCore::parts_of_hosting() {
   return {loop_,
           system_,
           kinds_,
-          hosted_kinds_,
           names_,
           router_,
-          clock_,
-          [this]() -> registry::Cluster& { return *cluster_; },
-          [this](registry::Effects effects) { apply(std::move(effects)); },
-          [this] { join_again_when_stopped(); },
+          crews_,
+          {[this]() -> registry::Cluster& { return *cluster_; },
+           [this](registry::Effects effects) { apply(std::move(effects)); }},
           [this] { return states(); },
-          tree_};
+          [this] { loop_.post([this] { join_again_when_stopped(); }); }};
 }
 
 base::Result<void> NodeCore::start() {
@@ -173,7 +168,7 @@ void NodeCore::keep(const std::string& kind, const std::string& name) {
   kept_ = name;
   ready_hook_ = [this, kind, name] {
     if (cluster_->leader() == id()) {
-      named_.start(kind, {.name = name, .placement = "any"}, [](const auto&) {});
+      hosting_.start_kind(kind, {.name = name, .placement = "any"}, [](const auto&) {});
     }
   };
 }
@@ -277,6 +272,7 @@ void NodeCore::become_ready() {
     changed_.notify_all();
   }
   base::log(LogLevel::info, "node", "ready: {} in cluster '{}'", id().text(), config_.cluster);
+  hosting_.on_ready();
   if (const auto hook = std::exchange(ready_hook_, nullptr)) {
     hook();
   }
@@ -310,30 +306,16 @@ void NodeCore::carry_out(const registry::Event& event) {
       base::log(LogLevel::warn, "node", "this node stood still for {} ms",
                 std::chrono::duration_cast<std::chrono::milliseconds>(e.gap).count());
     }
-    void operator()(const registry::StartHere& e) const {
-      registry::is_slot(e.record.name) ? core.hosted_.on_start_here(e)
-                                       : core.named_.on_start_here(e);
-    }
-    void operator()(const registry::StopHere& e) const {
-      registry::is_slot(e.name) ? core.hosted_.on_stop_here(e) : core.named_.on_stop_here(e);
-    }
-    void operator()(const registry::NameBound& e) const {
-      registry::is_slot(e.record.name) ? core.hosted_.on_bound(e.record)
-                                       : core.named_.on_name_bound(e.record);
-      core.hosted_.note_move_done(e.record);
-    }
-    void operator()(const registry::NameReleased& e) const {
-      registry::is_slot(e.record.name) ? core.hosted_.on_released(e.record)
-                                       : core.named_.on_name_released(e.record);
-      core.hosted_.note_move_done(e.record);
-    }
-    void operator()(const registry::TreeChanged& e) const { core.tree_.on_changed(e); }
-    void operator()(const registry::TreeEventLost& e) const { core.tree_.on_lost(e); }
-    void operator()(const registry::ClaimDone& e) const { core.named_.on_claim_done(e); }
     void operator()(const registry::Drained& e) const { core.on_drained(e.moved); }
   };
-  std::visit(Visitor{*this}, event);
-  tree_.look_soon();
+  std::visit(
+      [this](const auto& e) {
+        if constexpr (std::is_invocable_v<Visitor, decltype(e)>) {
+          Visitor{*this}(e);
+        }
+      },
+      event);
+  hosting_.on_event(event);
 }
 
 void NodeCore::on_ready(const registry::Ready& ready) {
@@ -383,7 +365,7 @@ void NodeCore::publish_view() {
     }
   }
   transport_.set_roster(std::move(roster));
-  hosted_kinds_.add(members);
+  hosting_.on_members(members);
   base::MutexLock lock{mutex_};
   members_ = std::move(members);
   changed_.notify_all();
@@ -442,19 +424,8 @@ std::vector<registry::Member> NodeCore::members() const {
   return members_;
 }
 
-std::vector<control::NameRow> NodeCore::name_rows() const {
-  std::vector<control::NameRow> rows;
-  for (const registry::Record& record : cluster_->names()) {
-    if (!registry::is_slot(record.name) && !registry::is_tree(record.name)) {
-      rows.push_back(row_of(record));
-    }
-  }
-  return rows;
-}
-
 std::string NodeCore::name_of(base::ActorId actor) const {
-  const std::string name = actor == control_actor_id ? control::actor_name : named_.name_of(actor);
-  return name.empty() ? hosted_.name_of(actor) : name;
+  return actor == control_actor_id ? control::actor_name : hosting_.name_of(actor);
 }
 
 actors::AnyRef NodeCore::control_of(const base::NodeId& node) {
@@ -468,14 +439,18 @@ void NodeCore::sample_rate() {
   delivered_before_ = delivered;
   {
     base::MutexLock lock{mutex_};
-    names_held_ = static_cast<std::uint32_t>(named_.count());
+    names_held_ = static_cast<std::uint32_t>(hosting_.names_held());
   }
   note_pause();
+  const bool is_store_away =
+      (has_joined_ && cluster_->acts_until() <= clock_.now()) || !store_health().problem.empty();
+  if (is_store_away || !left_.empty()) {
+    names_.extend_waits();
+  }
   if (knows_names_ && !ending_ && !has_left_) {
     if (cluster_->self().hosts.size() < self().hosts.size()) {
       host_only_what_can_start();  // the store may be there now
     }
-    hosted_.look_for_moves();
   }
   if (!ending_) {
     (void)system_.timers().add(clock_.now() + rate_interval, [this] { sample_rate(); });

@@ -17,15 +17,13 @@
 #include "base/mutex.hpp"
 #include "node/cluster_loop.hpp"
 #include "node/config/config.hpp"
-#include "node/hosting/hosted_names.hpp"
+#include "node/hosting/hosting.hpp"
 #include "node/hosting/kinds.hpp"
-#include "node/hosting/named_actors.hpp"
 #include "node/hosting/pools.hpp"
-#include "node/hosting/tree_names.hpp"
 #include "node/names/names_access.hpp"
 #include "node/node.hpp"
 #include "node/process/metrics.hpp"
-#include "node/routing/name_sink.hpp"
+#include "node/routing/name_directory.hpp"
 #include "node/routing/router.hpp"
 #include "registry/cluster.hpp"
 #include "transport/transport.hpp"
@@ -66,10 +64,8 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] Kinds& kinds() { return kinds_; }
   [[nodiscard]] NameDirectory& names() { return names_; }
   [[nodiscard]] Router& router() { return router_; }
-  [[nodiscard]] NamedActors& named() { return named_; }
-  [[nodiscard]] HostedNames& hosted() { return hosted_; }
+  [[nodiscard]] Hosting& hosting() { return hosting_; }
   [[nodiscard]] actors::Topics& topics() { return topics_; }
-  [[nodiscard]] TreeNames& tree() { return tree_; }
   [[nodiscard]] const Config& config() const { return config_; }
   [[nodiscard]] std::string address() const { return transport_.address(); }
   [[nodiscard]] control::HealthReply health() const;
@@ -116,7 +112,7 @@ class NodeCore final : public RouterListener {
   /// Why the named actors of this node pause, as a sentence. Empty if they do not.
   [[nodiscard]] std::string pause() const;
   [[nodiscard]] std::uint64_t view_version() const { return view_version_; }
-  [[nodiscard]] std::vector<control::NameRow> name_rows() const;
+  [[nodiscard]] std::vector<control::NameRow> name_rows() const { return hosting_.single_rows(); }
   [[nodiscard]] actors::AnyRef control_of(const base::NodeId& node);
 
  private:
@@ -139,7 +135,7 @@ class NodeCore final : public RouterListener {
   void host_only_what_can_start();
   [[nodiscard]] std::vector<actors::AnyRef> other_controls();
   [[nodiscard]] registry::Self self() const;
-  [[nodiscard]] NamedActors::Parts parts_of_names();
+  [[nodiscard]] Hosting::Parts parts_of_hosting();
   void carry_out(const registry::Event& event);
   void on_member_down(const registry::MemberDown& down);
   void on_member_left(const registry::MemberLeft& left);
@@ -167,20 +163,18 @@ class NodeCore final : public RouterListener {
   void await_answers();
   void finish_leave();
   [[nodiscard]] control::DrainReply account() const;
+  std::uint32_t add_cut_off(control::DrainReply& reply) const;
 
   Config config_;
   const base::Clock& clock_;
   transport::Transport& transport_;
   ClusterLoop loop_;
   Kinds kinds_;
-  HostedKinds hosted_kinds_;
   actors::ActorSystem system_;
   NameDirectory names_;
   Router router_;
-  NamedActors named_;
-  HostedNames hosted_;
-  TreeNames tree_;
   Crews crews_;
+  Hosting hosting_;
   actors::Topics topics_;
   const std::function<base::Result<std::shared_ptr<base::StateStore>>(const registry::StoreId&)>
       open_states_;

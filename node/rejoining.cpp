@@ -25,7 +25,7 @@ void NodeCore::on_self_down(const registry::SelfDown& down) {
     finish_leave();  // the other nodes have its names already
     return;
   }
-  const std::vector<std::string> held = named_.held_names();
+  const std::vector<std::string> held = hosting_.held_names();
   base::log(LogLevel::warn, "node", "the cluster declared this node down ({}); joining again{}{}",
             down.reason,
             held.empty() ? "" : "; stopping its named actors: ", fmt::join(held, ", "));
@@ -48,7 +48,7 @@ void NodeCore::on_self_down(const registry::SelfDown& down) {
 }
 
 void NodeCore::join_again_when_stopped() {
-  if (self_down_ && named_.count() + hosted_.slots_held() == 0) {
+  if (self_down_ && !hosting_.holds_slots()) {
     join_again();
   }
 }
@@ -58,9 +58,7 @@ void NodeCore::join_again() {
   if (ending_ || has_left_) {
     return;
   }
-  named_.forget_all();
-  hosted_.forget_all();
-  tree_.forget_all();
+  hosting_.reset();
   names_.expect_all();  // again, because actors have stopped since
   names_access_.leave();
   departed_.clear();

@@ -282,8 +282,10 @@ Effects Cluster::failed(const std::string& name, std::uint64_t epoch, std::strin
                       [&](Outbox&) { parts_->names.failed(name, epoch, std::move(text), now); });
 }
 
-Effects Cluster::stopped(const std::string& name, std::uint64_t epoch, Now now) {
-  return parts_->step(now, [&](Outbox&) { parts_->names.stopped(name, epoch); });
+Effects Cluster::stopped(const std::string& name, std::uint64_t epoch, Now now,
+                         std::vector<std::string> resumed) {
+  return parts_->step(
+      now, [&](Outbox&) { parts_->names.stopped(name, epoch, false, std::move(resumed)); });
 }
 
 Effects Cluster::give_away(const std::string& name, std::uint64_t epoch, Now now) {

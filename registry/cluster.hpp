@@ -105,7 +105,8 @@ class Cluster {
   /// Ends in exactly one ClaimDone with its token. Waits while the store does not answer.
   Effects claim(Claim claim, Now now);
   /// Notes this in the record of a slot. `slot` is a claim for it, if no node holds it yet. Ends in
-  /// a ClaimDone. Waits while no member hosts the pattern.
+  /// a ClaimDone once the store has it. For a name with a record of its own, `slot` claims that
+  /// record, and a name that need not always run is withdrawn.
   Effects keep(Claim slot, const Keep& keep, Now now);
   /// Ends the name for all: its actor is stopped wherever it is and not started again. Ends in a
   /// ClaimDone with the last record, or not_found.
@@ -116,7 +117,9 @@ class Cluster {
   Effects bound(const std::string& name, std::uint64_t epoch, base::ActorId actor, Now now);
   Effects failed(const std::string& name, std::uint64_t epoch, std::string text, Now now);
   /// The named actor has ended. If StopHere did not ask for it, the name is free.
-  Effects stopped(const std::string& name, std::uint64_t epoch, Now now);
+  /// `resumed`: see Record.
+  Effects stopped(const std::string& name, std::uint64_t epoch, Now now,
+                  std::vector<std::string> resumed = {});
   /// The named actor, or all actors of a slot, have ended so that the name can move. It goes to the
   /// member that should hold it.
   Effects give_away(const std::string& name, std::uint64_t epoch, Now now);

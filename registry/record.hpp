@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
@@ -57,8 +58,13 @@ struct Record {
   bool ran = false;            ///< it was bound before
   std::string text;            ///< why it was released
   std::uint64_t revision = 0;  ///< of its last change; each change in the store has a higher one
+  bool is_started = false;     ///< by start(), so it always runs; a slot lists such names in `args`
+  /// Until it is bound: the node that gave it away, and may still have messages for it.
+  base::NodeId former{};
+  /// Until it is bound: the names of a slot whose actors start at once, to go on after a drain.
+  std::vector<std::string> resumed{};
   TROUPE_MESSAGE(Record, name, epoch, holder, actor, state, kind, args, options, respawn, placement,
-                 claim, failures, ran, text, revision)
+                 claim, failures, ran, text, revision, is_started, former, resumed)
 };
 
 }  // namespace troupe::registry

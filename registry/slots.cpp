@@ -21,11 +21,11 @@ struct Kept {
   TROUPE_MESSAGE(Kept, names)
 };
 
+}  // namespace
+
 std::string slot_name(std::string_view pattern, std::size_t number) {
   return std::string{pattern} + "#" + std::to_string(number);
 }
-
-}  // namespace
 
 bool is_pattern(std::string_view kind) {
   return kind.ends_with("/*");

@@ -33,6 +33,8 @@ inline constexpr std::size_t slots_of_a_pattern = 256;
 
 /// Names with the same remainder modulo slots_of_a_pattern are in slots with the same number.
 [[nodiscard]] std::uint64_t slot_hash(std::string_view name);
+/// The record of the slot with this number.
+[[nodiscard]] std::string slot_name(std::string_view pattern, std::size_t number);
 /// The record of the slot for a name.
 [[nodiscard]] std::string slot_of(std::string_view name, std::string_view pattern);
 /// From 0 to slots_of_a_pattern - 1.

@@ -84,6 +84,8 @@ struct TreeEvent {
   /// For start: the names above it that run, the topmost first. The tree gets those that it lacks;
   /// `strategy` is that of the last one.
   std::vector<std::string> above{};
+  /// Not 0: a ClaimDone with this token follows when the store has the event.
+  std::uint64_t token = 0;
 };
 
 /// A test switches them off, one by one, to show that each is needed.

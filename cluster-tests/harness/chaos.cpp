@@ -105,8 +105,8 @@ void Chaos::begin() {
     const std::string placement = random_.chance(0.5) ? "spread" : "any";
     world_->node(any_running())
         .core()
-        .named()
-        .start("tally", tally_options(name, placement), [this, name](const auto& row) {
+        .hosting()
+        .start_kind("tally", tally_options(name, placement), [this, name](const auto& row) {
           if (!row.ok()) {
             world_->problem(name + ": " + row.error().text());
           }
@@ -183,8 +183,8 @@ void Chaos::talk() {
 void Chaos::stop_and_start(const std::string& at, const std::string& name) {
   node::Node& node = world_->node(at);
   ++counts_.renewed;
-  node.core().named().stop(name, [&node, name](const auto&) {
-    node.core().named().start("tally", tally_options(name), [](const auto&) {});
+  node.core().hosting().stop(name, [&node, name](const auto&) {
+    node.core().hosting().start_kind("tally", tally_options(name), [](const auto&) {});
   });
 }
 

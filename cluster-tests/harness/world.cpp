@@ -331,7 +331,7 @@ base::Result<node::control::NameRow> World::start_actor(const std::string& at,
                                                         node::NameOptions options) {
   // Shared, because the node may call back after this function has returned.
   auto done = std::make_shared<std::optional<base::Result<node::control::NameRow>>>();
-  node(at).core().named().start(kind, std::move(options),
+  node(at).core().hosting().start_kind(kind, std::move(options),
                                 [done](auto result) { done->emplace(std::move(result)); });
   if (!run_until([&] { return done->has_value(); }, std::chrono::seconds{30})) {
     problem("a start was never decided");

@@ -64,8 +64,8 @@ class ManyNames : public WorldTest {
       names.push_back("tally/" + std::to_string(i));
       world.node("n" + std::to_string(1 + i % 3))
           .core()
-          .named()
-          .start("tally", tally_options(names.back(), "spread"),
+          .hosting()
+          .start_kind("tally", tally_options(names.back(), "spread"),
                  [&](const auto& row) { started += row.ok() ? 1 : 0; });
     }
     ASSERT_TRUE(world.run_until([&] { return started == count; }, seconds{30})) << started;

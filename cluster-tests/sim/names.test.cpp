@@ -43,7 +43,7 @@ class Names : public WorldTest {
   base::Result<control::NameRow> spawn_named(const std::string& node,
                                              actors::SpawnOptions options) {
     auto done = std::make_shared<std::optional<base::Result<control::NameRow>>>();
-    world.node(node).core().named().spawn(
+    world.node(node).core().hosting().spawn(
         {&actors::actor_type<A>(),
          [this] {
            ++made_;

@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "cluster-tests/harness/fixture.hpp"
-#include "node/hosting/tree_names.hpp"
 
 namespace troupe::harness {
 namespace {

@@ -251,7 +251,7 @@ TEST_F(Rebalancing, StartsAgainWhatAlwaysRunsIfAMoveIsGivenUp) {
   world.start("n4");
   world.run_for(seconds{30});
   for (const std::string& node : world.running()) {
-    for (const node::control::NameRow& row : world.node(node).core().hosted().rows()) {
+    for (const node::control::NameRow& row : world.node(node).core().hosting().rows()) {
       always.erase(row.name);
     }
   }

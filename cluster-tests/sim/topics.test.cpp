@@ -150,7 +150,7 @@ TEST_F(Topics, KnowASubscriberBeforeItsNextHandler) {
 
 TEST_F(Topics, LoseNothingWhenTheirNodeLeavesAndSaySoWhenItDies) {
   const auto home = [&](const std::string& at) {
-    return world.node(at).core().hosted().row_of("system/topic/room/general").node;
+    return world.node(at).core().hosting().status("system/topic/room/general").row.node;
   };
   const auto talk = [&](const std::string& at, std::int64_t first) {
     for (std::int64_t number = first; number < first + 100; ++number) {

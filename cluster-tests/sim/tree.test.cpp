@@ -11,7 +11,6 @@
 
 #include "cluster-tests/harness/fixture.hpp"
 #include "node/control/control_actor.hpp"
-#include "node/hosting/tree_names.hpp"
 
 namespace troupe::harness {
 namespace {

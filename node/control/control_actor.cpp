@@ -9,7 +9,6 @@
 #include "node/control/why.hpp"
 #include "node/node_core.hpp"
 #include "registry/messages.hpp"
-#include "registry/slots.hpp"
 
 namespace troupe::node {
 
@@ -41,6 +40,9 @@ std::vector<registry::Member> live_members(const NodeCore& core) {
 }
 
 std::string unknown_name(const NodeCore& core, const std::string& name) {
+  if (std::string rule = actors::broken_key_rule(name); !rule.empty()) {
+    return rule;
+  }
   std::vector<std::string> names;
   for (const auto& row : core.name_rows()) {
     names.push_back(row.name);
@@ -72,6 +74,10 @@ bool is_refused(actors::ReplyTo<Reply>& reply, const std::function<void()>& chec
   }
 }
 
+std::function<void()> confirmation(actors::ReplyTo<bool> reply) {
+  return [shared = std::make_shared<actors::ReplyTo<bool>>(std::move(reply))] { shared->send(true); };
+}
+
 /// Calls `ask` with the store, and answers with its result.
 template <class Reply, class Ask>
 void ask_store(NodeCore& core, actors::ReplyTo<Reply> reply, const Ask& ask) {
@@ -87,8 +93,6 @@ void ask_store(NodeCore& core, actors::ReplyTo<Reply> reply, const Ask& ask) {
   ask(**store, [shared](const auto& result, const auto& convert) {
     if (!result.ok()) {
       shared->refuse(result.error().text(), result.error().code);
-    } else if constexpr (std::is_void_v<typename std::remove_cvref_t<decltype(result)>::Value>) {
-      shared->send(convert());
     } else {
       shared->send(convert(result.value()));
     }
@@ -110,11 +114,8 @@ void ControlActor::check_joined() const {
 
 control::NameRow ControlActor::find_name(const std::string& name) const {
   check_joined();
-  if (const registry::Record* record = core_->cluster().find(name)) {
-    return row_of(*record);
-  }
-  if (!core_->hosted().host_of(name).empty()) {
-    return core_->hosted().row_of(name);
+  if (NameStatus status = core_->hosting().status(name); status.state != NameStatus::State::unknown) {
+    return std::move(status.row);
   }
   refuse(Errc::not_found, unknown_name(*core_, name));
 }
@@ -137,10 +138,9 @@ std::vector<actors::ActorRef<ControlActor>> ControlActor::services() const {
   return services;
 }
 
-std::string ControlActor::other_holder(const control::NameRow& row) const {
-  return registry::is_pattern(row.kind) && row.state == "asleep" && row.node != system().node().name
-             ? row.node
-             : std::string{};
+std::string ControlActor::other_holder(const std::string& name) const {
+  const NameStatus status = core_->hosting().status(name);
+  return status.state == NameStatus::State::elsewhere ? status.row.node : std::string{};
 }
 
 Task<control::StatusReply> ControlActor::on(control::Status) {
@@ -172,7 +172,7 @@ Task<control::ListReply> ControlActor::on(control::List message) {
   check_joined();
   control::ListReply reply;
   if (message.here) {
-    reply.names = core_->hosted().rows();
+    reply.names = core_->hosting().rows();
     reply.names.resize(std::min(reply.names.size(), listed_max));
     co_return reply;
   }
@@ -204,13 +204,13 @@ Task<control::DescribeReply> ControlActor::on(control::Describe message) {
     co_return reply;
   }
   reply.where = find_name(message.name);
-  if (const std::string holder = other_holder(reply.where); !holder.empty()) {
+  if (const std::string holder = other_holder(message.name); !holder.empty()) {
     auto told = co_await peer(holder).ask(message, figures_timeout);
     if (told.ok()) {
       co_return std::move(told).value();
     }
   }
-  if (const auto own = core_->named().describe_holder(message.name)) {
+  if (const auto own = core_->hosting().describe_holder(message.name)) {
     reply.kind = *own;
     co_return reply;
   }
@@ -237,7 +237,7 @@ void ControlActor::on(const control::Spawn& message, actors::ReplyTo<control::Na
     return;
   }
   auto shared = std::make_shared<actors::ReplyTo<control::NameRow>>(std::move(reply));
-  core_->named().start(
+  core_->hosting().start_kind(
       message.kind,
       {.name = message.name,
        .placement = message.node,
@@ -250,12 +250,6 @@ void ControlActor::on(const control::Stop& message, actors::ReplyTo<control::Nam
   if (is_refused(reply, [this] { check_joined(); })) {
     return;
   }
-  const bool is_in_tree = core_->tree().contains(message.name);
-  if (const std::string holder = other_holder(core_->hosted().row_of(message.name));
-      !is_in_tree && !holder.empty()) {
-    (void)is_refused(reply, [&] { (void)reply.forward(peer(holder), message); });
-    return;
-  }
   auto shared = std::make_shared<actors::ReplyTo<control::NameRow>>(std::move(reply));
   const auto done = [shared, core = core_, name = message.name](auto result) {
     if (!result.ok() && result.error().code == Errc::not_found) {
@@ -263,13 +257,7 @@ void ControlActor::on(const control::Stop& message, actors::ReplyTo<control::Nam
     }
     answer(*shared, std::move(result));
   };
-  if (is_in_tree) {
-    core_->tree().stop(message.name, done);
-  } else if (registry::is_pattern(core_->hosted().host_of(message.name))) {
-    core_->hosted().stop(message.name, done);
-  } else {
-    core_->named().stop(message.name, done);
-  }
+  core_->hosting().stop(message.name, done);
 }
 
 void ControlActor::on(const control::Drain& message, actors::ReplyTo<control::DrainReply> reply) {
@@ -298,11 +286,11 @@ Task<control::RebalanceReply> ControlActor::on(control::Rebalance message) {
   control::RebalanceReply reply;
   if (message.here) {
     const actors::Channel<std::vector<control::MoveRow>> planned{1};
-    core_->hosted().plan_moves([planned](auto moves) { (void)planned.try_send(std::move(moves)); });
+    core_->hosting().plan_moves([planned](auto moves) { (void)planned.try_send(std::move(moves)); });
     auto moves = co_await planned.receive();
     reply.moves = std::move(*moves);
     if (!message.is_dry_run) {
-      core_->hosted().move_now();
+      core_->hosting().rebalance_now();
     }
     co_return reply;
   }
@@ -364,8 +352,7 @@ Task<control::WhyReply> ControlActor::on(control::Why message) {
   }
   const bool is_passed_on = message.where.actor != 0;
   if (!is_passed_on && message.name != control::actor_name && core_->knows_names() &&
-      core_->cluster().find(message.name) == nullptr &&
-      core_->hosted().host_of(message.name).empty()) {
+      core_->hosting().status(message.name).state == NameStatus::State::unknown) {
     auto asking = find_end(message.name);
     auto end = co_await std::move(asking);
     if (end) {
@@ -376,7 +363,7 @@ Task<control::WhyReply> ControlActor::on(control::Why message) {
     message.where = message.name == control::actor_name ? own_row() : find_name(message.name);
   }
   const std::string holder = message.where.node;
-  const bool is_known_here = message.where.actor == 0 && other_holder(message.where).empty();
+  const bool is_known_here = message.where.actor == 0 && other_holder(message.name).empty();
   if (is_passed_on || is_known_here || holder == system().node().name) {
     auto explained = add_workers(explain(*core_, message.where));
     co_return co_await std::move(explained);
@@ -423,28 +410,30 @@ void ControlActor::on(const control::ReadState& message,
 
 void ControlActor::on(const control::EraseState& message,
                       actors::ReplyTo<control::StateErased> reply) {
-  const control::NameRow hosted = core_->hosted().row_of(message.name);
-  if (const std::string holder = other_holder(hosted); !holder.empty()) {
+  if (is_refused(reply, [this] { check_joined(); })) {
+    return;
+  }
+  if (const std::string holder = other_holder(message.name); !holder.empty()) {
     (void)is_refused(reply, [&] { (void)reply.forward(peer(holder), message); });
     return;
   }
-  if (is_refused(reply, [&] {
-        check_joined();
-        if (const registry::Record* record = core_->cluster().find(message.name)) {
-          refuse(Errc::already_exists, "'" + message.name + "' runs on " + record->holder.name);
-        }
-        if (hosted.actor != 0) {
-          refuse(Errc::already_exists, "'" + message.name + "' runs on " + hosted.node);
-        }
-      })) {
-    return;
-  }
-  ask_store<control::StateErased>(
-      *core_, std::move(reply), [&](base::StateStore& store, auto done) {
-        store.erase(message.name, [done, name = message.name](const auto& erased) {
-          done(erased, [&name] { return control::StateErased{name}; });
-        });
-      });
+  auto shared = std::make_shared<actors::ReplyTo<control::StateErased>>(std::move(reply));
+  core_->hosting().erase_state(message.name, [shared, name = message.name](const auto& erased) {
+    using Result = base::Result<control::StateErased>;
+    answer(*shared, erased.ok() ? Result{control::StateErased{name}} : Result{erased.error()});
+  });
+}
+
+void ControlActor::on(const PassMessages& message, actors::ReplyTo<bool> reply) {
+  core_->hosting().on(message, confirmation(std::move(reply)));
+}
+
+void ControlActor::on(const HoldMessages& message, actors::ReplyTo<bool> reply) {
+  core_->hosting().on(message, confirmation(std::move(reply)));
+}
+
+bool ControlActor::on(const EndActivation& message) {
+  return core_->hosting().on(message);
 }
 
 base::Result<Crew> ControlActor::on(const FindCrew& message) {

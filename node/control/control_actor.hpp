@@ -11,6 +11,7 @@
 #include "base/clock.hpp"
 #include "base/wire/message.hpp"
 #include "node/control_protocol.hpp"
+#include "node/hosting/hosting.hpp"
 #include "node/hosting/job_queue.hpp"
 #include "node/hosting/pools.hpp"
 #include "node/names/names_access.hpp"
@@ -29,7 +30,7 @@ class ControlActor final : public actors::Actor {
                        control::Cordon, control::Rebalance, control::Ledger, control::Health,
                        control::Why, control::States, control::ReadState, control::EraseState,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
-                       AskNames>;
+                       AskNames, PassMessages, HoldMessages, EndActivation>;
   /// It answers other requests while it waits for other nodes.
   static constexpr bool reentrant = true;
 
@@ -55,6 +56,9 @@ class ControlActor final : public actors::Actor {
   void on(const control::EraseState& message, actors::ReplyTo<control::StateErased> reply);
   void on(const control::Work& message, actors::ReplyTo<control::Job> reply);
   void on(const WorkElsewhere& message, actors::ReplyTo<control::Job> reply);
+  void on(const PassMessages& message, actors::ReplyTo<bool> reply);
+  void on(const HoldMessages& message, actors::ReplyTo<bool> reply);
+  bool on(const EndActivation& message);
   base::Result<Crew> on(const FindCrew& message);
   void on(const AskNames& message, actors::ReplyTo<registry::StoreAnswer> reply);
 
@@ -84,7 +88,7 @@ class ControlActor final : public actors::Actor {
   }
   /// The other node that holds a name of a pattern, and so knows whether its actor runs. Empty if
   /// this node holds it, nobody does, or the name has a record of its own.
-  [[nodiscard]] std::string other_holder(const control::NameRow& row) const;
+  [[nodiscard]] std::string other_holder(const std::string& name) const;
 
   NodeCore* core_;
 };

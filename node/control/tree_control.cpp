@@ -24,20 +24,20 @@ control::TreeRow row_of(NodeCore& core, const registry::TreeName& name) {
   row.name = name.name;
   row.wanted = wanted(name);
   row.why = name.failure;
-  const registry::Record* record = core.cluster().find(core.hosted().record_of(name.name));
+  const registry::Record* record = core.hosting().record_of(name.name);
   const bool is_held = record != nullptr && registry::is_held(record->state);
   if (name.want == registry::Want::gone && name.has_ended()) {
     row.state = "stopped";
   } else if (!name.failure.empty()) {
     row.state = "given up";
   } else if (!is_held) {
-    const std::string host = core.hosted().host_of(name.name);
+    const std::string host = core.hosting().host_of(name.name);
     row.state = "waiting";
     row.why = "no node hosts '" + (host.empty() ? name.name : host) + "'";
   } else {
     row.node = record->holder.name;
     row.state = "starting";
-    if (const base::TimePoint since = core.tree().runs_since(name.name);
+    if (const base::TimePoint since = core.hosting().runs_since(name.name);
         since > base::TimePoint{}) {
       row.state = "running";
       row.since_ms = (core.clock().now() - since) / std::chrono::milliseconds{1};
@@ -51,7 +51,7 @@ control::TreeRow row_of(NodeCore& core, const registry::TreeName& name) {
 actors::Task<control::TreeReply> ControlActor::on(control::Tree message) {
   check_joined();
   control::TreeReply reply;
-  if (const registry::Tree* tree = core_->tree().tree_of(message.name)) {
+  if (const registry::Tree* tree = core_->hosting().tree_of(message.name)) {
     for (const registry::TreeName& name : tree->names) {
       if (name.name == message.name || registry::is_below(name.name, message.name)) {
         reply.names.push_back(row_of(*core_, name));
@@ -85,15 +85,17 @@ actors::Task<control::TreeReply> ControlActor::on(control::Tree message) {
 
 control::StartReply ControlActor::on(const control::Start& message) {
   check_joined();
-  if (core_->hosted().host_of(message.name).empty()) {
-    throw actors::Refusal{"no node hosts '" + message.name + "'", base::Errc::not_found};
+  if (core_->hosting().host_of(message.name).empty()) {
+    const std::string rule = actors::broken_key_rule(message.name);
+    throw actors::Refusal{rule.empty() ? "no node hosts '" + message.name + "'" : rule,
+                          base::Errc::not_found};
   }
-  core_->tree().start(message.name);
+  core_->hosting().give_order(actors::Names::Order::start, message.name, nullptr);
   return {message.name};
 }
 
 std::optional<control::WhyReply> explain_rest(NodeCore& core, const std::string& name) {
-  const registry::Tree* tree = core.tree().tree_of(name);
+  const registry::Tree* tree = core.hosting().tree_of(name);
   const registry::TreeName* found = tree == nullptr ? nullptr : tree->find(name);
   const bool is_given_up = found != nullptr && !found->failure.empty();
   if (tree == nullptr || !(is_given_up || tree->is_stopped(name))) {
@@ -101,7 +103,7 @@ std::optional<control::WhyReply> explain_rest(NodeCore& core, const std::string&
   }
   control::WhyReply reply;
   reply.where.name = name;
-  reply.where.kind = core.hosted().host_of(name);
+  reply.where.kind = core.hosting().host_of(name);
   reply.where.state = reply.state = is_given_up ? "given up" : "stopped";
   reply.verdict =
       is_given_up ? "it failed too often: " + found->failure : "it was stopped, or a name above it";

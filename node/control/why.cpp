@@ -61,7 +61,7 @@ std::int64_t ms_since(const NodeCore& core, base::TimePoint time) {
 }
 
 std::optional<control::PastEnd> last_end(NodeCore& core, const std::string& name) {
-  const PastEnds::End* end = core.named().past_ends().find(name);
+  const PastEnds::End* end = core.hosting().past_ends().find(name);
   if (end == nullptr) {
     return std::nullopt;
   }
@@ -167,7 +167,7 @@ control::WhyReply explain(NodeCore& core, const control::NameRow& where) {
 }
 
 std::optional<control::WhyReply> explain_end(NodeCore& core, const std::string& name) {
-  const PastEnds::End* end = core.named().past_ends().find(name);
+  const PastEnds::End* end = core.hosting().past_ends().find(name);
   if (end == nullptr) {
     return std::nullopt;
   }

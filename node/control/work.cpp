@@ -45,12 +45,12 @@ void ControlActor::on(const control::Work& message, actors::ReplyTo<control::Job
   }
   const registry::Record* record = core_->cluster().find(message.name);
   const bool is_held = record != nullptr && registry::is_held(record->state);
-  const std::string kind = is_held ? record->kind : core_->hosted().host_of(message.name);
+  const std::string kind = is_held ? record->kind : core_->hosting().host_of(message.name);
   if (kind != JobQueue::kind && (is_held || !kind.empty())) {
     answer->refuse("already_exists: '" + message.name + "' is of kind '" + kind + "'",
                    base::Errc::already_exists);
   } else if (!is_held) {
-    core_->named().start(JobQueue::kind, {.name = message.name, .placement = "any"},
+    core_->hosting().start_kind(JobQueue::kind, {.name = message.name, .placement = "any"},
                          [answer, core = core_](const auto& row) {
                            if (row.ok()) {
                              answer->send({});

@@ -46,11 +46,18 @@ bool HostedKinds::contains(const std::string& kind) const {
 }
 
 std::string HostedKinds::host_of(const std::string& name) const {
-  if (!is_actor_name(name) && !(is_name(name) && name.starts_with(topic_prefix))) {
+  if (name.size() > base::record_name_bytes_max ||
+      (name.starts_with("system/") && !name.starts_with(topic_prefix))) {
     return {};
   }
   base::MutexLock lock{mutex_};
-  return registry::host_of(name, kinds_);
+  std::string host = registry::host_of(name, kinds_);
+  return host.empty() ? registry::host_of(name, stored_) : host;
+}
+
+void HostedKinds::add_stored(const std::string& kind) {
+  base::MutexLock lock{mutex_};
+  stored_.insert(kind);
 }
 
 }  // namespace troupe::node

@@ -5,22 +5,26 @@
 #include <string>
 #include <vector>
 
+#include "actors/rules/name_rule.hpp"
 #include "base/mutex.hpp"
 #include "registry/member.hpp"
 
 namespace troupe::node {
 
 /// Every node hosts the actors of topics: "system/topic/NAME".
-inline constexpr const char* topic_prefix = "system/topic/";
+using actors::topic_prefix;
 inline constexpr const char* topic_pattern = "system/topic/*";
 
-/// Whether an actor can have this name in the cluster.
+/// Whether an actor can have this name with a record of its own. Keys may have any bytes.
 [[nodiscard]] bool is_actor_name(const std::string& name);
 
 /// The kinds that the nodes of the cluster host, or have hosted. Thread-safe.
 class HostedKinds {
  public:
   void add(const std::vector<registry::Member>& members);
+  /// A kind of which the store has a record. It hosts the names that no member's kind hosts, so that
+  /// they wait for their node. contains() ignores it.
+  void add_stored(const std::string& kind);
   [[nodiscard]] bool contains(const std::string& kind) const;
   /// The kind that hosts the name: its own, or the longest pattern. Empty if there is none.
   [[nodiscard]] std::string host_of(const std::string& name) const;
@@ -30,6 +34,7 @@ class HostedKinds {
  private:
   mutable base::Mutex mutex_;
   std::set<std::string, std::less<>> kinds_ TROUPE_GUARDED_BY(mutex_);
+  std::set<std::string, std::less<>> stored_ TROUPE_GUARDED_BY(mutex_);
   std::vector<registry::Member> members_ TROUPE_GUARDED_BY(mutex_);
 };
 

@@ -6,7 +6,7 @@
 
 namespace troupe::node {
 
-/// How NamedActors::start() starts a named actor.
+/// How Hosting::start_kind() starts a named actor.
 struct NameOptions {
   std::string name{};
   /// A node's name, or a placement such as "any" or "label:zone=a". Empty: any node.

@@ -4,8 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "actors/cell/system_core.hpp"
 #include "node/control_protocol.hpp"
-#include "node/routing/name_sink.hpp"
+#include "node/routing/name_directory.hpp"
 
 namespace troupe::node {
 
@@ -45,13 +46,7 @@ bool NameDirectory::contains(const std::string& name) const {
 }
 
 Outcome NameDirectory::deliver(const std::string& name, Envelope&& envelope, Origin origin) {
-  std::optional<User> sink;
-  {
-    base::MutexLock lock{mutex_};
-    if (NameSink* const found = sinks_.find(name)) {
-      sink.emplace(*found);
-    }
-  }
+  std::optional<User> sink = use(name);
   if (!sink) {
     const Outcome start = check_start(name);
     base::MutexLock lock{mutex_};
@@ -60,8 +55,7 @@ Outcome NameDirectory::deliver(const std::string& name, Envelope&& envelope, Ori
     }
     sink.emplace(known(name));
   }
-  return origin == Origin::former_holder ? (*sink)->deliver_left(std::move(envelope))
-                                         : (*sink)->deliver(std::move(envelope));
+  return (*sink)->deliver_from(origin, std::move(envelope));
 }
 
 base::ActorId NameDirectory::holder_here(std::string_view name) const {
@@ -176,17 +170,38 @@ std::vector<NameDirectory::User> NameDirectory::with_messages() const {
   return users;
 }
 
-void NameDirectory::expire(const std::string& name) {
-  std::optional<User> sink;
-  {
-    base::MutexLock lock{mutex_};
-    if (NameSink* const found = sinks_.find(name)) {
-      sink.emplace(*found);
+std::optional<NameDirectory::User> NameDirectory::use(const std::string& name) const {
+  base::MutexLock lock{mutex_};
+  NameSink* const found = sinks_.find(name);
+  return found != nullptr ? std::optional<User>{std::in_place, *found} : std::nullopt;
+}
+
+void NameDirectory::refuse(const std::string& name, const std::string& why, bool drops_messages) {
+  expect(name);
+  if (const std::optional<User> sink = use(name)) {
+    (*sink)->refuse(why, drops_messages);
+  }
+}
+
+void NameDirectory::extend_waits() {
+  waits_until_ = system_.clock().now() + NameSink::parked_time_max;
+}
+
+std::vector<std::string> NameDirectory::awaited_by(
+    const std::function<bool(const actors::MessageBlock&)>& fits) const {
+  std::vector<std::string> names;
+  for (const User& sink : with_messages()) {
+    if (sink->has_waiting(fits)) {
+      names.emplace_back(sink->name());
     }
   }
-  if (sink) {
-    (*sink)->expire();
-  }
+  return names;
+}
+
+bool NameDirectory::is_sending(std::string_view name) const {
+  base::MutexLock lock{mutex_};
+  const NameSink* const sink = sinks_.find(name);
+  return sink != nullptr && sink->users_ != 0;
 }
 
 void NameDirectory::flush() {

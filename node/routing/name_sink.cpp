@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
+#include "actors/rules/name_rule.hpp"
 #include "base/wire/record.hpp"
+#include "node/routing/name_directory.hpp"
 #include "node/routing/remote_sink.hpp"
 
 namespace troupe::node {
@@ -15,6 +17,23 @@ using actors::AskError;
 using actors::BlockKind;
 using actors::Envelope;
 using base::Outcome;
+
+namespace {
+
+/// Between two attempts to put accepted messages into a full link.
+constexpr base::Duration full_link_pause = std::chrono::milliseconds{5};
+
+bool is_request(const actors::MessageBlock& message) {
+  return message.reply() && !message.wants_receipt;
+}
+
+/// Whether a link has refused a message that it, or the link to the next holder, may take later.
+bool is_link_busy(const actors::AnyRef& to, Outcome outcome) {
+  return (outcome == Outcome::mailbox_full || outcome == Outcome::node_lost) &&
+         dynamic_cast<const RemoteSink*>(to.sink()) != nullptr;
+}
+
+}  // namespace
 
 // Memory.
 
@@ -90,6 +109,8 @@ void NameSink::set_holder(const actors::AnyRef& holder, bool is_expected) {
     direct_.store(direct, std::memory_order_release);
   } else {
     waiting().holder = holder;
+    waiting_->failure.clear();
+    waiting_->awaits_room = false;
     settle();
   }
 }
@@ -112,7 +133,7 @@ void NameSink::settle() {
   }
   const actors::AnyRef holder = waiting_->holder;
   const std::uint64_t direct = as_direct(holder);
-  if (waiting_->is_empty() && !waiting_->is_flushing && (direct != 0 || !holder)) {
+  if (waiting_->is_empty() && waiting_->failure.empty() && (direct != 0 || !holder)) {
     waiting_.reset();
     direct_.store(direct, std::memory_order_release);
   }
@@ -175,9 +196,9 @@ bool NameSink::call_when_room(base::ActorId, std::function<bool()> retry) {
 Outcome NameSink::deliver(Envelope&& envelope) {
   const std::uint64_t direct = direct_.load(std::memory_order_acquire);
   if (direct != 0 && (direct & is_remote) == 0) {
-    return send_to(here(direct), std::move(envelope));
+    return send_to(here(direct), std::move(envelope), Origin::sender);
   }
-  return deliver_or_park(std::move(envelope), false);
+  return deliver_or_park(std::move(envelope), Origin::sender);
 }
 
 /// Takes the envelope if it is accepted.
@@ -191,81 +212,142 @@ Outcome NameSink::give(const actors::AnyRef& to, Envelope& envelope) {
   return to.sink()->deliver(std::move(envelope));
 }
 
-Outcome NameSink::send_to(const actors::AnyRef& to, Envelope&& envelope) {
+Outcome NameSink::send_to(const actors::AnyRef& to, Envelope&& envelope, Origin origin) {
   const Outcome outcome = give(to, envelope);
-  if (outcome != Outcome::stopped || to.sink()->local_cell() == nullptr ||
-      envelope->kind != BlockKind::message || check_start() != Outcome::accepted) {
+  if (outcome == Outcome::accepted || envelope->kind != BlockKind::message) {
     return outcome;
   }
+  if (origin == Origin::other_node && is_link_busy(to, outcome) && !directory_.is_closed_.load()) {
+    system().count_sent();
+    {
+      base::MutexLock lock{mutex()};
+      park(std::move(envelope), origin);
+    }
+    check_later(system().clock().now() + full_link_pause);
+    return Outcome::accepted;
+  }
+  if (outcome != Outcome::stopped || to.sink()->local_cell() == nullptr) {
+    return outcome;
+  }
+  const bool is_hosted = check_start() == Outcome::accepted;
   {
     base::MutexLock lock{mutex()};
+    if (!is_hosted && !is_expected_) {
+      return outcome;
+    }
     if (holder() == to) {
       set_holder({}, false);
     }
   }
-  return deliver_or_park(std::move(envelope), false);
+  return deliver_or_park(std::move(envelope), origin);
 }
 
-Outcome NameSink::deliver_left(Envelope&& envelope) {
-  {
+Outcome NameSink::deliver_from(Origin origin, Envelope&& envelope) {
+  if (origin == Origin::sender) {
+    return deliver(std::move(envelope));
+  }
+  if (origin == Origin::former_holder) {
     base::MutexLock lock{mutex()};
     const actors::AnyRef to = holder();
     if (to && to.id() == envelope->target && to.sink()->local_cell() != nullptr) {
       set_holder({}, true);  // its end is not known yet
     }
   }
-  return deliver_or_park(std::move(envelope), true);
+  return deliver_or_park(std::move(envelope), origin);
+}
+
+void NameSink::park(Envelope&& envelope, Origin origin) {
+  envelope->is_accepted = true;
+  waiting().queue(origin).push_back(
+      {std::move(envelope), system().clock().now() + parked_time_max, origin});
+  settle();
 }
 
 /// `may_start` means that the name is hosted.
-Outcome NameSink::deliver_or_park(Envelope&& envelope, bool is_left, bool may_start) {
+Outcome NameSink::deliver_or_park(Envelope&& envelope, Origin origin, bool may_start) {
+  const bool is_left = origin == Origin::former_holder;
+  const base::TimePoint deadline = envelope->deadline;
   actors::AnyRef to;
-  base::TimePoint expires = base::time_never;
+  std::optional<NameDirectory::User> sending;
+  std::optional<std::string> failure;
   bool is_unknown = false;
   {
     base::MutexLock lock{mutex()};
     const bool is_held = static_cast<bool>(holder());
     is_unknown = !is_held && !is_expected_;
     is_expected_ = is_expected_ || (is_unknown && may_start);
-    const bool has_waiting = waiting_ && (waiting_->is_flushing || !waiting_->is_empty());
     if (!is_held && !is_expected_) {
       // may be started below, without the lock
-    } else if (!is_left && !has_waiting && can_pass()) {
+    } else if (!is_left && (!waiting_ || waiting_->is_empty()) && can_pass()) {
       to = holder();
+      sending.emplace(*this);
     } else if (envelope->kind == BlockKind::control) {
       return Outcome::no_such_actor;
     } else if (directory_.is_closed_.load()) {
       return Outcome::stopped;
-    } else if (!is_left && !envelope->is_accepted && waiting().parked.size() >= parked_max) {
+    } else if (!waiting().failure.empty() && is_request(*envelope)) {
+      failure = waiting_->failure;
+    } else if (!is_left && !envelope->is_accepted && waiting_->queue(origin).size() >= parked_max) {
       return Outcome::mailbox_full;
     } else {
-      expires = std::min(envelope->deadline, system().clock().now() + parked_time_max);
-      envelope->is_accepted = true;
-      (is_left ? waiting().left : waiting().parked).push_back({std::move(envelope), expires});
-      settle();
+      park(std::move(envelope), origin);
     }
   }
   if (to) {
-    return send_to(to, std::move(envelope));
+    return send_to(to, std::move(envelope), origin);
+  }
+  if (failure) {
+    return fail_request(std::move(envelope),
+                        AskError::of_exception(AskError::Kind::not_run, *failure));
   }
   if (is_unknown && !may_start) {
-    const Outcome start =
-        envelope->kind == BlockKind::message ? check_start() : Outcome::no_such_actor;
-    return start == Outcome::accepted ? deliver_or_park(std::move(envelope), is_left, true) : start;
+    return start_for(std::move(envelope), origin);
   }
   if (is_unknown) {
     directory_.starter_->start_for_message(std::string{name()});
   }
   system().count_sent();
-  expire_later(expires);
   flush();  // there may be a holder by now
+  check_later(std::min(deadline, system().clock().now() + parked_time_max));
   return Outcome::accepted;
 }
 
-void NameSink::expire_later(base::TimePoint expires) {
+/// For a message to a name without a holder.
+Outcome NameSink::start_for(Envelope&& envelope, Origin origin) {
+  if (envelope->kind != BlockKind::message) {
+    return Outcome::no_such_actor;
+  }
+  const Outcome start = check_start();
+  if (start == Outcome::accepted) {
+    return deliver_or_park(std::move(envelope), origin, true);
+  }
+  const std::string rule = actors::broken_key_rule(name());
+  return start == Outcome::no_such_actor && !rule.empty() && is_request(*envelope)
+             ? fail_request(std::move(envelope), {AskError::Kind::not_run, start, rule})
+             : start;
+}
+
+/// An outcome has no text, so the asker is answered here.
+Outcome NameSink::fail_request(Envelope&& request, AskError error) {
+  system().count_sent();
+  system().dead_letter(std::move(request), std::move(error));
+  return Outcome::accepted;
+}
+
+void NameSink::check_later(base::TimePoint time) {
+  {
+    base::MutexLock lock{mutex()};
+    if (!waiting_ || waiting_->checks_at <= time) {
+      return;
+    }
+    waiting_->checks_at = time;
+  }
   // The sink may be gone by then.
-  (void)system().timers().add(
-      expires, [&directory = directory_, name = std::string{name()}] { directory.expire(name); });
+  (void)system().timers().add(time, [&directory = directory_, name = std::string{name()}, time] {
+    if (const auto sink = directory.use(name)) {
+      (*sink)->check_waiting(time);
+    }
+  });
 }
 
 void NameSink::bind(actors::AnyRef holder) {
@@ -284,7 +366,7 @@ void NameSink::expect() {
 void NameSink::release() {
   const Outcome start = check_start();
   bool is_starting = start == Outcome::accepted;
-  std::vector<Envelope> ended;
+  std::vector<Parked> ended;
   {
     base::MutexLock lock{mutex()};
     is_starting = is_starting && waiting_ && !waiting_->is_empty();
@@ -297,128 +379,178 @@ void NameSink::release() {
     directory_.starter_->start_for_message(std::string{name()});
     return;
   }
-  for (Envelope& envelope : ended) {
-    system().dead_letter(std::move(envelope),
+  for (Parked& each : ended) {
+    system().dead_letter(std::move(each.message),
                          {AskError::Kind::not_run, start,
                           start == Outcome::stopped
                               ? "'" + std::string{name()} + "' rests until it is started again"
+                          : !actors::broken_key_rule(name()).empty()
+                              ? actors::broken_key_rule(name())
                               : "no actor holds the name '" + std::string{name()} + "' any more"});
   }
 }
 
 std::size_t NameSink::close() {
-  std::vector<Envelope> ended;
+  std::vector<Parked> ended;
   {
     base::MutexLock lock{mutex()};
     ended = take_waiting();
   }
-  for (Envelope& envelope : ended) {
-    system().dead_letter(std::move(envelope), {AskError::Kind::not_run, Outcome::stopped,
+  for (Parked& each : ended) {
+    system().dead_letter(std::move(each.message), {AskError::Kind::not_run, Outcome::stopped,
                                                "the node ended while the message waited for '" +
                                                    std::string{name()} + "'"});
   }
   return ended.size();
 }
 
-/// In the order of sending.
-std::vector<Envelope> NameSink::take_waiting() {
-  std::vector<Envelope> all;
+void NameSink::refuse(const std::string& why, bool drops_messages) {
+  std::vector<Parked> ended;
+  {
+    base::MutexLock lock{mutex()};
+    waiting().failure = why;
+    ended = take_waiting(
+        [&](const Parked& each) { return drops_messages || is_request(*each.message); });
+  }
+  for (Parked& each : ended) {
+    system().dead_letter(std::move(each.message),
+                         AskError::of_exception(AskError::Kind::not_run, why));
+  }
+}
+
+/// Those that fit, or else all, in the order of sending.
+std::vector<NameSink::Parked> NameSink::take_waiting(
+    const std::function<bool(const Parked&)>& fits) {
+  std::vector<Parked> taken;
   if (waiting_) {
-    for (auto* queue : {&waiting_->left, &waiting_->parked}) {
-      for (Parked& parked : std::exchange(*queue, {})) {
-        all.push_back(std::move(parked.message));
+    for (std::vector<Parked>& queue : waiting_->queues) {
+      for (Parked& parked : std::exchange(queue, {})) {
+        (!fits || fits(parked) ? taken : queue).push_back(std::move(parked));
       }
     }
     settle();
   }
-  return all;
+  return taken;
+}
+
+/// Before those that have come meanwhile.
+void NameSink::put_back(std::vector<Parked> messages) {
+  std::vector<Parked> later = take_waiting();
+  const base::TimePoint expires = system().clock().now() + parked_time_max;
+  for (auto* some : {&messages, &later}) {
+    for (Parked& each : *some) {
+      each.expires = expires;
+      waiting_->queue(each.origin).push_back(std::move(each));
+    }
+  }
+}
+
+/// Stops at the first message that has to wait on, and returns why. It stays in `messages`, with
+/// those behind it.
+Outcome NameSink::give_all(const actors::AnyRef& to, std::vector<Parked>& messages) {
+  for (auto at = messages.begin(); at != messages.end(); ++at) {
+    Envelope& envelope = at->message;
+    const Outcome outcome = give(to, envelope);
+    if (is_link_busy(to, outcome) ||
+        (outcome == Outcome::stopped && to.sink()->local_cell() != nullptr &&
+         check_start() == Outcome::accepted)) {
+      messages.erase(messages.begin(), at);
+      return outcome;
+    }
+    system().count_delivered();  // and sent again, to the holder
+    if (outcome != Outcome::accepted) {
+      if (!envelope->wants_receipt) {  // else the sender tries again
+        system().reject(envelope, outcome);
+      }
+      actors::ReplyRight{envelope->reply(), envelope->by_name, envelope->deadline}.fail(
+          {AskError::Kind::not_run, outcome, "the message was not accepted"});
+    }
+  }
+  return Outcome::accepted;
 }
 
 void NameSink::flush() {
+  const NameDirectory::User sending{*this};
   for (;;) {
-    std::vector<Envelope> parked;
+    std::vector<Parked> messages;
     actors::AnyRef to;
     {
       base::MutexLock lock{mutex()};
       // One thread at a time sends, to keep the order.
-      if (!waiting_ || waiting_->is_flushing || waiting_->is_empty() || !can_pass()) {
+      if (!waiting_ || waiting_->in_hand > 0 || waiting_->is_empty() || waiting_->awaits_room ||
+          !can_pass()) {
         return;
       }
-      waiting_->is_flushing = true;
-      parked = take_waiting();
+      waiting_->in_hand = waiting_->size();
+      messages = take_waiting();
       to = holder();
     }
-    std::vector<Parked> refused;
-    for (Envelope& envelope : parked) {
-      const Outcome outcome = give(to, envelope);
-      if (outcome == Outcome::stopped && to.sink()->local_cell() != nullptr &&
-          check_start() == Outcome::accepted) {
-        const base::TimePoint expires =
-            std::min(envelope->deadline, system().clock().now() + parked_time_max);
-        refused.push_back({std::move(envelope), expires});
-        continue;
-      }
-      system().count_delivered();  // and sent again, to the holder
-      if (outcome != Outcome::accepted) {
-        if (!envelope->wants_receipt) {  // else the sender tries again
-          system().reject(envelope, outcome);
-        }
-        actors::ReplyRight{envelope->reply(), envelope->by_name, envelope->deadline}.fail(
-            {AskError::Kind::not_run, outcome, "the message was not accepted"});
+    const Outcome outcome = give_all(to, messages);
+    const bool has_ended = outcome == Outcome::stopped;
+    if (has_ended) {
+      for (Parked& each : messages) {  // behind what comes back from the holder's mailbox
+        each.origin = std::max(each.origin, Origin::other_node);
       }
     }
-    const bool has_ended = !refused.empty();
     {
       base::MutexLock lock{mutex()};
-      waiting_->is_flushing = false;
-      if (has_ended) {
-        // What the holder had accepted comes back by deliver_left(), and goes first.
-        waiting_->parked.insert(waiting_->parked.begin(), std::make_move_iterator(refused.begin()),
-                                std::make_move_iterator(refused.end()));
-        if (waiting_->holder == to) {
-          set_holder({}, true);
-        }
+      if (outcome != Outcome::accepted) {
+        put_back(std::move(messages));
+        waiting_->awaits_room = !has_ended;
       }
+      if (has_ended && waiting_->holder == to) {
+        set_holder({}, true);
+      }
+      waiting_->in_hand = 0;
       settle();
     }
     if (has_ended) {
       directory_.starter_->start_for_message(std::string{name()});
-      expire_later(system().clock().now() + parked_time_max);
+    }
+    if (outcome != Outcome::accepted) {
+      check_later(system().clock().now() + full_link_pause);
     }
   }
 }
 
-void NameSink::expire() {
+/// Ends the messages whose time is over, and tries a full link again.
+void NameSink::check_waiting(base::TimePoint planned) {
   const base::TimePoint now = system().clock().now();
-  std::vector<Envelope> expired;
+  const base::TimePoint extended = directory_.waits_until_.load();
+  base::TimePoint next = base::time_never;
+  std::vector<Parked> expired;
   {
     base::MutexLock lock{mutex()};
-    if (!waiting_) {
+    if (!waiting_ || waiting_->checks_at != planned) {
       return;
     }
-    for (auto* queue : {&waiting_->left, &waiting_->parked}) {
-      std::vector<Parked> left;
-      for (Parked& parked : *queue) {
-        if (parked.expires <= now) {
-          expired.push_back(std::move(parked.message));
-        } else {
-          left.push_back(std::move(parked));
-        }
-      }
-      queue->swap(left);
-    }
-    settle();
+    waiting_->checks_at = base::time_never;
+    waiting_->awaits_room = false;
+    expired = take_waiting([&](const Parked& each) {
+      const base::TimePoint end = std::min(each.message->deadline, std::max(each.expires, extended));
+      next = end > now ? std::min(next, end) : next;
+      return end <= now;
+    });
   }
-  for (Envelope& envelope : expired) {
-    system().dead_letter(std::move(envelope), {AskError::Kind::not_run, Outcome::expired,
-                                               "the holder of '" + std::string{name()} +
-                                                   "' could not be reached in time"});
+  for (Parked& each : expired) {
+    system().dead_letter(std::move(each.message), {AskError::Kind::not_run, Outcome::expired,
+                                                   "the holder of '" + std::string{name()} +
+                                                       "' could not be reached in time"});
   }
+  flush();
+  check_later(next);
+}
+
+bool NameSink::has_waiting(const std::function<bool(const actors::MessageBlock&)>& fits) const {
+  base::MutexLock lock{mutex()};
+  return waiting_ && std::ranges::any_of(waiting_->queues, [&](const std::vector<Parked>& queue) {
+           return std::ranges::any_of(queue, [&](const Parked& each) { return fits(*each.message); });
+         });
 }
 
 std::size_t NameSink::parked() const {
   base::MutexLock lock{mutex()};
-  return waiting_ ? waiting_->left.size() + waiting_->parked.size() : 0;
+  return waiting_ ? waiting_->size() : 0;
 }
 
 }  // namespace troupe::node

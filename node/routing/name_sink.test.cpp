@@ -1,4 +1,4 @@
-#include "node/routing/name_sink.hpp"
+#include "node/routing/name_directory.hpp"
 
 #include <gtest/gtest.h>
 

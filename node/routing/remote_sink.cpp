@@ -9,8 +9,9 @@
 #include "actors/message/readable_types.hpp"
 #include "base/log.hpp"
 #include "base/wire/record.hpp"
+#include "node/control_protocol.hpp"
 #include "node/routing/envelope_codec.hpp"
-#include "node/routing/name_sink.hpp"
+#include "node/routing/name_directory.hpp"
 #include "node/routing/peer/inflow.hpp"
 #include "transport/frame.hpp"
 
@@ -248,7 +249,9 @@ std::uint64_t RemoteSink::open_request(actors::MessageBlock& message) {
       return 0;
     }
     system().requests().call_when_ready(
-        request, [to = message.reply(), by_name = message.by_name](Envelope&& reply) {
+        request, [to = message.reply(), by_name = message.by_name,
+                  relay = message.target != control_actor_id ? names_.relay() : nullptr](
+                     Envelope&& reply) {
           actors::ReplyRight{to, by_name, base::time_never}.send(std::move(reply));
         });
   }

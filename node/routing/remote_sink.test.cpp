@@ -9,7 +9,7 @@
 #include "actors/message/readable_types.hpp"
 #include "actors/testing/stepped_test.hpp"
 #include "base/wire/record.hpp"
-#include "node/routing/name_sink.hpp"
+#include "node/routing/name_directory.hpp"
 
 namespace troupe::node {
 namespace {

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "actors/rules/name_rule.hpp"
 #include "base/log.hpp"
 #include "base/wire/message.hpp"
 #include "node/control_protocol.hpp"
@@ -368,8 +369,11 @@ bool Router::on_message(const Source& from, const Recipient& recipient, const ba
     asker.send(Envelope::of(BlockKind::receipt, actors::message_type<actors::Receipt>,
                             actors::Receipt{outcome}));
   } else {
+    const std::string rule =
+        outcome == Outcome::no_such_actor ? actors::broken_key_rule(recipient.name) : "";
     asker.fail({AskError::Kind::not_run, outcome,
-                refusal ? *refusal
+                refusal         ? *refusal
+                : !rule.empty() ? rule
                 : recipient.name.empty()
                     ? "the message was not accepted"
                     : "the message for '" + std::string{recipient.name} + "' was not accepted"});
@@ -389,7 +393,7 @@ Outcome Router::deliver(const Source& from, Envelope& envelope, std::string_view
   if (outcome == Outcome::stopped || outcome == Outcome::no_such_actor) {
     const std::string name = moved_name(envelope->target);
     if (!name.empty()) {
-      return names_.deliver(name, std::move(envelope));
+      return names_.deliver(name, std::move(envelope), NameSink::Origin::other_node);
     }
   }
   return outcome;

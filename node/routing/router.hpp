@@ -12,7 +12,7 @@
 #include "base/mutex.hpp"
 #include "base/wire/record.hpp"
 #include "node/routing/envelope_codec.hpp"
-#include "node/routing/name_sink.hpp"
+#include "node/routing/name_directory.hpp"
 #include "node/routing/peer/client_asks.hpp"
 #include "node/routing/remote_sink.hpp"
 #include "transport/transport.hpp"

@@ -100,7 +100,7 @@ void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
   look_for_orphans(now);
   note_written(request, answer);
   read_changes(answer, out);
-  forget_noted(request, answer);
+  forget_noted(request, answer, out);
 
   renew_at_ = sent_at_ + (lives_.may_be_dead() ? options_.watch_interval : options_.renew_interval);
   is_due_ = is_due_ || answer.more ||
@@ -185,6 +185,7 @@ void Names::look(const std::string& name, const Record* row, Outbox& out) {
         holds_[name] = {.epoch = row->epoch, .actor = {}, .phase = Phase::stopped, .text = {}};
     if (row->state == NameState::starting && !leaving_) {
       fresh.phase = Phase::starting;
+      fresh.was_granted = true;
       const auto claim = waiting_.find({name, row->claim.number});
       const bool is_own = row->claim.requester == self_ && claim != waiting_.end();
       out.event(StartHere{*row, is_own ? claim->second.token : 0});
@@ -230,13 +231,16 @@ void Names::failed(const std::string& name, std::uint64_t epoch, std::string tex
   const bool ran = row != nullptr && row->ran;
   hold->second.phase = ran ? Phase::pausing : Phase::failed;
   if (ran) {
-    pauses_.emplace(now + options_.restart_pause, name);
+    // Only a started name gets beyond start_failures_max.
+    const std::uint32_t beyond = row->failures - std::min(row->failures, options_.start_failures_max);
+    pauses_.emplace(now + options_.restart_pause * (1U << std::min(beyond, 5U)), name);
   }
   open_.insert(name);
   is_due_ = true;
 }
 
-void Names::stopped(const std::string& name, std::uint64_t epoch, bool moves) {
+void Names::stopped(const std::string& name, std::uint64_t epoch, bool moves,
+                    std::vector<std::string> resumed) {
   const auto hold = holds_.find(name);
   if (hold == holds_.end() || hold->second.epoch != epoch || hold->second.phase >= Phase::stopped) {
     return;
@@ -245,6 +249,8 @@ void Names::stopped(const std::string& name, std::uint64_t epoch, bool moves) {
   moved_ += leaving_ && row != nullptr && row->respawn ? 1 : 0;
   hold->second.phase = Phase::stopped;
   hold->second.moves = moves;
+  hold->second.was_started = row != nullptr && row->is_started;
+  hold->second.resumed = std::move(resumed);
   open_.insert(name);
   is_due_ = true;
 }
@@ -270,7 +276,7 @@ std::vector<Misplaced> Names::misplaced(Now now, bool is_quiet) const {
 void Names::leave(Outbox& out) {
   leaving_ = true;
   for (auto at = waiting_.begin(); at != waiting_.end();) {
-    if (at->second.wish.kind == Wish::Kind::withdraw) {
+    if (outlasts_leaving(at->second.record, at->second.wish)) {
       ++at;
       continue;
     }

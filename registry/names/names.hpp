@@ -51,7 +51,7 @@ class Names {
     enum class Kind : std::uint8_t {
       hold,
       withdraw,  ///< end it
-      keep,      ///< for a slot: always run the actor of `name`
+      keep,      ///< always run the actor of `name`
       let_go,    ///< the opposite of keep
     };
     Kind kind = Kind::hold;
@@ -63,7 +63,8 @@ class Names {
   void bound(const std::string& name, std::uint64_t epoch, base::ActorId actor, Outbox& out);
   void failed(const std::string& name, std::uint64_t epoch, std::string text, Now now);
   /// `moves`: it ended only so that the name can move.
-  void stopped(const std::string& name, std::uint64_t epoch, bool moves = false);
+  void stopped(const std::string& name, std::uint64_t epoch, bool moves = false,
+               std::vector<std::string> resumed = {});
   void leave(Outbox& out);
   /// This node's life is over: stops what it holds, answers what waits.
   void stop_all(const std::string& why, Outbox& out);
@@ -89,6 +90,9 @@ class Names {
     Phase phase = Phase::starting;
     std::string text;    ///< why it failed
     bool moves = false;  ///< another member gets the name
+    bool was_granted = false;  ///< StartHere was sent, so messages may have come here
+    bool was_started = false;  ///< Record::is_started when the actor ended
+    std::vector<std::string> resumed{};
   };
   /// An open claim, or the wish to end a name.
   struct Waiting {
@@ -117,7 +121,7 @@ class Names {
     std::uint64_t request = 0;  ///< the first that was sent after it
   };
   [[nodiscard]] std::optional<Record> write_tree(const std::string& name) const;
-  void forget_noted(const StoreRequest& request, const StoreAnswer& answer);
+  void forget_noted(const StoreRequest& request, const StoreAnswer& answer, Outbox& out);
 
   // What has to be written, in names_write.cpp.
   [[nodiscard]] std::optional<Record> next_write(const std::string& name) const;
@@ -125,6 +129,8 @@ class Names {
   [[nodiscard]] std::optional<Record> write_claim(const Record* row, const Waiting& waiting) const;
   [[nodiscard]] std::optional<Record> write_new(Record next) const;
   [[nodiscard]] std::optional<Record> write_kept(const Record* row, const Waiting& waiting) const;
+  [[nodiscard]] std::optional<Record> write_started(const Record* row, const Waiting& waiting) const;
+  [[nodiscard]] std::optional<Record> write_lasting(Record next) const;
   [[nodiscard]] std::optional<Record> place_again(Record record, bool is_wanted,
                                                   const std::string& why) const;
   [[nodiscard]] base::Result<base::NodeId> place(const Record& record, bool again) const;
@@ -137,6 +143,7 @@ class Names {
 
   // Claims, in names_claims.cpp.
   using ClaimResult = std::optional<base::Result<Record>>;
+  [[nodiscard]] static bool outlasts_leaving(const Record& record, const Wish& wish);
   void answer_claims(const std::string& name, const Record* row, Outbox& out);
   [[nodiscard]] ClaimResult result_of_withdrawal(Waiting& waiting, const Record* row);
   [[nodiscard]] ClaimResult result_of_keeping(const Waiting& waiting, const Record* row);

@@ -8,6 +8,12 @@
 
 namespace troupe::registry {
 
+/// The last handlers of a node that leaves may still start, stop and send to hosted names.
+bool Names::outlasts_leaving(const Record& record, const Wish& wish) {
+  return wish.kind != Wish::Kind::hold || is_slot(record.name) ||
+         (record.kind == record.name && record.placement == "spread");
+}
+
 void Names::claim(std::uint64_t token, Record record, Wish wish, Now now, Outbox& out) {
   const auto refuse = [&](base::Error error) { out.event(ClaimDone{token, std::move(error)}); };
   if (record.name.empty() || record.name.size() > name_bytes_max) {
@@ -21,7 +27,7 @@ void Names::claim(std::uint64_t token, Record record, Wish wish, Now now, Outbox
   if (const auto placement = parse_placement(record.placement); !placement) {
     return refuse(placement.error());
   }
-  if (leaving_ && wish.kind != Wish::Kind::withdraw) {
+  if (leaving_ && !outlasts_leaving(record, wish)) {
     return refuse({base::Errc::closed, "this node is leaving"});
   }
   record.claim = {.requester = self_, .number = ++claim_number_};
@@ -75,9 +81,15 @@ Names::ClaimResult Names::result_of_withdrawal(Waiting& waiting, const Record* r
 }
 
 Names::ClaimResult Names::result_of_keeping(const Waiting& waiting, const Record* row) {
-  const bool is_kept = row != nullptr && kept_names(*row).contains(waiting.wish.name);
-  const bool is_certain = row != nullptr || answered_ >= waiting.request;
-  if (is_kept != (waiting.wish.kind == Wish::Kind::keep) || !is_certain) {
+  const bool keeps = waiting.wish.kind == Wish::Kind::keep;
+  const auto is_kept = [&] {
+    if (row == nullptr || row->state == NameState::released) {
+      return false;
+    }
+    return is_slot(row->name) ? kept_names(*row).contains(waiting.wish.name)
+                              : row->state != NameState::moving && (row->is_started || !keeps);
+  };
+  if (answered_ < waiting.request || is_kept() != keeps) {
     unsettled_.insert(waiting.record.name);
     return std::nullopt;
   }

@@ -39,7 +39,7 @@ std::optional<Record> Names::write_tree(const std::string& name) const {
 
 /// Forgets the events that the answered request has written, and those that change nothing. The
 /// others go into the next request.
-void Names::forget_noted(const StoreRequest& request, const StoreAnswer& answer) {
+void Names::forget_noted(const StoreRequest& request, const StoreAnswer& answer, Outbox& out) {
   for (auto at = new_events_.begin(); at != new_events_.end();) {
     const auto& [name, events] = *at;
     bool is_done = !answer.more && !write_tree(name);
@@ -47,6 +47,11 @@ void Names::forget_noted(const StoreRequest& request, const StoreAnswer& answer)
       is_done = is_done || (answer.written[i] && request.puts[i].record.name == name);
     }
     if (is_done) {
+      for (const NewEvent& each : events) {
+        if (each.request <= request.number && each.event.token != 0) {
+          out.event(ClaimDone{each.event.token, Record{}});
+        }
+      }
       std::erase_if(at->second,
                     [&](const NewEvent& each) { return each.request <= request.number; });
     }

@@ -19,7 +19,10 @@ std::optional<Record> Names::next_write(const std::string& name) const {
     }
     const bool is_orphan = row->state == NameState::unplaced || lives_.has_ended(row->holder);
     if (lives_.is_warden() && is_orphan) {
-      return place_again(*row, row->respawn || !row->ran, "its node is gone");
+      const bool is_wanted = row->state != NameState::moving && (row->respawn || !row->ran);
+      if (std::optional<Record> next = place_again(*row, is_wanted, "its node is gone")) {
+        return next;
+      }
     }
   }
   for (auto at = waiting_.lower_bound({name, 0}); at != waiting_.end() && at->first.first == name;
@@ -50,8 +53,14 @@ std::optional<Record> Names::write_hold(const Record& row) const {
       next.actor = hold->second.actor;
       next.ran = true;
       next.failures = 0;
+      next.former = {};
+      next.resumed.clear();
       return next;
     case Phase::stopped:
+      if (hold->second.was_granted) {
+        next.former = self_;
+        next.resumed = hold->second.resumed;
+      }
       if (hold->second.moves && !leaving_ && is_wanted) {
         next.holder = better_place(row).value_or(self_);
         next.state = NameState::starting;
@@ -59,11 +68,15 @@ std::optional<Record> Names::write_hold(const Record& row) const {
         next.epoch = 0;
         return next;
       }
-      return place_again(std::move(next), leaving_ && is_wanted, "it has ended");
+      // A start that came after the end of the actor must not be lost.
+      return place_again(std::move(next),
+                         is_wanted && (leaving_ || (row.is_started && !hold->second.was_started)),
+                         "it has ended");
     case Phase::failed:
       ++next.failures;
       return place_again(std::move(next),
-                         row.ran && is_wanted && next.failures < options_.start_failures_max,
+                         row.ran && is_wanted &&
+                             (row.is_started || row.failures + 1 < options_.start_failures_max),
                          hold->second.text);
     default: return std::nullopt;
   }
@@ -73,7 +86,7 @@ std::optional<Record> Names::write_hold(const Record& row) const {
 std::optional<Record> Names::place_again(Record record, bool is_wanted,
                                          const std::string& why) const {
   const auto node = place(record, true);
-  if (!is_wanted || record.kind.empty() || (!node && !record.ran)) {
+  if (!is_wanted || record.kind.empty() || (!node && !record.ran && record.resumed.empty())) {
     record.state = NameState::released;
     record.text = why;
     return record;
@@ -89,10 +102,13 @@ std::optional<Record> Names::place_again(Record record, bool is_wanted,
 }
 
 std::optional<Record> Names::write_claim(const Record* row, const Waiting& waiting) const {
-  if (!waiting.wish.name.empty()) {
+  if (!waiting.wish.name.empty() && is_slot(waiting.record.name)) {
     return write_kept(row, waiting);
   }
-  if (waiting.wish.kind == Wish::Kind::withdraw) {
+  if (waiting.wish.kind == Wish::Kind::keep) {
+    return write_started(row, waiting);
+  }
+  if (waiting.wish.kind != Wish::Kind::hold) {
     if (row == nullptr || (row->state == NameState::moving && !row->respawn)) {
       return std::nullopt;
     }
@@ -114,17 +130,43 @@ std::optional<Record> Names::write_claim(const Record* row, const Waiting& waiti
   return write_new(std::move(next));
 }
 
+/// Writes all that waits for the slot at once. Of the wishes for one name, the first counts.
 std::optional<Record> Names::write_kept(const Record* row, const Waiting& waiting) const {
   Record next = row != nullptr ? *row : waiting.record;
   std::set<std::string> names = kept_names(next);
-  const bool is_changed = waiting.wish.kind == Wish::Kind::keep
-                              ? names.insert(waiting.wish.name).second
-                              : names.erase(waiting.wish.name) > 0;
+  std::set<std::string_view> seen;
+  bool is_changed = false;
+  for (auto at = waiting_.lower_bound({next.name, 0});
+       at != waiting_.end() && at->first.first == next.name; ++at) {
+    const Wish& wish = at->second.wish;
+    if (!wish.name.empty() && seen.insert(wish.name).second) {
+      is_changed |= wish.kind == Wish::Kind::keep ? names.insert(wish.name).second
+                                                  : names.erase(wish.name) > 0;
+    }
+  }
   if (!is_changed) {
     return std::nullopt;
   }
   set_kept_names(next, names);
-  return row != nullptr ? next : write_new(std::move(next));
+  next.ran = true;  // so it outlasts a time without hosts
+  return row != nullptr ? next : write_lasting(std::move(next));
+}
+
+std::optional<Record> Names::write_started(const Record* row, const Waiting& waiting) const {
+  if (row != nullptr &&
+      (row->is_started || row->state == NameState::moving || (row->kind.empty() && !row->ran))) {
+    return std::nullopt;  // done, or the name may be free in a moment
+  }
+  Record next = row != nullptr ? *row : waiting.record;
+  next.is_started = true;
+  next.ran = next.ran || next.respawn;
+  return row != nullptr ? next : write_lasting(std::move(next));
+}
+
+/// A new record that waits in the store while no member hosts its kind.
+std::optional<Record> Names::write_lasting(Record next) const {
+  next.state = NameState::unplaced;
+  return write_new(next).value_or(next);
 }
 
 std::optional<Record> Names::write_new(Record next) const {

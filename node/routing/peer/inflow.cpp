@@ -7,7 +7,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/mailbox/reservation.hpp"
-#include "node/routing/name_sink.hpp"
+#include "node/routing/name_directory.hpp"
 
 namespace troupe::node {
 
@@ -86,7 +86,7 @@ Outcome Inflow::deliver(actors::Envelope&& message, std::string_view name) {
   if (flow.name != name) {
     // Another name with the same number.
     flow.came.store(flow.came.load(std::memory_order_relaxed) + places, std::memory_order_relaxed);
-    return names_.deliver(std::string{name}, std::move(message));
+    return names_.deliver(std::string{name}, std::move(message), NameSink::Origin::other_node);
   }
   const Outcome outcome = give(flow, message);
   if (outcome == Outcome::stopped || outcome == Outcome::no_such_actor) [[unlikely]] {
@@ -131,7 +131,9 @@ Outcome Inflow::give(Flow& flow, actors::Envelope& message) {
   // The name may have another holder by now.
   bind(flow, names_.holder_here(flow.name));
   outcome = flow.places != nullptr ? give_to_actor() : Outcome::stopped;
-  return outcome == Outcome::stopped ? names_.deliver(flow.name, std::move(message)) : outcome;
+  return outcome == Outcome::stopped
+             ? names_.deliver(flow.name, std::move(message), NameSink::Origin::other_node)
+             : outcome;
 }
 
 Inflow::Flow& Inflow::flow_to(base::ActorId actor, std::string_view name) {

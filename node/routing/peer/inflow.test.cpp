@@ -13,7 +13,7 @@
 #include "actors/cell/actor_cell.hpp"
 #include "actors/testing/testing.hpp"
 #include "base/random.hpp"
-#include "node/routing/name_sink.hpp"
+#include "node/routing/name_directory.hpp"
 
 namespace troupe::node {
 namespace {

@@ -11,32 +11,44 @@
 
 #include "actors/actor_system.hpp"
 #include "base/mutex.hpp"
-#include "node/hosting/named_actors.hpp"
+#include "node/hosting/catalog.hpp"
 #include "registry/effects.hpp"
 #include "registry/tree.hpp"
 
 namespace troupe::node {
 
-class HostedNames;
-
 /// Lets started names run as their trees say (registry/tree.hpp): in order, and nothing below a
 /// stopped name. A name is in a tree once another one was started below it, or it below another.
 ///
-/// Compares what the trees want with what runs on this node, again and again. HostedNames and
-/// NamedActors ask it before each start of an actor, and tell it of each end.
-/// is_at_rest(), start() and stop() are thread-safe. All else runs on the cluster thread.
-class TreeNames {
+/// Compares what the trees want with what runs on this node, again and again. Owned by the cluster
+/// thread; is_stopped() is thread-safe.
+class TreeSupervisor final : public Supervision {
  public:
-  TreeNames(NamedActors::Parts parts, NamedActors& named, HostedNames& hosted)
-      : parts_(std::move(parts)), named_(named), hosted_(hosted) {}
+  TreeSupervisor(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,
+                 NameDirectory& names, Claims& claims, Catalog& catalog)
+      : loop_(loop),
+        system_(system),
+        kinds_(kinds),
+        names_(names),
+        claims_(claims),
+        catalog_(catalog) {}
 
-  /// Whether a message must not start the actor of this name: it or one above it was stopped, or it
-  /// failed too often.
-  [[nodiscard]] bool is_at_rest(const std::string& name) const;
-  /// Lets a name always run, below the nearest started name above it.
-  void start(const std::string& name);
+  [[nodiscard]] bool is_stopped(const std::string& name) const override;
+  [[nodiscard]] bool supervises(const std::string& name) const override {
+    return find(name) != nullptr;
+  }
+  [[nodiscard]] Permit permit(const std::string& name, std::uint64_t epoch) override;
+  void set_restart(const std::string& name, actors::SpawnOptions& options) override;
+  Verdict on_exit(const std::string& name, const actors::ExitReport& exit, Hold hold) override;
+
+  /// Lets a name always run, below the nearest started name above it. Returns false, and calls
+  /// nothing, if that makes no tree. `is_starting` knows of starts that the registry does not show.
+  using IsStarting = std::function<bool(const std::string&)>;
+  bool start(const std::string& name, const IsStarting& is_starting, const Claims::Done& recorded);
   /// Ends a name of a tree, and before it all below it.
-  void stop(const std::string& name, NamedActors::Done done);
+  void stop(const std::string& name, const Claims::Done& recorded);
+  /// After a recorded stop(): calls `done` when the name has ended, or was started again.
+  void await_end(const std::string& name, const Claims::Done& done);
 
   /// Whether a tree has this name, or one below it.
   [[nodiscard]] bool contains(const std::string& name) const;
@@ -46,27 +58,11 @@ class TreeNames {
   /// When the actor of a name began to run on this node. 0 if it does not run here.
   [[nodiscard]] base::TimePoint runs_since(const std::string& name) const;
 
-  /// Whether this node may start the actor of a name that it holds, with this epoch. If not, look()
-  /// starts it when its order has come.
-  [[nodiscard]] bool may_begin(const std::string& name, std::uint64_t epoch);
-  /// Whether the node keeps a name although its actor does not run.
-  [[nodiscard]] bool waits_for_order(const std::string& name) const;
-  /// How an actor is restarted depends on the name above it.
-  void set_restart(const std::string& name, actors::SpawnOptions& options);
-  struct Exit {
-    std::uint64_t epoch = 0;  ///< of the node for the name
-    actors::ExitReason reason = actors::ExitReason::stopped;
-    std::string text{};
-    bool moves = false;  ///< another node goes on with it
-  };
-  /// Returns false if no tree has the name.
-  bool on_exit(const std::string& name, const Exit& exit);
-
   void on_changed(const registry::TreeChanged& change);
   void on_lost(const registry::TreeEventLost& lost);
-  /// Something has changed: looks what this node has to do for each name.
-  void look_soon();
-  void forget_all();
+  /// Something has changed: finds out what this node has to do for each name.
+  void reconcile_soon();
+  void reset();
 
  private:
   struct Told {
@@ -80,14 +76,9 @@ class TreeNames {
     std::uint64_t begun = 0;     ///< see TreeHold
     std::uint64_t given_up = 0;  ///< this order led to too many failures
     base::TimePoint began_at{};
-    base::TimePoint rests_until{};
+    base::TimePoint backs_off_until{};
     std::optional<Told> told;
     std::optional<actors::RestartTracker> restarts;
-  };
-  /// Whoever has stopped a name.
-  struct Stopping {
-    std::vector<NamedActors::Done> waiting;
-    bool is_seen = false;  ///< the tree has said that it is stopped
   };
   /// The actor of a name on this node.
   struct Here {
@@ -99,31 +90,34 @@ class TreeNames {
   [[nodiscard]] registry::TreeDuty duty(const registry::Tree& tree, const registry::TreeName& name,
                                         const Here& here);
   [[nodiscard]] bool may_begin_now(const registry::TreeName& name);
-  void look();
-  void look_at(const registry::Tree& tree, const registry::TreeName& name);
-  void look_without_holder(const registry::TreeName& name);
+  void reconcile();
+  void reconcile_name(const registry::Tree& tree, const registry::TreeName& name);
+  void reconcile_unheld(const registry::TreeName& name);
   void end_below(const registry::Tree& tree, const std::string& stopped);
   void answer_stops();
   void claim(const std::string& name);
   void tell_parent(const registry::Tree& tree, const registry::TreeName& name);
   void tell_strategy(const registry::TreeName& name);
-  void note(registry::TreeEvent event);
   void note_once(registry::TreeEvent event);
-  void look_later(base::Duration delay);
-  [[nodiscard]] std::vector<std::string> started_above(const std::string& name) const;
+  void reconcile_later(base::Duration delay);
+  [[nodiscard]] std::vector<std::string> started_above(const std::string& name,
+                                                       const IsStarting& is_starting) const;
   [[nodiscard]] registry::TreeStrategy strategy_of(const std::string& name) const;
 
-  const NamedActors::Parts parts_;
-  NamedActors& named_;
-  HostedNames& hosted_;
+  ClusterLoop& loop_;
+  actors::ActorSystem& system_;
+  const Kinds& kinds_;
+  NameDirectory& names_;
+  Claims& claims_;
+  Catalog& catalog_;
   std::map<std::string, registry::Tree> trees_;  ///< by record
   std::map<std::string, Own> own_;
   std::set<std::string> claiming_;
-  std::map<std::string, Stopping> stopping_;
-  std::set<std::string> starting_;  ///< without a tree; the registry does not show them yet
-  bool will_look_ = false;
+  std::map<std::string, std::vector<Claims::Done>> stopping_;
+  std::multiset<std::string> starting_;  ///< their trees do not show them yet
+  bool will_reconcile_ = false;
 
-  std::atomic<bool> has_resting_{false};
+  std::atomic<bool> has_barred_{false};
   mutable base::Mutex mutex_;
   std::set<std::string, std::less<>> stopped_ TROUPE_GUARDED_BY(mutex_);
   std::set<std::string, std::less<>> given_up_ TROUPE_GUARDED_BY(mutex_);

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "actors/actor_system.hpp"
+#include "actors/cell/exit_report.hpp"
+#include "node/cluster_loop.hpp"
+#include "node/hosting/hosted_kinds.hpp"
+#include "node/hosting/kinds.hpp"
+#include "node/routing/router.hpp"
+#include "registry/record.hpp"
+
+namespace troupe::node {
+
+/// An actor that the user's program starts with Node::spawn().
+struct OwnActor {
+  const actors::ActorType* type = nullptr;
+  actors::ActorFactory factory;
+  actors::SpawnOptions options;  ///< with its name
+};
+
+/// Opens the store of actors with TROUPE_STATE. Null: this node has none.
+using OpenStates = std::function<base::Result<base::StateStore*>()>;
+
+/// Makes the actor of a name, with its options, epoch, store and hooks. Owned by the cluster
+/// thread.
+class Activator {
+ public:
+  struct Order {
+    std::string name{};
+    std::string kind{};
+    std::uint64_t epoch = 0;
+    base::ByteView args{};
+    base::ByteView options{};       ///< as in registry::Record; empty: those of the kind
+    const OwnActor* own = nullptr;  ///< in place of the kind
+    bool may_sleep = false;
+    /// What the actor leaves in its mailbox goes to the next one, unless the user gave `on_left`.
+    bool has_successor = false;
+    /// Has the last word on the options. May be empty.
+    std::function<void(actors::SpawnOptions&)> adjust{};
+    /// Runs on the cluster thread, after the user's hook. `proceed` tells the watchers.
+    std::function<void(const actors::ExitReport&, const std::function<void()>& proceed)> on_exit{};
+  };
+
+  Activator(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,
+            const HostedKinds& hosted, Router& router, OpenStates states)
+      : loop_(loop),
+        system_(system),
+        kinds_(kinds),
+        hosted_(hosted),
+        router_(router),
+        states_(std::move(states)) {}
+
+  /// Fails if this node lacks the kind, the arguments do not fit, or the store cannot be opened.
+  [[nodiscard]] base::Result<actors::AnyRef> activate(const Order& order);
+
+ private:
+  [[nodiscard]] base::Result<OwnActor> actor_of_kind(const Order& order) const;
+  [[nodiscard]] actors::ExitHook exit_hook(const Order& order, actors::ExitHook users);
+
+  ClusterLoop& loop_;
+  actors::ActorSystem& system_;
+  const Kinds& kinds_;
+  const HostedKinds& hosted_;
+  Router& router_;
+  const OpenStates states_;
+};
+
+}  // namespace troupe::node

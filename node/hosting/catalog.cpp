@@ -1,0 +1,548 @@
+#include "node/hosting/catalog.hpp"
+
+#include <algorithm>
+
+#include "actors/cell/actor_cell.hpp"
+#include "base/log.hpp"
+#include "node/hosting/run_after.hpp"
+#include "registry/slots.hpp"
+
+namespace troupe::node {
+
+using actors::AfterExit;
+using actors::ExitReason;
+using base::LogLevel;
+
+namespace {
+
+/// Watchers of a named actor are told after this time at the latest, even if its name is not free.
+constexpr base::Duration release_wait_max = std::chrono::seconds{5};
+/// After this time without a failed start, the next back-off is short again.
+constexpr base::Duration failed_starts_kept = std::chrono::minutes{1};
+/// A state that is due later costs no memory meanwhile: Waker finds it in the store.
+constexpr base::Duration due_soon = std::chrono::minutes{1};
+constexpr std::size_t resumed_bytes_max = registry::store_bytes_max / 2;
+
+}  // namespace
+
+// The life of a slot.
+
+void Catalog::receive(const registry::Record& record) {
+  const bool is_draining = stays_open_ && !stays_open_(record.kind);
+  const auto [slot, is_new] = slots_.insert_or_assign(
+      record.name, Slot{.state = is_draining ? Slot::State::draining : Slot::State::open,
+                        .epoch = record.epoch,
+                        .kind = record.kind,
+                        .is_single = is_single(record.name),
+                        .resumed = {record.resumed.begin(), record.resumed.end()}});
+  singles_ += is_new && slot->second.is_single ? 1 : 0;
+}
+
+void Catalog::open(const registry::Record& record, const OwnActor* own) {
+  const auto found = slots_.find(record.name);
+  if (found == slots_.end() || found->second.epoch != record.epoch) {
+    return;
+  }
+  Slot& slot = found->second;
+  slot.is_arriving = false;
+  if (slot.state == Slot::State::closing) {
+    finish_if_empty(record.name);
+  } else if (slot.is_single) {
+    activate_in(record.name, record.name, own);
+  } else {
+    claims_.report_bound(record.name, record.epoch, {});
+  }
+}
+
+void Catalog::on_settled(const registry::Record& record) {
+  proceed(record.name);
+  const auto found = slots_.find(record.name);
+  if (found == slots_.end() || found->second.is_single || found->second.epoch != record.epoch) {
+    return;
+  }
+  Slot& slot = found->second;
+  const std::set<std::string> before = std::exchange(slot.kept, registry::kept_names(record));
+  for (const std::string& name : slot.kept) {
+    if (!before.contains(name)) {
+      if (const base::ActorId actor = actor_of(name)) {
+        // Also for an actor that still loads its state.
+        (void)system_.ref_of(actor).deliver(actors::control_envelope(
+            actors::Control::stored, actor,
+            actors::Call{[] { actors::ActorCell::current()->stay_awake(); }}));
+      }
+      activate_in(record.name, name);
+    }
+  }
+  if (slot.state == Slot::State::open) {
+    for (const std::string& name : std::exchange(slot.resumed, {})) {
+      activate_in(record.name, name);
+    }
+  }
+}
+
+void Catalog::begin_move(const std::string& slot) {
+  shut(slots_.at(slot), Slot::State::moving);
+  for (const auto& [name, actor] : actors_in(slot)) {
+    if (names_.check_start(name) != base::Outcome::accepted) {
+      names_.expect(name);  // or messages would end with the actor
+    }
+    system_.hand_over_when_free(system_.ref_of(actor), router_.successor_of(actor, name));
+  }
+  finish_if_empty(slot);
+}
+
+void Catalog::call_off_move(const std::string& slot) {
+  const auto found = slots_.find(slot);
+  if (found == slots_.end() || found->second.state != Slot::State::moving) {
+    return;
+  }
+  found->second.state = Slot::State::open;
+  for (const auto& [name, actor] : actors_in(slot)) {
+    system_.hand_over_when_free(system_.ref_of(actor), {});
+    names_.bind(name, system_.ref_of(actor));
+  }
+  for (const std::string& name : found->second.kept) {
+    activate_in(slot, name);
+  }
+}
+
+void Catalog::close(const registry::StopHere& order) {
+  const auto found = slots_.find(order.name);
+  if (found == slots_.end() || found->second.epoch != order.epoch) {
+    claims_.report_stopped(order.name, order.epoch);
+    return;
+  }
+  Slot& slot = found->second;
+  if (slot.is_single && slot.state != Slot::State::closing) {
+    base::log(LogLevel::info, "node", "stopping '{}': {}", order.name, order.reason);
+  }
+  slot.why_closed = order.reason;
+  shut(slot, Slot::State::closing);
+  if (!stays_open_) {
+    slot.is_arriving = false;
+    for (const auto& [name, actor] : actors_in(order.name)) {
+      hand_over(name);
+    }
+  }
+  finish_if_empty(order.name);
+}
+
+void Catalog::release_if_unused(const std::string& name) {
+  const auto found = slots_.find(name);
+  if (found != slots_.end() && found->second.is_single && !actor_of(name)) {
+    shut(found->second, Slot::State::closing);
+    finish_if_empty(name);
+  }
+}
+
+void Catalog::begin_drain(std::function<bool(const std::string&)> stays_open) {
+  stays_open_ = std::move(stays_open);
+  for (auto& [name, slot] : slots_) {
+    if (slot.state != Slot::State::closing && !stays_open_(slot.kind)) {
+      shut(slot, Slot::State::draining);
+    }
+  }
+}
+
+/// Ends the pauses. The next holder finds in the stores what has to run.
+void Catalog::shut(Slot& slot, Slot::State state) {
+  slot.state = state;
+  for (auto next = slot.names.begin(); next != slot.names.end();) {
+    const std::string name = *next++;
+    if (activations_.at(name).timer != 0) {
+      remove(name);
+      names_.expect(name);
+    }
+  }
+}
+
+void Catalog::finish_if_empty(const std::string& slot) {
+  const Slot& held = slots_.at(slot);
+  if (!held.names.empty() || held.is_arriving || held.state == Slot::State::draining) {
+    return;
+  }
+  const Slot closed = take(slot);
+  if (closed.state == Slot::State::moving) {
+    claims_.give_away(slot, closed.epoch);
+  } else {
+    std::vector<std::string> resumed;
+    std::size_t bytes = 0;
+    for (const std::string& name : closed.resumed) {
+      bytes += sizeof(std::string) + name.size();
+      (bytes <= resumed_bytes_max ? resumed : not_resumed_).push_back(name);
+    }
+    claims_.report_stopped(slot, closed.epoch, std::move(resumed));
+  }
+  on_closed_();
+}
+
+Catalog::Slot Catalog::take(const std::string& slot) {
+  Slot taken = std::move(slots_.extract(slot).mapped());
+  singles_ -= taken.is_single ? 1 : 0;
+  forget_later(taken.last_actor);
+  return taken;
+}
+
+void Catalog::reset() {
+  slots_.clear();
+  activations_.clear();
+  wanted_locks_.clear();
+  singles_ = 0;
+  proceed_all();
+}
+
+// The start of an activation.
+
+void Catalog::activate(const std::string& name) {
+  activate_in(claims_.place_of(name).slot, name);
+}
+
+void Catalog::activate_in(const std::string& slot, const std::string& name, const OwnActor* own) {
+  const std::uint64_t epoch = epoch_of(slot);
+  const auto present = activations_.find(name);
+  if (epoch == 0 || claims_.is_closed() ||
+      (present != activations_.end() && present->second.state != Activation::State::pausing)) {
+    return;
+  }
+  switch (supervision_.permit(name, epoch)) {
+    case Supervision::Permit::now: begin(slot, name, {.own = own}); break;
+    case Supervision::Permit::later: break;
+    case Supervision::Permit::never: release_if_unused(name); break;
+  }
+}
+
+void Catalog::activate_in_drain(const std::string& name,
+                                const std::function<void(base::ActorId)>& prepare) {
+  const std::string slot = claims_.place_of(name).slot;
+  const Slot* held = find_slot(slot);
+  const auto failed = failed_starts_.find(name);
+  const bool backs_off = failed != failed_starts_.end() &&
+                         system_.clock().now() < failed->second.last + AfterExit::pause_min;
+  if (held != nullptr && !held->is_arriving && !held->kind.empty() && !backs_off &&
+      !activations_.contains(name) && !supervision_.is_stopped(name)) {
+    begin(slot, name, {.prepare = prepare});
+  }
+}
+
+void Catalog::begin(const std::string& slot, const std::string& name, const Start& start) {
+  Slot& held = slots_.at(slot);
+  held.own_type = start.own != nullptr ? start.own->type : nullptr;
+  const End::Origin origin = origin_of(held, name);
+  Activator::Order order{
+      .name = name,
+      .kind = held.kind,
+      .epoch = held.epoch,
+      .own = start.own,
+      .may_sleep = !held.is_single && origin == End::Origin::message,
+      .has_successor = origin != End::Origin::spawn || !claims_.place_of(name).kind.empty(),
+      .adjust = [&](actors::SpawnOptions& options) { supervision_.set_restart(name, options); },
+      .on_exit = [this, name](const auto& exit, const auto& then) { on_exit(name, exit, then); }};
+  if (const auto* record = held.is_single ? claims_.cluster().find(slot) : nullptr) {
+    order.args = record->args;
+    order.options = record->options;
+  }
+  const auto actor = activator_.activate(order);
+  if (!actor.ok()) {
+    on_spawn_failed(slot, name, actor.error());
+    return;
+  }
+  set(name, {.slot = slot, .actor = actor->id()});
+  if (start.prepare) {
+    start.prepare(actor->id());
+  }
+  names_.bind(name, actor.value());
+  if (held.is_single) {
+    base::log(LogLevel::info, "node", "started '{}' of {}, epoch {}", name,
+              held.kind.empty() ? "no kind" : "kind " + held.kind, held.epoch);
+    forget_later(std::exchange(held.last_actor, actor->id()));
+    if (order.has_successor) {
+      (void)router_.successor_of(actor->id(), name);  // for what other nodes send after its end
+    }
+    claims_.report_bound(slot, held.epoch, actor->id());
+  }
+}
+
+void Catalog::on_spawn_failed(const std::string& slot, const std::string& name,
+                              const base::Error& error) {
+  base::log(LogLevel::error, "node", "'{}' could not be started: {}", name, error.text());
+  remove(name);
+  const Slot& held = slots_.at(slot);
+  if (held.is_single && (!held.last_actor || held.kind.empty())) {
+    claims_.report_failed(slot, take(slot).epoch, error.text());  // another node may try
+    on_closed_();
+  } else {
+    after_end(slot, name, {.text = error.text(), .has_failed_start = true}, false);
+  }
+}
+
+Catalog::End::Origin Catalog::origin_of(const Slot& slot, const std::string& name) const {
+  if (supervision_.supervises(name)) {
+    return End::Origin::tree;
+  }
+  if (!slot.is_single) {
+    return slot.kept.contains(name) ? End::Origin::start : End::Origin::message;
+  }
+  const registry::Record* record = claims_.cluster().find(name);
+  if (record == nullptr || slot.kind != name) {
+    return End::Origin::spawn;
+  }
+  if (record->is_started) {
+    return End::Origin::start;
+  }
+  return slot.own_type != nullptr ? End::Origin::spawn : End::Origin::message;
+}
+
+// The end of an activation.
+
+bool Catalog::stop(const std::string& name) {
+  const auto found = activations_.find(name);
+  if (found != activations_.end() && found->second.state == Activation::State::running) {
+    found->second.state = Activation::State::stopping;
+    system_.stop(system_.ref_of(found->second.actor));
+  }
+  return found != activations_.end();
+}
+
+void Catalog::hand_over(const std::string& name) {
+  if (const base::ActorId actor = actor_of(name)) {
+    activations_.at(name).state = Activation::State::stopping;
+    names_.expect(name);
+    system_.hand_over(system_.ref_of(actor), router_.successor_of(actor, name));
+  }
+}
+
+void Catalog::on_exit(const std::string& name, const actors::ExitReport& exit,
+                      const std::function<void()>& proceed) {
+  if (claims_.is_closed() || actor_of(name) != exit.actor) {
+    proceed();
+    return;
+  }
+  const Activation ended = activations_.at(name);
+  remove(name);
+  const Slot& slot = slots_.at(ended.slot);
+  const bool is_alone = slot.is_single;
+  if (is_alone || exit.reason != ExitReason::stopped) {
+    past_ends_.add({{name, slot.kind, system_.node().name, slot.epoch, exit.actor.value, "ended"},
+                    exit.reason,
+                    is_alone && !slot.why_closed.empty() ? slot.why_closed : exit.text,
+                    system_.clock().now()});
+  }
+  if (!is_alone) {
+    forget_later(exit.actor);
+  }
+  after_end(ended.slot, name, exit, ended.state == Activation::State::stopping);
+  if (is_alone && !slots_.contains(name) && claims_.cluster().find(name) != nullptr) {
+    releasing_.emplace(name, std::pair{exit.actor, proceed});
+    run_after(system_, release_wait_max,
+              [this, name, actor = exit.actor] { this->proceed(name, actor); });
+  } else {
+    proceed();
+  }
+}
+
+void Catalog::after_end(const std::string& slot, const std::string& name,
+                        const actors::ExitReport& exit, bool was_ordered) {
+  using Verdict = Supervision::Verdict;
+  Slot& held = slots_.at(slot);
+  const bool is_open = held.state == Slot::State::open;
+  const bool moves = !is_open || (exit.is_handed_over && !was_ordered);
+  const Verdict verdict = supervision_.on_exit(name, exit, {held.epoch, moves});
+  End end{.cause = was_ordered                          ? End::Cause::stopped_by_name
+                   : exit.reason == ExitReason::stopped ? End::Cause::stopped
+                                                        : End::Cause::failed,
+          .failed_starts = count_failed_starts(name, exit.has_failed_start && !was_ordered)};
+  if (const base::WallTime now = system_.clock().wall_now(); exit.due <= now + due_soon) {
+    end.due_in = std::max(exit.due, now) - now;
+  }
+  const std::string why = end.failed_starts > 0 ? actors::failed_start_text(name, exit.text) : "";
+  if (const auto work = wanted_locks_.extract(name)) {
+    run_locked(slot, name, work.mapped());
+  } else if (!is_open) {
+    if (exit.was_waiting && !held.is_single && held.kind != topic_pattern) {
+      held.resumed.insert(name);
+    }
+    finish_if_empty(slot);
+  } else if (moves && verdict == Verdict::in_no_tree) {
+    activate_in(slot, name);  // the move was called off too late for this one
+  } else if (verdict == Verdict::gone && held.is_single) {
+    release_if_unused(name);
+  } else if (verdict == Verdict::in_no_tree) {
+    follow_table(slot, name, end, why);
+  } else {
+    if (!why.empty() && (verdict == Verdict::given_up || end.cause == End::Cause::stopped)) {
+      names_.refuse(name, why, false);
+    }
+    held.is_single&& held.kind != name ? names_.expect(name) : names_.release(name);
+  }
+}
+
+void Catalog::follow_table(const std::string& slot, const std::string& name, End end,
+                           const std::string& why) {
+  end.origin = origin_of(slots_.at(slot), name);
+  const AfterExit after = actors::after_exit(end);
+  const auto go_on = [this, slot, name, end, after] {
+    if (after.next == AfterExit::Next::after_pause) {
+      pause(slot, name, end, after.pause - after.back_off);
+    } else {
+      await_message(slot, name);
+    }
+  };
+  if (after.next == AfterExit::Next::name_is_free) {
+    release_if_unused(name);
+  } else if (after.back_off > base::Duration{0}) {
+    names_.refuse(name, why, after.drops_messages);
+    wait_in(slot, name, Activation::State::backing_off, after.back_off, go_on);
+  } else {
+    go_on();
+  }
+}
+
+void Catalog::pause(const std::string& slot, const std::string& name, const End& end,
+                    base::Duration time) {
+  wait_in(slot, name, Activation::State::pausing, time, [this, slot, name, end] {
+    if (end.origin == End::Origin::start &&
+        origin_of(slots_.at(slot), name) == End::Origin::message) {
+      follow_table(slot, name, {.cause = End::Cause::stopped_by_name, .due_in = end.due_in}, {});
+    } else {
+      activate_in(slot, name);
+    }
+  });
+  names_.release(name);  // starts the next actor if messages wait
+}
+
+void Catalog::await_message(const std::string& slot, const std::string& name) {
+  const Slot& held = slots_.at(slot);
+  if (origin_of(held, name) != End::Origin::message ||
+      (held.is_single && names_.parked_for(name) > 0)) {
+    activate_in(slot, name);
+  } else {
+    names_.release(name);
+    release_if_unused(name);
+  }
+}
+
+/// Calls `then` after the time, unless the name has another Activation by then, or its slot shuts.
+void Catalog::wait_in(const std::string& slot, const std::string& name, Activation::State state,
+                      base::Duration time, std::function<void()> then) {
+  set(name, {.state = state, .slot = slot, .timer = ++last_timer_});
+  run_after(system_, time, [this, name, timer = last_timer_, then = std::move(then)] {
+    const auto found = activations_.find(name);
+    if (found != activations_.end() && found->second.timer == timer) {
+      remove(name);
+      then();
+    }
+  });
+}
+
+std::uint32_t Catalog::count_failed_starts(const std::string& name, bool has_failed) {
+  if (!has_failed) {
+    failed_starts_.erase(name);
+    return 0;
+  }
+  FailedStarts& failed = failed_starts_[name];
+  failed.last = system_.clock().now();
+  run_after(system_, failed_starts_kept, [this, name, last = failed.last] {
+    const auto found = failed_starts_.find(name);
+    if (found != failed_starts_.end() && found->second.last == last) {
+      failed_starts_.erase(found);
+    }
+  });
+  return ++failed.count;
+}
+
+bool Catalog::lock(const std::string& name, const LockedWork& work) {
+  const auto found = activations_.find(name);
+  if (found == activations_.end() || found->second.timer != 0) {
+    run_locked(claims_.place_of(name).slot, name, work);
+    return true;
+  }
+  return found->second.state == Activation::State::stopping &&
+         wanted_locks_.emplace(name, work).second;
+}
+
+void Catalog::run_locked(const std::string& slot, const std::string& name, const LockedWork& work) {
+  set(name, {.state = Activation::State::locked, .slot = slot});
+  names_.expect(name);
+  failed_starts_.erase(name);
+  work([this, slot, name, epoch = slots_.at(slot).epoch] {
+    const Slot* held = find_slot(slot);
+    if (held == nullptr || held->epoch != epoch) {
+      return;
+    }
+    remove(name);
+    if (held->state != Slot::State::open) {
+      finish_if_empty(slot);
+    } else {
+      names_.release(name);
+      await_message(slot, name);
+    }
+  });
+}
+
+void Catalog::set(const std::string& name, Activation activation) {
+  remove(name);
+  slots_.at(activation.slot).names.insert(name);
+  activations_.emplace(name, std::move(activation));
+}
+
+void Catalog::remove(const std::string& name) {
+  if (const auto removed = activations_.extract(name)) {
+    slots_.at(removed.mapped().slot).names.erase(name);
+  }
+}
+
+void Catalog::forget_later(base::ActorId actor) {
+  if (actor) {
+    run_after(system_, Router::moved_kept, [this, actor] { router_.forget_moved(actor); });
+  }
+}
+
+/// Lets the ended actors of this name tell their watchers. `only` selects one of them.
+void Catalog::proceed(const std::string& name, base::ActorId only) {
+  for (auto [next, end] = releasing_.equal_range(name); next != end;) {
+    if (!only || next->second.first == only) {
+      next->second.second();
+      next = releasing_.erase(next);
+    } else {
+      ++next;
+    }
+  }
+}
+
+void Catalog::proceed_all() {
+  for (const auto& [name, ended] : std::exchange(releasing_, {})) {
+    ended.second();
+  }
+}
+
+// Queries.
+
+const Catalog::Slot* Catalog::find_slot(const std::string& slot) const {
+  const auto found = slots_.find(slot);
+  return found == slots_.end() ? nullptr : &found->second;
+}
+
+std::uint64_t Catalog::epoch_of(const std::string& slot) const {
+  const Slot* held = find_slot(slot);
+  return held != nullptr && held->state == Slot::State::open && !held->is_arriving ? held->epoch
+                                                                                   : 0;
+}
+
+base::ActorId Catalog::actor_of(const std::string& name) const {
+  const auto found = activations_.find(name);
+  return found == activations_.end() ? base::ActorId{} : found->second.actor;
+}
+
+std::map<std::string, base::ActorId> Catalog::actors_in(const std::string& slot) const {
+  std::map<std::string, base::ActorId> actors;
+  if (const Slot* held = find_slot(slot)) {
+    for (const std::string& name : held->names) {
+      if (const base::ActorId actor = actor_of(name)) {
+        actors.emplace(name, actor);
+      }
+    }
+  }
+  return actors;
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,180 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/rules/after_exit.hpp"
+#include "node/control/past_ends.hpp"
+#include "node/hosting/activator.hpp"
+#include "node/hosting/claims.hpp"
+#include "node/hosting/supervision.hpp"
+#include "node/routing/name_directory.hpp"
+
+namespace troupe::node {
+
+/// The slots that this node holds, and their activations. An activation is the actor that runs
+/// under a name here, from its start to its end. A name without "*" is a slot with one name.
+///
+/// Owned by the cluster thread. begin() starts every activation, on_exit() learns of every end, and
+/// actors::after_exit() says what follows. A slot with one name differs in this: its record has the
+/// actor's number, arguments and options; the actor starts as soon as the slot is granted; and the
+/// slot is released when nothing is to follow, before the watchers are told.
+class Catalog {
+ public:
+  struct Activation {
+    enum class State : std::uint8_t {
+      running,
+      stopping,
+      pausing,      ///< no actor: a timer starts the next one, or a message before
+      backing_off,  ///< no actor: its start has failed, and no message starts one
+      locked,       ///< no actor: see lock()
+    };
+    State state = State::running;
+    std::string slot{};
+    base::ActorId actor{};
+    std::uint64_t timer = 0;  ///< the number of the only timer that counts
+  };
+  struct Slot {
+    enum class State : std::uint8_t {
+      open,
+      moving,    ///< it goes to another node, unless that is called off
+      draining,  ///< the node will leave, but has not told the registry yet
+      closing,
+    };
+    State state = State::open;
+    std::uint64_t epoch = 0;
+    std::string kind{};
+    bool is_single = false;
+    bool is_arriving = true;          ///< until open()
+    std::set<std::string> names{};    ///< with an Activation; a sleeping name has none
+    std::set<std::string> kept{};     ///< see registry::kept_names()
+    std::set<std::string> resumed{};  ///< see registry::Record
+    std::string why_closed{};
+    // With one name.
+    const actors::ActorType* own_type = nullptr;  ///< of an OwnActor
+    base::ActorId last_actor{};                   ///< other nodes still send to it
+  };
+
+  /// `on_closed` is called after the end of each slot.
+  Catalog(actors::ActorSystem& system, NameDirectory& names, Router& router, Claims& claims,
+          Activator& activator, Supervision& supervision, std::function<void()> on_closed)
+      : system_(system),
+        names_(names),
+        router_(router),
+        claims_(claims),
+        activator_(activator),
+        supervision_(supervision),
+        on_closed_(std::move(on_closed)) {}
+
+  // The life of a slot.
+  /// This node holds the slot from now on. Nothing starts in it before open().
+  void receive(const registry::Record& record);
+  void open(const registry::Record& record, const OwnActor* own = nullptr);
+  /// The record of a slot is bound or free, on any node.
+  void on_settled(const registry::Record& record);
+  /// Gives the slot away when its actors have ended, each as soon as it loses nothing by that.
+  void begin_move(const std::string& slot);
+  void call_off_move(const std::string& slot);
+  /// Ends the actors, and then the slot. During a drain, Drainer ends the actors.
+  void close(const registry::StopHere& order);
+  /// Frees a slot with one name, unless its actor runs.
+  void release_if_unused(const std::string& name);
+  /// From now on messages start no actor, except in slots of the kinds that `stays_open`.
+  void begin_drain(std::function<bool(const std::string& kind)> stays_open);
+  /// Other nodes have all slots now.
+  void reset();
+  /// Lets all ended actors tell their watchers, although their names are not free yet.
+  void proceed_all();
+
+  // The life of an activation.
+  /// Starts the actor, if this node holds its slot and nothing forbids it.
+  void activate(const std::string& name);
+  /// The same in a slot that drains. `prepare` runs before any message can reach the actor.
+  void activate_in_drain(const std::string& name,
+                         const std::function<void(base::ActorId)>& prepare);
+  /// For stop(name). Returns false if the name has no activation.
+  bool stop(const std::string& name);
+  /// Ends the actor. Its messages wait for the next one.
+  void hand_over(const std::string& name);
+  /// Calls `work` once the name, in an open slot of this node, has no actor. None starts before
+  /// `unlock` is called. Returns false, and calls nothing, if an actor runs on, or the name is
+  /// locked.
+  using LockedWork = std::function<void(const std::function<void()>& unlock)>;
+  bool lock(const std::string& name, const LockedWork& work);
+
+  [[nodiscard]] const Slot* find_slot(const std::string& slot) const;
+  [[nodiscard]] const std::map<std::string, Slot>& slots() const { return slots_; }
+  [[nodiscard]] const std::map<std::string, Activation>& activations() const {
+    return activations_;
+  }
+  /// 0 unless this node holds the slot and may start actors in it.
+  [[nodiscard]] std::uint64_t epoch_of(const std::string& slot) const;
+  [[nodiscard]] base::ActorId actor_of(const std::string& name) const;
+  [[nodiscard]] std::map<std::string, base::ActorId> actors_in(const std::string& slot) const;
+  [[nodiscard]] std::size_t singles() const { return singles_; }
+  [[nodiscard]] const PastEnds& past_ends() const { return past_ends_; }
+  /// The names that should start at once after a drain, but did not fit into their slot's record.
+  [[nodiscard]] const std::vector<std::string>& not_resumed() const { return not_resumed_; }
+
+ private:
+  using End = actors::ActivationEnd;
+  struct Start {
+    const OwnActor* own = nullptr;
+    std::function<void(base::ActorId)> prepare{};
+  };
+  struct FailedStarts {
+    std::uint32_t count = 0;
+    base::TimePoint last{};
+  };
+
+  void activate_in(const std::string& slot, const std::string& name, const OwnActor* own = nullptr);
+  void begin(const std::string& slot, const std::string& name, const Start& start);
+  void on_spawn_failed(const std::string& slot, const std::string& name, const base::Error& error);
+  void on_exit(const std::string& name, const actors::ExitReport& exit,
+               const std::function<void()>& proceed);
+  void after_end(const std::string& slot, const std::string& name, const actors::ExitReport& exit,
+                 bool was_ordered);
+  void follow_table(const std::string& slot, const std::string& name, End end,
+                    const std::string& why);
+  void pause(const std::string& slot, const std::string& name, const End& end, base::Duration time);
+  void await_message(const std::string& slot, const std::string& name);
+  void wait_in(const std::string& slot, const std::string& name, Activation::State state,
+               base::Duration time, std::function<void()> then);
+  void run_locked(const std::string& slot, const std::string& name, const LockedWork& work);
+  void set(const std::string& name, Activation activation);
+  void remove(const std::string& name);
+  void shut(Slot& slot, Slot::State state);
+  void finish_if_empty(const std::string& slot);
+  Slot take(const std::string& slot);
+  void forget_later(base::ActorId actor);
+  void proceed(const std::string& name, base::ActorId only = {});
+  [[nodiscard]] End::Origin origin_of(const Slot& slot, const std::string& name) const;
+  [[nodiscard]] std::uint32_t count_failed_starts(const std::string& name, bool has_failed);
+
+  actors::ActorSystem& system_;
+  NameDirectory& names_;
+  Router& router_;
+  Claims& claims_;
+  Activator& activator_;
+  Supervision& supervision_;
+  const std::function<void()> on_closed_;
+  std::function<bool(const std::string&)> stays_open_;  ///< empty unless the node drains
+  std::map<std::string, Slot> slots_;
+  std::map<std::string, Activation> activations_;
+  std::map<std::string, FailedStarts> failed_starts_;
+  std::map<std::string, LockedWork> wanted_locks_;  ///< for actors that are stopping
+  /// Ended actors whose names are not free yet, with the functions that tell their watchers.
+  std::multimap<std::string, std::pair<base::ActorId, std::function<void()>>> releasing_;
+  std::vector<std::string> not_resumed_;
+  std::size_t singles_ = 0;
+  std::uint64_t last_timer_ = 0;
+  PastEnds past_ends_;
+};
+
+}  // namespace troupe::node

@@ -1,0 +1,167 @@
+#include "node/hosting/claims.hpp"
+
+#include "node/hosting/run_after.hpp"
+#include "registry/slots.hpp"
+
+namespace troupe::node {
+
+using base::Errc;
+using base::Error;
+
+namespace {
+
+registry::Claim claim_for(std::uint64_t token, const Place& place, const std::string& placement) {
+  return {.token = token,
+          .name = place.slot,
+          .kind = place.kind,
+          .respawn = true,
+          .placement = place.is_single ? placement : ""};
+}
+
+}  // namespace
+
+control::NameRow row_of(const registry::Record& record) {
+  const bool is_bound = record.state == registry::NameState::bound;
+  return {record.name,  record.kind,        record.holder.name,
+          record.epoch, record.actor.value, is_bound ? "running" : "starting"};
+}
+
+bool is_single(const std::string& record) {
+  return !registry::is_slot(record) && !registry::is_tree(record);
+}
+
+Place Claims::place_of(const std::string& name) const {
+  std::string kind = hosted_.host_of(name);
+  if (!registry::is_pattern(kind)) {
+    return is_actor_name(name) ? Place{std::move(kind), name} : Place{};
+  }
+  if (is_single(name) && cluster().find(name) != nullptr) {
+    return {{}, name};  // it was spawned before any node hosted the pattern
+  }
+  std::string slot = registry::slot_of(name, kind);
+  return {std::move(kind), std::move(slot), false};
+}
+
+const registry::Record* Claims::record_of(const std::string& name) const {
+  return cluster().find(place_of(name).slot);
+}
+
+std::uint64_t Claims::open(Done done, Grant grant) {
+  if (is_closed_) {
+    done(Error{Errc::closed, "this node is ending"});
+    return 0;
+  }
+  requests_.emplace(++last_token_, Request{std::move(done), std::move(grant)});
+  return last_token_;
+}
+
+void Claims::claim(registry::Claim claim, Done done, Grant grant) {
+  if (!is_actor_name(claim.name)) {
+    done(Error{
+        Errc::invalid_argument,
+        "a name has 1 to 255 bytes without blanks and '*', and does not begin with 'system/'"});
+    return;
+  }
+  if (const Place place = place_of(claim.name); !place.is_single && hosted_.contains(place.kind)) {
+    done(Error{Errc::invalid_argument, "'" + claim.name + "' belongs to '" + place.kind +
+                                           "'; its first message starts it"});
+    return;
+  }
+  const bool has_timeout = static_cast<bool>(grant);
+  claim.token = open(std::move(done), std::move(grant));
+  if (claim.token == 0) {
+    return;
+  }
+  if (has_timeout) {
+    run_after(system_, grant_wait_max, [this, token = claim.token, name = claim.name] {
+      on_done({token, Error{Errc::timed_out, "the cluster did not grant '" + name + "' in time"}});
+    });
+  }
+  registry_.carry_out(registry_.cluster().claim(std::move(claim), now()));
+}
+
+void Claims::claim_slot(const Place& place, const std::string& placement, Done done) {
+  if (const std::uint64_t token = open(std::move(done))) {
+    registry_.carry_out(registry_.cluster().claim(claim_for(token, place, placement), now()));
+  }
+}
+
+void Claims::keep(const Place& place, const registry::Keep& keep, Done done) {
+  if (const std::uint64_t token = open(std::move(done))) {
+    registry_.carry_out(registry_.cluster().keep(claim_for(token, place, "spread"), keep, now()));
+  }
+}
+
+void Claims::withdraw(const std::string& name, Done done) {
+  if (const std::uint64_t token = open(std::move(done))) {
+    registry_.carry_out(registry_.cluster().withdraw(token, name, now()));
+  }
+}
+
+void Claims::note(registry::TreeEvent event, Done done) {
+  if (done) {
+    event.token = open(std::move(done));
+  }
+  if (!is_closed_) {
+    registry_.carry_out(registry_.cluster().note(std::move(event), now()));
+  }
+}
+
+void Claims::report_bound(const std::string& slot, std::uint64_t epoch, base::ActorId actor) {
+  if (!is_closed_) {
+    registry_.carry_out(registry_.cluster().bound(slot, epoch, actor, now()));
+  }
+}
+
+void Claims::report_failed(const std::string& slot, std::uint64_t epoch, const std::string& why) {
+  if (!is_closed_) {
+    registry_.carry_out(registry_.cluster().failed(slot, epoch, why, now()));
+  }
+}
+
+void Claims::report_stopped(const std::string& slot, std::uint64_t epoch,
+                            std::vector<std::string> resumed) {
+  if (!is_closed_) {
+    registry_.carry_out(registry_.cluster().stopped(slot, epoch, now(), std::move(resumed)));
+  }
+}
+
+void Claims::give_away(const std::string& slot, std::uint64_t epoch) {
+  if (!is_closed_) {
+    registry_.carry_out(registry_.cluster().give_away(slot, epoch, now()));
+  }
+}
+
+bool Claims::on_granted(const registry::StartHere& order) {
+  if (order.token == 0) {
+    return false;
+  }
+  const auto request = requests_.find(order.token);
+  if (request == requests_.end()) {
+    report_failed(order.record.name, order.record.epoch, "the name was granted too late");
+    return true;
+  }
+  const Grant grant = request->second.grant;
+  if (grant) {
+    grant(order.record);
+  }
+  return static_cast<bool>(grant);
+}
+
+void Claims::on_done(const registry::ClaimDone& done) {
+  const auto request = requests_.extract(done.token);
+  if (request && done.result.ok()) {
+    request.mapped().done(row_of(done.result.value()));
+  } else if (request) {
+    request.mapped().done(done.result.error());
+  }
+}
+
+void Claims::close() {
+  is_closed_ = true;
+  for (const auto& [token, request] : std::exchange(requests_, {})) {
+    request.done(Error{Errc::closed, "this node is ending"});
+  }
+}
+
+}  // namespace troupe::node

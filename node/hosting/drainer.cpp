@@ -1,0 +1,187 @@
+#include "node/hosting/drainer.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "base/log.hpp"
+#include "node/hosting/run_after.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr base::Duration round_interval = std::chrono::milliseconds{5};
+/// The windows open at this time, at twice this time, and so on. So the gaps between them outgrow
+/// the handlers that they let in.
+constexpr base::Duration first_window = std::chrono::milliseconds{500};
+constexpr base::Duration window_length = std::chrono::milliseconds{100};
+
+/// Stands in the ledger for the message of a handler that was cut off.
+struct OpenHandler {
+  TROUPE_MESSAGE(OpenHandler)
+};
+
+/// Unlike ActorSystem::call(), also for an actor that loads its state or waits for its restart.
+void run_in_cell(actors::ActorSystem& system, base::ActorId actor, std::function<void()> function) {
+  (void)system.ref_of(actor).deliver(
+      actors::control_envelope(actors::Control::stored, actor, actors::Call{std::move(function)}));
+}
+
+bool is_open(const actors::ActorCell::OpenHandlers& open) {
+  return open.coroutines > 0 || open.replies > 0 || open.has_more;
+}
+
+}  // namespace
+
+bool Drainer::Admission::admits(const actors::MessageBlock& message) const {
+  return is_wide ? static_cast<bool>(message.sender)
+                 : message.reply() && open_actors.contains(message.sender.value);
+}
+
+void Drainer::start(base::Duration time, std::function<void()> leave) {
+  began_at_ = system_.clock().now();
+  ends_at_ = base::later(began_at_, time);
+  leave_ = std::move(leave);
+  // Pools, topics and queues only pass messages on, maybe for an open handler.
+  catalog_.begin_drain([this](const std::string& name) {
+    const auto kind = kinds_.find(name);
+    return name.starts_with("system/") || (kind != nullptr && kind->options.workers > 0);
+  });
+  if (!is_only_host()) {
+    crews_.end_all();
+    std::exchange(leave_, nullptr)();
+  }
+  run_round();
+}
+
+bool Drainer::is_only_host() const {
+  return std::ranges::any_of(kinds_.all(), [this](const auto& kind) {
+    return std::ranges::all_of(hosted_.hosts_of(kind->name),
+                               [this](const base::NodeId& host) { return host == system_.node(); });
+  });
+}
+
+void Drainer::run_round() {
+  if (claims_.is_closed()) {
+    return;
+  }
+  const Round round = plan_round();
+  for (const auto& [name, activation] : catalog_.activations()) {
+    if (activation.state == Catalog::Activation::State::running &&
+        catalog_.epoch_of(activation.slot) == 0 && !progress_[name].is_asked) {
+      inspect(name, round, false);
+    }
+  }
+  leave_if_done();
+  start_needed(round);
+  if (leave_ || !catalog_.slots().empty()) {
+    // A round takes longer with many actors, and must leave time for their ends.
+    const auto thousands = static_cast<base::Duration::rep>(catalog_.activations().size() / 1000);
+    run_after(system_, round_interval * (1 + thousands), [this] { run_round(); });
+  }
+}
+
+Drainer::Round Drainer::plan_round() {
+  std::erase_if(progress_, [this](const auto& entry) {
+    return catalog_.actor_of(entry.first) != entry.second.actor;
+  });
+  const auto round = std::make_shared<Admission>();
+  for (const auto& [name, progress] : progress_) {
+    if (progress.is_open || progress.is_asked) {  // a handler on its own thread may block
+      round->open_actors.insert(progress.actor.value);
+    }
+  }
+  round->is_wide = leave_ && are_crews_ending_;
+  const base::Duration passed = system_.clock().now() - began_at_;
+  for (base::Duration at = first_window; at <= std::min(passed, (ends_at_ - began_at_) / 2);
+       at *= 2) {
+    round->is_wide = round->is_wide || passed < at + window_length;
+  }
+  return round;
+}
+
+void Drainer::start_needed(const Round& round) {
+  if (is_overdue() || (round->open_actors.empty() && !leave_)) {
+    return;
+  }
+  std::set<std::string> kept_slots;
+  for (const auto& [name, progress] : progress_) {
+    if (round->open_actors.contains(progress.actor.value)) {
+      kept_slots.insert(catalog_.activations().at(name).slot);
+    }
+  }
+  for (const std::string& name :
+       names_.awaited_by([&](const auto& m) { return round->admits(m); })) {
+    const std::string slot = claims_.place_of(name).slot;
+    if (catalog_.actor_of(name) || catalog_.epoch_of(slot) != 0 ||
+        !(leave_ || kept_slots.contains(slot))) {
+      continue;
+    }
+    catalog_.activate_in_drain(name, [this](base::ActorId actor) {
+      run_in_cell(system_, actor, [] { actors::ActorCell::current()->defer_messages(); });
+    });
+    if (catalog_.actor_of(name)) {
+      inspect(name, round, true);
+    }
+  }
+}
+
+void Drainer::inspect(const std::string& name, const Round& round, bool is_new) {
+  Progress& progress = progress_[name];
+  progress.actor = catalog_.actor_of(name);
+  progress.is_asked = true;
+  run_in_cell(system_, progress.actor, [this, name, round, is_new] {
+    actors::ActorCell& cell = *actors::ActorCell::current();
+    cell.defer_messages();
+    const auto before = cell.open_handlers();
+    const bool can_use_messages =
+        before.coroutines > 0 ? !cell.holds_mailbox_while_waiting() : before.replies > 0;
+    if (is_new || can_use_messages) {
+      cell.admit([&](const actors::MessageBlock& message) {
+        return round->admits(message) ||
+               (before.replies > 0 && (round->is_wide || !message.reply()));
+      });
+    }
+    const auto open = cell.open_handlers();
+    const Progress seen{.actor = cell.id(),
+                        .is_open = is_open(open),
+                        .handlers = std::max(open.coroutines, open.replies)};
+    loop_.post([this, name, seen] { on_inspected(name, seen); });
+  });
+}
+
+void Drainer::on_inspected(const std::string& name, const Progress& progress) {
+  if (catalog_.actor_of(name) != progress.actor) {
+    return;
+  }
+  if (progress.is_open && !is_overdue()) {
+    progress_[name] = progress;
+    return;
+  }
+  if (progress.handlers > 0) {
+    base::log(base::LogLevel::warn, "node", "the drain's time is over; open handlers of '{}': {}",
+              name, progress.handlers);
+    cut_off_[name] += progress.handlers;
+    actors::Envelope message = actors::Envelope::of(
+        actors::BlockKind::message, actors::message_type<OpenHandler>, OpenHandler{});
+    message->target = progress.actor;
+    for (std::uint32_t i = 0; i < progress.handlers; ++i) {
+      system_.core().undeliver(*message, base::Outcome::stopped);
+    }
+  }
+  progress_.erase(name);
+  catalog_.hand_over(name);
+}
+
+/// Open handlers may need the crews, and the crews may need named actors.
+void Drainer::leave_if_done() {
+  if (leave_ && (progress_.empty() || is_overdue()) && !std::exchange(are_crews_ending_, true)) {
+    crews_.end_all();
+  }
+  if (leave_ && are_crews_ending_ && (!crews_.is_busy() || is_overdue())) {
+    std::exchange(leave_, nullptr)();
+  }
+}
+
+}  // namespace troupe::node

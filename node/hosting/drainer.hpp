@@ -1,0 +1,86 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "node/hosting/catalog.hpp"
+#include "node/hosting/pools.hpp"
+
+namespace troupe::node {
+
+/// Ends the actors of a node that leaves, each when its open handlers have ended.
+///
+/// An actor begins no new message, unless an open handler may wait for it:
+///
+/// - a request from an actor of this node that has an open handler
+/// - a message without a reply, while the actor holds a ReplyTo
+/// - in a few short windows, any message from an actor, because a chain may pass other nodes
+///
+/// Such a message also starts its actor again, if open handlers keep its slot on this node.
+/// Owned by the cluster thread.
+class Drainer {
+ public:
+  Drainer(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,
+          const HostedKinds& hosted, const NameDirectory& names, const Claims& claims,
+          Catalog& catalog, Crews& crews)
+      : loop_(loop),
+        system_(system),
+        kinds_(kinds),
+        hosted_(hosted),
+        names_(names),
+        claims_(claims),
+        catalog_(catalog),
+        crews_(crews) {}
+
+  /// Cuts off the handlers that are still open after `time`. Calls `leave` when the slots may go:
+  /// at once, or after the open handlers if only this node hosts some of the names that they may
+  /// need.
+  void start(base::Duration time, std::function<void()> leave);
+  /// The number of handlers that were cut off, by the names of their actors.
+  [[nodiscard]] const std::map<std::string, std::uint32_t>& cut_off() const { return cut_off_; }
+
+ private:
+  /// Which messages may begin in one round. Shared with the actors.
+  struct Admission {
+    std::set<std::uint64_t> open_actors;
+    bool is_wide = false;
+    [[nodiscard]] bool admits(const actors::MessageBlock& message) const;
+  };
+  struct Progress {
+    base::ActorId actor{};
+    bool is_asked = false;
+    bool is_open = false;
+    std::uint32_t handlers = 0;
+  };
+  using Round = std::shared_ptr<const Admission>;
+
+  void run_round();
+  [[nodiscard]] Round plan_round();
+  void start_needed(const Round& round);
+  void inspect(const std::string& name, const Round& round, bool is_new);
+  void on_inspected(const std::string& name, const Progress& progress);
+  void leave_if_done();
+  [[nodiscard]] bool is_only_host() const;
+  [[nodiscard]] bool is_overdue() const { return system_.clock().now() >= ends_at_; }
+
+  ClusterLoop& loop_;
+  actors::ActorSystem& system_;
+  const Kinds& kinds_;
+  const HostedKinds& hosted_;
+  const NameDirectory& names_;
+  const Claims& claims_;
+  Catalog& catalog_;
+  Crews& crews_;
+  std::function<void()> leave_;  ///< until it is called
+  base::TimePoint began_at_{};
+  base::TimePoint ends_at_{};
+  bool are_crews_ending_ = false;
+  std::map<std::string, Progress> progress_;
+  std::map<std::string, std::uint32_t> cut_off_;
+};
+
+}  // namespace troupe::node

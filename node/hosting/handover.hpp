@@ -1,0 +1,95 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "node/hosting/locator.hpp"
+
+namespace troupe::node {
+
+/// A slot, with the epoch of its new holder.
+struct MovedSlot {
+  std::string name;
+  std::uint64_t epoch = 0;
+  TROUPE_MESSAGE(MovedSlot, name, epoch)
+};
+/// From the new holder to the former one. The reply follows the last message for these slots.
+struct PassMessages {
+  using Reply = bool;
+  std::vector<MovedSlot> slots;
+  TROUPE_MESSAGE(PassMessages, slots)
+};
+/// From the former holder to each member. The reply follows the last message for these slots.
+struct HoldMessages {
+  using Reply = bool;
+  std::vector<MovedSlot> slots;
+  TROUPE_MESSAGE(HoldMessages, slots)
+};
+
+/// Empties the old way to a slot before the new one opens, so that a planned move keeps the order
+/// of each sender. All nodes hold their messages back while the slot's record is `starting`.
+///
+/// 1. The new holder asks the former one to pass its messages on.
+/// 2. The former holder asks each member to confirm that it sends no more.
+/// 3. It passes on what it has, and replies.
+/// 4. The new holder opens the slot. Messages from other nodes go first there; see
+/// NameSink::Origin.
+///
+/// Owned by the cluster thread. If a node does not answer in time, the slot opens without it.
+class Handover {
+ public:
+  using Then = std::function<void()>;
+
+  Handover(ClusterLoop& loop, actors::ActorSystem& system, NameDirectory& names, Router& router,
+           const Claims& claims, Locator& locator)
+      : loop_(loop),
+        system_(system),
+        names_(names),
+        router_(router),
+        claims_(claims),
+        locator_(locator) {}
+
+  /// Calls `open` when the former holder has no more messages for a slot that this node has got.
+  void take(const registry::Record& slot, const Then& open);
+  void on(const PassMessages& request, const Then& reply);
+  void on(const HoldMessages& request, const Then& reply);
+
+  /// This node leaves, and must stay until the next holder of the slot has its messages.
+  void owe(const std::string& slot) { owed_.insert(slot); }
+  [[nodiscard]] bool owes_messages();
+
+ private:
+  struct Batch {
+    PassMessages request;
+    std::vector<Then> opens;
+  };
+  using Slots = std::vector<MovedSlot>;
+
+  void ask_for_batch(const base::NodeId& former);
+  void pass_on(const Slots& slots, const Then& reply);
+  template <class Request>
+  void ask(const base::NodeId& node, const Request& request, base::TimePoint end, const Then& then);
+  template <class Item>
+  void await_each(std::vector<Item> items, const std::function<bool(const Item&)>& is_done,
+                  base::TimePoint end, const Then& then);
+  void await_records(const Slots& slots, const Then& then);
+  /// Null unless the slot waits for this holder.
+  [[nodiscard]] const registry::Record* find_starting(const MovedSlot& slot) const;
+  [[nodiscard]] std::vector<base::NodeId> reachable_members() const;
+  [[nodiscard]] base::TimePoint now() const { return system_.clock().now(); }
+
+  ClusterLoop& loop_;
+  actors::ActorSystem& system_;
+  NameDirectory& names_;
+  Router& router_;
+  const Claims& claims_;
+  Locator& locator_;
+  std::map<base::NodeId, Batch> batches_;  ///< by former holder
+  std::set<std::string> owed_;
+};
+
+}  // namespace troupe::node

@@ -1,0 +1,348 @@
+#include "node/hosting/hosting.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <stdexcept>
+#include <utility>
+
+#include "node/routing/options_codec.hpp"
+#include "registry/placement.hpp"
+#include "registry/slots.hpp"
+
+namespace troupe::node {
+
+using base::Errc;
+using base::Error;
+using registry::NameState;
+
+Hosting::Hosting(Parts parts)
+    : parts_(std::move(parts)),
+      claims_(parts_.registry, parts_.system, hosted_),
+      activator_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.router, parts_.states),
+      trees_(parts_.loop, parts_.system, parts_.kinds, parts_.names, claims_, catalog_),
+      catalog_(parts_.system, parts_.names, parts_.router, claims_, activator_, trees_,
+               parts_.on_slot_closed),
+      locator_(parts_.loop, parts_.system, parts_.names, parts_.router, hosted_, claims_, catalog_,
+               trees_),
+      handover_(parts_.loop, parts_.system, parts_.names, parts_.router, claims_, locator_),
+      orders_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, trees_),
+      waker_(parts_.loop, parts_.system, parts_.kinds, claims_, catalog_, locator_, parts_.states),
+      rebalancer_(parts_.loop, parts_.system, claims_, catalog_, locator_, trees_),
+      drainer_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_, catalog_,
+               parts_.crews) {
+  parts_.names.set_starter(locator_);
+}
+
+// Requests of programs and of the command line.
+
+void Hosting::spawn(OwnActor own, bool may_respawn, Done done) {
+  registry::Claim claim{.name = own.options.name, .placement = "local"};
+  for (const auto& kind : parts_.kinds.all()) {
+    if (may_respawn && kind->type == own.type && own.options.workers == 0) {
+      claim.kind = kind->name;
+      claim.options = encode_options(own.options);
+      claim.respawn = true;
+    }
+  }
+  const auto actor = std::make_shared<base::ActorId>();
+  const Claims::Grant grant = [this, actor, own = std::move(own)](const registry::Record& record) {
+    catalog_.receive(record);
+    catalog_.open(record, &own);
+    *actor = catalog_.actor_of(record.name);
+  };
+  const Done answer = [this, actor, done = std::move(done)](const auto& result) {
+    if (!result.ok() && result.error().code == Errc::timed_out && *actor) {
+      parts_.system.stop(parts_.system.ref_of(*actor));
+    }
+    done(result);
+  };
+  parts_.loop.post([this, claim, answer, grant] { claims_.claim(claim, answer, grant); });
+}
+
+void Hosting::start_kind(const std::string& kind, NameOptions options, Done done) {
+  parts_.loop.post([this, kind, options = std::move(options), done = std::move(done)] {
+    std::string placement = options.placement;
+    if (!placement.empty() && !registry::parse_placement(placement).ok()) {
+      if (std::ranges::none_of(claims_.cluster().members(), [&](const registry::Member& member) {
+            return member.id.name == placement && registry::is_live(member);
+          })) {
+        done(Error{Errc::not_found, "no node '" + placement + "' in the cluster"});
+        return;
+      }
+      placement = "node:" + placement;
+    }
+    if (!hosted_.contains(kind)) {
+      done(Error{Errc::not_found, "no kind '" + kind + "' on any node"});
+      return;
+    }
+    claims_.claim({.name = options.name,
+                   .kind = kind,
+                   .args = options.args,
+                   .respawn = options.respawn,
+                   .placement = placement},
+                  done);
+  });
+}
+
+void Hosting::give_order(actors::Names::Order order, const std::string& name,
+                         std::function<void()> recorded) {
+  const auto verb = order == actors::Names::Order::start ? Orders::Verb::start : Orders::Verb::stop;
+  parts_.loop.post([this, verb, name, recorded = std::move(recorded)] {
+    orders_.give(verb, name, [recorded](const auto& result) {
+      if (recorded && (result.ok() || result.error().code != Errc::closed)) {
+        recorded();
+      }
+    });
+  });
+}
+
+void Hosting::stop(const std::string& name, Done done) {
+  parts_.loop.post([this, name, done = std::move(done)] {
+    orders_.give(Orders::Verb::stop_and_wait, name, done);
+  });
+}
+
+void Hosting::check_class(const std::string& name, const actors::Names::Expected& as) const {
+  std::set<std::string, std::less<>> kinds;
+  for (const auto& each : parts_.kinds.all()) {
+    kinds.insert(each->name);
+  }
+  const auto kind = parts_.kinds.find(registry::host_of(name, kinds));
+  if (kind == nullptr || kind->type->protocol == as.protocol) {
+    return;
+  }
+  const auto& has = kind->description.messages;
+  for (const actors::MessageInfo& wanted : as.protocol().messages) {
+    if (std::ranges::none_of(has, [&](const auto& each) { return each.name == wanted.name; })) {
+      throw std::logic_error{"'" + name + "' is of the class " + std::string{kind->type->name} +
+                             ", which has no message '" + std::string{wanted.name} + "' of " +
+                             std::string{as.name}};
+    }
+  }
+}
+
+void Hosting::erase_state(const std::string& name, const Erased& done) {
+  const Place place = claims_.place_of(name);
+  const registry::Record* record = claims_.cluster().find(place.slot);
+  const Catalog::LockedWork erase = [this, name, done](const std::function<void()>& unlock) {
+    erase_now(name, [done, unlock](const auto& result) {
+      unlock();
+      done(result);
+    });
+  };
+  if (place.is_single && record == nullptr && !place.slot.empty() &&
+      registry::is_placeable(claims_.cluster().self())) {
+    erase_free_name(name, done);
+  } else if (!place.is_single && record != nullptr && registry::is_held(record->state) &&
+             catalog_.epoch_of(place.slot) == 0) {
+    done(Error{Errc::unavailable, "'" + name + "' is moving to another node; try again"});
+  } else if (record == nullptr || (!place.is_single && !registry::is_held(record->state))) {
+    erase_now(name, done);
+  } else if (place.is_single || !catalog_.lock(name, erase)) {
+    done(Error{Errc::already_exists, "'" + name + "' runs on " + record->holder.name});
+  }
+}
+
+/// Holds the name meanwhile, so that no node starts its actor.
+void Hosting::erase_free_name(const std::string& name, const Erased& done) {
+  // Empty until the name is granted. The claim ends when the name is free again.
+  const auto erased = std::make_shared<std::optional<base::Result<void>>>();
+  claims_.claim(
+      {.name = name, .placement = "local"},
+      [this, name, erased, done](const auto& claimed) {
+        if (*erased) {
+          done(**erased);
+        } else if (claimed.error().code == Errc::already_exists ||
+                   claimed.error().code == Errc::timed_out) {
+          done(claimed.error());
+        } else {
+          erase_now(name, done);  // this node gets no names; the store still fences a holder
+        }
+      },
+      [this, erased](const registry::Record& record) {
+        *erased = Error{Errc::timed_out, "the store has not answered; the state may be erased"};
+        erase_now(record.name, [this, record, erased](const auto& result) {
+          *erased = result;
+          claims_.report_stopped(record.name, record.epoch);
+        });
+      });
+}
+
+void Hosting::erase_now(const std::string& name, const Erased& done) {
+  const auto store = parts_.states();
+  if (!store.ok() || store.value() == nullptr) {
+    done(Error{Errc::unavailable, store.ok() ? "this node stores nothing" : store.error().context});
+    return;
+  }
+  store.value()->erase(name, [&loop = parts_.loop, done](const base::Result<void>& result) {
+    loop.post([done, result] { done(result); });
+  });
+}
+
+// News of the registry.
+
+void Hosting::on_members(const std::vector<registry::Member>& members) {
+  hosted_.add(members);
+  parts_.loop.post([this] { orders_.resume(); });
+}
+
+void Hosting::on_ready() {
+  orders_.resume();
+  waker_.start();
+  if (!std::exchange(was_ready_, true)) {
+    rebalancer_.start();
+  }
+}
+
+void Hosting::on_event(const registry::Event& event) {
+  if (const auto* start = std::get_if<registry::StartHere>(&event)) {
+    on_start_here(*start);
+  } else if (const auto* stop = std::get_if<registry::StopHere>(&event)) {
+    if (is_draining_) {
+      handover_.owe(stop->name);
+    }
+    catalog_.close(*stop);
+  } else if (const auto* bound = std::get_if<registry::NameBound>(&event)) {
+    on_record(bound->record);
+  } else if (const auto* released = std::get_if<registry::NameReleased>(&event)) {
+    on_record(released->record);
+  } else if (const auto* changed = std::get_if<registry::TreeChanged>(&event)) {
+    trees_.on_changed(*changed);
+  } else if (const auto* lost = std::get_if<registry::TreeEventLost>(&event)) {
+    trees_.on_lost(*lost);
+  } else if (const auto* done = std::get_if<registry::ClaimDone>(&event)) {
+    claims_.on_done(*done);
+  }
+  trees_.reconcile_soon();
+}
+
+void Hosting::on_start_here(const registry::StartHere& order) {
+  locator_.follow(order.record);  // this node may have passed messages on to the former holder
+  if (!claims_.on_granted(order)) {
+    catalog_.receive(order.record);
+    handover_.take(order.record, [this, record = order.record] {
+      catalog_.open(record);
+      trees_.reconcile_soon();
+    });
+  }
+}
+
+void Hosting::on_record(const registry::Record& record) {
+  if (!is_single(record.name) || record.kind == record.name) {
+    hosted_.add_stored(record.kind);
+  }
+  locator_.follow(record);
+  if (record.state == NameState::bound || record.state == NameState::released) {
+    catalog_.on_settled(record);
+    waker_.on_settled(record);
+  }
+  rebalancer_.on_changed(record);
+}
+
+// The end of the node, or of its time in the cluster.
+
+void Hosting::drain(base::Duration time, std::function<void()> leave) {
+  is_draining_ = true;
+  waker_.stop();
+  rebalancer_.stop();
+  drainer_.start(time, std::move(leave));
+}
+
+std::map<std::string, std::uint32_t> Hosting::cut_off() const {
+  std::map<std::string, std::uint32_t> all = drainer_.cut_off();
+  for (const std::string& name : catalog_.not_resumed()) {
+    ++all[name];
+  }
+  return all;
+}
+
+void Hosting::close() {
+  waker_.stop();
+  rebalancer_.stop();
+  claims_.close();
+  catalog_.proceed_all();
+}
+
+void Hosting::reset() {
+  catalog_.reset();
+  trees_.reset();
+  rebalancer_.reset();
+}
+
+// Queries.
+
+NameStatus Hosting::status(const std::string& name) const {
+  using State = NameStatus::State;
+  const Place place = claims_.place_of(name);
+  const registry::Record* record = claims_.cluster().find(place.slot);
+  const bool is_bound = record != nullptr && record->state == NameState::bound;
+  if (place.is_single && record != nullptr) {
+    return {is_bound ? State::running : State::starting, row_of(*record)};
+  }
+  const base::ActorId actor = catalog_.actor_of(name);
+  const bool has_node = is_bound || (actor && record != nullptr);
+  return {actor                                                ? State::running
+          : place.kind.empty()                                 ? State::unknown
+          : is_bound && record->holder != parts_.system.node() ? State::elsewhere
+                                                               : State::asleep,
+          {name, place.kind, has_node ? record->holder.name : "", has_node ? record->epoch : 0,
+           actor.value, actor ? "running" : "asleep"}};
+}
+
+std::vector<control::NameRow> Hosting::single_rows() const {
+  std::vector<control::NameRow> rows;
+  for (const registry::Record& record : claims_.cluster().names()) {
+    if (is_single(record.name)) {
+      rows.push_back(row_of(record));
+    }
+  }
+  return rows;
+}
+
+std::vector<control::NameRow> Hosting::rows() const {
+  std::vector<control::NameRow> rows;
+  for (const auto& [name, activation] : catalog_.activations()) {
+    if (activation.actor && !is_single(activation.slot)) {
+      rows.push_back(status(name).row);
+    }
+  }
+  return rows;
+}
+
+std::vector<std::string> Hosting::held_names() const {
+  std::vector<std::string> names;
+  for (const auto& [name, slot] : catalog_.slots()) {
+    if (slot.is_single) {
+      names.push_back(name);
+    }
+  }
+  return names;
+}
+
+std::map<std::string, base::ActorId> Hosting::movable_actors() const {
+  std::map<std::string, base::ActorId> actors;
+  for (const auto& [name, slot] : catalog_.slots()) {
+    const registry::Record* record = claims_.cluster().find(name);
+    if (record != nullptr && record->respawn && slot.kind != topic_pattern) {
+      actors.merge(catalog_.actors_in(name));
+    }
+  }
+  return actors;
+}
+
+std::string Hosting::name_of(base::ActorId actor) const {
+  const auto& all = catalog_.activations();
+  const auto found =
+      std::ranges::find_if(all, [&](const auto& each) { return each.second.actor == actor; });
+  return actor && found != all.end() ? found->first : "";
+}
+
+std::optional<control::KindRow> Hosting::describe_holder(const std::string& name) const {
+  const Catalog::Slot* slot = catalog_.find_slot(name);
+  if (slot == nullptr || slot->own_type == nullptr) {
+    return std::nullopt;
+  }
+  return detail::describe(slot->kind, slot->own_type->protocol());
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,118 @@
+#include "node/hosting/locator.hpp"
+
+#include <utility>
+
+#include "node/hosting/run_after.hpp"
+#include "registry/slots.hpp"
+
+namespace troupe::node {
+
+using registry::NameState;
+
+namespace {
+
+/// Between two claims for a slot for which messages wait.
+constexpr base::Duration claim_interval = std::chrono::milliseconds{300};
+/// The same if no node could make the actor.
+constexpr base::Duration failed_claim_interval = std::chrono::seconds{2};
+
+}  // namespace
+
+base::Outcome Locator::check_start(const std::string& name) const {
+  return supervision_.is_stopped(name)   ? base::Outcome::stopped
+         : hosted_.host_of(name).empty() ? base::Outcome::no_such_actor
+                                         : base::Outcome::accepted;
+}
+
+void Locator::start_for_message(const std::string& name) {
+  loop_.post([this, name] { reach(name); });
+}
+
+void Locator::locate(const std::string& name, Found found) {
+  loop_.post([this, name, found = std::move(found)] {
+    const registry::Record* record = claims_.record_of(name);
+    if (record == nullptr || record->state != NameState::bound) {
+      found({});
+      return;
+    }
+    const base::NodeId holder = record->holder;
+    const actors::ActorRef<actors::Protocol<control::Describe>> control{
+        router_.ref(holder, control_actor_id)};
+    control.ask<control::Describe>(name).then([this, holder, found](const auto& told) {
+      const base::ActorId actor{told.ok() ? told.value().where.actor : 0};
+      found(actor ? actors::MessageSink::Reached{router_.ref(holder, actor).sink(), actor}
+                  : actors::MessageSink::Reached{});
+    });
+  });
+}
+
+void Locator::reach(const std::string& name) {
+  const Place place = claims_.place_of(name);
+  if (claims_.is_closed() || place.kind.empty() || catalog_.actor_of(name)) {
+    return;  // an actor that ends sees that a message waits
+  }
+  const registry::Record* record = claims_.cluster().find(place.slot);
+  if (record == nullptr) {
+    claim(place);
+  } else if (record->holder == system_.node()) {
+    catalog_.activate(name);
+  } else if (record->state == NameState::bound) {
+    names_.bind(name, router_.ref(record->holder, record->actor));
+  }
+}
+
+void Locator::claim(const Place& place) {
+  if (claiming_.insert(place.slot).second) {
+    claims_.claim_slot(place, "spread", [this, slot = place.slot](const auto& result) {
+      claiming_.erase(slot);
+      if (!result.ok() && result.error().code != base::Errc::refused) {
+        release_later(slot, claim_interval);
+      }
+    });
+  }
+}
+
+/// Claims the slot again if messages still wait then. Otherwise the next message does.
+void Locator::release_later(const std::string& slot, base::Duration delay) {
+  run_after(system_, delay, [this, slot] {
+    const registry::Cluster& cluster = claims_.cluster();
+    if (!claims_.is_closed() && cluster.has_table() && cluster.find(slot) == nullptr) {
+      for (const std::string& name : names_of(slot)) {
+        names_.release(name);
+      }
+    }
+  });
+}
+
+void Locator::follow(const registry::Record& slot) {
+  const bool is_bound = slot.state == NameState::bound;
+  const bool is_free = slot.state == NameState::released;
+  if (is_free && slot.failures > 0 && check_start(slot.name) == base::Outcome::accepted) {
+    names_.refuse(slot.name, actors::failed_start_text(slot.name, slot.text), false);
+    release_later(slot.name, failed_claim_interval);
+    return;
+  }
+  for (const std::string& name : names_of(slot.name)) {
+    if (is_bound && slot.holder != system_.node()) {
+      names_.bind(name, router_.ref(slot.holder, slot.actor));
+    } else if (catalog_.activations().contains(name)) {
+      continue;  // Catalog points it
+    } else if (is_free || (is_bound && !is_single(slot.name))) {
+      names_.release(name);  // starts the actor if messages wait
+    } else {
+      names_.expect(name);
+    }
+  }
+}
+
+std::vector<std::string> Locator::names_of(const std::string& slot) const {
+  if (is_single(slot)) {
+    return {slot};
+  }
+  std::vector<std::string> names = names_.names_in(registry::slot_number(slot));
+  std::erase_if(names,
+                [&](const std::string& name) { return claims_.place_of(name).slot != slot; });
+  return names;
+}
+
+}  // namespace troupe::node

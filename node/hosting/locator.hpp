@@ -1,0 +1,54 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "node/hosting/catalog.hpp"
+
+namespace troupe::node {
+
+/// Points each NameSink at the node that holds its slot, and claims a slot that has no holder.
+///
+/// The functions of NameStarter are thread-safe. The others belong to the cluster thread.
+class Locator final : public NameStarter {
+ public:
+  Locator(ClusterLoop& loop, actors::ActorSystem& system, NameDirectory& names, Router& router,
+          const HostedKinds& hosted, Claims& claims, Catalog& catalog,
+          const Supervision& supervision)
+      : loop_(loop),
+        system_(system),
+        names_(names),
+        router_(router),
+        hosted_(hosted),
+        claims_(claims),
+        catalog_(catalog),
+        supervision_(supervision) {}
+
+  [[nodiscard]] base::Outcome check_start(const std::string& name) const override;
+  void start_for_message(const std::string& name) override;
+  void locate(const std::string& name, Found found) override;
+
+  /// Opens the way to the actor of a name: starts it here, finds its node, or claims its slot.
+  void reach(const std::string& name);
+  /// Lets the names of a slot follow its record. Messages wait while it is not bound.
+  void follow(const registry::Record& slot);
+  /// The names of a slot to which this node can send.
+  [[nodiscard]] std::vector<std::string> names_of(const std::string& slot) const;
+
+ private:
+  void claim(const Place& place);
+  void release_later(const std::string& slot, base::Duration delay);
+
+  ClusterLoop& loop_;
+  actors::ActorSystem& system_;
+  NameDirectory& names_;
+  Router& router_;
+  const HostedKinds& hosted_;
+  Claims& claims_;
+  Catalog& catalog_;
+  const Supervision& supervision_;
+  std::set<std::string> claiming_;
+};
+
+}  // namespace troupe::node

@@ -1,0 +1,169 @@
+#include "node/hosting/orders.hpp"
+
+#include <utility>
+
+#include "base/log.hpp"
+#include "node/hosting/run_after.hpp"
+#include "registry/slots.hpp"
+
+namespace troupe::node {
+
+using base::Errc;
+using base::Error;
+
+namespace {
+
+constexpr base::Duration order_interval = std::chrono::milliseconds{300};
+
+}  // namespace
+
+void Orders::give(Verb verb, const std::string& name, Claims::Done done) {
+  if (!early_.empty() || !claims_.cluster().has_table()) {
+    early_.push_back({verb, name, std::move(done)});
+    return;
+  }
+  std::list<Order>& line = lines_[name];
+  line.push_back({verb, name, std::move(done)});
+  if (line.size() == 1) {
+    carry_out(name);
+  }
+}
+
+void Orders::resume() {
+  for (Order& order : std::exchange(early_, {})) {
+    give(order.verb, order.name, std::move(order.done));
+  }
+  for (const std::string& name : std::set{unhosted_}) {
+    if (!claims_.place_of(name).kind.empty() && !lines_.contains(name)) {
+      give(Verb::start, name, [](const auto&) {});
+    }
+  }
+}
+
+void Orders::carry_out(const std::string& name) {
+  unhosted_.erase(name);
+  std::list<Order>& line = lines_.at(name);
+  // The registry keeps the order of all events of a tree, so they need not wait for each other.
+  while (!line.empty() && pass_to_tree(line.front())) {
+    line.pop_front();
+  }
+  if (line.empty()) {
+    lines_.erase(name);
+  } else if (line.front().verb == Verb::start) {
+    start(name);
+  } else {
+    stop(name, line.front().verb);
+  }
+}
+
+bool Orders::pass_to_tree(const Order& order) {
+  if (claims_.place_of(order.name).kind.empty() && !actors::broken_key_rule(order.name).empty()) {
+    return false;
+  }
+  if (order.verb == Verb::start) {
+    const auto is_starting = [this](const std::string& name) {
+      const auto line = lines_.find(name);
+      return line != lines_.end() ? line->second.back().verb == Verb::start
+                                  : unhosted_.contains(name);
+    };
+    return trees_.start(order.name, is_starting, order.done);
+  }
+  if (!trees_.contains(order.name)) {
+    return false;
+  }
+  trees_.stop(order.name, [this, order](const auto& result) {
+    result.ok() && order.verb == Verb::stop_and_wait ? trees_.await_end(order.name, order.done)
+                                                     : order.done(result);
+  });
+  return true;
+}
+
+void Orders::start(const std::string& name) {
+  const Place place = claims_.place_of(name);
+  if (!place.kind.empty()) {
+    claims_.keep(place, {name, true}, [this, name](const auto& result) { finish(name, result); });
+  } else if (const std::string rule = actors::broken_key_rule(name); !rule.empty()) {
+    base::log(base::LogLevel::error, "node", "'{:.60}' is not started: {}", name, rule);
+    finish(name, Error{Errc::invalid_argument, rule});
+  } else {
+    base::log(base::LogLevel::warn, "node", "'{}' starts when a node hosts it; none does yet",
+              name);
+    unhosted_.insert(name);
+    finish(name, Error{Errc::not_found, "no node hosts '" + name + "'"});
+  }
+}
+
+void Orders::stop(const std::string& name, Verb verb) {
+  const Place place = claims_.place_of(name);
+  const Claims::Done done = [this, name](const auto& result) { finish(name, result); };
+  if (place.slot.empty()) {
+    done(Error{Errc::not_found, "no name '" + name + "'"});
+  } else if (place.is_single) {
+    verb == Verb::stop ? claims_.keep(place, {name, false}, done) : claims_.withdraw(name, done);
+  } else {
+    const registry::Record* slot = claims_.cluster().find(place.slot);
+    const bool was_kept = slot != nullptr && registry::kept_names(*slot).contains(name);
+    claims_.keep(place, {name, false}, [this, name, was_kept](const auto& result) {
+      result.ok() ? end_activation(name, was_kept) : finish(name, result);
+    });
+  }
+}
+
+void Orders::end_activation(const std::string& name, bool was_kept) {
+  const Place place = claims_.place_of(name);
+  const registry::Record* slot = claims_.cluster().find(place.slot);
+  const bool is_held = slot != nullptr && registry::is_held(slot->state);
+  const control::NameRow row{name,
+                             place.kind,
+                             is_held ? slot->holder.name : "",
+                             is_held ? slot->epoch : 0,
+                             catalog_.actor_of(name).value,
+                             catalog_.actor_of(name) ? "running" : "stopped"};
+  const auto answer = [this, row, was_kept](bool was_active) {
+    was_active || was_kept
+        ? finish(row.name, row)
+        : finish(row.name, Error{Errc::not_found, "'" + row.name + "' does not run"});
+  };
+  if (!is_held || slot->holder == system_.node()) {
+    answer(catalog_.activations().contains(name));  // first: the actor may have given the order
+    catalog_.stop(name);
+    return;
+  }
+  const actors::ActorRef<actors::Protocol<EndActivation, control::Stop>> holder{
+      router_.ref(slot->holder, control_actor_id)};
+  holder.ask(EndActivation{name}).then([=, this](const actors::AskResult<bool>& told) {
+    loop_.post([=, this] {
+      if (told.ok()) {
+        answer(told.value());
+      } else if (told.error().outcome == base::Outcome::refused) {  // by an older version
+        holder.ask(control::Stop{.name = name}).then([=, this](const auto& stopped) {
+          loop_.post([answer, was_active = stopped.ok()] { answer(was_active); });
+        });
+      } else {
+        finish(name, Error{Errc::unavailable, told.error().text()});
+      }
+    });
+  });
+}
+
+void Orders::finish(const std::string& name, const base::Result<control::NameRow>& result) {
+  const bool may_succeed_later = !result.ok() && (result.error().code == Errc::unavailable ||
+                                                  result.error().code == Errc::closed);
+  if (may_succeed_later && !claims_.is_closed()) {
+    run_after(system_, order_interval, [this, name, result] {
+      claims_.cluster().has_table() ? carry_out(name) : finish(name, result);
+    });
+    return;
+  }
+  std::list<Order>& line = lines_.at(name);
+  const Claims::Done done = std::move(line.front().done);
+  line.pop_front();
+  if (line.empty()) {
+    lines_.erase(name);
+  } else {
+    loop_.post([this, name] { carry_out(name); });
+  }
+  done(may_succeed_later ? Error{Errc::closed, "this node is ending"} : result);
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "node/hosting/tree_supervisor.hpp"
+
+namespace troupe::node {
+
+/// To the holder of a name of a pattern, after the registry has its stop. The reply says whether
+/// the name had an activation.
+struct EndActivation {
+  using Reply = bool;
+  std::string name;
+  TROUPE_MESSAGE(EndActivation, name)
+};
+
+/// Carries out start(name) and stop(name), for each name in sequence.
+///
+/// Owned by the cluster thread. An order is repeated until the registry has it. It fails with
+/// `closed` if the node ends first.
+class Orders {
+ public:
+  enum class Verb : std::uint8_t {
+    /// Fails with not_found if no node hosts the name. It then still takes effect if a host joins
+    /// while this node runs. invalid_argument: no node can host the name.
+    start,
+    stop,           ///< ends without waiting for the actor; may fail with not_found if none runs
+    stop_and_wait,  ///< ends when the name is free, or all of its tree have ended
+  };
+
+  Orders(ClusterLoop& loop, actors::ActorSystem& system, Router& router, Claims& claims,
+         Catalog& catalog, TreeSupervisor& trees)
+      : loop_(loop),
+        system_(system),
+        router_(router),
+        claims_(claims),
+        catalog_(catalog),
+        trees_(trees) {}
+
+  void give(Verb verb, const std::string& name, Claims::Done done);
+  /// The node knows the names of its cluster now, or a member may host other names.
+  void resume();
+  [[nodiscard]] bool is_busy() const { return !lines_.empty(); }
+
+ private:
+  struct Order {
+    Verb verb;
+    std::string name;
+    Claims::Done done;
+  };
+
+  void carry_out(const std::string& name);
+  bool pass_to_tree(const Order& order);
+  void start(const std::string& name);
+  void stop(const std::string& name, Verb verb);
+  void end_activation(const std::string& name, bool was_kept);
+  void finish(const std::string& name, const base::Result<control::NameRow>& result);
+
+  ClusterLoop& loop_;
+  actors::ActorSystem& system_;
+  Router& router_;
+  Claims& claims_;
+  Catalog& catalog_;
+  TreeSupervisor& trees_;
+  std::vector<Order> early_;                       ///< before this node knows the names
+  std::map<std::string, std::list<Order>> lines_;  ///< the first of each is under way
+  std::set<std::string> unhosted_;                 ///< started names that wait for a host
+};
+
+}  // namespace troupe::node

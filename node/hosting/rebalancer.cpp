@@ -1,0 +1,168 @@
+#include "node/hosting/rebalancer.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "base/log.hpp"
+#include "node/hosting/run_after.hpp"
+#include "registry/slots.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr base::Duration rebalance_interval = std::chrono::seconds{1};
+/// How long the actors of a slot may take to finish their work. Meanwhile none of the slot's other
+/// actors starts.
+constexpr base::Duration move_time_max = std::chrono::milliseconds{500};
+/// How long the other node may take to take over.
+constexpr base::Duration takeover_time_max = std::chrono::seconds{5};
+/// Between two attempts to move the same slot. Doubles with each.
+constexpr base::Duration move_back_off_min = std::chrono::seconds{10};
+constexpr base::Duration move_back_off_max = std::chrono::minutes{10};
+
+/// A value that several answers fill. Whoever holds it last calls `done`.
+template <class T, class Done>
+std::shared_ptr<T> collected(Done done) {
+  return {new T, [done = std::move(done)](T* value) { done(*std::unique_ptr<T>{value}); }};
+}
+
+}  // namespace
+
+void Rebalancer::start() {
+  if (!is_stopped_) {
+    move_next();
+    run_after(system_, rebalance_interval, [this] { start(); });
+  }
+}
+
+void Rebalancer::reset() {
+  move_.reset();
+  back_offs_.clear();
+}
+
+void Rebalancer::move_now() {
+  back_offs_.clear();
+  moves_now_ = true;
+  move_next();
+}
+
+void Rebalancer::move_next() {
+  if (is_stopped_ || move_) {
+    return;
+  }
+  const base::TimePoint now = system_.clock().now();
+  for (const registry::Misplaced& misplaced : claims_.cluster().misplaced(now, moves_now_)) {
+    const auto back_off = back_offs_.find(misplaced.name);
+    if (back_off == back_offs_.end() || back_off->second.until <= now) {
+      const Move move{misplaced.name, ++moves_begun_};
+      move_ = move;
+      survey(move.slot, [this, move](const Pins& pins) { begin(move, pins); });
+      return;
+    }
+  }
+  moves_now_ = false;
+}
+
+/// Work pins no actor, because it comes to an end.
+void Rebalancer::survey(const std::string& slot, std::function<void(const Pins&)> done) {
+  using Ties = std::map<std::string, actors::Tie>;
+  const auto ties = collected<Ties>([&loop = loop_, done = std::move(done)](const Ties& all) {
+    Pins pins{all.size(), {}};
+    for (const auto& [name, tie] : all) {
+      if (pins.first.empty() && tie != actors::Tie::none && tie != actors::Tie::work) {
+        pins.first = "'" + name + "' " + std::string{actors::to_string(tie)};
+      }
+    }
+    loop.post([done, pins] { done(pins); });
+  });
+  for (const auto& [name, actor] : catalog_.actors_in(slot)) {
+    (void)system_.call(system_.ref_of(actor),
+                       [ties, &tie = (*ties)[name]] { tie = actors::ActorCell::current()->tie(); });
+  }
+}
+
+void Rebalancer::plan(std::function<void(std::vector<control::MoveRow>)> done) {
+  using Rows = std::map<std::pair<std::string, std::string>, control::MoveRow>;
+  const auto rows = collected<Rows>([done = std::move(done)](const Rows& all) {
+    std::vector<control::MoveRow> sorted;
+    sorted.reserve(all.size());
+    for (const auto& [key, row] : all) {
+      sorted.push_back(row);
+    }
+    done(std::move(sorted));
+  });
+  for (const registry::Misplaced& each : claims_.cluster().misplaced(system_.clock().now(), true)) {
+    const bool is_alone = is_single(each.name);
+    const std::string names = is_alone ? each.name : claims_.cluster().find(each.name)->kind;
+    control::MoveRow& row = (*rows)[{names, each.wanted.name}];
+    row.names = names;
+    row.from = system_.node().name;
+    row.to = each.wanted.name;
+    row.slots_all = is_alone ? 0 : registry::slots_of_a_pattern;
+    survey(each.name, [rows, &row](const Pins& pins) {
+      if (pins.first.empty()) {
+        ++row.slots;
+        row.actors += static_cast<std::uint32_t>(pins.actors);
+      } else {
+        ++row.stay;
+        row.why = pins.first;
+      }
+    });
+  }
+}
+
+void Rebalancer::begin(const Move& move, const Pins& pins) {
+  if (!is_current(move)) {
+    return;
+  }
+  if (is_stopped_ || catalog_.epoch_of(move.slot) == 0) {
+    move_.reset();  // it ends without us
+  } else if (pins.first.empty()) {
+    run_after(system_, move_time_max, [this, move] { give_up(move); });
+    catalog_.begin_move(move.slot);
+  } else {
+    base::log(base::LogLevel::debug, "node", "'{}' stays here: {}", move.slot, pins.first);
+    give_up(move);
+  }
+}
+
+/// If some actors are still at work, they stay here, and so does the slot.
+void Rebalancer::give_up(const Move& move) {
+  if (!is_current(move)) {
+    return;
+  }
+  if (catalog_.find_slot(move.slot) == nullptr) {
+    // The other node takes over now. If that takes long, other slots need not wait for it.
+    run_after(system_, takeover_time_max, [this, move] {
+      if (is_current(move)) {
+        move_.reset();
+      }
+    });
+    return;
+  }
+  move_.reset();
+  BackOff& back_off = back_offs_[move.slot];
+  back_off.pause = std::clamp(2 * back_off.pause, move_back_off_min, move_back_off_max);
+  back_off.until = system_.clock().now() + back_off.pause;
+  catalog_.call_off_move(move.slot);
+  if (const registry::Record* record = claims_.cluster().find(move.slot)) {
+    locator_.follow(*record);
+  }
+  trees_.reconcile_soon();
+}
+
+void Rebalancer::on_changed(const registry::Record& record) {
+  // A start or a stop changes the record of a slot that is still moving.
+  const Catalog::Slot* held = catalog_.find_slot(record.name);
+  if (move_ && move_->slot == record.name && record.state != registry::NameState::starting &&
+      (held == nullptr || held->state != Catalog::Slot::State::moving)) {
+    move_.reset();
+    back_offs_.erase(record.name);
+    loop_.post([this] { move_next(); });
+  }
+}
+
+}  // namespace troupe::node

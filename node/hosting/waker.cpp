@@ -1,0 +1,135 @@
+#include "node/hosting/waker.hpp"
+
+#include "base/name_hash.hpp"
+#include "node/hosting/run_after.hpp"
+#include "registry/slots.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+/// Slots come in bursts, and one query serves many.
+constexpr base::Duration query_delay = std::chrono::milliseconds{20};
+constexpr base::Duration failed_query_delay = std::chrono::milliseconds{500};
+
+}  // namespace
+
+void Waker::start() {
+  std::exchange(is_ticking_, true) ? want_all() : tick();
+}
+
+void Waker::tick() {
+  if (!is_stopped_) {
+    want_all();
+    run_after(system_, interval, [this] { tick(); });
+  }
+}
+
+void Waker::want_all() {
+  const auto want = [this](const std::string& slot, std::size_t number) {
+    const registry::Record* record = claims_.cluster().find(slot);
+    if (record == nullptr || record->holder == system_.node()) {
+      wanted_.set(number);
+    }
+  };
+  for (const auto& kind : kinds_.all()) {
+    if (kind->type->state == nullptr) {
+      continue;
+    }
+    if (!registry::is_pattern(kind->name)) {
+      want(kind->name, base::slot_of_name(kind->name));
+      continue;
+    }
+    for (std::size_t number = 0; number < registry::slots_of_a_pattern; ++number) {
+      want(registry::slot_name(kind->name, number), number);
+    }
+  }
+  query_after(query_delay);
+}
+
+void Waker::on_settled(const registry::Record& record) {
+  const bool is_free = record.state == registry::NameState::released;
+  if (is_free && is_stored(record.name)) {
+    freed_[record.name] = system_.clock().now();
+  } else if (!is_free && record.holder == system_.node() && !is_single(record.name) &&
+             is_stored(record.kind) &&
+             std::exchange(epochs_[record.name], record.epoch) != record.epoch) {
+    wanted_.set(registry::slot_number(record.name));
+    query_after(query_delay);
+  }
+}
+
+void Waker::query_after(base::Duration delay) {
+  if (wanted_.any() && !std::exchange(is_querying_, true)) {
+    run_after(system_, delay, [this] {
+      ask({.slots = std::exchange(wanted_, {}),
+           .until = system_.clock().wall_now() + 2 * interval,
+           .count_max = page_size});
+    });
+  }
+}
+
+void Waker::ask(const Query& query) {
+  base::StateStore* const store = is_active() ? states_().value_or(nullptr) : nullptr;
+  if (store == nullptr) {
+    is_querying_ = false;  // until the next tick
+    return;
+  }
+  store->list_due(query, [this, &loop = loop_, query](const base::Result<std::vector<Due>>& page) {
+    loop.post([this, query, page] { on_page(query, page); });
+  });
+}
+
+void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
+  if (!page.ok()) {
+    run_after(system_, failed_query_delay, [this, query] { ask(query); });
+    return;
+  }
+  const base::WallTime now = system_.clock().wall_now();
+  for (const Due& due : page.value()) {
+    if (due.time <= now) {
+      wake(due.name);
+    } else if (planned_.insert(due).second) {
+      run_after(system_, due.time - now, [this, due] {
+        planned_.erase(due);
+        wake(due.name);
+      });
+    }
+  }
+  if (page->size() == page_size) {
+    query.after = page->back();
+    run_after(system_, query_delay, [this, query] { ask(query); });
+  } else {
+    is_querying_ = false;
+    query_after(query_delay);
+  }
+}
+
+void Waker::wake(const std::string& name) {
+  if (!is_active() || catalog_.activations().contains(name) ||
+      locator_.check_start(name) != base::Outcome::accepted) {
+    return;
+  }
+  // stop(name) frees such a name, so no Catalog keeps its pause.
+  const auto freed = freed_.find(name);
+  if (freed != freed_.end() &&
+      system_.clock().now() < freed->second + actors::AfterExit::pause_max) {
+    return;
+  }
+  const Place place = claims_.place_of(name);
+  const registry::Record* record = claims_.cluster().find(place.slot);
+  if (is_stored(place.kind) && (record == nullptr || record->holder == system_.node())) {
+    locator_.reach(name);
+  }
+}
+
+bool Waker::is_stored(const std::string& kind) const {
+  const auto found = kinds_.find(kind);
+  return found != nullptr && found->type->state != nullptr;
+}
+
+bool Waker::is_active() const {
+  return !is_stopped_ && claims_.cluster().has_table();
+}
+
+}  // namespace troupe::node

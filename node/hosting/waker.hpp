@@ -1,0 +1,71 @@
+#pragma once
+
+#include <bitset>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/state_store.hpp"
+#include "node/hosting/locator.hpp"
+
+namespace troupe::node {
+
+/// Starts the actors whose stored state is due, without a message from anybody.
+///
+/// It asks the store when this node gets a slot, and at intervals for all slots that this node
+/// holds or could claim. That also finds a late commit of an earlier holder. Owned by the cluster
+/// thread. One query runs at a time, page by page, and is repeated while the store fails.
+class Waker {
+ public:
+  static constexpr base::Duration interval = std::chrono::seconds{5};
+  /// So many actors start at once. The query for the next ones queues behind their loads.
+  static constexpr std::size_t page_size = 500;
+
+  Waker(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds, const Claims& claims,
+        const Catalog& catalog, Locator& locator, OpenStates states)
+      : loop_(loop),
+        system_(system),
+        kinds_(kinds),
+        claims_(claims),
+        catalog_(catalog),
+        locator_(locator),
+        states_(std::move(states)) {}
+
+  /// The node knows the names of its cluster.
+  void start();
+  void stop() { is_stopped_ = true; }
+  /// The record of a slot is bound or free, on any node.
+  void on_settled(const registry::Record& record);
+
+ private:
+  using Query = base::StateStore::DueQuery;
+  using Due = base::StateStore::Due;
+
+  void tick();
+  void want_all();
+  void query_after(base::Duration delay);
+  void ask(const Query& query);
+  void on_page(Query query, const base::Result<std::vector<Due>>& page);
+  void wake(const std::string& name);
+  [[nodiscard]] bool is_stored(const std::string& kind) const;
+  [[nodiscard]] bool is_active() const;
+
+  ClusterLoop& loop_;
+  actors::ActorSystem& system_;
+  const Kinds& kinds_;
+  const Claims& claims_;
+  const Catalog& catalog_;
+  Locator& locator_;
+  const OpenStates states_;
+  decltype(Query::slots) wanted_;                 ///< for the next query
+  std::map<std::string, std::uint64_t> epochs_;   ///< with which each slot of a pattern last came
+  std::map<std::string, base::TimePoint> freed_;  ///< when each hosted name without "*" last ended
+  std::set<Due> planned_;                         ///< with a timer
+  bool is_querying_ = false;
+  bool is_ticking_ = false;
+  bool is_stopped_ = false;
+};
+
+}  // namespace troupe::node

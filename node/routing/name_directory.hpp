@@ -1,0 +1,132 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "node/routing/name_sink.hpp"
+
+namespace troupe::node {
+
+/// The names that this node can send to: all names of the cluster, and free ones with references to
+/// them. Thread-safe, but the events of the registry come from one thread.
+///
+/// Locks are taken in this order: the directory's, a sink's, that of the set of waiting sinks.
+class NameDirectory {
+ public:
+  explicit NameDirectory(actors::SystemCore& system, NameStarter* starter = nullptr)
+      : system_(system), starter_(starter) {}
+  ~NameDirectory();
+  NameDirectory(const NameDirectory&) = delete;
+  NameDirectory& operator=(const NameDirectory&) = delete;
+
+  /// Call it before the first message.
+  void set_starter(NameStarter& starter) { starter_ = &starter; }
+
+  /// The sink for references to a name. It lives as long as the node.
+  [[nodiscard]] NameSink& sink(const std::string& name);
+  [[nodiscard]] actors::AnyRef ref(const std::string& name);
+  [[nodiscard]] bool contains(const std::string& name) const;
+  using Origin = NameSink::Origin;
+  /// Sends to a name. Does not keep a sink for it.
+  [[nodiscard]] base::Outcome deliver(const std::string& name, actors::Envelope&& envelope,
+                                      Origin origin = Origin::sender);
+
+  // Events of the registry; see NameSink.
+  void bind(const std::string& name, actors::AnyRef holder);
+  void expect(const std::string& name);
+  void release(const std::string& name);
+  void refuse(const std::string& name, const std::string& why, bool drops_messages);
+
+  /// No waiting message expires in the next NameSink::parked_time_max, except by its own deadline.
+  void extend_waits();
+  /// The names for which a message waits that fits. `fits` runs with a lock.
+  [[nodiscard]] std::vector<std::string> awaited_by(
+      const std::function<bool(const actors::MessageBlock&)>& fits) const;
+  /// Whether a thread may be giving a message to a holder that the name had before.
+  [[nodiscard]] bool is_sending(std::string_view name) const;
+  /// A request that this node passes on for another one holds this until its answer.
+  [[nodiscard]] std::shared_ptr<void> relay() const { return relays_; }
+  [[nodiscard]] std::size_t open_relays() const {
+    return static_cast<std::size_t>(relays_.use_count() - 1);
+  }
+
+  /// The known names whose slots have this number; see registry/slots.hpp.
+  [[nodiscard]] std::vector<std::string> names_in(std::size_t slot) const;
+
+  /// Before the node has joined a cluster, every name may have a holder. The first call releases
+  /// the names that the registry does not know.
+  void set_ready();
+  /// The node joins again. All names but that of its own service may have new holders.
+  void expect_all();
+  /// Tries to send all waiting messages.
+  void flush();
+  /// Closes all sinks, and later ones, too. Returns the number of waiting messages.
+  std::size_t close();
+  [[nodiscard]] std::uint64_t parked() const;
+  /// The actor of this node that holds the name, if messages for it need not wait; else 0.
+  [[nodiscard]] base::ActorId holder_here(std::string_view name) const;
+  /// The number of messages that wait for the name.
+  [[nodiscard]] std::size_t parked_for(std::string_view name) const;
+  /// The number of known names.
+  [[nodiscard]] std::size_t size() const;
+  /// See NameStarter.
+  [[nodiscard]] base::Outcome check_start(const std::string& name) const {
+    return starter_ != nullptr ? starter_->check_start(name) : base::Outcome::no_such_actor;
+  }
+
+ private:
+  friend class NameSink;
+  /// The number of names with waiting messages before the node has joined a cluster.
+  static constexpr std::size_t unresolved_max = 10'000;
+
+  /// A sink that is not deleted before the end of this object.
+  class User {
+   public:
+    explicit User(NameSink& sink) : sink_(&sink) { ++sink.users_; }
+    User(User&& other) noexcept : sink_(std::exchange(other.sink_, nullptr)) {}
+    User& operator=(User&& other) noexcept {
+      std::swap(sink_, other.sink_);
+      return *this;
+    }
+    ~User() {
+      if (sink_ != nullptr) {
+        --sink_->users_;
+      }
+    }
+    NameSink* operator->() const { return sink_; }
+
+   private:
+    NameSink* sink_;
+  };
+
+  NameSink& known(const std::string& name) TROUPE_REQUIRES(mutex_);
+  [[nodiscard]] std::vector<User> with_messages() const;
+  /// Whether messages wait in a sink. Called with the sink's lock.
+  void note_waiting(NameSink& sink, bool is_waiting);
+  [[nodiscard]] std::optional<User> use(const std::string& name) const;
+
+  actors::SystemCore& system_;
+  NameStarter* starter_;
+  /// Of the sinks. Each has one of them.
+  std::array<base::Mutex, 64> sink_mutexes_;
+  std::atomic<bool> is_closed_{false};
+  std::atomic<base::TimePoint> waits_until_{};
+  const std::shared_ptr<void> relays_ = std::make_shared<char>();
+  mutable base::Mutex mutex_;
+  bool is_ready_ TROUPE_GUARDED_BY(mutex_) = false;
+  NameIndex<NameSink> sinks_ TROUPE_GUARDED_BY(mutex_);
+  mutable base::Mutex waiting_mutex_;
+  std::set<NameSink*> waiting_ TROUPE_GUARDED_BY(waiting_mutex_);
+};
+
+}  // namespace troupe::node
