@@ -141,10 +141,12 @@ endif()
 # For users' tests as well as our own: troupe::testing.
 troupe_module(test_kit
   HEADERS
+    testing/hosted_name.hpp testing/memory_store.hpp
     testing/failure.hpp testing/probe.hpp testing/test_names.hpp testing/test_system.hpp
     testing/testing.hpp
     testing/model/explorer.hpp testing/model/fiber.hpp
   SOURCES
+    testing/hosted_name.cpp testing/memory_store.cpp
     testing/failure.cpp testing/probe.cpp testing/test_names.cpp testing/test_system.cpp
     testing/model/explorer.cpp testing/model/fiber.cpp
   LINKS troupe::actors)

@@ -1,6 +1,10 @@
 #include "actors/testing/test_names.hpp"
 
+#include <algorithm>
 #include <utility>
+
+#include "actors/rules/name_rule.hpp"
+#include "base/wire/record.hpp"
 
 namespace troupe::testing {
 
@@ -23,26 +27,68 @@ actors::AnyRef TestNames::find_any(const std::string& name) {
   if (known != actors_.end()) {
     return known->second;
   }
-  const auto host = hosts_.find(host_of(name));
-  if (host == hosts_.end()) {
+  HostedName* const sink = hosted(name);
+  if (sink == nullptr) {
     return {};
   }
-  actors::SpawnOptions options = host->second.options;
-  options.name = name;
-  options.on_exit = [this, name, before = std::move(options.on_exit)](
-                        actors::ExitReason reason, std::function<void()> proceed) {
-    actors_.erase(name);
-    before ? before(reason, std::move(proceed)) : proceed();
-  };
-  auto spawned =
-      system_.spawn_any(*host->second.type, host->second.factory, std::move(options), nullptr);
-  return actors_[name] = spawned.value_or(actors::AnyRef{});
+  sink->activate();
+  return {*sink, {}};
+}
+
+HostedName* TestNames::hosted(const std::string& name) {
+  const auto found = hosts_.find(host_of(name));
+  if (found == hosts_.end() || name.size() > base::record_name_bytes_max) {
+    return nullptr;
+  }
+  std::unique_ptr<HostedName>& sink = hosted_[name];
+  if (!sink) {
+    Host host = found->second;
+    const bool is_stored = host.type->state != nullptr && host.options.workers == 0;
+    host.options.name = name;
+    host.options.epoch = std::max<std::uint64_t>(host.options.epoch, 1);
+    if (is_stored && host.options.store == nullptr) {
+      host.options.store = &states_;
+    }
+    if (!is_stored || !found->first.ends_with("/*")) {
+      host.options.idle = base::Duration::max();
+    }
+    sink = std::make_unique<HostedName>(system_, std::move(host));
+  }
+  return sink.get();
+}
+
+void TestNames::start_any(const std::string& name) {
+  if (HostedName* const sink = actors_.contains(name) ? nullptr : hosted(name)) {
+    sink->start();
+  }
 }
 
 void TestNames::stop(const std::string& name) {
-  const auto known = actors_.find(name);
-  if (known != actors_.end()) {
+  if (const auto known = actors_.find(name); known != actors_.end()) {
     system_.stop(known->second);
+  } else if (HostedName* const sink = hosted(name)) {
+    sink->stop();
+  }
+}
+
+base::Outcome TestNames::publish_any(const std::string& topic, actors::Envelope&& message) {
+  return actors::broken_topic_rule(topic).empty() ? topics_.publish(topic, std::move(message))
+                                                  : base::Outcome::refused;
+}
+
+actors::MessageSink* TestNames::sink_for(const actors::ActorAddress& address) {
+  actors::MessageSink* const sink =
+      address.name.empty() ? system_.sink_of(address.actor) : hosted(address.name);
+  if (sink == nullptr && !nobody_) {
+    nobody_ = std::make_unique<HostedName>(system_, Host{});
+    nobody_->close();
+  }
+  return sink != nullptr ? sink : nobody_.get();
+}
+
+void TestNames::close() {
+  for (const auto& [name, sink] : hosted_) {
+    sink->close();
   }
 }
 

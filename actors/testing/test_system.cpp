@@ -21,10 +21,12 @@ TestSystem::TestSystem(TestSystemOptions options)
       system_({.seed = options.seed, .own_threads = false}, clock_, scheduler_),
       exceptions_(std::uncaught_exceptions()) {
   system_.set_names(&names_);
+  system_.set_resolver(&names_);
 }
 
 TestSystem::~TestSystem() {
   if (std::uncaught_exceptions() > exceptions_) {
+    names_.close();
     if (!has_thrown_) {
       print_seed();
     }
@@ -90,6 +92,7 @@ void TestSystem::finish() {
     return;
   }
   const auto stopped = std::make_shared<bool>(false);
+  names_.close();
   system_.stop_all([stopped] { *stopped = true; });
   const base::TimePoint end = base::later(now(), options_.stop_timeout);
   run_until_idle();
