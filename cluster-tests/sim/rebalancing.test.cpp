@@ -250,10 +250,14 @@ TEST_F(Rebalancing, StartsAgainWhatAlwaysRunsIfAMoveIsGivenUp) {
   }
   world.start("n4");
   world.run_for(seconds{30});
-  for (const std::string& node : world.running()) {
-    for (const node::control::NameRow& row : world.node(node).core().hosting().rows()) {
-      always.erase(row.name);
+  // Each second another slot tries to move for half a second.
+  for (int i = 0; i < 4; ++i) {
+    for (const std::string& node : world.running()) {
+      for (const node::control::NameRow& row : world.node(node).core().hosting().rows()) {
+        always.erase(row.name);
+      }
     }
+    world.run_for(milliseconds{250});
   }
   EXPECT_TRUE(always.empty()) << *always.begin() << " does not run";
   EXPECT_GT(lives_.at("account/0"), 0);
