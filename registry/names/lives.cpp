@@ -72,7 +72,9 @@ void Lives::judge() {
   count_sides();
   changed_ = changed_ || is_warden_ != was_warden ||
              !std::equal(before.begin(), before.end(), placeable_.begin(), placeable_.end(),
-                         [](const Member& a, const Member& b) { return a.id == b.id; });
+                         [](const Member& a, const Member& b) {
+                           return a.id == b.id && a.hosts == b.hosts;
+                         });
 }
 
 /// Of two sides of a cut network, the larger one counts, or that with the oldest life.
