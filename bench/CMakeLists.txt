@@ -22,6 +22,9 @@ if(TARGET troupe_node)
   add_executable(bench-claims claims.cpp)
   target_link_libraries(bench-claims PRIVATE troupe::troupe)
   troupe_warnings(bench-claims)
+  add_executable(bench-transfers transfers.cpp)
+  target_link_libraries(bench-transfers PRIVATE troupe::troupe)
+  troupe_warnings(bench-transfers)
 endif()
 
 # bench_peer(NAME SOURCES … LINKS …): a peer's program, bench-NAME.
