@@ -113,6 +113,41 @@ class SeveralMachines : public testing::Test {
   std::unique_ptr<store::testing::PostgresServer> database_;
 };
 
+TEST(Endurance, TheBankKeepsEachCentThroughSleepKillAndRestart) {
+  Cluster cluster{4};
+  ASSERT_EQ(cluster.network().why_not(), "");
+  const auto database = store::testing::PostgresServer::start({Network::ip(4), cluster.space(4)});
+  ASSERT_NE(database, nullptr) << "PostgreSQL is not installed";
+  cluster.program = TROUPE_TEST_BANK;
+  const auto restart_all = [&] {
+    for (const std::string& node : cluster.running()) {
+      cluster.node(node).signal(SIGKILL);
+    }
+    for (const char* node : {"n1", "n2", "n3"}) {
+      cluster.start(node, {"--store", "postgresql://troupe@" + Network::ip(4) + "/postgres"});
+    }
+    cluster.wait_for_nodes(3);
+  };
+  const auto pay = [&](const std::string& id) {
+    return cluster.troupe({"ask", "account/ada", "Transfer", "--timeout", "20s",
+                           R"({"to": "bob", "cents": 200, "id": ")" + id + "\"}"}).out;
+  };
+  restart_all();
+  ASSERT_EQ(cluster.troupe({"send", "account/ada", "Deposit", R"({"cents": 700})"}).exit_code, 0);
+  EXPECT_EQ(pay("1"), "500\n");
+  ASSERT_FALSE(cluster.node("n1").wait(seconds{620}));
+  EXPECT_THAT(cluster.troupe({"why", "account/ada"}).out, testing::HasSubstr("is asleep"));
+  EXPECT_EQ(pay("2"), "300\n");
+  Process& holder = cluster.node(cluster.node_of("account/bob"));
+  holder.signal(SIGKILL);
+  ASSERT_TRUE(holder.wait(seconds{10}));
+  EXPECT_EQ(pay("3"), "100\n");
+  restart_all();
+  ASSERT_FALSE(cluster.node("n1").wait(seconds{15}));
+  EXPECT_EQ(cluster.troupe({"ask", "account/bob", "GetBalance"}).out, "600\n");
+  EXPECT_EQ(cluster.troupe({"ask", "account/ada", "GetBalance"}).out, "100\n");
+}
+
 TEST_F(SeveralMachines, HaveASuccessorWithinFourAndAHalfSeconds) {
   const std::vector<double> times = kill_holders(cluster_, rounds_or(50), flags);
   EXPECT_LE(times[(times.size() * 99 - 1) / 100], 4.5);
