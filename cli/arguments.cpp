@@ -260,6 +260,12 @@ class Parser {
     add_state("rm", "Delete the state of an actor that does not run", StateCommand::What::remove)
         ->required();
 
+    auto& recall = add("recall", "Give a stuck delivery back to its sender, as Undelivered",
+                       [this] { return recall_; });
+    place(recall, "NAME", recall_.sender, "The actor that called deliver()")->required();
+    place(recall, "RECEIVER", recall_.receiver, "The oldest delivery to this actor is recalled")
+        ->required();
+
     auto& types =
         add("types", "Show kinds of actors and their messages", [this] { return types_; });
     place(types, "KIND", types_.kind, "Only this kind");
@@ -472,6 +478,7 @@ class Parser {
   WhereCommand where_;
   WhyCommand why_;
   StateCommand state_;
+  RecallCommand recall_;
   TypesCommand types_;
   HealthCommand health_;
   WaitCommand wait_;

@@ -56,6 +56,10 @@ struct StateCommand {
   What what = What::list;
   std::string name;  ///< for `ls` the beginning of the names, or empty
 };
+struct RecallCommand {
+  std::string sender;
+  std::string receiver;
+};
 struct WhereCommand {
   std::string name;
 };
@@ -125,7 +129,7 @@ using Command =
                  StateCommand, WhereCommand, WhyCommand, TypesCommand, StatusCommand, HealthCommand,
                  WaitCommand, NodeListCommand, DrainCommand, CordonCommand, RebalanceCommand,
                  LedgerCommand, DevCommand, KeysCommand, CompletionCommand, CompleteCommand,
-                 VersionCommand>;
+                 VersionCommand, RecallCommand>;
 
 struct Arguments {
   Settings settings;

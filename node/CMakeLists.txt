@@ -4,7 +4,7 @@ troupe_module(node
     node.hpp node_core.hpp troupe.hpp
     config/config.hpp config/config_sources.hpp
     names/cluster_store.hpp names/names_access.hpp names/names_store.hpp names/shared_names.hpp
-    control/control_actor.hpp control/past_ends.hpp control/why.hpp
+    control/control_actor.hpp control/past_ends.hpp control/outbox_control.hpp control/why.hpp
     hosting/hosted_kinds.hpp hosting/job_queue.hpp hosting/kinds.hpp
     hosting/name_options.hpp
     hosting/activator.hpp hosting/catalog.hpp hosting/claims.hpp hosting/drainer.hpp
@@ -27,7 +27,7 @@ troupe_module(node
     rejoining.cpp
     config/config.cpp config/config_file.cpp config/config_flags.cpp config/config_settings.cpp
     control/control_actor.cpp control/health.cpp control/tree_control.cpp control/why.cpp
-    control/work.cpp
+    control/outbox_control.cpp control/work.cpp
     hosting/hosted_kinds.cpp hosting/job_queue.cpp hosting/kinds.cpp
     hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/drainer.cpp
     hosting/handover.cpp hosting/hosting.cpp hosting/locator.cpp hosting/orders.cpp

@@ -195,6 +195,25 @@ struct PastEnd {
   std::int64_t ago_ms = 0;
   TROUPE_MESSAGE(PastEnd, reason, text, ago_ms)
 };
+/// The messages of deliver() that wait for one receiver. All but `count` is about the oldest.
+struct DeliveryRow {
+  std::string to;
+  std::uint64_t count = 0;
+  std::string message;  ///< its type; empty if it is not known
+  std::int64_t age_ms = 0;
+  std::uint32_t failures = 0;  ///< since the sender was started
+  std::string failure;         ///< the last one, for a person
+  bool is_recalled = false;
+  TROUPE_MESSAGE(DeliveryRow, to, count, message, age_ms, failures, failure, is_recalled)
+};
+/// Takes back the oldest message of deliver() from one actor to another. The sender gets it as
+/// Undelivered once it is certain that the receiver has not handled it. Refused with not_found.
+struct Recall {
+  using Reply = DeliveryRow;
+  std::string sender;
+  std::string receiver;
+  TROUPE_MESSAGE(Recall, sender, receiver)
+};
 /// What the holder's node knows about its actor. `state` is one of
 ///   unsaved   it has TROUPE_STATE, and the store does not answer
 ///   gone      the name has no holder; `last_end` tells how the last one ended
@@ -209,6 +228,7 @@ struct PastEnd {
 ///   starved   it has messages, but handlers of other actors keep all workers
 ///   full      its mailbox is full
 ///   unserved  it has messages, and is a name for workers, but none is connected
+///   delivering  its `deliveries` wait, and it has nothing else to do or its outbox is full
 ///   busy      it has messages to handle
 ///   idle      it has no messages
 struct WhyReply {
@@ -228,9 +248,10 @@ struct WhyReply {
   std::optional<PastEnd> last_end;        ///< of a holder before, on the same node
   std::string store_problem;              ///< empty unless the actor's state cannot be stored
   std::int64_t store_failing_ms = -1;
+  std::vector<DeliveryRow> deliveries{};  ///< for at most 20 receivers, the oldest first
   TROUPE_MESSAGE(WhyReply, where, state, verdict, type, mailbox_messages, mailbox_messages_max,
                  held_ms, own_thread_ms, waits_for, workers, held_workers, dead_letters, last_end,
-                 store_problem, store_failing_ms)
+                 store_problem, store_failing_ms, deliveries)
 };
 /// Why a named actor does not answer. The node of the holder answers. If the name has no holder,
 /// all nodes are asked how the last one ended. Refused with not_found, or with timed_out if the

@@ -41,6 +41,14 @@ std::string holder_text(const control::NameRow& where) {
              : fmt::format("{}, epoch {}, actor {}", where.node, where.epoch, where.actor);
 }
 
+std::string delivery_text(const control::DeliveryRow& row) {
+  return fmt::format(
+      "{} to '{}', {} old{}{}{}", row.message.empty() ? "a message" : row.message, row.to,
+      duration_text(std::chrono::milliseconds{row.age_ms}), row.is_recalled ? ", recalled" : "",
+      row.count > 1 ? fmt::format(", {} behind it", row.count - 1) : "",
+      row.failures > 0 ? fmt::format("; attempt {} failed: {}", row.failures, row.failure) : "");
+}
+
 Report why_report(const control::WhyReply& why) {
   const control::NameRow& where = why.where;
   Report report;
@@ -57,6 +65,9 @@ Report why_report(const control::WhyReply& why) {
   }
   if (!why.waits_for.empty()) {
     add("waits for", fmt::format("a reply of '{}'", why.waits_for));
+  }
+  for (const auto& delivery : why.deliveries) {
+    add("delivery", delivery_text(delivery));
   }
   for (const auto& held : why.held_workers) {
     add("worker",
@@ -240,6 +251,18 @@ Done run_command(const WhyCommand& command, Context& context) {
     return why.error();
   }
   context.output.report(why_report(*why));
+  return ExitCode::done;
+}
+
+Done run_command(const RecallCommand& command, Context& context) {
+  const auto row = ask_control(context.asking(), control::Recall{command.sender, command.receiver});
+  if (!row.ok()) {
+    return row.error();
+  }
+  context.output.done(
+      fmt::format("recalled the oldest delivery to {}; {} gets it back unless it was handled",
+                  command.receiver, command.sender),
+      command.sender, to_value(*row));
   return ExitCode::done;
 }
 

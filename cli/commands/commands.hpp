@@ -16,6 +16,7 @@ using Done = Checked<ExitCode>;
 [[nodiscard]] Done run_command(const StopCommand& command, Context& context);
 [[nodiscard]] Done run_command(const ListCommand& command, Context& context);
 [[nodiscard]] Done run_command(const StateCommand& command, Context& context);
+[[nodiscard]] Done run_command(const RecallCommand& command, Context& context);
 [[nodiscard]] Done run_command(const WhereCommand& command, Context& context);
 [[nodiscard]] Done run_command(const WhyCommand& command, Context& context);
 [[nodiscard]] Done run_command(const TypesCommand& command, Context& context);

@@ -64,6 +64,7 @@ template Checked<control::LedgerReply> ask_control(const Asking&, const control:
 template Checked<control::StatesReply> ask_control(const Asking&, const control::States&);
 template Checked<control::StateReply> ask_control(const Asking&, const control::ReadState&);
 template Checked<control::StateErased> ask_control(const Asking&, const control::EraseState&);
+template Checked<control::DeliveryRow> ask_control(const Asking&, const control::Recall&);
 template Checked<control::HealthReply> ask_control(const Asking&, const control::Health&);
 
 template Value to_value(const control::StatusReply&);
@@ -78,6 +79,7 @@ template Value to_value(const control::CordonReply&);
 template Value to_value(const control::RebalanceReply&);
 template Value to_value(const control::StatesReply&);
 template Value to_value(const control::StateErased&);
+template Value to_value(const control::DeliveryRow&);
 template Value to_value(const control::LedgerReply&);
 template Value to_value(const control::HealthReply&);
 

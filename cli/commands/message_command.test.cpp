@@ -105,6 +105,28 @@ TEST(Ask, IsRepeatedIfItsNodeIsLostAndItMayRunTwice) {
   EXPECT_EQ(session.cluster.messages.size(), 1U) << "no email identifies the request";
 }
 
+TEST(Ask, IsNotRepeatedAfterAnException) {
+  Session session;
+  session.cluster.on_message = [](const Request&) {
+    return Answer{Failure{FailureKind::may_have_run, base::Outcome::stopped,
+                          "the actor crashed: a bug", base::Errc::internal}};
+  };
+  EXPECT_NE(session.run({"ask", "hits", "Get"}), ExitCode::done);
+  EXPECT_EQ(session.cluster.messages.size(), 1U);
+  EXPECT_NE(session.err.find("a bug"), std::string::npos) << session.err;
+}
+
+TEST(Ask, NeverSaysNotRunAfterMayHaveRun) {
+  Session session;
+  session.cluster.on_message = [&](const Request&) {
+    return session.cluster.messages.size() == 1
+               ? lost_twice(1)
+               : Answer{Failure{FailureKind::not_run, base::Outcome::no_such_actor, "it is gone"}};
+  };
+  EXPECT_NE(session.run({"ask", "hits", "Get"}), ExitCode::done);
+  EXPECT_NE(session.err.find("may have run"), std::string::npos) << session.err;
+}
+
 TEST(Ask, ReportsAnInvalidReplyAsABug) {
   Session session;
   session.cluster.on_message = [](const Request&) { return Answer{base::Bytes{std::byte{0xC1}}}; };

@@ -2,7 +2,7 @@
 troupe_tests(sim-tests
   SOURCES bad_input.test.cpp broken_link.test.cpp
           cluster.test.cpp crash.test.cpp credit.test.cpp deadlines.test.cpp
-          deliver.test.cpp entities.test.cpp
+          accepted_work.test.cpp entities.test.cpp
           epochs.test.cpp full_link.test.cpp full_link_replies.test.cpp healing.test.cpp
           hosted_names.test.cpp keys.test.cpp leave.test.cpp many_names.test.cpp names.test.cpp pool.test.cpp
           random.test.cpp random_tree.test.cpp rebalancing.test.cpp repeated_asks.test.cpp

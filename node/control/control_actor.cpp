@@ -6,6 +6,7 @@
 #include "actors/actor_system.hpp"
 #include "actors/coroutine/channel.hpp"
 #include "base/text/suggest.hpp"
+#include "node/control/outbox_control.hpp"
 #include "node/control/why.hpp"
 #include "node/node_core.hpp"
 #include "registry/messages.hpp"
@@ -366,7 +367,9 @@ Task<control::WhyReply> ControlActor::on(control::Why message) {
   const bool is_known_here = message.where.actor == 0 && other_holder(message.name).empty();
   if (is_passed_on || is_known_here || holder == system().node().name) {
     auto explained = add_workers(explain(*core_, message.where));
-    co_return co_await std::move(explained);
+    control::WhyReply reply = co_await std::move(explained);
+    auto completed = add_deliveries(system(), std::move(reply));
+    co_return co_await std::move(completed);
   }
   if (message.where.actor == 0) {
     message.where = {};  // the holder looks itself
@@ -421,6 +424,17 @@ void ControlActor::on(const control::EraseState& message,
   core_->hosting().erase_state(message.name, [shared, name = message.name](const auto& erased) {
     using Result = base::Result<control::StateErased>;
     answer(*shared, erased.ok() ? Result{control::StateErased{name}} : Result{erased.error()});
+  });
+}
+
+void ControlActor::on(const control::Recall& message, actors::ReplyTo<control::DeliveryRow> reply) {
+  (void)is_refused(reply, [&] {
+    const control::NameRow where = find_name(message.sender);
+    if (!where.node.empty() && where.node != system().node().name) {
+      (void)reply.forward(peer(where.node), message);
+    } else {
+      recall_delivery(system(), {where.actor}, message, std::move(reply));
+    }
   });
 }
 

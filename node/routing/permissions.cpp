@@ -34,7 +34,7 @@ const std::vector<Permission>& control_permissions() {
     std::vector<Permission> all;
     add<Status, NodeStats, Health, List, Tree, Types, Describe, Why, Ledger>(all, Role::observe);
     add<States, ReadState>(all, Role::operate);
-    add<Spawn, Work, Start, Stop, EraseState, Drain, Cordon, Rebalance>(all, Role::admin);
+    add<Spawn, Work, Start, Stop, EraseState, Recall, Drain, Cordon, Rebalance>(all, Role::admin);
     return all;
   }();
   return table;
