@@ -4,6 +4,7 @@ troupe_module(actors
     names.hpp spawn_options.hpp
     cell/actor_cell.hpp cell/behaviour.hpp cell/cell_parts.hpp cell/cell_table.hpp cell/control.hpp
     cell/dispatch.hpp cell/errands.hpp cell/inbox.hpp cell/lease.hpp cell/maker.hpp
+    cell/handler_scope.hpp cell/suspects.hpp rules/bans.hpp scheduler/thread_guard.hpp
     cell/system_core.hpp cell/system_events.hpp cell/turn_clock.hpp
     cell/parts/actor_timers.hpp cell/parts/ask_rings.hpp cell/parts/by_actor.hpp
     cell/parts/deliveries.hpp cell/parts/family.hpp cell/parts/idle_timer.hpp
@@ -36,6 +37,7 @@ troupe_module(actors
     actor.cpp actor_ref.cpp actor_system.cpp ask.cpp reply_right.cpp send.cpp
     cell/actor_cell.cpp cell/cell_parts.cpp cell/cell_table.cpp cell/errands.cpp cell/failures.cpp
     cell/inbox.cpp cell/lease.cpp cell/lifecycle.cpp cell/rest.cpp cell/stored_state.cpp
+    cell/handler_scope.cpp cell/suspects.cpp rules/bans.cpp scheduler/thread_guard.cpp
     cell/suspension.cpp cell/system_core.cpp
     cell/parts/actor_timers.cpp cell/parts/ask_rings.cpp cell/parts/deliveries.cpp
     cell/parts/backlog.cpp cell/parts/family.cpp cell/parts/name_orders.cpp
@@ -70,7 +72,7 @@ troupe_module(actors
     patterns/thrown_outside.test.cpp patterns/topic.test.cpp patterns/watchdog.test.cpp
     pool/pool.test.cpp pool/pool_deaths.test.cpp
     request/call_chain.test.cpp request/index_stack.test.cpp request/reply_slot.test.cpp
-    rules/rate_limiter.test.cpp rules/supervision.test.cpp
+    rules/bans.test.cpp rules/rate_limiter.test.cpp rules/supervision.test.cpp
     scheduler/own_thread.test.cpp scheduler/run_queue.test.cpp scheduler/run_ring.test.cpp
     scheduler/run_slot.test.cpp scheduler/step_scheduler.test.cpp
     scheduler/driving.test.cpp scheduler/thread_number.test.cpp scheduler/timers.test.cpp

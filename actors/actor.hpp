@@ -46,7 +46,7 @@ struct Terminated {
   std::string name{};
 };
 
-enum class Handled : std::uint8_t { done, suspended, not_understood, undecodable };
+enum class Handled : std::uint8_t { done, suspended, not_understood, undecodable, banned };
 
 /// The untyped base of behaviours; see cell/behaviour.hpp.
 class BehaviourBase {

@@ -4,7 +4,7 @@ troupe_dependency(troupe_msgpack msgpack/pack.hpp DEFINITIONS MSGPACK_NO_BOOST)
 troupe_module(base
   HEADERS
     backoff.hpp bytes.hpp check.hpp clock.hpp driver.hpp errors.hpp ids.hpp line_writer.hpp log.hpp
-    log_level.hpp mutex.hpp name_hash.hpp outcome.hpp random.hpp state_store.hpp
+    log_level.hpp mutex.hpp name_hash.hpp outcome.hpp process_death.hpp random.hpp state_store.hpp
     text/suggest.hpp text/time_text.hpp
     version.hpp
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp

@@ -18,6 +18,7 @@
 #include "node/demo_actors.hpp"
 #include "node/names/cluster_store.hpp"
 #include "node/node_core.hpp"
+#include "node/process/death_watch.hpp"
 #include "node/process/http.hpp"
 #include "node/process/incarnation.hpp"
 #include "node/process/metrics.hpp"
@@ -97,6 +98,16 @@ registry::ClusterOptions cluster_options(std::vector<std::string> seeds) {
   return options;
 }
 
+std::unique_ptr<DeathWatch> watch_deaths(NodeCore& core) {
+  const auto record = [&core](base::ProcessDeath death, std::function<void()> recorded) {
+    core.loop().post([=, &core] { core.deaths().record(death, recorded); });
+  };
+  const auto pardon = [&core](const std::string& process) {
+    core.loop().post([=, &core] { core.deaths().pardon(process); });
+  };
+  return std::make_unique<DeathWatch>(DeathWatch::Parts{core.system().core(), record, pardon});
+}
+
 }  // namespace
 
 /// The parts that a real node creates itself. start() starts the threads, and stop() ends them in
@@ -132,6 +143,7 @@ struct Node::Real {
   /// Runs on the cluster thread, with a timer.
   std::unique_ptr<actors::Watchdog> watchdog;
   std::unique_ptr<HttpServer> http;
+  std::unique_ptr<DeathWatch> death_watch;
   /// start() has succeeded.
   std::atomic<bool> is_running{false};
   std::once_flag ending;
@@ -187,6 +199,7 @@ struct Node::Real {
     core.set_watchdog(nullptr);
     watchdog.reset();
     workers.stop();
+    death_watch.reset();
   }
 };
 
@@ -225,7 +238,8 @@ Node::Node(Config config) {
     }
   }
   parts.own_store = store.own();
-  parts.open_names = [&store](const auto& of, const auto& life) {
+  parts.open_names = [&store, &watch = real_->death_watch](const auto& of, const auto& life) {
+    watch->set_folder(store.locks_of(of));
     return store.open_names(of, life);
   };
   parts.open_states = [&store](const auto& of) { return store.open_states(of); };
@@ -291,10 +305,12 @@ base::Result<void> Node::start_real() {
     real_->end_reason.set(reason);
     real_->wake_run();
   });
+  real.death_watch = watch_deaths(*core_);
   real.workers.start();
   real.keys.watch(*real.transport, system().timers(), real.clock);
   if (auto started = core_->start(); !started.ok()) {
     real.workers.stop();
+    real.death_watch.reset();
     return started;
   }
   real.watchdog = std::make_unique<actors::Watchdog>(

@@ -54,6 +54,7 @@ NodeCore::NodeCore(Config config, NodeParts parts)
       own_store_(std::move(parts.own_store)),
       names_access_({loop_, std::move(parts.open_names), [this] { return other_controls(); },
                      [this](const registry::StoreAnswer& answer) {
+                       deaths_.on_answer(answer);
                        apply(cluster_->on_store(answer, clock_.now()));
                      }}),
       next_incarnation_(std::move(parts.next_incarnation)),
@@ -239,7 +240,7 @@ void NodeCore::apply(registry::Effects effects) {
   }
   while (!effects_.empty()) {
     system_.core().lease().renew(cluster_->acts_until());
-    const registry::Effects next = std::move(effects_.front());
+    registry::Effects next = std::move(effects_.front());
     effects_.pop_front();
     for (const registry::Send& send : next.sends) {
       if (const std::shared_ptr<RemoteSink> sink = router_.find(send.to)) {
@@ -253,6 +254,7 @@ void NodeCore::apply(registry::Effects effects) {
       carry_out(event);
     }
     if (next.store) {
+      deaths_.add_to(id(), *next.store);
       names_access_.ask(*next.store);
     }
   }

@@ -20,6 +20,7 @@
 #include "node/hosting/hosting.hpp"
 #include "node/hosting/kinds.hpp"
 #include "node/hosting/pools.hpp"
+#include "node/names/death_book.hpp"
 #include "node/names/names_access.hpp"
 #include "node/node.hpp"
 #include "node/process/metrics.hpp"
@@ -97,6 +98,7 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] const registry::Cluster& cluster() const { return *cluster_; }
   [[nodiscard]] Crews& crews() { return crews_; }
   [[nodiscard]] NamesAccess& names_access() { return names_access_; }
+  [[nodiscard]] DeathBook& deaths() { return deaths_; }
   /// Whether this node gets no new names.
   void cordon(bool is_cordoned) { apply(cluster_->cordon(is_cordoned, clock_.now())); }
   /// The store of actors with TROUPE_STATE, which is opened now if it was not yet. Null if this
@@ -183,6 +185,8 @@ class NodeCore final : public RouterListener {
   /// For a cluster that this node forms.
   registry::StoreId own_store_;
   NamesAccess names_access_;
+  DeathBook deaths_{system_.core().suspects(),
+                    [this] { apply(cluster_->refresh_all(clock_.now())); }};
   const std::function<std::uint64_t(std::uint64_t)> next_incarnation_;
   /// Created in start(), when the address is known.
   std::optional<registry::Cluster> cluster_;

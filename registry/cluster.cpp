@@ -208,6 +208,16 @@ Effects Cluster::on_store(const StoreAnswer& answer, Now now) {
   });
 }
 
+Effects Cluster::refresh_all(Now now) {
+  return parts_->step(now, [&](Outbox& out) {
+    for (const Member& member : members()) {
+      if (is_live(member)) {
+        out.send(member.id, Nudge{epoch_max});
+      }
+    }
+  });
+}
+
 // ---- Leaving -----------------------------------------------------------------------------------
 
 Effects Cluster::leave(Now now) {

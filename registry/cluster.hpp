@@ -90,6 +90,8 @@ class Cluster {
   Effects on_refusal(const std::string& address, bool refuses, Now now);
   /// The store has answered a request. Late answers and repeated ones are ignored.
   Effects on_store(const StoreAnswer& answer, Now now);
+  /// Makes this node and all members ask the store soon.
+  Effects refresh_all(Now now);
   /// The current addresses of dns:// and file:// seeds.
   Effects set_seeds(std::vector<std::string> seeds, Now now);
 

@@ -3,10 +3,12 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/ids.hpp"
+#include "base/process_death.hpp"
 #include "base/wire/ids_wire.hpp"
 #include "base/wire/message.hpp"
 #include "registry/record.hpp"
@@ -57,7 +59,9 @@ struct StoreRequest {
   /// The lives that the sender does not hear, if it hears most. A life that most others do not hear
   /// is cut off: it cannot renew its lease any more.
   std::vector<base::NodeId> silent;
-  TROUPE_MESSAGE(StoreRequest, number, seen, boot, puts, endings, silent)
+  std::vector<base::ProcessDeath> deaths{};  ///< to remember; one for each process
+  std::vector<std::string> pardons{};        ///< actors or processes whose deaths are forgotten
+  TROUPE_MESSAGE(StoreRequest, number, seen, boot, puts, endings, silent, deaths, pardons)
 };
 
 /// A life that has not ended.
@@ -82,7 +86,10 @@ struct StoreAnswer {
   std::vector<bool> written;    ///< for each put
   std::vector<Life> lives;      ///< all
   std::vector<Record> changed;  ///< the names that changed since `seen`, the oldest change first
-  TROUPE_MESSAGE(StoreAnswer, life, number, ended, boot, revision, more, written, lives, changed)
+  /// All, the oldest first. Only in the first answer, and if they have changed since `seen`.
+  std::optional<std::vector<base::ProcessDeath>> deaths{};
+  TROUPE_MESSAGE(StoreAnswer, life, number, ended, boot, revision, more, written, lives, changed,
+                 deaths)
 };
 
 }  // namespace troupe::registry

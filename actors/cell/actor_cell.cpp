@@ -294,6 +294,10 @@ void ActorCell::finish_message(MessageInHand& message, Handled handled) {
       make_dead_letter(message, base::Outcome::refused,
                        "the actor's protocol has no message '" + name_of(*message) + "'");
       return;
+    case Handled::banned:
+      system().dead_letter(message.take(), {AskError::Kind::refusal, base::Outcome::refused,
+                                            std::exchange(parts().undecodable, {})});
+      return;
     case Handled::undecodable:
       make_dead_letter(message, base::Outcome::undecodable, std::exchange(parts().undecodable, {}));
       return;
@@ -335,11 +339,9 @@ void ActorCell::resume(std::uint64_t token) {
   if (state_ != State::running || !parts_) {
     return;
   }
-  const std::coroutine_handle<> waiting = parts_->suspended.take(token);
-  if (!waiting) {
+  if (!parts_->suspended.resume(token)) {
     return;
   }
-  waiting.resume();
   collect_finished_tasks();
   after_user_code();
   if (state_ == State::running && parts_ && parts_->interceptor && !type().is_reentrant) {

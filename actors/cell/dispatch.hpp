@@ -9,6 +9,7 @@
 
 #include "actors/actor.hpp"
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/handler_scope.hpp"
 #include "actors/message/mistakes.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/request/pending_requests.hpp"
@@ -110,6 +111,10 @@ constexpr bool is_constant_handler() {
 
 template <class M, class A>
 Handled handle(A& actor, ActorCell& cell, M& message) {
+  const HandlerScope scope{{.type = &message_type<M>}};
+  if (HandlerScope::is_banned(cell, message_type<M>.id, &message)) [[unlikely]] {
+    return Handled::banned;
+  }
   if constexpr (HandledOnce<M>) {
     static_assert(!IsStream<ReplyOf<M>>::value, "a stream cannot be the answer of `once`");
     if (!cell.begin_once({once_key(message)})) {

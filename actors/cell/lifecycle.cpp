@@ -42,6 +42,10 @@ base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, Spawn
   }
   // The root has no lease, and another thread may be ending it.
   const bool has_actor_above = parent != nullptr && !parent->is_root();
+  if (has_actor_above &&
+      parent->links_.parent.load(std::memory_order_relaxed) == system().root().index()) {
+    (void)parent->parts();  // now, because lineage_of() reads its label on other threads
+  }
   lease_life_ = options.epoch != 0 ? system().lease().life()
                 : has_actor_above  ? parent->lease_life_
                                    : 0;
@@ -169,6 +173,8 @@ void ActorCell::create_actor() {
   state_ = State::running;
   const bool is_restart = parts_ && std::exchange(parts_->restart_wanted, false);
   guarded([&] {
+    system().suspects().check_start(*this);
+    const HandlerScope scope;
     try {
       actor_ = maker_->make();
       if (actor_ == nullptr) {

@@ -102,7 +102,7 @@ bool ActorCell::take_delivery(MessageInHand& message) {
     if (handled == Handled::not_understood) {
       throw Refusal{"the receiver's protocol has no such message"};
     }
-    if (handled == Handled::undecodable) {
+    if (handled == Handled::undecodable || handled == Handled::banned) {
       throw Refusal{std::exchange(parts_->undecodable, {})};
     }
   });

@@ -12,6 +12,7 @@
 #include "actors/cell/cell_table.hpp"
 #include "actors/cell/errands.hpp"
 #include "actors/cell/lease.hpp"
+#include "actors/cell/suspects.hpp"
 #include "actors/message/ledger.hpp"
 #include "actors/request/pending_requests.hpp"
 #include "actors/rules/exit_reason.hpp"
@@ -61,6 +62,7 @@ class SystemCore {
   /// Of the actors that have a name in the cluster.
   [[nodiscard]] Lease& lease() { return lease_; }
   [[nodiscard]] const Lease& lease() const { return lease_; }
+  [[nodiscard]] Suspects& suspects() { return suspects_; }
 
   /// Grows with each call, from 1. A name keeps its epoch while it sleeps or is erased, so an actor
   /// cannot count its messages of deliver() itself.
@@ -144,6 +146,7 @@ class SystemCore {
   /// Asks point to it. Its memory stays readable after the system has ended.
   std::unique_ptr<PendingRequests> requests_;
   Errands errands_;
+  Suspects suspects_;
   std::atomic<std::uint64_t> last_delivery_number_{0};
 };
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <system_error>
 
+#include "actors/scheduler/thread_guard.hpp"
+
 namespace troupe::actors {
 
 void OwnThread::schedule(Runnable& runnable) {
@@ -56,6 +58,7 @@ void OwnThread::join() {
 }
 
 void OwnThread::work() {
+  guard_this_thread();
   for (;;) {
     Runnable* next = nullptr;
     std::deque<Runnable*> left;

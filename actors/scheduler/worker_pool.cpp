@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "actors/scheduler/thread_guard.hpp"
 #include "actors/scheduler/worker.hpp"
 #include "base/check.hpp"
 
@@ -75,6 +76,7 @@ void WorkerPool::start() {
   }
   for (const auto& worker : all_) {
     worker->thread = std::thread([this, me = worker.get()] {
+      guard_this_thread();
       this_pool = this;
       this_worker = me;
       this_index = me->index;

@@ -25,10 +25,18 @@ add_dependencies(process-harness trouped troupe example-plugin example-bank exam
 
 troupe_tests(process-tests
   SOURCES bad_bytes.test.cpp bad_input.test.cpp bank.test.cpp commands.test.cpp crash.test.cpp
+          fatal_handlers.test.cpp
           freeze.test.cpp jobs.test.cpp keys.test.cpp leave.test.cpp partition.test.cpp
           programs.test.cpp reset.test.cpp
           stored_state.test.cpp strangers.test.cpp wire.test.cpp
   LINKS process-harness)
+
+add_executable(fatal-node EXCLUDE_FROM_ALL harness/fatal_node.cpp)
+target_link_libraries(fatal-node PRIVATE troupe::troupe)
+troupe_warnings(fatal-node)
+add_dependencies(process-tests fatal-node)
+target_compile_definitions(process-tests PRIVATE TROUPE_TEST_FATAL="$<TARGET_FILE:fatal-node>"
+  TROUPE_TEST_PYTHON_CLIENT="${PROJECT_SOURCE_DIR}/clients/python")
 
 # Takes minutes, so that ctest does not run it.
 add_executable(endurance-tests EXCLUDE_FROM_ALL endurance.test.cpp

@@ -253,8 +253,13 @@ void ControlActor::on(const control::Stop& message, actors::ReplyTo<control::Nam
   }
   auto shared = std::make_shared<actors::ReplyTo<control::NameRow>>(std::move(reply));
   const auto done = [shared, core = core_, name = message.name](auto result) {
+    const bool is_pardoned = core->deaths().pardon(name);
     if (!result.ok() && result.error().code == Errc::not_found) {
-      result = base::Error{Errc::not_found, unknown_name(*core, name)};
+      if (is_pardoned) {
+        result = control::NameRow{name, {}, {}, 0, 0, "stopped"};
+      } else {
+        result = base::Error{Errc::not_found, unknown_name(*core, name)};
+      }
     }
     answer(*shared, std::move(result));
   };
@@ -347,6 +352,9 @@ Task<control::WhyReply> ControlActor::on(control::Why message) {
       refuse(Errc::not_found, "no actor '" + message.name + "' has ended here lately");
     }
     co_return std::move(*told);
+  }
+  if (auto banned = explain_ban(*core_, message.name)) {
+    co_return std::move(*banned);
   }
   if (auto rest = explain_rest(*core_, message.name)) {
     co_return std::move(*rest);

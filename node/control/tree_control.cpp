@@ -90,6 +90,7 @@ control::StartReply ControlActor::on(const control::Start& message) {
     throw actors::Refusal{rule.empty() ? "no node hosts '" + message.name + "'" : rule,
                           base::Errc::not_found};
   }
+  core_->deaths().pardon(message.name);
   core_->hosting().give_order(actors::Names::Order::start, message.name, nullptr);
   return {message.name};
 }

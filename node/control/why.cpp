@@ -163,7 +163,25 @@ control::WhyReply explain(NodeCore& core, const control::NameRow& where) {
     reply.state = "paused";
     reply.verdict = why;
   }
+  for (const actors::Ban& ban : core.system().core().suspects().bans_of(where.name)) {
+    reply.verdict += "; " + ban.text();
+  }
   return reply;
+}
+
+std::optional<control::WhyReply> explain_ban(NodeCore& core, const std::string& name) {
+  for (const actors::Ban& ban : core.system().core().suspects().bans_of(name)) {
+    const bool is_given_up = ban.scope == actors::Ban::Scope::start && ban.death.child.empty();
+    if (is_given_up || core.hosting().status(name).state == NameStatus::State::unknown) {
+      control::WhyReply reply;
+      reply.where.name = name;
+      reply.where.kind = core.hosting().host_of(name);
+      reply.where.state = reply.state = is_given_up ? "given up" : "gone";
+      reply.verdict = ban.text();
+      return reply;
+    }
+  }
+  return std::nullopt;
 }
 
 std::optional<control::WhyReply> explain_end(NodeCore& core, const std::string& name) {

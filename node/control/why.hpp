@@ -16,6 +16,8 @@ class NodeCore;
 /// Explains how the last actor with this name ended here. Empty if this node does not know. Runs on
 /// the cluster thread.
 [[nodiscard]] std::optional<control::WhyReply> explain_end(NodeCore& core, const std::string& name);
+/// Explains a name that has no actor because it has ended processes. Empty for any other name.
+[[nodiscard]] std::optional<control::WhyReply> explain_ban(NodeCore& core, const std::string& name);
 
 namespace detail {
 

@@ -64,7 +64,7 @@ base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {
     return factory.error();
   }
   actors::SpawnOptions options = kind->options;
-  options.name = wanted.name + " (workers)";
+  options.name = wanted.name + std::string{actors::crew_suffix};
   if (wanted.revision > 0) {
     options.workers = wanted.workers;
   }

@@ -170,6 +170,14 @@ std::string ClusterStore::folder_of(const StoreId& store) const {
   return {};
 }
 
+std::string ClusterStore::locks_of(const StoreId& store) const {
+  if (is_database()) {
+    return store == own_ ? temporary("troupe-lives-" + std::to_string(store.number)).string() : "";
+  }
+  const std::string folder = folder_of(store);
+  return folder.empty() ? "" : folder + "/names";
+}
+
 std::unique_ptr<NamesStore> ClusterStore::open_names(const StoreId& store,
                                                      const base::NodeId& life) {
   base::Random random{options_.seed ^ life.incarnation};
@@ -179,7 +187,7 @@ std::unique_ptr<NamesStore> ClusterStore::open_names(const StoreId& store,
       return nullptr;
     }
     // Here, the processes of this machine prove that they are dead.
-    const fs::path locks = temporary("troupe-lives-" + std::to_string(store.number));
+    const fs::path locks = locks_of(store);
     fs::create_directories(locks, ignored);
     return std::make_unique<SharedNames>(
         locks.string(), life,

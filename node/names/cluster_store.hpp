@@ -46,6 +46,8 @@ class ClusterStore {
   /// The names, for one life of this node. Null if this process cannot reach the store.
   [[nodiscard]] std::unique_ptr<NamesStore> open_names(const registry::StoreId& store,
                                                        const base::NodeId& life);
+  /// Where the processes of this machine keep their locks. Empty if it cannot reach the store.
+  [[nodiscard]] std::string locks_of(const registry::StoreId& store) const;
   /// The state of actors. Fails with `unavailable` if this process cannot reach the store.
   [[nodiscard]] base::Result<std::shared_ptr<base::StateStore>> open_states(
       const registry::StoreId& store) const;

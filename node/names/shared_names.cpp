@@ -8,6 +8,7 @@
 #include "base/clock.hpp"
 #include "base/log.hpp"
 #include "base/wire/ids_wire.hpp"
+#include "node/names/death_note.hpp"
 #include "registry/names/store_state.hpp"
 
 namespace troupe::node {
@@ -133,6 +134,7 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
     return opened;
   }
   std::vector<base::NodeId> dead;
+  std::map<std::string, base::ProcessDeath> notes;
   for (Request& each : requests) {
     // A process that is dead stays so. Therefore, this proof holds for all that apply the entry.
     std::erase_if(each.request.endings, [&](const Ending& ending) {
@@ -141,6 +143,13 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
     for (const Ending& ending : each.request.endings) {
       if (ending.how == Ending::How::if_dead) {
         dead.push_back(ending.life);
+      }
+    }
+    // A note counts before the names of its process start elsewhere.
+    if (each.request.number == 1 || !each.request.endings.empty()) {
+      notes = read_death_notes(locks_);
+      for (const auto& [path, death] : notes) {
+        each.request.deaths.push_back(death);
       }
     }
     if (auto added = log_->append(base::to_wire(Entry{each.life, each.request})); !added) {
@@ -152,6 +161,11 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
   }
   for (const Request& each : requests) {
     each.done(state_->names().answer(each.life, each.request));
+  }
+  for (const auto& [path, death] : notes) {
+    if (std::error_code ignored; state_->names().knows_death_of(death.process)) {
+      std::filesystem::remove(path, ignored);
+    }
   }
   for (const base::NodeId& life : dead) {
     std::error_code ignored;  // if it stays, it is only in the way of a person

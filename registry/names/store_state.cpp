@@ -12,6 +12,7 @@ namespace {
 
 /// Nodes come and go under ever new names. The store remembers the end of so many.
 constexpr std::size_t ended_max = 1000;
+constexpr std::size_t deaths_max = 1000;
 
 }  // namespace
 
@@ -55,7 +56,30 @@ void StoreState::apply(const base::NodeId& life, const StoreRequest& request) {
   for (const Put& each : request.puts) {
     own.written.push_back(put(life, request.seen, each.record));
   }
+  change_deaths(request);
   forget_released();
+}
+
+bool StoreState::knows_death_of(const std::string& process) const {
+  return std::ranges::count(deaths_, process, &base::ProcessDeath::process) != 0;
+}
+
+void StoreState::change_deaths(const StoreRequest& request) {
+  for (const base::ProcessDeath& death : request.deaths) {
+    if (!knows_death_of(death.process)) {
+      if (deaths_.size() == deaths_max) {
+        deaths_.erase(deaths_.begin());
+      }
+      deaths_.push_back(death);
+      deaths_at_ = ++revision_;
+    }
+  }
+  for (const std::string& pardoned : request.pardons) {
+    std::erase_if(deaths_, [&](const base::ProcessDeath& death) {
+      return death.actor == pardoned || death.process == pardoned;
+    });
+    deaths_at_ = ++revision_;
+  }
 }
 
 /// Whether most lives do not hear this one, or half of them with the oldest.
@@ -152,6 +176,9 @@ StoreAnswer StoreState::answer(const base::NodeId& life, const StoreRequest& req
   for (const auto& [id, entry] : lives_) {
     answer.lives.push_back(entry.life);
   }
+  if (request.seen == 0 || request.seen < deaths_at_) {
+    answer.deaths = deaths_;
+  }
   std::size_t bytes = 0;
   for (auto at = changes_.upper_bound(request.seen); at != changes_.end(); ++at) {
     if (bytes >= store_bytes_max) {
@@ -171,7 +198,9 @@ base::Bytes StoreState::snapshot() const {
                  .ended = ended_,
                  .lives = {},
                  .names = {},
-                 .all_ended = all_ended_};
+                 .all_ended = all_ended_,
+                 .deaths = deaths_,
+                 .deaths_at = deaths_at_};
   for (const auto& [id, entry] : lives_) {
     state.lives.push_back(entry);
   }
@@ -193,6 +222,8 @@ bool StoreState::restore(base::ByteView snapshot) {
   boot_ = state.boot;
   ended_ = std::move(state.ended);
   all_ended_ = state.all_ended;
+  deaths_ = std::move(state.deaths);
+  deaths_at_ = state.deaths_at;
   for (Entry& entry : state.lives) {
     const base::NodeId id = entry.life.id;
     lives_.emplace(id, std::move(entry));

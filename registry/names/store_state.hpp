@@ -35,6 +35,7 @@ class StoreState {
   void apply(const base::NodeId& life, const StoreRequest& request);
   /// The answer to a request that was applied. Can be asked for again.
   [[nodiscard]] StoreAnswer answer(const base::NodeId& life, const StoreRequest& request) const;
+  [[nodiscard]] bool knows_death_of(const std::string& process) const;
 
   [[nodiscard]] base::Bytes snapshot() const;
   /// Returns false, and changes nothing, if `snapshot` is malformed.
@@ -63,7 +64,9 @@ class StoreState {
     std::vector<Entry> lives;
     std::vector<Record> names;
     std::uint64_t all_ended = 0;
-    TROUPE_MESSAGE(Snapshot, revision, boot, ended, lives, names, all_ended)
+    std::vector<base::ProcessDeath> deaths{};
+    std::uint64_t deaths_at = 0;
+    TROUPE_MESSAGE(Snapshot, revision, boot, ended, lives, names, all_ended, deaths, deaths_at)
   };
 
   /// The last incarnation of a node that has ended, or 0.
@@ -73,6 +76,7 @@ class StoreState {
   void end(const base::NodeId& life);
   bool put(const base::NodeId& life, std::uint64_t seen, Record record);
   void forget_released();
+  void change_deaths(const StoreRequest& request);
 
   StoreRules rules_;
   std::map<base::NodeId, Entry> lives_;
@@ -81,6 +85,8 @@ class StoreState {
   std::map<std::string, Record> names_;
   std::map<std::uint64_t, const Record*> changes_;  ///< all names, by revision
   std::map<std::uint64_t, std::string> released_;   ///< released names, by revision
+  std::vector<base::ProcessDeath> deaths_;
+  std::uint64_t deaths_at_ = 0;  ///< the revision of their last change
   std::uint64_t revision_ = 0;
   std::uint64_t boot_ = 0;  ///< the revision at the last reboot()
 };

@@ -47,6 +47,19 @@ class Sender {
   StoreRequest last_;
 };
 
+TEST(StoreState, TellsAllLivesOfDeathsUntilTheyArePardoned) {
+  StoreState state;
+  Sender other{state, n2};
+  EXPECT_EQ(other.send().deaths.value().size(), 0U);
+  const base::ProcessDeath death{.process = "n3#1", .actor = "a"};
+  state.apply(n1, {.number = 1, .deaths = {death, death, {.process = "n4#1", .actor = "b"}}});
+  ASSERT_TRUE(state.restore(state.snapshot()));
+  EXPECT_EQ(other.send().deaths.value().size(), 2U);
+  EXPECT_FALSE(other.send().deaths.has_value());
+  state.apply(n1, {.number = 2, .pardons = {"a"}});
+  EXPECT_EQ(other.send().deaths.value().at(0).actor, "b");
+}
+
 TEST(StoreState, LetsTheFirstOfTwoClaimsWin) {
   StoreState state;
   Sender a{state, n1};

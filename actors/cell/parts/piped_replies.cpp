@@ -10,11 +10,12 @@ namespace troupe::actors {
 void PipedReplies::add(const AnyRef& self, OpenAsk& ask, Function function) {
   const std::uint64_t number = ++last_;
   waiting_.emplace(number, std::move(function));
-  ask.call_when_ready([this, self, number](Envelope&& reply) {
-    const auto arrive = [this, number, held = std::make_shared<Envelope>(std::move(reply))] {
+  ask.call_when_ready([this, self, number, message = HandlerScope::current()](Envelope&& reply) {
+    const auto arrive = [this, number, message,
+                         held = std::make_shared<Envelope>(std::move(reply))] {
       const auto found = waiting_.find(number);
       if (found != waiting_.end()) {
-        ready_.push_back({std::move(found->second), std::move(*held)});
+        ready_.push_back({std::move(found->second), std::move(*held), message});
         waiting_.erase(found);
       }
     };
@@ -25,6 +26,7 @@ void PipedReplies::add(const AnyRef& self, OpenAsk& ask, Function function) {
 void PipedReplies::call_next() {
   Ready next = std::move(ready_.front());
   ready_.pop_front();
+  const HandlerScope scope{next.message};
   next.function(std::move(next.reply));
 }
 

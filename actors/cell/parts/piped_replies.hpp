@@ -7,6 +7,7 @@
 
 #include "actors/actor_ref.hpp"
 #include "actors/ask.hpp"
+#include "actors/cell/handler_scope.hpp"
 
 namespace troupe::actors {
 
@@ -32,6 +33,7 @@ class PipedReplies {
   struct Ready {
     Function function;
     Envelope reply;
+    HandledMessage message;  ///< whose handler has called pipe()
   };
 
   std::uint64_t last_ = 0;

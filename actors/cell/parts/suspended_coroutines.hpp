@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "actors/cell/handler_scope.hpp"
+
 namespace troupe::actors {
 
 /// The coroutines of an actor that wait for something. Each has a token, which resumes it once.
@@ -13,20 +15,22 @@ namespace troupe::actors {
 class SuspendedCoroutines {
  public:
   [[nodiscard]] std::uint64_t add(std::coroutine_handle<> waiting) {
-    all_.push_back({++last_token_, waiting});
+    all_.push_back({++last_token_, waiting, HandlerScope::current()});
     return last_token_;
   }
-  /// Null if the coroutine was taken before, or is gone.
-  [[nodiscard]] std::coroutine_handle<> take(std::uint64_t token) {
+  /// False if the coroutine was resumed before, or is gone.
+  [[nodiscard]] bool resume(std::uint64_t token) {
     const auto found = std::lower_bound(
         all_.begin(), all_.end(), token,
         [](const Waiting& one, std::uint64_t wanted) { return one.token < wanted; });
     if (found == all_.end() || found->token != token) {
-      return nullptr;
+      return false;
     }
     const std::coroutine_handle<> waiting = found->handle;
+    const HandlerScope scope{found->message};
     all_.erase(found);
-    return waiting;
+    waiting.resume();
+    return true;
   }
   void clear() { all_.clear(); }
 
@@ -41,6 +45,7 @@ class SuspendedCoroutines {
   struct Waiting {
     std::uint64_t token = 0;
     std::coroutine_handle<> handle;
+    HandledMessage message;
   };
 
   std::vector<Waiting> all_;  ///< by rising tokens

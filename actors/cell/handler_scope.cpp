@@ -1,0 +1,36 @@
+#include "actors/cell/handler_scope.hpp"
+
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "actors/cell/system_core.hpp"
+
+namespace troupe::actors {
+
+constinit thread_local HandledMessage HandlerScope::current_{};
+constinit thread_local HandlerScope::Callback HandlerScope::on_end_ = nullptr;
+std::atomic<std::uint64_t> HandlerScope::suspect_types_{0};
+
+bool HandlerScope::examine(ActorCell& cell, const void* value) {
+  const Suspects& suspects = cell.system().suspects();
+  if (!suspects.may_contain(cell)) {
+    return false;
+  }
+  // Encoded anew, so that it does not matter how the sender wrote it.
+  base::WireWriter fields;
+  current_.type->encode(fields, value);
+  current_.fingerprint = base::fnv1a(base::as_text(fields.written())) | 1U;
+  current_.is_own = cell.sender() == cell.id();
+  std::string ban = suspects.ban_of(cell, current_);
+  if (ban.empty()) {
+    return false;
+  }
+  cell.note_undecodable(std::move(ban));
+  return true;
+}
+
+void HandlerScope::call_on_end() {
+  std::exchange(on_end_, nullptr)();
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,182 @@
+#include "node/process/death_watch.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "base/log.hpp"
+#include "node/control_protocol.hpp"
+#include "node/process/fatal_signals.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr base::Duration report_wait_max = std::chrono::seconds{2};
+
+/// One for each node of this process. Further nodes are not watched.
+struct WatchPlace {
+  std::atomic<const actors::SystemCore*> system{nullptr};
+  std::atomic<DeathWatch*> watch{nullptr};
+};
+std::array<WatchPlace, 64> watch_places;
+
+/// The watch to which this thread has reported its end.
+constinit thread_local DeathWatch* reported_to = nullptr;
+
+}  // namespace
+
+DeathWatch::DeathWatch(Parts parts)
+    : parts_(std::move(parts)),
+      process_(parts_.system.node().text()),
+      file_(process_ + DeathNote::file_ending) {
+  ::sem_init(&wake_, 0, 0);
+  thread_ = std::thread{[this] { run(); }};
+  for (WatchPlace& place : watch_places) {
+    if (DeathWatch* none = nullptr; place.watch.compare_exchange_strong(none, this)) {
+      place.system = &parts_.system;
+      break;
+    }
+  }
+  catch_fatal_signals(&on_end);
+}
+
+DeathWatch::~DeathWatch() {
+  for (WatchPlace& place : watch_places) {
+    if (place.watch == this) {
+      place.system = nullptr;
+      place.watch = nullptr;
+    }
+  }
+  is_stopping_ = true;
+  ::sem_post(&wake_);
+  thread_.join();
+  ::sem_destroy(&wake_);
+  set_folder({});
+}
+
+void DeathWatch::set_folder(const std::string& folder) {
+  const int before = folder_.exchange(::open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (before >= 0) {
+    ::close(before);
+  }
+}
+
+// On the dying thread, only what is safe in a signal handler.
+
+void DeathWatch::on_end(int signal, const char* cause) {
+  actors::ActorCell* const cell = actors::ActorCell::current();
+  if (cell == nullptr || cell->type_name().empty() || reported_to != nullptr) {
+    return;
+  }
+  for (WatchPlace& place : watch_places) {
+    if (place.system == &cell->system()) {
+      place.watch.load()->report(*cell, signal, cause);
+    }
+  }
+}
+
+void DeathWatch::report(actors::ActorCell& cell, int signal, const char* cause) {
+  if (Stage alive = Stage::alive; !stage_.compare_exchange_strong(alive, Stage::dying)) {
+    wait_until_done();  // another thread was first
+    return;
+  }
+  reported_to = this;
+  actors::HandlerScope::on_next_end(&on_recovery);
+  const actors::Lineage lineage = actors::lineage_of(cell);
+  const actors::HandledMessage message = actors::HandlerScope::current();
+  note_.process.set(process_);
+  note_.cause.set(cause);
+  note_.actor.set(lineage.actor);
+  note_.child.set(lineage.child);
+  note_.message.set(message.type != nullptr ? message.type->name : "");
+  note_.fingerprint = message.fingerprint;
+  note_.is_own = message.is_own ? 1 : 0;
+  signal_ = signal;
+  // Only the program starts an actor without a name, and may let it call exit() on each run.
+  counts_ = lineage.is_named ? lineage.actor != control::actor_name
+                             : message.type != nullptr && signal != 0;
+  if (counts_) {
+    write_note();
+  }
+  stage_ = Stage::noted;
+  ::sem_post(&wake_);
+  wait_until_done();
+  if (stage_.exchange(Stage::done) == Stage::noted) {
+    write_plain_line();
+  }
+}
+
+void DeathWatch::write_note() const {
+  const int file = ::openat(folder_, file_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  if (file >= 0) {
+    (void)TEMP_FAILURE_RETRY(::write(file, &note_, sizeof note_));
+    ::close(file);
+  }
+}
+
+/// For when the log does not work any more.
+void DeathWatch::write_plain_line() const {
+  const std::array<std::string_view, 7> parts{
+      "the message '",         note_.message.view(), "' to '", note_.actor.view(),
+      "' ends this process: ", note_.cause.view(),   "\n"};
+  std::array<char, sizeof note_> line{};
+  std::size_t size = 0;
+  for (const std::string_view part : parts) {
+    for (const char letter : part) {
+      line[size++] = static_cast<unsigned char>(letter) < ' ' ? '?' : letter;
+    }
+  }
+  line[size - 1] = '\n';
+  if (pollfd log{STDERR_FILENO, POLLOUT, 0}; ::poll(&log, 1, 0) == 1 && log.revents == POLLOUT) {
+    (void)TEMP_FAILURE_RETRY(::write(STDERR_FILENO, line.data(), size));
+  }
+}
+
+void DeathWatch::wait_until_done() const {
+  const base::Clock& clock = parts_.system.clock();
+  const base::TimePoint deadline = clock.now() + report_wait_max;
+  while (stage_ != Stage::done && stage_ != Stage::alive && clock.now() < deadline) {
+    (void)::poll(nullptr, 0, 1);
+  }
+}
+
+// Outside of the signal handler.
+
+void DeathWatch::run() {
+  sigset_t all{};
+  ::sigfillset(&all);
+  ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
+  while (TEMP_FAILURE_RETRY(::sem_wait(&wake_)) == 0 && !is_stopping_) {
+    base::ProcessDeath death = note_.death();
+    const bool counts = counts_;
+    base::log(base::LogLevel::error, "node", "{} ends this process: {}", actors::culprit_of(death),
+              death.cause);
+    Stage noted = Stage::noted;
+    if (stage_.compare_exchange_strong(noted, counts ? Stage::logged : Stage::done) && counts) {
+      parts_.record(std::move(death), [this] {
+        ::unlinkat(folder_, file_.c_str(), 0);
+        Stage logged = Stage::logged;
+        stage_.compare_exchange_strong(logged, Stage::done);
+      });
+    }
+  }
+}
+
+void DeathWatch::on_recovery() {
+  DeathWatch& watch = *std::exchange(reported_to, nullptr);
+  base::log(base::LogLevel::info, "node", "the program has handled its {}; the process goes on",
+            watch.note_.cause.view());
+  note_recovery(watch.signal_);
+  ::unlinkat(watch.folder_, watch.file_.c_str(), 0);
+  watch.parts_.pardon(watch.process_);
+  watch.stage_ = Stage::alive;
+}
+
+}  // namespace troupe::node

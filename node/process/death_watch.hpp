@@ -1,0 +1,63 @@
+#pragma once
+
+#include <semaphore.h>
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <thread>
+
+#include "actors/cell/system_core.hpp"
+#include "node/names/death_note.hpp"
+
+namespace troupe::node {
+
+/// When the code of an actor ends the process, logs that and tells the cluster before it ends.
+///
+/// The dying thread may hold any lock. So it only writes a DeathNote, wakes the thread of this
+/// object, and waits for it for two seconds at most. Thread-safe. Destroy it after the workers.
+class DeathWatch {
+ public:
+  struct Parts {
+    const actors::SystemCore& system;
+    /// These two are called on any thread, and must not wait. See DeathBook.
+    std::function<void(base::ProcessDeath, std::function<void()> recorded)> record;
+    std::function<void(const std::string& process)> pardon;
+  };
+
+  explicit DeathWatch(Parts parts);
+  ~DeathWatch();
+  DeathWatch(const DeathWatch&) = delete;
+  DeathWatch& operator=(const DeathWatch&) = delete;
+
+  /// Where the note is written. There is none before this call.
+  void set_folder(const std::string& folder);
+
+ private:
+  enum class Stage : std::uint8_t { alive, dying, noted, logged, done };
+
+  static void on_end(int signal, const char* cause);
+  static void on_recovery();
+  void report(actors::ActorCell& cell, int signal, const char* cause);
+  void write_note() const;
+  void write_plain_line() const;
+  void wait_until_done() const;
+  void run();
+
+  const Parts parts_;
+  const std::string process_;
+  const std::string file_;
+  std::atomic<int> folder_{-1};
+  std::atomic<Stage> stage_{Stage::alive};
+  // Written in the stage `dying`.
+  DeathNote note_;
+  int signal_ = 0;
+  bool counts_ = false;
+
+  std::atomic<bool> is_stopping_{false};
+  sem_t wake_{};
+  std::thread thread_;
+};
+
+}  // namespace troupe::node

@@ -1,0 +1,149 @@
+#include "node/process/fatal_signals.hpp"
+
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <mutex>
+
+#include "actors/scheduler/thread_guard.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+struct FatalSignal {
+  int number = 0;
+  const char* name = nullptr;
+  struct sigaction earlier{};
+  std::atomic<bool> may_recover{false};
+};
+
+// __builtin_trap() raises SIGTRAP on ARM.
+std::array<FatalSignal, 6> fatal_signals{{{SIGSEGV, "SIGSEGV"},
+                                          {SIGABRT, "SIGABRT"},
+                                          {SIGBUS, "SIGBUS"},
+                                          {SIGFPE, "SIGFPE"},
+                                          {SIGILL, "SIGILL"},
+                                          {SIGTRAP, "SIGTRAP"}}};
+std::atomic<OnProcessEnd> on_process_end{nullptr};
+std::atomic<pid_t> catching_process{0};
+sigset_t blocked_at_start;
+/// The program's handler runs on this thread, for a fatal signal that came from outside.
+constinit thread_local bool is_passing_foreign_signal = false;
+
+/// A program may answer SIGTERM with exit() or abort(), on a thread that the kernel has chosen.
+/// While the handler of a signal runs, that signal is blocked.
+bool is_in_foreign_handler(const sigset_t& blocked) {
+  constexpr std::array foreign{SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM};
+  return std::ranges::any_of(foreign, [&](int signal) {
+    return ::sigismember(&blocked, signal) == 1 && ::sigismember(&blocked_at_start, signal) == 0;
+  });
+}
+
+bool is_raised_by_this_thread(const siginfo_t* info, const void* context) {
+  if (info == nullptr || context == nullptr) {
+    return false;  // a later handler has called this one without them
+  }
+  return info->si_code > 0 ||
+         (info->si_code == SI_TKILL && info->si_pid == ::getpid() &&
+          !is_in_foreign_handler(static_cast<const ucontext_t*>(context)->uc_sigmask));
+}
+
+void report_end(int signal, const char* cause) {
+  if (::getpid() == catching_process && !is_passing_foreign_signal) {
+    on_process_end.load()(signal, cause);
+  }
+}
+
+void report_exit() {
+  sigset_t blocked{};
+  ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked);
+  if (!is_in_foreign_handler(blocked)) {
+    report_end(0, "exit()");
+  }
+}
+
+void pass_signal_on(const FatalSignal& fatal, siginfo_t* info, void* context) {
+  const struct sigaction& earlier = fatal.earlier;
+  if (earlier.sa_handler == SIG_DFL ||
+      (static_cast<unsigned>(earlier.sa_flags) & SA_RESETHAND) != 0) {
+    (void)std::signal(fatal.number, SIG_DFL);
+  }
+  if (earlier.sa_handler == SIG_DFL) {
+    // It comes when this handler has returned, so the core shows the fault and its address.
+    if (::syscall(SYS_rt_tgsigqueueinfo, ::getpid(), ::gettid(), fatal.number, info) != 0) {
+      (void)std::raise(fatal.number);
+    }
+  } else if ((earlier.sa_flags & SA_SIGINFO) != 0) {
+    earlier.sa_sigaction(fatal.number, info, context);
+  } else {
+    earlier.sa_handler(fatal.number);
+  }
+}
+
+bool has_default_action(int signal) {
+  struct sigaction now{};
+  return ::sigaction(signal, nullptr, &now) == 0 && now.sa_handler == SIG_DFL;
+}
+
+void on_fatal_signal(int number, siginfo_t* info, void* context) {
+  const int error_before = errno;
+  const bool is_of_this_thread = is_raised_by_this_thread(info, context);
+  for (const FatalSignal& fatal : fatal_signals) {
+    if (fatal.number != number) {
+      continue;
+    }
+    // The program's handler may never return.
+    if (is_of_this_thread && !fatal.may_recover) {
+      report_end(number, fatal.name);
+    }
+    errno = error_before;
+    const bool was_foreign = is_passing_foreign_signal;
+    is_passing_foreign_signal = was_foreign || !is_of_this_thread;
+    pass_signal_on(fatal, info, context);
+    is_passing_foreign_signal = was_foreign;
+    if (is_of_this_thread && has_default_action(number)) {
+      report_end(number, fatal.name);
+    }
+  }
+  errno = error_before;
+}
+
+}  // namespace
+
+void catch_fatal_signals(OnProcessEnd report) {
+  catching_process = ::getpid();
+  static std::once_flag once;
+  std::call_once(once, [report] {
+    on_process_end = report;
+    ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked_at_start);
+    for (FatalSignal& fatal : fatal_signals) {
+      ::sigaction(fatal.number, nullptr, &fatal.earlier);
+      struct sigaction action = fatal.earlier;
+      action.sa_sigaction = &on_fatal_signal;
+      action.sa_flags = (action.sa_flags & (SA_NODEFER | SA_RESTART)) | SA_SIGINFO | SA_ONSTACK;
+      if (fatal.earlier.sa_handler != SIG_IGN) {
+        ::sigaction(fatal.number, &action, nullptr);
+      }
+    }
+    actors::call_at_end_of_guarded_threads(&report_exit);
+    (void)std::atexit(&report_exit);  // for the threads of the user's own schedulers
+    (void)std::at_quick_exit(&report_exit);
+  });
+}
+
+void note_recovery(int signal) {
+  for (FatalSignal& fatal : fatal_signals) {
+    if (fatal.number == signal) {
+      fatal.may_recover = true;
+    }
+  }
+}
+
+}  // namespace troupe::node
