@@ -33,7 +33,7 @@ void add_option(CLI::App& app, const Setting& setting, Slot& slot) {
   if (setting.kind == ValueKind::list || setting.kind == ValueKind::pairs) {
     slot.option->allow_extra_args(false);
   } else {
-    slot.option->expected(1);
+    slot.option->expected(1)->allow_extra_args(false);
   }
 }
 
