@@ -73,13 +73,14 @@ troupe_module(actors
     pool/pool.test.cpp pool/pool_deaths.test.cpp
     request/call_chain.test.cpp request/index_stack.test.cpp request/reply_slot.test.cpp
     rules/bans.test.cpp rules/rate_limiter.test.cpp rules/supervision.test.cpp
+    rules/after_exit.test.cpp
     scheduler/own_thread.test.cpp scheduler/run_queue.test.cpp scheduler/run_ring.test.cpp
     scheduler/run_slot.test.cpp scheduler/step_scheduler.test.cpp
     scheduler/driving.test.cpp scheduler/thread_number.test.cpp scheduler/timers.test.cpp
     scheduler/worker_pool.test.cpp
     state/deliver.test.cpp state/once.test.cpp state/stored_actor.test.cpp
     state/accepted_work.test.cpp state/stored_coroutines.test.cpp
-    testing/testing.test.cpp
+    testing/hosted_name.test.cpp testing/testing.test.cpp
     ../store/testing/simulated_store.cpp ../store/testing/simulated_table.cpp
   LINKS troupe::base
   TEST_LINKS troupe::store troupe::test_kit troupe_asio)

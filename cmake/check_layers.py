@@ -21,6 +21,7 @@ class Rules:
     def __init__(self, path):
         self.layers, self.libraries, self.forbidden, self.testing = {}, [], [], []
         self.frozen = []
+        self.orders = {}
         for number, line in enumerate(path.read_text().splitlines(), 1):
             if line.strip() and not line.startswith("#"):
                 try:
@@ -35,6 +36,9 @@ class Rules:
             if not colon:
                 raise ValueError("expected 'layer FOLDER: FOLDERS'")
             self.layers[name.strip()] = allowed.split()
+        elif kind == "order":
+            folder, _, stems = rest.partition(":")
+            self.orders[folder.strip()] = stems.split()
         elif kind == "library":
             what, _, homes = rest.partition(" in ")
             name, *headers = what.split()
@@ -77,7 +81,20 @@ def may_include(rules, name, header):
     return any(header == entry or header.startswith(entry + "/") for entry in allowed)
 
 
+def check_order(rules, name, header):
+    source, wanted = Path(name), Path(header)
+    stems = rules.orders.get(wanted.parent.as_posix(), [])
+    if wanted.stem not in stems or matches(name, rules.testing):
+        return
+    if source.parent != wanted.parent:
+        if wanted.stem != stems[-1]:
+            yield f"'{header}' is inside: include '{wanted.parent}/{stems[-1]}.hpp'"
+    elif source.stem not in stems[stems.index(wanted.stem):]:
+        yield f"'{source.stem}' comes before '{wanted.stem}', and must not include it"
+
+
 def check_include(rules, name, header):
+    yield from check_order(rules, name, header)
     top = header.split("/")[0]
     if top in rules.layers or top == "troupe":
         if not may_include(rules, name, header):

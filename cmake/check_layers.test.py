@@ -55,6 +55,12 @@ class CheckLayers(unittest.TestCase):
         self.assert_allowed("actors/cell/a.hpp", '#include "actors/cell/control.hpp"')
         self.assert_allowed("cli/payload/a.hpp", '#include "cli/problem.hpp"')
 
+    def test_keeps_the_order_of_the_files_of_a_folder(self):
+        self.assert_allowed("node/hosting/locator.hpp", '#include "node/hosting/catalog.hpp"')
+        self.assert_refused("node/hosting/catalog.cpp", '#include "node/hosting/locator.hpp"', "before")
+        self.assert_allowed("node/a.cpp", '#include "node/hosting/hosting.hpp"')
+        self.assert_refused("node/a.cpp", '#include "node/hosting/catalog.hpp"', "is inside")
+
     def test_lets_a_test_use_all_that_its_folder_may(self):
         self.assert_allowed("actors/rules/a.test.cpp", '#include "actors/cell/actor_cell.hpp"')
         self.assert_refused("actors/rules/a.test.cpp", '#include "node/node.hpp"', "must not")

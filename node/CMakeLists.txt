@@ -93,6 +93,13 @@ troupe_warnings(trouped)
 troupe_loads_plugins(trouped)
 
 if(TARGET node-tests)
+  troupe_tests(hosting-tests
+    SOURCES
+      hosting/activator.test.cpp hosting/catalog.test.cpp hosting/claims.test.cpp
+      hosting/drainer.test.cpp hosting/handover.test.cpp hosting/hosting.test.cpp
+      hosting/locator.test.cpp hosting/orders.test.cpp hosting/tree_supervisor.test.cpp
+      hosting/waker.test.cpp
+    LINKS troupe::cluster_test_kit)
   target_link_libraries(node-tests PRIVATE troupe::test_kit)
   add_library(greeter MODULE ${PROJECT_SOURCE_DIR}/examples/plugin.cpp)
   foreach(plugin empty_library old_plugin throwing_plugin)

@@ -238,6 +238,19 @@ TEST_F(NamedLives, RecordedOrdersKeepTheirSequenceAndOutliveAllNodes) {
   EXPECT_EQ(diaries["job/a"].running + diaries["solo"].running + diaries["top/a"].running, 0);
 }
 
+TEST_F(NamedLives, AStopIsNotOvertakenByTheStartBeforeIt) {
+  const std::string home = wake("job/1");
+  for (int i = 0; i < 20; ++i) {
+    world.freeze(home);
+    world.node(other_than(home)).start<Clerk>("job/1");
+    world.run_for(i % 2 == 0 ? 0ms : 20ms);
+    world.node(other_than(home)).stop("job/1");
+    world.thaw(home);
+    world.run_for(500ms);
+    ASSERT_EQ(diaries["job/1"].running, 0) << i;
+  }
+}
+
 TEST_F(NamedLives, KeysAndTopicsMayHaveAnyBytes) {
   const std::vector<std::string> keys{"Ada Lovelace", "*",         "**", "*#17",
                                       "a\nb",         {"a\0b", 3}, "a",  "\x7F\xFF"};

@@ -454,8 +454,9 @@ void ControlActor::on(const HoldMessages& message, actors::ReplyTo<bool> reply) 
   core_->hosting().on(message, confirmation(std::move(reply)));
 }
 
-bool ControlActor::on(const EndActivation& message) {
-  return core_->hosting().on(message);
+void ControlActor::on(const EndActivation& message, actors::ReplyTo<bool> reply) {
+  auto shared = std::make_shared<actors::ReplyTo<bool>>(std::move(reply));
+  core_->hosting().on(message, [shared](bool was_active) { shared->send(was_active); });
 }
 
 base::Result<Crew> ControlActor::on(const FindCrew& message) {

@@ -60,7 +60,7 @@ class ControlActor final : public actors::Actor {
   void on(const WorkElsewhere& message, actors::ReplyTo<control::Job> reply);
   void on(const PassMessages& message, actors::ReplyTo<bool> reply);
   void on(const HoldMessages& message, actors::ReplyTo<bool> reply);
-  bool on(const EndActivation& message);
+  void on(const EndActivation& message, actors::ReplyTo<bool> reply);
   base::Result<Crew> on(const FindCrew& message);
   void on(const AskNames& message, actors::ReplyTo<registry::StoreAnswer> reply);
 

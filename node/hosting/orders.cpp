@@ -14,6 +14,7 @@ using base::Error;
 namespace {
 
 constexpr base::Duration order_interval = std::chrono::milliseconds{300};
+constexpr base::Duration record_poll = std::chrono::milliseconds{2};
 
 }  // namespace
 
@@ -131,19 +132,31 @@ void Orders::end_activation(const std::string& name, bool was_kept) {
   }
   const actors::ActorRef<actors::Protocol<EndActivation, control::Stop>> holder{
       router_.ref(slot->holder, control_actor_id)};
-  holder.ask(EndActivation{name}).then([=, this](const actors::AskResult<bool>& told) {
-    loop_.post([=, this] {
-      if (told.ok()) {
-        answer(told.value());
-      } else if (told.error().outcome == base::Outcome::refused) {  // by an older version
-        holder.ask(control::Stop{.name = name}).then([=, this](const auto& stopped) {
-          loop_.post([answer, was_active = stopped.ok()] { answer(was_active); });
+  holder.ask(EndActivation{name, slot->revision})
+      .then([=, this](const actors::AskResult<bool>& told) {
+        loop_.post([=, this] {
+          if (told.ok()) {
+            answer(told.value());
+          } else if (told.error().kind == actors::AskError::Kind::not_run &&
+                     told.error().outcome == base::Outcome::refused) {  // by an older version
+            holder.ask(control::Stop{.name = name}).then([=, this](const auto& stopped) {
+              loop_.post([answer, was_active = stopped.ok()] { answer(was_active); });
+            });
+          } else {
+            finish(name, Error{Errc::unavailable, told.error().text()});
+          }
         });
-      } else {
-        finish(name, Error{Errc::unavailable, told.error().text()});
-      }
-    });
-  });
+      });
+}
+
+void Orders::on(const EndActivation& request, base::TimePoint end,
+                const std::function<void(bool)>& reply) {
+  const registry::Record* slot = claims_.record_of(request.name);
+  if (slot != nullptr && slot->revision >= request.revision) {
+    reply(catalog_.stop(request.name));
+  } else if (system_.clock().now() < end) {
+    run_after(system_, record_poll, [=, this] { on(request, end, reply); });
+  }
 }
 
 void Orders::finish(const std::string& name, const base::Result<control::NameRow>& result) {

@@ -16,7 +16,9 @@ namespace troupe::node {
 struct EndActivation {
   using Reply = bool;
   std::string name;
-  TROUPE_MESSAGE(EndActivation, name)
+  /// Of the slot's record with the stop. An older copy could start the actor again.
+  std::uint64_t revision = 0;
+  TROUPE_MESSAGE(EndActivation, name, revision)
 };
 
 /// Carries out start(name) and stop(name), for each name in sequence.
@@ -25,6 +27,7 @@ struct EndActivation {
 /// `closed` if the node ends first.
 class Orders {
  public:
+  static constexpr base::Duration record_wait_max = std::chrono::seconds{2};
   enum class Verb : std::uint8_t {
     /// Fails with not_found if no node hosts the name. It then still takes effect if a host joins
     /// while this node runs. invalid_argument: no node can host the name.
@@ -45,6 +48,9 @@ class Orders {
   void give(Verb verb, const std::string& name, Claims::Done done);
   /// The node knows the names of its cluster now, or a member may host other names.
   void resume();
+  /// Waits for the record. Does not reply if it has not come by `end`.
+  void on(const EndActivation& request, base::TimePoint end,
+          const std::function<void(bool)>& reply);
   [[nodiscard]] bool is_busy() const { return !lines_.empty(); }
 
  private:

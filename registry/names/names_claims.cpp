@@ -86,6 +86,9 @@ Names::ClaimResult Names::result_of_keeping(const Waiting& waiting, const Record
     if (row == nullptr || row->state == NameState::released) {
       return false;
     }
+    if (!keeps && std::ranges::find(row->resumed, waiting.wish.name) != row->resumed.end()) {
+      return true;
+    }
     return is_slot(row->name) ? kept_names(*row).contains(waiting.wish.name)
                               : row->state != NameState::moving && (row->is_started || !keeps);
   };

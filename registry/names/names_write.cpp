@@ -140,8 +140,9 @@ std::optional<Record> Names::write_kept(const Record* row, const Waiting& waitin
        at != waiting_.end() && at->first.first == next.name; ++at) {
     const Wish& wish = at->second.wish;
     if (!wish.name.empty() && seen.insert(wish.name).second) {
-      is_changed |= wish.kind == Wish::Kind::keep ? names.insert(wish.name).second
-                                                  : names.erase(wish.name) > 0;
+      is_changed |= wish.kind == Wish::Kind::keep
+                        ? names.insert(wish.name).second
+                        : names.erase(wish.name) + std::erase(next.resumed, wish.name) > 0;
     }
   }
   if (!is_changed) {

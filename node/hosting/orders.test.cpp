@@ -1,0 +1,58 @@
+#include "node/hosting/orders.hpp"
+
+#include "node/hosting/testing/lone_node.hpp"
+
+namespace troupe::node::lone {
+namespace {
+
+using OrdersTest = WithHosting;
+
+TEST_F(OrdersTest, AreRecordedOnlyWhenTheRegistryHasThem) {
+  is_registry_away = true;
+  give(Order::start, "solo");
+  give(Order::stop, "job/1");
+  run_for(2s);
+  EXPECT_EQ(recorded, 0);
+  is_registry_away = false;
+  run_for(2s);
+  EXPECT_EQ(recorded, 2);
+}
+
+TEST_F(OrdersTest, DoNotWaitForTheEndOfAnActor) {
+  give(Order::start, "job/1/child");
+  give(Order::start, "job/1/child/below");
+  for (const char* name : {"solo", "job/2", "job/1/child"}) {
+    database.is_away = false;
+    run_for(2s);
+    ASSERT_EQ(add(name), 1);
+    database.is_away = true;
+    ASSERT_EQ(add(name), -1);  // so it cannot end
+    recorded = 0;
+    give(Order::stop, name);
+    run_for(20ms);
+    EXPECT_EQ(recorded, 1) << name;
+  }
+}
+
+TEST_F(OrdersTest, StartANameAgainThatIsStillStopping) {
+  for (const char* name : {"solo", "job/1"}) {
+    ASSERT_EQ(add(name), 1);
+    give(Order::stop, name);
+    give(Order::start, name);
+    run_for(1s);
+    EXPECT_TRUE(runs(name));
+    EXPECT_EQ(starts[name], 2);
+  }
+}
+
+TEST_F(OrdersTest, AreNotRecordedIfTheNodeEndsFirst) {
+  is_registry_away = true;
+  give(Order::start, "solo");
+  run_for(10ms);
+  hosting.close();
+  run_for(1s);
+  EXPECT_EQ(recorded, 0);
+}
+
+}  // namespace
+}  // namespace troupe::node::lone
