@@ -32,6 +32,7 @@ class ClerkTest : protected WithDiaries, public WorldTest {
       node.host<Clerk>("tough/*",
                        {.restart = {.restarts_max = actors::RestartPolicy::restarts_unlimited}},
                        &diaries);
+      node.host<Clerk>("pools/*", {.workers = 2}, &diaries);
       node.host<Clerk>("pool", {.workers = 2}, &diaries);
     };
     ASSERT_TRUE(world.start_all()) << world.differences();

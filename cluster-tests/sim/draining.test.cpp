@@ -107,6 +107,20 @@ TEST_F(Draining, ReportsWhatItCutsOff) {
   EXPECT_EQ(ask("job/1", Count{}).value_or(0), 1);
 }
 
+TEST_F(Draining, ReportsTheJobsOfAPoolThatItCutsOff) {
+  const std::string home = wake("pool");
+  std::vector<std::shared_ptr<Asked<bool>>> jobs(6);
+  std::ranges::generate(jobs, [&] { return begin("pool", Await{25'000}); });
+  const base::NodeId life = world.node(other_than(home)).id();
+  const auto left = drain(life.name);
+  EXPECT_GT(left.lost, 0U);
+  EXPECT_EQ(left.names_left, std::vector<std::string>{"the workers of a pool"});
+  const auto failed =
+      std::ranges::count_if(jobs, [&](const auto& job) { return !result(job).ok(); });
+  EXPECT_EQ(failed, 2);
+  EXPECT_GE(world.dead_letters_of(life) + world.dead_letters_of(world.node(home).id()), 2U);
+}
+
 TEST_F(Draining, WaitsForRoomInAFullLink) {
   const std::string home = wake("job/1");
   (void)begin("job/1", Await{1'000});

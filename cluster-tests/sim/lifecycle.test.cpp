@@ -251,6 +251,21 @@ TEST_F(NamedLives, AStopIsNotOvertakenByTheStartBeforeIt) {
   }
 }
 
+TEST_F(NamedLives, TheNextActorOfAPoolResizesItWithTheSameEpoch) {
+  const actors::ActorRef<actors::Protocol<actors::Resize>> pool{any_node().find_any("pools/1")};
+  for (const std::uint32_t workers : {3U, 4U, 1U}) {
+    ASSERT_EQ(pool.tell(actors::Resize{workers}), base::Outcome::accepted);
+    world.run_for(1s);
+    int running = 0;
+    for (const auto& [name, diary] : diaries) {
+      running += diary.running;
+    }
+    EXPECT_EQ(running, 3 * static_cast<int>(workers));
+    any_node().stop("pools/1");
+    world.run_for(1s);
+  }
+}
+
 TEST_F(NamedLives, KeysAndTopicsMayHaveAnyBytes) {
   const std::vector<std::string> keys{"Ada Lovelace", "*",         "**", "*#17",
                                       "a\nb",         {"a\0b", 3}, "a",  "\x7F\xFF"};

@@ -130,18 +130,13 @@ void Orders::end_activation(const std::string& name, bool was_kept) {
     catalog_.stop(name);
     return;
   }
-  const actors::ActorRef<actors::Protocol<EndActivation, control::Stop>> holder{
+  const actors::ActorRef<actors::Protocol<EndActivation>> holder{
       router_.ref(slot->holder, control_actor_id)};
   holder.ask(EndActivation{name, slot->revision})
       .then([=, this](const actors::AskResult<bool>& told) {
         loop_.post([=, this] {
           if (told.ok()) {
             answer(told.value());
-          } else if (told.error().kind == actors::AskError::Kind::not_run &&
-                     told.error().outcome == base::Outcome::refused) {  // by an older version
-            holder.ask(control::Stop{.name = name}).then([=, this](const auto& stopped) {
-              loop_.post([answer, was_active = stopped.ok()] { answer(was_active); });
-            });
           } else {
             finish(name, Error{Errc::unavailable, told.error().text()});
           }

@@ -149,6 +149,7 @@ base::Result<actors::AnyRef> spawn_pool(actors::ActorSystem& system, const Kind&
 void PoolOfCrews::on(const actors::Resize& m) {
   want_workers(m.workers);
   revision_ = std::max(revision_ + 1, epoch() << 16U);
+  has_resized_ = true;
   ask_all();
 }
 
@@ -218,7 +219,10 @@ void PoolOfCrews::take(const base::NodeId& node, const actors::AskResult<Crew>& 
     add_worker(known);
   }
   known->room = crew.workers * room_of_worker();
-  if (crew.revision > revision_) {
+  if (has_resized_ && crew.revision >= revision_ && crew.workers != workers_wanted()) {
+    revision_ = crew.revision + 1;  // an earlier actor of this name had the same epoch
+    ask_all();
+  } else if (crew.revision > revision_) {
     revision_ = crew.revision;
     want_workers(crew.workers);
     ask_all();

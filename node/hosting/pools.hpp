@@ -107,6 +107,7 @@ class PoolOfCrews final : public actors::detail::PoolActor {
   std::map<base::NodeId, Place> places_;
   /// Of the last Resize that this pool knows.
   std::uint64_t revision_ = 0;
+  bool has_resized_ = false;
 };
 
 /// Starts the actor of a pool's name on this node.

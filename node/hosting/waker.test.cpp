@@ -9,9 +9,10 @@ class WakerTest : public WithHosting {
  protected:
   /// As a late commit of an earlier holder.
   void store_due(const std::string& name, base::WallTime due) {
-    states.store().open(name, 1, [](const auto&) {});
-    states.store().save(name, 1, {.version = 1, .fields = {std::byte{0x80}}, .due = due},
-                        [](const auto& saved) { EXPECT_TRUE(saved.ok()); });
+    states.store().open(name, 1, [this, name, due](const auto&) {
+      states.store().save(name, 1, {.version = 1, .fields = {std::byte{0x80}}, .due = due},
+                          [](const auto& saved) { EXPECT_TRUE(saved.ok()); });
+    });
   }
 };
 
