@@ -68,8 +68,8 @@ TEST(Node, HostsNamesAndPatterns) {
   EXPECT_THROW(node.host<Counter>("counter"), base::WrongResult);
   EXPECT_EQ(node.find<Counter>("counter", 7, "a").ask(Get{}, 5s).get().value(), 7);
   EXPECT_EQ(node.start<Counter>("counter").ask(Get{}, 5s).get().value(), 7);
-  for (const std::string& wrong :
-       {std::string(300, 'n'), std::string{"two words"}, std::string{}}) {
+  EXPECT_TRUE(node.find<Counter>("counter", "two words").ask(Get{}, 5s).get().ok());
+  for (const std::string& wrong : {std::string(300, 'n'), std::string{}}) {
     EXPECT_FALSE(node.find<Counter>("counter", wrong).ask(Get{}, 1s).get().ok()) << wrong;
   }
   const auto spawned = node.spawn<Counter>({.name = "counter/8"});

@@ -86,5 +86,22 @@ TEST_F(Waking, StartsActorsWithTimersAndSubscriptionsAfterEachDrain) {
   EXPECT_EQ(diaries["job/idle"].starts, 1);
 }
 
+TEST_F(Waking, SparesANameThatIsStoppedAtAnyMomentOfADrain) {
+  for (int i = 0; i < 60; ++i) {
+    ASSERT_TRUE(ask("job/" + std::to_string(i), Wind{}).ok());
+  }
+  for (int i = 0; i < 60; ++i) {
+    if (i == 20) {
+      world.leave("n2");
+    }
+    world.node("n1").stop("job/" + std::to_string(i));
+    world.run_for(100us);
+  }
+  world.run_for(10s);
+  for (const auto& [name, diary] : diaries) {
+    EXPECT_EQ(diary.running, 0) << name;
+  }
+}
+
 }  // namespace
 }  // namespace troupe::harness::clerk

@@ -226,6 +226,7 @@ void Catalog::activate_in_drain(const std::string& name,
 
 void Catalog::begin(const std::string& slot, const std::string& name, const Start& start) {
   Slot& held = slots_.at(slot);
+  held.stopped.erase(name);
   held.own_type = start.own != nullptr ? start.own->type : nullptr;
   const End::Origin origin = origin_of(held, name);
   Activator::Order order{
@@ -295,6 +296,12 @@ Catalog::End::Origin Catalog::origin_of(const Slot& slot, const std::string& nam
 // The end of an activation.
 
 bool Catalog::stop(const std::string& name) {
+  if (const auto slot = slots_.find(claims_.place_of(name).slot); slot != slots_.end()) {
+    slot->second.resumed.erase(name);
+    if (stays_open_) {
+      slot->second.stopped.insert(name);
+    }
+  }
   const auto found = activations_.find(name);
   if (found != activations_.end() && found->second.state == Activation::State::running) {
     found->second.state = Activation::State::stopping;
@@ -358,7 +365,8 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
   if (const auto work = wanted_locks_.extract(name)) {
     run_locked(slot, name, work.mapped());
   } else if (!is_open) {
-    if (exit.was_waiting && !held.is_single && held.kind != topic_pattern) {
+    if (exit.was_waiting && !held.is_single && held.kind != topic_pattern &&
+        !held.stopped.contains(name)) {
       held.resumed.insert(name);
     }
     finish_if_empty(slot);

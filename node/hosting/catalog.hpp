@@ -55,6 +55,7 @@ class Catalog {
     std::set<std::string> names{};    ///< with an Activation; a sleeping name has none
     std::set<std::string> kept{};     ///< see registry::kept_names()
     std::set<std::string> resumed{};  ///< see registry::Record
+    std::set<std::string> stopped{};  ///< by name, during a drain: they are not resumed
     std::string why_closed{};
     // With one name.
     const actors::ActorType* own_type = nullptr;  ///< of an OwnActor

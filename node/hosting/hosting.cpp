@@ -87,13 +87,15 @@ void Hosting::start_kind(const std::string& kind, NameOptions options, Done done
 void Hosting::give_order(actors::Names::Order order, const std::string& name,
                          std::function<void()> recorded) {
   const auto verb = order == actors::Names::Order::start ? Orders::Verb::start : Orders::Verb::stop;
-  parts_.loop.post([this, verb, name, recorded = std::move(recorded)] {
-    orders_.give(verb, name, [recorded](const auto& result) {
-      if (recorded && (result.ok() || result.error().code != Errc::closed)) {
+  Done done;
+  if (recorded) {
+    done = [recorded = std::move(recorded)](const auto& result) {
+      if (result.ok() || result.error().code != Errc::closed) {
         recorded();
       }
-    });
-  });
+    };
+  }
+  parts_.loop.post([this, verb, name, done] { orders_.give(verb, name, done); });
 }
 
 void Hosting::stop(const std::string& name, Done done) {

@@ -18,32 +18,51 @@ constexpr base::Duration record_poll = std::chrono::milliseconds{2};
 
 }  // namespace
 
+void Orders::Order::operator()(const base::Result<control::NameRow>& result) const {
+  for (const Claims::Done& done : waiting) {
+    done(result);
+  }
+}
+
 void Orders::give(Verb verb, const std::string& name, Claims::Done done) {
+  add({verb, name, done ? std::vector{std::move(done)} : std::vector<Claims::Done>{}});
+}
+
+void Orders::add(Order order) {
   if (!early_.empty() || !claims_.cluster().has_table()) {
-    early_.push_back({verb, name, std::move(done)});
+    early_.push_back(std::move(order));
     return;
   }
+  const std::string name = order.name;
   std::list<Order>& line = lines_[name];
-  line.push_back({verb, name, std::move(done)});
+  line.push_back(std::move(order));
   if (line.size() == 1) {
     carry_out(name);
   }
 }
 
 void Orders::resume() {
-  for (Order& order : std::exchange(early_, {})) {
-    give(order.verb, order.name, std::move(order.done));
+  if (!claims_.cluster().has_table()) {
+    return;
   }
-  for (const std::string& name : std::set{unhosted_}) {
+  for (Order& order : std::exchange(early_, {})) {
+    add(std::move(order));
+  }
+  for (auto next = unhosted_.begin(); next != unhosted_.end();) {
+    const std::string name = next++->first;
     if (!claims_.place_of(name).kind.empty() && !lines_.contains(name)) {
-      give(Verb::start, name, [](const auto&) {});
+      give(Verb::start, name, nullptr);
     }
   }
 }
 
 void Orders::carry_out(const std::string& name) {
-  unhosted_.erase(name);
   std::list<Order>& line = lines_.at(name);
+  if (const auto earlier = unhosted_.extract(name)) {
+    std::vector<Claims::Done>& waiting = line.front().waiting;
+    waiting.insert(waiting.begin(), earlier.mapped().waiting.begin(),
+                   earlier.mapped().waiting.end());
+  }
   // The registry keeps the order of all events of a tree, so they need not wait for each other.
   while (!line.empty() && pass_to_tree(line.front())) {
     line.pop_front();
@@ -67,14 +86,14 @@ bool Orders::pass_to_tree(const Order& order) {
       return line != lines_.end() ? line->second.back().verb == Verb::start
                                   : unhosted_.contains(name);
     };
-    return trees_.start(order.name, is_starting, order.done);
+    return trees_.start(order.name, is_starting, order);
   }
   if (!trees_.contains(order.name)) {
     return false;
   }
   trees_.stop(order.name, [this, order](const auto& result) {
-    result.ok() && order.verb == Verb::stop_and_wait ? trees_.await_end(order.name, order.done)
-                                                     : order.done(result);
+    result.ok() && order.verb == Verb::stop_and_wait ? trees_.await_end(order.name, order)
+                                                     : order(result);
   });
   return true;
 }
@@ -89,8 +108,7 @@ void Orders::start(const std::string& name) {
   } else {
     base::log(base::LogLevel::warn, "node", "'{}' starts when a node hosts it; none does yet",
               name);
-    unhosted_.insert(name);
-    finish(name, Error{Errc::not_found, "no node hosts '" + name + "'"});
+    unhosted_.emplace(name, take_first(name));
   }
 }
 
@@ -125,6 +143,10 @@ void Orders::end_activation(const std::string& name, bool was_kept) {
         ? finish(row.name, row)
         : finish(row.name, Error{Errc::not_found, "'" + row.name + "' does not run"});
   };
+  if (is_held && slot->holder == system_.node() && catalog_.find_slot(place.slot) == nullptr) {
+    finish(name, Error{Errc::unavailable, "its slot moves"});  // and may resume it elsewhere
+    return;
+  }
   if (!is_held || slot->holder == system_.node()) {
     answer(catalog_.activations().contains(name));  // first: the actor may have given the order
     catalog_.stop(name);
@@ -148,7 +170,9 @@ void Orders::on(const EndActivation& request, base::TimePoint end,
                 const std::function<void(bool)>& reply) {
   const registry::Record* slot = claims_.record_of(request.name);
   if (slot != nullptr && slot->revision >= request.revision) {
-    reply(catalog_.stop(request.name));
+    if (catalog_.find_slot(slot->name) != nullptr) {
+      reply(catalog_.stop(request.name));
+    }
   } else if (system_.clock().now() < end) {
     run_after(system_, record_poll, [=, this] { on(request, end, reply); });
   }
@@ -163,15 +187,20 @@ void Orders::finish(const std::string& name, const base::Result<control::NameRow
     });
     return;
   }
+  take_first(name)(may_succeed_later ? Error{Errc::closed, "this node is ending"} : result);
+}
+
+/// The next order for the name follows.
+Orders::Order Orders::take_first(const std::string& name) {
   std::list<Order>& line = lines_.at(name);
-  const Claims::Done done = std::move(line.front().done);
+  Order first = std::move(line.front());
   line.pop_front();
   if (line.empty()) {
     lines_.erase(name);
   } else {
     loop_.post([this, name] { carry_out(name); });
   }
-  done(may_succeed_later ? Error{Errc::closed, "this node is ending"} : result);
+  return first;
 }
 
 }  // namespace troupe::node

@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <list>
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -29,8 +28,8 @@ class Orders {
  public:
   static constexpr base::Duration record_wait_max = std::chrono::seconds{2};
   enum class Verb : std::uint8_t {
-    /// Fails with not_found if no node hosts the name. It then still takes effect if a host joins
-    /// while this node runs. invalid_argument: no node can host the name.
+    /// Waits in memory until a node hosts the name, or ends with the next order for it.
+    /// invalid_argument: no node can host the name.
     start,
     stop,           ///< ends without waiting for the actor; may fail with not_found if none runs
     stop_and_wait,  ///< ends when the name is free, or all of its tree have ended
@@ -45,10 +44,11 @@ class Orders {
         catalog_(catalog),
         trees_(trees) {}
 
+  /// `done` may be empty.
   void give(Verb verb, const std::string& name, Claims::Done done);
   /// The node knows the names of its cluster now, or a member may host other names.
   void resume();
-  /// Waits for the record. Does not reply if it has not come by `end`.
+  /// Waits for the record. Does not reply if it has not come by `end`, or if the slot has gone.
   void on(const EndActivation& request, base::TimePoint end,
           const std::function<void(bool)>& reply);
   [[nodiscard]] bool is_busy() const { return !lines_.empty(); }
@@ -57,9 +57,12 @@ class Orders {
   struct Order {
     Verb verb;
     std::string name;
-    Claims::Done done;
+    std::vector<Claims::Done> waiting;
+    void operator()(const base::Result<control::NameRow>& result) const;
   };
 
+  void add(Order order);
+  Order take_first(const std::string& name);
   void carry_out(const std::string& name);
   bool pass_to_tree(const Order& order);
   void start(const std::string& name);
@@ -75,7 +78,7 @@ class Orders {
   TreeSupervisor& trees_;
   std::vector<Order> early_;                       ///< before this node knows the names
   std::map<std::string, std::list<Order>> lines_;  ///< the first of each is under way
-  std::set<std::string> unhosted_;                 ///< started names that wait for a host
+  std::map<std::string, Order> unhosted_;          ///< started names that wait for a host
 };
 
 }  // namespace troupe::node

@@ -45,6 +45,20 @@ TEST_F(OrdersTest, StartANameAgainThatIsStillStopping) {
   }
 }
 
+TEST_F(OrdersTest, AreNotRecordedWhileNoNodeHostsTheName) {
+  give(Order::start, "late");
+  give(Order::start, "never");
+  run_for(1s);
+  EXPECT_EQ(recorded, 0);
+  give(Order::stop, "never");
+  kinds.host<Adder>("late", {}, &starts).value();
+  carry_out(cluster.set_hosts({"late"}, clock.now()));
+  hosting.on_members(cluster.members());
+  run_for(1s);
+  EXPECT_EQ(recorded, 3);
+  EXPECT_TRUE(runs("late"));
+}
+
 TEST_F(OrdersTest, AreNotRecordedIfTheNodeEndsFirst) {
   is_registry_away = true;
   give(Order::start, "solo");

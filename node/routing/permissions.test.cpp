@@ -35,7 +35,8 @@ TEST(Permissions, CoverEveryMessageOfTheControlService) {
   const auto table = table_in_code();
   for (const std::string& message : NamesOf<ControlActor::Protocol>::all()) {
     const bool is_between_nodes =
-        message == "FindCrew" || message == "AskNames" || message == "WorkElsewhere";
+        message == "FindCrew" || message == "AskNames" || message == "WorkElsewhere" ||
+        message == "PassMessages" || message == "HoldMessages" || message == "EndActivation";
     EXPECT_EQ(table.contains(message), !is_between_nodes) << message;
   }
 }
