@@ -115,6 +115,14 @@ void PoolActor::end_when_done() {
   go_on();
 }
 
+std::uint32_t PoolActor::unfinished_jobs() const {
+  std::uint32_t jobs = 0;
+  for (const auto& worker : retired_) {
+    jobs += worker->jobs.load(std::memory_order_seq_cst);
+  }
+  return jobs;
+}
+
 // Waiting.
 
 std::size_t PoolActor::waiting() const {

@@ -54,6 +54,8 @@ class PoolActor : public Actor {
   void job_failed(const std::shared_ptr<PoolJob>& job, Envelope reply);
   /// From now on the pool takes no messages. It ends when its workers have done what they have.
   void end_when_done();
+  /// The messages that retired workers have not finished.
+  [[nodiscard]] std::uint32_t unfinished_jobs() const;
 
  protected:
   using Workers = std::vector<std::shared_ptr<PoolWorker>>;

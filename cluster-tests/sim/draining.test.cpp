@@ -113,12 +113,24 @@ TEST_F(Draining, ReportsTheJobsOfAPoolThatItCutsOff) {
   std::ranges::generate(jobs, [&] { return begin("pool", Await{25'000}); });
   const base::NodeId life = world.node(other_than(home)).id();
   const auto left = drain(life.name);
-  EXPECT_GT(left.lost, 0U);
-  EXPECT_EQ(left.names_left, std::vector<std::string>{"the workers of a pool"});
+  EXPECT_EQ(left.lost, 2U);
+  EXPECT_EQ(left.names_left, std::vector<std::string>{"pool (workers)"});
   const auto failed =
       std::ranges::count_if(jobs, [&](const auto& job) { return !result(job).ok(); });
   EXPECT_EQ(failed, 2);
-  EXPECT_GE(world.dead_letters_of(life) + world.dead_letters_of(world.node(home).id()), 2U);
+  EXPECT_GE(world.dead_letters_of(life), 2U);
+}
+
+TEST_F(Draining, MovesAFullPoolAtOnce) {
+  const std::string home = wake("pool");
+  for (int i = 0; i < 6'000; ++i) {
+    ASSERT_EQ(at(home, "pool").tell(Await{9'000}), base::Outcome::accepted);
+    world.run_for(i % 1'000 == 0 ? 10ms : 0ms);
+  }
+  world.run_for(10ms);
+  world.leave(home);
+  world.run_for(1s);
+  EXPECT_NE(holder("pool"), home);
 }
 
 TEST_F(Draining, WaitsForRoomInAFullLink) {

@@ -43,16 +43,25 @@ void Drainer::start(base::Duration time, std::function<void()> leave) {
   began_at_ = system_.clock().now();
   ends_at_ = base::later(began_at_, time);
   leave_ = std::move(leave);
-  // Pools, topics and queues only pass messages on, maybe for an open handler.
-  catalog_.begin_drain([this](const std::string& name) {
-    const auto kind = kinds_.find(name);
-    return name.starts_with("system/") || (kind != nullptr && kind->options.workers > 0);
+  catalog_.begin_drain([this](const std::string& kind) { return only_passes_on(kind); });
+  run_after(system_, time, [this] {
+    crews_.end_all();
+    crews_.cut_off([this](const std::string& crew, std::uint32_t jobs) {
+      loop_.post([this, crew, jobs] { note_cut_off(crew, {.handlers = jobs}); });
+    });
   });
   if (!is_only_host()) {
     crews_.end_all();
     std::exchange(leave_, nullptr)();
   }
   run_round();
+}
+
+/// Pools, topics and queues serve open handlers while their slots are here. They have none
+/// themselves: their coroutines only hold a full mailbox.
+bool Drainer::only_passes_on(const std::string& kind) const {
+  const auto hosted = kinds_.find(kind);
+  return kind.starts_with("system/") || (hosted != nullptr && hosted->options.workers > 0);
 }
 
 bool Drainer::is_only_host() const {
@@ -68,8 +77,13 @@ void Drainer::run_round() {
   }
   const Round round = plan_round();
   for (const auto& [name, activation] : catalog_.activations()) {
-    if (activation.state == Catalog::Activation::State::running &&
-        catalog_.epoch_of(activation.slot) == 0 && !progress_[name].is_asked) {
+    if (activation.state != Catalog::Activation::State::running ||
+        catalog_.epoch_of(activation.slot) != 0) {
+      continue;
+    }
+    if (only_passes_on(catalog_.find_slot(activation.slot)->kind)) {
+      catalog_.hand_over(name);
+    } else if (!progress_[name].is_asked) {
       inspect(name, round, false);
     }
   }
@@ -159,6 +173,12 @@ void Drainer::on_inspected(const std::string& name, const Progress& progress) {
     progress_[name] = progress;
     return;
   }
+  note_cut_off(name, progress);
+  progress_.erase(name);
+  catalog_.hand_over(name);
+}
+
+void Drainer::note_cut_off(const std::string& name, const Progress& progress) {
   if (progress.handlers > 0) {
     base::log(base::LogLevel::warn, "node", "the drain's time is over; open handlers of '{}': {}",
               name, progress.handlers);
@@ -170,8 +190,6 @@ void Drainer::on_inspected(const std::string& name, const Progress& progress) {
       system_.core().undeliver(*message, base::Outcome::stopped);
     }
   }
-  progress_.erase(name);
-  catalog_.hand_over(name);
 }
 
 /// Open handlers may need the crews, and the crews may need named actors.

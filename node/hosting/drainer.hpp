@@ -63,7 +63,9 @@ class Drainer {
   void start_needed(const Round& round);
   void inspect(const std::string& name, const Round& round, bool is_new);
   void on_inspected(const std::string& name, const Progress& progress);
+  void note_cut_off(const std::string& name, const Progress& progress);
   void leave_if_done();
+  [[nodiscard]] bool only_passes_on(const std::string& kind) const;
   [[nodiscard]] bool is_only_host() const;
   [[nodiscard]] bool is_overdue() const { return system_.clock().now() >= ends_at_; }
 

@@ -120,6 +120,20 @@ void Crews::end_all() {
   }
 }
 
+void Crews::cut_off(const std::function<void(const std::string&, std::uint32_t)>& report) {
+  std::vector<actors::AnyRef> all = ending_;
+  for (const auto& [name, entry] : crews_) {
+    all.push_back(entry.crew.ref);
+  }
+  for (const actors::AnyRef& crew : all) {
+    (void)system_.call(crew, [report] {
+      const actors::ActorCell& cell = *actors::ActorCell::current();
+      report(std::string{cell.label()}, static_cast<PoolActor&>(cell.object()).unfinished_jobs());
+    });
+    system_.stop(crew);
+  }
+}
+
 bool Crews::is_busy() const {
   return std::any_of(ending_.begin(), ending_.end(), is_alive) ||
          std::any_of(crews_.begin(), crews_.end(),

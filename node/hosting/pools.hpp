@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -49,6 +50,8 @@ class Crews {
   [[nodiscard]] base::Result<Crew> find(const FindCrew& wanted);
   /// The node leaves: lets the crews finish what they have.
   void end_all();
+  /// After end_all(): stops the crews now. Each calls `report` in its turn.
+  void cut_off(const std::function<void(const std::string& crew, std::uint32_t jobs)>& report);
   /// Whether a crew still runs.
   [[nodiscard]] bool is_busy() const;
 
