@@ -43,7 +43,7 @@ class RealMachines final : public Machines {
     for (std::size_t host = 2; host <= count; ++host) {
       seeds += "," + cluster_.address("n" + std::to_string(host));
     }
-    cluster_.start(node, {"--store", store_.place, "--seeds", seeds, "--", cluster_.folder(),
+    cluster_.start(node, {"--seeds", seeds, "--store", store_.place, cluster_.folder(),
                           std::to_string(client.number), client.has_bursts ? "1" : "0"});
     running_.insert(node);
     draining_.erase(node);
