@@ -342,6 +342,9 @@ void ActorCell::resume(std::uint64_t token) {
   if (!parts_->suspended.resume(token)) {
     return;
   }
+  if (parts_->state) {
+    parts_->state->note_resumed();
+  }
   collect_finished_tasks();
   after_user_code();
   if (state_ == State::running && parts_ && parts_->interceptor && !type().is_reentrant) {

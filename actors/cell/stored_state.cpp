@@ -99,6 +99,9 @@ bool ActorCell::take_delivery(MessageInHand& message) {
     const Envelope content =
         Envelope::encoded(BlockKind::message, delivery->type_id, delivery->shape, delivery->body);
     const Handled handled = type().dispatch(*actor_, *this, *content);
+    if (handled == Handled::suspended && !type().is_reentrant) {
+      parts_->state->note_waiting_delivery();
+    }
     if (handled == Handled::not_understood) {
       throw Refusal{"the receiver's protocol has no such message"};
     }

@@ -103,6 +103,28 @@ class Trader : public Actor {
   TROUPE_STATE(totals_)
 };
 
+/// Adds a coin, waits, and refuses it.
+class Hesitant : public Actor {
+ public:
+  using Protocol = actors::Protocol<Coin, Look>;
+  Task<> on(Coin m) {
+    ++totals_.got;
+    if (m.twist == "pass on") {
+      deliver(Purse{}, m);
+    }
+    co_await delay(1s);
+    ++totals_.got;
+    co_await saved();
+    throw Refusal{"on second thought"};
+  }
+  void on(const Undelivered&) {}
+  Totals on(const Look&) const { return totals_; }
+
+ private:
+  Totals totals_;
+  TROUPE_STATE(totals_)
+};
+
 /// Records an order when the test says so.
 struct SlowNames final : Names {
   void give_order(Order order, const std::string& name, std::function<void()> recorded) override {
@@ -207,6 +229,18 @@ TEST_F(AcceptedWork, EachRefusalOfAWindowIsUndoneAndRemembered) {
   run_for(1min);
   EXPECT_EQ(take_over("b").entries.size(), 1U) << "only the sender's last number stays";
   EXPECT_EQ(take_over("a").entries.size(), 0U);
+}
+
+TEST_F(AcceptedWork, ARefusalUndoesAWholeCoroutineUnlessItHasDelivered) {
+  names_.bind("c", running_["b"]->spawn<Hesitant>("c", ++epoch_));
+  give("a", "c", 2);
+  run_for(10s);
+  EXPECT_EQ(totals("a").returned, (std::vector<Int>{1, 2}));
+  names_.bind("c", running_["a"]->spawn<Hesitant>("c", ++epoch_));
+  EXPECT_EQ(totals("c").got, 0);
+  give("a", "c", 1, "pass on");
+  run_for(10s);
+  EXPECT_EQ(totals("c").got, 2);
 }
 
 TEST_F(AcceptedWork, ARefusedAskKeepsItsChanges) {

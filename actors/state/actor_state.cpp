@@ -13,11 +13,16 @@ void ActorState::load(base::StateStore::State stored) {
 }
 
 void ActorState::restore(Actor& actor, const void* context) {
+  decode(actor, good_, context);
+  good_.clear();
+  encode(actor, good_);
+}
+
+void ActorState::decode(Actor& actor, base::ByteView all, const void* context) {
   is_unchanged_ = false;
   unknown_.clear();
   unknown_count_ = 0;
-  if (!good_.empty()) {
-    const base::ByteView all{good_};
+  if (!all.empty()) {
     base::WireReader in{all, context};
     std::uint32_t count = 0;
     bool ok = in.enter_map(count);
@@ -40,15 +45,13 @@ void ActorState::restore(Actor& actor, const void* context) {
       throw std::runtime_error{"its stored state does not fit its class: " + in.error().context};
     }
   }
-  good_.clear();
-  encode(actor, good_);
 }
 
-void ActorState::roll_back(Actor& actor, const void* context) {
+void ActorState::roll_back(Actor& actor, base::Bytes fields, const void* context) {
   next_.clear();
   encode(actor, next_);
-  if (next_ != good_) {
-    restore(actor, context);
+  if (next_ != fields) {
+    decode(actor, fields, context);
   }
 }
 

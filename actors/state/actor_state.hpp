@@ -45,8 +45,8 @@ class ActorState {
   /// Gives the last good values to a new object. Throws std::runtime_error if a field does not fit.
   /// `context` resolves references to actors.
   void restore(Actor& actor, const void* context);
-  /// Gives them to the present object again.
-  void roll_back(Actor& actor, const void* context);
+  /// Gives the present object the values that bytes() has, or once had.
+  void roll_back(Actor& actor, base::Bytes fields, const void* context);
   /// Compares the fields with their last good values. If they differ, they become the next version.
   /// Throws std::length_error if they take more than bytes_max.
   [[nodiscard]] bool note_changes(const Actor& actor);
@@ -83,6 +83,7 @@ class ActorState {
     std::uint64_t version = 0;
     Output output;
   };
+  void decode(Actor& actor, base::ByteView all, const void* context);
   void encode(const Actor& actor, base::Bytes& out) const;
 
   const StateFields& fields_;

@@ -110,6 +110,11 @@ void StateKeeper::call_when_stored(std::function<void()> function, const AnyRef&
   state_.put({behind, control_envelope(Control::call, {}, Call{std::move(function)})});
 }
 
+void StateKeeper::note_waiting_delivery() {
+  before_delivery_ = std::make_unique<base::Bytes>(state_.bytes());
+  is_coroutine_step_ = true;
+}
+
 void StateKeeper::note_changes(Actor& actor) {
   if (refusal_) {
     undo_refused_delivery(actor);
@@ -122,6 +127,11 @@ void StateKeeper::note_changes(Actor& actor) {
   const bool has_entries = has_answered || (deliveries_ && deliveries_->has_noted()) ||
                            (orders_ && orders_->has_noted());
   has_changed_ = state_.note_changes(actor);
+  // A stored delivery or answer of the coroutine, or another handler's change, cannot be undone.
+  if ((std::exchange(is_coroutine_step_, false) ? has_entries : has_changed_) ||
+      cell_.parts().tasks.empty()) {
+    before_delivery_.reset();
+  }
   if (has_entries && !has_changed_) {
     state_.add_version();
     has_changed_ = true;
@@ -220,7 +230,8 @@ void StateKeeper::drop_output(const std::string& why) {
 
 /// The object lives on, with the last good values. So do coroutines that wait for the store.
 void StateKeeper::undo_refused_delivery(Actor& actor) {
-  state_.roll_back(actor, cell_.decode_context());
+  state_.roll_back(actor, before_delivery_ ? *before_delivery_ : state_.bytes(),
+                   cell_.decode_context());
   Envelope refusal = std::move(refusal_);
   std::vector<ActorState::Output> calls;
   for (ActorState::Output& output : state_.take_fresh()) {

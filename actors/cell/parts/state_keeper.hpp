@@ -60,6 +60,11 @@ class StateKeeper {
 
   /// The running handler is constant, so note_changes() need not compare.
   void skip_comparison() { state_.skip_comparison(); }
+  /// The handler of a delivery waits, and holds the mailbox. If it refuses in the end, the fields
+  /// go back to their values before it, unless something else depends on its changes by then.
+  void note_waiting_delivery();
+  /// The running code is the coroutine that holds the mailbox.
+  void note_resumed() { is_coroutine_step_ = true; }
   /// User code has run: notes what it has changed. Throws std::length_error if that is too much.
   void note_changes(Actor& actor);
   /// Saves what was noted, and sends what need not wait for that.
@@ -107,6 +112,8 @@ class StateKeeper {
   ActorCell& cell_;
   ActorState state_;
   bool has_changed_ = false;
+  bool is_coroutine_step_ = false;
+  std::unique_ptr<base::Bytes> before_delivery_;  ///< see note_waiting_delivery()
   std::unique_ptr<OnceRequests> once_;
   std::unique_ptr<Deliveries> deliveries_;
   std::unique_ptr<NameOrders> orders_;
