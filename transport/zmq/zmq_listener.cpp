@@ -80,6 +80,7 @@ base::Result<ZmqListener> listen(zmq::context_t& context, const ZmqTransportOpti
   zmq::socket_t router{context, zmq::socket_type::router};
   router.set(zmq::sockopt::linger, 0);
   router.set(zmq::sockopt::ipv6, host.starts_with('['));
+  router.set(zmq::sockopt::backlog, 4096);  // all members connect at once, with two lanes each
   router.set(zmq::sockopt::router_mandatory, true);
   router.set(zmq::sockopt::handshake_ivl, 3000);
   router.set(zmq::sockopt::sndhwm, 64);

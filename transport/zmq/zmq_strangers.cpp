@@ -1,11 +1,13 @@
 #include "transport/zmq/zmq_strangers.hpp"
 
+#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <cstring>
 #include <utility>
 
+#include "transport/address.hpp"
 #include "transport/zmq/zmq_calls.hpp"
 #include "transport/zmq/zmq_dealer.hpp"
 
@@ -15,10 +17,14 @@ namespace {
 
 constexpr const char* events_place = "inproc://router-events";
 
-/// libzmq closes the descriptor when it notices. If it has just done so, the number may mean
-/// another connection. That one is made again, as after any break.
-void end_connection(int descriptor) {
-  (void)::shutdown(descriptor, SHUT_RDWR);
+/// 0 unless it is a socket of the internet.
+std::uint16_t local_port(int descriptor) {
+  sockaddr_in6 address{};  // IPv4 has its port at the same place
+  socklen_t size = sizeof address;
+  const bool has_port =
+      ::getsockname(descriptor, reinterpret_cast<sockaddr*>(&address), &size) == 0 &&
+      (address.sin6_family == AF_INET || address.sin6_family == AF_INET6);
+  return has_port ? ntohs(address.sin6_port) : 0;
 }
 
 }  // namespace
@@ -79,6 +85,16 @@ void ZmqStrangers::closed(Descriptor descriptor) {
     guests_.erase(found->second);
     ended_.push_back(std::move(found->second));
     connections_.erase(found);
+  }
+}
+
+/// libzmq closes the descriptor when it notices. If it has done so already, the number may mean a
+/// socket of the user by now. Another connection to this node is made again, as after any break.
+void ZmqStrangers::end_connection(Descriptor descriptor) const {
+  const auto bound =
+      parse_address(zmq::socket_ref{zmq::from_handle, router_}.get(zmq::sockopt::last_endpoint));
+  if (bound && local_port(descriptor) == bound->port) {
+    (void)::shutdown(descriptor, SHUT_RDWR);
   }
 }
 

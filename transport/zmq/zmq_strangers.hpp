@@ -48,6 +48,7 @@ class ZmqStrangers {
   void opened(Descriptor descriptor, base::TimePoint now);
   void closed(Descriptor descriptor);
   void close_oldest();
+  void end_connection(Descriptor descriptor) const;
 
   void* const router_;  // it may be moved, but outlives this object
   const Options options_;

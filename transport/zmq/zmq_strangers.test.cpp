@@ -1,6 +1,11 @@
 #include "transport/zmq/zmq_strangers.hpp"
 
 #include <gtest/gtest.h>
+#include <fcntl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <thread>
 
 #include "transport/client.hpp"
 #include "transport/testing/recording_sink.hpp"
@@ -61,6 +66,33 @@ TEST(ZmqStrangers, AreClosedOldestFirstIfThereAreTooMany) {
   EXPECT_EQ(wait_for_event(*dealers[0])->change, ZmqDealer::Change::broken);
   EXPECT_FALSE(dealers[1]->next_event().has_value());
   EXPECT_FALSE(dealers[2]->next_event().has_value());
+}
+
+TEST(ZmqStrangers, LeaveASocketAloneThatHasGotTheirNumber) {
+  zmq::context_t context;
+  zmq::socket_t router{context, zmq::socket_type::router};
+  ZmqStrangers strangers{context, router, {.hello_timeout = 1s, .strangers_max = 2}};
+  router.bind("tcp://127.0.0.1:*");
+  int users[2];
+  ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, users), 0);
+  {
+    ZmqDealer dealer{context, router.get(zmq::sockopt::last_endpoint), 1};
+    EXPECT_EQ(wait_for_event(dealer)->change, ZmqDealer::Change::opened);
+    ASSERT_EQ(strangers.look({}), base::TimePoint{1s});
+  }
+  zmq::message_t ended;  // taken away, as if it came late
+  zmq::message_t address;
+  ASSERT_TRUE(strangers.events().recv(ended) && strangers.events().recv(address));
+  const auto number = static_cast<int>(base::get_fixed<std::uint32_t>(ended.data<std::byte>() + 2));
+  while (fcntl(number, F_GETFD) >= 0) {
+    std::this_thread::yield();
+  }
+  ASSERT_EQ(dup2(users[0], number), number);
+  (void)strangers.look(base::TimePoint{2s});
+  EXPECT_EQ(send(number, "x", 1, MSG_NOSIGNAL), 1);
+  for (const int descriptor : {number, users[0], users[1]}) {
+    close(descriptor);
+  }
 }
 
 }  // namespace
