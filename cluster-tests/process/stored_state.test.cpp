@@ -173,5 +173,18 @@ TEST(FullDisk, LosesNothingAndEndsNobody) {
             std::to_string(books.replies + 1) + "\n");
 }
 
+TEST(HolderOfAnEarlierRun, IsWaitedForByAnAsk) {
+  Cluster cluster;
+  cluster.start_nodes(1);
+  ASSERT_EQ(cluster.troupe({"send", "counter/a", "Increment"}).exit_code, 0);
+  ASSERT_EQ(cluster.troupe({"ask", "counter/a", "Get"}).out, "1\n");
+  cluster.node("n1").signal(SIGKILL);
+  ASSERT_TRUE(cluster.node("n1").wait(std::chrono::seconds{10}));
+  cluster.start("n2", {"--seeds", cluster.address("n2")});
+  cluster.wait_for_nodes(1);
+  const Ran asked = cluster.troupe({"ask", "counter/a", "Get", "--timeout", "20s"});
+  EXPECT_EQ(asked.out, "1\n") << asked.text();
+}
+
 }  // namespace
 }  // namespace troupe::cluster_tests

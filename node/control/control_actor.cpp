@@ -205,7 +205,10 @@ Task<control::DescribeReply> ControlActor::on(control::Describe message) {
     co_return reply;
   }
   reply.where = find_name(message.name);
-  if (const std::string holder = other_holder(message.name); !holder.empty()) {
+  const auto is_holder = [&](const auto& member) { return member.id.name == reply.where.node; };
+  if (!reply.where.node.empty() && std::ranges::none_of(live_members(*core_), is_holder)) {
+    reply.where = {message.name, reply.where.kind, {}, 0, 0, "starting"};  // its holder is gone
+  } else if (const std::string holder = other_holder(message.name); !holder.empty()) {
     auto told = co_await peer(holder).ask(message, figures_timeout);
     if (told.ok()) {
       co_return std::move(told).value();
