@@ -162,6 +162,10 @@ void ActorSystem::stop_all(std::function<void()> done) {
   stop(core_.root().ref());
 }
 
+void ActorSystem::run_in_turn(base::ActorId actor, std::function<void()> function) {
+  (void)ref_of(actor).deliver(control_envelope(Control::stored, actor, Call{std::move(function)}));
+}
+
 bool ActorSystem::call(const AnyRef& actor, std::function<void()> function) {
   ActorCell* cell = actor ? actor.sink()->local_cell() : nullptr;
   if (cell == nullptr || cell->id() != actor.id()) {

@@ -114,6 +114,9 @@ class ActorSystem {
   /// exception fails the actor. Returns false if the actor has ended or lives on another node. The
   /// function does not run if the actor ends first, or if it crashed and waits for its restart.
   bool call(const AnyRef& actor, std::function<void()> function);
+  /// For the runtime: the same, also while the actor loads its state, restarts or stops. The
+  /// function must not run user code.
+  void run_in_turn(base::ActorId actor, std::function<void()> function);
 
   /// The name of this process in references. The object lives as long as the system.
   [[nodiscard]] const base::NodeId& node() const { return core_.node(); }

@@ -18,7 +18,7 @@ namespace troupe::actors {
 /// To a subscriber that has missed messages of a topic, before the next one that it gets.
 struct Missed {
   std::string topic;
-  std::uint64_t count = 0;  ///< 0: not known, because the topic's node died
+  std::uint64_t count = 0;  ///< 0: not known, because a node died or the subscriber moved
   TROUPE_MESSAGE(Missed, topic, count)
 };
 
@@ -45,6 +45,7 @@ struct Subscription {
   std::uint32_t type = 0;
   bool wants_missed = false;
   std::function<void()> ready;  ///< called when the actor gets all later messages
+  bool has_gap = false;         ///< an earlier actor of its name may have been a subscriber
 };
 
 /// Finds, starts and ends actors by their names. A node implements it for its cluster, and

@@ -78,6 +78,9 @@ struct SpawnOptions {
   std::uint64_t epoch = 0;
   ExitHook on_exit{};
   LeftHook on_left{};
+  /// The actor goes on for one whose node has left or died. A node sets it. The subscriptions of
+  /// on_start() then begin with Missed.
+  bool is_successor = false;
 
   static constexpr RestartPolicy restart_default{.restart = Restart::transient};
   static constexpr base::Duration stop_timeout_default = std::chrono::seconds{5};

@@ -8,6 +8,7 @@ troupe_module(node
     hosting/hosted_kinds.hpp hosting/job_queue.hpp hosting/kinds.hpp
     hosting/name_options.hpp
     hosting/activator.hpp hosting/catalog.hpp hosting/claims.hpp hosting/drainer.hpp
+    hosting/child_work.hpp
     hosting/handover.hpp hosting/hosting.hpp hosting/locator.hpp hosting/orders.hpp
     hosting/pools.hpp hosting/rebalancer.hpp hosting/run_after.hpp hosting/supervision.hpp
     hosting/tree_supervisor.hpp hosting/waker.hpp
@@ -31,6 +32,7 @@ troupe_module(node
     control/outbox_control.cpp control/work.cpp
     hosting/hosted_kinds.cpp hosting/job_queue.cpp hosting/kinds.cpp
     hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/drainer.cpp
+    hosting/child_work.cpp
     hosting/handover.cpp hosting/hosting.cpp hosting/locator.cpp hosting/orders.cpp
     hosting/pools.cpp hosting/rebalancer.cpp hosting/tree_supervisor.cpp hosting/waker.cpp
     names/cluster_store.cpp names/names_access.cpp names/shared_names.cpp

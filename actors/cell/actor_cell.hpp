@@ -126,6 +126,10 @@ class ActorCell final : public Inbox {
     bool has_more = false;      ///< an admitted message, or an answer of `once`, is on its way
   };
   [[nodiscard]] OpenHandlers open_handlers();
+  /// Some of them may have ended.
+  [[nodiscard]] std::vector<base::ActorId> children() const {
+    return family_ ? family_->children() : std::vector<base::ActorId>{};
+  }
 
   [[nodiscard]] Family& family() {
     if (!family_) {

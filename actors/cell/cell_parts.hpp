@@ -50,6 +50,8 @@ struct ActorCell::Parts {
   /// Made by the first failure.
   std::optional<RestartTracker> restarts;
   bool keep_mailbox = true;
+  /// See SpawnOptions. Until on_start() has returned.
+  bool is_successor = false;
   /// The next object is made once the children have ended.
   bool restart_wanted = false;
   Watchers watchers;

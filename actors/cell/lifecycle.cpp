@@ -30,6 +30,7 @@ base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, Spawn
       options.restart != SpawnOptions::restart_default) {
     parts().label = std::move(options.name);
     parts_->epoch = options.epoch;
+    parts_->is_successor = options.is_successor;
     parts_->on_exit = std::move(options.on_exit);
     parts_->on_left = std::move(options.on_left);
     parts_->restart = options.restart;
@@ -187,6 +188,9 @@ void ActorCell::create_actor() {
         actor_->on_restart(std::exchange(parts().crash_text, {}));
       }
       actor_->on_start();
+      if (parts_) {
+        parts_->is_successor = false;
+      }
     } catch (const Refusal& refusal) {
       // Only a request can be refused. An actor that cannot start has failed.
       throw std::runtime_error{refusal.what()};

@@ -31,6 +31,10 @@ void TopicRelay::subscribe(const std::string& name, const Subscription& order) {
   if (is_new) {
     topic.subscribers.push_back(
         {order.subscriber, order.type, order.wants_missed, !static_cast<bool>(topic.actor)});
+    if (order.has_gap && !is_here(name)) {
+      topic.subscribers.back().is_count_known = false;
+      look_again();
+    }
     std::vector<std::string>& topics = topics_of_[order.subscriber.id()];
     if (topics.empty()) {
       watch(order.subscriber);

@@ -19,6 +19,7 @@ struct Counts {
   int thrown = 0;
   int returned = 0;
   int jobs = 0;
+  int gaps = 0;
   std::uint64_t missed = 0;
 };
 
@@ -86,6 +87,42 @@ class SlowWorker : public actors::Actor {
   Counts& counts_;
 };
 
+/// Has its parent confirm each job.
+class Hand : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Job>;
+  Hand(Counts& counts, const actors::AnyRef& parent) : counts_(counts), parent_(parent) {}
+  actors::Task<> on(Job) {
+    co_await delay(1s);
+    const auto confirmed = co_await parent_.ask<Item>();
+    counts_.jobs += confirmed.ok() ? 1 : 0;
+  }
+
+ private:
+  Counts& counts_;
+  actors::ActorRef<actors::Protocol<Item>> parent_;
+};
+
+/// Gives jobs to a pool of its own, and reads the news.
+class Foreman : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Send, Item, actors::Missed>;
+  explicit Foreman(Counts& counts) : counts_(counts) {}
+  void on_start() override { subscribe<Item>("news"); }
+  int on(const Send& m) {
+    const auto hands = spawn<Hand>({.workers = 2}, std::ref(counts_), self()).value();
+    for (int i = 0; i < m.count; ++i) {
+      EXPECT_EQ(hands.tell(Job{}), base::Outcome::accepted);
+    }
+    return m.count;
+  }
+  void on(const Item&) {}
+  void on(const actors::Missed&) { ++counts_.gaps; }
+
+ private:
+  Counts& counts_;
+};
+
 /// Each node hosts the names that begin with its own.
 class WorkAcrossNodes : public WorldTest {
  protected:
@@ -95,6 +132,8 @@ class WorkAcrossNodes : public WorldTest {
       const std::string name = node.id().name;
       node.host<Clerk>(name + "/*", {}, std::ref(counts_));
       node.host<Clerk>(name + "-small", {.mailbox_messages_max = 2}, std::ref(counts_));
+      node.host<Foreman>("foreman", {}, std::ref(counts_));
+      node.host<Foreman>("foreman/*", {}, std::ref(counts_));
       node.host<SlowWorker>(name + "-pool", {.workers = 1}, std::ref(counts_));
     };
     ASSERT_TRUE(world.start_all()) << world.differences();
@@ -106,6 +145,16 @@ class WorkAcrossNodes : public WorldTest {
   auto ask_control(const M& message) {
     const actors::ActorRef<actors::Protocol<M>> service{world.node("n3").control()};
     return world.finish(service.ask(message));
+  }
+  /// Gives jobs to a foreman and drains its node. Returns what the drain has lost.
+  std::uint32_t drain_with_jobs(const std::string& name, int jobs) {
+    (void)world.finish(world.node("n3").find<Foreman>(name).ask(Send{.count = jobs})).value();
+    const std::string holder = ask_control(control::Describe{name})->where.node;
+    std::uint32_t lost = 0;
+    world.node(holder).leave([&lost](const control::DrainReply& reply) { lost = reply.lost; });
+    world.leave(holder);
+    world.run_for(30s);
+    return lost;
   }
   void publish(int count) {
     for (int i = 0; i < count; ++i) {
@@ -167,6 +216,18 @@ TEST_F(WorkAcrossNodes, APoolDropsTheRequestsOfANodeThatWasKilled) {
   world.crash("n1");
   world.run_for(30s);
   EXPECT_EQ(counts_.jobs, 2);
+}
+
+TEST_F(WorkAcrossNodes, ADrainWaitsForChildrenAndTellsTheNextSubscriberOfTheGap) {
+  EXPECT_EQ(drain_with_jobs("foreman/1", 10), 0U);
+  EXPECT_EQ(counts_.jobs, 10);
+  EXPECT_EQ(counts_.gaps, 1);
+}
+
+TEST_F(WorkAcrossNodes, ADrainReportsTheWorkOfChildrenThatItCutsOff) {
+  EXPECT_GT(drain_with_jobs("foreman", 100), 0U);
+  EXPECT_LT(counts_.jobs, 100);
+  EXPECT_EQ(counts_.gaps, 1);
 }
 
 TEST_F(WorkAcrossNodes, ATopicWaitsForARelayThatStandsStill) {

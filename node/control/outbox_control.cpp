@@ -57,11 +57,9 @@ actors::Task<control::WhyReply> add_deliveries(actors::ActorSystem& system,
     co_return reply;
   }
   const actors::Channel<OutboxView> told{1};
-  // Not ActorSystem::call(): the actor may be waiting for its restart.
-  (void)system.ref_of(actor).deliver(actors::control_envelope(
-      actors::Control::stored, actor, actors::Call{[told] {
-        (void)told.try_send({own_outbox().status(receivers_shown_max), own_outbox().size()});
-      }}));
+  system.run_in_turn(actor, [told] {
+    (void)told.try_send({own_outbox().status(receivers_shown_max), own_outbox().size()});
+  });
   (void)system.timers().add(system.clock().now() + turn_wait_max, [told] { told.close(); });
   const auto outbox = co_await told.receive();
   if (outbox) {

@@ -35,6 +35,11 @@ void Catalog::receive(const registry::Record& record) {
                         .kind = record.kind,
                         .is_single = is_single(record.name),
                         .resumed = {record.resumed.begin(), record.resumed.end()}});
+  if (record.ran) {
+    std::set<std::string>& continued = slot->second.continued;
+    continued = slot->second.is_single ? std::set{record.name} : registry::kept_names(record);
+    continued.insert(record.resumed.begin(), record.resumed.end());
+  }
   singles_ += is_new && slot->second.is_single ? 1 : 0;
 }
 
@@ -65,10 +70,7 @@ void Catalog::on_settled(const registry::Record& record) {
   for (const std::string& name : slot.kept) {
     if (!before.contains(name)) {
       if (const base::ActorId actor = actor_of(name)) {
-        // Also for an actor that still loads its state.
-        (void)system_.ref_of(actor).deliver(actors::control_envelope(
-            actors::Control::stored, actor,
-            actors::Call{[] { actors::ActorCell::current()->stay_awake(); }}));
+        system_.run_in_turn(actor, [] { actors::ActorCell::current()->stay_awake(); });
       }
       activate_in(record.name, name);
     }
@@ -236,7 +238,11 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
       .own = start.own,
       .may_sleep = !held.is_single && origin == End::Origin::message,
       .has_successor = origin != End::Origin::spawn || !claims_.place_of(name).kind.empty(),
-      .adjust = [&](actors::SpawnOptions& options) { supervision_.set_restart(name, options); },
+      .adjust =
+          [&](actors::SpawnOptions& options) {
+            options.is_successor = held.continued.erase(name) > 0;
+            supervision_.set_restart(name, options);
+          },
       .on_exit = [this, name](const auto& exit, const auto& then) { on_exit(name, exit, then); }};
   if (const auto* record = held.is_single ? claims_.cluster().find(slot) : nullptr) {
     order.args = record->args;
@@ -380,7 +386,11 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
     if (!why.empty() && (verdict == Verdict::given_up || end.cause == End::Cause::stopped)) {
       names_.refuse(name, why, false);
     }
-    held.is_single&& held.kind != name ? names_.expect(name) : names_.release(name);
+    if (held.is_single && held.kind != name) {
+      names_.expect(name);
+    } else {
+      names_.release(name);
+    }
   }
 }
 

@@ -51,11 +51,12 @@ class Catalog {
     std::uint64_t epoch = 0;
     std::string kind{};
     bool is_single = false;
-    bool is_arriving = true;          ///< until open()
-    std::set<std::string> names{};    ///< with an Activation; a sleeping name has none
-    std::set<std::string> kept{};     ///< see registry::kept_names()
-    std::set<std::string> resumed{};  ///< see registry::Record
-    std::set<std::string> stopped{};  ///< by name, during a drain: they are not resumed
+    bool is_arriving = true;            ///< until open()
+    std::set<std::string> names{};      ///< with an Activation; a sleeping name has none
+    std::set<std::string> kept{};       ///< see registry::kept_names()
+    std::set<std::string> resumed{};    ///< see registry::Record
+    std::set<std::string> continued{};  ///< they ran on the last holder, and not yet here
+    std::set<std::string> stopped{};    ///< by name, during a drain: they are not resumed
     std::string why_closed{};
     // With one name.
     const actors::ActorType* own_type = nullptr;  ///< of an OwnActor

@@ -22,12 +22,6 @@ struct OpenHandler {
   TROUPE_MESSAGE(OpenHandler)
 };
 
-/// Unlike ActorSystem::call(), also for an actor that loads its state or waits for its restart.
-void run_in_cell(actors::ActorSystem& system, base::ActorId actor, std::function<void()> function) {
-  (void)system.ref_of(actor).deliver(
-      actors::control_envelope(actors::Control::stored, actor, actors::Call{std::move(function)}));
-}
-
 bool is_open(const actors::ActorCell::OpenHandlers& open) {
   return open.coroutines > 0 || open.replies > 0 || open.has_more;
 }
@@ -105,6 +99,11 @@ Drainer::Round Drainer::plan_round() {
     if (progress.is_open || progress.is_asked) {  // a handler on its own thread may block
       round->open_actors.insert(progress.actor.value);
     }
+    if (progress.children) {
+      for (const base::ActorId child : progress.children->busy_actors()) {
+        round->open_actors.insert(child.value);
+      }
+    }
   }
   round->is_wide = leave_ && are_crews_ending_;
   const base::Duration passed = system_.clock().now() - began_at_;
@@ -133,7 +132,7 @@ void Drainer::start_needed(const Round& round) {
       continue;
     }
     catalog_.activate_in_drain(name, [this](base::ActorId actor) {
-      run_in_cell(system_, actor, [] { actors::ActorCell::current()->defer_messages(); });
+      system_.run_in_turn(actor, [] { actors::ActorCell::current()->defer_messages(); });
     });
     if (catalog_.actor_of(name)) {
       inspect(name, round, true);
@@ -145,12 +144,13 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
   Progress& progress = progress_[name];
   progress.actor = catalog_.actor_of(name);
   progress.is_asked = true;
-  run_in_cell(system_, progress.actor, [this, name, round, is_new] {
+  system_.run_in_turn(progress.actor, [this, name, round, is_new] {
     actors::ActorCell& cell = *actors::ActorCell::current();
     cell.defer_messages();
     const auto before = cell.open_handlers();
-    const bool can_use_messages =
-        before.coroutines > 0 ? !cell.holds_mailbox_while_waiting() : before.replies > 0;
+    const std::vector<base::ActorId> children = cell.children();
+    const bool can_use_messages = before.coroutines > 0 ? !cell.holds_mailbox_while_waiting()
+                                                        : before.replies > 0 || !children.empty();
     if (is_new || can_use_messages) {
       cell.admit([&](const actors::MessageBlock& message) {
         return round->admits(message) ||
@@ -161,13 +161,20 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
     const Progress seen{.actor = cell.id(),
                         .is_open = is_open(open),
                         .handlers = std::max(open.coroutines, open.replies)};
-    loop_.post([this, name, seen] { on_inspected(name, seen); });
+    loop_.post([this, name, seen, children] { on_inspected(name, seen, children); });
   });
 }
 
-void Drainer::on_inspected(const std::string& name, const Progress& progress) {
+void Drainer::on_inspected(const std::string& name, Progress progress,
+                           const std::vector<base::ActorId>& children) {
   if (catalog_.actor_of(name) != progress.actor) {
     return;
+  }
+  if (!children.empty()) {
+    const auto& known = progress_[name].children;
+    progress.children = known ? known : std::make_shared<ChildWork>(loop_, system_);
+    progress.children->inspect(children);
+    progress.is_open = progress.is_open || !progress.children->is_done();
   }
   if (progress.is_open && !is_overdue()) {
     progress_[name] = progress;
@@ -179,6 +186,12 @@ void Drainer::on_inspected(const std::string& name, const Progress& progress) {
 }
 
 void Drainer::note_cut_off(const std::string& name, const Progress& progress) {
+  if (const std::uint32_t work = progress.children ? progress.children->count() : 0) {
+    base::log(base::LogLevel::warn, "node",
+              "the drain's time is over; messages and handlers of the children of '{}': {}", name,
+              work);
+    cut_off_[name] += work;
+  }
   if (progress.handlers > 0) {
     base::log(base::LogLevel::warn, "node", "the drain's time is over; open handlers of '{}': {}",
               name, progress.handlers);

@@ -8,11 +8,13 @@
 #include <string>
 
 #include "node/hosting/catalog.hpp"
+#include "node/hosting/child_work.hpp"
 #include "node/hosting/pools.hpp"
 
 namespace troupe::node {
 
-/// Ends the actors of a node that leaves, each when its open handlers have ended.
+/// Ends the actors of a node that leaves, each when its open handlers have ended and its children
+/// have no work.
 ///
 /// An actor begins no new message, unless an open handler may wait for it:
 ///
@@ -55,6 +57,7 @@ class Drainer {
     bool is_asked = false;
     bool is_open = false;
     std::uint32_t handlers = 0;
+    std::shared_ptr<ChildWork> children{};  ///< null if it has had none
   };
   using Round = std::shared_ptr<const Admission>;
 
@@ -62,7 +65,8 @@ class Drainer {
   [[nodiscard]] Round plan_round();
   void start_needed(const Round& round);
   void inspect(const std::string& name, const Round& round, bool is_new);
-  void on_inspected(const std::string& name, const Progress& progress);
+  void on_inspected(const std::string& name, Progress progress,
+                    const std::vector<base::ActorId>& children);
   void note_cut_off(const std::string& name, const Progress& progress);
   void leave_if_done();
   [[nodiscard]] bool only_passes_on(const std::string& kind) const;

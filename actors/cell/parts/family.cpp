@@ -41,6 +41,12 @@ bool Family::has(std::string_view type_name) const {
   return has_one;
 }
 
+std::vector<base::ActorId> Family::children() const {
+  std::vector<base::ActorId> ids;
+  visit([&](const ActorCell& child) { ids.push_back(child.last_id()); });
+  return ids;
+}
+
 void Family::add(ActorCell& child) {
   const std::uint32_t index = child.index();
   ChildLinks& links = child.links();

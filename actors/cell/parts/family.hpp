@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 #include "actors/cell/control.hpp"
 #include "actors/scheduler/timers.hpp"
@@ -55,6 +56,7 @@ class Family {
   /// Gives back the cells of ended children.
   void collect();
   [[nodiscard]] bool is_empty() const { return last_ == ChildLinks::none; }
+  [[nodiscard]] std::vector<base::ActorId> children() const;
   /// Whether a child is of this class.
   [[nodiscard]] bool has(std::string_view type_name) const;
   /// The last step of a child, in its own turn.
