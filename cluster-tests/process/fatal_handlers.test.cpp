@@ -221,6 +221,17 @@ TEST_F(FatalHandlers, KeepTheirWayOfEndingAndLeaveADeadLetter) {
   }
 }
 
+TEST_F(FatalHandlers, MayEndTheirProgramWithSuccessInEachRun) {
+  begin(1);
+  for (int run = 0; run < 4; ++run) {
+    {
+      const auto sender = cluster_.begin({"send", "victim/1", "Do", how("finish")});
+      ASSERT_EQ(cluster_.node("n1").wait(seconds{20}), 0);
+    }
+    start_all();
+  }
+}
+
 TEST_F(FatalHandlers, AreNotBlamedForSignalsFromOutside) {
   begin(1, {"handlers"});
   for (const int signal : {SIGKILL, SIGKILL, SIGABRT, SIGSEGV, SIGUSR1}) {

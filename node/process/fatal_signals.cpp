@@ -11,6 +11,7 @@
 #include <cstdlib>
 #include <mutex>
 
+#include "actors/cell/actor_cell.hpp"
 #include "actors/scheduler/thread_guard.hpp"
 
 namespace troupe::node {
@@ -66,6 +67,21 @@ void report_exit() {
   ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked);
   if (!is_in_foreign_handler(blocked)) {
     report_end(0, "exit()");
+  }
+}
+
+/// A handler may end its program on purpose, with exit(0), in each run.
+void report_failed_exit(int status, void* /*argument*/) {
+  if (status != 0) {
+    report_exit();
+  }
+}
+
+/// exit() runs the destructors of its thread first, and then the newest function of on_exit(). Only
+/// that one learns the status, and it comes before the program's static objects are destroyed.
+void await_exit_status() {
+  if (actors::ActorCell::current() != nullptr) {
+    (void)::on_exit(&report_failed_exit, nullptr);
   }
 }
 
@@ -132,8 +148,8 @@ void catch_fatal_signals(OnProcessEnd report) {
         ::sigaction(fatal.number, &action, nullptr);
       }
     }
-    actors::call_at_end_of_guarded_threads(&report_exit);
-    (void)std::atexit(&report_exit);  // for the threads of the user's own schedulers
+    actors::call_at_end_of_guarded_threads(&await_exit_status);
+    (void)::on_exit(&report_failed_exit, nullptr);  // for the threads of the user's own schedulers
     (void)std::at_quick_exit(&report_exit);
   });
 }

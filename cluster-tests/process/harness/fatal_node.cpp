@@ -51,8 +51,8 @@ void act(const std::string& how) {
     std::terminate();
   } else if (how == "overflow") {
     (void)overflow("x");
-  } else if (how == "exit") {
-    std::exit(3);  // NOLINT(concurrency-mt-unsafe)
+  } else if (how == "exit" || how == "finish") {
+    std::exit(how == "exit" ? 3 : 0);  // NOLINT(concurrency-mt-unsafe)
   } else if (how == "hang") {
     std::cout << gettid() << " hangs\n" << std::flush;
     pause();
