@@ -134,11 +134,20 @@ void Handover::pass_on(const Slots& slots, const Then& reply) {
 }
 
 bool Handover::owes_messages() {
-  std::erase_if(owed_, [this](const std::string& slot) {
+  const std::vector<registry::Member> members = claims_.cluster().members();
+  const auto has_left = [&](const base::NodeId& node) {
+    return std::ranges::none_of(members, [&](const registry::Member& member) {
+      return member.id == node && registry::is_live(member);
+    });
+  };
+  // If all nodes leave at once, none takes back a slot whose next holder has left meanwhile.
+  const bool is_last = std::ranges::none_of(members, registry::is_placeable);
+  std::erase_if(owed_, [&](const std::string& slot) {
     const registry::Record* record = claims_.cluster().find(slot);
     return record == nullptr ||
            (record->holder != system_.node() &&
-            (record->state != registry::NameState::starting || record->former != system_.node()));
+            (record->state != registry::NameState::starting || record->former != system_.node() ||
+             (is_last && has_left(record->holder))));
   });
   return !owed_.empty();
 }
