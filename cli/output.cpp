@@ -25,9 +25,24 @@ std::string printable(std::string_view text, std::string_view kept = {}) {
   return out;
 }
 
+/// A key may have any bytes. With blanks in their place, it would be the name of another actor.
+std::string name_text(std::string_view name) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string out;
+  for (const char c : name) {
+    const auto code = static_cast<unsigned char>(c);
+    if (code < 0x20 || code == 0x7F) {
+      out += {'\\', 'x', digits[code / 16], digits[code % 16]};
+    } else {
+      out += c;
+    }
+  }
+  return out;
+}
+
 /// No cell is empty, so that programs find their columns.
-std::string cell_text(const std::string& cell) {
-  return cell.empty() ? "-" : printable(cell);
+std::string cell_text(const std::string& cell, std::string_view title) {
+  return cell.empty() ? "-" : title == "NAME" ? name_text(cell) : printable(cell);
 }
 
 /// The number of characters, not of bytes.
@@ -75,7 +90,7 @@ void Output::report(const Report& report) {
   }
   if (options_.format == Format::name) {
     for (const auto& name : report.names) {
-      data_ << printable(name) << '\n';
+      data_ << name_text(name) << '\n';
     }
     return;
   }
@@ -94,7 +109,7 @@ void Output::table(const Report& report) {
     }
     std::size_t width = width_of(report.columns[i].title);
     for (const auto& row : report.rows) {
-      width = std::max(width, width_of(cell_text(row.at(i))));
+      width = std::max(width, width_of(cell_text(row.at(i), report.columns[i].title)));
     }
     columns.push_back(i);
     widths.push_back(width);
@@ -102,7 +117,7 @@ void Output::table(const Report& report) {
   const auto line = [&](const auto& cell_of) {
     std::string text;
     for (std::size_t at = 0; at < columns.size(); ++at) {
-      const std::string cell = cell_text(cell_of(columns[at]));
+      const std::string cell = cell_text(cell_of(columns[at]), report.columns[columns[at]].title);
       const std::string space(widths[at] - width_of(cell), ' ');
       text += at == 0 ? "" : "  ";
       text += report.columns[columns[at]].is_right_aligned ? space + cell : cell + space;
@@ -139,7 +154,7 @@ void Output::done(std::string_view sentence, std::string_view name, const Value&
     return;
   }
   if (options_.format == Format::name) {
-    data_ << printable(name) << '\n';
+    data_ << name_text(name) << '\n';
   } else if (!options_.quiet) {
     data_ << printable(sentence) << '\n';
   }

@@ -19,6 +19,15 @@ TEST(Output, HasNoEmptyCellsInATable) {
             "-     users      -\n");
 }
 
+TEST(Output, EscapesControlCharactersOfNames) {
+  for (const Format format : {Format::table, Format::name}) {
+    std::ostringstream data;
+    Output output{data, data, {.format = format}};
+    output.report({.columns = {{"NAME"}}, .rows = {{"a/b\nc d"}}, .names = {"a/b\nc d"}});
+    EXPECT_TRUE(data.str().ends_with("a/b\\x0ac d\n")) << data.str();
+  }
+}
+
 TEST(Output, RemovesControlCharactersOfRepliesOnATerminal) {
   const std::string reply = "\033]0;title\007two\nlines";
   for (const bool is_terminal : {false, true}) {

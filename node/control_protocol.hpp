@@ -315,7 +315,8 @@ struct ReadState {
 };
 struct StateErased {
   std::string name;
-  TROUPE_MESSAGE(StateErased, name)
+  bool had_work = false;  ///< deliveries, starts or stops that had not ended were erased with it
+  TROUPE_MESSAGE(StateErased, name, had_work)
 };
 /// Forgets the state of a name. Refused with not_found, or with already_exists while an actor holds
 /// the name.

@@ -361,6 +361,12 @@ void ActorCell::destroy_tasks(base::Outcome outcome, const char* why) {
   }
   parts_->suspended.clear();
   std::vector<RunningTask> tasks = std::exchange(parts_->tasks, {});
+  const auto untold =
+      std::ranges::count_if(tasks, [](const RunningTask& task) { return !task.asker.to; });
+  if (untold > 0 && parts_->epoch != 0) {
+    base::log(base::LogLevel::warn, "actors", "'{}' cuts off {} of its handlers: {}", label(), untold,
+              why);
+  }
   for (RunningTask& task : tasks) {
     ReplyRight{task.asker.to, task.asker.by_name, task.asker.deadline}.fail(
         {AskError::Kind::may_have_run, outcome, why});

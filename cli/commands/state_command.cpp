@@ -43,9 +43,16 @@ Done run_command(const StateCommand& command, Context& context) {
     case StateCommand::What::remove: {
       const auto erased = ask_control(context.asking(), control::EraseState{.name = command.name});
       if (!erased.ok()) {
-        return erased.error();
+        Problem problem = erased.error();
+        if (problem.why.ends_with(base::to_string(base::Errc::already_exists))) {
+          problem.todo = "stop it first with 'troupe stop'";
+        }
+        return problem;
       }
-      context.output.done("deleted the state of " + command.name, command.name, to_value(*erased));
+      context.output.done(
+          "deleted the state of " + command.name +
+              (erased->had_work ? ", and its unfinished work: waiting deliveries are dropped" : ""),
+          command.name, to_value(*erased));
       return ExitCode::done;
     }
   }

@@ -230,6 +230,31 @@ TEST_F(WorkAcrossNodes, ADrainReportsTheWorkOfChildrenThatItCutsOff) {
   EXPECT_EQ(counts_.gaps, 1);
 }
 
+TEST_F(WorkAcrossNodes, ErasingAStateTellsOfItsWaitingDeliveries) {
+  (void)send("n1/a", {"deliver", "n2/b", 1});
+  (void)send("n1/b", {"deliver", "nobody", 1});
+  world.run_for(1s);
+  for (const std::string name : {"n1/a", "n1/b"}) {
+    ASSERT_TRUE(ask_control(control::Stop{.name = name}).ok());
+    EXPECT_EQ(ask_control(control::EraseState{name})->had_work, name == "n1/a");
+  }
+}
+
+TEST(AllNodesLeave, WithoutWaitingForOneThatHasLeft) {
+  for (const std::uint64_t seed : seeds(40 / sanitizer_share)) {
+    Counts counts;
+    World world{seed, {.demo = false}};
+    world.prepare = [&](node::Node& node) { node.host<Clerk>("clerk/*", {}, std::ref(counts)); };
+    ASSERT_TRUE(world.start_all());
+    ASSERT_TRUE(world.finish(world.node("n1").find<Clerk>("clerk", seed).ask(Item{})).ok());
+    for (const std::string& node : world.running()) {
+      world.leave(node);
+      world.run_for(world.random().below(2'000) * 1us);
+    }
+    EXPECT_TRUE(world.run_until([&] { return world.running().empty(); }, 5s)) << "seed " << seed;
+  }
+}
+
 TEST_F(WorkAcrossNodes, ATopicWaitsForARelayThatStandsStill) {
   for (const char* subscriber : {"n1/a", "n2/a"}) {
     (void)send(subscriber, {"subscribe", "news"});

@@ -260,6 +260,9 @@ void ControlActor::on(const control::Stop& message, actors::ReplyTo<control::Nam
     if (!result.ok() && result.error().code == Errc::not_found) {
       if (is_pardoned) {
         result = control::NameRow{name, {}, {}, 0, 0, "stopped"};
+      } else if (!core->hosting().host_of(name).empty()) {
+        result = base::Error{Errc::not_found,
+                             "no actor '" + name + "' runs now; its next message starts one"};
       } else {
         result = base::Error{Errc::not_found, unknown_name(*core, name)};
       }
@@ -434,7 +437,7 @@ void ControlActor::on(const control::EraseState& message,
   auto shared = std::make_shared<actors::ReplyTo<control::StateErased>>(std::move(reply));
   core_->hosting().erase_state(message.name, [shared, name = message.name](const auto& erased) {
     using Result = base::Result<control::StateErased>;
-    answer(*shared, erased.ok() ? Result{control::StateErased{name}} : Result{erased.error()});
+    answer(*shared, erased.ok() ? Result{control::StateErased{name, erased.value()}} : Result{erased.error()});
   });
 }
 

@@ -72,7 +72,7 @@ void recall_delivery(actors::ActorSystem& system, base::ActorId sender,
                      const control::Recall& recall, actors::ReplyTo<control::DeliveryRow> reply) {
   if (!has_outbox(system, sender)) {
     reply.refuse("no actor with stored state runs as '" + recall.sender +
-                     "'; one with deliveries starts by itself within 10 s",
+                     "'; one with deliveries starts by itself within 15 s",
                  base::Errc::not_found);
     return;
   }

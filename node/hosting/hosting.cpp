@@ -5,6 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "base/log.hpp"
 #include "node/routing/options_codec.hpp"
 #include "registry/placement.hpp"
 #include "registry/slots.hpp"
@@ -148,7 +149,7 @@ void Hosting::erase_state(const std::string& name, const Erased& done) {
 /// Holds the name meanwhile, so that no node starts its actor.
 void Hosting::erase_free_name(const std::string& name, const Erased& done) {
   // Empty until the name is granted. The claim ends when the name is free again.
-  const auto erased = std::make_shared<std::optional<base::Result<void>>>();
+  const auto erased = std::make_shared<std::optional<base::Result<bool>>>();
   claims_.claim(
       {.name = name, .placement = "local"},
       [this, name, erased, done](const auto& claimed) {
@@ -176,8 +177,19 @@ void Hosting::erase_now(const std::string& name, const Erased& done) {
     done(Error{Errc::unavailable, store.ok() ? "this node stores nothing" : store.error().context});
     return;
   }
-  store.value()->erase(name, [&loop = parts_.loop, done](const base::Result<void>& result) {
-    loop.post([done, result] { done(result); });
+  // The store answers in the order of the calls.
+  const auto had_work = std::make_shared<bool>();
+  store.value()->read(name, [had_work](const base::Result<base::StateStore::State>& state) {
+    *had_work = state.ok() && state->due != base::StateStore::never_due;
+  });
+  store.value()->erase(name, [&loop = parts_.loop, name, had_work, done](const auto& erased) {
+    if (erased.ok() && *had_work) {
+      base::log(base::LogLevel::warn, "node",
+                "'{}' was erased with unfinished work: its waiting deliveries are dropped", name);
+    }
+    loop.post([done, result = erased.ok() ? base::Result<bool>{*had_work} : erased.error()] {
+      done(result);
+    });
   });
 }
 

@@ -79,7 +79,8 @@ class Hosting {
   }
   /// Erases a stored state while no actor can start with it. Fails with already_exists if one runs,
   /// and with unavailable while its slot moves. Not for a name that is `elsewhere`.
-  using Erased = std::function<void(const base::Result<void>&)>;
+  /// The result says whether the state had unfinished work.
+  using Erased = std::function<void(const base::Result<bool>&)>;
   void erase_state(const std::string& name, const Erased& done);
   void rebalance_now() { rebalancer_.move_now(); }
   void plan_moves(std::function<void(std::vector<control::MoveRow>)> done) {

@@ -326,7 +326,7 @@ void Deliveries::on_failed_round(const std::string& to, Line& line) {
     look_for_traces(to, line);
     return;
   }
-  line.failure = error.reason + " (" + std::string{base::to_string(error.outcome)} + ")";
+  line.failure = error.is_exception() ? error.reason : error.text();
   if (++line.failures == failures_to_log) {
     base::log(base::LogLevel::warn, "actors", "'{}' repeats a message to '{}': {}", cell_.label(),
               to, error.text());
