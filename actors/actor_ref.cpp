@@ -19,6 +19,13 @@ namespace {
 /// Longer timeouts may be off by 1 %.
 constexpr base::Duration coarse_timeout_min = std::chrono::seconds{1};
 
+/// Apart from pass_on(), which then needs no room for the error.
+[[gnu::noinline]] void fail_unsent(const Envelope& message, base::Outcome outcome,
+                                   const char* why) {
+  ReplyRight{message->reply(), message->by_name, message->deadline}.fail(
+      {AskError::Kind::not_run, outcome, why});
+}
+
 }  // namespace
 
 ActorAddress AnyRef::address() const {
@@ -49,9 +56,8 @@ base::Outcome AnyRef::post_within(base::Duration within, Envelope&& message) con
 
 base::Outcome AnyRef::pass_on(Envelope&& message) const {
   if (!*this) [[unlikely]] {
-    ReplyRight{message->reply(), message->by_name, message->deadline}.fail(
-        {AskError::Kind::not_run, outcome_of_nobody(),
-         sink_ == 0 ? "the reference is empty" : "its actor system has ended"});
+    fail_unsent(message, outcome_of_nobody(),
+                sink_ == 0 ? "the reference is empty" : "its actor system has ended");
     return outcome_of_nobody();
   }
   message->target = id_;
@@ -63,8 +69,7 @@ base::Outcome AnyRef::pass_on(Envelope&& message) const {
   }
   if (outcome != base::Outcome::accepted) {
     sink()->system().reject(message, outcome);
-    ReplyRight{message->reply(), message->by_name, message->deadline}.fail(
-        {AskError::Kind::not_run, outcome, "the message was not accepted"});
+    fail_unsent(message, outcome, "the message was not accepted");
   }
   return outcome;
 }

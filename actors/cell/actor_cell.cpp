@@ -19,6 +19,18 @@ std::string name_of(const MessageBlock& block) {
                                : "#" + std::to_string(block.type_id);
 }
 
+// What runs for each message is inlined by force: the calls cost more than the work.
+
+[[gnu::always_inline]] inline bool has_next_aside(const ActorCell::Parts& parts) {
+  return (parts.piped_replies && parts.piped_replies->has_next()) ||
+         (parts.stash && parts.stash->has_next()) || (parts.state && parts.state->has_urgent());
+}
+
+[[gnu::always_inline]] inline void drop_delivered(MessageInHand& message, SystemCore& system) {
+  message.drop();
+  system.count_delivered();
+}
+
 }  // namespace
 
 /// Marks this thread as running a cell, or none, until it goes out of scope.
@@ -98,7 +110,7 @@ bool ActorCell::has_lease() {
 }
 
 /// Asked before each handler: the process may have stood still during the last one.
-inline bool ActorCell::has_lease_run_out() const {
+[[gnu::always_inline]] inline bool ActorCell::has_lease_run_out() const {
   return lease_life_ != 0 && !system().lease().is_valid(lease_life_);
 }
 
@@ -139,7 +151,7 @@ Runnable::After ActorCell::run(Turn turn) {
       }
       return After::again;
     }
-    if (parts_ && has_put_aside()) [[unlikely]] {
+    if (parts_ && has_next_aside(*parts_)) [[unlikely]] {
       handle_put_aside();
       handled += 1 + TurnClock::take_charge();
       continue;
@@ -208,7 +220,7 @@ void ActorCell::wait_for_room(const std::shared_ptr<WaitingSend>& sender) {
   }
 }
 
-void ActorCell::handle_message(MessageInHand& message) {
+[[gnu::always_inline]] inline void ActorCell::handle_message(MessageInHand& message) {
   MessageBlock& block = *message;
   if (state_ != State::running || !is_for_this_actor(block)) {
     make_dead_letter(message, base::Outcome::stopped, "the actor has ended");
@@ -228,16 +240,23 @@ void ActorCell::handle_message(MessageInHand& message) {
   Asker asker{block.reply(), block.by_name, block.deadline, block.sender};
   asker_ = &asker;
   Handled handled = Handled::done;
-  guarded([&] { handled = type().dispatch(*actor_, *this, block); });
-  finish_message(message, handled);
+  try {
+    handled = type().dispatch(*actor_, *this, block);
+  } catch (...) {
+    note_exception();
+  }
+  if (handled == Handled::done) [[likely]] {
+    asker_ = nullptr;
+    drop_delivered(message, system());
+  } else {
+    finish_message(message, handled);
+  }
   after_user_code();
 }
 
 /// Whether urgent deliveries, piped replies or unstashed messages come before the mailbox.
 bool ActorCell::has_put_aside() const {
-  return parts_ && ((parts_->piped_replies && parts_->piped_replies->has_next()) ||
-                    (parts_->stash && parts_->stash->has_next()) ||
-                    (parts_->state && parts_->state->has_urgent()));
+  return parts_ && has_next_aside(*parts_);
 }
 
 void ActorCell::handle_put_aside() {
@@ -266,8 +285,7 @@ void ActorCell::finish_message(MessageInHand& message, Handled handled) {
   switch (handled) {
     case Handled::done:
     case Handled::suspended:
-      message.drop();
-      system().count_delivered();
+      drop_delivered(message, system());
       return;
     case Handled::not_understood:
       if (take_pair(message) || take_delivery(message)) {

@@ -153,7 +153,7 @@ void Inbox::give_places(std::uint32_t places) {
   mailbox_.release(places - intake().lane().release(places));
 }
 
-base::Outcome Inbox::push(Envelope&& envelope) {
+[[gnu::always_inline]] inline base::Outcome Inbox::push(Envelope&& envelope) {
   MessageBlock* block = envelope.release();
   // Counted before the push: the message may be handled before push() returns.
   system().count_sent();
