@@ -462,9 +462,11 @@ void Node::subscribe_any(const std::string& topic, actors::Subscription subscrip
 }
 
 actors::AnyRef Node::find_as(const std::string& name, const Expected& as) {
-  if (!core_->names().contains(name)) {
-    core_->hosting().check_class(name, as);  // once a name, because it takes a while
+  if (const actors::AnyRef known = core_->names().known_ref(name)) {
+    start_or_log();
+    return known;
   }
+  core_->hosting().check_class(name, as);  // once a name, because it takes a while
   return find_any(name);
 }
 

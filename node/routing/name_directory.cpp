@@ -40,6 +40,16 @@ actors::AnyRef NameDirectory::ref(const std::string& name) {
   return {sink(name), {}};
 }
 
+actors::AnyRef NameDirectory::known_ref(const std::string& name) {
+  base::MutexLock lock{mutex_};
+  NameSink* const sink = sinks_.find(name);
+  if (sink == nullptr) {
+    return {};
+  }
+  sink->is_referenced_ = true;
+  return {*sink, {}};
+}
+
 bool NameDirectory::contains(const std::string& name) const {
   base::MutexLock lock{mutex_};
   return sinks_.find(name) != nullptr;

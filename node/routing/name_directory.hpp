@@ -35,6 +35,8 @@ class NameDirectory {
   /// The sink for references to a name. It lives as long as the node.
   [[nodiscard]] NameSink& sink(const std::string& name);
   [[nodiscard]] actors::AnyRef ref(const std::string& name);
+  /// Like ref(), but empty if the name has no sink yet.
+  [[nodiscard]] actors::AnyRef known_ref(const std::string& name);
   [[nodiscard]] bool contains(const std::string& name) const;
   using Origin = NameSink::Origin;
   /// Sends to a name. Does not keep a sink for it.

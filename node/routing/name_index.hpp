@@ -64,7 +64,7 @@ class NameIndex {
 
  private:
   [[nodiscard]] std::size_t bucket_of(std::string_view name) const {
-    return registry::slot_hash(name) % buckets_.size();
+    return registry::slot_hash(name) & (buckets_.size() - 1);
   }
   void put(T& object) {
     object.next_ = std::exchange(buckets_[bucket_of(object.name())], &object);

@@ -196,7 +196,12 @@ bool NameSink::call_when_room(base::ActorId, std::function<bool()> retry) {
 Outcome NameSink::deliver(Envelope&& envelope) {
   const std::uint64_t direct = direct_.load(std::memory_order_acquire);
   if (direct != 0 && (direct & is_remote) == 0) {
-    return send_to(here(direct), std::move(envelope), Origin::sender);
+    envelope->target = {direct};
+    const Outcome outcome =
+        system().cell(static_cast<std::uint32_t>(direct)).deliver(std::move(envelope));
+    return outcome == Outcome::accepted
+               ? outcome
+               : after_refusal(outcome, here(direct), std::move(envelope), Origin::sender);
   }
   return deliver_or_park(std::move(envelope), Origin::sender);
 }
@@ -214,7 +219,13 @@ Outcome NameSink::give(const actors::AnyRef& to, Envelope& envelope) {
 
 Outcome NameSink::send_to(const actors::AnyRef& to, Envelope&& envelope, Origin origin) {
   const Outcome outcome = give(to, envelope);
-  if (outcome == Outcome::accepted || envelope->kind != BlockKind::message) {
+  return outcome == Outcome::accepted ? outcome
+                                      : after_refusal(outcome, to, std::move(envelope), origin);
+}
+
+Outcome NameSink::after_refusal(Outcome outcome, const actors::AnyRef& to, Envelope&& envelope,
+                                Origin origin) {
+  if (envelope->kind != BlockKind::message) {
     return outcome;
   }
   if (origin == Origin::other_node && is_link_busy(to, outcome) && !directory_.is_closed_.load()) {

@@ -136,6 +136,8 @@ class NameSink final : public actors::MessageSink {
   /// Gives the message to the holder. If the holder has just ended and the name is hosted, the
   /// message waits for the next one.
   base::Outcome send_to(const actors::AnyRef& holder, actors::Envelope&& envelope, Origin origin);
+  base::Outcome after_refusal(base::Outcome outcome, const actors::AnyRef& holder,
+                              actors::Envelope&& envelope, Origin origin);
   base::Outcome give(const actors::AnyRef& holder, actors::Envelope& envelope);
   base::Outcome give_all(const actors::AnyRef& holder, std::vector<Parked>& messages);
   [[nodiscard]] bool has_waiting(
