@@ -72,7 +72,7 @@ class SqliteTable final : public StateTable {
     return guarded([&] { open_all(batch); });
   }
   Result<void> save(std::span<Save> batch) override {
-    return guarded([&] { save_all(batch); });
+    return attempt([&] { save_all(batch); });
   }
   Result<State> read(const std::string& name) override;
   Result<void> erase(const std::string& name) override;
@@ -80,12 +80,18 @@ class SqliteTable final : public StateTable {
   Result<std::vector<StateStore::Due>> list_due(const StateStore::DueQuery& query) override;
 
  private:
-  /// After an error, all files are opened anew: what SQLite has in memory may differ from the disk.
   template <class Work>
   Result<void> guarded(Work work) {
+    return attempt([&] {
+      connect();
+      work();
+    });
+  }
+  /// After an error, all files are opened anew: what SQLite has in memory may differ from the disk.
+  template <class Work>
+  Result<void> attempt(Work work) {
     Error failure;
     try {
-      connect();
       work();
       return {};
     } catch (const SqliteError& error) {
@@ -166,6 +172,9 @@ void SqliteTable::connect() {
 
 /// The holder of a damaged state is refused. The next open() tells of the damage.
 void SqliteTable::save_all(std::span<Save> batch) {
+  if (!own_) {
+    connect();  // the other files matter only after the commit
+  }
   std::vector<std::uint64_t> generations(batch.size());
   transact(*own_, [&] {
     for (std::size_t i = 0; i < batch.size(); ++i) {
@@ -176,7 +185,7 @@ void SqliteTable::save_all(std::span<Save> batch) {
         each.is_refused = head.row == 0 || head.holder != each.epoch || head.epoch != each.epoch ||
                           head.is_erased || head.version > each.state.version;
         if (!each.is_refused) {
-          own_->write(each.name, head, each.state);
+          own_->update(each.name, head, each.state);
         }
       } catch (const DamagedState&) {
         each.is_refused = true;

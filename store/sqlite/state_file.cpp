@@ -74,7 +74,8 @@ void StateFile::write_row(const std::string& name, const StateHead& head,
                 name, head, head.row, fields);
 }
 
-void StateFile::write(const std::string& name, StateHead head, const State& state) {
+/// Brings `head` up to date with the state, for the row that the caller writes.
+void StateFile::write_entries(const std::string& name, StateHead& head, const State& state) {
   for (const auto& [key, value] : state.entries) {
     const base::ByteView blob = base::as_bytes(key);
     if (value.empty()) {
@@ -95,7 +96,24 @@ void StateFile::write(const std::string& name, StateHead head, const State& stat
   head.version = state.version;
   head.due = state.due;
   head.checksum = fields_checksum(state.fields);
+}
+
+void StateFile::write(const std::string& name, StateHead head, const State& state) {
+  write_entries(name, head, state);
   write_row(name, head, state.fields);
+}
+
+void StateFile::update(const std::string& name, StateHead head, const State& state) {
+  if (state.due != head.due) {
+    write(name, head, state);
+    return;
+  }
+  write_entries(name, head, state);
+  // SQLite rewrites the index if a statement names `due`, even with the same value.
+  connection_.run(
+      "UPDATE state SET version=?1, entries=?2, checksum=?3, head_checksum=?4, fields=?5"
+      " WHERE rowid=?6",
+      head.version, head.entries, head.checksum, head_checksum(name, head), state.fields, head.row);
 }
 
 void StateFile::replace(const std::string& name, StateHead head, const State& state) {

@@ -46,6 +46,8 @@ class StateFile {
   void write_head(const std::string& name, const StateHead& head);
   /// Stores a save. The entries that it does not name stay.
   void write(const std::string& name, StateHead head, const State& state);
+  /// A cheaper write() for a row that exists. `head` must be just as head() has returned it.
+  void update(const std::string& name, StateHead head, const State& state);
   /// Stores a whole state in place of what the file has.
   void replace(const std::string& name, StateHead head, const State& state);
 
@@ -64,6 +66,7 @@ class StateFile {
   [[nodiscard]] SqliteConnection& connection() { return connection_; }
 
  private:
+  void write_entries(const std::string& name, StateHead& head, const State& state);
   void write_row(const std::string& name, const StateHead& head, const base::Bytes& fields);
   [[nodiscard]] StateHead checked_head(const std::string& name, const SqliteRows& row) const;
   void require(bool is_whole, const std::string& name) const;
