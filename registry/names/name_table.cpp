@@ -40,9 +40,9 @@ void NameTable::count(const Record& record, bool added) {
 }
 
 void NameTable::put(Record record, Outbox& out) {
-  const auto at = records_.find(record.name);
+  const auto at = records_.lower_bound(record.name);
   const bool is_free = record.state == NameState::released;
-  const bool was_free = at == records_.end();
+  const bool was_free = at == records_.end() || at->first != record.name;
   bool was_bound = false;
   bool same_holder = false;
   bool same_actor = false;
@@ -54,11 +54,12 @@ void NameTable::put(Record record, Outbox& out) {
     same_actor = old.actor == record.actor;
     same_args = old.args == record.args;
     count(old, false);
-    records_.erase(at);
   }
   if (!is_free) {
     count(record, true);
-    records_.emplace(record.name, record);
+    records_.insert_or_assign(at, record.name, record);
+  } else if (!was_free) {
+    records_.erase(at);
   }
   if (record.state == NameState::noted) {
     out.event(TreeChanged{record.name, base::from_wire<Tree>(record.args).value_or(Tree{})});

@@ -64,6 +64,7 @@ void Names::send(Now now, Outbox& out) {
                           .endings = lives_.endings(),
                           .silent = lives_.silent()};
   sent_at_ = now;
+  request_->puts.reserve(std::min(open_.size(), store_bytes_max / sizeof(Record)));
   std::size_t bytes = 0;
   for (auto at = open_.begin(); at != open_.end() && bytes < store_bytes_max;) {
     if (std::optional<Record> record = next_write(*at)) {
@@ -145,6 +146,11 @@ void Names::read_changes(const StoreAnswer& answer, Outbox& out) {
     look(record.name, &record, out);
     unsettled.erase(record.name);
   }
+  if (answer.more) {  // the claims wait for a complete copy, and the next request leaves at once
+    unsettled.merge(unsettled_);
+    unsettled_ = std::move(unsettled);
+    return;
+  }
   for (const std::string& name : unsettled) {
     look(name, table_.find(name), out);
   }
@@ -168,8 +174,9 @@ void Names::look(const std::string& name, const Record* row, Outbox& out) {
     return;
   }
   answer_claims(name, row, out);
-  if (row != nullptr && row->state != NameState::released &&
-      (row->state == NameState::unplaced || lives_.has_ended(row->holder))) {
+  const bool is_orphan = row != nullptr && row->state != NameState::released &&
+                         (row->state == NameState::unplaced || lives_.has_ended(row->holder));
+  if (is_orphan) {
     orphans_.insert(name);
   } else {
     orphans_.erase(name);
@@ -194,7 +201,13 @@ void Names::look(const std::string& name, const Record* row, Outbox& out) {
              (row->state == NameState::moving || leaving_)) {
     stop(name, hold->second, leaving_ ? "its node is leaving" : "withdrawn", out);
   }
-  open_.insert(name);
+  const auto is_claimed = [&] {
+    const auto claim = waiting_.lower_bound({name, 0});
+    return claim != waiting_.end() && claim->first.first == name;
+  };
+  if (is_mine || is_orphan || is_claimed()) {  // next_write() has nothing for other names
+    open_.insert(name);
+  }
 }
 
 void Names::stop(const std::string& name, Hold& hold, const std::string& why, Outbox& out) {

@@ -111,7 +111,7 @@ Names::ClaimResult Names::result_of_claim(const Waiting& waiting, const Record* 
     return is_free ? ClaimResult{base::Error{code, row->text}} : std::nullopt;
   }
   if (answered_ < std::max(waiting.request, waiting.written)) {
-    unsettled_.insert(waiting.record.name);
+    unsettled_.insert(unsettled_.end(), waiting.record.name);  // most come in order
     return std::nullopt;
   }
   if (waiting.written != 0) {

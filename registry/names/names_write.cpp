@@ -35,9 +35,11 @@ std::optional<Record> Names::next_write(const std::string& name) const {
 }
 
 std::optional<Record> Names::write_hold(const Record& row) const {
+  if (!is_held(row.state) || row.holder != self_) {
+    return std::nullopt;
+  }
   const auto hold = holds_.find(row.name);
-  if (!is_held(row.state) || row.holder != self_ || hold == holds_.end() ||
-      hold->second.epoch != row.epoch) {
+  if (hold == holds_.end() || hold->second.epoch != row.epoch) {
     return std::nullopt;
   }
   Record next = row;

@@ -123,8 +123,8 @@ void StoreState::end(const base::NodeId& life) {
 }
 
 bool StoreState::put(const base::NodeId& life, std::uint64_t seen, Record record) {
-  const auto at = names_.find(record.name);
-  if (at != names_.end()) {
+  const auto [at, is_new] = names_.try_emplace(record.name);
+  if (!is_new) {
     const Record& old = at->second;
     const bool is_guarded = is_held(old.state) && old.holder != life && lives_.contains(old.holder);
     const bool keeps_holder =
@@ -138,9 +138,9 @@ bool StoreState::put(const base::NodeId& life, std::uint64_t seen, Record record
   }
   record.revision = ++revision_;
   record.epoch = record.epoch == 0 ? revision_ : record.epoch;
-  Record& stored = names_[record.name];
+  Record& stored = at->second;
   stored = std::move(record);
-  changes_[revision_] = &stored;
+  changes_.emplace_hint(changes_.end(), revision_, &stored);
   if (stored.state == NameState::released) {
     released_[revision_] = stored.name;
   }
@@ -204,6 +204,7 @@ base::Bytes StoreState::snapshot() const {
   for (const auto& [id, entry] : lives_) {
     state.lives.push_back(entry);
   }
+  state.names.reserve(names_.size());
   for (const auto& [name, record] : names_) {
     state.names.push_back(record);
   }
