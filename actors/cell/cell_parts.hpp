@@ -52,6 +52,8 @@ struct ActorCell::Parts {
   bool keep_mailbox = true;
   /// See SpawnOptions. Until on_start() has returned.
   bool is_successor = false;
+  /// Somebody has called stop(name). The messages of its timers must not start the next actor.
+  bool is_stopped_by_name = false;
   /// The next object is made once the children have ended.
   bool restart_wanted = false;
   Watchers watchers;

@@ -137,7 +137,9 @@ base::Outcome Inbox::deliver(Envelope&& envelope) {
 
 /// Compares the generation only, because `target` may be a request with `once`.
 base::Outcome Inbox::prospect(base::ActorId target) {
-  return target.value >> 32U == id().value >> 32U ? base::Outcome::accepted : base::Outcome::stopped;
+  const bool is_here = target.value >> 32U == id().value >> 32U &&
+                       takes_.load(std::memory_order_acquire) != Takes::nothing;
+  return is_here ? base::Outcome::accepted : base::Outcome::stopped;
 }
 
 [[gnu::noinline]] base::Outcome Inbox::pass_mailbox(Envelope&& urgent) {

@@ -312,6 +312,12 @@ void ActorCell::finish_stop() {
   lease_life_ = 0;  // nothing is left that could act
   flush_stash();
   flush_mailbox();
+  if (parts_ && parts_->state) {
+    for (Envelope& message : parts_->state->take_own_messages()) {
+      system().count_sent();
+      pass_on(std::move(message));
+    }
+  }
   end_sends();
   if (!parts_ || !parts_->on_exit) {
     become_vacant();
@@ -413,10 +419,11 @@ void ActorCell::flush_mailbox(std::uint32_t count_max) {
 void ActorCell::pass_on(Envelope message) {
   message->is_accepted = true;
   bool is_taken = false;
-  if (parts_ && parts_->successor) {
+  const bool goes_on = parts_ && !(parts_->is_stopped_by_name && ActorTimers::has_sent(*message));
+  if (goes_on && parts_->successor) {
     (void)parts_->successor.pass_on(std::move(message));
     is_taken = true;
-  } else if (parts_ && parts_->on_left) {
+  } else if (goes_on && parts_->on_left) {
     call_outside([&] {
       parts_->on_left(std::move(message));
       is_taken = true;

@@ -123,6 +123,38 @@ class Foreman : public actors::Actor {
   Counts& counts_;
 };
 
+/// Its timer is faster than its handler.
+class Ticker : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Job>;
+  explicit Ticker(Counts& counts) : counts_(counts) {}
+  void on_start() override { every(100ms, Job{}); }
+  actors::Task<> on(Job) {
+    ++counts_.jobs;
+    co_await delay(1s);
+  }
+
+ private:
+  Counts& counts_;
+};
+
+/// Answers each Job with an Item to itself.
+class Sleeper : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Job, Item>;
+  explicit Sleeper(Counts& counts) : counts_(counts) {}
+  void on(const Job&) {
+    ++jobs_;
+    after(1ms, Item{});
+  }
+  void on(const Item&) { ++counts_.handled; }
+
+ private:
+  Counts& counts_;
+  int jobs_ = 0;
+  TROUPE_STATE(jobs_)
+};
+
 /// Each node hosts the names that begin with its own.
 class WorkAcrossNodes : public WorldTest {
  protected:
@@ -134,6 +166,9 @@ class WorkAcrossNodes : public WorldTest {
       node.host<Clerk>(name + "-small", {.mailbox_messages_max = 2}, std::ref(counts_));
       node.host<Foreman>("foreman", {}, std::ref(counts_));
       node.host<Foreman>("foreman/*", {}, std::ref(counts_));
+      node.host<Ticker>("ticker", {}, std::ref(counts_));
+      node.host<Ticker>("ticker/*", {}, std::ref(counts_));
+      node.host<Sleeper>("sleeper/*", {.idle = 200ms}, std::ref(counts_));
       node.host<SlowWorker>(name + "-pool", {.workers = 1}, std::ref(counts_));
     };
     ASSERT_TRUE(world.start_all()) << world.differences();
@@ -253,6 +288,29 @@ TEST(AllNodesLeave, WithoutWaitingForOneThatHasLeft) {
     }
     EXPECT_TRUE(world.run_until([&] { return world.running().empty(); }, 5s)) << "seed " << seed;
   }
+}
+
+TEST_F(WorkAcrossNodes, ATimerDoesNotUndoAStop) {
+  for (const char* name : {"ticker/1", "ticker"}) {
+    world.node("n1").start<Ticker>(name);
+    world.run_for(2s);
+    world.node("n2").stop(name);
+    world.run_for(1s);
+    EXPECT_GT(std::exchange(counts_.jobs, 0), 0) << name;
+    world.run_for(10s);
+    EXPECT_EQ(counts_.jobs, 0) << name;
+  }
+}
+
+TEST_F(WorkAcrossNodes, AHeldMessageToItselfOutlivesAnActorsSleep) {
+  const auto sleeper = world.node("n1").find<Sleeper>("sleeper", 1);
+  ASSERT_TRUE(world.finish(sleeper.ask(Item{})).ok());
+  world.states().is_away = true;
+  ASSERT_EQ(sleeper.tell(Job{}), base::Outcome::accepted);
+  world.run_for(3s);
+  world.states().is_away = false;
+  world.run_for(3s);
+  EXPECT_EQ(counts_.handled, 2);
 }
 
 TEST_F(WorkAcrossNodes, ATopicWaitsForARelayThatStandsStill) {

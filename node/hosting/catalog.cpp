@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/cell/cell_parts.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
@@ -22,6 +22,13 @@ constexpr base::Duration failed_starts_kept = std::chrono::minutes{1};
 /// A state that is due later costs no memory meanwhile: Waker finds it in the store.
 constexpr base::Duration due_soon = std::chrono::minutes{1};
 constexpr std::size_t resumed_bytes_max = registry::store_bytes_max / 2;
+
+void note_stop_by_name(actors::ActorSystem& system, base::ActorId actor) {
+  if (actor) {
+    system.run_in_turn(actor,
+                       [] { actors::ActorCell::current()->parts().is_stopped_by_name = true; });
+  }
+}
 
 }  // namespace
 
@@ -117,6 +124,10 @@ void Catalog::close(const registry::StopHere& order) {
   Slot& slot = found->second;
   if (slot.is_single && slot.state != Slot::State::closing) {
     base::log(LogLevel::info, "node", "stopping '{}': {}", order.name, order.reason);
+  }
+  if (const registry::Record* record = claims_.cluster().find(order.name);
+      record != nullptr && record->state == registry::NameState::moving && !record->respawn) {
+    note_stop_by_name(system_, actor_of(order.name));
   }
   slot.why_closed = order.reason;
   shut(slot, Slot::State::closing);
@@ -302,6 +313,7 @@ Catalog::End::Origin Catalog::origin_of(const Slot& slot, const std::string& nam
 // The end of an activation.
 
 bool Catalog::stop(const std::string& name) {
+  note_stop_by_name(system_, actor_of(name));
   if (const auto slot = slots_.find(claims_.place_of(name).slot); slot != slots_.end()) {
     slot->second.resumed.erase(name);
     if (stays_open_) {

@@ -29,7 +29,9 @@ void ActorTimers::send(std::uint64_t number) {
   if (found == timers_.end()) {
     return;
   }
-  (void)actor_.post(found->second.maker());
+  Envelope message = found->second.maker();
+  message->control = mark;
+  (void)actor_.post(std::move(message));
   const base::TimePoint due = found->second.due;
   const base::Duration interval = found->second.interval;
   if (interval <= base::Duration{0}) {

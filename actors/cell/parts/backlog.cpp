@@ -44,6 +44,10 @@ bool Backlog::try_send(const AnyRef& to, Envelope& message) {
   message->is_accepted = message->is_accepted || hurries_;
   base::Outcome outcome = base::Outcome::refused;
   ActorCell::call_outside([&] { outcome = to.deliver(std::move(message)); });
+  if (outcome == base::Outcome::stopped && to == cell_.ref()) {
+    own_.push_back(std::move(message));
+    return true;
+  }
   if (outcome == base::Outcome::mailbox_full && !message->reply()) {
     if (cell_.system().clock().coarse_now() <= message->deadline) {
       return false;

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "actors/actor_ref.hpp"
 #include "actors/message/envelope.hpp"
@@ -37,6 +38,8 @@ class Backlog {
   /// bounds of mailboxes, and wait only for a full link.
   void hurry();
   void drop(const std::string& why);
+  /// What the actor has sent to itself, and its mailbox has refused because it stops.
+  [[nodiscard]] std::vector<Envelope> take_own() { return std::exchange(own_, {}); }
 
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] bool is_full() const { return size_ >= messages_max; }
@@ -60,6 +63,7 @@ class Backlog {
   const std::function<void()> on_progress_;
   std::list<Line> lines_;  ///< not by address, so that a seeded run repeats
   std::map<Key, Line*> by_receiver_;
+  std::vector<Envelope> own_;
   std::size_t size_ = 0;
   bool hurries_ = false;
   base::Duration pause_{};

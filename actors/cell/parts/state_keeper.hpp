@@ -78,6 +78,8 @@ class StateKeeper {
   [[nodiscard]] bool is_stored() const;
   /// The actor ends; see Backlog::hurry().
   void hurry() { backlog_.hurry(); }
+  /// See Backlog::take_own().
+  [[nodiscard]] std::vector<Envelope> take_own_messages() { return backlog_.take_own(); }
   /// Between handlers: saves the entries that have changed.
   void save_entries();
   /// Between handlers: sends the output that may leave now. May destroy this object.
