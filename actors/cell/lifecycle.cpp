@@ -419,7 +419,11 @@ void ActorCell::flush_mailbox(std::uint32_t count_max) {
 void ActorCell::pass_on(Envelope message) {
   message->is_accepted = true;
   bool is_taken = false;
-  const bool goes_on = parts_ && !(parts_->is_stopped_by_name && ActorTimers::has_sent(*message));
+  // The next actor has ticks of its own. One that travelled could arrive after a stop(name).
+  const ActorTimers::Source timer = ActorTimers::source_of(*message);
+  const bool goes_on =
+      parts_ && !(parts_->is_stopped_by_name && timer != ActorTimers::Source::none) &&
+      !(parts_->epoch != 0 && parts_->was_waiting && timer == ActorTimers::Source::every);
   if (goes_on && parts_->successor) {
     (void)parts_->successor.pass_on(std::move(message));
     is_taken = true;

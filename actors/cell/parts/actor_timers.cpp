@@ -30,7 +30,8 @@ void ActorTimers::send(std::uint64_t number) {
     return;
   }
   Envelope message = found->second.maker();
-  message->control = mark;
+  message->control = static_cast<std::uint8_t>(
+      found->second.interval > base::Duration{0} ? Source::every : Source::after);
   (void)actor_.post(std::move(message));
   const base::TimePoint due = found->second.due;
   const base::Duration interval = found->second.interval;

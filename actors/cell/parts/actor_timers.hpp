@@ -24,12 +24,13 @@ class ActorTimers {
   void cancel(std::uint64_t number);
   void cancel_all();
   [[nodiscard]] bool is_empty() const { return timers_.empty(); }
-  /// Whether a timer of this process has sent the message.
-  [[nodiscard]] static bool has_sent(const MessageBlock& message) { return message.control == mark; }
+  /// Which timer of this process has sent a message. Kept in the byte of system messages.
+  enum class Source : std::uint8_t { none, after, every };
+  [[nodiscard]] static Source source_of(const MessageBlock& message) {
+    return static_cast<Source>(message.control);
+  }
 
  private:
-  static constexpr std::uint8_t mark = 0xFF;  ///< in a byte that only system messages use
-
   struct Timer {
     Timers::Id id = 0;
     base::TimePoint due;
