@@ -134,10 +134,7 @@ control::DrainReply NodeCore::account() const {
     if (record == nullptr) {
       continue;  // its actor has ended
     }
-    const bool is_taken =
-        record->holder != id() && (record->state == registry::NameState::starting ||
-                                   record->state == registry::NameState::bound);
-    if (is_taken) {
+    if (record->holder != id() && registry::is_held(record->state)) {
       ++reply.moved;
       continue;
     }
