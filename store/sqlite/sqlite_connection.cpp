@@ -2,6 +2,7 @@
 
 #include <array>
 #include <atomic>
+#include <memory>
 #include <span>
 
 #include "store/format/format.hpp"
@@ -90,8 +91,13 @@ void SqliteConnection::finish_publishing() {
   sqlite3_file* file = nullptr;
   void volatile* index = nullptr;
   constexpr int index_bytes = 32'768;
-  if (sqlite3_file_control(database_, "main", SQLITE_FCNTL_FILE_POINTER, &file) != SQLITE_OK ||
-      file->pMethods->xShmMap(file, 0, index_bytes, 0, &index) != SQLITE_OK || index == nullptr) {
+  if (sqlite3_file_control(database_, "main", SQLITE_FCNTL_FILE_POINTER, &file) != SQLITE_OK) {
+    return;
+  }
+  // SQLite takes the mapping over with its first read. For a damaged file it never does.
+  const auto unmap = [](sqlite3_file* unread) { unread->pMethods->xShmUnmap(unread, 0); };
+  const std::unique_ptr<sqlite3_file, decltype(unmap)> own{statements_.empty() ? file : nullptr};
+  if (file->pMethods->xShmMap(file, 0, index_bytes, 0, &index) != SQLITE_OK || index == nullptr) {
     return;
   }
   auto* const words = static_cast<std::uint32_t*>(const_cast<void*>(index));
