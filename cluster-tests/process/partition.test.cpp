@@ -147,7 +147,12 @@ TEST_P(Partition, EndsNoProcessWhenItHeals) {
     EXPECT_EQ(cluster_.troupe_at(node, {"send", counter, "Increment"}).exit_code, 0);
     EXPECT_EQ(number_of(cluster_.troupe_at(next, {"ask", counter, "Get"}).json()), before + 1);
   }
-  EXPECT_EQ(cluster_.troupe({"ledger"}).exit_code, 0);
+  // The sum is exact only while no message moves, and these actors never rest. A loss would stay.
+  Ran ledger;
+  for (int reading = 0; reading < 3 && ledger.exit_code != 0; ++reading) {
+    ledger = cluster_.troupe({"ledger"});
+  }
+  EXPECT_EQ(ledger.exit_code, 0) << ledger.text();
   std::size_t successors = 0;
   base::Duration overlap{};
   for (std::size_t host = 1; host <= host_count; ++host) {
