@@ -37,12 +37,16 @@ class StateStore {
     Entries entries{};
     /// When the actor has work to do without a message. Each save sets it anew; see list_due().
     WallTime due = never_due;
+    /// This save removes the state and all its entries. In the end the store has nothing of the
+    /// name, and open() gives version 0. The holder saves no more until it has opened it again.
+    bool is_gone = false;
 
     /// Makes this the state after a later save.
     void apply(State save) {
       version = save.version;
       fields = std::move(save.fields);
       due = save.due;
+      is_gone = save.is_gone;
       for (auto& [key, value] : save.entries) {
         entries.insert_or_assign(key, std::move(value));
       }
