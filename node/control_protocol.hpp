@@ -24,18 +24,30 @@ namespace control {
 
 inline constexpr const char* actor_name = "system/control";
 
+/// Something that keeps a node from doing all its work. docs/operating.md lists the codes.
+struct Condition {
+  std::string code;
+  std::int64_t since_ms = 0;  ///< how long it has lasted
+  std::string text;           ///< for a person
+  TROUPE_MESSAGE(Condition, code, since_ms, text)
+};
+
 /// A member as this node sees it. Figures are -1 if the member did not answer in time.
 struct MemberRow {
   std::string name;
   std::uint64_t incarnation = 0;
-  std::string state;  ///< up, cordoned, suspect, leaving
+  /// up, cordoned, suspect, leaving, or the code of the condition for which it is not ready
+  std::string state;
   std::string address;
   std::int64_t actors = -1;
   std::int64_t messages_per_second = -1;
   std::int64_t mailbox_messages = -1;
   std::int64_t uptime_ms = -1;
+  std::vector<Condition> conditions{};
+  std::string version{};  ///< of Troupe
+  std::string build{};    ///< differs between two builds of the program or of its plugins
   TROUPE_MESSAGE(MemberRow, name, incarnation, state, address, actors, messages_per_second,
-                 mailbox_messages, uptime_ms)
+                 mailbox_messages, uptime_ms, conditions, version, build)
 };
 struct StatusReply {
   std::string cluster;
@@ -44,7 +56,8 @@ struct StatusReply {
   std::uint64_t epoch = 0;  ///< version of the membership view
   std::vector<MemberRow> members;
   std::string names;  ///< where the store of names is, as a text
-  TROUPE_MESSAGE(StatusReply, cluster, node, ready, epoch, members, names)
+  std::vector<std::string> unanswered{};  ///< the nodes that did not answer
+  TROUPE_MESSAGE(StatusReply, cluster, node, ready, epoch, members, names, unanswered)
 };
 struct Status {
   using Reply = StatusReply;
@@ -69,14 +82,22 @@ struct NameRow {
 };
 struct ListReply {
   std::vector<NameRow> names;
-  TROUPE_MESSAGE(ListReply, names)
+  std::string next{};       ///< `after` for the next page; empty: this is the last one
+  std::int64_t total = -1;  ///< on all pages; -1: unknown. Only the first page may know it
+  std::vector<std::string> unanswered{};  ///< the nodes that did not answer
+  TROUPE_MESSAGE(ListReply, names, next, total, unanswered)
 };
-/// All names of the cluster, sorted. Of the actors that run for patterns such as account/*, at most
-/// 1,000 of each node.
+/// A page of the names that begin with `prefix` and come after `after`, sorted. Names of patterns
+/// such as account/* are listed while their actors are awake. A page may be shorter than `limit`,
+/// or empty, although more follow.
 struct List {
   using Reply = ListReply;
   bool here = false;  ///< between nodes: only the actors for patterns that run there
-  TROUPE_MESSAGE(List, here)
+  std::string prefix{};
+  std::string after{};
+  /// 0: no page, but all names without a pattern, and at most 1,000 others of each node.
+  std::uint32_t limit = 0;
+  TROUPE_MESSAGE(List, here, prefix, after, limit)
 };
 
 /// A started name with others below or above it.
@@ -91,7 +112,8 @@ struct TreeRow {
 };
 struct TreeReply {
   std::vector<TreeRow> names;
-  TROUPE_MESSAGE(TreeReply, names)
+  std::vector<std::string> unanswered{};  ///< the nodes that did not answer
+  TROUPE_MESSAGE(TreeReply, names, unanswered)
 };
 /// The started names at `name` and below it, sorted. Refused with not_found.
 struct Tree {
@@ -215,7 +237,7 @@ struct Recall {
   TROUPE_MESSAGE(Recall, sender, receiver)
 };
 /// What the holder's node knows about its actor. `state` is one of
-///   unsaved   it has TROUPE_STATE, and the store does not answer
+///   unsaved   it has TROUPE_STATE, and the store is slow or does not answer
 ///   gone      the name has no holder; `last_end` tells how the last one ended
 ///   asleep    no actor runs; the next message to the name starts one
 ///   starting  the name has no holder yet
@@ -249,9 +271,10 @@ struct WhyReply {
   std::string store_problem;              ///< empty unless the actor's state cannot be stored
   std::int64_t store_failing_ms = -1;
   std::vector<DeliveryRow> deliveries{};  ///< for at most 20 receivers, the oldest first
+  std::vector<Condition> conditions{};    ///< of the node that explains
   TROUPE_MESSAGE(WhyReply, where, state, verdict, type, mailbox_messages, mailbox_messages_max,
                  held_ms, own_thread_ms, waits_for, workers, held_workers, dead_letters, last_end,
-                 store_problem, store_failing_ms, deliveries)
+                 store_problem, store_failing_ms, deliveries, conditions)
 };
 /// Why a named actor does not answer. The node of the holder answers. If the name has no holder,
 /// all nodes are asked how the last one ended. Refused with not_found, or with timed_out if the
@@ -369,7 +392,8 @@ struct MoveRow {
 };
 struct RebalanceReply {
   std::vector<MoveRow> moves;
-  TROUPE_MESSAGE(RebalanceReply, moves)
+  std::vector<std::string> unanswered{};  ///< the nodes that did not answer
+  TROUPE_MESSAGE(RebalanceReply, moves, unanswered)
 };
 /// Moves slots and names to the nodes that should hold them. The nodes do so by themselves after
 /// the same members have been up for 10 seconds.
@@ -398,7 +422,8 @@ struct LedgerRow {
 };
 struct LedgerReply {
   std::vector<LedgerRow> nodes;
-  TROUPE_MESSAGE(LedgerReply, nodes)
+  std::vector<std::string> unanswered{};  ///< the nodes that did not answer
+  TROUPE_MESSAGE(LedgerReply, nodes, unanswered)
 };
 /// `cluster_wide` asks all members, not only this node.
 struct Ledger {
@@ -410,9 +435,10 @@ struct Ledger {
 struct HealthReply {
   bool live = false;
   bool ready = false;
-  /// Why it is not ready, or why its named actors pause, as a text.
+  /// The text of the first condition; empty if there is none.
   std::string reason;
-  TROUPE_MESSAGE(HealthReply, live, ready, reason)
+  std::vector<Condition> conditions{};  ///< the gravest first
+  TROUPE_MESSAGE(HealthReply, live, ready, reason, conditions)
 };
 struct Health {
   using Reply = HealthReply;
