@@ -58,6 +58,30 @@ class StateStore {
     std::uint64_t epoch = 0;  ///< of the holder that saved it
     std::uint64_t version = 0;
     std::size_t bytes = 0;
+    Bytes fields{};        ///< only if they were asked for
+    std::string damage{};  ///< not empty: why this one state cannot be read
+  };
+  /// A page ends once it has so many bytes of fields or entries.
+  static constexpr std::size_t page_bytes_max = std::size_t{2} << 20U;
+  struct PageQuery {
+    std::string prefix{};
+    std::string after{};  ///< `next` of the page before
+    std::size_t count_max = 1'000;
+    bool with_fields = false;
+  };
+  struct Page {
+    std::vector<Row> rows{};  ///< may be few, or none, although more pages follow
+    std::string next{};       ///< empty: this is the last page
+  };
+  struct EntryQuery {
+    std::string name{};
+    std::string prefix{};  ///< of the keys
+    std::string from{};    ///< the lowest key; `next` of the page before
+    std::size_t count_max = 1'000;
+  };
+  struct EntryPage {
+    State state{};       ///< with the entries of this page
+    std::string next{};  ///< the first key that is left out; empty: none is
   };
   /// A state whose actor has work to do.
   struct Due {
@@ -78,6 +102,9 @@ class StateStore {
     std::size_t waiting = 0;               ///< requests that were not carried out yet
     std::string problem;                   ///< why the last attempt failed; empty: it did not
     TimePoint failing_since = time_never;  ///< of the first failure in a row
+    TimePoint oldest_since = time_never;   ///< of the oldest request that waits or is under way
+    std::size_t damaged = 0;  ///< states that could not be opened, and were not mended since
+    std::string damage{};     ///< what is wrong with one of them
   };
   template <class T>
   using Callback = std::function<void(Result<T>)>;
@@ -102,6 +129,38 @@ class StateStore {
 
   /// All names with this prefix that have a state, in order.
   virtual void list(std::string prefix, Callback<std::vector<Row>> done) = 0;
+
+  /// One page of the states with fields, in the order of their names. This function, the next one
+  /// and list() hold up no save: they may call back on a second thread, and after later calls.
+  virtual void list_page(PageQuery query, Callback<Page> done) {
+    if (query.with_fields) {
+      done(Error{Errc::unavailable, "this store cannot list fields"});
+      return;
+    }
+    list(query.prefix, [after = query.after, done](Result<std::vector<Row>> all) {
+      if (!all) {
+        done(all.error());
+        return;
+      }
+      Page page{std::move(all).value()};
+      std::erase_if(page.rows, [&](const Row& row) { return row.name <= after || row.bytes == 0; });
+      done(std::move(page));
+    });
+  }
+
+  /// As read(), with one page of the entries. A store without this function shows none.
+  virtual void read_entries(EntryQuery query, Callback<EntryPage> done) {
+    read(std::move(query.name), [done](Result<State> state) {
+      done(state ? Result<EntryPage>{EntryPage{std::move(state).value()}} : state.error());
+    });
+  }
+
+  /// Replaces the fields, also damaged ones, or makes a state. Entries and due time stay. If the
+  /// holder still runs, its next save is refused. `refused`: as for erase().
+  virtual void set_fields(std::string name, Bytes fields, Callback<void> done) {
+    (void)fields;
+    done(Error{Errc::unavailable, "this store cannot set the state of '" + name + "'"});
+  }
 
   /// One page of the states that are due, the oldest first. A page with fewer than `count_max` is
   /// the last one. A store without this function wakes no actor.

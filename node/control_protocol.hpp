@@ -313,22 +313,29 @@ struct StateRow {
   std::uint64_t epoch = 0;    ///< of the holder that saved it
   std::uint64_t changes = 0;  ///< since the name is known
   std::uint64_t bytes = 0;
-  TROUPE_MESSAGE(StateRow, name, epoch, changes, bytes)
+  base::Bytes fields{};  ///< a MessagePack map, if it was asked for
+  std::string damage{};  ///< not empty: why this state cannot be read
+  TROUPE_MESSAGE(StateRow, name, epoch, changes, bytes, fields, damage)
 };
 struct StatesReply {
   std::vector<StateRow> states;
-  TROUPE_MESSAGE(StatesReply, states)
+  std::string next{};  ///< `after` for the next page; empty: this is the last one
+  TROUPE_MESSAGE(StatesReply, states, next)
 };
-/// The states whose names begin with `prefix`, sorted. This and the next two requests are refused
+/// The states whose names begin with `prefix`, sorted. This and the next three requests are refused
 /// with unavailable if the node has no store.
 struct States {
   using Reply = StatesReply;
   std::string prefix;
-  TROUPE_MESSAGE(States, prefix)
+  std::uint32_t count_max = 0;  ///< of a page, which may have fewer. 0: all in one reply
+  std::string after{};          ///< only for pages
+  bool with_fields = false;     ///< only for pages
+  TROUPE_MESSAGE(States, prefix, count_max, after, with_fields)
 };
 struct StateReply {
   base::Bytes fields;  ///< a MessagePack map
-  TROUPE_MESSAGE(StateReply, fields)
+  std::vector<std::string> cut_fields{};  ///< each StoredMap of which `fields` has only a part
+  TROUPE_MESSAGE(StateReply, fields, cut_fields)
 };
 /// The newest stored state of a name. Refused with not_found.
 struct ReadState {
@@ -347,6 +354,18 @@ struct EraseState {
   using Reply = StateErased;
   std::string name;
   TROUPE_MESSAGE(EraseState, name)
+};
+struct StateSet {
+  std::string name;
+  TROUPE_MESSAGE(StateSet, name)
+};
+/// Replaces all fields of a state, or makes one. What the actor still has to do stays. Refused with
+/// invalid_argument, or with already_exists while an actor holds the name.
+struct SetState {
+  using Reply = StateSet;
+  std::string name;
+  base::Bytes fields;  ///< a MessagePack map
+  TROUPE_MESSAGE(SetState, name, fields)
 };
 
 struct DrainReply {

@@ -4,17 +4,32 @@
 
 namespace troupe::store {
 
+namespace {
+
+constexpr auto tidy_period = std::chrono::seconds{1};
+constexpr auto tidy_period_with_work = std::chrono::milliseconds{20};
+
+std::unique_ptr<CommitThread> start_reader(StateTable& table, const base::Clock& clock,
+                                           base::Random random) {
+  auto reader = table.make_reader();
+  return reader ? std::make_unique<CommitThread>(std::move(reader), clock, random) : nullptr;
+}
+
+}  // namespace
+
 CommitThread::CommitThread(std::unique_ptr<StateTable> table, const base::Clock& clock,
                            base::Random random)
-    : commits_(std::move(table), clock, random,
+    : reader_(start_reader(*table, clock, random)),
+      commits_(std::move(table), clock, random,
                [this] {
                  {
                    base::MutexLock lock(mutex_);
                    has_work_ = true;
                  }
                  changed_.notify_one();
-               }),
-      thread_([this] { run(); }) {}
+               },
+               reader_ ? &reader_->commits_ : nullptr),
+      thread_([this, &clock] { run(clock); }) {}
 
 CommitThread::~CommitThread() {
   {
@@ -25,23 +40,26 @@ CommitThread::~CommitThread() {
   thread_.join();
 }
 
-void CommitThread::run() {
+void CommitThread::run(const base::Clock& clock) {
   base::Duration pause{};  // after a failure
+  base::TimePoint next_tidy = clock.now() + tidy_period;
   for (bool is_last = false; !is_last;) {
     {
       base::MutexLock lock(mutex_);
       if (pause > base::Duration{} && !is_stopping_) {
         changed_.wait_for(lock, pause);
-      } else {
-        while (!has_work_ && !is_stopping_) {
-          changed_.wait(lock);
-        }
+      } else if (!has_work_ && !is_stopping_) {
+        changed_.wait_for(lock, next_tidy - clock.now());
       }
       has_work_ = false;
       is_last = is_stopping_;
     }
     pause = commits_.commit();
     commits_.answer();
+    if (pause == base::Duration{} && clock.now() >= next_tidy) {
+      const bool has_more = commits_.tidy();
+      next_tidy = clock.now() + (has_more ? tidy_period_with_work : tidy_period);
+    }
   }
 }
 

@@ -11,7 +11,8 @@
 namespace troupe::store {
 
 /// The thread that commits and calls back for a StateStore. Its destructor carries out what was
-/// requested before, if the database answers, and joins the thread.
+/// requested before, if the database answers, and joins the thread. Lists have a second thread,
+/// if the table has a reader.
 class CommitThread {
  public:
   CommitThread(std::unique_ptr<StateTable> table, const base::Clock& clock, base::Random random);
@@ -22,12 +23,13 @@ class CommitThread {
   [[nodiscard]] StateStore& store() { return commits_; }
 
  private:
-  void run();
+  void run(const base::Clock& clock);
 
   base::Mutex mutex_;
   std::condition_variable_any changed_;
   bool has_work_ TROUPE_GUARDED_BY(mutex_) = false;
   bool is_stopping_ TROUPE_GUARDED_BY(mutex_) = false;
+  const std::unique_ptr<CommitThread> reader_;
   GroupCommit commits_;
   std::thread thread_;
 };

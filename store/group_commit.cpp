@@ -18,6 +18,7 @@ constexpr base::Backoff between_attempts{.min = std::chrono::milliseconds{10},
 
 /// A database refuses a request of some GB, and so much may gather while it does not answer.
 constexpr std::size_t batch_bytes_max = std::size_t{16} << 20U;
+constexpr std::size_t damages_max = 1'000;
 
 std::size_t bytes_of(const State& state) {
   std::size_t bytes = state.fields.size();
@@ -49,11 +50,38 @@ void move_to_end(std::vector<T>& to, std::vector<T>&& from) {
   to.insert(to.end(), std::move_iterator{from.begin()}, std::move_iterator{from.end()});
 }
 
+template <class T>
+std::vector<T> take_first(std::vector<T>& from, std::size_t count) {
+  if (count == from.size()) {
+    return std::exchange(from, {});
+  }
+  const auto end = from.begin() + static_cast<std::ptrdiff_t>(count);
+  std::vector<T> first{std::move_iterator{from.begin()}, std::move_iterator{end}};
+  from.erase(from.begin(), end);
+  return first;
+}
+
+/// A server may have closed an idle connection. The table then makes a new one.
+template <class Call>
+auto with_second_try(Call call) {
+  return [call = std::move(call)](StateTable& table) {
+    auto result = call(table);
+    if (!result && result.error().code == Errc::unavailable) {
+      return call(table);
+    }
+    return result;
+  };
+}
+
 }  // namespace
 
 GroupCommit::GroupCommit(std::unique_ptr<StateTable> table, const base::Clock& clock,
-                         base::Random random, std::function<void()> wake)
-    : table_(std::move(table)), clock_(clock), wake_(std::move(wake)), random_(random) {}
+                         base::Random random, std::function<void()> wake, GroupCommit* reader)
+    : table_(std::move(table)),
+      clock_(clock),
+      wake_(std::move(wake)),
+      reader_(reader),
+      random_(random) {}
 
 GroupCommit::~GroupCommit() {
   Requests left;
@@ -92,16 +120,46 @@ void GroupCommit::save(std::string name, std::uint64_t epoch, State state, Callb
 }
 
 void GroupCommit::read(std::string name, Callback<State> done) {
-  ask(std::move(done), [name = std::move(name)](StateTable& table) { return table.read(name); });
+  ask(std::move(done),
+      with_second_try([name = std::move(name)](StateTable& table) { return table.read(name); }));
 }
 
 void GroupCommit::erase(std::string name, Callback<void> done) {
-  ask(std::move(done), [name = std::move(name)](StateTable& table) { return table.erase(name); });
+  ask(std::move(done), [this, name = std::move(name)](StateTable& table) {
+    auto erased = table.erase(name);
+    if (erased) {
+      note_damage(name, "");
+    }
+    return erased;
+  });
+}
+
+void GroupCommit::set_fields(std::string name, base::Bytes fields, Callback<void> done) {
+  ask(std::move(done),
+      [this, name = std::move(name), fields = std::move(fields)](StateTable& table) {
+        auto set = table.set_fields(name, fields);
+        if (set) {
+          note_damage(name, "");
+        }
+        return set;
+      });
 }
 
 void GroupCommit::list(std::string prefix, Callback<std::vector<StateStore::Row>> done) {
-  ask(std::move(done),
-      [prefix = std::move(prefix)](StateTable& table) { return table.list(prefix); });
+  ask_reader(std::move(done),
+             [prefix = std::move(prefix)](StateTable& table) { return table.list(prefix); });
+}
+
+void GroupCommit::list_page(PageQuery query, Callback<Page> done) {
+  query.count_max = std::max<std::size_t>(query.count_max, 1);
+  ask_reader(std::move(done),
+             [query = std::move(query)](StateTable& table) { return table.list_page(query); });
+}
+
+void GroupCommit::read_entries(EntryQuery query, Callback<EntryPage> done) {
+  query.count_max = std::max<std::size_t>(query.count_max, 1);
+  ask_reader(std::move(done),
+             [query = std::move(query)](StateTable& table) { return table.read_entries(query); });
 }
 
 void GroupCommit::list_due(DueQuery query, Callback<std::vector<Due>> done) {
@@ -111,16 +169,33 @@ void GroupCommit::list_due(DueQuery query, Callback<std::vector<Due>> done) {
 
 StateStore::Health GroupCommit::health() const {
   base::MutexLock lock(mutex_);
-  return {
-      .waiting = next_.size() + under_way_, .problem = problem_, .failing_since = failing_since_};
+  return {.waiting = next_.size() + under_way_,
+          .problem = problem_,
+          .failing_since = failing_since_,
+          .oldest_since = std::min(next_.since, under_way_since_),
+          .damaged = damages_.size(),
+          .damage = damages_.empty() ? "" : damages_.begin()->second};
 }
 
 template <class T, class Call>
 void GroupCommit::ask(Callback<T> done, Call call) {
   add([&](Requests& next) {
     next.queries.push_back([done = std::move(done), call = std::move(call)](StateTable* table) {
-      return Answer{
-          [done, result = table != nullptr ? call(*table) : Result<T>{closed()}] { done(result); }};
+      auto result = table != nullptr ? call(*table) : Result<T>{closed()};
+      return Answer{[done, result = std::move(result)]() mutable { done(std::move(result)); }};
+    });
+  });
+}
+
+template <class T, class Call>
+void GroupCommit::ask_reader(Callback<T> done, Call call) {
+  if (reader_ == nullptr) {
+    ask(std::move(done), with_second_try(std::move(call)));
+    return;
+  }
+  add([&](Requests& next) {
+    next.queries.push_back([this, done = std::move(done), call = std::move(call)](StateTable*) {
+      return Answer{[this, done, call] { reader_->ask_reader(done, call); }};
     });
   });
 }
@@ -130,6 +205,9 @@ void GroupCommit::add(const std::function<void(Requests&)>& add_to) {
   {
     base::MutexLock lock(mutex_);
     is_first = next_.size() == 0;
+    if (is_first) {
+      next_.since = clock_.now();
+    }
     add_to(next_);
   }
   if (is_first) {
@@ -143,8 +221,13 @@ base::Duration GroupCommit::commit() {
     base::MutexLock lock(mutex_);
     std::swap(requests, next_);
     under_way_ = requests.size();
+    under_way_since_ = requests.since;
   }
   const Result<void> done = carry_out(requests);
+  const bool has_more = done && requests.size() > 0;
+  if (has_more) {
+    requests.since = clock_.now();  // the table works; they only wait for their turn
+  }
   const std::string problem = done ? "" : done.error().text();
   if (!done && failures_++ == 0) {
     base::log(base::LogLevel::error, "store", "state cannot be stored: {}", problem);
@@ -154,12 +237,16 @@ base::Duration GroupCommit::commit() {
   {
     base::MutexLock lock(mutex_);
     under_way_ = 0;
+    under_way_since_ = base::time_never;
     problem_ = problem;
     failing_since_ = done ? base::time_never : std::min(failing_since_, clock_.now());
     if (requests.size() > 0) {  // to be repeated
       requests.append(std::move(next_));
       next_ = std::move(requests);
     }
+  }
+  if (has_more) {
+    wake_();
   }
   return done ? base::Duration{} : between_attempts.delay(failures_, random_);
 }
@@ -173,55 +260,81 @@ void GroupCommit::answer() {
 /// Leaves the requests that have to be repeated. Saves come first, so that whoever opens a name on
 /// this node finds what its holder before has saved.
 Result<void> GroupCommit::carry_out(Requests& requests) {
-  Result<void> result;
-  if (!requests.saves.empty()) {
-    result = save_all(requests.saves);
-    if (result) {
-      answers_.push_back(
-          [saves = std::move(requests.saves), callbacks = std::move(requests.save_callbacks)] {
-            for (std::size_t i = 0; i < saves.size(); ++i) {
-              for (const auto& done : callbacks[i]) {
-                done(saves[i].is_refused ? Result<void>{refused(saves[i].name)} : Result<void>{});
-              }
-            }
-          });
-      requests.saves.clear();
-      requests.save_callbacks.clear();
-      requests.save_index.clear();
-    }
-  }
+  const Result<void> saved = save_all(requests);
   for (const Query& query : std::exchange(requests.queries, {})) {
     answers_.push_back(query(table_.get()));
   }
-  if (result && !requests.opens.empty()) {
-    result = table_->open(requests.opens);
-    if (result) {
-      answers_.push_back(
-          [opens = std::move(requests.opens),
-           callbacks = std::move(requests.open_callbacks)]() mutable {
-            for (std::size_t i = 0; i < opens.size(); ++i) {
-              callbacks[i](answer_to(std::move(opens[i])));
-            }
-          });
-      requests.opens.clear();
-      requests.open_callbacks.clear();
+  return saved && !requests.opens.empty() ? open_some(requests) : saved;
+}
+
+Result<void> GroupCommit::save_all(Requests& requests) {
+  Result<void> result;
+  std::size_t saved = 0;
+  while (result && saved < requests.saves.size()) {
+    const auto left = std::span{requests.saves}.subspan(saved);
+    const std::size_t count_max = std::min(left.size(), saves_size_.count);
+    std::size_t count = 0;
+    for (std::size_t bytes = 0; count < count_max && bytes < batch_bytes_max; ++count) {
+      bytes += bytes_of(left[count].state);
     }
+    result = table_->save(left.first(count));
+    saves_size_.adapt(count, !result);
+    saved += result ? count : 0;
+  }
+  if (saved == 0) {
+    return result;
+  }
+  answers_.push_back([saves = take_first(requests.saves, saved),
+                      callbacks = take_first(requests.save_callbacks, saved)] {
+    for (std::size_t i = 0; i < saves.size(); ++i) {
+      for (const auto& done : callbacks[i]) {
+        done(saves[i].is_refused ? Result<void>{refused(saves[i].name)} : Result<void>{});
+      }
+    }
+  });
+  requests.save_index.clear();
+  for (std::size_t i = 0; i < requests.saves.size(); ++i) {
+    requests.save_index[{requests.saves[i].name, requests.saves[i].epoch}] = i;
   }
   return result;
 }
 
-Result<void> GroupCommit::save_all(std::span<StateTable::Save> saves) {
-  while (!saves.empty()) {
-    std::size_t count = 0;
-    for (std::size_t bytes = 0; count < saves.size() && bytes < batch_bytes_max; ++count) {
-      bytes += bytes_of(saves[count].state);
-    }
-    if (auto saved = table_->save(saves.first(count)); !saved) {
-      return saved;  // all are repeated, which changes nothing for those that are stored
-    }
-    saves = saves.subspan(count);
+/// One batch only, so that running actors can save while many others start.
+Result<void> GroupCommit::open_some(Requests& requests) {
+  const auto batch =
+      std::span{requests.opens}.first(std::min(requests.opens.size(), opens_size_.count));
+  const Result<void> result = table_->open(batch);
+  opens_size_.adapt(batch.size(), !result);
+  if (!result) {
+    return result;
   }
-  return {};
+  for (const StateTable::Open& each : batch) {
+    note_damage(each.name, each.damage);
+  }
+  answers_.push_back([opens = take_first(requests.opens, batch.size()),
+                      callbacks = take_first(requests.open_callbacks, batch.size())]() mutable {
+    for (std::size_t i = 0; i < opens.size(); ++i) {
+      callbacks[i](answer_to(std::move(opens[i])));
+    }
+  });
+  return result;
+}
+
+void GroupCommit::note_damage(const std::string& name, const std::string& damage) {
+  base::MutexLock lock(mutex_);
+  if (damage.empty()) {
+    damages_.erase(name);
+  } else if (damages_.size() < damages_max) {
+    damages_[name] = damage;
+  }
+}
+
+void GroupCommit::BatchSize::adapt(std::size_t tried, bool has_failed) {
+  if (has_failed) {
+    *this = {.count = std::max<std::size_t>(tried / 2, 1)};
+  } else if (++successes == 2) {
+    *this = {.count = std::min(count * 2, max)};
+  }
 }
 
 void GroupCommit::Requests::add(StateTable::Save save, std::vector<Callback<void>> done) {

@@ -18,14 +18,16 @@
 namespace troupe::store {
 
 /// The StateStore over any StateTable. Requests gather while the table works, and then go to it
-/// together: so the slower the disk, the larger the batch, up to 16 MiB. There is no timer.
+/// together: so the slower the disk, the larger the batch, up to 16 MiB. There is no timer. After
+/// a failure the batches are smaller, because their size may be the reason.
 ///
 /// It has no thread. CommitThread, or a simulation, calls commit() and answer() in turn.
 class GroupCommit final : public StateStore {
  public:
-  /// `wake` is called on the thread of a caller when there is something to do again.
+  /// `wake` is called on the thread of a caller when there is something to do again. Lists and
+  /// read_entries() go to `reader`, if there is one, after the saves before them.
   GroupCommit(std::unique_ptr<StateTable> table, const base::Clock& clock, base::Random random,
-              std::function<void()> wake);
+              std::function<void()> wake, GroupCommit* reader = nullptr);
   ~GroupCommit() override;
 
   void open(std::string name, std::uint64_t epoch, Callback<State> done) override;
@@ -33,6 +35,9 @@ class GroupCommit final : public StateStore {
   void read(std::string name, Callback<State> done) override;
   void erase(std::string name, Callback<void> done) override;
   void list(std::string prefix, Callback<std::vector<StateStore::Row>> done) override;
+  void list_page(PageQuery query, Callback<Page> done) override;
+  void read_entries(EntryQuery query, Callback<EntryPage> done) override;
+  void set_fields(std::string name, base::Bytes fields, Callback<void> done) override;
   void list_due(DueQuery query, Callback<std::vector<Due>> done) override;
   [[nodiscard]] StateStore::Health health() const override;
 
@@ -41,6 +46,8 @@ class GroupCommit final : public StateStore {
   base::Duration commit();
   /// Calls back for what commit() has done.
   void answer();
+  /// See StateTable::tidy().
+  bool tidy() { return table_->tidy(); }
 
  private:
   using Answer = std::function<void()>;
@@ -60,24 +67,42 @@ class GroupCommit final : public StateStore {
     std::vector<StateTable::Open> opens;
     std::vector<Callback<State>> open_callbacks;
     std::vector<Query> queries;
+    base::TimePoint since = base::time_never;  ///< of the oldest
+  };
+  /// How many requests go to the table at once.
+  struct BatchSize {
+    static constexpr std::size_t max = 8'192;
+    void adapt(std::size_t tried, bool has_failed);
+
+    std::size_t count = max;
+    std::size_t successes = 0;  ///< since `count` has changed
   };
 
   template <class T, class Call>
   void ask(Callback<T> done, Call call);
+  template <class T, class Call>
+  void ask_reader(Callback<T> done, Call call);
   void add(const std::function<void(Requests&)>& add_to);
   base::Result<void> carry_out(Requests& requests);
-  base::Result<void> save_all(std::span<StateTable::Save> saves);
+  base::Result<void> save_all(Requests& requests);
+  base::Result<void> open_some(Requests& requests);
+  void note_damage(const std::string& name, const std::string& damage);
 
   const std::unique_ptr<StateTable> table_;
   const base::Clock& clock_;
   const std::function<void()> wake_;
+  GroupCommit* const reader_;
   base::Random random_;
+  BatchSize saves_size_;
+  BatchSize opens_size_;
   std::uint32_t failures_ = 0;
   std::vector<Answer> answers_;
 
   mutable base::Mutex mutex_;
   Requests next_ TROUPE_GUARDED_BY(mutex_);
   std::size_t under_way_ TROUPE_GUARDED_BY(mutex_) = 0;
+  base::TimePoint under_way_since_ TROUPE_GUARDED_BY(mutex_) = base::time_never;
+  std::map<std::string, std::string> damages_ TROUPE_GUARDED_BY(mutex_);  ///< by name
   std::string problem_ TROUPE_GUARDED_BY(mutex_);
   base::TimePoint failing_since_ TROUPE_GUARDED_BY(mutex_) = base::time_never;
 };

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -37,6 +38,7 @@ class StateTable {
   virtual ~StateTable() = default;
   virtual base::Result<void> open(std::span<Open> batch) = 0;
   /// All of the batch is stored, or nothing. A refused save does not hinder the others.
+  /// A save with `is_gone` is not refused if the table has nothing of the name.
   virtual base::Result<void> save(std::span<Save> batch) = 0;
   virtual base::Result<State> read(const std::string& name) = 0;
   virtual base::Result<void> erase(const std::string& name) = 0;
@@ -44,6 +46,25 @@ class StateTable {
   virtual base::Result<std::vector<StateStore::Due>> list_due(const StateStore::DueQuery&) {
     return std::vector<StateStore::Due>{};
   }
+  virtual base::Result<StateStore::Page> list_page(const StateStore::PageQuery&) {
+    return base::Error{base::Errc::unavailable, "this table cannot list in pages"};
+  }
+  virtual base::Result<StateStore::EntryPage> read_entries(const StateStore::EntryQuery& query) {
+    auto state = read(query.name);
+    if (!state) {
+      return state.error();
+    }
+    return StateStore::EntryPage{std::move(state).value()};
+  }
+  virtual base::Result<void> set_fields(const std::string&, const base::Bytes&) {
+    return base::Error{base::Errc::unavailable, "this table cannot set fields"};
+  }
+
+  /// A second connection, on which another thread calls list(), list_page() and read_entries().
+  /// It connects at its first request. Null: this table does that work too.
+  [[nodiscard]] virtual std::unique_ptr<StateTable> make_reader() { return nullptr; }
+  /// Does a little of the work that no request waits for. Returns whether more is left.
+  virtual bool tidy() { return false; }
 };
 
 }  // namespace troupe::store

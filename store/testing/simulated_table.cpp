@@ -21,7 +21,6 @@ class SimulatedTable final : public StateTable {
         auto& row = database_.rows_[each.name];
         each.is_refused = each.epoch < row.epoch;
         if (!each.is_refused) {
-          row.state = row.is_erased ? State{} : row.state;
           row.is_erased = false;
           row.epoch = each.epoch;
           each.state = row.state;
@@ -34,10 +33,16 @@ class SimulatedTable final : public StateTable {
   Result<void> save(std::span<Save> batch) override {
     return transact([&] {
       for (Save& each : batch) {
+        if (!database_.ignores_epochs && !database_.rows_.contains(each.name)) {
+          each.is_refused = !each.state.is_gone;
+          continue;
+        }
         auto& row = database_.rows_[each.name];
         each.is_refused = !database_.ignores_epochs && (each.epoch != row.epoch || row.is_erased ||
                                                         each.state.version < row.state.version);
-        if (!each.is_refused) {
+        if (!each.is_refused && each.state.is_gone) {
+          database_.rows_.erase(each.name);
+        } else if (!each.is_refused) {
           row.state.apply(each.state);
           for (const auto& [key, value] : each.state.entries) {
             if (value.empty()) {
@@ -87,6 +92,60 @@ class SimulatedTable final : public StateTable {
     });
   }
 
+  Result<StateStore::Page> list_page(const StateStore::PageQuery& query) override {
+    return transact([&] {
+      StateStore::Page page;
+      std::size_t bytes = 0;
+      for (auto at = database_.rows_.lower_bound(std::max(query.prefix, query.after + '\0'));
+           at != database_.rows_.end() && at->first.starts_with(query.prefix); ++at) {
+        const auto& [name, row] = *at;
+        if (row.state.fields.empty()) {
+          continue;
+        }
+        page.rows.push_back({name, row.epoch, row.state.version, row.state.fields.size(),
+                             query.with_fields ? row.state.fields : base::Bytes{}});
+        bytes += page.rows.back().fields.size();
+        if (page.rows.size() >= query.count_max || bytes >= StateStore::page_bytes_max) {
+          page.next = name;
+          break;
+        }
+      }
+      return Result<StateStore::Page>{std::move(page)};
+    });
+  }
+
+  Result<StateStore::EntryPage> read_entries(const StateStore::EntryQuery& query) override {
+    return transact([&]() -> Result<StateStore::EntryPage> {
+      const auto row = database_.rows_.find(query.name);
+      if (!has_state(row)) {
+        return nothing(query.name);
+      }
+      const State& state = row->second.state;
+      StateStore::EntryPage page{{state.version, state.fields, {}, state.due}};
+      std::size_t bytes = 0;
+      for (auto at = state.entries.lower_bound(std::max(query.prefix, query.from));
+           at != state.entries.end() && at->first.starts_with(query.prefix); ++at) {
+        if (page.state.entries.size() >= query.count_max || bytes >= StateStore::page_bytes_max) {
+          page.next = at->first;
+          break;
+        }
+        page.state.entries.insert(*at);
+        bytes += at->first.size() + at->second.size();
+      }
+      return page;
+    });
+  }
+
+  Result<void> set_fields(const std::string& name, const base::Bytes& fields) override {
+    return transact([&] {
+      auto& row = database_.rows_[name];
+      row.state.fields = fields;
+      ++row.state.version;
+      row.is_erased = true;
+      return Result<void>{};
+    });
+  }
+
   Result<std::vector<StateStore::Due>> list_due(const StateStore::DueQuery& query) override {
     return transact([&] {
       std::vector<StateStore::Due> page;
@@ -106,7 +165,7 @@ class SimulatedTable final : public StateTable {
  private:
   template <class Iterator>
   [[nodiscard]] bool has_state(Iterator at) const {
-    return at != database_.rows_.end() && !at->second.is_erased && at->second.state.version > 0;
+    return at != database_.rows_.end() && at->second.state.version > 0;
   }
 
   template <class Work>

@@ -17,6 +17,8 @@ class SimulatedDatabase {
 
   /// A process's connection. The database must outlive it.
   [[nodiscard]] std::unique_ptr<StateTable> connect();
+  /// Whether anything of the name is left.
+  [[nodiscard]] bool has_row(const std::string& name) const { return rows_.contains(name); }
 
   bool is_away = false;         ///< every request fails
   double failing = 0;           ///< the part of the requests that fail and change nothing
@@ -28,7 +30,7 @@ class SimulatedDatabase {
   struct Row {
     std::uint64_t epoch = 0;
     State state;
-    bool is_erased = false;
+    bool is_erased = false;  ///< or set: saves are refused until the name is opened
   };
 
   std::map<std::string, Row> rows_;
