@@ -1,11 +1,17 @@
 #include "store/local_folder.hpp"
 
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
 #include <system_error>
 
 namespace troupe::store {
@@ -35,6 +41,60 @@ Result<void> require_local_folder(const std::string& folder) {
                      "there. Choose a folder on a disk of this machine."};
   }
   return {};
+}
+
+Result<void> make_private_folder(const std::string& folder) {
+  std::filesystem::path path;
+  for (const auto& part : std::filesystem::path{folder}) {
+    path /= part;
+    if (::mkdir(path.c_str(), 0700) == 0) {
+      if (auto synced = sync_folder_of(path.string()); !synced) {
+        return synced;
+      }
+      continue;
+    }
+    errno = errno == EEXIST ? ENOTDIR : errno;
+    const Error failure = system_error(path.string());
+    if (std::error_code ignored; !std::filesystem::is_directory(path, ignored)) {
+      return failure;
+    }
+  }
+  return {};
+}
+
+Result<void> write_file_durably(const std::string& path, std::string_view text) {
+  std::string draft = path + ".newXXXXXX";
+  const int file = ::mkostemp(draft.data(), O_CLOEXEC);
+  if (file < 0) {
+    return system_error(path);
+  }
+  Result<void> written;
+  if (!(std::ofstream{draft} << text << std::flush) || TEMP_FAILURE_RETRY(::fsync(file)) != 0 ||
+      std::rename(draft.c_str(), path.c_str()) != 0) {
+    written = system_error(path);
+    ::unlink(draft.c_str());
+  }
+  ::close(file);
+  return written ? sync_folder_of(path) : written;
+}
+
+Result<void> sync_path(const std::string& path) {
+  const auto file =
+      static_cast<int>(TEMP_FAILURE_RETRY(::open(path.c_str(), O_RDONLY | O_CLOEXEC)));
+  if (file < 0) {
+    return system_error(path);
+  }
+  Result<void> synced;
+  if (TEMP_FAILURE_RETRY(::fsync(file)) != 0) {
+    synced = system_error(path);
+  }
+  ::close(file);
+  return synced;
+}
+
+Result<void> sync_folder_of(const std::string& path) {
+  const std::string folder = std::filesystem::path{path}.parent_path().string();
+  return sync_path(folder.empty() ? "." : folder);
 }
 
 Error system_error(const std::string& subject) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "base/errors.hpp"
 
@@ -13,6 +14,17 @@ namespace troupe::store {
 
 /// Succeeds if the folder exists and lies on a file system of this machine.
 [[nodiscard]] base::Result<void> require_local_folder(const std::string& folder);
+
+/// Makes the folder and those above it that are missing, for this user only. They outlive a power
+/// cut. A folder that exists keeps its rights.
+[[nodiscard]] base::Result<void> make_private_folder(const std::string& folder);
+
+/// Replaces a file, whole or not at all, also in a power cut. Only this user can read it.
+[[nodiscard]] base::Result<void> write_file_durably(const std::string& path, std::string_view text);
+
+/// Waits until a file, or the list of a folder's files, is on the disk.
+[[nodiscard]] base::Result<void> sync_path(const std::string& path);
+[[nodiscard]] base::Result<void> sync_folder_of(const std::string& path);
 
 /// The error of the last system call, with what it was about: "names.1: No space left on device".
 [[nodiscard]] base::Error system_error(const std::string& subject);
