@@ -20,6 +20,9 @@ class StateMachine {
   /// For a log of one machine, which was started anew: all processes that appended are dead, and
   /// entries of the last seconds may be missing. This function may use the time.
   virtual void reboot() = 0;
+  /// The database has lost commits that this process has seen. If entries are among them, restore()
+  /// follows. Other processes may not notice it, so this must not change the state.
+  virtual void on_commits_lost() {}
 };
 
 /// Puts the entries of several processes into one order and keeps them. Not thread-safe. Its
@@ -33,6 +36,8 @@ class Log {
   /// Applies all entries that are new, in the order of the log. After success, this includes every
   /// entry that was appended here. After an error, call it again later.
   virtual base::Result<void> read() = 0;
+  /// Ends a wait for the network soon; the log is of no use afterwards. Any thread may call it.
+  virtual void abandon() {}
 
   static constexpr std::size_t entry_bytes_max = 16U << 20U;
 };

@@ -82,7 +82,7 @@ class PostgresMedium final : public StateMedium {
     if (!server) {
       return nullptr;
     }
-    server->run("DROP TABLE IF EXISTS troupe_state, troupe_entry");
+    server->run("DROP TABLE IF EXISTS troupe_store, troupe_state, troupe_entry");
     return std::make_unique<PostgresMedium>(*server);
   }
   explicit PostgresMedium(testing::PostgresServer& server) : server_(server) {}

@@ -55,6 +55,13 @@ base::Error other_format(const std::string& place, const std::string& format) {
               std::to_string(store_format) + "\n  try: run the version of Troupe that wrote it"};
 }
 
+base::Error other_cluster(const std::string& place, const std::string& cluster) {
+  return {base::Errc::invalid_argument,
+          place + " is the store of the cluster '" + cluster +
+              "'\n  why: a store serves only the cluster that has founded it\n  try: --cluster " +
+              cluster + "; or copy its state with `troupe store export` and `import`"};
+}
+
 base::Error used_by_old_node(const std::string& place) {
   return {base::Errc::version_mismatch,
           place +

@@ -36,6 +36,7 @@ class Checksum {
 /// `place` is a file, a folder or a table.
 [[nodiscard]] base::Error damaged_state(const std::string& place, const std::string& name);
 [[nodiscard]] base::Error other_format(const std::string& place, const std::string& format);
+[[nodiscard]] base::Error other_cluster(const std::string& place, const std::string& cluster);
 [[nodiscard]] base::Error used_by_old_node(const std::string& place);
 
 }  // namespace troupe::store

@@ -1,9 +1,63 @@
 #include "store/postgres/postgres_connection.hpp"
 
-#include <map>
+#include <poll.h>
+
+#include <algorithm>
+#include <csignal>
+#include <numeric>
 #include <vector>
 
 namespace troupe::store {
+
+namespace {
+
+constexpr std::chrono::seconds request_silence_max{3};
+constexpr std::chrono::seconds transaction_silence_max{600};
+constexpr std::size_t bytes_per_extra_second = 256U << 10U;
+constexpr int slow_factor_max = 16;
+constexpr std::size_t schema_bytes_max = 63;
+constexpr std::string_view lock_not_available = "55P03";
+
+// Holds for one transaction, as SET TRANSACTION does. That one logs a warning without BEGIN.
+constexpr const char* set_isolation = "SET transaction_isolation='read committed'";
+// The server keeps the plans of functions, also those that it has made while a table was small.
+constexpr const char* set_the_rest =
+    "SELECT set_config('synchronous_commit', CASE current_setting('synchronous_commit')"
+    " WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true),"
+    " set_config('client_min_messages', 'warning', true),"
+    " set_config('statement_timeout', '10min', true), set_config('lock_timeout', '2s', true),"
+    " set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),"
+    " set_config('enable_indexscan', 'on', true), set_config('jit', 'off', true),"
+    " set_config('enable_tidscan', 'on', true),"
+    " set_config('plan_cache_mode', 'force_generic_plan', true)";
+
+// A node may freeze, or lose its network, when all but the last bytes of a request have arrived.
+// No timeout of the server ends that transaction. So the node that it blocks does.
+constexpr const char* request_tag = "/*troupe*/";
+constexpr const char* end_stalled_requests =
+    "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename=current_user"
+    " AND datname=current_database() AND starts_with(query, '/*troupe*/') AND state='active'"
+    " AND wait_event_type='Client' AND backend_xid IS NOT NULL AND query_start<now()-interval '2s'";
+
+/// libpq has a line for each host that it has tried. Indented lines are advice.
+std::string without_advice(std::string_view text) {
+  std::string lines;
+  while (!text.empty()) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    if (!line.empty() && !line.starts_with('\t')) {
+      lines.append(lines.empty() ? "" : "; ").append(line);
+    }
+    text.remove_prefix(std::min(line.size() + 1, text.size()));
+  }
+  return lines;
+}
+
+std::string error_field(const PGresult* result, int field) {
+  const char* const text = PQresultErrorField(result, field);
+  return text == nullptr ? "" : text;
+}
+
+}  // namespace
 
 void put_big_endian(std::string& to, std::uint64_t value, int bytes) {
   for (int i = bytes - 1; i >= 0; --i) {
@@ -25,87 +79,187 @@ std::string quoted_name(const std::string& name) {
   return quoted + '"';
 }
 
-base::Result<std::string> name_of(const PostgresPlace& place) {
-  char* problem = nullptr;
-  const std::unique_ptr<PQconninfoOption, void (*)(PQconninfoOption*)> options{
-      PQconninfoParse(place.url.c_str(), &problem), PQconninfoFree};
-  const std::unique_ptr<char, void (*)(void*)> problem_owner{problem, PQfreemem};
-  if (!options) {
-    return base::Error{base::Errc::invalid_argument, "libpq does not take the URL of the database"};
+void PostgresConnection::connect_if_needed() {
+  if (is_abandoned_) {
+    throw PostgresError{"the connection was closed"};
   }
-  std::map<std::string, std::string> values;
-  for (const PQconninfoOption* each = options.get(); each->keyword != nullptr; ++each) {
-    values[each->keyword] = each->val == nullptr ? "" : each->val;
+  // A server that speaks unasked is closing the connection, for example because it was idle.
+  pollfd socket{PQsocket(connection_.get()), POLLIN, 0};
+  if (!connection_ || (is_prepared_ && !is_in_transaction() && ::poll(&socket, 1, 0) > 0)) {
+    connect();
   }
-  const std::string& host = values["host"].empty() ? values["hostaddr"] : values["host"];
-  const std::string& database = values["dbname"].empty() ? values["user"] : values["dbname"];
-  return host + (values["port"].empty() ? "" : ":" + values["port"]) + "/" + database;
 }
 
 void PostgresConnection::connect() {
   // What the URL says comes later and counts. A server that vanished is noticed after 8 seconds.
-  constexpr std::array keys{"connect_timeout",
-                            "keepalives_idle",
-                            "keepalives_interval",
-                            "keepalives_count",
-                            "tcp_user_timeout",
-                            "application_name",
-                            "dbname",
-                            static_cast<const char*>(nullptr)};
-  const std::array values{
-      "5", "5", "1", "3", "8000", "troupe", place_.url.c_str(), static_cast<const char*>(nullptr)};
+  constexpr const char* end = nullptr;
+  constexpr std::array keys{"connect_timeout",      "keepalives_idle",  "keepalives_interval",
+                            "keepalives_count",     "tcp_user_timeout", "application_name",
+                            "target_session_attrs", "dbname",           end};
+  const std::array values{"3", "5", "1", "3", "8000", "troupe", "read-write", place_.url.c_str(),
+                          end};
+  is_prepared_ = false;
   connection_.reset(PQconnectdbParams(keys.data(), values.data(), 1));
-  if (PQstatus(connection_.get()) != CONNECTION_OK) {
-    throw error();
-  }
-  PQsetNoticeProcessor(
-      connection_.get(), [](void*, const char*) {}, nullptr);
-  // Without it, a restart of the server loses what was said to be stored.
-  checked(PQexec(connection_.get(),
-                 "SELECT set_config('synchronous_commit', 'on', false)"
-                 " WHERE current_setting('synchronous_commit')='off'"));
-  // The server keeps the plan that it has made while a table was small.
-  run_script("SET enable_seqscan=off; SET enable_bitmapscan=off; SET jit=off");
-  if (!place_.schema.empty()) {
-    run_script("SET search_path TO " + quoted_name(place_.schema));
+  require(PQstatus(connection_.get()) == CONNECTION_OK &&
+          PQsetnonblocking(connection_.get(), 1) == 0);
+  // If its wait for the standby is cancelled, the server only warns, in the language of its locale.
+  const auto on_notice = [](void* is_unconfirmed, const PGresult* notice) {
+    if (error_field(notice, PG_DIAG_SOURCE_FUNCTION) == "SyncRepWaitForLSN") {
+      *static_cast<bool*>(is_unconfirmed) = true;
+    }
+  };
+  PQsetNoticeReceiver(connection_.get(), on_notice, &is_unconfirmed_);
+  choose_schema();
+  if (std::exchange(was_blocked_, false)) {
+    run(end_stalled_requests);
   }
   on_connect_();
-}
-
-/// The first line of what the server says. The others are advice.
-PostgresError PostgresConnection::error() const {
-  const std::string text = PQerrorMessage(connection_.get());
-  return PostgresError{text.substr(0, text.find('\n'))};
-}
-
-PostgresRows PostgresConnection::checked(PGresult* result) {
-  PostgresRows rows{result};
-  const ExecStatusType status = PQresultStatus(result);
-  if (status != PGRES_TUPLES_OK && status != PGRES_COMMAND_OK) {
-    throw error();
+  if (place_.identity != 0) {  // a pooler may lead the next transaction to another database
+    settings_ += ", " + (schema_.empty() ? "" : quoted_name(schema_) + ".") + "troupe_expect('" +
+                 std::to_string(place_.identity) + "')";
   }
-  return rows;
+  is_prepared_ = true;
+}
+
+void PostgresConnection::use_schema(std::string schema) {
+  schema_ = std::move(schema);
+  settings_ = set_the_rest;
+  if (!schema_.empty()) {
+    const std::string path = quoted_name(schema_);
+    const std::unique_ptr<char, void (*)(void*)> literal{
+        PQescapeLiteral(connection_.get(), path.data(), path.size()), PQfreemem};
+    require(literal != nullptr);
+    settings_ += ", set_config('search_path', " + std::string{literal.get()} + ", true)";
+  }
+}
+
+/// The server reserves names that begin with pg_, and cuts long ones.
+void PostgresConnection::choose_schema() {
+  const std::string& wanted = place_.schema;
+  if (!wanted.starts_with("pg_")) {
+    use_schema(wanted.substr(0, schema_bytes_max));
+    const auto has = [this](const std::string& table) {
+      return run("SELECT WHERE to_regclass($1::text) IS NOT NULL", std::array{table}).size() != 0;
+    };
+    constexpr const char* is_own = "SELECT FROM troupe_store WHERE key='cluster' AND value=$1::text";
+    // Format 1 has used the cut name.
+    if (schema_ == wanted || (has("troupe_store") ? run(is_own, std::array{wanted}).size() != 0
+                                                  : has("troupe_log"))) {
+      return;
+    }
+  }
+  use_schema("~" + wanted.substr(0, 40) + "~" + std::to_string(Checksum{}.add(wanted).value()));
+}
+
+bool PostgresConnection::is_in_transaction() const {
+  return PQtransactionStatus(connection_.get()) != PQTRANS_IDLE;
+}
+
+void PostgresConnection::require(int status) const {
+  if (status == 0) {
+    throw PostgresError{without_advice(PQerrorMessage(connection_.get()))};
+  }
+}
+
+/// Counts its waits and reads no clock, so that a pause of this process is not blamed on the server.
+bool PostgresConnection::await_result(Seconds silence_max) {
+  constexpr std::chrono::nanoseconds slice = std::chrono::milliseconds{50};
+  constexpr timespec timeout{0, slice.count()};
+  sigset_t all_signals;
+  sigfillset(&all_signals);
+  for (std::chrono::nanoseconds silence{0}; silence < silence_max && !is_abandoned_;) {
+    const int unsent = PQflush(connection_.get());
+    require(unsent >= 0);
+    if (PQisBusy(connection_.get()) == 0) {
+      return true;
+    }
+    pollfd socket{PQsocket(connection_.get()),
+                  static_cast<short>(unsent == 0 ? POLLIN : POLLIN | POLLOUT), 0};
+    silence = ::ppoll(&socket, 1, &timeout, &all_signals) > 0 ? Seconds{0} : silence + slice;
+    require(PQconsumeInput(connection_.get()));
+  }
+  return false;
+}
+
+PostgresRows PostgresConnection::receive(std::string_view sql, Seconds silence_max) {
+  const bool is_pipeline = PQpipelineStatus(connection_.get()) != PQ_PIPELINE_OFF;
+  const int factor = sql == slow_sql_ ? slow_factor_ : 1;
+  silence_max += request_silence_max * (factor - 1);
+  PostgresRows last{nullptr};
+  for (;;) {
+    if (!await_result(silence_max)) {
+      if (is_prepared_) {
+        slow_sql_ = sql;
+        slow_factor_ = std::min(2 * factor, slow_factor_max);
+      }
+      throw PostgresError{"no answer within " + std::to_string(silence_max.count()) + " s"};
+    }
+    PGresult* const result = PQgetResult(connection_.get());
+    PostgresRows rows{result};
+    const ExecStatusType status = PQresultStatus(result);
+    if (is_pipeline ? status == PGRES_PIPELINE_SYNC : result == nullptr) {
+      break;
+    }
+    if (result == nullptr) {  // between two statements
+      require(PQstatus(connection_.get()) == CONNECTION_OK);
+    } else if (status == PGRES_TUPLES_OK || status == PGRES_COMMAND_OK) {
+      last = std::move(rows);
+    } else {
+      const std::string code = error_field(result, PG_DIAG_SQLSTATE);
+      require(!code.empty());
+      was_blocked_ = code == lock_not_available;
+      throw PostgresError{
+          error_field(result, PG_DIAG_MESSAGE_PRIMARY) +
+              (was_blocked_ ? "; another transaction is open, or waits for a standby" : ""),
+          code};
+    }
+  }
+  require(PQexitPipelineMode(connection_.get()));
+  if (std::exchange(is_unconfirmed_, false)) {
+    throw PostgresError{"the synchronous standby has not confirmed a commit"};
+  }
+  if (factor > 1) {
+    slow_sql_.clear();
+  }
+  return last;
+}
+
+void PostgresConnection::begin(const std::string& mode) {
+  connect_if_needed();
+  const std::string sql =
+      "BEGIN " + mode + "; SET LOCAL idle_in_transaction_session_timeout='1min';" + settings_;
+  require(PQsendQuery(connection_.get(), sql.c_str()));
+  receive(sql, request_silence_max);
 }
 
 PostgresRows PostgresConnection::run_script(const std::string& sql) {
-  if (!connection_) {
-    connect();
-  }
-  return checked(PQexec(connection_.get(), sql.c_str()));
+  connect_if_needed();
+  const bool is_alone = !is_in_transaction();
+  const std::string script = is_alone ? set_isolation + (";" + settings_) + ";" + sql : sql;
+  require(PQsendQuery(connection_.get(), script.c_str()));
+  return receive(sql, is_alone ? request_silence_max : transaction_silence_max);
 }
 
+/// The statements of a pipeline are one transaction and one round trip.
 PostgresRows PostgresConnection::run(const char* sql, int size, const char* const* values,
                                      const int* lengths) {
-  if (!connection_) {
-    connect();
-  }
-  const std::string name = "s" + std::to_string(reinterpret_cast<std::uintptr_t>(sql));
-  if (prepared_.insert(sql).second) {
-    checked(PQprepare(connection_.get(), name.c_str(), sql, 0, nullptr));
-  }
+  connect_if_needed();
+  const bool is_alone = !is_in_transaction();
   const std::vector<int> formats(static_cast<std::size_t>(size) + 1, 1);  // binary
-  return checked(
-      PQexecPrepared(connection_.get(), name.c_str(), size, values, lengths, formats.data(), 1));
+  const auto send = [&](const std::string& statement, int count) {
+    require(PQsendQueryParams(connection_.get(), statement.c_str(), count, nullptr, values, lengths,
+                              formats.data(), 1));
+  };
+  require(PQenterPipelineMode(connection_.get()));
+  if (is_alone) {
+    send(set_isolation, 0);
+    send(settings_, 0);
+  }
+  send(std::string{is_alone ? request_tag : ""} + sql, size);
+  require(PQpipelineSync(connection_.get()));
+  const Seconds extra{std::accumulate(lengths, lengths + size, std::size_t{0}) /
+                      bytes_per_extra_second};
+  return receive(sql, is_alone ? request_silence_max + extra : transaction_silence_max);
 }
 
 }  // namespace troupe::store

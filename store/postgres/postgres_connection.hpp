@@ -3,11 +3,12 @@
 #include <libpq-fe.h>
 
 #include <array>
+#include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <set>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -23,7 +24,10 @@ namespace troupe::store {
 
 class PostgresError : public std::runtime_error {
  public:
-  using std::runtime_error::runtime_error;
+  explicit PostgresError(const std::string& text, std::string its_code = {})
+      : std::runtime_error(text), code(std::move(its_code)) {}
+
+  std::string code;  ///< the server's SQLSTATE, if it has sent one
 };
 
 /// A parameter or a number in PostgreSQL's binary format.
@@ -90,7 +94,12 @@ class PostgresRows {
   std::unique_ptr<PGresult, void (*)(PGresult*)> result_;
 };
 
-/// A connection that is made at the first request, and anew after an error. Not thread-safe.
+/// A connection that is made at the first request, and anew after an error.
+///
+/// It needs no session, so a pooler may give each transaction to another server process. Each
+/// transaction sets its own schema, isolation, durability and plans. A request fails if the server
+/// is silent for too long; the server may still carry it out later. A commit that a synchronous
+/// standby has not confirmed fails too. Not thread-safe, but for abandon().
 class PostgresConnection {
  public:
   /// `on_connect` prepares the database with run().
@@ -104,12 +113,11 @@ class PostgresConnection {
       return work();
     } catch (const PostgresError& error) {
       connection_.reset();
-      prepared_.clear();
       return base::Error{base::Errc::unavailable, std::string{"PostgreSQL: "} + error.what()};
     }
   }
-  /// Carries out one statement, in a transaction of its own. `sql` is a constant: its address names
-  /// the prepared statement. Throws PostgresError.
+  /// Carries out one statement, in a transaction of its own unless begin() was called. One that
+  /// locks rows must return little: the server sends rows before it commits. Throws PostgresError.
   template <std::size_t size = 0>
   PostgresRows run(const char* sql, const std::array<std::string, size>& parameters = {}) {
     std::array<const char*, size + 1> values{};
@@ -122,20 +130,43 @@ class PostgresConnection {
   }
   /// Carries out statements without parameters, and returns the rows of the last one as text.
   PostgresRows run_script(const std::string& sql);
+  /// Begins a transaction of several requests, each of which may take ten minutes. The server ends
+  /// it if this process sends nothing for a minute.
+  void begin(const std::string& mode = "ISOLATION LEVEL READ COMMITTED");
+  void commit() { run_script("COMMIT"); }
+  /// Lets the present request and all later ones fail soon.
+  void abandon() { is_abandoned_ = true; }
 
   [[nodiscard]] const PostgresPlace& place() const { return place_; }
+  /// That of the place, unless PostgreSQL does not allow its name. Known once connected.
+  [[nodiscard]] const std::string& schema() const { return schema_; }
 
  private:
+  using Seconds = std::chrono::seconds;
+
   PostgresRows run(const char* sql, int size, const char* const* values, const int* lengths);
+  void connect_if_needed();
   void connect();
-  [[nodiscard]] PostgresError error() const;
-  /// Throws what the server says, unless the result is a success.
-  PostgresRows checked(PGresult* result);
+  void use_schema(std::string schema);
+  void choose_schema();
+  [[nodiscard]] bool is_in_transaction() const;
+  /// Reads all results of a request, and returns the last one.
+  PostgresRows receive(std::string_view sql, Seconds silence_max);
+  [[nodiscard]] bool await_result(Seconds silence_max);
+  /// Throws libpq's error if a call has returned 0.
+  void require(int status) const;
 
   const PostgresPlace place_;
   const std::function<void()> on_connect_;
   std::unique_ptr<PGconn, void (*)(PGconn*)> connection_{nullptr, PQfinish};
-  std::set<const char*> prepared_;
+  std::string schema_;
+  std::string settings_;  ///< the statement that begins each transaction
+  std::string slow_sql_;  ///< has timed out, and gets more time when it is repeated
+  int slow_factor_ = 1;
+  bool is_prepared_ = false;     ///< on_connect_ has succeeded
+  bool is_unconfirmed_ = false;  ///< the server has stopped waiting for its standby
+  bool was_blocked_ = false;     ///< a request has waited for a lock in vain
+  std::atomic<bool> is_abandoned_{false};
 };
 
 }  // namespace troupe::store

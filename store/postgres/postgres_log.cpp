@@ -28,16 +28,22 @@ constexpr const char* append_entry =
     "WITH next AS (UPDATE troupe_log SET last_number=last_number+1 WHERE log=$1::bytea"
     " RETURNING log, last_number AS last)"
     " INSERT INTO troupe_log_entry SELECT log, last, $2::bytea FROM next RETURNING number";
+// Each entry has a random mark. After a loss of commits, another entry may have the same number.
 constexpr const char* read_entries =
-    "SELECT last_number, s.number, coalesce(e.number, 0), coalesce(entry, '')"
-    " FROM troupe_log l JOIN troupe_log_state s USING(log)"
-    " LEFT JOIN troupe_log_entry e ON e.log=l.log AND e.number>$2::bigint"
-    " WHERE l.log=$1::bytea ORDER BY e.number LIMIT 1000";
+    "SELECT last_number, (SELECT number FROM troupe_log_state WHERE log=$1), number, entry, mark,"
+    " (SELECT mark FROM troupe_log_entry WHERE log=$1 AND number=$2),"
+    " (SELECT request FROM troupe_writer WHERE id=$3::bigint)"
+    " FROM troupe_log l LEFT JOIN (SELECT * FROM troupe_log_entry"
+    " WHERE log=$1::bytea AND number>$2::bigint ORDER BY number LIMIT 1000) e ON true"
+    " WHERE l.log=$1 ORDER BY e.number";
+constexpr const char* keep_writer =
+    "UPDATE troupe_writer SET used=current_date WHERE id=$1::bigint AND used<current_date";
+constexpr std::uint64_t reads_between_keeps = 10'000;  // three hours at most
 constexpr const char* read_state = "SELECT number, state FROM troupe_log_state WHERE log=$1::bytea";
 constexpr const char* write_state =
     "WITH written AS (UPDATE troupe_log_state SET number=$2::bigint, state=$3::bytea"
     " WHERE log=$1::bytea AND number<$2::bigint RETURNING log)"
-    " DELETE FROM troupe_log_entry e USING written w WHERE e.log=w.log AND number<=$2::bigint";
+    " DELETE FROM troupe_log_entry WHERE log=(SELECT log FROM written) AND number<$2-$4::bigint";
 
 class PostgresLog final : public Log {
  public:
@@ -48,9 +54,11 @@ class PostgresLog final : public Log {
 
   Result<void> append(base::ByteView entry) override;
   Result<void> read() override;
+  void abandon() override { connection_.abandon(); }
 
  private:
   void begin();
+  [[nodiscard]] bool read_page();
   void restore();
   void shorten();
 
@@ -58,6 +66,8 @@ class PostgresLog final : public Log {
   StateMachine& machine_;
   PostgresConnection connection_;
   std::uint64_t applied_ = 0;  ///< the number of the last entry
+  std::uint64_t mark_ = 0;     ///< its mark; 0: not known
+  std::uint64_t reads_ = 0;
   bool is_restored_ = false;
   bool shall_shorten_ = false;
 };
@@ -92,30 +102,54 @@ Result<void> PostgresLog::append(base::ByteView entry) {
 
 Result<void> PostgresLog::read() {
   return connection_.guarded([&]() -> Result<void> {
-    for (;;) {
-      const PostgresRows rows =
-          connection_.run(read_entries, std::array{options_.name, to_bigint(applied_)});
-      if (rows.size() == 0) {
-        throw PostgresError{"the log '" + options_.name + "' was deleted"};
-      }
-      const std::uint64_t last = rows.number(0, 0);
-      if (!is_restored_ || rows.number(0, 1) > applied_ || last < applied_) {
-        restore();
-        continue;
-      }
-      for (int i = 0; i < rows.size() && last != applied_; ++i) {
-        machine_.apply(rows.bytes(i, 3));
-        applied_ = rows.number(i, 2);
-      }
-      if (last == applied_) {
-        break;
-      }
+    while (!read_page()) {
+    }
+    if (options_.writer->take_loss()) {
+      machine_.on_commits_lost();
+    }
+    if (++reads_ % reads_between_keeps == 0) {
+      connection_.run(keep_writer, std::array{to_bigint(options_.writer->position().id)});
     }
     if (std::exchange(shall_shorten_, false)) {
       shorten();
     }
     return {};
   });
+}
+
+/// Returns whether all entries are applied.
+bool PostgresLog::read_page() {
+  const PostgresWriter::Position writer = options_.writer->position();
+  const PostgresRows rows = connection_.run(
+      read_entries, std::array{options_.name, to_bigint(applied_), to_bigint(writer.id)});
+  if (rows.size() == 0) {
+    throw PostgresError{"the log '" + options_.name + "' was deleted"};
+  }
+  if (rows.number(0, 6) < writer.confirmed) {
+    options_.writer->lose(writer.id);
+  }
+  const std::uint64_t last = rows.number(0, 0);
+  const std::uint64_t mark = rows.number(0, 5);
+  const bool is_behind = mark == 0 && rows.number(0, 1) > applied_;
+  if (is_restored_ && !is_behind && (last < applied_ || (mark_ != 0 && mark != mark_))) {
+    machine_.on_commits_lost();
+    is_restored_ = false;
+  }
+  if (!is_restored_ || is_behind) {
+    restore();
+    return false;
+  }
+  mark_ = mark;
+  for (int i = 0; i < rows.size() && last != applied_; ++i) {
+    if (rows.number(i, 2) != applied_ + 1) {
+      throw PostgresError{"the table troupe_log_entry lacks the entry " +
+                          std::to_string(applied_ + 1) + "; restore the store from a backup"};
+    }
+    machine_.apply(rows.bytes(i, 3));
+    ++applied_;
+    mark_ = rows.number(i, 4);
+  }
+  return last == applied_;
 }
 
 /// Goes on from the state that the log begins with.
@@ -125,12 +159,15 @@ void PostgresLog::restore() {
     throw PostgresError{"the state of the log '" + options_.name + "' cannot be read"};
   }
   applied_ = rows.number(0, 0);
+  mark_ = 0;
   is_restored_ = true;
 }
 
+/// The last entries stay, so that the other processes can compare their marks.
 void PostgresLog::shorten() {
   connection_.run(write_state, std::array{options_.name, to_bigint(applied_),
-                                          std::string{base::as_text(machine_.snapshot())}});
+                                          std::string{base::as_text(machine_.snapshot())},
+                                          to_bigint(options_.entries_max / 2)});
 }
 
 }  // namespace

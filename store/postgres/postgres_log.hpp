@@ -6,6 +6,7 @@
 
 #include "store/log.hpp"
 #include "store/postgres/postgres_place.hpp"
+#include "store/postgres/postgres_writer.hpp"
 
 namespace troupe::store {
 
@@ -15,14 +16,16 @@ struct PostgresLogOptions {
   /// After so many entries, the state replaces them. A smaller value saves disk; a larger one
   /// writes the state less often.
   std::uint64_t entries_max = 10'000;
+  /// Shared with the table of states of this process, whose lost commits the log reports too.
+  std::shared_ptr<PostgresWriter> writer = std::make_shared<PostgresWriter>();
 };
 
 /// A log in a PostgreSQL database that all machines share. Connects at the first request, and anew
 /// after an error. A process that is frozen stops nobody, because each request is one statement.
 ///
-/// If the database has lost its tables, the log begins again with the state that a process has.
-/// If it has lost only the last entries, for example because a backup was restored, stop all
-/// processes that use it before they write again. The state machine must outlive the log.
+/// If the database has lost entries, the log tells its state machine, and goes on from what is
+/// left. If all are gone, it begins again with the state that a process has. The state machine
+/// must outlive the log.
 [[nodiscard]] std::unique_ptr<Log> make_postgres_log(PostgresLogOptions options,
                                                      StateMachine& machine);
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "base/errors.hpp"
@@ -11,10 +12,17 @@ struct PostgresPlace {
   /// The schema for the tables, which is made if necessary. Each cluster needs its own. Empty: the
   /// one that the server chooses.
   std::string schema{};
+  /// Not 0: each request fails unless it reaches the store with this identity, and none is founded.
+  std::uint64_t identity = 0;
 };
 
-/// What a person may read of a place: HOST:PORT/DATABASE, without user and password. Equal for all
-/// URLs that name one database. Fails with invalid_argument if libpq does not take the URL.
+/// What a person may read of a place: HOST:PORT/DATABASE, without user and password. Fails with
+/// invalid_argument if libpq does not take the URL.
 [[nodiscard]] base::Result<std::string> name_of(const PostgresPlace& place);
+
+[[nodiscard]] bool is_database_url(const std::string& text);
+/// Succeeds for a folder and for a good URL of PostgreSQL, but for no other address. The error
+/// does not repeat the text, which may have a password.
+[[nodiscard]] base::Result<void> check_store_text(const std::string& text);
 
 }  // namespace troupe::store

@@ -8,6 +8,7 @@
 #include "base/log.hpp"
 #include "base/name_hash.hpp"
 #include "store/format/format.hpp"
+#include "store/postgres/postgres_functions.hpp"
 
 namespace troupe::store {
 
@@ -31,12 +32,16 @@ constexpr const char* create_missing = R"(
   CREATE TABLE IF NOT EXISTS troupe_log_entry(log BYTEA, number BIGINT, entry BYTEA NOT NULL,
     PRIMARY KEY(log, number));
   CREATE TABLE IF NOT EXISTS troupe_log_state(log BYTEA PRIMARY KEY, number BIGINT NOT NULL,
-    state BYTEA NOT NULL))";
+    state BYTEA NOT NULL);
+  ALTER TABLE troupe_log_entry
+    ADD IF NOT EXISTS mark BIGINT NOT NULL DEFAULT 1+(random()*2^52)::bigint;
+  CREATE TABLE IF NOT EXISTS troupe_writer(id BIGINT PRIMARY KEY, request BIGINT NOT NULL DEFAULT 0,
+    removed BIGINT[] NOT NULL DEFAULT '{}', used DATE NOT NULL DEFAULT current_date)
+    WITH (fillfactor=20))";
 
 // The server ends the transaction of a frozen process. The number of the lock spells "trou".
-constexpr const char* begin_alone = R"(
-  BEGIN ISOLATION LEVEL READ COMMITTED;
-  SET LOCAL statement_timeout=0;
+constexpr const char* wait_until_alone = R"(
+  SET LOCAL lock_timeout=0;
   SET LOCAL idle_in_transaction_session_timeout='10s';
   SELECT pg_advisory_xact_lock(1953656693, hashtext(current_setting('search_path'))))";
 
@@ -58,10 +63,10 @@ constexpr const char* alter_old_states = R"(
     ADD checksum BIGINT NOT NULL DEFAULT 0;
   SET LOCAL enable_seqscan=off)";
 
-using Columns = std::set<std::string>;  ///< as "table.column"
+using Columns = std::set<std::string>;  ///< as "table.column", and "function()"
 
 std::string place_of(const PostgresConnection& connection) {
-  const std::string& schema = connection.place().schema;
+  const std::string& schema = connection.schema();
   return schema.empty() ? "the database" : "the schema '" + schema + "'";
 }
 
@@ -70,7 +75,9 @@ Columns read_columns(PostgresConnection& connection) {
   const PostgresRows rows = connection.run_script(
       "SELECT relname||'.'||attname FROM pg_class c JOIN pg_attribute ON attrelid=c.oid"
       " JOIN pg_namespace n ON n.oid=relnamespace"
-      " WHERE nspname=current_schema() AND relname LIKE 'troupe%' AND attnum>0");
+      " WHERE nspname=current_schema() AND relname LIKE 'troupe%' AND attnum>0"
+      " UNION ALL SELECT proname||'()' FROM pg_proc JOIN pg_namespace n ON n.oid=pronamespace"
+      " WHERE nspname=current_schema() AND proname LIKE 'troupe%'");
   Columns columns;
   for (int i = 0; i < rows.size(); ++i) {
     columns.insert(rows.text(i, 0));
@@ -87,9 +94,10 @@ Columns read_columns(PostgresConnection& connection) {
 }
 
 bool is_complete(const Columns& columns) {
-  constexpr std::array wanted{"troupe_store.value",     "troupe_state_due.due",
-                              "troupe_entry.checksum",  "troupe_log.last_number",
-                              "troupe_log_entry.entry", "troupe_log_state.state"};
+  constexpr std::array wanted{"troupe_store.value",    "troupe_state_due.due",
+                              "troupe_entry.checksum", "troupe_log.last_number",
+                              "troupe_log_entry.mark", "troupe_log_state.state",
+                              "troupe_writer.id",      "troupe_state_save()"};
   return std::ranges::all_of(wanted, [&](const char* each) { return columns.contains(each); });
 }
 
@@ -162,7 +170,13 @@ void add_entry_checksums(PostgresConnection& connection) {
 }
 
 void complete(PostgresConnection& connection, const Columns& columns) {
-  const std::string& schema = connection.place().schema;
+  const std::string& schema = connection.schema();
+  if (columns.contains("troupe_store.key") &&
+      !(columns.contains("troupe_store.value") && columns.contains("troupe_state.name") &&
+        columns.contains("troupe_entry.name"))) {
+    throw PostgresError{place_of(connection) +
+                        " has only a part of a store; restore all of it, or drop the schema"};
+  }
   // IF NOT EXISTS would need the right to create schemas, also if this one exists.
   if (!schema.empty() && connection.run_script("SELECT current_schema()").text(0, 0).empty()) {
     connection.run_script("CREATE SCHEMA " + quoted_name(schema));
@@ -178,23 +192,58 @@ void complete(PostgresConnection& connection, const Columns& columns) {
     add_entry_checksums(connection);
   }
   connection.run_script(create_missing);
+  connection.run_script(create_postgres_functions);
   connection.run(
       "INSERT INTO troupe_store VALUES('format', $1::text), ('cluster', $2::text),"
-      " ('identity', (random()*2^52)::bigint::text) ON CONFLICT DO NOTHING",
-      std::array{std::to_string(store_format), schema});
+      " ('founded', (extract(epoch FROM now())*1e6)::bigint::text),"
+      " ('identity', (1+random()*2^52)::bigint::text) ON CONFLICT DO NOTHING",
+      std::array{std::to_string(store_format), connection.place().schema});
+}
+
+PostgresIdentity read_identity(PostgresConnection& connection) {
+  const PostgresRows rows = connection.run(
+      "SELECT (SELECT value FROM troupe_store WHERE key='identity')::bigint,"
+      " (SELECT value FROM troupe_store WHERE key='founded')::bigint,"
+      " (SELECT value FROM troupe_store WHERE key='cluster')");
+  if (rows.text(0, 2) != connection.place().schema) {
+    throw PostgresError{other_cluster(place_of(connection), rows.text(0, 2)).context};
+  }
+  if (rows.number(0, 0) == 0) {
+    throw PostgresError{"the table troupe_store has lost its identity; restore it from a backup"};
+  }
+  return {.number = rows.number(0, 0), .founded = rows.number(0, 1)};
 }
 
 }  // namespace
 
-void prepare_schema(PostgresConnection& connection) {
-  if (is_complete(read_columns(connection))) {
-    return;
+std::optional<PostgresIdentity> find_store(PostgresConnection& connection) {
+  return is_complete(read_columns(connection)) ? std::optional{read_identity(connection)}
+                                               : std::nullopt;
+}
+
+PostgresIdentity prepare_schema(PostgresConnection& connection) {
+  const std::optional<PostgresIdentity> found = find_store(connection);
+  if (const std::uint64_t wanted = connection.place().identity;
+      wanted != 0 && (!found || found->number != wanted)) {
+    throw PostgresError{
+        place_of(connection) + " has " +
+        (found ? "the store " + std::to_string(found->number) : "no complete store") +
+        ", but this node uses the store " + std::to_string(wanted) +
+        "; restore that one, or let the address lead to it again"};
   }
-  connection.run_script(begin_alone);
-  if (const Columns columns = read_columns(connection); !is_complete(columns)) {
+  if (found) {
+    return *found;
+  }
+  connection.begin();
+  connection.run_script(wait_until_alone);
+  const Columns columns = read_columns(connection);
+  if (!is_complete(columns)) {
     complete(connection, columns);
   }
-  connection.run_script("COMMIT");
+  PostgresIdentity identity = read_identity(connection);
+  identity.is_new = columns.empty();
+  connection.commit();
+  return identity;
 }
 
 }  // namespace troupe::store

@@ -19,52 +19,30 @@ using base::Result;
 
 namespace {
 
-// Each request is one statement. A transaction of several would keep its locks while this process
-// is frozen between two of them. No statement joins a table: ON CONFLICT and subqueries find each
-// row by its key, whatever the server believes about the size of the table.
-constexpr const char* open_rows =
-    "INSERT INTO troupe_state AS s(name, epoch, slot, version, fields)"
-    " SELECT DISTINCT ON (name) name, epoch, slot, 0, ''::bytea"
-    " FROM unnest($1::bytea[], $2::bigint[], $3::bigint[]) AS a(name, epoch, slot)"
-    " ORDER BY name, epoch DESC"
-    " ON CONFLICT(name) DO UPDATE SET epoch=excluded.epoch, is_erased=false"
-    " WHERE s.epoch<=excluded.epoch"
-    " RETURNING name, version, fields, due, checksum, epoch";
-// Not a part of open_rows: that one waits for a save that is under way, but would not see its
-// entries. erase_row misses them for the same reason; they stay behind with an old generation.
-constexpr const char* read_entry_rows =
-    "SELECT a.name, key, value, checksum FROM unnest($1::bytea[]) AS a(name),"
-    " LATERAL (SELECT key, value, checksum FROM troupe_entry WHERE name=a.name"
-    " AND generation=(SELECT generation FROM troupe_state WHERE name=a.name) OFFSET 0) e";
-// The server never makes a nested loop of a FULL JOIN.
+constexpr std::string_view commits_lost = "TR001";
+
+constexpr const char* add_writer =
+    "WITH unused AS (DELETE FROM troupe_writer WHERE used<current_date-30)"
+    " INSERT INTO troupe_writer(id) VALUES(1+(random()*2^52)::bigint) RETURNING id";
+// See postgres_functions.hpp.
+constexpr const char* open_rows = "SELECT troupe_state_open($1, $2, $3, $4)";
 constexpr const char* save_rows =
-    "WITH saved AS (INSERT INTO troupe_state AS s(name, epoch, version, fields, due, checksum)"
-    " SELECT name, epoch, version, fields, nullif(due, 9223372036854775807), checksum"
-    " FROM unnest($1::bytea[], $2::bigint[], $3::bigint[], $4::bytea[], $5::bigint[], $6::bigint[])"
-    " AS a(name, epoch, version, fields, due, checksum)"
-    " WHERE epoch=(SELECT epoch FROM troupe_state WHERE name=a.name) ORDER BY name"
-    " ON CONFLICT(name) DO UPDATE SET version=excluded.version, fields=excluded.fields,"
-    " due=excluded.due, checksum=excluded.checksum"
-    " WHERE s.epoch=excluded.epoch AND NOT s.is_erased AND s.version<=excluded.version"
-    " RETURNING name, epoch, generation),"
-    " changes AS (SELECT name, key, value, generation, checksum"
-    " FROM unnest($7::bytea[], $8::bigint[], $9::bytea[], $10::bytea[], $11::bigint[])"
-    " AS e(name, epoch, key, value, checksum) FULL JOIN saved USING(name, epoch)),"
-    " written AS (INSERT INTO troupe_entry(name, key, value, generation, checksum)"
-    " SELECT * FROM changes WHERE generation IS NOT NULL AND value<>''"
-    " ON CONFLICT(name, key) DO UPDATE SET value=excluded.value, generation=excluded.generation,"
-    " checksum=excluded.checksum),"
-    " deleted AS (DELETE FROM troupe_entry WHERE ctid=ANY(ARRAY("
-    "SELECT (SELECT ctid FROM troupe_entry WHERE name=c.name AND key=c.key)"
-    " FROM changes c WHERE generation IS NOT NULL AND value='')))"
-    " SELECT name, epoch FROM saved";
+    "SELECT troupe_state_save($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)";
+constexpr const char* replace_row = "SELECT troupe_state_replace($1, $2, $3, $4, $5, $6, $7, $8)";
+// Not a part of open_rows, whose locks would last until this process has read the answer. Nothing
+// is sorted, so the server sends without a pause. The rows of entries have 1 in the sixth column.
+constexpr const char* read_opened_rows =
+    "SELECT a.name, r.* FROM unnest($1::bytea[], $2::bigint[]) AS a(name, epoch),"
+    " LATERAL (SELECT * FROM troupe_state WHERE name=a.name AND epoch=a.epoch OFFSET 0) s,"
+    " LATERAL (SELECT s.version, s.fields, s.due, s.checksum, 0, ''::bytea UNION ALL"
+    " SELECT NULL, value, NULL, checksum, 1, key FROM troupe_entry"
+    " WHERE name=a.name AND generation=s.generation OFFSET 0) r";
 constexpr const char* read_row =
     "SELECT name, version, fields, due, checksum FROM troupe_state WHERE name=$1::bytea";
-constexpr const char* erase_row =
-    "WITH erased AS (UPDATE troupe_state SET is_erased=true, generation=generation+1, version=0,"
-    " fields='', due=NULL, checksum=0 WHERE name=$1::bytea AND version>0 RETURNING name),"
-    " entries AS (DELETE FROM troupe_entry WHERE name=(SELECT name FROM erased))"
-    " SELECT 1 FROM erased";
+constexpr const char* look_at_row =
+    "SELECT seen, clock_timestamp()+interval '3s', version, due FROM (SELECT) one LEFT JOIN"
+    " (SELECT (epoch, generation, version)::text AS seen, version, due FROM troupe_state"
+    " WHERE name=$1::bytea) s ON true";
 constexpr const char* list_rows =
     "SELECT name, epoch, version, length(fields)::bigint FROM troupe_state"
     " WHERE name>=$1::bytea AND substr(name, 1, length($1::bytea))=$1::bytea"
@@ -88,123 +66,179 @@ Result<State> checked_state(const PostgresRows& rows, int row) {
 
 class PostgresTable final : public StateTable {
  public:
-  explicit PostgresTable(PostgresPlace place)
-      : connection_(std::move(place), [this] { prepare_schema(connection_); }) {}
+  PostgresTable(PostgresPlace place, std::shared_ptr<PostgresWriter> writer)
+      : connection_(std::move(place), [this] { prepare_schema(connection_); }),
+        writer_(std::move(writer)) {}
 
   Result<void> open(std::span<Open> batch) override;
   Result<void> save(std::span<Save> batch) override;
   Result<State> read(const std::string& name) override;
-  Result<void> erase(const std::string& name) override;
+  Result<void> erase(const std::string& name) override { return replace(name, nullptr); }
+  Result<void> set_fields(const std::string& name, const base::Bytes& fields) override {
+    return replace(name, &fields);
+  }
   Result<std::vector<StateStore::Row>> list(const std::string& prefix) override;
   Result<std::vector<StateStore::Due>> list_due(const StateStore::DueQuery& query) override;
 
  private:
+  using Position = PostgresWriter::Position;
+
+  Position position();
+  template <std::size_t size>
+  PostgresRows write(Position from, const char* sql, std::array<std::string, size> parameters);
+  Result<void> replace(const std::string& name, const base::Bytes* fields);
+
   PostgresConnection connection_;
-  std::set<std::string> unsure_;  ///< names whose last save failed; the server may still run it
+  const std::shared_ptr<PostgresWriter> writer_;
+  std::uint64_t request_ = 0;
+  std::uint64_t epochs_end_ = 0;  ///< above all that were opened
+  std::uint64_t epoch_min_ = 0;   ///< lower ones may know states that the database has lost
+  std::set<std::string> removing_;  ///< names whose removal has no answer yet
 };
 
-Result<void> PostgresTable::open(std::span<Open> batch) {
-  PostgresArray names{PostgresArray::bytea, batch.size()};
-  PostgresArray epochs{PostgresArray::bigint, batch.size()};
-  PostgresArray slots{PostgresArray::bigint, batch.size()};
-  for (const Open& each : batch) {
-    slots.add(base::slot_of_name(each.name));
-    names.add(each.name);
-    epochs.add(each.epoch);
+PostgresWriter::Position PostgresTable::position() {
+  Position position = writer_->position();
+  if (position.id == 0) {
+    epoch_min_ = epochs_end_;
+    position.id = connection_.run(add_writer).number(0, 0);
+    writer_->begin(position.id);
   }
+  return position;
+}
+
+/// Fills in the first parameter: the ticket of troupe_admit().
+template <std::size_t size>
+PostgresRows PostgresTable::write(Position from, const char* sql,
+                                  std::array<std::string, size> parameters) {
+  PostgresArray ticket{PostgresArray::bigint, 4};
+  for (const auto part : {from.id, ++request_, from.confirmed, std::uint64_t{!removing_.empty()}}) {
+    ticket.add(part);
+  }
+  parameters[0] = ticket.data();
+  try {
+    PostgresRows rows = connection_.run(sql, parameters);
+    writer_->confirm({from.id, request_});
+    return rows;
+  } catch (const PostgresError& error) {
+    if (error.code == commits_lost) {
+      writer_->lose(from.id);
+    }
+    throw;
+  }
+}
+
+/// Of each name, the request with the highest epoch.
+using NewestOpens = std::map<std::string, StateTable::Open*>;
+
+void answer_opens(const NewestOpens& opens, const PostgresRows& rows) {
+  for (int i = 0; i < rows.size(); ++i) {
+    StateTable::Open& open = *opens.at(rows.text(i, 0));
+    open.is_refused = false;
+    if (rows.number(i, 5) == 1) {
+      StateStore::Entries& entries = open.state.entries;
+      const auto entry = entries.emplace_hint(entries.end(), rows.text(i, 6), rows.bytes(i, 2));
+      if (entry_checksum(open.name, entry->first, entry->second) != rows.number(i, 4)) {
+        open.damage = damaged_state("PostgreSQL, table troupe_entry", open.name).context;
+      }
+    } else if (auto state = checked_state(rows, i)) {
+      open.state.apply(std::move(state).value());
+    } else {
+      open.damage = state.error().context;
+    }
+  }
+}
+
+Result<void> PostgresTable::open(std::span<Open> batch) {
   return connection_.guarded([&]() -> Result<void> {
-    const PostgresRows rows =
-        connection_.run(open_rows, std::array{names.data(), epochs.data(), slots.data()});
-    const PostgresRows entries = connection_.run(read_entry_rows, std::array{names.data()});
-    std::map<std::string, Open> opened;
-    for (int i = 0; i < rows.size(); ++i) {
-      Open& each = opened[rows.text(i, 0)];
-      each.epoch = rows.number(i, 5);
-      if (auto state = checked_state(rows, i)) {
-        each.state = std::move(state).value();
-      } else {
-        each.damage = state.error().context;
-      }
-    }
-    for (int i = 0; i < entries.size(); ++i) {
-      if (const auto at = opened.find(entries.text(i, 0)); at != opened.end()) {
-        const auto& [key, value] =
-            *at->second.state.entries.emplace(entries.text(i, 1), entries.bytes(i, 2)).first;
-        if (entry_checksum(at->first, key, value) != entries.number(i, 3)) {
-          at->second.damage = damaged_state("PostgreSQL, table troupe_entry", at->first).context;
-        }
-      }
-    }
+    const Position from = position();
+    NewestOpens newest;
     for (Open& each : batch) {
-      const auto at = opened.find(each.name);
-      each.is_refused = at == opened.end() || at->second.epoch != each.epoch;
-      each.state = each.is_refused ? State{} : at->second.state;
-      each.damage = each.is_refused ? "" : at->second.damage;
+      each = {.name = each.name, .epoch = each.epoch, .state = {}, .is_refused = true};
+      if (each.epoch >= epoch_min_) {
+        Open*& first = newest[each.name];
+        first = first == nullptr || first->epoch < each.epoch ? &each : first;
+      }
+    }
+    PostgresArray names{PostgresArray::bytea, newest.size()};
+    PostgresArray epochs{PostgresArray::bigint, newest.size()};
+    PostgresArray slots{PostgresArray::bigint, newest.size()};
+    for (const auto& [name, open] : newest) {
+      names.add(name);
+      epochs.add(open->epoch);
+      slots.add(base::slot_of_name(name));
+    }
+    write<4>(from, open_rows, {"", names.data(), epochs.data(), slots.data()});
+    answer_opens(newest, connection_.run(read_opened_rows, std::array{names.data(), epochs.data()}));
+    for (Open& each : batch) {
+      epochs_end_ = std::max(epochs_end_, each.epoch + 1);
+      const auto at = newest.find(each.name);
+      if (at != newest.end() && at->second != &each && at->second->epoch == each.epoch) {
+        each = *at->second;
+      }
     }
     return {};
   });
 }
 
-std::array<std::string, 11> parameters_of(std::span<const StateTable::Save> batch) {
-  PostgresArray names{PostgresArray::bytea, batch.size()};
-  PostgresArray epochs{PostgresArray::bigint, batch.size()};
-  PostgresArray versions{PostgresArray::bigint, batch.size()};
-  PostgresArray fields{PostgresArray::bytea, batch.size()};
-  PostgresArray times{PostgresArray::bigint, batch.size()};
-  PostgresArray sums{PostgresArray::bigint, batch.size()};
+std::array<std::string, 12> parameters_of(const std::vector<StateTable::Save*>& saves) {
+  PostgresArray names{PostgresArray::bytea, saves.size()};
+  PostgresArray epochs{PostgresArray::bigint, saves.size()};
+  PostgresArray versions{PostgresArray::bigint, saves.size()};
+  PostgresArray fields{PostgresArray::bytea, saves.size()};
+  PostgresArray times{PostgresArray::bigint, saves.size()};
+  PostgresArray sums{PostgresArray::bigint, saves.size()};
+  PostgresArray removals{PostgresArray::bigint, saves.size()};
   std::size_t entries = 0;
-  for (const StateTable::Save& each : batch) {
-    entries += each.state.entries.size();
-    names.add(each.name);
-    epochs.add(each.epoch);
-    versions.add(each.state.version);
-    fields.add(base::as_text(each.state.fields));
-    times.add(to_column(each.state.due));
-    sums.add(state_checksum(each.name, each.state));
+  for (const StateTable::Save* each : saves) {
+    const std::uint64_t sum = state_checksum(each->name, each->state);
+    entries += each->state.entries.size();
+    names.add(each->name);
+    epochs.add(each->epoch);
+    versions.add(each->state.version);
+    fields.add(base::as_text(each->state.fields));
+    times.add(to_column(each->state.due));
+    sums.add(sum);
+    removals.add(each->state.is_gone ? Checksum{}.add(sum).add(each->epoch).value() | 1U : 0);
   }
-  PostgresArray entry_names{PostgresArray::bytea, entries};
-  PostgresArray entry_epochs{PostgresArray::bigint, entries};
-  PostgresArray entry_keys{PostgresArray::bytea, entries};
-  PostgresArray entry_values{PostgresArray::bytea, entries};
+  PostgresArray owners{PostgresArray::bigint, entries};
+  PostgresArray keys{PostgresArray::bytea, entries};
+  PostgresArray values{PostgresArray::bytea, entries};
   PostgresArray entry_sums{PostgresArray::bigint, entries};
-  for (const StateTable::Save& each : batch) {
-    for (const auto& [key, value] : each.state.entries) {
-      entry_names.add(each.name);
-      entry_epochs.add(each.epoch);
-      entry_keys.add(key);
-      entry_values.add(base::as_text(value));
-      entry_sums.add(entry_checksum(each.name, key, value));
+  for (std::size_t i = 0; i < saves.size(); ++i) {
+    for (const auto& [key, value] : saves[i]->state.entries) {
+      owners.add(i + 1);
+      keys.add(key);
+      values.add(base::as_text(value));
+      entry_sums.add(entry_checksum(saves[i]->name, key, value));
     }
   }
-  return {names.data(),      epochs.data(),       versions.data(),    fields.data(),
-          times.data(),      sums.data(),         entry_names.data(), entry_epochs.data(),
-          entry_keys.data(), entry_values.data(), entry_sums.data()};
+  return {"",          names.data(),    epochs.data(), versions.data(), fields.data(), times.data(),
+          sums.data(), removals.data(), owners.data(), keys.data(),     values.data(),
+          entry_sums.data()};
 }
 
 Result<void> PostgresTable::save(std::span<Save> batch) {
-  const auto parameters = parameters_of(batch);
-  std::size_t unsure = 0;
-  for (const Save& each : batch) {
-    unsure += unsure_.erase(each.name);
-  }
   auto done = connection_.guarded([&]() -> Result<void> {
-    if (unsure > 0) {
-      // This run waits for the failed one. Only the next sees its entries, and can delete them.
-      connection_.run(save_rows, parameters);
-    }
-    const PostgresRows rows = connection_.run(save_rows, parameters);
-    std::set<std::pair<std::string, std::uint64_t>> saved;
-    for (int i = 0; i < rows.size(); ++i) {
-      saved.emplace(rows.text(i, 0), rows.number(i, 1));
-    }
+    const Position from = position();
+    std::vector<Save*> saves;
     for (Save& each : batch) {
-      each.is_refused = !saved.contains({each.name, each.epoch});
+      each.is_refused = each.epoch < epoch_min_;
+      if (!each.is_refused) {
+        saves.push_back(&each);
+      }
+    }
+    std::ranges::sort(saves, {}, &Save::name);  // all nodes lock rows in this order
+    const PostgresRows refused = write(from, save_rows, parameters_of(saves));
+    for (int i = 0; i < refused.size(); ++i) {
+      saves.at(refused.number(i, 0) - 1)->is_refused = true;
     }
     return {};
   });
-  if (!done) {
-    for (const Save& each : batch) {
-      unsure_.insert(each.name);
+  for (const Save& each : batch) {
+    if (done) {
+      removing_.erase(each.name);
+    } else if (each.state.is_gone) {
+      removing_.insert(each.name);
     }
   }
   return done;
@@ -221,11 +255,25 @@ Result<State> PostgresTable::read(const std::string& name) {
   });
 }
 
-Result<void> PostgresTable::erase(const std::string& name) {
+/// Without fields it erases the state.
+Result<void> PostgresTable::replace(const std::string& name, const base::Bytes* fields) {
   return connection_.guarded([&]() -> Result<void> {
-    return connection_.run(erase_row, std::array{name}).size() == 0
-               ? Result<void>{Error{Errc::not_found, "no state of '" + name + "'"}}
-               : Result<void>{};
+    const Position from = position();
+    const PostgresRows seen = connection_.run(look_at_row, std::array{name});
+    const std::uint64_t version = seen.number(0, 2);
+    if (fields == nullptr && version == 0) {
+      return Error{Errc::not_found, "no state of '" + name + "'"};
+    }
+    const State next = fields == nullptr ? State{} : State{version + 1, *fields, {}, seen.time(0, 3)};
+    const PostgresRows replaced =
+        write<8>(from, replace_row,
+                 {"", name, seen.text(0, 0), seen.text(0, 1), to_bigint(next.version),
+                  std::string{base::as_text(next.fields)}, to_bigint(state_checksum(name, next)),
+                  to_bigint(base::slot_of_name(name))});
+    if (replaced.number(0, 0) == 0) {
+      return Error{Errc::refused, "the state of '" + name + "' has changed at this moment"};
+    }
+    return {};
   });
 }
 
@@ -257,8 +305,9 @@ Result<std::vector<StateStore::Due>> PostgresTable::list_due(const StateStore::D
 
 }  // namespace
 
-std::unique_ptr<StateTable> make_postgres_table(PostgresPlace place) {
-  return std::make_unique<PostgresTable>(std::move(place));
+std::unique_ptr<StateTable> make_postgres_table(PostgresPlace place,
+                                                std::shared_ptr<PostgresWriter> writer) {
+  return std::make_unique<PostgresTable>(std::move(place), std::move(writer));
 }
 
 }  // namespace troupe::store

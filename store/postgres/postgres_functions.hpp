@@ -1,0 +1,127 @@
+#pragma once
+
+namespace troupe::store {
+
+/// The functions that change a store. Each is one request, so the server never waits for a node
+/// between two steps. The server keeps their plans, also behind a pooler. No statement joins a
+/// table: each finds its rows by their keys, whatever the server believes about their number.
+///
+/// Stores keep these functions. To change a released one, add one with another name.
+inline constexpr const char* create_postgres_functions = R"sql(
+CREATE OR REPLACE FUNCTION troupe_expect(wanted text) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+  PERFORM FROM troupe_store WHERE key='identity' AND value=wanted;
+  IF NOT FOUND THEN
+    RAISE 'the address no longer leads to the store %', wanted;
+  END IF;
+END $$;
+
+-- Begins each change of states. ticket: the writer, this request, its last confirmed one, and 1
+-- while it may repeat a removal. It always writes, so that the commit of a repeated request waits
+-- for the standby too. Returns the writer's last removals.
+CREATE OR REPLACE FUNCTION troupe_admit(ticket bigint[]) RETURNS bigint[] LANGUAGE plpgsql AS $$
+DECLARE
+  writer troupe_writer;
+BEGIN
+  SELECT * INTO writer FROM troupe_writer WHERE id=ticket[1] FOR UPDATE;
+  IF NOT FOUND OR writer.request<ticket[3] THEN
+    RAISE 'the database has lost commits' USING ERRCODE='TR001';
+  ELSIF writer.request>=ticket[2] THEN
+    RAISE 'a later request of this node came first';
+  END IF;
+  UPDATE troupe_writer SET request=ticket[2], used=current_date,
+    removed=CASE ticket[4] WHEN 1 THEN removed ELSE '{}' END WHERE id=ticket[1];
+  RETURN writer.removed;
+END $$;
+
+CREATE OR REPLACE FUNCTION troupe_state_open(ticket bigint[], names bytea[], epochs bigint[],
+  slots bigint[]) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+  PERFORM troupe_admit(ticket);
+  INSERT INTO troupe_state AS s(name, epoch, slot, version, fields)
+    SELECT *, 0, '' FROM unnest(names, epochs, slots) ORDER BY 1
+    ON CONFLICT(name) DO UPDATE SET epoch=excluded.epoch, is_erased=false
+    WHERE s.epoch<excluded.epoch OR (s.epoch=excluded.epoch AND s.is_erased);
+END $$;
+
+-- removals: 0, or a number that stands for this removal of the state. owners: the position of each
+-- entry's state. Returns the positions of the refused states.
+CREATE OR REPLACE FUNCTION troupe_state_save(ticket bigint[], names bytea[], epochs bigint[],
+  versions bigint[], bodies bytea[], dues bigint[], sums bigint[], removals bigint[],
+  owners bigint[], keys bytea[], contents bytea[], entry_sums bigint[])
+  RETURNS SETOF bigint LANGUAGE plpgsql AS $$
+DECLARE
+  removed_before bigint[] := troupe_admit(ticket);
+  removed_now bigint[];
+  generations bigint[];
+  saved bigint;
+BEGIN
+  FOR i IN 1..cardinality(names) LOOP
+    IF removals[i]=0 THEN
+      UPDATE troupe_state SET version=versions[i], fields=bodies[i], checksum=sums[i],
+        due=nullif(dues[i], 9223372036854775807)
+        WHERE name=names[i] AND epoch=epochs[i] AND NOT is_erased AND version<=versions[i]
+        RETURNING generation INTO saved;
+      generations[i] := saved;
+      CONTINUE WHEN FOUND;
+    ELSE
+      DELETE FROM troupe_state
+        WHERE name=names[i] AND epoch=epochs[i] AND NOT is_erased AND version<=versions[i]
+        RETURNING generation INTO saved;
+      IF FOUND THEN
+        DELETE FROM troupe_entry WHERE name=names[i];
+      END IF;
+      IF saved IS NOT NULL OR removals[i]=ANY(removed_before) THEN
+        removed_now := removed_now || removals[i];
+        CONTINUE;
+      END IF;
+    END IF;
+    RETURN NEXT i;
+  END LOOP;
+  IF removed_now IS NOT NULL THEN
+    UPDATE troupe_writer SET removed=ARRAY(SELECT DISTINCT unnest(removed || removed_now))
+      WHERE id=ticket[1];
+  END IF;
+  IF cardinality(keys)>0 THEN
+    INSERT INTO troupe_entry(name, key, value, generation, checksum)
+      SELECT names[o], k, v, generations[o], c
+      FROM unnest(owners, keys, contents, entry_sums) AS e(o, k, v, c)
+      WHERE generations[o] IS NOT NULL AND v<>''
+      ON CONFLICT(name, key) DO UPDATE
+      SET value=excluded.value, generation=excluded.generation, checksum=excluded.checksum;
+    DELETE FROM troupe_entry WHERE ctid=ANY(ARRAY(
+      SELECT (SELECT ctid FROM troupe_entry WHERE name=names[o] AND key=k)
+      FROM unnest(owners, keys, contents) AS e(o, k, v) WHERE generations[o] IS NOT NULL AND v=''));
+  END IF;
+END $$;
+
+-- Sets the fields of a state from outside, or erases it if the new version is 0. Such a request has
+-- no epoch. So it counts only before its deadline, and if the row is as its sender has seen it.
+CREATE OR REPLACE FUNCTION troupe_state_replace(ticket bigint[], actor bytea, seen text,
+  deadline timestamptz, new_version bigint, body bytea, new_sum bigint, its_slot bigint)
+  RETURNS boolean LANGUAGE plpgsql AS $$
+DECLARE
+  present text;
+BEGIN
+  PERFORM troupe_admit(ticket);
+  SELECT (epoch, generation, version)::text INTO present FROM troupe_state WHERE name=actor
+    FOR UPDATE;
+  IF clock_timestamp()>deadline THEN
+    RAISE 'the request came too late, and has changed nothing';
+  ELSIF coalesce(present, '')<>seen THEN
+    RETURN false;
+  ELSIF present IS NULL THEN
+    INSERT INTO troupe_state(name, epoch, version, fields, is_erased, slot, checksum)
+      VALUES(actor, 0, new_version, body, true, its_slot, new_sum) ON CONFLICT DO NOTHING;
+  ELSIF new_version=0 THEN
+    DELETE FROM troupe_entry WHERE name=actor;
+    UPDATE troupe_state SET is_erased=true, generation=generation+1, version=0, fields='',
+      due=NULL, checksum=0 WHERE name=actor;
+  ELSE
+    UPDATE troupe_state SET is_erased=true, version=new_version, fields=body, checksum=new_sum
+      WHERE name=actor;
+  END IF;
+  RETURN FOUND;
+END $$)sql";
+
+}  // namespace troupe::store
