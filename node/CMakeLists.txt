@@ -8,7 +8,8 @@ troupe_module(node
     hosting/hosted_kinds.hpp hosting/job_queue.hpp hosting/kinds.hpp
     hosting/name_options.hpp
     hosting/activator.hpp hosting/catalog.hpp hosting/claims.hpp hosting/drainer.hpp
-    hosting/child_work.hpp
+    hosting/child_work.hpp hosting/drain_pacer.hpp hosting/name_pages.hpp
+    control/conditions.hpp process/build_id.hpp
     hosting/handover.hpp hosting/hosting.hpp hosting/locator.hpp hosting/orders.hpp
     hosting/pools.hpp hosting/rebalancer.hpp hosting/run_after.hpp hosting/supervision.hpp
     hosting/tree_supervisor.hpp hosting/waker.hpp
@@ -32,7 +33,8 @@ troupe_module(node
     control/outbox_control.cpp control/work.cpp
     hosting/hosted_kinds.cpp hosting/job_queue.cpp hosting/kinds.cpp
     hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/drainer.cpp
-    hosting/child_work.cpp
+    hosting/child_work.cpp hosting/drain_pacer.cpp hosting/name_pages.cpp
+    control/conditions.cpp process/build_id.cpp
     hosting/handover.cpp hosting/hosting.cpp hosting/locator.cpp hosting/orders.cpp
     hosting/pools.cpp hosting/rebalancer.cpp hosting/tree_supervisor.cpp hosting/waker.cpp
     names/cluster_store.cpp names/names_access.cpp names/shared_names.cpp
@@ -49,7 +51,7 @@ troupe_module(node
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp
-    control/why.test.cpp
+    control/conditions.test.cpp control/why.test.cpp
     hosting/sleeping.test.cpp
     names/cluster_store.test.cpp names/shared_names.test.cpp
     process/http.test.cpp process/incarnation.test.cpp process/metrics.test.cpp

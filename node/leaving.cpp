@@ -41,13 +41,14 @@ void NodeCore::leave(Left done) {
       leaving_ = true;
     }
     leave_since_ = clock_.now();
-    for (const auto& [name, actor] : hosting_.movable_actors()) {
-      if (name != kept_) {
-        held_at_leave_.emplace(name, keeps_state_of(actor));
-      }
+    note_conditions();
+    held_at_leave_ = hosting_.movable_actors(names_told_max);
+    std::erase_if(held_at_leave_, [this](const auto& held) { return held.slot == kept_; });
+    std::size_t actors = 0;
+    for (const Hosting::Movable& held : held_at_leave_) {
+      actors += held.actors;
     }
-    base::log(LogLevel::info, "node", "leaving the cluster; named actors to hand over: {}",
-              held_at_leave_.size());
+    base::log(LogLevel::info, "node", "leaving the cluster; named actors to hand over: {}", actors);
     (void)system_.timers().add(leave_since_ + config_.drain_timeout, [this] { finish_leave(); });
     const base::Duration time = config_.drain_timeout;
     hosting_.drain(time - std::min(hand_over_time, time / 4), [this] {
@@ -57,12 +58,6 @@ void NodeCore::leave(Left done) {
       }
     });
   });
-}
-
-/// Whether this actor can continue with its state after all nodes have ended.
-bool NodeCore::keeps_state_of(base::ActorId actor) {
-  const actors::ActorCell* cell = system_.cell_of(actor);
-  return cell != nullptr && cell->remembers() && !is_temporary(names_access_.store());
 }
 
 void NodeCore::on_drained(std::uint64_t moved) {
@@ -129,24 +124,27 @@ control::DrainReply NodeCore::account() const {
   control::DrainReply reply;
   reply.node = id().name;
   reply.lost = static_cast<std::uint32_t>(messages_left_);
-  for (const auto& [name, is_stored] : held_at_leave_) {
-    const registry::Record* record = hosting_.record_of(name);
+  for (const Hosting::Movable& held : held_at_leave_) {
+    const registry::Record* record = cluster_->find(held.slot);
     if (record == nullptr) {
       continue;  // its actor has ended
     }
     if (record->holder != id() && registry::is_held(record->state)) {
-      ++reply.moved;
+      reply.moved += held.actors;
       continue;
     }
-    if (is_stored && record->state == registry::NameState::unplaced) {
-      base::log(LogLevel::info, "node", "'{}' continues with its state on the next node", name);
+    if (held.remembers && !is_temporary(names_access_.store()) &&
+        record->state == registry::NameState::unplaced) {
+      base::log(LogLevel::info, "node", "'{}' continues with its state on the next node{}",
+                held.first_names.front(),
+                held.actors > 1 ? fmt::format(", like {} more of its slot", held.actors - 1) : "");
       continue;
     }
-    ++reply.lost;
-    if (reply.names_left.size() < names_told_max) {
-      reply.names_left.push_back(name);
-    }
+    reply.lost += held.actors;
+    std::ranges::copy(held.first_names, std::back_inserter(reply.names_left));
   }
+  std::ranges::sort(reply.names_left);
+  reply.names_left.resize(std::min(reply.names_left.size(), names_told_max));
   reply.duration_ms = static_cast<std::uint32_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - leave_since_).count());
   return reply;

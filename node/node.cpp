@@ -18,6 +18,7 @@
 #include "node/demo_actors.hpp"
 #include "node/names/cluster_store.hpp"
 #include "node/node_core.hpp"
+#include "node/process/build_id.hpp"
 #include "node/process/death_watch.hpp"
 #include "node/process/http.hpp"
 #include "node/process/incarnation.hpp"
@@ -319,6 +320,7 @@ base::Result<void> Node::start_real() {
           .turn_max = turn_max,
           .name_of = [core = core_.get()](base::ActorId actor) { return core->name_of(actor); }});
   core_->set_watchdog(real.watchdog.get());
+  core_->set_build(build_id(core_->config().plugins));
   real.thread->start();
   real.seeds = std::make_unique<SeedWatcher>(
       core_->config().seeds, system().timers(), real.clock,
@@ -499,7 +501,7 @@ std::string Node::address() const {
   return core_->address();
 }
 bool Node::is_ready() const {
-  return core_->health().ready;
+  return core_->is_member();
 }
 control::HealthReply Node::health() const {
   return core_->health();

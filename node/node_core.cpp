@@ -274,6 +274,7 @@ void NodeCore::become_ready() {
     changed_.notify_all();
   }
   base::log(LogLevel::info, "node", "ready: {} in cluster '{}'", id().text(), config_.cluster);
+  note_conditions();
   hosting_.on_ready();
   if (const auto hook = std::exchange(ready_hook_, nullptr)) {
     hook();
@@ -443,7 +444,7 @@ void NodeCore::sample_rate() {
     base::MutexLock lock{mutex_};
     names_held_ = static_cast<std::uint32_t>(hosting_.names_held());
   }
-  note_pause();
+  note_conditions();
   const bool is_store_away =
       (has_joined_ && cluster_->acts_until() <= clock_.now()) || !store_health().problem.empty();
   if (is_store_away || !left_.empty()) {

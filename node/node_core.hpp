@@ -17,6 +17,7 @@
 #include "base/mutex.hpp"
 #include "node/cluster_loop.hpp"
 #include "node/config/config.hpp"
+#include "node/control/conditions.hpp"
 #include "node/hosting/hosting.hpp"
 #include "node/hosting/kinds.hpp"
 #include "node/hosting/pools.hpp"
@@ -69,7 +70,10 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] actors::Topics& topics() { return topics_; }
   [[nodiscard]] const Config& config() const { return config_; }
   [[nodiscard]] std::string address() const { return transport_.address(); }
-  [[nodiscard]] control::HealthReply health() const;
+  [[nodiscard]] Conditions conditions() const;
+  [[nodiscard]] control::HealthReply health() const { return conditions().health(); }
+  /// Whether the node has joined, knows the names and does not leave.
+  [[nodiscard]] bool is_member() const;
   /// Waits until the node is ready. Returns false after `timeout`.
   bool wait_ready(base::Duration timeout);
   /// Waits until the cluster has this many nodes. Returns false after `timeout`.
@@ -91,6 +95,8 @@ class NodeCore final : public RouterListener {
   /// The watchdog that finds handlers which keep workers. Set it before the first step(). It
   /// outlives the last one.
   void set_watchdog(const actors::Watchdog* watchdog) { watchdog_ = watchdog; }
+  /// See control::MemberRow. Set it before the first step().
+  void set_build(std::string build) { build_ = std::move(build); }
   /// The current addresses of the seeds.
   void set_seeds(std::vector<std::string> seeds);
 
@@ -111,15 +117,14 @@ class NodeCore final : public RouterListener {
   /// The name that an actor of this node holds in the cluster, or empty.
   [[nodiscard]] std::string name_of(base::ActorId actor) const;
   [[nodiscard]] const actors::Watchdog* watchdog() const { return watchdog_; }
-  /// Why the named actors of this node pause, as a sentence. Empty if they do not.
-  [[nodiscard]] std::string pause() const;
+  /// Brings conditions() up to date with what only this thread sees, and logs their changes.
+  void note_conditions();
   [[nodiscard]] std::uint64_t view_version() const { return view_version_; }
   [[nodiscard]] std::vector<control::NameRow> name_rows() const { return hosting_.single_rows(); }
   [[nodiscard]] actors::AnyRef control_of(const base::NodeId& node);
 
  private:
   [[nodiscard]] const base::NodeId& id() const { return system_.node(); }
-  [[nodiscard]] bool keeps_state_of(base::ActorId actor);
 
   // RouterListener: hand over to the cluster thread
   void on_link_up(const base::NodeId& peer, const std::string& address) override;
@@ -153,7 +158,8 @@ class NodeCore final : public RouterListener {
   }
   void cut(const base::NodeId& peer, const std::string& reason);
   void sample_rate();
-  void note_pause();
+  /// Why the named actors of this node pause, as a sentence. Empty if they do not.
+  [[nodiscard]] std::string pause() const;
 
   // Cluster thread: a new incarnation, in rejoining.cpp
   void on_self_down(const registry::SelfDown& down);
@@ -204,8 +210,7 @@ class NodeCore final : public RouterListener {
   std::vector<Left> left_;
   bool has_left_ = false;
   base::TimePoint leave_since_;
-  /// The names to hand over. True: the state is stored, so the name may also wait for a new node.
-  std::map<std::string, bool> held_at_leave_;
+  std::vector<Hosting::Movable> held_at_leave_;
   /// Messages that no new holder took.
   std::size_t messages_left_ = 0;
   std::uint64_t delivered_before_ = 0;
@@ -213,6 +218,7 @@ class NodeCore final : public RouterListener {
   bool ending_ = false;
   std::function<void()> ready_hook_;
   std::string kept_;
+  std::string build_;
   const actors::Watchdog* watchdog_ = nullptr;
 
   mutable base::Mutex mutex_;
@@ -223,7 +229,8 @@ class NodeCore final : public RouterListener {
   std::optional<control::DrainReply> departure_ TROUPE_GUARDED_BY(mutex_);
   std::string not_ready_because_ TROUPE_GUARDED_BY(mutex_) = "not joined yet";
   std::uint32_t names_held_ TROUPE_GUARDED_BY(mutex_) = 0;
-  std::string pause_ TROUPE_GUARDED_BY(mutex_);  ///< of the last second
+  Symptoms symptoms_ TROUPE_GUARDED_BY(mutex_);  ///< of the last note_conditions()
+  Conditions logged_ TROUPE_GUARDED_BY(mutex_);
   std::shared_ptr<base::StateStore> states_ TROUPE_GUARDED_BY(mutex_);
   std::function<void(const std::string&)> end_request_ TROUPE_GUARDED_BY(mutex_);
   std::atomic<std::int64_t> messages_per_second_{0};

@@ -345,6 +345,10 @@ std::vector<Record> Cluster::names() const {
   return parts_->names.table().copy();
 }
 
+const std::map<std::string, Record, std::less<>>& Cluster::records() const {
+  return parts_->names.table().records();
+}
+
 Cluster::Stats Cluster::stats() const {
   return parts_->stats;
 }

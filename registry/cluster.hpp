@@ -150,6 +150,8 @@ class Cluster {
   [[nodiscard]] std::vector<Misplaced> misplaced(Now now, bool is_quiet = false) const;
   /// All names that are not free, sorted.
   [[nodiscard]] std::vector<Record> names() const;
+  /// The same without a copy. Valid until the next input.
+  [[nodiscard]] const std::map<std::string, Record, std::less<>>& records() const;
   /// A hash of the table. Equal tables have equal hashes.
   [[nodiscard]] std::uint64_t names_digest() const;
 

@@ -9,5 +9,5 @@ troupe_tests(sim-tests
           stored_state.test.cpp topics.test.cpp workers.test.cpp tree.test.cpp
   LINKS cluster_harness)
 troupe_tests(lifecycle-tests
-  SOURCES draining.test.cpp lifecycle.test.cpp waking.test.cpp
+  SOURCES draining.test.cpp lifecycle.test.cpp operating.test.cpp waking.test.cpp
   LINKS cluster_harness)

@@ -20,7 +20,31 @@ using base::Errc;
 namespace {
 
 /// Actors for patterns that a node lists.
-constexpr std::size_t listed_max = 1'000;
+constexpr std::uint32_t listed_max = 1'000;
+/// A node asks each actor that should move.
+constexpr base::Duration plan_timeout = std::chrono::seconds{3};
+
+/// Joins pages that begin at the same name. The result ends where the shortest of them does,
+/// because names may be missing after that.
+control::ListReply merge_pages(std::vector<control::ListReply> pages, std::uint32_t limit) {
+  control::ListReply all{.total = 0};
+  for (control::ListReply& page : pages) {
+    std::ranges::move(page.names, std::back_inserter(all.names));
+    all.total = all.total < 0 || page.total < 0 ? -1 : all.total + page.total;
+    if (!page.next.empty() && (all.next.empty() || page.next < all.next)) {
+      all.next = page.next;
+    }
+  }
+  if (limit > 0 && !all.next.empty()) {
+    std::erase_if(all.names, [&](const control::NameRow& row) { return row.name > all.next; });
+  }
+  std::ranges::stable_sort(all.names, {}, &control::NameRow::name);
+  if (limit > 0 && all.names.size() > limit) {
+    all.names.resize(limit);
+    all.next = all.names.back().name;
+  }
+  return all;
+}
 
 [[noreturn]] void refuse(Errc code, const std::string& text) {
   throw Refusal{base::Error{code, text}.text(), code};
@@ -139,6 +163,14 @@ std::vector<actors::ActorRef<ControlActor>> ControlActor::services() const {
   return services;
 }
 
+std::vector<std::string> ControlActor::node_names() const {
+  std::vector<std::string> names;
+  for (const auto& member : live_members(*core_)) {
+    names.push_back(member.id.name);
+  }
+  return names;
+}
+
 std::string ControlActor::other_holder(const std::string& name) const {
   const NameStatus status = core_->hosting().status(name);
   return status.state == NameStatus::State::elsewhere ? status.row.node : std::string{};
@@ -148,17 +180,21 @@ Task<control::StatusReply> ControlActor::on(control::Status) {
   control::StatusReply reply;
   reply.cluster = core_->config().cluster;
   reply.node = system().node().name;
-  reply.ready = core_->health().ready;
+  reply.ready = on(control::Health{}).ready;
   reply.epoch = core_->view_version();
   reply.names = core_->names_access().place();
   const auto members = live_members(*core_);
+  const auto nodes = node_names();
   auto asking = ask_all(control::NodeStats{});
   const auto told = co_await std::move(asking);
+  reply.unanswered = unanswered(nodes, told);
   for (std::size_t i = 0; i < members.size(); ++i) {
     control::MemberRow row = told[i].value_or(control::MemberRow{});
     row.name = members[i].id.name;
     row.incarnation = members[i].id.incarnation;
-    row.state = shown_state(members[i]);
+    if (std::string seen = shown_state(members[i]); seen != "up" || row.state.empty()) {
+      row.state = std::move(seen);
+    }
     row.address = members[i].address;
     reply.members.push_back(std::move(row));
   }
@@ -166,26 +202,43 @@ Task<control::StatusReply> ControlActor::on(control::Status) {
 }
 
 control::MemberRow ControlActor::on(const control::NodeStats&) {
+  core_->note_conditions();
   return core_->own_row();
 }
 
 Task<control::ListReply> ControlActor::on(control::List message) {
   check_joined();
-  control::ListReply reply;
+  message.limit = std::min(message.limit, listed_max);
   if (message.here) {
-    reply.names = core_->hosting().rows();
-    reply.names.resize(std::min(reply.names.size(), listed_max));
-    co_return reply;
+    message.limit = message.limit == 0 ? listed_max : message.limit;
+    co_return core_->hosting().list_actors(message);
   }
-  auto asking = ask_all(control::List{.here = true});
+  const auto nodes = node_names();
+  control::List part = message;
+  part.here = true;
+  // Names are spread evenly, so each node has about its share of a page.
+  const std::size_t share = message.limit / std::max<std::size_t>(nodes.size(), 1) + 16;
+  part.limit = std::min(message.limit, static_cast<std::uint32_t>(share));
+  auto asking = ask_all(part);
+  auto asking_states = ask_all(control::NodeStats{});
   const auto told = co_await std::move(asking);
-  reply.names = core_->name_rows();
-  for (const auto& one : told) {
-    const auto rows = one.value_or({}).names;
-    reply.names.insert(reply.names.end(), rows.begin(), rows.end());
+  const auto states = co_await std::move(asking_states);
+  std::vector<control::ListReply> pages;
+  pages.push_back(core_->hosting().list_singles(message));
+  std::set<std::string> paused;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    pages.push_back(told[i].value_or({}));
+    if (states[i].ok() && states[i].value().state == "paused") {
+      paused.insert(nodes[i]);
+    }
   }
-  std::sort(reply.names.begin(), reply.names.end(),
-            [](const auto& a, const auto& b) { return a.name < b.name; });
+  control::ListReply reply = merge_pages(std::move(pages), message.limit);
+  reply.unanswered = unanswered(nodes, told);
+  for (control::NameRow& row : reply.names) {
+    if (paused.contains(row.node)) {
+      row.state = "paused";
+    }
+  }
   co_return reply;
 }
 
@@ -307,8 +360,10 @@ Task<control::RebalanceReply> ControlActor::on(control::Rebalance message) {
     co_return reply;
   }
   message.here = true;
-  auto asking = ask_all(message);
+  const auto nodes = node_names();
+  auto asking = ask_all(message, plan_timeout);
   const auto told = co_await std::move(asking);
+  reply.unanswered = unanswered(nodes, told);
   for (const auto& one : told) {
     const auto moves = one.value_or({}).moves;
     reply.moves.insert(reply.moves.end(), moves.begin(), moves.end());
@@ -324,8 +379,10 @@ Task<control::LedgerReply> ControlActor::on(control::Ledger message) {
   }
   check_joined();
   const auto members = live_members(*core_);
+  const auto nodes = node_names();
   auto asking = ask_all(control::Ledger{.cluster_wide = false});
   const auto told = co_await std::move(asking);
+  reply.unanswered = unanswered(nodes, told);
   for (std::size_t i = 0; i < members.size(); ++i) {
     const bool is_told = told[i].ok() && told[i].value().nodes.size() == 1;
     reply.nodes.push_back(is_told ? told[i].value().nodes.front()
@@ -335,6 +392,7 @@ Task<control::LedgerReply> ControlActor::on(control::Ledger message) {
 }
 
 control::HealthReply ControlActor::on(const control::Health&) {
+  core_->note_conditions();
   return core_->health();
 }
 

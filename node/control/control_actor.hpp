@@ -81,12 +81,26 @@ class ControlActor final : public actors::Actor {
   [[nodiscard]] std::vector<actors::ActorRef<ControlActor>> services() const;
   /// Asks all of them. The results are in the same order.
   template <base::Message M>
-  [[nodiscard]] auto ask_all(const M& message) const {
+  [[nodiscard]] auto ask_all(const M& message, base::Duration timeout = figures_timeout) const {
     std::vector<actors::Ask<actors::ReplyOf<M>>> asked;
     for (const auto& service : services()) {
-      asked.push_back(service.ask(message, figures_timeout));
+      asked.push_back(service.ask(message, timeout));
     }
     return actors::gather(std::move(asked));
+  }
+  /// The nodes of services(). Call it before waiting for ask_all(): members change meanwhile.
+  [[nodiscard]] std::vector<std::string> node_names() const;
+  template <class Results>
+  [[nodiscard]] static std::vector<std::string> unanswered(const std::vector<std::string>& nodes,
+                                                           const Results& results) {
+    std::vector<std::string> silent;
+    for (std::size_t i = 0; i < nodes.size(); ++i) {
+      // A node that refuses has not joined, or has nothing to tell.
+      if (!results[i].ok() && results[i].error().kind != actors::AskError::Kind::refusal) {
+        silent.push_back(nodes[i]);
+      }
+    }
+    return silent;
   }
   /// The other node that holds a name of a pattern, and so knows whether its actor runs. Empty if
   /// this node holds it, nobody does, or the name has a record of its own.

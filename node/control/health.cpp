@@ -1,8 +1,8 @@
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
 
-#include "base/log.hpp"
 #include "base/version.hpp"
 #include "node/node_core.hpp"
 
@@ -10,19 +10,19 @@
 
 namespace troupe::node {
 
-using base::LogLevel;
-
-control::HealthReply NodeCore::health() const {
+Conditions NodeCore::conditions() const {
+  base::StateStore::Health store = store_health();
   base::MutexLock lock{mutex_};
-  control::HealthReply reply{true, ready_ && !leaving_, {}};
-  if (leaving_) {
-    reply.reason = "it is leaving the cluster";
-  } else if (!ready_) {
-    reply.reason = not_ready_because_;
-  } else {
-    reply.reason = pause_;
-  }
-  return reply;
+  Symptoms symptoms = symptoms_;
+  symptoms.joining = ready_ ? "" : not_ready_because_;
+  symptoms.is_leaving = leaving_;
+  symptoms.store = std::move(store);
+  return {symptoms, clock_.now(), logged_};
+}
+
+bool NodeCore::is_member() const {
+  base::MutexLock lock{mutex_};
+  return ready_ && !leaving_;
 }
 
 std::string NodeCore::pause() const {
@@ -36,10 +36,16 @@ std::string NodeCore::pause() const {
          " s, because the store of names does not answer" + (problem.empty() ? "" : ": " + problem);
 }
 
-void NodeCore::note_pause() {
-  const std::string now = pause();
+void NodeCore::note_conditions() {
+  Symptoms symptoms{.pause = pause(),
+                    .paused_since = std::max(cluster_->acts_until(), started_at_),
+                    .pins = hosting_.pins(),
+                    .heartbeat = ending_ ? base::time_never : clock_.now()};
+  if (watchdog_ != nullptr) {
+    symptoms.busy = watchdog_->busy();
+    symptoms.workers = watchdog_->workers();
+  }
   const std::string problem = has_joined_ && !knows_names_ ? names_access_.problem() : "";
-  std::string before;
   {
     base::MutexLock lock{mutex_};
     if (!problem.empty()) {
@@ -49,13 +55,15 @@ void NodeCore::note_pause() {
       not_ready_because_ = "it has no connection to the member " + node +
                            ", and joins again when it has; check the network between the two";
     }
-    before = std::exchange(pause_, now);
+    symptoms_ = std::move(symptoms);
   }
-  if (before.empty() && !now.empty()) {
-    base::log(LogLevel::error, "node", "{}", now);
-  } else if (!before.empty() && now.empty()) {
-    base::log(LogLevel::info, "node", "named actors continue");
+  const Conditions now = conditions();
+  Conditions before;
+  {
+    base::MutexLock lock{mutex_};
+    before = std::exchange(logged_, now);
   }
+  now.log_changes(before);
 }
 
 base::StateStore::Health NodeCore::store_health() const {
@@ -87,15 +95,19 @@ MetricsSnapshot NodeCore::metrics_snapshot() const {
   snapshot.cluster = config_.cluster;
   snapshot.node = id().name;
   snapshot.uptime = clock_.now() - started_at_;
-  snapshot.is_ready = health().ready;
+  const Conditions present = conditions();
+  snapshot.is_ready = present.obstacle().empty();
+  snapshot.conditions = present.by_code();
   snapshot.actors = system_.actor_count();
   snapshot.open_asks = system_.requests().open_count();
   snapshot.ledger = system_.quick_ledger();
   snapshot.transport = transport_.counters();
   const base::StateStore::Health store = store_health();
   snapshot.store_waiting = store.waiting;
-  snapshot.store_failing =
-      store.problem.empty() ? base::Duration{0} : clock_.now() - store.failing_since;
+  snapshot.store_failing = std::max(present.duration_of(Conditions::Code::store_failing),
+                                    present.duration_of(Conditions::Code::paused));
+  const base::TimePoint now = clock_.now();
+  snapshot.store_oldest = now - std::min(now, store.oldest_since);
   base::MutexLock lock{mutex_};
   snapshot.names_held = names_held_;
   for (const registry::Member& member : members_) {
@@ -108,6 +120,12 @@ control::MemberRow NodeCore::own_row() const {
   control::MemberRow row;
   row.name = id().name;
   row.incarnation = id().incarnation;
+  const Conditions present = conditions();
+  row.state = present.obstacle();
+  row.conditions = present.health().conditions;
+  row.version = base::version;
+  const auto label = config_.labels.find("version");
+  row.build = label == config_.labels.end() ? build_ : label->second + "/" + build_;
   row.address = transport_.address();
   row.actors = system_.actor_count();
   row.messages_per_second = messages_per_second_.load(std::memory_order_relaxed);

@@ -69,8 +69,10 @@ actors::Task<control::TreeReply> ControlActor::on(control::Tree message) {
   }
   // Only the node of an actor knows since when it runs.
   message.here = true;
+  const auto nodes = node_names();
   auto asking = ask_all(message);
   const auto told = co_await std::move(asking);
+  reply.unanswered = unanswered(nodes, told);
   for (const auto& one : told) {
     const auto rows = one.value_or({}).names;
     for (const control::TreeRow& row : rows) {

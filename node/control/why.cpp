@@ -137,6 +137,9 @@ void detail::conclude(control::WhyReply& reply, const JobQueue::Counts& counts) 
 
 control::WhyReply explain(NodeCore& core, const control::NameRow& where) {
   control::WhyReply reply;
+  core.note_conditions();
+  const Conditions conditions = core.conditions();
+  reply.conditions = conditions.health().conditions;
   reply.where = where;
   reply.last_end = last_end(core, where.name);
   const base::ActorId actor{where.actor};
@@ -146,10 +149,11 @@ control::WhyReply explain(NodeCore& core, const control::NameRow& where) {
       reply.type = cell->type_name();
       reply.mailbox_messages = cell->queued();
       reply.mailbox_messages_max = cell->queued_max();
-      if (cell->remembers()) {
-        const base::StateStore::Health store = core.store_health();
-        reply.store_problem = store.problem;
-        reply.store_failing_ms = store.problem.empty() ? -1 : ms_since(core, store.failing_since);
+      for (const auto code : {Conditions::Code::store_slow, Conditions::Code::store_failing}) {
+        if (const auto* store = conditions.find(code); store != nullptr && cell->remembers()) {
+          reply.store_problem = store->text;
+          reply.store_failing_ms = ms_since(core, store->since);
+        }
       }
       if (const base::ActorId awaited = core.system().requests().awaited_by(actor)) {
         reply.waits_for = label_of(core, awaited);
@@ -158,10 +162,10 @@ control::WhyReply explain(NodeCore& core, const control::NameRow& where) {
     add_busy_actors(core, actor, reply);
   }
   detail::conclude(reply);
-  if (const std::string why = core.pause();
-      actor && where.name != control::actor_name && !why.empty()) {
+  if (const auto* pause = conditions.find(Conditions::Code::paused);
+      actor && where.name != control::actor_name && pause != nullptr) {
     reply.state = "paused";
-    reply.verdict = why;
+    reply.verdict = pause->text;
   }
   for (const actors::Ban& ban : core.system().core().suspects().bans_of(where.name)) {
     reply.verdict += "; " + ban.text();

@@ -148,10 +148,12 @@ void Catalog::release_if_unused(const std::string& name) {
   }
 }
 
-void Catalog::begin_drain(std::function<bool(const std::string&)> stays_open) {
+void Catalog::begin_drain(std::function<bool(const std::string&)> stays_open,
+                          const std::function<bool(const std::string&)>& is_held_back) {
   stays_open_ = std::move(stays_open);
   for (auto& [name, slot] : slots_) {
-    if (slot.state != Slot::State::closing && !stays_open_(slot.kind)) {
+    if (slot.state != Slot::State::closing && !stays_open_(slot.kind) &&
+        !(is_held_back && is_held_back(name))) {
       shut(slot, Slot::State::draining);
     }
   }
@@ -380,6 +382,9 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
     end.due_in = std::max(exit.due, now) - now;
   }
   const std::string why = end.failed_starts > 0 ? actors::failed_start_text(name, exit.text) : "";
+  if (is_open && was_ordered && exit.was_waiting && !held.stopped.contains(name)) {
+    held.resumed.insert(name);  // DrainPacer has ended it, and its slot closes next
+  }
   if (const auto work = wanted_locks_.extract(name)) {
     run_locked(slot, name, work.mapped());
   } else if (!is_open) {
@@ -511,13 +516,17 @@ void Catalog::run_locked(const std::string& slot, const std::string& name, const
 
 void Catalog::set(const std::string& name, Activation activation) {
   remove(name);
-  slots_.at(activation.slot).names.insert(name);
+  Slot& slot = slots_.at(activation.slot);
+  slot.names.insert(name);
+  slot.actors += activation.actor ? 1 : 0;
   activations_.emplace(name, std::move(activation));
 }
 
 void Catalog::remove(const std::string& name) {
   if (const auto removed = activations_.extract(name)) {
-    slots_.at(removed.mapped().slot).names.erase(name);
+    Slot& slot = slots_.at(removed.mapped().slot);
+    slot.names.erase(name);
+    slot.actors -= removed.mapped().actor ? 1 : 0;
   }
 }
 
@@ -561,6 +570,14 @@ std::uint64_t Catalog::epoch_of(const std::string& slot) const {
 base::ActorId Catalog::actor_of(const std::string& name) const {
   const auto found = activations_.find(name);
   return found == activations_.end() ? base::ActorId{} : found->second.actor;
+}
+
+base::ActorId Catalog::actor_that_may_sleep(const std::string& name) const {
+  const auto found = activations_.find(name);
+  const bool may_sleep = found != activations_.end() &&
+                         found->second.state == Activation::State::running &&
+                         origin_of(slots_.at(found->second.slot), name) == End::Origin::message;
+  return may_sleep ? found->second.actor : base::ActorId{};
 }
 
 std::map<std::string, base::ActorId> Catalog::actors_in(const std::string& slot) const {

@@ -58,6 +58,7 @@ class Catalog {
     std::set<std::string> continued{};  ///< they ran on the last holder, and not yet here
     std::set<std::string> stopped{};    ///< by name, during a drain: they are not resumed
     std::string why_closed{};
+    std::uint32_t actors = 0;  ///< how many of `names` have one
     // With one name.
     const actors::ActorType* own_type = nullptr;  ///< of an OwnActor
     base::ActorId last_actor{};                   ///< other nodes still send to it
@@ -88,7 +89,9 @@ class Catalog {
   /// Frees a slot with one name, unless its actor runs.
   void release_if_unused(const std::string& name);
   /// From now on messages start no actor, except in slots of the kinds that `stays_open`.
-  void begin_drain(std::function<bool(const std::string& kind)> stays_open);
+  /// A slot that `is_held_back` stays open until close().
+  void begin_drain(std::function<bool(const std::string& kind)> stays_open,
+                   const std::function<bool(const std::string& slot)>& is_held_back = nullptr);
   /// Other nodes have all slots now.
   void reset();
   /// Lets all ended actors tell their watchers, although their names are not free yet.
@@ -119,6 +122,8 @@ class Catalog {
   [[nodiscard]] std::uint64_t epoch_of(const std::string& slot) const;
   [[nodiscard]] base::ActorId actor_of(const std::string& name) const;
   [[nodiscard]] std::map<std::string, base::ActorId> actors_in(const std::string& slot) const;
+  /// The running actor of a name, unless it has to run also without messages.
+  [[nodiscard]] base::ActorId actor_that_may_sleep(const std::string& name) const;
   [[nodiscard]] std::size_t singles() const { return singles_; }
   [[nodiscard]] const PastEnds& past_ends() const { return past_ends_; }
   /// The names that should start at once after a drain, but did not fit into their slot's record.

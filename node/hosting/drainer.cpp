@@ -37,18 +37,33 @@ void Drainer::start(base::Duration time, std::function<void()> leave) {
   began_at_ = system_.clock().now();
   ends_at_ = base::later(began_at_, time);
   leave_ = std::move(leave);
-  catalog_.begin_drain([this](const std::string& kind) { return only_passes_on(kind); });
+  pacer_.choose([this](const std::string& kind) { return only_passes_on(kind); });
   run_after(system_, time, [this] {
     crews_.end_all();
     crews_.cut_off([this](const std::string& crew, std::uint32_t jobs) {
       loop_.post([this, crew, jobs] { note_cut_off(crew, {.handlers = jobs}); });
     });
   });
-  if (!is_only_host()) {
-    crews_.end_all();
-    std::exchange(leave_, nullptr)();
+  const base::TimePoint half_time = base::later(began_at_, time / 2);
+  if (is_only_host()) {  // no slot can go before the others
+    pacer_.start(half_time, [this] {
+      shut_slots();
+      run_round();
+    });
+    return;
   }
+  shut_slots();
+  crews_.end_all();
+  std::exchange(leave_, nullptr)();
+  pacer_.start(half_time, [this] { shut_slots(); });
   run_round();
+}
+
+/// The windows begin anew, for the open handlers of the slots that were shut last.
+void Drainer::shut_slots() {
+  began_at_ = system_.clock().now();
+  catalog_.begin_drain([this](const std::string& kind) { return only_passes_on(kind); },
+                       [this](const std::string& slot) { return pacer_.holds_back(slot); });
 }
 
 /// Pools, topics and queues serve open handlers while their slots are here. They have none
@@ -70,22 +85,28 @@ void Drainer::run_round() {
     return;
   }
   const Round round = plan_round();
-  for (const auto& [name, activation] : catalog_.activations()) {
-    if (activation.state != Catalog::Activation::State::running ||
-        catalog_.epoch_of(activation.slot) != 0) {
+  std::size_t draining = 0;
+  for (const auto& [slot_name, slot] : catalog_.slots()) {
+    if (catalog_.epoch_of(slot_name) != 0) {
       continue;
     }
-    if (only_passes_on(catalog_.find_slot(activation.slot)->kind)) {
-      catalog_.hand_over(name);
-    } else if (!progress_[name].is_asked) {
-      inspect(name, round, false);
+    draining += slot.names.size();
+    for (const std::string& name : slot.names) {
+      if (catalog_.activations().at(name).state != Catalog::Activation::State::running) {
+        continue;
+      }
+      if (only_passes_on(slot.kind)) {
+        catalog_.hand_over(name);
+      } else if (!progress_[name].is_asked) {
+        inspect(name, round, false);
+      }
     }
   }
   leave_if_done();
   start_needed(round);
   if (leave_ || !catalog_.slots().empty()) {
     // A round takes longer with many actors, and must leave time for their ends.
-    const auto thousands = static_cast<base::Duration::rep>(catalog_.activations().size() / 1000);
+    const auto thousands = static_cast<base::Duration::rep>(draining / 1000);
     run_after(system_, round_interval * (1 + thousands), [this] { run_round(); });
   }
 }

@@ -9,6 +9,7 @@
 
 #include "node/hosting/catalog.hpp"
 #include "node/hosting/child_work.hpp"
+#include "node/hosting/drain_pacer.hpp"
 #include "node/hosting/pools.hpp"
 
 namespace troupe::node {
@@ -36,12 +37,15 @@ class Drainer {
         names_(names),
         claims_(claims),
         catalog_(catalog),
-        crews_(crews) {}
+        crews_(crews),
+        pacer_(loop, system, claims, catalog) {}
 
   /// Cuts off the handlers that are still open after `time`. Calls `leave` when the slots may go:
   /// at once, or after the open handlers if only this node hosts some of the names that they may
   /// need.
   void start(base::Duration time, std::function<void()> leave);
+  /// Closes a slot, now or in its turn.
+  void close(const registry::StopHere& order) { pacer_.close(order); }
   /// The number of handlers that were cut off, by the names of their actors.
   [[nodiscard]] const std::map<std::string, std::uint32_t>& cut_off() const { return cut_off_; }
 
@@ -61,6 +65,7 @@ class Drainer {
   };
   using Round = std::shared_ptr<const Admission>;
 
+  void shut_slots();
   void run_round();
   [[nodiscard]] Round plan_round();
   void start_needed(const Round& round);
@@ -81,6 +86,7 @@ class Drainer {
   const Claims& claims_;
   Catalog& catalog_;
   Crews& crews_;
+  DrainPacer pacer_;
   std::function<void()> leave_;  ///< until it is called
   base::TimePoint began_at_{};
   base::TimePoint ends_at_{};

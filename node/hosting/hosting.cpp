@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/log.hpp"
+#include "node/hosting/name_pages.hpp"
 #include "node/routing/options_codec.hpp"
 #include "registry/placement.hpp"
 #include "registry/slots.hpp"
@@ -215,7 +216,7 @@ void Hosting::on_event(const registry::Event& event) {
     if (is_draining_) {
       handover_.owe(stop->name);
     }
-    catalog_.close(*stop);
+    drainer_.close(*stop);
   } else if (const auto* bound = std::get_if<registry::NameBound>(&event)) {
     on_record(bound->record);
   } else if (const auto* released = std::get_if<registry::NameReleased>(&event)) {
@@ -304,23 +305,19 @@ NameStatus Hosting::status(const std::string& name) const {
 }
 
 std::vector<control::NameRow> Hosting::single_rows() const {
-  std::vector<control::NameRow> rows;
-  for (const registry::Record& record : claims_.cluster().names()) {
-    if (is_single(record.name)) {
-      rows.push_back(row_of(record));
-    }
-  }
-  return rows;
+  return list_singles({}).names;
 }
 
 std::vector<control::NameRow> Hosting::rows() const {
-  std::vector<control::NameRow> rows;
-  for (const auto& [name, activation] : catalog_.activations()) {
-    if (activation.actor && !is_single(activation.slot)) {
-      rows.push_back(status(name).row);
-    }
-  }
-  return rows;
+  return list_actors({}).names;
+}
+
+control::ListReply Hosting::list_singles(const control::List& request) const {
+  return page_of_singles(claims_.cluster(), request);
+}
+
+control::ListReply Hosting::list_actors(const control::List& request) const {
+  return page_of_actors(catalog_, parts_.system.node(), request);
 }
 
 std::vector<std::string> Hosting::held_names() const {
@@ -333,15 +330,25 @@ std::vector<std::string> Hosting::held_names() const {
   return names;
 }
 
-std::map<std::string, base::ActorId> Hosting::movable_actors() const {
-  std::map<std::string, base::ActorId> actors;
+std::vector<Hosting::Movable> Hosting::movable_actors(std::size_t names_max) const {
+  std::vector<Movable> all;
   for (const auto& [name, slot] : catalog_.slots()) {
     const registry::Record* record = claims_.cluster().find(name);
-    if (record != nullptr && record->respawn && slot.kind != topic_pattern) {
-      actors.merge(catalog_.actors_in(name));
+    if (record == nullptr || !record->respawn || slot.kind == topic_pattern || slot.actors == 0) {
+      continue;
     }
+    const auto kind = parts_.kinds.find(slot.kind);
+    Movable movable{name, slot.actors,
+                    kind != nullptr && kind->type->state != nullptr && kind->options.workers == 0};
+    for (auto at = slot.names.begin();
+         at != slot.names.end() && movable.first_names.size() < names_max; ++at) {
+      if (slot.actors == slot.names.size() || catalog_.actor_of(*at)) {
+        movable.first_names.push_back(*at);
+      }
+    }
+    all.push_back(std::move(movable));
   }
-  return actors;
+  return all;
 }
 
 std::string Hosting::name_of(base::ActorId actor) const {

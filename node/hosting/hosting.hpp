@@ -110,8 +110,20 @@ class Hosting {
   [[nodiscard]] std::vector<std::string> held_names() const;
   [[nodiscard]] std::size_t names_held() const { return catalog_.singles(); }
   [[nodiscard]] bool holds_slots() const { return !catalog_.slots().empty(); }
-  /// The actors of this node that another one can go on with.
-  [[nodiscard]] std::map<std::string, base::ActorId> movable_actors() const;
+  /// The actors of one slot that another node can go on with.
+  struct Movable {
+    std::string slot;
+    std::uint32_t actors = 0;
+    bool remembers = false;                  ///< they have TROUPE_STATE
+    std::vector<std::string> first_names{};  ///< at least one
+  };
+  /// Names at most `names_max` actors of each slot.
+  [[nodiscard]] std::vector<Movable> movable_actors(std::size_t names_max) const;
+  /// Pages of single_rows() and of rows().
+  [[nodiscard]] control::ListReply list_singles(const control::List& request) const;
+  [[nodiscard]] control::ListReply list_actors(const control::List& request) const;
+  /// See Rebalancer::pins().
+  [[nodiscard]] const std::string& pins() const { return rebalancer_.pins(); }
   /// The name of an actor of this node, or empty.
   [[nodiscard]] std::string name_of(base::ActorId actor) const;
   /// The messages of a named actor that this node's program has spawned.

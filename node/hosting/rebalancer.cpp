@@ -23,6 +23,20 @@ constexpr base::Duration takeover_time_max = std::chrono::seconds{5};
 constexpr base::Duration move_back_off_min = std::chrono::seconds{10};
 constexpr base::Duration move_back_off_max = std::chrono::minutes{10};
 
+/// Between a slot that is pinned and the attempt to move the next one.
+constexpr base::Duration after_pinned = std::chrono::milliseconds{20};
+
+std::string_view remedy_for(actors::Tie tie) {
+  switch (tie) {
+    case actors::Tie::timer:
+    case actors::Tie::watch:
+      return "use remind() instead of a timer, or declare `static constexpr bool restores_on_start "
+             "= true;` in a class whose on_start() sets its timers and subscriptions again";
+    case actors::Tie::memory: return "give its class TROUPE_STATE, maybe an empty one";
+    default: return "such actors move only when they end, or when their node is drained";
+  }
+}
+
 /// A value that several answers fill. Whoever holds it last calls `done`.
 template <class T, class Done>
 std::shared_ptr<T> collected(Done done) {
@@ -31,7 +45,14 @@ std::shared_ptr<T> collected(Done done) {
 
 }  // namespace
 
+struct Rebalancer::Plan {
+  std::vector<registry::Misplaced> left;
+  std::function<void(std::vector<control::MoveRow>)> done;
+  std::map<std::pair<std::string, std::string>, control::MoveRow> rows{};
+};
+
 void Rebalancer::start() {
+  describe_pins();
   if (!is_stopped_) {
     move_next();
     run_after(system_, rebalance_interval, [this] { start(); });
@@ -41,6 +62,7 @@ void Rebalancer::start() {
 void Rebalancer::reset() {
   move_.reset();
   back_offs_.clear();
+  pinned_.clear();
 }
 
 void Rebalancer::move_now() {
@@ -74,6 +96,7 @@ void Rebalancer::survey(const std::string& slot, std::function<void(const Pins&)
     for (const auto& [name, tie] : all) {
       if (pins.first.empty() && tie != actors::Tie::none && tie != actors::Tie::work) {
         pins.first = "'" + name + "' " + std::string{actors::to_string(tie)};
+        pins.tie = tie;
       }
     }
     loop.post([done, pins] { done(pins); });
@@ -85,39 +108,99 @@ void Rebalancer::survey(const std::string& slot, std::function<void(const Pins&)
 }
 
 void Rebalancer::plan(std::function<void(std::vector<control::MoveRow>)> done) {
-  using Rows = std::map<std::pair<std::string, std::string>, control::MoveRow>;
-  const auto rows = collected<Rows>([done = std::move(done)](const Rows& all) {
+  plan_next(std::make_shared<Plan>(
+      Plan{claims_.cluster().misplaced(system_.clock().now(), true), std::move(done)}));
+}
+
+/// One slot after another, so that other work goes on in between.
+void Rebalancer::plan_next(const std::shared_ptr<Plan>& plan) {
+  while (!plan->left.empty() && catalog_.find_slot(plan->left.back().name) == nullptr) {
+    plan->left.pop_back();  // it has moved meanwhile
+  }
+  if (plan->left.empty()) {
     std::vector<control::MoveRow> sorted;
-    sorted.reserve(all.size());
-    for (const auto& [key, row] : all) {
+    sorted.reserve(plan->rows.size());
+    for (const auto& [key, row] : plan->rows) {
       sorted.push_back(row);
     }
-    done(std::move(sorted));
-  });
-  for (const registry::Misplaced& each : claims_.cluster().misplaced(system_.clock().now(), true)) {
-    const bool is_alone = is_single(each.name);
-    const std::string names = is_alone ? each.name : claims_.cluster().find(each.name)->kind;
-    control::MoveRow& row = (*rows)[{names, each.wanted.name}];
-    row.names = names;
-    row.from = system_.node().name;
-    row.to = each.wanted.name;
-    row.slots_all = is_alone ? 0 : registry::slots_of_a_pattern;
-    survey(each.name, [rows, &row](const Pins& pins) {
-      if (pins.first.empty()) {
-        ++row.slots;
-        row.actors += static_cast<std::uint32_t>(pins.actors);
-      } else {
-        ++row.stay;
-        row.why = pins.first;
-      }
-    });
+    plan->done(std::move(sorted));
+    return;
   }
+  const registry::Misplaced each = std::move(plan->left.back());
+  plan->left.pop_back();
+  const bool is_alone = is_single(each.name);
+  const std::string names = is_alone ? each.name : catalog_.find_slot(each.name)->kind;
+  control::MoveRow& row = plan->rows[{names, each.wanted.name}];
+  row.names = names;
+  row.from = system_.node().name;
+  row.to = each.wanted.name;
+  row.slots_all = is_alone ? 0 : registry::slots_of_a_pattern;
+  survey(each.name, [this, plan, &row](const Pins& pins) {
+    if (pins.first.empty()) {
+      ++row.slots;
+      row.actors += static_cast<std::uint32_t>(pins.actors);
+    } else {
+      ++row.stay;
+      row.why = pins.first;
+    }
+    plan_next(plan);
+  });
+}
+
+void Rebalancer::describe_pins() {
+  pins_.clear();
+  if (pinned_.empty() || is_stopped_) {
+    return;
+  }
+  struct Owed {
+    std::size_t slots = 0;
+    std::size_t pinned = 0;
+    Pins example;
+  };
+  std::map<std::pair<std::string, base::NodeId>, Owed> owed;  // by kind and node
+  const std::map<std::string, Pins> before = std::exchange(pinned_, {});
+  for (const registry::Misplaced& each : claims_.cluster().misplaced(system_.clock().now(), true)) {
+    if (is_single(each.name) || each.name.starts_with("system/")) {
+      continue;
+    }
+    Owed& to = owed[{claims_.cluster().find(each.name)->kind, each.wanted}];
+    ++to.slots;
+    if (const auto found = before.find(each.name); found != before.end()) {
+      pinned_.insert(*found);
+      ++to.pinned;
+      to.example = found->second;
+    }
+  }
+  for (const auto& [key, to] : owed) {
+    if (2 * to.pinned > to.slots && !has_half_its_share(key.second, key.first)) {
+      pins_ += fmt::format(
+          "{}{} has less than half of its share of {}, because pinned actors keep {} slots here "
+          "({}): {}",
+          pins_.empty() ? "" : "; ", key.second.name, key.first, to.pinned, to.example.first,
+          remedy_for(to.example.tie));
+    }
+  }
+}
+
+bool Rebalancer::has_half_its_share(const base::NodeId& node, const std::string& kind) const {
+  const std::vector<base::NodeId> dealt = registry::deal_slots(kind, claims_.cluster().members());
+  std::size_t share = 0;
+  std::size_t missing = 0;
+  for (std::size_t number = 0; number < dealt.size(); ++number) {
+    if (dealt[number] == node) {
+      const registry::Record* record = claims_.cluster().find(registry::slot_name(kind, number));
+      ++share;
+      missing += record != nullptr && record->holder != node ? 1 : 0;
+    }
+  }
+  return 2 * missing <= share;
 }
 
 void Rebalancer::begin(const Move& move, const Pins& pins) {
   if (!is_current(move)) {
     return;
   }
+  pinned_.erase(move.slot);
   if (is_stopped_ || catalog_.epoch_of(move.slot) == 0) {
     move_.reset();  // it ends without us
   } else if (pins.first.empty()) {
@@ -125,7 +208,9 @@ void Rebalancer::begin(const Move& move, const Pins& pins) {
     catalog_.begin_move(move.slot);
   } else {
     base::log(base::LogLevel::debug, "node", "'{}' stays here: {}", move.slot, pins.first);
+    pinned_[move.slot] = pins;
     give_up(move);
+    run_after(system_, after_pinned, [this] { move_next(); });
   }
 }
 

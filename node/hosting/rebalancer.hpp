@@ -3,10 +3,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "actors/rules/tie.hpp"
 #include "node/hosting/locator.hpp"
 #include "node/hosting/tree_supervisor.hpp"
 
@@ -37,6 +39,9 @@ class Rebalancer {
   void plan(std::function<void(std::vector<control::MoveRow>)> done);
   /// A slot has another holder, or none.
   void on_changed(const registry::Record& record);
+  /// Says which pinned actors keep another node below half of its share, and how to mend that.
+  /// Empty if none do.
+  [[nodiscard]] const std::string& pins() const { return pins_; }
 
  private:
   struct Move {
@@ -51,9 +56,14 @@ class Rebalancer {
   struct Pins {
     std::size_t actors = 0;
     std::string first;  ///< why the first pinned actor stays, as a sentence; empty if none does
+    actors::Tie tie = actors::Tie::none;  ///< of that actor
   };
+  struct Plan;
 
   void move_next();
+  void plan_next(const std::shared_ptr<Plan>& plan);
+  void describe_pins();
+  [[nodiscard]] bool has_half_its_share(const base::NodeId& node, const std::string& kind) const;
   void survey(const std::string& slot, std::function<void(const Pins&)> done);
   void begin(const Move& move, const Pins& pins);
   void give_up(const Move& move);
@@ -69,6 +79,8 @@ class Rebalancer {
   TreeSupervisor& trees_;
   std::optional<Move> move_;
   std::map<std::string, BackOff> back_offs_;
+  std::map<std::string, Pins> pinned_;  ///< by slot, as of its last attempt to move
+  std::string pins_;
   std::uint64_t moves_begun_ = 0;
   bool moves_now_ = false;
   bool is_stopped_ = false;

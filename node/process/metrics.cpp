@@ -51,6 +51,10 @@ void add_node(Families& to, const MetricsSnapshot& from) {
   to.value(std::chrono::duration<double>(from.uptime).count());
   to.gauge("troupe_ready", "1 if the node is part of a cluster and takes work.");
   to.value(from.is_ready ? 1.0 : 0.0);
+  to.gauge("troupe_condition", "1 while the node has this condition.");
+  for (const auto& [code, is_present] : from.conditions) {
+    to.value(is_present ? 1.0 : 0.0, {{"code", code}});
+  }
   to.gauge("troupe_members", "Members of the cluster as this node sees them.");
   for (const auto& [state, count] : from.members) {
     to.value(count, {{"state", state}});
@@ -85,6 +89,8 @@ void add_store(Families& to, const MetricsSnapshot& from) {
   to.value(from.store_waiting);
   to.gauge("troupe_store_failing_seconds", "For how long states could not be stored; 0 if they can.");
   to.value(std::chrono::duration<double>(from.store_failing).count());
+  to.gauge("troupe_store_oldest_seconds", "Age of the oldest request that waits for the store.");
+  to.value(std::chrono::duration<double>(from.store_oldest).count());
 }
 
 void add_transport(Families& to, const transport::TransportCounters& from) {

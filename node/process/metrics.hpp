@@ -26,6 +26,8 @@ struct MetricsSnapshot {
   std::uint64_t store_waiting = 0;  ///< states that are not stored yet
   base::Duration store_failing{0};  ///< for so long the store has not answered
   transport::TransportCounters transport;
+  base::Duration store_oldest{0};            ///< for so long its oldest request has waited
+  std::map<std::string, bool> conditions{};  ///< all codes, so that no series comes and goes
 };
 
 /// Writes the figures in Prometheus' text format. Uses base units, and counters end in `_total`. No

@@ -346,9 +346,9 @@ void RemoteSink::take_answer(Envelope&& answer) {
 }
 
 void RemoteSink::fail(const OpenAsks::Ask& ask, const std::string& reason) {
-  using Kind = actors::AskError::Kind;
+  using Fate = actors::AskError::Kind;
   Envelope failure = actors::failure_envelope(
-      {ask.was_sent ? Kind::may_have_run : Kind::not_run, Outcome::node_lost, reason});
+      {ask.was_sent ? Fate::may_have_run : Fate::not_run, Outcome::node_lost, reason});
   failure->target = ask.request;
   (void)system().requests().deliver(std::move(failure));
 }

@@ -134,7 +134,8 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   std::vector<std::shared_ptr<RemoteSink>> lost_remotes_ TROUPE_GUARDED_BY(mutex_);
   std::size_t strangers_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< neither linked nor lost
   std::vector<base::NodeId> own_ TROUPE_GUARDED_BY(mutex_);
-  std::unordered_map<std::uint64_t, std::string> moved_ TROUPE_GUARDED_BY(mutex_);
+  // No hash table: while one with a million names grows, all messages would wait.
+  std::map<std::uint64_t, std::string> moved_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::node

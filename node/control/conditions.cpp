@@ -1,0 +1,159 @@
+#include "node/control/conditions.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/log.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+/// In the order of Conditions::Code.
+constexpr std::array<std::string_view, 9> condition_codes{
+    "hanging",       "leaving",       "joining",    "paused", "store_failing",
+    "workers_stuck", "store_damaged", "store_slow", "pinned"};
+
+std::string_view code_text(Conditions::Code code) {
+  return condition_codes.at(static_cast<std::size_t>(code));
+}
+
+std::int64_t whole_seconds(base::Duration time) {
+  return time / std::chrono::seconds{1};
+}
+
+base::LogLevel level_of(Conditions::Code code) {
+  switch (code) {
+    case Conditions::Code::joining:
+    case Conditions::Code::leaving: return base::LogLevel::info;
+    case Conditions::Code::workers_stuck:
+    case Conditions::Code::store_slow:
+    case Conditions::Code::pinned: return base::LogLevel::warn;
+    default: return base::LogLevel::error;
+  }
+}
+
+}  // namespace
+
+Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Conditions& before)
+    : now_(now) {
+  if (symptoms.heartbeat <= now - failing_after) {
+    add(Code::hanging,
+        {symptoms.heartbeat, "its cluster thread stands still; restart the node", true});
+  }
+  if (symptoms.is_leaving) {
+    add(Code::leaving, {now, "it is leaving the cluster", true});
+  }
+  add(Code::joining, {now, symptoms.joining, true});
+  add(Code::paused, {std::min(now, symptoms.paused_since), symptoms.pause, true});
+  add_store(symptoms.store);
+  add_workers(symptoms);
+  add(Code::pinned, {now, symptoms.pins});
+  for (auto& [code, condition] : present_) {
+    if (const Condition* known = before.find(code)) {
+      condition.since = std::min(condition.since, known->since);
+    }
+  }
+}
+
+void Conditions::add(Code code, Condition condition) {
+  if (!condition.text.empty()) {
+    present_.emplace(code, std::move(condition));
+  }
+}
+
+void Conditions::add_store(const base::StateStore::Health& store) {
+  const base::TimePoint since = std::min({now_, store.failing_since, store.oldest_since});
+  const base::Duration waited = now_ - since;
+  if (!store.problem.empty()) {
+    // A failure that the next attempt mends takes no node out of service.
+    add(Code::store_failing,
+        {since, "the store of states fails: " + store.problem, waited >= slow_after});
+  } else if (waited >= slow_after) {
+    const bool is_failing = waited >= failing_after;
+    add(is_failing ? Code::store_failing : Code::store_slow,
+        {since,
+         fmt::format("the store of states {}: its oldest request has waited for {} s",
+                     is_failing ? "does not answer" : "is slow", whole_seconds(waited)),
+         is_failing});
+  }
+  add(Code::store_damaged, {now_, store.damage});
+}
+
+void Conditions::add_workers(const Symptoms& symptoms) {
+  std::vector<actors::BusyActor> stuck = symptoms.busy;
+  std::erase_if(stuck, [](const auto& one) { return one.kind != actors::BusyActor::Kind::stuck; });
+  if (stuck.empty()) {
+    return;
+  }
+  std::ranges::sort(stuck, {}, &actors::BusyActor::duration);
+  const base::Duration all_stuck =
+      stuck.size() >= symptoms.workers ? stuck.front().duration : base::Duration{0};
+  add(Code::workers_stuck,
+      {now_ - stuck.back().duration,
+       fmt::format("handlers that do not return keep {} of {} workers; the oldest is of class {}",
+                   stuck.size(), symptoms.workers, stuck.back().type),
+       all_stuck >= failing_after});
+  if (all_stuck >= workers_hang_after) {
+    add(Code::hanging, {now_ - all_stuck, "all its workers are stuck; restart the node", true});
+  }
+}
+
+void Conditions::log_changes(const Conditions& before) const {
+  for (const auto& [code, condition] : before.present_) {
+    if (find(code) == nullptr) {
+      base::log(base::LogLevel::info, "node", "condition {} ends after {} s{}", code_text(code),
+                whole_seconds(now_ - condition.since),
+                code == Code::paused && obstacle().empty() ? ": named actors continue" : "");
+    }
+  }
+  for (const auto& [code, condition] : present_) {
+    if (before.find(code) == nullptr) {
+      base::log(level_of(code), "node", "condition {} begins: {}", code_text(code), condition.text);
+    }
+  }
+}
+
+control::HealthReply Conditions::health() const {
+  control::HealthReply reply{find(Code::hanging) == nullptr, obstacle().empty(), {}};
+  for (const auto& [code, condition] : present_) {
+    reply.conditions.push_back({std::string{code_text(code)},
+                                duration_of(code) / std::chrono::milliseconds{1}, condition.text});
+  }
+  if (!reply.conditions.empty()) {
+    reply.reason = reply.conditions.front().text;
+  }
+  return reply;
+}
+
+std::string_view Conditions::obstacle() const {
+  for (const auto& [code, condition] : present_) {
+    if (condition.ends_readiness) {
+      return code_text(code);
+    }
+  }
+  return {};
+}
+
+const Conditions::Condition* Conditions::find(Code code) const {
+  const auto found = present_.find(code);
+  return found == present_.end() ? nullptr : &found->second;
+}
+
+base::Duration Conditions::duration_of(Code code) const {
+  const Condition* condition = find(code);
+  return condition == nullptr ? base::Duration{0} : now_ - condition->since;
+}
+
+std::map<std::string, bool> Conditions::by_code() const {
+  std::map<std::string, bool> all;
+  for (std::size_t i = 0; i < condition_codes.size(); ++i) {
+    all.emplace(condition_codes.at(i), find(static_cast<Code>(i)) != nullptr);
+  }
+  return all;
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,83 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/patterns/watchdog.hpp"
+#include "base/clock.hpp"
+#include "base/state_store.hpp"
+#include "node/control_protocol.hpp"
+
+namespace troupe::node {
+
+/// What the parts of a node report. An empty text means that all is well.
+struct Symptoms {
+  std::string joining{};
+  bool is_leaving = false;
+  std::string pause{};
+  base::TimePoint paused_since = base::time_never;
+  base::StateStore::Health store{};
+  std::vector<actors::BusyActor> busy{};
+  std::uint32_t workers = 0;
+  std::string pins{};
+  /// The cluster thread sets it each second. time_never: that thread is not meant to run.
+  base::TimePoint heartbeat = base::time_never;
+};
+
+/// What keeps a node from doing all its work, at one moment. Commands, probes, metrics and the log
+/// all show this list, and judge nothing themselves.
+class Conditions {
+ public:
+  enum class Code : std::uint8_t {
+    hanging,
+    leaving,
+    joining,
+    paused,
+    store_failing,
+    workers_stuck,
+    store_damaged,
+    store_slow,
+    pinned,
+  };
+  struct Condition {
+    base::TimePoint since{};
+    std::string text{};
+    bool ends_readiness = false;
+  };
+
+  static constexpr base::Duration slow_after = std::chrono::seconds{1};
+  /// For a request to the store, for the cluster thread, and for all workers together.
+  static constexpr base::Duration failing_after = std::chrono::seconds{10};
+  /// Longer, because a restart would cut off handlers that only compute for long.
+  static constexpr base::Duration workers_hang_after = std::chrono::minutes{1};
+
+  Conditions() = default;
+  /// A condition that `before` has, too, keeps its beginning.
+  Conditions(const Symptoms& symptoms, base::TimePoint now, const Conditions& before);
+
+  void log_changes(const Conditions& before) const;
+
+  [[nodiscard]] control::HealthReply health() const;
+  /// The code of the first condition for which the node is not ready, or empty.
+  [[nodiscard]] std::string_view obstacle() const;
+  /// Null unless the node has this condition.
+  [[nodiscard]] const Condition* find(Code code) const;
+  /// 0 unless the node has this condition.
+  [[nodiscard]] base::Duration duration_of(Code code) const;
+  /// Every code, and whether the node has it.
+  [[nodiscard]] std::map<std::string, bool> by_code() const;
+
+ private:
+  void add(Code code, Condition condition);
+  void add_store(const base::StateStore::Health& store);
+  void add_workers(const Symptoms& symptoms);
+
+  base::TimePoint now_{};
+  std::map<Code, Condition> present_;
+};
+
+}  // namespace troupe::node

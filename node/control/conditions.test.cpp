@@ -1,0 +1,52 @@
+#include "node/control/conditions.hpp"
+
+#include <gtest/gtest.h>
+
+namespace troupe::node {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr base::TimePoint judged_at = base::TimePoint{} + 1h;
+
+actors::BusyActor stuck_for(base::Duration time) {
+  return {.type = "Miner", .duration = time};
+}
+
+TEST(Conditions, FollowFromTheSymptoms) {
+  const std::vector<std::pair<Symptoms, std::string>> cases{
+      {{}, "live ready"},
+      {{.joining = "not joined yet"}, "live joining"},
+      {{.is_leaving = true, .pause = "away"}, "live leaving paused"},
+      {{.store = {.oldest_since = judged_at - 900ms}}, "live ready"},
+      {{.store = {.oldest_since = judged_at - 3s}}, "live ready store_slow"},
+      {{.store = {.oldest_since = judged_at - 30min}}, "live store_failing"},
+      {{.store = {.problem = "full", .failing_since = judged_at}}, "live ready store_failing"},
+      {{.store = {.problem = "full", .failing_since = judged_at - 1s}}, "live store_failing"},
+      {{.store = {.damaged = 1, .damage = "wrong checksum"}}, "live ready store_damaged"},
+      {{.busy = {stuck_for(5min)}, .workers = 2}, "live ready workers_stuck"},
+      {{.busy = {stuck_for(5min), stuck_for(10s)}, .workers = 2}, "live workers_stuck"},
+      {{.busy = {stuck_for(5min), stuck_for(1min)}, .workers = 2}, " hanging workers_stuck"},
+      {{.busy = {{.kind = actors::BusyActor::Kind::blocked, .duration = 5min}}, .workers = 1},
+       "live ready"},
+      {{.heartbeat = judged_at - 9s}, "live ready"},
+      {{.heartbeat = judged_at - 10s}, " hanging"},
+  };
+  for (const auto& [symptoms, expected] : cases) {
+    const control::HealthReply health = Conditions{symptoms, judged_at, {}}.health();
+    std::string seen = std::string{health.live ? "live" : ""} + (health.ready ? " ready" : "");
+    for (const control::Condition& condition : health.conditions) {
+      seen += " " + condition.code;
+    }
+    EXPECT_EQ(seen, expected);
+  }
+}
+
+TEST(Conditions, KeepTheirBeginningWhileTheyLast) {
+  const Conditions first{{.store = {.oldest_since = judged_at - 2s}}, judged_at, {}};
+  const Conditions second{{.store = {.oldest_since = judged_at + 1s}}, judged_at + 3s, first};
+  EXPECT_EQ(second.health().conditions.at(0).since_ms, 5'000);
+}
+
+}  // namespace
+}  // namespace troupe::node

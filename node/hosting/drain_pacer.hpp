@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/hosting/catalog.hpp"
+
+namespace troupe::node {
+
+/// Spreads the drain of very many actors over time, so that no ask waits for all of them.
+///
+/// The slots of patterns stay open, and take turns. First the actors of a slot that lose nothing
+/// by it go to sleep, in slices; a message wakes them as always. Then the slot closes, and Drainer
+/// ends the rest. Owned by the cluster thread.
+class DrainPacer {
+ public:
+  /// So many actors are drained in one go.
+  static constexpr std::size_t at_once_max = 1'000;
+  static constexpr std::size_t slice_size = 128;
+
+  DrainPacer(ClusterLoop& loop, actors::ActorSystem& system, const Claims& claims, Catalog& catalog)
+      : loop_(loop), system_(system), claims_(claims), catalog_(catalog) {}
+
+  /// Chooses the slots that wait for their turn: none, if the node has few actors.
+  void choose(const std::function<bool(const std::string& kind)>& is_exempt);
+  [[nodiscard]] bool holds_back(const std::string& slot) const { return waiting_.contains(slot); }
+  /// Closes the slot in its turn, or now if it does not wait.
+  void close(const registry::StopHere& order);
+  /// Calls `done` after the last turn. At `end`, all slots that still wait have theirs together.
+  void start(base::TimePoint end, std::function<void()> done);
+
+ private:
+  void step();
+  void put_to_sleep(const std::vector<std::string>& names);
+  void end_turn();
+  [[nodiscard]] bool is_last_step_over() const;
+  [[nodiscard]] std::vector<std::string> next_slice();
+
+  ClusterLoop& loop_;
+  actors::ActorSystem& system_;
+  const Claims& claims_;
+  Catalog& catalog_;
+  /// By slot. It is the turn of the first one.
+  std::map<std::string, std::optional<registry::StopHere>> waiting_;
+  std::string last_name_;        ///< of the last slice in this turn
+  std::string last_closed_;      ///< the slot that the last step has closed, if any
+  std::shared_ptr<void> slice_;  ///< shared with the actors of the last slice, until they answer
+  base::TimePoint stepped_at_{};
+  base::TimePoint end_{};
+  std::function<void()> done_;
+};
+
+}  // namespace troupe::node
