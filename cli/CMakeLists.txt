@@ -15,6 +15,7 @@ troupe_module(cli
     arguments.cpp completion.cpp output.cpp problem.cpp run.cpp servers.cpp
     cluster/client_channel.cpp cluster/record_cluster.cpp
     commands/actor_commands.cpp commands/cluster_commands.cpp commands/control.cpp
+    commands/list_command.cpp
     commands/message_command.cpp commands/state_command.cpp commands/wait_command.cpp
     dev/children.cpp dev/dev_command.cpp dev/dev_plan.cpp dev/free_ports.cpp
     keys/keys_command.cpp

@@ -240,7 +240,11 @@ class Parser {
     place(stop, "NAME", stop_.name, "The actor's name")->required();
 
     auto& list = add("ls", "List the named actors", [this] { return list_; });
-    place(list, "NAME", list_.name, "The started names below this one, and why they do not run");
+    place(list, "NAME", list_.name,
+          "The beginning of the names. For a started tree, also why its names do not run");
+    list.add_option("--limit", list_.limit, "List only the first names")
+        ->check(CLI::Range(1, 1'000'000'000))
+        ->option_text("COUNT");
 
     auto& where = add("where", "Show where an actor lives", [this] { return where_; });
     place(where, "NAME", where_.name, "The actor's name")->required();

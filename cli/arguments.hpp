@@ -48,7 +48,8 @@ struct StartCommand {
   std::string name;
 };
 struct ListCommand {
-  std::string name;  ///< only the tree below this name; empty for all
+  std::string name;  ///< the beginning of the names, or the root of a tree; empty for all
+  std::uint64_t limit = 0;  ///< 0: none
 };
 /// For `troupe state ls`, `get` and `rm`.
 struct StateCommand {

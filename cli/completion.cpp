@@ -61,11 +61,14 @@ std::vector<Choice> living_choices(const CompleteCommand& command, const Asking&
   };
   switch (command.living) {
     case Living::nothing: break;
-    case Living::actors:
-      add(ask_control(asking, control::List{}), &control::ListReply::names, [](const auto& row) {
+    case Living::actors: {
+      const control::List list{
+          .prefix = command.typed.substr(std::min(command.before.size(), command.typed.size()))};
+      add(ask_control(asking, list), &control::ListReply::names, [](const auto& row) {
         return Choice{row.name, row.kind + " on " + row.node};
       });
       break;
+    }
     case Living::nodes:
       add(ask_control(asking, control::Status{}), &control::StatusReply::members,
           [](const auto& row) {
@@ -104,7 +107,7 @@ Done run_command(const CompleteCommand& command, Context& context) {
   }
   std::string text;
   for (const auto& choice : choices) {
-    if (choice.word.starts_with(command.typed)) {
+    if (choice.word.starts_with(command.typed) && name_text(choice.word) == choice.word) {
       text += choice.word + "\t" + choice.about + "\n";
     }
   }

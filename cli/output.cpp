@@ -14,6 +14,40 @@ constexpr std::string_view bold = "\033[1m";
 constexpr std::string_view red = "\033[31m";
 constexpr std::string_view plain = "\033[0m";
 
+/// The length of the first character. 0 if it is a control character, or not UTF-8 by RFC 3629.
+std::size_t printable_length(std::string_view text) {
+  const auto first = static_cast<unsigned char>(text.front());
+  if (first < 0xC2 || first > 0xF4) {
+    return first >= 0x20 && first < 0x7F ? 1 : 0;
+  }
+  const std::size_t length = first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
+  std::uint32_t code = first & (0x7FU >> length);
+  for (std::size_t i = 1; i < length; ++i) {
+    if (i == text.size() || (static_cast<unsigned char>(text[i]) & 0xC0U) != 0x80U) {
+      return 0;
+    }
+    code = code << 6U | (static_cast<unsigned char>(text[i]) & 0x3FU);
+  }
+  const std::uint32_t least = length == 2 ? 0xA0 : length == 3 ? 0x800 : 0x10000;
+  return code >= least && code <= 0x10FFFF && (code < 0xD800 || code > 0xDFFF) ? length : 0;
+}
+
+std::string escaped(std::string_view text, std::string_view kept) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string out;
+  while (!text.empty()) {
+    const std::size_t length =
+        kept.find(text.front()) == std::string_view::npos ? printable_length(text) : 1;
+    if (length == 0) {
+      const auto code = static_cast<unsigned char>(text.front());
+      out += {'\\', 'x', digits[code / 16], digits[code % 16]};
+    }
+    out += text.substr(0, length);
+    text.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  return out;
+}
+
 /// Removes control characters, which could control the terminal, except those in `kept`.
 std::string printable(std::string_view text, std::string_view kept = {}) {
   std::string out;
@@ -22,22 +56,7 @@ std::string printable(std::string_view text, std::string_view kept = {}) {
     const bool steers = (code < 0x20 || code == 0x7F) && kept.find(c) == std::string_view::npos;
     out += steers ? ' ' : c;
   }
-  return out;
-}
-
-/// A key may have any bytes. With blanks in their place, it would be the name of another actor.
-std::string name_text(std::string_view name) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string out;
-  for (const char c : name) {
-    const auto code = static_cast<unsigned char>(c);
-    if (code < 0x20 || code == 0x7F) {
-      out += {'\\', 'x', digits[code / 16], digits[code % 16]};
-    } else {
-      out += c;
-    }
-  }
-  return out;
+  return escaped(out, kept);
 }
 
 /// No cell is empty, so that programs find their columns.
@@ -53,6 +72,11 @@ std::size_t width_of(std::string_view text) {
 }
 
 }  // namespace
+
+/// A key may have any bytes. With blanks in their place, it would be the name of another actor.
+std::string name_text(std::string_view name) {
+  return escaped(name, {});
+}
 
 std::optional<Format> parse_format(std::string_view name) {
   if (name == "table") return Format::table;
@@ -98,6 +122,9 @@ void Output::report(const Report& report) {
     data_ << printable(report.headline) << '\n';
   }
   table(report);
+  for (const std::string& remark : report.remarks) {
+    data_ << printable(remark) << '\n';
+  }
 }
 
 void Output::table(const Report& report) {

@@ -29,7 +29,11 @@ struct Report {
   std::vector<std::vector<std::string>> rows;  ///< a cell for each column
   std::vector<std::string> names;              ///< for -o name
   Value value;                                 ///< for json, jsonl and yaml
+  std::vector<std::string> remarks{};          ///< below the table
 };
+
+/// Writes control characters and bytes that are not UTF-8 like \x0a.
+[[nodiscard]] std::string name_text(std::string_view name);
 
 struct OutputOptions {
   Format format = Format::table;

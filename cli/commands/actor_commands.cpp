@@ -13,19 +13,6 @@ namespace troupe::cli {
 
 namespace {
 
-Report name_report(const std::vector<control::NameRow>& rows, Value value) {
-  Report report;
-  report.columns = {
-      {"NAME"}, {"KIND"}, {"NODE"}, {"STATE"}, {"EPOCH", true, true}, {"ACTOR", true, true}};
-  for (const auto& row : rows) {
-    report.rows.push_back({row.name, row.kind, row.node, row.state, std::to_string(row.epoch),
-                           row.actor == 0 ? "-" : std::to_string(row.actor)});
-    report.names.push_back(row.name);
-  }
-  report.value = std::move(value);
-  return report;
-}
-
 /// "'people' (Users)", or the class of an actor without a name.
 std::string culprit_text(const control::HeldWorker& held) {
   return held.name.empty() ? fmt::format("an actor of class {}", held.type)
@@ -62,6 +49,9 @@ Report why_report(const control::WhyReply& why) {
     add("class", why.type);
     add("mailbox",
         fmt::format("{} of {} messages", why.mailbox_messages, why.mailbox_messages_max));
+  }
+  for (const auto& condition : why.conditions) {
+    add("node", condition_text(condition));
   }
   if (!why.waits_for.empty()) {
     add("waits for", fmt::format("a reply of '{}'", why.waits_for));
@@ -147,6 +137,19 @@ bool has_state(const std::string& name, Context& context) {
 
 }  // namespace
 
+Report name_report(const std::vector<control::NameRow>& rows, Value value) {
+  Report report;
+  report.columns = {
+      {"NAME"}, {"KIND"}, {"NODE"}, {"STATE"}, {"EPOCH", true, true}, {"ACTOR", true, true}};
+  for (const auto& row : rows) {
+    report.rows.push_back({row.name, row.kind, row.node, row.state, std::to_string(row.epoch),
+                           row.actor == 0 ? "-" : std::to_string(row.actor)});
+    report.names.push_back(row.name);
+  }
+  report.value = std::move(value);
+  return report;
+}
+
 Done run_command(const SpawnCommand& command, Context& context) {
   const auto text = read_payload(command.args, context.input);
   if (!text.ok()) {
@@ -199,40 +202,6 @@ Done run_command(const StopCommand& command, Context& context) {
   context.output.done("stopped " + row->name + (row->node.empty() ? "" : " on " + row->node) +
                           (has_state(row->name, context) ? "; its state stays stored" : ""),
                       row->name, to_value(*row));
-  return ExitCode::done;
-}
-
-/// `troupe ls plant/` means the same as `troupe ls plant`.
-Done list_tree(std::string name, Context& context) {
-  while (name.ends_with('/')) {
-    name.pop_back();
-  }
-  const auto tree = ask_control(context.asking(), control::Tree{.name = name});
-  if (!tree.ok()) {
-    return tree.error();
-  }
-  Report report;
-  report.columns = {{"NAME"}, {"WANTED"}, {"STATE"}, {"NODE"}, {"SINCE"}, {"WHY"}};
-  for (const auto& row : tree->names) {
-    report.rows.push_back(
-        {row.name, row.wanted, row.state, row.node.empty() ? "-" : row.node,
-         row.since_ms < 0 ? "-" : duration_text(std::chrono::milliseconds{row.since_ms}), row.why});
-    report.names.push_back(row.name);
-  }
-  report.value = *to_value(*tree).find("names");
-  context.output.report(report);
-  return ExitCode::done;
-}
-
-Done run_command(const ListCommand& command, Context& context) {
-  if (!command.name.empty()) {
-    return list_tree(command.name, context);
-  }
-  const auto list = ask_control(context.asking(), control::List{});
-  if (!list.ok()) {
-    return list.error();
-  }
-  context.output.report(name_report(list->names, *to_value(*list).find("names")));
   return ExitCode::done;
 }
 

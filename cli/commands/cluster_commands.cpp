@@ -1,4 +1,5 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
@@ -13,7 +14,7 @@ namespace {
 
 constexpr base::Duration drain_default = std::chrono::minutes{2};
 
-Report member_report(const control::StatusReply& status) {
+Report member_report(const control::StatusReply& status, bool shows_versions) {
   Report report;
   report.columns = {{"NODE"},        {"STATE"},      {"ADDRESS"},  {"ACTORS", true},
                     {"MSG/S", true}, {"MBOX", true}, {"UP", true}, {"INCARNATION", true, true}};
@@ -21,9 +22,11 @@ Report member_report(const control::StatusReply& status) {
     report.rows.push_back({member.name, member.state, member.address, figure_text(member.actors),
                            figure_text(member.messages_per_second),
                            figure_text(member.mailbox_messages), uptime_text(member.uptime_ms),
-                           std::to_string(member.incarnation)});
+                           std::to_string(member.incarnation), member.version, member.build});
     report.names.push_back(member.name);
   }
+  report.columns.push_back({"TROUPE", false, !shows_versions});
+  report.columns.push_back({"BUILD", false, !shows_versions});
   report.value = to_value(status);
   return report;
 }
@@ -63,8 +66,37 @@ std::string describe(const control::MoveRow& move) {
 }  // namespace
 
 std::size_t count_up(const control::StatusReply& status) {
-  return static_cast<std::size_t>(
-      std::ranges::count(status.members, "up", &control::MemberRow::state));
+  return static_cast<std::size_t>(std::ranges::count_if(status.members, [&](const auto& member) {
+    return member.state == "up" && std::ranges::count(status.unanswered, member.name) == 0;
+  }));
+}
+
+std::string condition_text(const control::Condition& condition) {
+  return fmt::format("{} for {}: {}", condition.code, uptime_text(condition.since_ms),
+                     condition.text);
+}
+
+std::vector<std::string> troubles_of(const control::StatusReply& status) {
+  std::vector<std::string> lines;
+  for (const auto& member : status.members) {
+    for (const auto& condition : member.conditions) {
+      lines.push_back(member.name + ": " + condition_text(condition));
+    }
+  }
+  for (const std::string& node : status.unanswered) {
+    lines.push_back(node + ": did not answer");
+  }
+  return lines;
+}
+
+ExitCode report_unanswered(const std::vector<std::string>& nodes, Output& output) {
+  if (nodes.empty()) {
+    return ExitCode::done;
+  }
+  output.problem({ExitCode::partly_done, "the result is not complete",
+                  fmt::format("{} did not answer", fmt::join(nodes, ", ")),
+                  "'troupe status' shows the nodes; then run the command again"});
+  return ExitCode::partly_done;
 }
 
 Done run_command(const StatusCommand&, Context& context) {
@@ -72,7 +104,8 @@ Done run_command(const StatusCommand&, Context& context) {
   if (!status.ok()) {
     return status.error();
   }
-  Report report = member_report(*status);
+  Report report = member_report(*status, false);
+  report.remarks = troubles_of(*status);
   report.headline = fmt::format("cluster {}   {}   {}/{} nodes   epoch {}", status->cluster,
                                 status->ready ? "ready" : "not ready", count_up(*status),
                                 status->members.size(), status->epoch);
@@ -88,9 +121,13 @@ Done run_command(const NodeListCommand&, Context& context) {
   if (!status.ok()) {
     return status.error();
   }
-  Report report = member_report(*status);
+  Report report = member_report(*status, true);
   report.value = Value{*report.value.find("members")};
   context.output.report(report);
+  context.output.flush();
+  for (const std::string& line : troubles_of(*status)) {
+    context.output.note(line);
+  }
   return ExitCode::done;
 }
 
@@ -103,7 +140,10 @@ Done run_command(const HealthCommand& command, Context& context) {
   const bool wants_ready = !command.only_live;
   const bool good = (!wants_live || health->live) && (!wants_ready || health->ready);
   const std::string state = !health->live ? "not live" : health->ready ? "ready" : "not ready";
-  const std::string reason = health->reason.empty() ? "" : ": " + health->reason;
+  std::string reason = health->reason.empty() ? "" : ": " + health->reason;
+  for (const control::Condition& condition : health->conditions) {
+    reason += condition.text == health->reason ? "" : "; " + condition.text;
+  }
   context.output.done((good ? (wants_ready ? "ready" : "live") : state) + reason,
                       good ? "ok" : "not-ok", to_value(*health));
   return good ? ExitCode::done : ExitCode::negative;
@@ -145,7 +185,7 @@ Done run_command(const RebalanceCommand& command, Context& context) {
     return plan.error();
   }
   Report report;
-  if (plan->moves.empty()) {
+  if (plan->moves.empty() && plan->unanswered.empty()) {
     report.headline = "every actor is where it should be";
   } else {
     report.columns = {{"WHAT MOVES"}};
@@ -156,7 +196,7 @@ Done run_command(const RebalanceCommand& command, Context& context) {
   }
   report.value = to_value(*plan);
   context.output.report(report);
-  return ExitCode::done;
+  return report_unanswered(plan->unanswered, context.output);
 }
 
 Done run_command(const LedgerCommand&, Context& context) {
@@ -186,6 +226,7 @@ Done run_command(const LedgerCommand&, Context& context) {
   report.headline = balanced ? "every message is accounted for" : "the ledger does NOT balance";
   report.value = Value::Object{{"nodes", *to_value(*ledger).find("nodes")}, {"balanced", balanced}};
   context.output.report(report);
+  report_unanswered(ledger->unanswered, context.output);
   return balanced ? ExitCode::done : ExitCode::negative;
 }
 

@@ -6,7 +6,14 @@ namespace troupe::cli {
 
 using Done = Checked<ExitCode>;
 
-/// How many members are up.
+[[nodiscard]] Report name_report(const std::vector<control::NameRow>& rows, Value value);
+/// "store_slow for 40 s: …"
+[[nodiscard]] std::string condition_text(const control::Condition& condition);
+/// A sentence for each condition of each member, and for each member that did not answer.
+[[nodiscard]] std::vector<std::string> troubles_of(const control::StatusReply& status);
+/// Says that a result lacks the part of these nodes. Returns partly_done, or done if there are none.
+ExitCode report_unanswered(const std::vector<std::string>& nodes, Output& output);
+/// How many members are up, and have said that they are ready.
 [[nodiscard]] std::size_t count_up(const control::StatusReply& status);
 
 /// Runs a command: prints its result and returns the exit code, or a problem.

@@ -33,6 +33,17 @@ TEST(Status, IsATable) {
   EXPECT_EQ(session.err, "");
 }
 
+TEST(Status, ShowsConditionsAndCountsNoSilentNode) {
+  Session session;
+  session.cluster.status.members[0].conditions = {{"store_slow", 40'000, "it takes long"}};
+  session.cluster.status.unanswered = {"n2"};
+  EXPECT_EQ(session.run({"status"}), ExitCode::done);
+  EXPECT_TRUE(session.out.ends_with("n1: store_slow for 40s: it takes long\nn2: did not answer\n"))
+      << session.out;
+  EXPECT_EQ(session.run({"wait", "--for", "nodes=2"}), ExitCode::try_again);
+  EXPECT_TRUE(contains(session.err, "n2: did not answer")) << session.err;
+}
+
 TEST(Status, HasTheFieldsThatScriptsRead) {
   Session session;
   EXPECT_EQ(session.run({"status", "-o", "json"}), ExitCode::done);

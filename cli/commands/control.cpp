@@ -69,8 +69,7 @@ template Checked<control::HealthReply> ask_control(const Asking&, const control:
 
 template Value to_value(const control::StatusReply&);
 template Value to_value(const control::NameRow&);
-template Value to_value(const control::ListReply&);
-template Value to_value(const control::TreeReply&);
+template Value to_value(const control::TreeRow&);
 template Value to_value(const control::StartReply&);
 template Value to_value(const control::WhyReply&);
 template Value to_value(const control::TypesReply&);

@@ -65,13 +65,17 @@ Checked<std::string> missing(const Condition& condition, const Asking& asking) {
   if (!status.ok()) {
     return status.error();
   }
-  if (!status->ready) {
-    return std::string{"the node that was asked is not ready"};
-  }
   const std::size_t up = count_up(*status);
-  return up >= condition.nodes
-             ? std::string{}
-             : std::to_string(up) + " of " + std::to_string(condition.nodes) + " nodes are up";
+  if (status->ready && up >= condition.nodes) {
+    return std::string{};
+  }
+  std::string text =
+      status->ready ? std::to_string(up) + " of " + std::to_string(condition.nodes) + " nodes are up"
+                    : "the node that was asked is not ready";
+  for (const std::string& trouble : troubles_of(*status)) {
+    text += "; " + trouble;
+  }
+  return text;
 }
 
 /// Whether it helps to ask again.

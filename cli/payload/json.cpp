@@ -132,8 +132,21 @@ base::Result<Value> parse_json(std::string_view text) {
 }
 
 std::string to_json(const Value& value, JsonStyle style) {
-  return to_library(value).dump(style == JsonStyle::indented ? 2 : -1, ' ', false,
-                                Json::error_handler_t::replace);
+  const std::string text = to_library(value).dump(style == JsonStyle::indented ? 2 : -1, ' ', false,
+                                                  Json::error_handler_t::replace);
+  // The library leaves U+0080 to U+009F as they are, and terminals obey them.
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string out;
+  for (const char c : text) {
+    const auto code = static_cast<unsigned char>(c);
+    if (code >= 0x80 && code < 0xA0 && out.ends_with('\xC2')) {
+      out.back() = '\\';
+      out += {'u', '0', '0', digits[code / 16], digits[code % 16]};
+    } else {
+      out += c;
+    }
+  }
+  return out;
 }
 
 }  // namespace troupe::cli

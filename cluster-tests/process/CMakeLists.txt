@@ -31,6 +31,9 @@ troupe_tests(process-tests
           stored_state.test.cpp strangers.test.cpp wire.test.cpp
   LINKS process-harness)
 
+add_test(NAME operating-commands COMMAND /usr/bin/python3
+  ${CMAKE_CURRENT_SOURCE_DIR}/operating_test.py $<TARGET_FILE_DIR:trouped>)
+
 add_executable(fatal-node EXCLUDE_FROM_ALL harness/fatal_node.cpp)
 target_link_libraries(fatal-node PRIVATE troupe::troupe)
 troupe_warnings(fatal-node)
