@@ -1,7 +1,7 @@
 troupe_module(store
   HEADERS
     commit_thread.hpp group_commit.hpp local_folder.hpp log.hpp log_file.hpp log_sync.hpp
-    process_lock.hpp shared_log.hpp state_table.hpp
+    process_lock.hpp shared_log.hpp state_table.hpp format/progress_mark.hpp
     postgres/postgres_log.hpp postgres/postgres_place.hpp postgres/postgres_table.hpp
     postgres/postgres_writer.hpp
     sqlite/sqlite_table.hpp sqlite/sqlite_upgrade.hpp
@@ -12,11 +12,13 @@ troupe_module(store
     postgres/postgres_connection.cpp postgres/postgres_log.cpp postgres/postgres_schema.cpp
     postgres/postgres_place.cpp postgres/postgres_table.cpp postgres/postgres_writer.cpp
     sqlite/sqlite_connection.cpp sqlite/sqlite_table.cpp sqlite/sqlite_upgrade.cpp
-    sqlite/state_file.cpp
+    sqlite/file_list.cpp sqlite/page_checksums.cpp sqlite/state_file.cpp sqlite/state_folder.cpp
+    sqlite/state_sweeper.cpp format/progress_mark.cpp
   TESTS
     group_commit.test.cpp process_lock.test.cpp shared_log.test.cpp state_store.test.cpp
     format/format.test.cpp postgres/postgres_log.test.cpp postgres/postgres_schema.test.cpp
     sqlite/sqlite_table.test.cpp sqlite/sqlite_upgrade.test.cpp
+    sqlite/state_folder.test.cpp sqlite/state_sweeper.test.cpp
     testing/postgres_server.cpp testing/simulated_store.cpp testing/simulated_table.cpp
   LINKS troupe::base
   PRIVATE_LINKS troupe_postgres troupe_sqlite

@@ -3,9 +3,11 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <future>
 #include <set>
 
 #include "base/log.hpp"
+#include "store/commit_thread.hpp"
 #include "store/testing/simulated_store.hpp"
 
 namespace troupe::store {
@@ -55,12 +57,14 @@ TEST(GroupCommit, TriesAgainUntilTheDatabaseAnswersAndSaysWhy) {
   EXPECT_EQ(process.store().health().waiting, 1U);
   EXPECT_NE(process.store().health().problem, "");
   EXPECT_LT(process.store().health().failing_since, clock.now() - std::chrono::seconds{29});
+  EXPECT_EQ(process.store().health().oldest_since, clock.now() - std::chrono::seconds{30});
   database.is_away = false;
   run_for(std::chrono::seconds{2});
   EXPECT_EQ(opened, 1);
   EXPECT_EQ(process.store().health().waiting, 0U);
   EXPECT_EQ(process.store().health().problem, "");
   EXPECT_EQ(process.store().health().failing_since, base::time_never);
+  EXPECT_EQ(process.store().health().oldest_since, base::time_never);
 }
 
 TEST(GroupCommit, AnswersWhatItHasNotDoneWhenItIsClosed) {
@@ -110,6 +114,75 @@ TEST(GroupCommit, StoresMoreThanTheDatabaseTakesAtOnce) {
   EXPECT_EQ(commits.commit(), base::Duration{});
   commits.answer();
   EXPECT_EQ(stored, 50);
+}
+
+/// Times out with more than three requests, and has lost its connection before the first read.
+/// The state "7" is damaged. Its lists wait for `may_list`.
+class SlowTable final : public StateTable {
+ public:
+  explicit SlowTable(std::shared_future<void> may_list = {}, bool is_reader = false)
+      : may_list_(std::move(may_list)), is_reader_(is_reader) {}
+  base::Result<void> save(std::span<Save> batch) override { return take(batch.size()); }
+  base::Result<void> open(std::span<Open> batch) override {
+    for (Open& each : batch) {
+      each.damage = each.name == "7" ? "a wrong bit" : "";
+    }
+    return take(batch.size());
+  }
+  base::Result<State> read(const std::string&) override {
+    return std::exchange(is_connected_, true) ? base::Result<State>{State{}}
+                                              : base::Error{base::Errc::unavailable, "closed"};
+  }
+  base::Result<void> erase(const std::string&) override { return {}; }
+  base::Result<std::vector<StateStore::Row>> list(const std::string&) override {
+    may_list_.wait();
+    return std::vector<StateStore::Row>{};
+  }
+  std::unique_ptr<StateTable> make_reader() override {
+    return is_reader_ ? nullptr : std::make_unique<SlowTable>(may_list_, true);
+  }
+
+ private:
+  static base::Result<void> take(std::size_t count) {
+    return count <= 3 ? base::Result<void>{} : base::Error{base::Errc::timed_out, "too slow"};
+  }
+
+  std::shared_future<void> may_list_;
+  bool is_reader_;
+  bool is_connected_ = false;
+};
+
+TEST(GroupCommit, SplitsBatchesThatFailRepeatsAReadAndTellsOfDamage) {
+  const base::ManualClock clock;
+  GroupCommit commits{std::make_unique<SlowTable>(), clock, base::Random{1}, [] {}};
+  int done = 0;
+  const auto count = [&](const auto& result) { done += result.ok() ? 1 : 0; };
+  commits.read("a", count);
+  for (int i = 0; i < 50; ++i) {
+    commits.open(std::to_string(i), 1, count);
+    commits.save(std::to_string(i), 1, {}, count);
+  }
+  for (int i = 0; i < 100; ++i) {
+    commits.commit();
+    commits.answer();
+  }
+  EXPECT_EQ(done, 1 + 49 + 50);
+  EXPECT_EQ(commits.health().damage, "a wrong bit");
+  commits.erase("7", count);
+  commits.commit();
+  EXPECT_EQ(commits.health().damaged, 0U);
+}
+
+TEST(CommitThread, SavesWhileAListIsUnderWay) {
+  const base::SteadyClock clock;
+  std::promise<void> may_list;
+  std::promise<bool> listed;
+  CommitThread thread{std::make_unique<SlowTable>(may_list.get_future()), clock, base::Random{1}};
+  thread.store().list("", [&](const auto& rows) { listed.set_value(rows.ok()); });
+  thread.store().open("a", 1, [&](const auto&) {
+    thread.store().save("a", 1, {}, [&](const auto&) { may_list.set_value(); });
+  });
+  EXPECT_TRUE(listed.get_future().get());
 }
 
 /// A counter whose holders change, crash, and wake late, on a database that fails and loses

@@ -171,14 +171,34 @@ std::optional<LogFile::Entry> LogFile::next() {
   const std::string_view mark{reinterpret_cast<const char*>(&mark_), sizeof mark_};
   // A whole entry behind a part proves that nobody will finish the part. A part at the end may
   // still be in the making.
-  for (std::size_t index = position_ - loaded_at_; index < content.size();
-       index = content.find(mark, index + 1)) {
+  std::uint64_t damaged_at = damaged_at_;
+  for (std::size_t index = position_ - loaded_at_; index < content.size();) {
     if (const auto entry = entry_at(index)) {
       position_ = entry->at + sizeof(Frame) + entry->body.size();
+      damaged_at_ = damaged_at;
       return entry;
     }
+    const std::size_t end = content.find(mark, index + 1);
+    if (damaged_at == 0 && !is_part_of_entry(base::as_bytes(content.substr(index, end - index)))) {
+      damaged_at = loaded_at_ + index;
+    }
+    index = end;
   }
   return std::nullopt;
+}
+
+bool LogFile::is_part_of_entry(ByteView bytes) const {
+  Frame frame;
+  if (bytes.size() < sizeof frame) {
+    return true;
+  }
+  std::memcpy(&frame, bytes.data(), sizeof frame);
+  const ByteView body = bytes.subspan(sizeof frame);
+  if (frame.mark != mark_ || frame.bytes <= body.size()) {
+    return false;
+  }
+  frame.bytes = static_cast<std::uint32_t>(body.size());
+  return checksum(frame, body) != frame.checksum;  // else only the length is wrong
 }
 
 std::optional<LogFile::Entry> LogFile::entry_at(std::size_t index) const {

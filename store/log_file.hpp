@@ -54,6 +54,8 @@ class LogFile {
   /// Writes the file to the disk, and waits for it. Any thread.
   base::Result<void> sync();
 
+  /// Where next() has first skipped bytes that no killed writer can have left. 0: nowhere.
+  [[nodiscard]] std::uint64_t damaged_at() const { return damaged_at_; }
   /// Where the next entry begins.
   [[nodiscard]] std::uint64_t position() const { return position_; }
   /// Whether the file had been deleted when it was loaded.
@@ -62,11 +64,13 @@ class LogFile {
  private:
   LogFile(std::string path, int file) : path_(std::move(path)), file_(file) {}
   [[nodiscard]] std::optional<Entry> entry_at(std::size_t index) const;
+  [[nodiscard]] bool is_part_of_entry(base::ByteView bytes) const;
 
   const std::string path_;
   const int file_;
   std::uint64_t mark_ = 0;
   std::uint64_t position_ = 0;  ///< everything before it was returned by next()
+  std::uint64_t damaged_at_ = 0;
   bool is_removed_ = false;
   base::Bytes loaded_;           ///< a part of the file
   std::uint64_t loaded_at_ = 0;  ///< where this part begins

@@ -8,6 +8,7 @@
 #include <system_error>
 #include <utility>
 
+#include "store/format/format.hpp"
 #include "store/local_folder.hpp"
 
 namespace troupe::store {
@@ -22,6 +23,10 @@ std::string kernel_boot() {
   std::string boot;
   std::getline(std::ifstream{"/proc/sys/kernel/random/boot_id"}, boot);
   return boot;
+}
+
+std::string mark_path(const SharedLogOptions& options) {
+  return options.folder + "/" + options.name + ".synced";
 }
 
 }  // namespace
@@ -42,7 +47,12 @@ Result<std::unique_ptr<Log>> SharedLog::open(SharedLogOptions options, StateMach
 }
 
 SharedLog::SharedLog(SharedLogOptions options, StateMachine& machine, base::Random random)
-    : options_(std::move(options)), machine_(machine), random_(random) {}
+    : options_(std::move(options)),
+      machine_(machine),
+      random_(random),
+      mark_(mark_path(options_)),
+      synced_(options_.skips_damage ? ProgressMark::Point{} : mark_.read()),
+      sync_(mark_path(options_)) {}
 
 Result<void> SharedLog::append(base::ByteView entry) {
   if (entry.size() > entry_bytes_max) {
@@ -57,6 +67,9 @@ Result<void> SharedLog::append(base::ByteView entry) {
 }
 
 Result<void> SharedLog::read() {
+  if (options_.is_read_only) {
+    return follow();
+  }
   for (;;) {
     if (auto appended = append_own(); !appended) {
       return appended;
@@ -91,7 +104,7 @@ Result<void> SharedLog::append_own() {
         return at.error();
       }
       own.at = *at;
-      sync_.note(file_);
+      sync_.note(file_, {number_, own.at});
     }
   }
   return {};
@@ -102,6 +115,9 @@ Result<void> SharedLog::apply_loaded() {
     return loaded;
   }
   while (const auto entry = file_->next()) {
+    if (auto whole = check_read_part(); !whole) {
+      return whole;
+    }
     if (entry->kind == EntryKind::entry) {
       machine_.apply(entry->body);
     } else if (entry->kind == EntryKind::sealed) {
@@ -117,6 +133,63 @@ Result<void> SharedLog::apply_loaded() {
   if (file_->is_removed()) {
     return Error{Errc::unavailable, path(number_) + " was deleted; start this node again"};
   }
+  if (number_ == synced_.file && file_->position() <= synced_.position) {
+    return damaged_file(path(number_),
+                        "is cut or damaged at byte " + std::to_string(file_->position()));
+  }
+  return check_read_part();
+}
+
+/// A power cut may leave holes in what was not synced.
+Result<void> SharedLog::check_read_part() const {
+  const std::uint64_t at = file_->damaged_at();
+  if (at == 0 || options_.skips_damage ||
+      (!is_of_this_boot_ && synced_ < ProgressMark::Point{number_, at})) {
+    return {};
+  }
+  return damaged_file(path(number_), "is damaged at byte " + std::to_string(at));
+}
+
+/// Reads to the end of the newest file.
+Result<void> SharedLog::follow() {
+  do {
+    if (is_over_) {
+      if (auto entered = enter_newest(numbers()); !entered || is_over_) {
+        return entered;
+      }
+    }
+    if (auto applied = apply_loaded(); !applied) {
+      return applied;
+    }
+  } while (is_over_);
+  return {};
+}
+
+/// Goes to the newest of these files that has a whole beginning, if it follows the present one.
+Result<void> SharedLog::enter_newest(const std::vector<std::uint64_t>& all) {
+  if (number_ == 0 && (all.empty() ? 0 : all.front()) < synced_.file) {
+    return damaged_file(path(synced_.file), "is missing");
+  }
+  std::uint64_t broken = 0;
+  for (const std::uint64_t number : all) {
+    if (number <= number_) {
+      break;
+    }
+    const auto entered = enter(number);
+    if (!entered) {
+      return entered.error();
+    }
+    if (*entered) {
+      break;
+    }
+    if (std::error_code ignored; std::filesystem::exists(path(number), ignored)) {
+      broken = number;
+    }
+  }
+  const bool may_be_power_cut = broken > synced_.file && (number_ == 0 || !is_of_this_boot_);
+  if (broken != 0 && !may_be_power_cut && !options_.skips_damage) {
+    return damaged_file(path(broken), "has a damaged beginning");
+  }
   return {};
 }
 
@@ -124,17 +197,8 @@ Result<void> SharedLog::apply_loaded() {
 Result<void> SharedLog::enter_next() {
   for (;;) {
     const std::vector<std::uint64_t> all = numbers();
-    for (const std::uint64_t number : all) {
-      if (number <= number_) {
-        break;
-      }
-      const auto entered = enter(number);
-      if (!entered) {
-        return entered.error();
-      }
-      if (*entered) {
-        break;
-      }
+    if (auto entered = enter_newest(all); !entered) {
+      return entered;
     }
     if (!is_over_) {
       return {};
@@ -160,14 +224,21 @@ Result<bool> SharedLog::enter(std::uint64_t number) {
   if (!(knows_next_ && number == number_ + 1) && !machine_.restore(state->body)) {
     return Error{Errc::malformed, path(number) + ": its state cannot be read"};
   }
-  const bool is_of_this_boot = base::as_text(boot->body) == options_.boot;
+  if (number_ == 0 && synced_.file == 0 && !options_.is_read_only) {
+    // A first file has none before it that could stand in after a power cut.
+    if (auto synced = file->sync(); !synced) {
+      return synced.error();
+    }
+    mark_.write({number, state->at});
+  }
+  is_of_this_boot_ = base::as_text(boot->body) == options_.boot;
   seal_at_ =
       file->position() + std::max<std::uint64_t>(options_.file_bytes_max, state->body.size());
   number_ = number;
   file_ = file;
   is_over_ = false;
   knows_next_ = false;
-  if (!is_of_this_boot) {
+  if (!is_of_this_boot_ && !options_.is_read_only) {
     if (auto applied = apply_loaded(); !applied) {
       return applied.error();
     }

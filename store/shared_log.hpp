@@ -22,12 +22,15 @@ struct SharedLogOptions {
   /// file begins with. A smaller value saves disk; a larger one writes the state less often.
   std::uint64_t file_bytes_max = 8U << 20U;
   std::string boot;  ///< a name for this run of the kernel; empty: the kernel's own
+  bool is_read_only = false;  ///< changes no file, and does not call StateMachine::reboot()
+  bool skips_damage = false;  ///< reads what is left
 };
 
 /// Puts the entries of several processes into one order and keeps them. It lies in a file of one
 /// machine that all processes append to. There is no lock, so a frozen process stops nobody.
 ///
-/// What was appended outlives the process at once, and a power cut after about a second.
+/// What was appended outlives the process at once, and a power cut after about a second. Damage is
+/// an error, `malformed`, unless it lies at the end and was not synced yet.
 /// Not thread-safe. Owns a thread that syncs the file.
 class SharedLog final : public Log {
  public:
@@ -51,6 +54,9 @@ class SharedLog final : public Log {
   [[nodiscard]] std::vector<std::uint64_t> numbers() const;
   base::Result<void> append_own();
   base::Result<void> apply_loaded();
+  [[nodiscard]] base::Result<void> check_read_part() const;
+  base::Result<void> follow();
+  base::Result<void> enter_newest(const std::vector<std::uint64_t>& all);
   base::Result<void> enter_next();
   base::Result<bool> enter(std::uint64_t number);
   base::Result<void> make(std::uint64_t number);
@@ -66,6 +72,9 @@ class SharedLog final : public Log {
   bool knows_next_ = false;
   std::uint64_t seal_at_ = 0;
   std::vector<Own> own_;  ///< appended here and not yet applied
+  bool is_of_this_boot_ = true;  ///< the present file
+  ProgressMark mark_;
+  const ProgressMark::Point synced_;  ///< an entry that was on the disk when the log was opened
   LogSync sync_;
 };
 

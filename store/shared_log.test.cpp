@@ -214,6 +214,30 @@ TEST(SharedLog, ReadsTheFileBeforeWhenAPowerCutDestroyedTheNewest) {
   EXPECT_TRUE(b.append_and_read());
 }
 
+TEST(SharedLog, NamesTheFileWhicheverByteIsWrongOrCut) {
+  const TestFolder folder{testing::fast_folder()};
+  const std::string file = folder.path() + "/names.1";
+  {
+    Writer a{"a", {.folder = folder.path(), .boot = "same"}};
+    EXPECT_TRUE(a.append() && a.append() && a.append_and_read());
+  }
+  const std::string whole = content_of(file);
+  for (std::size_t at = 0; at < whole.size(); ++at) {
+    std::string wrong = whole;
+    wrong[at] ^= 16;
+    for (const std::string& content : {wrong, whole.substr(0, at)}) {
+      std::ofstream{file, std::ios::binary} << content;
+      for (const char* const boot : {"same", "later"}) {
+        Books books;
+        const auto log =
+            SharedLog::open({.folder = folder.path(), .boot = boot}, books, base::Random{1});
+        ASSERT_FALSE(log.ok()) << at;
+        EXPECT_TRUE(log.error().context.starts_with(file)) << log.error().context;
+      }
+    }
+  }
+}
+
 TEST(SharedLog, TellsThatItsFileWasShortenedOrDeleted) {
   const TestFolder folder;
   Writer a{"a", {.folder = folder.path()}};

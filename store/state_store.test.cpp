@@ -402,6 +402,90 @@ TEST_P(StateStoreSuite, ListsNamesByPrefix) {
   EXPECT_EQ(text(b_->read("größe")), "7:größe");
 }
 
+TEST_P(StateStoreSuite, ListsInPagesAndLeavesOutStatesWithoutFields) {
+  for (const std::string name : {"a", "b/", "b/1", "b/2", "b/3", "b/4", "b/\xff", "c"}) {
+    ASSERT_TRUE(a_->open(name, 1).ok());
+    ASSERT_TRUE(a_->save(name, 1, state(1, name == "b/2" ? "" : "old")).ok());
+  }
+  ASSERT_TRUE(b_->open("b/3", 2).ok());
+  ASSERT_TRUE(b_->save("b/3", 2, state(2, "new")).ok());
+  ASSERT_TRUE(b_->erase("b/4").ok());
+  StateStore::PageQuery query{.prefix = "b/", .count_max = 2, .with_fields = true};
+  std::string all;
+  do {
+    const auto page = a_->list_page(query).value();
+    EXPECT_LE(page.rows.size(), 2U);
+    for (const auto& row : page.rows) {
+      all += row.name + "=" + std::string{base::as_text(row.fields)} + " ";
+    }
+    query.after = page.next;
+  } while (!query.after.empty());
+  EXPECT_EQ(all, "b/=old b/1=old b/3=new b/\xff=old ");
+}
+
+TEST_P(StateStoreSuite, EndsAPageThatHasManyBytes) {
+  const std::string large(StateStore::page_bytes_max / 2, 'x');
+  for (const char* const name : {"a", "b", "c"}) {
+    ASSERT_TRUE(a_->open(name, 1).ok());
+    ASSERT_TRUE(a_->save(name, 1, state(1, large)).ok());
+  }
+  EXPECT_EQ(b_->list_page({.with_fields = true}).value().next, "b");
+  EXPECT_EQ(b_->list_page({}).value().rows.size(), 3U);
+  ASSERT_TRUE(a_->save("a", 1, with_entries(2, {{"x", large}, {"y", large}, {"z", large}})).ok());
+  EXPECT_EQ(b_->read_entries({.name = "a"}).value().next, "z");
+}
+
+TEST_P(StateStoreSuite, ReadsEntriesInPagesWithoutTakingTheNameOver) {
+  ASSERT_TRUE(a_->open("hits", 1).ok());
+  EXPECT_EQ(b_->read_entries({.name = "hits"}).error().code, Errc::not_found);
+  const State saved =
+      with_entries(1, {{"a", "0"}, {"m/1", "1"}, {"m/2", "2"}, {"m/3", "3"}, {"z", "4"}});
+  ASSERT_TRUE(a_->save("hits", 1, saved).ok());
+  const auto first = b_->read_entries({"hits", "m/", "", 2}).value();
+  EXPECT_EQ(entries(first.state), "m/1=1 m/2=2 ");
+  const auto last = b_->read_entries({"hits", "m/", first.next, 1}).value();
+  EXPECT_EQ(entries(last.state), "m/3=3 ");
+  EXPECT_EQ(last.next, "");
+  EXPECT_TRUE(a_->save("hits", 1, state(2, "7")).ok());
+  EXPECT_EQ(text(b_->read_entries({"hits", "none/"}).value().state), "2:7");
+}
+
+TEST_P(StateStoreSuite, SetsFieldsKeepsTheRestAndStopsTheHolder) {
+  for (StoreProcess* const setter : {a_.get(), b_.get()}) {
+    ASSERT_TRUE(setter->set_fields("hits", state(0, "made").fields).ok());
+    EXPECT_EQ(text(a_->open("hits", 1)), "1:made");
+    State saved = with_entries(2, {{"x", "1"}});
+    saved.due = at_second(5);
+    ASSERT_TRUE(a_->save("hits", 1, saved).ok());
+    ASSERT_TRUE(setter->set_fields("hits", state(0, "set").fields).ok());
+    EXPECT_EQ(a_->save("hits", 1, state(9, "late")).error().code, Errc::refused);
+    EXPECT_EQ(text(b_->read("hits")), "3:set");
+    const auto opened = a_->open("hits", 1);
+    EXPECT_EQ(text(opened) + " " + entries(opened), "3:set x=1 ");
+    EXPECT_EQ(opened->due, at_second(5));
+    ASSERT_TRUE(setter->set_fields("hits", state(0, "again").fields).ok());
+    ASSERT_TRUE(a_->erase("hits").ok());
+    EXPECT_EQ(text(b_->read("hits")), "not_found");
+  }
+}
+
+TEST_P(StateStoreSuite, LetsOnlyTheHolderSayThatAStateIsGone) {
+  const State gone{.version = 2, .fields = {}, .is_gone = true};
+  ASSERT_TRUE(a_->open("hits", 1).ok());
+  ASSERT_TRUE(a_->save("hits", 1, with_entries(1, {{"x", "1"}})).ok());
+  ASSERT_TRUE(b_->open("hits", 2).ok());
+  EXPECT_EQ(a_->save("hits", 1, gone).error().code, Errc::refused);
+  EXPECT_EQ(text(a_->read("hits")), "1:");
+  EXPECT_TRUE(b_->save("hits", 2, gone).ok());
+  EXPECT_TRUE(b_->save("hits", 2, gone).ok()) << "the answer may have been lost";
+  EXPECT_EQ(a_->save("hits", 1, state(3, "late")).error().code, Errc::refused);
+  EXPECT_EQ(text(a_->read("hits")), "not_found");
+  const auto opened = b_->open("hits", 2);
+  EXPECT_EQ(text(opened) + entries(opened), "0:");
+  EXPECT_TRUE(b_->save("hits", 2, state(1, "new")).ok());
+  EXPECT_EQ(text(a_->open("hits", 3)), "1:new");
+}
+
 TEST_P(StateStoreSuite, KeepsLargeStatesOfAnyBytes) {
   State large{.version = 1, .fields = base::Bytes(1U << 20U)};
   for (std::size_t i = 0; i < large.fields.size(); ++i) {

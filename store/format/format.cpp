@@ -46,7 +46,13 @@ base::WallTime time_of_column(std::uint64_t column) {
 base::Error damaged_state(const std::string& place, const std::string& name) {
   return {base::Errc::malformed, place + ": the state of '" + name +
                                      "' is damaged: it does not match its checksum. "
-                                     "Restore the store from a backup"};
+                                     "Restore a backup, or replace it with 'troupe state set'"};
+}
+
+base::Error damaged_file(const std::string& path, const std::string& what) {
+  return {base::Errc::malformed, path + " " + what +
+                                     ". Restore a backup, or save what is left with "
+                                     "'troupe store export --skip-damaged'"};
 }
 
 base::Error other_format(const std::string& place, const std::string& format) {

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "store/format/format.hpp"
+#include "store/sqlite/page_checksums.hpp"
 
 namespace troupe::store {
 
@@ -35,9 +36,16 @@ bool is_whole(const Header& header) {
   return header[0] == known_version && header[10] == first && header[11] == second;
 }
 
-SqliteError last_error(sqlite3* database) {
-  return SqliteError{std::string{sqlite3_db_filename(database, "main")} + ": " +
-                     sqlite3_errmsg(database)};
+/// For the moments in which another process recovers or closes a file, or an export begins.
+constexpr int busy_ms_max = 100;
+
+[[noreturn]] void throw_last_error(sqlite3* database) {
+  const std::string path = sqlite3_db_filename(database, "main");
+  const std::string reason = sqlite3_errmsg(database);
+  if (const int code = sqlite3_errcode(database); code == SQLITE_CORRUPT || code == SQLITE_NOTADB) {
+    throw DamagedPage{damaged_file(path, "is damaged: " + reason).context};
+  }
+  throw SqliteError{path + ": " + reason};
 }
 
 }  // namespace
@@ -45,7 +53,7 @@ SqliteError last_error(sqlite3* database) {
 bool SqliteRows::next() {
   const int code = sqlite3_step(statement_);
   if (code != SQLITE_ROW && code != SQLITE_DONE) {
-    throw last_error(sqlite3_db_handle(statement_));
+    throw_last_error(sqlite3_db_handle(statement_));
   }
   return code == SQLITE_ROW;
 }
@@ -55,8 +63,8 @@ std::uint64_t SqliteRows::number(int column) const {
 }
 
 std::string SqliteRows::text(int column) const {
-  const base::Bytes value = bytes(column);
-  return std::string{base::as_text(value)};
+  const auto* const data = static_cast<const char*>(sqlite3_column_blob(statement_, column));
+  return {data, data + sqlite3_column_bytes(statement_, column)};
 }
 
 base::Bytes SqliteRows::bytes(int column) const {
@@ -69,15 +77,15 @@ base::WallTime SqliteRows::time(int column) const {
                                                                 : time_of_column(number(column));
 }
 
-SqliteConnection::SqliteConnection(const std::string& path, int flags) {
-  if (sqlite3_open_v2(path.c_str(), &database_, flags | SQLITE_OPEN_NOMUTEX, nullptr) !=
+SqliteConnection::SqliteConnection(const std::string& path, int flags, Pages pages) {
+  const char* const file_system = pages == Pages::checked ? checksum_file_system() : nullptr;
+  if (sqlite3_open_v2(path.c_str(), &database_, flags | SQLITE_OPEN_NOMUTEX, file_system) !=
       SQLITE_OK) {
     const std::string reason = sqlite3_errmsg(database_);
     sqlite3_close(database_);
     throw SqliteError{path + ": " + reason};
   }
-  // For the moments in which another process recovers or closes a file. Nobody waits for a writer.
-  sqlite3_busy_timeout(database_, 100);
+  sqlite3_busy_timeout(database_, busy_ms_max);
 }
 
 SqliteConnection::~SqliteConnection() {
@@ -118,11 +126,47 @@ void SqliteConnection::finish_publishing() {
   }
 }
 
+void SqliteConnection::reserve_checksums() {
+  static_assert(sqlite_page_bytes == 4'096);
+  run("PRAGMA page_size=4096");
+  int bytes = page_checksum_bytes;
+  sqlite3_file_control(database_, "main", SQLITE_FCNTL_RESERVE_BYTES, &bytes);
+}
+
+bool SqliteConnection::has_checksums() {
+  int bytes = -1;
+  sqlite3_file_control(database_, "main", SQLITE_FCNTL_RESERVE_BYTES, &bytes);
+  return bytes == page_checksum_bytes;
+}
+
+void SqliteConnection::use_write_ahead_log() {
+  auto mode = query("PRAGMA journal_mode=WAL");
+  if (!mode.next() || mode.text(0) != "wal" || mode.next()) {
+    throw SqliteError{std::string{sqlite3_db_filename(database_, "main")} +
+                      ": this file system has no shared memory for SQLite"};
+  }
+}
+
+bool SqliteConnection::try_to_empty_log() {
+  sqlite3_busy_timeout(database_, 0);
+  const int code =
+      sqlite3_wal_checkpoint_v2(database_, "main", SQLITE_CHECKPOINT_TRUNCATE, nullptr, nullptr);
+  sqlite3_busy_timeout(database_, busy_ms_max);
+  return code == SQLITE_OK;
+}
+
+bool SqliteConnection::try_to_begin_writing() {
+  sqlite3_busy_timeout(database_, 0);
+  const int code = sqlite3_exec(database_, "BEGIN IMMEDIATE", nullptr, nullptr, nullptr);
+  sqlite3_busy_timeout(database_, busy_ms_max);
+  return code == SQLITE_OK;
+}
+
 sqlite3_stmt* SqliteConnection::compiled(const char* sql) {
   sqlite3_stmt*& statement = statements_[sql];
   if (statement == nullptr && sqlite3_prepare_v3(database_, sql, -1, SQLITE_PREPARE_PERSISTENT,
                                                  &statement, nullptr) != SQLITE_OK) {
-    throw last_error(database_);
+    throw_last_error(database_);
   }
   return statement;
 }

@@ -19,6 +19,15 @@ class SqliteError : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
+/// A part of a file is damaged. Requests that do not touch it still work.
+class DamagedPage : public SqliteError {
+ public:
+  using SqliteError::SqliteError;
+};
+
+/// Whether a connection verifies the checksums of page_checksums.hpp.
+enum class Pages { checked, unchecked };
+
 /// The rows of one statement. Use it until next() is false, or destroy it; then the statement may
 /// run again.
 class SqliteRows {
@@ -42,7 +51,8 @@ class SqliteRows {
 /// A connection to an SQLite file. All functions throw SqliteError. Not thread-safe.
 class SqliteConnection {
  public:
-  explicit SqliteConnection(const std::string& path, int flags = SQLITE_OPEN_READWRITE);
+  explicit SqliteConnection(const std::string& path, int flags = SQLITE_OPEN_READWRITE,
+                            Pages pages = Pages::checked);
   ~SqliteConnection();
   SqliteConnection(const SqliteConnection&) = delete;
   SqliteConnection& operator=(const SqliteConnection&) = delete;
@@ -67,6 +77,18 @@ class SqliteConnection {
   /// writing a header twice, and nobody can read the file while the two differ. If the writer was
   /// frozen between them, this function writes the second one.
   void finish_publishing();
+
+  /// Takes effect in a new file, or with the next VACUUM.
+  void reserve_checksums();
+  void use_write_ahead_log();
+  /// These two wait for no other connection, and return whether they have succeeded.
+  bool try_to_empty_log();
+  bool try_to_begin_writing();
+
+  /// Call it after the first read.
+  [[nodiscard]] bool has_checksums();
+  /// Changes with each row that this connection writes.
+  [[nodiscard]] int total_changes() { return sqlite3_total_changes(database_); }
 
  private:
   sqlite3_stmt* compiled(const char* sql);

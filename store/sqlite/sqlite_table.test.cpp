@@ -218,11 +218,12 @@ TEST(SqliteTable, RemovesTheDueTimesThatMovedActorsLeftBehind) {
     ASSERT_TRUE(testing::put(*first, "hits", 1, {1, {}, {}, StateStore::due_at_once}));
     ASSERT_TRUE(testing::put(*second, "hits", 2, {2, {}}));
     if (is_alive) {
-      ASSERT_TRUE(first->list_due({}).ok());
+      first->tidy();
     } else {
       first.reset();
     }
     EXPECT_EQ(testing::all_due(*second), "");
+    second->tidy();
     SqliteConnection file{folder.path() + "/state.1.db"};
     EXPECT_FALSE(file.query("SELECT 1 FROM state WHERE due IS NOT NULL").next());
   }

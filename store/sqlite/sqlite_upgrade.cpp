@@ -1,14 +1,18 @@
 #include "store/sqlite/sqlite_upgrade.hpp"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 
 #include "base/log.hpp"
 #include "store/format/folder_upgrade.hpp"
 #include "store/format/format.hpp"
+#include "store/local_folder.hpp"
 #include "store/log_file.hpp"
+#include "store/sqlite/file_list.hpp"
 #include "store/sqlite/state_file.hpp"
 
 namespace troupe::store {
@@ -17,6 +21,11 @@ namespace {
 
 /// A node of format 1 locks this file before it touches any state. It cannot lock a folder.
 constexpr const char* first_old_lock = "state.1.lock";
+constexpr const char* names_mark = "/names/names.synced";
+
+base::Result<void> make_unless_there(const std::string& path, const std::string& text) {
+  return ::access(path.c_str(), F_OK) == 0 ? base::Result<void>{} : write_file_durably(path, text);
+}
 
 void copy_old_rows(StateFile& file) {
   auto rows = file.connection().query(
@@ -34,11 +43,15 @@ void copy_old_rows(StateFile& file) {
     }
     file.write(
         name, {.holder = rows.number(1), .epoch = rows.number(2), .is_erased = rows.number(3) != 0},
-        state);
+        rows.number(3) != 0 ? State{} : state);
+    file.note_untidy(name);
   }
 }
 
 void upgrade_file(const std::string& path) {
+  for (const char* const ending : {"", "-wal", "-shm"}) {
+    (void)::chmod((path + ending).c_str(), 0600);
+  }
   StateFile file{path};
   if (file.format() != 1) {
     return;
@@ -46,14 +59,19 @@ void upgrade_file(const std::string& path) {
   base::log(base::LogLevel::info, "store", "upgrading {} to store format {}", path, store_format);
   SqliteConnection& connection = file.connection();
   connection.run("PRAGMA synchronous=FULL");
-  connection.run("BEGIN IMMEDIATE");
-  connection.run("ALTER TABLE state RENAME TO old_state");
-  connection.run("ALTER TABLE entry RENAME TO old_entry");
-  file.create_tables();
-  copy_old_rows(file);
-  connection.run("DROP TABLE old_state");
-  connection.run("DROP TABLE old_entry");
-  connection.run("COMMIT");
+  connection.run("PRAGMA secure_delete=ON");
+  if (!connection.has_checksums()) {
+    connection.reserve_checksums();
+    connection.run("VACUUM");
+  }
+  file.transact([&] {
+    connection.run("ALTER TABLE state RENAME TO old_state");
+    connection.run("ALTER TABLE entry RENAME TO old_entry");
+    file.create_tables();
+    copy_old_rows(file);
+    connection.run("DROP TABLE old_state");
+    connection.run("DROP TABLE old_entry");
+  });
 }
 
 base::Result<void> upgrade_all_files(const std::string& folder) {
@@ -62,17 +80,21 @@ base::Result<void> upgrade_all_files(const std::string& folder) {
   }
   const std::string fence = folder + "/" + first_old_lock;
   (void)::unlink(fence.c_str());
+  if (auto made = make_private_folder(fence); !made) {
+    return made;
+  }
+  std::string list;
   try {
-    std::filesystem::create_directory(fence);
-    for (const auto& file : std::filesystem::directory_iterator{folder}) {
-      if (file.path().extension() == ".db") {
-        upgrade_file(file.path().string());
+    for (const std::string& file : present_state_files(folder)) {
+      if (!is_empty_file(file)) {
+        upgrade_file(file);
+        list += " " + std::filesystem::path{file}.filename().string() + "\n";
       }
     }
   } catch (const std::exception& error) {
     return base::Error{base::Errc::unavailable, error.what()};
   }
-  return {};
+  return make_unless_there(file_list_path(folder), list);
 }
 
 base::Result<void> upgrade_names_and_states(const std::string& folder) {
@@ -81,7 +103,12 @@ base::Result<void> upgrade_names_and_states(const std::string& folder) {
   if (has_living_owner(names) || has_living_owner(states)) {
     return used_by_old_node(folder);
   }
-  std::error_code ignored;  // a new store has no names
+  for (const std::string& part : {names, states}) {
+    if (auto made = make_private_folder(part); !made) {
+      return made;
+    }
+  }
+  std::error_code ignored;  // then the next file cannot be made either
   for (const auto& file : std::filesystem::directory_iterator{names, ignored}) {
     if (auto upgraded = LogFile::upgrade(file.path().string()); !upgraded) {
       return upgraded;
@@ -91,8 +118,10 @@ base::Result<void> upgrade_names_and_states(const std::string& folder) {
   if (has_living_owner(names)) {
     return used_by_old_node(folder);
   }
-  return std::filesystem::exists(states, ignored) ? upgrade_state_files(states)
-                                                  : base::Result<void>{};
+  if (auto made = make_unless_there(folder + names_mark, ""); !made) {
+    return made;
+  }
+  return upgrade_state_files(states);
 }
 
 }  // namespace
@@ -113,13 +142,25 @@ base::Result<void> upgrade_store_folder(const std::string& folder, const std::st
   if (!upgraded) {
     return upgraded;
   }
+  return check_store_folder(folder);
+}
+
+base::Result<void> check_store_folder(const std::string& folder) {
   std::string key;
   std::string format;
   if (!(std::ifstream{folder + "/format"} >> key >> format) || key != "format") {
     return base::Error{base::Errc::malformed,
                        folder + "/format does not name a format; restore it from a backup"};
   }
-  return format == present ? base::Result<void>{} : other_format(folder, format);
+  if (format != std::to_string(store_format)) {
+    return other_format(folder, format);
+  }
+  for (const std::string& part : {folder + names_mark, file_list_path(folder + "/states")}) {
+    if (::access(part.c_str(), R_OK) != 0) {
+      return errno == ENOENT ? damaged_file(part, "is missing") : system_error(part);
+    }
+  }
+  return {};
 }
 
 }  // namespace troupe::store

@@ -16,4 +16,7 @@ namespace troupe::store {
 /// The same for a folder of states alone.
 [[nodiscard]] base::Result<void> upgrade_state_files(const std::string& folder);
 
+/// Whether the store has the present format, and its folders of names and states. Changes nothing.
+[[nodiscard]] base::Result<void> check_store_folder(const std::string& folder);
+
 }  // namespace troupe::store

@@ -31,8 +31,8 @@ void run_with_head(SqliteConnection& connection, const char* sql, const std::str
 
 }  // namespace
 
-StateFile::StateFile(std::string path, int flags)
-    : path_(std::move(path)), connection_(path_, flags) {}
+StateFile::StateFile(std::string path, Pages pages)
+    : path_(std::move(path)), connection_(path_, SQLITE_OPEN_READWRITE, pages), mark_(path_ + "-commits") {}
 
 void StateFile::create_tables() {
   // `fields` comes last, so that SQLite reads the other columns without it.
@@ -45,9 +45,28 @@ void StateFile::create_tables() {
   connection_.run(
       "CREATE TABLE entry(name TEXT, key BLOB, checksum INTEGER NOT NULL, value BLOB NOT NULL,"
       " PRIMARY KEY(name, key)) WITHOUT ROWID");
-  connection_.run("CREATE TABLE store(key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID");
+  connection_.run("CREATE TABLE untidy(name TEXT PRIMARY KEY) WITHOUT ROWID");
+  connection_.run("CREATE TABLE progress(commits INTEGER NOT NULL, removals INTEGER NOT NULL)");
+  connection_.run("INSERT INTO progress VALUES(0, 0)");
   static_assert(store_format == 2);
   connection_.run("PRAGMA user_version=2");
+}
+
+bool StateFile::transact(const std::function<void()>& work) {
+  connection_.run("BEGIN IMMEDIATE");
+  const int changes = connection_.total_changes();
+  has_removed_ = false;
+  work();
+  if (connection_.total_changes() == changes) {
+    connection_.run("COMMIT");
+    return false;
+  }
+  connection_.run("UPDATE progress SET commits=commits+1, removals=removals+?1",
+                  std::uint64_t{has_removed_});
+  const std::uint64_t commits = progress().commits;
+  connection_.run("COMMIT");
+  mark_.write({.position = commits});
+  return true;
 }
 
 void StateFile::write_head(const std::string& name, const StateHead& head) {
@@ -84,13 +103,11 @@ void StateFile::write_entries(const std::string& name, StateHead& head, const St
       }
       continue;
     }
-    const std::uint64_t sum = entry_checksum(name, key, value);
-    if (connection_.run("INSERT OR IGNORE INTO entry VALUES(?1,?2,?3,?4)", name, blob, sum,
-                        value) != 0) {
+    if (add_entry(name, key, value)) {
       ++head.entries;
     } else {
       connection_.run("UPDATE entry SET checksum=?3, value=?4 WHERE name=?1 AND key=?2", name, blob,
-                      sum, value);
+                      entry_checksum(name, key, value), value);
     }
   }
   head.version = state.version;
@@ -122,6 +139,40 @@ void StateFile::replace(const std::string& name, StateHead head, const State& st
   write(name, head, state);
 }
 
+bool StateFile::add_entry(const std::string& name, const std::string& key, base::ByteView value) {
+  return connection_.run("INSERT OR IGNORE INTO entry VALUES(?1,?2,?3,?4)", name,
+                         base::as_bytes(key), entry_checksum(name, key, value), value) != 0;
+}
+
+void StateFile::remove(const std::string& name) {
+  connection_.run("DELETE FROM entry WHERE name=?1", name);
+  connection_.run("DELETE FROM state WHERE name=?1", name);
+  note_tidy(name);
+  has_removed_ = true;
+}
+
+void StateFile::note_untidy(const std::string& name) {
+  connection_.run("INSERT OR IGNORE INTO untidy VALUES(?1)", name);
+}
+
+void StateFile::note_tidy(const std::string& name) {
+  connection_.run("DELETE FROM untidy WHERE name=?1", name);
+}
+
+std::vector<std::string> StateFile::untidy_names(const std::string& from, std::size_t count) {
+  std::vector<std::string> names;
+  auto rows = connection_.query("SELECT name FROM untidy WHERE name>=?1 ORDER BY name", from);
+  while (names.size() < count && rows.next()) {
+    names.push_back(rows.text(0));
+  }
+  return names;
+}
+
+StateFile::Progress StateFile::progress() {
+  auto rows = connection_.query("SELECT commits, removals FROM progress");
+  return rows.next() ? Progress{rows.number(0), rows.number(1)} : Progress{};
+}
+
 std::uint64_t StateFile::format() {
   auto rows = connection_.query("PRAGMA user_version");
   return rows.next() && rows.number(0) != 0 ? rows.number(0) : 1;  // format 1 has no number
@@ -135,20 +186,15 @@ StateHead StateFile::head(const std::string& name) {
   return rows.next() ? checked_head(name, rows) : StateHead{};
 }
 
-void StateFile::visit_heads(
-    const std::string& prefix,
-    const std::function<void(const std::string&, const StateHead&)>& visit) {
-  auto rows = connection_.query(
+SqliteRows StateFile::heads_from(const std::string& from) {
+  return connection_.query(
       "SELECT rowid, holder, epoch, generation, erased, version, due, entries, checksum,"
       " length(fields), head_checksum, name FROM state WHERE name>=?1 ORDER BY name",
-      prefix);
-  while (rows.next()) {
-    const std::string name = rows.text(11);
-    if (!name.starts_with(prefix)) {
-      return;
-    }
-    visit(name, checked_head(name, rows));
-  }
+      from);
+}
+
+std::string StateFile::name_in(const SqliteRows& row) {
+  return row.text(11);
 }
 
 StateHead StateFile::checked_head(const std::string& name, const SqliteRows& row) const {
@@ -176,13 +222,31 @@ State StateFile::read(const std::string& name, const StateHead& head) {
 
 StateStore::Entries StateFile::entries(const std::string& name, const StateHead& head) {
   StateStore::Entries all;
-  auto rows = connection_.query("SELECT key, value, checksum FROM entry WHERE name=?1", name);
-  while (rows.next()) {
-    const auto entry = all.emplace_hint(all.end(), rows.text(0), rows.bytes(1));
-    require(entry_checksum(name, entry->first, entry->second) == rows.number(2), name);
-  }
-  require(all.size() == head.entries, name);
+  visit_entries(name, head, "", [&](std::string key, base::Bytes value) {
+    all.emplace_hint(all.end(), std::move(key), std::move(value));
+    return true;
+  });
   return all;
+}
+
+void StateFile::visit_entries(const std::string& name, const StateHead& head,
+                              const std::string& from, const VisitEntry& visit) {
+  if (head.entries == 0) {
+    return;
+  }
+  auto rows = connection_.query(
+      "SELECT key, value, checksum FROM entry WHERE name=?1 AND key>=?2 ORDER BY key", name,
+      base::as_bytes(from));
+  std::uint64_t count = 0;
+  for (; rows.next(); ++count) {
+    std::string key = rows.text(0);
+    base::Bytes value = rows.bytes(1);
+    require(entry_checksum(name, key, value) == rows.number(2), name);
+    if (!visit(std::move(key), std::move(value))) {
+      return;
+    }
+  }
+  require(!from.empty() || count == head.entries, name);
 }
 
 void StateFile::visit_due(const StateStore::DueQuery& query,

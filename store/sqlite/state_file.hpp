@@ -4,7 +4,9 @@
 #include <functional>
 #include <string>
 #include <tuple>
+#include <vector>
 
+#include "store/format/progress_mark.hpp"
 #include "store/sqlite/sqlite_connection.hpp"
 #include "store/state_table.hpp"
 
@@ -21,15 +23,16 @@ struct StateHead {
   std::uint64_t row = 0;         ///< SQLite's rowid
   std::uint64_t holder = 0;      ///< the highest epoch that has begun to open the name here
   std::uint64_t epoch = 0;       ///< of the holder that has the state
-  std::uint64_t generation = 0;  ///< grows when an erased name is opened
-  bool is_erased = false;
+  std::uint64_t generation = 0;  ///< grows when the state is erased or set, and at the next open
+  bool is_erased = false;        ///< or set: saves are refused until the name is opened
   std::uint64_t version = 0;
   base::WallTime due = StateStore::never_due;
   std::uint64_t entries = 0;   ///< how many
   std::uint64_t checksum = 0;  ///< of the fields
   std::uint64_t bytes = 0;     ///< of the fields
 
-  [[nodiscard]] bool has_state() const { return !is_erased && version > 0; }
+  [[nodiscard]] bool has_state() const { return version > 0; }
+  [[nodiscard]] bool is_tombstone() const { return is_erased && version == 0; }
   /// Of the rows of several files, the one with the highest rank counts.
   [[nodiscard]] auto rank() const { return std::tuple{epoch, generation, is_erased, version}; }
 };
@@ -39,9 +42,18 @@ struct StateHead {
 /// Not thread-safe. Functions throw SqliteError, and those that read also DamagedState.
 class StateFile {
  public:
-  explicit StateFile(std::string path, int flags = SQLITE_OPEN_READWRITE);
+  struct Progress {
+    std::uint64_t commits = 0;
+    std::uint64_t removals = 0;  ///< commits that have removed a row
+  };
+  /// Returns whether to go on.
+  using VisitEntry = std::function<bool(std::string key, base::Bytes value)>;
+
+  explicit StateFile(std::string path, Pages pages = Pages::checked);
 
   void create_tables();
+  /// Commits what `work` writes. Returns whether it has written anything.
+  bool transact(const std::function<void()>& work);
   /// Changes all of a row but its fields. Adds the row if `head.row` is 0.
   void write_head(const std::string& name, const StateHead& head);
   /// Stores a save. The entries that it does not name stay.
@@ -50,14 +62,29 @@ class StateFile {
   void update(const std::string& name, StateHead head, const State& state);
   /// Stores a whole state in place of what the file has.
   void replace(const std::string& name, StateHead head, const State& state);
+  /// Returns false if the key exists. The caller counts the entry in its head.
+  bool add_entry(const std::string& name, const std::string& key, base::ByteView value);
+  /// Removes all of a name.
+  void remove(const std::string& name);
+  /// See StateSweeper.
+  void note_untidy(const std::string& name);
+  void note_tidy(const std::string& name);
 
   [[nodiscard]] std::uint64_t format();
+  [[nodiscard]] Progress progress();
+  /// So many commits were on the disk once.
+  [[nodiscard]] std::uint64_t marked_commits() const { return mark_.read().position; }
+  [[nodiscard]] std::vector<std::string> untidy_names(const std::string& from, std::size_t count);
   [[nodiscard]] StateHead head(const std::string& name);
-  /// Call these two in the transaction that has read `head`. read() leaves the entries out.
+  /// Call these three in the transaction that has read `head`. read() leaves the entries out.
   [[nodiscard]] State read(const std::string& name, const StateHead& head);
   [[nodiscard]] StateStore::Entries entries(const std::string& name, const StateHead& head);
-  void visit_heads(const std::string& prefix,
-                   const std::function<void(const std::string&, const StateHead&)>& visit);
+  void visit_entries(const std::string& name, const StateHead& head, const std::string& from,
+                     const VisitEntry& visit);
+  /// In the order of the names. The next two functions read these rows. `from` must outlive them.
+  [[nodiscard]] SqliteRows heads_from(const std::string& from);
+  [[nodiscard]] static std::string name_in(const SqliteRows& row);
+  [[nodiscard]] StateHead checked_head(const std::string& name, const SqliteRows& row) const;
   /// Goes on until `visit` returns false, whatever `count_max` says.
   void visit_due(const StateStore::DueQuery& query,
                  const std::function<bool(StateStore::Due)>& visit);
@@ -68,11 +95,12 @@ class StateFile {
  private:
   void write_entries(const std::string& name, StateHead& head, const State& state);
   void write_row(const std::string& name, const StateHead& head, const base::Bytes& fields);
-  [[nodiscard]] StateHead checked_head(const std::string& name, const SqliteRows& row) const;
   void require(bool is_whole, const std::string& name) const;
 
   const std::string path_;
   SqliteConnection connection_;
+  ProgressMark mark_;
+  bool has_removed_ = false;  ///< in this transaction
 };
 
 }  // namespace troupe::store

@@ -38,6 +38,15 @@ class StoreProcess {
   base::Result<std::vector<StateStore::Due>> list_due(const StateStore::DueQuery& query) {
     return wait<std::vector<StateStore::Due>>([&](auto done) { store().list_due(query, done); });
   }
+  base::Result<StateStore::Page> list_page(const StateStore::PageQuery& query) {
+    return wait<StateStore::Page>([&](auto done) { store().list_page(query, done); });
+  }
+  base::Result<StateStore::EntryPage> read_entries(const StateStore::EntryQuery& query) {
+    return wait<StateStore::EntryPage>([&](auto done) { store().read_entries(query, done); });
+  }
+  base::Result<void> set_fields(const std::string& name, const base::Bytes& fields) {
+    return wait<void>([&](auto done) { store().set_fields(name, fields, done); });
+  }
 
  private:
   template <class T, class Call>

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <string>
+
+namespace troupe::store {
+
+/// A small file that says how much of another file is on the disk at least. Without it, a file that
+/// was cut looks like one whose writer was killed.
+///
+/// It is never synced, so it may lag behind. If it is missing or damaged, it proves nothing.
+/// Not thread-safe. Several processes may use one file.
+class ProgressMark {
+ public:
+  struct Point {
+    std::uint64_t file = 0;
+    std::uint64_t position = 0;
+
+    auto operator<=>(const Point&) const = default;
+  };
+
+  explicit ProgressMark(std::string path);
+  ~ProgressMark();
+  ProgressMark(const ProgressMark&) = delete;
+  ProgressMark& operator=(const ProgressMark&) = delete;
+
+  /// Call it after the sync of the other file.
+  void write(Point point);
+  /// Call it before reading the other file.
+  [[nodiscard]] Point read() const;
+
+ private:
+  const std::string path_;
+  int file_ = -1;
+};
+
+}  // namespace troupe::store

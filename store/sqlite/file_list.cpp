@@ -1,0 +1,117 @@
+#include "store/sqlite/file_list.hpp"
+
+#include <unistd.h>
+
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+
+#include "store/local_folder.hpp"
+#include "store/sqlite/state_file.hpp"
+
+namespace troupe::store {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+bool is_state_file_name(std::string_view name) {
+  constexpr std::string_view begin = "state.";
+  constexpr std::string_view end = ".db";
+  return name.starts_with(begin) && name.ends_with(end) &&
+         name.find_first_not_of("0123456789", begin.size()) == name.size() - end.size();
+}
+
+void require_written(const base::Result<void>& written) {
+  if (!written) {
+    throw SqliteError{written.error().context};
+  }
+}
+
+/// The file appears when it is complete.
+void make_state_file(const std::string& path) {
+  const std::string draft = path + ".new";
+  require_written(write_file_durably(draft, ""));  // SQLite would let all users read it
+  {
+    StateFile file{draft};
+    file.connection().reserve_checksums();
+    file.connection().run("BEGIN");
+    file.create_tables();
+    file.connection().run("COMMIT");
+    file.connection().use_write_ahead_log();
+  }
+  if (std::rename(draft.c_str(), path.c_str()) != 0) {
+    require_written(system_error(path));
+  }
+  require_written(sync_folder_of(path));
+}
+
+}  // namespace
+
+std::string state_file_path(const std::string& folder, int number) {
+  return (fs::path{folder} / ("state." + std::to_string(number) + ".db")).string();
+}
+
+std::string file_list_path(const std::string& folder) {
+  return (fs::path{folder} / "files").string();
+}
+
+std::string owner_lock_path(const std::string& file) {
+  return fs::path{file}.replace_extension(".owner").string();
+}
+
+std::set<std::string> listed_state_files(const std::string& folder) {
+  std::set<std::string> files;
+  std::ifstream list{file_list_path(folder)};
+  for (std::string name; list >> name;) {
+    if (is_state_file_name(name)) {
+      files.insert((fs::path{folder} / name).string());
+    }
+  }
+  return files;
+}
+
+std::set<std::string> present_state_files(const std::string& folder) {
+  std::set<std::string> files;
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator{folder, error}) {
+    const std::string& path = entry.path().native();
+    if (is_state_file_name(std::string_view{path}.substr(path.rfind('/') + 1))) {
+      files.insert(path);
+    }
+  }
+  if (error) {
+    throw SqliteError{folder + ": " + error.message()};
+  }
+  return files;
+}
+
+bool is_empty_file(const std::string& file) {
+  std::error_code ignored;
+  return fs::file_size(file, ignored) == 0;
+}
+
+void prepare_state_file(const std::string& folder, int number) {
+  const std::string path = state_file_path(folder, number);
+  const std::string list = file_list_path(folder);
+  if (listed_state_files(folder).contains(path)) {
+    return;
+  }
+  if (::access(list.c_str(), R_OK | W_OK) != 0) {
+    require_written(system_error(list));
+  }
+  if (!present_state_files(folder).contains(path) || is_empty_file(path)) {
+    make_state_file(path);
+  } else if (StateFile{path}.progress().commits > 0) {
+    return;
+  }
+  // The blank parts it from what a power cut has left of a line.
+  const std::string line = " " + fs::path{path}.filename().string() + "\n";
+  if (!(std::ofstream{list, std::ios::app} << line << std::flush)) {
+    require_written(system_error(list));
+  }
+  require_written(sync_path(list));
+}
+
+}  // namespace troupe::store

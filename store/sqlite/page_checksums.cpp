@@ -1,0 +1,111 @@
+#include "store/sqlite/page_checksums.hpp"
+
+#include <endian.h>
+#include <sqlite3.h>
+
+#include <array>
+#include <cstdint>
+#include <cstring>
+#include <new>
+
+#include "store/format/format.hpp"
+
+namespace troupe::store {
+
+namespace {
+
+// https://www.sqlite.org/fileformat2.html describes the header of a file and of a page.
+constexpr int reserved_bytes_at = 20;
+constexpr int page_content_bytes = sqlite_page_bytes - page_checksum_bytes;
+using Page = std::array<unsigned char, sqlite_page_bytes>;
+
+/// Lies behind the file object of SQLite's own file system.
+struct CheckedFile {
+  sqlite3_io_methods methods;
+  const sqlite3_io_methods* plain;
+  bool has_checksums = false;
+};
+
+sqlite3_vfs& plain_file_system() {
+  static sqlite3_vfs* const plain = sqlite3_vfs_find("unix");
+  return *plain;
+}
+
+CheckedFile* checked_part(sqlite3_file* file) {
+  return reinterpret_cast<CheckedFile*>(reinterpret_cast<char*>(file) +
+                                        plain_file_system().szOsFile);
+}
+
+/// Also learns from the file's header whether it has checksums.
+bool is_checked_page(CheckedFile& file, const void* data, int size, sqlite3_int64 offset) {
+  if (offset == 0 && size > reserved_bytes_at) {
+    file.has_checksums = static_cast<const char*>(data)[reserved_bytes_at] == page_checksum_bytes;
+  }
+  return file.has_checksums && size == sqlite_page_bytes;
+}
+
+std::uint64_t page_checksum(const void* page, sqlite3_int64 offset) {
+  std::string_view content{static_cast<const char*>(page), page_content_bytes};
+  Checksum sum;
+  sum.add(static_cast<std::uint64_t>(offset));
+  if (offset == 0) {
+    // Without user_version and what changes with it: another format is refused by its name.
+    sum.add(content.substr(0, 24)).add(content.substr(28, 32)).add(content.substr(64, 28));
+    content.remove_prefix(100);
+  }
+  return htole64(sum.add(content).value());
+}
+
+int read_checked(sqlite3_file* file, void* data, int size, sqlite3_int64 offset) {
+  CheckedFile& checked = *checked_part(file);
+  const int code = checked.plain->xRead(file, data, size, offset);
+  if (code != SQLITE_OK || !is_checked_page(checked, data, size, offset)) {
+    return code;
+  }
+  char* const end = static_cast<char*>(data) + page_content_bytes;
+  std::uint64_t sum = 0;
+  std::memcpy(&sum, end, sizeof sum);
+  std::memset(end, 0, sizeof sum);  // or the changed page would take it to the write-ahead log
+  return sum == 0 || sum == page_checksum(data, offset) ? SQLITE_OK : SQLITE_CORRUPT;
+}
+
+int write_checked(sqlite3_file* file, const void* data, int size, sqlite3_int64 offset) {
+  CheckedFile& checked = *checked_part(file);
+  if (!is_checked_page(checked, data, size, offset)) {
+    return checked.plain->xWrite(file, data, size, offset);
+  }
+  Page page;
+  std::memcpy(page.data(), data, page_content_bytes);
+  const std::uint64_t sum = page_checksum(page.data(), offset);
+  std::memcpy(&page[page_content_bytes], &sum, sizeof sum);
+  return checked.plain->xWrite(file, page.data(), size, offset);
+}
+
+int open_checked(sqlite3_vfs* /*own*/, const char* name, sqlite3_file* file, int flags,
+                 int* out_flags) {
+  const int code = plain_file_system().xOpen(&plain_file_system(), name, file, flags, out_flags);
+  if (code == SQLITE_OK && (flags & SQLITE_OPEN_MAIN_DB) != 0) {
+    auto* const checked = new (checked_part(file)) CheckedFile{*file->pMethods, file->pMethods};
+    checked->methods.iVersion = 2;  // has no mapped pages, which would pass the checks by
+    checked->methods.xRead = read_checked;
+    checked->methods.xWrite = write_checked;
+    file->pMethods = &checked->methods;
+  }
+  return code;
+}
+
+}  // namespace
+
+const char* checksum_file_system() {
+  static const char* const name = [] {
+    static sqlite3_vfs own = plain_file_system();
+    own.zName = "troupe-checksums";
+    own.szOsFile += static_cast<int>(sizeof(CheckedFile));
+    own.xOpen = open_checked;
+    sqlite3_vfs_register(&own, 0);
+    return own.zName;
+  }();
+  return name;
+}
+
+}  // namespace troupe::store

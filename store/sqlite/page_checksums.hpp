@@ -1,0 +1,16 @@
+#pragma once
+
+namespace troupe::store {
+
+inline constexpr int sqlite_page_bytes = 4'096;
+/// A file has checksums if it reserves so many bytes at the end of each page.
+inline constexpr int page_checksum_bytes = 8;
+
+/// The name of an SQLite file system (VFS) that gives each page a checksum. A page that does not
+/// match is SQLITE_CORRUPT. Checksums of rows cannot tell that a damaged index hides a row.
+///
+/// Other programs can read such a file. If they move pages from the write-ahead log to it, these
+/// have the checksum 0, which is not checked.
+[[nodiscard]] const char* checksum_file_system();
+
+}  // namespace troupe::store

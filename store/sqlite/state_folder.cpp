@@ -1,0 +1,213 @@
+#include "store/sqlite/state_folder.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <list>
+#include <utility>
+
+#include "store/format/format.hpp"
+#include "store/sqlite/file_list.hpp"
+#include "store/sqlite/page_checksums.hpp"
+
+namespace troupe::store {
+
+namespace {
+
+constexpr int view_attempts_max = 1'000;
+
+/// Goes through the rows of one file.
+struct HeadCursor {
+  HeadCursor(StateFile& its_file, const std::string& from)
+      : file(its_file), rows(its_file.heads_from(from)) {}
+
+  StateFile& file;
+  SqliteRows rows;
+  std::string name;
+};
+
+}  // namespace
+
+void NewestCopy::merge(StateFile& from, const StateHead& other) {
+  if (other.row == 0) {
+    return;
+  }
+  ++rows;
+  tombstones += other.is_tombstone() ? 1 : 0;
+  holder = std::max(holder, other.holder);
+  if (file == nullptr || head.rank() < other.rank()) {
+    head = other;
+    file = &from;
+  }
+}
+
+StateFolder::StateFolder(std::string folder, Complain salvage)
+    : folder_(std::move(folder)), salvage_(std::move(salvage)) {}
+
+void StateFolder::connect() {
+  if (connected_.empty()) {
+    for (const std::string& path : listed_state_files(folder_)) {
+      add(path);
+    }
+  }
+  const std::set<std::string> present = present_state_files(folder_);
+  for (const std::string& path : present) {
+    if (!connected_.contains(path) && !is_empty_file(path)) {
+      add(path);
+    }
+  }
+  for (StateFile* const each : files_) {
+    if (!present.contains(each->path())) {
+      throw SqliteError{damaged_file(each->path(), "was deleted").context};
+    }
+    each->connection().finish_publishing();
+  }
+}
+
+void StateFolder::add(const std::string& path) {
+  Connected& connected = connected_[path];
+  std::error_code error;
+  const std::uintmax_t bytes = std::filesystem::file_size(path, error);
+  if (error || bytes == 0) {
+    complain(damaged_file(path, error ? "is missing" : "is empty").context);
+    return;
+  }
+  if (bytes % sqlite_page_bytes != 0) {
+    complain(damaged_file(path, "was cut").context);
+  }
+  try {
+    auto opened = std::make_unique<StateFile>(path, salvage_ ? Pages::unchecked : Pages::checked);
+    opened->connection().finish_publishing();
+    check(*opened);
+    opened->connection().run("PRAGMA synchronous=FULL");
+    opened->connection().run("PRAGMA secure_delete=ON");
+    files_.push_back(opened.get());
+    connected.file = std::move(opened);
+  } catch (const SqliteError& failure) {
+    complain(failure.what());
+  }
+}
+
+void StateFolder::check(StateFile& file) const {
+  const std::string& path = file.path();
+  const std::uint64_t marked = file.marked_commits();
+  if (const std::uint64_t format = file.format(); format != store_format) {
+    throw SqliteError{other_format(path, std::to_string(format)).context};
+  }
+  const std::uint64_t commits = file.progress().commits;
+  if (!file.connection().has_checksums()) {
+    complain(damaged_file(path, "has no checksums").context);
+  }
+  if (commits < marked) {
+    const std::string lost = std::to_string(marked - commits);
+    complain(damaged_file(path, "or its -wal file has lost the last " + lost + " commits").context);
+  }
+  if (commits > 0 && !listed_state_files(folder_).contains(path)) {
+    complain(path + " is not listed in " + file_list_path(folder_) +
+             ". Move it away, or add its name there if it belongs to this store");
+  }
+}
+
+void StateFolder::complain(const std::string& damage) const {
+  if (!salvage_) {
+    throw SqliteError{damage};
+  }
+  salvage_(damage);
+}
+
+void StateFolder::close() {
+  files_.clear();
+  connected_.clear();
+}
+
+void StateFolder::view(const std::function<void()>& work, const StateFile* written) {
+  for (int attempt = 0; attempt < view_attempts_max; ++attempt) {
+    const bool is_whole = begin_view(written);
+    if (is_whole) {
+      work();
+    }
+    for (StateFile* const each : files_) {
+      if (each != written) {
+        each->connection().run("COMMIT");
+      }
+    }
+    if (is_whole) {
+      return;
+    }
+  }
+  throw SqliteError{folder_ + ": its files change too fast to be read"};
+}
+
+/// The files are read one after the other. Meanwhile a state may be copied to one that was read,
+/// and removed from one that was not. So a view counts only if nothing was removed since the last.
+bool StateFolder::begin_view(const StateFile* written) {
+  connect();
+  bool is_whole = true;
+  for (auto& [path, each] : connected_) {
+    if (each.file && each.file.get() != written) {
+      each.file->connection().run("BEGIN");
+      const std::uint64_t removals = each.file->progress().removals;
+      is_whole = std::exchange(each.removals, removals) == removals && is_whole;
+    }
+  }
+  return is_whole;
+}
+
+NewestCopy StateFolder::newest(const std::string& name) {
+  NewestCopy found;
+  for (StateFile* const each : files_) {
+    found.merge(*each, each->head(name));
+  }
+  return found;
+}
+
+void StateFolder::visit_names(const std::string& from, const VisitName& visit) {
+  const auto advance = [this](HeadCursor& cursor) {
+    try {
+      const bool has_row = cursor.rows.next();
+      cursor.name = has_row ? StateFile::name_in(cursor.rows) : "";
+      return has_row;
+    } catch (const DamagedPage& error) {
+      complain(std::string{error.what()} + ". Its states after '" + cursor.name + "' are not read");
+      return false;
+    }
+  };
+  std::list<HeadCursor> cursors;
+  for (StateFile* const each : files_) {
+    if (!advance(cursors.emplace_back(*each, from))) {
+      cursors.pop_back();
+    }
+  }
+  while (!cursors.empty()) {
+    const std::string name = std::ranges::min_element(cursors, {}, &HeadCursor::name)->name;
+    NewestCopy found;
+    std::string damage;
+    for (HeadCursor& cursor : cursors) {
+      try {
+        if (cursor.name == name) {
+          found.merge(cursor.file, cursor.file.checked_head(name, cursor.rows));
+        }
+      } catch (const DamagedState& error) {
+        damage = error.what();
+      }
+    }
+    if (!visit(name, found, damage)) {
+      return;
+    }
+    for (auto at = cursors.begin(); at != cursors.end();) {
+      at = at->name != name || advance(*at) ? std::next(at) : cursors.erase(at);
+    }
+  }
+}
+
+StateFile& StateFolder::file(const std::string& path) {
+  if (connected_.empty()) {
+    connect();
+  }
+  const auto found = connected_.find(path);
+  if (found == connected_.end()) {
+    throw SqliteError{damaged_file(path, "was deleted").context};
+  }
+  return *found->second.file;
+}
+
+}  // namespace troupe::store

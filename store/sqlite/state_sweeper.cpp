@@ -1,0 +1,102 @@
+#include "store/sqlite/state_sweeper.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "store/process_lock.hpp"
+#include "store/sqlite/file_list.hpp"
+
+namespace troupe::store {
+
+namespace {
+
+/// Saves wait for a step.
+constexpr std::size_t names_in_a_step = 512;
+
+}  // namespace
+
+StateSweeper::StateSweeper(StateFolder& folder, std::string own_file)
+    : folder_(folder), own_file_(std::move(own_file)) {}
+
+bool StateSweeper::step() {
+  folder_.connect();
+  std::set<std::string> names;
+  bool has_more = false;
+  for (StateFile* const file : folder_.files()) {
+    const std::size_t share = names_in_a_step / folder_.files().size() + 1;
+    std::string& next = next_names_[file->path()];
+    const std::vector<std::string> page = file->untidy_names(next, share);
+    names.insert(page.begin(), page.end());
+    has_more = has_more || !next.empty() || page.size() == share;
+    next = page.size() == share ? page.back() + '\0' : "";
+  }
+  if (!names.empty() && sweep(names) && has_more) {
+    return true;
+  }
+  empty_logs();
+  return false;
+}
+
+void StateSweeper::sweep_now(const std::string& name) {
+  sweep({name});
+  empty_logs();
+}
+
+/// Returns whether it has changed anything.
+bool StateSweeper::sweep(const std::set<std::string>& names) {
+  std::vector<StateFile*> files = folder_.files();
+  // The own file comes last, because its tombstones wait for the others.
+  std::partition(files.begin(), files.end(),
+                 [&](const StateFile* file) { return file->path() != own_file_; });
+  bool has_changed = false;
+  for (StateFile* const file : files) {
+    const auto sweep_rows = [&] {
+      for (const std::string& name : names) {
+        sweep_row(*file, name);
+      }
+    };
+    if_writable(*file, [&] {
+      has_changed = file->transact([&] { folder_.view(sweep_rows, file); }) || has_changed;
+    });
+  }
+  return has_changed;
+}
+
+void StateSweeper::sweep_row(StateFile& file, const std::string& name) {
+  try {
+    const StateHead head = file.head(name);
+    if (head.row == 0) {
+      return;
+    }
+    const NewestCopy newest = folder_.newest(name);
+    if (head.rank() < newest.head.rank() || newest.tombstones == newest.rows) {
+      file.remove(name);
+    } else if (newest.rows == 1) {
+      file.note_tidy(name);
+    }
+  } catch (const DamagedState&) {
+    return;  // nobody knows which copy is the newest, and the start of its actor says so
+  }
+}
+
+/// A write-ahead log has earlier versions of the pages, with the rows that were removed.
+void StateSweeper::empty_logs() {
+  for (StateFile* const file : folder_.files()) {
+    const std::uint64_t removals = file->progress().removals;
+    if (std::uint64_t& emptied_at = emptied_at_[file->path()]; emptied_at != removals) {
+      if_writable(*file, [&] {
+        emptied_at = file->connection().try_to_empty_log() ? removals : emptied_at;
+      });
+    }
+  }
+}
+
+void StateSweeper::if_writable(const StateFile& file, const std::function<void()>& work) const {
+  const auto lock = ProcessLock::take(owner_lock_path(file.path()));
+  if (lock || file.path() == own_file_) {
+    work();
+  }
+}
+
+}  // namespace troupe::store

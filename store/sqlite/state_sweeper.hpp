@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+
+#include "store/sqlite/state_folder.hpp"
+
+namespace troupe::store {
+
+/// Removes older copies of states, and then the tombstones that have hidden them. It writes the
+/// file of this process, and the files that have no process.
+///
+/// A file that outdates a row of another one notes the name as untidy, in the same commit. The note
+/// stays until the other rows are gone, so a kill only delays the work.
+///
+/// Not thread-safe. Throws as StateFolder does, which must outlive it.
+class StateSweeper {
+ public:
+  StateSweeper(StateFolder& folder, std::string own_file);
+
+  /// Sweeps the next few untidy names. Returns whether it should go on soon.
+  bool step();
+  /// Sweeps this name at once.
+  void sweep_now(const std::string& name);
+
+ private:
+  bool sweep(const std::set<std::string>& names);
+  void sweep_row(StateFile& file, const std::string& name);
+  void empty_logs();
+  void if_writable(const StateFile& file, const std::function<void()>& work) const;
+
+  StateFolder& folder_;
+  const std::string own_file_;
+  std::map<std::string, std::string> next_names_;    ///< by file: where step() goes on
+  std::map<std::string, std::uint64_t> emptied_at_;  ///< by file: its removals at that time
+};
+
+}  // namespace troupe::store
