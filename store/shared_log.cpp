@@ -33,7 +33,7 @@ std::string mark_path(const SharedLogOptions& options) {
 
 Result<std::unique_ptr<Log>> SharedLog::open(SharedLogOptions options, StateMachine& machine,
                                              base::Random random) {
-  if (auto local = require_local_folder(options.folder); !local) {
+  if (auto local = require_local_folder(options.folder); !local && !options.is_read_only) {
     return local.error();
   }
   if (options.boot.empty()) {
@@ -44,6 +44,18 @@ Result<std::unique_ptr<Log>> SharedLog::open(SharedLogOptions options, StateMach
     return read.error();
   }
   return log;
+}
+
+Result<void> SharedLog::begin_with(const SharedLogOptions& options, base::ByteView snapshot) {
+  const std::string path = options.folder + "/" + options.name + ".1";
+  const std::uint64_t mark = Checksum{}.add(base::as_text(snapshot)).value();
+  Result<void> made = LogFile::make(path, mark, "no boot", snapshot);
+  made = made ? sync_path(path) : made;
+  made = made ? sync_path(options.folder) : made;
+  if (made) {
+    ProgressMark{mark_path(options)}.write({.file = 1});
+  }
+  return made;
 }
 
 SharedLog::SharedLog(SharedLogOptions options, StateMachine& machine, base::Random random)

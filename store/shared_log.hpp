@@ -38,6 +38,9 @@ class SharedLog final : public Log {
   static base::Result<std::unique_ptr<Log>> open(SharedLogOptions options, StateMachine& machine,
                                                  base::Random random);
 
+  /// Writes the first file of a log that nobody uses. The first process calls reboot().
+  static base::Result<void> begin_with(const SharedLogOptions& options, base::ByteView snapshot);
+
   base::Result<void> append(base::ByteView entry) override;
   base::Result<void> read() override;
 

@@ -477,7 +477,7 @@ TEST_P(StateStoreSuite, LetsOnlyTheHolderSayThatAStateIsGone) {
   EXPECT_EQ(a_->save("hits", 1, gone).error().code, Errc::refused);
   EXPECT_EQ(text(a_->read("hits")), "1:");
   EXPECT_TRUE(b_->save("hits", 2, gone).ok());
-  EXPECT_TRUE(b_->save("hits", 2, gone).ok()) << "the answer may have been lost";
+  EXPECT_EQ(a_->save("hits", 1, gone).error().code, Errc::refused);
   EXPECT_EQ(a_->save("hits", 1, state(3, "late")).error().code, Errc::refused);
   EXPECT_EQ(text(a_->read("hits")), "not_found");
   const auto opened = b_->open("hits", 2);

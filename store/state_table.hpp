@@ -38,7 +38,7 @@ class StateTable {
   virtual ~StateTable() = default;
   virtual base::Result<void> open(std::span<Open> batch) = 0;
   /// All of the batch is stored, or nothing. A refused save does not hinder the others.
-  /// A save with `is_gone` is not refused if the table has nothing of the name.
+  /// A save with `is_gone` that has failed may be repeated, although its state is gone by then.
   virtual base::Result<void> save(std::span<Save> batch) = 0;
   virtual base::Result<State> read(const std::string& name) = 0;
   virtual base::Result<void> erase(const std::string& name) = 0;

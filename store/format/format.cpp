@@ -68,6 +68,13 @@ base::Error other_cluster(const std::string& place, const std::string& cluster) 
               cluster + "; or copy its state with `troupe store export` and `import`"};
 }
 
+base::Error not_upgraded(const std::string& place) {
+  return {base::Errc::version_mismatch,
+          place +
+              " has store format 1, or only a part of a store"
+              "\n  try: stop its nodes, copy it with cp or pg_dump, and start a new node on it"};
+}
+
 base::Error used_by_old_node(const std::string& place) {
   return {base::Errc::version_mismatch,
           place +

@@ -39,6 +39,7 @@ class Checksum {
 [[nodiscard]] base::Error damaged_file(const std::string& path, const std::string& what);
 [[nodiscard]] base::Error other_format(const std::string& place, const std::string& format);
 [[nodiscard]] base::Error other_cluster(const std::string& place, const std::string& cluster);
+[[nodiscard]] base::Error not_upgraded(const std::string& place);
 [[nodiscard]] base::Error used_by_old_node(const std::string& place);
 
 }  // namespace troupe::store

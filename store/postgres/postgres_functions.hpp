@@ -40,8 +40,8 @@ BEGIN
   PERFORM troupe_admit(ticket);
   INSERT INTO troupe_state AS s(name, epoch, slot, version, fields)
     SELECT *, 0, '' FROM unnest(names, epochs, slots) ORDER BY 1
-    ON CONFLICT(name) DO UPDATE SET epoch=excluded.epoch, is_erased=false
-    WHERE s.epoch<excluded.epoch OR (s.epoch=excluded.epoch AND s.is_erased);
+    ON CONFLICT(name) DO UPDATE SET epoch=excluded.epoch, erased=false
+    WHERE s.epoch<excluded.epoch OR (s.epoch=excluded.epoch AND s.erased);
 END $$;
 
 -- removals: 0, or a number that stands for this removal of the state. owners: the position of each
@@ -60,13 +60,13 @@ BEGIN
     IF removals[i]=0 THEN
       UPDATE troupe_state SET version=versions[i], fields=bodies[i], checksum=sums[i],
         due=nullif(dues[i], 9223372036854775807)
-        WHERE name=names[i] AND epoch=epochs[i] AND NOT is_erased AND version<=versions[i]
+        WHERE name=names[i] AND epoch=epochs[i] AND NOT erased AND version<=versions[i]
         RETURNING generation INTO saved;
       generations[i] := saved;
       CONTINUE WHEN FOUND;
     ELSE
       DELETE FROM troupe_state
-        WHERE name=names[i] AND epoch=epochs[i] AND NOT is_erased AND version<=versions[i]
+        WHERE name=names[i] AND epoch=epochs[i] AND NOT erased AND version<=versions[i]
         RETURNING generation INTO saved;
       IF FOUND THEN
         DELETE FROM troupe_entry WHERE name=names[i];
@@ -111,14 +111,14 @@ BEGIN
   ELSIF coalesce(present, '')<>seen THEN
     RETURN false;
   ELSIF present IS NULL THEN
-    INSERT INTO troupe_state(name, epoch, version, fields, is_erased, slot, checksum)
+    INSERT INTO troupe_state(name, epoch, version, fields, erased, slot, checksum)
       VALUES(actor, 0, new_version, body, true, its_slot, new_sum) ON CONFLICT DO NOTHING;
   ELSIF new_version=0 THEN
     DELETE FROM troupe_entry WHERE name=actor;
-    UPDATE troupe_state SET is_erased=true, generation=generation+1, version=0, fields='',
+    UPDATE troupe_state SET erased=true, generation=generation+1, version=0, fields='',
       due=NULL, checksum=0 WHERE name=actor;
   ELSE
-    UPDATE troupe_state SET is_erased=true, version=new_version, fields=body, checksum=new_sum
+    UPDATE troupe_state SET erased=true, version=new_version, fields=body, checksum=new_sum
       WHERE name=actor;
   END IF;
   RETURN FOUND;

@@ -19,8 +19,8 @@ namespace {
 constexpr const char* create_missing = R"(
   CREATE TABLE IF NOT EXISTS troupe_store(key TEXT PRIMARY KEY, value TEXT NOT NULL);
   CREATE TABLE IF NOT EXISTS troupe_state(name BYTEA PRIMARY KEY, epoch BIGINT NOT NULL,
-    version BIGINT NOT NULL, fields BYTEA NOT NULL, generation BIGINT NOT NULL DEFAULT 0,
-    is_erased BOOLEAN NOT NULL DEFAULT false, slot SMALLINT NOT NULL DEFAULT 0, due BIGINT,
+    erased BOOLEAN NOT NULL DEFAULT false, version BIGINT NOT NULL, fields BYTEA NOT NULL,
+    generation BIGINT NOT NULL DEFAULT 0, slot SMALLINT NOT NULL DEFAULT 0, due BIGINT,
     checksum BIGINT NOT NULL DEFAULT 0) WITH (fillfactor=70);
   CREATE INDEX IF NOT EXISTS troupe_state_due ON troupe_state(due, name, slot)
     WHERE due IS NOT NULL;
@@ -45,7 +45,7 @@ constexpr const char* wait_until_alone = R"(
   SET LOCAL idle_in_transaction_session_timeout='10s';
   SELECT pg_advisory_xact_lock(1953656693, hashtext(current_setting('search_path'))))";
 
-// Each statement of format 1 about states names the column `erased`, and fails without it.
+// Each statement of format 1 about states takes `erased` for a number, and fails with a boolean.
 constexpr const char* alter_old_states = R"(
   SET LOCAL enable_seqscan=on;
   CREATE TABLE IF NOT EXISTS troupe_entry(name BYTEA, key BYTEA, epoch BIGINT NOT NULL,
@@ -59,6 +59,7 @@ constexpr const char* alter_old_states = R"(
   UPDATE troupe_state SET due=0
     WHERE name IN (SELECT name FROM troupe_entry WHERE substr(key, 1, 3)='to/');
   ALTER TABLE troupe_state DROP erased;
+  ALTER TABLE troupe_state RENAME is_erased TO erased;
   ALTER TABLE troupe_entry DROP epoch, ADD generation BIGINT NOT NULL DEFAULT 0,
     ADD checksum BIGINT NOT NULL DEFAULT 0;
   SET LOCAL enable_seqscan=off)";
@@ -184,7 +185,7 @@ void complete(PostgresConnection& connection, const Columns& columns) {
   if (columns.contains("troupe_log.last")) {
     upgrade_log(connection);
   }
-  if (columns.contains("troupe_state.erased")) {
+  if (columns.contains("troupe_state.erased") && !columns.contains("troupe_state.checksum")) {
     base::log(base::LogLevel::info, "store", "upgrading {} to store format {}",
               place_of(connection), store_format);
     connection.run_script(alter_old_states);
@@ -219,6 +220,18 @@ PostgresIdentity read_identity(PostgresConnection& connection) {
 std::optional<PostgresIdentity> find_store(PostgresConnection& connection) {
   return is_complete(read_columns(connection)) ? std::optional{read_identity(connection)}
                                                : std::nullopt;
+}
+
+bool begin_new_store(PostgresConnection& connection) {
+  connection.begin();
+  connection.run_script(wait_until_alone);
+  const Columns columns = read_columns(connection);
+  const bool has_no_table =
+      std::ranges::all_of(columns, [](const std::string& each) { return each.ends_with("()"); });
+  if (has_no_table) {
+    complete(connection, columns);
+  }
+  return has_no_table;
 }
 
 PostgresIdentity prepare_schema(PostgresConnection& connection) {

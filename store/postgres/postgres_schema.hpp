@@ -24,4 +24,7 @@ struct PostgresIdentity {
 /// another identity.
 PostgresIdentity prepare_schema(PostgresConnection& connection);
 
+/// Makes the tables of a new store, and leaves the transaction open. False if there are some.
+[[nodiscard]] bool begin_new_store(PostgresConnection& connection);
+
 }  // namespace troupe::store

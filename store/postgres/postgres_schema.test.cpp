@@ -152,7 +152,7 @@ TEST_P(PostgresSchema, ReadsFewRowsOfTablesThatWereSmallAtFirst) {
   work();
   sql("ANALYZE troupe_state, troupe_entry");
   work();
-  sql("INSERT INTO troupe_state SELECT g::text::bytea,1,1,'' FROM generate_series(1,5000) g;"
+  sql("INSERT INTO troupe_state SELECT g::text::bytea,1,false,1,'' FROM generate_series(1,5000) g;"
       "INSERT INTO troupe_entry SELECT g::text::bytea,'k','v' FROM generate_series(1,5000) g");
   work();
   table_.reset();  // the server counts when a connection ends

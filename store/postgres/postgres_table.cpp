@@ -9,6 +9,7 @@
 #include "base/name_hash.hpp"
 #include "store/format/format.hpp"
 #include "store/postgres/postgres_connection.hpp"
+#include "store/postgres/postgres_cursor.hpp"
 #include "store/postgres/postgres_schema.hpp"
 
 namespace troupe::store {
@@ -53,17 +54,6 @@ constexpr const char* list_due_rows =
     " WHERE (due, name)>($1::bigint, $2::bytea) AND due<=$3::bigint"
     " AND get_byte($4::bytea, 255-slot)<>ascii('0') ORDER BY due, name LIMIT $5::bigint";
 
-/// Of a row that begins as those of read_row.
-Result<State> checked_state(const PostgresRows& rows, int row) {
-  State state{rows.number(row, 1), rows.bytes(row, 2), {}, rows.time(row, 3)};
-  const std::uint64_t sum = rows.number(row, 4);
-  const bool is_new = sum == 0 && state.version == 0 && state.fields.empty();
-  if (!is_new && sum != state_checksum(rows.text(row, 0), state)) {
-    return damaged_state("PostgreSQL, table troupe_state", rows.text(row, 0));
-  }
-  return state;
-}
-
 class PostgresTable final : public StateTable {
  public:
   PostgresTable(PostgresPlace place, std::shared_ptr<PostgresWriter> writer)
@@ -79,6 +69,18 @@ class PostgresTable final : public StateTable {
   }
   Result<std::vector<StateStore::Row>> list(const std::string& prefix) override;
   Result<std::vector<StateStore::Due>> list_due(const StateStore::DueQuery& query) override;
+  Result<StateStore::Page> list_page(const StateStore::PageQuery& query) override {
+    return connection_.guarded([&] { return list_page_of(connection_, query); });
+  }
+  Result<StateStore::EntryPage> read_entries(const StateStore::EntryQuery& query) override {
+    const auto state = read(query.name);
+    return state ? connection_.guarded([&] { return read_entries_of(connection_, query, *state); })
+                 : state.error();
+  }
+  /// A reader has no writer.
+  std::unique_ptr<StateTable> make_reader() override {
+    return writer_ ? std::make_unique<PostgresTable>(connection_.place(), nullptr) : nullptr;
+  }
 
  private:
   using Position = PostgresWriter::Position;

@@ -3,6 +3,7 @@
 #include <endian.h>
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <cstring>
@@ -69,6 +70,24 @@ int read_checked(sqlite3_file* file, void* data, int size, sqlite3_int64 offset)
   return sum == 0 || sum == page_checksum(data, offset) ? SQLITE_OK : SQLITE_CORRUPT;
 }
 
+/// SQLite leaves copies of rows in the unused middle of a tree's page, also with secure_delete.
+void clear_unused_bytes(sqlite3_file* file, Page& page) {
+  // The other pages begin with the number of a page. From 128 GiB on, that may look like a type.
+  constexpr sqlite3_int64 file_bytes_max = sqlite3_int64{32} << 30U;
+  const bool is_leaf = page[0] == 10 || page[0] == 13;
+  const bool is_interior = page[0] == 2 || page[0] == 5;
+  sqlite3_int64 file_bytes = 0;
+  if ((!is_leaf && !is_interior) || file->pMethods->xFileSize(file, &file_bytes) != SQLITE_OK ||
+      file_bytes > file_bytes_max) {
+    return;
+  }
+  const int begin = (is_leaf ? 8 : 12) + 2 * (page[3] * 256 + page[4]);
+  const int end = page[5] * 256 + page[6];
+  if (begin < end && end <= page_content_bytes) {
+    std::fill(page.begin() + begin, page.begin() + end, static_cast<unsigned char>(0));
+  }
+}
+
 int write_checked(sqlite3_file* file, const void* data, int size, sqlite3_int64 offset) {
   CheckedFile& checked = *checked_part(file);
   if (!is_checked_page(checked, data, size, offset)) {
@@ -76,6 +95,7 @@ int write_checked(sqlite3_file* file, const void* data, int size, sqlite3_int64 
   }
   Page page;
   std::memcpy(page.data(), data, page_content_bytes);
+  clear_unused_bytes(file, page);
   const std::uint64_t sum = page_checksum(page.data(), offset);
   std::memcpy(&page[page_content_bytes], &sum, sizeof sum);
   return checked.plain->xWrite(file, page.data(), size, offset);

@@ -8,6 +8,7 @@ inline constexpr int page_checksum_bytes = 8;
 
 /// The name of an SQLite file system (VFS) that gives each page a checksum. A page that does not
 /// match is SQLITE_CORRUPT. Checksums of rows cannot tell that a damaged index hides a row.
+/// It also clears the unused part of each page that it writes.
 ///
 /// Other programs can read such a file. If they move pages from the write-ahead log to it, these
 /// have the checksum 0, which is not checked.

@@ -151,6 +151,7 @@ bool SqliteConnection::try_to_empty_log() {
   sqlite3_busy_timeout(database_, 0);
   const int code =
       sqlite3_wal_checkpoint_v2(database_, "main", SQLITE_CHECKPOINT_TRUNCATE, nullptr, nullptr);
+  sqlite3_db_release_memory(database_);  // the pages in memory still have their unused bytes
   sqlite3_busy_timeout(database_, busy_ms_max);
   return code == SQLITE_OK;
 }

@@ -123,8 +123,8 @@ Result<void> SqliteTable::save(std::span<Save> batch) {
 /// Returns false if the file's row refuses the save.
 bool write_save(StateFile& file, const StateTable::Save& save, StateHead head) {
   const bool is_holder = head.row != 0 && head.holder == save.epoch && head.epoch == save.epoch;
-  if (save.state.is_gone && (head.row == 0 || (is_holder && head.is_tombstone()))) {
-    return true;  // it is repeated
+  if (save.state.is_gone && is_holder && head.is_tombstone()) {
+    return true;  // it is repeated; nobody calls tidy() between two attempts
   }
   if (!is_holder || head.is_erased || head.version > save.state.version) {
     return false;

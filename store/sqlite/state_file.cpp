@@ -32,7 +32,9 @@ void run_with_head(SqliteConnection& connection, const char* sql, const std::str
 }  // namespace
 
 StateFile::StateFile(std::string path, Pages pages)
-    : path_(std::move(path)), connection_(path_, SQLITE_OPEN_READWRITE, pages), mark_(path_ + "-commits") {}
+    : path_(std::move(path)),
+      connection_(path_, SQLITE_OPEN_READWRITE, pages),
+      mark_(path_ + "-commits") {}
 
 void StateFile::create_tables() {
   // `fields` comes last, so that SQLite reads the other columns without it.
@@ -53,11 +55,19 @@ void StateFile::create_tables() {
 }
 
 bool StateFile::transact(const std::function<void()>& work) {
-  connection_.run("BEGIN IMMEDIATE");
-  const int changes = connection_.total_changes();
-  has_removed_ = false;
+  begin();
   work();
-  if (connection_.total_changes() == changes) {
+  return commit();
+}
+
+void StateFile::begin() {
+  connection_.run("BEGIN IMMEDIATE");
+  changes_at_begin_ = connection_.total_changes();
+  has_removed_ = false;
+}
+
+bool StateFile::commit() {
+  if (connection_.total_changes() == changes_at_begin_) {
     connection_.run("COMMIT");
     return false;
   }

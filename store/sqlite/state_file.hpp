@@ -52,7 +52,9 @@ class StateFile {
   explicit StateFile(std::string path, Pages pages = Pages::checked);
 
   void create_tables();
-  /// Commits what `work` writes. Returns whether it has written anything.
+  void begin();
+  /// These two return whether anything was written.
+  bool commit();
   bool transact(const std::function<void()>& work);
   /// Changes all of a row but its fields. Adds the row if `head.row` is 0.
   void write_head(const std::string& name, const StateHead& head);
@@ -100,6 +102,7 @@ class StateFile {
   const std::string path_;
   SqliteConnection connection_;
   ProgressMark mark_;
+  int changes_at_begin_ = 0;
   bool has_removed_ = false;  ///< in this transaction
 };
 

@@ -15,17 +15,19 @@ namespace {
 
 constexpr int view_attempts_max = 1'000;
 
+}  // namespace
+
 /// Goes through the rows of one file.
-struct HeadCursor {
+struct StateFolder::HeadCursor {
   HeadCursor(StateFile& its_file, const std::string& from)
       : file(its_file), rows(its_file.heads_from(from)) {}
 
   StateFile& file;
   SqliteRows rows;
   std::string name;
+  StateHead head;
+  std::string damage;
 };
-
-}  // namespace
 
 void NewestCopy::merge(StateFile& from, const StateHead& other) {
   if (other.row == 0) {
@@ -160,17 +162,32 @@ NewestCopy StateFolder::newest(const std::string& name) {
   return found;
 }
 
-void StateFolder::visit_names(const std::string& from, const VisitName& visit) {
-  const auto advance = [this](HeadCursor& cursor) {
+bool StateFolder::advance(HeadCursor& cursor) const {
+  for (;;) {
+    cursor.head = {};
+    cursor.damage.clear();
     try {
-      const bool has_row = cursor.rows.next();
-      cursor.name = has_row ? StateFile::name_in(cursor.rows) : "";
-      return has_row;
-    } catch (const DamagedPage& error) {
-      complain(std::string{error.what()} + ". Its states after '" + cursor.name + "' are not read");
+      if (!cursor.rows.next()) {
+        return false;
+      }
+      cursor.name = StateFile::name_in(cursor.rows);
+      cursor.head = cursor.file.checked_head(cursor.name, cursor.rows);
+      return true;
+    } catch (const DamagedPage&) {
+      const std::string what = "cannot be read after the name '" + cursor.name + "'";
+      complain(damaged_file(cursor.file.path(), what).context);
       return false;
+    } catch (const DamagedState& error) {
+      cursor.damage = error.what();
     }
-  };
+    if (!salvage_) {
+      return true;
+    }
+    salvage_(cursor.damage);
+  }
+}
+
+void StateFolder::visit_names(const std::string& from, const VisitName& visit) {
   std::list<HeadCursor> cursors;
   for (StateFile* const each : files_) {
     if (!advance(cursors.emplace_back(*each, from))) {
@@ -182,12 +199,9 @@ void StateFolder::visit_names(const std::string& from, const VisitName& visit) {
     NewestCopy found;
     std::string damage;
     for (HeadCursor& cursor : cursors) {
-      try {
-        if (cursor.name == name) {
-          found.merge(cursor.file, cursor.file.checked_head(name, cursor.rows));
-        }
-      } catch (const DamagedState& error) {
-        damage = error.what();
+      if (cursor.name == name) {
+        found.merge(cursor.file, cursor.head);
+        damage = damage.empty() ? cursor.damage : damage;
       }
     }
     if (!visit(name, found, damage)) {
@@ -197,6 +211,12 @@ void StateFolder::visit_names(const std::string& from, const VisitName& visit) {
       at = at->name != name || advance(*at) ? std::next(at) : cursors.erase(at);
     }
   }
+}
+
+bool StateFolder::has_new_file() const {
+  return std::ranges::any_of(present_state_files(folder_), [this](const std::string& path) {
+    return !connected_.contains(path) && !is_empty_file(path);
+  });
 }
 
 StateFile& StateFolder::file(const std::string& path) {

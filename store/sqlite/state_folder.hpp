@@ -32,7 +32,8 @@ class StateFolder {
   using VisitName =
       std::function<bool(const std::string& name, const NewestCopy&, const std::string& damage)>;
 
-  /// With `salvage`, it reads what is left of damaged files, and tells that function of them.
+  /// With `salvage`, it reads what is left of damaged files, and tells that function of them. It
+  /// then skips damaged rows.
   explicit StateFolder(std::string folder, Complain salvage = {});
 
   /// Connects to the files that are new. Throws if one is missing, cut, or not of this folder.
@@ -47,6 +48,8 @@ class StateFolder {
   /// In the order of the names, beginning with `from`.
   void visit_names(const std::string& from, const VisitName& visit);
 
+  /// Since the last connect().
+  [[nodiscard]] bool has_new_file() const;
   [[nodiscard]] StateFile& file(const std::string& path);
   [[nodiscard]] const std::vector<StateFile*>& files() const { return files_; }
 
@@ -56,6 +59,9 @@ class StateFolder {
     std::uint64_t removals = 0;       ///< as of the last view
   };
 
+  struct HeadCursor;
+
+  bool advance(HeadCursor& cursor) const;
   void add(const std::string& path);
   void check(StateFile& file) const;
   void complain(const std::string& damage) const;

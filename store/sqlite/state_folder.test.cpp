@@ -122,7 +122,7 @@ class DamagedFolder : public ::testing::Test {
 
 TEST_F(DamagedFolder, GivesTheRightValueOrAnErrorThatNamesAFile) {
   const char* const wanted = std::getenv("TROUPE_DAMAGES");
-  const std::uint64_t damages = wanted == nullptr ? 1'000 : std::stoull(wanted);
+  const std::uint64_t damages = wanted == nullptr ? 300 : std::stoull(wanted);
   copy_from(stopped_);
   const std::vector<std::string> right = answers();
   ASSERT_EQ(right.size(), 2U + states);

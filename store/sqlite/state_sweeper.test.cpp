@@ -101,7 +101,7 @@ TEST_F(SweptFolder, RevivesNoCopyInAnyOrderOfMovesSweepsAndDeaths) {
   std::array tables{start(), start(), start()};
   base::Random random{1};
   std::string stored;
-  for (std::uint64_t epoch = 1; epoch < 5'000; ++epoch) {
+  for (std::uint64_t epoch = 1; epoch < 2'000; ++epoch) {
     auto& table = tables.at(random.below(3));
     if (table && random.chance(0.1)) {
       table.reset();

@@ -1,6 +1,7 @@
 #include "store/testing/simulated_table.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/name_hash.hpp"
@@ -31,10 +32,10 @@ class SimulatedTable final : public StateTable {
   }
 
   Result<void> save(std::span<Save> batch) override {
-    return transact([&] {
+    const Result<void> saved = transact([&] {
       for (Save& each : batch) {
         if (!database_.ignores_epochs && !database_.rows_.contains(each.name)) {
-          each.is_refused = !each.state.is_gone;
+          each.is_refused = !each.state.is_gone || !removed_.contains({each.name, each.epoch});
           continue;
         }
         auto& row = database_.rows_[each.name];
@@ -42,6 +43,7 @@ class SimulatedTable final : public StateTable {
                                                         each.state.version < row.state.version);
         if (!each.is_refused && each.state.is_gone) {
           database_.rows_.erase(each.name);
+          removed_.emplace(each.name, each.epoch);
         } else if (!each.is_refused) {
           row.state.apply(each.state);
           for (const auto& [key, value] : each.state.entries) {
@@ -53,6 +55,10 @@ class SimulatedTable final : public StateTable {
       }
       return Result<void>{};
     });
+    for (const Save& each : batch.first(saved ? batch.size() : 0)) {
+      removed_.erase({each.name, each.epoch});
+    }
+    return saved;
   }
 
   Result<State> read(const std::string& name) override {
@@ -183,6 +189,7 @@ class SimulatedTable final : public StateTable {
   static Error nothing(const std::string& name) { return {Errc::not_found, "no state of " + name}; }
 
   SimulatedDatabase& database_;
+  std::set<std::pair<std::string, std::uint64_t>> removed_;  ///< without an answer; name and epoch
 };
 
 std::unique_ptr<StateTable> SimulatedDatabase::connect() {

@@ -1,0 +1,131 @@
+#include "store/postgres/postgres_cursor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::store {
+
+using base::Result;
+using base::StateStore;
+
+namespace {
+
+constexpr std::size_t cursor_rows_max = 2'000;
+
+// length() does not fetch a large value. With a constant limit, the server follows the index.
+constexpr const char* next_states =
+    "SELECT name, version, body, due, checksum, epoch, length(fields) FROM"
+    " (SELECT *, sum(length(body)) OVER (ORDER BY name ROWS UNBOUNDED PRECEDING) AS bytes FROM"
+    " (SELECT *, CASE WHEN $2::bytea='' THEN '' ELSE fields END AS body FROM troupe_state"
+    " WHERE name>=$1::bytea ORDER BY name LIMIT 2000) page ORDER BY name LIMIT $3::bigint) counted"
+    " WHERE bytes-length(body)<$4::bigint ORDER BY name";
+constexpr const char* next_entries =
+    "SELECT name, key, value, checksum FROM"
+    " (SELECT *, sum(length(value)) OVER (ORDER BY name, key ROWS UNBOUNDED PRECEDING) AS bytes"
+    " FROM (SELECT * FROM troupe_entry WHERE (name, key)>=($1::bytea, $2::bytea)"
+    " ORDER BY name, key LIMIT 2000) page ORDER BY name, key LIMIT $3::bigint) counted"
+    " WHERE bytes-length(value)<$4::bigint ORDER BY name, key";
+
+}  // namespace
+
+PostgresCursor::PostgresCursor(PostgresConnection& connection, Over over, From from,
+                               std::size_t page_rows)
+    : connection_(connection),
+      over_(over),
+      page_rows_(std::clamp<std::size_t>(page_rows, 1, cursor_rows_max)),
+      from_(std::move(from)) {}
+
+bool PostgresCursor::next() {
+  if (row_ + 1 < rows_.size()) {
+    ++row_;
+    return true;
+  }
+  if (rows_.size() > 0) {
+    from_ = over_ == Over::entries ? From{name(), key() + '\0'} : From{name() + '\0'};
+  }
+  rows_ = connection_.run(over_ == Over::entries ? next_entries : next_states,
+                          std::array{from_.name, over_ == Over::states ? "fields" : from_.key,
+                                     to_bigint(page_rows_), to_bigint(StateStore::page_bytes_max)});
+  row_ = 0;
+  return rows_.size() > 0;
+}
+
+StateStore::Row PostgresCursor::head() const {
+  return {name(), rows_.number(row_, 5), rows_.number(row_, 1), rows_.number(row_, 6)};
+}
+
+Result<StateStore::State> PostgresCursor::state() const {
+  return checked_state(rows_, row_);
+}
+
+Result<base::Bytes> PostgresCursor::value() const {
+  base::Bytes bytes = rows_.bytes(row_, 2);
+  if (entry_checksum(name(), key(), bytes) != rows_.number(row_, 3)) {
+    return damaged_state("PostgreSQL, table troupe_entry", name());
+  }
+  return bytes;
+}
+
+Result<StateStore::State> checked_state(const PostgresRows& rows, int row) {
+  StateStore::State state{rows.number(row, 1), rows.bytes(row, 2), {}, rows.time(row, 3)};
+  const std::uint64_t sum = rows.number(row, 4);
+  const bool is_new = sum == 0 && state.version == 0 && state.fields.empty();
+  if (!is_new && sum != state_checksum(rows.text(row, 0), state)) {
+    return damaged_state("PostgreSQL, table troupe_state", rows.text(row, 0));
+  }
+  return state;
+}
+
+Result<StateStore::Page> list_page_of(PostgresConnection& connection,
+                                      const StateStore::PageQuery& query) {
+  using Over = PostgresCursor::Over;
+  PostgresCursor cursor{connection,
+                        query.with_fields ? Over::states : Over::heads,
+                        {std::max(query.prefix, query.after + '\0')},
+                        query.count_max};
+  StateStore::Page page;
+  std::size_t names = 0;
+  std::size_t bytes = 0;
+  while (page.next.empty() && cursor.next() && cursor.name().starts_with(query.prefix)) {
+    StateStore::Row row = cursor.head();
+    if (query.with_fields) {
+      auto state = cursor.state();
+      row.damage = state ? "" : state.error().context;
+      row.fields = state ? std::move(state->fields) : base::Bytes{};
+      bytes += row.bytes;
+    }
+    if (++names >= query.count_max || bytes >= StateStore::page_bytes_max) {
+      page.next = row.name;
+    }
+    if (row.bytes > 0 || !row.damage.empty()) {
+      page.rows.push_back(std::move(row));
+    }
+  }
+  return page;
+}
+
+Result<StateStore::EntryPage> read_entries_of(PostgresConnection& connection,
+                                              const StateStore::EntryQuery& query,
+                                              StateStore::State state) {
+  PostgresCursor cursor{connection,
+                        PostgresCursor::Over::entries,
+                        {query.name, std::max(query.prefix, query.from)},
+                        std::min(query.count_max, cursor_rows_max) + 1};
+  StateStore::EntryPage page{std::move(state)};
+  std::size_t bytes = 0;
+  while (cursor.next() && cursor.name() == query.name && cursor.key().starts_with(query.prefix)) {
+    if (page.state.entries.size() >= query.count_max || bytes >= StateStore::page_bytes_max) {
+      page.next = cursor.key();
+      break;
+    }
+    auto value = cursor.value();
+    if (!value) {
+      return value.error();
+    }
+    bytes += cursor.key().size() + value->size();
+    page.state.entries.emplace(cursor.key(), std::move(value).value());
+  }
+  return page;
+}
+
+}  // namespace troupe::store

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <string>
+
+#include "base/state_store.hpp"
+#include "store/postgres/postgres_connection.hpp"
+
+namespace troupe::store {
+
+/// Goes through states or entries in the order of their keys. It fetches some megabytes at a time,
+/// each with a statement of its own, and locks nothing.
+///
+/// Not thread-safe. Throws PostgresError. The connection must outlive it.
+class PostgresCursor {
+ public:
+  enum class Over { heads, states, entries };
+  struct From {
+    std::string name{};
+    std::string key{};
+  };
+
+  PostgresCursor(PostgresConnection& connection, Over over, From from, std::size_t page_rows);
+
+  /// Goes to the first row, or to the next one.
+  [[nodiscard]] bool next();
+
+  [[nodiscard]] std::string name() const { return rows_.text(row_, 0); }
+  /// Of a head or a state.
+  [[nodiscard]] base::StateStore::Row head() const;
+  /// Of a state. Fails if it is damaged.
+  [[nodiscard]] base::Result<base::StateStore::State> state() const;
+  /// These two are of an entry.
+  [[nodiscard]] std::string key() const { return rows_.text(row_, 1); }
+  [[nodiscard]] base::Result<base::Bytes> value() const;
+
+ private:
+  PostgresConnection& connection_;
+  const Over over_;
+  const std::size_t page_rows_;
+  From from_;
+  PostgresRows rows_{nullptr};
+  int row_ = 0;
+};
+
+/// Of a row that begins with name, version, fields, due and checksum.
+[[nodiscard]] base::Result<base::StateStore::State> checked_state(const PostgresRows& rows,
+                                                                  int row);
+
+/// As the functions of StateTable. They throw PostgresError.
+[[nodiscard]] base::Result<base::StateStore::Page> list_page_of(
+    PostgresConnection& connection, const base::StateStore::PageQuery& query);
+[[nodiscard]] base::Result<base::StateStore::EntryPage> read_entries_of(
+    PostgresConnection& connection, const base::StateStore::EntryQuery& query,
+    base::StateStore::State state);
+
+}  // namespace troupe::store
