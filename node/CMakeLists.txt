@@ -13,7 +13,7 @@ troupe_module(node
     hosting/handover.hpp hosting/hosting.hpp hosting/locator.hpp hosting/orders.hpp
     hosting/pools.hpp hosting/rebalancer.hpp hosting/run_after.hpp hosting/supervision.hpp
     hosting/tree_supervisor.hpp hosting/waker.hpp
-    names/death_book.hpp
+    names/death_book.hpp names/store_identity.hpp
     process/http.hpp process/incarnation.hpp process/metrics.hpp process/node_keys.hpp
     process/plugin.hpp
     process/seed_watcher.hpp process/signals.hpp
@@ -37,7 +37,7 @@ troupe_module(node
     control/conditions.cpp process/build_id.cpp
     hosting/handover.cpp hosting/hosting.cpp hosting/locator.cpp hosting/orders.cpp
     hosting/pools.cpp hosting/rebalancer.cpp hosting/tree_supervisor.cpp hosting/waker.cpp
-    names/cluster_store.cpp names/names_access.cpp names/shared_names.cpp
+    names/cluster_store.cpp names/names_access.cpp names/shared_names.cpp names/store_identity.cpp
     names/death_book.cpp names/death_note.cpp process/death_watch.cpp process/fatal_signals.cpp
     process/http.cpp process/incarnation.cpp process/metrics.cpp process/node_keys.cpp
     process/plugin.cpp

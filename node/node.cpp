@@ -140,6 +140,7 @@ struct Node::Real {
   std::unique_ptr<SignalWait> signals TROUPE_GUARDED_BY(signals_mutex);
   bool is_end_wanted TROUPE_GUARDED_BY(signals_mutex) = false;
   std::unique_ptr<SeedWatcher> seeds;
+  std::unique_ptr<store::PostgresFinder> finder;
   std::unique_ptr<ClusterThread> thread;
   /// Runs on the cluster thread, with a timer.
   std::unique_ptr<actors::Watchdog> watchdog;
@@ -190,6 +191,7 @@ struct Node::Real {
     core.stop_transport();
     thread->stop();
     seeds.reset();
+    finder.reset();
     const std::vector<actors::BusyActor> busy = watchdog->busy();
     if (is_program && std::any_of(busy.begin(), busy.end(), [](const actors::BusyActor& actor) {
           return actor.kind != actors::BusyActor::Kind::endless;
@@ -239,9 +241,12 @@ Node::Node(Config config) {
     }
   }
   parts.own_store = store.own();
+  parts.cluster.store_tie = store.tie();
+  parts.keeps_store = true;
   parts.open_names = [&store, &watch = real_->death_watch](const auto& of, const auto& life) {
+    auto names = store.open_names(of, life);
     watch->set_folder(store.locks_of(of));
-    return store.open_names(of, life);
+    return names;
   };
   parts.open_states = [&store](const auto& of) { return store.open_states(of); };
   core_ = std::make_unique<NodeCore>(std::move(config), std::move(parts));
@@ -326,6 +331,8 @@ base::Result<void> Node::start_real() {
       core_->config().seeds, system().timers(), real.clock,
       [core = core_.get()](std::vector<std::string> seeds) { core->set_seeds(std::move(seeds)); });
   real.seeds->start();
+  real.finder = real.store.find_database(
+      [core = core_.get()](const base::Result<registry::StoreId>& id) { core->set_store(id); });
   if (!core_->config().http.empty()) {
     real.http = std::make_unique<HttpServer>(
         core_->config().http, HttpServer::Callbacks{[core = core_.get()] { return core->health(); },

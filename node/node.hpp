@@ -49,6 +49,8 @@ struct NodeParts {
   /// Empty: the state of actors ends with this process.
   std::function<base::Result<std::shared_ptr<base::StateStore>>(const registry::StoreId&)>
       open_states{};
+  /// Whether a node that has used a lasting store refuses all others from then on.
+  bool keeps_store = false;
 };
 
 /// One process of a cluster. It runs actors and connects them with other nodes.

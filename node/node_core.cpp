@@ -8,6 +8,7 @@
 #include "base/log.hpp"
 #include "node/control/control_actor.hpp"
 #include "node/hosting/job_queue.hpp"
+#include "node/names/store_identity.hpp"
 
 namespace troupe::node {
 
@@ -52,6 +53,7 @@ NodeCore::NodeCore(Config config, NodeParts parts)
       open_states_(std::move(parts.open_states)),
       cluster_options_(std::move(parts.cluster)),
       own_store_(std::move(parts.own_store)),
+      keeps_store_(parts.keeps_store),
       names_access_({loop_, std::move(parts.open_names), [this] { return other_controls(); },
                      [this](const registry::StoreAnswer& answer) {
                        deaths_.on_answer(answer);
@@ -155,6 +157,46 @@ void NodeCore::set_seeds(std::vector<std::string> seeds) {
   loop_.post([this, seeds = std::move(seeds)] { take_seeds(seeds); });
 }
 
+void NodeCore::set_store(base::Result<registry::StoreId> store) {
+  loop_.post([this, store = std::move(store)] {
+    if (!store) {
+      stay_outside("its store cannot be opened: " + store.error().context);
+      return;
+    }
+    stay_outside({});
+    own_store_ = store.value();
+    cluster_options_.store_tie = registry::StoreTie::bound;
+    apply(cluster_->set_store(own_store_, clock_.now()));
+  });
+}
+
+void NodeCore::note_refused_store() {
+  if (const auto& other = cluster_->refused_store()) {
+    stay_outside("the cluster uses " + store_text(*other) + ", but this node " +
+                 store_text(own_store_) +
+                 ". Stop the nodes with the wrong store, give all the same --store, and start "
+                 "this node again" +
+                 how_to_change_store(config_.data));
+  } else if (!has_joined_ && !self_down_ && own_store_ != registry::StoreId{} &&
+             cluster_options_.store_tie == registry::StoreTie::joins_only) {
+    stay_outside("it waits for a node that can open " + store_text(own_store_) +
+                 how_to_change_store(config_.data));
+  }
+}
+
+void NodeCore::stay_outside(std::string why) {
+  if (why == store_refusal_) {
+    return;
+  }
+  store_refusal_ = std::move(why);
+  const std::string text = "not joined yet" + (store_refusal_.empty() ? "" : "; " + store_refusal_);
+  if (!store_refusal_.empty()) {
+    base::log(LogLevel::warn, "node", "{}", text);
+  }
+  base::MutexLock lock{mutex_};
+  not_ready_because_ = text;
+}
+
 void NodeCore::take_seeds(std::vector<std::string> seeds) {
   for (std::string& seed : seeds) {
     if (own_addresses_.contains(seed)) {
@@ -212,7 +254,7 @@ void NodeCore::on_unreachable(const std::string& address, const Error& error) {
     base::log(LogLevel::warn, "node", "{} cannot be reached, trying again: {}", address,
               error.text());
     base::MutexLock lock{mutex_};
-    if (!ready_ && cluster_->awaited().empty()) {
+    if (!ready_ && cluster_->awaited().empty() && store_refusal_.empty()) {
       not_ready_because_ = "not joined yet; " + address + " cannot be reached: " + error.text();
     }
   });
@@ -259,6 +301,7 @@ void NodeCore::apply(registry::Effects effects) {
     }
   }
   applying_ = false;
+  note_refused_store();
   if (has_joined_ && !knows_names_ && cluster_->has_table()) {
     become_ready();
   }
@@ -328,8 +371,15 @@ void NodeCore::on_ready(const registry::Ready& ready) {
     base::MutexLock lock{mutex_};
     states_.reset();
   }
-  if (names_access_.enter(ready.store, id())) {
+  store_refusal_.clear();
+  const bool is_reached = names_access_.enter(ready.store, id());
+  const bool is_kept = keeps_store_ && !is_temporary(ready.store);
+  if (is_reached || is_kept) {
     own_store_ = ready.store;
+  }
+  if (is_kept) {
+    cluster_options_.store_tie =
+        is_reached ? registry::StoreTie::bound : registry::StoreTie::joins_only;
   }
   host_only_what_can_start();
 }

@@ -99,6 +99,8 @@ class NodeCore final : public RouterListener {
   void set_build(std::string build) { build_ = std::move(build); }
   /// The current addresses of the seeds.
   void set_seeds(std::vector<std::string> seeds);
+  /// The identity of this node's database, or why it is not known yet.
+  void set_store(base::Result<registry::StoreId> store);
 
   // Cluster thread.
   [[nodiscard]] const registry::Cluster& cluster() const { return *cluster_; }
@@ -148,6 +150,8 @@ class NodeCore final : public RouterListener {
   void on_member_left(const registry::MemberLeft& left);
   void cut_departed(const base::NodeId& peer);
   void become_ready();
+  void note_refused_store();
+  void stay_outside(std::string why);
   void publish_view();
   /// To this node's own topic "system/nodes".
   template <base::Message M>
@@ -190,6 +194,8 @@ class NodeCore final : public RouterListener {
   std::set<std::string> own_addresses_;  ///< seeds that turned out to be this node
   /// For a cluster that this node forms.
   registry::StoreId own_store_;
+  const bool keeps_store_;
+  std::string store_refusal_;  ///< not empty: why its store keeps this node from joining
   NamesAccess names_access_;
   DeathBook deaths_{system_.core().suspects(),
                     [this] { apply(cluster_->refresh_all(clock_.now())); }};

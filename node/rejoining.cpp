@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "base/log.hpp"
+#include "node/names/store_identity.hpp"
 #include "node/node_core.hpp"
 
 // A living node was declared down, because the network was cut or it stood still. It stops its
@@ -24,6 +25,11 @@ void NodeCore::on_self_down(const registry::SelfDown& down) {
   if (!left_.empty()) {
     finish_leave();  // the other nodes have its names already
     return;
+  }
+  if (down.cause == registry::SelfDown::Cause::store_went_back) {
+    base::log(LogLevel::error, "node",
+              "the store went back to an earlier state, so acknowledged changes may be lost; all "
+              "named actors start again from what it has, with higher epochs");
   }
   const std::vector<std::string> held = hosting_.held_names();
   base::log(LogLevel::warn, "node", "the cluster declared this node down ({}); joining again{}{}",
@@ -65,9 +71,21 @@ void NodeCore::join_again() {
   router_.add_own(id());
   system_.set_node({config_.name, next_incarnation_(down.incarnation)});
   transport_.rejoin(id().incarnation);
+  if (down.cause == registry::SelfDown::Cause::copy_of_store) {
+    stay_outside(down.reason + ": " + store_text(std::exchange(own_store_, {})) +
+                 ". Let --store lead all nodes to one copy, and start this node again");
+    cluster_options_.store_tie = registry::StoreTie::joins_only;
+  }
   registry::ClusterOptions options = cluster_options_;
   options.contacts = down.contacts;
   options.awaited = down.awaited;
+  if (down.cause == registry::SelfDown::Cause::store_went_back) {
+    options.membership.form_alone_again = options.membership.form_alone_first;
+    if (options.contacts.empty()) {
+      options.contacts = {transport_.address()};  // it was a member, so it need not be a seed
+      options.membership.form_alone_again = {};
+    }
+  }
   cluster_.emplace(self(), std::move(options),
                    base::Random{system_.core().seed() ^ id().incarnation});
   publish_view();

@@ -12,6 +12,7 @@ troupe_module(registry
     cluster.cpp member.cpp messages.cpp placement.cpp slots.cpp tree.cpp
     membership/detours.cpp membership/membership.cpp membership/membership_news.cpp
     membership/membership_probe.cpp
+    names/copy_check.cpp
     names/lives.cpp names/name_table.cpp names/names.cpp names/names_claims.cpp
     names/names_tree.cpp names/names_write.cpp names/store_state.cpp
   TESTS

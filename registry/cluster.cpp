@@ -6,6 +6,7 @@
 
 #include "registry/membership/membership.hpp"
 #include "registry/messages.hpp"
+#include "registry/names/copy_check.hpp"
 #include "registry/names/names.hpp"
 #include "registry/outbox.hpp"
 
@@ -33,6 +34,7 @@ struct Cluster::Parts {
   NodeId id;
   Membership membership;
   Names names;
+  CopyCheck copies{id, names};
   Stats stats;
   bool ended = false;
 
@@ -46,6 +48,7 @@ struct Cluster::Parts {
                    options.membership, random),
         names(self.id, options.names) {
     membership.await(std::move(options.awaited));
+    membership.tie_to_store(options.store_tie);
   }
 
   /// Handles one input and all messages that this node sends to itself because of it.
@@ -126,7 +129,16 @@ struct Cluster::Parts {
       case MessageKind::ping_result: return to_membership<PingResult>(in, from, now, out);
       case MessageKind::news: return to_membership<News>(in, from, now, out);
       case MessageKind::nudge:
-        return decode<Nudge>(in, [&](const Nudge& nudge) { names.on(nudge); });
+        return decode<Nudge>(in, [&](const Nudge& nudge) {
+          names.on(nudge);
+          copies.on(from, nudge);
+        });
+      case MessageKind::unseen:
+        return decode<Unseen>(in, [&](const Unseen& unseen) {
+          if (names.has_table() && unseen.store == membership.store()) {
+            copies.on_unseen_by(from);
+          }
+        });
     }
     ++stats.malformed;
   }
@@ -198,14 +210,31 @@ Effects Cluster::on_store(const StoreAnswer& answer, Now now) {
     return {};  // for the node's life before this one
   }
   return parts_->step(now, [&](Outbox& out) {
-    if (answer.ended != 0) {
+    const std::uint64_t boot = parts_->names.boot();
+    if (answer.ended != 0 && boot != 0 && boot != answer.boot) {
+      parts_->membership.end_life("the store went back to an earlier state", answer.ended, {}, out,
+                                  SelfDown::Cause::store_went_back);
+    } else if (answer.ended != 0) {
       parts_->membership.end_life("its lease is over, and the store has ended its life",
                                   answer.ended, {}, out);
+    } else if (const auto member = parts_->copies.user_of_other_copy(answer)) {
+      parts_->membership.end_life("it uses another copy of the store than " + member->name, 0, {},
+                                  out, SelfDown::Cause::copy_of_store);
     } else {
       parts_->names.on_store(answer, now, out);
+      parts_->copies.on_answer(answer, store(), out);
       parts_->membership.check_links(answer.lives, now, out);
     }
   });
+}
+
+Effects Cluster::set_store(StoreId store, Now now) {
+  return parts_->step(
+      now, [&](Outbox& out) { parts_->membership.set_store(std::move(store), now, out); });
+}
+
+Effects Cluster::raise_epochs(std::uint64_t epoch_min, Now now) {
+  return parts_->step(now, [&](Outbox&) { parts_->names.raise_epochs(epoch_min); });
 }
 
 Effects Cluster::refresh_all(Now now) {
@@ -310,6 +339,10 @@ std::vector<Member> Cluster::members() const {
 Member Cluster::self() const {
   return parts_->membership.self();
 }
+const std::optional<StoreId>& Cluster::refused_store() const {
+  return parts_->membership.refused_store();
+}
+
 const StoreId& Cluster::store() const {
   return parts_->membership.store();
 }

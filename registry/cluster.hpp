@@ -90,6 +90,11 @@ class Cluster {
   Effects on_refusal(const std::string& address, bool refuses, Now now);
   /// The store has answered a request. Late answers and repeated ones are ignored.
   Effects on_store(const StoreAnswer& answer, Now now);
+  /// Binds a node that has started with an empty StoreId and `joins_only` to this store.
+  Effects set_store(StoreId store, Now now);
+  /// A state has a higher epoch than its name. Unless this life has ended meanwhile, the names went
+  /// back: all lives end, and later epochs are above `epoch_min`.
+  Effects raise_epochs(std::uint64_t epoch_min, Now now);
   /// Makes this node and all members ask the store soon.
   Effects refresh_all(Now now);
   /// The current addresses of dns:// and file:// seeds.
@@ -131,6 +136,8 @@ class Cluster {
   [[nodiscard]] base::TimePoint acts_until() const;
   /// The store of this node's cluster. Its own one before Ready.
   [[nodiscard]] const StoreId& store() const;
+  /// The store of a cluster that this node has met and must not join. It forms no second one then.
+  [[nodiscard]] const std::optional<StoreId>& refused_store() const;
 
   /// All known nodes, sorted by name. Includes this node, and dead ones for a while.
   [[nodiscard]] std::vector<Member> members() const;

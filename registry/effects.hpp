@@ -54,6 +54,12 @@ struct SelfDown {
   std::uint64_t incarnation = 0;
   std::vector<std::string> contacts;  ///< addresses of members
   std::string awaited{};              ///< for ClusterOptions
+  enum class Cause : std::uint8_t {
+    other,
+    store_went_back,  ///< all lives have ended, so no member is left to join
+    copy_of_store,    ///< this node does not reach the same copy as an older member: do not join
+  };
+  Cause cause = Cause::other;
 };
 /// This node stood still for `gap`.
 struct SelfPaused {

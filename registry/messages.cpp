@@ -58,12 +58,15 @@ bool is_valid(const PingResult& m) {
 bool is_valid(const News& m) {
   return is_valid(m.news);
 }
+bool is_valid(const Unseen&) {
+  return true;
+}
 bool is_valid(const Nudge& m) {
   return m.revision <= epoch_max;
 }
 
 bool is_valid(const StoreRequest& m) {
-  return m.number > 0 && m.number <= epoch_max &&
+  return m.number > 0 && m.number <= epoch_max && m.epoch_min <= epoch_max / 2 &&
          std::all_of(m.puts.begin(), m.puts.end(),
                      [](const Put& put) { return is_valid(put.record); }) &&
          std::all_of(m.endings.begin(), m.endings.end(),

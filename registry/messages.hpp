@@ -25,6 +25,7 @@ enum class MessageKind : std::uint8_t {
   ping_result = 5,
   news = 6,
   nudge = 8,
+  unseen = 9,
   // 7, 10 to 21 and 30 to 33 are reserved: older nodes send them.
 };
 
@@ -37,7 +38,8 @@ struct State {
   bool ready = false;           ///< the sender is a member, and `members` are the others
   std::vector<Member> members;  ///< without the sender
   StoreId store;                ///< of the sender's cluster
-  TROUPE_MESSAGE(State, sender, ready, members, store)
+  bool wants_state = false;     ///< the sender has ignored the last one
+  TROUPE_MESSAGE(State, sender, ready, members, store, wants_state)
 };
 
 struct Ping {
@@ -85,6 +87,14 @@ struct Nudge {
   TROUPE_MESSAGE(Nudge, revision)
 };
 
+/// After a Nudge, the sender has not found the receiver's life in the store. If the receiver still
+/// finds it there, the two use different copies of the store.
+struct Unseen {
+  static constexpr auto kind = MessageKind::unseen;
+  StoreId store;
+  TROUPE_MESSAGE(Unseen, store)
+};
+
 template <class M>
 [[nodiscard]] base::Bytes encode_message(const M& message) {
   base::WireWriter writer;
@@ -110,6 +120,7 @@ inline constexpr std::uint64_t epoch_max = std::uint64_t{1} << 62U;
 [[nodiscard]] bool is_valid(const PingResult& m);
 [[nodiscard]] bool is_valid(const News& m);
 [[nodiscard]] bool is_valid(const Nudge& m);
+[[nodiscard]] bool is_valid(const Unseen& m);
 /// Check a request that came from another node before you apply it.
 [[nodiscard]] bool is_valid(const StoreRequest& m);
 

@@ -87,6 +87,13 @@ struct NamesOptions {
   std::uint32_t names_max = 1'000'000;
 };
 
+/// How a node depends on its own store.
+enum class StoreTie : std::uint8_t {
+  none,        ///< it takes the store of the cluster that it meets
+  bound,       ///< it joins no cluster with another store
+  joins_only,  ///< the same, but it cannot reach its store, and so forms no cluster
+};
+
 struct ClusterOptions {
   /// The addresses to connect to first. Their order decides which node may form a cluster alone.
   /// Empty: this node may.
@@ -97,6 +104,7 @@ struct ClusterOptions {
   NamesOptions names;
   /// The name of a node. While that is a member and does not answer, this node does not join.
   std::string awaited{};
+  StoreTie store_tie = StoreTie::none;
 };
 
 }  // namespace troupe::registry

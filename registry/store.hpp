@@ -24,7 +24,11 @@ struct StoreId {
   std::uint64_t number = 0;  ///< random
   std::string machine;       ///< of the node that founded it
   std::string folder;        ///< on that machine
-  auto operator<=>(const StoreId&) const = default;
+  /// Nodes may reach one store by different paths and addresses.
+  std::strong_ordering operator<=>(const StoreId& other) const {
+    return founded != other.founded ? founded <=> other.founded : number <=> other.number;
+  }
+  bool operator==(const StoreId& other) const { return std::is_eq(*this <=> other); }
   TROUPE_MESSAGE(StoreId, founded, number, machine, folder)
 };
 
@@ -61,7 +65,10 @@ struct StoreRequest {
   std::vector<base::NodeId> silent;
   std::vector<base::ProcessDeath> deaths{};  ///< to remember; one for each process
   std::vector<std::string> pardons{};        ///< actors or processes whose deaths are forgotten
-  TROUPE_MESSAGE(StoreRequest, number, seen, boot, puts, endings, silent, deaths, pardons)
+  /// Not 0: a state has a higher epoch than its name. See StoreState::raise_epochs().
+  std::uint64_t epoch_min = 0;
+  TROUPE_MESSAGE(StoreRequest, number, seen, boot, puts, endings, silent, deaths, pardons,
+                 epoch_min)
 };
 
 /// A life that has not ended.
@@ -80,7 +87,7 @@ struct StoreAnswer {
   /// Not 0: the sender's life has ended, and nothing was written. Its next life needs an
   /// incarnation above this.
   std::uint64_t ended = 0;
-  std::uint64_t boot = 0;       ///< changes when the store's machine was started anew
+  std::uint64_t boot = 0;       ///< changes when the store may have lost writes
   std::uint64_t revision = 0;   ///< `changed` is complete up to here
   bool more = false;            ///< there are later changes; the next answer has them
   std::vector<bool> written;    ///< for each put

@@ -3,13 +3,14 @@ troupe_module(store
     commit_thread.hpp group_commit.hpp local_folder.hpp log.hpp log_file.hpp log_sync.hpp
     process_lock.hpp shared_log.hpp state_table.hpp format/progress_mark.hpp
     postgres/postgres_log.hpp postgres/postgres_place.hpp postgres/postgres_table.hpp
-    postgres/postgres_writer.hpp
+    postgres/postgres_finder.hpp postgres/postgres_writer.hpp
     sqlite/sqlite_table.hpp sqlite/sqlite_upgrade.hpp
   SOURCES
     commit_thread.cpp group_commit.cpp local_folder.cpp log_file.cpp log_sync.cpp process_lock.cpp
     shared_log.cpp
     format/folder_upgrade.cpp format/format.cpp
     postgres/postgres_connection.cpp postgres/postgres_log.cpp postgres/postgres_schema.cpp
+    postgres/postgres_finder.cpp
     postgres/postgres_place.cpp postgres/postgres_table.cpp postgres/postgres_writer.cpp
     sqlite/sqlite_connection.cpp sqlite/sqlite_table.cpp sqlite/sqlite_upgrade.cpp
     sqlite/file_list.cpp sqlite/page_checksums.cpp sqlite/state_file.cpp sqlite/state_folder.cpp
@@ -18,6 +19,7 @@ troupe_module(store
   TESTS
     group_commit.test.cpp process_lock.test.cpp shared_log.test.cpp state_store.test.cpp
     format/format.test.cpp postgres/postgres_log.test.cpp postgres/postgres_schema.test.cpp
+    postgres/postgres_table.test.cpp
     sqlite/sqlite_table.test.cpp sqlite/sqlite_upgrade.test.cpp
     sqlite/state_folder.test.cpp sqlite/state_sweeper.test.cpp
     testing/postgres_server.cpp testing/simulated_store.cpp testing/simulated_table.cpp

@@ -19,6 +19,7 @@ struct ExitReport {
   bool was_waiting = false;
   bool is_handed_over = false;  ///< see ActorSystem::hand_over()
   base::WallTime due = base::StateStore::never_due;
+  bool is_outdated = false;  ///< its state could not be opened, because that has a higher epoch
 };
 
 /// What askers hear of a failed start. `text` is empty if the actor stopped itself.

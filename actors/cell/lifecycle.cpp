@@ -151,7 +151,8 @@ ExitReport ActorCell::exit_report() const {
           .has_failed_start = parts_->failed_starts > 0 || has_no_state,
           .was_waiting = parts_->was_waiting,
           .is_handed_over = static_cast<bool>(parts_->successor),
-          .due = parts_->due};
+          .due = parts_->due,
+          .is_outdated = has_no_state && parts_->state->is_outdated()};
 }
 
 std::uint64_t ActorCell::epoch() const {

@@ -138,6 +138,11 @@ base::Result<void> Config::complete() {
                        : refuse({fmt::format("{}: '{}' is not allowed", key, value), why,
                                  fmt::format("{} {}", key, setting->example)});
   };
+  if (data.find("://") != std::string::npos) {
+    data.clear();  // or a Node would make this folder
+    return refuse({"data: an address is not allowed", "--data names a folder",
+                   "--store postgresql://USER@HOST/DATABASE"});
+  }
   std::vector<base::Result<void>> checks{
       check("name", name, detail::why_not_name(name)),
       check("cluster", cluster, detail::why_not_name(cluster)),

@@ -114,6 +114,19 @@ Taken take(std::string_view key, const std::string& value, Config& config) {
   return {};
 }
 
+/// The address of a database may be given to the wrong setting, or to none.
+std::string without_passwords(std::string text) {
+  const std::size_t scheme = text.find("://");
+  const std::size_t colon = scheme == std::string::npos ? scheme : text.find(':', scheme + 1);
+  if (const std::size_t at = text.rfind('@'); at != std::string::npos && colon < at) {
+    text.replace(colon + 1, at - colon - 1, "***");
+  }
+  if (const std::size_t key = text.find("password="); key != std::string::npos) {
+    text.replace(key, std::string::npos, "password=***");
+  }
+  return text;
+}
+
 std::string why_not_address(const std::string& address, bool is_for_connecting) {
   const auto parsed = transport::parse_address(address);
   if (!parsed.ok()) {
@@ -220,7 +233,7 @@ std::string example(const Setting& setting, Source source) {
 }
 
 std::string Mistake::text() const {
-  return what + "\n  why: " + why + "\n  try: " + todo;
+  return without_passwords(what) + "\n  why: " + without_passwords(why) + "\n  try: " + todo;
 }
 
 base::Result<void, Mistake> apply(const Setting& setting, const Given& given, Config& config) {

@@ -372,6 +372,12 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
   using Verdict = Supervision::Verdict;
   Slot& held = slots_.at(slot);
   const bool is_open = held.state == Slot::State::open;
+  if (exit.is_outdated && is_open && !was_ordered && claims_.report_outdated(name)) {
+    names_.expect(name);
+    wait_in(slot, name, Activation::State::backing_off, AfterExit::pause_max,
+            [this, slot, name] { activate_in(slot, name); });
+    return;
+  }
   const bool moves = !is_open || (exit.is_handed_over && !was_ordered);
   const Verdict verdict = supervision_.on_exit(name, exit, {held.epoch, moves});
   End end{.cause = was_ordered                          ? End::Cause::stopped_by_name

@@ -1,5 +1,6 @@
 #include "node/hosting/claims.hpp"
 
+#include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
 
@@ -117,6 +118,28 @@ void Claims::report_failed(const std::string& slot, std::uint64_t epoch, const s
   if (!is_closed_) {
     registry_.carry_out(registry_.cluster().failed(slot, epoch, why, now()));
   }
+}
+
+bool Claims::report_outdated(const std::string& name) {
+  // Epochs follow the microseconds since 1970. The state may come from a clock that was ahead, so
+  // each further attempt leaps 32 times as far: from a second to a year.
+  constexpr std::uint32_t raises_max = 6;
+  if (raised_by_ == system_.node().incarnation) {
+    return true;
+  }
+  raises_ = now() < raised_at_ + std::chrono::hours{1} ? raises_ : 0;
+  if (raises_ == raises_max) {
+    return false;
+  }
+  base::log(base::LogLevel::warn, "node",
+            "the state of '{}' is newer than its name; asking the store for higher epochs", name);
+  raised_by_ = system_.node().incarnation;
+  raised_at_ = now();
+  const auto time = system_.clock().wall_now().time_since_epoch() +
+                    std::chrono::seconds{std::int64_t{1} << (5 * raises_++)};
+  const auto epoch_min = static_cast<std::uint64_t>(time / std::chrono::microseconds{1});
+  registry_.carry_out(registry_.cluster().raise_epochs(epoch_min, now()));
+  return true;
 }
 
 void Claims::report_stopped(const std::string& slot, std::uint64_t epoch,

@@ -61,6 +61,9 @@ class Claims {
   void report_stopped(const std::string& slot, std::uint64_t epoch,
                       std::vector<std::string> resumed = {});
   void give_away(const std::string& slot, std::uint64_t epoch);
+  /// The state of this name has a higher epoch than its slot. Asks for higher epochs, which ends
+  /// this life. Returns false if that has been tried too often.
+  [[nodiscard]] bool report_outdated(const std::string& name);
 
   /// Returns true if a request has taken the name, or has ended before it was granted.
   bool on_granted(const registry::StartHere& order);
@@ -89,6 +92,9 @@ class Claims {
   const HostedKinds& hosted_;
   std::map<std::uint64_t, Request> requests_;
   std::uint64_t last_token_ = 0;
+  std::uint32_t raises_ = 0;     ///< of the epochs, in a row
+  std::uint64_t raised_by_ = 0;  ///< the incarnation that asked last
+  base::TimePoint raised_at_;
   bool is_closed_ = false;
 };
 

@@ -3,22 +3,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <array>
-#include <cerrno>
-#include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <optional>
 #include <system_error>
 #include <utility>
 
 #include "base/log.hpp"
 #include "base/random.hpp"
-#include "base/wire/message.hpp"
 #include "node/names/shared_names.hpp"
 #include "registry/options.hpp"
 #include "store/commit_thread.hpp"
 #include "store/format/folder_upgrade.hpp"
+#include "store/local_folder.hpp"
 #include "store/postgres/postgres_log.hpp"
 #include "store/postgres/postgres_table.hpp"
 #include "store/shared_log.hpp"
@@ -35,135 +31,146 @@ using registry::StoreId;
 
 namespace {
 
-constexpr const char* temporary_prefix = "troupe-store-";
-
-std::string host_name() {
-  std::array<char, 256> name{};
-  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
-}
-
-/// What the folder says of itself. Nothing if there is no store in it.
-std::optional<StoreId> read_id(const fs::path& folder) {
-  StoreId id;
-  std::ifstream file{folder / "id"};
-  if (file >> id.founded >> id.number >> id.machine) {
-    id.folder = folder.string();
-    return id;
-  }
-  return std::nullopt;
-}
-
-/// Founds a store in the folder, unless there is one. Of several processes, one succeeds.
-std::optional<StoreId> found(const fs::path& folder, std::uint64_t seed) {
-  std::error_code ignored;
-  fs::create_directories(folder, ignored);
-  if (const auto there = read_id(folder)) {
-    return there;
-  }
-  const std::string machine = host_name();
-  const std::uint64_t number = base::Random{seed ^ base::fnv1a(machine + folder.string())}.next();
-  std::string mine = (folder / "id.XXXXXX").string();
-  const int file = ::mkstemp(mine.data());  // two nodes may have the same seed
-  if (file < 0 || ::fchmod(file, 0644) != 0 || ::close(file) != 0) {
-    return std::nullopt;
-  }
-  std::ofstream{mine} << base::wall_clock_ms() * 1000 << ' ' << number << ' '
-                      << (machine.empty() ? "localhost" : machine) << '\n';
-  fs::create_hard_link(mine, folder / "id", ignored);  // fails if somebody else was faster
-  fs::remove(mine, ignored);
-  return read_id(folder);
-}
-
-/// The folder that this node used last.
-std::string last_folder(const std::string& data) {
-  std::string folder;
-  std::ifstream file{data + "/last-store"};
-  std::getline(file, folder);
-  return folder;
-}
-
-void remember_folder(const std::string& data, const std::string& folder) {
-  if (data.empty() || last_folder(data) == folder) {
-    return;
-  }
-  std::ofstream{data + "/last-store.new"} << folder << '\n';
-  std::error_code error;
-  fs::rename(data + "/last-store.new", data + "/last-store", error);  // whole, or not at all
-  if (error) {
-    base::log(base::LogLevel::warn, "node", "{}/last-store cannot be written: {}", data,
-              error.message());
-  }
-}
-
 fs::path temporary(const std::string& name) {
   std::error_code ignored;
   return fs::temp_directory_path(ignored) / name;
 }
 
-}  // namespace
-
-bool is_temporary(const StoreId& store) {
-  return fs::path{store.folder}.filename().string().starts_with(temporary_prefix);
+bool is_own_folder(const std::string& path) {
+  struct stat about {};
+  return ::lstat(path.c_str(), &about) == 0 && S_ISDIR(about.st_mode) && about.st_uid == ::geteuid();
 }
 
-ClusterStore::ClusterStore(Options options, const base::Clock& clock)
-    : options_(std::move(options)), clock_(clock) {
-  is_database() ? open_database() : open_own();
-}
-
-void ClusterStore::open_database() {
-  const auto place = store::name_of({options_.where});
-  if (!place.ok()) {
-    usable_ = place.error();
-    return;
-  }
-  // Nodes whose addresses for the database differ reach it through each other.
-  own_ = {.founded = 1,
-          .number = base::fnv1a(*place + '/' + options_.cluster),
-          .machine = {},
-          .folder = "PostgreSQL, " + *place};
-}
-
-void ClusterStore::open_own() {
-  std::error_code error;
-  fs::path folder;
-  if (!options_.where.empty()) {
-    folder = fs::absolute(options_.where, error) / options_.cluster;
-  } else if (!options_.data.empty()) {
-    const fs::path last = last_folder(options_.data);
-    folder = read_id(last) ? last : fs::absolute(options_.data, error) / "store";
-  } else {
-    folder = temporary(temporary_prefix + std::to_string(options_.seed));
-  }
-  if (auto id = found(folder, options_.seed)) {
-    own_ = std::move(*id);
-    used_.insert(own_.folder);
-    usable_ = store::upgrade_store_folder(own_.folder, options_.cluster);
-    return;
-  }
-  fs::create_directories(folder, error);
-  usable_ = Error{Errc::unavailable, "the folder " + folder.string() + " cannot be written" +
-                                         (error ? ": " + error.message() : "")};
-}
-
-ClusterStore::~ClusterStore() {
-  for (const std::string& folder : used_) {
+void remove_if_unused(const std::string& folder) {
+  if (!store::has_living_owner(folder) && !store::has_living_owner(folder + "/names")) {
     std::error_code ignored;
-    if (is_temporary({.folder = folder}) && !store::has_living_owner(folder + "/names")) {
-      fs::remove_all(folder, ignored);
+    fs::remove_all(folder, ignored);
+  }
+}
+
+/// Removes the temporary stores of nodes that were killed. A founder takes its lock before it
+/// writes `format`. Nodes of format 1 do neither.
+void remove_abandoned_stores() {
+  std::error_code ignored;
+  for (const auto& each : fs::directory_iterator{temporary(""), ignored}) {
+    if (is_temporary({.folder = each.path()}) && is_own_folder(each.path()) &&
+        fs::exists(each.path() / "format", ignored) &&
+        fs::exists(each.path() / "founder.lock", ignored)) {
+      remove_if_unused(each.path());
     }
   }
 }
 
+}  // namespace
+
+ClusterStore::ClusterStore(Options options, const base::Clock& clock)
+    : options_(std::move(options)), clock_(clock) {
+  usable_ = open_own();
+}
+
+ClusterStore::~ClusterStore() {
+  while (!temporary_folders_.empty()) {
+    const std::string folder = temporary_folders_.begin()->first;
+    temporary_folders_.erase(folder);
+    remove_if_unused(folder);
+  }
+}
+
+base::Result<void> ClusterStore::open_own() {
+  if (auto checked = store::check_store_text(options_.where); !checked) {
+    return checked;
+  }
+  auto last = read_last_store(options_.data);
+  if (!last) {
+    return last.error();
+  }
+  last_ = std::move(last).value();
+  // With --store, the path of format 1 proves nothing: the store may have moved long ago.
+  if (last_ && last_->is_format_1 &&
+      (is_database() || (!options_.where.empty() && last_->id == StoreId{}))) {
+    last_.reset();
+  }
+  if (is_database()) {
+    own_.folder = "PostgreSQL, " + store::name_of({options_.where}).value();
+    tie_ = registry::StoreTie::joins_only;
+    return {};
+  }
+  std::error_code ignored;
+  if (!options_.where.empty()) {
+    tie_ = registry::StoreTie::bound;
+    return open_folder(fs::absolute(options_.where, ignored) / options_.cluster);
+  }
+  if (last_) {
+    own_ = last_->id;
+    tie_ = last_->folder.empty() ? registry::StoreTie::joins_only : registry::StoreTie::bound;
+    return last_->folder.empty() ? base::Result<void>{} : open_folder(last_->folder);
+  }
+  if (!options_.data.empty()) {
+    return open_folder(fs::absolute(options_.data, ignored) / "store");
+  }
+  remove_abandoned_stores();
+  return open_folder(temporary(temporary_store_prefix + std::to_string(options_.seed)));
+}
+
+base::Result<void> ClusterStore::open_folder(const std::string& folder) {
+  if (const auto there = read_store_id(folder); last_ && there != last_->id) {
+    return Error{Errc::refused,
+                 "this node has used " + store_text(last_->id) + ", but finds " +
+                     (there ? store_text(*there) : "none: " + folder + "/id cannot be read") +
+                     "\n  why: another store would hide the state that this node has acknowledged"
+                     "\n  try: correct --store, or bring the folder back" +
+                     how_to_change_store(options_.data)};
+  }
+  auto id = found_store(folder, options_.seed);
+  if (!id) {
+    return id.error();
+  }
+  own_ = std::move(id).value();
+  use_folder(folder);
+  if (auto checked = check_cluster_of(own_, options_.cluster); !checked) {
+    return checked;
+  }
+  return store::upgrade_store_folder(folder, options_.cluster);
+}
+
+/// The lock keeps other processes from removing a temporary store, also between two lives.
+void ClusterStore::use_folder(const std::string& folder) {
+  if (options_.where.empty() && is_temporary({.folder = folder}) &&
+      !temporary_folders_.contains(folder)) {
+    const std::string user = folder == own_.folder ? "founder" : std::to_string(options_.seed);
+    temporary_folders_.emplace(folder, store::ProcessLock::take(folder + "/" + user + ".lock"));
+  }
+}
+
+std::unique_ptr<store::PostgresFinder> ClusterStore::find_database(
+    std::function<void(base::Result<StoreId>)> found) {
+  if (!is_database()) {
+    return nullptr;
+  }
+  const std::string advice =
+      last_ ? ". This node has used " + store_text(last_->id) + how_to_change_store(options_.data)
+            : "";
+  return std::make_unique<store::PostgresFinder>(
+      store::PostgresPlace{options_.where, options_.cluster, last_ ? last_->id.number : 0},
+      [this, advice, found = std::move(found)](const base::Result<store::PostgresIdentity>& id) {
+        if (id) {
+          is_new_database_ = id->is_new;
+          found(StoreId{.founded = id->founded, .number = id->number, .folder = own_.folder});
+        } else {
+          const Error& error = id.error();
+          found(Error{error.code, error.context + (error.code == Errc::refused ? advice : "")});
+        }
+      });
+}
+
 bool ClusterStore::is_database() const {
-  return options_.where.starts_with("postgresql://") || options_.where.starts_with("postgres://");
+  return store::is_database_url(options_.where);
 }
 
 /// The folder of a store as this process sees it. Empty if it does not see it.
 std::string ClusterStore::folder_of(const StoreId& store) const {
   for (const std::string& folder : {store.folder, own_.folder}) {
-    const auto id = read_id(folder);
-    if (id && id->founded == store.founded && id->number == store.number) {
+    if (read_store_id(folder) == store) {
       return folder;
     }
   }
@@ -172,38 +179,66 @@ std::string ClusterStore::folder_of(const StoreId& store) const {
 
 std::string ClusterStore::locks_of(const StoreId& store) const {
   if (is_database()) {
-    return store == own_ ? temporary("troupe-lives-" + std::to_string(store.number)).string() : "";
+    const std::string locks = temporary("troupe-lives-" + std::to_string(store.number));
+    const bool is_usable = locks.starts_with('/') && store::make_private_folder(locks) &&
+                           is_own_folder(locks) && ::access(locks.c_str(), W_OK) == 0;
+    return is_usable ? locks : "";
   }
   const std::string folder = folder_of(store);
   return folder.empty() ? "" : folder + "/names";
 }
 
+/// Says in the log, and in --data, which store this node uses.
+void ClusterStore::remember(const LastStore& store) {
+  if (std::exchange(has_entered_, true) && last_->id == store.id) {
+    return;
+  }
+  last_ = store;
+  if (is_temporary(store.id)) {
+    base::log(base::LogLevel::warn, "node",
+              "using {}: all state is lost when the last node stops; keep it with --store or --data",
+              store_text(store.id));
+    return;
+  }
+  std::error_code ignored;
+  const bool is_new =
+      store.folder.empty() ? is_new_database_.load() : !fs::exists(store.folder + "/names", ignored);
+  base::log(base::LogLevel::info, "node", "using {}{}", store_text(store.id),
+            is_new ? ", which is new" : "");
+  if (options_.data.empty()) {
+    return;
+  }
+  if (const auto written = write_last_store(options_.data, store); !written) {
+    base::log(base::LogLevel::warn, "node", "this node cannot remember its store: {}",
+              written.error().context);
+  }
+}
+
 std::unique_ptr<NamesStore> ClusterStore::open_names(const StoreId& store,
                                                      const base::NodeId& life) {
   base::Random random{options_.seed ^ life.incarnation};
-  std::error_code ignored;  // the store tells that it does not work
+  const std::string folder = is_database() ? "" : folder_of(store);
+  remember({store, folder});
   if (is_database()) {
-    if (store != own_) {
-      return nullptr;
-    }
     // Here, the processes of this machine prove that they are dead.
-    const fs::path locks = locks_of(store);
-    fs::create_directories(locks, ignored);
-    return std::make_unique<SharedNames>(
-        locks.string(), life,
-        [place =
-             store::PostgresPlace{options_.where, options_.cluster}](store::StateMachine& names) {
-          return store::make_postgres_log({.place = place}, names);
-        });
+    const std::string locks = locks_of(store);
+    if (locks.empty()) {
+      base::log(base::LogLevel::info, "node",
+                "no lock can be made in the temporary folder; if this node dies, the others wait "
+                "for the end of its lease");
+    }
+    const store::PostgresLogOptions log{.place = {options_.where, options_.cluster, store.number},
+                                        .writer = writer_};
+    return std::make_unique<SharedNames>(locks, life, [log](store::StateMachine& names) {
+      return store::make_postgres_log(log, names);
+    });
   }
-  const std::string folder = folder_of(store);
   if (folder.empty()) {
     return nullptr;
   }
-  used_.insert(folder);
-  remember_folder(options_.data, folder);
+  use_folder(folder);
   const std::string names_folder = folder + "/names";
-  fs::create_directories(names_folder, ignored);
+  (void)store::make_private_folder(names_folder);  // the log tells that it is missing
   return std::make_unique<SharedNames>(
       names_folder, life,
       [folder, names_folder, random, cluster = options_.cluster, &clock = clock_](
@@ -223,10 +258,13 @@ std::unique_ptr<NamesStore> ClusterStore::open_names(const StoreId& store,
 base::Result<std::shared_ptr<base::StateStore>> ClusterStore::open_states(
     const StoreId& store) const {
   std::unique_ptr<store::StateTable> table;
-  if (is_database() && store == own_) {
-    table = store::make_postgres_table({options_.where, options_.cluster});
+  if (is_database()) {
+    if (store.number == 0) {
+      return Error{Errc::unavailable, "this node has not joined its cluster yet"};
+    }
+    table = store::make_postgres_table({options_.where, options_.cluster, store.number}, writer_);
   } else {
-    const std::string folder = is_database() ? std::string{} : folder_of(store);
+    const std::string folder = folder_of(store);
     if (folder.empty()) {
       return Error{Errc::unavailable, "this node cannot open the store of its cluster (" +
                                           store.folder +
@@ -236,8 +274,7 @@ base::Result<std::shared_ptr<base::StateStore>> ClusterStore::open_states(
     if (auto upgraded = store::upgrade_store_folder(folder, options_.cluster); !upgraded) {
       return upgraded.error();
     }
-    std::error_code ignored;  // the table tells that the folder is missing
-    fs::create_directories(folder + "/states", ignored);
+    (void)store::make_private_folder(folder + "/states");  // the table tells that it is missing
     auto opened = store::open_sqlite_table(folder + "/states");
     if (!opened.ok()) {
       return opened.error();

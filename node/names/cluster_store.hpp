@@ -1,7 +1,9 @@
 #pragma once
 
+#include <atomic>
+#include <map>
 #include <memory>
-#include <set>
+#include <optional>
 #include <string>
 
 #include "base/clock.hpp"
@@ -9,12 +11,14 @@
 #include "base/ids.hpp"
 #include "base/state_store.hpp"
 #include "node/names/names_store.hpp"
+#include "node/names/store_identity.hpp"
+#include "registry/options.hpp"
 #include "registry/store.hpp"
+#include "store/postgres/postgres_finder.hpp"
+#include "store/postgres/postgres_writer.hpp"
+#include "store/process_lock.hpp"
 
 namespace troupe::node {
-
-/// Whether the last process that uses the store deletes it.
-[[nodiscard]] bool is_temporary(const registry::StoreId& store);
 
 /// The place where the nodes of a cluster keep their names and the state of their actors, as this
 /// process reaches it. It is a folder that the nodes of one machine share, or a PostgreSQL
@@ -32,6 +36,7 @@ class ClusterStore {
 
   /// Opens or makes the store that this node uses if it forms a cluster: at `where`, or the one
   /// that it used last, or a new one in `data`. Without all these, it is a temporary folder.
+  /// Refuses any other store than the one that it used last.
   /// `clock` counts from the start of the machine, as base::SteadyClock does.
   ClusterStore(Options options, const base::Clock& clock);
   /// Deletes the temporary folders that it has used, unless another process uses them.
@@ -39,7 +44,13 @@ class ClusterStore {
   ClusterStore(const ClusterStore&) = delete;
   ClusterStore& operator=(const ClusterStore&) = delete;
 
+  /// A database has no identity here: see find_database().
   [[nodiscard]] const registry::StoreId& own() const { return own_; }
+  [[nodiscard]] registry::StoreTie tie() const { return tie_; }
+  /// Asks the database for its identity, and calls `found` on another thread after each attempt.
+  /// Null for a folder. Destroy the result before this object.
+  [[nodiscard]] std::unique_ptr<store::PostgresFinder> find_database(
+      std::function<void(base::Result<registry::StoreId>)> found);
   /// Why the own store cannot be used, if it cannot.
   [[nodiscard]] const base::Result<void>& usable() const { return usable_; }
 
@@ -54,15 +65,23 @@ class ClusterStore {
 
  private:
   [[nodiscard]] bool is_database() const;
-  void open_database();
-  void open_own();
+  base::Result<void> open_own();
+  base::Result<void> open_folder(const std::string& folder);
+  void use_folder(const std::string& folder);
+  void remember(const LastStore& store);
   [[nodiscard]] std::string folder_of(const registry::StoreId& store) const;
 
   const Options options_;
   const base::Clock& clock_;
   registry::StoreId own_;
   base::Result<void> usable_;
-  std::set<std::string> used_;  ///< folders
+  registry::StoreTie tie_ = registry::StoreTie::none;
+  std::optional<LastStore> last_;
+  bool has_entered_ = false;
+  std::atomic<bool> is_new_database_{false};
+  std::map<std::string, base::Result<store::ProcessLock>> temporary_folders_;
+  /// Shared by the logs and the table of a database.
+  const std::shared_ptr<store::PostgresWriter> writer_ = std::make_shared<store::PostgresWriter>();
 };
 
 }  // namespace troupe::node

@@ -77,7 +77,7 @@ TEST_F(ClusterStoreTest, IsTheLastOneAfterARestart) {
   EXPECT_EQ(start("/a")->own(), founder->own());
   EXPECT_EQ(start("/b")->own(), founder->own());
   fs::remove_all(founder->own().folder);
-  EXPECT_EQ(start("/b")->own(), other->own());
+  EXPECT_EQ(start("/b")->usable().error().code, base::Errc::refused);
 }
 
 TEST_F(ClusterStoreTest, IsNotReachedIfItsFolderHasAnother) {
@@ -110,8 +110,8 @@ TEST_F(ClusterStoreTest, TellsOnlyWhichDatabaseItUses) {
   };
   const registry::StoreId plain = id("postgresql://me:secret@db:5432/troupe?sslmode=require");
   EXPECT_EQ(plain.folder, "PostgreSQL, db:5432/troupe");
-  EXPECT_EQ(id("postgres://db/troupe?port=5432&user=you&password=secret"), plain);
-  EXPECT_NE(id("postgresql://other:5432/troupe"), plain);
+  EXPECT_EQ(id("postgres://db/troupe?port=5432&user=you&password=secret").folder, plain.folder);
+  EXPECT_NE(id("postgresql://other:5432/troupe").folder, plain.folder);
   EXPECT_EQ(id("postgresql:///troupe?host=/run/postgresql").folder,
             "PostgreSQL, /run/postgresql/troupe");
   const ClusterStore wrong{{.where = "postgresql://db/troupe?no=1", .data = {}, .cluster = "shop"},

@@ -21,6 +21,13 @@ bool NamesAccess::enter(registry::StoreId store, base::NodeId life) {
   return own_ != nullptr;
 }
 
+void NamesAccess::leave() {
+  if (own_ != nullptr) {
+    closing_.push_back(std::move(own_));
+  }
+  std::erase_if(closing_, [](const auto& store) { return store->close(); });
+}
+
 void NamesAccess::ask(registry::StoreRequest request) {
   if (own_ == nullptr) {
     ask_member(request, parts_.members().size());

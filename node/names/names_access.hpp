@@ -41,7 +41,7 @@ class NamesAccess {
   /// This life is a member of a cluster with this store. Returns whether this process can reach it.
   bool enter(registry::StoreId store, base::NodeId life);
   /// This life is over, and its named actors have ended. Others may prove that now.
-  void leave() { own_.reset(); }
+  void leave();
   void ask(registry::StoreRequest request);
   /// Asks for another node. Returns false if this process cannot reach the store.
   [[nodiscard]] bool ask_for(const base::NodeId& life, registry::StoreRequest request,
@@ -62,6 +62,7 @@ class NamesAccess {
   std::unique_ptr<NamesStore> own_;  ///< null if this process cannot reach the store
   std::size_t member_ = 0;           ///< the one that answered last
   std::string problem_;              ///< of the members
+  std::vector<std::unique_ptr<NamesStore>> closing_;  ///< of earlier lives
 };
 
 }  // namespace troupe::node

@@ -24,6 +24,9 @@ class NamesStore {
   virtual void ask(const base::NodeId& life, registry::StoreRequest request, Answered done) = 0;
   /// Why the last request failed. Empty if it did not.
   [[nodiscard]] virtual std::string problem() const = 0;
+  /// Carries out no more requests. Returns false if the destructor would still wait for the store.
+  /// This function itself waits only for a moment.
+  [[nodiscard]] virtual bool close() { return true; }
 };
 
 /// Opens the store for a life. Null if this process cannot reach it.

@@ -21,7 +21,9 @@ namespace {
 struct Entry {
   base::NodeId life;
   registry::StoreRequest request;
-  TROUPE_MESSAGE(Entry, life, request)
+  /// The database has lost commits. Of `request`, only `boot` and `epoch_min` count.
+  bool reports_loss = false;
+  TROUPE_MESSAGE(Entry, life, request, reports_loss)
 };
 
 }  // namespace
@@ -30,13 +32,24 @@ class SharedNames::State final : public store::StateMachine {
  public:
   void apply(base::ByteView bytes) override {
     if (const auto entry = base::from_wire<Entry>(bytes)) {
-      names_.apply(entry->life, entry->request);
+      if (entry->reports_loss) {
+        names_.raise_epochs(entry->request.epoch_min, entry->request.boot);
+      } else {
+        names_.apply(entry->life, entry->request);
+      }
     }
   }
   [[nodiscard]] base::Bytes snapshot() const override { return names_.snapshot(); }
   [[nodiscard]] bool restore(base::ByteView snapshot) override { return names_.restore(snapshot); }
   void reboot() override { names_.reboot(base::wall_clock_ms() * 1000); }
+  void on_commits_lost() override {
+    base::log(base::LogLevel::error, "node", "the database has lost commits that it had confirmed");
+    loss = {.boot = names_.boot(),
+            .epoch_min = std::max(names_.revision(), base::wall_clock_ms() * 1000)};
+  }
   [[nodiscard]] const registry::StoreState& names() const { return names_; }
+
+  std::optional<registry::StoreRequest> loss;  ///< not in the log yet
 
  private:
   registry::StoreState names_;
@@ -49,12 +62,19 @@ SharedNames::SharedNames(std::string locks, base::NodeId life, OpenLog open_log)
       thread_([this] { run(); }) {}
 
 SharedNames::~SharedNames() {
-  {
-    base::MutexLock lock{mutex_};
-    is_stopping_ = true;
-  }
-  changed_.notify_one();
+  (void)close();
   thread_.join();
+}
+
+bool SharedNames::close() {
+  base::MutexLock lock{mutex_};
+  is_stopping_ = true;
+  if (opened_log_ != nullptr) {
+    opened_log_->abandon();
+  }
+  changed_.notify_all();
+  return changed_.wait_for(mutex_, std::chrono::milliseconds{100},
+                           [this]() TROUPE_REQUIRES(mutex_) { return has_stopped_; });
 }
 
 void SharedNames::ask(const base::NodeId& life, registry::StoreRequest request, Answered done) {
@@ -86,6 +106,9 @@ void SharedNames::run() {
         changed_.wait(lock);
       }
       if (is_stopping_) {
+        lock_.reset();
+        has_stopped_ = true;
+        changed_.notify_all();
         return;
       }
       requests.swap(requests_);
@@ -95,7 +118,7 @@ void SharedNames::run() {
     bool is_new = false;
     {
       base::MutexLock lock{mutex_};
-      is_new = problem != problem_;
+      is_new = problem != problem_ && !is_stopping_;
       problem_ = problem;
     }
     if (is_new && !problem.empty()) {
@@ -117,9 +140,11 @@ base::Result<void> SharedNames::open() {
       return log.error();
     }
     log_ = std::move(log).value();
+    base::MutexLock lock{mutex_};
+    opened_log_ = log_.get();
   }
   // Not earlier: an upgrade of the store takes each lock for that of an old node.
-  if (!lock_) {
+  if (!lock_ && !locks_.empty()) {
     auto lock = store::ProcessLock::take(lock_of(life_));
     if (!lock) {
       return lock.error();
@@ -127,6 +152,19 @@ base::Result<void> SharedNames::open() {
     lock_.emplace(std::move(lock).value());
   }
   return {};
+}
+
+/// No request is answered from a log that went back before the log says so.
+base::Result<void> SharedNames::read_log() {
+  for (;;) {
+    if (auto read = log_->read(); !read || !state_->loss) {
+      return read;
+    }
+    if (auto added = log_->append(base::to_wire(Entry{life_, *state_->loss, true})); !added) {
+      return added;
+    }
+    state_->loss.reset();
+  }
 }
 
 base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
@@ -138,7 +176,8 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
   for (Request& each : requests) {
     // A process that is dead stays so. Therefore, this proof holds for all that apply the entry.
     std::erase_if(each.request.endings, [&](const Ending& ending) {
-      return ending.how == Ending::How::if_dead && !store::is_owner_dead(lock_of(ending.life));
+      return ending.how == Ending::How::if_dead &&
+             (locks_.empty() || !store::is_owner_dead(lock_of(ending.life)));
     });
     for (const Ending& ending : each.request.endings) {
       if (ending.how == Ending::How::if_dead) {
@@ -156,7 +195,7 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
       return added;
     }
   }
-  if (auto read = log_->read(); !read) {
+  if (auto read = read_log(); !read) {
     return read;
   }
   for (const Request& each : requests) {

@@ -27,7 +27,7 @@ class SharedNames final : public NamesStore {
   using OpenLog =
       std::function<base::Result<std::unique_ptr<store::Log>>(store::StateMachine& names)>;
 
-  /// `locks` is a folder that exists. `open_log` is called until it succeeds.
+  /// `locks` is a folder that exists, or empty for no locks. `open_log` is called until it succeeds.
   SharedNames(std::string locks, base::NodeId life, OpenLog open_log);
   ~SharedNames() override;
   SharedNames(const SharedNames&) = delete;
@@ -35,6 +35,7 @@ class SharedNames final : public NamesStore {
 
   void ask(const base::NodeId& life, registry::StoreRequest request, Answered done) override;
   [[nodiscard]] std::string problem() const override;
+  [[nodiscard]] bool close() override;
 
  private:
   class State;
@@ -46,6 +47,7 @@ class SharedNames final : public NamesStore {
 
   void run();
   base::Result<void> open();
+  base::Result<void> read_log();
   base::Result<void> carry_out(std::vector<Request>& requests);
   [[nodiscard]] std::string lock_of(const base::NodeId& life) const;
 
@@ -61,7 +63,9 @@ class SharedNames final : public NamesStore {
   std::condition_variable_any changed_;
   std::vector<Request> requests_ TROUPE_GUARDED_BY(mutex_);
   std::string problem_ TROUPE_GUARDED_BY(mutex_);
+  store::Log* opened_log_ TROUPE_GUARDED_BY(mutex_) = nullptr;  ///< log_, for close()
   bool is_stopping_ TROUPE_GUARDED_BY(mutex_) = false;
+  bool has_stopped_ TROUPE_GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };
 

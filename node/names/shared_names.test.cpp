@@ -125,6 +125,20 @@ TEST_F(SharedNamesTest, KeepsOneRequestOfALifeWhileItsLogHangs) {
   EXPECT_LE(entries, 3) << "the first, the last, and that of n2";
 }
 
+TEST_F(SharedNamesTest, ClosesWithoutWaitingForALogThatHangs) {
+  std::promise<void> hangs;
+  std::promise<void> goes_on;
+  SharedNames one{folder, n1, [&](store::StateMachine&) {
+                    hangs.set_value();
+                    goes_on.get_future().wait();
+                    return base::Error{base::Errc::unavailable, "no answer"};
+                  }};
+  one.ask(n1, {.number = 1}, [](const StoreAnswer&) { ADD_FAILURE() << "answered"; });
+  hangs.get_future().wait();
+  EXPECT_FALSE(one.close());
+  goes_on.set_value();
+}
+
 TEST_F(SharedNamesTest, TellsWhyItDoesNotAnswer) {
   std::filesystem::remove_all(folder);
   const auto one = open(n1);

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <system_error>
+
+#include "store/local_folder.hpp"
 
 namespace troupe::node {
 
@@ -17,26 +18,15 @@ base::Result<std::uint64_t> next_incarnation(const std::string& directory, std::
                        "the data directory '" + directory + "' cannot be used: " + why +
                            "; name a directory that this user may write, or leave --data out"};
   };
-  std::error_code error;
-  fs::create_directories(directory, error);
-  if (error) {
-    return refused(error.message());
+  if (const auto made = store::make_private_folder(directory); !made) {
+    return refused(made.error().context);
   }
   const fs::path file = fs::path{directory} / "incarnation";
   std::uint64_t last = 0;
   std::ifstream{file} >> last;
   const std::uint64_t next = std::max(least, last + 1);
-  const fs::path fresh = fs::path{directory} / "incarnation.new";
-  {
-    std::ofstream out{fresh};
-    out << next << '\n';
-    if (!out.flush()) {
-      return refused("'" + fresh.string() + "' cannot be written");
-    }
-  }
-  fs::rename(fresh, file, error);  // atomic, also if the process crashes
-  if (error) {
-    return refused(error.message());
+  if (const auto written = store::write_file_durably(file, std::to_string(next) + '\n'); !written) {
+    return refused(written.error().context);
   }
   return next;
 }

@@ -178,12 +178,24 @@ void Membership::send_state(const base::NodeId& to, Outbox& out) const {
   out.send(to, state);
 }
 
+void Membership::set_store(StoreId store, Now now, Outbox& out) {
+  store_ = std::move(store);
+  store_tie_ = StoreTie::bound;
+  started_at_ = now;
+  for (const auto& [name, entry] : entries_) {
+    if (entry.linked) {
+      out.send(entry.member.id, State{.sender = self_, .store = store_, .wants_state = true});
+    }
+  }
+}
+
 void Membership::become_ready(Outbox& out) {
   if (ready_) {
     return;
   }
   ready_ = true;
   awaited_.clear();
+  refused_store_.reset();
   self_.state = self_.leaving ? MemberState::leaving : MemberState::up;
   changed_ = true;
   out.event(Ready{store_});
@@ -229,7 +241,7 @@ void Membership::on_stale(const std::string& address, std::uint64_t known, Outbo
 }
 
 void Membership::end_life(std::string reason, std::uint64_t known,
-                          std::vector<std::string> contacts, Outbox& out) {
+                          std::vector<std::string> contacts, Outbox& out, SelfDown::Cause cause) {
   if (over_) {
     return;
   }
@@ -244,7 +256,7 @@ void Membership::end_life(std::string reason, std::uint64_t known,
     }
   }
   out.event(SelfDown{std::move(reason), std::max(known, self_.id.incarnation) + 1,
-                     std::move(contacts), awaited_});
+                     std::move(contacts), awaited_, cause});
 }
 
 void Membership::check_links(const std::vector<Life>& lives, Now now, Outbox& out) {

@@ -51,11 +51,15 @@ class Membership {
   /// This life is over: the next one needs an incarnation above `known`. It joins the cluster
   /// through `contacts`; empty: through any member.
   void end_life(std::string reason, std::uint64_t known, std::vector<std::string> contacts,
-                Outbox& out);
+                Outbox& out, SelfDown::Cause cause = SelfDown::Cause::other);
   /// Ends this life if it has to give way because of a broken link; see Detours.
   void check_links(const std::vector<Life>& lives, Now now, Outbox& out);
   /// See ClusterOptions::awaited. Call it before start().
   void await(std::string node) { awaited_ = std::move(node); }
+  /// See ClusterOptions::store_tie. Call it before start().
+  void tie_to_store(StoreTie tie) { store_tie_ = tie; }
+  /// See Cluster::set_store().
+  void set_store(StoreId store, Now now, Outbox& out);
   /// The store has ended the life of this member.
   void declare_down(const base::NodeId& id, Now now, Outbox& out);
 
@@ -86,6 +90,7 @@ class Membership {
   [[nodiscard]] const Member& self() const { return self_; }
   /// The store of this node's cluster.
   [[nodiscard]] const StoreId& store() const { return store_; }
+  [[nodiscard]] const std::optional<StoreId>& refused_store() const { return refused_store_; }
   /// The suspects whose time to answer is over.
   [[nodiscard]] std::set<base::NodeId> silent() const;
   [[nodiscard]] const std::string& awaited() const { return awaited_; }
@@ -172,6 +177,8 @@ class Membership {
 
   Member self_;
   StoreId store_;
+  StoreTie store_tie_ = StoreTie::none;
+  std::optional<StoreId> refused_store_;
   MembershipOptions options_;
   base::Random random_;
   std::vector<std::string> seeds_;

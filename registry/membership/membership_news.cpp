@@ -52,14 +52,22 @@ void Membership::on(const base::NodeId& from, const State& message, Now now, Out
     }
     return;
   }
+  if (message.ready && store_tie_ != StoreTie::none && message.store != store_) {
+    if (store_ != StoreId{}) {
+      refused_store_ = message.store;
+    }
+    return;
+  }
   hear(message.sender, from, now, out);
   if (!message.ready) {
-    if (ready_ && !message.members.empty()) {
+    if (ready_ && (message.wants_state || !message.members.empty())) {
       send_state(from, out);  // it waits for a member, and gets no gossip
     }
     return;
   }
-  store_ = message.store;
+  if (!ready_ && store_tie_ != StoreTie::bound) {
+    store_ = message.store;
+  }
   hear_all(message.members, from, now, out);
   const auto awaited = entries_.find(awaited_);
   if (awaited == entries_.end() || !registry::is_live(awaited->second.member)) {

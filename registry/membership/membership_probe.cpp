@@ -277,7 +277,8 @@ void Membership::exchange(Now now, Outbox& out) {
 base::TimePoint Membership::form_at() const {
   // There is a cluster. Without this rule, a node with a mistake in its settings would found
   // another.
-  if (std::any_of(seeds_.begin(), seeds_.end(),
+  if (refused_store_ || store_tie_ == StoreTie::joins_only ||
+      std::any_of(seeds_.begin(), seeds_.end(),
                   [this](const std::string& seed) { return refusing_.contains(seed); })) {
     return base::time_never;
   }
@@ -320,6 +321,7 @@ void Membership::tick_dials(Now now, Outbox& out) {
   }
   if (!ready_) {
     wanted.insert(contacts_.begin(), contacts_.end());
+    wanted.erase(self_.address);
   }
   std::vector<std::string> dead;
   for (const auto& [name, entry] : entries_) {

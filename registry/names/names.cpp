@@ -62,7 +62,8 @@ void Names::send(Now now, Outbox& out) {
                           .boot = boot_,
                           .puts = {},
                           .endings = lives_.endings(),
-                          .silent = lives_.silent()};
+                          .silent = lives_.silent(),
+                          .epoch_min = epoch_min_};
   sent_at_ = now;
   request_->puts.reserve(std::min(open_.size(), store_bytes_max / sizeof(Record)));
   std::size_t bytes = 0;

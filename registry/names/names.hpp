@@ -42,6 +42,16 @@ class Names {
   void flush(Now now, Outbox& out);
   [[nodiscard]] base::TimePoint next_tick() const;
   void on(const Nudge& nudge) { is_due_ = is_due_ || nudge.revision > revision_; }
+  /// Sends a request soon. Returns its number.
+  std::uint64_t ask_anew() {
+    is_due_ = true;
+    return number_ + 1;
+  }
+  /// See Cluster::raise_epochs().
+  void raise_epochs(std::uint64_t epoch_min) {
+    epoch_min_ = epoch_min;
+    is_due_ = true;
+  }
   /// Ignored unless it answers the request that is under way. A request that was refused because
   /// this life has ended has no effects: see Cluster::on_store().
   void on_store(const StoreAnswer& answer, Now now, Outbox& out);
@@ -72,6 +82,9 @@ class Names {
   /// The end of this node's lease.
   [[nodiscard]] base::TimePoint acts_until() const { return lease_ends_; }
   [[nodiscard]] const NameTable& table() const { return table_; }
+  [[nodiscard]] const Lives& lives() const { return lives_; }
+  /// Of the store's last answer.
+  [[nodiscard]] std::uint64_t boot() const { return boot_; }
   /// Whether this node has a copy of all names.
   [[nodiscard]] bool has_table() const { return answered_ != 0; }
   /// See Cluster::misplaced().
@@ -176,6 +189,7 @@ class Names {
   std::uint64_t boot_ = 0;      ///< of the store
   std::uint64_t number_ = 0;    ///< of the last request
   std::uint64_t answered_ = 0;  ///< after this request the copy was complete
+  std::uint64_t epoch_min_ = 0;
   std::uint64_t claim_number_ = 0;
   std::uint64_t moved_ = 0;
   bool is_started_ = false;

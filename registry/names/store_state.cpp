@@ -13,6 +13,7 @@ namespace {
 /// Nodes come and go under ever new names. The store remembers the end of so many.
 constexpr std::size_t ended_max = 1000;
 constexpr std::size_t deaths_max = 1000;
+constexpr std::uint64_t lost_max = 10'000'000;  // changes in some seconds
 
 }  // namespace
 
@@ -41,6 +42,10 @@ void StoreState::apply(const base::NodeId& life, const StoreRequest& request) {
   const bool is_lost = request.number != 1 && request.boot != boot_;
   own.is_cut_off = own.is_cut_off || is_lost || is_cut_off(life);
   if (own.is_cut_off && rules_.refuses_ended) {
+    return;
+  }
+  if (request.epoch_min != 0) {
+    raise_epochs(request.epoch_min, boot_);
     return;
   }
   ++own.life.renewals;
@@ -163,12 +168,12 @@ StoreAnswer StoreState::answer(const base::NodeId& life, const StoreRequest& req
   StoreAnswer answer;
   answer.life = life;
   answer.number = request.number;
+  answer.boot = boot_;
   const auto own = lives_.find(life);
   if (own == lives_.end() || own->second.is_cut_off) {
     answer.ended = std::max(life.incarnation, last_ended(life.name));
     return answer;
   }
-  answer.boot = boot_;
   answer.revision = revision_;
   if (own->second.request == request.number) {
     answer.written = own->second.written;
@@ -240,11 +245,22 @@ bool StoreState::restore(base::ByteView snapshot) {
   return true;
 }
 
+void StoreState::raise_epochs(std::uint64_t epoch_min, std::uint64_t boot) {
+  if (boot < boot_) {
+    revision_ = std::max(revision_, epoch_min);
+    return;
+  }
+  for (auto& [id, entry] : lives_) {
+    entry.is_cut_off = true;
+  }
+  revision_ = std::max(revision_, epoch_min) + lost_max;
+  boot_ = revision_;
+}
+
 void StoreState::reboot(std::uint64_t epoch_min) {
   while (!lives_.empty()) {
     end(base::NodeId{lives_.begin()->first});
   }
-  constexpr std::uint64_t lost_max = 10'000'000;  // changes in some seconds
   revision_ = std::max(revision_ + lost_max, epoch_min);
   boot_ = revision_;
 }

@@ -45,6 +45,12 @@ class StoreState {
   /// all that were lost, and above `epoch_min`: give the microseconds since 1970. Call it for a new
   /// store, too, because it may follow one that was deleted.
   void reboot(std::uint64_t epoch_min);
+  /// The store went back while nodes ran. Cuts all lives off, so that their actors start again from
+  /// what the store has, with epochs above `epoch_min`. `boot` is the last one that the caller knew
+  /// before: if several nodes report one loss, only the first report cuts lives off.
+  void raise_epochs(std::uint64_t epoch_min, std::uint64_t boot);
+  [[nodiscard]] std::uint64_t boot() const { return boot_; }
+  [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
  private:
   /// One life.

@@ -47,6 +47,21 @@ class Sender {
   StoreRequest last_;
 };
 
+TEST(StoreState, CutsAllLivesOffOnceIfSeveralReportOneLoss) {
+  StoreState state;
+  Sender old{state, n1};
+  const std::uint64_t boot = old.send({{held("a", n1)}}).boot;
+  state.raise_epochs(50'000'000, boot);
+  EXPECT_NE(old.send().ended, 0U);
+  Sender fresh{state, n2};
+  (void)fresh.send();
+  state.raise_epochs(90'000'000, boot);
+  state.apply(n1, {.number = 9, .boot = boot, .epoch_min = 1});
+  const StoreAnswer answer = fresh.send({{held("a", n2)}, {held("b", n2)}});
+  EXPECT_EQ(answer.written, (std::vector{false, true})) << "n1 may still have a lease";
+  EXPECT_GT(answer.changed.at(0).epoch, 90'000'000U);
+}
+
 TEST(StoreState, TellsAllLivesOfDeathsUntilTheyArePardoned) {
   StoreState state;
   Sender other{state, n2};

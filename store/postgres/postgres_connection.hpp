@@ -134,6 +134,7 @@ class PostgresConnection {
   /// it if this process sends nothing for a minute.
   void begin(const std::string& mode = "ISOLATION LEVEL READ COMMITTED");
   void commit() { run_script("COMMIT"); }
+  void close() { connection_.reset(); }
   /// Lets the present request and all later ones fail soon.
   void abandon() { is_abandoned_ = true; }
 

@@ -104,9 +104,6 @@ Result<void> PostgresLog::read() {
   return connection_.guarded([&]() -> Result<void> {
     while (!read_page()) {
     }
-    if (options_.writer->take_loss()) {
-      machine_.on_commits_lost();
-    }
     if (++reads_ % reads_between_keeps == 0) {
       connection_.run(keep_writer, std::array{to_bigint(options_.writer->position().id)});
     }
@@ -131,11 +128,13 @@ bool PostgresLog::read_page() {
   const std::uint64_t last = rows.number(0, 0);
   const std::uint64_t mark = rows.number(0, 5);
   const bool is_behind = mark == 0 && rows.number(0, 1) > applied_;
-  if (is_restored_ && !is_behind && (last < applied_ || (mark_ != 0 && mark != mark_))) {
+  const bool went_back =
+      is_restored_ && !is_behind && (last < applied_ || (mark_ != 0 && mark != mark_));
+  if ((is_restored_ && options_.writer->take_loss()) || went_back) {
     machine_.on_commits_lost();
-    is_restored_ = false;
   }
-  if (!is_restored_ || is_behind) {
+  if (!is_restored_ || is_behind || went_back) {
+    is_restored_ = false;
     restore();
     return false;
   }

@@ -16,6 +16,12 @@ struct PostgresPlace {
   std::uint64_t identity = 0;
 };
 
+struct PostgresIdentity {
+  std::uint64_t number = 0;   ///< random
+  std::uint64_t founded = 0;  ///< microseconds since 1970
+  bool is_new = false;        ///< this call has founded the store
+};
+
 /// What a person may read of a place: HOST:PORT/DATABASE, without user and password. Fails with
 /// invalid_argument if libpq does not take the URL.
 [[nodiscard]] base::Result<std::string> name_of(const PostgresPlace& place);

@@ -240,9 +240,10 @@ PostgresIdentity prepare_schema(PostgresConnection& connection) {
       wanted != 0 && (!found || found->number != wanted)) {
     throw PostgresError{
         place_of(connection) + " has " +
-        (found ? "the store " + std::to_string(found->number) : "no complete store") +
-        ", but this node uses the store " + std::to_string(wanted) +
-        "; restore that one, or let the address lead to it again"};
+            (found ? "the store " + std::to_string(found->number) : "no complete store") +
+            ", but this node uses the store " + std::to_string(wanted) +
+            "; restore that one, or let the address lead to it again",
+        other_store_code};
   }
   if (found) {
     return *found;

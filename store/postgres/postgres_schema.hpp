@@ -1,17 +1,13 @@
 #pragma once
 
-#include <cstdint>
 #include <optional>
 
 #include "store/postgres/postgres_connection.hpp"
 
 namespace troupe::store {
 
-struct PostgresIdentity {
-  std::uint64_t number = 0;   ///< random
-  std::uint64_t founded = 0;  ///< microseconds since 1970
-  bool is_new = false;        ///< this call has founded the store
-};
+/// PostgresError::code if a place does not lead to the store with its identity.
+inline constexpr const char* other_store_code = "TR002";
 
 /// Changes nothing. Empty unless the schema has a complete store of the present format. Throws
 /// PostgresError, also if the format is newer or the store belongs to another cluster.

@@ -54,6 +54,7 @@ void StateKeeper::ask() {
 
 bool StateKeeper::load(const base::Result<base::StateStore::State>& stored) {
   if (!stored.ok()) {
+    is_outdated_ = stored.error().code == base::Errc::refused;
     lose(stored.error());
     return false;
   }

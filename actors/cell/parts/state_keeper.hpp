@@ -32,6 +32,7 @@ class StateKeeper {
 
   [[nodiscard]] ActorCell& cell() const { return cell_; }
   [[nodiscard]] base::StateStore* store() const { return state_.store; }
+  [[nodiscard]] bool is_outdated() const { return is_outdated_; }
   /// Whether there is anything to keep.
   [[nodiscard]] bool is_empty() const;
   /// Whether a request with `once` is open, or a message or an order is on its way.
@@ -114,6 +115,7 @@ class StateKeeper {
   ActorCell& cell_;
   ActorState state_;
   bool has_changed_ = false;
+  bool is_outdated_ = false;
   bool is_coroutine_step_ = false;
   std::unique_ptr<base::Bytes> before_delivery_;  ///< see note_waiting_delivery()
   std::unique_ptr<OnceRequests> once_;

@@ -1,0 +1,141 @@
+"""PostgreSQL and PgBouncer for one test. They listen on sockets in its folder."""
+
+import atexit
+import functools
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from nodes import StoreTest, eventually
+
+SERVERS = sorted(Path("/usr/lib/postgresql").glob("*/bin/postgres"))
+PGBOUNCER = Path("/usr/sbin/pgbouncer")
+if not SERVERS or not PGBOUNCER.exists():
+    print("skipped: PostgreSQL or PgBouncer is not installed")
+    sys.exit(77)
+TOOLS = SERVERS[-1].parent
+AS_OWNER = ["setpriv", "--pdeathsig", "QUIT"]
+if os.geteuid() == 0:
+    AS_OWNER += ["--reuid", "postgres", "--regid", "postgres", "--clear-groups"]
+MANUAL = (Path(__file__).resolve().parents[2] / "docs/postgresql.md").read_text()
+
+
+def from_manual(word: str) -> str:
+    """The block of code in the manual that has this word."""
+    blocks: list[str] = re.findall(r"```\w+\n(.*?)```", MANUAL, re.DOTALL)
+    return next(block for block in blocks if word in block)
+
+
+def run_as_owner(*words: str | Path) -> None:
+    subprocess.run([*AS_OWNER, *words], check=True, capture_output=True)
+
+
+def owned_folder(parent: Path) -> Path:
+    folder = Path(tempfile.mkdtemp(dir=parent))
+    if os.geteuid() == 0:
+        shutil.chown(folder, "postgres")
+    return folder
+
+
+@functools.cache
+def empty_database() -> Path:
+    folder = owned_folder(Path("/tmp"))
+    atexit.register(shutil.rmtree, folder)
+    run_as_owner(TOOLS / "initdb", "-NAtrust", "-Upostgres", "--no-locale", "--wal-segsize=1", folder)
+    return folder
+
+
+class Endpoint:
+    """A process that speaks the protocol of PostgreSQL."""
+
+    def __init__(self, test: StoreTest, port: int = 5432) -> None:
+        self.folder = owned_folder(test.folder)
+        self.port = port
+        self.process: subprocess.Popen[bytes] | None = None
+        test.addCleanup(self.crash)
+
+    def url(self, user: str = "postgres") -> str:
+        return f"postgresql://{user}@/postgres?host={self.folder}&port={self.port}"
+
+    def sql(self, script: str) -> str:
+        line = [str(TOOLS / "psql"), "-XAtq", "-vON_ERROR_STOP=1", self.url()]
+        return subprocess.check_output(line, input=script, text=True).strip()
+
+    def log(self) -> str:
+        return (self.folder / "log").read_text()
+
+    def launch(self, *words: str | Path) -> None:
+        with (self.folder / "log").open("a") as log:
+            self.process = subprocess.Popen([*AS_OWNER, *words], stderr=log)
+        probe = [str(TOOLS / "pg_isready"), "-qd", self.url()]
+        eventually(lambda: subprocess.call(probe) == 0, f"the start of {words[0]}")
+
+    def crash(self) -> None:
+        if self.process:
+            self.process.send_signal(signal.SIGQUIT)
+            self.process.wait()
+
+
+class Server(Endpoint):
+    """An empty server, or a standby of `primary`."""
+
+    def __init__(self, test: StoreTest, primary: Endpoint | None = None, port: int = 5432) -> None:
+        super().__init__(test, port)
+        self.data = self.folder / "data"
+        if primary:
+            run_as_owner(TOOLS / "pg_basebackup", "-NRcfast", "-d", primary.url(), "-D", self.data)
+        else:
+            run_as_owner("cp", "-a", empty_database(), self.data)
+        self.start()
+
+    def start(self, *flags: str) -> None:
+        place = ["-h", "", f"-k{self.folder}", f"-p{self.port}", "--wal_keep_size=256MB"]
+        self.launch(TOOLS / "postgres", "-FD", self.data, *place, *flags)
+
+    def set(self, **settings: str) -> None:
+        lines = [f"ALTER SYSTEM SET {key}='{value}';" for key, value in settings.items()]
+        self.sql("".join(lines) + "SELECT pg_reload_conf()")
+
+    def make_synchronous(self) -> None:
+        self.sql(from_manual("synchronous_standby_names"))
+        standby = "SELECT 1 FROM pg_stat_replication WHERE sync_state='sync'"
+        eventually(lambda: self.sql(standby), "a synchronous standby")
+
+    def promote(self) -> None:
+        self.sql(from_manual("pg_promote"))
+
+    def dump(self) -> str:
+        return subprocess.check_output([TOOLS / "pg_dump", "-ntroupe", self.url()], text=True)
+
+
+class Pooler(Endpoint):
+    """PgBouncer as the manual sets it up. `settings` are further lines of its file."""
+
+    def __init__(self, test: StoreTest, server: Server, settings: str = "") -> None:
+        super().__init__(test)
+        self._settings = from_manual("pool_mode") + settings
+        self.lead_to(server)
+        self.launch(PGBOUNCER, self.folder / "ini")
+
+    def lead_to(self, server: Server) -> None:
+        (self.folder / "ini").write_text(
+            f"[databases]\npostgres = host={server.folder} user=postgres\n[pgbouncer]\n"
+            f"unix_socket_dir = {self.folder}\nlisten_port = {self.port}\n"
+            f"auth_type = any\nmax_client_conn = 500\n{self._settings}\n"
+        )
+        if self.process:
+            self.process.send_signal(signal.SIGHUP)
+
+    def crash(self) -> None:
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+
+
+def url_of_all(*servers: Server) -> str:
+    return "postgresql://postgres@/postgres?host=" + ",".join(str(each.folder) for each in servers)

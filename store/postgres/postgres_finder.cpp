@@ -1,0 +1,48 @@
+#include "store/postgres/postgres_finder.hpp"
+
+#include <utility>
+
+#include "store/postgres/postgres_schema.hpp"
+
+namespace troupe::store {
+
+PostgresFinder::PostgresFinder(PostgresPlace place, Found found)
+    : found_(std::move(found)),
+      connection_(std::make_unique<PostgresConnection>(
+          std::move(place), [this] { identity_ = prepare_schema(*connection_); })),
+      thread_([this] { run(); }) {}
+
+PostgresFinder::~PostgresFinder() {
+  {
+    const base::MutexLock lock{mutex_};
+    is_stopping_ = true;
+  }
+  changed_.notify_one();
+  connection_->abandon();
+  thread_.join();
+}
+
+void PostgresFinder::run() {
+  for (;;) {
+    const auto identity = connection_->guarded([this]() -> base::Result<PostgresIdentity> {
+      try {
+        connection_->run("SELECT 1");
+      } catch (const PostgresError& error) {
+        if (error.code != other_store_code) {
+          throw;
+        }
+        return base::Error{base::Errc::refused, error.what()};
+      }
+      return identity_;
+    });
+    connection_->close();
+    found_(identity);
+    const base::MutexLock lock{mutex_};
+    if (identity || changed_.wait_for(mutex_, std::chrono::seconds{1},
+                                      [this]() TROUPE_REQUIRES(mutex_) { return is_stopping_; })) {
+      return;
+    }
+  }
+}
+
+}  // namespace troupe::store

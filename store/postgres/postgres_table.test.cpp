@@ -1,0 +1,140 @@
+#include "store/postgres/postgres_table.hpp"
+
+#include <gtest/gtest.h>
+
+#include <csignal>
+#include <cstdlib>
+
+#include "store/postgres/postgres_connection.hpp"
+#include "store/postgres/postgres_log.hpp"
+#include "store/testing/books.hpp"
+#include "store/testing/postgres_server.hpp"
+#include "store/testing/table_calls.hpp"
+
+namespace troupe::store {
+namespace {
+
+/// All tests share one server. One test of ctest's runs them.
+class PostgresRequests : public ::testing::TestWithParam<bool> {
+ protected:
+  void SetUp() override {
+    static const auto server = testing::PostgresServer::start();
+    if (!server) {
+      GTEST_SKIP() << "PostgreSQL is not installed";
+    }
+    place_ = {server->url(), "shop"};
+    sql("DROP SCHEMA IF EXISTS shop CASCADE");
+    table_ = make_postgres_table({place_.url + " application_name=table", place_.schema});
+    ASSERT_TRUE(testing::put(*table_, "a", 1, testing::state_with_entry()));
+  }
+
+  /// Returns the first value, if there is one.
+  std::string sql(const std::string& script) {
+    const PostgresRows rows = PostgresConnection{place_, [] {}}.run_script(script);
+    return rows.size() == 0 ? "" : rows.text(0, 0);
+  }
+  std::string save(std::uint64_t epoch, State state) {
+    std::vector<StateTable::Save> batch{{"a", epoch, std::move(state)}};
+    const auto done = table_->save(batch);
+    if (!done) {
+      return done.error().context;
+    }
+    return batch[0].is_refused ? "refused" : "saved";
+  }
+  /// Lets a save time out. Its server process carries it out in thaw().
+  std::string save_late(State state) {
+    frozen_ =
+        sql("SELECT pid FROM pg_stat_activity WHERE application_name='table'"
+            " ORDER BY backend_start DESC");
+    ::kill(std::stoi(frozen_), SIGSTOP);
+    return save(1, std::move(state));
+  }
+  void thaw() {
+    ::kill(std::stoi(frozen_), SIGCONT);
+    while (!sql("SELECT pid FROM pg_stat_activity WHERE pid=" + frozen_).empty()) {
+    }
+  }
+  std::string rows_left() {
+    return sql("SELECT (SELECT count(*) FROM troupe_state)+(SELECT count(*) FROM troupe_entry)");
+  }
+
+  const State removal_{.version = 9, .fields = {}, .is_gone = true};
+  PostgresPlace place_;
+  std::unique_ptr<StateTable> table_;
+  std::string frozen_;
+};
+GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(PostgresRequests);
+INSTANTIATE_TEST_SUITE_P(Engines, PostgresRequests,
+                         ::testing::ValuesIn(secure_getenv("TROUPE_POSTGRES") != nullptr
+                                                 ? std::vector<bool>{true}
+                                                 : std::vector<bool>{}));
+
+TEST_P(PostgresRequests, ChangeNothingIfTheyRunAfterALaterOne) {
+  EXPECT_EQ(save_late(testing::state_with_entry()), "PostgreSQL: no answer within 3 s");
+  EXPECT_EQ(save(1, removal_), "saved");
+  EXPECT_EQ(rows_left(), "0");
+  EXPECT_EQ(testing::opened(*table_, "a", 1), "0:");
+  thaw();
+  EXPECT_EQ(testing::opened(*table_, "a", 1), "0:");
+}
+
+TEST_P(PostgresRequests, RepeatARemovalWhoseAnswerWasLost) {
+  EXPECT_NE(save_late(removal_), "saved");
+  thaw();
+  EXPECT_EQ(rows_left(), "0");
+  EXPECT_TRUE(testing::put(*table_, "b", 1, testing::state_with_entry()));
+  EXPECT_EQ(save(1, removal_), "saved");
+}
+
+TEST_P(PostgresRequests, RefuseAnOldHolderAfterItsSuccessorHasRemovedTheState) {
+  ASSERT_TRUE(testing::put(*make_postgres_table(place_), "a", 2, removal_));
+  EXPECT_EQ(save(1, testing::state_with_entry()), "refused");
+  EXPECT_EQ(save(1, removal_), "refused");
+  EXPECT_EQ(rows_left(), "0");
+}
+
+TEST_P(PostgresRequests, EraseNothingAfterTheirDeadlineOrAfterAChange) {
+  sql("INSERT INTO troupe_writer(id) VALUES(7)");
+  const auto erase = [&](const std::string& request, const std::string& seen_and_deadline) {
+    return sql("SELECT troupe_state_replace('{7," + request + ",0,0}', 'a', " + seen_and_deadline +
+               ", 0, '', 0, 0)");
+  };
+  EXPECT_THROW(erase("1", "'(1,0,1)', 'yesterday'"), PostgresError);
+  EXPECT_EQ(erase("2", "'(1,0,0)', 'infinity'"), "f");
+  EXPECT_EQ(erase("3", "'(1,0,1)', 'infinity'"), "t");
+}
+
+TEST_P(PostgresRequests, RefuseOldEpochsAfterALostCommit) {
+  sql("UPDATE troupe_writer SET request=request-1");
+  EXPECT_EQ(save(1, removal_), "PostgreSQL: the database has lost commits");
+  EXPECT_EQ(save(1, removal_), "refused");
+  EXPECT_EQ(testing::opened(*table_, "a", 1), "refused");
+  EXPECT_EQ(testing::opened(*table_, "a", 2), "1:6 key=1");
+}
+
+TEST_P(PostgresRequests, NoticeLostEntriesOfTheLogAlsoIfOthersHaveTheirNumbers) {
+  testing::Books books;
+  const auto log = make_postgres_log({.place = place_}, books);
+  ASSERT_TRUE(log->append(base::as_bytes("lost 1")).ok() && log->read().ok());
+  sql("UPDATE troupe_log_entry SET entry='other 1', mark=DEFAULT");
+  ASSERT_TRUE(log->read().ok());
+  EXPECT_EQ(books.count("lost"), 0U);
+  EXPECT_EQ(books.count("other"), 1U);
+}
+
+TEST_P(PostgresRequests, EndTheRequestOfANodeThatFrozeBeforeItsLastBytes) {
+  const std::unique_ptr<PGconn, void (*)(PGconn*)> frozen{PQconnectdb(place_.url.c_str()),
+                                                          PQfinish};
+  PQenterPipelineMode(frozen.get());
+  PQsendQueryParams(frozen.get(), "/*troupe*/UPDATE shop.troupe_state SET fields='x'", 0, nullptr,
+                    nullptr, nullptr, nullptr, 0);
+  PQsendFlushRequest(frozen.get());
+  PQflush(frozen.get());
+  PQclear(PQgetResult(frozen.get()));
+  EXPECT_NE(testing::opened(*table_, "a", 2), "1:6 key=1");
+  (void)testing::opened(*table_, "a", 2);  // on a busy machine, the first ended at its deadline
+  EXPECT_EQ(testing::opened(*table_, "a", 2), "1:6 key=1");
+}
+
+}  // namespace
+}  // namespace troupe::store
