@@ -42,7 +42,7 @@ void ClusterLoop::clear() {
   }
 }
 
-bool ClusterLoop::run() {
+bool ClusterLoop::run(const std::function<bool()>& is_time_over) {
   std::vector<Work> batch;
   for (int round = 0; round < rounds_max; ++round) {
     {
@@ -60,6 +60,9 @@ bool ClusterLoop::run() {
       }
     }
     batch.clear();
+    if (is_time_over && is_time_over()) {
+      break;
+    }
   }
   return true;
 }

@@ -20,7 +20,8 @@ class ClusterLoop final : public actors::Scheduler {
   void set_waker(std::function<void()> waker);
 
   /// Runs the queued work, up to a bound. Returns true if more is left.
-  bool run();
+  /// Begins no further round once `is_time_over`.
+  bool run(const std::function<bool()>& is_time_over = nullptr);
   /// Drops all work. Call it before the objects that the work uses are destroyed.
   void clear();
 

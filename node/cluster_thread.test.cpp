@@ -6,10 +6,24 @@
 #include <future>
 #include <vector>
 
+#include "node/cluster_loop.hpp"
+
 namespace troupe::node {
 namespace {
 
 using namespace std::chrono_literals;
+
+TEST(ClusterLoop, ReturnsWhenItsTimeIsOver) {
+  ClusterLoop loop;
+  int runs = 0;
+  const std::function<void()> again = [&] {
+    ++runs;
+    loop.post(again);
+  };
+  loop.post(again);
+  EXPECT_TRUE(loop.run([&] { return runs == 3; }));
+  EXPECT_EQ(runs, 3);
+}
 
 TEST(ClusterThread, StepsAtOnceAndWhenWoken) {
   base::SteadyClock clock;

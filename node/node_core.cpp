@@ -22,6 +22,8 @@ namespace {
 constexpr base::Duration goodbye_wait_max = std::chrono::seconds{2};
 /// Its last records may arrive after one of its connections has ended.
 constexpr base::Duration last_words_wait = std::chrono::milliseconds{100};
+/// Then timers, heartbeats and the lease get their turn, however many actors start or end.
+constexpr base::Duration loop_time_max = std::chrono::milliseconds{2};
 constexpr base::Duration rate_interval = std::chrono::seconds{1};
 
 /// More would not fit into a hello. The other types travel as maps by field name.
@@ -124,7 +126,7 @@ registry::Self NodeCore::self() const {
 
 base::TimePoint NodeCore::step() {
   const base::TimePoint now = clock_.now();
-  const bool more = loop_.run();
+  const bool more = loop_.run([&] { return clock_.now() - now > loop_time_max; });
   system_.timers().run_due(now);
   const bool ticks = cluster_ && !has_left_ && !ending_;
   if (ticks && cluster_->next_tick() <= now) {

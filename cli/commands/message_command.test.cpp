@@ -186,7 +186,7 @@ TEST(Send, SuggestsMessagesAndActors) {
 TEST(Send, WorksForSystemActors) {
   Session session;
   EXPECT_EQ(session.run({"ask", "system/control", "Health"}), ExitCode::done);
-  EXPECT_EQ(session.out, "{\"live\":true,\"ready\":true,\"reason\":\"\"}\n");
+  EXPECT_EQ(session.out, "{\"live\":true,\"ready\":true,\"reason\":\"\",\"conditions\":[]}\n");
   EXPECT_EQ(session.run({"ask", "system/control", "Describe", R"({"name": "x"})"}),
             ExitCode::unknown);
 }
