@@ -73,8 +73,10 @@ void DrainPacer::step() {
 }
 
 bool DrainPacer::is_last_step_over() const {
-  const Catalog::Slot* closed = catalog_.find_slot(last_closed_);
-  return slice_.use_count() <= 1 && (closed == nullptr || closed->actors <= slice_size);
+  const registry::Record* closed = claims_.cluster().find(last_closed_);
+  const bool is_moving = closed != nullptr && (closed->holder == system_.node() ||
+                                               closed->state == registry::NameState::starting);
+  return slice_.use_count() <= 1 && !is_moving;
 }
 
 std::vector<std::string> DrainPacer::next_slice() {
@@ -89,6 +91,7 @@ std::vector<std::string> DrainPacer::next_slice() {
 }
 
 void DrainPacer::put_to_sleep(const std::vector<std::string>& names) {
+  ++slices_;
   for (const std::string& name : names) {
     const base::ActorId actor = catalog_.actor_that_may_sleep(name);
     if (!actor) {
@@ -115,8 +118,10 @@ void DrainPacer::put_to_sleep(const std::vector<std::string>& names) {
 void DrainPacer::end_turn() {
   const auto turn = waiting_.extract(waiting_.begin());
   last_name_.clear();
+  const bool was_large = std::exchange(slices_, 0) > 1;
   if (const std::optional<registry::StopHere>& order = turn.mapped()) {
-    last_closed_ = turn.key();
+    // Each node has work for each name of a slot that moves, so large slots move one at a time.
+    last_closed_ = was_large ? turn.key() : "";
     catalog_.close(*order);
   }
 }

@@ -48,8 +48,9 @@ class DrainPacer {
   /// By slot. It is the turn of the first one.
   std::map<std::string, std::optional<registry::StopHere>> waiting_;
   std::string last_name_;        ///< of the last slice in this turn
-  std::string last_closed_;      ///< the slot that the last step has closed, if any
+  std::string last_closed_;      ///< the large slot that the last step has closed, if any
   std::shared_ptr<void> slice_;  ///< shared with the actors of the last slice, until they answer
+  std::size_t slices_ = 0;       ///< in this turn
   base::TimePoint stepped_at_{};
   base::TimePoint end_{};
   std::function<void()> done_;
