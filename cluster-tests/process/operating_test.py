@@ -56,7 +56,7 @@ class Operating(unittest.TestCase):
         self.assertIn("n2 did not answer", self.troupe("ls", "-q", code=2).stderr)
 
     def test_node_ls_shows_versions(self) -> None:
-        titles, first, second = (row.split() for row in self.troupe("node", "ls").stdout.splitlines())
+        titles, first, second = map(str.split, self.troupe("node", "ls").stdout.splitlines())
         self.assertEqual(titles[-2:], ["TROUPE", "BUILD"])
         self.assertIn(first[-2], self.troupe("version").stdout)
         self.assertRegex(first[-1], "^[0-9a-f]{8}$")
