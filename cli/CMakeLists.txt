@@ -21,6 +21,9 @@ troupe_module(cli
     keys/keys_command.cpp
     payload/base64.cpp payload/duration.cpp payload/json.cpp payload/json_payload.cpp
     payload/payload_source.cpp payload/type_text.cpp payload/value.cpp payload/yaml.cpp
+    commands/state_list_command.cpp payload/exact_json.cpp
+    store/copied_names.cpp store/export_file.cpp store/export_reader.cpp store/export_writer.cpp
+    store/progress_bar.cpp store/store_command.cpp
   TESTS
     arguments.test.cpp completion.test.cpp output.test.cpp problem.test.cpp
     cluster/client_channel.test.cpp cluster/record_cluster.test.cpp
@@ -28,9 +31,10 @@ troupe_module(cli
     dev/children.test.cpp dev/dev_command.test.cpp
     keys/keys_command.test.cpp
     payload/json.test.cpp payload/json_payload.test.cpp payload/text.test.cpp
-    testing/fake_cluster.cpp
+    payload/exact_json.test.cpp testing/fake_cluster.cpp
   LINKS troupe::base
-  PRIVATE_LINKS troupe::transport nlohmann_json::nlohmann_json CLI11::CLI11 troupe_asio)
+  PRIVATE_LINKS troupe::registry troupe::store troupe::transport
+    nlohmann_json::nlohmann_json CLI11::CLI11 troupe_asio)
 
 add_executable(troupe main.cpp)
 target_link_libraries(troupe PRIVATE troupe::cli)

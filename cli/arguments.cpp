@@ -103,6 +103,7 @@ class Parser {
     message_commands();
     actor_commands();
     cluster_commands();
+    store_commands();
     keys_commands();
     other_commands();
   }
@@ -252,17 +253,7 @@ class Parser {
     auto& why = add("why", "Show why an actor does not answer", [this] { return why_; });
     place(why, "NAME", why_.name, "The actor's name")->required();
 
-    CLI::App* state = app_.add_subcommand("state", "Show and delete the stored state of actors")
-                          ->group("Commands");
-    state->require_subcommand(1);
-    const auto add_state = [&](const char* name, const char* text, StateCommand::What what) {
-      return place(add_to(state, name, text, state_, what), "NAME", state_.name,
-                   "The actor's name");
-    };
-    add_state("ls", "List what is stored", StateCommand::What::list);
-    add_state("get", "Show the stored fields of an actor", StateCommand::What::get)->required();
-    add_state("rm", "Delete the state of an actor that does not run", StateCommand::What::remove)
-        ->required();
+    state_commands();
 
     auto& recall = add("recall", "Give a stuck delivery back to its sender, as Undelivered",
                        [this] { return recall_; });
@@ -273,6 +264,54 @@ class Parser {
     auto& types =
         add("types", "Show kinds of actors and their messages", [this] { return types_; });
     place(types, "KIND", types_.kind, "Only this kind");
+  }
+
+  void state_commands() {
+    using What = StateCommand::What;
+    CLI::App* state = app_.add_subcommand("state", "Show, set and delete the state of actors")
+                          ->group("Commands");
+    state->require_subcommand(1);
+    auto& list = add_to(state, "ls", "List what is stored; no actor wakes", state_, What::list);
+    place(list, "NAME", state_.name, "The beginning of the names");
+    list.add_option("--where", state_.where, "Only states with FIELD=VALUE, or FIELD!=VALUE")
+        ->allow_extra_args(false)
+        ->type_name("FILTER");
+    list.add_option("--limit", state_.limit, "List only the first states")
+        ->check(CLI::Range(1, 1'000'000'000))
+        ->option_text("COUNT");
+    const auto add_state = [&](const char* name, const char* text, What what) -> CLI::App& {
+      CLI::App& sub = add_to(state, name, text, state_, what);
+      place(sub, "NAME", state_.name, "The actor's name")->required();
+      return sub;
+    };
+    add_state("get", "Show the stored fields of an actor", What::get)
+        .add_flag("--exact", state_.is_exact, "As JSON that 'state set' stores unchanged");
+    place(add_state("set", "Replace all fields of an actor that does not run", What::set), "JSON",
+          state_.fields, "The fields: JSON, @FILE or -")
+        ->required();
+    add_state("rm", "Delete the state of an actor that does not run", What::remove);
+  }
+
+  void store_commands() {
+    using What = StoreCommand::What;
+    CLI::App* store =
+        app_.add_subcommand("store", "Back up, restore and check a store")->group("Commands");
+    store->require_subcommand(1);
+    const auto add_store = [&](const char* name, const char* text, What what) -> CLI::App& {
+      CLI::App& sub = add_to(store, name, text, store_, what);
+      sub.add_option("--store", store_.store, "The nodes' folder or PostgreSQL URL (TROUPE_STORE)")
+          ->type_name("PLACE");
+      sub.add_option("--data", store_.data, "Without --store: that of a node (TROUPE_DATA)")
+          ->type_name("PATH");
+      return sub;
+    };
+    auto& out = add_store("export", "Write a store as JSON lines, also while its nodes run",
+                          What::export_lines);
+    place(out, "FILE", store_.file, "Where to write them (standard output)");
+    out.add_flag("--skip-damaged", store_.skips_damaged, "Export what is left of a damaged store");
+    place(add_store("import", "Make a new store from an export", What::import_lines), "FILE",
+          store_.file, "The export (standard input)");
+    add_store("check", "Read all of a store, and list its damage", What::check);
   }
 
   void cluster_commands() {
@@ -482,6 +521,7 @@ class Parser {
   WhereCommand where_;
   WhyCommand why_;
   StateCommand state_;
+  StoreCommand store_;
   RecallCommand recall_;
   TypesCommand types_;
   HealthCommand health_;

@@ -51,11 +51,24 @@ struct ListCommand {
   std::string name;  ///< the beginning of the names, or the root of a tree; empty for all
   std::uint64_t limit = 0;  ///< 0: none
 };
-/// For `troupe state ls`, `get` and `rm`.
+/// For `troupe state ls`, `get`, `set` and `rm`.
 struct StateCommand {
-  enum class What { list, get, remove };
+  enum class What { list, get, remove, set };
   What what = What::list;
   std::string name;  ///< for `ls` the beginning of the names, or empty
+  std::vector<std::string> where{};
+  std::uint64_t limit = 0;  ///< 0: none
+  bool is_exact = false;
+  std::optional<std::string> fields{};  ///< JSON, @file, or - for standard input
+};
+/// For `troupe store export`, `import` and `check`.
+struct StoreCommand {
+  enum class What { export_lines, import_lines, check };
+  What what = What::check;
+  std::string store;
+  std::string data;
+  std::string file = "-";
+  bool skips_damaged = false;
 };
 struct RecallCommand {
   std::string sender;
@@ -130,7 +143,7 @@ using Command =
                  StateCommand, WhereCommand, WhyCommand, TypesCommand, StatusCommand, HealthCommand,
                  WaitCommand, NodeListCommand, DrainCommand, CordonCommand, RebalanceCommand,
                  LedgerCommand, DevCommand, KeysCommand, CompletionCommand, CompleteCommand,
-                 VersionCommand, RecallCommand>;
+                 VersionCommand, RecallCommand, StoreCommand>;
 
 struct Arguments {
   Settings settings;

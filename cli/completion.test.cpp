@@ -29,7 +29,7 @@ TEST(Completion, OffersTheChoicesOfEachArgument) {
     Words offered;
   };
   const Case cases[] = {
-      {{"st"}, {"start", "stop", "state", "status"}},
+      {{"st"}, {"start", "stop", "state", "status", "store"}},
       {{"node", ""}, {"ls", "drain", "cordon", "uncordon"}},
       {{"node", "drain", "n"}, {"n1", "n2", "n3"}},
       {{"where", ""}, {"grid", "hits", "people"}},

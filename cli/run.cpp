@@ -7,6 +7,7 @@
 #include "base/version.hpp"
 #include "cli/completion.hpp"
 #include "cli/keys/keys_command.hpp"
+#include "cli/store/store_command.hpp"
 #include "transport/frame.hpp"
 
 namespace troupe::cli {
@@ -35,6 +36,9 @@ struct Runner {
   }
   Done operator()(const DevCommand& command) const { return world.dev(command, settings, output); }
   Done operator()(const KeysCommand& command) const { return run_keys(command, settings, output); }
+  Done operator()(const StoreCommand& command) const {
+    return run_store(command, settings, world, output);
+  }
   /// All others talk to the cluster.
   template <class Other>
   Done operator()(const Other& command) const {

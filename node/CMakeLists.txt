@@ -30,7 +30,7 @@ troupe_module(node
     rejoining.cpp
     config/config.cpp config/config_file.cpp config/config_flags.cpp config/config_settings.cpp
     control/control_actor.cpp control/health.cpp control/tree_control.cpp control/why.cpp
-    control/outbox_control.cpp control/work.cpp
+    control/outbox_control.cpp control/state_control.cpp control/work.cpp
     hosting/hosted_kinds.cpp hosting/job_queue.cpp hosting/kinds.cpp
     hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/drainer.cpp
     hosting/child_work.cpp hosting/drain_pacer.cpp hosting/name_pages.cpp

@@ -130,7 +130,7 @@ Checked<base::Bytes> encode_args(const SpawnCommand& command, const control::Kin
 
 /// Whether a state is stored under this name. Also false if the node has no store.
 bool has_state(const std::string& name, Context& context) {
-  const auto list = ask_control(context.asking(), control::States{.prefix = name});
+  const auto list = ask_control(context.asking(), control::States{.prefix = name, .count_max = 1});
   return list.ok() && std::any_of(list->states.begin(), list->states.end(),
                                   [&](const auto& row) { return row.name == name; });
 }

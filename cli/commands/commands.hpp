@@ -38,4 +38,7 @@ ExitCode report_unanswered(const std::vector<std::string>& nodes, Output& output
 /// Prints a line for each possible word: the word, a tab and a description.
 [[nodiscard]] Done run_command(const CompleteCommand& command, Context& context);
 
+/// `troupe state ls`.
+[[nodiscard]] Done list_states(const StateCommand& command, Context& context);
+
 }  // namespace troupe::cli

@@ -63,6 +63,7 @@ template Checked<control::RebalanceReply> ask_control(const Asking&, const contr
 template Checked<control::LedgerReply> ask_control(const Asking&, const control::Ledger&);
 template Checked<control::StatesReply> ask_control(const Asking&, const control::States&);
 template Checked<control::StateReply> ask_control(const Asking&, const control::ReadState&);
+template Checked<control::StateSet> ask_control(const Asking&, const control::SetState&);
 template Checked<control::StateErased> ask_control(const Asking&, const control::EraseState&);
 template Checked<control::DeliveryRow> ask_control(const Asking&, const control::Recall&);
 template Checked<control::HealthReply> ask_control(const Asking&, const control::Health&);

@@ -7,6 +7,7 @@
 #include "actors/coroutine/channel.hpp"
 #include "base/text/suggest.hpp"
 #include "node/control/outbox_control.hpp"
+#include "node/control/state_control.hpp"
 #include "node/control/why.hpp"
 #include "node/node_core.hpp"
 #include "registry/messages.hpp"
@@ -103,25 +104,10 @@ std::function<void()> confirmation(actors::ReplyTo<bool> reply) {
   return [shared = std::make_shared<actors::ReplyTo<bool>>(std::move(reply))] { shared->send(true); };
 }
 
-/// Calls `ask` with the store, and answers with its result.
-template <class Reply, class Ask>
-void ask_store(NodeCore& core, actors::ReplyTo<Reply> reply, const Ask& ask) {
-  const auto store = core.states();
-  if (!store.ok() || store.value() == nullptr) {
-    reply.refuse(base::Error{Errc::unavailable,
-                             store.ok() ? "this node stores nothing" : store.error().context}
-                     .text(),
-                 Errc::unavailable);
-    return;
-  }
+template <class Reply>
+StateAnswer<Reply> answering(actors::ReplyTo<Reply> reply) {
   auto shared = std::make_shared<actors::ReplyTo<Reply>>(std::move(reply));
-  ask(**store, [shared](const auto& result, const auto& convert) {
-    if (!result.ok()) {
-      shared->refuse(result.error().text(), result.error().code);
-    } else {
-      shared->send(convert(result.value()));
-    }
-  });
+  return [shared](base::Result<Reply> result) { answer(*shared, std::move(result)); };
 }
 
 }  // namespace
@@ -459,28 +445,30 @@ Task<control::WhyReply> ControlActor::on(control::Why message) {
 }
 
 void ControlActor::on(const control::States& message, actors::ReplyTo<control::StatesReply> reply) {
-  ask_store<control::StatesReply>(
-      *core_, std::move(reply), [&](base::StateStore& store, auto done) {
-        store.list(message.prefix, [done](const auto& rows) {
-          done(rows, [](const std::vector<base::StateStore::Row>& all) {
-            control::StatesReply states;
-            for (const auto& row : all) {
-              states.states.push_back({row.name, row.epoch, row.version, row.bytes});
-            }
-            return states;
-          });
-        });
-      });
+  list_stored_states(*core_, message, answering(std::move(reply)));
 }
 
 void ControlActor::on(const control::ReadState& message,
                       actors::ReplyTo<control::StateReply> reply) {
-  ask_store<control::StateReply>(*core_, std::move(reply), [&](base::StateStore& store, auto done) {
-    store.read(message.name, [done](const auto& state) {
-      done(state,
-           [](const base::StateStore::State& read) { return control::StateReply{read.fields}; });
-    });
-  });
+  read_stored_state(*core_, message.name, answering(std::move(reply)));
+}
+
+void ControlActor::on(const control::SetState& message, actors::ReplyTo<control::StateSet> reply) {
+  using Result = base::Result<control::StateSet>;
+  if (is_refused(reply, [this] { check_joined(); })) {
+    return;
+  }
+  if (const auto good = check_new_state(message); !good) {
+    answer(reply, Result{good.error()});
+  } else if (const std::string holder = other_holder(message.name); !holder.empty()) {
+    (void)is_refused(reply, [&] { (void)reply.forward(peer(holder), message); });
+  } else {
+    core_->hosting().replace_state(
+        message.name, message.fields,
+        [done = answering(std::move(reply)), name = message.name](const auto& set) {
+          done(set ? Result{control::StateSet{name}} : Result{set.error()});
+        });
+  }
 }
 
 void ControlActor::on(const control::EraseState& message,

@@ -29,7 +29,7 @@ class ControlActor final : public actors::Actor {
                        control::Describe, control::Spawn, control::Stop, control::Drain,
                        control::Cordon, control::Rebalance, control::Ledger, control::Health,
                        control::Why, control::States, control::ReadState, control::EraseState,
-                       control::Recall,
+                       control::SetState, control::Recall,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
                        AskNames, PassMessages, HoldMessages, EndActivation>;
   /// It answers other requests while it waits for other nodes.
@@ -55,6 +55,7 @@ class ControlActor final : public actors::Actor {
   void on(const control::States& message, actors::ReplyTo<control::StatesReply> reply);
   void on(const control::ReadState& message, actors::ReplyTo<control::StateReply> reply);
   void on(const control::EraseState& message, actors::ReplyTo<control::StateErased> reply);
+  void on(const control::SetState& message, actors::ReplyTo<control::StateSet> reply);
   void on(const control::Recall& message, actors::ReplyTo<control::DeliveryRow> reply);
   void on(const control::Work& message, actors::ReplyTo<control::Job> reply);
   void on(const WorkElsewhere& message, actors::ReplyTo<control::Job> reply);

@@ -125,57 +125,65 @@ void Hosting::check_class(const std::string& name, const actors::Names::Expected
   }
 }
 
-void Hosting::erase_state(const std::string& name, const Erased& done) {
+void Hosting::replace_state(const std::string& name, const base::Bytes& fields,
+                            const Erased& done) {
   const Place place = claims_.place_of(name);
   const registry::Record* record = claims_.cluster().find(place.slot);
-  const Catalog::LockedWork erase = [this, name, done](const std::function<void()>& unlock) {
-    erase_now(name, [done, unlock](const auto& result) {
+  const Catalog::LockedWork erase = [this, name, fields, done](const auto& unlock) {
+    replace_now(name, fields, [done, unlock](const auto& result) {
       unlock();
       done(result);
     });
   };
   if (place.is_single && record == nullptr && !place.slot.empty() &&
       registry::is_placeable(claims_.cluster().self())) {
-    erase_free_name(name, done);
+    replace_free_name(name, fields, done);
   } else if (!place.is_single && record != nullptr && registry::is_held(record->state) &&
              catalog_.epoch_of(place.slot) == 0) {
     done(Error{Errc::unavailable, "'" + name + "' is moving to another node; try again"});
   } else if (record == nullptr || (!place.is_single && !registry::is_held(record->state))) {
-    erase_now(name, done);
+    replace_now(name, fields, done);
   } else if (place.is_single || !catalog_.lock(name, erase)) {
     done(Error{Errc::already_exists, "'" + name + "' runs on " + record->holder.name});
   }
 }
 
 /// Holds the name meanwhile, so that no node starts its actor.
-void Hosting::erase_free_name(const std::string& name, const Erased& done) {
+void Hosting::replace_free_name(const std::string& name, const base::Bytes& fields,
+                                const Erased& done) {
   // Empty until the name is granted. The claim ends when the name is free again.
   const auto erased = std::make_shared<std::optional<base::Result<bool>>>();
   claims_.claim(
       {.name = name, .placement = "local"},
-      [this, name, erased, done](const auto& claimed) {
+      [this, name, fields, erased, done](const auto& claimed) {
         if (*erased) {
           done(**erased);
         } else if (claimed.error().code == Errc::already_exists ||
                    claimed.error().code == Errc::timed_out) {
           done(claimed.error());
         } else {
-          erase_now(name, done);  // this node gets no names; the store still fences a holder
+          replace_now(name, fields, done);  // this node gets no names; the store fences a holder
         }
       },
-      [this, erased](const registry::Record& record) {
-        *erased = Error{Errc::timed_out, "the store has not answered; the state may be erased"};
-        erase_now(record.name, [this, record, erased](const auto& result) {
+      [this, fields, erased](const registry::Record& record) {
+        *erased = Error{Errc::timed_out, "the store has not answered; the state may be changed"};
+        replace_now(record.name, fields, [this, record, erased](const auto& result) {
           *erased = result;
           claims_.report_stopped(record.name, record.epoch);
         });
       });
 }
 
-void Hosting::erase_now(const std::string& name, const Erased& done) {
+void Hosting::replace_now(const std::string& name, const base::Bytes& fields, const Erased& done) {
   const auto store = parts_.states();
   if (!store.ok() || store.value() == nullptr) {
     done(Error{Errc::unavailable, store.ok() ? "this node stores nothing" : store.error().context});
+    return;
+  }
+  if (!fields.empty()) {
+    store.value()->set_fields(name, fields, [&loop = parts_.loop, done](const auto& set) {
+      loop.post([done, set] { done(set.ok() ? base::Result<bool>{false} : set.error()); });
+    });
     return;
   }
   // The store answers in the order of the calls.

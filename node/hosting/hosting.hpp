@@ -81,7 +81,9 @@ class Hosting {
   /// and with unavailable while its slot moves. Not for a name that is `elsewhere`.
   /// The result says whether the state had unfinished work.
   using Erased = std::function<void(const base::Result<bool>&)>;
-  void erase_state(const std::string& name, const Erased& done);
+  void erase_state(const std::string& name, const Erased& done) { replace_state(name, {}, done); }
+  /// The same, but with `fields` it replaces only those.
+  void replace_state(const std::string& name, const base::Bytes& fields, const Erased& done);
   void rebalance_now() { rebalancer_.move_now(); }
   void plan_moves(std::function<void(std::vector<control::MoveRow>)> done) {
     rebalancer_.plan(std::move(done));
@@ -140,8 +142,8 @@ class Hosting {
  private:
   void on_start_here(const registry::StartHere& order);
   void on_record(const registry::Record& record);
-  void erase_free_name(const std::string& name, const Erased& done);
-  void erase_now(const std::string& name, const Erased& done);
+  void replace_free_name(const std::string& name, const base::Bytes& fields, const Erased& done);
+  void replace_now(const std::string& name, const base::Bytes& fields, const Erased& done);
 
   const Parts parts_;
   HostedKinds hosted_;

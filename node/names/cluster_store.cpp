@@ -200,9 +200,8 @@ void ClusterStore::remember(const LastStore& store) {
               store_text(store.id));
     return;
   }
-  std::error_code ignored;
   const bool is_new =
-      store.folder.empty() ? is_new_database_.load() : !fs::exists(store.folder + "/names", ignored);
+      store.folder.empty() ? is_new_database_.load() : !store::has_names(store.folder);
   base::log(base::LogLevel::info, "node", "using {}{}", store_text(store.id),
             is_new ? ", which is new" : "");
   if (options_.data.empty()) {

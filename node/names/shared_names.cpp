@@ -9,36 +9,16 @@
 #include "base/log.hpp"
 #include "base/wire/ids_wire.hpp"
 #include "node/names/death_note.hpp"
-#include "registry/names/store_state.hpp"
+#include "registry/names/log_entry.hpp"
 
 namespace troupe::node {
 
 using registry::Ending;
-
-namespace {
-
-/// What the log keeps.
-struct Entry {
-  base::NodeId life;
-  registry::StoreRequest request;
-  /// The database has lost commits. Of `request`, only `boot` and `epoch_min` count.
-  bool reports_loss = false;
-  TROUPE_MESSAGE(Entry, life, request, reports_loss)
-};
-
-}  // namespace
+using Entry = registry::LogEntry;
 
 class SharedNames::State final : public store::StateMachine {
  public:
-  void apply(base::ByteView bytes) override {
-    if (const auto entry = base::from_wire<Entry>(bytes)) {
-      if (entry->reports_loss) {
-        names_.raise_epochs(entry->request.epoch_min, entry->request.boot);
-      } else {
-        names_.apply(entry->life, entry->request);
-      }
-    }
-  }
+  void apply(base::ByteView bytes) override { registry::apply_log_entry(names_, bytes); }
   [[nodiscard]] base::Bytes snapshot() const override { return names_.snapshot(); }
   [[nodiscard]] bool restore(base::ByteView snapshot) override { return names_.restore(snapshot); }
   void reboot() override { names_.reboot(base::wall_clock_ms() * 1000); }

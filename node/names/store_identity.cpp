@@ -33,8 +33,7 @@ std::string place_text(const StoreId& store) {
 
 /// Each node with --data founds a store, but most join a cluster that has another one.
 bool was_used(const StoreId& store) {
-  std::error_code ignored;
-  return fs::exists(store.folder + "/names", ignored);
+  return store::has_names(store.folder);
 }
 
 /// The path of format 1 is absolute, and is wrong after --data was copied or moved.

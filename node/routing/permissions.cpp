@@ -35,6 +35,7 @@ const std::vector<Permission>& control_permissions() {
     add<Status, NodeStats, Health, List, Tree, Types, Describe, Why, Ledger>(all, Role::observe);
     add<States, ReadState>(all, Role::operate);
     add<Spawn, Work, Start, Stop, EraseState, Recall, Drain, Cordon, Rebalance>(all, Role::admin);
+    add<SetState>(all, Role::admin);
     return all;
   }();
   return table;

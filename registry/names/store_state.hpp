@@ -51,6 +51,7 @@ class StoreState {
   void raise_epochs(std::uint64_t epoch_min, std::uint64_t boot);
   [[nodiscard]] std::uint64_t boot() const { return boot_; }
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
+  [[nodiscard]] const std::map<std::string, Record>& records() const { return names_; }
 
  private:
   /// One life.

@@ -39,4 +39,14 @@ bool has_living_owner(const std::string& folder) {
   return false;
 }
 
+bool has_names(const std::string& folder) {
+  std::error_code ignored;  // a missing folder has none
+  for (const auto& file : std::filesystem::directory_iterator{folder + "/names", ignored}) {
+    if (file.file_size(ignored) > 0) {
+      return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace troupe::store

@@ -22,4 +22,7 @@ struct FolderUpgrade {
 /// Whether a living process has locked a file "*.lock" of the folder.
 [[nodiscard]] bool has_living_owner(const std::string& folder);
 
+/// Whether a node or an import has written names into the store in this folder.
+[[nodiscard]] bool has_names(const std::string& folder);
+
 }  // namespace troupe::store

@@ -1,0 +1,167 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "cli/commands/commands.hpp"
+#include "cli/payload/exact_json.hpp"
+
+namespace troupe::cli {
+
+namespace {
+
+/// One --where.
+class FieldFilter {
+ public:
+  static Checked<FieldFilter> parse(const std::string& text) {
+    const std::size_t sign = std::min(text.find_first_of("!=<>"), text.size());
+    const std::string_view rest = std::string_view{text}.substr(sign);
+    FieldFilter filter;
+    filter.wants_equal_ = rest.starts_with('=');
+    if (sign == 0 || rest.starts_with("==") || (!filter.wants_equal_ && !rest.starts_with("!="))) {
+      return Problem{ExitCode::usage, "wrong value for --where", "'" + text + "' is no condition",
+                     "write it as silent=true, state!=paid or address.city=Oslo"};
+    }
+    filter.path_ = text.substr(0, sign);
+    filter.text_ = rest.substr(filter.wants_equal_ ? 1 : 2);
+    filter.value_ = from_exact_json(filter.text_).value_or({});
+    return filter;
+  }
+
+  /// A state without the field never does.
+  bool matches(base::ByteView value) {
+    for (std::size_t begin = 0; begin <= path_.size();) {
+      const std::size_t end = std::min(path_.find('.', begin), path_.size());
+      value = find_field(value, std::string_view{path_}.substr(begin, end - begin));
+      begin = end + 1;
+    }
+    if (value.empty()) {
+      return false;
+    }
+    has_met_field_ = true;
+    std::string_view text;
+    const bool is_equal = base::as_text(value) == base::as_text(value_) ||
+                          (base::WireReader{value}.text(text) && text == text_);
+    return is_equal == wants_equal_;
+  }
+
+  [[nodiscard]] const std::string& path() const { return path_; }
+  [[nodiscard]] bool has_met_field() const { return has_met_field_; }
+
+ private:
+  std::string path_;
+  std::string text_;
+  base::Bytes value_;  ///< of the text, if that is JSON
+  bool wants_equal_ = true;
+  bool has_met_field_ = false;
+};
+
+/// One run of `troupe state ls`. Formats with a line for each name are printed as the pages come.
+class StateListing {
+ public:
+  StateListing(const StateCommand& command, std::vector<FieldFilter> filters, Output& output)
+      : command_(command), filters_(std::move(filters)), output_(output) {
+    table_.columns = {{"NAME"}, {"BYTES", true}, {"CHANGES", true}, {"EPOCH", true, true}};
+  }
+
+  Done run(const Asking& asking) {
+    control::States request{
+        .prefix = command_.name, .count_max = 1'000, .with_fields = !filters_.empty()};
+    for (bool is_last = false; !is_last && !is_cut_;) {
+      const auto page = ask_control(asking, request);
+      if (!page) {
+        return page.error();
+      }
+      for (const control::StateRow& row : page->states) {
+        if (request.with_fields && row.fields.empty() && row.damage.empty()) {
+          return Problem{ExitCode::version, "this node is too old for --where", {}, "upgrade it"};
+        }
+        take(row);
+      }
+      request.after = page->next;
+      is_last = page->next.empty();
+    }
+    table_.value = std::move(values_);
+    output_.report(table_);
+    say_what_is_left_out();
+    return damaged_ == 0 ? ExitCode::done : ExitCode::partly_done;
+  }
+
+ private:
+  void take(const control::StateRow& row) {
+    if (!row.damage.empty()) {
+      ++damaged_;
+      output_.problem({ExitCode::partly_done, "'" + row.name + "' is left out", row.damage, {}});
+      return;
+    }
+    ++scanned_;
+    bool is_wanted = true;
+    for (FieldFilter& filter : filters_) {
+      is_wanted = filter.matches(row.fields) && is_wanted;
+    }
+    if (is_wanted && command_.limit > 0 && shown_ == command_.limit) {
+      is_cut_ = true;
+    } else if (is_wanted) {
+      ++shown_;
+      show(row);
+    }
+  }
+
+  void show(const control::StateRow& row) {
+    const auto value = [&] {
+      return Value::Object{
+          {"name", row.name}, {"epoch", row.epoch}, {"changes", row.changes}, {"bytes", row.bytes}};
+    };
+    switch (output_.options().format) {
+      case Format::name: output_.done({}, row.name, {}); break;
+      case Format::jsonl: output_.reply(value()); break;
+      case Format::json:
+      case Format::yaml: values_.emplace_back(value()); break;
+      case Format::table:
+      case Format::wide:
+        table_.rows.push_back({row.name, std::to_string(row.bytes), std::to_string(row.changes),
+                               std::to_string(row.epoch)});
+        break;
+    }
+  }
+
+  void say_what_is_left_out() {
+    output_.flush();
+    if (is_cut_) {
+      output_.note(
+          fmt::format("these are the first {} states; leave out --limit to see more", shown_));
+    }
+    for (const FieldFilter& filter : filters_) {
+      if (scanned_ > 0 && !filter.has_met_field()) {
+        output_.note(fmt::format("none of {} states has a field '{}'; a StoredMap is not searched",
+                                 scanned_, filter.path()));
+      }
+    }
+  }
+
+  const StateCommand& command_;
+  std::vector<FieldFilter> filters_;
+  Output& output_;
+  Report table_;
+  Value::List values_;
+  std::uint64_t scanned_ = 0;
+  std::uint64_t shown_ = 0;
+  std::uint64_t damaged_ = 0;
+  bool is_cut_ = false;
+};
+
+}  // namespace
+
+Done list_states(const StateCommand& command, Context& context) {
+  std::vector<FieldFilter> filters;
+  for (const std::string& text : command.where) {
+    auto filter = FieldFilter::parse(text);
+    if (!filter) {
+      return filter.error();
+    }
+    filters.push_back(std::move(filter).value());
+  }
+  return StateListing{command, std::move(filters), context.output}.run(context.asking());
+}
+
+}  // namespace troupe::cli

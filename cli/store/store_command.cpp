@@ -1,0 +1,251 @@
+#include "cli/store/store_command.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <fstream>
+#include <stdexcept>
+#include <utility>
+
+#include "cli/store/export_file.hpp"
+#include "cli/store/export_reader.hpp"
+#include "store/copy/folder_export.hpp"
+#include "store/copy/folder_import.hpp"
+#include "store/copy/postgres_export.hpp"
+#include "store/copy/postgres_import.hpp"
+#include "store/local_folder.hpp"
+#include "transport/address.hpp"
+
+namespace troupe::cli {
+
+namespace {
+
+using base::Errc;
+
+constexpr const char* as_the_nodes = "give the same --store or --data, and --cluster, as the nodes";
+
+/// One of `folder` and `url` is set.
+struct StorePlace {
+  std::string cluster;
+  std::string folder;
+  std::string url;
+};
+
+class ExportEnded : public std::runtime_error {
+ public:
+  explicit ExportEnded(Problem why) : std::runtime_error(why.what), problem(std::move(why)) {}
+  Problem problem;
+};
+
+/// A node may have joined a cluster with another store than that in its own folder.
+Checked<StorePlace> place_in_data(const StoreCommand& command, const std::string& cluster) {
+  const std::filesystem::path data{command.data};
+  std::string folder = "store";
+  if (std::ifstream last{data / "last-store"};
+      last && command.what != StoreCommand::What::import_lines) {
+    std::getline(last, folder);
+  }
+  if (folder.empty()) {
+    return Problem{ExitCode::unknown, "the store of this node is no folder of its machine",
+                   (data / "last-store").string() + " says where it is", as_the_nodes};
+  }
+  return StorePlace{cluster, (data / folder).string(), {}};
+}
+
+Checked<StorePlace> find_place(StoreCommand command, const Settings& settings, const World& world) {
+  if (command.store.empty() && command.data.empty()) {
+    command.store = world.environment("TROUPE_STORE").value_or("");
+    command.data = world.environment("TROUPE_DATA").value_or("");
+  }
+  const std::string cluster = settings.cluster.empty() ? "troupe" : settings.cluster;
+  if (!transport::is_valid_name(cluster)) {
+    return Problem{ExitCode::usage, "no cluster can be called '" + cluster + "'", {}, as_the_nodes};
+  }
+  if (command.store.empty() && command.data.empty()) {
+    return Problem{ExitCode::usage, "no store is given",
+                   "this command opens the store itself, and asks no node", as_the_nodes};
+  }
+  if (command.store.empty()) {
+    return place_in_data(command, cluster);
+  }
+  if (const auto good = store::check_store_text(command.store); !good) {
+    return Problem{ExitCode::usage, "wrong value for --store", good.error().context, as_the_nodes};
+  }
+  return store::is_database_url(command.store)
+             ? StorePlace{cluster, {}, command.store}
+             : StorePlace{cluster, (std::filesystem::path{command.store} / cluster).string(), {}};
+}
+
+Problem problem_of_store(const std::string& what, const base::Error& error) {
+  switch (error.code) {
+    case Errc::not_found: return {ExitCode::unknown, what, error.context, as_the_nodes};
+    case Errc::version_mismatch: return {ExitCode::version, what, error.context, {}};
+    case Errc::malformed:
+    case Errc::already_exists: return {ExitCode::payload, what, error.context, {}};
+    case Errc::refused:
+      return {ExitCode::negative, what, error.context,
+              "import into a new place; or stop all nodes, and move the old store away"};
+    default: return {ExitCode::unreachable, what, error.context, {}};
+  }
+}
+
+Problem unwritable(const base::Error& error) {
+  return {ExitCode::input_file, "the export cannot be written", error.context, {}};
+}
+
+/// One run of `troupe store`.
+class StoreRun {
+ public:
+  StoreRun(const StoreCommand& command, StorePlace place, const World& world, Output& output)
+      : command_(command),
+        place_(std::move(place)),
+        world_(world),
+        output_(output),
+        progress_(world.notes_are_terminal && !output.options().quiet ? &world.notes : nullptr,
+                  world.clock) {}
+
+  Done check();
+  Done export_lines();
+  Done import_lines();
+
+ private:
+  [[nodiscard]] bool has_file() const { return command_.file != "-"; }
+  Checked<ExportCounts> read_store(std::function<void(const std::string&)> write);
+  void on_damage(const std::string& damage);
+  [[nodiscard]] std::string summary(const char* verb, const ExportCounts& counts) const;
+  void report(const char* verb, const ExportCounts& counts);
+
+  const StoreCommand& command_;
+  const StorePlace place_;
+  const World& world_;
+  Output& output_;
+  ProgressBar progress_;
+  std::uint64_t damages_ = 0;
+};
+
+Checked<ExportCounts> StoreRun::read_store(std::function<void(const std::string&)> write) {
+  ExportWriter writer{{place_.cluster, world_.clock.wall_now(), std::move(write),
+                       [this](const std::string& damage) { on_damage(damage); }},
+                      progress_};
+  try {
+    const auto read =
+        place_.url.empty()
+            ? store::export_folder(place_.folder, writer.names(), writer)
+            : store::export_postgres({place_.url, place_.cluster}, writer.names(), writer);
+    progress_.clear();
+    if (!read) {
+      return problem_of_store("the store cannot be read", read.error());
+    }
+    if (writer.names().state().revision() == 0 && damages_ == 0) {
+      return Problem{ExitCode::unknown, "no node has used this store",
+                     "nodes without --store use the --data of the node that came first",
+                     "'troupe status' shows where the store is"};
+    }
+    return writer.finish();
+  } catch (const ExportEnded& ended) {
+    progress_.clear();
+    return ended.problem;
+  }
+}
+
+void StoreRun::on_damage(const std::string& damage) {
+  if (command_.what == StoreCommand::What::export_lines && !command_.skips_damaged) {
+    throw ExportEnded{{ExitCode::negative, "the store is damaged, and was not exported", damage,
+                       "'troupe store check' lists all damage"}};
+  }
+  ++damages_;
+  progress_.clear();
+  output_.problem({ExitCode::negative, damage, {}, {}});
+}
+
+Done StoreRun::check() {
+  const auto counts = read_store({});
+  if (!counts) {
+    return counts.error();
+  }
+  report(damages_ == 0 ? "no damage in" : "could read", *counts);
+  return damages_ == 0 ? ExitCode::done : ExitCode::negative;
+}
+
+Done StoreRun::export_lines() {
+  ExportFile file;
+  if (const auto opened = has_file() ? file.open(command_.file) : base::Result<void>{}; !opened) {
+    return unwritable(opened.error());
+  }
+  std::ostream& out = has_file() ? file.stream() : world_.data;
+  const auto counts = read_store([&](const std::string& line) {
+    if (!(out << line)) {
+      throw ExportEnded{unwritable(store::system_error(command_.file))};
+    }
+  });
+  if (!counts) {
+    return counts.error();
+  }
+  if (const auto finished = has_file() ? file.finish() : base::Result<void>{}; !finished) {
+    return unwritable(finished.error());
+  }
+  if (has_file()) {
+    report("exported", *counts);
+  } else if (out.flush()) {
+    output_.note(summary("exported", *counts));
+  }
+  return damages_ == 0 ? ExitCode::done : ExitCode::partly_done;
+}
+
+Done StoreRun::import_lines() {
+  std::ifstream file;
+  if (has_file()) {
+    file.open(command_.file, std::ios::binary);
+    if (!file) {
+      return Problem{ExitCode::input_file, store::system_error(command_.file).context, {}, {}};
+    }
+  }
+  const auto builder = place_.url.empty()
+                           ? store::import_into_folder(place_.folder, place_.cluster)
+                           : store::import_into_postgres({place_.url, place_.cluster});
+  const auto counts =
+      builder ? read_export(has_file() ? file : world_.input, **builder, progress_, world_.clock)
+              : builder.error();
+  progress_.clear();
+  if (!counts) {
+    const bool is_unsure = builder && counts.error().code == Errc::unavailable;
+    return problem_of_store(is_unsure ? "the import failed" : "nothing was imported",
+                            counts.error());
+  }
+  report("imported", *counts);
+  output_.note("this is a new store: remove the file last-store from the --data of each node");
+  return ExitCode::done;
+}
+
+std::string StoreRun::summary(const char* verb, const ExportCounts& counts) const {
+  return fmt::format("{} {} states, {} entries and {} records of names{}", verb, counts.states,
+                     counts.entries, counts.records,
+                     damages_ == 0 ? "" : "; others may be missing or older");
+}
+
+void StoreRun::report(const char* verb, const ExportCounts& counts) {
+  output_.done(summary(verb, counts), place_.cluster,
+               Value::Object{{"states", counts.states},
+                             {"entries", counts.entries},
+                             {"records", counts.records},
+                             {"damages", damages_}});
+}
+
+}  // namespace
+
+Done run_store(const StoreCommand& command, const Settings& settings, const World& world,
+               Output& output) {
+  auto place = find_place(command, settings, world);
+  if (!place) {
+    return place.error();
+  }
+  StoreRun run{command, std::move(place).value(), world, output};
+  switch (command.what) {
+    case StoreCommand::What::export_lines: return run.export_lines();
+    case StoreCommand::What::import_lines: return run.import_lines();
+    case StoreCommand::What::check: break;
+  }
+  return run.check();
+}
+
+}  // namespace troupe::cli

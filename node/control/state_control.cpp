@@ -1,0 +1,212 @@
+#include "node/control/state_control.hpp"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "actors/state/actor_state.hpp"
+#include "node/node_core.hpp"
+#include "registry/messages.hpp"
+
+namespace troupe::node {
+
+using base::Errc;
+using base::Error;
+using base::Result;
+using base::StateStore;
+
+namespace {
+
+constexpr base::WireLimits any_state{4'096, ~0U};
+
+Result<StateStore*> store_of(NodeCore& core) {
+  auto store = core.states();
+  if (store && *store != nullptr) {
+    return store;
+  }
+  return Error{Errc::unavailable, store ? "this node stores nothing" : store.error().context};
+}
+
+Result<control::StatesReply> reply_of_page(Result<StateStore::Page> page) {
+  if (!page) {
+    return page.error();
+  }
+  control::StatesReply reply{{}, std::move(page->next)};
+  for (StateStore::Row& row : page->rows) {
+    if (row.bytes > 0 || !row.damage.empty()) {
+      reply.states.push_back({std::move(row.name), row.epoch, row.version, row.bytes,
+                              std::move(row.fields), std::move(row.damage)});
+    }
+  }
+  return reply;
+}
+
+/// Empty unless the fields are a map by name.
+std::optional<std::multiset<std::string_view>> field_names(base::ByteView fields) {
+  base::WireReader in{fields, nullptr, any_state};
+  std::multiset<std::string_view> names;
+  std::uint32_t count = 0;
+  if (in.enter_map(count)) {
+    for (std::string_view name; count > 0 && in.text(name) && in.skip(); --count) {
+      names.insert(name);
+    }
+  }
+  return in.at_end() && !in.failed() ? std::optional{std::move(names)} : std::nullopt;
+}
+
+/// As the key of a std::map is stored.
+std::string map_key_text(base::ByteView key) {
+  if (std::string_view text; base::WireReader{key}.text(text)) {
+    return std::string{text};
+  }
+  if (std::uint64_t number = 0; base::WireReader{key}.unsigned_integer(number, UINT64_MAX)) {
+    return std::to_string(number);
+  }
+  if (std::int64_t number = 0; base::WireReader{key}.signed_integer(number, INT64_MIN, 0)) {
+    return std::to_string(number);
+  }
+  return std::string{base::as_text(key)};
+}
+
+/// Reads a state, and puts the first items of each StoredMap among its fields. Its callbacks own
+/// it.
+class StateReading : public std::enable_shared_from_this<StateReading> {
+ public:
+  StateReading(NodeCore& core, std::string name, StateAnswer<control::StateReply> done)
+      : core_(core), name_(std::move(name)), done_(std::move(done)) {}
+
+  void read_from(std::string key);
+
+ private:
+  struct Map {
+    base::Bytes items;
+    std::size_t count = 0;
+    bool is_cut = false;
+  };
+  static constexpr std::string_view prefix = "map/";
+  static constexpr std::size_t items_max = 1'000;                  ///< of one map
+  static constexpr std::size_t bytes_max = std::size_t{8} << 20U;  ///< of all; a reply has a limit
+
+  void on_page(const Result<StateStore::EntryPage>& page);
+  [[nodiscard]] control::StateReply reply_with(const base::Bytes& fields);
+
+  NodeCore& core_;
+  const std::string name_;
+  const StateAnswer<control::StateReply> done_;
+  std::map<std::string, Map> maps_;
+  std::size_t bytes_ = 0;
+};
+
+void StateReading::read_from(std::string key) {
+  const auto store = store_of(core_);
+  if (!store) {
+    done_(store.error());
+    return;
+  }
+  (*store)->read_entries({name_, std::string{prefix}, std::move(key), items_max + 1},
+                         [self = shared_from_this(), &loop = core_.loop()](auto page) {
+                           if (page && !page->next.empty()) {
+                             loop.post([self, page = std::move(page)] { self->on_page(page); });
+                           } else {
+                             self->on_page(page);  // the last one needs nothing of the node
+                           }
+                         });
+}
+
+void StateReading::on_page(const Result<StateStore::EntryPage>& page) {
+  if (!page || page->state.fields.empty()) {
+    done_(page ? Error{Errc::not_found, "no state of '" + name_ + "'"} : page.error());
+    return;
+  }
+  std::string next = page->next;
+  for (const auto& [key, value] : page->state.entries) {
+    const std::size_t end = key.find('/', prefix.size());
+    if (end == std::string::npos) {
+      continue;
+    }
+    Map& map = maps_[key.substr(prefix.size(), end - prefix.size())];
+    map.is_cut = map.count == items_max || bytes_ >= bytes_max;
+    if (map.is_cut) {
+      next = std::max(next, key.substr(0, end) + '0');  // '0' follows '/'
+      continue;
+    }
+    base::WireWriter item;
+    item.text(map_key_text(base::as_bytes(key).subspan(end + 1)));
+    item.raw(value);
+    base::append(map.items, item.written());
+    bytes_ += item.written().size();
+    ++map.count;
+  }
+  if (page->next.empty()) {
+    done_(reply_with(page->state.fields));
+  } else {
+    read_from(std::move(next));
+  }
+}
+
+control::StateReply StateReading::reply_with(const base::Bytes& fields) {
+  const auto names = field_names(fields);
+  base::WireReader in{fields, nullptr, any_state};
+  if (std::uint32_t count = 0; !names || !in.enter_map(count)) {
+    return {fields};
+  }
+  for (const std::string_view name : *names) {
+    maps_.erase(std::string{name});  // the actor takes the field in place of the entries
+  }
+  control::StateReply reply;
+  base::WireWriter out;
+  out.map(names->size() + maps_.size());
+  out.raw(base::ByteView{fields}.last(in.remaining_bytes()));
+  for (const auto& [field, map] : maps_) {
+    out.text(field);
+    out.map(map.count);
+    out.raw(map.items);
+    if (map.is_cut) {
+      reply.cut_fields.push_back(field);
+    }
+  }
+  reply.fields = out.take();
+  return reply;
+}
+
+}  // namespace
+
+void list_stored_states(NodeCore& core, const control::States& request,
+                        StateAnswer<control::StatesReply> done) {
+  constexpr std::uint32_t count_max = 10'000;
+  const auto store = store_of(core);
+  if (!store) {
+    done(store.error());
+  } else if (request.count_max == 0) {
+    (*store)->list(request.prefix, [done = std::move(done)](auto rows) {
+      done(rows ? reply_of_page(StateStore::Page{std::move(rows).value()}) : rows.error());
+    });
+  } else {
+    (*store)->list_page(
+        {request.prefix, request.after, std::min(request.count_max, count_max),
+         request.with_fields},
+        [done = std::move(done)](auto page) { done(reply_of_page(std::move(page))); });
+  }
+}
+
+void read_stored_state(NodeCore& core, std::string name, StateAnswer<control::StateReply> done) {
+  std::make_shared<StateReading>(core, std::move(name), std::move(done))->read_from({});
+}
+
+Result<void> check_new_state(const control::SetState& request) {
+  if (request.name.empty() || request.name.size() > registry::name_bytes_max) {
+    return Error{Errc::invalid_argument, "a name has 1 to 255 bytes"};
+  }
+  if (request.fields.size() > actors::ActorState::bytes_max) {
+    return Error{Errc::invalid_argument, "the fields of a state may take 1 MiB"};
+  }
+  if (!field_names(request.fields)) {
+    return Error{Errc::invalid_argument, "a state is a map of fields by their names"};
+  }
+  return {};
+}
+
+}  // namespace troupe::node
