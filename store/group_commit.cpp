@@ -163,8 +163,13 @@ void GroupCommit::read_entries(EntryQuery query, Callback<EntryPage> done) {
 }
 
 void GroupCommit::list_due(DueQuery query, Callback<std::vector<Due>> done) {
-  ask(std::move(done),
-      [query = std::move(query)](StateTable& table) { return table.list_due(query); });
+  ask(std::move(done), [this, query = std::move(query)](StateTable& table) {
+    auto page = table.list_due(query);
+    if (!page && page.error().code == Errc::malformed) {
+      note_damage("", page.error().context);  // no start of an actor would report it
+    }
+    return page;
+  });
 }
 
 StateStore::Health GroupCommit::health() const {

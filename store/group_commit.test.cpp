@@ -138,6 +138,9 @@ class SlowTable final : public StateTable {
     may_list_.wait();
     return std::vector<StateStore::Row>{};
   }
+  base::Result<std::vector<StateStore::Due>> list_due(const StateStore::DueQuery&) override {
+    return base::Error{base::Errc::malformed, "a damaged index"};
+  }
   std::unique_ptr<StateTable> make_reader() override {
     return is_reader_ ? nullptr : std::make_unique<SlowTable>(may_list_, true);
   }
@@ -171,6 +174,9 @@ TEST(GroupCommit, SplitsBatchesThatFailRepeatsAReadAndTellsOfDamage) {
   commits.erase("7", count);
   commits.commit();
   EXPECT_EQ(commits.health().damaged, 0U);
+  commits.list_due({}, count);
+  commits.commit();
+  EXPECT_EQ(commits.health().damage, "a damaged index");
 }
 
 TEST(CommitThread, SavesWhileAListIsUnderWay) {

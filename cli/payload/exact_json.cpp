@@ -152,6 +152,11 @@ class ExactReader final : public nlohmann::json_sax<nlohmann::json> {
     return add(&base::WireWriter::unsigned_integer, value);
   }
   bool number_float(number_float_t value, const string_t& text) override {
+    if (std::abs(value) >= 0x1p53 && text.ends_with(".0")) {  // a double would round it
+      if (const auto whole = from_exact_json(text.substr(0, text.size() - 2))) {
+        return add(&base::WireWriter::raw, *whole);
+      }
+    }
     return text.find_first_of(".eE") == string_t::npos ? fail(text + " has more than 64 bits")
                                                        : add(&base::WireWriter::floating, value);
   }

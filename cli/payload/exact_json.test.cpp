@@ -39,6 +39,10 @@ TEST(ExactJson, GivesTheSameBytesBackForRandomValues) {
   EXPECT_GT(values, 10'000);
 }
 
+TEST(ExactJson, DoesNotRoundAWholeNumberWithAPoint) {
+  EXPECT_EQ(to_exact_json(from_exact_json("9007199254740993.0").value()), "9007199254740993");
+}
+
 TEST(ExactJson, RefusesWhatItCannotKeep) {
   for (const std::string& json : std::vector<std::string>{
            "", "{", "1 2", R"({"a":1,"a":2})", "18446744073709551616", "1e999", R"({"$bytes":"?"})",

@@ -159,6 +159,10 @@ class Lines(StoreTest):
         manual("|", STORE="s", NEW_STORE=url)
         self.assertTrue(rows_of(url) == rows)
 
+    def test_may_have_times_of_any_zone(self):
+        fill("s", [{"state": "a", "due": "2030-01-31 17:30:00+05:30", "fields": {}}])
+        self.assertEqual(rows_of("s")[0]["due"], "2030-01-31T12:00:00Z")
+
     def test_are_refused_with_their_number_and_leave_nothing(self):
         state, entry = '{"state":"a","fields":{}}', '{"entry":"k","of":"a","value":1}'
         server = Server(self)
