@@ -46,7 +46,7 @@ base::WallTime time_of_column(std::uint64_t column) {
 base::Error damaged_state(const std::string& place, const std::string& name) {
   return {base::Errc::malformed, place + ": the state of '" + name +
                                      "' is damaged: it does not match its checksum. "
-                                     "Restore a backup, or replace it with 'troupe state set'"};
+                                     "Restore the store from a backup"};
 }
 
 base::Error damaged_file(const std::string& path, const std::string& what) {
