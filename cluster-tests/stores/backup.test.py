@@ -74,11 +74,12 @@ class Bank(StoreTest):
         with client_of(node) as client:
             while not stop.is_set():
                 sender, receiver = dice.sample(range(len(ACCOUNTS)), 2)
-                order = {"id": str(dice.random()), "to": str(receiver), "cents": dice.randint(1, 99)}
+                order = {"id": str(dice.random()), "to": str(receiver), "cents": 1 + receiver}
                 if dice.random() < 0.9:
                     client.send(ACCOUNTS[sender], "Transfer", order)
                 else:
-                    answered.append((sender, order, client.ask(ACCOUNTS[sender], "Transfer", order)))
+                    balance = client.ask(ACCOUNTS[sender], "Transfer", order)
+                    answered.append((sender, order, balance))
 
     def export_under_load(self, place):
         """Returns for each export the last transfers that were answered before it."""
@@ -265,7 +266,8 @@ class States(StoreTest):
             first = Node(self, "n1", "--store", place)
             first.add("hits", 5)
             node = Node(self, "n2", "--store", place, "--seeds", first.address()).ready()
-            self.assertIn("stop it first", node.command("state", "set", "counter/hits", "{}").stderr)
+            refused = node.command("state", "set", "counter/hits", "{}")
+            self.assertIn("stop it first", refused.stderr)
             manual("state set", TROUPE_SERVER=node.address())
             self.assertEqual(node.add("hits", 1), 13)
         node.command("stop", "counter/hits").check_returncode()
@@ -276,7 +278,7 @@ class States(StoreTest):
         self.assertEqual(node.get("hits"), 2)
 
     def test_are_listed_in_pages_without_waking_anybody(self):
-        fields = [{"count": i, "silent": i % 1100 == 0, "at": {"city": f"c{i}"}} for i in range(2300)]
+        fields = [{"silent": i % 1100 == 0, "at": {"city": f"c{i}"}} for i in range(2300)]
         rows = [{"state": f"counter/{i:04}", "fields": each} for i, each in enumerate(fields)]
         rows += [{"state": "counter/erased", "fields": None}, {"state": "d", "fields": fields[0]}]
         for place in ("s", Server(self).url()):

@@ -121,6 +121,7 @@ class DamagedFolder : public ::testing::Test {
 };
 
 TEST_F(DamagedFolder, GivesTheRightValueOrAnErrorThatNamesAFile) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs
   const char* const wanted = std::getenv("TROUPE_DAMAGES");
   const std::uint64_t damages = wanted == nullptr ? 300 : std::stoull(wanted);
   copy_from(stopped_);
