@@ -88,7 +88,9 @@ class Node:
 
     def send(self, key: str, amount: int) -> None:
         self.ready()
-        self.command("send", f"counter/{key}", "Increment", f'{{"by": {amount}}}').check_returncode()
+        self.command(
+            "send", f"counter/{key}", "Increment", f'{{"by": {amount}}}'
+        ).check_returncode()
 
     def add(self, key: str, amount: int) -> int:
         """Returns the count, once it is stored."""
@@ -101,7 +103,9 @@ class Node:
 
         def is_told() -> bool:
             health = self.command("health", "--ready")
-            return health.returncode == 1 and bool(re.search(pattern, health.stdout + health.stderr))
+            return health.returncode == 1 and bool(
+                re.search(pattern, health.stdout + health.stderr)
+            )
 
         eventually(is_told, f"health to say {pattern}")
 

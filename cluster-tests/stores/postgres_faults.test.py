@@ -92,8 +92,9 @@ class Faults(StoreTest):
         backup = server.dump()
         nodes[0].add("a", 10)
         # If this meets a request of a node, the server ends that one.
-        server.sql("SET deadlock_timeout='1min'; SET client_min_messages=error;"
-                   "DROP SCHEMA troupe CASCADE")
+        server.sql(
+            "SET deadlock_timeout='1min'; SET client_min_messages=error;DROP SCHEMA troupe CASCADE"
+        )
         for node in nodes:
             node.says(f"no complete store, but this node uses the store {node.store()}")
         server.sql(backup)

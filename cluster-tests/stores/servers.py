@@ -46,7 +46,9 @@ def owned_folder(parent: Path) -> Path:
 def empty_database() -> Path:
     folder = owned_folder(Path("/tmp"))
     atexit.register(shutil.rmtree, folder)
-    run_as_owner(TOOLS / "initdb", "-NAtrust", "-Upostgres", "--no-locale", "--wal-segsize=1", folder)
+    run_as_owner(
+        TOOLS / "initdb", "-NAtrust", "-Upostgres", "--no-locale", "--wal-segsize=1", folder
+    )
     return folder
 
 
