@@ -94,12 +94,21 @@ std::optional<WallTime> parse_time(std::string_view text) {
   const std::chrono::year_month_day date{std::chrono::year{year},
                                          std::chrono::month{static_cast<unsigned>(month)},
                                          std::chrono::day{static_cast<unsigned>(day)}};
-  if (text != "Z" || !date.ok() || year < 1678 || year > 2261 || hour > 23 || minute > 59 ||
-      second > 59) {
+  if (text != "Z" || !date.ok() || hour > 23 || minute > 59 || second > 59) {
     return std::nullopt;
   }
-  return std::chrono::sys_days{date} + std::chrono::hours{hour} + std::chrono::minutes{minute} +
-         std::chrono::seconds{second} + fraction;
+  std::chrono::seconds whole = std::chrono::sys_days{date}.time_since_epoch() + hour * 1h +
+                               minute * 1min + second * 1s;
+  if (whole < 0s) {  // or the first second of all would not fit
+    whole += 1s;
+    fraction -= 1s;
+  }
+  Duration::rep ns = 0;
+  if (__builtin_mul_overflow(whole.count(), Duration{1s}.count(), &ns) ||
+      __builtin_add_overflow(ns, fraction.count(), &ns)) {
+    return std::nullopt;
+  }
+  return WallTime{Duration{ns}};
 }
 
 std::string exact_text(WallTime time) {

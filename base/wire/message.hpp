@@ -145,6 +145,40 @@ template <Serialisable T>
   return bytes;
 }
 
+namespace detail {
+
+// nil cannot say which of several nested optionals is the empty one. A text does, which is no UTF-8.
+
+inline std::string inner_empty_text(unsigned levels) {
+  return "\xC1 empty optional " + std::to_string(levels);
+}
+
+/// How many optionals hold an empty one. 0 if there is a value inside.
+template <class T>
+unsigned levels_above_empty([[maybe_unused]] const T& value, [[maybe_unused]] unsigned above = 0) {
+  if constexpr (IsOptional<T>::value) {
+    return value ? levels_above_empty(*value, above + 1) : above;
+  } else {
+    return 0;
+  }
+}
+
+/// Reads nothing, and returns false, unless such a text comes next.
+template <class T>
+bool read_inner_empty(WireReader& in, T& value, [[maybe_unused]] unsigned levels = 1) {
+  if constexpr (IsOptional<typename T::value_type>::value) {
+    WireReader ahead = in;
+    std::string_view text;
+    value.emplace();
+    return in.peek() == WireReader::Kind::text && ahead.text(text) &&
+           (text == inner_empty_text(levels) ? in.skip() : read_inner_empty(in, *value, levels + 1));
+  } else {
+    return false;
+  }
+}
+
+}  // namespace detail
+
 template <Serialisable T>
 void wire_encode(WireWriter& out, const T& value) {
   if constexpr (HasWireCodec<T>) {
@@ -164,6 +198,12 @@ void wire_encode(WireWriter& out, const T& value) {
   } else if constexpr (std::is_same_v<T, Bytes>) {
     out.binary(value);
   } else if constexpr (detail::IsOptional<T>::value) {
+    if constexpr (detail::IsOptional<typename T::value_type>::value) {
+      if (const unsigned levels = detail::levels_above_empty(value); out.is_exact && levels > 0) {
+        out.text(detail::inner_empty_text(levels));
+        return;
+      }
+    }
     if (value) {
       wire_encode(out, *value);
     } else {
@@ -251,6 +291,7 @@ bool decode_map(WireReader& in, T& value) {
     if (!ok) {
       return in.fail_inside(key);
     }
+    in.has_unknown_fields |= !known;
     if (!known && !in.skip()) {
       return false;
     }
@@ -389,6 +430,11 @@ bool wire_decode(WireReader& in, T& value) {
     if (in.peek() == WireReader::Kind::nil) {
       value.reset();
       return in.nil();
+    }
+    if constexpr (detail::IsOptional<typename T::value_type>::value) {
+      if (detail::read_inner_empty(in, value)) {
+        return true;
+      }
     }
     return wire_decode(in, value.emplace());
   } else if constexpr (detail::IsVariant<T>::value) {

@@ -51,6 +51,8 @@ class WireWriter {
 
   /// Writes structs as maps by field name, for readers without the schema.
   bool by_name = false;
+  /// For stored values: keeps times that nanoseconds cannot hold, and empty optionals in optionals.
+  bool is_exact = false;
 
   /// All that was written. Valid until the next write.
   [[nodiscard]] ByteView written() const { return {begin_, at_}; }
@@ -135,6 +137,9 @@ class WireReader {
   /// Errc::malformed with a text such as "/user/id: expected int, got string".
   [[nodiscard]] Error error() const;
   [[nodiscard]] const void* context() const { return context_; }
+
+  /// A struct had a field that its type lacks.
+  bool has_unknown_fields = false;
 
  private:
   struct Failure {
