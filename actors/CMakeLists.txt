@@ -32,6 +32,11 @@ troupe_module(actors
     scheduler/run_slot.hpp scheduler/scheduler.hpp scheduler/step_scheduler.hpp
     scheduler/thread_number.hpp scheduler/timer_thread.hpp scheduler/timers.hpp
     scheduler/worker.hpp scheduler/worker_pool.hpp
+    cell/job_run.hpp cell/run_book.hpp cell/runtime_requests.hpp
+    cell/parts/attempts.hpp cell/parts/jobs.hpp cell/parts/reminders.hpp cell/parts/sweeper.hpp
+    state/field_values.hpp state/job_messages.hpp state/map_entries.hpp state/old_state.hpp
+    state/replied.hpp state/stored_map.hpp state/stored_value.hpp state/unknown_fields.hpp
+    state/work_entries.hpp
     state/actor_state.hpp state/delivery.hpp state/state_fields.hpp
   SOURCES
     actor.cpp actor_ref.cpp actor_system.cpp ask.cpp reply_right.cpp send.cpp
@@ -55,7 +60,9 @@ troupe_module(actors
     scheduler/atomics.cpp scheduler/driving.cpp scheduler/own_thread.cpp scheduler/step_scheduler.cpp
     scheduler/thread_number.cpp scheduler/timer_thread.cpp scheduler/timers.cpp
     scheduler/worker_pool.cpp
-    state/actor_state.cpp
+    cell/job_run.cpp cell/run_book.cpp cell/runtime_requests.cpp
+    cell/parts/attempts.cpp cell/parts/jobs.cpp cell/parts/reminders.cpp cell/parts/sweeper.cpp
+    state/actor_state.cpp state/field_values.cpp state/map_entries.cpp state/unknown_fields.cpp
   TESTS
     actor.test.cpp actor_ref.test.cpp actor_system.test.cpp ask.test.cpp
     cell/dispatch.test.cpp cell/failures.test.cpp cell/lease.test.cpp cell/lifecycle.test.cpp
@@ -84,6 +91,12 @@ troupe_module(actors
     ../store/testing/simulated_store.cpp ../store/testing/simulated_table.cpp
   LINKS troupe::base
   TEST_LINKS troupe::store troupe::test_kit troupe_asio)
+
+if(TROUPE_TESTS)
+  troupe_tests(state-tests
+    SOURCES state/remind.test.cpp state/stored_values.test.cpp
+    LINKS troupe::actors troupe::test_kit)
+endif()
 
 # Every interleaving of small cases, on one thread: nothing for ThreadSanitizer, to which fibers
 # are unknown.

@@ -1,5 +1,6 @@
 #include "actors/actor.hpp"
 
+#include <algorithm>
 #include <stdexcept>
 
 #include "actors/actor_system.hpp"
@@ -8,6 +9,17 @@
 #include "base/log.hpp"
 
 namespace troupe::actors {
+
+namespace {
+
+StateKeeper& state_for(ActorCell& cell, const char* function) {
+  if (cell.type().state == nullptr) {
+    throw std::logic_error{std::string{function} + " wants TROUPE_STATE in the class"};
+  }
+  return *cell.parts().state;
+}
+
+}  // namespace
 
 ActorCell& detail::cell_of(const Actor& actor) {
   return actor.cell();
@@ -25,6 +37,9 @@ AnyRef Actor::self() const {
 }
 base::TimePoint Actor::now() const {
   return system().clock().now();
+}
+base::WallTime Actor::wall_now() const {
+  return system().clock().wall_now();
 }
 Names& Actor::names() const {
   Names* const names = cell_->system().names();
@@ -103,13 +118,29 @@ void Actor::give_order(Names::Order order, const std::string& name) const {
   }
 }
 
-void Actor::deliver_any(const AnyRef& to, const Envelope& message) {
+void Actor::deliver_any(const AnyRef& to, const Envelope& message, const DeliveryOptions& options,
+                        const DeliveryTraits& traits) {
   const ActorType& type = cell_->type();
   if (type.state == nullptr || type.undelivered == nullptr) {
     throw std::logic_error{
         "deliver() wants TROUPE_STATE and a handler `on(const Undelivered&)` in the class"};
   }
-  cell_->parts().state->deliveries().add(to, *message);
+  cell_->parts().state->deliveries().add(to, *message, options, traits);
+}
+void Actor::remind_any(base::WallTime from, base::Duration delay, const Envelope& message,
+                       std::string_view key) {
+  StateKeeper& state = state_for(*cell_, "remind()");
+  if (!cell_->type().understands(message->type_id)) {
+    throw std::logic_error{"remind() wants " + std::string{message->type->name} +
+                           " in the Protocol of " + std::string{cell_->type().name}};
+  }
+  state.reminders().set(from + std::clamp(delay, {}, base::WallTime::max() - from), *message, key);
+}
+void Actor::cancel_reminder_any(const MessageType& message, std::string_view key) {
+  state_for(*cell_, "cancel_reminder()").reminders().cancel(message.name, key);
+}
+void Actor::erase_state() {
+  state_for(*cell_, "erase_state()").want_erasure();
 }
 void Actor::subscribe_any(const std::string& topic, const MessageType& message) {
   const ActorType& type = cell_->type();

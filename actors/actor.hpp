@@ -19,6 +19,7 @@
 #include "actors/rules/exit_reason.hpp"
 #include "actors/spawn_options.hpp"
 #include "actors/state/delivery.hpp"
+#include "actors/state/replied.hpp"
 #include "actors/state/state_fields.hpp"
 #include "base/clock.hpp"
 #include "base/errors.hpp"
@@ -84,6 +85,12 @@ struct ActorType {
   int (*priority_of)(std::uint32_t type_id) = nullptr;
   /// `context` resolves the references in the message.
   JobTraits (*job_traits)(const MessageBlock& message, const void* context) = nullptr;
+  /// The handler of Replied for a message type, by its number. Returns null if there is none.
+  detail::RepliedHandler::Function (*replied)(std::uint32_t type_id) = nullptr;
+  /// `unhandled` gets each JobOffer, and passes it on to a worker.
+  bool passes_jobs_on = false;
+  /// on_start() sets its timers and subscriptions again, so they do not keep it on its node.
+  bool restores_on_start = false;
 };
 
 /// The base class of every actor. An actor has private state and handles one message at a time.
@@ -105,10 +112,15 @@ struct ActorType {
 ///
 ///   void on(const Terminated&)      see watch()
 ///   void on(const Undelivered&)     see deliver()
+///   void on(const Replied<M>&)      see deliver()
+///   void on_upgrade(const OldState&)  see old_state.hpp
 ///   void on(const ReceiveTimeout&)  see set_receive_timeout()
 ///   void on_unhandled(Envelope&&)   gets messages that the protocol lacks. Without it they become
 ///                                   dead letters (`refused`). An ask ends at its deadline, unless
 ///                                   this function throws, or calls AnyRef::pass_on()
+///
+/// An actor with a timer or a subscription does not move to a new node. If on_start() sets them all,
+/// allow it with `static constexpr bool restores_on_start = true`.
 ///
 /// What a handler throws:
 ///
@@ -146,6 +158,8 @@ class Actor {
     return ActorRef<A>{self()};
   }
   [[nodiscard]] base::TimePoint now() const;
+  /// The time of the calendar. Unlike now(), it may be stored. The test kits move it.
+  [[nodiscard]] base::WallTime wall_now() const;
   /// The actor's name in the cluster, such as account/7. Without one, the name of its class.
   [[nodiscard]] std::string name() const;
   /// What stands for the "*" in the pattern that hosts this actor: "7" for account/7. Else empty.
@@ -226,21 +240,63 @@ class Actor {
   /// - Messages to one receiver keep their order.
   /// - If there is no receiver, or it refuses the message, this actor's handler
   ///   `void on(const Undelivered&)` is called. Without that handler, this function throws.
-  /// - Both actors need TROUPE_STATE and, to outlive their nodes, a name. The reference must be one
-  ///   from find().
+  /// - The reply goes to `void on(const Replied<M>&)`, if this class has it. Exactly one of the two
+  ///   handlers takes effect.
+  /// - This actor needs TROUPE_STATE. To outlive their nodes, both actors need a name, and the
+  ///   reference must be one from find().
+  /// - For a pool, or another receiver without TROUPE_STATE, the message must be `idempotent`. Such
+  ///   a job runs at least once, and in any order.
   /// - A Refusal undoes what the receiver's handler has changed and sent.
-  /// - While 10,000 messages of this actor wait, so does its mailbox.
+  /// - While 10,000 messages or 200,000 jobs of this actor wait, so does its mailbox.
   /// - A message may take 64 KiB. A larger one throws std::length_error.
   template <class T, base::Message M>
-  void deliver(const ActorRef<T>& to, M message) {
+  void deliver(const ActorRef<T>& to, M message, const DeliveryOptions& options = {}) {
     if constexpr (!ProtocolOf<T>::template contains<M>) {
       (void)mistake::ProtocolLacksMessage<M, ProtocolOf<T>>{};
     }
-    if constexpr (std::is_base_of_v<Actor, T> && !detail::StateOf::is_named<T>) {
+    constexpr bool knows_class = std::is_base_of_v<Actor, T>;
+    constexpr bool lacks_state = knows_class && !detail::StateOf::is_named<T>;
+    if constexpr (lacks_state && !is_idempotent<M>) {
       (void)mistake::ReceiverNeedsState<M, ProtocolOf<T>, T>{};
     }
-    deliver_any(to, Envelope::of(BlockKind::message, message_type<M>, std::move(message)));
+    deliver_any(to, Envelope::of(BlockKind::message, message_type<M>, std::move(message)), options,
+                {is_idempotent<M>, knows_class, lacks_state});
   }
+
+  /// Has this actor handle a message at a time of the calendar, also if it sleeps, moves or loses
+  /// its node meanwhile. The reminder is stored with the handler's changes:
+  ///
+  ///   remind(30min, Expire{});
+  ///   remind(closes_at, Close{7}, "lot-7");
+  ///
+  /// - It replaces an earlier one of the same type and key, which is then never handled.
+  /// - It is never early, and takes effect once. To repeat it, call remind() in its handler.
+  /// - If its handler throws, it comes again after 1 to 10 s. A Refusal undoes the handler, and ends
+  ///   the reminder.
+  /// - A message may take 64 KiB, and a key 1,024 bytes. More throws std::length_error.
+  ///
+  /// Throws std::logic_error unless the class has TROUPE_STATE, and M in its Protocol.
+  template <class D, base::Message M>
+  void remind(std::chrono::time_point<std::chrono::system_clock, D> time, M message,
+              std::string_view key = {}) {
+    remind_any({}, base::WireCodec<D>::to_ns(time.time_since_epoch()),
+               Envelope::of(BlockKind::message, message_type<M>, std::move(message)), key);
+  }
+  template <class Rep, class Period, base::Message M>
+  void remind(std::chrono::duration<Rep, Period> delay, M message, std::string_view key = {}) {
+    remind_any(wall_now(), base::WireCodec<decltype(delay)>::to_ns(delay),
+               Envelope::of(BlockKind::message, message_type<M>, std::move(message)), key);
+  }
+  /// Does nothing if there is no such reminder.
+  template <base::Message M>
+  void cancel_reminder(std::string_view key = {}) {
+    cancel_reminder_any(message_type<M>, key);
+  }
+
+  /// When the handler has ended, the fields and reminders leave the store, and the actor ends. The
+  /// next message finds it new. Its replies and deliveries still arrive. If the handler throws,
+  /// nothing is erased. Throws std::logic_error unless the class has TROUPE_STATE.
+  void erase_state();
 
   /// `co_await saved()` continues when all changes so far are stored. What the actor sends waits by
   /// itself. So this is only for other effects, such as writing a file. Returns at once if the
@@ -334,7 +390,11 @@ class Actor {
   TimerId add_timer(base::Duration delay, MessageMaker maker);
   TimerId add_repeated_timer(base::Duration interval, MessageMaker maker);
   void give_order(Names::Order order, const std::string& name) const;
-  void deliver_any(const AnyRef& to, const Envelope& message);
+  void deliver_any(const AnyRef& to, const Envelope& message, const DeliveryOptions& options,
+                   const DeliveryTraits& traits);
+  void remind_any(base::WallTime from, base::Duration delay, const Envelope& message,
+                  std::string_view key);
+  void cancel_reminder_any(const MessageType& message, std::string_view key);
   void subscribe_any(const std::string& topic, const MessageType& message);
   void pipe_any(OpenAsk& ask, std::function<void(Envelope&&)> handler);
   void become_any(std::unique_ptr<BehaviourBase> behaviour);

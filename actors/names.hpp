@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -124,6 +125,12 @@ class Names {
   virtual void subscribe_any(const std::string& topic, Subscription subscription) = 0;
   /// What stands for the "*" of the pattern that hosts the name: "7" for account/7. Else empty.
   [[nodiscard]] virtual std::string key_of(const std::string& name) const = 0;
+  /// Whether the class with which this program hosts the name has a message type. Empty if it does
+  /// not host the name.
+  [[nodiscard]] virtual std::optional<bool> hosts_message(const std::string& /*name*/,
+                                                          std::uint32_t /*type_id*/) const {
+    return false;
+  }
 
   /// The name of a class without its namespaces.
   template <class A>

@@ -81,6 +81,10 @@ struct SpawnOptions {
   /// The actor goes on for one whose node has left or died. A node sets it. The subscriptions of
   /// on_start() then begin with Missed.
   bool is_successor = false;
+  /// Whether the actor starts only because its state is due. A node sets it. If the runtime can do
+  /// alone what is due, the actor gets no object before its first message.
+  enum class Woken : std::uint8_t { no, maybe, yes };
+  Woken woken = Woken::no;
 
   static constexpr RestartPolicy restart_default{.restart = Restart::transient};
   static constexpr base::Duration stop_timeout_default = std::chrono::seconds{5};

@@ -6,7 +6,7 @@ troupe_module(cli
     arguments.hpp completion.hpp context.hpp exit_code.hpp output.hpp problem.hpp run.hpp
     servers.hpp
     cluster/client_channel.hpp cluster/cluster.hpp cluster/record_cluster.hpp
-    commands/commands.hpp commands/control.hpp
+    commands/commands.hpp commands/control.hpp commands/pending_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
     keys/keys_command.hpp
     payload/base64.hpp payload/duration.hpp payload/json.hpp payload/json_payload.hpp
@@ -16,7 +16,7 @@ troupe_module(cli
     cluster/client_channel.cpp cluster/record_cluster.cpp
     commands/actor_commands.cpp commands/cluster_commands.cpp commands/control.cpp
     commands/list_command.cpp
-    commands/message_command.cpp commands/state_command.cpp commands/wait_command.cpp
+    commands/message_command.cpp commands/pending_text.cpp commands/state_command.cpp commands/wait_command.cpp
     dev/children.cpp dev/dev_command.cpp dev/dev_plan.cpp dev/free_ports.cpp
     keys/keys_command.cpp
     payload/base64.cpp payload/duration.cpp payload/json.cpp payload/json_payload.cpp

@@ -172,7 +172,10 @@ struct Work {
   base::Bytes reply;       ///< to that job, as MessagePack. Empty: it is done, without a reply
   std::string reason;      ///< why that job was refused, or has failed
   std::optional<std::uint8_t> code;  ///< it was refused: a base::Errc
-  TROUPE_MESSAGE(Work, name, done, reply, reason, code)
+  /// The worker is still busy with this job, and wants no other. Sent each second for a number
+  /// with the highest bit, it lets a job of deliver() go on when the name or the connection moves.
+  std::uint64_t running = 0;
+  TROUPE_MESSAGE(Work, name, done, reply, reason, code, running)
 };
 
 /// The kinds that this node can spawn.
@@ -226,7 +229,24 @@ struct DeliveryRow {
   std::uint32_t failures = 0;  ///< since the sender was started
   std::string failure;         ///< the last one, for a person
   bool is_recalled = false;
-  TROUPE_MESSAGE(DeliveryRow, to, count, message, age_ms, failures, failure, is_recalled)
+  std::uint64_t running = 0;  ///< jobs that workers have begun
+  TROUPE_MESSAGE(DeliveryRow, to, count, message, age_ms, failures, failure, is_recalled, running)
+};
+struct ReminderRow {
+  std::string message;  ///< its type
+  std::string key;
+  base::WallTime time{};
+  std::int64_t in_ms = 0;      ///< negative if it is overdue
+  std::uint32_t failures = 0;  ///< since the actor was started
+  std::string failure;         ///< the last one, for a person
+  TROUPE_MESSAGE(ReminderRow, message, key, time, in_ms, failures, failure)
+};
+/// What the store says that an actor still has to do.
+struct PendingWork {
+  std::vector<DeliveryRow> deliveries;  ///< for at most 20 receivers
+  std::vector<ReminderRow> reminders;   ///< at most 20, the earliest first
+  bool has_more = false;                ///< of each, only 10,000 are read
+  TROUPE_MESSAGE(PendingWork, deliveries, reminders, has_more)
 };
 /// Takes back the oldest message of deliver() from one actor to another. The sender gets it as
 /// Undelivered once it is certain that the receiver has not handled it. Refused with not_found.
@@ -272,9 +292,10 @@ struct WhyReply {
   std::int64_t store_failing_ms = -1;
   std::vector<DeliveryRow> deliveries{};  ///< for at most 20 receivers, the oldest first
   std::vector<Condition> conditions{};    ///< of the node that explains
+  std::vector<ReminderRow> reminders{};   ///< at most 20, the earliest first
   TROUPE_MESSAGE(WhyReply, where, state, verdict, type, mailbox_messages, mailbox_messages_max,
                  held_ms, own_thread_ms, waits_for, workers, held_workers, dead_letters, last_end,
-                 store_problem, store_failing_ms, deliveries, conditions)
+                 store_problem, store_failing_ms, deliveries, conditions, reminders)
 };
 /// Why a named actor does not answer. The node of the holder answers. If the name has no holder,
 /// all nodes are asked how the last one ended. Refused with not_found, or with timed_out if the
@@ -335,7 +356,8 @@ struct States {
 struct StateReply {
   base::Bytes fields;  ///< a MessagePack map
   std::vector<std::string> cut_fields{};  ///< each StoredMap of which `fields` has only a part
-  TROUPE_MESSAGE(StateReply, fields, cut_fields)
+  PendingWork pending{};
+  TROUPE_MESSAGE(StateReply, fields, cut_fields, pending)
 };
 /// The newest stored state of a name. Refused with not_found.
 struct ReadState {

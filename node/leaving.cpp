@@ -81,7 +81,8 @@ void NodeCore::await_answers() {
     return record == nullptr || registry::is_held(record->state);
   };
   const std::vector<std::string> awaited = names_.awaited_by([](const auto&) { return true; });
-  const bool has_work = crews_.is_busy() || hosting_.is_handing_over() ||
+  const bool has_work = crews_.is_busy() || system_.core().runs().has_fresh_report() ||
+                        hosting_.is_handing_over() ||
                         names_.open_relays() > 0 || std::ranges::any_of(awaited, can_arrive);
   const bool may_have_work = router_.open_requests() > 0 || names_.parked() > 0;
   if (has_left_ || !(has_work || (may_have_work && is_patient))) {

@@ -498,6 +498,11 @@ std::string Node::key_of(const std::string& name) const {
   return std::string{registry::key_of(name, core_->hosting().host_of(name))};
 }
 
+std::optional<bool> Node::hosts_message(const std::string& name, std::uint32_t type_id) const {
+  const auto kind = core_->kinds().find(core_->hosting().host_of(name));
+  return kind != nullptr ? std::optional{kind->type->understands(type_id)} : std::nullopt;
+}
+
 actors::AnyRef Node::control() {
   return core_->names().ref(control::actor_name);
 }

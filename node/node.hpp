@@ -141,6 +141,8 @@ class Node : public actors::Names {
                                           actors::Envelope&& message) override;
   void subscribe_any(const std::string& topic, actors::Subscription subscription) override;
   [[nodiscard]] std::string key_of(const std::string& name) const override;
+  [[nodiscard]] std::optional<bool> hosts_message(const std::string& name,
+                                                  std::uint32_t type_id) const override;
   /// The control service of this or another node.
   [[nodiscard]] actors::AnyRef control();
 

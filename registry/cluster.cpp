@@ -327,8 +327,10 @@ Effects Cluster::stopped(const std::string& name, std::uint64_t epoch, Now now,
       now, [&](Outbox&) { parts_->names.stopped(name, epoch, false, std::move(resumed)); });
 }
 
-Effects Cluster::give_away(const std::string& name, std::uint64_t epoch, Now now) {
-  return parts_->step(now, [&](Outbox&) { parts_->names.stopped(name, epoch, true); });
+Effects Cluster::give_away(const std::string& name, std::uint64_t epoch, Now now,
+                           std::vector<std::string> resumed) {
+  return parts_->step(
+      now, [&](Outbox&) { parts_->names.stopped(name, epoch, true, std::move(resumed)); });
 }
 
 // ---- Queries -----------------------------------------------------------------------------------

@@ -129,7 +129,8 @@ class Cluster {
                   std::vector<std::string> resumed = {});
   /// The named actor, or all actors of a slot, have ended so that the name can move. It goes to the
   /// member that should hold it.
-  Effects give_away(const std::string& name, std::uint64_t epoch, Now now);
+  Effects give_away(const std::string& name, std::uint64_t epoch, Now now,
+                    std::vector<std::string> resumed = {});
 
   /// The end of this node's lease. Named actors may begin a turn before it, and never at it or
   /// after it: then another node may run them. Each answer of the store moves it.

@@ -23,7 +23,9 @@ std::string name_of(const MessageBlock& block) {
 
 [[gnu::always_inline]] inline bool has_next_aside(const ActorCell::Parts& parts) {
   return (parts.piped_replies && parts.piped_replies->has_next()) ||
-         (parts.stash && parts.stash->has_next()) || (parts.state && parts.state->has_urgent());
+         (parts.stash && parts.stash->has_next()) ||
+         (parts.state &&
+          (parts.state->has_urgent() || (!parts.deferred && parts.state->has_ready_reminder())));
 }
 
 [[gnu::always_inline]] inline void drop_delivered(MessageInHand& message, SystemCore& system) {
@@ -169,6 +171,11 @@ Runnable::After ActorCell::run(Turn turn) {
       continue;
     }
     handled += 1 + TurnClock::take_charge();
+    if (is_dormant()) [[unlikely]] {
+      parts_->use_stash().put_next(message.take());
+      system().count_delivered();  // as in the stash
+      continue;
+    }
     // The next message is probably still in the cache of the sender's core.
     __builtin_prefetch(message->next.load(std::memory_order_relaxed), 1);
     handle_message(message);
@@ -254,12 +261,16 @@ void ActorCell::wait_for_room(const std::shared_ptr<WaitingSend>& sender) {
   after_user_code();
 }
 
-/// Whether urgent deliveries, piped replies or unstashed messages come before the mailbox.
+/// Whether urgent deliveries, piped replies, unstashed messages or reminders come before the mailbox.
 bool ActorCell::has_put_aside() const {
   return parts_ && has_next_aside(*parts_);
 }
 
 void ActorCell::handle_put_aside() {
+  if (is_dormant()) {
+    create_actor();
+    return;
+  }
   if (parts_->state && parts_->state->has_urgent()) {
     MessageInHand message{parts_->state->take_urgent()};
     system().count_sent();
@@ -271,8 +282,15 @@ void ActorCell::handle_put_aside() {
     after_user_code();
     return;
   }
-  MessageInHand message{parts_->stash->take_next()};
-  system().count_sent();  // it was counted as delivered when it was stashed
+  const bool is_stashed = parts_->stash && parts_->stash->has_next();
+  MessageInHand message{is_stashed ? parts_->stash->take_next()
+                                   : parts_->state->reminders().take_ready()};
+  if (const ReplyAddress asker = message->reply();
+      asker.sink == this && remembers() && parts_->state->is_outdated_reminder(asker.request)) {
+    const ReplyRight dropped{asker, false, base::time_never};
+    return;
+  }
+  system().count_sent();  // a stashed one was counted as delivered
   handle_message(message);
 }
 
@@ -285,13 +303,16 @@ void ActorCell::finish_message(MessageInHand& message, Handled handled) {
   switch (handled) {
     case Handled::done:
     case Handled::suspended:
+      if (message->reply().sink == this && remembers() && !type().is_reentrant) {  // a reminder
+        parts_->state->note_waiting_delivery();
+      }
       drop_delivered(message, system());
       return;
     case Handled::not_understood:
-      if (take_pair(message) || take_delivery(message)) {
+      if (take_pair(message) || take_delivery(message) || take_job_offer(message)) {
         return;
       }
-      if (type().unhandled != nullptr) {
+      if (type().unhandled != nullptr && message->reply().sink != this) {  // else a reminder
         system().count_delivered();
         // An exception answers the request, unless the handler has taken the message.
         Asker asker;
@@ -411,6 +432,10 @@ void ActorCell::act_on_user_code() {
     // Watchers must hear of the failure, even if the handler has called stop().
     stop_requested_ = false;
     fail(ExitReason::crashed, std::exchange(parts_->crash_text, {}));
+  }
+  if (with_state_ != nullptr && state_ == State::running && parts_->state->has_erased()) {
+    stop_requested_ = false;
+    begin_stop(ExitReason::stopped, "it has erased its state");
   }
   if (std::exchange(stop_requested_, false)) {
     if (parts_ && parts_->restart.restart == Restart::permanent) {

@@ -107,8 +107,7 @@ class ActorCell final : public Inbox {
   /// Passes on a message that this actor will not handle. Without a successor or a hook, the message
   /// becomes a dead letter.
   void pass_on(Envelope message);
-  /// What the actor would lose if it ended now. Decides who may sleep, and who may move to another
-  /// node without need.
+  /// What the actor would lose if it moved to another node now.
   [[nodiscard]] Tie tie();
   /// From now on the actor does not end because it is idle.
   void stay_awake();
@@ -165,7 +164,7 @@ class ActorCell final : public Inbox {
   /// Begins a request with `once`, or a message of deliver(). Returns false if it was begun before:
   /// its handler must not run, and its asker gets the first answer.
   [[nodiscard]] bool begin_once(const RequestKey& key);
-  /// An UrgentDelivery has passed the mailbox.
+  /// An UrgentDelivery or a RunStep has passed the mailbox.
   void take_urgent(Envelope message);
   /// The store has answered: makes the actor's object, unless the actor was stopped before.
   void state_loaded(const base::Result<base::StateStore::State>& stored);
@@ -175,6 +174,13 @@ class ActorCell final : public Inbox {
   void begin_stop(ExitReason reason, std::string text);
   void child_given_up(const Terminated& notice);
   void tell_undelivered(const Undelivered& notice) { type().undelivered(*actor_, notice); }
+  /// Calls the handler of Replied, if the delivery wants that. Fails if the reply does not fit.
+  [[nodiscard]] base::Result<void> tell_replied(const AnyRef& from, const StoredDelivery& delivery,
+                                                base::ByteView reply);
+  /// Whether the actor runs without an object; see SpawnOptions::woken.
+  [[nodiscard]] bool is_dormant() const { return actor_ == nullptr && state_ == State::running; }
+  /// Has a dormant actor get its object, after the present call.
+  void wake_up();
 
  private:
   enum class State : std::uint8_t { vacant, launching, running, failed, stopping, releasing };
@@ -217,6 +223,7 @@ class ActorCell final : public Inbox {
 
   // rest.cpp: ends without loss
   static constexpr base::Duration tied_look_min = std::chrono::seconds{1};
+  [[nodiscard]] base::Duration idle_time() const;
   void watch_idle_time();
   void look_again_after(base::Duration delay);
   void rest_if_idle();
@@ -258,6 +265,8 @@ class ActorCell final : public Inbox {
   [[nodiscard]] StateKeeper* state_of_object() const;
   void settle_state();
   bool take_delivery(MessageInHand& message);
+  void handle_delivery(const StoredDelivery& delivery);
+  bool take_job_offer(MessageInHand& message);
 
   static inline constinit thread_local ActorCell* current_ = nullptr;
   /// The same cell if its actor has TROUPE_STATE, else null.

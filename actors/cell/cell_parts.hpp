@@ -38,8 +38,8 @@ struct ActorCell::Parts {
   [[nodiscard]] PipedReplies& use_piped_replies();
   [[nodiscard]] Interceptor& use_interceptor();
 
-  /// See ActorCell::tie().
-  [[nodiscard]] Tie tie() const;
+  /// See ActorCell::tie(). `is_restored`: timers and subscriptions do not count.
+  [[nodiscard]] Tie tie(bool is_restored) const;
 
   ActorCell& cell;
   std::string label;  ///< empty: the type's name
@@ -52,6 +52,7 @@ struct ActorCell::Parts {
   bool keep_mailbox = true;
   /// See SpawnOptions. Until on_start() has returned.
   bool is_successor = false;
+  SpawnOptions::Woken woken = SpawnOptions::Woken::no;
   /// Somebody has called stop(name). The messages of its timers must not start the next actor.
   bool is_stopped_by_name = false;
   /// The next object is made once the children have ended.

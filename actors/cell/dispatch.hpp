@@ -400,7 +400,17 @@ const ActorType& actor_type() {
       .job_traits =
           [](const MessageBlock& message, const void* context) {
             return detail::job_traits(message, context, std::type_identity<ProtocolOf<A>>{});
-          }};
+          },
+      .replied =
+          []([[maybe_unused]] std::uint32_t type_id) -> detail::RepliedHandler::Function {
+            if constexpr (detail::StateOf::is_named<A>) {
+              return detail::RepliedHandlers<A>::find(type_id);
+            } else {
+              return nullptr;
+            }
+          },
+      .passes_jobs_on = requires { requires A::troupe_passes_jobs_on; },
+      .restores_on_start = detail::StateOf::restores_on_start<A>()};
   return type;
 }
 

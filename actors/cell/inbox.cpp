@@ -19,7 +19,11 @@ namespace {
 /// Waiting senders are let in once half of the mailbox, or so much of a large one, is free.
 constexpr std::uint32_t room_max = 4'096;
 
-constexpr std::uint32_t urgent_type = message_type<UrgentDelivery>.id;
+constexpr bool passes_mailbox(std::uint32_t type_id) {
+  constexpr std::uint32_t urgent = message_type<UrgentDelivery>.id;
+  constexpr std::uint32_t run_step = message_type<RunStep>.id;
+  return type_id == urgent || type_id == run_step;
+}
 
 /// `answer` is that to a request with `once`. OnceRequests::open() has given the request's number.
 Envelope as_control(Envelope answer, std::uint32_t index) {
@@ -129,7 +133,7 @@ base::Outcome Inbox::deliver(Envelope&& envelope) {
   if (envelope->wants_receipt) [[unlikely]] {
     return deliver_with_receipt(std::move(envelope));
   }
-  if (envelope->type_id == urgent_type) [[unlikely]] {
+  if (passes_mailbox(envelope->type_id)) [[unlikely]] {
     return pass_mailbox(std::move(envelope));
   }
   return takes == Takes::plain ? push(std::move(envelope)) : intake().deliver(std::move(envelope));
@@ -143,7 +147,14 @@ base::Outcome Inbox::prospect(base::ActorId target) {
 }
 
 [[gnu::noinline]] base::Outcome Inbox::pass_mailbox(Envelope&& urgent) {
-  const auto held = std::make_shared<Envelope>(std::move(urgent));
+  // If the actor ends first, the function is only destroyed.
+  const std::shared_ptr<Envelope> held{new Envelope{std::move(urgent)}, [](Envelope* left) {
+    const std::unique_ptr<Envelope> owned{left};
+    if (const Envelope& message = *owned) {
+      ReplyRight{message->reply(), message->by_name, message->deadline}.fail(
+          {AskError::Kind::not_run, base::Outcome::stopped, "the actor has ended"});
+    }
+  }};
   push_control(control_envelope(
       Control::stored, (*held)->target,
       Call{[cell = local_cell(), held] { cell->take_urgent(std::move(*held)); }}));
@@ -183,7 +194,7 @@ base::Outcome Inbox::deliver_reserved(Envelope&& envelope, Reservation& reservat
       [[unlikely]] {
     return base::Outcome::stopped;
   }
-  if (envelope->type_id == urgent_type) [[unlikely]] {
+  if (passes_mailbox(envelope->type_id)) [[unlikely]] {
     give_places(reservation.take(base::places_for(envelope->body().size())));
     return deliver(std::move(envelope));
   }

@@ -31,6 +31,7 @@ base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, Spawn
     parts().label = std::move(options.name);
     parts_->epoch = options.epoch;
     parts_->is_successor = options.is_successor;
+    parts_->woken = options.woken;
     parts_->on_exit = std::move(options.on_exit);
     parts_->on_left = std::move(options.on_left);
     parts_->restart = options.restart;
@@ -198,7 +199,8 @@ void ActorCell::create_actor() {
     }
   });
   if (parts_) {
-    parts_->failed_starts = crashed_ || stop_requested_ ? parts_->failed_starts + 1 : 0;
+    const bool would_end_again = stop_requested_ || (parts_->state && parts_->state->erases_nothing());
+    parts_->failed_starts = crashed_ || would_end_again ? parts_->failed_starts + 1 : 0;
   }
   if (parts_ && parts_->state) {
     parts_->state->begin_deliveries();
@@ -300,7 +302,7 @@ void ActorCell::finish_stop() {
     destroy_object();
   }
   if (type().state != nullptr) {
-    parts_->state->hurry();
+    parts_->state->finish();
   }
   const bool is_killed = exit_reason() == ExitReason::killed;
   if (type().state != nullptr && !is_killed && !parts_->state->is_stored()) {
@@ -418,6 +420,15 @@ void ActorCell::flush_mailbox(std::uint32_t count_max) {
 }
 
 void ActorCell::pass_on(Envelope message) {
+  // Stored work comes again by itself, and must not come twice.
+  if (const ReplyAddress asker = message->reply();
+      (message->type_id == message_type<JobOffer>.id && !(message->is_job && parts_ && parts_->on_left)) ||
+      (asker.sink == this && parts_ && parts_->state && parts_->state->is_stored_work(asker.request))) {
+    system().count_delivered();
+    ReplyRight{asker, message->by_name, message->deadline}.fail(
+        {AskError::Kind::not_run, base::Outcome::stopped, "the actor has ended"});
+    return;
+  }
   message->is_accepted = true;
   bool is_taken = false;
   // The next actor has ticks of its own. One that travelled could arrive after a stop(name).

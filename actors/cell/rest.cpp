@@ -16,18 +16,20 @@ Tie ActorCell::tie() {
   }
   return type().state == nullptr ? Tie::memory
          : has_children()        ? Tie::children
-         : parts_                ? parts_->tie()
+         : parts_                ? parts_->tie(type().restores_on_start)
                                  : Tie::none;
 }
 
-Tie ActorCell::Parts::tie() const {
+Tie ActorCell::Parts::tie(bool is_restored) const {
   const bool is_at_work = !tasks.empty() || (piped_replies && !piped_replies->is_empty()) ||
                           (stash && !stash->is_empty()) || state->is_at_work() ||
                           (late_work && late_work.use_count() > 1) || holds != 0;
+  const bool has_timer = !is_restored && timers && !timers->is_empty();
+  const bool has_watch = is_restored ? !watchers.is_only_subscribed() : !watchers.is_empty();
   return is_at_work                                ? Tie::work
          : !state->store() && !state->is_empty()   ? Tie::memory
-         : timers && !timers->is_empty()           ? Tie::timer
-         : !watchers.is_empty()                    ? Tie::watch
+         : has_timer                               ? Tie::timer
+         : has_watch                               ? Tie::watch
          : interceptor && interceptor->is_in_use() ? Tie::behaviour
                                                    : Tie::none;
 }
@@ -42,12 +44,18 @@ std::shared_ptr<void> ActorCell::late_work() {
   return parts_->late_work;
 }
 
-/// The actor has an object. It may end once it has been idle for so long.
+base::Duration ActorCell::idle_time() const {
+  return is_dormant() ? std::min(parts_->idle_max, tied_look_min) : parts_->idle_max;
+}
+
+/// The actor runs. It may end once it has been idle for so long.
 void ActorCell::watch_idle_time() {
-  if (parts_ && parts_->idle_max < base::Duration::max()) {
+  if (parts_ && parts_->idle_timer != 0) {
+    (void)system().timers().cancel(std::exchange(parts_->idle_timer, 0));
+  }
+  if (parts_ && !crashed_ && idle_time() < base::Duration::max()) {
     parts_->worked_at = system().clock().coarse_now();
-    (void)system().timers().cancel(parts_->idle_timer);
-    look_again_after(parts_->idle_max);
+    look_again_after(idle_time());
   }
 }
 
@@ -57,6 +65,8 @@ void ActorCell::look_again_after(base::Duration delay) {
 
 void ActorCell::stay_awake() {
   parts().idle_max = base::Duration::max();
+  parts_->woken = SpawnOptions::Woken::no;
+  wake_up();
   (void)system().timers().cancel(std::exchange(parts_->idle_timer, 0));
 }
 
@@ -66,15 +76,16 @@ void ActorCell::rest_if_idle() {
     return;
   }
   const base::TimePoint now = system().clock().coarse_now();
-  const base::Duration left = base::later(mine.worked_at, mine.idle_max) - now;
+  const base::Duration left = base::later(mine.worked_at, idle_time()) - now;
   if (left > base::Duration{0}) {
     look_again_after(left);
   } else if (is_busy()) {
-    look_again_after(mine.idle_max);
-  } else if (tie() != Tie::none) {
-    look_again_after(std::max(mine.idle_max, tied_look_min));
+    look_again_after(idle_time());
+  } else if (tie() != Tie::none || mine.tie(false) != Tie::none || mine.state->stays_awake()) {
+    look_again_after(std::max(idle_time(), tied_look_min));
   } else {
     mine.idle_timer = 0;
+    mine.state->note_rest();
     begin_stop(ExitReason::stopped, {});
   }
 }
@@ -151,7 +162,7 @@ ActorCell::OpenHandlers ActorCell::open_handlers() {
   Parts& mine = parts();
   // A request with `once` is also open while it lies in the stash, which the next actor gets.
   const bool answers_once = state_ == State::running && mine.state &&
-                            (!mine.stash || mine.stash->is_empty()) && mine.state->once().has_open();
+                            (!mine.stash || mine.stash->is_empty()) && mine.state->has_open_request();
   return {static_cast<std::uint32_t>(mine.tasks.size()),
           mine.late_work ? static_cast<std::uint32_t>(mine.late_work.use_count() - 1) : 0,
           answers_once || (mine.deferred && mine.deferred->has_admitted && has_put_aside())};

@@ -89,6 +89,7 @@ void SystemCore::abandon() {
   requests_->close_all();
   cells_.visit([](ActorCell& cell) { cell.abandon(); });
   requests_->close_all();
+  runs_.clear();
 }
 
 }  // namespace troupe::actors

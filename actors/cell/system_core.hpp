@@ -12,6 +12,7 @@
 #include "actors/cell/cell_table.hpp"
 #include "actors/cell/errands.hpp"
 #include "actors/cell/lease.hpp"
+#include "actors/cell/run_book.hpp"
 #include "actors/cell/suspects.hpp"
 #include "actors/message/ledger.hpp"
 #include "actors/request/pending_requests.hpp"
@@ -63,6 +64,7 @@ class SystemCore {
   [[nodiscard]] Lease& lease() { return lease_; }
   [[nodiscard]] const Lease& lease() const { return lease_; }
   [[nodiscard]] Suspects& suspects() { return suspects_; }
+  [[nodiscard]] RunBook& runs() { return runs_; }
 
   /// Grows with each call, from 1. A name keeps its epoch while it sleeps or is erased, so an actor
   /// cannot count its messages of deliver() itself.
@@ -77,6 +79,12 @@ class SystemCore {
   /// Finds actors by their names. Null outside of a node and a test.
   void set_names(Names* names) { names_ = names; }
   [[nodiscard]] Names* names() const { return names_; }
+
+  /// The actor that gives the messages of topics to the subscribers here, and watches them.
+  void set_relay(base::ActorId relay) { relay_.store(relay.value); }
+  [[nodiscard]] bool is_relay(const AnyRef& actor) const {
+    return actor.sink()->local_cell() != nullptr && actor.id().value == relay_.load();
+  }
 
   /// The actor that gets the system's events. May be called at any time, but only once.
   void set_events(const AnyRef& events) {
@@ -142,11 +150,13 @@ class SystemCore {
   Names* names_ = nullptr;
   std::atomic<bool> has_events_{false};
   AnyRef events_;
+  std::atomic<std::uint64_t> relay_{0};
   Timers timers_;
   /// Asks point to it. Its memory stays readable after the system has ended.
   std::unique_ptr<PendingRequests> requests_;
   Errands errands_;
   Suspects suspects_;
+  RunBook runs_{clock_, timers_};
   std::atomic<std::uint64_t> last_delivery_number_{0};
 };
 

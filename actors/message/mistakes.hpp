@@ -27,7 +27,7 @@ struct OnceNeedsState {
 
 template <class Message, class Protocol, class Receiver>
 struct ReceiverNeedsState {
-  ReceiverNeedsState() = delete;  // Put TROUPE_STATE(fields…) at the end of the receiver: it stores which messages of deliver() have arrived.
+  ReceiverNeedsState() = delete;  // Put TROUPE_STATE(fields…) at the end of the receiver, or declare the message `idempotent` if it may run twice.
 };
 
 template <class Message, class Protocol>

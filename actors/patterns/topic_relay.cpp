@@ -15,6 +15,7 @@ constexpr std::uint32_t attempts_awaited = 5;
 TopicRelay::TopicRelay(Topics::Find find, const std::shared_ptr<TopicRelay*>& place)
     : find_(std::move(find)) {
   *place = this;
+  system().core().set_relay(self().id());
 }
 
 // Subscribers.

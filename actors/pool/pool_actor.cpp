@@ -7,6 +7,7 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/runtime_requests.hpp"
 #include "base/mutex.hpp"
 
 namespace troupe::actors::detail {
@@ -20,6 +21,20 @@ constexpr base::Duration retired_interval = std::chrono::milliseconds{10};
 bool is_end(base::Outcome outcome) {
   return outcome == base::Outcome::stopped || outcome == base::Outcome::node_lost ||
          outcome == base::Outcome::no_such_actor || outcome == base::Outcome::mailbox_full;
+}
+
+/// The sender of a JobOffer counts its attempts, and a worker says whether it knows the job.
+JobTraits traits_in_pool(const PoolSetup& setup, MessageBlock& message, const void* context) {
+  if (message.type_id != message_type<JobOffer>.id) {
+    return setup.worker_type->job_traits(message, context);
+  }
+  JobTraits traits;
+  if (setup.routing == Routing::by_key) {
+    const StoredDelivery job = value_in<JobOffer>(message, context).value_or({}).job;
+    traits = setup.worker_type->job_traits(
+        *Envelope::encoded(BlockKind::message, job.type_id, job.shape, job.body), context);
+  }
+  return {.is_known = true, .has_key = traits.has_key, .key = traits.key};
 }
 
 }  // namespace
@@ -218,8 +233,8 @@ void PoolActor::leave_key(PoolJob& job) {
 }
 
 bool PoolActor::route_now(const Job& job) {
-  const MessageBlock& message = *job->message;
-  const JobTraits traits = setup_->worker_type->job_traits(message, cell().decode_context());
+  MessageBlock& message = *job->message;
+  const JobTraits traits = traits_in_pool(*setup_, message, cell().decode_context());
   if (!traits.is_known) {
     job->refuse(system().core(), base::Outcome::refused, "the workers' protocol lacks the message");
     return true;

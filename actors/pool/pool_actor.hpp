@@ -35,6 +35,7 @@ struct PoolSetup {
 class PoolActor : public Actor {
  public:
   using Protocol = actors::Pool;
+  static constexpr bool troupe_passes_jobs_on = true;
   static constexpr std::uint32_t attempts_max = 3;
   /// How many messages a worker may have at once, except on demand.
   static constexpr std::uint32_t room_default = 16;

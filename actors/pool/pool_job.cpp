@@ -106,7 +106,7 @@ void PoolJob::answer(Envelope reply) {
 
 void PoolJob::refuse(SystemCore& system, base::Outcome outcome, std::string why) {
   const AskError error{AskError::Kind::not_run, outcome, std::move(why)};
-  if (message && !may_have_run) {
+  if (message && !may_have_run && message->type_id != message_type<JobOffer>.id) {
     system.count_sent();  // again: the pool had it
     system.dead_letter(std::exchange(message, {}), error);
   }

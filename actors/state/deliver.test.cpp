@@ -336,7 +336,8 @@ TEST_F(Deliver, AReceiverWithoutStateIsRefused) {
   run_for(1min);
   EXPECT_EQ(book("a").balance, 0);
   EXPECT_EQ(book("a").returned,
-            std::vector<std::string>{"only actors with TROUPE_STATE get messages of deliver()"});
+            std::vector<std::string>{
+                "only actors with TROUPE_STATE get messages of deliver() that are not idempotent"});
 }
 
 TEST_F(Deliver, WantsAReferenceThatOutlivesTheReceiver) {

@@ -13,6 +13,20 @@
 
 namespace troupe::actors {
 
+/// For Actor::deliver().
+struct DeliveryOptions {
+  /// How often its handler may begin. If it has thrown or lost its process so often, the message
+  /// comes back as Undelivered. 0: no limit. A limit costs one more commit for each attempt.
+  std::uint32_t attempts = 0;
+  /// The pause after the first failure. It doubles with each one, up to ten times as much.
+  base::Duration backoff = std::chrono::seconds{1};
+};
+
+[[nodiscard]] inline std::string attempts_used_text(std::uint32_t attempts) {
+  return attempts == 1 ? "its only attempt has failed"
+                       : "all " + std::to_string(attempts) + " attempts have failed";
+}
+
 /// Orders the messages that one sender gives to Actor::deliver().
 struct DeliverySerial {
   std::uint64_t epoch = 0;
@@ -42,12 +56,29 @@ struct StoredDelivery {
   base::Bytes body{};
   /// The receiver must have answered this one before. Zero if the sender waits for no earlier one.
   DeliverySerial previous{};
-  /// The sender has stored all refusals before this one, so the receiver may forget them.
+  /// The sender has stored all answers before this one, so the receiver may forget them.
   DeliverySerial first{};
   /// The receiver refuses it, unless it has handled it.
   bool is_recalled = false;
-  TROUPE_MESSAGE(StoredDelivery, key, type_id, shape, body, previous, first, is_recalled)
+  std::uint32_t attempts = 0;  ///< see DeliveryOptions
+  bool wants_reply = false;
+  bool is_idempotent = false;
+  /// In the sender's program, the receiver has this message. If it lacks it, it is another version,
+  /// and the message waits.
+  bool is_expected = false;
+  TROUPE_MESSAGE(StoredDelivery, key, type_id, shape, body, previous, first, is_recalled, attempts,
+                 wants_reply, is_idempotent, is_expected)
 };
+
+/// What Actor::deliver() knows of a message and its receiver from their types.
+struct DeliveryTraits {
+  bool is_idempotent = false;
+  bool knows_class = false;  ///< of the receiver, and not only a Protocol
+  bool lacks_state = false;  ///< that class
+};
+
+/// With not_run: the receiver has no state, and takes the delivery as a job.
+inline constexpr base::Errc takes_jobs_code = base::Errc::not_found;
 
 /// A delivery that passes the receiver's mailbox, because two full outboxes may wait for each other.
 struct UrgentDelivery {
@@ -56,8 +87,8 @@ struct UrgentDelivery {
   TROUPE_MESSAGE(UrgentDelivery, delivery, outbox)
 };
 
-/// The notice that a message of Actor::deliver() will never arrive, and has changed nothing:
-/// `void on(const Undelivered&)`.
+/// The notice that a message of Actor::deliver() was refused or given up:
+/// `void on(const Undelivered&)`. A receiver with state is as it was before.
 class Undelivered {
  public:
   Undelivered(AnyRef receiver, std::string reason, const StoredDelivery& delivery,

@@ -314,7 +314,8 @@ TEST_F(StoredActor, TooLargeAStateIsUndone) {
   const auto refused = ask(process, notes, Write{ActorState::bytes_max});
   ASSERT_FALSE(refused.ok());
   EXPECT_EQ(refused.error().reason,
-            "the actor crashed: its state would take 1048587 bytes, and may take 1048576");
+            "the actor crashed: its state would take 1048587 bytes, and may take 1048576; "
+            "a troupe::StoredMap holds more");
   EXPECT_EQ(ask(process, notes, Get{}).value(), 1'000'000);
 }
 

@@ -29,11 +29,12 @@ HostedName::HostedName(actors::ActorSystem& actors, Host host)
   }
 }
 
-void HostedName::activate() {
+void HostedName::activate(actors::SpawnOptions::Woken woken) {
   if (actor_ || !failure_.empty() || is_closed_) {
     return;
   }
   actors::SpawnOptions options = host_.options;
+  options.woken = is_started_ ? actors::SpawnOptions::Woken::no : woken;
   options.idle = is_started_ ? base::Duration::max() : options.idle;
   actor_ = actors_.spawn_any(*host_.type, host_.factory, std::move(options), nullptr).value_or({});
   ++activations_;
@@ -125,7 +126,7 @@ void HostedName::on_exit(const actors::ExitReport& exit) {
     run_after(after.pause, [this, is_due = end.due_in.has_value()] {
       failure_.clear();
       if (is_started_ || is_due) {
-        activate();
+        activate(actors::SpawnOptions::Woken::yes);
       }
     });
   }

@@ -24,7 +24,7 @@ class HostedName final : public actors::MessageSink {
   HostedName(actors::ActorSystem& actors, Host host);
 
   /// Starts an actor, unless one runs or the name backs off.
-  void activate();
+  void activate(actors::SpawnOptions::Woken woken = actors::SpawnOptions::Woken::no);
   void start();
   void stop();
   /// The test ends: waiting messages become dead letters, and no actor starts.

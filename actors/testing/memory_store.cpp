@@ -18,6 +18,11 @@ void MemoryStore::open(std::string name, std::uint64_t, Callback<State> done) {
 }
 
 void MemoryStore::save(std::string name, std::uint64_t, State state, Callback<void> done) {
+  if (state.is_gone) {
+    states_.erase(name);
+    done({});
+    return;
+  }
   State& stored = states_[name];
   const Entries changed = state.entries;
   stored.apply(std::move(state));
@@ -31,8 +36,9 @@ void MemoryStore::save(std::string name, std::uint64_t, State state, Callback<vo
 
 void MemoryStore::read(std::string name, Callback<State> done) {
   const auto found = states_.find(name);
-  found == states_.end() ? done(no_state(name))
-                         : done(State{found->second.version, found->second.fields});
+  found == states_.end()
+      ? done(no_state(name))
+      : done(State{found->second.version, found->second.fields, {}, found->second.due});
 }
 
 void MemoryStore::erase(std::string name, Callback<void> done) {

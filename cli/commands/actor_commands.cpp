@@ -4,6 +4,7 @@
 
 #include "base/text/suggest.hpp"
 #include "cli/commands/commands.hpp"
+#include "cli/commands/pending_text.hpp"
 #include "cli/payload/duration.hpp"
 #include "cli/payload/json.hpp"
 #include "cli/payload/json_payload.hpp"
@@ -28,14 +29,6 @@ std::string holder_text(const control::NameRow& where) {
              : fmt::format("{}, epoch {}, actor {}", where.node, where.epoch, where.actor);
 }
 
-std::string delivery_text(const control::DeliveryRow& row) {
-  return fmt::format(
-      "{} to '{}', {} old{}{}{}", row.message.empty() ? "a message" : row.message, row.to,
-      duration_text(std::chrono::milliseconds{row.age_ms}), row.is_recalled ? ", recalled" : "",
-      row.count > 1 ? fmt::format(", {} behind it", row.count - 1) : "",
-      row.failures > 0 ? fmt::format("; attempt {} failed: {}", row.failures, row.failure) : "");
-}
-
 Report why_report(const control::WhyReply& why) {
   const control::NameRow& where = why.where;
   Report report;
@@ -58,6 +51,9 @@ Report why_report(const control::WhyReply& why) {
   }
   for (const auto& delivery : why.deliveries) {
     add("delivery", delivery_text(delivery));
+  }
+  for (const auto& reminder : why.reminders) {
+    add("reminder", reminder_text(reminder));
   }
   for (const auto& held : why.held_workers) {
     add("worker",

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "cli/commands/commands.hpp"
+#include "cli/commands/pending_text.hpp"
 #include "cli/payload/exact_json.hpp"
 #include "cli/payload/json_payload.hpp"
 #include "cli/payload/payload_source.hpp"
@@ -54,6 +55,15 @@ Done get_state(const StateCommand& command, Context& context) {
     context.output.note((command.is_exact ? "the large map '" + field + "' is left out"
                                           : "'" + field + "' has more items than these") +
                         "; 'troupe store export' shows all");
+  }
+  for (const control::DeliveryRow& row : state->pending.deliveries) {
+    context.output.note("delivery: " + name_text(delivery_text(row)));
+  }
+  for (const control::ReminderRow& row : state->pending.reminders) {
+    context.output.note("reminder: " + name_text(reminder_text(row)));
+  }
+  if (state->pending.has_more) {
+    context.output.note("it has more deliveries or reminders than these");
   }
   return ExitCode::done;
 }

@@ -426,7 +426,7 @@ Task<control::WhyReply> ControlActor::on(control::Why message) {
   if (is_passed_on || is_known_here || holder == system().node().name) {
     auto explained = add_workers(explain(*core_, message.where));
     control::WhyReply reply = co_await std::move(explained);
-    auto completed = add_deliveries(system(), std::move(reply));
+    auto completed = add_pending(system(), core_->states().value_or(nullptr), std::move(reply));
     co_return co_await std::move(completed);
   }
   if (message.where.actor == 0) {

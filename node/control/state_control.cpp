@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "actors/state/actor_state.hpp"
+#include "actors/state/map_entries.hpp"
+#include "node/control/outbox_control.hpp"
 #include "node/node_core.hpp"
 #include "registry/messages.hpp"
 
@@ -20,7 +22,7 @@ using base::StateStore;
 
 namespace {
 
-constexpr base::WireLimits any_state{4'096, ~0U};
+constexpr base::WireLimits any_state = actors::detail::stored_limits;
 
 Result<StateStore*> store_of(NodeCore& core) {
   auto store = core.states();
@@ -55,20 +57,6 @@ std::optional<std::multiset<std::string_view>> field_names(base::ByteView fields
     }
   }
   return in.at_end() && !in.failed() ? std::optional{std::move(names)} : std::nullopt;
-}
-
-/// As the key of a std::map is stored.
-std::string map_key_text(base::ByteView key) {
-  if (std::string_view text; base::WireReader{key}.text(text)) {
-    return std::string{text};
-  }
-  if (std::uint64_t number = 0; base::WireReader{key}.unsigned_integer(number, UINT64_MAX)) {
-    return std::to_string(number);
-  }
-  if (std::int64_t number = 0; base::WireReader{key}.signed_integer(number, INT64_MIN, 0)) {
-    return std::to_string(number);
-  }
-  return std::string{base::as_text(key)};
 }
 
 /// Reads a state, and puts the first items of each StoredMap among its fields. Its callbacks own
@@ -134,7 +122,7 @@ void StateReading::on_page(const Result<StateStore::EntryPage>& page) {
       continue;
     }
     base::WireWriter item;
-    item.text(map_key_text(base::as_bytes(key).subspan(end + 1)));
+    item.text(actors::item_key_text(key.substr(end + 1)));
     item.raw(value);
     base::append(map.items, item.written());
     bytes_ += item.written().size();
@@ -192,8 +180,26 @@ void list_stored_states(NodeCore& core, const control::States& request,
   }
 }
 
-void read_stored_state(NodeCore& core, std::string name, StateAnswer<control::StateReply> done) {
-  std::make_shared<StateReading>(core, std::move(name), std::move(done))->read_from({});
+void read_stored_state(NodeCore& core, const std::string& name,
+                       StateAnswer<control::StateReply> done) {
+  const auto store = store_of(core);
+  if (!store) {
+    done(store.error());
+    return;
+  }
+  const auto read_fields = [&core, name, done](const control::PendingWork& pending) {
+    std::make_shared<StateReading>(core, name, [done, pending](Result<control::StateReply> reply) {
+      if (reply) {
+        reply->pending = pending;
+      }
+      done(std::move(reply));
+    })->read_from({});
+  };
+  read_pending(**store, name, core.clock().wall_now(),
+               [&loop = core.loop(), read_fields, done = std::move(done)](const auto& pending) {
+                 pending ? loop.post([read_fields, pending] { read_fields(*pending); })
+                         : done(pending.error());
+               });
 }
 
 Result<void> check_new_state(const control::SetState& request) {

@@ -18,7 +18,8 @@ using StateAnswer = std::function<void(base::Result<Reply>)>;
 
 void list_stored_states(NodeCore& core, const control::States& request,
                         StateAnswer<control::StatesReply> done);
-void read_stored_state(NodeCore& core, std::string name, StateAnswer<control::StateReply> done);
+void read_stored_state(NodeCore& core, const std::string& name,
+                       StateAnswer<control::StateReply> done);
 
 /// Fails with invalid_argument if no actor could start with this state.
 [[nodiscard]] base::Result<void> check_new_state(const control::SetState& request);

@@ -19,9 +19,18 @@ namespace {
 /// Until a name has an actor, workers are told so often to ask again.
 constexpr base::Duration ask_again_interval = std::chrono::milliseconds{300};
 
-void ask_again_later(NodeCore& core, const JobQueue::Answer& answer) {
+/// After an error, the worker tells again how its last job ended.
+void ask_again(const control::Work& work, const JobQueue::Answer& answer) {
+  if ((work.done & actors::RunBook::run_bit) != 0) {
+    answer->fail({actors::AskError::Kind::not_run, base::Outcome::stopped, "the name is moving"});
+  } else {
+    answer->send({});
+  }
+}
+
+void ask_again_later(NodeCore& core, const control::Work& work, const JobQueue::Answer& answer) {
   (void)core.system().timers().add(core.clock().now() + ask_again_interval,
-                                   [answer] { answer->send({}); });
+                                   [work, answer] { ask_again(work, answer); });
 }
 
 /// Calls `function` in the turn of a JobQueue of this node. Does not wait for room in its mailbox.
@@ -40,7 +49,7 @@ void ControlActor::on(const control::Work& message, actors::ReplyTo<control::Job
       asker ? actors::AnyRef{*system().sink_of(asker), asker} : actors::AnyRef{};
   const auto answer = std::make_shared<actors::ReplyTo<control::Job>>(std::move(reply));
   if (!core_->knows_names()) {
-    ask_again_later(*core_, answer);
+    ask_again_later(*core_, message, answer);
     return;
   }
   const registry::Record* record = core_->cluster().find(message.name);
@@ -51,17 +60,17 @@ void ControlActor::on(const control::Work& message, actors::ReplyTo<control::Job
                    base::Errc::already_exists);
   } else if (!is_held) {
     core_->hosting().start_kind(JobQueue::kind, {.name = message.name, .placement = "any"},
-                         [answer, core = core_](const auto& row) {
+                         [message, answer, core = core_](const auto& row) {
                            if (row.ok()) {
-                             answer->send({});
+                             ask_again(message, answer);
                            } else if (row.error().code == base::Errc::invalid_argument) {
                              answer->refuse(row.error().text(), row.error().code);
                            } else {
-                             ask_again_later(*core, answer);
+                             ask_again_later(*core, message, answer);
                            }
                          });
   } else if (record->state != registry::NameState::bound) {
-    ask_again_later(*core_, answer);
+    ask_again_later(*core_, message, answer);
   } else {
     (void)answer->forward(actors::ActorRef<ControlActor>{core_->control_of(record->holder)},
                           WorkElsewhere{message, worker});
@@ -74,7 +83,7 @@ void ControlActor::on(const WorkElsewhere& message, actors::ReplyTo<control::Job
       core_->knows_names() ? core_->cluster().find(message.work.name) : nullptr;
   if (record == nullptr || record->state != registry::NameState::bound ||
       record->holder != system().node() || record->kind != JobQueue::kind) {
-    ask_again_later(*core_, answer);  // the name has moved
+    ask_again_later(*core_, message.work, answer);  // the name has moved
     return;
   }
   call_queue(system(), record->actor, [message, answer](JobQueue& queue) {

@@ -68,6 +68,9 @@ void Catalog::open(const registry::Record& record, const OwnActor* own) {
 
 void Catalog::on_settled(const registry::Record& record) {
   proceed(record.name);
+  if (const base::ActorId actor = actor_of(record.name); actor && record.is_started) {
+    system_.run_in_turn(actor, [] { actors::ActorCell::current()->stay_awake(); });
+  }
   const auto found = slots_.find(record.name);
   if (found == slots_.end() || found->second.is_single || found->second.epoch != record.epoch) {
     return;
@@ -111,6 +114,10 @@ void Catalog::call_off_move(const std::string& slot) {
     names_.bind(name, system_.ref_of(actor));
   }
   for (const std::string& name : found->second.kept) {
+    activate_in(slot, name);
+  }
+  for (const std::string& name : std::exchange(found->second.resumed, {})) {
+    found->second.continued.insert(name);
     activate_in(slot, name);
   }
 }
@@ -177,15 +184,15 @@ void Catalog::finish_if_empty(const std::string& slot) {
     return;
   }
   const Slot closed = take(slot);
+  std::vector<std::string> resumed;
+  std::size_t bytes = 0;
+  for (const std::string& name : closed.resumed) {
+    bytes += sizeof(std::string) + name.size();
+    (bytes <= resumed_bytes_max ? resumed : not_resumed_).push_back(name);
+  }
   if (closed.state == Slot::State::moving) {
-    claims_.give_away(slot, closed.epoch);
+    claims_.give_away(slot, closed.epoch, std::move(resumed));
   } else {
-    std::vector<std::string> resumed;
-    std::size_t bytes = 0;
-    for (const std::string& name : closed.resumed) {
-      bytes += sizeof(std::string) + name.size();
-      (bytes <= resumed_bytes_max ? resumed : not_resumed_).push_back(name);
-    }
     claims_.report_stopped(slot, closed.epoch, std::move(resumed));
   }
   on_closed_();
@@ -209,10 +216,11 @@ void Catalog::reset() {
 // The start of an activation.
 
 void Catalog::activate(const std::string& name) {
-  activate_in(claims_.place_of(name).slot, name);
+  activate_in(claims_.place_of(name).slot, name, nullptr, true);
 }
 
-void Catalog::activate_in(const std::string& slot, const std::string& name, const OwnActor* own) {
+void Catalog::activate_in(const std::string& slot, const std::string& name, const OwnActor* own,
+                          bool is_on_demand) {
   const std::uint64_t epoch = epoch_of(slot);
   const auto present = activations_.find(name);
   if (epoch == 0 || claims_.is_closed() ||
@@ -220,7 +228,9 @@ void Catalog::activate_in(const std::string& slot, const std::string& name, cons
     return;
   }
   switch (supervision_.permit(name, epoch)) {
-    case Supervision::Permit::now: begin(slot, name, {.own = own}); break;
+    case Supervision::Permit::now:
+      begin(slot, name, {.own = own, .is_on_demand = is_on_demand});
+      break;
     case Supervision::Permit::later: break;
     case Supervision::Permit::never: release_if_unused(name); break;
   }
@@ -254,6 +264,14 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
       .adjust =
           [&](actors::SpawnOptions& options) {
             options.is_successor = held.continued.erase(name) > 0;
+            if (origin == End::Origin::message && !options.is_successor &&
+                names_.parked_for(name) == 0) {
+              // A name without "*" starts as soon as it is claimed, for whatever reason.
+              using Woken = actors::SpawnOptions::Woken;
+              options.woken = start.is_on_demand ? Woken::yes
+                              : held.is_single   ? Woken::maybe
+                                                 : Woken::no;
+            }
             supervision_.set_restart(name, options);
           },
       .on_exit = [this, name](const auto& exit, const auto& then) { on_exit(name, exit, then); }};
@@ -400,6 +418,7 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
     }
     finish_if_empty(slot);
   } else if (moves && verdict == Verdict::in_no_tree) {
+    held.continued.insert(name);
     activate_in(slot, name);  // the move was called off too late for this one
   } else if (verdict == Verdict::gone && held.is_single) {
     release_if_unused(name);
@@ -445,7 +464,7 @@ void Catalog::pause(const std::string& slot, const std::string& name, const End&
         origin_of(slots_.at(slot), name) == End::Origin::message) {
       follow_table(slot, name, {.cause = End::Cause::stopped_by_name, .due_in = end.due_in}, {});
     } else {
-      activate_in(slot, name);
+      activate_in(slot, name, nullptr, true);
     }
   });
   names_.release(name);  // starts the next actor if messages wait

@@ -134,13 +134,15 @@ class Catalog {
   struct Start {
     const OwnActor* own = nullptr;
     std::function<void(base::ActorId)> prepare{};
+    bool is_on_demand = false;  ///< for a message, or because its state is due
   };
   struct FailedStarts {
     std::uint32_t count = 0;
     base::TimePoint last{};
   };
 
-  void activate_in(const std::string& slot, const std::string& name, const OwnActor* own = nullptr);
+  void activate_in(const std::string& slot, const std::string& name, const OwnActor* own = nullptr,
+                   bool is_on_demand = false);
   void begin(const std::string& slot, const std::string& name, const Start& start);
   void on_spawn_failed(const std::string& slot, const std::string& name, const base::Error& error);
   void on_exit(const std::string& name, const actors::ExitReport& exit,

@@ -60,10 +60,11 @@ class Claims {
   void report_failed(const std::string& slot, std::uint64_t epoch, const std::string& why);
   void report_stopped(const std::string& slot, std::uint64_t epoch,
                       std::vector<std::string> resumed = {});
-  void give_away(const std::string& slot, std::uint64_t epoch);
   /// The state of this name has a higher epoch than its slot. Asks for higher epochs, which ends
   /// this life. Returns false if that has been tried too often.
   [[nodiscard]] bool report_outdated(const std::string& name);
+  void give_away(const std::string& slot, std::uint64_t epoch,
+                 std::vector<std::string> resumed = {});
 
   /// Returns true if a request has taken the name, or has ended before it was granted.
   bool on_granted(const registry::StartHere& order);

@@ -189,7 +189,7 @@ void Hosting::replace_now(const std::string& name, const base::Bytes& fields, co
   // The store answers in the order of the calls.
   const auto had_work = std::make_shared<bool>();
   store.value()->read(name, [had_work](const base::Result<base::StateStore::State>& state) {
-    *had_work = state.ok() && state->due != base::StateStore::never_due;
+    *had_work = state.ok() && state->due == base::StateStore::due_at_once;
   });
   store.value()->erase(name, [&loop = parts_.loop, name, had_work, done](const auto& erased) {
     if (erased.ok() && *had_work) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/actor.hpp"
+#include "actors/cell/job_run.hpp"
 #include "node/control_protocol.hpp"
 
 namespace troupe::node {
@@ -30,6 +31,8 @@ struct WorkElsewhere {
 /// If a worker ends before it has answered, an idempotent message goes to the next one,
 /// `attempts_max` times in all. Any other ask ends as may_have_run. Its outcome is node_lost, after
 /// which the asker's node repeats it if it knows that it may.
+///
+/// The sender of a JobOffer counts its attempts itself, and asks this name how the run has ended.
 class JobQueue : public actors::Actor {
  public:
   using Protocol = actors::Protocol<>;
@@ -37,6 +40,7 @@ class JobQueue : public actors::Actor {
   static constexpr const char* kind = "system/worker";
   /// A message that ends its workers must not end all of them.
   static constexpr std::uint32_t attempts_max = 3;
+  static constexpr bool troupe_passes_jobs_on = true;
   using Answer = std::shared_ptr<actors::ReplyTo<control::Job>>;
 
   ~JobQueue() override;
@@ -51,7 +55,9 @@ class JobQueue : public actors::Actor {
     std::size_t begun = 0;    ///< messages that workers handle
   };
   /// For the actor's turn.
-  [[nodiscard]] Counts counts() const { return {workers_.size(), waiting_.size(), begun_.size()}; }
+  [[nodiscard]] Counts counts() const {
+    return {workers_.size(), waiting_.size(), begun_.size() + runs_.size()};
+  }
 
  private:
   struct Waiting {
@@ -66,6 +72,12 @@ class JobQueue : public actors::Actor {
     actors::Envelope message;  ///< empty if it must not be handled again
     std::uint32_t attempts;
   };
+  struct Run {
+    actors::AnyRef worker;
+    /// Until the sender has agreed. The offer, and the worker's request.
+    actors::ReplyRight offer{};
+    Answer answer{};
+  };
   struct Idle {
     actors::AnyRef worker;
     Answer answer;
@@ -74,13 +86,18 @@ class JobQueue : public actors::Actor {
   [[nodiscard]] bool wait(actors::Envelope& message, std::uint32_t attempts);
   void begin(Waiting&& next, const actors::AnyRef& worker, const Answer& answer);
   void end_job(const control::Work& work);
+  void ask_sender(actors::MessageBlock& message, const actors::AnyRef& worker, const Answer& answer);
+  void begin_run(control::Job job, actors::Permit permit);
+  void note_run(std::uint64_t number, actors::RunReport report);
+  void lose_runs(const actors::AnyRef& worker);
   void lose(Begun&& job);
 
   std::deque<Waiting> waiting_;
   std::vector<Idle> idle_;
   std::vector<actors::AnyRef> workers_;  ///< those that are watched
   std::map<std::uint64_t, Begun> begun_;
-  std::uint64_t last_number_ = random().next() >> 1U;  ///< not one of an earlier life
+  std::map<std::uint64_t, Run> runs_;
+  std::uint64_t last_number_ = random().next() >> 2U;  ///< not one of an earlier life
 };
 
 }  // namespace troupe::node

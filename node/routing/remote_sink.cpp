@@ -248,9 +248,14 @@ std::uint64_t RemoteSink::open_request(actors::MessageBlock& message) {
     if (!request) {
       return 0;
     }
+    // The sender of a delivery or a job asks again by itself.
+    const bool is_awaited_in_drain = message.target != control_actor_id &&
+                                     message.type_id != actors::message_type<actors::StoredDelivery>.id &&
+                                     message.type_id != actors::message_type<actors::JobOffer>.id &&
+                                     message.type_id != actors::message_type<actors::RunStep>.id;
     system().requests().call_when_ready(
         request, [to = message.reply(), by_name = message.by_name,
-                  relay = message.target != control_actor_id ? names_.relay() : nullptr](
+                  relay = is_awaited_in_drain ? names_.relay() : nullptr](
                      Envelope&& reply) {
           actors::ReplyRight{to, by_name, base::time_never}.send(std::move(reply));
         });

@@ -15,7 +15,8 @@ namespace {
 
 /// A receiver that takes longer is asked again. It still handles the message once.
 constexpr base::Duration attempt_time = std::chrono::seconds{10};
-constexpr std::string_view entry_prefix = "to/";
+static_assert(3 * attempt_time <= Sweeper::copies_time);
+constexpr base::Duration backoff_limit = std::chrono::days{365};
 /// So many failures in a row are worth a line in the log.
 constexpr std::uint32_t failures_to_log = 5;
 /// The window shrinks if answers take longer, because other senders wait behind it.
@@ -23,24 +24,17 @@ constexpr base::Duration answer_time_wanted = std::chrono::milliseconds{500};
 /// A line of a full outbox that does not advance for so long becomes urgent.
 constexpr base::Duration stuck_time = std::chrono::milliseconds{250};
 
-base::Backoff backoff_after(const AskError& error) {
+base::Backoff backoff_after(const AskError& error, const OutboxEntry& entry) {
   if (error.is_exception()) {
-    return {.min = std::chrono::seconds{1}};  // leaves the receiver some of its default restarts
+    return entry.backoff_after_failure();
+  }
+  if (entry.content.attempts > 0 && error.outcome == base::Outcome::node_lost) {
+    return {.min = std::chrono::seconds{2}};  // a process that it has ended gets time to return
   }
   if (error.outcome == base::Outcome::mailbox_full) {
     return {.min = std::chrono::milliseconds{10}, .max = std::chrono::seconds{1}};
   }
   return {};
-}
-
-std::string entry_key(std::uint64_t place) {
-  return std::string{entry_prefix} + std::to_string(place);
-}
-
-std::string key_of(const AnyRef& to) {
-  const ActorAddress address = to.address();
-  return address.name.empty() ? address.node.text() + "/" + std::to_string(address.actor.value)
-                              : address.name;
 }
 
 /// Whether the receiver will never take the message.
@@ -64,7 +58,7 @@ bool Deliveries::is_kept() const {
 }
 
 bool Deliveries::has_entry(std::string_view key) {
-  return key.starts_with(entry_prefix);
+  return key.starts_with(Entry::prefix);
 }
 
 std::int64_t Deliveries::now_ms() const {
@@ -87,39 +81,57 @@ base::Result<void> Deliveries::load(const std::vector<const base::Bytes*>& entri
     entry.may_have_arrived = true;
     entry.added_ms = entry.type.empty() ? now_ms() : entry.added_ms;  // format 1 has neither
     next_place_ = std::max(next_place_, entry.place + 1);
-    Line& line = line_to(entry.to);
-    line.messages.push_back({std::move(entry), ++last_index_});
+    if (entry.is_job) {
+      state_.jobs().load(std::move(entry));
+    } else {
+      Line& line = line_to(entry.to);
+      line.messages.push_back({std::move(entry), ++last_index_});
+      ++size_;
+    }
   }
-  size_ = in_order.size();
   stored_index_ = last_index_;
   return {};
 }
 
-void Deliveries::add(const AnyRef& to, const MessageBlock& message) {
+void Deliveries::add(const AnyRef& to, const MessageBlock& message, const DeliveryOptions& options,
+                     const DeliveryTraits& traits) {
   if (is_kept() && to && to.address().name.empty()) {
     throw std::invalid_argument{"deliver() needs a reference from find()"};
   }
-  if (size_ + added_.size() >= messages_limit) {
+  if (options.backoff < base::Duration{0} || options.backoff > backoff_limit) {
+    throw std::invalid_argument{"the backoff of deliver() is from 0 to 365 days"};
+  }
+  if (size_ + added_.size() + state_.job_count() >= messages_limit) {
     throw std::length_error{std::to_string(messages_limit) +
                             " messages of deliver() wait already: spread them over several handlers"};
   }
   const bool has_name = cell_.epoch() != 0;
+  const std::string receiver = receiver_key(to);
+  const Names* const names = to.id() ? nullptr : cell_.system().names();
+  const bool is_expected = names != nullptr &&
+                           names->hosts_message(receiver, message.type_id).value_or(traits.knows_class);
   Entry entry{.to = to,
-              .content = {.key = {has_name ? std::string{cell_.label()} : key_of(cell_.ref()),
+              .content = {.key = {has_name ? std::string{cell_.label()} : receiver_key(cell_.ref()),
                                   cell_.epoch(), cell_.system().next_delivery_number()},
                           .type_id = message.type_id,
-                          .shape = message.shape()},
+                          .shape = message.shape(),
+                          .body = body_to_store(message, "deliver()"),
+                          .attempts = options.attempts,
+                          .wants_reply = cell_.type().replied(message.type_id) != nullptr,
+                          .is_idempotent = traits.is_idempotent,
+                          .is_expected = is_expected},
               .place = next_place_++,
               .type = std::string{message.type->name},
-              .added_ms = now_ms()};
-  encode_body(message, entry.content.body, true);
-  if (entry.content.body.size() > message_bytes_max) {
-    throw std::length_error{"a message of deliver() may take " + std::to_string(message_bytes_max) +
-                            " bytes"};
+              .added_ms = now_ms(),
+              .backoff = options.backoff};
+  if (traits.lacks_state ||
+      (traits.is_idempotent && state_.job_count() > 0 && state_.jobs().has_receiver(receiver))) {
+    state_.jobs().add(std::move(entry));
+    return;
   }
-  noted_[entry_key(entry.place)] = base::to_wire(entry);
+  noted_[entry.key()] = base::to_wire(entry);
   added_.push_back({std::move(entry), ++last_index_});
-  state_.call_when_stored([this, receiver = key_of(to), index = last_index_] {
+  state_.call_when_stored([this, receiver, index = last_index_] {
     stored_index_ = index;
     if (const auto at = lines_.find(receiver); at != lines_.end()) {
       send_window(receiver, at->second);
@@ -129,7 +141,7 @@ void Deliveries::add(const AnyRef& to, const MessageBlock& message) {
 
 /// Takes the first message out of the line. The store is told when the running handler ends.
 void Deliveries::end_first(Line& line) {
-  noted_[entry_key(line.messages.front().entry.place)] = {};
+  noted_[line.messages.front().entry.key()] = {};
   ended_.push_back(std::move(line.messages.front()));
   line.messages.pop_front();
   --line.sent;
@@ -164,7 +176,7 @@ void Deliveries::drop_noted() {
 // Sending.
 
 Deliveries::Line& Deliveries::line_to(const AnyRef& to) {
-  const auto [at, is_new] = lines_.try_emplace(key_of(to));
+  const auto [at, is_new] = lines_.try_emplace(receiver_key(to));
   if (is_new) {
     at->second.round = ++last_round_;
   }
@@ -179,7 +191,7 @@ Deliveries::Line* Deliveries::find(const std::string& to, std::uint64_t round) {
 
 void Deliveries::begin() {
   std::erase_if(lines_, [](const auto& entry) {
-    return entry.second.messages.empty() && !entry.second.is_held;
+    return entry.second.messages.empty() && !entry.second.is_held && entry.second.unstored.empty();
   });
   for (auto& [to, line] : lines_) {
     begin_round(to, line);
@@ -198,7 +210,7 @@ void Deliveries::begin_round(const std::string& to, Line& line) {
   }
   line.round = ++last_round_;
   line.sent = line.open = 0;
-  line.has_failed = false;
+  line.has_failed = line.is_pausing = false;
   send_window(to, line);
 }
 
@@ -220,31 +232,23 @@ void Deliveries::send_next(const std::string& to, Line& line) {
     content.previous = line.messages[at - 1].entry.content.key.serial();
   }
   content.first = line.messages.front().entry.content.key.serial();
-  Envelope envelope = line.is_urgent
-                          ? Envelope::of(BlockKind::message, message_type<UrgentDelivery>,
-                                         UrgentDelivery{std::move(content), size_}, Answerable::yes)
-                          : Envelope::of(BlockKind::message, message_type<StoredDelivery>,
-                                         std::move(content), Answerable::yes);
-  envelope->sender = cell_.id();
-  OnAnswer on_answer = expect_answer(to, line, message.index);
-  const AnyRef& receiver = message.entry.to;
-  // Not by the actor: what is stored need not wait for what the running handler changes.
-  ActorCell::call_outside([&] {
-    PendingRequests* const requests = receiver.requests();
-    const base::ActorId request = receiver.request(std::move(envelope), attempt_time);
-    if (request) {
-      requests->call_when_ready(request, [on_answer = std::move(on_answer)](Envelope&& reply) {
-        const bool is_done = reply->kind == BlockKind::reply;
-        on_answer(is_done ? std::optional<AskError>{} : detail::error_of(reply));
-      });
-    } else if (requests == nullptr) {
-      on_answer(AskError{AskError::Kind::not_run, receiver.outcome_of_nobody(),
-                         "the reference leads to no actor"});
-    } else {
-      on_answer(
-          AskError{AskError::Kind::not_run, base::Outcome::mailbox_full, "too many asks are open"});
-    }
-  });
+  if (!line.unstored.empty()) {
+    content.first = std::min(content.first, *line.unstored.begin());
+  }
+  const bool wants_reply = content.wants_reply;
+  send_request(message.entry.to,
+               line.is_urgent ? request_of(UrgentDelivery{std::move(content), size_}, cell_.id())
+                              : request_of(std::move(content), cell_.id()),
+               attempt_time,
+               [wants_reply, on_answer = expect_answer(to, line, message.index)](Envelope&& reply) {
+                 const bool is_done = reply->kind == BlockKind::reply;
+                 base::Bytes body;
+                 if (is_done && wants_reply) {
+                   encode_body(*reply, body, true);
+                 }
+                 on_answer(is_done ? std::optional<AskError>{} : detail::error_of(reply),
+                           std::move(body));
+               });
 }
 
 // Answers.
@@ -254,10 +258,10 @@ Deliveries::OnAnswer Deliveries::expect_answer(const std::string& to, Line& line
                                                std::uint64_t index) {
   ++line.open;
   return [this, &cell = cell_, owner = cell_.id(), to, round = line.round,
-          index](const std::optional<AskError>& error) {
+          index](const std::optional<AskError>& error, const base::Bytes& reply) {
     const auto take = [=, this] {
       if (Line* answered = find(to, round)) {
-        on_answer(*answered, index, error);
+        on_answer(*answered, index, error, reply);
         advance(to);
       }
     };
@@ -267,10 +271,12 @@ Deliveries::OnAnswer Deliveries::expect_answer(const std::string& to, Line& line
   };
 }
 
-void Deliveries::on_answer(Line& line, std::uint64_t index, const std::optional<AskError>& error) {
+void Deliveries::on_answer(Line& line, std::uint64_t index, const std::optional<AskError>& error,
+                           const base::Bytes& reply) {
   --line.open;
   Message& message = *std::ranges::lower_bound(line.messages, index, {}, &Message::index);
   message.error = error;
+  message.reply = reply;
   message.is_answered = !error || error->kind == AskError::Kind::refusal;
   if (!message.is_answered) {
     message.entry.may_have_arrived |= error->kind == AskError::Kind::may_have_run;
@@ -294,11 +300,17 @@ void Deliveries::advance(const std::string& to) {
       give_back(to, line);
       return;
     }
+    if (line.messages.front().entry.content.wants_reply) {
+      give_reply(to, line);
+      return;
+    }
     end_first(line);
   }
   if (line.messages.empty()) {
-    lines_.erase(at);
-  } else if (line.has_failed && line.open == 0) {
+    if (line.unstored.empty()) {
+      lines_.erase(at);
+    }
+  } else if (line.has_failed && line.open == 0 && !line.is_pausing) {
     on_failed_round(to, line);
     return;
   } else {
@@ -315,6 +327,11 @@ void Deliveries::on_failed_round(const std::string& to, Line& line) {
     return;
   }
   const AskError& error = *first.error;
+  if (error.kind == AskError::Kind::not_run && error.code == takes_jobs_code &&
+      first.entry.content.is_idempotent) {
+    make_jobs(to, line);
+    return;
+  }
   if ((is_final(error, first.entry.to) || first.entry.content.is_recalled) &&
       !first.entry.may_have_arrived) {
     give_back(to, line);
@@ -326,12 +343,13 @@ void Deliveries::on_failed_round(const std::string& to, Line& line) {
     look_for_traces(to, line);
     return;
   }
+  line.is_pausing = true;
   line.failure = error.is_exception() ? error.reason : error.text();
   if (++line.failures == failures_to_log) {
     base::log(base::LogLevel::warn, "actors", "'{}' repeats a message to '{}': {}", cell_.label(),
               to, error.text());
   }
-  (void)cell_.call_later(backoff_after(error).delay(line.failures, cell_.random()),
+  (void)cell_.call_later(backoff_after(error, first.entry).delay(line.failures, cell_.random()),
                          [this, to, round = line.round] {
                            if (Line* rested = find(to, round)) {
                              begin_round(to, *rested);
@@ -339,20 +357,80 @@ void Deliveries::on_failed_round(const std::string& to, Line& line) {
                          });
 }
 
+/// Each handler of the actor needs a call of its own.
+void Deliveries::advance_later(const std::string& to) {
+  cell_.push_control(control_envelope(Control::call, cell_.id(), Call{[this, to] { advance(to); }}));
+}
+
+/// The receiver has no state. The entries stay as they are until a job begins.
+void Deliveries::make_jobs(const std::string& to, Line& line) {
+  while (!line.messages.empty() && line.messages.front().index <= stored_index_ &&
+         line.messages.front().entry.content.is_idempotent) {
+    state_.jobs().load(std::move(line.messages.front().entry));
+    line.messages.pop_front();
+    line.sent -= std::min<std::size_t>(line.sent, 1);
+    --size_;
+  }
+  begin_round(to, line);
+  advance_later(to);
+}
+
+/// Gives the actor the reply to the first message. If the handler crashes, the message comes back
+/// by drop_noted(), and the receiver repeats its reply.
+void Deliveries::give_reply(const std::string& to, Line& line) {
+  if (!cell_.has_object()) {
+    cell_.wake_up();
+    return;
+  }
+  const std::uint32_t failures = line.failures;
+  end_first(line);
+  Message& done = ended_.back();
+  const Entry& entry = done.entry;
+  line.unstored.insert(entry.content.key.serial());
+  state_.call_when_stored([this, to, serial = entry.content.key.serial()] {
+    if (const auto at = lines_.find(to); at != lines_.end()) {
+      at->second.unstored.erase(serial);
+      advance_later(to);
+    }
+  });
+  advance_later(to);
+  const auto told = cell_.tell_replied(entry.to, entry.content, done.reply);
+  if (told.ok()) {
+    return;
+  }
+  if (entry.content.is_recalled) {
+    cell_.tell_undelivered({entry.to, told.error().context, entry.content, cell_.decode_context()});
+    return;
+  }
+  // Another version of the program may read it.
+  done.is_answered = false;
+  done.entry.may_have_arrived = true;
+  done.error = {AskError::Kind::may_have_run, base::Outcome::undecodable, told.error().context};
+  line.failures = failures;
+  drop_noted();
+}
+
 /// Tells the actor that the first message will never arrive. If the handler crashes, the message
 /// comes back by drop_noted(), and the actor is told again.
 void Deliveries::give_back(const std::string& to, Line& line) {
+  if (!cell_.has_object()) {
+    cell_.wake_up();
+    return;
+  }
+  const std::string last_failure = line.failure;
   end_first(line);
   line.is_held = true;
   state_.call_when_stored([this, to] {
     lines_.at(to).is_held = false;
-    cell_.push_control(
-        control_envelope(Control::call, cell_.id(), Call{[this, to] { advance(to); }}));
+    advance_later(to);
   });
   const Message& lost = ended_.back();
   const bool is_nobody = lost.error->outcome == base::Outcome::no_such_actor;
-  cell_.tell_undelivered({lost.entry.to, is_nobody ? "no actor has this name" : lost.error->reason,
-                          lost.entry.content, cell_.decode_context()});
+  std::string why = is_nobody ? "no actor has this name" : lost.error->reason;
+  if (!last_failure.empty() && why == attempts_used_text(lost.entry.content.attempts)) {
+    why += ": " + last_failure;
+  }
+  cell_.tell_undelivered({lost.entry.to, why, lost.entry.content, cell_.decode_context()});
 }
 
 /// No actor can start under the name, and the message may have arrived before. An actor that has
@@ -363,7 +441,8 @@ void Deliveries::look_for_traces(const std::string& to, Line& line) {
                                const base::Result<base::StateStore::State>& found) {
     const bool has_none = !found.ok() && found.error().code == base::Errc::not_found;
     on_answer(AskError{has_none ? AskError::Kind::refusal : AskError::Kind::may_have_run,
-                       error.outcome, error.reason});
+                       error.outcome, error.reason},
+              {});
   });
 }
 
@@ -399,11 +478,11 @@ bool Deliveries::yields_to(std::uint64_t outbox) const {
 std::optional<Deliveries::Status> Deliveries::recall(const std::string& to) {
   const auto at = lines_.find(to);
   if (at == lines_.end() || at->second.messages.empty()) {
-    return std::nullopt;
+    return state_.jobs().recall(to);
   }
   Entry& first = at->second.messages.front().entry;
   first.content.is_recalled = true;
-  noted_[entry_key(first.place)] = base::to_wire(first);
+  noted_[first.key()] = base::to_wire(first);
   if (at->second.open == 0) {
     begin_round(to, at->second);
   }
@@ -422,7 +501,7 @@ Deliveries::Status Deliveries::status_of(const std::string& to, const Line& line
 }
 
 std::vector<Deliveries::Status> Deliveries::status(std::size_t count_max) const {
-  std::vector<Status> all;
+  std::vector<Status> all = state_.jobs().status();
   for (const auto& [to, line] : lines_) {
     if (!line.messages.empty()) {
       all.push_back(status_of(to, line));
@@ -437,15 +516,19 @@ void Deliveries::end() {
   if (is_kept()) {
     return;  // the next holder of the name sends them
   }
+  std::vector<Entry> lost = state_.jobs().take_all();
   for (auto& [to, line] : std::exchange(lines_, {})) {
-    for (const Message& message : line.messages) {
-      const StoredDelivery& content = message.entry.content;
-      cell_.system().count_sent();
-      cell_.system().dead_letter(
-          Envelope::encoded(BlockKind::message, content.type_id, content.shape, content.body),
-          {AskError::Kind::may_have_run, base::Outcome::stopped,
-           "its sender ended before it was delivered"});
+    for (Message& message : line.messages) {
+      lost.push_back(std::move(message.entry));
     }
+  }
+  for (const Entry& entry : lost) {
+    const StoredDelivery& content = entry.content;
+    cell_.system().count_sent();
+    cell_.system().dead_letter(
+        Envelope::encoded(BlockKind::message, content.type_id, content.shape, content.body),
+        {AskError::Kind::may_have_run, base::Outcome::stopped,
+         "its sender ended before it was delivered"});
   }
 }
 

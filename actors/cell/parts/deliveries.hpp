@@ -6,13 +6,14 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "actors/actor_ref.hpp"
 #include "actors/request/ask_error.hpp"
-#include "actors/state/delivery.hpp"
+#include "actors/state/work_entries.hpp"
 #include "base/bytes.hpp"
 #include "base/errors.hpp"
 #include "base/state_store.hpp"
@@ -24,7 +25,8 @@ class StateKeeper;
 
 /// The outbox: the messages that an actor has given to deliver(), until their receivers have stored
 /// what they changed. A window of them is on its way to each receiver, which takes them only in
-/// order. See docs/decisions/deliveries-travel-in-a-window.md.
+/// order. See docs/decisions/deliveries-travel-in-a-window.md. Those for receivers without state go
+/// to Jobs.
 ///
 /// Belongs to the actor's turn. Survives restarts. From messages_max on, the actor's mailbox waits.
 class Deliveries {
@@ -32,19 +34,8 @@ class Deliveries {
   static constexpr std::size_t messages_max = 10'000;
   /// The handler that fills the outbox goes on, up to this.
   static constexpr std::size_t messages_limit = 1'000'000;
-  static constexpr std::size_t message_bytes_max = std::size_t{64} << 10U;
   using Entries = base::StateStore::Entries;
-
-  /// The messages to one receiver, for people.
-  struct Status {
-    std::string to;
-    std::size_t count = 0;
-    std::string message;  ///< the type of the first one; empty if it is not known
-    base::Duration age{};
-    std::uint32_t failures = 0;
-    std::string failure;
-    bool is_recalled = false;
-  };
+  using Status = OutboxStatus;
 
   explicit Deliveries(StateKeeper& state);
 
@@ -56,7 +47,8 @@ class Deliveries {
   /// Stores a message with what the running handler changes, and sends it afterwards. Throws
   /// std::length_error if it is too large or one too many, and std::invalid_argument if nobody
   /// could find the receiver after a restart.
-  void add(const AnyRef& to, const MessageBlock& message);
+  void add(const AnyRef& to, const MessageBlock& message, const DeliveryOptions& options,
+           const DeliveryTraits& traits);
   /// Takes the first message to this receiver back. It returns as Undelivered, unless the receiver
   /// has handled it. Empty if no message waits.
   std::optional<Status> recall(const std::string& to);
@@ -81,16 +73,7 @@ class Deliveries {
   static constexpr std::size_t window_first = 16;
   static constexpr std::size_t window_max = 512;
 
-  struct Entry {
-    AnyRef to;
-    StoredDelivery content;
-    std::uint64_t place = 0;  ///< in the entry's key
-    /// Whether a receiver may have handled it, or may still get it.
-    bool may_have_arrived = false;
-    std::string type{};
-    std::int64_t added_ms = 0;  ///< since 1970
-    TROUPE_MESSAGE(Entry, to, content, place, may_have_arrived, type, added_ms)
-  };
+  using Entry = OutboxEntry;
   struct Message {
     Entry entry;
     std::uint64_t index = 0;  ///< grows with each message of this outbox
@@ -98,6 +81,7 @@ class Deliveries {
     bool was_first = false;    ///< of its line, when it was sent
     bool is_answered = false;  ///< done or refused
     std::optional<AskError> error{};
+    base::Bytes reply{};
   };
   /// The messages to one receiver.
   struct Line {
@@ -110,12 +94,15 @@ class Deliveries {
     std::string failure;
     /// A request of this round has failed. Nothing is sent before the next round.
     bool has_failed = false;
+    bool is_pausing = false;  ///< a timer begins that round
     /// A message has come back. The receiver must not forget that before it is stored here.
     bool is_held = false;
+    /// The actor has had their replies. The receiver must keep them until that is stored.
+    std::set<DeliverySerial> unstored;
     bool is_urgent = false;
     bool has_advanced = true;  ///< since find_stuck_lines()
   };
-  using OnAnswer = std::function<void(const std::optional<AskError>& error)>;
+  using OnAnswer = std::function<void(const std::optional<AskError>& error, base::Bytes reply)>;
 
   [[nodiscard]] bool is_kept() const;
   [[nodiscard]] std::int64_t now_ms() const;
@@ -126,9 +113,13 @@ class Deliveries {
   void send_window(const std::string& to, Line& line);
   void send_next(const std::string& to, Line& line);
   [[nodiscard]] OnAnswer expect_answer(const std::string& to, Line& line, std::uint64_t index);
-  void on_answer(Line& line, std::uint64_t index, const std::optional<AskError>& error);
+  void on_answer(Line& line, std::uint64_t index, const std::optional<AskError>& error,
+                 const base::Bytes& reply);
   void advance(const std::string& to);
   void on_failed_round(const std::string& to, Line& line);
+  void advance_later(const std::string& to);
+  void make_jobs(const std::string& to, Line& line);
+  void give_reply(const std::string& to, Line& line);
   void give_back(const std::string& to, Line& line);
   void look_for_traces(const std::string& to, Line& line);
   void end_first(Line& line);

@@ -14,6 +14,12 @@ constexpr const char* refusal_prefix = "refused/";
 /// The calendar of the next holder may be ahead by so much.
 constexpr std::int64_t clock_skew_ms = 5'000;
 
+constexpr std::int64_t quiet_ms = 120'000;
+
+base::WallTime time_of_ms(std::int64_t ms) {
+  return base::WallTime{std::chrono::milliseconds{ms}};
+}
+
 std::string refusal_entry(const RequestKey& key) {
   return refusal_prefix + std::to_string(key.epoch) + "/" + std::to_string(key.number) + "/" +
          key.text;
@@ -47,7 +53,7 @@ base::Result<void> OnceRequests::load(std::string_view key, const base::Bytes& e
                        "a stored answer cannot be read: " + answer.error().context};
   }
   if (key.starts_with(refusal_prefix)) {
-    refusals_.emplace(answer->key, answer.value());
+    unconfirmed_.emplace(answer->key, answer.value());
   } else if (answer->key.number != 0) {
     keep_last(std::move(answer).value());
   } else {
@@ -61,10 +67,23 @@ bool OnceRequests::is_early(const StoredDelivery& delivery) const {
   return (last == last_.end() ? DeliverySerial{} : last->second.key.serial()) < delivery.previous;
 }
 
-void OnceRequests::forget_refusals_before(const StoredDelivery& delivery) {
-  const RequestKey first{delivery.key.text, delivery.first.epoch, delivery.first.number};
-  auto at = refusals_.lower_bound({first.text});
-  for (; at != refusals_.end() && at->first < first; at = refusals_.erase(at)) {
+void OnceRequests::forget_answers_before(const StoredDelivery& delivery) {
+  forget_unconfirmed_before({delivery.key.text, delivery.first.epoch, delivery.first.number});
+}
+
+bool OnceRequests::is_new(const RequestKey& key) const {
+  return find(key) == nullptr && !open_numbers_.contains(key);
+}
+
+void OnceRequests::keep_reply(base::ActorId number) {
+  if (const auto at = open_.find(number.value); at != open_.end()) {
+    at->second.keeps_reply = true;
+  }
+}
+
+void OnceRequests::forget_unconfirmed_before(const RequestKey& first) {
+  auto at = unconfirmed_.lower_bound({first.text});
+  for (; at != unconfirmed_.end() && at->first < first; at = unconfirmed_.erase(at)) {
     unsaved_[refusal_entry(at->first)] = {};
   }
 }
@@ -84,7 +103,7 @@ void OnceRequests::keep_answer_until(const RequestKey& key, base::TimePoint dead
 
 const OnceRequests::Answer* OnceRequests::find(const RequestKey& key) const {
   if (key.number != 0) {
-    if (const auto refusal = refusals_.find(key); refusal != refusals_.end()) {
+    if (const auto refusal = unconfirmed_.find(key); refusal != unconfirmed_.end()) {
       return &refusal->second;
     }
     const auto last = last_.find(key.text);
@@ -99,7 +118,7 @@ Envelope OnceRequests::answer_to(const RequestKey& key) const {
   if (answer == nullptr) {
     return {};
   }
-  if (answer->key != key || (key.number != 0 && !answer->is_refusal)) {
+  if (answer->key != key || (key.number != 0 && answer->body.empty())) {
     return Envelope::of(BlockKind::reply, message_type<Done>, Done{});
   }
   return Envelope::encoded(answer->is_refusal ? BlockKind::failure : BlockKind::reply,
@@ -116,7 +135,7 @@ base::ActorId OnceRequests::open(const RequestKey& key, ReplyRight asker, base::
   const base::TimePoint now = clock_.coarse_now();
   const auto [at, is_new] = open_numbers_.try_emplace(key);
   if (is_new) {
-    at->second = (actor.value >> 32U << 32U) | ++last_open_;
+    at->second = (actor.value >> 32U << 32U) | (++last_open_ & 0x7FFF'FFFFU);
     open_[at->second] = {key, {}, is_delivered};
   }
   std::vector<ReplyRight>& askers = open_[at->second].askers;
@@ -146,7 +165,7 @@ void OnceRequests::note(const Open& request, const MessageBlock& answer) {
                .is_refusal = answer.kind == BlockKind::failure,
                .type_id = answer.type_id,
                .shape = answer.shape()};
-  if (noted.key.number == 0 || noted.is_refusal) {  // deliver() drops the reply
+  if (noted.key.number == 0 || noted.is_refusal || request.keeps_reply) {
     encode_body(answer, noted.body, true);
   }
   if (noted.key.number == 0) {
@@ -155,6 +174,8 @@ void OnceRequests::note(const Open& request, const MessageBlock& answer) {
       noted.kept_until_ms =
           std::max(noted.kept_until_ms, wall_ms_at(asker.deadline()) + clock_skew_ms);
     }
+  } else {
+    noted.kept_until_ms = wall_ms_at({}) + quiet_ms;
   }
   noted_.push_back(std::move(noted));
 }
@@ -163,7 +184,9 @@ bool OnceRequests::check_noted() const {
   for (const Answer& answer : noted_) {
     if (const std::size_t bytes = answer.key.text.size() + answer.body.size();
         bytes > answer_bytes_max) {
-      throw std::length_error{"its answer to a request with `once` would take " +
+      throw std::length_error{(answer.key.number != 0
+                                   ? "its answer to a delivery would take "
+                                   : "its answer to a request with `once` would take ") +
                               std::to_string(bytes) + " bytes, and may take " +
                               std::to_string(answer_bytes_max)};
     }
@@ -188,11 +211,65 @@ OnceRequests::Entries OnceRequests::keep_noted() {
 
 void OnceRequests::keep_last(Answer answer) {
   Answer& last = last_[answer.key.text];
-  if (last.is_refusal) {
+  if (!last.body.empty()) {
     unsaved_[refusal_entry(last.key)] = base::to_wire(last);
-    refusals_.emplace(last.key, last);
+    unconfirmed_.emplace(last.key, last);
   }
   last = std::move(answer);
+  note_quiet_time(last);
+}
+
+void OnceRequests::note_quiet_time(const Answer& last) {
+  if (last.key.epoch != 0) {
+    first_quiet_ = std::min(first_quiet_, time_of_ms(last.kept_until_ms));
+  }
+}
+
+base::WallTime OnceRequests::first_quiet_time() const {
+  return first_quiet_;
+}
+
+std::vector<RequestKey> OnceRequests::senders_quiet_at(base::WallTime time) const {
+  std::vector<RequestKey> quiet;
+  for (const auto& [sender, last] : last_) {
+    if (last.key.epoch != 0 && time_of_ms(last.kept_until_ms) <= time) {
+      quiet.push_back(last.key);
+    }
+  }
+  return quiet;
+}
+
+bool OnceRequests::forget_senders(const std::vector<RequestKey>& lasts) {
+  const std::size_t staying = last_.size() - lasts.size();
+  for (const RequestKey& last : lasts) {
+    if (last_.at(last.text).key == last) {
+      forget_unconfirmed_before(last);
+      last_.erase(last.text);
+      unsaved_[sender_prefix + last.text] = {};
+    }
+  }
+  first_quiet_ = base::StateStore::never_due;
+  for (const auto& [sender, last] : last_) {
+    note_quiet_time(last);
+  }
+  return last_.size() == staying;
+}
+
+base::WallTime OnceRequests::answers_kept_until() const {
+  std::int64_t until_ms = 0;
+  for (const auto& [number, answer] : answers_) {
+    until_ms = std::max(until_ms, answer.kept_until_ms);
+  }
+  return answers_.empty() ? base::StateStore::never_due : time_of_ms(until_ms);
+}
+
+void OnceRequests::forget_expired_answers() {
+  const std::int64_t now_ms = wall_ms_at({});
+  for (auto next = answers_.begin(); next != answers_.end();) {
+    if (const Answer& answer = next++->second; answer.kept_until_ms <= now_ms) {
+      forget(answer.number);
+    }
+  }
 }
 
 void OnceRequests::keep_once(Answer answer) {

@@ -38,6 +38,7 @@ class OnceRequests {
     std::vector<ReplyRight> askers;
     /// It is a message of deliver(), or came in one.
     bool is_delivered = false;
+    bool keeps_reply = false;
   };
 
   explicit OnceRequests(const base::Clock& clock) : clock_(clock) {}
@@ -49,8 +50,12 @@ class OnceRequests {
 
   /// Whether an earlier message of its sender has no answer yet.
   [[nodiscard]] bool is_early(const StoredDelivery& delivery) const;
-  /// Forgets the refusals that its sender has stored.
-  void forget_refusals_before(const StoredDelivery& delivery);
+  /// Forgets the refusals and replies that its sender has stored.
+  void forget_answers_before(const StoredDelivery& delivery);
+  /// Whether the request is neither open nor answered.
+  [[nodiscard]] bool is_new(const RequestKey& key) const;
+  /// The sender of this open delivery wants its reply.
+  void keep_reply(base::ActorId number);
   /// The request has come again, and may be repeated until this deadline.
   void keep_answer_until(const RequestKey& key, base::TimePoint deadline);
 
@@ -75,6 +80,18 @@ class OnceRequests {
   /// From now on answer_to() gives what was noted. Returns the entries to be stored.
   [[nodiscard]] Entries keep_noted();
 
+  // For Sweeper. Only senders with a name have a stored outbox, so only they count.
+  /// No sender is quiet before this time. never_due if there is none.
+  [[nodiscard]] base::WallTime first_quiet_time() const;
+  /// The last delivery of each.
+  [[nodiscard]] std::vector<RequestKey> senders_quiet_at(base::WallTime time) const;
+  /// Returns false if one has delivered more since, and stays.
+  bool forget_senders(const std::vector<RequestKey>& lasts);
+  /// When no request with `once` can be repeated any more. never_due if there is none.
+  [[nodiscard]] base::WallTime answers_kept_until() const;
+  void forget_expired_answers();
+  [[nodiscard]] bool is_empty() const { return last_.empty() && answers_.empty(); }
+
  private:
   struct Answer {
     std::uint64_t number = 0;  ///< grows with each answer to a request with `once`
@@ -83,13 +100,16 @@ class OnceRequests {
     std::uint32_t type_id = 0;
     std::uint32_t shape = 0;
     base::Bytes body{};
-    std::int64_t kept_until_ms = 0;  ///< since 1970; 0 in format 1
+    /// Since 1970; 0 in format 1. For a delivery: from then on its sender counts as quiet.
+    std::int64_t kept_until_ms = 0;
     TROUPE_MESSAGE(Answer, number, key, is_refusal, type_id, shape, body, kept_until_ms)
   };
   [[nodiscard]] const Answer* find(const RequestKey& key) const;
   [[nodiscard]] static std::string entry_of(const Answer& answer);
   [[nodiscard]] std::int64_t wall_ms_at(base::TimePoint time) const;
   void keep_last(Answer answer);
+  void note_quiet_time(const Answer& last);
+  void forget_unconfirmed_before(const RequestKey& first);
   void keep_once(Answer answer);
   void forget(std::uint64_t number);
   void forget_old_answers();
@@ -107,8 +127,9 @@ class OnceRequests {
   /// The last answer to each sender of deliver(). They come in order, so all earlier ones are known
   /// there.
   std::map<std::string, Answer> last_;
-  /// Earlier ones that their senders may not have stored yet: at most a window of each.
-  std::map<RequestKey, Answer> refusals_;
+  base::WallTime first_quiet_ = base::StateStore::never_due;
+  /// Earlier refusals and replies that their senders may not have stored yet: at most a window of each.
+  std::map<RequestKey, Answer> unconfirmed_;
   std::vector<Answer> noted_;
   Entries unsaved_;
 };

@@ -7,11 +7,17 @@
 #include <string>
 #include <vector>
 
+#include "actors/cell/parts/attempts.hpp"
 #include "actors/cell/parts/backlog.hpp"
 #include "actors/cell/parts/deliveries.hpp"
+#include "actors/cell/parts/jobs.hpp"
 #include "actors/cell/parts/name_orders.hpp"
 #include "actors/cell/parts/once_requests.hpp"
+#include "actors/cell/parts/reminders.hpp"
+#include "actors/cell/parts/sweeper.hpp"
+#include "actors/spawn_options.hpp"
 #include "actors/state/actor_state.hpp"
+#include "actors/state/field_values.hpp"
 #include "base/errors.hpp"
 #include "base/outcome.hpp"
 #include "base/state_store.hpp"
@@ -27,8 +33,7 @@ class StateKeeper {
  public:
   /// Without a store, the state outlives the actor's restarts only.
   StateKeeper(ActorCell& cell, const StateFields& fields, base::StateStore* store,
-              std::uint64_t epoch)
-      : cell_(cell), state_(fields, store, epoch) {}
+              std::uint64_t epoch);
 
   [[nodiscard]] ActorCell& cell() const { return cell_; }
   [[nodiscard]] base::StateStore* store() const { return state_.store; }
@@ -37,6 +42,11 @@ class StateKeeper {
   [[nodiscard]] bool is_empty() const;
   /// Whether a request with `once` is open, or a message or an order is on its way.
   [[nodiscard]] bool is_at_work() const;
+  [[nodiscard]] bool has_open_request() const;
+  /// Whether the actor may move, but would be woken at once if it slept.
+  [[nodiscard]] bool stays_awake() const;
+  /// After load(): whether the actor's own code has to run without a message.
+  [[nodiscard]] bool needs_object(SpawnOptions::Woken woken) const;
   /// When the stored state has work that needs its actor; see base::StateStore::State::due.
   [[nodiscard]] base::WallTime due() const;
 
@@ -55,19 +65,18 @@ class StateKeeper {
   /// The same for a function, which belongs to no actor then. It follows the messages to `behind`.
   void call_when_stored(std::function<void()> function, const AnyRef& behind = {});
   /// Whether so many messages wait for the store, or in the outbox, that the actor has to pause.
-  [[nodiscard]] bool is_full() const {
-    return state_.is_full() || (deliveries_ && deliveries_->is_full() && urgent_.empty());
-  }
+  [[nodiscard]] bool is_full() const;
 
   /// The running handler is constant, so note_changes() need not compare.
-  void skip_comparison() { state_.skip_comparison(); }
+  void skip_comparison() { is_unchanged_ = true; }
   /// The handler of a delivery waits, and holds the mailbox. If it refuses in the end, the fields
   /// go back to their values before it, unless something else depends on its changes by then.
   void note_waiting_delivery();
   /// The running code is the coroutine that holds the mailbox.
   void note_resumed() { is_coroutine_step_ = true; }
   /// User code has run: notes what it has changed. Throws std::length_error if that is too much.
-  void note_changes(Actor& actor);
+  /// `actor` is null while the cell is dormant.
+  void note_changes(Actor* actor);
   /// Saves what was noted, and sends what need not wait for that.
   void settle();
   /// Nothing counts that the running handler has sent, answered or given to deliver().
@@ -77,8 +86,10 @@ class StateKeeper {
   void drop_output(const std::string& why);
   /// Whether all changes are stored, and all output has left.
   [[nodiscard]] bool is_stored() const;
-  /// The actor ends; see Backlog::hurry().
-  void hurry() { backlog_.hurry(); }
+  /// The actor is about to end because it is idle.
+  void note_rest() { rests_ = true; }
+  /// The actor ends, and has no object any more: makes its last save. See also Backlog::hurry().
+  void finish();
   /// See Backlog::take_own().
   [[nodiscard]] std::vector<Envelope> take_own_messages() { return backlog_.take_own(); }
   /// Between handlers: saves the entries that have changed.
@@ -100,10 +111,39 @@ class StateKeeper {
   /// As a StoredDelivery.
   [[nodiscard]] Envelope take_urgent();
 
+  /// The actor handles this delivery next, and nothing before the running handler's save is stored.
+  void handle_when_stored(Envelope delivery);
+  /// Whether an open request is a delivery or a reminder.
+  [[nodiscard]] bool is_stored_work(base::ActorId request) const;
+
   [[nodiscard]] NameOrders& orders();
+  [[nodiscard]] Attempts& attempts();
+  [[nodiscard]] Jobs& jobs();
+  [[nodiscard]] std::size_t job_count() const { return jobs_ ? jobs_->size() : 0; }
+  [[nodiscard]] Reminders& reminders();
+  [[nodiscard]] bool has_ready_reminder() const { return reminders_ && reminders_->has_ready(); }
+  [[nodiscard]] bool is_outdated_reminder(base::ActorId request) const {
+    return reminders_ && reminders_->is_outdated(request);
+  }
+
+  /// See Actor::erase_state().
+  void want_erasure() { wants_erasure_ = true; }
+  /// Whether the running handler wants that, although no fields are stored.
+  [[nodiscard]] bool erases_nothing() const { return wants_erasure_ && values_.bytes().empty(); }
+  /// Whether this actor has done it, and has to end.
+  [[nodiscard]] bool has_erased() const { return has_erased_; }
+  /// Whether only entries are left of the state, which keep the promises to other actors.
+  [[nodiscard]] bool is_erased() const { return state_.version() > 0 && values_.bytes().empty(); }
 
  private:
   [[nodiscard]] base::Result<void> load_entries(const base::StateStore::Entries& entries);
+  [[nodiscard]] bool has_outgoing() const;
+  [[nodiscard]] bool is_blank() const;
+  [[nodiscard]] base::WallTime sweep_time() const;
+  [[nodiscard]] base::WallTime due_to_save() const;
+  [[nodiscard]] bool note_fields(Actor* actor);
+  void plan_work();
+  void on_alarm();
   void save();
   void saved(std::uint64_t version, const base::Result<void>& saved);
   void let_output_out();
@@ -114,10 +154,24 @@ class StateKeeper {
 
   ActorCell& cell_;
   ActorState state_;
+  FieldValues values_;
   bool has_changed_ = false;
   bool is_outdated_ = false;
+  bool is_unchanged_ = false;
+  bool wants_erasure_ = false;
+  bool has_erased_ = false;
+  bool rests_ = false;
+  bool has_finished_ = false;
+  bool is_gone_ = false;
   bool is_coroutine_step_ = false;
-  std::unique_ptr<base::Bytes> before_delivery_;  ///< see note_waiting_delivery()
+  std::uint64_t awaited_version_ = 0;  ///< see handle_when_stored()
+  base::WallTime saved_due_ = base::StateStore::never_due;
+  base::WallTime alarm_at_ = base::StateStore::never_due;
+  std::uint64_t alarm_ = 0;
+  Sweeper sweeper_{*this};
+  std::unique_ptr<Attempts> attempts_;
+  std::unique_ptr<Jobs> jobs_;
+  std::unique_ptr<Reminders> reminders_;
   std::unique_ptr<OnceRequests> once_;
   std::unique_ptr<Deliveries> deliveries_;
   std::unique_ptr<NameOrders> orders_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/message/message_sink.hpp"
+#include "actors/cell/system_core.hpp"
 
 namespace troupe::actors {
 
@@ -96,6 +97,14 @@ std::optional<Terminated> Watchers::take_notice(const Ending& ending) {
   Terminated notice{*as_given, ending.reason, ending.text};
   watched_.erase(ending.actor);
   return notice;
+}
+
+bool Watchers::is_only_subscribed() const {
+  bool has_other = !watched_.is_empty();
+  watchers_.for_each([&has_other](const AnyRef& watcher, const Nothing&) {
+    has_other = has_other || !watcher || !watcher.sink()->system().is_relay(watcher);
+  });
+  return !has_other;
 }
 
 void Watchers::end(const Ending& ending) const {

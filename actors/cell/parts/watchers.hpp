@@ -31,6 +31,8 @@ class Watchers {
   [[nodiscard]] std::vector<Ending> take_kept() { return std::exchange(kept_, {}); }
 
   [[nodiscard]] bool is_empty() const { return watchers_.is_empty() && watched_.is_empty(); }
+  /// Whether there is no watch but that of the relay of its topics.
+  [[nodiscard]] bool is_only_subscribed() const;
 
   /// Ends all watches: `ending` is the end of `self`.
   void end(const Ending& ending) const;

@@ -11,7 +11,9 @@ from troupe import protocol
 from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
 
 CONNECT_S = 3  # for each server
+STORED_JOB = 1 << 63  # in the number of a job of `deliver`
 SIGN_OF_LIFE_S = 5  # while an answer is awaited
+RUNNING_S = 1  # while a handler runs
 IDLE_S = 20  # a node forgets a client after 30 s of silence
 LINGER_MS = 200
 WORK_S = 60  # how long a worker waits before it asks again
@@ -61,6 +63,7 @@ class Client:
         self._socket = None
         self._in_use = threading.RLock()  # a worker's signs of life come from another thread
         self._last_request = 0
+        self._running = 0  # the number of the job whose handler runs
         self._connect()
 
     def __enter__(self):
@@ -91,14 +94,15 @@ class Client:
         any other exception the asker gets MayHaveRun, and the worker goes on.
 
         If the worker dies, its asker gets MayHaveRun at once, unless the message is idempotent: then
-        the next worker handles it.
+        the next worker handles it. A job of `deliver` is begun again as its sender has said, and goes
+        on if a node leaves meanwhile.
 
         Raises Refused if the name belongs to an actor. With keys, this needs the role `admin`.
         """
         functions = {protocol.type_number(message): function
                      for message, function in handlers.items()}
         end = threading.Event()
-        threading.Thread(target=self._live_until, args=[end], daemon=True).start()
+        threading.Thread(target=self._live_until, args=[end, name], daemon=True).start()
         try:
             self._work(name, functions)
         finally:
@@ -113,15 +117,23 @@ class Client:
                 continue  # no message came, or the node was lost
             result = {}
             if job["number"]:
+                self._running = job["number"]
                 result = {"done": job["number"], **run(functions, job)}
+                self._running = 0
 
-    def _live_until(self, end):
+    def _live_until(self, end, name):
         """Gives signs of life while a handler runs."""
-        while not end.wait(SIGN_OF_LIFE_S):
+        while not end.wait(RUNNING_S):
             if self._in_use.acquire(blocking=False):  # else a request gives them
                 try:
-                    if self._socket is not None:
+                    running = self._running
+                    if running & STORED_JOB:
+                        self.ask("system/control", "Work", {"name": name, "running": running},
+                                 timeout=2 * RUNNING_S)
+                    elif self._socket is not None:
                         self._put(protocol.batch())
+                except (MayHaveRun, NotConnected, NotRun, Refused):
+                    pass  # the next sign may find a node
                 finally:
                     self._in_use.release()
 

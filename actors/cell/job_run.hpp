@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "actors/reply_right.hpp"
+#include "actors/state/job_messages.hpp"
+
+// The worker's side of a job.
+
+namespace troupe::actors {
+
+/// What the sender of a job has said to a run.
+enum class Permit : std::uint8_t {
+  given,
+  denied,
+  unheard,  ///< it may have counted the run, and has to learn that it did not begin
+};
+
+/// In the cell's turn: a number that no other run has.
+[[nodiscard]] std::uint64_t new_run_number(ActorCell& cell);
+/// Asks the sender whether the job may begin. Calls `then` once, on any thread.
+void ask_to_begin(const JobOffer& offer, std::uint64_t run, const AnyRef& runner,
+                  std::function<void(Permit)> then);
+
+/// In the cell's turn: has its actor handle the job next, if the sender agrees. `place` is the
+/// offer's, and is answered when the actor is free again.
+void run_offered_job(ActorCell& cell, JobOffer offer, ReplyRight place);
+/// In the cell's turn: answers a RunStep that has passed its mailbox.
+void take_run_step(ActorCell& cell, Envelope message);
+
+}  // namespace troupe::actors

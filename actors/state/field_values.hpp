@@ -1,0 +1,83 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/state/map_entries.hpp"
+#include "actors/state/state_fields.hpp"
+#include "actors/state/unknown_fields.hpp"
+
+namespace troupe::actors {
+
+/// The last good values of the fields of TROUPE_STATE, encoded, with what other versions of the
+/// class have stored. Belongs to the actor's turn, and outlives its object.
+class FieldValues {
+ public:
+  using Entries = base::StateStore::Entries;
+
+  /// `context` resolves references to actors.
+  FieldValues(const StateFields& fields, const void* context)
+      : fields_(fields), context_(context) {}
+
+  void load(base::Bytes fields) { good_ = std::move(fields); }
+  /// An entry for which MapEntries::field_of() names a field.
+  void load_entry(std::string_view key, const base::Bytes& value);
+  /// Gives the values to a new object. Throws std::runtime_error if a field does not fit.
+  void restore(Actor& actor);
+
+  /// Whether the object differs from the last good values, which it then replaces. Throws if they
+  /// cannot be stored. `is_waiting`: a coroutine is open.
+  [[nodiscard]] bool note_changes(Actor& actor, bool is_waiting);
+  /// Something else is saved. So are the initial and upgraded values, with which the actor has run.
+  void adopt();
+  void erase();
+  /// The plain fields. Empty if none were ever saved, or if they are erased.
+  [[nodiscard]] const base::Bytes& bytes() const { return good_; }
+  /// The changed items of maps.
+  [[nodiscard]] Entries take_unsaved();
+
+  /// From now on, or no more, roll_back() returns to the present values.
+  void set_mark(bool is_set);
+  /// Gives the present object the last good values, or those at the mark.
+  void roll_back(Actor& actor);
+
+ private:
+  /// What few actors need.
+  struct Rare {
+    std::map<std::string, MapEntries, std::less<>> maps;
+    Entries unsaved;
+    OldState::Names dropped_maps;
+    base::Bytes merged;  ///< known_ with the fields that the class lacks. Empty if there are none
+    base::Bytes at_mark;
+  };
+  /// What restore() finds.
+  struct Reading {
+    std::vector<EncodedField> stored;
+    int version = 1;
+    bool has_unknown = false;
+    std::map<std::string, std::string, std::less<>> misfits{};  ///< why, by field
+    OldState::Names maps{};                                     ///< of the class
+    OldState::Names taken{};                                    ///< by on_upgrade()
+  };
+
+  [[nodiscard]] Rare& rare();
+  [[nodiscard]] MapEntries& map_of(std::string_view field);
+  [[nodiscard]] base::Bytes encode(const Actor& actor) const;
+  [[nodiscard]] Reading begin_reading() const;
+  void read_maps(Actor& actor, Reading& reading);
+  void read_fields(Actor& actor, Reading& reading);
+  void upgrade(Actor& actor, Reading& reading);
+  void check(const Actor& actor, base::ByteView all) const;
+
+  const StateFields& fields_;
+  const void* const context_;
+  base::Bytes good_;
+  base::Bytes known_;  ///< the same as the class encodes it
+  std::unique_ptr<Rare> rare_;
+};
+
+}  // namespace troupe::actors

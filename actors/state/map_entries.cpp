@@ -1,0 +1,239 @@
+#include "actors/state/map_entries.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+#include "actors/state/unknown_fields.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+constexpr std::string_view item_prefix = "map/";
+constexpr std::string_view initialised_prefix = "initialised/";
+
+base::ByteView item_in(const MapEntries::Entries& items, const std::string& key) {
+  const auto item = items.find(key);
+  return item == items.end() ? base::ByteView{} : item->second;
+}
+
+std::size_t item_bytes(std::string_view key, base::ByteView value) {
+  return value.empty() ? 0 : key.size() + value.size();
+}
+
+}  // namespace
+
+std::string item_key_text(std::string_view key) {
+  const base::ByteView bytes = base::as_bytes(key);
+  if (const auto number = base::from_wire<std::uint64_t>(bytes); number.ok()) {
+    return std::to_string(number.value());
+  }
+  if (const auto number = base::from_wire<std::int64_t>(bytes); number.ok()) {
+    return std::to_string(number.value());
+  }
+  return base::from_wire<std::string>(bytes).value_or(std::string{key});
+}
+
+std::string_view MapEntries::field_of(std::string_view key) {
+  if (key.starts_with(initialised_prefix)) {
+    return key.substr(initialised_prefix.size());
+  }
+  const std::size_t end = key.find('/', item_prefix.size());
+  return key.starts_with(item_prefix) && end != std::string_view::npos
+             ? key.substr(item_prefix.size(), end - item_prefix.size())
+             : std::string_view{};
+}
+
+std::string MapEntries::entry_of(std::string_view key) const {
+  return std::string{item_prefix}.append(field_).append("/").append(key);
+}
+
+void MapEntries::load(std::string_view key, const base::Bytes& value) {
+  if (key.starts_with(initialised_prefix)) {
+    is_initialised_ = true;
+    return;
+  }
+  key.remove_prefix(item_prefix.size() + field_.size() + 1);
+  good_.emplace_hint(good_.end(), key, value);
+  bytes_ += item_bytes(key, value);
+}
+
+base::Bytes MapEntries::whole() const {
+  base::WireWriter out;
+  out.map(good_.size());
+  for (const auto& [key, value] : good_) {
+    out.text(item_key_text(key));
+    out.raw(value);
+  }
+  return out.take();
+}
+
+std::string MapEntries::restore(AnyStoredMap& map, base::ByteView whole, const void* context) {
+  partial_.clear();
+  watched_.clear();
+  at_mark_.reset();
+  map.touched_.clear();
+  has_initialiser_ = map.item_count() > 0;
+  map.is_replaced_ = !whole.empty() || (has_initialiser_ && !is_initialised_ && good_.empty());
+  if (map.is_replaced_) {
+    return whole.empty() ? std::string{} : restore_whole(map, whole, context);
+  }
+  map.erase_all();
+  for (const auto& [key, value] : good_) {
+    base::WireReader in{value, context, detail::stored_limits};
+    if (!map.decode_item(key, in)) {
+      in.fail_inside(item_key_text(key));
+      in.fail_inside(field_);
+      map.erase_all();
+      return in.error().context;
+    }
+    if (in.has_unknown_fields) {
+      partial_[key] = {value, map.encode_item(key)};
+    }
+  }
+  return {};
+}
+
+std::string MapEntries::restore_whole(AnyStoredMap& map, base::ByteView whole,
+                                      const void* context) {
+  base::WireReader in{whole, context, detail::stored_limits};
+  if (!map.decode_whole(in)) {
+    in.fail_inside(field_);
+    map.erase_all();
+    return in.error().context;
+  }
+  if (in.has_unknown_fields) {
+    Entries by_text;
+    for (const EncodedField& item : split_fields(whole)) {
+      by_text[std::string{item.name}].assign(item.value.begin(), item.value.end());
+    }
+    map.touch_all();
+    for (const std::string& key : map.touched_) {
+      partial_[key] = {by_text[item_key_text(key)], map.encode_item(key)};
+    }
+  }
+  return {};
+}
+
+void MapEntries::replace(AnyStoredMap& map) {
+  partial_.clear();
+  map.is_replaced_ = true;
+}
+
+void MapEntries::collect_touched(AnyStoredMap& map) {
+  map.touched_.insert(watched_.begin(), watched_.end());
+  if (std::exchange(map.is_replaced_, false)) {
+    map.touch_all();
+    for (const auto& [key, value] : good_) {
+      map.touched_.insert(key);
+    }
+  }
+}
+
+void MapEntries::compare(AnyStoredMap& map, bool is_waiting, const void* context) {
+  if (is_waiting) {
+    watched_.insert(watched_.end(), map.touched_.begin(), map.touched_.end());
+  }
+  collect_touched(map);
+  while (watched_.size() > (is_waiting ? watched_max : 0)) {
+    watched_.pop_front();
+  }
+  changes_.clear();
+  std::size_t bytes = bytes_;
+  for (const std::string& key : std::exchange(map.touched_, {})) {
+    Change change{key, map.encode_item(key), {}};
+    if (const auto old = partial_.find(key); old != partial_.end() && !change.value.empty()) {
+      change.known = std::move(change.value);
+      change.value = keep_unknown_fields({old->second.stored, old->second.known, change.known},
+                                         "/" + field_ + "/" + item_key_text(key));
+    }
+    if (const base::ByteView good = item_in(good_, key); !std::ranges::equal(good, change.value)) {
+      check(map, change, context);
+      bytes = bytes + item_bytes(key, change.value) - item_bytes(key, good);
+      changes_.push_back(std::move(change));
+    }
+  }
+  if (map.item_count() > AnyStoredMap::items_max || bytes > std::max(bytes_max, bytes_)) {
+    throw std::length_error{"the StoredMap '" + field_ + "' may hold " +
+                            std::to_string(AnyStoredMap::items_max) + " items with " +
+                            std::to_string(bytes_max >> 20U) +
+                            " MiB in all: erase some, or spread them over several actors"};
+  }
+}
+
+void MapEntries::check(const AnyStoredMap& map, const Change& change, const void* context) const {
+  constexpr std::size_t text_header_bytes = 3;
+  if (change.value.empty()) {
+    return;
+  }
+  if (change.key.size() > AnyStoredMap::key_bytes_max + text_header_bytes) {
+    throw std::length_error{"a key of the StoredMap '" + field_ + "' may take " +
+                            std::to_string(AnyStoredMap::key_bytes_max) + " bytes"};
+  }
+  if (change.value.size() > detail::stored_bytes_max) {
+    throw std::length_error{"a value of the StoredMap '" + field_ + "' would take " +
+                            std::to_string(change.value.size()) + " bytes, and may take " +
+                            std::to_string(detail::stored_bytes_max)};
+  }
+  if (base::WireReader in{change.value, context, detail::stored_limits};
+      context != nullptr && !map.read_on_trial(in)) {
+    in.fail_inside(field_);
+    throw std::runtime_error{"its state could not be read back: " + in.error().context};
+  }
+}
+
+void MapEntries::keep(Entries& unsaved) {
+  if (has_initialiser_ && !std::exchange(is_initialised_, true)) {
+    unsaved[std::string{initialised_prefix} + field_] = base::to_wire(true);
+  }
+  for (Change& change : std::exchange(changes_, {})) {
+    const auto good = good_.try_emplace(change.key).first;
+    bytes_ = bytes_ + item_bytes(change.key, change.value) - item_bytes(change.key, good->second);
+    if (at_mark_) {
+      at_mark_->emplace(change.key, good->second);
+    }
+    if (change.known.empty()) {
+      partial_.erase(change.key);
+    } else {
+      partial_[change.key] = {change.value, std::move(change.known)};
+    }
+    if (change.value.empty()) {
+      good_.erase(good);
+    } else {
+      good->second = change.value;
+    }
+    unsaved[entry_of(change.key)] = std::move(change.value);
+  }
+}
+
+void MapEntries::erase_all(Entries& unsaved) {
+  for (const auto& [key, value] : std::exchange(good_, {})) {
+    unsaved[entry_of(key)] = {};
+  }
+  if (std::exchange(is_initialised_, false)) {
+    unsaved[std::string{initialised_prefix} + field_] = {};
+  }
+  bytes_ = 0;
+}
+
+void MapEntries::set_mark(bool is_set) {
+  at_mark_ = is_set ? std::optional{Entries{}} : std::nullopt;
+}
+
+void MapEntries::roll_back(AnyStoredMap& map, const void* context) {
+  collect_touched(map);
+  const Entries earlier = std::exchange(at_mark_, std::nullopt).value_or(Entries{});
+  for (const auto& [key, value] : earlier) {
+    map.touched_.insert(key);
+  }
+  for (const std::string& key : map.touched_) {
+    const base::ByteView value = item_in(earlier.contains(key) ? earlier : good_, key);
+    base::WireReader in{value, context, detail::stored_limits};
+    if (map.decode_item(key, in) && in.has_unknown_fields) {
+      partial_[key] = {{value.begin(), value.end()}, map.encode_item(key)};
+    }
+  }
+}
+
+}  // namespace troupe::actors

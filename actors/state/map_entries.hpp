@@ -1,0 +1,83 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/state/stored_map.hpp"
+#include "base/state_store.hpp"
+
+namespace troupe::actors {
+
+/// The encoded key of an item, as the key of a std::map is stored.
+[[nodiscard]] std::string item_key_text(std::string_view key);
+
+/// The last good items of one StoredMap, encoded. Each is an entry of the actor's state.
+///
+/// Belongs to the actor's turn, and outlives its object. `context` resolves references to actors.
+class MapEntries {
+ public:
+  using Entries = base::StateStore::Entries;
+  static constexpr std::size_t bytes_max = std::size_t{256} << 20U;
+
+  explicit MapEntries(std::string_view field) : field_(field) {}
+
+  /// The field that an entry belongs to. Empty if it belongs to no map.
+  [[nodiscard]] static std::string_view field_of(std::string_view key);
+  void load(std::string_view key, const base::Bytes& value);
+  [[nodiscard]] bool is_empty() const { return good_.empty(); }
+  /// As a std::map is stored.
+  [[nodiscard]] base::Bytes whole() const;
+
+  /// Fills the map of a new object, from `whole` unless that is empty. Returns what does not fit.
+  [[nodiscard]] std::string restore(AnyStoredMap& map, base::ByteView whole, const void* context);
+  /// The next compare() looks at all items, and keeps no unknown fields.
+  void replace(AnyStoredMap& map);
+
+  /// Finds the changes. Throws if they cannot be stored. While a coroutine `is_waiting`, it may
+  /// hold references to the last values that it has changed.
+  void compare(AnyStoredMap& map, bool is_waiting, const void* context);
+  /// Makes the changes of compare() the good items, and adds what has to be saved.
+  void keep(Entries& unsaved);
+  void erase_all(Entries& unsaved);
+
+  /// From now on, or no more, roll_back() returns to the present items.
+  void set_mark(bool is_set);
+  void roll_back(AnyStoredMap& map, const void* context);
+
+ private:
+  static constexpr std::size_t watched_max = 64;
+  struct Change {
+    std::string key;
+    base::Bytes value;
+    base::Bytes known;  ///< empty unless the value has unknown fields
+  };
+  /// An item with fields that the class does not have.
+  struct Partial {
+    base::Bytes stored;
+    base::Bytes known;
+  };
+
+  [[nodiscard]] std::string entry_of(std::string_view key) const;
+  [[nodiscard]] std::string restore_whole(AnyStoredMap& map, base::ByteView whole,
+                                          const void* context);
+  void collect_touched(AnyStoredMap& map);
+  void check(const AnyStoredMap& map, const Change& change, const void* context) const;
+
+  const std::string field_;
+  Entries good_;  ///< by encoded key
+  std::size_t bytes_ = 0;
+  std::map<std::string, Partial> partial_;
+  std::vector<Change> changes_;
+  std::deque<std::string> watched_;
+  std::optional<Entries> at_mark_;  ///< the earlier values of what has changed since
+  // An empty map has no entries, and must not begin with its initialiser again.
+  bool has_initialiser_ = false;
+  bool is_initialised_ = false;
+};
+
+}  // namespace troupe::actors

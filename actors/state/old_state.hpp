@@ -1,0 +1,70 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "actors/state/stored_value.hpp"
+
+namespace troupe::actors {
+
+namespace detail {
+
+/// A field has the same name with and without the underscore of a private member.
+constexpr std::string_view state_name(std::string_view field) {
+  return field.ends_with('_') ? field.substr(0, field.size() - 1) : field;
+}
+
+}  // namespace detail
+
+/// A state that an earlier version of the class has stored. To rename or retype a field, raise the
+/// version, which is 1 unless the class says otherwise:
+///
+///   static constexpr int state_version = 2;
+///   void on_upgrade(const troupe::OldState& old) { owner_ = old.get<std::string>("seller"); }
+///
+/// on_upgrade() runs before on_start(), when the fields that still fit have their stored values.
+/// The result is stored with the next change. From then on, older programs do not start the actor.
+class OldState {
+ public:
+  using Names = std::set<std::string, std::less<>>;
+  /// Returns no bytes if the field is not stored.
+  using Find = std::function<base::Bytes(std::string_view field)>;
+
+  OldState(int version, Find find, Names& taken, const void* context)
+      : version_(version), find_(std::move(find)), taken_(taken), context_(context) {}
+
+  [[nodiscard]] int version() const { return version_; }
+  [[nodiscard]] bool has(std::string_view field) const {
+    return !find_(detail::state_name(field)).empty();
+  }
+  /// Reads a field with its old type, and a StoredMap as a std::map. The old value leaves the
+  /// state. Throws std::runtime_error if the field is not stored, or is no T.
+  template <base::Serialisable T>
+  [[nodiscard]] T get(std::string_view field) const {
+    const base::Bytes bytes = find_(detail::state_name(field));
+    base::WireReader in{bytes, context_, detail::stored_limits};
+    T value{};
+    if (bytes.empty() ? !base::detail::MapLike<T> : !base::wire_decode(in, value)) {
+      throw std::runtime_error{"on_upgrade() cannot read the field '" + std::string{field} +
+                               "' of version " + std::to_string(version_) + ": " +
+                               (bytes.empty() ? "it is not stored" : in.error().context)};
+    }
+    drop(field);
+    return value;
+  }
+  /// Gives up what the class cannot read of this field.
+  void drop(std::string_view field) const { taken_.emplace(detail::state_name(field)); }
+
+ private:
+  int version_;
+  Find find_;
+  Names& taken_;
+  const void* context_;
+};
+
+}  // namespace troupe::actors

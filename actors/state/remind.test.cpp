@@ -1,0 +1,205 @@
+#include <gtest/gtest.h>
+
+#include <stdexcept>
+#include <string>
+
+#include "actors/testing/memory_store.hpp"
+#include "actors/testing/test_system.hpp"
+
+namespace troupe::actors {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Ring {
+  std::string text;
+  TROUPE_MESSAGE(Ring, text)
+};
+struct SlowRing {
+  bool refuses = false;
+  TROUPE_MESSAGE(SlowRing, refuses)
+};
+struct Act {
+  using Reply = std::string;
+  TROUPE_MESSAGE(Act)
+};
+
+struct Bell;
+struct Script {
+  std::function<void(Bell&)> act;
+  std::function<void(Bell&)> on_ring = [](Bell&) {};
+  int starts = 0;
+  int rings = 0;
+};
+
+struct Bell : Actor {
+  using Protocol = actors::Protocol<Act, Ring, SlowRing>;
+  using Actor::cancel_reminder, Actor::erase_state, Actor::remind, Actor::stash, Actor::stop,
+      Actor::unstash_all, Actor::wall_now;
+  explicit Bell(Script* given) : script(*given) { ++script.starts; }
+  std::string on(const Act&) {
+    script.act(*this);
+    return heard + (marks.empty() ? "" : marks.at(1));
+  }
+  void on(const Ring& m) {
+    ++script.rings;
+    heard += m.text;
+    script.on_ring(*this);
+  }
+  Task<> on(SlowRing m) {
+    std::string& mark = marks[1];
+    mark += "(";
+    co_await delay(1s);
+    mark += ")";
+    if (m.refuses) {
+      throw Refusal{"no"};
+    }
+  }
+  Script& script;
+  std::string heard;
+  StoredMap<int, std::string> marks;
+  TROUPE_STATE(heard, marks)
+};
+
+class Remind : public ::testing::Test {
+ protected:
+  Remind() { system_.host<Bell>("bell/*", {.idle = 5s, .store = &store_}, &script_); }
+  std::string act(const std::function<void(Bell&)>& function = [](Bell&) {}) {
+    script_.act = function;
+    return system_.ask(system_.find<Bell>("bell/1"), Act{}).value_or("failed");
+  }
+  std::string heard_after(base::Duration time) {
+    system_.advance(time);
+    return act();
+  }
+  bool has_row() {
+    bool is_there = false;
+    store_.read("bell/1", [&](const auto& state) { is_there = state.ok(); });
+    return is_there;
+  }
+
+  Script script_;
+  troupe::testing::MemoryStore store_;
+  troupe::testing::TestSystem system_;
+};
+
+TEST_F(Remind, WakesASleepingActorOnTimeAndOnce) {
+  act([](Bell& bell) { bell.remind(24h, Ring{"a"}); });
+  system_.advance(24h - 1ms);
+  EXPECT_EQ(script_.rings, 0);
+  system_.advance(1ms);
+  EXPECT_EQ(script_.rings, 1);
+  EXPECT_EQ(script_.starts, 2);
+  EXPECT_EQ(heard_after(48h), "a");
+}
+
+TEST_F(Remind, ReplacesByTypeAndKeyAndKeepsTheOrderOfTime) {
+  act([](Bell& bell) {
+    bell.remind(1s, Ring{"replaced"});
+    bell.remind(2s, Ring{"cancelled"}, "x");
+    bell.remind(bell.wall_now() + 3s, Ring{"b"}, "y");
+    bell.remind(base::WallTime::min(), Ring{"a"}, "past");
+    bell.remind(std::chrono::hours::max(), Ring{"never"}, "far");
+  });
+  act([](Bell& bell) {
+    bell.remind(4s, Ring{"c"});
+    bell.cancel_reminder<Ring>("x");
+  });
+  EXPECT_EQ(heard_after(1h), "abc");
+}
+
+TEST_F(Remind, OneThatIsDueCanStillBeCancelled) {
+  script_.on_ring = [](Bell& bell) { bell.cancel_reminder<Ring>("2"); };
+  act([](Bell& bell) {
+    bell.remind(1s, Ring{"a"}, "1");
+    bell.remind(1s, Ring{"b"}, "2");
+  });
+  EXPECT_EQ(heard_after(1h), "a");
+}
+
+TEST_F(Remind, RepeatsIfItsHandlerSaysSo) {
+  script_.on_ring = [](Bell& bell) { bell.remind(1min, Ring{"a"}); };
+  act(script_.on_ring);
+  EXPECT_EQ(heard_after(190s), "aaa");
+}
+
+TEST_F(Remind, AHandlerThatThrowsNeitherSetsNorCancelsNorErases) {
+  act([](Bell& bell) { bell.remind(1min, Ring{"a"}); });
+  act([](Bell& bell) {
+    bell.cancel_reminder<Ring>();
+    bell.remind(1s, Ring{"b"}, "b");
+    bell.erase_state();
+    throw std::runtime_error{"a bug"};
+  });
+  EXPECT_EQ(heard_after(1h), "a");
+}
+
+TEST_F(Remind, ComesAgainAfterAnException) {
+  script_.on_ring = [this](Bell&) {
+    if (script_.rings < 8) {
+      throw std::runtime_error{"a bug"};
+    }
+  };
+  act([](Bell& bell) { bell.remind(0s, Ring{"a"}); });
+  EXPECT_EQ(heard_after(5s), "");
+  EXPECT_EQ(heard_after(1h), "a");
+}
+
+TEST_F(Remind, ARefusalUndoesItsHandlerAndEndsIt) {
+  act([](Bell& bell) {
+    bell.remind(1s, SlowRing{false}, "1");
+    bell.remind(1s, SlowRing{true}, "2");
+  });
+  EXPECT_EQ(heard_after(4s), "()");
+  EXPECT_EQ(heard_after(1h), "()");
+}
+
+TEST_F(Remind, OneInTheStashOfAnActorThatEndsComesOnce) {
+  script_.on_ring = [this](Bell& bell) {
+    if (script_.rings == 1) {
+      EXPECT_EQ(bell.stash(Ring{"b"}), base::Outcome::accepted);
+      bell.stop();
+    }
+  };
+  act([](Bell& bell) { bell.remind(1s, Ring{"a"}); });
+  EXPECT_EQ(heard_after(1h), "aa");
+}
+
+TEST_F(Remind, RefusesWhatItCannotKeep) {
+  act([](Bell& bell) {
+    EXPECT_THROW(bell.remind(1s, Ring{std::string(70'000, 'x')}), std::length_error);
+    EXPECT_THROW(bell.remind(1s, Ring{}, std::string(2'000, 'x')), std::length_error);
+    EXPECT_THROW(bell.remind(1s, Done{}), std::logic_error);
+  });
+  system_.advance(1h);
+  EXPECT_EQ(script_.rings, 0);
+}
+
+struct OlderBell : Actor {
+  using Protocol = actors::Protocol<>;
+  TROUPE_STATE()
+};
+
+TEST_F(Remind, WaitsForAProgramThatKnowsItsMessage) {
+  act([](Bell& bell) { bell.remind(1h, Ring{"a"}); });
+  system_.advance(1min);
+  troupe::testing::TestSystem older;
+  older.spawn<OlderBell>({.name = "bell/1", .idle = 9h, .store = &store_, .epoch = 1});
+  older.advance(61min);
+  older.finish();
+  EXPECT_EQ(heard_after(1h), "a");
+}
+
+TEST_F(Remind, ErasingLeavesNothing) {
+  act([](Bell& bell) {
+    bell.marks[1] = bell.heard = "a";
+    bell.remind(1min, Ring{"b"});
+  });
+  EXPECT_EQ(act([](Bell& bell) { bell.erase_state(); }), "aa");
+  EXPECT_FALSE(has_row());
+  EXPECT_EQ(heard_after(1h), "");
+  EXPECT_EQ(script_.starts, 2);
+}
+
+}  // namespace
+}  // namespace troupe::actors

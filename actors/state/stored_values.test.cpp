@@ -1,0 +1,388 @@
+// What one version of a class has stored is read by the same version, and by others.
+
+#include <gtest/gtest.h>
+
+#include <bit>
+#include <deque>
+#include <limits>
+#include <optional>
+#include <set>
+#include <unordered_map>
+
+#include "actors/testing/memory_store.hpp"
+#include "actors/testing/test_system.hpp"
+
+namespace troupe::actors {
+/// Its codec writes what it cannot read.
+struct LopsidedValue {
+  int number = 0;
+};
+}  // namespace troupe::actors
+
+template <>
+struct troupe::base::WireCodec<troupe::actors::LopsidedValue> {
+  static std::string_view schema() { return "int"; }
+  static void encode(WireWriter& out, const actors::LopsidedValue& value) {
+    out.signed_integer(value.number);
+  }
+  static bool decode(WireReader& in, actors::LopsidedValue& value) {
+    return wire_decode(in, value.number) && (value.number >= 0 || in.fail("no minus"));
+  }
+};
+
+namespace troupe::actors {
+namespace {
+
+using namespace std::chrono_literals;
+namespace chrono = std::chrono;
+
+struct Use {
+  TROUPE_MESSAGE(Use)
+};
+
+template <class T>
+struct Holder : Actor {
+  using Protocol = actors::Protocol<Use>;
+  using Function = std::function<void(T&)>;
+  explicit Holder(Function function) : use(std::move(function)) {}
+  void on(const Use&) {
+    use(value);
+    ++uses;
+  }
+  Function use;
+  T value{};
+  int uses = 0;
+  TROUPE_STATE(value, uses)
+};
+
+class StoredValues : public ::testing::Test {
+ protected:
+  /// One life of the actor. Returns the error of its handler or its start.
+  template <class T, class A = Holder<T>>
+  std::string with(const typename A::Function& use) {
+    troupe::testing::TestSystem system;
+    system.host<A>("a", {.store = &store_}, use);
+    const auto result = system.ask(system.find<A>("a"), Use{});
+    return result.ok() ? "" : result.error().reason;
+  }
+  template <class T>
+  T read() {
+    T copy{};
+    EXPECT_EQ(with<T>([&](T& value) { copy = value; }), "");
+    return copy;
+  }
+  template <class T>
+  void write(const T& wanted) {
+    EXPECT_EQ(with<T>([&](T& value) { value = wanted; }), "");
+  }
+  base::StateStore::State stored() {
+    base::StateStore::State state;
+    store_.open("a", 1, [&](auto opened) { state = opened.value(); });
+    return state;
+  }
+  static bool has(const std::string& text, const char* part) {
+    return text.find(part) != std::string::npos;
+  }
+
+  troupe::testing::MemoryStore store_;
+};
+
+enum class Level : std::int8_t {};
+struct Numbers {
+  bool flag = false;
+  char letter = 0;
+  std::int16_t small = 0;
+  std::int64_t large = 0;
+  std::uint64_t natural = 0;
+  float single = 0;
+  double real = 0;
+  Level level{};
+  bool operator==(const Numbers&) const = default;
+  TROUPE_MESSAGE(Numbers, flag, letter, small, large, natural, single, real, level)
+};
+struct Times {
+  chrono::nanoseconds fine{};
+  chrono::hours coarse{};
+  chrono::duration<double> real{};
+  chrono::duration<int, std::ratio<1, 60>> frames{};
+  base::WallTime instant{};
+  chrono::sys_days day{};
+  bool operator==(const Times&) const = default;
+  TROUPE_MESSAGE(Times, fine, coarse, real, frames, instant, day)
+};
+struct Everything {
+  std::variant<Numbers, Times> either;
+  std::string text;
+  base::Bytes bytes;
+  std::optional<std::optional<std::string>> maybe;
+  std::array<Times, 2> pair{};
+  std::deque<std::set<std::int64_t>> sets;
+  std::map<Level, Numbers> by_level;
+  std::unordered_map<std::uint64_t, std::vector<bool>> by_number;
+  std::vector<Everything> inner;
+  bool operator==(const Everything&) const = default;
+  TROUPE_MESSAGE(Everything, either, text, bytes, maybe, pair, sets, by_level, by_number, inner)
+};
+
+template <class T>
+T any_number(base::Random& random) {
+  using Limits = std::numeric_limits<T>;
+  const std::array<T, 6> extremes{Limits::lowest(),   Limits::min(),        Limits::max(),
+                                  Limits::infinity(), Limits::denorm_min(), static_cast<T>(~0ULL)};
+  const auto bits = static_cast<std::int64_t>(random.next()) >> random.below(64);
+  return random.chance(0.4) ? extremes.at(random.below(extremes.size()))
+                            : static_cast<T>(static_cast<T>(bits) / 3);
+}
+
+// NOLINTBEGIN(misc-no-recursion,readability-function-cognitive-complexity): one branch a type
+template <class T>
+T any_value(base::Random& random, int depth) {
+  T value{};
+  if constexpr (std::is_same_v<T, bool>) {
+    value = random.chance(0.5);
+  } else if constexpr (std::is_arithmetic_v<T>) {
+    value = any_number<T>(random);
+  } else if constexpr (std::is_enum_v<T>) {
+    value = T{any_number<std::underlying_type_t<T>>(random)};
+  } else if constexpr (requires { value.time_since_epoch(); }) {
+    value = T{any_value<typename T::duration>(random, depth)};
+  } else if constexpr (detail::IsTime<T>::value) {
+    value = T{any_number<typename T::rep>(random)};
+  } else if constexpr (base::Message<T>) {
+    value.troupe_fields()(
+        [&]<class... F>(F&... fields) { ((fields = any_value<F>(random, depth + 1)), ...); });
+  } else if constexpr (base::detail::IsVariant<T>::value) {
+    value = random.chance(0.5) ? T{any_value<Numbers>(random, depth)}
+                               : T{any_value<Times>(random, depth)};
+  } else if constexpr (base::detail::IsArray<T>::value) {
+    value.fill(any_value<typename T::value_type>(random, depth));
+  } else {
+    for (auto count = depth < 4 ? random.below(3) : 0; count > 0; --count) {
+      if constexpr (base::detail::IsOptional<T>::value) {
+        value.emplace(any_value<typename T::value_type>(random, depth));
+      } else if constexpr (base::detail::MapLike<T>) {
+        const auto key = any_value<typename T::key_type>(random, depth);
+        value[key] = any_value<typename T::mapped_type>(random, depth);
+      } else {
+        value.insert(value.end(), any_value<typename T::value_type>(random, depth));
+      }
+    }
+  }
+  return value;
+}
+// NOLINTEND(misc-no-recursion,readability-function-cognitive-complexity)
+
+TEST_F(StoredValues, AllTypesAreReadBackWithTheirExtremes) {
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    base::Random random{seed};
+    const auto value = any_value<Everything>(random, 0);
+    write(value);
+    ASSERT_TRUE(read<Everything>() == value) << "seed " << seed;
+  }
+}
+
+TEST_F(StoredValues, NotANumberAndMinusZeroAreReadBack) {
+  for (const double odd : {std::numeric_limits<double>::quiet_NaN(), -0.0, 0x1p63, -0x1p63}) {
+    write(odd);
+    EXPECT_EQ(std::bit_cast<std::uint64_t>(read<double>()), std::bit_cast<std::uint64_t>(odd));
+  }
+}
+
+struct Thread {
+  std::vector<Thread> replies;
+  bool operator==(const Thread&) const = default;
+  TROUPE_MESSAGE(Thread, replies)
+};
+Thread thread_of(int depth) {
+  Thread top;
+  for (Thread* last = &top; depth > 0; --depth) {
+    last = &last->replies.emplace_back();
+  }
+  return top;
+}
+
+TEST_F(StoredValues, ADeepTreeIsReadBackOrFailsItsHandler) {
+  write(thread_of(1'000));
+  EXPECT_PRED2(has, with<Thread>([](Thread& all) { all = thread_of(2'100); }), "4096 nested");
+  EXPECT_TRUE(read<Thread>() == thread_of(1'000));
+}
+
+TEST_F(StoredValues, WhatACodecCannotReadFailsTheHandler) {
+  write(LopsidedValue{7});
+  EXPECT_PRED2(has, with<LopsidedValue>([](auto& value) { value.number = -1; }), "/value");
+  EXPECT_EQ(read<LopsidedValue>().number, 7);
+}
+
+struct OldPerson {
+  std::string name;
+  TROUPE_MESSAGE(Person, name)
+};
+struct NewPerson {
+  std::string name;
+  std::string email;
+  bool operator==(const NewPerson&) const = default;
+  TROUPE_MESSAGE(Person, name, email)
+};
+template <class Person>
+struct Team {
+  std::optional<Person> head{};
+  std::map<int, Person> by_room{};
+  std::vector<Person> queue{};
+  bool operator==(const Team&) const = default;
+  TROUPE_MESSAGE(Team, head, by_room, queue)
+};
+using OldTeam = Team<OldPerson>;
+using NewTeam = Team<NewPerson>;
+
+TEST_F(StoredValues, AnOlderProgramKeepsUnknownFieldsAtEveryDepth) {
+  write(NewTeam{
+      NewPerson{"a", "a@"}, {{1, {"b", "b@"}}, {2, {"c", "c@"}}}, {{"d", "d@"}, {"e", "e@"}}});
+  EXPECT_EQ(with<OldTeam>([](OldTeam& team) {
+              team.head->name = "A";
+              team.by_room[1].name = "B";
+              team.by_room.erase(2);
+              team.queue.insert(team.queue.begin(), {"f"});
+            }),
+            "");
+  EXPECT_EQ(with<OldTeam>([](OldTeam& team) { team.queue.erase(team.queue.begin() + 1); }), "");
+  EXPECT_EQ(read<NewTeam>(),
+            (NewTeam{NewPerson{"A", "a@"}, {{1, {"B", "b@"}}}, {{"f", ""}, {"e", "e@"}}}));
+}
+
+TEST_F(StoredValues, AnOlderProgramDoesNotGuessWhichElementHasChanged) {
+  const NewTeam twins{.queue = {{"a", "1@"}, {"a", "2@"}, {"b", "3@"}}};
+  write(twins);
+  EXPECT_PRED2(has, with<OldTeam>([](auto& team) { team.queue[2].name = "c"; }), "/value/queue");
+  EXPECT_NE(with<OldTeam>([](auto& team) { team.queue.erase(team.queue.begin()); }), "");
+  EXPECT_EQ(read<NewTeam>(), twins);
+}
+
+/// Has renamed `uses`, and made `value` a text.
+struct Upgraded : Actor {
+  using Protocol = actors::Protocol<Use>;
+  using Function = std::function<void(Upgraded&)>;
+  static constexpr int state_version = 2;
+  explicit Upgraded(Function function) : use(std::move(function)) {}
+  void on_upgrade(const OldState& old) {
+    value = std::to_string(static_cast<int>(old.get<double>("value")));
+    visits = old.get<int>("uses_");
+  }
+  void on(const Use&) { use(*this); }
+  Function use;
+  std::string value;
+  int visits = 0;
+  TROUPE_STATE(value, visits)
+};
+
+TEST_F(StoredValues, AnUpgradeRenamesAndRetypesWithTheNextChange) {
+  const auto upgraded = [this](const Upgraded::Function& use) { return with<int, Upgraded>(use); };
+  write(5.0);
+  EXPECT_EQ(upgraded([](Upgraded& a) { EXPECT_EQ(a.value + std::to_string(a.visits), "51"); }), "");
+  EXPECT_EQ(read<double>(), 5.0);
+  EXPECT_EQ(upgraded([](Upgraded& a) { a.value += "!"; }), "");
+  EXPECT_EQ(upgraded([](Upgraded& a) { EXPECT_EQ(a.value + std::to_string(a.visits), "5!2"); }),
+            "");
+  EXPECT_FALSE(has(std::string{base::as_text(stored().fields)}, "uses"));
+  EXPECT_PRED2(has, with<double>([](double&) {}), "has version 2");
+}
+
+TEST_F(StoredValues, AFieldOfAnotherTypeIsNamed) {
+  write(5.0);
+  EXPECT_PRED2(has, with<Thread>([](Thread&) {}), "/value: expected");
+}
+
+using Texts = StoredMap<int, std::string>;
+using PlainTexts = std::map<int, std::string>;
+
+template <class Map>
+void change_at_random(Map& map, base::Random random) {
+  for (auto count = random.below(6); count > 0; --count) {
+    const int key = static_cast<int>(random.below(30)) - 10;
+    switch (random.below(40) / 3) {
+      case 0: map.erase(key); break;
+      case 1: map.erase(map.lower_bound(key), map.upper_bound(key + 3)); break;
+      case 2: map.insert({key, "inserted"}); break;
+      case 3: map.insert_or_assign(key, ""); break;
+      case 4: map.emplace(key, "placed"); break;
+      case 5: erase_if(map, [key](const auto& item) { return item.first % 7 == key; }); break;
+      case 6: map.at(map.try_emplace(key).first->first) += "a"; break;
+      case 13: random.chance(0.5) ? map.clear() : (void)(map = Map{{key, "alone"}}); break;
+      default: map[key] += "x";
+    }
+  }
+}
+
+TEST_F(StoredValues, AStoredMapIsAMapThroughThrowsAndSleep) {
+  troupe::testing::TestSystem system;
+  Holder<Texts>::Function step;
+  system.host<Holder<Texts>>("a/*", {.idle = 8s}, [&](Texts& map) { step(map); });
+  PlainTexts model;
+  base::Random random{1};
+  for (int i = 0; i < 600; ++i) {
+    const base::Random choices = random.split();
+    const bool throws = random.chance(0.2);
+    step = [&](Texts& map) {
+      ASSERT_EQ(PlainTexts(map.begin(), map.end()), model) << "step " << i;
+      change_at_random(map, choices);
+      throws ? throw std::runtime_error{"a bug"} : change_at_random(model, choices);
+    };
+    ASSERT_NE(system.ask(system.find<Holder<Texts>>("a/1"), Use{}).ok(), throws);
+    system.advance(random.chance(0.2) ? 10s : 6s);
+  }
+}
+
+TEST_F(StoredValues, AStoredMapReadsAStdMapAndIsNeverTakenForAnEmptyOne) {
+  write(PlainTexts{{-1, "a"}, {2, "b"}});
+  EXPECT_TRUE((read<Texts>() == Texts{{-1, "a"}, {2, "b"}}));
+  EXPECT_EQ(stored().entries.size(), 2U);
+  EXPECT_PRED2(has, with<PlainTexts>([](auto&) {}), "stored as a StoredMap");
+}
+
+TEST_F(StoredValues, TheLimitOfAStoredMapIsForOneValue) {
+  const std::string large(900'000, 'x');
+  write(Texts{{1, large}, {2, large}, {3, large}});
+  EXPECT_PRED2(has, with<Texts>([&](Texts& map) { map[1] += large; }), "may take 1048576");
+  EXPECT_EQ(read<Texts>().at(1), large);
+}
+
+TEST(StoredMap, RefusesAnItemBeyondItsBound) {
+  std::map<int, bool> full;
+  while (full.size() < AnyStoredMap::items_max) {
+    full.emplace_hint(full.end(), full.size(), false);
+  }
+  StoredMap<int, bool> map{std::move(full)};
+  map[5] = true;
+  EXPECT_THROW(map[-1] = true, std::length_error);
+}
+
+TEST_F(StoredValues, AStoredMapKeepsUnknownFieldsOfItsValues) {
+  using NewPeople = StoredMap<base::WallTime, NewPerson>;
+  using OldPeople = StoredMap<base::WallTime, OldPerson>;
+  constexpr auto key = base::WallTime::max();
+  write(NewPeople{{key, {"a", "a@"}}});
+  EXPECT_EQ(with<OldPeople>([&](OldPeople& people) { people[key].name = "b"; }), "");
+  EXPECT_EQ(read<NewPeople>().at(key), (NewPerson{"b", "a@"}));
+}
+
+struct Renamed : Actor {
+  using Protocol = actors::Protocol<Use>;
+  using Function = std::function<void(Texts&)>;
+  static constexpr int state_version = 2;
+  explicit Renamed(Function function) : use(std::move(function)) {}
+  void on_upgrade(const OldState& old) { lines = old.get<PlainTexts>("value"); }
+  void on(const Use&) { use(lines); }
+  Function use;
+  Texts lines{{0, "initial"}};
+  TROUPE_STATE(lines)
+};
+
+TEST_F(StoredValues, AnUpgradeRenamesAStoredMapAndAnEmptyOneStaysEmpty) {
+  const auto renamed = [this](const Renamed::Function& use) { return with<int, Renamed>(use); };
+  write(Texts{{1, "a"}});
+  EXPECT_EQ(renamed([](Texts& lines) { EXPECT_EQ(lines.erase(1), 1U); }), "");
+  EXPECT_EQ(renamed([](Texts& lines) { EXPECT_TRUE(lines.empty()); }), "");
+  EXPECT_EQ(stored().entries.size(), 1U);
+}
+
+}  // namespace
+}  // namespace troupe::actors

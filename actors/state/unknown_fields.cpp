@@ -1,0 +1,208 @@
+#include "actors/state/unknown_fields.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <stdexcept>
+#include <string>
+
+#include "actors/state/stored_value.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+using ValueKind = base::WireReader::Kind;
+
+ValueKind kind_of_value(base::ByteView value) {
+  return base::WireReader{value}.peek();
+}
+
+bool is_same_value(base::ByteView a, base::ByteView b) {
+  return base::as_text(a) == base::as_text(b);
+}
+
+bool is_container(base::ByteView value) {
+  return kind_of_value(value) == ValueKind::map || kind_of_value(value) == ValueKind::array;
+}
+
+/// The elements of a list, or the keys and values of a map in turn.
+std::vector<base::ByteView> members_of(base::ByteView all, ValueKind kind) {
+  base::WireReader in{all, nullptr, detail::stored_limits};
+  std::uint32_t count = 0;
+  bool ok = kind == ValueKind::map ? in.enter_map(count) : in.enter_array(count);
+  std::vector<base::ByteView> members;
+  for (count *= kind == ValueKind::map ? 2 : 1; ok && count > 0; --count) {
+    const base::ByteView rest = all.last(in.remaining_bytes());
+    ok = in.skip();
+    members.push_back(rest.first(rest.size() - in.remaining_bytes()));
+  }
+  if (!ok) {
+    throw std::runtime_error{"its stored state does not fit its class: " + in.error().context};
+  }
+  return members;
+}
+
+std::map<std::string_view, base::ByteView> by_encoded_key(base::ByteView map) {
+  const std::vector<base::ByteView> members = members_of(map, ValueKind::map);
+  std::map<std::string_view, base::ByteView> values;
+  for (std::size_t i = 0; i < members.size(); i += 2) {
+    values[base::as_text(members[i])] = members[i + 1];
+  }
+  return values;
+}
+
+/// Whether two structs have equal numbers and texts in the fields that both have.
+bool may_be_same_element(base::ByteView stored, base::ByteView before) {
+  if (kind_of_value(stored) != ValueKind::map || kind_of_value(before) != ValueKind::map) {
+    return true;
+  }
+  const auto known = by_encoded_key(before);
+  return std::ranges::all_of(by_encoded_key(stored), [&](const auto& field) {
+    const auto other = known.find(field.first);
+    return other == known.end() || is_container(field.second) ||
+           is_same_value(field.second, other->second);
+  });
+}
+
+// NOLINTBEGIN(misc-no-recursion): as deep as the value, which the reader limits
+class FieldMerger {
+ public:
+  explicit FieldMerger(std::string_view place) : place_(place) {}
+
+  base::Bytes merged(const ValueChange& change) {
+    base::WireWriter out;
+    write(change, out);
+    return out.take();
+  }
+
+ private:
+  /// The elements of a list that this version cannot tell apart.
+  struct Equals {
+    std::vector<base::ByteView> stored;
+    std::size_t kept = 0;
+  };
+
+  void write(const ValueChange& change, base::WireWriter& out) {
+    const ValueKind kind = kind_of_value(change.after);
+    if (!is_container(change.after) || kind != kind_of_value(change.stored) ||
+        kind != kind_of_value(change.before) || is_same_value(change.stored, change.before)) {
+      out.raw(change.after);
+    } else if (kind == ValueKind::map) {
+      write_map(change, out);
+    } else {
+      write_list(change, out);
+    }
+  }
+
+  void write_map(const ValueChange& change, base::WireWriter& out) {
+    const auto stored = by_encoded_key(change.stored);
+    const auto before = by_encoded_key(change.before);
+    const std::vector<base::ByteView> after = members_of(change.after, ValueKind::map);
+    auto unknown = stored;
+    std::erase_if(unknown, [&](const auto& field) { return before.contains(field.first); });
+    for (std::size_t i = 0; i < after.size(); i += 2) {
+      unknown.erase(base::as_text(after[i]));
+    }
+    out.map(after.size() / 2 + unknown.size());
+    for (std::size_t i = 0; i < after.size(); i += 2) {
+      const std::string_view key = base::as_text(after[i]);
+      out.raw(after[i]);
+      if (stored.contains(key) && before.contains(key)) {
+        const std::size_t outer = place_.size();
+        place_ += '/' + base::from_wire<std::string>(after[i]).value_or("?");
+        write({stored.at(key), before.at(key), after[i + 1]}, out);
+        place_.resize(outer);
+      } else {
+        out.raw(after[i + 1]);
+      }
+    }
+    for (const auto& [key, value] : unknown) {
+      out.raw(base::as_bytes(key));
+      out.raw(value);
+    }
+  }
+
+  void write_list(const ValueChange& change, base::WireWriter& out) {
+    const auto stored = members_of(change.stored, ValueKind::array);
+    const auto before = members_of(change.before, ValueKind::array);
+    const auto after = members_of(change.after, ValueKind::array);
+    if (after.empty() || std::ranges::none_of(stored, is_container)) {
+      out.raw(change.after);
+      return;
+    }
+    if (stored.size() > before.size() ||
+        !std::equal(stored.begin(), stored.end(), before.begin(), may_be_same_element)) {
+      // A set, which has put its elements into another order.
+      is_same_value(change.before, change.after) ? out.raw(change.stored) : refuse();
+      return;
+    }
+    std::map<std::string_view, Equals> groups;
+    for (std::size_t i = 0; i < before.size(); ++i) {
+      groups[base::as_text(before[i])].stored.push_back(i < stored.size() ? stored[i] : before[i]);
+    }
+    bool has_new = false;
+    out.array(after.size());
+    for (const base::ByteView element : after) {
+      Equals& group = groups[base::as_text(element)];
+      const bool is_new = group.kept == group.stored.size();
+      has_new = has_new || is_new;
+      write({is_new ? element : group.stored[group.kept++], element, element}, out);
+    }
+    for (const auto& [known, group] : groups) {
+      check_vanished(base::as_bytes(known), group, has_new);
+    }
+  }
+
+  void check_vanished(base::ByteView known, const Equals& group, bool has_new) {
+    if (group.kept == group.stored.size() || (group.kept == 0 && !has_new)) {
+      return;
+    }
+    for (const base::ByteView stored : group.stored) {
+      if (has_new ? !is_same_value(merged({stored, known, known}), known)
+                  : !is_same_value(stored, group.stored.front())) {
+        refuse();
+      }
+    }
+  }
+
+  [[noreturn]] void refuse() const {
+    throw std::runtime_error{
+        "the elements of " + place_ +
+        " have stored fields that this program does not know, and the change would lose them. Run "
+        "the program that wrote them, or give them up with old.drop() in on_upgrade()"};
+  }
+
+  std::string place_;
+};
+// NOLINTEND(misc-no-recursion)
+
+}  // namespace
+
+std::vector<EncodedField> split_fields(base::ByteView map) {
+  const std::vector<base::ByteView> members = members_of(map, ValueKind::map);
+  std::vector<EncodedField> fields(members.size() / 2);
+  for (std::size_t i = 0; i < fields.size(); ++i) {
+    if (!base::WireReader{members[2 * i]}.text(fields[i].name)) {
+      throw std::runtime_error{"its stored state has a field without a name"};
+    }
+    fields[i].value = members[2 * i + 1];
+  }
+  return fields;
+}
+
+base::Bytes join_fields(const std::vector<EncodedField>& fields) {
+  base::WireWriter out;
+  out.map(fields.size());
+  for (const EncodedField& field : fields) {
+    out.text(field.name);
+    out.raw(field.value);
+  }
+  return out.take();
+}
+
+base::Bytes keep_unknown_fields(const ValueChange& change, std::string_view place) {
+  return FieldMerger{place}.merged(change);
+}
+
+}  // namespace troupe::actors
