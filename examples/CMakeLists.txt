@@ -29,7 +29,9 @@ example(chat)
 example_test(chat ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/chat.test.py
   $<TARGET_FILE:example-chat>)
 example(bank)
+example(fleet)
 example(jobs)
+example(orders)
 example(worker)
 if(TARGET troupe)
   example_test(bank ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bank.test.py

@@ -1,60 +1,84 @@
-// Counts the words of files, on all nodes. Kill what you like: no job is lost.
-//   jobs --name j1 --listen tcp://127.0.0.1:7401 --seeds tcp://127.0.0.1:7401   # and more
-//   troupe -s 127.0.0.1:7401 send jobs CountWords '{"file": "README.md"}'
-//   troupe -s 127.0.0.1:7401 ask jobs GetWords
-#include <fstream>
-#include <iterator>
+// A job queue with retries and results. Kill what you like: no job is lost.
+//   jobs --name j1 --listen tcp://127.0.0.1:7401 --seeds tcp://127.0.0.1:7401 --store state  # and more
+//   troupe -s 127.0.0.1:7401 ask job/7 Submit '{"file": "cat.svg"}'
+//   troupe -s 127.0.0.1:7401 ask job/7 Fetch
+// With the argument `python`, workers in Python render instead; see clients/python.
+#include <iostream>
 #include <troupe/troupe.hpp>
 
 using namespace std::chrono_literals;
 
-struct CountWords {
-  using Reply = std::int64_t;
-  static constexpr bool idempotent = true;  // another node may begin it again
+struct Render {
+  using Reply = std::string;
+  static constexpr bool idempotent = true;  // if its worker dies, another one begins it again
   std::string file;
-  TROUPE_MESSAGE(CountWords, file)
-};
-struct GetWords {
-  using Reply = std::map<std::string, std::int64_t>;
-  TROUPE_MESSAGE(GetWords)
+  std::chrono::milliseconds time{};
+  TROUPE_MESSAGE(Render, file, time)
 };
 
-class Reader : public troupe::Actor {
+class Renderer : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<CountWords>;
-  std::int64_t on(const CountWords& m) {
-    std::ifstream text{m.file};
-    return std::distance(std::istream_iterator<std::string>{text}, {});
+  using Protocol = troupe::Protocol<Render>;
+  troupe::Task<std::string> on(Render m) {
+    std::clog << "rendering " + m.file + "\n";
+    co_await delay(m.time);  // stands for the work; if yours blocks, host it with .own_thread
+    if (!m.file.ends_with(".svg")) {
+      throw std::runtime_error{"no picture in " + m.file};
+    }
+    co_return m.file + ".png";
   }
 };
 
-class Jobs : public troupe::Actor {
- public:
-  using Protocol = troupe::Protocol<CountWords, GetWords>;
-  static constexpr bool reentrant = true;  // many jobs are under way at once
+struct Submit {
+  using Reply = std::string;
+  static constexpr bool idempotent = true;
+  std::string file;
+  std::chrono::milliseconds time = 100ms;
+  TROUPE_MESSAGE(Submit, file, time)
+};
+struct Fetch {
+  using Reply = std::string;
+  static constexpr bool idempotent = true;
+  TROUPE_MESSAGE(Fetch)
+};
+struct Forget {
+  TROUPE_MESSAGE(Forget)
+};
 
-  void on_start() override {
-    for (const auto& [file, words] : words_)
-      if (words == waiting) after(0s, CountWords{file});
+class Job : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Submit, Fetch, Forget>;
+
+  std::string on(const Submit& m) {
+    if (step_ == "unknown") {
+      step_ = "open";
+      deliver(find<Renderer>("renderers"), Render{m.file, m.time}, {.attempts = 3});
+    }
+    return step_;
   }
-  troupe::Task<std::int64_t> on(CountWords m) {
-    words_[m.file] = waiting;  // stored before the job begins
-    const auto words = co_await find<Reader>("readers").ask(m, 1h);
-    if (!words.ok()) after(1s, m);  // the pool's node has died
-    co_return words_[m.file] = words.value_or(waiting);
-  }
-  std::map<std::string, std::int64_t> on(const GetWords&) const { return words_; }
+  void on(const troupe::Replied<Render>& r) { end("done", r.reply); }
+  void on(const troupe::Undelivered& u) { end("failed", u.why); }
+  void on(const Forget&) { erase_state(); }
+  std::string on(const Fetch&) const { return result_.empty() ? step_ : step_ + ": " + result_; }
 
  private:
-  static constexpr std::int64_t waiting = -1;
-  std::map<std::string, std::int64_t> words_;
-  TROUPE_STATE(words_)  // outlives the node
+  void end(const char* how, const std::string& result) {
+    step_ = how;
+    result_ = result;
+    remind(24h, Forget{});
+  }
+
+  std::string step_ = "unknown";
+  std::string result_;
+  TROUPE_STATE(step_, result_)
 };
 
 int main(int argc, char** argv) {
-  troupe::Node node{troupe::Config::from_command_line(argc, argv)};
-  node.host<Reader>("readers", {.own_thread = true, .workers = 8});  // on each node; they may block
-  node.host<Jobs>("jobs");
-  node.start<Jobs>("jobs");  // one in the cluster
+  const auto config = troupe::Config::from_command_line(argc, argv);
+  troupe::Node node{config};
+  if (config.arguments != std::vector<std::string>{"python"}) {
+    node.host<Renderer>("renderers", {.workers = 4});  // on each node
+  }
+  node.host<Job>("job/*");
   return node.run();
 }

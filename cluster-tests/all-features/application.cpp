@@ -4,6 +4,8 @@
 #include <functional>
 #include <stdexcept>
 
+#include "cluster-tests/all-features/orders.hpp"
+
 namespace troupe::all_features {
 
 namespace {
@@ -124,6 +126,7 @@ class Worker final : public Witness {
 class Alarm final : public Witness {
  public:
   using Protocol = actors::Protocol<WindUp, Tick>;
+  static constexpr bool restores_on_start = true;
   using Witness::Witness;
   void on_start() override {
     if (is_wound_) {
@@ -156,6 +159,7 @@ void host_application(node::Node& node, History& history) {
   for (const char* names : {"account/*", "treasury", "vault", "firm/till", "firm/branch/*"}) {
     node.host<Account>(names, account, std::ref(history));
   }
+  host_orders(node, history, account);
   node.host<Firm>("firm", {.strategy = actors::Strategy::one_for_all});
   node.host<Lamp>("lamp/*", {}, std::ref(history));
   node.host<Alarm>("alarm/*", {.idle = 200ms}, std::ref(history));

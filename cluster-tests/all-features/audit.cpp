@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cluster-tests/all-features/application.hpp"
+#include "cluster-tests/all-features/orders.hpp"
 
 namespace troupe::all_features {
 
@@ -32,6 +33,7 @@ class Audit {
     expect(!all("credited").empty(), "the run makes payments", {});
     check_payments();
     check_order_of_credits();
+    check_orders();
     check_notes();
     check_handlers();
     check_started_names();
@@ -64,6 +66,27 @@ class Audit {
     for (const Event* pay : all("pay_as_guest")) {
       expect(count("credited", pay->id) <= 1, "an erased sender's delivery arrives once", *pay);
       check_outcome(*pay, count("credited", pay->id));
+    }
+  }
+
+  void check_orders() {
+    for (const Event* place : all("place")) {
+      const auto end = static_cast<JobEnd>(std::stoi(place->text));
+      const std::size_t runs = count("ran", place->id);
+      expect(count("filed", place->id) <= 1, "a reminder takes effect once", *place);
+      expect(runs <= job_attempts, "a job begins at most as often as its sender says", *place);
+      const Event* filed = first("filed", place->id);
+      if (filed == nullptr) {
+        expect(runs + count("replied", place->id) == 0, "a saga ends with nobody asking", *place);
+        continue;
+      }
+      check_outcome(*place, 1);
+      const bool is_made = filed->text == "made";
+      expect(is_made ? end == JobEnd::replies && runs > 0 : filed->text == "failed",
+             "a job has one true result, and no reminder is early", *filed);
+      expect(!options_.is_gentle || (is_made == (end == JobEnd::replies) &&
+                                     runs == (end == JobEnd::throws ? job_attempts : 1)),
+             "a move neither repeats a job nor costs it an attempt", *place);
     }
   }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster-tests/all-features/application.hpp"
+#include "cluster-tests/all-features/orders.hpp"
 
 namespace troupe::all_features {
 
@@ -58,6 +59,10 @@ class Client final : public actors::Actor {
       co_await read(receivers, false);
     } else if (is_new && phase == Phase::read_receivers) {
       history_.add({"stayed", 0, 1, label()});
+      if (is_auditor()) {
+        auto showing = find<actors::Protocol<ShowArchive>>("archive/1").ask(ShowArchive{}, timeout);
+        (void)co_await std::move(showing);
+      }
       co_await read(receivers, is_auditor());
     } else if (is_new && phase == Phase::read_senders) {
       co_await read(senders, is_auditor());
@@ -66,6 +71,9 @@ class Client final : public actors::Actor {
 
  private:
   Task<> act() {
+    if (random().chance(0.1)) {
+      place_order();
+    }
     const std::uint64_t choice = random().below(100);
     if (options_.has_bursts && random().chance(0.01)) {
       burst();
@@ -95,6 +103,14 @@ class Client final : public actors::Actor {
     } else {
       co_await pay_and_erase();
     }
+  }
+
+  void place_order() {
+    const std::string maker = any_of(std::array{"makers", "makers", "maker/1", "factory/1"});
+    const JobEnd end = random().chance(0.8) ? JobEnd::replies : static_cast<JobEnd>(up_to(2));
+    const Id id = begin("place", 1, maker, std::to_string(static_cast<int>(end))).id;
+    follow(id, find<actors::Protocol<Place>>("order", id)
+                   .ask(Place{id, maker, up_to(3'000), end}, timeout));
   }
 
   void burst() {

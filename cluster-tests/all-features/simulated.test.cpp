@@ -77,6 +77,17 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
     SimulatedMachines machines{seed, history};
     std::vector<std::string> problems = Scenario{seed, machines, history}.run(0);
     machines.world.check_ledgers();
+    machines.world.states().failing = machines.world.states().losing_answers = 0;
+    for (const Event& event : history.events()) {
+      const std::string order = "order/" + std::to_string(event.id);
+      // A kill can leave the empty row that fences a name which was only opened.
+      const auto is_gone = [&, &states = machines.world.states()] {
+        return !states.has_row(order) || (seed % 2 != 0 && !states.connect()->read(order).ok());
+      };
+      if (event.what == "filed" && !machines.world.run_until(is_gone, std::chrono::seconds{20})) {
+        problems.push_back("broken: nothing is left of an erased state: " + order);
+      }
+    }
     problems.insert(problems.end(), machines.world.problems().begin(),
                     machines.world.problems().end());
     for (const std::string& problem : problems) {

@@ -20,8 +20,8 @@ target_compile_definitions(process-harness PUBLIC
   TROUPE_TEST_TROUPED="$<TARGET_FILE:trouped>" TROUPE_TEST_TROUPE="$<TARGET_FILE:troupe>"
   TROUPE_TEST_PLUGIN="$<TARGET_FILE:example-plugin>" TROUPE_TEST_WITNESS="$<TARGET_FILE:witness>"
   TROUPE_TEST_STREAM="$<TARGET_FILE:stream>"
-  TROUPE_TEST_BANK="$<TARGET_FILE:example-bank>" TROUPE_TEST_JOBS="$<TARGET_FILE:example-jobs>")
-add_dependencies(process-harness trouped troupe example-plugin example-bank example-jobs stream witness)
+  TROUPE_TEST_BANK="$<TARGET_FILE:example-bank>" TROUPE_TEST_JOBS="$<TARGET_FILE:release-887ebdd-jobs>")
+add_dependencies(process-harness trouped troupe example-plugin example-bank release-887ebdd-jobs stream witness)
 
 troupe_tests(process-tests
   SOURCES bad_bytes.test.cpp bad_input.test.cpp bank.test.cpp commands.test.cpp crash.test.cpp

@@ -1,5 +1,5 @@
-// examples/jobs.cpp: no job is lost while its nodes are killed. TROUPE_REQUESTS=20000 gives the
-// pool so many.
+// The released example jobs.cpp, which asks a pool: no job is lost while its nodes are killed.
+// TROUPE_REQUESTS=20000 gives the pool so many.
 
 #include <gtest/gtest.h>
 
