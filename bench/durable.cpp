@@ -1,0 +1,251 @@
+#include <malloc.h>
+#include <poll.h>
+
+#include <algorithm>
+#include <atomic>
+#include <ctime>
+#include <deque>
+#include <string>
+#include <troupe/troupe.hpp>
+#include <vector>
+
+#include "bench/figure.hpp"
+
+// What reminders, a StoredMap and jobs cost on one node. See docs/benchmarks.md.
+
+namespace troupe::bench {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr int rounds = 5;
+constexpr std::size_t open_max = 256;
+
+/// What the actors tell the measuring thread, once it is stored.
+struct Tally {
+  std::atomic<int> count{0};
+  std::vector<double> late_ms;
+};
+
+struct Touch {
+  bool reminds = false;
+  WallTime at{};
+  int items = 0;
+  TROUPE_MESSAGE(Touch, reminds, at, items)
+};
+struct Alarm {
+  WallTime at{};
+  TROUPE_MESSAGE(Alarm, at)
+};
+
+class Device : public Actor {
+ public:
+  using Protocol = troupe::Protocol<Touch, Alarm>;
+  explicit Device(Tally* tally) : tally_(*tally) {}
+  void on(const Touch& m) {
+    ++touches_;
+    if (m.reminds) {
+      remind(m.at, Alarm{m.at});
+    }
+  }
+  void on(const Alarm& m) {
+    tally_.late_ms.at(std::stoul(key())) = (wall_now() - m.at) / 1.0ms;
+    ++tally_.count;
+  }
+
+ private:
+  Tally& tally_;
+  std::int64_t touches_ = 0;
+  TROUPE_STATE(touches_)
+};
+
+class Document : public Actor {
+ public:
+  using Protocol = troupe::Protocol<Touch>;
+  void on(const Touch& m) {
+    while (std::ssize(lines_) < m.items) {
+      lines_["line " + std::to_string(lines_.size())];
+    }
+    ++lines_.at("line " + std::to_string(random().below(lines_.size())));
+  }
+
+ private:
+  StoredMap<std::string, std::int64_t> lines_;
+  TROUPE_STATE(lines_)
+};
+
+struct Double {
+  using Reply = int;
+  static constexpr bool idempotent = true;
+  int number = 0;
+  TROUPE_MESSAGE(Double, number)
+};
+struct Submit {
+  int number = 0;
+  std::uint32_t attempts = 0;
+  TROUPE_MESSAGE(Submit, number, attempts)
+};
+
+struct Doubler : Actor {
+  using Protocol = troupe::Protocol<Double>;
+  static int on(const Double& m) { return 2 * m.number; }
+};
+
+struct Counter : Actor {
+  using Protocol = troupe::Protocol<Done>;
+  explicit Counter(Tally* given) : tally(*given) {}
+  void on(const Done&) { ++tally.count; }
+  Tally& tally;
+};
+
+class Job : public Actor {
+ public:
+  using Protocol = troupe::Protocol<Submit>;
+  void on(const Submit& m) {
+    deliver(find<Doubler>("doublers"), Double{m.number}, {.attempts = m.attempts});
+  }
+  void on(const Replied<Double>& r) {
+    require(r.reply == 2 * r.message.number, "a result is wrong");
+    result_ = r.reply;
+    require(find<Counter>("counter").tell(Done{}) == Outcome::accepted, "a result is not counted");
+  }
+  void on(const Undelivered&) { require(false, "a job has failed"); }
+
+ private:
+  int result_ = 0;
+  TROUPE_STATE(result_)
+};
+
+void ask_all_of(int count, const std::function<Ask<void>(int)>& ask) {
+  std::deque<Ask<void>> open;
+  for (int i = 0; i < count || !open.empty(); open.pop_front()) {
+    while (i < count && open.size() < open_max) {
+      open.push_back(ask(i++));
+    }
+    require(open.front().get().ok(), "an ask has failed");
+  }
+}
+
+void wait_until(const std::function<bool()>& condition) {
+  for (const Stopwatch watch; !condition(); poll(nullptr, 0, 2)) {
+    require(watch.seconds() < 600, "the work does not end");
+  }
+}
+
+/// Prints the median ratio of processor time. The first round only warms up.
+void compare(const char* work, const char* gate, const std::function<void(bool is_second)>& run) {
+  std::vector<double> ratios;
+  for (int round = 0; round <= rounds; ++round) {
+    const std::clock_t before = std::clock();
+    run(false);
+    const std::clock_t between = std::clock();
+    run(true);
+    ratios.push_back(static_cast<double>(std::clock() - between) /
+                     static_cast<double>(between - before));
+  }
+  std::sort(ratios.begin() + 1, ratios.end());
+  print_figure(work, ratios[1 + rounds / 2], gate);
+}
+
+class Works {
+ public:
+  Works(const Config& config, int count, bool has_workers) : count_(count), node_(config) {
+    node_.host<Device>("awake/*", {}, &tally_);
+    node_.host<Device>("device/*", {.idle = 100ms}, &tally_);
+    node_.host<Document>("document/*");
+    node_.host<Counter>("counter", {}, &tally_);
+    node_.host<Job>("job/*");
+    if (has_workers) {
+      node_.host<Doubler>("doublers", {.workers = 4});
+    }
+    require(node_.wait_for_nodes(1, 30s), "the node is not ready");
+  }
+
+  void renew() {
+    compare("renew", "times a plain save (gate: 1.3)", [this](bool reminds) {
+      ask_all_of(count_, [&](int i) {
+        return touch("awake", i % 10'000 + (reminds ? 10'000 : 0), {reminds, now() + 5min});
+      });
+    });
+  }
+
+  void map() {
+    compare("map", "times a change among 3 (gate: 2)", [this](bool is_large) {
+      for (int i = 0; i < count_; ++i) {
+        const int items = is_large ? 30'000 : 3;
+        require(touch("document", items, {.items = items}).get().ok(), "an ask has failed");
+      }
+    });
+  }
+
+  void sleeping() {
+    const auto heap_after = [this](bool reminds) {
+      ask_all_of(count_, [&](int i) { return touch("device", i, {reminds, now() + 24h}); });
+      poll(nullptr, 0, 65'000);  // all sleep, and the timers of their asks and ends are over
+      return static_cast<double>(mallinfo2().uordblks + mallinfo2().hblkhd);
+    };
+    const double without = heap_after(false);
+    print_figure("sleeping", (heap_after(true) - without) / count_, "B a reminder (gate: 16)");
+  }
+
+  void late() {
+    tally_.late_ms.resize(static_cast<std::size_t>(count_));
+    const WallTime first = now() + 65s + count_ * 100us;  // so that only the store knows of them
+    ask_all_of(count_, [&](int i) { return touch("device", i, {true, first + i * 1ms}); });
+    wait_until([this] { return tally_.count == count_; });
+    std::ranges::sort(tally_.late_ms);
+    require(tally_.late_ms.front() > 0, "a reminder was early, or did not come");
+    print_figure("late", tally_.late_ms[tally_.late_ms.size() * 99 / 100], "ms at p99 (gate: 100)");
+  }
+
+  void jobs() {
+    wait_until([this] { return node_.find<Doubler>("doublers").ask(Double{}).get().ok(); });
+    (void)job_rate(0, 2'000);
+    print_figure("jobs", job_rate(0, count_), "1/s");
+    print_figure("jobs-with-attempts", job_rate(3, count_), "1/s");
+  }
+
+ private:
+  WallTime now() { return node_.system().clock().wall_now(); }
+  Ask<void> touch(const char* kind, int key, const Touch& message) {
+    return node_.find<Protocol<Touch>>(kind, key).ask(message, 30s);
+  }
+  double job_rate(std::uint32_t attempts, int count) {
+    const int before = tally_.count;
+    const Stopwatch watch;
+    ask_all_of(count, [&](int i) -> Ask<void> {
+      return node_.find<Job>("job", before + i).ask(Submit{i, attempts}, 1min);
+    });
+    wait_until([&] { return tally_.count == before + count; });
+    return count / watch.seconds();
+  }
+
+  const int count_;
+  Tally tally_;
+  Node node_;
+};
+
+}  // namespace
+
+}  // namespace troupe::bench
+
+int main(int argc, char** argv) {
+  using troupe::bench::Works;
+  const std::map<std::string, void (Works::*)()> all{
+      {"renew", &Works::renew}, {"map", &Works::map},   {"sleeping", &Works::sleeping},
+      {"late", &Works::late},   {"jobs", &Works::jobs}, {"python-jobs", &Works::jobs}};
+  auto config = troupe::Config::from_command_line(argc, argv);
+  const std::vector<std::string>& words = config.arguments;
+  const auto count = words.size() == 2 ? std::strtol(words[1].c_str(), nullptr, 10) : 0;
+  if (count <= 0 || !all.contains(words[0])) {
+    std::fprintf(stderr,
+                 "usage: bench-durable renew|map|sleeping|late|jobs|python-jobs COUNT "
+                 "--store EMPTY_STORE\n");
+    return 64;
+  }
+  config.log_level = troupe::base::LogLevel::error;
+  Works works{config, static_cast<int>(count), words[0] != "python-jobs"};
+  (works.*all.at(words[0]))();
+  std::_Exit(0);
+}

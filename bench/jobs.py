@@ -1,0 +1,96 @@
+#!/usr/bin/python3
+"""jobs.py BIN [COUNT]: stored jobs of Troupe on a folder, and of Celery on Redis, in turn.
+
+Both have four workers, and sync each job and each result to the same disk.
+"""
+
+import contextlib
+import os
+import socket
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[1]
+WORKERS = 4
+ROUNDS = 3
+WORKER = """import sys, troupe
+troupe.Client(sys.argv[1]).work("doublers", Double=lambda job: 2 * job["number"])"""
+
+
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        return int(server.getsockname()[1])
+
+
+def await_port(port: int) -> None:
+    for _ in range(600):
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port)):
+            return
+        time.sleep(0.05)
+    sys.exit(f"nothing listens on port {port}")
+
+
+@contextlib.contextmanager
+def running(*words: str) -> Iterator[subprocess.Popen[str]]:
+    with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            yield process
+        finally:
+            process.terminate()
+
+
+def celery_rate(count: int) -> float:
+    port = free_port()
+    os.environ["BENCH_REDIS"] = f"redis://127.0.0.1:{port}"
+    durable = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
+    worker = ["-m", "celery", "-q", "-A", "celery_jobs", "worker", "-c", str(WORKERS)]
+    with (
+        tempfile.TemporaryDirectory() as folder,
+        running("redis-server", "--bind", "127.0.0.1", "--port", str(port), "--dir", folder, *durable),
+    ):
+        await_port(port)
+        with running(sys.executable, *worker, "--without-mingle", "--without-gossip"):
+            client = [sys.executable, "-m", "celery_jobs", str(count)]
+            return float(subprocess.check_output(client, timeout=600))
+
+
+def troupe_rates(programs: str, work: str, count: int) -> list[float]:
+    """Without a limit of attempts, and with one."""
+    port = free_port()
+    address = f"tcp://127.0.0.1:{port}"
+    with contextlib.ExitStack() as stack:
+        flags = ["--listen", address, "--store", stack.enter_context(tempfile.TemporaryDirectory())]
+        node = stack.enter_context(running(f"{programs}/bench-durable", work, str(count), *flags))
+        await_port(port)
+        for _ in range(WORKERS if work == "python-jobs" else 0):
+            stack.enter_context(running(sys.executable, "-c", WORKER, address))
+        lines = node.communicate()[0].splitlines()
+        if node.returncode != 0:
+            sys.exit("bench-durable has failed")
+        return [float(line.split()[1]) for line in lines]
+
+
+def main(programs: str = "build/release/bin", count: str = "5000") -> None:
+    os.environ["PYTHONPATH"] = f"{ROOT}/clients/python:{ROOT}/bench/peers"
+    os.environ["PYTHONDONTWRITEBYTECODE"] = "1"
+    os.environ["PYTHONWARNINGS"] = "ignore"
+    rounds = [
+        [
+            celery_rate(int(count)),
+            *troupe_rates(programs, "jobs", int(count)),
+            *troupe_rates(programs, "python-jobs", int(count)),
+        ]
+        for _ in range(ROUNDS)
+    ]
+    rates = [statistics.median(column) for column in zip(*rounds, strict=True)]
+    names = ["Celery", "C++ (gate: 10)", "  with .attempts", "Python (gate: 3)", "  with .attempts"]
+    for name, rate in zip(names, rates, strict=True):
+        print(f"{name:18}{rate:8.0f} jobs/s {rate / rates[0]:6.1f} times")
+
+
+main(*sys.argv[1:])
