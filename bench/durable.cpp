@@ -50,7 +50,8 @@ class Device : public Actor {
     }
   }
   void on(const Alarm& m) {
-    tally_.late_ms.at(std::stoul(key())) = (wall_now() - m.at) / 1.0ms;
+    tally_.late_ms.at(std::stoul(key())) =
+        std::chrono::duration<double, std::milli>{wall_now() - m.at}.count();
     ++tally_.count;
   }
 

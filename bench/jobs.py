@@ -47,11 +47,11 @@ def running(*words: str) -> Iterator[subprocess.Popen[str]]:
 def celery_rate(count: int) -> float:
     port = free_port()
     os.environ["BENCH_REDIS"] = f"redis://127.0.0.1:{port}"
-    durable = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
+    settings = ["--bind", "127.0.0.1", "--appendonly", "yes", "--appendfsync", "always", "--save", ""]
     worker = ["-m", "celery", "-q", "-A", "celery_jobs", "worker", "-c", str(WORKERS)]
     with (
         tempfile.TemporaryDirectory() as folder,
-        running("redis-server", "--bind", "127.0.0.1", "--port", str(port), "--dir", folder, *durable),
+        running("redis-server", "--port", str(port), "--dir", folder, *settings),
     ):
         await_port(port)
         with running(sys.executable, *worker, "--without-mingle", "--without-gossip"):
@@ -72,7 +72,7 @@ def troupe_rates(programs: str, work: str, count: int) -> list[float]:
         lines = node.communicate()[0].splitlines()
         if node.returncode != 0:
             sys.exit("bench-durable has failed")
-        return [float(line.split()[1]) for line in lines]
+    return [float(line.split()[1]) for line in lines]
 
 
 def main(programs: str = "build/release/bin", count: str = "5000") -> None:

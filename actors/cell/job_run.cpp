@@ -107,7 +107,7 @@ void ask_to_begin(const JobOffer& offer, std::uint64_t run, const AnyRef& runner
       });
 }
 
-void run_offered_job(ActorCell& cell, JobOffer offer, ReplyRight place) {
+void run_offered_job(ActorCell& cell, const JobOffer& offer, ReplyRight place) {
   const auto run = std::make_shared<ActorRun>(cell, offer.job, std::move(place));
   cell.system().runs().note(run->number, {});
   const auto then = [run, worker = cell.id(), release = cell.hold_messages(),

@@ -25,7 +25,7 @@ void ask_to_begin(const JobOffer& offer, std::uint64_t run, const AnyRef& runner
 
 /// In the cell's turn: has its actor handle the job next, if the sender agrees. `place` is the
 /// offer's, and is answered when the actor is free again.
-void run_offered_job(ActorCell& cell, JobOffer offer, ReplyRight place);
+void run_offered_job(ActorCell& cell, const JobOffer& offer, ReplyRight place);
 /// In the cell's turn: answers a RunStep that has passed its mailbox.
 void take_run_step(ActorCell& cell, Envelope message);
 

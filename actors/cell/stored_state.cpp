@@ -149,12 +149,12 @@ bool ActorCell::take_job_offer(MessageInHand& message) {
   if (message->type_id != message_type<JobOffer>.id || type().passes_jobs_on) {
     return false;
   }
-  auto offer = value_in<JobOffer>(*message, decode_context());
+  const auto offer = value_in<JobOffer>(*message, decode_context());
   if (!offer.ok()) {
     make_dead_letter(message, base::Outcome::undecodable, offer.error().context);
     return true;
   }
-  run_offered_job(*this, std::move(offer).value(),
+  run_offered_job(*this, offer.value(),
                   {message->reply(), message->by_name, message->deadline});
   message.drop();
   system().count_delivered();

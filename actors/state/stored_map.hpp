@@ -122,7 +122,10 @@ class StoredMap final : public AnyStoredMap {
   std::pair<iterator, bool> emplace(Args&&... args) {
     return insert(value_type(std::forward<Args>(args)...));
   }
-  std::pair<iterator, bool> insert(value_type item) {
+  std::pair<iterator, bool> insert(const value_type& item) {
+    return try_emplace(item.first, item.second);
+  }
+  std::pair<iterator, bool> insert(value_type&& item) {
     return try_emplace(item.first, std::move(item.second));
   }
   template <std::input_iterator Iterator>
