@@ -152,11 +152,14 @@ control::DrainReply NodeCore::account() const {
 }
 
 /// Adds the work that was still open when the time was over. Returns how much that is.
-std::uint32_t NodeCore::add_cut_off(control::DrainReply& reply) const {
+std::uint32_t NodeCore::add_cut_off(control::DrainReply& reply) {
   std::uint32_t cut_off_count = 0;
   std::map<std::string, std::uint32_t> cut_off = hosting_.cut_off();
   if (crews_.is_busy()) {
     cut_off["the workers of a pool"] = 1;
+  }
+  if (system_.core().runs().has_fresh_report()) {
+    cut_off["results of jobs, which will run again"] = 1;
   }
   if (const std::size_t relays = names_.open_relays()) {
     cut_off["replies to forwarded requests"] = static_cast<std::uint32_t>(relays);

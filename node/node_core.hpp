@@ -175,7 +175,7 @@ class NodeCore final : public RouterListener {
   void await_answers();
   void finish_leave();
   [[nodiscard]] control::DrainReply account() const;
-  std::uint32_t add_cut_off(control::DrainReply& reply) const;
+  std::uint32_t add_cut_off(control::DrainReply& reply);
 
   Config config_;
   const base::Clock& clock_;

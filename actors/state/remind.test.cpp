@@ -108,6 +108,25 @@ TEST_F(Remind, ReplacesByTypeAndKeyAndKeepsTheOrderOfTime) {
   EXPECT_EQ(heard_after(1h), "abc");
 }
 
+TEST_F(Remind, SmallAndLargeOnesReplaceEachOtherThroughSleep) {
+  base::Random random{1};
+  std::map<std::string, std::string> model;
+  for (int i = 0; i < 300; ++i) {
+    const std::string key = std::to_string(random.below(3));
+    const std::string text = model[key] = std::string(200 * random.below(3), key[0]);
+    act([&](Bell& bell) {
+      text.empty() ? bell.cancel_reminder<Ring>(key)
+                   : bell.remind(base::WallTime{(i / 10 + 1) * 1h}, Ring{text}, key);
+      bell.heard.clear();
+    });
+    system_.advance(random.below(2) * 10s);
+    if (i % 10 == 9) {
+      ASSERT_EQ(heard_after(1h), model["0"] + model["1"] + model["2"]) << i;
+      model.clear();
+    }
+  }
+}
+
 TEST_F(Remind, OneThatIsDueCanStillBeCancelled) {
   script_.on_ring = [](Bell& bell) { bell.cancel_reminder<Ring>("2"); };
   act([](Bell& bell) {

@@ -201,6 +201,34 @@ base::Bytes join_fields(const std::vector<EncodedField>& fields) {
   return out.take();
 }
 
+base::Bytes take_field(base::Bytes& map, std::string_view name) try {
+  if (base::as_text(map).find(name) == std::string_view::npos) {
+    return {};
+  }
+  std::vector<EncodedField> fields = split_fields(map);
+  const auto field = std::ranges::find(fields, name, &EncodedField::name);
+  if (field == fields.end()) {
+    return {};
+  }
+  base::Bytes value{field->value.begin(), field->value.end()};
+  fields.erase(field);
+  map = join_fields(fields);
+  return value;
+} catch (const std::runtime_error&) {
+  return {};
+}
+
+base::Bytes with_field(base::ByteView map, const EncodedField& field) {
+  base::WireReader in{map, nullptr, detail::stored_limits};
+  std::uint32_t count = 0;
+  base::WireWriter out;
+  out.map(in.enter_map(count) ? count + 1 : 1);
+  out.raw(map.last(in.remaining_bytes()));
+  out.text(field.name);
+  out.raw(field.value);
+  return out.take();
+}
+
 base::Bytes keep_unknown_fields(const ValueChange& change, std::string_view place) {
   return FieldMerger{place}.merged(change);
 }

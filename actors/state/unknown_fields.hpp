@@ -16,6 +16,11 @@ struct EncodedField {
 [[nodiscard]] std::vector<EncodedField> split_fields(base::ByteView map);
 [[nodiscard]] base::Bytes join_fields(const std::vector<EncodedField>& fields);
 
+/// Removes a member, and returns its value. No bytes if there is none, or `map` is no map.
+[[nodiscard]] base::Bytes take_field(base::Bytes& map, std::string_view name);
+/// The map with one more member.
+[[nodiscard]] base::Bytes with_field(base::ByteView map, const EncodedField& field);
+
 /// One value in three encodings.
 struct ValueChange {
   base::ByteView stored;  ///< as another version of the program wrote it

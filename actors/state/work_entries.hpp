@@ -69,6 +69,8 @@ struct OutboxStatus {
 
 struct ReminderEntry {
   static constexpr std::string_view prefix = "remind/";
+  /// One small reminder lies among the fields, so that renewing it writes no second row.
+  static constexpr std::string_view field = "$reminder";
 
   base::WallTime time{};
   std::string type;

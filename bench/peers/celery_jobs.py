@@ -14,7 +14,13 @@ URL = os.environ["BENCH_REDIS"]
 app = celery.Celery("celery_jobs", broker=f"{URL}/0", backend=f"{URL}/1")
 app.conf.task_acks_late = True  # as in Troupe, a job outlives its worker
 app.conf.worker_prefetch_multiplier = 64
-double = app.task(name="double")(lambda number: 2 * number)
+
+
+def twice(number: int) -> int:
+    return 2 * number
+
+
+double = app.task(name="double", lazy=False)(twice)
 
 
 def rate_of(count: int) -> float:

@@ -313,6 +313,10 @@ TEST_F(DurableWork, RemindersComeWithNobodyAskingWhateverRestarts) {
   kill_and_start(world.running());
   world.run_for(30s);
   EXPECT_EQ(seen_.forgotten, 0);
+  const auto state = ask(control::actor_name, control::ReadState{"desk/7"});
+  EXPECT_EQ(state.pending.reminders.size(), 1U);
+  EXPECT_EQ(base::as_text(state.fields).find('$'), std::string_view::npos);
+  ask(control::actor_name, control::SetState{"desk/7", state.fields});
   const auto why = ask(control::actor_name, control::Why{.name = "desk/7"});
   EXPECT_EQ(why.state, "asleep");
   ASSERT_EQ(why.reminders.size(), 1U);

@@ -60,6 +60,12 @@ OutboxView own_view() {
   return view;
 }
 
+void make_entry_of_reminder(base::StateStore::State& state) {
+  if (auto bytes = actors::take_field(state.fields, actors::ReminderEntry::field); !bytes.empty()) {
+    state.entries.emplace(actors::ReminderEntry::prefix, std::move(bytes));
+  }
+}
+
 void add_stored(const base::StateStore::EntryPage& page, base::WallTime now,
                 control::PendingWork& pending) {
   const std::int64_t now_ms = now.time_since_epoch() / std::chrono::milliseconds{1};
@@ -124,7 +130,10 @@ void read_pending(base::StateStore& store, const std::string& name, base::WallTi
   for (const std::string_view prefix :
        {actors::OutboxEntry::prefix, actors::ReminderEntry::prefix}) {
     store.read_entries({.name = name, .prefix = std::string{prefix}, .count_max = entries_read_max},
-                       [held = reading, now](const auto& page) mutable {
+                       [held = reading, now, prefix](auto page) mutable {
+                         if (page.ok() && prefix == actors::ReminderEntry::prefix) {
+                           make_entry_of_reminder(page->state);
+                         }
                          const auto own = std::move(held);
                          const base::MutexLock lock{own->mutex};
                          if (page.ok() && own->result.ok()) {

@@ -9,6 +9,8 @@
 
 #include "actors/state/actor_state.hpp"
 #include "actors/state/map_entries.hpp"
+#include "actors/state/unknown_fields.hpp"
+#include "actors/state/work_entries.hpp"
 #include "node/control/outbox_control.hpp"
 #include "node/node_core.hpp"
 #include "registry/messages.hpp"
@@ -129,7 +131,9 @@ void StateReading::on_page(const Result<StateStore::EntryPage>& page) {
     ++map.count;
   }
   if (page->next.empty()) {
-    done_(reply_with(page->state.fields));
+    base::Bytes fields = page->state.fields;
+    (void)actors::take_field(fields, actors::ReminderEntry::field);
+    done_(reply_with(fields));
   } else {
     read_from(std::move(next));
   }

@@ -5,6 +5,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "actors/state/unknown_fields.hpp"
+#include "actors/state/work_entries.hpp"
 #include "base/log.hpp"
 #include "node/hosting/name_pages.hpp"
 #include "node/routing/options_codec.hpp"
@@ -181,8 +183,8 @@ void Hosting::replace_now(const std::string& name, const base::Bytes& fields, co
     return;
   }
   if (!fields.empty()) {
-    store.value()->set_fields(name, fields, [&loop = parts_.loop, done](const auto& set) {
-      loop.post([done, set] { done(set.ok() ? base::Result<bool>{false} : set.error()); });
+    store.value()->read(name, [this, &loop = parts_.loop, name, fields, done](const auto& old) {
+      loop.post([=, this] { set_fields(name, fields, old, done); });
     });
     return;
   }
@@ -200,6 +202,24 @@ void Hosting::replace_now(const std::string& name, const base::Bytes& fields, co
       done(result);
     });
   });
+}
+
+/// Keeps the reminder among the old fields, unless they are damaged.
+void Hosting::set_fields(const std::string& name, base::Bytes fields,
+                         base::Result<base::StateStore::State> old, const Erased& done) {
+  constexpr std::string_view field = actors::ReminderEntry::field;
+  base::StateStore* const store = parts_.states().value_or(nullptr);
+  if (store == nullptr ||
+      (!old.ok() && old.error().code != Errc::not_found && old.error().code != Errc::malformed)) {
+    done(old.ok() ? Error{Errc::unavailable, "this node has lost its store"} : old.error());
+    return;
+  }
+  (void)actors::take_field(fields, field);
+  const base::Bytes reminder = old.ok() ? actors::take_field(old->fields, field) : base::Bytes{};
+  store->set_fields(name, reminder.empty() ? fields : actors::with_field(fields, {field, reminder}),
+                    [&loop = parts_.loop, done](const auto& set) {
+                      loop.post([=] { done(set.ok() ? base::Result<bool>{false} : set.error()); });
+                    });
 }
 
 // News of the registry.

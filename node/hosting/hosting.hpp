@@ -143,6 +143,8 @@ class Hosting {
   void on_start_here(const registry::StartHere& order);
   void on_record(const registry::Record& record);
   void replace_free_name(const std::string& name, const base::Bytes& fields, const Erased& done);
+  void set_fields(const std::string& name, base::Bytes fields,
+                  base::Result<base::StateStore::State> old, const Erased& done);
   void replace_now(const std::string& name, const base::Bytes& fields, const Erased& done);
 
   const Parts parts_;

@@ -15,6 +15,7 @@ namespace {
 constexpr base::Backoff reminder_backoff{.min = std::chrono::seconds{1}};
 /// Tells these requests from those of OnceRequests.
 constexpr std::uint32_t reminder_bit = 1U << 31U;
+constexpr std::size_t field_bytes_max = 256;
 
 std::string reminder_key(std::string_view type, std::string_view key) {
   return std::string{ReminderEntry::prefix}.append(type).append("/").append(key);
@@ -22,13 +23,18 @@ std::string reminder_key(std::string_view type, std::string_view key) {
 
 }  // namespace
 
-base::Result<void> Reminders::load(const base::Bytes& entry) {
+base::Result<void> Reminders::load(const base::Bytes& entry, bool is_field) {
   const auto read = base::from_wire<ReminderEntry>(entry);
   if (!read.ok()) {
     return base::Error{read.error().code,
                        "a stored reminder cannot be read: " + read.error().context};
   }
-  put(reminder_key(read->type, read->key), read.value());
+  const auto at = all_.try_emplace(reminder_key(read->type, read->key)).first;
+  put(at, read.value());
+  if (is_field) {
+    in_field_ = &at->second;
+    field_ = entry;
+  }
   return {};
 }
 
@@ -65,23 +71,40 @@ void Reminders::cancel_all() {
 Reminders::Entries Reminders::keep_noted() {
   Entries entries;
   for (auto& [key, entry] : std::exchange(noted_, {})) {
-    entries[key] = entry ? base::to_wire(*entry) : base::Bytes{};
-    put(key, std::move(entry));
+    base::Bytes bytes = entry ? base::to_wire(*entry) : base::Bytes{};
+    const auto [at, is_new] = all_.try_emplace(key);
+    const bool has_entry = !is_new && in_field_ != &at->second;
+    if (in_field_ == &at->second) {
+      in_field_ = nullptr;
+      field_.clear();
+    }
+    if (in_field_ == nullptr && entry && bytes.size() <= field_bytes_max) {
+      in_field_ = &at->second;
+      field_.swap(bytes);
+    }
+    if (has_entry || !bytes.empty()) {
+      entries[key] = std::move(bytes);
+    }
+    put(at, std::move(entry));
   }
   return entries;
 }
 
-void Reminders::put(const std::string& key, std::optional<ReminderEntry> entry) {
-  const auto at = all_.try_emplace(key).first;
-  waiting_.erase({at->second.next, key});
-  ready_.erase({at->second.next, key});
+void Reminders::put(All::iterator at, std::optional<ReminderEntry> entry) {
+  auto place = waiting_.extract({at->second.next, at->first});
+  ready_.erase({at->second.next, at->first});
   if (!entry) {
     all_.erase(at);
     return;
   }
   const base::WallTime time = entry->time;
   at->second = {{std::move(*entry)}, time};
-  waiting_.emplace(time, at->first);
+  if (place) {
+    place.value().first = time;
+    waiting_.insert(std::move(place));
+  } else {
+    waiting_.emplace(time, at->first);
+  }
 }
 
 base::WallTime Reminders::due() const {

@@ -33,7 +33,9 @@ class Reminders {
 
   explicit Reminders(ActorCell& cell) : cell_(cell) {}
 
-  [[nodiscard]] base::Result<void> load(const base::Bytes& entry);
+  [[nodiscard]] base::Result<void> load(const base::Bytes& entry, bool is_field = false);
+  /// The value of ReminderEntry::field. Empty if there is none.
+  [[nodiscard]] const base::Bytes& field() const { return field_; }
 
   // For the running handler. set() throws std::length_error beyond a limit.
   void set(base::WallTime time, const MessageBlock& message, std::string_view key);
@@ -71,10 +73,14 @@ class Reminders {
   /// The texts are keys of all_.
   using ByTime = std::set<std::pair<base::WallTime, std::string_view>>;
 
-  void put(const std::string& key, std::optional<ReminderEntry> entry);
+  using All = std::map<std::string, Reminder, std::less<>>;
+
+  void put(All::iterator at, std::optional<ReminderEntry> entry);
 
   ActorCell& cell_;
-  std::map<std::string, Reminder, std::less<>> all_;  ///< by the key of the entry
+  All all_;  ///< by the key of the entry
+  const Reminder* in_field_ = nullptr;
+  base::Bytes field_;
   ByTime waiting_;
   ByTime ready_;
   std::map<std::uint64_t, std::string> open_;

@@ -189,12 +189,18 @@ bool StateKeeper::load(const base::Result<base::StateStore::State>& stored) {
     lose(stored.error());
     return false;
   }
-  if (const auto read = load_entries(stored->entries); !read.ok()) {
+  base::Bytes fields = stored->fields;
+  const base::Bytes reminder = take_field(fields, ReminderEntry::field);
+  auto read = load_entries(stored->entries);
+  if (read.ok() && !reminder.empty()) {
+    read = reminders().load(reminder, true);
+  }
+  if (!read.ok()) {
     lose(read.error());
     return false;
   }
   state_.load(stored->version);
-  values_.load(stored->fields);
+  values_.load(std::move(fields));
   saved_due_ = stored->due;
   let_output_out();  // the stored orders
   return true;
@@ -342,9 +348,12 @@ void StateKeeper::save() {
     return;
   }
   saved_due_ = due_to_save();
+  base::Bytes fields = reminders_ && !reminders_->field().empty()
+                           ? with_field(values_.bytes(), {ReminderEntry::field, reminders_->field()})
+                           : values_.bytes();
   state_.store->save(
       cell_.parts().label, state_.epoch,
-      {version, values_.bytes(), std::move(entries), saved_due_, is_gone_},
+      {version, std::move(fields), std::move(entries), saved_due_, is_gone_},
       [this, &cell = cell_, owner = cell_.id(), version](const base::Result<void>& result) {
         cell.push_control(control_envelope(
             Control::stored, owner, Call{[this, version, result] { saved(version, result); }}));
