@@ -39,8 +39,12 @@ class BehindAPooler(StoreTest):
     def start(self, count, url, program):
         first = Node(self, "n0", "--store", url, program=program).ready()
         flags = ("--store", url, "--seeds", first.address())
-        others = [Node(self, f"n{i}", *flags, program=program).ready() for i in range(1, count)]
-        return [first, *others]
+        nodes = [first]
+        while len(nodes) < count:
+            nodes.append(Node(self, f"n{len(nodes)}", *flags, program=program).ready())
+            # All share the cores of one machine, and each newcomer is work for all.
+            nodes[-1].command("wait", "--for", f"nodes={len(nodes)}").check_returncode()
+        return nodes
 
     def promote(self, primary, pooler, await_answers):
         primary.set(synchronous_standby_names="")  # or the standby would inherit it
