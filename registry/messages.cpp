@@ -33,9 +33,13 @@ bool is_valid(const std::vector<Member>& members) {
 }
 
 bool is_valid(const Record& record) {
-  return valid_name(record.name) && record.epoch <= epoch_max &&
+  // Nobody claims a tree, and its record has "/**" behind the name of its root.
+  const bool is_of_tree = record.state == NameState::noted && record.name.ends_with("/**");
+  return valid_name(record.name.substr(0, record.name.size() - (is_of_tree ? 3 : 0))) &&
+         record.epoch <= epoch_max &&
          static_cast<std::uint8_t>(record.state) < name_state_count &&
-         (!is_held(record.state) || is_valid(record.holder)) && is_valid(record.claim.requester) &&
+         (!is_held(record.state) || is_valid(record.holder)) &&
+         (is_of_tree || is_valid(record.claim.requester)) &&
          record.claim.number <= epoch_max && record.kind.size() <= name_bytes_max &&
          record.placement.size() <= address_bytes_max && record.text.size() <= text_bytes_max;
 }

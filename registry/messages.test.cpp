@@ -125,6 +125,17 @@ TEST(Messages, SurviveARoundTrip) {
   EXPECT_EQ(back.store, sent.store);
 }
 
+TEST(Messages, AcceptTheStoreRequestThatWritesATree) {
+  for (const std::string& name : {std::string{"plant/a"}, std::string(253, 'x') + "/a"}) {
+    Cluster cluster({{"n1", 1}, "tcp://n1", {}}, {}, base::Random{1});
+    const base::TimePoint now{seconds{1}};
+    (void)cluster.note({.name = name}, now);
+    const StoreRequest request = cluster.start(now).store.value();
+    EXPECT_EQ(request.puts.size(), 1U);
+    EXPECT_TRUE(is_valid(request));
+  }
+}
+
 TEST(Messages, RefuseStoreRequestsWithInvalidRecords) {
   const auto request = [](const Record& record) {
     return StoreRequest{.number = 1, .puts = {{record}}};
