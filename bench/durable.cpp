@@ -39,6 +39,27 @@ struct Alarm {
   TROUPE_MESSAGE(Alarm, at)
 };
 
+struct Silence {
+  TROUPE_MESSAGE(Silence)
+};
+
+/// As in examples/fleet.cpp.
+class Watchdog : public Actor {
+ public:
+  using Protocol = troupe::Protocol<Touch, Silence>;
+  void on(const Touch& m) {
+    ++touches_;
+    if (m.reminds) {
+      remind(5min, Silence{});
+    }
+  }
+  static void on(const Silence&) { require(false, "a reminder was not renewed"); }
+
+ private:
+  std::int64_t touches_ = 0;
+  TROUPE_STATE(touches_)
+};
+
 class Device : public Actor {
  public:
   using Protocol = troupe::Protocol<Touch, Alarm>;
@@ -152,7 +173,7 @@ void compare(const char* work, const char* gate, const std::function<void(bool i
 class Works {
  public:
   Works(const Config& config, int count, bool has_workers) : count_(count), node_(config) {
-    node_.host<Device>("awake/*", {}, &tally_);
+    node_.host<Watchdog>("awake/*");
     node_.host<Device>("device/*", {.idle = 100ms}, &tally_);
     node_.host<Document>("document/*");
     node_.host<Counter>("counter", {}, &tally_);
@@ -166,7 +187,7 @@ class Works {
   void renew() {
     compare("renew", "times a plain save (gate: 1.3)", [this](bool reminds) {
       ask_all_of(count_, [&](int i) {
-        return touch("awake", i % 10'000 + (reminds ? 10'000 : 0), {reminds, now() + 5min});
+        return touch("awake", i % 10'000 + (reminds ? 10'000 : 0), {reminds});
       });
     });
   }
