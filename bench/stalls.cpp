@@ -86,6 +86,8 @@ double longest_ask_ms(Node& node, const Setup& setup, double seconds) {
 
 /// In the first node. Each phase ends when the parent has run its command.
 bool measure(Node& node, const Setup& setup, int parent) {
+  // Slots may move ten seconds after the last node has come, and their actors then sleep.
+  longest_ask_ms(node, setup, 2 * quiet_seconds);
   fill(node, setup.actors);
   longest_ask_ms(node, setup, quiet_seconds / 2);  // until the store has caught up
   const double without = longest_ask_ms(node, setup, quiet_seconds);
@@ -139,7 +141,8 @@ bool measure(Node& node, const Setup& setup, int parent) {
     require(result.failure.empty(), result.failure.c_str());
     return static_cast<std::uint64_t>(std::ranges::count(result.output, '\n'));
   };
-  require(lines_of({"ls", "account/"}) == setup.actors, "ls leaves out actors");
+  const std::uint64_t listed = lines_of({"ls", "account/"});
+  require(listed == setup.actors, ("ls shows " + std::to_string(listed) + " actors").c_str());
   require(lines_of({"state", "ls", "account/"}) == setup.actors, "state ls leaves out states");
   require(lines_of({"node", "drain", "n2"}) == 1, "the drain has no result");
   asker.wait_for_all();
