@@ -123,7 +123,7 @@ void Actor::deliver_any(const AnyRef& to, const Envelope& message, const Deliver
   const ActorType& type = cell_->type();
   if (type.state == nullptr || type.undelivered == nullptr) {
     throw std::logic_error{
-        "deliver() wants TROUPE_STATE and a handler `on(const Undelivered&)` in the class"};
+        "deliver() wants TROUPE_STATE and a public handler `on(const Undelivered&)` in the class"};
   }
   cell_->parts().state->deliveries().add(to, *message, options, traits);
 }

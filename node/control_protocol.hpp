@@ -367,7 +367,7 @@ struct ReadState {
 };
 struct StateErased {
   std::string name;
-  bool had_work = false;  ///< deliveries, starts or stops that had not ended were erased with it
+  bool had_work = false;  ///< waiting deliveries, reminders, starts or stops were erased with it
   TROUPE_MESSAGE(StateErased, name, had_work)
 };
 /// Forgets the state of a name. Refused with not_found, or with already_exists while an actor holds

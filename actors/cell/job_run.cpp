@@ -53,12 +53,14 @@ struct ActorRun {
     report.state == RunReport::State::unknown ? book.forget(number)
                                               : book.note(number, std::move(report));
     answer_done(place);
+    work.reset();
   }
 
   ActorCell& cell;
   const std::uint64_t number;
   const StoredDelivery job;
   ReplyRight place;
+  std::shared_ptr<void> work = cell.late_work();  ///< a drain waits for it
   bool has_ended = false;
 };
 
@@ -108,10 +110,13 @@ void ask_to_begin(const JobOffer& offer, std::uint64_t run, const AnyRef& runner
 }
 
 void run_offered_job(ActorCell& cell, const JobOffer& offer, ReplyRight place) {
+  if (cell.parts().deferred) {
+    place.fail({AskError::Kind::not_run, base::Outcome::stopped, "its node is leaving"});
+    return;
+  }
   const auto run = std::make_shared<ActorRun>(cell, offer.job, std::move(place));
   cell.system().runs().note(run->number, {});
-  const auto then = [run, worker = cell.id(), release = cell.hold_messages(),
-                     work = cell.late_work()](Permit permit) {
+  const auto then = [run, worker = cell.id(), release = cell.hold_messages()](Permit permit) {
     if (permit != Permit::given) {
       run->end(
           {permit == Permit::denied ? RunReport::State::unknown : RunReport::State::not_begun});

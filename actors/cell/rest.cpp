@@ -162,7 +162,8 @@ ActorCell::OpenHandlers ActorCell::open_handlers() {
   Parts& mine = parts();
   // A request with `once` is also open while it lies in the stash, which the next actor gets.
   const bool answers_once = state_ == State::running && mine.state &&
-                            (!mine.stash || mine.stash->is_empty()) && mine.state->has_open_request();
+                            (!mine.stash || mine.stash->is_empty()) &&
+                            (mine.state->has_open_request() || mine.state->has_urgent());
   return {static_cast<std::uint32_t>(mine.tasks.size()),
           mine.late_work ? static_cast<std::uint32_t>(mine.late_work.use_count() - 1) : 0,
           answers_once || (mine.deferred && mine.deferred->has_admitted && has_put_aside())};

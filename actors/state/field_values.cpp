@@ -155,7 +155,8 @@ void FieldValues::upgrade(Actor& actor, Reading& reading) {
     const bool is_map = plain.empty() && rare().maps.contains(name) && !map_of(name).is_empty();
     return is_map ? map_of(name).whole() : base::Bytes{plain.begin(), plain.end()};
   };
-  fields_.upgrade(actor, OldState{reading.version, find, reading.taken, context_});
+  OldState old{reading.version, find, reading.taken, context_};
+  fields_.upgrade(actor, old);
   fields_.visit_maps(actor, [&](std::string_view name, AnyStoredMap& map) {
     if (reading.taken.contains(name)) {
       map_of(name).replace(map);

@@ -32,7 +32,7 @@ struct StateFields {
   void (*visit_maps)(Actor& actor, const VisitMap& visit) = nullptr;
   bool (*has)(std::string_view name) = nullptr;
   int version = 1;
-  void (*upgrade)(Actor& actor, const OldState& old) = nullptr;
+  void (*upgrade)(Actor& actor, OldState& old) = nullptr;
 };
 
 namespace detail {
@@ -135,10 +135,15 @@ struct StateOf {
   }
 
   template <class A>
-  static void upgrade(Actor& actor, const OldState& old) {
+  static void upgrade(Actor& actor, OldState& old) {
     if constexpr (requires(A & own) { own.on_upgrade(old); }) {
       static_assert(version<A>() > 1, "on_upgrade() needs `static constexpr int state_version = 2`");
+      static_assert(std::is_void_v<decltype(static_cast<A&>(actor).on_upgrade(old))>,
+                    "on_upgrade() returns void, and cannot wait");
       static_cast<A&>(actor).on_upgrade(old);
+    } else {
+      static_assert(version<A>() == 1 || !requires { &A::on_upgrade; },
+                    "write `void on_upgrade(const troupe::OldState& old)`");
     }
   }
 

@@ -369,7 +369,7 @@ struct Renamed : Actor {
   using Function = std::function<void(Texts&)>;
   static constexpr int state_version = 2;
   explicit Renamed(Function function) : use(std::move(function)) {}
-  void on_upgrade(const OldState& old) { lines = old.get<PlainTexts>("value"); }
+  void on_upgrade(OldState& old) { lines = old.get<PlainTexts>("value"); }
   void on(const Use&) { use(lines); }
   Function use;
   Texts lines{{0, "initial"}};

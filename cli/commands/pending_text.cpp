@@ -30,7 +30,7 @@ std::string delivery_text(const control::DeliveryRow& row) {
 }
 
 std::string reminder_text(const control::ReminderRow& row) {
-  const std::string span = duration_text(std::chrono::milliseconds{std::abs(row.in_ms)});
+  const std::string span = uptime_text(std::abs(row.in_ms));
   return fmt::format("{}{} at {}, {}{}", row.message, row.key.empty() ? "" : " '" + row.key + "'",
                      base::exact_text(std::chrono::floor<std::chrono::seconds>(row.time)),
                      row.in_ms < 0 ? span + " overdue" : "in " + span,

@@ -39,7 +39,11 @@ base::Bytes without_cut_fields(const control::StateReply& state) {
 Done get_state(const StateCommand& command, Context& context) {
   const auto state = ask_control(context.asking(), control::ReadState{.name = command.name});
   if (!state.ok()) {
-    return state.error();
+    Problem problem = state.error();
+    if (problem.code == ExitCode::unknown) {
+      problem.todo = "'troupe state ls' lists the stored states";
+    }
+    return problem;
   }
   if (const auto fields = decode_value(state->fields); fields.ok() && !command.is_exact) {
     context.output.reply(*fields);
@@ -151,7 +155,7 @@ Done run_command(const StateCommand& command, Context& context) {
       }
       context.output.done(
           "deleted the state of " + command.name +
-              (erased->had_work ? ", and its unfinished work: waiting deliveries are dropped" : ""),
+              (erased->had_work ? ", and its unfinished work: waiting deliveries and reminders are dropped" : ""),
           command.name, to_value(*erased));
       return ExitCode::done;
     }

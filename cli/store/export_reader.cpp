@@ -127,6 +127,7 @@ class ExportReader {
   void read_record(ExportLine& line);
   Result<void> read_state(ExportLine& line);
   Result<void> read_entry(ExportLine& line);
+  void check_due(base::WallTime needed) const;
   void read_end(ExportLine& line);
 
   store::StoreBuilder& builder_;
@@ -136,7 +137,8 @@ class ExportReader {
   bool has_ended_ = false;
   ExportCounts counts_;
   std::uint64_t epoch_ = 0;  ///< the highest
-  std::string name_;         ///< of the last state
+  base::WallTime due_{};
+  std::string name_;  ///< of the last state
   std::vector<registry::Record> records_;
   std::set<std::string> record_names_;
 };
@@ -242,6 +244,24 @@ void ExportReader::read_record(ExportLine& line) {
   records_.push_back(std::move(record).value());
 }
 
+/// The latest due time that serves a reminder.
+base::WallTime time_of_reminder(base::ByteView reminder) {
+  base::WireReader in{reminder};
+  std::uint32_t count = 0;
+  base::WallTime time;
+  return in.enter_array(count) && base::wire_decode(in, time)
+             ? std::max(time, base::StateStore::due_at_once + base::Duration{1})
+             : base::StateStore::never_due;
+}
+
+/// Otherwise nothing would wake the actor for its work.
+void ExportReader::check_due(base::WallTime needed) const {
+  if (due_ > needed) {
+    throw BadLine{fmt::format(R"('{}' has waiting work, so its state needs "due":"{}")", name_,
+                              base::exact_text(needed))};
+  }
+}
+
 Result<void> ExportReader::read_state(ExportLine& line) {
   name_ = line.text("state");
   const bool is_raw = line.has("raw");
@@ -263,6 +283,8 @@ Result<void> ExportReader::read_state(ExportLine& line) {
     }
     copied.state.due = std::max(*due, base::StateStore::due_at_once);
   }
+  due_ = copied.state.due;
+  check_due(time_of_reminder(find_field(copied.state.fields, "$reminder")));
   epoch_ = std::max(epoch_, copied.epoch);
   progress_.show(++counts_.states);
   return builder_.add_state(std::move(copied), line_number_);
@@ -276,8 +298,14 @@ Result<void> ExportReader::read_entry(ExportLine& line) {
   if (value.empty()) {
     throw BadLine{"the entry is empty"};
   }
+  std::string key = line.text("entry");
+  if (key.starts_with("to/") || key.starts_with("order/")) {
+    check_due(base::StateStore::due_at_once);
+  } else if (key.starts_with("remind/")) {
+    check_due(time_of_reminder(value));
+  }
   ++counts_.entries;
-  return builder_.add_entry(line.text("entry"), std::move(value), line_number_);
+  return builder_.add_entry(std::move(key), std::move(value), line_number_);
 }
 
 void ExportReader::read_end(ExportLine& line) {

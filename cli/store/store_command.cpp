@@ -69,7 +69,9 @@ Checked<StorePlace> find_place(StoreCommand command, const Settings& settings, c
     return place_in_data(command, cluster);
   }
   if (const auto good = store::check_store_text(command.store); !good) {
-    return Problem{ExitCode::usage, "wrong value for --store", good.error().context, as_the_nodes};
+    return Problem{ExitCode::usage, "wrong value for --store",
+                   good.error().context.substr(0, good.error().context.find('\n')),
+                   "write postgresql://USER@HOST/DATABASE; for a folder, put ./ before it"};
   }
   return store::is_database_url(command.store)
              ? StorePlace{cluster, {}, command.store}

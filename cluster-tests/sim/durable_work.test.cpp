@@ -327,6 +327,12 @@ TEST_F(DurableWork, RemindersComeWithNobodyAskingWhateverRestarts) {
   EXPECT_FALSE(world.states().has_row("office"));
 }
 
+TEST_F(DurableWork, RemovingAStateTellsOfItsReminder) {
+  ask("desk/1", Forget{1h});
+  world.run_for(3s);
+  EXPECT_TRUE(ask(control::actor_name, control::EraseState{"desk/1"}).had_work);
+}
+
 TEST_F(DurableWork, NothingIsLeftOfErasedSendersAndReceivers) {
   for (const char* receiver : {"desk/stays", "desk/goes", "office"}) {
     ask("desk/sender", Submit{receiver, {}, 3});

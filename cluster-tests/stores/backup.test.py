@@ -179,6 +179,8 @@ class Lines(StoreTest):
                 ([HEAD, entry, END], "line 2: an entry of 'a' must follow"),
                 ([HEAD, '{"state":"a","fields":1}', END], 'line 2: "fields" must be'),
                 ([HEAD, '{"state":"a","fields":{},"du":1}', END], 'line 2: "du" does not belong'),
+                ([HEAD, state, entry.replace("k", "to/0"), END], "line 3: 'a' has waiting work"),
+                ([HEAD, state.replace("{}", '{"$reminder":[5]}'), END], "line 2: 'a' has waiting"),
                 ([HEAD, '{"record":{}}', END], "line 2: no node"),
                 ([HEAD, state, '{"end":true,"states":2}'], "line 3: the export had 2 states"),
                 ([HEAD, END, state], "line 3: nothing may follow"),

@@ -168,8 +168,9 @@ actors::Task<control::WhyReply> add_pending(actors::ActorSystem& system, base::S
 void recall_delivery(actors::ActorSystem& system, base::ActorId sender,
                      const control::Recall& recall, actors::ReplyTo<control::DeliveryRow> reply) {
   if (!has_outbox(system, sender)) {
-    reply.refuse("no actor with stored state runs as '" + recall.sender +
-                     "'; one with deliveries starts by itself within 15 s",
+    reply.refuse("'" + recall.sender +
+                     "' does not run, so it has no delivery; only after a stop or a "
+                     "failure, one with deliveries pauses for up to 15 s",
                  base::Errc::not_found);
     return;
   }

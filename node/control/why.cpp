@@ -86,7 +86,9 @@ void detail::conclude(control::WhyReply& reply) {
     is("gone", "the name has no holder; its last actor ended on " + node + " (" + end.reason +
                    (end.text.empty() ? ")" : "): " + end.text));
   } else if (reply.where.state == "asleep") {
-    is("asleep", "no actor runs; the next message to the name starts one");
+    const bool has_failed = reply.last_end && reply.last_end->reason == "crashed";
+    is("asleep", "no actor runs; the next message to the name starts one" +
+                     (has_failed ? ". An earlier one failed: " + reply.last_end->text : ""));
   } else if (reply.where.actor == 0) {
     is("starting", node.empty() ? "the name has no holder yet" : "it is being started on " + node);
   } else if (reply.type.empty()) {

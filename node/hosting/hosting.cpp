@@ -188,20 +188,28 @@ void Hosting::replace_now(const std::string& name, const base::Bytes& fields, co
     });
     return;
   }
-  // The store answers in the order of the calls.
-  const auto had_work = std::make_shared<bool>();
-  store.value()->read(name, [had_work](const base::Result<base::StateStore::State>& state) {
-    *had_work = state.ok() && state->due == base::StateStore::due_at_once;
-  });
-  store.value()->erase(name, [&loop = parts_.loop, name, had_work, done](const auto& erased) {
-    if (erased.ok() && *had_work) {
-      base::log(base::LogLevel::warn, "node",
-                "'{}' was erased with unfinished work: its waiting deliveries are dropped", name);
+  const auto erase = [this, name, done](bool had_work) {
+    base::StateStore* const same = parts_.states().value_or(nullptr);
+    if (same == nullptr) {
+      done(Error{Errc::unavailable, "this node has lost its store"});
+      return;
     }
-    loop.post([done, result = erased.ok() ? base::Result<bool>{*had_work} : erased.error()] {
-      done(result);
+    same->erase(name, [&loop = parts_.loop, name, had_work, done](const auto& erased) {
+      if (erased.ok() && had_work) {
+        base::log(base::LogLevel::warn, "node", "'{}' was erased with unfinished work", name);
+      }
+      loop.post([=] { done(erased.ok() ? base::Result<bool>{had_work} : erased.error()); });
     });
-  });
+  };
+  store.value()->read_entries(
+      {.name = name, .prefix = std::string{actors::ReminderEntry::prefix}, .count_max = 1},
+      [&loop = parts_.loop, erase](auto page) {
+        const bool had_work =
+            page.ok() &&
+            (page->state.due == base::StateStore::due_at_once || !page->state.entries.empty() ||
+             !actors::take_field(page->state.fields, actors::ReminderEntry::field).empty());
+        loop.post([erase, had_work] { erase(had_work); });
+      });
 }
 
 /// Keeps the reminder among the old fields, unless they are damaged.

@@ -31,7 +31,7 @@ bool is_offer(const actors::MessageBlock& message) {
 RunReport report_of(const control::Work& work) {
   using State = RunReport::State;
   return {work.code ? State::refused : work.reason.empty() ? State::replied : State::failed,
-          work.reason, work.reply};
+          work.reason, work.reply.empty() ? base::to_wire(std::optional<int>{}) : work.reply};
 }
 
 }  // namespace

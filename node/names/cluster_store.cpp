@@ -116,7 +116,9 @@ base::Result<void> ClusterStore::open_folder(const std::string& folder) {
   if (const auto there = read_store_id(folder); last_ && there != last_->id) {
     return Error{Errc::refused,
                  "this node has used " + store_text(last_->id) + ", but finds " +
-                     (there ? store_text(*there) : "none: " + folder + "/id cannot be read") +
+                     (there                      ? store_text(*there)
+                      : store::has_names(folder) ? "an imported store, or one whose file `id` is lost, in " + folder
+                                                 : "none: " + folder + "/id cannot be read") +
                      "\n  why: another store would hide the state that this node has acknowledged"
                      "\n  try: correct --store, or bring the folder back" +
                      how_to_change_store(options_.data)};

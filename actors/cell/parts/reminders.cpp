@@ -91,6 +91,7 @@ Reminders::Entries Reminders::keep_noted() {
 }
 
 void Reminders::put(All::iterator at, std::optional<ReminderEntry> entry) {
+  failing_ -= at->second.status.failures > 0 ? 1 : 0;
   auto place = waiting_.extract({at->second.next, at->first});
   ready_.erase({at->second.next, at->first});
   if (!entry) {
@@ -108,7 +109,7 @@ void Reminders::put(All::iterator at, std::optional<ReminderEntry> entry) {
 }
 
 base::WallTime Reminders::due() const {
-  const bool has_begun = waiting_.size() < all_.size();
+  const bool has_begun = waiting_.size() < all_.size() || failing_ > 0;
   return has_begun ? base::StateStore::due_at_once : next_time();
 }
 
@@ -152,6 +153,7 @@ void Reminders::take_answer(const Envelope& answer) {
   // It waits again in any case, because its end may still be undone.
   Reminder& reminder = at->second;
   reminder.request = 0;
+  failing_ += reminder.status.failures == 0 ? 1 : 0;
   reminder.next = cell_.system().clock().wall_now() +
                   reminder_backoff.delay(++reminder.status.failures, cell_.random());
   waiting_.emplace(reminder.next, at->first);

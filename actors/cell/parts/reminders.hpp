@@ -84,6 +84,7 @@ class Reminders {
   ByTime waiting_;
   ByTime ready_;
   std::map<std::uint64_t, std::string> open_;
+  std::uint32_t failing_ = 0;
   std::uint32_t last_request_ = 0;
   std::map<std::string, std::optional<ReminderEntry>> noted_;
 };

@@ -34,15 +34,15 @@ bool is_settled(const base::Result<base::StateStore::EntryPage>& outbox,
 }  // namespace
 
 base::WallTime Sweeper::due(const OnceRequests& once) const {
-  constexpr base::WallTime never = base::StateStore::never_due;
+  constexpr base::WallTime no_time = base::StateStore::never_due;
   const base::WallTime quiet = once.first_quiet_time();
   if (state_.store() == nullptr) {
-    return never;
+    return no_time;
   }
   if (state_.is_erased()) {
-    return quiet != never ? not_before_ : once.answers_kept_until();
+    return quiet != no_time ? not_before_ : once.answers_kept_until();
   }
-  return quiet == never ? never : std::max(quiet + sweep_interval, not_before_);
+  return quiet == no_time ? no_time : std::max(quiet + sweep_interval, not_before_);
 }
 
 void Sweeper::begin() {
