@@ -69,9 +69,10 @@ void NodeCore::on_drained(std::uint64_t moved) {
 /// of pools.
 void NodeCore::await_answers() {
   const auto members = cluster_->members();
-  if (std::none_of(members.begin(), members.end(), [](const registry::Member& member) {
-        return registry::is_live(member) && !member.leaving;
-      })) {
+  const bool is_last = std::none_of(members.begin(), members.end(), [](const registry::Member& member) {
+    return registry::is_live(member) && !member.leaving;
+  });
+  if (is_last) {
     messages_left_ += names_.close();  // no node is left to hold these names
   }
   const bool is_patient =
@@ -81,7 +82,7 @@ void NodeCore::await_answers() {
     return record == nullptr || registry::is_held(record->state);
   };
   const std::vector<std::string> awaited = names_.awaited_by([](const auto&) { return true; });
-  const bool has_work = crews_.is_busy() || system_.core().runs().has_fresh_report() ||
+  const bool has_work = crews_.is_busy() || (!is_last && system_.core().runs().has_fresh_report()) ||
                         hosting_.is_handing_over() ||
                         names_.open_relays() > 0 || std::ranges::any_of(awaited, can_arrive);
   const bool may_have_work = router_.open_requests() > 0 || names_.parked() > 0;

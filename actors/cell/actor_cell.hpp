@@ -123,6 +123,7 @@ class ActorCell final : public Inbox {
     std::uint32_t coroutines = 0;
     std::uint32_t replies = 0;  ///< each ReplyTo that has not answered
     bool has_more = false;      ///< an admitted message, or an answer of `once`, is on its way
+    bool awaits_job = false;    ///< one of its jobs runs on this node
   };
   [[nodiscard]] OpenHandlers open_handlers();
   /// Some of them may have ended.

@@ -139,7 +139,7 @@ void take_run_step(ActorCell& cell, Envelope message) {
   RunBook& book = cell.system().runs();
   switch (step->verb) {
     case RunStep::Verb::begin:
-      if (cell.remembers() && cell.is_running()) {
+      if (cell.remembers() && cell.is_running() && !cell.parts().deferred) {
         cell.parts().state->jobs().permit(step.value(), std::move(asker));
       } else {
         asker.fail({AskError::Kind::not_run, base::Outcome::stopped, "the sender does not run"});

@@ -166,7 +166,8 @@ ActorCell::OpenHandlers ActorCell::open_handlers() {
                             (mine.state->has_open_request() || mine.state->has_urgent());
   return {static_cast<std::uint32_t>(mine.tasks.size()),
           mine.late_work ? static_cast<std::uint32_t>(mine.late_work.use_count() - 1) : 0,
-          answers_once || (mine.deferred && mine.deferred->has_admitted && has_put_aside())};
+          answers_once || (mine.deferred && mine.deferred->has_admitted && has_put_aside()),
+          mine.state && mine.state->job_count() > 0 && mine.state->jobs().has_run_here()};
 }
 
 }  // namespace troupe::actors

@@ -85,10 +85,14 @@ std::map<std::uint64_t, RunReport> RunBook::take_all(base::ActorId owner) {
 }
 
 bool RunBook::has_fresh_report() const {
-  const base::TimePoint since = clock_.now() - report_awaited;
+  const base::TimePoint now = clock_.now();
   const base::MutexLock lock{mutex_};
-  return std::ranges::any_of(runs_, [since](const auto& run) {
-    return has_ended(run.second.report) && !run.second.owner && run.second.noted_at > since;
+  return std::ranges::any_of(runs_, [now](const auto& entry) {
+    const Run& run = entry.second;
+    // A sender that has not counted a run never asks for it.
+    const bool has_begun = run.report.state != RunReport::State::not_begun;
+    return has_ended(run.report) && !run.owner &&
+           now < run.noted_at + (has_begun ? report_awaited : await_time);
   });
 }
 

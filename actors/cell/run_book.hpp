@@ -22,7 +22,7 @@ class RunBook {
   static constexpr base::Duration await_time = std::chrono::seconds{5};
   static constexpr base::Duration report_kept = std::chrono::hours{1};
   /// So long a node that leaves waits for the sender of a report.
-  static constexpr base::Duration report_awaited = std::chrono::seconds{5};
+  static constexpr base::Duration report_awaited = std::chrono::seconds{30};
 
   RunBook(const base::Clock& clock, Timers& timers) : clock_(clock), timers_(timers) {}
 

@@ -106,6 +106,10 @@ void WireWriter::floating(double value) {
     return;
   }
   reserve(header_bytes_max);
+  if (value == 0x1p64) {  // the library would convert it to an integer that cannot hold it
+    put<8>(0xCB, std::bit_cast<std::uint64_t>(value));
+    return;
+  }
   Packer{*this}.pack_double(value);
 }
 

@@ -284,6 +284,22 @@ TEST_F(DurableWork, ABatchPausesWhileItsResultsCannotBeStored) {
   EXPECT_EQ(results_after(2s, "desk/1").replies, count);
 }
 
+TEST_F(DurableWork, TheLastNodeStoresTheResultsOfRunningJobsBeforeItLeaves) {
+  world.leave("n2");
+  world.leave("n3");
+  world.run_for(3s);
+  ask("desk/1", Submit{"pool", {0, 2s}, 20, 1});
+  world.run_for(1s);
+  world.node("n1").leave([](const control::DrainReply& reply) {
+    EXPECT_EQ(reply.names_left, std::vector<std::string>{"pool"});  // as any actor without state
+  });
+  world.leave("n1");
+  world.run_for(8s);
+  world.start("n1");
+  EXPECT_EQ(results_after(30s, "desk/1").replies, 20);
+  EXPECT_EQ(seen_.all_runs, 20);
+}
+
 TEST_F(DurableWork, AJobForNobodyComesBack) {
   ask("desk/1", Submit{"nobody", {}});
   EXPECT_EQ(results_after(1s, "desk/1").why, "no actor has this name");

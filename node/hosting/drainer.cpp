@@ -165,7 +165,9 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
   Progress& progress = progress_[name];
   progress.actor = catalog_.actor_of(name);
   progress.is_asked = true;
-  system_.run_in_turn(progress.actor, [this, name, round, is_new] {
+  // Its next holder would come too late for the results that this node keeps.
+  const bool is_last_host = leave_ != nullptr;
+  system_.run_in_turn(progress.actor, [this, name, round, is_new, is_last_host] {
     actors::ActorCell& cell = *actors::ActorCell::current();
     cell.defer_messages();
     const auto before = cell.open_handlers();
@@ -180,7 +182,7 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
     }
     const auto open = cell.open_handlers();
     const Progress seen{.actor = cell.id(),
-                        .is_open = is_open(open),
+                        .is_open = is_open(open) || (is_last_host && open.awaits_job),
                         .handlers = std::max(open.coroutines, open.replies)};
     loop_.post([this, name, seen, children] { on_inspected(name, seen, children); });
   });

@@ -85,6 +85,7 @@ std::vector<OutboxEntry> Jobs::take_all() {
     all.push_back(std::move(job.entry));
   }
   lines_.clear();
+  running_.clear();
   return all;
 }
 
@@ -95,6 +96,10 @@ void Jobs::enter(Job& job, Phase phase) {
   job.line->queued.erase(serial);
   job.line->offered -= job.phase == Phase::offered ? 1 : 0;
   job.line->offered += phase == Phase::offered ? 1 : 0;
+  running_.erase(serial);
+  if (phase == Phase::running) {
+    running_.insert(serial);
+  }
   if (phase == Phase::queued) {
     job.line->queued.insert(serial);
   }
@@ -162,7 +167,7 @@ void Jobs::resume(Job& job) {
 // Before a run.
 
 void Jobs::go_on() {
-  if (unstored_ends_ >= window_max || !cell_.is_running()) {
+  if (unstored_ends_ >= window_max || !cell_.is_running() || cell_.parts().deferred) {
     return;
   }
   for (const std::string& to : std::exchange(changed_lines_, {})) {
@@ -239,6 +244,13 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
 }
 
 // During a run, and after it.
+
+bool Jobs::has_run_here() const {
+  return std::ranges::any_of(running_, [this](const DeliverySerial& serial) {
+    const AnyRef& runner = jobs_.at(serial).entry.runner;
+    return runner && runner.sink()->reached_here(runner.id());
+  });
+}
 
 void Jobs::await(Job& job) {
   enter(job, Phase::running);

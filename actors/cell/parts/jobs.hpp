@@ -48,6 +48,8 @@ class Jobs {
   [[nodiscard]] std::vector<OutboxEntry> take_all();
 
   [[nodiscard]] std::size_t size() const { return jobs_.size() + added_.size(); }
+  /// Whether this node keeps the run of one of them.
+  [[nodiscard]] bool has_run_here() const;
   [[nodiscard]] bool has_receiver(const std::string& to) const { return lines_.contains(to); }
   [[nodiscard]] std::vector<OutboxStatus> status() const;
 
@@ -100,6 +102,7 @@ class Jobs {
   std::map<DeliverySerial, Job> jobs_;
   std::map<std::string, Line> lines_;    ///< by receiver_key()
   std::set<std::string> changed_lines_;  ///< since go_on()
+  std::set<DeliverySerial> running_;
   std::size_t unstored_ends_ = 0;
   Entries unsaved_;
   // Of the running handler.
