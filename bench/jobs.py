@@ -47,7 +47,8 @@ def running(*words: str) -> Iterator[subprocess.Popen[str]]:
 def celery_rate(count: int) -> float:
     port = free_port()
     os.environ["BENCH_REDIS"] = f"redis://127.0.0.1:{port}"
-    settings = ["--bind", "127.0.0.1", "--appendonly", "yes", "--appendfsync", "always", "--save", ""]
+    settings = ["--bind", "127.0.0.1", "--appendonly", "yes", "--appendfsync", "always"]
+    settings += ["--save", ""]
     worker = ["-m", "celery", "-q", "-A", "celery_jobs", "worker", "-c", str(WORKERS)]
     with (
         tempfile.TemporaryDirectory() as folder,

@@ -1,4 +1,5 @@
-if(NOT TARGET trouped OR NOT TARGET troupe)
+# Like the other tests of real processes, these run without sanitizers.
+if(NOT TARGET trouped OR NOT TARGET troupe OR TROUPE_SANITIZE)
   return()
 endif()
 

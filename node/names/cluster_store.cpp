@@ -117,7 +117,7 @@ base::Result<void> ClusterStore::open_folder(const std::string& folder) {
     return Error{Errc::refused,
                  "this node has used " + store_text(last_->id) + ", but finds " +
                      (there                      ? store_text(*there)
-                      : store::has_names(folder) ? "an imported store, or one whose file `id` is lost, in " + folder
+                      : store::has_names(folder) ? "a store without " + folder + "/id, as after an import"
                                                  : "none: " + folder + "/id cannot be read") +
                      "\n  why: another store would hide the state that this node has acknowledged"
                      "\n  try: correct --store, or bring the folder back" +
