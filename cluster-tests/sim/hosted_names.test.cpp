@@ -343,16 +343,19 @@ TEST_F(SleepingNames, TakeFewBytes) {
       }
     }
   };
-  // The database is no part of a node. It gets its rows first.
+  // The database is no part of a node. It has the same rows at both measurements.
   const auto table = world.states().connect();
-  for (int i = 0; i < all; ++i) {
-    store::StateTable::Open row{.name = "sleeper/" + std::to_string(100'000 + i)};
-    ASSERT_TRUE(table->open({&row, 1}).ok());
-  }
+  const auto heap_bytes = [&] {
+    for (int i = 0; i < all; ++i) {
+      store::StateTable::Open row{.name = "sleeper/" + std::to_string(100'000 + i)};
+      EXPECT_TRUE(table->open({&row, 1}).ok());
+    }
+    return ::mallinfo2().uordblks;
+  };
   wake(0, early);
-  const std::size_t before = ::mallinfo2().uordblks;
+  const std::size_t before = heap_bytes();
   wake(early, all);
-  const std::size_t after = ::mallinfo2().uordblks;
+  const std::size_t after = heap_bytes();
   EXPECT_LT(world.node("n2").system().actor_count(), 100U);
   // n1 can send to each name. n2 forgets those that sleep.
   EXPECT_LE((after - before) / (all - early), 95U);

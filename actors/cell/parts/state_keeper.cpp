@@ -111,7 +111,7 @@ bool StateKeeper::needs_object(SpawnOptions::Woken woken) const {
   if (woken == SpawnOptions::Woken::no || is_erased()) {
     return woken == SpawnOptions::Woken::no;
   }
-  return has_outgoing() ||
+  return has_outgoing() || saved_due_ == base::StateStore::due_at_once ||
          (woken == SpawnOptions::Woken::maybe && saved_due_ > cell_.system().clock().wall_now());
 }
 
