@@ -53,6 +53,6 @@ class Device : public troupe::Actor {
 
 int main(int argc, char** argv) {
   troupe::Node node{troupe::Config::from_command_line(argc, argv)};
-  node.host<Device>("device/*", {.idle = 10s});  // a sleeping device costs no memory
+  node.host<Device>("device/*", {.idle = 10s});  // its history then leaves the memory
   return node.run();
 }
