@@ -1,6 +1,6 @@
 troupe_module(node
   HEADERS
-    actor.hpp asio.hpp cluster_loop.hpp cluster_thread.hpp control_protocol.hpp demo_actors.hpp
+    actor.hpp asio.hpp cluster_loop.hpp cluster_thread.hpp control_protocol.hpp watch_protocol.hpp demo_actors.hpp
     node.hpp node_core.hpp troupe.hpp
     config/config.hpp config/config_sources.hpp
     names/cluster_store.hpp names/names_access.hpp names/names_store.hpp names/shared_names.hpp
