@@ -6,7 +6,10 @@
         cluster.send("counter/hits", "Increment", {"by": 2})
         print(cluster.ask("counter/hits", "Get"))
 """
+from troupe.async_client import AsyncClient
 from troupe.client import Client
-from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused, TroupeError
+from troupe.errors import MayHaveRun, Mistyped, NotConnected, NotRun, Refused, TroupeError
+from troupe.topics import Missed, Published
 
-__all__ = ["Client", "MayHaveRun", "NotConnected", "NotRun", "Refused", "TroupeError"]
+__all__ = ["AsyncClient", "Client", "MayHaveRun", "Missed", "Mistyped", "NotConnected", "NotRun",
+           "Published", "Refused", "TroupeError"]

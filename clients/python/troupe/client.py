@@ -1,21 +1,20 @@
 """A connection to a cluster."""
+import contextlib
 import os
-import random
 import threading
 import time
 import traceback
 
-import zmq
-
-from troupe import protocol
+from troupe import protocol, topics
+from troupe.connection import FRESH_S, IDLE_S
 from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
+from troupe.schemas import Schemas
+from troupe.servers import DIAL_STEP_S, Servers
 
-CONNECT_S = 3  # for each server
 STORED_JOB = 1 << 63  # in the number of a job of `deliver`
-SIGN_OF_LIFE_S = 5  # while an answer is awaited
+SIGN_OF_LIFE_S = 0.1  # between two looks for one, while an answer is awaited
 RUNNING_S = 1  # while a handler runs
-IDLE_S = 20  # a node forgets a client after 30 s of silence
-LINGER_MS = 200
+RETRY_S = 0.1  # of a worker whose request was not taken
 WORK_S = 60  # how long a worker waits before it asks again
 
 
@@ -32,6 +31,11 @@ def read_keys(path):
     return keys
 
 
+def as_utf8(text):
+    """Escapes what is no UTF-8, as in some names of files."""
+    return text.encode(errors="backslashreplace").decode()
+
+
 def run(functions, job):
     """Calls the function for a job. Returns how it ended, in fields of `Work`."""
     try:
@@ -39,10 +43,10 @@ def run(functions, job):
             raise Refused("not_found", "the worker has no function for this message")
         return {"reply": protocol.body(functions[job["type"]](protocol.read(job["body"])))}
     except Refused as refused:
-        return {"code": protocol.code(refused.code), "reason": str(refused)}
+        return {"code": protocol.code(refused.code), "reason": as_utf8(str(refused))}
     except Exception as error:  # the worker goes on
         traceback.print_exc()
-        return {"reason": f"{type(error).__name__}: {error}"}
+        return {"reason": as_utf8(f"{type(error).__name__}: {error}")}
 
 
 class Client:
@@ -50,21 +54,22 @@ class Client:
 
     `servers` are addresses of nodes, such as "tcp://127.0.0.1:7400". The first one that answers is
     used. `keys` is a folder of `troupe keys`, or one of its files NAME.key. A broken connection is
-    opened again by the next call.
+    opened again by the next call, as is one from before fork(). A silent node is left for the next
+    one. With `check`, a message that does not fit its actor raises Mistyped.
 
     Not thread-safe: give each thread a client of its own.
     """
 
-    def __init__(self, *servers, cluster="", keys=None):
-        self._servers = list(servers) or ["tcp://127.0.0.1:7400"]
-        self._cluster = cluster
-        self._keys = read_keys(keys) if keys else None
-        self._name = f"py-{os.getpid()}-{random.getrandbits(32):08x}"
-        self._socket = None
+    def __init__(self, *servers, cluster="", keys=None, check=True):
+        self._servers = Servers(servers, cluster, read_keys(keys) if keys else None)
+        self._schemas = Schemas() if check else None
+        self._process = os.getpid()
+        self._connection = None
+        self._read_at = time.monotonic()
         self._in_use = threading.RLock()  # a worker's signs of life come from another thread
         self._last_request = 0
         self._running = 0  # the number of the job whose handler runs
-        self._connect()
+        self._connect(float("inf"))
 
     def __enter__(self):
         return self
@@ -78,11 +83,23 @@ class Client:
         `message` is the name of the struct, `fields` a dictionary; missing fields have their
         default. `timeout` is in seconds. Raises Refused, NotRun or MayHaveRun.
         """
-        return self._request(protocol.REQUEST, actor, message, fields, timeout)
+        return self._checked_request(protocol.REQUEST, actor, message, fields, timeout)
 
     def send(self, actor, message, fields=None, timeout=5):
         """Sends a message, and returns when it is in the actor's mailbox."""
-        self._request(protocol.OFFER, actor, message, fields, timeout)
+        self._checked_request(protocol.OFFER, actor, message, fields, timeout)
+
+    def subscribe(self, topic, timeout=5):
+        """Subscribes, and returns an endless iterator of Published and Missed.
+
+        It has what is published from now on, and goes on when a node is lost.
+        """
+        after = self._control("Listen", {"topic": topic}, timeout)["next"]
+        return topics.follow(self._control, topic, after)
+
+    def publish(self, topic, message, fields=None, timeout=5):
+        """Sends a message to the subscribers of a topic. Its fields are not checked."""
+        self._control("Publish", protocol.publication(topic, message, fields), timeout)
 
     def work(self, name, **handlers):
         """Handles the messages to a name, one after the other. Does not return.
@@ -112,9 +129,12 @@ class Client:
         result = {}
         while True:
             try:
-                job = self.ask("system/control", "Work", {"name": name, **result}, timeout=WORK_S)
-            except (MayHaveRun, NotRun):
+                job = self._control("Work", {"name": name, **result}, WORK_S)
+            except MayHaveRun:
                 continue  # no message came, or the node was lost
+            except NotRun:
+                time.sleep(RETRY_S)
+                continue
             result = {}
             if job["number"]:
                 self._running = job["number"]
@@ -128,9 +148,8 @@ class Client:
                 try:
                     running = self._running
                     if running & STORED_JOB:
-                        self.ask("system/control", "Work", {"name": name, "running": running},
-                                 timeout=2 * RUNNING_S)
-                    elif self._socket is not None:
+                        self._control("Work", {"name": name, "running": running}, 2 * RUNNING_S)
+                    else:
                         self._put(protocol.batch())
                 except (MayHaveRun, NotConnected, NotRun, Refused):
                     pass  # the next sign may find a node
@@ -139,105 +158,96 @@ class Client:
 
     def close(self):
         """Ends the connection. The next call opens another one."""
-        if self._socket is not None:
-            self._put(protocol.goodbye("closed"))
-            self._drop()
+        self._notice_fork()
+        if self._connection is not None:
+            self._connection.close()
+            self._connection = None
 
-    def _drop(self):
-        if self._socket is not None:
-            self._socket.close(linger=LINGER_MS)
-            self._socket = None
+    def _notice_fork(self):
+        """The connection stays the parent's, and so does the thread that may hold the lock."""
+        if self._process != os.getpid():
+            self._process = os.getpid()
+            self._connection = None
+            self._in_use = threading.RLock()
 
-    def _connect(self):
-        tried = []
-        for server in list(self._servers):
-            problem = self._try_server(server)
-            if problem is None:
-                return
-            self._drop()
-            tried.append(f"{server}: {problem}")
-            self._servers.append(self._servers.pop(0))
-        raise NotConnected("; ".join(tried))
+    def _connect(self, deadline):
+        with contextlib.closing(self._servers.dial()) as dial:
+            while (connection := next(dial)) is None:
+                if time.monotonic() >= deadline:
+                    raise NotConnected("no node answered in time")
+                time.sleep(DIAL_STEP_S)
+        self._connection = connection
 
-    def _try_server(self, server):
-        """Returns why the server cannot be used, or None."""
-        self._socket = zmq.Context.instance().socket(zmq.DEALER)
-        self._socket.reconnect_ivl = -1
-        if self._keys:
-            self._socket.curve_serverkey, self._socket.curve_secretkey = self._keys
-            self._socket.curve_publickey = zmq.curve_public(self._keys[1])
-        self._sequence = 0
-        self._parts = protocol.Parts()
-        session = random.getrandbits(63) + 1
-        incarnation = random.getrandbits(62) + 1  # the node may still know the last connection
-        try:
-            self._socket.connect(server)
-        except zmq.ZMQError as error:
-            return str(error)
-        self._put(protocol.hello(self._name, session, self._cluster, incarnation))
-        frame = self._receive(time.monotonic() + CONNECT_S)
-        if frame is None:
-            return "no answer"
-        if frame[0] == protocol.REFUSE:
-            return protocol.read_struct(frame[1:], protocol.REFUSE_FIELDS).get("text", "refused")
-        return None if frame[0] == protocol.WELCOME else "it is no node"
+    def _control(self, message, fields, timeout):
+        return self._request(protocol.REQUEST, protocol.CONTROL, message, fields,
+                             time.monotonic() + timeout)
 
-    def _request(self, kind, actor, message, fields, timeout):
-        with self._in_use:
-            return self._request_alone(kind, actor, message, fields, timeout)
-
-    def _request_alone(self, kind, actor, message, fields, timeout):
+    def _checked_request(self, kind, actor, message, fields, timeout):
         deadline = time.monotonic() + timeout
-        self._last_request += 1
-        records = protocol.request(self._last_request, actor, message, fields,
-                                   int(deadline * 1e6), kind)
-        if self._socket is None or time.monotonic() > self._said + IDLE_S:
-            self._drop()
-            self._connect()
-        if not self._put_records(records):
-            self._drop()
-            self._connect()
-            self._put_records(records)
-        return self._wait(self._last_request, deadline)
+        if self._schemas and not self._schemas.is_known_to_fit(actor, message, fields):
+            if description := self._describe(actor, deadline):
+                self._schemas.check(description, actor, message, fields)
+        return self._request(kind, actor, message, fields, deadline)
 
-    def _put_records(self, records):
-        for part in protocol.split(records):
-            self._sequence += 1
-            now_us = int(time.monotonic() * 1e6)
-            if not self._put(protocol.batch(part, self._sequence, sent=now_us)):
-                return False
-        return True
+    def _describe(self, actor, deadline):
+        while (left := deadline - time.monotonic()) > 0:
+            try:
+                return self._control("Describe", {"name": actor}, left)
+            except MayHaveRun:
+                continue  # the node was lost, or the time is over
+            except NotConnected:
+                raise
+            except (NotRun, Refused):
+                return None  # the answer to the message itself says what is wrong
+        raise NotRun(f"the cluster did not describe '{actor}' in time")
+
+    def _request(self, kind, actor, message, fields, deadline):
+        self._notice_fork()
+        with self._in_use:
+            self._last_request += 1
+            records = protocol.request(self._last_request, actor, message, fields,
+                                       int(deadline * 1e6), kind)
+            self._find_living_node(deadline)
+            self._connection.write([records])
+            return self._wait(self._last_request, deadline)
+
+    def _find_living_node(self, deadline):
+        """A request that is not yet written can still go to another node."""
+        if self._connection is not None:
+            self._connection.read()
+            if time.monotonic() > self._connection.said_at + IDLE_S:
+                self.close()
+            elif time.monotonic() > self._read_at + FRESH_S:
+                self._connection.forget_signs()
+        while self._connection is None or not self._connection.is_fresh():
+            if self._connection is None:
+                self._connect(deadline)
+            elif self._servers.reason_to_leave(self._connection, has_open_requests=False):
+                self.close()
+            elif time.monotonic() >= deadline:
+                raise NotConnected("no node answered in time")
+            else:
+                self._receive(deadline)
 
     def _wait(self, number, deadline):
         while True:
-            frame = self._receive(min(deadline, self._said + SIGN_OF_LIFE_S))
-            if frame is None:
-                if time.monotonic() >= deadline:
-                    raise MayHaveRun("no answer came in time")
-                if not self._put(protocol.batch()):
-                    self._drop()
-                    raise MayHaveRun("the connection broke")
-            elif frame[0] == protocol.GOODBYE:
-                self._drop()
-                raise MayHaveRun("the node ended the connection")
-            elif frame[0] == protocol.BATCH:
-                batch = protocol.read_batch(frame)
-                if batch.sequence:
-                    self._put(protocol.batch(acknowledgement=batch.sequence, lane=batch.lane))
-                for kind, content in self._parts.take(batch.records):
-                    if protocol.answered_request(kind, content) == number:
-                        return protocol.read_answer(kind, content)
+            for kind, content in self._receive(deadline):
+                if protocol.answered_request(kind, content) == number:
+                    return protocol.read_answer(kind, content)
+            if reason := self._servers.reason_to_leave(self._connection, has_open_requests=True):
+                self.close()
+                raise MayHaveRun(reason)
+            if time.monotonic() >= deadline:
+                raise MayHaveRun("no answer came in time")
 
     def _put(self, frame):
-        """Returns whether the connection takes the frame."""
-        self._said = time.monotonic()
-        try:
-            self._socket.send(frame, zmq.DONTWAIT)
-        except zmq.Again:
-            return False
-        return True
+        """Returns whether a connection takes the frame."""
+        return self._connection is not None and self._connection.put(frame)
 
     def _receive(self, deadline):
-        """The next frame, or None at the deadline."""
-        wait_ms = max(0, int((deadline - time.monotonic()) * 1000) + 1)
-        return self._socket.recv() if self._socket.poll(wait_ms) else None
+        """The records that arrive next; none if the node stays quiet for a moment."""
+        self._connection.probe()
+        seconds = min(deadline - time.monotonic(), SIGN_OF_LIFE_S)
+        self._connection.socket.poll(max(0, int(seconds * 1000) + 1))
+        self._read_at = time.monotonic()
+        return self._connection.read()

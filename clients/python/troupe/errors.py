@@ -2,7 +2,12 @@
 
 
 class TroupeError(Exception):
-    """The base of all errors of this package."""
+    """The base of all errors of this package.
+
+    `outcome` is the node's word for a failure, such as "mailbox_full"; empty if no node gave one.
+    """
+
+    outcome = ""
 
 
 class NotRun(TroupeError):
@@ -11,6 +16,10 @@ class NotRun(TroupeError):
 
 class NotConnected(NotRun):
     """No node answered."""
+
+
+class Mistyped(NotRun):
+    """The actor has no such message or field, or a value has the wrong type. Nothing was sent."""
 
 
 class MayHaveRun(TroupeError):

@@ -2,7 +2,9 @@
 
 Nothing here does input or output. Frames and bodies are `bytes`, times are microseconds.
 """
+import functools
 import struct
+import threading
 from dataclasses import dataclass
 
 import msgpack
@@ -12,6 +14,7 @@ from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
 VERSION = 2
 DATA_LANE = 1
 BOTH_LANES = 2
+CONTROL = "system/control"
 
 HELLO, WELCOME, REFUSE, BATCH, GOODBYE = 1, 2, 3, 4, 5
 REQUEST, REPLY, FAILURE, CHUNK, TO_NAME, OFFER, RECEIPT = 3, 4, 5, 8, 9, 14, 15
@@ -30,12 +33,25 @@ CODES = ("invalid_argument", "malformed", "limit_exceeded", "not_found", "alread
          "address_in_use", "closed", "internal", "stale_incarnation")
 
 BATCH_HEADER = struct.Struct("<BB6xQQQ")  # kind, lane, sequence, acknowledgement, sent
+TO_NAME_START = struct.Struct("<I8xI4x")  # head, type
+REQUEST_START = struct.Struct("<IQQ")  # head, number, deadline
 FRAME_BYTES_MAX = 256 * 1024
 BODY_BYTES_MAX = 16 * 1024 * 1024 - 1536
 REPLY_BYTES_MAX = BODY_BYTES_MAX - 1024  # the worker's next request carries it
 CHUNK_BYTES = 64 * 1024
 
 
+class Packers(threading.local):
+    """One for each thread: making a packer costs more than packing a small message."""
+
+    def __init__(self):
+        self.pack = msgpack.Packer().pack
+
+
+PACKERS = Packers()
+
+
+@functools.lru_cache(maxsize=1024)
 def type_number(message):
     """The number of a message type: the 32-bit FNV-1a hash of its name."""
     number = 2166136261
@@ -71,11 +87,30 @@ def request(number, actor, message, fields, deadline, kind=REQUEST):
     name = actor.encode()
     if not 1 <= len(name) <= 255:
         raise ValueError("the name of an actor has 1 to 255 bytes")
-    body = msgpack.packb(fields or {})
+    body = PACKERS.pack(fields or {})
     if len(body) > BODY_BYTES_MAX:
         raise ValueError(f"a message has at most {BODY_BYTES_MAX} bytes, this one {len(body)}")
-    return (record(TO_NAME, struct.pack("<QII", 0, type_number(message), 0) + name) +
-            record(kind, struct.pack("<QQ", number, deadline) + body))
+    return (TO_NAME_START.pack(16 + len(name) << 8 | TO_NAME, type_number(message)) + name +
+            REQUEST_START.pack(16 + len(body) << 8 | kind, number, deadline) + body)
+
+
+def publication(topic, message, fields):
+    """The fields of `Publish`."""
+    return {"topic": topic, "message": message, "body": PACKERS.pack(fields or {})}
+
+
+def fill_frames(requests):
+    """The records of each frame, for many requests in their order."""
+    room = FRAME_BYTES_MAX - BATCH_HEADER.size
+    together, size = [], 0
+    for records in requests:
+        size += len(records)
+        if together and size > room:
+            yield from split(b"".join(together))
+            together, size = [], len(records)
+        together.append(records)
+    if together:
+        yield from split(b"".join(together))
 
 
 def split(records):
@@ -93,7 +128,7 @@ def split(records):
 
 def read(body):
     """The value of a body; a dictionary for a struct."""
-    return msgpack.unpackb(body, strict_map_key=False)
+    return msgpack.unpackb(body, strict_map_key=False, unicode_errors="surrogateescape")
 
 
 def body(reply):
@@ -180,7 +215,7 @@ def read_answer(kind, content):
     if kind == RECEIPT:
         outcome = read_struct(content[8:], RECEIPT_FIELDS).get("outcome", 0)
         if outcome != 0:
-            raise NotRun(word(OUTCOMES, outcome))
+            raise failure({"kind": 1, "outcome": outcome})
         return None
     raise failure(read_struct(content[8:], FAILURE_FIELDS))
 
@@ -192,7 +227,9 @@ def failure(fields) -> TroupeError:
         return Refused(word(CODES, fields.get("code", 7)), reason)
     kind = NotRun if fields.get("kind") == 1 else MayHaveRun
     outcome = word(OUTCOMES, fields.get("outcome", 0))
-    return kind(f"{outcome}: {reason}" if reason else outcome)
+    error = kind(f"{outcome}: {reason}" if reason else outcome)
+    error.outcome = outcome
+    return error
 
 
 def word(words, number):

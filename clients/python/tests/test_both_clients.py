@@ -1,0 +1,166 @@
+"""What the blocking client and the asyncio client both promise, with real nodes."""
+
+import asyncio
+import multiprocessing
+import signal
+import tempfile
+import threading
+import time
+import unittest
+
+import troupe
+from test_client import Node, own_address
+from troupe import connection
+
+LONG_S = 60
+
+
+class Promises:
+    """A subclass gives `make`, `done` (the result of a call) and `take` (of a subscription)."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.address = own_address().replace("17400", "17420")
+        cls.node = Node(cls.folder, cls.address)
+        cls.addClassCleanup(cls.node.kill)
+
+    def setUp(self):
+        self.client = self.connect(self.address)
+
+    def connect(self, *servers, **options):
+        client = self.make(*servers, **options)
+        self.addCleanup(lambda: self.done(client.close()))
+        return client
+
+    def ask(self, *request):
+        return self.done(self.client.ask(*request, timeout=LONG_S))
+
+    def node_in_use(self):
+        return self.ask("system/control", "NodeStats")["name"]
+
+    def use_spare_node(self, is_member=False):
+        """Connects to a second node, with the first one as the alternative."""
+        address = self.address.replace("17420", "17421")
+        folder = self.folder if is_member else self.enterContext(tempfile.TemporaryDirectory())
+        spare = Node(folder, address, name="spare", seeds=[self.address] if is_member else ())
+        self.addCleanup(spare.kill)
+        while self.node_in_use() != "spare":  # on a busy machine the other one may answer first
+            self.client = self.connect(address, self.address)
+        return spare
+
+    def test_names_a_mistyped_field_or_message_and_sends_nothing(self):
+        for message, fields, text in (
+            ("Increment", {"By": 500}, "no field 'By'; did you mean 'by'"),
+            ("Increment", {"by": "500"}, "Increment.by must be int"),
+            ("Incremnt", {}, "did you mean 'Increment'"),
+        ):
+            with self.assertRaisesRegex(troupe.Mistyped, text):
+                self.done(self.client.send("counter/typo", message, fields))
+        self.assertEqual(self.ask("counter/typo", "Get"), 0)
+
+    def test_sends_unknown_fields_without_the_check(self):
+        self.client = self.connect(self.address, check=False)
+        self.assertEqual(self.ask("echo", "Say", {"text": "a", "of_next_version": 1}), "a")
+
+    def test_works_in_parent_and_child_after_fork(self):
+        self.ask("counter/fork", "Increment")
+        child = multiprocessing.get_context("fork").Process(target=self.add_in_child, daemon=True)
+        child.start()
+        child.join(LONG_S)
+        self.assertEqual(child.exitcode, 0)
+        self.assertEqual(self.ask("counter/fork", "Get"), 2)
+
+    def add_in_child(self):
+        self.ask("counter/fork", "Increment")
+        self.done(self.client.close())
+
+    def test_leaves_a_node_that_falls_silent_during_an_ask(self):
+        spare = self.use_spare_node()
+        threading.Timer(0.5, spare._process.send_signal, [signal.SIGSTOP]).start()
+        with self.assertRaisesRegex(troupe.MayHaveRun, "no sign of life"):
+            while self.node_in_use() == "spare":
+                self.ask("system/control", "Work", {"name": "without-jobs"})
+        self.assertEqual(self.node_in_use(), "n1")
+
+    def test_loses_no_ask_to_a_node_that_fell_silent_or_died_before(self):
+        for end in (signal.SIGSTOP, signal.SIGKILL):
+            spare = self.use_spare_node()
+            spare._process.send_signal(end)
+            time.sleep(connection.FRESH_S + 0.1)
+            self.assertEqual(self.node_in_use(), "n1")
+            spare.kill()
+
+    def test_passes_over_a_server_that_is_down(self):
+        self.client = self.connect(self.address.replace("17420", "17422"), self.address)
+        self.assertEqual(self.node_in_use(), "n1")
+
+
+class BlockingTest(Promises, unittest.TestCase):
+    make = troupe.Client
+    take = next
+
+    def done(self, result):
+        return result
+
+
+class AsyncioTest(Promises, unittest.TestCase):
+    make = troupe.AsyncClient
+
+    def setUp(self):
+        self.loop = asyncio.new_event_loop()
+        self.addCleanup(self.loop.close)
+        super().setUp()
+
+    def done(self, call):
+        return self.loop.run_until_complete(call)
+
+    def take(self, subscription):
+        return self.done(anext(subscription))
+
+    def together(self, calls):
+        tasks = [self.loop.create_task(call) for call in calls]
+        return self.done(asyncio.gather(*tasks, return_exceptions=True))
+
+    def add_in_child(self):
+        self.loop = asyncio.new_event_loop()
+        super().add_in_child()
+
+    def test_keeps_the_order_of_many_open_asks(self):
+        replies = self.together(
+            self.client.ask(f"counter/order{key}", message, timeout=LONG_S)
+            for _ in range(200)
+            for key in range(10)
+            for message in ("Increment", "Get")
+        )
+        self.assertEqual(replies[1::2], [count + 1 for count in range(200) for _ in range(10)])
+
+    def test_gives_each_ask_its_own_answer(self):
+        texts = ["a", "b" * 200_000, "c" * 200_000, "d" * 1_000_000, "e"]
+        requests = [("echo", "Say", {"text": text}) for text in texts]
+        requests += [("users", "Get", {"id": "x"}), ("nobody", "Get"), ("echo", "Sai")]
+        replies = self.together(self.client.ask(*one, timeout=LONG_S) for one in requests)
+        self.assertEqual(replies[:5], texts)
+        errors = [troupe.Refused, troupe.NotRun, troupe.Mistyped]
+        self.assertEqual([type(reply) for reply in replies[5:]], errors)
+
+    def test_ends_open_asks_by_timeout_cancellation_and_closing(self):
+        self.node_in_use()
+        work = ("system/control", "Work", {"name": "without-jobs"})
+
+        async def wait_for_job(seconds):
+            while True:
+                await self.client.ask(*work, timeout=seconds)
+
+        cancelled, closed = (self.loop.create_task(wait_for_job(LONG_S)) for _ in range(2))
+        with self.assertRaises(troupe.TroupeError):
+            self.done(wait_for_job(0.2))
+        cancelled.cancel()
+        self.done(self.client.close())
+        with self.assertRaisesRegex(troupe.TroupeError, "the client was closed"):
+            self.done(closed)
+        self.assertEqual(self.node_in_use(), "n1")
+
+    def test_names_the_server_that_cannot_be_used(self):
+        with self.assertRaisesRegex(troupe.NotConnected, "ftp://x: "):
+            self.done(troupe.AsyncClient("ftp://x").__aenter__())

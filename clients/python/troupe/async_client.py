@@ -1,0 +1,134 @@
+"""A client for asyncio."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import time
+from collections import deque
+from typing import Any
+
+from troupe import protocol
+from troupe.client import read_keys
+from troupe.errors import MayHaveRun, Mistyped, NotConnected, NotRun, TroupeError
+from troupe.exchange import Exchange, Request
+from troupe.schemas import Schemas
+from troupe.servers import Servers
+from troupe.topics import Subscription
+
+ENTER_S = 30  # longer than dialing takes, whose error names each server
+
+
+class AsyncClient:
+    """Like `Client`, with any number of open asks on one connection.
+
+    Messages to one name leave in the order in which their calls began. One event loop at a time
+    may use the client. In another loop, as after fork(), it opens a new connection.
+    """
+
+    def __init__(
+        self, *servers: str, cluster: str = "", keys: str | None = None, check: bool = True
+    ) -> None:
+        self._servers = Servers(servers, cluster, read_keys(keys) if keys else None)
+        self._check = check
+        self._schemas = Schemas()
+        self._numbers = itertools.count(1)
+        self._exchange: Exchange | None = None
+        # Requests that wait for a description, by the first part of the name. So one description
+        # serves all names of a pattern, and other kinds do not wait for it.
+        self._held: dict[str, deque[tuple[Request, str, str, Any]]] = {}
+        self._checks: set[asyncio.Task[None]] = set()
+
+    async def __aenter__(self) -> AsyncClient:
+        await self._control("Health", None, ENTER_S)
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    async def ask(
+        self, actor: str, message: str, fields: dict[str, Any] | None = None, timeout: float = 5
+    ) -> Any:
+        """Sends a message and returns the reply; see `Client.ask`. A cancelled ask may have run."""
+        return await self._begin(protocol.REQUEST, actor, message, fields, timeout, self._check)
+
+    async def send(
+        self, actor: str, message: str, fields: dict[str, Any] | None = None, timeout: float = 5
+    ) -> None:
+        """Sends a message, and returns when it is in the actor's mailbox."""
+        await self._begin(protocol.OFFER, actor, message, fields, timeout, self._check)
+
+    async def subscribe(self, topic: str, timeout: float = 5) -> Subscription:
+        """Like `Client.subscribe`, for `async for`. The loop ends when the client is closed."""
+        after = (await self._control("Listen", {"topic": topic}, timeout))["next"]
+        return Subscription(self._control, topic, after, lambda: self._exchange is None)
+
+    async def publish(
+        self, topic: str, message: str, fields: dict[str, Any] | None = None, timeout: float = 5
+    ) -> None:
+        """Sends a message to the subscribers of a topic. Its fields are not checked."""
+        await self._control("Publish", protocol.publication(topic, message, fields), timeout)
+
+    async def close(self) -> None:
+        """Ends the connection and fails the open asks. The next call opens another one."""
+        exchange, self._exchange = self._exchange_of_loop(), None
+        for task in self._checks:
+            task.cancel()
+        for request, *_ in itertools.chain(*self._held.values()):
+            request.fail(NotRun("the client was closed"))
+        await exchange.close()
+
+    def _exchange_of_loop(self) -> Exchange:
+        if self._exchange is None or self._exchange.loop is not asyncio.get_running_loop():
+            self._exchange = Exchange(self._servers)
+            self._held, self._checks = {}, set()
+        return self._exchange
+
+    def _control(self, message: str, fields: Any, timeout: float) -> asyncio.Future[Any]:
+        return self._begin(protocol.REQUEST, protocol.CONTROL, message, fields, timeout, False)
+
+    def _begin(
+        self, kind: int, actor: str, message: str, fields: Any, timeout: float, check: bool
+    ) -> asyncio.Future[Any]:
+        exchange = self._exchange_of_loop()
+        number, deadline = next(self._numbers), time.monotonic() + timeout
+        records = protocol.request(number, actor, message, fields, int(deadline * 1e6), kind)
+        request = Request(number, records, deadline, exchange.loop.create_future())
+        if check and (
+            (self._held and actor.partition("/")[0] in self._held)
+            or not self._schemas.is_known_to_fit(actor, message, fields)
+        ):
+            self._hold(request, actor, message, fields)
+        else:
+            exchange.submit(request)
+        return request.answer
+
+    def _hold(self, request: Request, actor: str, message: str, fields: Any) -> None:
+        group = actor.partition("/")[0]
+        if group not in self._held:
+            self._held[group] = deque()
+            task = asyncio.create_task(self._check_held(group))
+            self._checks.add(task)
+            task.add_done_callback(self._checks.discard)
+        self._held[group].append((request, actor, message, fields))
+
+    async def _check_held(self, group: str) -> None:
+        held = self._held[group]
+        while held:
+            request, actor, message, fields = held[0]
+            try:
+                left = request.deadline - time.monotonic()
+                if left <= 0:
+                    request.fail(NotRun(f"the cluster did not describe '{actor}' in time"))
+                elif not self._schemas.is_known_to_fit(actor, message, fields):
+                    description = await self._control("Describe", {"name": actor}, left)
+                    self._schemas.check(description, actor, message, fields)
+            except (Mistyped, NotConnected) as error:
+                request.fail(error)
+            except MayHaveRun:
+                continue  # the node was lost, or the time is over
+            except TroupeError:
+                pass  # the answer to the message itself says what is wrong
+            held.popleft()
+            self._exchange_of_loop().submit(request)
+        del self._held[group]
