@@ -17,6 +17,8 @@ ROOT = Path(__file__).resolve().parent.parent
 BUILD = ROOT / "build/lint"
 # The version that ./bootstrap installs. Versions differ in their findings and their layout.
 LLVM_VERSION = 22
+NPM_TOOLS = ("eslint", "tsc")
+TSC_FLAGS = "--noEmit --strict --allowJs --checkJs --target es2024 --module preserve".split()
 FINDING = re.compile(r"^(?=\S.*:\d+:\d+: (?:warning|error): )", re.MULTILINE)
 
 
@@ -24,6 +26,7 @@ class Check(NamedTuple):
     tool: str
     file: str
     flags: list[str]
+    other_files: tuple[str, ...] = ()
 
 
 def run(*command: str) -> subprocess.CompletedProcess[str]:
@@ -57,7 +60,8 @@ def install_ruff() -> str:
 
 
 def find_program(tool: str) -> str:
-    if program := shutil.which(f"{tool}-{LLVM_VERSION}") or shutil.which(tool):
+    path = ROOT / "node_modules/.bin" if tool in NPM_TOOLS else None
+    if program := shutil.which(f"{tool}-{LLVM_VERSION}") or shutil.which(tool, path=path):
         return program
     if tool == "ruff":
         return install_ruff()
@@ -83,13 +87,27 @@ def checks_of(name: str, selected: list[str], reformat: bool) -> Iterator[Check]
     elif language == "shell":
         yield Check("shellcheck", name, ["--external-sources", "--source-path=SCRIPTDIR"])
     else:
-        sys.exit(f"lint: nothing checks {name}. Add eslint and tsc to .ci/lint.py and ./bootstrap.")
+        is_typescript = Path(name).suffix in (".ts", ".mts", ".cts", ".tsx")
+        if not is_typescript:
+            yield Check("eslint", name, ["--max-warnings=0"])
+        if is_typescript or not is_test(name):
+            yield Check("tsc", name, TSC_FLAGS)
+
+
+def gathered(checks: list[Check]) -> list[Check]:
+    """Gives all files of each of NPM_TOOLS to one run, because these take seconds to start."""
+    runs = [check for check in checks if check.tool not in NPM_TOOLS]
+    for tool in NPM_TOOLS:
+        if same := [check for check in checks if check.tool == tool]:
+            runs.append(same[0]._replace(other_files=tuple(check.file for check in same[1:])))
+    return runs
 
 
 def findings_of(check: Check, program: str, selected: list[str]) -> list[str]:
-    result = run(program, *check.flags, check.file)
+    result = run(program, *check.flags, check.file, *check.other_files)
     if result.returncode != 0:
-        return [f"{check.file}: {check.tool} failed\n{result.stdout}"]
+        subject = "lint" if check.other_files else check.file
+        return [f"{subject}: {check.tool} failed\n{result.stdout}"]
     # clang-tidy succeeds with warnings. Its own filters would let a warning in an old header pass
     # whenever one of its notes points into a new file.
     paths = {ROOT / name for name in selected}
@@ -129,8 +147,9 @@ def main() -> int:
         prepare("cmake", "--preset", "lint")
 
     findings = set()
+    runs = gathered(checks)
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        for found in pool.map(lambda c: findings_of(c, programs[c.tool], selected), checks):
+        for found in pool.map(lambda c: findings_of(c, programs[c.tool], selected), runs):
             for text in found:
                 if text not in findings:
                     findings.add(text)

@@ -78,9 +78,9 @@ class Selection(Project):
         self.assertEqual(self.listed("./a.py", "base"), ["a.py", "base/c.py"])
         self.assertIn("there is no 'd.py'", self.lint("d.py", code=1))
 
-    def test_refuses_a_language_without_a_linter(self):
+    def test_says_how_to_get_the_linters_of_npm(self):
         self.write("page.ts", "")
-        self.assertIn("eslint and tsc", self.lint(code=1))
+        self.assertIn("./bootstrap packages lint", self.lint(code=1))
 
     def test_says_how_to_get_ruff(self):
         self.write("a.test.py", "")
@@ -113,6 +113,16 @@ class Findings(Project):
             with self.subTest(name):
                 self.write(name, text)
                 self.assertIn(finding, self.lint(name, code=1))
+
+    def test_checks_each_script_of_a_page(self):
+        (self.root / "node_modules").symlink_to(ROOT / "node_modules")
+        for name in ["package.json", "eslint.config.js"]:
+            self.write(name, (ROOT / name).read_text())
+        self.write("page/a.js", "document.body.innerHTML = location.hash;\n")
+        self.write("page/b.js", "export const twice = (untyped) => 2 * untyped;\n")
+        findings = self.lint("page", code=1)
+        self.assertIn("no-restricted-properties", findings)
+        self.assertIn("page/b.js(1,23): error TS7006", findings)
 
     def test_checks_a_header_through_its_source(self):
         self.write("base/a.hpp", NULL_AS_ZERO)

@@ -47,7 +47,9 @@ def sources(root: Path) -> Iterator[str]:
     for place, folders, files in os.walk(root):
         folder = Path(place)
         if folder == root:
-            folders[:] = set(folders) - {".git", ".cache", "build"}
+            folders[:] = set(folders) - {".git", ".cache", "build", "node_modules"}
+        elif "pyproject.toml" in files:
+            folders[:] = set(folders) - {"build"}  # pip leaves copies there
         elif {"CMakeCache.txt", "pyvenv.cfg"} & set(files):
             folders.clear()
             continue

@@ -13,6 +13,7 @@ from pathlib import Path
 
 FOLDERS = ["base", "actors", "transport", "registry", "node", "cli", "cluster-tests", "examples",
            "bench", "docs", "cmake", "clients"]
+NOT_OURS = (".git", "build", "node_modules")
 README_LINES_MAX = 40
 SUFFIXES = (".hpp", ".cpp", ".md", ".txt", ".cmake", ".py", ".yml", ".json")
 CODE_SPAN = re.compile(r"`([^`\n]+)`")
@@ -26,7 +27,7 @@ class Tree:
     def __init__(self, root):
         self.root = root
         self.files = sorted(p.relative_to(root).as_posix() for p in root.rglob("*")
-                            if p.is_file() and p.relative_to(root).parts[0] not in (".git", "build"))
+                            if p.is_file() and p.relative_to(root).parts[0] not in NOT_OURS)
         self.tests = set()
         for name in self.files:
             if name.endswith(".cpp"):
