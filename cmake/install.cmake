@@ -24,6 +24,8 @@ if(TARGET troupe_troupe)
   install(FILES ${PROJECT_BINARY_DIR}/troupe.pc
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT library)
 endif()
+install(FILES node/gateway/dashboard/notices.txt
+  DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT programs)
 foreach(program trouped troupe)
   if(TARGET ${program})
     install(TARGETS ${program} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT programs)

@@ -1,0 +1,56 @@
+// The screen of the nodes and their history.
+import { h } from "./dom.js";
+import { command, count, duration } from "./format.js";
+import { control, Failure, orFailure } from "./gateway.js";
+import { historyChart } from "./history_chart.js";
+import { badge, card, note, table } from "./parts.js";
+import { supervisionTree } from "./tree.js";
+/** @import { HistoryPoint, MemberRow, Replies } from "./protocol.js" */
+
+/** @param {HistoryPoint[]} points */
+function charts(points) {
+  return h("div", { class: "charts" },
+    historyChart("Messages a second", points, "messages_per_second", "accent"),
+    historyChart("Failures a second", points, "failures_per_second", "bad"),
+    historyChart("Dead letters a second", points, "lost_per_second", "warn"),
+    historyChart("Commit time", points, "commit_ms", "accent"));
+}
+
+/** @param {MemberRow[]} members */
+function nodes(members) {
+  return table(members, (row) => row.name, [
+    ["Node", (row) => h("strong", {}, row.name)],
+    ["State", (row) => badge(row.state)],
+    ["Address", (row) => h("code", {}, row.address)],
+    ["Version", (row) => row.version],
+    ["Actors", (row) => count(row.actors), "number"],
+    ["Messages/s", (row) => count(row.messages_per_second), "number"],
+    ["In mailboxes", (row) => count(row.mailbox_messages), "number"],
+    ["Up for", (row) => duration(row.uptime_ms), "number"],
+  ], "This node has not joined a cluster yet.");
+}
+
+/** @param {Replies["Tree"] | Failure} reply */
+function trees(reply) {
+  const none = note("No named actor has started another one.");
+  if (reply instanceof Failure) return reply.code === "not_found" ? none : note(reply.message);
+  return reply.names.length > 0 ? supervisionTree(reply.names) : none;
+}
+
+/** @returns {import("./parts.js").Screen} */
+export function clusterScreen() {
+  return {
+    title: "Cluster",
+    command: command("status"),
+    async load(status) {
+      const [{ members }, history, tree] = await Promise.all([
+        status, orFailure(control("History")), orFailure(control("Tree")),
+      ]);
+      return [
+        history instanceof Failure ? card("History", note(history.message)) : charts(history.points),
+        card("Nodes", nodes(members)),
+        card("Supervision trees", trees(tree)),
+      ];
+    },
+  };
+}

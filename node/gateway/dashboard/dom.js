@@ -1,0 +1,71 @@
+// Makes and updates elements. A string always becomes a text node: nothing here parses HTML.
+
+/** @typedef {Node | string | false | null | undefined} Child */
+
+/** Control characters, and those that reverse the text around them. */
+const UNSEEN = /(?![\n\t])[\p{Cc}\p{Bidi_Control}]/gu;
+
+/** @param {string} character */
+const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+
+/**
+ * @template {string} Tag
+ * @param {Tag} tag @param {Record<string, string | false | undefined>} attributes
+ * @param {...(Child | Child[])} children
+ * @returns {Tag extends keyof HTMLElementTagNameMap ? HTMLElementTagNameMap[Tag] : HTMLElement}
+ */
+export function h(tag, attributes = {}, ...children) {
+  const element = document.createElement(tag);
+  for (const [name, value] of Object.entries(attributes)) {
+    if (typeof value === "string") element.setAttribute(name, value);
+  }
+  for (const child of children.flat()) {
+    if (child) element.append(typeof child === "string" ? child.replace(UNSEEN, escaped) : child);
+  }
+  return /** @type {never} */ (element);
+}
+
+/**
+ * Gives `parent` these children, and keeps the focus, selections and scroll positions.
+ * Elements are matched by `data-key`, else by order. Custom elements keep their own content.
+ * @param {Element} parent @param {...(Child | Child[])} children
+ */
+export function show(parent, ...children) {
+  const focused = document.activeElement;
+  updateChildren(parent, h("div", {}, ...children));
+  if (focused instanceof HTMLElement && focused !== document.activeElement) {
+    focused.focus({ preventScroll: true });
+  }
+}
+
+/** @param {Node} node */
+const keyOf = (node) => `${node.nodeName} ${node instanceof HTMLElement && node.dataset.key}`;
+
+/** @param {Element} shown @param {Element} wanted */
+function updateChildren(shown, wanted) {
+  const unused = Map.groupBy(shown.childNodes, keyOf);
+  const children = [...wanted.childNodes].map((child) => {
+    const old = unused.get(keyOf(child))?.shift();
+    if (old) update(old, child);
+    return old ?? child;
+  });
+  for (const old of [...unused.values()].flat()) old.remove();
+  children.forEach((child, place) => {
+    if (shown.childNodes[place] !== child) shown.insertBefore(child, shown.childNodes[place] ?? null);
+  });
+}
+
+/** @param {Node} shown @param {Node} wanted */
+function update(shown, wanted) {
+  if (!(shown instanceof Element && wanted instanceof Element)) {
+    if (shown.nodeValue !== wanted.nodeValue) shown.nodeValue = wanted.nodeValue;
+    return;
+  }
+  for (const name of shown.getAttributeNames()) {
+    if (!wanted.hasAttribute(name)) shown.removeAttribute(name);
+  }
+  for (const { name, value } of wanted.attributes) {
+    if (shown.getAttribute(name) !== value) shown.setAttribute(name, value);
+  }
+  if (!customElements.get(shown.localName)) updateChildren(shown, wanted);
+}

@@ -1,0 +1,145 @@
+// The frame around the screens: navigation, refreshing, conditions, the key and the theme.
+import { actorScreen } from "./actor.js";
+import { clusterScreen } from "./cluster.js";
+import { h, show } from "./dom.js";
+import { clock, duration, words } from "./format.js";
+import { control, Failure } from "./gateway.js";
+import { address, banner, tab, toneOf } from "./parts.js";
+import { problemsScreen } from "./problems.js";
+import { topScreen } from "./top.js";
+/** @import { StatusReply } from "./protocol.js" */
+
+const REFRESH_MS = 1000;
+const SCREENS = [
+  { path: "cluster", label: "Cluster", open: clusterScreen },
+  { path: "top", label: "Top", open: topScreen },
+  { path: "problems", label: "Problems", open: problemsScreen },
+  { path: "actor", label: "Actor", open: actorScreen },
+];
+
+/** @param {string} id */
+const part = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
+/** @param {string} id of a form */
+const inputOf = (id) => /** @type {HTMLInputElement} */ (part(id).querySelector("input"));
+/** @param {string} id of a button */
+const isPressed = (id) => part(id).ariaPressed === "true";
+
+/** @type {import("./parts.js").Screen} */
+let screen;
+let shownAt = 0;
+
+/** @param {StatusReply} status */
+function showStatus({ cluster, node, members, unanswered }) {
+  const up = members.filter((member) => member.state === "up").length;
+  show(part("summary"), `${cluster} · ${up} of ${members.length} nodes up · seen from ${node}`);
+  const all = members.flatMap(({ name, conditions }) => conditions.map((one) => ({ name, ...one })));
+  const banners = [...Map.groupBy(all, (one) => one.code)].map(([code, same]) => {
+    const oldest = same.reduce((a, b) => (b.since_ms > a.since_ms ? b : a));
+    const names = same.map((one) => one.name).join(", ");
+    return banner(toneOf(code), h("strong", {}, words(code)),
+      ` on ${names} for ${duration(oldest.since_ms)}: ${oldest.text}`);
+  });
+  show(part("conditions"), banners, unanswered.length > 0 &&
+    banner("warn", `No answer from ${unanswered.join(", ")}. The figures below are incomplete.`));
+}
+
+/** @param {unknown} error */
+function showFailure(error) {
+  const needsKey = error instanceof Failure && error.status === 401;
+  if (needsKey) {
+    for (const id of ["summary", "conditions", "screen"]) show(part(id));
+    shownAt = 0;
+    part("sign-in").hidden = false;
+    inputOf("sign-in").focus();
+    if (!sessionStorage.getItem("token")) return show(part("failure"));
+  }
+  show(part("failure"), banner("bad", error instanceof Failure ? error.message : String(error),
+    shownAt > 0 && ` Shown below: the state at ${clock(shownAt)}.`));
+  part("screen").classList.add("stale");
+}
+
+async function refresh() {
+  const asked = screen;
+  const asking = control("Status");
+  const [status, content] = await Promise.allSettled([asking, asked.load(asking)]);
+  if (asked !== screen) return;
+  if (status.status === "fulfilled") showStatus(status.value);
+  if (content.status === "rejected") return showFailure(content.reason);
+  if (status.status === "rejected") return showFailure(status.reason);
+  show(part("failure"));
+  show(part("screen"), content.value);
+  part("screen").classList.remove("stale");
+  shownAt = Date.now();
+}
+
+/** Shows the screen of the address, and refreshes it until another one is opened. */
+async function navigate() {
+  const [path, query] = location.hash.slice(1).split(/\?(.*)/s);
+  const chosen = SCREENS.find((one) => one.path === path) ?? SCREENS[0];
+  const opened = chosen.open(Object.fromEntries(new URLSearchParams(query)));
+  if (screen && opened.title !== screen.title) {
+    show(part("screen"));
+    shownAt = 0;
+    part("title").focus();
+  }
+  screen = opened;
+  document.title = `${screen.title} · Troupe`;
+  show(part("screens"), SCREENS.map((one) => tab(one.label, address(one.path), one === chosen)));
+  show(part("title"), screen.title);
+  show(part("command"), screen.command);
+  part("sign-in").hidden = true;
+  part("sign-out").hidden = !sessionStorage.getItem("token");
+  for (let isFirst = true; screen === opened && part("sign-in").hidden; isFirst = false) {
+    if (isFirst || !(document.hidden || isPressed("pause"))) await refresh();
+    await new Promise((resolve) => setTimeout(resolve, REFRESH_MS));
+  }
+}
+
+const prefersDark = matchMedia("(prefers-color-scheme: dark)");
+
+function applyTheme() {
+  const theme = localStorage.getItem("theme") ?? (prefersDark.matches ? "dark" : "light");
+  document.documentElement.style.colorScheme = theme;
+  part("dark").ariaPressed = String(theme === "dark");
+  dispatchEvent(new Event("themechange"));
+}
+
+/** @param {string} id of a form with one input @param {(text: string) => void} take */
+function onSubmit(id, take) {
+  part(id).addEventListener("submit", (event) => {
+    event.preventDefault();
+    take(inputOf(id).value.trim());
+    inputOf(id).value = "";
+  });
+}
+
+onSubmit("search", (name) => location.assign(address("actor", { name })));
+onSubmit("sign-in", (token) => {
+  sessionStorage.setItem("token", token);
+  navigate();
+});
+part("sign-out").addEventListener("click", () => {
+  sessionStorage.removeItem("token");
+  navigate();
+});
+part("pause").addEventListener("click", () => {
+  part("pause").ariaPressed = String(!isPressed("pause"));
+});
+part("dark").addEventListener("click", () => {
+  localStorage.setItem("theme", isPressed("dark") ? "light" : "dark");
+  applyTheme();
+});
+addEventListener("keydown", (event) => {
+  const isTyping = event.target instanceof Element && event.target.matches("input, select, textarea");
+  if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
+  const chosen = SCREENS[Number(event.key) - 1];
+  if (chosen) location.assign(address(chosen.path));
+  if (event.key === "/") {
+    event.preventDefault();
+    inputOf("search").focus();
+  }
+});
+prefersDark.addEventListener("change", applyTheme);
+addEventListener("hashchange", navigate);
+applyTheme();
+navigate();

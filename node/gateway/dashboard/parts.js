@@ -1,0 +1,72 @@
+// The building blocks of the screens.
+import { h } from "./dom.js";
+import { count, words } from "./format.js";
+/** @import { Child } from "./dom.js" */
+/** @import { StatusReply } from "./protocol.js" */
+
+/**
+ * @typedef {object} Screen
+ * @property {string} title
+ * @property {string} command shows the same in a terminal
+ * @property {(status: Promise<StatusReply>) => Promise<Child[]>} load is called for each refresh
+ */
+
+const TONES = Object.entries({
+  good: ["up", "running", "idle", "busy"],
+  quiet: ["asleep", "stopped", "node"],
+  bad: ["failure", "given up", "stuck", "gone", "ended", "suspect", "paused", "store failing"],
+});
+
+/** @param {string} state */
+export const toneOf = (state) => TONES.find(([, all]) => all.includes(words(state)))?.[0] ?? "warn";
+
+/** @param {string} state */
+export const badge = (state) => h("span", { class: `badge ${toneOf(state)}` }, words(state));
+
+/** @param {...Child} text */
+export const note = (...text) => h("p", { class: "padded quiet" }, text);
+
+/** @param {string} tone @param {...Child} text */
+export const banner = (tone, ...text) => h("p", { class: `banner ${tone}` }, text);
+
+/** A figure that should be 0. @param {number} value */
+export const trouble = (value) => h("span", { class: value > 0 ? "bad" : "quiet" }, count(value));
+
+/** @param {string} screen @param {Record<string, string>} options */
+export function address(screen, options = {}) {
+  const query = String(new URLSearchParams(Object.entries(options).filter(([, value]) => value)));
+  return `#${screen}${query && "?"}${query}`;
+}
+
+/** An actor without a name is shown as CLASS#NUMBER, and has no screen. @param {string} name */
+export function actorLink(name) {
+  if (/^([^/]*#\d+)?$/.test(name)) return h("span", { class: "name" }, name);
+  return h("a", { class: "name", href: address("actor", { name }) }, name);
+}
+
+/** @param {string} kind */
+export const kindLink = (kind) => kind && h("a", { class: "name", href: address("top", { kind }) }, kind);
+
+/** @param {string} text @param {string} href @param {boolean} isCurrent */
+export const tab = (text, href, isCurrent) => h("a", { href, "aria-current": isCurrent && "true" }, text);
+
+/** @param {string} title @param {Child | Child[]} content @param {Child} [aside] */
+export function card(title, content, aside) {
+  return h("section", { class: "card", "aria-label": title, "data-key": title },
+    h("div", { class: "card-head" }, h("h2", {}, title), aside), content);
+}
+
+/**
+ * @template Row
+ * @param {Row[]} rows @param {(row: Row) => string} key
+ * @param {[title: string, cell: (row: Row) => Child | Child[], style?: "number" | "prose"][]} columns
+ * @param {string} empty stands in the place of a table without rows
+ */
+export function table(rows, key, columns, empty = "") {
+  if (rows.length === 0) return note(empty);
+  const titles = columns.map(([title, , style]) => h("th", { scope: "col", class: style }, title));
+  const lines = rows.map((row) => h("tr", { "data-key": key(row) },
+    columns.map(([, cell, style]) => h("td", { class: style }, cell(row)))));
+  return h("div", { class: "scroll", tabindex: "0" },
+    h("table", {}, h("thead", {}, h("tr", {}, titles)), h("tbody", {}, lines)));
+}

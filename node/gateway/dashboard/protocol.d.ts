@@ -1,0 +1,52 @@
+// The fields of node/control_protocol.hpp and node/watch_protocol.hpp that the page shows.
+
+export interface Condition { code: string; since_ms: number; text: string }
+export interface MemberRow {
+  name: string; state: string; address: string; version: string; conditions: Condition[];
+  actors: number; messages_per_second: number; mailbox_messages: number; uptime_ms: number;
+}
+export interface NameRow { name: string; kind: string; node: string; state: string }
+export interface TreeRow { name: string; state: string; node: string; since_ms: number; why: string }
+export interface FieldSchema { name: string; type: string }
+export interface KindRow {
+  messages: { name: string }[];
+  structs: { name: string; fields: FieldSchema[]; is_variant: boolean }[];
+}
+export interface KindLoad {
+  kind: string; actors: number; messages_per_second: number; busy: number; p99_ms: number;
+  failures_per_second: number; lost_per_second: number;
+}
+export interface ActorLoad {
+  name: string; kind: string; node: string; note: string;
+  busy: number; mailbox: number; waiting_ms: number; failures: number;
+}
+export interface EventRow {
+  node: string; id: number; what: string; actor: string; kind: string; message: string;
+  sender: string; text: string; count: number; first_unix_ms: number; last_unix_ms: number;
+}
+export interface HistoryPoint {
+  unix_ms: number; messages_per_second: number; failures_per_second: number;
+  lost_per_second: number; commit_ms: number;
+}
+export interface WhyReply {
+  where: NameRow; state: string; verdict: string; type: string; store_problem: string;
+  mailbox_messages: number; mailbox_messages_max: number;
+  last_end: { reason: string; text: string; ago_ms: number } | null;
+  chain: { name: string; node: string; state: string; verdict: string }[];
+  deliveries: { to: string; count: number; message: string; age_ms: number; failure: string }[];
+  reminders: { message: string; key: string; time: string; failure: string }[];
+}
+export interface StatusReply {
+  cluster: string; node: string; members: MemberRow[]; unanswered: string[];
+}
+
+export interface Replies {
+  Status: StatusReply;
+  History: { points: HistoryPoint[] };
+  Top: { kinds: KindLoad[]; actors: ActorLoad[] };
+  Events: { events: EventRow[] };
+  Tree: { names: TreeRow[] };
+  List: { names: NameRow[]; next: string };
+  Why: WhyReply;
+  Describe: { kind: KindRow };
+}
