@@ -5,18 +5,20 @@ troupe_module(base
   HEADERS
     backoff.hpp bytes.hpp check.hpp clock.hpp driver.hpp errors.hpp ids.hpp line_writer.hpp log.hpp
     log_level.hpp mutex.hpp name_hash.hpp outcome.hpp process_death.hpp random.hpp state_store.hpp
-    text/suggest.hpp text/time_text.hpp
+    json/base64.hpp json/json.hpp json/json_payload.hpp json/type_text.hpp json/value.hpp
+    text/characters.hpp text/suggest.hpp text/time_text.hpp
     version.hpp
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
     wire/time_wire.hpp wire/wire.hpp
   SOURCES
     backoff.cpp clock.cpp errors.cpp line_writer.cpp log.cpp mutex.cpp name_hash.cpp
-    text/suggest.cpp text/time_text.cpp
+    text/characters.cpp text/suggest.cpp text/time_text.cpp
     wire/schema.cpp wire/time_wire.cpp wire/wire_reader.cpp wire/wire_writer.cpp
+    json/base64.cpp json/type_text.cpp json/value.cpp json/json.cpp json/json_payload.cpp
   TESTS
     backoff.test.cpp clock.test.cpp errors.test.cpp line_writer.test.cpp log.test.cpp mutex.test.cpp
     text/suggest.test.cpp text/time_text.test.cpp
     wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp
   LINKS fmt::fmt Threads::Threads
-  PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog
+  PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog troupe_json
   TEST_LINKS troupe_msgpack)

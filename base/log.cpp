@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <ctime>
@@ -13,6 +14,7 @@
 
 #include "base/line_writer.hpp"
 #include "base/mutex.hpp"
+#include "base/text/characters.hpp"
 
 namespace troupe::base {
 
@@ -47,15 +49,18 @@ class JsonFormatter final : public spdlog::formatter {
     out.append(text.data(), text.data() + text.size());
   }
   static void append_escaped(spdlog::memory_buf_t& out, spdlog::string_view_t text) {
-    for (const char c : text) {
-      if (c == '"' || c == '\\') {
+    for (std::string_view rest{text.data(), text.size()}; !rest.empty();) {
+      const std::size_t length = printable_length(rest);
+      const auto code = static_cast<unsigned char>(rest.front());
+      if (code == '"' || code == '\\') {
         out.push_back('\\');
-        out.push_back(c);
-      } else if (static_cast<unsigned char>(c) < 0x20) {
-        fmt::format_to(std::back_inserter(out), "\\u{:04x}", static_cast<unsigned>(c));
-      } else {
-        out.push_back(c);
+      } else if (length == 0 && code < 0x80) {
+        fmt::format_to(std::back_inserter(out), "\\u{:04x}", code);
+      } else if (length == 0) {
+        fmt::format_to(std::back_inserter(out), "\\\\x{:02x}", code);
       }
+      append_raw(out, rest.substr(0, length));
+      rest.remove_prefix(std::max<std::size_t>(length, 1));
     }
   }
   static void append_field(spdlog::memory_buf_t& out, std::string_view lead,
@@ -74,9 +79,11 @@ class EventText final : public spdlog::custom_flag_formatter {
  public:
   void format(const spdlog::details::log_msg& msg, const std::tm&,
               spdlog::memory_buf_t& out) override {
-    for (const char c : msg.payload) {
-      const bool is_control = static_cast<unsigned char>(c) < 0x20 && c != '\n' && c != '\t';
-      out.push_back(is_control ? '?' : c);
+    for (std::string_view rest{msg.payload.data(), msg.payload.size()}; !rest.empty();) {
+      const char c = rest.front();
+      const std::size_t length = c == '\n' || c == '\t' ? 1 : printable_length(rest);
+      out.append(length == 0 ? std::string_view{"?"} : rest.substr(0, length));
+      rest.remove_prefix(std::max<std::size_t>(length, 1));
       if (c == '\n') {
         out.append(std::string_view{"  "});
       }

@@ -9,8 +9,8 @@ troupe_module(cli
     commands/commands.hpp commands/control.hpp commands/pending_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
     keys/keys_command.hpp
-    payload/base64.hpp payload/duration.hpp payload/json.hpp payload/json_payload.hpp
-    payload/payload_source.hpp payload/type_text.hpp payload/value.hpp payload/yaml.hpp
+    payload/duration.hpp payload/json.hpp
+    payload/payload_source.hpp payload/yaml.hpp
   SOURCES
     arguments.cpp completion.cpp output.cpp problem.cpp run.cpp servers.cpp
     cluster/client_channel.cpp cluster/record_cluster.cpp
@@ -19,8 +19,8 @@ troupe_module(cli
     commands/message_command.cpp commands/pending_text.cpp commands/state_command.cpp commands/wait_command.cpp
     dev/children.cpp dev/dev_command.cpp dev/dev_plan.cpp dev/free_ports.cpp
     keys/keys_command.cpp
-    payload/base64.cpp payload/duration.cpp payload/json.cpp payload/json_payload.cpp
-    payload/payload_source.cpp payload/type_text.cpp payload/value.cpp payload/yaml.cpp
+    payload/duration.cpp
+    payload/payload_source.cpp payload/yaml.cpp
     commands/state_list_command.cpp payload/exact_json.cpp
     store/copied_names.cpp store/export_file.cpp store/export_reader.cpp store/export_writer.cpp
     store/progress_bar.cpp store/store_command.cpp

@@ -370,8 +370,11 @@ class Parser {
     CLI::App* adding = add_keys("add", "Make a key for a node or a client", KeysCommand::What::add);
     place(*adding, "ENTRY", keys_.name, "The node's name, or any name for a client")->required();
     place(*adding, "ROLE", keys_.role, "observe, operate, admin, or member for a node")->required();
+    place(*adding, "PATTERN", keys_.patterns, "Allow only these messages: 'account/*:Transfer'");
     for (CLI::App* changing :
-         {add_keys("revoke", "Refuse a key from now on", KeysCommand::What::revoke),
+         {add_keys("token", "Print a key's secret for HTTP's Authorization: Bearer",
+                   KeysCommand::What::token),
+          add_keys("revoke", "Refuse a key from now on", KeysCommand::What::revoke),
           add_keys("rotate", "Replace a key by a new one", KeysCommand::What::rotate)}) {
       place(*changing, "ENTRY", keys_.name, "A name that 'troupe keys ls' shows")->required();
     }

@@ -107,12 +107,13 @@ struct DevCommand {
   int nodes = 3;
   int port = 0;  ///< of the first node; 0: 7400 and the next ones, or free ports if one is in use
 };
-/// For `troupe keys init`, `add`, `ls`, `revoke` and `rotate`.
+/// For `troupe keys init`, `add`, `ls`, `revoke`, `rotate` and `token`.
 struct KeysCommand {
-  enum class What { init, add, list, revoke, rotate };
+  enum class What { init, add, list, revoke, rotate, token };
   What what = What::list;
   std::string name;
   std::string role;
+  std::vector<std::string> patterns{};
 };
 /// Prints the completion script of a shell.
 struct CompletionCommand {

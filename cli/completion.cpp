@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "cli/commands/commands.hpp"
-#include "cli/payload/json_payload.hpp"
+#include "cli/payload/json.hpp"
 
 namespace troupe::cli {
 

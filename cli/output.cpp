@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <ostream>
+#include <utility>
 
+#include "base/text/characters.hpp"
 #include "cli/payload/json.hpp"
 #include "cli/payload/yaml.hpp"
 
@@ -14,30 +16,12 @@ constexpr std::string_view bold = "\033[1m";
 constexpr std::string_view red = "\033[31m";
 constexpr std::string_view plain = "\033[0m";
 
-/// The length of the first character. 0 if it is a control character, or not UTF-8 by RFC 3629.
-std::size_t printable_length(std::string_view text) {
-  const auto first = static_cast<unsigned char>(text.front());
-  if (first < 0xC2 || first > 0xF4) {
-    return first >= 0x20 && first < 0x7F ? 1 : 0;
-  }
-  const std::size_t length = first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
-  std::uint32_t code = first & (0x7FU >> length);
-  for (std::size_t i = 1; i < length; ++i) {
-    if (i == text.size() || (static_cast<unsigned char>(text[i]) & 0xC0U) != 0x80U) {
-      return 0;
-    }
-    code = code << 6U | (static_cast<unsigned char>(text[i]) & 0x3FU);
-  }
-  const std::uint32_t least = length == 2 ? 0xA0 : length == 3 ? 0x800 : 0x10000;
-  return code >= least && code <= 0x10FFFF && (code < 0xD800 || code > 0xDFFF) ? length : 0;
-}
-
 std::string escaped(std::string_view text, std::string_view kept) {
   constexpr std::string_view digits = "0123456789abcdef";
   std::string out;
   while (!text.empty()) {
     const std::size_t length =
-        kept.find(text.front()) == std::string_view::npos ? printable_length(text) : 1;
+        kept.find(text.front()) == std::string_view::npos ? base::printable_length(text) : 1;
     if (length == 0) {
       const auto code = static_cast<unsigned char>(text.front());
       out += {'\\', 'x', digits[code / 16], digits[code % 16]};
@@ -91,7 +75,9 @@ std::optional<Format> parse_format(std::string_view name) {
 bool Output::structured(const Value& value) {
   switch (options_.format) {
     case Format::json: data_ << to_json(value, JsonStyle::indented) << '\n'; return true;
-    case Format::yaml: data_ << to_yaml(value); return true;
+    case Format::yaml:
+      data_ << (std::exchange(has_document_, true) ? "---\n" : "") << to_yaml(value);
+      return true;
     case Format::jsonl:
       if (const auto* list = value.list()) {
         for (const auto& element : *list) {

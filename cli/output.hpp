@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/payload/value.hpp"
+#include "cli/payload/json.hpp"
 #include "cli/problem.hpp"
 
 namespace troupe::cli {
@@ -74,6 +74,7 @@ class Output {
   std::ostream& data_;
   std::ostream& notes_;
   OutputOptions options_;
+  bool has_document_ = false;  ///< of YAML
 };
 
 }  // namespace troupe::cli

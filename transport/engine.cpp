@@ -84,9 +84,10 @@ Engine::Peer* Engine::find(const base::NodeId& id) {
   return found == peers_.end() ? nullptr : found->second.get();
 }
 
-Engine::Peer& Engine::create_peer(const Hello& hello, Role role, base::TimePoint now) {
+Engine::Peer& Engine::create_peer(const Hello& hello, const AllowedKey& key, base::TimePoint now) {
   PeerInfo info = to_peer_info(hello);
-  info.role = role;
+  info.role = key.role;
+  info.patterns = key.patterns;
   const base::NodeId id = info.id;
   if (!info.is_client) {
     limit_newcomers();

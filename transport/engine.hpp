@@ -193,7 +193,7 @@ class Engine {
   // engine.cpp: peers and what is written to them
   void carry_out(Command& command, base::TimePoint now);
   Peer* find(const base::NodeId& id);
-  Peer& create_peer(const Hello& hello, Role role, base::TimePoint now);
+  Peer& create_peer(const Hello& hello, const AllowedKey& key, base::TimePoint now);
   void cut(const base::NodeId& id, const base::Error& reason);
   void rejoin(std::uint64_t incarnation);
   void report_undelivered(Peer& peer);
@@ -245,7 +245,7 @@ class Engine {
   void use_keys(Keys keys, base::TimePoint now);
   [[nodiscard]] std::optional<base::Error> check_key(const std::string& key, bool is_client,
                                                      const std::string& name) const;
-  [[nodiscard]] Role role_of(const std::string& key) const;
+  [[nodiscard]] AllowedKey rights_of(const std::string& key) const;
   [[nodiscard]] const Dial* claimed_by(const base::NodeId& id) const;
   void believe(const base::NodeId& id, base::TimePoint now);
 

@@ -256,7 +256,7 @@ void Engine::on_welcome(Place place, base::ByteView frame, base::TimePoint now) 
     const std::string address = place.dial->address;
     const base::TimePoint wanted_until = place.dial->wanted_until;
     const Channel channel = place.dial->lines[place.lane].channel;
-    peer = &create_peer(*welcome, Role::member, now);
+    peer = &create_peer(*welcome, {.role = Role::member}, now);
     sink_->on_peer_up(peer->link);
     if (!find_line(channel)) {
       peer->dial_address = address;

@@ -130,7 +130,7 @@ std::optional<base::Error> Engine::admit(const Hello& hello, const std::string& 
                                                        " clients already; ask another one"};
   }
   if (peer == nullptr) {
-    peer = &create_peer(hello, role_of(key), now);
+    peer = &create_peer(hello, rights_of(key), now);
   }
   return std::nullopt;
 }
@@ -184,7 +184,7 @@ std::optional<base::Error> Engine::admit_node(const Hello& hello, base::TimePoin
     return base::Error{base::Errc::refused, "another process also calls itself " + id.text()};
   }
   if (peer == nullptr) {
-    peer = &create_peer(hello, Role::member, now);
+    peer = &create_peer(hello, {.role = Role::member}, now);
   }
   return std::nullopt;
 }

@@ -18,7 +18,9 @@ void Engine::use_keys(Keys keys, base::TimePoint now) {
     }
     const PeerInfo& peer = inbound.peer->link->peer();
     auto error = check_key(inbound.key, peer.is_client, peer.id.name);
-    if (!error && peer.is_client && peer.role != role_of(inbound.key)) {
+    if (!error && peer.is_client &&
+        (peer.role != rights_of(inbound.key).role ||
+         peer.patterns != rights_of(inbound.key).patterns)) {
       error = base::Error{base::Errc::unavailable, "the role of the key has changed"};
     }
     if (error) {
@@ -59,8 +61,8 @@ std::optional<base::Error> Engine::check_key(const std::string& key, bool is_cli
                                                                     "allowed here"}};
 }
 
-Role Engine::role_of(const std::string& key) const {
-  return allowed_ ? allowed_->find(key)->role : Role::admin;
+AllowedKey Engine::rights_of(const std::string& key) const {
+  return allowed_ ? *allowed_->find(key) : AllowedKey{.role = Role::admin};
 }
 
 /// The dial that was answered under this name, if its node has not shown its own key yet.

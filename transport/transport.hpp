@@ -29,6 +29,7 @@ struct PeerInfo {
   Role role = Role::admin;           ///< what its key allows; without keys a client may do all
   std::vector<std::uint64_t> types;  ///< message types it knows: type << 32 | shape
   std::map<std::string, std::string> labels;
+  std::vector<std::string> patterns{};  ///< of its key; see AllowedKey
 };
 
 /// A message for Link::put().

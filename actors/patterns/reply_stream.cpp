@@ -24,7 +24,7 @@ struct StreamHeldUp {
 /// Takes the reader's demand, sends again what a full link refused, and ends with the reader.
 class StreamSource final : public Actor {
  public:
-  using Protocol = actors::Protocol<StreamDemand, StreamUnread, StreamHeldUp>;
+  using Protocol = actors::Protocol<StreamDemand, StreamByName, StreamUnread, StreamHeldUp>;
   explicit StreamSource(std::shared_ptr<StreamDoor> door) : door_(std::move(door)) {}
   ~StreamSource() override { door_->close(); }
 
@@ -36,6 +36,7 @@ class StreamSource final : public Actor {
     }
     door_->demand(m);
   }
+  void on(const StreamByName&) { door_->encode_by_name(); }
   void on(const StreamHeldUp&) {
     if (!door_->send_kept()) {
       after(stream_retry_pause, StreamHeldUp{});
@@ -57,6 +58,20 @@ class StreamSource final : public Actor {
   std::shared_ptr<StreamDoor> door_;
   bool is_open_ = false;
 };
+
+/// A StreamItem<T> as a StreamItem<base::Bytes>.
+Envelope with_encoded_value(const MessageBlock& item) {
+  base::Bytes map;
+  encode_body(item, map, true);
+  base::WireReader in{map};
+  std::uint32_t fields = 0;
+  StreamItem<base::Bytes> encoded;
+  const bool is_at_value = in.enter_map(fields) && in.skip() &&
+                           in.unsigned_integer(encoded.number, UINT64_MAX) && in.skip();
+  TROUPE_CHECK(is_at_value, "an item has its number before its value");
+  base::append(encoded.value, base::ByteView{map}.last(in.remaining_bytes()));
+  return Envelope::of(BlockKind::message, message_type<StreamItem<base::Bytes>>, std::move(encoded));
+}
 
 /// At most two demands and two messages of its own are under way.
 constexpr std::uint32_t source_messages_max = 8;
@@ -89,9 +104,14 @@ void StreamDoor::wait(Suspension writer) {
 
 base::Outcome StreamDoor::send(Envelope item) {
   AnyRef reader;
+  bool is_by_name = false;
   {
     base::MutexLock lock{mutex_};
     reader = reader_;
+    is_by_name = is_by_name_;
+  }
+  if (is_by_name) {
+    item = with_encoded_value(*item);
   }
   const base::Outcome outcome = send_when_stored(reader, std::move(item));
   if (outcome != base::Outcome::accepted) {
@@ -248,6 +268,11 @@ void StreamDoor::demand(const StreamDemand& demand) {
   if (writer) {
     writer.resume();
   }
+}
+
+void StreamDoor::encode_by_name() {
+  base::MutexLock lock{mutex_};
+  is_by_name_ = true;
 }
 
 void StreamDoor::close() {

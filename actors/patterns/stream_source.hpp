@@ -20,6 +20,12 @@ struct StreamDemand {
   TROUPE_MESSAGE(StreamDemand, items, to)
 };
 
+/// Before the first demand: the reader does not know the items' type. It wants each as base::Bytes,
+/// with structs as maps by field name.
+struct StreamByName {
+  TROUPE_MESSAGE(StreamByName)
+};
+
 /// Items are numbered from 0 without gaps.
 template <class T>
 struct StreamItem {
@@ -79,6 +85,7 @@ class StreamDoor : public std::enable_shared_from_this<StreamDoor> {
   /// Sends the items that wait for a full link. Returns false if the link is still full.
   [[nodiscard]] bool send_kept();
   void demand(const StreamDemand& demand);
+  void encode_by_name();
   /// Ends the stream because the reader has gone.
   void close();
 
@@ -97,6 +104,7 @@ class StreamDoor : public std::enable_shared_from_this<StreamDoor> {
   bool is_held_up_ TROUPE_GUARDED_BY(mutex_) = false;
   std::uint64_t credit_ TROUPE_GUARDED_BY(mutex_) = 0;
   std::optional<StreamEnd> end_ TROUPE_GUARDED_BY(mutex_);
+  bool is_by_name_ TROUPE_GUARDED_BY(mutex_) = false;
   bool is_closed_ TROUPE_GUARDED_BY(mutex_) = false;
   Suspension writer_ TROUPE_GUARDED_BY(mutex_);
   // The members below belong to the writer.

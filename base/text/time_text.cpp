@@ -44,6 +44,26 @@ bool take(std::string_view& text, std::size_t digits, std::string_view end, int&
   return true;
 }
 
+/// Reads "Z", "+01:00", "-0500" or "+01".
+std::optional<std::chrono::minutes> parse_offset(std::string_view text) {
+  if (text == "Z" || text == "z") {
+    return 0min;
+  }
+  if (!text.starts_with('+') && !text.starts_with('-')) {
+    return std::nullopt;
+  }
+  const int sign = text.front() == '+' ? 1 : -1;
+  text.remove_prefix(1);
+  int hours = 0;
+  int minutes = 0;
+  if (!take(text, 2, text.size() == 5 ? ":" : "", hours) ||
+      (!text.empty() && !take(text, 2, "", minutes)) || !text.empty() || hours > 23 ||
+      minutes > 59) {
+    return std::nullopt;
+  }
+  return sign * (hours * 1h + minutes * 1min);
+}
+
 }  // namespace
 
 std::optional<Duration> parse_duration(std::string_view text) {
@@ -78,12 +98,13 @@ std::optional<WallTime> parse_time(std::string_view text) {
   int hour = 0;
   int minute = 0;
   int second = 0;
-  if (!take(text, 4, "-", year) || !take(text, 2, "-", month) || !take(text, 2, "T", day) ||
+  const std::string_view gap = text.find_first_of(" t") == 10 ? text.substr(10, 1) : "T";
+  if (!take(text, 4, "-", year) || !take(text, 2, "-", month) || !take(text, 2, gap, day) ||
       !take(text, 2, ":", hour) || !take(text, 2, ":", minute) || !take(text, 2, "", second)) {
     return std::nullopt;
   }
   Duration fraction{};
-  if (text.starts_with('.')) {
+  if (text.starts_with('.') || text.starts_with(',')) {
     Duration digit = 100ms;
     for (text.remove_prefix(1); !text.empty() && text[0] >= '0' && text[0] <= '9';
          text.remove_prefix(1)) {
@@ -94,11 +115,12 @@ std::optional<WallTime> parse_time(std::string_view text) {
   const std::chrono::year_month_day date{std::chrono::year{year},
                                          std::chrono::month{static_cast<unsigned>(month)},
                                          std::chrono::day{static_cast<unsigned>(day)}};
-  if (text != "Z" || !date.ok() || hour > 23 || minute > 59 || second > 59) {
+  const auto offset = parse_offset(text);
+  if (!offset || !date.ok() || hour > 23 || minute > 59 || second > 59) {
     return std::nullopt;
   }
   std::chrono::seconds whole = std::chrono::sys_days{date}.time_since_epoch() + hour * 1h +
-                               minute * 1min + second * 1s;
+                               minute * 1min + second * 1s - *offset;
   if (whole < 0s) {  // or the first second of all would not fit
     whole += 1s;
     fraction -= 1s;

@@ -45,10 +45,18 @@ TEST(TimeText, LosesNothing) {
   EXPECT_FALSE(exact_text(WallTime::max()).empty());
 }
 
+TEST(TimeText, ReadsOffsets) {
+  for (const char* text : {"2026-12-03T12:25:35+00:00", "2026-12-03 07:25:35-05:00",
+                           "2026-12-03T17:55:35,0+0530", "2026-12-04 01:25:35+13",
+                           "2026-12-03t12:25:35z"}) {
+    EXPECT_EQ(parse_time(text), WallTime{std::chrono::seconds{1'796'300'735}}) << text;
+  }
+}
+
 TEST(TimeText, RefusesOtherTexts) {
   for (const char* text :
        {"", "now", "2026-12-03", "2026-12-03T12:25:35", "2026-13-03T12:25:35Z",
-        "2026-02-30T12:25:35Z", "2026-12-03T24:00:00Z", "2026-12-03T12:25:35.5+01:00",
+        "2026-02-30T12:25:35Z", "2026-12-03T24:00:00Z", "2026-12-03T12:25:35.5+24:00",
         "3026-12-03T12:25:35Z", "2026-12-03T12:25:-5Z", "2026-12-03T12:25:3"}) {
     EXPECT_FALSE(parse_time(text)) << text;
   }

@@ -22,7 +22,8 @@ struct FieldSchema {
 struct StructSchema {
   std::string name;
   std::vector<FieldSchema> fields;
-  TROUPE_MESSAGE(StructSchema, name, fields)
+  bool is_variant = false;  ///< a value has exactly one of the fields
+  TROUPE_MESSAGE(StructSchema, name, fields, is_variant)
 };
 
 namespace detail {
@@ -34,7 +35,7 @@ std::string struct_name(std::type_identity<T>) {
 }
 template <class... T>
 std::string struct_name(std::type_identity<std::variant<T...>>) {
-  return variant_name<T...>();
+  return variant_name<T...>() + (sizeof...(T) == 1 ? "|" : "");  // not the name of its struct
 }
 template <Message T>
 FieldTypes<T> fields_of(std::type_identity<T>) {
@@ -78,7 +79,7 @@ std::string schema_of(std::vector<StructSchema>& structs) {
       }
     }
     const std::size_t at = structs.size();
-    structs.push_back({name, {}});
+    structs.push_back({name, {}, detail::IsVariant<T>::value});
     std::vector<FieldSchema> fields;
     const auto add = [&]<class... Fields>(detail::TypeList<Fields...>) {
       if constexpr (detail::IsVariant<T>::value) {

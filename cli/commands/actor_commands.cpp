@@ -7,7 +7,6 @@
 #include "cli/commands/pending_text.hpp"
 #include "cli/payload/duration.hpp"
 #include "cli/payload/json.hpp"
-#include "cli/payload/json_payload.hpp"
 #include "cli/payload/payload_source.hpp"
 
 namespace troupe::cli {

@@ -1,6 +1,6 @@
 #include "cli/commands/control.hpp"
 
-#include "cli/payload/json_payload.hpp"
+#include "cli/payload/json.hpp"
 
 namespace troupe::cli {
 

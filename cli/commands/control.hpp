@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cli/cluster/cluster.hpp"
-#include "cli/payload/value.hpp"
+#include "cli/payload/json.hpp"
 #include "cli/problem.hpp"
 #include "node/control_protocol.hpp"
 

@@ -7,7 +7,7 @@
 #include "base/text/suggest.hpp"
 #include "base/wire/message.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/payload/json_payload.hpp"
+#include "cli/payload/json.hpp"
 #include "cli/payload/payload_source.hpp"
 
 namespace troupe::cli {

@@ -5,7 +5,6 @@
 #include <fstream>
 
 #include "cli/payload/json.hpp"
-#include "cli/payload/json_payload.hpp"
 #include "cli/testing/session.hpp"
 
 namespace troupe::cli {

@@ -3,7 +3,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/pending_text.hpp"
 #include "cli/payload/exact_json.hpp"
-#include "cli/payload/json_payload.hpp"
+#include "cli/payload/json.hpp"
 #include "cli/payload/payload_source.hpp"
 
 namespace troupe::cli {

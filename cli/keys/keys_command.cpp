@@ -1,5 +1,7 @@
 #include "cli/keys/keys_command.hpp"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -36,7 +38,8 @@ class KeyEditor {
   KeyEditor(KeyFolder folder, std::vector<AllowedKey> keys, Output& output)
       : folder_(std::move(folder)), keys_(std::move(keys)), output_(output) {}
 
-  Done add(const std::string& name, const std::string& role_text) {
+  Done add(const std::string& name, const std::string& role_text,
+           const std::vector<std::string>& patterns) {
     const auto role = transport::parse_role(role_text);
     if (!role || !transport::is_valid_name(name) || name == KeyFolder::cluster) {
       return Problem{
@@ -47,13 +50,38 @@ class KeyEditor {
                : "the roles are observe, operate, admin, and member for nodes",
           "write it as: troupe keys add ada operate"};
     }
+    for (const std::string& pattern : patterns) {
+      if (!transport::is_key_pattern(pattern) || (role != Role::operate && role != Role::admin)) {
+        return Problem{ExitCode::usage, "this key cannot have the pattern '" + pattern + "'",
+                       "a pattern is NAMES:MESSAGE, and limits the role operate or admin",
+                       "write it as: troupe keys add shop operate 'account/*:Transfer'"};
+      }
+    }
     if (find(name) != keys_.end()) {
       return Problem{ExitCode::negative,
                      "'" + name + "' has a key already",
                      {},
                      "'troupe keys rotate " + name + "' replaces it"};
     }
-    return give_new_key(name, *role, "made");
+    return give_new_key(name, *role, patterns, "made");
+  }
+
+  Done token(const std::string& name) {
+    const auto listed = find(name);
+    if (listed == keys_.end()) {
+      return unknown(name);
+    }
+    if (listed->role == Role::member) {
+      return Problem{ExitCode::negative, "the key of '" + name + "' has no token",
+                     "the gateway refuses the keys of nodes",
+                     "make one for a client: troupe keys add shop operate"};
+    }
+    const auto key = folder_.read_key(name);
+    if (!key.ok()) {
+      return problem_of(key.error());
+    }
+    output_.reply(transport::token_of(*key));
+    return ExitCode::done;
   }
 
   Done rotate(const std::string& name) {
@@ -61,9 +89,9 @@ class KeyEditor {
     if (old == keys_.end()) {
       return unknown(name);
     }
-    const Role role = old->role;
+    const AllowedKey before = *old;
     keys_.erase(old);
-    const Done done = give_new_key(name, role, "replaced");
+    const Done done = give_new_key(name, before.role, before.patterns, "replaced");
     if (done.ok() && name == KeyFolder::cluster) {
       output_.note("stop all nodes and start them again: old and new ones refuse each other");
     }
@@ -98,9 +126,10 @@ class KeyEditor {
         ExitCode::unknown, "there is no key of '" + name + "'", {}, "'troupe keys ls' lists them"};
   }
 
-  Done give_new_key(const std::string& name, Role role, const std::string& how) {
+  Done give_new_key(const std::string& name, Role role, const std::vector<std::string>& patterns,
+                    const std::string& how) {
     const KeyPair key = transport::make_key_pair();
-    keys_.push_back({key.public_key, role, listed_name(name)});
+    keys_.push_back({key.public_key, role, listed_name(name), patterns});
     // The key first: a node must not miss it when it reads the list.
     for (const auto& written :
          {folder_.write_key(name, key), folder_.write_allowed(AllowList{keys_})}) {
@@ -144,15 +173,19 @@ Done init(const KeyFolder& folder, Output& output) {
 
 Done list(const std::vector<AllowedKey>& keys, Output& output) {
   Report report;
-  report.columns = {{"NAME"}, {"ROLE"}, {"PUBLIC KEY"}};
+  report.columns = {{"NAME"}, {"ROLE"}, {"PUBLIC KEY"}, {.title = "PATTERNS", .is_wide = true}};
   Value::List values;
   for (const AllowedKey& key : keys) {
     const std::string name =
         key.name == transport::any_name ? std::string{KeyFolder::cluster} : key.name;
     const std::string role{to_string(key.role)};
-    report.rows.push_back({name, role, key.key});
+    report.rows.push_back({name, role, key.key, fmt::format("{}", fmt::join(key.patterns, ","))});
     report.names.push_back(name);
-    values.push_back(Value::Object{{"name", name}, {"role", role}, {"key", key.key}});
+    values.push_back(
+        Value::Object{{"name", name},
+                      {"role", role},
+                      {"key", key.key},
+                      {"patterns", Value::List(key.patterns.begin(), key.patterns.end())}});
   }
   report.value = std::move(values);
   output.report(report);
@@ -179,7 +212,8 @@ Done run_keys(const KeysCommand& command, const Settings& settings, Output& outp
   }
   KeyEditor editor{folder, allowed->keys(), output};
   switch (command.what) {
-    case What::add: return editor.add(command.name, command.role);
+    case What::add: return editor.add(command.name, command.role, command.patterns);
+    case What::token: return editor.token(command.name);
     case What::revoke: return editor.revoke(command.name);
     case What::rotate: return editor.rotate(command.name);
     default: return list(allowed->keys(), output);

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/payload/base64.hpp"
+#include "cli/payload/json.hpp"
 
 namespace troupe::cli {
 

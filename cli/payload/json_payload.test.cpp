@@ -1,4 +1,4 @@
-#include "cli/payload/json_payload.hpp"
+#include "cli/payload/json.hpp"
 
 #include <gtest/gtest.h>
 
@@ -6,9 +6,6 @@
 #include <cstdlib>
 
 #include "base/random.hpp"
-#include "cli/payload/base64.hpp"
-#include "cli/payload/json.hpp"
-#include "cli/payload/type_text.hpp"
 
 namespace troupe::cli {
 namespace {

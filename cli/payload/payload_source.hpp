@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "cli/payload/value.hpp"
+#include "cli/payload/json.hpp"
 #include "cli/problem.hpp"
 
 namespace troupe::cli {

@@ -28,11 +28,33 @@ bool is_plain(const std::string& text) {
   return std::find(reserved.begin(), reserved.end(), lower) == reserved.end();
 }
 
+/// A JSON string, without the characters that YAML forbids or takes for line breaks.
+std::string double_quoted(const Value& text) {
+  static constexpr std::pair<std::string_view, std::string_view> escapes[] = {
+      {"\xE2\x80\xA8", "\\u2028"}, {"\xE2\x80\xA9", "\\u2029"}, {"\xEF\xBB\xBF", "\\ufeff"},
+      {"\xEF\xBF\xBE", "\\ufffe"}, {"\xEF\xBF\xBF", "\\uffff"}};
+  std::string out;
+  for (const char c : to_json(text)) {
+    out += c;
+    for (const auto& [raw, escape] : escapes) {
+      if (c == raw.back() && out.ends_with(raw)) {
+        out.replace(out.size() - raw.size(), raw.size(), escape);
+      }
+    }
+  }
+  return out;
+}
+
 std::string scalar(const Value& value) {
   if (const auto* text = value.text()) {
-    return is_plain(*text) ? *text : to_json(value);
+    return is_plain(*text) ? *text : double_quoted(value);
   }
-  return to_json(value);  // null, numbers, empty list, empty object
+  std::string text = to_json(value);  // null, numbers, empty list, empty object
+  const std::size_t mark = text.find_first_of(".e");
+  if (std::holds_alternative<double>(value.data) && mark != std::string::npos && text[mark] == 'e') {
+    text.insert(mark, ".0");  // YAML 1.1 reads 1e-05 as a text
+  }
+  return text;
 }
 
 bool is_block(const Value& value) {
@@ -63,7 +85,9 @@ void write(const Value& value, const std::string& indent, std::string& out) {
     }
   } else {
     for (const auto& field : *value.object()) {
-      out += indent + scalar(Value{field.name}) + ":";
+      constexpr std::size_t implicit_key_max = 1000;
+      const std::string key = scalar(Value{field.name});
+      out += indent + (key.size() > implicit_key_max ? "? " + key + "\n" + indent : key) + ":";
       write_after(field.value, indent, out);
     }
   }

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "cli/payload/value.hpp"
+#include "cli/payload/json.hpp"
 
 namespace troupe::cli {
 

@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 
 #include "node/config/config_sources.hpp"
 #include "transport/address.hpp"
@@ -161,12 +162,25 @@ base::Result<void> Config::complete() {
       return result;
     }
   }
+  if (http.empty() && (gateway || !http_pages.empty())) {
+    return refuse({fmt::format("{}: there is no HTTP port", gateway ? "gateway" : "http-pages"),
+                   "the gateway listens on the address of --http", "--http 127.0.0.1:8400"});
+  }
+  if (std::error_code ignored;
+      !http_pages.empty() && !std::filesystem::is_directory(http_pages, ignored)) {
+    return check("http-pages", http_pages, "there is no such folder");
+  }
   if (!is_closed) {
     return {};
   }
   const char* const open_it =
       "make keys with 'troupe keys init --keys DIR' and start all nodes with --keys DIR; or add "
       "--insecure if you trust all machines on this network";
+  if (gateway && !http.starts_with("127.") && !http.starts_with("localhost:") &&
+      !http.starts_with("[::1]:")) {
+    return refuse({fmt::format("gateway: {} is reachable from other machines", http),
+                   "every machine that reaches this node could control it without a key", open_it});
+  }
   if (!transport::parse_address(listen)->is_loopback()) {
     return refuse({fmt::format("listen: {} is reachable from other machines", listen),
                    "every machine that reaches this node could control it without a key", open_it});

@@ -57,6 +57,11 @@ struct Config {
   /// The arguments that are no settings, in their order. Your program may use them.
   std::vector<std::string> arguments;
 
+  /// Serve the gateway and the dashboard of `http` to other machines. Needs `keys` or `insecure`.
+  bool gateway = false;
+  /// A folder whose files the gateway serves below /pages/. Empty: none.
+  std::string http_pages{};
+
   /// The program that reads its command line: `trouped`, or one with its own flags.
   enum class Program { trouped, users };
 

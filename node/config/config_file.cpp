@@ -81,6 +81,7 @@ class FileReader {
       }
       Given& given =
           given_.try_emplace("label", Given{{}, Source::file, place(line, "labels")}).first->second;
+      given.is_whole = true;
       given.values.push_back(key + "=" + *value);
     }
     return {};
@@ -141,6 +142,19 @@ class FileReader {
   GivenSettings given_;
 };
 
+/// toml++ follows the parts of a dotted key by recursion, without a bound.
+constexpr std::ptrdiff_t dots_max = 10'000;
+
+std::ptrdiff_t count_dots(const std::string& text) {
+  std::ptrdiff_t dots = 0;
+  std::istringstream lines{text};
+  for (std::string line; std::getline(lines, line);) {
+    const bool is_comment = line.starts_with('#') && line.find_first_of("\"'") == std::string::npos;
+    dots += is_comment ? 0 : std::count(line.begin(), line.end(), '.');
+  }
+  return dots;
+}
+
 }  // namespace
 
 base::Result<GivenSettings, Mistake> read_file(const std::string& path) {
@@ -156,6 +170,11 @@ base::Result<GivenSettings, Mistake> read_file(const std::string& path) {
   if (text.size() > file_bytes_max) {
     return Mistake{fmt::format("the configuration file '{}' is too large", path),
                    fmt::format("a configuration has at most {} bytes", file_bytes_max),
+                   "check whether this is the right file"};
+  }
+  if (count_dots(text) > dots_max) {
+    return Mistake{fmt::format("the configuration file '{}' is nested too deeply", path),
+                   fmt::format("a configuration has at most {} dots", dots_max),
                    "check whether this is the right file"};
   }
   try {

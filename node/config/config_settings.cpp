@@ -90,6 +90,8 @@ Taken take(std::string_view key, const std::string& value, Config& config) {
   if (key == "insecure") return take_word(booleans, config.insecure, value);
   if (key == "workers") return take_number(config.workers, value, workers_max);
   if (key == "http") return take_checked(why_not_http(value), config.http, value);
+  if (key == "gateway") return take_word(booleans, config.gateway, value);
+  if (key == "http-pages") return take_checked({}, config.http_pages, value);
   if (key == "log-level") return take_word(log_levels, config.log_level, value);
   if (key == "log-format") return take_word(log_formats, config.log_format, value);
   if (key == "load") return take_checked({}, config.plugins.emplace_back(), value);
@@ -175,7 +177,13 @@ const std::vector<Setting>& settings() {
       {"workers", Kind::number, "N", "a whole number from 0 to 1024 (0: one a core)", "4",
        "threads that run actors, 0 for one a core [0]"},
       {"http", Kind::text, "HOST:PORT", "HOST:PORT, where HOST is a numeric address or localhost",
-       "127.0.0.1:9100", "serve /livez, /readyz and /metrics here [off]"},
+       "127.0.0.1:9100",
+       "serve /livez, /readyz and /metrics here; on loopback also the gateway and the dashboard "
+       "[off]"},
+      {"gateway", Kind::flag, "", "true or false", "true",
+       "serve the gateway and the dashboard of --http to other machines"},
+      {"http-pages", Kind::text, "DIR", "a folder", "/srv/pages",
+       "folder of your own web pages, which the gateway serves below /pages/ [none]"},
       {"log-level", Kind::text, "LEVEL", "debug, info, warn, error or off", "info",
        "debug, info, warn, error or off [info]"},
       {"log-format", Kind::text, "FORMAT", "text or json", "json",
@@ -239,7 +247,8 @@ std::string Mistake::text() const {
 base::Result<void, Mistake> apply(const Setting& setting, const Given& given, Config& config) {
   std::vector<std::string> values;
   for (const auto& value : given.values) {
-    const bool is_split = setting.kind == ValueKind::list || setting.kind == ValueKind::pairs;
+    const bool is_split =
+        !given.is_whole && (setting.kind == ValueKind::list || setting.kind == ValueKind::pairs);
     for (auto& part : is_split ? split(value) : std::vector<std::string>{value}) {
       values.push_back(std::move(part));
     }

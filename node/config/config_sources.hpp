@@ -42,6 +42,7 @@ struct Given {
   std::vector<std::string> values;
   Source source = Source::flag;
   std::string place;  ///< "--workers", "TROUPE_WORKERS", "node.toml:3: workers"
+  bool is_whole = false;  ///< commas belong to the values
 };
 using GivenSettings = std::map<std::string, Given, std::less<>>;
 

@@ -21,7 +21,18 @@ NodeKeys::NodeKeys(const std::string& folder, std::string node)
     return;
   }
   cluster_ = std::move(*cluster);
-  keys_ = std::move(*keys);
+  use(std::move(*keys));
+}
+
+void NodeKeys::use(transport::Keys keys) {
+  keys_ = std::move(keys);
+  const base::MutexLock lock{mutex_};
+  allowed_ = std::make_shared<const transport::AllowList>(keys_.allowed);
+}
+
+std::shared_ptr<const transport::AllowList> NodeKeys::allowed() const {
+  const base::MutexLock lock{mutex_};
+  return allowed_;
 }
 
 void NodeKeys::watch(transport::Transport& transport, actors::Timers& timers,
@@ -35,13 +46,21 @@ void NodeKeys::watch(transport::Transport& transport, actors::Timers& timers,
 void NodeKeys::look(transport::Transport& transport, actors::Timers& timers,
                     const base::Clock& clock) {
   auto keys = folder_.keys_of_node(node_);
+  if (keys.ok() && keys->allowed.keys().empty()) {
+    keys = base::Error{base::Errc::malformed, folder_.path() + "/allow has no key"};
+  }
   const std::string problem = keys.ok() ? "" : keys.error().context;
   if (!keys.ok() && problem != told_problem_) {
-    base::log(base::LogLevel::error, "node", "the old keys stay: {}", problem);
+    base::log(base::LogLevel::error, "node",
+              "the old keys stay: {}; only removed keys are refused until that is corrected",
+              problem);
   }
   told_problem_ = problem;
-  if (keys.ok() && !(*keys == keys_)) {
-    keys_ = std::move(*keys);
+  if (!keys.ok()) {
+    keys = transport::Keys{keys_.own, folder_.still_allowed(keys_.allowed)};
+  }
+  if (!(*keys == keys_)) {
+    use(std::move(*keys));
     base::log(base::LogLevel::info, "node", "the keys have changed; {} may connect",
               keys_.allowed.keys().size());
     transport.set_keys(keys_);

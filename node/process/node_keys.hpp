@@ -1,11 +1,13 @@
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "actors/scheduler/timers.hpp"
 #include "base/clock.hpp"
 #include "base/errors.hpp"
+#include "base/mutex.hpp"
 #include "transport/keys/key_folder.hpp"
 #include "transport/transport.hpp"
 
@@ -25,12 +27,15 @@ class NodeKeys {
   [[nodiscard]] const base::Result<void>& usable() const { return usable_; }
   /// The key pair that all nodes share.
   [[nodiscard]] const std::optional<transport::KeyPair>& cluster() const { return cluster_; }
+  /// The keys that may connect now. Null if the node has no keys. Thread-safe.
+  [[nodiscard]] std::shared_ptr<const transport::AllowList> allowed() const;
 
   /// Gives the keys to the transport, and again whenever the files change. If they cannot be read
   /// any more, the last ones stay. Call it before Transport::start().
   void watch(transport::Transport& transport, actors::Timers& timers, const base::Clock& clock);
 
  private:
+  void use(transport::Keys keys);
   void look(transport::Transport& transport, actors::Timers& timers, const base::Clock& clock);
 
   const transport::KeyFolder folder_;
@@ -39,6 +44,8 @@ class NodeKeys {
   transport::Keys keys_;
   base::Result<void> usable_;
   std::string told_problem_;
+  mutable base::Mutex mutex_;
+  std::shared_ptr<const transport::AllowList> allowed_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::node

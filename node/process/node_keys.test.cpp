@@ -68,14 +68,18 @@ TEST_F(NodeKeysTest, AreReadAgainWhenTheFilesChange) {
   EXPECT_EQ(transport.all.size(), 1U) << "nothing has changed";
   const KeyPair own = transport::make_key_pair();
   ASSERT_TRUE(folder.write_key("n1", own).ok());
-  ASSERT_TRUE(folder.write_allowed({}).ok());
+  const AllowList other{{{own.public_key, Role::member, "n1"}}};
+  ASSERT_TRUE(folder.write_allowed(other).ok());
   pass_interval();
   ASSERT_EQ(transport.all.size(), 2U);
-  EXPECT_EQ(transport.all[1], (Keys{own, {}}));
+  EXPECT_EQ(transport.all[1], (Keys{own, other}));
 
   std::ofstream{folder.path() + "/allow"} << "nonsense\n";
   pass_interval();
   EXPECT_EQ(transport.all.size(), 2U) << "the old ones stay";
+  ASSERT_TRUE(folder.write_allowed({}).ok());
+  pass_interval();
+  EXPECT_EQ(transport.all.size(), 2U) << "an empty file does not part the nodes";
   ASSERT_TRUE(folder.write_allowed(allowed).ok());
   pass_interval();
   EXPECT_EQ(transport.all.size(), 3U);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/log.hpp"
+#include "base/text/characters.hpp"
 
 namespace troupe::node {
 
@@ -39,11 +40,12 @@ base::Result<Addresses> read_file(const std::string& path) {
   }
   Addresses addresses;
   for (std::string line; std::getline(file, line);) {
+    line = std::string{base::without_bom(line.substr(0, line.find('#')))};
     std::erase_if(line, [](char c) { return c == ' ' || c == '\t' || c == '\r'; });
     if (line.starts_with("tcp://")) {
       addresses.push_back(line);
-    } else if (!line.empty() && line.front() != '#') {
-      return Error{Errc::invalid_argument, "'" + line + "' is not tcp://HOST:PORT"};
+    } else if (!line.empty()) {
+      return Error{Errc::invalid_argument, "'" + base::abridged(line) + "' is not tcp://HOST:PORT"};
     }
   }
   if (addresses.empty()) {

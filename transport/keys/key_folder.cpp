@@ -10,6 +10,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/text/characters.hpp"
+
 namespace troupe::transport {
 
 namespace {
@@ -90,7 +92,7 @@ base::Result<void> write_file(const std::string& path, const std::string& text, 
 /// The text without blanks at its end.
 std::string trimmed(std::string text) {
   text.erase(text.find_last_not_of(" \t\r\n") + 1);
-  return text;
+  return std::string{base::without_bom(text)};
 }
 
 }  // namespace
@@ -128,6 +130,11 @@ base::Result<AllowList> KeyFolder::read_allowed() const {
   return allowed.ok() ? allowed : Error{Errc::malformed, path + ": " + allowed.error().context};
 }
 
+AllowList KeyFolder::still_allowed(const AllowList& before) const {
+  const auto text = read_file(path_ + "/allow", Content::open);
+  return text.ok() ? before.confirmed_by(*text) : before;
+}
+
 base::Result<void> KeyFolder::write_key(std::string_view name, const KeyPair& key) const {
   std::error_code ignored;
   if (std::filesystem::create_directories(path_, ignored)) {
@@ -143,7 +150,11 @@ base::Result<void> KeyFolder::write_key(std::string_view name, const KeyPair& ke
 base::Result<void> KeyFolder::write_allowed(const AllowList& allowed) const {
   std::string text = "# PUBLIC-KEY ROLE NAME. Nodes read this file again when it changes.\n";
   for (const AllowedKey& key : allowed.keys()) {
-    text += key.key + " " + std::string{to_string(key.role)} + " " + key.name + "\n";
+    text += key.key + " " + std::string{to_string(key.role)} + " " + key.name;
+    for (const std::string& pattern : key.patterns) {
+      text += " " + pattern;
+    }
+    text += "\n";
   }
   return write_file(path_ + "/allow", text, public_mode);
 }

@@ -30,6 +30,8 @@ class KeyFolder {
   [[nodiscard]] base::Result<KeyPair> read_key(std::string_view name) const;
   [[nodiscard]] base::Result<std::string> read_cluster_public() const;
   [[nodiscard]] base::Result<AllowList> read_allowed() const;
+  /// See AllowList::confirmed_by(). All of `before` if the file cannot be read.
+  [[nodiscard]] AllowList still_allowed(const AllowList& before) const;
 
   /// Also writes cluster.pub with the key of the cluster. Creates the folder for its owner alone.
   base::Result<void> write_key(std::string_view name, const KeyPair& key) const;

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
+#include "base/text/characters.hpp"
 #include "transport/address.hpp"
 
 namespace troupe::transport {
@@ -27,7 +29,7 @@ std::string_view next_word(std::string_view& line) {
 
 /// What is wrong with a line, or nothing.
 std::string_view fault_of(std::string_view key, std::optional<Role> role, std::string_view name,
-                          std::string_view rest) {
+                          const std::vector<std::string>& patterns) {
   if (key.size() != key_letters) {
     return "a public key has 40 letters";
   }
@@ -37,7 +39,17 @@ std::string_view fault_of(std::string_view key, std::optional<Role> role, std::s
   if (name != any_name && !is_valid_name(name)) {
     return "a name has 1 to 64 letters, digits, '.', '_' or '-'; '*' stands for any";
   }
-  return rest.empty() ? "" : "nothing may follow the name";
+  if (!std::all_of(patterns.begin(), patterns.end(), is_key_pattern)) {
+    return "nothing may follow the name but patterns such as account/*:Transfer";
+  }
+  const bool may_send = role == Role::operate || role == Role::admin;
+  return patterns.empty() || may_send ? "" : "patterns need the role operate or admin";
+}
+
+std::string_view next_line(std::string_view& text) {
+  const std::string_view line = text.substr(0, text.find('\n'));
+  text.remove_prefix(std::min(line.size() + 1, text.size()));
+  return base::without_bom(line);
 }
 
 }  // namespace
@@ -52,6 +64,16 @@ std::optional<Role> parse_role(std::string_view text) {
                                    : std::optional{static_cast<Role>(found - role_names.begin())};
 }
 
+bool is_key_pattern(std::string_view text) {
+  const std::size_t colon = text.rfind(':');
+  if (colon == std::string_view::npos || colon == 0 ||
+      text.find_first_of(" \t\r\n") != std::string_view::npos) {
+    return false;
+  }
+  const std::string_view message = text.substr(colon + 1);
+  return text.find('*') >= colon - 1 && (message == "*" || is_valid_name(message));
+}
+
 AllowList::AllowList(std::vector<AllowedKey> keys) : keys_(std::move(keys)) {
   std::stable_sort(keys_.begin(), keys_.end(),
                    [](const AllowedKey& a, const AllowedKey& b) { return a.key < b.key; });
@@ -60,20 +82,39 @@ AllowList::AllowList(std::vector<AllowedKey> keys) : keys_(std::move(keys)) {
 base::Result<AllowList> AllowList::parse(std::string_view text) {
   std::vector<AllowedKey> keys;
   for (std::size_t number = 1; !text.empty(); ++number) {
-    std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    std::string_view line = next_line(text);
     const std::string_view key = next_word(line);
-    if (key.empty() || key == "#") {  // a key may begin with '#', too
+    const auto role = parse_role(next_word(line));
+    // A key may begin with '#', too.
+    if (key.empty() || (key.starts_with('#') && (key.size() != key_letters || !role))) {
       continue;
     }
-    const auto role = parse_role(next_word(line));
     const std::string_view name = next_word(line);
-    const std::string_view fault = fault_of(key, role, name, next_word(line));
+    std::vector<std::string> patterns;
+    for (auto word = next_word(line); !word.empty() && !word.starts_with('#');
+         word = next_word(line)) {
+      patterns.emplace_back(word);
+    }
+    const std::string_view fault = fault_of(key, role, name, patterns);
     if (!fault.empty()) {
       return Error{Errc::malformed, "line " + std::to_string(number) + ": " + std::string{fault}};
     }
-    keys.push_back({std::string{key}, *role, std::string{name}});
+    keys.push_back({std::string{key}, *role, std::string{name}, std::move(patterns)});
   }
+  return AllowList{std::move(keys)};
+}
+
+AllowList AllowList::confirmed_by(std::string_view text) const {
+  std::set<std::string_view> standing;
+  for (std::string_view rest = text; !rest.empty();) {
+    std::string_view line = next_line(rest);
+    standing.insert(next_word(line));
+  }
+  std::vector<AllowedKey> keys = keys_;
+  std::erase_if(keys, [&](const AllowedKey& one) {
+    return !standing.contains(one.key) &&
+           (one.role != Role::member || text.find(one.key) != std::string_view::npos);
+  });
   return AllowList{std::move(keys)};
 }
 

@@ -31,6 +31,15 @@ struct KeyPair {
 /// The pair that a secret key belongs to. Fails with malformed.
 [[nodiscard]] base::Result<KeyPair> pair_of_secret(const std::string& secret_key);
 
+/// The secret key in base64url, for HTTP's `Authorization: Bearer`.
+[[nodiscard]] std::string token_of(const KeyPair& key);
+/// The pair that a token belongs to. Fails with malformed.
+[[nodiscard]] base::Result<KeyPair> pair_of_token(std::string_view token);
+
+/// Whether the text has the form NAMES:MESSAGE, such as "account/*:Transfer". NAMES may end in `*`,
+/// and MESSAGE may be `*`.
+[[nodiscard]] bool is_key_pattern(std::string_view text);
+
 /// A public key that may connect.
 struct AllowedKey {
   std::string key;
@@ -38,6 +47,8 @@ struct AllowedKey {
   /// The node that the key belongs to. No other key may say its name. "*": any node without a key
   /// of its own. For clients it only tells them apart.
   std::string name;
+  /// If there are any, a client may do only these of the things beyond the role observe.
+  std::vector<std::string> patterns{};
   bool operator==(const AllowedKey&) const = default;
 };
 inline constexpr std::string_view any_name = "*";
@@ -48,9 +59,14 @@ class AllowList {
   AllowList() = default;
   explicit AllowList(std::vector<AllowedKey> keys);
 
-  /// Reads lines of the form "PUBLIC-KEY ROLE NAME". A line that begins with "# " is a comment.
+  /// Reads lines of the form "PUBLIC-KEY ROLE NAME [PATTERN…]". "#" begins a comment.
   /// Fails with malformed, and the context names the line.
   [[nodiscard]] static base::Result<AllowList> parse(std::string_view text);
+
+  /// What stays of this list when its file has a mistake: no key is added, but those that were
+  /// commented out or removed are gone. A node's key must be commented out, because the file may
+  /// be half written.
+  [[nodiscard]] AllowList confirmed_by(std::string_view text) const;
 
   /// Null for an unknown key.
   [[nodiscard]] const AllowedKey* find(std::string_view key) const;

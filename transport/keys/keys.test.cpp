@@ -30,6 +30,19 @@ TEST(AllowList, ReadsKeysRolesAndNames) {
   EXPECT_EQ(list->find(key('c')), nullptr);
 }
 
+TEST(KeyPair, IsFoundAgainByItsToken) {
+  const KeyPair pair = make_key_pair();
+  EXPECT_EQ(pair_of_token(token_of(pair)).value(), pair);
+  EXPECT_FALSE(pair_of_token(token_of(pair).substr(4)).ok());
+}
+
+TEST(AllowList, ReadsCommentsAndPatterns) {
+  const auto list = AllowList::parse("\xEF\xBB\xBF#keys\n#" + key('a') + " admin ada\n" + key('#') +
+                                     "\n" + key('b') + " operate shop a/*:Get b:* # the shop");
+  EXPECT_EQ(list.value().keys(),
+            (std::vector<AllowedKey>{{key('b'), Role::operate, "shop", {"a/*:Get", "b:*"}}}));
+}
+
 TEST(AllowList, NamesTheLineThatIsWrong) {
   struct Case {
     std::string line;

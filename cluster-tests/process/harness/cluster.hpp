@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/payload/value.hpp"
+#include "cli/payload/json.hpp"
 #include "cluster-tests/process/harness/network.hpp"
 #include "cluster-tests/process/harness/process.hpp"
 

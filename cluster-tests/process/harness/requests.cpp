@@ -6,7 +6,7 @@
 
 #include "base/wire/message.hpp"
 #include "cli/cluster/client_channel.hpp"
-#include "cli/payload/json_payload.hpp"
+#include "cli/payload/json.hpp"
 
 namespace troupe::cluster_tests {
 

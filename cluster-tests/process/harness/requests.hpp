@@ -9,7 +9,7 @@
 #include "base/bytes.hpp"
 #include "base/mutex.hpp"
 #include "cli/cluster/cluster.hpp"
-#include "cli/payload/value.hpp"
+#include "cli/payload/json.hpp"
 #include "cluster-tests/process/harness/cluster.hpp"
 
 namespace troupe::cluster_tests {

@@ -1,8 +1,8 @@
-#include "cli/payload/base64.hpp"
+#include "base/json/base64.hpp"
 
 #include <cstdint>
 
-namespace troupe::cli {
+namespace troupe::base::json {
 
 namespace {
 
@@ -52,4 +52,4 @@ std::optional<base::Bytes> from_base64(std::string_view text) {
   return out;
 }
 
-}  // namespace troupe::cli
+}  // namespace troupe::base::json

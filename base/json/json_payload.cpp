@@ -1,19 +1,21 @@
-#include "cli/payload/json_payload.hpp"
+#include "base/json/json_payload.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cmath>
 #include <limits>
 #include <utility>
 
+#include "base/text/characters.hpp"
 #include "base/text/suggest.hpp"
 #include "base/text/time_text.hpp"
-#include "cli/payload/base64.hpp"
-#include "cli/payload/json.hpp"
-#include "cli/payload/type_text.hpp"
+#include "base/json/base64.hpp"
+#include "base/json/json.hpp"
+#include "base/json/type_text.hpp"
 
-namespace troupe::cli {
+namespace troupe::base::json {
 
 namespace {
 
@@ -69,6 +71,9 @@ class Encoder {
     if (fields == nullptr) {
       return misfit(std::string{name} + " as an object", value);
     }
+    if (schema->is_variant && fields->size() != 1) {
+      return misfit("an object with one field of " + schema->name, value);
+    }
     writer_.map(fields->size());
     for (const auto& field : *fields) {
       const auto known = std::find_if(schema->fields.begin(), schema->fields.end(),
@@ -90,7 +95,7 @@ class Encoder {
 
   [[nodiscard]] base::Bytes take() { return writer_.take(); }
   [[nodiscard]] base::Error error() const {
-    return {code_, place_.empty() ? problem_ : place_ + ": " + problem_};
+    return {code_, place_.empty() ? problem_ : abridged(place_) + ": " + problem_};
   }
 
  private:
@@ -134,6 +139,11 @@ class Encoder {
     return true;
   }
   bool integer(const TypeText& type, const Value& given) {
+    // JavaScript cannot write all of these as numbers.
+    if (given.text() != nullptr && type.max >= TypeText{}.max) {
+      const auto number = parse_integer(*given.text());
+      return number ? integer(type, *number) : misfit(to_string(type), given);
+    }
     if (const auto* number = std::get_if<std::int64_t>(&given.data)) {
       if (*number >= type.min && std::cmp_less_equal(*number, type.max)) {
         writer_.signed_integer(*number);
@@ -221,7 +231,7 @@ class Encoder {
     for (const auto& field : schema.fields) {
       names.push_back(field.name);
     }
-    const std::string hint = base::did_you_mean(name, names);
+    const std::string hint = base::did_you_mean(abridged(name), names);
     problem_ = schema.name + " has no such field" + (hint.empty() ? "" : "; " + hint);
     return inside(name);
   }
@@ -398,6 +408,39 @@ base::Result<base::Bytes> encode_payload(const Structs& structs, std::string_vie
   return encoder.take();
 }
 
+std::optional<Value> parse_integer(std::string_view text) {
+  const auto read = [text](auto number) -> std::optional<Value> {
+    const auto [stop, failure] = std::from_chars(text.begin(), text.end(), number);
+    return failure == std::errc{} && stop == text.end() ? std::optional{Value{number}}
+                                                        : std::nullopt;
+  };
+  return text.starts_with('-') ? read(std::int64_t{}) : read(std::uint64_t{});
+}
+
+bool has_request_id(const Value& payload, std::string_view once, const Structs& structs,
+                    std::string_view name) {
+  const Value* id = once.empty() ? nullptr : payload.find(once);
+  if (id != nullptr && id->text() != nullptr && field_type(structs, name, once) != "string") {
+    return parse_integer(*id->text()).value_or(0) != Value{0};
+  }
+  return id != nullptr && *id != Value{0} && *id != Value{""};
+}
+
+std::string_view field_type(const Structs& structs, std::string_view name, std::string_view field) {
+  if (const auto* schema = find_struct(structs, name)) {
+    for (const auto& one : schema->fields) {
+      if (one.name == field) {
+        return one.type;
+      }
+    }
+  }
+  return {};
+}
+
+bool is_stream(const Structs& structs, std::string_view reply) {
+  return reply == "Stream" && field_type(structs, reply, "source") == "ref";
+}
+
 base::Bytes encode_untyped(const Value& payload) {
   base::WireWriter writer;
   write_untyped(writer, payload);
@@ -421,4 +464,4 @@ std::string describe_struct(const Structs& structs, std::string_view name) {
   return described(structs, name, described_depth_max);
 }
 
-}  // namespace troupe::cli
+}  // namespace troupe::base::json

@@ -1,8 +1,11 @@
-#include "cli/payload/json.hpp"
+#include "base/json/json.hpp"
 
 #include <nlohmann/json.hpp>
+#include <set>
 
-namespace troupe::cli {
+#include "base/text/characters.hpp"
+
+namespace troupe::base::json {
 
 namespace {
 
@@ -17,7 +20,7 @@ class Builder final : public nlohmann::json_sax<nlohmann::json> {
   bool number_unsigned(number_unsigned_t value) override { return add(Value{value}); }
   bool number_float(number_float_t value, const string_t& text) override {
     if (text.find_first_of(".eE") == string_t::npos) {
-      return fail("expected an int of at most 64 bits, got " + text);
+      return fail("expected an int of at most 64 bits, got " + abridged(text, 40));
     }
     return add(Value{value});
   }
@@ -25,18 +28,22 @@ class Builder final : public nlohmann::json_sax<nlohmann::json> {
   bool binary(binary_t&) override { return fail("binary"); }
 
   bool start_object(std::size_t) override { return open(Value{Value::Object{}}); }
-  bool end_object() override { return close(); }
+  bool end_object() override {
+    auto& fields = std::get<Value::Object>(open_.back().data);
+    std::set<std::string_view> names;
+    for (const auto& field : fields) {
+      if (!names.insert(field.name).second) {
+        fields.back().name = field.name;  // for the place in the error
+        return fail("given twice");
+      }
+    }
+    return close();
+  }
   bool start_array(std::size_t) override { return open(Value{Value::List{}}); }
   bool end_array() override { return close(); }
 
   bool key(string_t& name) override {
     auto& fields = std::get<Value::Object>(open_.back().data);
-    for (const auto& field : fields) {
-      if (field.name == name) {
-        fields.push_back({name, {}});
-        return fail("given twice");
-      }
-    }
     fields.push_back({std::move(name), {}});
     return true;
   }
@@ -51,7 +58,7 @@ class Builder final : public nlohmann::json_sax<nlohmann::json> {
 
   base::Result<Value> take(bool complete) {
     if (!complete) {
-      return base::Error{code_, problem_};
+      return base::Error{code_, abridged(problem_)};
     }
     return std::move(root_);
   }
@@ -112,8 +119,14 @@ Json to_library(const Value& value) {
           return list;
         } else if constexpr (std::is_same_v<Held, Value::Object>) {
           Json object = Json::object();
+          auto& fields = object.template get_ref<Json::object_t&>();
+          fields.reserve(held.size());
+          std::set<std::string_view> names;  // the library would search all fields for each
           for (const auto& field : held) {
-            object[field.name] = to_library(field.value);
+            Json& place = names.insert(field.name).second
+                              ? fields.emplace_back(field.name, nullptr).second
+                              : fields[field.name];
+            place = to_library(field.value);
           }
           return object;
         } else {
@@ -126,6 +139,9 @@ Json to_library(const Value& value) {
 }  // namespace
 
 base::Result<Value> parse_json(std::string_view text) {
+  if (text.find('\0') != std::string_view::npos) {  // the library takes it for the end
+    return base::Error{base::Errc::malformed, "it has a zero byte; write it in UTF-8"};
+  }
   Builder builder;
   const bool complete = nlohmann::json::sax_parse(text, &builder);
   return builder.take(complete);
@@ -134,7 +150,7 @@ base::Result<Value> parse_json(std::string_view text) {
 std::string to_json(const Value& value, JsonStyle style) {
   const std::string text = to_library(value).dump(style == JsonStyle::indented ? 2 : -1, ' ', false,
                                                   Json::error_handler_t::replace);
-  // The library leaves U+0080 to U+009F as they are, and terminals obey them.
+  // The library leaves U+007F to U+009F as they are, and terminals obey them.
   constexpr std::string_view digits = "0123456789abcdef";
   std::string out;
   for (const char c : text) {
@@ -142,6 +158,8 @@ std::string to_json(const Value& value, JsonStyle style) {
     if (code >= 0x80 && code < 0xA0 && out.ends_with('\xC2')) {
       out.back() = '\\';
       out += {'u', '0', '0', digits[code / 16], digits[code % 16]};
+    } else if (code == 0x7F) {
+      out += "\\u007f";
     } else {
       out += c;
     }
@@ -149,4 +167,4 @@ std::string to_json(const Value& value, JsonStyle style) {
   return out;
 }
 
-}  // namespace troupe::cli
+}  // namespace troupe::base::json

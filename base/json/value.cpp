@@ -1,9 +1,9 @@
-#include "cli/payload/value.hpp"
+#include "base/json/value.hpp"
 
 #include <limits>
 #include <utility>
 
-namespace troupe::cli {
+namespace troupe::base::json {
 
 Value::Value() = default;
 Value::Value(bool value) : data(value) {}
@@ -54,4 +54,4 @@ const Value* Value::find(std::string_view name) const {
   return nullptr;
 }
 
-}  // namespace troupe::cli
+}  // namespace troupe::base::json

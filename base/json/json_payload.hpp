@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -7,14 +8,15 @@
 #include "base/bytes.hpp"
 #include "base/errors.hpp"
 #include "base/wire/schema.hpp"
-#include "cli/payload/value.hpp"
+#include "base/json/value.hpp"
 
-namespace troupe::cli {
+namespace troupe::base::json {
 
 using Structs = std::vector<base::StructSchema>;
 
 /// Encodes a payload as the body of a message, a MessagePack map by field name. Fields may be
-/// missing. Bytes are base64 text, and floats may be "NaN", "Infinity" and "-Infinity".
+/// missing. Bytes are base64 text, and floats may be "NaN", "Infinity" and "-Infinity". Integers
+/// of 64 bits may be texts.
 ///
 /// Fails with invalid_argument if the payload does not fit, such as "/qty: expected int, got
 /// \"two\"", and with internal if the schema is wrong.
@@ -28,7 +30,21 @@ using Structs = std::vector<base::StructSchema>;
 /// the floats that JSON lacks the texts above.
 [[nodiscard]] base::Result<Value> decode_value(base::ByteView body);
 
+/// Empty unless the text is a decimal integer of at most 64 bits.
+[[nodiscard]] std::optional<Value> parse_integer(std::string_view text);
+
+/// The type of a field of the struct `name`. Empty if there is no such field.
+[[nodiscard]] std::string_view field_type(const Structs& structs, std::string_view name,
+                                          std::string_view field);
+
+/// Whether a payload of the message `name` sets its field `once`, so that it may be repeated.
+[[nodiscard]] bool has_request_id(const Value& payload, std::string_view once,
+                                  const Structs& structs, std::string_view name);
+
+/// Whether the type of a reply is troupe::Stream.
+[[nodiscard]] bool is_stream(const Structs& structs, std::string_view reply);
+
 /// Describes the fields, such as {"by": int}, with all inner structs.
 [[nodiscard]] std::string describe_struct(const Structs& structs, std::string_view name);
 
-}  // namespace troupe::cli
+}  // namespace troupe::base::json

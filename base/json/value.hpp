@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::cli {
+namespace troupe::base::json {
 
 /// A JSON value that keeps 64-bit integers and the order of fields. Used for payloads, replies and
 /// all output. Not thread-safe.
@@ -52,4 +52,4 @@ struct Value::Field {
   bool operator==(const Field&) const = default;
 };
 
-}  // namespace troupe::cli
+}  // namespace troupe::base::json

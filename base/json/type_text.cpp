@@ -1,10 +1,10 @@
-#include "cli/payload/type_text.hpp"
+#include "base/json/type_text.hpp"
 
 #include <array>
 #include <cctype>
 #include <utility>
 
-namespace troupe::cli {
+namespace troupe::base::json {
 
 namespace {
 
@@ -127,4 +127,4 @@ std::string to_string(const TypeText& type) {
   return type.name;
 }
 
-}  // namespace troupe::cli
+}  // namespace troupe::base::json

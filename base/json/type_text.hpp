@@ -8,7 +8,7 @@
 
 #include "base/errors.hpp"
 
-namespace troupe::cli {
+namespace troupe::base::json {
 
 /// A field's type, read from its text as in base::FieldSchema: "list<optional<int32>>".
 struct TypeText {
@@ -29,4 +29,4 @@ struct TypeText {
 /// The text that parse_type() reads.
 [[nodiscard]] std::string to_string(const TypeText& type);
 
-}  // namespace troupe::cli
+}  // namespace troupe::base::json

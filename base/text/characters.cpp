@@ -1,0 +1,43 @@
+#include "base/text/characters.hpp"
+
+#include <cstdint>
+
+namespace troupe::base {
+
+std::size_t printable_length(std::string_view text) {
+  const auto first = static_cast<unsigned char>(text.front());
+  if (first < 0xC2 || first > 0xF4) {
+    return first >= 0x20 && first < 0x7F ? 1 : 0;
+  }
+  const std::size_t length = first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
+  std::uint32_t code = first & (0x7FU >> length);
+  for (std::size_t i = 1; i < length; ++i) {
+    if (i == text.size() || (static_cast<unsigned char>(text[i]) & 0xC0U) != 0x80U) {
+      return 0;
+    }
+    code = code << 6U | (static_cast<unsigned char>(text[i]) & 0x3FU);
+  }
+  const std::uint32_t least = length == 2 ? 0xA0 : length == 3 ? 0x800 : 0x10000;
+  return code >= least && code <= 0x10FFFF && (code < 0xD800 || code > 0xDFFF) ? length : 0;
+}
+
+std::string_view without_bom(std::string_view text) {
+  constexpr std::string_view mark = "\xEF\xBB\xBF";
+  return text.substr(text.starts_with(mark) ? mark.size() : 0);
+}
+
+std::string abridged(std::string_view text, std::size_t bytes_max) {
+  if (text.size() <= bytes_max) {
+    return std::string{text};
+  }
+  const auto start_of_character = [text](std::size_t at) {
+    for (int i = 0; i < 3 && at > 0 && (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U; ++i) {
+      --at;
+    }
+    return at;
+  };
+  return std::string{text.substr(0, start_of_character(bytes_max / 2))} + "…" +
+         std::string{text.substr(start_of_character(text.size() - 1 - bytes_max / 2))};
+}
+
+}  // namespace troupe::base

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace troupe::base {
+
+/// The length of the first character of a text that is not empty. 0 if it is a control character,
+/// or not UTF-8 by RFC 3629.
+[[nodiscard]] std::size_t printable_length(std::string_view text);
+
+/// The text without the byte order mark that some editors put first.
+[[nodiscard]] std::string_view without_bom(std::string_view text);
+
+/// The text, with "…" in place of its middle if it has more than `bytes_max` bytes.
+[[nodiscard]] std::string abridged(std::string_view text, std::size_t bytes_max = 300);
+
+}  // namespace troupe::base
