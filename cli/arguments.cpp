@@ -204,7 +204,16 @@ class Parser {
     place(sub, "NAME", command.actor, "The actor's name")->required();
     place(sub, "TYPE", command.message, "The message's type")->required();
     place(sub, "JSON", command.payload, "The message's fields: JSON, @FILE or -");
-    sub.add_flag("--each-line", command.each_line, "Send one message for each line of the input");
+    auto* lines = sub.add_flag("--each-line", command.each_line,
+                               "Send one message for each line of the input");
+    sub.add_option("--name-from", command.name_from,
+                   "Append this field of each line to NAME, which is such as account/")
+        ->needs(lines)
+        ->option_text("FIELD");
+    sub.add_option("--in-flight", command.in_flight, "Send at most so many lines at a time (1024)")
+        ->needs(lines)
+        ->check(CLI::Range(1, 16'384))
+        ->option_text("COUNT");
   }
 
   void message_commands() {

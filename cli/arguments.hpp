@@ -33,6 +33,8 @@ struct MessageCommand {
   std::string message;
   std::optional<std::string> payload;  ///< JSON, @file, or - for standard input
   bool each_line = false;
+  std::string name_from{};  ///< the field of each line that completes `actor`
+  std::size_t in_flight = 1024;
 };
 struct SpawnCommand {
   std::string kind;

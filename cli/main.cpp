@@ -26,6 +26,7 @@ std::string node_program() {
 }  // namespace
 
 int main(int argc, char** argv) try {
+  std::ios::sync_with_stdio(false);  // so that std::cin tells what has arrived, and its errors
   const base::SteadyClock clock;
   const auto connect = [&](const cli::Settings& settings) {
     return cli::connect_cluster(settings, clock);

@@ -25,14 +25,12 @@ function(troupe_dependency name header)
   endif()
 endfunction()
 
-# Without ASIO_NO_DEPRECATED, because RESTinio uses what it hides.
 troupe_dependency(troupe_asio asio/io_context.hpp DEFINITIONS ASIO_STANDALONE LINKS Threads::Threads)
 troupe_dependency(troupe_zmq zmq.hpp LIBRARY zmq)
 troupe_dependency(troupe_cli11 CLI/CLI.hpp)
 troupe_dependency(troupe_json nlohmann/json.hpp)
 troupe_dependency(troupe_toml toml++/toml.h LIBRARY tomlplusplus
   DEFINITIONS TOML_HEADER_ONLY=0 TOML_SHARED_LIB=1)
-troupe_dependency(troupe_restinio restinio/all.hpp LIBRARY http_parser LINKS troupe_asio fmt::fmt)
 troupe_dependency(troupe_prometheus prometheus/registry.h LIBRARY prometheus-cpp-core)
 troupe_dependency(troupe_sqlite sqlite3.h LIBRARY sqlite3)
 find_path(TROUPE_POSTGRES_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)

@@ -16,7 +16,7 @@ set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libtroupe-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
 # What dependencies.cmake looks for.
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS libzmq3-dev cppzmq-dev libasio-dev libfmt-dev
-  libspdlog-dev libcli11-dev libtomlplusplus-dev nlohmann-json3-dev librestinio-dev
-  libhttp-parser-dev prometheus-cpp-dev libsqlite3-dev libpq-dev)
+  libspdlog-dev libcli11-dev libtomlplusplus-dev nlohmann-json3-dev
+  prometheus-cpp-dev libsqlite3-dev libpq-dev)
 list(JOIN CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS ", " CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS)
 include(CPack)

@@ -28,6 +28,7 @@ target_link_libraries(example-asio PRIVATE troupe::asio)
 example(chat)
 example_test(chat ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/chat.test.py
   $<TARGET_FILE:example-chat>)
+example(auction)
 example(bank)
 example(fleet)
 example(jobs)

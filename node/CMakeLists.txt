@@ -1,3 +1,5 @@
+# Only to build: no installed header needs it.
+troupe_dependency(troupe_beast boost/beast/version.hpp)
 troupe_module(node
   HEADERS
     actor.hpp asio.hpp cluster_loop.hpp cluster_thread.hpp control_protocol.hpp watch_protocol.hpp demo_actors.hpp
@@ -15,7 +17,7 @@ troupe_module(node
     hosting/tree_supervisor.hpp hosting/waker.hpp
     names/death_book.hpp names/store_identity.hpp
     process/http.hpp process/incarnation.hpp process/metrics.hpp process/node_keys.hpp
-    process/plugin.hpp
+    process/http_exchange.hpp process/plugin.hpp stream_protocol.hpp
     process/seed_watcher.hpp process/signals.hpp
     routing/envelope_codec.hpp routing/peer/client_asks.hpp routing/peer/inflow.hpp
     routing/peer/known_types.hpp
@@ -48,6 +50,7 @@ troupe_module(node
     routing/options_codec.cpp routing/peer/peer_replies.cpp routing/peer/peer_watches.cpp
     routing/permissions.cpp
     routing/remote_sink.cpp routing/peer/room_waits.cpp routing/router.cpp
+    control/stream_relay.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp
@@ -65,7 +68,10 @@ troupe_module(node
     routing/peer/room_waits.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry
     troupe::store
-  PRIVATE_LINKS troupe_restinio troupe_prometheus troupe_toml troupe_cli11 ${CMAKE_DL_LIBS})
+  PRIVATE_LINKS $<BUILD_INTERFACE:troupe_beast> troupe_prometheus troupe_toml troupe_cli11
+    ${CMAKE_DL_LIBS})
+include(gateway/sources.cmake)
+set_source_files_properties(process/http.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(TROUPE_SANITIZE MATCHES thread AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # Asio's fences: GCC warns that it cannot follow them.
   set_source_files_properties(process/http.cpp PROPERTIES COMPILE_OPTIONS -Wno-tsan)

@@ -16,11 +16,11 @@
 #include "base/mutex.hpp"
 #include "node/cluster_thread.hpp"
 #include "node/demo_actors.hpp"
+#include "node/gateway/gateway.hpp"
 #include "node/names/cluster_store.hpp"
 #include "node/node_core.hpp"
 #include "node/process/build_id.hpp"
 #include "node/process/death_watch.hpp"
-#include "node/process/http.hpp"
 #include "node/process/incarnation.hpp"
 #include "node/process/metrics.hpp"
 #include "node/process/node_keys.hpp"
@@ -109,6 +109,18 @@ std::unique_ptr<DeathWatch> watch_deaths(NodeCore& core) {
   return std::make_unique<DeathWatch>(DeathWatch::Parts{core.system().core(), record, pardon});
 }
 
+std::unique_ptr<gateway::Gateway> make_gateway(NodeCore& core, const NodeKeys& keys) {
+  return std::make_unique<gateway::Gateway>(gateway::Gateway::Parts{
+      .config = core.config(),
+      .system = core.system().core(),
+      .names = core.names(),
+      .kind_of = [&core](const std::string& name) { return core.hosting().host_of(name); },
+      .allowed = [&keys] { return keys.allowed(); },
+      .is_member = [&core] { return core.is_member(); },
+      .probes = {[&core] { return core.health(); },
+                 [&core] { return metrics_text(core.metrics_snapshot()); }}});
+}
+
 }  // namespace
 
 /// The parts that a real node creates itself. start() starts the threads, and stop() ends them in
@@ -144,7 +156,7 @@ struct Node::Real {
   std::unique_ptr<ClusterThread> thread;
   /// Runs on the cluster thread, with a timer.
   std::unique_ptr<actors::Watchdog> watchdog;
-  std::unique_ptr<HttpServer> http;
+  std::unique_ptr<gateway::Gateway> http;
   std::unique_ptr<DeathWatch> death_watch;
   /// start() has succeeded.
   std::atomic<bool> is_running{false};
@@ -177,9 +189,7 @@ struct Node::Real {
   /// records and close the links. 4. Stop the cluster thread. 5. Stop the workers. A program does
   /// not wait for handlers that do not return.
   void stop(NodeCore& core) {
-    if (http) {
-      http->stop();
-    }
+    http.reset();
     auto stopped = std::make_shared<Arrival<bool>>();
     core.stop_actors([stopped] { stopped->set(true); });
     has_left_actors = !stopped->wait_for(stop_timeout);
@@ -334,11 +344,7 @@ base::Result<void> Node::start_real() {
   real.finder = real.store.find_database(
       [core = core_.get()](const base::Result<registry::StoreId>& id) { core->set_store(id); });
   if (!core_->config().http.empty()) {
-    real.http = std::make_unique<HttpServer>(
-        core_->config().http, HttpServer::Callbacks{[core = core_.get()] { return core->health(); },
-                                                    [core = core_.get()] {
-                                                      return metrics_text(core->metrics_snapshot());
-                                                    }});
+    real.http = make_gateway(*core_, real.keys);
     if (auto started = real.http->start(); !started.ok()) {
       real.stop(*core_);
       return started;

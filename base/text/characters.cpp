@@ -31,7 +31,8 @@ std::string abridged(std::string_view text, std::size_t bytes_max) {
     return std::string{text};
   }
   const auto start_of_character = [text](std::size_t at) {
-    for (int i = 0; i < 3 && at > 0 && (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U; ++i) {
+    for (int i = 0; i < 3 && at > 0 && (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U;
+         ++i) {
       --at;
     }
     return at;

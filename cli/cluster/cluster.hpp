@@ -1,8 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "base/bytes.hpp"
 #include "base/clock.hpp"
@@ -32,6 +34,20 @@ class Cluster {
   /// nothing was sent. After sending, a timeout or a broken connection is a Failure with
   /// may_have_run.
   virtual base::Result<Answer> request(const Request& request) = 0;
+  /// The same for several requests, which leave in their order.
+  virtual base::Result<std::vector<Answer>> request_all(std::span<const Request> requests) {
+    std::vector<Answer> answers;
+    for (const Request& one : requests) {
+      auto answer = request(one);
+      if (!answer.ok() && answers.empty()) {
+        return answer.error();
+      }
+      answers.push_back(answer.ok() ? std::move(*answer)
+                                    : Failure{FailureKind::not_run, base::Outcome::node_lost,
+                                              answer.error().context});
+    }
+    return answers;
+  }
   /// Blocks until the time has passed.
   virtual void pause(base::Duration duration) = 0;
 };

@@ -15,6 +15,8 @@ namespace {
 /// The node reports at the deadline how the request ended. Allow some time for that report to
 /// arrive.
 constexpr base::Duration grace = std::chrono::milliseconds{500};
+/// Of the bodies that leave together.
+constexpr std::size_t exchange_bytes_max = std::size_t{4} << 20U;
 
 struct FailureBody {
   std::uint8_t kind = 0;
@@ -58,11 +60,10 @@ Answer answer_of(base::Record record) {
 }
 
 /// Takes the number of the request from the record.
-bool answers(base::Record& record, std::uint64_t number) {
-  std::uint64_t answered = 0;
+bool is_answer(base::Record& record, std::uint64_t& number) {
   return (record.kind == base::RecordKind::reply || record.kind == base::RecordKind::receipt ||
           record.kind == base::RecordKind::failure) &&
-         record.take(answered) && answered == number;
+         record.take(number);
 }
 
 /// Whether another node may give a better answer.
@@ -109,24 +110,44 @@ base::Result<Answer> RecordCluster::request(const Request& request) {
 }
 
 base::Result<Answer> RecordCluster::request_once(const Request& request) {
-  if (request.target.empty() || request.target.size() > base::record_name_bytes_max) {
-    return base::Error{base::Errc::invalid_argument, "a name has 1 to 255 letters"};
+  auto answers = exchange({&request, 1});
+  return answers.ok() ? base::Result<Answer>{std::move(answers->front())} : answers.error();
+}
+
+base::Result<std::vector<Answer>> RecordCluster::request_all(std::span<const Request> requests) {
+  std::size_t bytes = 0;
+  for (const Request& request : requests) {
+    bytes += request.body.size();
+  }
+  return requests.size() < 2 || bytes > exchange_bytes_max ? Cluster::request_all(requests)
+                                                           : exchange(requests);
+}
+
+base::Result<std::vector<Answer>> RecordCluster::exchange(std::span<const Request> requests) {
+  for (const Request& request : requests) {
+    if (request.target.empty() || request.target.size() > base::record_name_bytes_max) {
+      return base::Error{base::Errc::invalid_argument, "a name has 1 to 255 letters"};
+    }
   }
   const base::TimePoint start = clock_.now();
   const bool was_open = channel_ != nullptr;
-  const auto open = ensure_open(request.timeout);
+  const auto open = ensure_open(requests.back().timeout);
   if (!open.ok()) {
     return open.error();
   }
-  const base::Duration left = std::max(request.timeout - (clock_.now() - start),
-                                       base::Duration{std::chrono::milliseconds{1}});
-  const std::uint64_t number = ++last_request_;
+  const base::TimePoint now = clock_.now();
+  base::Duration left{};
   base::Bytes records;
-  base::append_record(records, base::RecordKind::to_name, base::as_bytes(request.target),
-                      base::ToName{.type = request.type});
-  base::append_record(records,
-                      request.wants_receipt ? base::RecordKind::offer : base::RecordKind::request,
-                      request.body, base::Request{number, base::to_wire_time(clock_.now() + left)});
+  for (const Request& request : requests) {
+    const base::TimePoint deadline =
+        std::max(start + request.timeout, now + std::chrono::milliseconds{1});
+    left = std::max(left, deadline - now);
+    base::append_record(records, base::RecordKind::to_name, base::as_bytes(request.target),
+                        base::ToName{.type = request.type});
+    base::append_record(records,
+                        request.wants_receipt ? base::RecordKind::offer : base::RecordKind::request,
+                        request.body, base::Request{++last_request_, base::to_wire_time(deadline)});
+  }
   auto sent = channel_->send(records);
   if (!sent.ok() && sent.error().code == base::Errc::unavailable && was_open) {
     // The connection broke after the last request. This request was not sent yet.
@@ -141,30 +162,37 @@ base::Result<Answer> RecordCluster::request_once(const Request& request) {
     channel_.reset();
     return sent.error();
   }
-  return wait_for_answer(number, left);
+  return wait_for_answers(requests.size(), left);
 }
 
-Answer RecordCluster::wait_for_answer(std::uint64_t number, base::Duration timeout) {
+std::vector<Answer> RecordCluster::wait_for_answers(std::size_t count, base::Duration timeout) {
   const base::TimePoint deadline = clock_.now() + timeout + grace;
-  while (true) {
+  const std::uint64_t first = last_request_ + 1 - count;
+  std::vector<std::optional<Answer>> arrived(count);
+  std::optional<Failure> others;
+  for (std::size_t missing = count; missing > 0 && !others;) {
     const auto bytes = channel_->receive(deadline);
-    if (!bytes.ok()) {
-      if (bytes.error().code == base::Errc::timed_out) {
-        return Failure{FailureKind::may_have_run, base::Outcome::expired,
-                       "no answer came in " + duration_text(timeout)};
-      }
-      channel_.reset();
-      return Failure{FailureKind::may_have_run, base::Outcome::node_lost,
-                     "the connection broke: " + bytes.error().context};
-    }
     base::Record record;
-    if (!base::RecordReader{*bytes}.next(record)) {
-      return unreadable("it is no record");
-    }
-    if (answers(record, number)) {
-      return answer_of(record);
+    std::uint64_t number = 0;
+    if (!bytes.ok() && bytes.error().code == base::Errc::timed_out) {
+      others = Failure{FailureKind::may_have_run, base::Outcome::expired,
+                       "no answer came in " + duration_text(timeout)};
+    } else if (!bytes.ok()) {
+      channel_.reset();
+      others = Failure{FailureKind::may_have_run, base::Outcome::node_lost,
+                       "the connection broke: " + bytes.error().context};
+    } else if (!base::RecordReader{*bytes}.next(record)) {
+      others = unreadable("it is no record");
+    } else if (is_answer(record, number) && number - first < count && !arrived[number - first]) {
+      arrived[number - first] = answer_of(record);
+      --missing;
     }
   }
+  std::vector<Answer> answers;
+  for (std::optional<Answer>& answer : arrived) {
+    answers.push_back(answer ? std::move(*answer) : Answer{*others});
+  }
+  return answers;
 }
 
 void RecordCluster::pause(base::Duration duration) {

@@ -22,7 +22,7 @@ class RecordChannel {
   virtual base::Result<base::Bytes> receive(base::TimePoint deadline) = 0;
 };
 
-/// A client of docs/wire-protocol.md. Sends one request at a time and drops late answers. Connects
+/// A client of docs/wire-protocol.md. Drops late answers. Connects
 /// with the first request, and again after a break. Asks the next server if a node has not joined
 /// the cluster yet or is leaving. Not thread-safe. `clock` outlives it.
 class RecordCluster final : public Cluster {
@@ -35,12 +35,15 @@ class RecordCluster final : public Cluster {
       : open_(std::move(open)), servers_(servers), clock_(clock) {}
 
   base::Result<Answer> request(const Request& request) override;
+  base::Result<std::vector<Answer>> request_all(std::span<const Request> requests) override;
   void pause(base::Duration duration) override;
 
  private:
   base::Result<Answer> request_once(const Request& request);
   base::Result<void> ensure_open(base::Duration timeout);
-  Answer wait_for_answer(std::uint64_t number, base::Duration timeout);
+  base::Result<std::vector<Answer>> exchange(std::span<const Request> requests);
+  /// For the last `count` requests.
+  std::vector<Answer> wait_for_answers(std::size_t count, base::Duration timeout);
 
   Open open_;
   std::size_t servers_;

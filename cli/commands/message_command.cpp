@@ -1,22 +1,28 @@
 #include <algorithm>
 #include <chrono>
-#include <istream>
+#include <cstring>
+#include <fstream>
+#include <map>
 #include <sstream>
 
-#include "actors/message/repeatable.hpp"
 #include "base/text/suggest.hpp"
 #include "base/wire/message.hpp"
+#include "base/wire/record.hpp"
 #include "cli/commands/commands.hpp"
+#include "cli/commands/ordered_sender.hpp"
+#include "cli/payload/duration.hpp"
 #include "cli/payload/json.hpp"
+#include "cli/payload/payload_lines.hpp"
 #include "cli/payload/payload_source.hpp"
+#include "node/stream_protocol.hpp"
 
 namespace troupe::cli {
 
 namespace {
 
 constexpr std::string_view system_prefix = "system/";
-/// The pause before a request is repeated. Meanwhile the actor may start on another node.
-constexpr base::Duration repeat_pause = std::chrono::milliseconds{100};
+constexpr std::size_t batch_bytes_max = std::size_t{1} << 20U;
+constexpr std::size_t receivers_max = 1024;
 
 /// What the cluster tells about the receiver. It cannot describe hidden system actors, nor names
 /// whose messages go to workers that are no actors. Nor can it describe a kind that only one node
@@ -25,6 +31,8 @@ struct Receiver {
   bool is_described = false;
   Structs structs;
   control::MessageRow message{};
+  bool is_pattern = false;  ///< names with another key have the same kind
+  std::string fits = "write it as a JSON object";
 };
 
 Problem unknown_message(const MessageCommand& command, const control::KindRow& kind) {
@@ -76,149 +84,245 @@ Checked<Receiver> find_receiver(const MessageCommand& command, const Context& co
   if (message == kind.messages.end()) {
     return unknown_message(command, kind);
   }
-  if (command.wants_reply && message->reply.empty()) {
-    return Problem{ExitCode::usage,
-                   "'" + command.message + "' has no reply, so it cannot be asked",
-                   {},
-                   "send it: troupe send " + command.actor + " " + command.message};
-  }
-  return Receiver{true, std::move(described->kind.structs), *message};
+  return Receiver{true, kind.structs, *message, kind.kind.ends_with("/*"),
+                  command.message + " takes " + describe_struct(kind.structs, command.message)};
 }
 
-Checked<base::Bytes> encode(const MessageCommand& command, const Receiver& receiver,
-                            std::string_view text) {
-  const std::string fits =
-      receiver.is_described
-          ? command.message + " takes " + describe_struct(receiver.structs, command.message)
-          : "write it as a JSON object";
-  const auto payload = parse_payload(text, "the payload", fits);
-  if (!payload.ok()) {
-    return payload.error();
-  }
-  if (!receiver.is_described) {
-    return encode_untyped(*payload);
-  }
-  auto body = encode_payload(receiver.structs, command.message, *payload);
-  if (!body.ok()) {
-    const bool broken = body.error().code == base::Errc::internal;
-    return Problem{broken ? ExitCode::internal : ExitCode::payload, body.error().context, fits,
-                   broken ? "report this with the actor's kind" : "nothing was sent"};
-  }
-  return std::move(*body);
-}
+/// One payload, ready to be sent.
+struct Letter {
+  Posting posting;
+  bool has_reply = true;
+  bool is_stream = false;
+};
 
-/// Whether the receiver may handle the request twice.
-bool may_repeat(const control::MessageRow& message, base::ByteView body) {
-  if (message.is_idempotent || message.once.empty()) {
-    return message.is_idempotent;
-  }
-  const auto payload = decode_value(body);
-  const Value* id = payload.ok() ? payload->find(message.once) : nullptr;
-  return id != nullptr && *id != Value{0} && *id != Value{""};
-}
+/// Checks payloads, and finds their receivers.
+class LetterWriter {
+ public:
+  LetterWriter(const MessageCommand& command, const Context& context)
+      : command_(command), context_(context) {}
 
-/// Sends a request. If its node was lost, sends it again until its time is over, as nodes do for
-/// their actors.
-base::Result<Answer> ask(const Receiver& receiver, Request request, Context& context) {
-  const base::TimePoint end =
-      context.clock.now() +
-      (receiver.message.once.empty() ? request.timeout
-                                     : std::min(request.timeout, actors::once_repeat_time_max));
-  auto answer = context.cluster.request(request);
-  while (answer.ok()) {
-    const auto* failure = std::get_if<Failure>(&*answer);
-    const bool is_lost = failure != nullptr && failure->kind == FailureKind::may_have_run &&
-                         failure->code != base::Errc::internal &&  // an exception is an answer
-                         (failure->outcome == base::Outcome::node_lost ||
-                          failure->outcome == base::Outcome::stopped);
-    request.timeout = end - context.clock.now() - repeat_pause;
-    if (!is_lost || request.timeout <= base::Duration{0} ||
-        !may_repeat(receiver.message, request.body)) {
-      break;
+  /// Valid until the next call.
+  Checked<const Receiver*> receiver_of(const std::string& actor) {
+    const std::string pattern = actor.substr(0, actor.rfind('/') + 1) + "*";
+    for (const std::string* key : {&pattern, &actor}) {
+      if (const auto known = receivers_.find(*key); known != receivers_.end()) {
+        return &known->second;
+      }
     }
-    context.cluster.pause(repeat_pause);
-    auto next = context.cluster.request(request);
-    if (!next.ok()) {
-      break;  // the first answer says what is known
+    auto found = find_receiver({.actor = actor, .message = command_.message}, context_);
+    if (!found.ok()) {
+      return found.error();
     }
-    if (auto* again = std::get_if<Failure>(&*next);
-        again != nullptr && again->kind == FailureKind::not_run) {
-      again->kind = FailureKind::may_have_run;
-      again->text += "; it was repeated after: " + failure->text.substr(0, failure->text.find(';'));
+    if (receivers_.size() >= receivers_max) {
+      receivers_.clear();
     }
-    answer = std::move(next);
+    return &(receivers_[found->is_pattern ? pattern : actor] = *found);
   }
-  return answer;
-}
 
-/// Sends one payload and prints the answer.
-Done deliver(const MessageCommand& command, const Receiver& receiver, std::string_view text,
-             Context& context) {
-  auto body = encode(command, receiver, text);
-  if (!body.ok()) {
-    return body.error();
+  Checked<Letter> write(std::string_view text) {
+    static const Receiver unknown;
+    auto payload = parse_payload(text, "the payload",
+                                 (receivers_.size() == 1 ? receivers_.begin()->second : unknown).fits);
+    const Checked<std::string> actor = payload.ok() ? name_in(*payload) : payload.error();
+    const Checked<const Receiver*> found = actor.ok() ? receiver_of(*actor) : actor.error();
+    if (!found.ok()) {
+      return found.error();
+    }
+    const Receiver& receiver = **found;
+    const Structs& structs = receiver.structs;
+    if (!command_.name_from.empty() && receiver.is_described &&
+        field_type(structs, command_.message, command_.name_from).empty()) {
+      std::erase_if(std::get<Value::Object>(payload->data),
+                    [&](const Value::Field& field) { return field.name == command_.name_from; });
+    }
+    auto body = receiver.is_described ? encode_payload(structs, command_.message, *payload)
+                                      : encode_untyped(*payload);
+    if (!body.ok()) {
+      const bool broken = body.error().code == base::Errc::internal;
+      return Problem{broken ? ExitCode::internal : ExitCode::payload, body.error().context,
+                     receiver.fits, broken ? "report this with the actor's kind" : "nothing was sent"};
+    }
+    const control::MessageRow& message = receiver.message;
+    return Letter{{.request = {.target = *actor,
+                               .type = base::fnv1a(command_.message),
+                               .body = std::move(*body),
+                               .wants_receipt = !command_.wants_reply,
+                               .timeout = context_.settings.timeout},
+                   .may_repeat = message.is_idempotent ||
+                                 has_request_id(*payload, message.once, structs, message.name)},
+                  !receiver.is_described || !message.reply.empty(),
+                  is_stream(structs, message.reply)};
   }
-  const auto answer = ask(receiver,
-                          {.target = command.actor,
-                           .type = base::fnv1a(command.message),
-                           .body = std::move(*body),
-                           .wants_receipt = !command.wants_reply,
-                           .timeout = context.settings.timeout},
-                          context);
+
+ private:
+  [[nodiscard]] Checked<std::string> name_in(const Value& payload) const {
+    std::string name = command_.actor;
+    if (command_.name_from.empty()) {
+      return name;
+    }
+    const Value* field = payload.find(command_.name_from);
+    const bool is_text = field != nullptr && field->text() != nullptr;
+    const std::string key = is_text ? *field->text() : field != nullptr ? to_json(*field) : "";
+    name.resize(name.size() - (name.ends_with('*') ? 1 : 0));
+    name += (name.empty() || name.ends_with('/') ? "" : "/") + key;
+    if (key.empty() || (!is_text && !parse_integer(key)) ||
+        name.size() > base::record_name_bytes_max) {
+      return Problem{ExitCode::payload, "the field '" + command_.name_from + "' names no actor",
+                     "it must be a text or an integer, and a name has at most 255 bytes",
+                     "nothing was sent"};
+    }
+    return name;
+  }
+
+  const MessageCommand& command_;
+  const Context& context_;
+  std::map<std::string, Receiver> receivers_;  ///< by name, or by pattern
+};
+
+/// The body of a reply. Empty for a receipt.
+Checked<base::Bytes> body_of(const base::Result<Answer>& answer, const std::string& actor,
+                             const Context& context) {
   if (!answer.ok()) {
     return problem_of_connection(answer.error(), context.asking().servers);
   }
   if (const auto* failure = std::get_if<Failure>(&*answer)) {
-    const bool is_control = command.actor == control::actor_name;
+    const bool is_control = actor == control::actor_name;
     return is_control ? problem_of_control_failure(*failure, context.asking().servers)
-                      : problem_of_failure(*failure, command.actor);
+                      : problem_of_failure(*failure, actor);
   }
   if (const auto* outcome = std::get_if<base::Outcome>(&*answer)) {
     if (*outcome != base::Outcome::accepted) {
-      return problem_of_outcome(*outcome, command.actor);
+      return problem_of_outcome(*outcome, actor);
     }
-    const Format format = context.output.options().format;
-    if (format != Format::table && format != Format::wide && format != Format::name) {
-      context.output.reply(Value::Object{{"outcome", "accepted"}});
-    }
-    return ExitCode::done;
+    return base::Bytes{};
   }
-  const auto reply = decode_value(std::get<base::Bytes>(*answer));
+  return std::get<base::Bytes>(*answer);
+}
+
+Problem unreadable_reply(const std::string& actor, const base::Error& error) {
+  return {ExitCode::internal, "the reply of '" + actor + "' cannot be read", error.context,
+          "report this with the actor's kind"};
+}
+
+Done print_reply(base::ByteView body, const std::string& actor, Output& output) {
+  const auto reply = decode_value(body);
   if (!reply.ok()) {
-    return Problem{ExitCode::internal, "the reply of '" + command.actor + "' cannot be read",
-                   reply.error().context, "report this with the actor's kind"};
+    return unreadable_reply(actor, reply.error());
   }
-  context.output.reply(*reply);
+  output.reply(*reply);
   return ExitCode::done;
+}
+
+/// Prints items until the stream ends, or until none has come within a given --timeout.
+Done print_stream(const base::Bytes& stream, const std::string& actor, Context& context) {
+  const Settings& settings = context.settings;
+  control::ReadStream next{.stream = stream};
+  base::TimePoint last = context.clock.now();
+  while (!settings.timeout_given || context.clock.now() - last < settings.timeout) {
+    const Request request{.target = control::actor_name,
+                          .type = base::fnv1a(next.troupe_message_name()),
+                          .body = base::to_wire_by_name(next),
+                          .timeout = settings.timeout + std::chrono::seconds{2}};
+    const auto body = body_of(context.cluster.request(request), actor, context);
+    if (!body.ok()) {
+      return body.error();
+    }
+    const auto read = base::from_wire<control::StreamItems>(*body);
+    if (!read.ok()) {
+      return unreadable_reply(actor, read.error());
+    }
+    for (const base::Bytes& item : read->items) {
+      if (const Done printed = print_reply(item, actor, context.output); !printed.ok()) {
+        return printed;
+      }
+    }
+    context.output.flush();
+    if (read->is_over) {
+      return ExitCode::done;
+    }
+    last = read->items.empty() ? last : context.clock.now();
+    next = {.reader = read->reader};
+  }
+  return Problem{ExitCode::try_again, "the stream of '" + actor + "' has not ended",
+                 "no item came in " + duration_text(settings.timeout), "leave out --timeout"};
+}
+
+Done print_answer(const Letter& letter, Context& context) {
+  const Request& request = letter.posting.request;
+  const auto body = body_of(letter.posting.answer, request.target, context);
+  if (!body.ok()) {
+    return body.error();
+  }
+  if (!request.wants_receipt && letter.has_reply) {
+    return letter.is_stream ? print_stream(*body, request.target, context)
+                            : print_reply(*body, request.target, context.output);
+  }
+  const Format format = context.output.options().format;
+  if (format != Format::table && format != Format::wide && format != Format::name) {
+    context.output.reply(Value::Object{{"outcome", request.wants_receipt ? "accepted" : "handled"}});
+  }
+  return ExitCode::done;
+}
+
+using NumberedLetters = std::vector<std::pair<std::size_t, Checked<Letter>>>;
+
+/// Waits for one line, and adds those that have arrived behind it.
+NumberedLetters read_batch(PayloadLines& lines, LetterWriter& writer, std::size_t count_max) {
+  NumberedLetters batch;
+  for (std::size_t bytes = 0; batch.size() < count_max && bytes < batch_bytes_max;) {
+    const auto line = lines.next(batch.empty() ? PayloadLines::Wait::yes : PayloadLines::Wait::no);
+    if (!line) {
+      break;
+    }
+    bytes += line->ok() ? line->value().size() : 0;
+    const Checked<Letter>& letter =
+        batch.emplace_back(lines.number(), line->ok() ? writer.write(**line) : line->error()).second;
+    if (letter.ok() ? letter->is_stream : letter.error().code == ExitCode::unreachable) {
+      break;
+    }
+  }
+  return batch;
 }
 
 /// Sends one message for each line. Continues after a line that failed, unless the connection is
 /// lost.
-Done deliver_lines(const MessageCommand& command, const Receiver& receiver, std::istream& lines,
+Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::istream& input,
                    Context& context) {
-  std::size_t number = 0;
+  PayloadLines lines{input};
+  OrderedSender sender{context, OrderedSender::WhenFull::wait};
   std::size_t delivered = 0;
   ExitCode failed = ExitCode::done;
-  std::string line;
-  while (std::getline(lines, line)) {
-    ++number;
-    if (line.find_first_not_of(" \t\r") == std::string::npos) {
-      continue;
-    }
-    const Done done = deliver(command, receiver, line, context);
-    if (done.ok()) {
-      ++delivered;
-      context.output.flush();
-      continue;
-    }
-    context.output.problem(done.error(), "line " + std::to_string(number));
-    failed = done.error().code;
-    if (failed == ExitCode::unreachable) {
+  for (std::size_t window = 1; failed != ExitCode::unreachable;) {
+    NumberedLetters batch = read_batch(lines, writer, window);
+    if (batch.empty()) {
       break;
     }
+    std::vector<Posting*> postings;
+    for (auto& [number, letter] : batch) {
+      if (letter.ok()) {
+        postings.push_back(&letter->posting);
+      }
+    }
+    const base::TimePoint start = context.clock.now();
+    sender.send(postings);
+    // No line may use up its time behind the others.
+    const bool is_quick = context.clock.now() - start < context.settings.timeout / 16;
+    window = std::clamp<std::size_t>(is_quick ? std::max(window, 2 * postings.size()) : window / 2, 1,
+                                     command.in_flight);
+    for (const auto& [number, letter] : batch) {
+      const Done done = letter.ok() ? print_answer(*letter, context) : letter.error();
+      if (done.ok()) {
+        ++delivered;
+      } else {
+        context.output.problem(done.error(), "line " + std::to_string(number));
+        failed = done.error().code;
+      }
+    }
+    context.output.flush();
   }
-  if (lines.bad()) {
-    return Problem{ExitCode::input_file, "cannot read line " + std::to_string(number + 1), {}, {}};
+  if (input.bad()) {
+    return Problem{ExitCode::input_file, "cannot read line " + std::to_string(lines.number() + 1),
+                   std::strerror(errno), "give a file or a pipe with one JSON object on each line"};
   }
   return failed == ExitCode::done || delivered == 0 ? failed : ExitCode::partly_done;
 }
@@ -226,24 +330,34 @@ Done deliver_lines(const MessageCommand& command, const Receiver& receiver, std:
 }  // namespace
 
 Done run_command(const MessageCommand& command, Context& context) {
-  const bool streams = command.each_line && command.payload.value_or("-") == "-";
+  const std::string source = command.payload.value_or("-");
+  std::ifstream file;
+  if (command.each_line && source.starts_with('@')) {
+    file.open(source.substr(1), std::ios::binary);
+  }
+  const bool streams = command.each_line && (source == "-" || file.is_open());
   auto text =
       streams ? Checked<std::string>{std::string{}} : read_payload(command.payload, context.input);
   if (!text.ok()) {
     return text.error();
   }
-  const auto receiver = find_receiver(command, context);
-  if (!receiver.ok()) {
-    return receiver.error();
+  LetterWriter writer{command, context};
+  if (command.name_from.empty()) {
+    if (const auto receiver = writer.receiver_of(command.actor); !receiver.ok()) {
+      return receiver.error();
+    }
   }
-  if (!command.each_line) {
-    return deliver(command, *receiver, *text, context);
+  if (command.each_line) {
+    std::istringstream given{*text};
+    return deliver_lines(command, writer, file.is_open() ? file : streams ? context.input : given,
+                         context);
   }
-  if (streams) {
-    return deliver_lines(command, *receiver, context.input, context);
+  auto letter = writer.write(*text);
+  if (!letter.ok()) {
+    return letter.error();
   }
-  std::istringstream lines{*text};
-  return deliver_lines(command, *receiver, lines, context);
+  OrderedSender{context, OrderedSender::WhenFull::fail}.send({&letter->posting});
+  return print_answer(*letter, context);
 }
 
 }  // namespace troupe::cli

@@ -56,11 +56,11 @@ TEST(Ask, CarriesItsTimeout) {
   EXPECT_EQ(session.cluster.messages.at(0).timeout, std::chrono::milliseconds{250});
 }
 
-TEST(Ask, SuggestsSendForMessagesWithoutReply) {
+TEST(Ask, WaitsForAMessageWithoutReply) {
   Session session;
-  EXPECT_EQ(session.run({"ask", "hits", "Increment"}), ExitCode::usage);
-  EXPECT_TRUE(contains(session.err, "troupe send hits Increment")) << session.err;
-  EXPECT_TRUE(session.cluster.messages.empty());
+  EXPECT_EQ(session.run({"ask", "hits", "Increment"}), ExitCode::done);
+  EXPECT_EQ(session.out + session.err, "");
+  EXPECT_FALSE(session.cluster.messages.at(0).wants_receipt);
 }
 
 TEST(Ask, PrintsARefusalAndExitsWithOne) {

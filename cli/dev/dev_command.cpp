@@ -1,5 +1,6 @@
 #include "cli/dev/dev_command.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -67,6 +68,16 @@ Checked<std::vector<std::uint16_t>> choose_ports(const DevCommand& command) {
   return ports;
 }
 
+/// 8400 and the next ones beside 7400, else free ones.
+std::vector<std::uint16_t> choose_http_ports(const std::vector<std::uint16_t>& taken) {
+  constexpr int distance = 1000;
+  const auto first = static_cast<std::uint16_t>(std::min(taken.front() + distance, 65'535));
+  auto ports = free_ports(2 * taken.size(), first);
+  std::erase_if(ports, [&](auto port) { return std::count(taken.begin(), taken.end(), port) > 0; });
+  ports.resize(std::min(ports.size(), taken.size()));
+  return ports;
+}
+
 void tell_ended(Children& children, Output& output) {
   for (const auto& end : children.take_ended()) {
     output.note(end.name + " ended: " + end.how);
@@ -123,9 +134,10 @@ Done run_dev(const DevCommand& command, const Settings& settings, Output& output
     return Problem{ExitCode::configuration, "cannot make a folder for the nodes' data",
                    std::strerror(errno), "set TMPDIR to a folder that can be written"};
   }
+  const auto http_ports = choose_http_ports(*ports);
   Children children;
   for (const auto& node :
-       plan_nodes({world.program, own.cluster, folder.path(), *ports, own.keys})) {
+       plan_nodes({world.program, own.cluster, folder.path(), *ports, own.keys, http_ports})) {
     const auto started = children.start(node);
     if (!started.ok()) {
       return Problem{ExitCode::configuration, "cannot start a node", started.error().context,
@@ -139,7 +151,7 @@ Done run_dev(const DevCommand& command, const Settings& settings, Output& output
   const auto up = wait_until_up(ports->size(), children, context);
   const bool interrupted = children.stop_requested();
   if (up.ok() && *up) {
-    output.text(dev_greeting(own.cluster, *ports));
+    output.text(dev_greeting(own.cluster, *ports, http_ports));
     output.flush();
   } else if (!interrupted) {
     children.stop();

@@ -27,6 +27,10 @@ std::vector<ChildCommand> plan_nodes(const DevSetup& setup) {
         {name,
          {setup.program, "--name", name, "--listen", addresses[i], "--seeds", seeds, "--cluster",
           setup.cluster, "--data", setup.data + "/" + name, "--store", setup.data + "/store"}});
+    if (i < setup.http_ports.size()) {
+      commands.back().words.insert(commands.back().words.end(),
+                                   {"--http", fmt::format("127.0.0.1:{}", setup.http_ports[i])});
+    }
     if (!setup.keys.empty()) {
       commands.back().words.insert(commands.back().words.end(), {"--keys", setup.keys});
     }
@@ -34,11 +38,16 @@ std::vector<ChildCommand> plan_nodes(const DevSetup& setup) {
   return commands;
 }
 
-std::string dev_greeting(const std::string& cluster, const std::vector<std::uint16_t>& ports) {
+std::string dev_greeting(const std::string& cluster, const std::vector<std::uint16_t>& ports,
+                         const std::vector<std::uint16_t>& http_ports) {
   std::string text = fmt::format("cluster {} is ready:", cluster);
   const auto addresses = dev_addresses(ports);
   for (std::size_t i = 0; i < addresses.size(); ++i) {
     text += fmt::format("\n  n{}  {}", i + 1, addresses[i]);
+    text += i < http_ports.size() ? fmt::format("  http://127.0.0.1:{}", http_ports[i]) : "";
+  }
+  if (!http_ports.empty()) {
+    text += fmt::format("\n\ndashboard: http://127.0.0.1:{}/", http_ports.front());
   }
   std::string call = "troupe";
   if (ports.front() != default_port) {

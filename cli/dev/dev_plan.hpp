@@ -15,6 +15,7 @@ struct DevSetup {
   std::string data;  ///< folder; each node gets one in it, and all share another
   std::vector<std::uint16_t> ports;
   std::string keys = {};  ///< folder of the cluster's keys; empty: none
+  std::vector<std::uint16_t> http_ports{};  ///< one for each node, or none
 };
 
 /// One command for each port: n1, n2 …, with all addresses as seeds.
@@ -25,6 +26,7 @@ struct DevSetup {
 
 /// The greeting for the terminal, with commands to try. They use the first port.
 [[nodiscard]] std::string dev_greeting(const std::string& cluster,
-                                       const std::vector<std::uint16_t>& ports);
+                                       const std::vector<std::uint16_t>& ports,
+                                       const std::vector<std::uint16_t>& http_ports = {});
 
 }  // namespace troupe::cli

@@ -8,6 +8,7 @@
 #include "base/text/suggest.hpp"
 #include "node/control/outbox_control.hpp"
 #include "node/control/state_control.hpp"
+#include "node/control/stream_relay.hpp"
 #include "node/control/why.hpp"
 #include "node/node_core.hpp"
 #include "registry/messages.hpp"
@@ -496,6 +497,11 @@ void ControlActor::on(const control::Recall& message, actors::ReplyTo<control::D
       recall_delivery(system(), {where.actor}, message, std::move(reply));
     }
   });
+}
+
+void ControlActor::on(const control::ReadStream& message,
+                      actors::ReplyTo<control::StreamItems> reply) {
+  read_stream(system(), core_->router(), message, std::move(reply));
 }
 
 void ControlActor::on(const PassMessages& message, actors::ReplyTo<bool> reply) {

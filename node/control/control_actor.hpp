@@ -15,6 +15,7 @@
 #include "node/hosting/job_queue.hpp"
 #include "node/hosting/pools.hpp"
 #include "node/names/names_access.hpp"
+#include "node/stream_protocol.hpp"
 
 namespace troupe::node {
 
@@ -29,7 +30,7 @@ class ControlActor final : public actors::Actor {
                        control::Describe, control::Spawn, control::Stop, control::Drain,
                        control::Cordon, control::Rebalance, control::Ledger, control::Health,
                        control::Why, control::States, control::ReadState, control::EraseState,
-                       control::SetState, control::Recall,
+                       control::SetState, control::Recall, control::ReadStream,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
                        AskNames, PassMessages, HoldMessages, EndActivation>;
   /// It answers other requests while it waits for other nodes.
@@ -57,6 +58,7 @@ class ControlActor final : public actors::Actor {
   void on(const control::EraseState& message, actors::ReplyTo<control::StateErased> reply);
   void on(const control::SetState& message, actors::ReplyTo<control::StateSet> reply);
   void on(const control::Recall& message, actors::ReplyTo<control::DeliveryRow> reply);
+  void on(const control::ReadStream& message, actors::ReplyTo<control::StreamItems> reply);
   void on(const control::Work& message, actors::ReplyTo<control::Job> reply);
   void on(const WorkElsewhere& message, actors::ReplyTo<control::Job> reply);
   void on(const PassMessages& message, actors::ReplyTo<bool> reply);

@@ -6,25 +6,36 @@
 #include <memory>
 #include <string>
 
+#include "base/clock.hpp"
 #include "base/errors.hpp"
 #include "node/control_protocol.hpp"
+#include "node/process/http_exchange.hpp"
 
 namespace troupe::node {
 
-/// Serves /livez and /readyz (200, or 503 with the reason) and /metrics (Prometheus' text format).
+/// Serves /livez and /readyz (200, or 503 with the reason) and /metrics (Prometheus' text format),
+/// and passes other requests on.
 ///
 /// Call start() and stop() from one thread. The callbacks run on the server's own thread, which
-/// start() creates and stop() joins. Has at most `connections_max` connections, and closes slow
-/// ones after `request_time_max`. On loopback it answers only requests with a loopback Host, so
-/// that no web page can read them through a browser.
+/// start() creates and stop() joins. Has at most `connections_max` connections, or a quarter of the
+/// files that the process may open; one more closes the longest idle one. Closes slow ones after
+/// `request_time_max`. On loopback it answers only requests with a loopback Host, so that no web
+/// page can read them through a browser.
 class HttpServer {
  public:
-  static constexpr std::size_t connections_max = 64;
+  static constexpr std::size_t connections_max = 4096;
+  static constexpr std::size_t body_bytes_max = std::size_t{1} << 20U;
   static constexpr std::chrono::seconds request_time_max{10};
 
   struct Callbacks {
     std::function<control::HealthReply()> health;
     std::function<std::string()> metrics;
+    /// Answers all other requests, but only on loopback unless `is_public`.
+    std::function<void(const std::shared_ptr<HttpExchange>&)> request{};
+    /// The answer to a request that breaks a rule of the server. Needed with `request`.
+    std::function<HttpResponse(int status, const base::Error&)> refusal{};
+    /// `request` also gets those of other machines, and those with any Host.
+    bool is_public = false;
   };
 
   /// `address` is HOST:PORT with a numeric host or "localhost". Port 0 takes a free port.
@@ -36,17 +47,26 @@ class HttpServer {
   /// Fails with address_in_use, invalid_argument (not an address of this machine) or
   /// limit_exceeded.
   base::Result<void> start();
-  /// May be called again, and without start().
+  /// Gives open requests a second for their answers. May be called again, and without start().
   void stop();
   /// HOST:PORT with the real port. Valid after start().
   [[nodiscard]] const std::string& address() const { return address_; }
 
+  /// Runs `work` on the server's thread, unless that ends first. Thread-safe after start().
+  void run_after(base::Duration delay, std::function<void()> work);
+
  private:
-  struct Server;
+  class Server;
+  class Connection;
 
   std::string address_;
   Callbacks callbacks_;
   std::unique_ptr<Server> server_;
 };
+
+/// Posts to http://HOST[:PORT]/PATH, and returns the status of the answer. Blocks. Fails with
+/// invalid_argument, unavailable or timed_out.
+base::Result<int> http_post(const std::string& url, const std::string& content_type,
+                            const std::string& body, base::Duration timeout);
 
 }  // namespace troupe::node

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "node/control_protocol.hpp"
+#include "node/stream_protocol.hpp"
+#include "node/watch_protocol.hpp"
 
 namespace troupe::node {
 
@@ -26,6 +28,42 @@ Role least_role(std::string_view name, std::uint32_t type) {
   return found == table.end() ? Role::member : found->role;
 }
 
+bool has_pattern_for(const transport::PeerInfo& client, std::string_view name, std::uint32_t type) {
+  return std::any_of(client.patterns.begin(), client.patterns.end(), [&](std::string_view pattern) {
+    const std::string_view names = pattern.substr(0, pattern.rfind(':'));
+    const std::string_view message = pattern.substr(names.size() + 1);
+    return (names.ends_with('*') ? name.starts_with(names.substr(0, names.size() - 1))
+                                 : name == names) &&
+           (message == "*" || base::fnv1a(message) == type);
+  });
+}
+
+template <class Message>
+bool has_pattern_for_topic(const transport::PeerInfo& client, std::uint32_t type,
+                           base::ByteView body) {
+  if (type != base::fnv1a(Message::troupe_message_name())) {
+    return false;
+  }
+  const auto message = base::from_wire<Message>(body);
+  return message.ok() && has_pattern_for(client, message->topic, type);
+}
+
+std::optional<std::string> refusal_by_patterns(const transport::PeerInfo& client,
+                                               std::string_view name, std::uint32_t type,
+                                               base::ByteView body) {
+  if (client.patterns.empty() || has_pattern_for(client, name, type) ||
+      (name == control::actor_name &&
+       (has_pattern_for_topic<control::Listen>(client, type, body) ||
+        has_pattern_for_topic<control::Publish>(client, type, body)))) {
+    return std::nullopt;
+  }
+  std::string why = "your key is limited to";
+  for (const std::string& pattern : client.patterns) {
+    why += " " + pattern;
+  }
+  return why;
+}
+
 }  // namespace
 
 const std::vector<Permission>& control_permissions() {
@@ -33,7 +71,7 @@ const std::vector<Permission>& control_permissions() {
     using namespace control;
     std::vector<Permission> all;
     add<Status, NodeStats, Health, List, Tree, Types, Describe, Why, Ledger>(all, Role::observe);
-    add<States, ReadState>(all, Role::operate);
+    add<States, ReadState, ReadStream>(all, Role::operate);
     add<Spawn, Work, Start, Stop, EraseState, Recall, Drain, Cordon, Rebalance>(all, Role::admin);
     add<SetState>(all, Role::admin);
     return all;
@@ -42,13 +80,13 @@ const std::vector<Permission>& control_permissions() {
 }
 
 std::optional<std::string> refusal_for(const transport::PeerInfo& client, std::string_view name,
-                                       std::uint32_t type) {
+                                       std::uint32_t type, base::ByteView body) {
   if (name.empty()) {
     return "clients reach actors by name only";
   }
   const Role least = least_role(name, type);
   if (client.role >= least) {
-    return std::nullopt;
+    return least == Role::observe ? std::nullopt : refusal_by_patterns(client, name, type, body);
   }
   return "this needs a key with the role " + std::string{transport::to_string(least)} +
          "; yours has the role " + std::string{transport::to_string(client.role)};

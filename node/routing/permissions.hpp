@@ -19,8 +19,10 @@ struct Permission {
 /// docs/security.md has the same table. All messages that are missing here are for nodes.
 [[nodiscard]] const std::vector<Permission>& control_permissions();
 
-/// Why a client may not send a message of this type to `name`. Empty if it may.
+/// Why a client may not send a message of this type to `name`. Empty if it may. The `body` of
+/// Listen and Publish names the topic, which the patterns of a key may allow.
 [[nodiscard]] std::optional<std::string> refusal_for(const transport::PeerInfo& client,
-                                                     std::string_view name, std::uint32_t type);
+                                                     std::string_view name, std::uint32_t type,
+                                                     base::ByteView body = {});
 
 }  // namespace troupe::node

@@ -11,6 +11,7 @@
 #include "node/routing/envelope_codec.hpp"
 #include "node/routing/peer/inflow.hpp"
 #include "node/routing/permissions.hpp"
+#include "node/stream_protocol.hpp"
 
 namespace troupe::node {
 
@@ -327,9 +328,10 @@ actors::ReplyAddress Router::reply_address(const Source& from, const Recipient& 
   if (deadline == base::time_never) {
     deadline = system_.clock().now() + client_timeout_default;
   }
-  const bool is_worker = recipient.name == control::actor_name &&
-                         recipient.to.type == actors::message_type<control::Work>.id;
-  return {&system_.requests(), from.asks->open({number}, deadline, is_worker)};
+  const bool is_watched = recipient.name == control::actor_name &&
+                          (recipient.to.type == actors::message_type<control::Work>.id ||
+                           recipient.to.type == actors::message_type<control::ReadStream>.id);
+  return {&system_.requests(), from.asks->open({number}, deadline, is_watched)};
 }
 
 bool Router::on_message(const Source& from, const Recipient& recipient, const base::Record& record,
@@ -355,7 +357,8 @@ bool Router::on_message(const Source& from, const Recipient& recipient, const ba
     return true;
   }
   const auto refusal = from.sink == nullptr
-                           ? refusal_for(from.link->peer(), recipient.name, recipient.to.type)
+                           ? refusal_for(from.link->peer(), recipient.name, recipient.to.type,
+                                         envelope->body())
                            : std::nullopt;
   const Outcome outcome = refusal ? Outcome::refused : deliver(from, envelope, recipient.name);
   if (outcome == Outcome::accepted) {

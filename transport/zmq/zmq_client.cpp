@@ -170,7 +170,9 @@ base::Result<void> ZmqClient::send_frame_in_order(base::Bytes frame, base::TimeP
 base::Result<base::Bytes> ZmqClient::receive(base::TimePoint deadline) {
   try {
     for (;;) {
-      look();
+      if (received_.empty() || clock_.now() >= heartbeat_at_) {
+        look();
+      }
       if (!received_.empty()) {
         base::Bytes record = std::move(received_.front());
         received_.pop_front();

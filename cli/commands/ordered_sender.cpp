@@ -1,0 +1,153 @@
+#include "cli/commands/ordered_sender.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/message/repeatable.hpp"
+#include "base/wire/record.hpp"
+
+namespace troupe::cli {
+
+namespace {
+
+/// Meanwhile the actor may start on another node.
+constexpr base::Duration repeat_pause = std::chrono::milliseconds{100};
+constexpr base::Duration room_pause = std::chrono::milliseconds{5};
+
+const Failure* failure_in(const base::Result<Answer>& answer) {
+  return answer.ok() ? std::get_if<Failure>(&*answer) : nullptr;
+}
+
+/// What may have run once is never said not to have run.
+void take_answer(Posting& posting, base::Result<Answer> next) {
+  const Failure* before = failure_in(posting.answer);
+  if (before != nullptr && before->kind == FailureKind::may_have_run) {
+    const auto* receipt = next.ok() ? std::get_if<base::Outcome>(&*next) : nullptr;
+    if (!next.ok() || (receipt != nullptr && *receipt != base::Outcome::accepted)) {
+      return;
+    }
+    if (auto* again = std::get_if<Failure>(&*next);
+        again != nullptr && again->kind == FailureKind::not_run) {
+      again->kind = FailureKind::may_have_run;
+      again->text += "; it was repeated after: " + before->text.substr(0, before->text.find(';'));
+    }
+  }
+  posting.answer = std::move(next);
+}
+
+bool has_met_full_mailbox(const Answer& answer) {
+  if (const auto* failure = std::get_if<Failure>(&answer)) {
+    return failure->kind == FailureKind::not_run && failure->outcome == base::Outcome::mailbox_full;
+  }
+  const auto* receipt = std::get_if<base::Outcome>(&answer);
+  return receipt != nullptr && *receipt == base::Outcome::mailbox_full;
+}
+
+bool was_lost(const Failure* failure) {
+  return failure != nullptr && failure->kind == FailureKind::may_have_run &&
+         failure->code != base::Errc::internal &&  // an exception is an answer
+         (failure->outcome == base::Outcome::node_lost ||
+          failure->outcome == base::Outcome::stopped);
+}
+
+}  // namespace
+
+void OrderedSender::send(std::vector<Posting*> postings) {
+  std::stable_sort(postings.begin(), postings.end(), [](const Posting* a, const Posting* b) {
+    return a->request.target < b->request.target;
+  });
+  std::vector<Queue> queues;
+  for (auto first = postings.begin(); first != postings.end();) {
+    const auto last = std::find_if(first, postings.end(), [&](const Posting* other) {
+      return other->request.target != (*first)->request.target;
+    });
+    queues.push_back({{std::exchange(first, last), last}});
+  }
+  while (!queues.empty()) {
+    const auto pause = send_round(queues);
+    if (!pause.ok()) {
+      for (const Queue& queue : queues) {
+        for (Posting* posting : queue.open) {
+          take_answer(*posting, pause.error());
+        }
+      }
+      return;
+    }
+    if (*pause > base::Duration{0}) {
+      context_.cluster.pause(*pause);
+    }
+    std::erase_if(queues, [](const Queue& queue) { return queue.open.empty(); });
+  }
+}
+
+base::Result<base::Duration> OrderedSender::send_round(std::vector<Queue>& queues) {
+  std::size_t open = 0;
+  for (const Queue& queue : queues) {
+    open += queue.open.size();
+  }
+  std::vector<Request> requests;
+  for (Queue& queue : queues) {
+    queue.in_flight = count_fitting(queue, open);
+    const base::TimePoint now = context_.clock.now();
+    for (Posting* posting : queue.open.first(queue.in_flight)) {
+      posting->sent_at = std::min(posting->sent_at, now);
+      requests.emplace_back(posting->request).timeout -= now - posting->sent_at;
+    }
+  }
+  auto answers = context_.cluster.request_all(requests);
+  if (!answers.ok()) {
+    return answers.error();
+  }
+  base::Duration pause{};
+  auto answer = answers->begin();
+  for (Queue& queue : queues) {
+    std::size_t done = 0;  // none is sent again that a later one has passed
+    for (std::size_t i = 0; i < queue.in_flight; ++i) {
+      take_answer(*queue.open[i], std::move(*answer++));
+      const auto wanted = pause_before_repeat(*queue.open[i]);
+      done = wanted ? done : i + 1;
+      pause = std::max(pause, wanted.value_or(pause));
+    }
+    queue.open = queue.open.subspan(done);
+  }
+  return pause;
+}
+
+/// A full mailbox could refuse one message and take the next. So an actor gets several at a time
+/// only after its node has said that they fit twice. That question pays only for long queues.
+std::size_t OrderedSender::count_fitting(const Queue& queue, std::size_t open_in_all) const {
+  if (queue.open.size() < std::max<std::size_t>(4, open_in_all / 32)) {
+    return 1;
+  }
+  const auto why =
+      ask_control(context_.asking(), control::Why{.name = queue.open.front()->request.target});
+  std::int64_t room = why.ok() ? (why->mailbox_messages_max - why->mailbox_messages) / 2 : 0;
+  std::size_t count = 0;
+  for (const Posting* posting : queue.open) {
+    room -= base::places_for(posting->request.body.size());
+    count += room >= 0 ? 1 : 0;
+  }
+  return std::max<std::size_t>(count, 1);
+}
+
+std::optional<base::Duration> OrderedSender::pause_before_repeat(const Posting& posting) {
+  const auto has_time_for = [&](base::Duration pause) {
+    return context_.clock.now() + pause - posting.sent_at <
+           std::min(posting.request.timeout, actors::once_repeat_time_max);
+  };
+  const std::string& actor = posting.request.target;
+  if (has_met_full_mailbox(*posting.answer)) {
+    if (when_full_ == WhenFull::wait && stuck_ != actor && has_time_for(room_pause)) {
+      return room_pause;
+    }
+    stuck_ = actor;
+  } else if (stuck_ == actor) {
+    stuck_.clear();
+  }
+  if (posting.may_repeat && was_lost(failure_in(posting.answer)) && has_time_for(repeat_pause)) {
+    return repeat_pause;
+  }
+  return std::nullopt;
+}
+
+}  // namespace troupe::cli

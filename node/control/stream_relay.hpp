@@ -1,0 +1,12 @@
+#pragma once
+
+#include "actors/actor_system.hpp"
+#include "node/stream_protocol.hpp"
+
+namespace troupe::node {
+
+/// Lets an actor of this node read a stream for a client.
+void read_stream(actors::ActorSystem& system, const actors::RefResolver& resolver,
+                 const control::ReadStream& request, actors::ReplyTo<control::StreamItems> reply);
+
+}  // namespace troupe::node

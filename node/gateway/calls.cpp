@@ -1,0 +1,151 @@
+#include "node/gateway/calls.hpp"
+
+#include <vector>
+
+#include "actors/actor_system.hpp"
+#include "base/mutex.hpp"
+#include "node/routing/name_directory.hpp"
+
+namespace troupe::node::gateway {
+
+using actors::AskError;
+using base::Outcome;
+
+namespace {
+
+/// Meanwhile the actor may start on another node.
+constexpr base::Duration repeat_pause = std::chrono::milliseconds{50};
+
+AskError not_accepted(Outcome outcome) {
+  return {AskError::Kind::not_run, outcome,
+          "the message was not accepted: " + std::string{base::to_string(outcome)}};
+}
+
+base::Result<base::Bytes, AskError> answer_of(const actors::Envelope& reply) {
+  if (reply->kind == actors::BlockKind::failure) {
+    return actors::detail::error_of(reply);
+  }
+  base::Bytes body;
+  try {
+    actors::encode_body(*reply, body, true);
+  } catch (...) {  // a field's own codec
+    return AskError::of_exception(
+        AskError::Kind::may_have_run,
+        "the reply could not be encoded: " + actors::detail::text_of_exception());
+  }
+  if (reply->kind != actors::BlockKind::receipt) {
+    return body;
+  }
+  const Outcome outcome =
+      base::from_wire<actors::Receipt>(body).value_or({Outcome::undecodable}).outcome;
+  if (outcome != Outcome::accepted) {
+    return not_accepted(outcome);
+  }
+  return base::Bytes{};
+}
+
+}  // namespace
+
+/// Collects answers from any thread, and wakes the HTTP thread once for all of them.
+class Calls::Inbox {
+ public:
+  explicit Inbox(Calls& calls) : calls_(&calls) {}
+
+  void add(std::uint64_t number, Answer answer) {
+    const base::MutexLock lock{mutex_};
+    if (calls_ == nullptr) {
+      return;
+    }
+    answers_.emplace_back(number, std::move(answer));
+    if (answers_.size() == 1) {
+      // With the lock, so that the server cannot end meanwhile.
+      calls_->server_.run_after({}, [this, calls = calls_] {
+        for (auto& one : take()) {
+          calls->finish(one.first, std::move(one.second));
+        }
+      });
+    }
+  }
+
+  void close() {
+    const base::MutexLock lock{mutex_};
+    calls_ = nullptr;
+  }
+
+ private:
+  using Answers = std::vector<std::pair<std::uint64_t, Answer>>;
+
+  Answers take() {
+    const base::MutexLock lock{mutex_};
+    return std::exchange(answers_, {});
+  }
+
+  base::Mutex mutex_;
+  Calls* calls_ TROUPE_GUARDED_BY(mutex_);
+  Answers answers_ TROUPE_GUARDED_BY(mutex_);
+};
+
+Calls::Calls(actors::SystemCore& system, NameDirectory& names, HttpServer& server)
+    : system_(system), names_(names), server_(server), inbox_(std::make_shared<Inbox>(*this)) {}
+
+Calls::~Calls() {
+  inbox_->close();
+}
+
+base::TimePoint Calls::now() const {
+  return system_.clock().now();
+}
+
+void Calls::start(Call call, Answered answered) {
+  auto relay = call.name == control::actor_name ? nullptr : names_.relay();
+  open_.emplace(++last_number_, Open{std::move(call), std::move(answered), std::move(relay)});
+  send(last_number_);
+}
+
+void Calls::send(std::uint64_t number) {
+  const Call& call = open_.at(number).call;
+  actors::PendingRequests& requests = system_.requests();
+  const base::ActorId request = requests.open(call.deadline);
+  if (!request) {
+    inbox_->add(number, not_accepted(Outcome::mailbox_full));
+    return;
+  }
+  requests.call_when_ready(request, [inbox = inbox_, number](actors::Envelope&& reply) {
+    inbox->add(number, answer_of(reply));
+  });
+  auto message = actors::Envelope::encoded(actors::BlockKind::message, call.type, 0, call.body);
+  message->by_name = true;
+  message->wants_receipt = call.wants_receipt;
+  message->deadline = call.deadline;
+  message->set_reply({&requests, request});
+  const Outcome outcome = names_.deliver(call.name, std::move(message));
+  if (outcome != Outcome::accepted) {
+    system_.reject(message, outcome);  // NOLINT(bugprone-use-after-move): it was not taken
+    actors::ReplyRight{{&requests, request}, true, call.deadline}.fail(not_accepted(outcome));
+  }
+}
+
+void Calls::finish(std::uint64_t number, Answer answer) {
+  if (answer.ok()) {
+    open_.extract(number).mapped().answered(std::move(*answer));
+    return;
+  }
+  Open& open = open_.at(number);
+  AskError error = answer.error();
+  const bool is_unsure = error.kind == AskError::Kind::may_have_run;
+  const bool is_lost = !error.is_exception() && (error.outcome == Outcome::node_lost ||
+                                                 (is_unsure && error.outcome == Outcome::stopped));
+  open.may_have_run |= is_unsure;
+  if (is_lost && (!is_unsure || open.call.may_repeat) &&
+      now() + repeat_pause < open.call.deadline) {
+    server_.run_after(repeat_pause, [this, number] { send(number); });
+    return;
+  }
+  if (open.may_have_run && error.kind == AskError::Kind::not_run) {
+    error.kind = AskError::Kind::may_have_run;
+  }
+  const Problem problem = problem_of(error, open.call.name == control::actor_name);
+  open_.extract(number).mapped().answered(problem);
+}
+
+}  // namespace troupe::node::gateway

@@ -1,0 +1,135 @@
+#include "node/gateway/event_source.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "node/gateway/message_body.hpp"
+#include "node/gateway/route.hpp"
+#include "node/stream_protocol.hpp"
+#include "node/watch_protocol.hpp"
+
+namespace troupe::node::gateway {
+
+namespace {
+
+constexpr std::uint32_t poll_wait_ms = 2'000;
+constexpr base::Duration poll_timeout = std::chrono::seconds{10};
+
+void add_event(EventBatch& batch, std::string_view type, base::ByteView body) {
+  const auto text = reply_json(body);
+  batch.text += text.ok() ? event_text(type, *text) : error_event(text.error());
+  ++batch.count;
+}
+
+class TopicSource final : public EventSource {
+ public:
+  TopicSource(Calls& calls, std::string topic) : calls_(calls), request_{std::move(topic)} {}
+
+  void next(Got got) override {
+    calls_.ask_control(request_, poll_timeout, [this, got = std::move(got)](const auto& reply) {
+      got(reply.ok() ? Checked<EventBatch>{take(*reply)} : reply.error());
+    });
+  }
+
+ private:
+  EventBatch take(const control::ListenReply& reply) {
+    request_.after = reply.next;
+    request_.wait_ms = poll_wait_ms;
+    EventBatch batch{.missed = reply.missed};
+    for (const control::HeardMessage& heard : reply.messages) {
+      batch.text += "id: " + heard.id + "\n";
+      add_event(batch, heard.message, heard.body);
+    }
+    return batch;
+  }
+
+  Calls& calls_;
+  control::Listen request_;
+};
+
+class ProblemSource final : public EventSource {
+ public:
+  explicit ProblemSource(Calls& calls) : calls_(calls) {}
+
+  void next(Got got) override {
+    calls_.ask_control(request_, poll_timeout, [this, got = std::move(got)](const auto& reply) {
+      got(reply.ok() ? Checked<EventBatch>{take(*reply)} : reply.error());
+    });
+  }
+
+ private:
+  EventBatch take(const control::EventsReply& reply) {
+    request_.after = reply.next;
+    request_.wait_ms = poll_wait_ms;
+    // In a crash loop, a group has always grown.
+    EventBatch batch{.pause = std::chrono::milliseconds{250}};
+    for (const control::EventRow& row : reply.events) {
+      add_event(batch, "message", base::to_wire_by_name(row));
+    }
+    return batch;
+  }
+
+  Calls& calls_;
+  control::Events request_;
+};
+
+class StreamSource final : public EventSource {
+ public:
+  StreamSource(Calls& calls, base::Bytes stream) : calls_(calls), request_{std::move(stream)} {}
+
+  void next(Got got) override {
+    calls_.ask_control(request_, poll_timeout, [this, got = std::move(got)](const auto& reply) {
+      got(reply.ok() ? take(*reply)
+                     : EventBatch{.text = error_event(reply.error()), .is_last = true});
+    });
+  }
+
+  void close() override {
+    request_.close = true;
+    calls_.ask_control(request_, poll_timeout, [](const auto&) {});
+  }
+
+ private:
+  EventBatch take(const control::StreamItems& reply) {
+    request_ = {.reader = reply.reader};
+    EventBatch batch{.is_last = reply.is_over};
+    for (const base::Bytes& item : reply.items) {
+      add_event(batch, "message", item);
+    }
+    batch.text += reply.is_over ? event_text("end", "{}") : "";
+    return batch;
+  }
+
+  Calls& calls_;
+  control::ReadStream request_;
+};
+
+}  // namespace
+
+std::unique_ptr<EventSource> topic_source(Calls& calls, std::string topic) {
+  return std::make_unique<TopicSource>(calls, std::move(topic));
+}
+
+std::unique_ptr<EventSource> problem_source(Calls& calls) {
+  return std::make_unique<ProblemSource>(calls);
+}
+
+std::unique_ptr<EventSource> stream_source(Calls& calls, base::Bytes stream) {
+  return std::make_unique<StreamSource>(calls, std::move(stream));
+}
+
+std::string event_text(std::string_view type, std::string_view json) {
+  // A publisher chooses the type, and a line end in it would begin another field.
+  const bool is_one_line = type.find_first_of("\r\n") == std::string_view::npos;
+  return fmt::format("event: {}\ndata: {}\n\n", is_one_line ? std::string{type} : url_encoded(type),
+                     json);
+}
+
+std::string error_event(const Problem& problem) {
+  std::string text = response_of(problem).body;
+  text.pop_back();
+  return event_text("error", text);
+}
+
+}  // namespace troupe::node::gateway

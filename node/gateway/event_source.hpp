@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "node/gateway/calls.hpp"
+
+namespace troupe::node::gateway {
+
+/// Some server-sent events.
+struct EventBatch {
+  std::string text{};
+  std::int64_t count = 0;
+  std::int64_t missed = 0;  ///< before these; -1: nobody knows how many
+  bool is_last = false;
+  base::Duration pause{};  ///< before the next batch is asked for
+};
+
+/// Turns the replies to a repeated control message into events. Owned by the HTTP thread.
+class EventSource {
+ public:
+  using Got = std::function<void(Checked<EventBatch>)>;
+
+  virtual ~EventSource() = default;
+  /// One call at a time, which the source outlives. The first one does not wait for events.
+  virtual void next(Got got) = 0;
+  /// Nobody reads any more.
+  virtual void close() {}
+};
+
+[[nodiscard]] std::unique_ptr<EventSource> topic_source(Calls& calls, std::string topic);
+/// The groups of control::Events.
+[[nodiscard]] std::unique_ptr<EventSource> problem_source(Calls& calls);
+/// The items of a reply of the type troupe::Stream, then the event `end` or `error`.
+[[nodiscard]] std::unique_ptr<EventSource> stream_source(Calls& calls, base::Bytes stream);
+
+/// One event. `json` has one line.
+[[nodiscard]] std::string event_text(std::string_view type, std::string_view json);
+[[nodiscard]] std::string error_event(const Problem& problem);
+
+}  // namespace troupe::node::gateway

@@ -1,0 +1,121 @@
+#include "node/gateway/feed.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace troupe::node::gateway {
+
+namespace {
+
+constexpr base::Duration check_interval = std::chrono::milliseconds{250};
+constexpr base::Duration room_poll = std::chrono::milliseconds{10};
+/// About the time of one write. A feed with many readers leaves as much to other requests.
+constexpr base::Duration pause_for_each_reader = std::chrono::microseconds{30};
+
+bool has_room(const Feed::Reader& reader) {
+  return reader.http->unsent_bytes() < Feed::unsent_bytes_max;
+}
+
+void add_missed(Feed::Reader& reader, std::int64_t count) {
+  reader.missed = reader.missed < 0 || count < 0 ? -1 : reader.missed + count;
+}
+
+void tell_missed(Feed::Reader& reader) {
+  if (reader.missed != 0 && has_room(reader)) {
+    reader.http->write_events(std::make_shared<const std::string>(
+        event_text("missed", fmt::format(R"({{"count":{}}})", std::exchange(reader.missed, 0)))));
+  }
+}
+
+void begin_answer(const Feed::Reader& reader) {
+  reader.answered(200);
+  reader.http->begin_events();
+}
+
+}  // namespace
+
+Feed::Feed(HttpServer& server, std::unique_ptr<EventSource> source, Pace pace)
+    : server_(server), source_(std::move(source)), pace_(pace) {}
+
+void Feed::add(Reader reader) {
+  readers_.push_back(std::move(reader));
+  if (state_ == State::open) {
+    begin_answer(readers_.back());
+  } else if (std::exchange(state_, State::opening) == State::fresh) {
+    pull();
+  }
+}
+
+void Feed::run_after(base::Duration delay, void (Feed::*step)()) {
+  server_.run_after(delay, [self = shared_from_this(), step] { (*self.*step)(); });
+}
+
+void Feed::pull() {
+  if (readers_.empty()) {
+    state_ = State::over;
+    source_->close();
+  } else if (pace_ == Pace::wait && !std::ranges::all_of(readers_, has_room)) {
+    run_after(room_poll, &Feed::pull);
+  } else {
+    source_->next([self = shared_from_this()](auto batch) { self->take(std::move(batch)); });
+  }
+}
+
+void Feed::take(Checked<EventBatch> batch) {
+  if (batch.ok()) {
+    if (std::exchange(state_, State::open) == State::opening) {
+      std::ranges::for_each(readers_, begin_answer);
+      check_readers();
+    }
+    write(std::move(*batch));
+  } else if (state_ == State::open) {
+    run_after(check_interval, &Feed::pull);
+  } else {
+    state_ = State::over;
+    for (const Reader& reader : std::exchange(readers_, {})) {
+      reader.answered(batch.error().status);
+      reader.http->respond(response_of(batch.error()));
+    }
+  }
+}
+
+void Feed::write(EventBatch batch) {
+  const auto text = std::make_shared<const std::string>(std::move(batch.text));
+  for (Reader& reader : readers_) {
+    add_missed(reader, batch.missed);
+    if (has_room(reader)) {
+      tell_missed(reader);
+      reader.http->write_events(text);
+    } else {
+      add_missed(reader, batch.count);
+    }
+    if (batch.is_last) {
+      reader.http->end_events();
+    }
+  }
+  if (batch.is_last) {
+    state_ = State::over;
+  } else {
+    run_after(batch.pause + pause_for_each_reader * (std::ssize(readers_) - 1), &Feed::pull);
+  }
+}
+
+void Feed::check_readers() {
+  if (state_ == State::over) {
+    return;
+  }
+  std::erase_if(readers_, [](const Reader& reader) {
+    const Checked<void> allowed = reader.check();
+    if (!allowed.ok()) {
+      reader.http->write_events(std::make_shared<const std::string>(error_event(allowed.error())));
+      reader.http->end_events();
+    }
+    return !allowed.ok() || !reader.http->is_open();
+  });
+  std::ranges::for_each(readers_, tell_missed);
+  run_after(check_interval, &Feed::check_readers);
+}
+
+}  // namespace troupe::node::gateway

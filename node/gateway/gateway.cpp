@@ -1,0 +1,303 @@
+#include "node/gateway/gateway.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/cell/system_core.hpp"
+#include "base/log.hpp"
+#include "node/gateway/openapi.hpp"
+#include "node/gateway/pages.hpp"
+#include "node/routing/permissions.hpp"
+#include "node/watch_protocol.hpp"
+
+namespace troupe::node::gateway {
+
+namespace {
+
+using What = Route::What;
+
+MessageText text_of(const HttpExchange& http, const Route& route) {
+  return {route.message, http.body(), http.header("Idempotency-Key")};
+}
+
+Checked<HttpResponse> json_response(const Checked<std::string>& text) {
+  if (!text.ok()) {
+    return text.error();
+  }
+  return HttpResponse{.body = *text + "\n", .type = "application/json"};
+}
+
+HttpResponse accepted_response() {
+  return {.status = 202, .body = "{\"outcome\":\"accepted\"}\n", .type = "application/json"};
+}
+
+/// Workers and readers of streams need a connection that lasts.
+bool is_for_connections(std::string_view control_message) {
+  return control_message == "Work" || control_message == "ReadStream";
+}
+
+/// The control service as clients of the gateway see it.
+control::KindRow public_part(control::KindRow service) {
+  service.kind = control::actor_name;
+  std::erase_if(service.messages, [](const control::MessageRow& message) {
+    return is_for_connections(message.name) ||
+           refusal_for({}, control::actor_name, base::fnv1a(message.name));
+  });
+  for (base::StructSchema& schema : service.structs) {
+    for (base::FieldSchema& field : schema.fields) {
+      if ((schema.name == "StateReply" || schema.name == "StateRow") && field.name == "fields") {
+        field.type = "any";  // see reply_json()
+      }
+    }
+  }
+  return service;
+}
+
+}  // namespace
+
+Gateway::Gateway(Parts parts)
+    : parts_(std::move(parts)),
+      server_(parts_.config.http, callbacks()),
+      access_(parts_.allowed),
+      calls_(parts_.system, parts_.names, server_),
+      schemas_(calls_, parts_.kind_of) {}
+
+Gateway::~Gateway() {
+  server_.stop();
+}
+
+HttpServer::Callbacks Gateway::callbacks() {
+  const Config& config = parts_.config;
+  HttpServer::Callbacks all = parts_.probes;
+  all.request = [this](const std::shared_ptr<HttpExchange>& http) { handle(http); };
+  all.refusal = [this](int status, const base::Error& why) {
+    count(nullptr, status);
+    return response_of({status, base::to_string(why.code), why.context});
+  };
+  all.is_public = config.gateway && (!config.keys.empty() || config.insecure);
+  return all;
+}
+
+base::Result<void> Gateway::start() {
+  auto started = server_.start();
+  if (started.ok()) {
+    base::log(base::LogLevel::info, "http", "serving http://{}/", server_.address());
+  }
+  return started;
+}
+
+void Gateway::handle(const std::shared_ptr<HttpExchange>& http) {
+  Request request{http};
+  if (const auto admitted = admit(request); !admitted.ok()) {
+    answer(request, admitted.error());
+    return;
+  }
+  const auto with_types = [&](auto step) {
+    schemas_.list([this, request, step](const Checked<control::TypesReply>& types) {
+      if (types.ok()) {
+        (this->*step)(request, *types);
+      } else {
+        answer(request, Problem{503, "unavailable", types.error().detail});
+      }
+    });
+  };
+  switch (request.route.what) {
+    case What::ask:
+    case What::send: send_message(std::move(request)); break;
+    case What::publish: with_types(&Gateway::publish); break;
+    case What::listen:
+    case What::events: follow(request); break;
+    case What::openapi: with_types(&Gateway::describe_routes); break;
+    case What::file: answer(request, serve_file(request.route.name, parts_.config.http_pages));
+  }
+}
+
+Checked<void> Gateway::admit(Request& request) {
+  auto parsed = parse_route(request.http->method(), request.http->target());
+  if (!parsed.ok()) {
+    return parsed.error();
+  }
+  const Route& route = request.route = std::move(*parsed);
+  request.deadline = calls_.now() + route.timeout;
+  if (route.what == What::file) {
+    return {};
+  }
+  for (const auto& checked : {check_key(request.http->header("Authorization"), route),
+                              check_browser_rules(*request.http)}) {
+    if (!checked.ok()) {
+      return checked;
+    }
+  }
+  if (route.name != control::actor_name) {
+    return check_member();
+  }
+  if (is_for_connections(route.message)) {
+    return Problem{404, "not_found", route.message + " is for clients of the wire protocol"};
+  }
+  return {};
+}
+
+Checked<void> Gateway::check_key(std::string_view authorization, const Route& route) {
+  const auto client = access_.identify(authorization);
+  if (!client.ok()) {
+    return client.error();
+  }
+  const auto refusal_of = [&]<class Message>(const Message& message) {
+    return refusal_for(**client, control::actor_name, base::fnv1a(Message::troupe_message_name()),
+                       base::to_wire(message));
+  };
+  const auto refusal = route.what == What::publish  ? refusal_of(control::Publish{route.name})
+                       : route.what == What::listen ? refusal_of(control::Listen{route.name})
+                       : route.what == What::events ? refusal_of(control::Events{})
+                       : route.what == What::openapi
+                           ? refusal_of(control::Types{})
+                           : refusal_for(**client, route.name, base::fnv1a(route.message));
+  return refusal ? Problem{403, "refused", *refusal} : Checked<void>{};
+}
+
+Checked<void> Gateway::check_member() const {
+  if (parts_.is_member()) {
+    return {};
+  }
+  return Problem{503, "unavailable", "ask another node: " + parts_.probes.health().reason};
+}
+
+void Gateway::send_message(Request request) {
+  // A remembered schema refuses nothing, because a new version of the kind may run by now.
+  request.schema = schemas_.recall(request.route.name);
+  if (request.schema != nullptr) {
+    auto body = encode_message(*request.schema, text_of(*request.http, request.route));
+    if (body.ok()) {
+      call(std::move(request), std::move(*body));
+      return;
+    }
+  }
+  schemas_.describe(request.route.name, [this, request](const auto& schema) mutable {
+    request.schema = schema.value_or(nullptr);
+    auto body = schema.ok() ? encode_message(**schema, text_of(*request.http, request.route))
+                            : schema.error();
+    if (body.ok()) {
+      call(std::move(request), std::move(*body));
+    } else {
+      answer(request, body.error());
+    }
+  });
+}
+
+void Gateway::call(Request request, MessageBody body) {
+  Call message{.name = request.route.name,
+               .type = base::fnv1a(request.route.message),
+               .body = std::move(body.bytes),
+               .deadline = request.deadline,
+               .wants_receipt = request.route.what == What::send,
+               .may_repeat = body.may_repeat,
+               .traceparent = std::string{request.http->header("traceparent")}};
+  auto answered = [this, request = std::move(request), has_reply = body.has_reply,
+                   is_stream = body.is_stream](const Checked<base::Bytes>& reply) {
+    const Route& route = request.route;
+    if (!reply.ok()) {
+      answer(request, reply.error());
+    } else if (route.what == What::send) {
+      answer(request, accepted_response());
+    } else if (!has_reply) {
+      answer(request, HttpResponse{.status = 204});
+    } else if (is_stream) {
+      std::make_shared<Feed>(server_, stream_source(calls_, *reply), Feed::Pace::wait)
+          ->add(reader_of(request));
+    } else {
+      const bool has_states = route.name == control::actor_name &&
+                              (route.message == "ReadState" || route.message == "States");
+      answer(request, json_response(reply_json(*reply, has_states)));
+    }
+  };
+  calls_.start(std::move(message), std::move(answered));
+}
+
+void Gateway::publish(const Request& request, const control::TypesReply& types) {
+  const MessageText text = text_of(*request.http, request.route);
+  if (!text.idempotency_key.empty()) {
+    answer(request, Problem{400, "invalid_argument",
+                            "Idempotency-Key: a topic would pass the message on twice"});
+    return;
+  }
+  // Any kind that takes this message may be the subscriber. So may an actor of no kind.
+  auto body = encode_message({}, text);
+  for (const control::KindRow& kind : types.kinds) {
+    if (std::ranges::count(kind.messages, text.message, &control::MessageRow::name) > 0) {
+      body = encode_message(kind, text);
+      if (body.ok()) {
+        break;
+      }
+    }
+  }
+  if (!body.ok()) {
+    answer(request, body.error());
+    return;
+  }
+  const Route& route = request.route;
+  calls_.ask_control(control::Publish{route.name, route.message, std::move(body->bytes)},
+                     route.timeout, [this, request](const auto& done) {
+                       answer(request, done.ok() ? accepted_response() : response_of(done.error()));
+                     });
+}
+
+void Gateway::follow(const Request& request) {
+  const std::string& topic = request.route.name;
+  std::shared_ptr<Feed> feed = feeds_[topic].lock();
+  if (feed == nullptr || feed->is_over()) {
+    std::erase_if(feeds_, [](const auto& entry) { return entry.second.expired(); });
+    feed = std::make_shared<Feed>(
+        server_, topic.empty() ? problem_source(calls_) : topic_source(calls_, topic),
+        Feed::Pace::skip);
+    feeds_[topic] = feed;
+  }
+  Feed::Reader reader = reader_of(request);
+  reader.missed = request.http->header("Last-Event-ID").empty() ? 0 : -1;
+  feed->add(std::move(reader));
+  if (topic.empty() && feed->is_open()) {  // it has given the earlier groups to others
+    const std::shared_ptr<EventSource> earlier = problem_source(calls_);
+    earlier->next([earlier, http = request.http](const Checked<EventBatch>& batch) {
+      http->write_events(std::make_shared<const std::string>(
+          batch.ok() ? batch->text : error_event(batch.error())));
+    });
+  }
+}
+
+Feed::Reader Gateway::reader_of(const Request& request) {
+  auto check = [this, route = request.route,
+                authorization = std::string{request.http->header("Authorization")}] {
+    const Checked<void> allowed = check_key(authorization, route);
+    return allowed.ok() && route.what != What::ask ? check_member() : allowed;
+  };
+  return {request.http, std::move(check),
+          [this, schema = request.schema](int status) { count(schema, status); }};
+}
+
+void Gateway::describe_routes(const Request& request, const control::TypesReply& types) {
+  schemas_.describe(control::actor_name, [this, request, all = types.kinds](const auto& service) {
+    if (!service.ok()) {
+      answer(request, service.error());
+      return;
+    }
+    std::vector<control::KindRow> kinds = all;
+    kinds.push_back(public_part(**service));
+    const Config& config = parts_.config;
+    answer(request, json_response(openapi_document(config.cluster, kinds, !config.keys.empty())));
+  });
+}
+
+void Gateway::answer(const Request& request, const Checked<HttpResponse>& response) {
+  if (!response.ok()) {
+    answer(request, response_of(response.error()));
+    return;
+  }
+  count(request.schema, response->status);
+  request.http->respond(*response);
+}
+
+void Gateway::count(const Schemas::Schema& schema, int status) {
+  const std::string kind = schema == nullptr || schema->kind.empty() ? "other" : schema->kind;
+  base::log(base::LogLevel::debug, "http", "{} for {}", status, kind);
+}
+
+}  // namespace troupe::node::gateway

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "node/config/config.hpp"
+#include "node/gateway/access.hpp"
+#include "node/gateway/calls.hpp"
+#include "node/gateway/feed.hpp"
+#include "node/gateway/message_body.hpp"
+#include "node/gateway/route.hpp"
+#include "node/gateway/schemas.hpp"
+#include "node/process/http.hpp"
+
+namespace troupe::node::gateway {
+
+/// The HTTP port of a node: turns requests into messages, and replies into JSON.
+///
+/// Create, start and destroy it on one thread. All else runs on the thread of its server. The parts
+/// outlive it.
+class Gateway {
+ public:
+  struct Parts {
+    const Config& config;
+    actors::SystemCore& system;
+    NameDirectory& names;
+    Schemas::KindOf kind_of;
+    Access::Allowed allowed;
+    /// Whether the node has joined and does not leave.
+    std::function<bool()> is_member;
+    HttpServer::Callbacks probes;
+  };
+
+  explicit Gateway(Parts parts);
+  ~Gateway();
+  Gateway(const Gateway&) = delete;
+  Gateway& operator=(const Gateway&) = delete;
+
+  /// See HttpServer.
+  base::Result<void> start();
+
+ private:
+  struct Request {
+    std::shared_ptr<HttpExchange> http;
+    Route route{};
+    base::TimePoint deadline{};
+    Schemas::Schema schema{};  ///< of the receiver, once it is known
+  };
+
+  [[nodiscard]] HttpServer::Callbacks callbacks();
+  void handle(const std::shared_ptr<HttpExchange>& http);
+  [[nodiscard]] Checked<void> admit(Request& request);
+  [[nodiscard]] Checked<void> check_key(std::string_view authorization, const Route& route);
+  [[nodiscard]] Checked<void> check_member() const;
+
+  void send_message(Request request);
+  void call(Request request, MessageBody body);
+  void publish(const Request& request, const control::TypesReply& types);
+  void follow(const Request& request);
+  void describe_routes(const Request& request, const control::TypesReply& types);
+
+  [[nodiscard]] Feed::Reader reader_of(const Request& request);
+  void answer(const Request& request, const Checked<HttpResponse>& response);
+  void count(const Schemas::Schema& schema, int status);
+
+  Parts parts_;
+  HttpServer server_;  // outlives those that hold its connections
+  Access access_;
+  Calls calls_;
+  Schemas schemas_;
+  std::map<std::string, std::weak_ptr<Feed>> feeds_;  ///< by topic; "" for the cluster's events
+};
+
+}  // namespace troupe::node::gateway

@@ -1,0 +1,129 @@
+#include "node/gateway/message_body.hpp"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/json/base64.hpp"
+#include "base/json/json.hpp"
+#include "base/json/json_payload.hpp"
+#include "base/text/suggest.hpp"
+
+namespace troupe::node::gateway {
+
+namespace json = base::json;
+using json::Value;
+
+namespace {
+
+constexpr std::size_t idempotency_key_bytes_max = 255;
+
+Problem unknown_message(const control::KindRow& kind, std::string_view message) {
+  std::vector<std::string> names(kind.messages.size());
+  std::ranges::transform(kind.messages, names.begin(), &control::MessageRow::name);
+  const std::string hint = base::did_you_mean(message, names);
+  return {404, "not_found",
+          fmt::format("{} does not understand '{}'; it takes {}{}", kind.kind, message,
+                      fmt::join(names, ", "), hint.empty() ? "" : "; " + hint)};
+}
+
+/// Sets the field `once`. Returns why the key would be a false promise, or nothing.
+std::string fill_once(Value& payload, std::string_view key, const control::MessageRow& message,
+                      const json::Structs& structs) {
+  if (message.once.empty()) {
+    return message.is_idempotent
+               ? ""
+               : message.name + " has no `once` field and is not idempotent, so it could run twice";
+  }
+  if (key.size() >= 2 && key.front() == '"' && key.back() == '"') {
+    key = key.substr(1, key.size() - 2);
+  }
+  if (key.empty() || key.size() > idempotency_key_bytes_max) {
+    return fmt::format("it has 1 to {} bytes", idempotency_key_bytes_max);
+  }
+  const Value text{std::string{key}};
+  const Value id = json::field_type(structs, message.name, message.once) == "string"
+                       ? text
+                       : json::parse_integer(key).value_or(0);
+  if (id == Value{0}) {
+    return "the field '" + message.once + "' takes an integer other than 0";
+  }
+  if (json::has_request_id(payload, message.once, structs, message.name)) {
+    const Value& given = *payload.find(message.once);
+    return given == id || given == text ? "" : "it differs from the field '" + message.once + "'";
+  }
+  auto& fields = std::get<Value::Object>(payload.data);
+  std::erase_if(fields, [&](const Value::Field& field) { return field.name == message.once; });
+  fields.push_back({message.once, id});
+  return {};
+}
+
+/// For a control::StateReply, StatesReply or StateRow.
+void unfold_states(Value& reply) {
+  for (Value::Field& field : std::get<Value::Object>(reply.data)) {
+    if (field.name == "states") {
+      std::ranges::for_each(std::get<Value::List>(field.value.data), unfold_states);
+    } else if (field.name == "fields") {
+      const base::Bytes bytes = json::from_base64(*field.value.text()).value_or(base::Bytes{});
+      field.value = bytes.empty() ? Value{} : json::decode_value(bytes).value_or(field.value);
+    }
+  }
+}
+
+}  // namespace
+
+Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageText& text) {
+  const auto found = std::ranges::find(kind.messages, text.message, &control::MessageRow::name);
+  const bool is_described = found != kind.messages.end();
+  if (!is_described && !kind.messages.empty()) {
+    return unknown_message(kind, text.message);
+  }
+  auto payload = json::parse_json(text.json.empty() ? "{}" : text.json);
+  if (!payload.ok()) {
+    const base::Error& error = payload.error();
+    return Problem{
+        400, base::to_string(error.code),
+        (error.code == base::Errc::malformed ? "the body is not JSON: " : "") + error.context};
+  }
+  if (payload->object() == nullptr) {
+    return Problem{400, "invalid_argument", "the body must be an object with the message's fields"};
+  }
+  if (!text.idempotency_key.empty()) {
+    const std::string why = is_described
+                                ? fill_once(*payload, text.idempotency_key, *found, kind.structs)
+                                : "the fields of this message are not known, so it could run twice";
+    if (!why.empty()) {
+      return Problem{400, "invalid_argument", "Idempotency-Key: " + why};
+    }
+  }
+  if (!is_described) {
+    return MessageBody{.bytes = json::encode_untyped(*payload)};
+  }
+  auto bytes = json::encode_payload(kind.structs, text.message, *payload);
+  if (!bytes.ok()) {
+    return Problem{400, "invalid_argument",
+                   fmt::format("{} ({} takes {})", bytes.error().context, text.message,
+                               json::describe_struct(kind.structs, text.message))};
+  }
+  return MessageBody{
+      .bytes = std::move(*bytes),
+      .may_repeat = found->is_idempotent ||
+                    json::has_request_id(*payload, found->once, kind.structs, text.message),
+      .has_reply = !found->reply.empty(),
+      .is_stream = json::is_stream(kind.structs, found->reply)};
+}
+
+Checked<std::string> reply_json(base::ByteView reply, bool has_states) {
+  auto value = json::decode_value(reply);
+  if (!value.ok()) {
+    return Problem{500, "undecodable", "the reply has no form in JSON: " + value.error().context,
+                   "may_have_run"};
+  }
+  if (has_states) {
+    unfold_states(*value);
+  }
+  return json::to_json(*value);
+}
+
+}  // namespace troupe::node::gateway

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/bytes.hpp"
+#include "node/control_protocol.hpp"
+#include "node/gateway/problem.hpp"
+
+namespace troupe::node::gateway {
+
+/// A request's JSON as a message.
+struct MessageBody {
+  base::Bytes bytes{};
+  bool may_repeat = false;  ///< it is idempotent, or has its `once` field
+  bool has_reply = true;
+  bool is_stream = false;
+};
+
+struct MessageText {
+  std::string_view message;
+  std::string_view json;  ///< empty: no fields
+  std::string_view idempotency_key;
+};
+
+/// A kind without messages takes any, as the names of workers in other languages do.
+[[nodiscard]] Checked<MessageBody> encode_message(const control::KindRow& kind,
+                                                  const MessageText& text);
+
+/// A reply as one line. With `has_states`, the stored fields in it are JSON as well, not base64.
+[[nodiscard]] Checked<std::string> reply_json(base::ByteView reply, bool has_states = false);
+
+}  // namespace troupe::node::gateway

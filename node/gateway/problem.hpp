@@ -1,0 +1,30 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "actors/request/ask_error.hpp"
+#include "base/errors.hpp"
+#include "node/process/http_exchange.hpp"
+
+namespace troupe::node::gateway {
+
+/// Why a request has no reply.
+struct Problem {
+  int status = 500;
+  std::string_view code{};  ///< the name of a base::Errc or a base::Outcome
+  std::string detail{};
+  std::string_view outcome = "not_run";  ///< or may_have_run, or refusal
+  std::string headers{};                 ///< see HttpResponse
+};
+
+template <class T>
+using Checked = base::Result<T, Problem>;
+
+/// The refusals of the control service have a status for each code. Those of other actors are 422.
+[[nodiscard]] Problem problem_of(const actors::AskError& error, bool is_control);
+
+/// By RFC 9457.
+[[nodiscard]] HttpResponse response_of(const Problem& problem);
+
+}  // namespace troupe::node::gateway

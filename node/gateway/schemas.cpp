@@ -1,0 +1,79 @@
+#include "node/gateway/schemas.hpp"
+
+#include <chrono>
+
+namespace troupe::node::gateway {
+
+namespace {
+
+/// Between these ages an entry is used while it is renewed.
+constexpr base::Duration schema_fresh = std::chrono::seconds{1};
+constexpr base::Duration schema_kept = std::chrono::seconds{5};
+constexpr base::Duration describe_timeout = std::chrono::seconds{5};
+constexpr std::size_t schemas_max = 1024;
+
+}  // namespace
+
+std::string Schemas::key_of(const std::string& name) const {
+  std::string kind = kind_of_(name);
+  return kind.empty() ? name : kind;
+}
+
+Schemas::Schema Schemas::recall(const std::string& name) {
+  const auto entry = known_.find(key_of(name));
+  const base::Duration age =
+      entry == known_.end() ? schema_kept : calls_.now() - entry->second.time;
+  if (age >= schema_kept) {
+    return nullptr;
+  }
+  if (age >= schema_fresh) {
+    describe(name, nullptr);
+  }
+  return entry->second.schema;
+}
+
+void Schemas::describe(const std::string& name, Found found) {
+  const auto [place, is_first] = waiting_.try_emplace(key_of(name));
+  if (found) {
+    place->second.push_back(std::move(found));
+  }
+  if (!is_first) {
+    return;
+  }
+  const auto take = [this, name, key = place->first](const Checked<control::DescribeReply>& reply) {
+    const auto waiting = waiting_.extract(key);
+    Checked<Schema> result = Problem{};
+    if (reply.ok()) {
+      result = std::make_shared<const control::KindRow>(reply->kind);
+      if (known_.size() >= schemas_max) {
+        known_.clear();
+      }
+      if (key == name || key == reply->kind.kind) {
+        known_[key] = {*result, calls_.now()};
+      }
+    } else {
+      // The message itself was not sent, however this request has ended.
+      const Problem& problem = reply.error();
+      result = Problem{problem.status >= 500 ? 503 : problem.status, problem.code, problem.detail};
+    }
+    for (const Found& one : waiting.mapped()) {
+      one(result);
+    }
+  };
+  calls_.ask_control(control::Describe{name}, describe_timeout, take);
+}
+
+void Schemas::list(std::function<void(const Checked<control::TypesReply>&)> listed) {
+  if (types_.ok() && calls_.now() - types_time_ < schema_fresh) {
+    listed(types_);
+    return;
+  }
+  calls_.ask_control(control::Types{}, describe_timeout,
+                     [this, listed = std::move(listed)](const Checked<control::TypesReply>& types) {
+                       types_ = types;
+                       types_time_ = calls_.now();
+                       listed(types_);
+                     });
+}
+
+}  // namespace troupe::node::gateway

@@ -1,0 +1,14 @@
+# The gateway is a part of the library troupe::node. Its headers are not installed.
+set(gateway_sources access calls event_source feed gateway message_body openapi pages problem route
+  schemas)
+list(TRANSFORM gateway_sources REPLACE "(.+)" "gateway/\\1.cpp")
+
+include(${CMAKE_CURRENT_LIST_DIR}/dashboard/files.cmake OPTIONAL)
+list(TRANSFORM TROUPE_DASHBOARD_FILES REPLACE "^[^=]+=(.+)" "\\1" OUTPUT_VARIABLE dashboard_paths)
+set(embedded ${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cpp)
+set(embed ${PROJECT_SOURCE_DIR}/cmake/embed_files.cmake)
+add_custom_command(OUTPUT ${embedded} DEPENDS ${embed} ${dashboard_paths} VERBATIM
+  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${embedded} "-DFILES=${TROUPE_DASHBOARD_FILES}" -P ${embed})
+set_source_files_properties(${embedded} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
+
+target_sources(troupe_node PRIVATE ${gateway_sources} ${embedded})
