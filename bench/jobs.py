@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/python3 -B
 """jobs.py BIN [COUNT]: stored jobs of Troupe on a folder, and of Celery on Redis, in turn.
 
 Both have four workers, and sync each job and each result to the same disk.
@@ -6,42 +6,19 @@ Both have four workers, and sync each job and each result to the same disk.
 
 import contextlib
 import os
-import socket
 import statistics
 import subprocess
 import sys
 import tempfile
-import time
-from collections.abc import Iterator
 from pathlib import Path
+
+from processes import await_port, free_port, running
 
 ROOT = Path(__file__).resolve().parents[1]
 WORKERS = 4
 ROUNDS = 3
 WORKER = """import sys, troupe
 troupe.Client(sys.argv[1]).work("doublers", Double=lambda job: 2 * job["number"])"""
-
-
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return int(server.getsockname()[1])
-
-
-def await_port(port: int) -> None:
-    for _ in range(600):
-        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port)):
-            return
-        time.sleep(0.05)
-    sys.exit(f"nothing listens on port {port}")
-
-
-@contextlib.contextmanager
-def running(*words: str) -> Iterator[subprocess.Popen[str]]:
-    with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as process:
-        try:
-            yield process
-        finally:
-            process.terminate()
 
 
 def celery_rate(count: int) -> float:

@@ -47,7 +47,7 @@ class Desk : public troupe::Actor {
   Note on(const Note& m) const { return m; }
   troupe::Task<std::int64_t> on(Step m) {
     if (m.takes.count() > 0) {
-      co_await sleep(m.takes);
+      co_await delay(m.takes);
     }
     if (m.to != step_ + 1) {
       throw troupe::Refusal{"the next step is " + std::to_string(step_ + 1)};

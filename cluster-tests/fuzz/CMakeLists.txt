@@ -28,6 +28,13 @@ foreach(module base transport registry)
   fuzz_object(${module} ${CMAKE_CURRENT_BINARY_DIR}/${module}.cpp)
 endforeach()
 
+set(sources node/gateway/message_body node/gateway/problem node/gateway/route
+  cluster-tests/fuzz/gateway)
+list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1.cpp\"")
+list(JOIN sources "\n" text)
+file(CONFIGURE OUTPUT gateway.cpp CONTENT "${text}\n" @ONLY)
+fuzz_object(gateway ${CMAKE_CURRENT_BINARY_DIR}/gateway.cpp)
+
 set(program ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/fuzz)
 add_custom_command(OUTPUT ${program} DEPENDS ${objects} VERBATIM
   COMMAND ${TROUPE_CLANG} ${flags} -fsanitize=fuzzer ${objects} -lspdlog -lfmt -o ${program})

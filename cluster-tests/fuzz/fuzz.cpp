@@ -9,6 +9,7 @@
 #include "base/log.hpp"
 #include "base/wire/ids_wire.hpp"
 #include "base/wire/message.hpp"
+#include "cluster-tests/fuzz/gateway.hpp"
 #include "node/control_protocol.hpp"
 #include "registry/cluster.hpp"
 #include "registry/messages.hpp"
@@ -177,6 +178,8 @@ bool run(std::uint8_t part, base::ByteView input) {
     case 'c': read_control_message(input); return true;
     case 'f': read_frame(input); return true;
     case 'e': talk_to_engine(input); return true;
+    case 'h': read_http_request(base::as_text(input)); return true;
+    case 'j': read_json(base::as_text(input)); return true;
     case 'r': talk_to_registry(input); return true;
     default: return false;
   }

@@ -70,3 +70,6 @@ function(pin_release release hash)
 endfunction()
 
 pin_release(887ebdd efc4a5a5b85eae266f7de74b650a83823a00029e12a4c1c520c0e6914875025b)
+release_test(887ebdd-clients.unchanged ${CMAKE_CURRENT_SOURCE_DIR}/check_unchanged
+  ${CMAKE_CURRENT_SOURCE_DIR}/887ebdd-clients
+  91f597d6a58e1e58ee059f76c0cf67235c62227cb87936f0fe918e1148094765)

@@ -1,0 +1,94 @@
+"""Server-sent events: topics, the cluster's events, and replies that are streams."""
+
+import resource
+import statistics
+import time
+import unittest
+
+from doors import PATIENT, Door, next_event
+from nodes import StoreTest, eventually
+
+FILES_MAX = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+resource.setrlimit(resource.RLIMIT_NOFILE, (FILES_MAX, FILES_MAX))
+
+
+class EventStreamsTest(StoreTest):
+    def test_bids_are_followed_through_a_kill(self):
+        first = Door(self, "n1", program="examples/auction")
+        second = Door(self, "n2", "--seeds", first.address(), program="examples/auction")
+        self.assertEqual(first.ask("lot/vase/Open").status, 204)
+        is_on_first = first.why("lot/vase")["where"]["node"] == "n1"
+        holder, other = (first, second) if is_on_first else (second, first)
+        stream = other.open("/v1/topics/lot/vase/bids")
+        view = other.ask("lot/vase/Bid", {"who": "ada", "cents": 1}).value
+        self.assertIn(("LotView", view), iter(lambda: next_event(stream), None))
+        holder.kill()
+        view = other.ask("lot/vase/Bid", {"who": "bob", "cents": 2}, Idempotency_Key="b").value
+        self.assertEqual(view["bids"], 2)
+        event = next_event(stream)
+        self.assertTrue(event == ("LotView", view) or event[0] == "missed", event)
+        view = other.ask("lot/vase/Bid", {"who": "bob", "cents": 3}).value
+        self.assertIn(("LotView", view), iter(lambda: next_event(stream), None))
+        eventually(lambda: other.ask("bidder/ada/Count").value == 1, "the notice")
+
+    def test_unread_streams_slow_nobody_and_learn_what_they_missed(self):
+        door = Door(self, "n1")
+        streams = [door.open("/v1/topics/room") for _ in range(1000)]
+        lines = [{"number": number, "text": "x" * 8000} for number in range(80)]
+        waits = []
+        for line in lines:
+            self.assertEqual(door.fetch("/v1/topics/room/Line" + PATIENT, line).status, 202)
+            start = time.monotonic()
+            self.assertEqual(door.fetch("/livez").status, 200)
+            waits.append(1000 * (time.monotonic() - start))
+            for stream in streams[::2]:
+                self.assertEqual(next_event(stream), ("Line", line))
+        print(f"/livez: median {statistics.median(waits):.1f} ms, longest {max(waits):.1f} ms")
+        heard = missed = 0
+        while heard + missed < len(lines):
+            kind, data = next_event(streams[1])
+            heard += kind == "Line"
+            missed += data.get("count", 0)
+        self.assertEqual(heard + missed, len(lines))
+        self.assertGreater(missed, 0)
+        door.stop()
+        self.assertEqual(door.process.returncode, 0)
+
+    def test_the_longest_idle_connection_makes_room(self):
+        door = Door(self, "n1")
+        stream = door.open("/v1/topics/room", Last_Event_ID="1")
+        idle = [door.connect() for _ in range(min(4096, FILES_MAX // 4))]
+        self.assertEqual(door.fetch("/livez").status, 200)
+        idle[0].setblocking(False)
+        self.assertEqual(idle[0].recv(1), b"")
+        self.assertEqual(door.fetch("/v1/topics/room/Note", {"txet": ""}).status, 400)
+        door.fetch("/v1/topics/room/Note" + PATIENT, {"text": "a\n\nb"})
+        self.assertEqual(next_event(stream), ("missed", {"count": -1}))
+        self.assertEqual(next_event(stream), ("Note", {"text": "a\n\nb"}))
+
+    def test_early_and_late_readers_see_a_failure(self):
+        door = Door(self, "n1")
+        stream = door.open("/v1/events")
+        door.ask("desk/a/Increment", {"crash": "a bug"})
+        for _ in range(2):
+            while (row := next_event(stream)[1])["what"] != "failure":
+                pass
+            self.assertEqual(row["actor"], "desk/a")
+            stream = door.open("/v1/events")
+
+    def test_a_stream_gives_all_items_and_frees_its_actor(self):
+        door = Door(self, "n1")
+        second = Door(self, "n2", "--seeds", door.address())
+        desk = door.desk_on("n2")
+        stream = door.open(f"/v1/ask/{desk}/Draw{PATIENT}", {"count": 1000})
+        items = [("message", {"radius": number}) for number in range(1000)]
+        self.assertEqual(list(iter(lambda: next_event(stream), None)), [*items, ("end", {})])
+        door.open(f"/v1/ask/{desk}/Draw{PATIENT}", {"count": 10**9}).close()
+        stream = door.open(f"/v1/ask/{desk}/Draw?timeout=25s", {"count": 10**9})
+        self.assertEqual(next_event(stream), items[0])
+        second.kill()
+        *_, last = iter(lambda: next_event(stream), None)
+        self.assertEqual((last[0], last[1]["outcome"]), ("error", "may_have_run"))
+
+
+unittest.main()

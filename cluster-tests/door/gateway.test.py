@@ -1,0 +1,179 @@
+"""Requests by HTTP: their answers, their limits, and the loss of nodes."""
+
+import socket
+import unittest
+from concurrent.futures import ThreadPoolExecutor, as_completed
+from pathlib import Path
+
+from doors import PATIENT, Door
+from nodes import StoreTest, eventually
+
+
+class GatewayTest(StoreTest):
+    def assert_problem(self, answer, status, detail, outcome="not_run"):
+        self.assertEqual(answer.status, status, answer.text)
+        self.assertEqual(answer.headers["Content-Type"], "application/problem+json")
+        self.assertEqual(answer.value["outcome"], outcome)
+        self.assertIn(detail, answer.value["detail"])
+        self.assertLess(len(answer.text), 3000)
+
+    def test_json_comes_back_the_same(self):
+        door = Door(self, "n1")
+        note = {"text": "<é\n\0>", "shape": {"Label": {"text": "a"}}, "only": {"Label": {"text": ""}}}
+        sent = {**note, "large": str(2**64 - 1), "when": "2026-12-03T07:25:35-05:00"}
+        self.assertEqual(
+            door.ask("desk/Ada%20L%2Fx/Note", sent).value,
+            {**note, "large": 2**64 - 1, "when": "2026-12-03T12:25:35Z", "rates": {}, "inner": []},
+        )
+        self.assertEqual(door.why("desk/Ada L/x")["where"]["state"], "running")
+        self.assertEqual(door.fetch("/v1/send/desk/a/Increment" + PATIENT, {}).status, 202)
+        self.assertEqual(door.ask("desk/a/Increment").status, 204)
+        state = door.ask("system/control/ReadState", {"name": "desk/a"})
+        self.assertEqual(state.value["fields"], {"step": 2})
+
+    def test_each_failure_has_its_status(self):
+        door = Door(self, "n1")
+        for path, body, *wanted in [
+            ("desk/a/Note", {"txet": ""}, 400, "did you mean 'text'"),
+            ("desk/a/Note", {"shape": {}}, 400, "one field of Circle|Label"),
+            ("desk/a/Note", b"{", 400, "not JSON"),
+            ("desk/a/Note", [], 400, "an object"),
+            ("desk/%zz/Note", {}, 400, "hex digits"),
+            ("desk/a/Not", {}, 404, "did you mean 'Note'"),
+            ("dusk/a/Note", {}, 404, "no actor 'dusk/a'"),
+            ("desk", {}, 404, "NAME/MESSAGE"),
+            ("system/control/AskNames", {}, 403, "role member"),
+            ("desk/a/Step", {"to": 5}, 422, "the next step is 1", "refusal"),
+            ("desk/a/Increment", {"crash": "a bug"}, 500, "a bug", "may_have_run"),
+        ]:
+            with self.subTest(path=path, body=body):
+                self.assert_problem(door.ask(path, body), *wanted)
+        self.assert_problem(door.fetch("/v1/ask/desk/a/Note"), 405, "POST")
+        self.assert_problem(door.fetch("/v1/ask/desk/a/Note?timeot=1s", {}), 400, "timeout=2s")
+        door.ask("narrow/a/Note")
+        door.fetch("/v1/send/narrow/a/Step" + PATIENT, {"takes": "1h"})
+        late = door.fetch("/v1/ask/narrow/a/Note?timeout=200ms", {})
+        self.assert_problem(late, 504, "deadline", "may_have_run")
+        for _ in range(5):
+            full = door.fetch("/v1/send/narrow/a/Note" + PATIENT, {})
+        self.assert_problem(full, 429, "mailbox_full")
+        self.assertEqual(full.headers["Retry-After"], "1")
+
+    def test_each_limit_is_named(self):
+        door = Door(self, "n1")
+        for body, *wanted in [
+            ({"text": "x" * 20_000_000}, 413, "1048576 bytes"),
+            (b"[" * 500_000, 400, "16 nested levels"),
+            (b'{"large": ' + b"1" * 1_000_000 + b"}", 400, "number"),
+            ({"x" * 1_000_000: 1}, 400, "no such field"),
+        ]:
+            self.assert_problem(door.ask("desk/a/Note", body), *wanted)
+        self.assert_problem(door.ask("desk/a/Note", Cookie="x" * 20_000), 431, "16384 bytes")
+        many = {f"X{number}": "y" * 20 for number in range(2000)}
+        self.assert_problem(door.ask("desk/a/Note", **many), 431, "16384 bytes")
+        self.assert_problem(door.ask(f"desk/{'x' * 300}/Note"), 400, "255 bytes")
+        chunks = (b"10000\r\n" + b" " * 65_536 + b"\r\n") * 17
+        endless = door.ask("desk/a/Note", chunks, Transfer_Encoding="chunked")
+        self.assert_problem(endless, 413, "1048576 bytes")
+        rates = {str(number): 0.5 for number in range(50_000)}
+        self.assertEqual(door.ask("desk/a/Note", {"rates": rates}).value["rates"], rates)
+
+    def test_one_connection_takes_requests_in_any_form(self):
+        connection = Door(self, "n1").connect()
+        head = f"POST /v1/ask/desk/a/Step{PATIENT} HTTP/1.1\r\nHost: localhost\r\n".encode()
+        head += b"content-type: Application/JSON; charset=utf-8\r\n"
+        connection.sendall(head + b"Expect: 100-continue\r\nContent-Length: 8\r\n\r\n")
+        self.assertEqual(connection.recv(100), b"HTTP/1.1 100 Continue\r\n\r\n")
+        chunked = b'Transfer-Encoding: chunked\r\n\r\n5\r\n{"to"\r\n3\r\n:2}\r\n0\r\n\r\n'
+        probe = b"HEAD /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"
+        connection.sendall(b'{"to":1}' + head + chunked + probe)
+        connection.shutdown(socket.SHUT_WR)
+        with connection.makefile() as answers:
+            self.assertRegex(answers.read(), r"(?s)\n\n1\n.*\n\n2\nHTTP/1.1 200 .*Length: 3\n\n$")
+
+    def test_an_idempotency_key_is_kept_or_refused(self):
+        door = Door(self, "n1")
+        for key in ["7", '"7"']:
+            self.assertEqual(door.ask("desk/a/Step", {"to": 1}, Idempotency_Key=key).value, 1)
+        for message, body, key, detail in [
+            ("Increment", {}, "7", "could run twice"),
+            ("Step", {}, "0", "other than 0"),
+            ("Step", {}, "seven", "an integer"),
+            ("Step", {"id": 8}, "7", "differs"),
+        ]:
+            self.assert_problem(door.ask(f"desk/a/{message}", body, Idempotency_Key=key), 400, detail)
+
+    def open_step_on_second_node(self, **headers):
+        first = Door(self, "n1")
+        second = Door(self, "n2", "--seeds", first.address())
+        desk = first.desk_on("n2")
+        eventually(lambda: first.why(desk)["state"] == "idle", "the desk to rest")
+        pool = self.enterContext(ThreadPoolExecutor())
+        step = pool.submit(first.ask, f"{desk}/Step", {"to": 1, "takes": "1s"}, **headers)
+        eventually(lambda: step.done() or first.why(desk)["state"] != "idle", "the step to begin")
+        return first, second, step
+
+    def test_a_request_with_a_key_outlives_the_actors_node(self):
+        _, second, step = self.open_step_on_second_node(Idempotency_Key="1")
+        second.kill()
+        self.assertEqual(step.result().value, 1)
+
+    def test_a_drain_finishes_open_requests(self):
+        first, _, step = self.open_step_on_second_node()
+        first.stop()
+        self.assertEqual(step.result().value, 1)
+        self.assertEqual(first.process.returncode, 0, first.log())
+
+    def test_a_drain_under_load_handles_only_what_it_confirms(self):
+        first = Door(self, "n1")
+        second = Door(self, "n2", "--seeds", first.address())
+
+        def count_up(desk):
+            for count in range(10_000):
+                if (desk, count) == ("desk/0", 20):
+                    first.process.terminate()
+                try:
+                    if (answer := first.ask(f"{desk}/Increment")).status != 204:
+                        self.assert_problem(answer, 503, "")
+                        break
+                except ConnectionError:
+                    break
+            self.assertEqual(second.ask(f"{desk}/Step", {"to": count + 1}).value, count + 1)
+
+        with ThreadPoolExecutor(8) as pool:
+            for done in as_completed([pool.submit(count_up, f"desk/{i}") for i in range(8)]):
+                done.result()
+
+    def test_openapi_tells_structs_and_variants_apart(self):
+        first = Door(self, "n1", program="trouped")
+        Door(self, "n2", "--seeds", first.address())
+        eventually(lambda: "desk/{key}" in first.fetch("/openapi.json").text, "the other's kinds")
+        document = first.fetch("/openapi.json").value
+
+        def resolve(schema):
+            return document["components"]["schemas"][schema["$ref"].split("/")[-1]]
+
+        def fields(path):
+            content = document["paths"]["/v1/ask/" + path]["post"]["requestBody"]["content"]
+            return resolve(content["application/json"]["schema"])["properties"]
+
+        self.assertEqual(list(fields("counter/{key}/Increment")), ["by"])
+        self.assertEqual(list(fields("desk/{key}/Increment")), ["crash"])
+        shapes = resolve(fields("desk/{key}/Note")["shape"])["oneOf"]
+        self.assertEqual([shape["required"] for shape in shapes], [["Circle"], ["Label"]])
+        self.assertNotIn("/v1/ask/system/control/AskNames", document["paths"])
+        self.assertEqual(first.ask("desk/a/Step", {"to": 1}).value, 1)
+
+    def test_pages_come_only_from_their_folder(self):
+        Path("pages").mkdir()
+        for name in ["pages/index.html", "pages/.hidden.txt", "pages/a.key", "outside.txt"]:
+            Path(name).write_text(name)
+        Path("pages/link.txt").symlink_to("../outside.txt")
+        door = Door(self, "n1", "--http-pages", "pages")
+        self.assertEqual(door.fetch("/pages/?lot=1").text, "pages/index.html")
+        for name in [".hidden.txt", "a.key", "link.txt", "%2e%2e/outside.txt", "none.html"]:
+            self.assertEqual(door.fetch(f"/pages/{name}").status, 404, name)
+        self.assertIn("default-src 'self'", door.fetch("/").headers["Content-Security-Policy"])
+
+
+unittest.main()
