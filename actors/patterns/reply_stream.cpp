@@ -205,6 +205,8 @@ void StreamDoor::set_source(const AnyRef& source) {
 
 void StreamDoor::end(bool is_complete, AskError error) {
   AnyRef reader;
+  // The end stays behind the items, unless their handler may have failed and is never stored.
+  const bool is_in_order = is_complete || error.outcome != base::Outcome::stopped;
   StreamEnd how{sent_, is_complete, std::move(error)};
   Suspension writer;
   {
@@ -221,7 +223,7 @@ void StreamDoor::end(bool is_complete, AskError error) {
   }
   if (reader) {
     Envelope message = Envelope::of(BlockKind::message, message_type<StreamEnd>, std::move(how));
-    (void)(is_complete ? send_when_stored(reader, std::move(message))
+    (void)(is_in_order ? send_when_stored(reader, std::move(message))
                        : send_or_keep(reader, std::move(message)));
   }
 }
