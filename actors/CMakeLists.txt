@@ -1,7 +1,9 @@
 troupe_module(actors
   HEADERS
     actor.hpp actor_ref.hpp actor_system.hpp ask.hpp reply_right.hpp send.hpp
-    names.hpp spawn_options.hpp
+    names.hpp reporting.hpp spawn_options.hpp
+    cell/observer.hpp cell/timed_handler.hpp message/kind_table.hpp message/trace_scope.hpp
+    observe/event_ring.hpp observe/kind_figures.hpp observe/own_metrics.hpp observe/span_book.hpp
     cell/actor_cell.hpp cell/behaviour.hpp cell/cell_parts.hpp cell/cell_table.hpp cell/control.hpp
     cell/dispatch.hpp cell/errands.hpp cell/inbox.hpp cell/lease.hpp cell/maker.hpp
     cell/handler_scope.hpp cell/suspects.hpp rules/bans.hpp scheduler/thread_guard.hpp
@@ -63,6 +65,8 @@ troupe_module(actors
     cell/job_run.cpp cell/run_book.cpp cell/runtime_requests.cpp
     cell/parts/attempts.cpp cell/parts/jobs.cpp cell/parts/reminders.cpp cell/parts/sweeper.cpp
     state/actor_state.cpp state/field_values.cpp state/map_entries.cpp state/unknown_fields.cpp
+    reporting.cpp cell/observer.cpp cell/timed_handler.cpp message/kind_table.cpp
+    observe/event_ring.cpp observe/own_metrics.cpp observe/span_book.cpp
   TESTS
     actor.test.cpp actor_ref.test.cpp actor_system.test.cpp ask.test.cpp
     cell/dispatch.test.cpp cell/failures.test.cpp cell/lease.test.cpp cell/lifecycle.test.cpp

@@ -1,6 +1,7 @@
 #include "actors/actor.hpp"
 
 #include <algorithm>
+#include <map>
 #include <stdexcept>
 
 #include "actors/actor_system.hpp"
@@ -20,6 +21,15 @@ StateKeeper& state_for(ActorCell& cell, const char* function) {
 }
 
 }  // namespace
+
+const ActorType& as_kind(const ActorType& type, std::string_view kind) {
+  static base::Mutex mutex;
+  static auto* const types = new std::map<std::pair<const ActorType*, KindId>, ActorType>;
+  ActorType copy = type;
+  copy.kind = kind_id(kind);
+  base::MutexLock lock{mutex};
+  return types->try_emplace({&type, copy.kind}, copy).first->second;
+}
 
 ActorCell& detail::cell_of(const Actor& actor) {
   return actor.cell();
@@ -101,6 +111,7 @@ base::Outcome Actor::stash_any(Envelope message, ReplyRight asker) {
   message->target = cell_->id();
   message->sender = cell_->sender();
   asker.move_into(*message);
+  cell_->continue_trace(message);
   if (cell_->parts().use_stash().add(message)) {
     return base::Outcome::accepted;
   }

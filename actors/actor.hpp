@@ -13,6 +13,7 @@
 #include "actors/cell/control.hpp"
 #include "actors/coroutine/pause.hpp"
 #include "actors/coroutine/task.hpp"
+#include "actors/message/kind_table.hpp"
 #include "actors/message/protocol.hpp"
 #include "actors/names.hpp"
 #include "actors/reply_right.hpp"
@@ -69,6 +70,7 @@ struct ActorType {
   std::string_view name;
   ProtocolInfo (*protocol)() = nullptr;
   Handled (*dispatch)(Actor& actor, ActorCell& cell, MessageBlock& message) = nullptr;
+  KindId kind = other_kind;
   /// Null if the class has no TROUPE_STATE.
   const StateFields* state = nullptr;
   /// Whether the body of an encoded message can be decoded. `context` resolves the references in
@@ -92,6 +94,9 @@ struct ActorType {
   /// on_start() sets its timers and subscriptions again, so they do not keep it on its node.
   bool restores_on_start = false;
 };
+
+/// The same class, counted under a hosted name or pattern. Lives forever.
+[[nodiscard]] const ActorType& as_kind(const ActorType& type, std::string_view kind);
 
 /// The base class of every actor. An actor has private state and handles one message at a time.
 ///
@@ -254,6 +259,7 @@ class Actor {
     if constexpr (!ProtocolOf<T>::template contains<M>) {
       (void)mistake::ProtocolLacksMessage<M, ProtocolOf<T>>{};
     }
+    static_cast<void>(&readable_type<M>);  // so that events have its name
     constexpr bool knows_class = std::is_base_of_v<Actor, T>;
     constexpr bool lacks_state = knows_class && !detail::StateOf::is_named<T>;
     if constexpr (lacks_state && !is_idempotent<M>) {

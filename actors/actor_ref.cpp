@@ -8,6 +8,7 @@
 #include <limits>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/cell/parts/state_keeper.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/reply_right.hpp"
@@ -26,6 +27,12 @@ constexpr base::Duration coarse_timeout_min = std::chrono::seconds{1};
       {AskError::Kind::not_run, outcome, why});
 }
 
+[[gnu::noinline]] void reject_unsent(MessageSink& sink, const Envelope& message,
+                                     base::Outcome outcome) {
+  sink.system().reject(message, outcome, receiver_behind(sink));
+  fail_unsent(message, outcome, "the message was not accepted");
+}
+
 }  // namespace
 
 ActorAddress AnyRef::address() const {
@@ -35,12 +42,13 @@ ActorAddress AnyRef::address() const {
 base::Outcome AnyRef::post(Envelope&& message) const {
   if (const ActorCell* sender = ActorCell::current()) {
     message->sender = sender->id();
+    sender->continue_trace(message);
   }
   return pass_on(std::move(message));
 }
 
 bool AnyRef::post_value(const MessageType& type, const void* value) const {
-  if (!*this || ActorCell::current_state() != nullptr) {
+  if (!*this || ActorCell::current_state() != nullptr || TraceScope::current()) {
     return false;
   }
   const ActorCell* const sender = ActorCell::current();
@@ -68,8 +76,7 @@ base::Outcome AnyRef::pass_on(Envelope&& message) const {
     outcome = sink()->deliver(std::move(message));
   }
   if (outcome != base::Outcome::accepted) {
-    sink()->system().reject(message, outcome);
-    fail_unsent(message, outcome, "the message was not accepted");
+    reject_unsent(*sink(), message, outcome);
   }
   return outcome;
 }
@@ -80,12 +87,14 @@ base::ActorId AnyRef::request(Envelope&& message, base::Duration timeout) const 
   }
   SystemCore& system = sink()->system();
   const base::Clock& clock = system.clock();
-  const base::TimePoint deadline =
-      base::later(timeout >= coarse_timeout_min ? clock.coarse_now() : clock.now(), timeout);
+  const base::TimePoint now = timeout >= coarse_timeout_min ? clock.coarse_now() : clock.now();
+  const base::TimePoint deadline = base::later(now, timeout);
   Caller caller;
   if (const ActorCell* asker = ActorCell::current()) {
     message->sender = asker->id();
     caller = &asker->system() == &system ? asker->caller() : Caller{};
+    caller.since = now;
+    asker->continue_trace(message);
   }
   const base::ActorId request = system.requests().open(deadline, caller);
   if (request) {

@@ -94,7 +94,7 @@ base::Result<AnyRef> ActorSystem::spawn_any(const ActorType& type, MakerPtr make
     end_unused(scheduler);
     return base::Error{base::Errc::closed, "the actor system has stopped"};
   }
-  core_.ledger().count_spawned();
+  core_.ledger().count_spawned(type.kind);
   const AnyRef ref{*child, id};
   scheduler->schedule(*child);
   return ref;

@@ -132,6 +132,7 @@ class ActorSystem {
   [[nodiscard]] const PendingRequests& requests() const { return core_.requests(); }
   /// For sinks that carry messages to other nodes.
   [[nodiscard]] SystemCore& core() { return core_; }
+  [[nodiscard]] const SystemCore& core() const { return core_; }
 
   /// Sets what turns references in messages into sinks. Null outside of a node. Must be set before
   /// the first message from another node, and outlive the system.

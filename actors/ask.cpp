@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "actors/actor_system.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/parts/ask_rings.hpp"
 
@@ -132,6 +133,8 @@ void OpenAsk::note_wait() {
       &cell->system() == &requests_->system()) {
     if (const base::ActorId receiver = to_->reached_here(target_)) {
       look_for_ring(*cell, request_, receiver);
+    } else {
+      requests_->name_receiver(request_, receiver_behind(*to_));
     }
   }
 }

@@ -42,6 +42,9 @@ struct NodeDown {
 
 /// An actor gets what is published to a topic as messages of one type.
 struct Subscription {
+  /// As `type`: messages of all types.
+  static constexpr std::uint32_t any_type = 0;
+
   AnyRef subscriber;
   std::uint32_t type = 0;
   bool wants_missed = false;
@@ -95,6 +98,7 @@ class Names {
   template <base::Message M>
   [[nodiscard]] base::Outcome publish(const std::string& topic, M message) {
     static_assert(std::is_void_v<ReplyOf<M>>, "what is published has no Reply: who would give it?");
+    static_cast<void>(&readable_type<M>);  // so that `troupe sub` learns its name
     return publish_any(topic,
                        Envelope::of(BlockKind::message, message_type<M>, std::move(message)));
   }

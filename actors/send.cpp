@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/ask.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/parts/state_keeper.hpp"
 #include "actors/cell/system_core.hpp"
@@ -43,6 +44,7 @@ void WaitingSend::begin(std::coroutine_handle<> sender) {
         Envelope::encoded(BlockKind::message, message_->type_id, message_->shape(), body);
     encoded->sender = message_->sender;
     encoded->target = message_->target;
+    copy_trace(*message_, encoded);
     message_ = std::move(encoded);
   }
 }
@@ -66,6 +68,7 @@ bool WaitingSend::attempt_remote() {
                              message_->body());
     copy->sender = message_->sender;
     copy->target = message_->target;
+    copy_trace(*message_, copy);
   }
   copy->deadline = deadline_;
   copy->set_reply({&system.requests(), request});
@@ -151,7 +154,7 @@ void WaitingSend::finish(base::Outcome outcome) {
     sender = sender_;
   }
   if (outcome != base::Outcome::accepted && unsent && to_->exists()) {
-    to_->system().reject(unsent, outcome);
+    to_->system().reject(unsent, outcome, receiver_behind(*to_));
   }
   if (sender) {
     sender.resume();
@@ -170,6 +173,7 @@ Send::Send(MessageSink* to, base::ActorId target, Envelope message, base::Durati
   message->target = target;
   if (const ActorCell* sender = ActorCell::current()) {
     message->sender = sender->id();
+    sender->continue_trace(message);
   }
   const base::TimePoint deadline = to != nullptr && to->exists()
                                        ? base::later(to->system().clock().now(), timeout)

@@ -44,7 +44,6 @@ class JsonFormatter final : public spdlog::formatter {
     return std::make_unique<JsonFormatter>(node_);
   }
 
- private:
   static void append_raw(spdlog::memory_buf_t& out, std::string_view text) {
     out.append(text.data(), text.data() + text.size());
   }
@@ -69,6 +68,7 @@ class JsonFormatter final : public spdlog::formatter {
     append_escaped(out, {value.data(), value.size()});
   }
 
+ private:
   std::string node_;
 };
 
@@ -104,11 +104,14 @@ std::unique_ptr<spdlog::formatter> text_formatter(std::string_view node) {
 /// Standard error, one line at a time.
 class Output {
  public:
+  using Fields = std::initializer_list<Log::Field>;
+
   void set_formatter(std::unique_ptr<spdlog::formatter> formatter) {
     MutexLock lock{mutex_};
+    is_json_ = dynamic_cast<JsonFormatter*>(formatter.get()) != nullptr;
     formatter_ = std::move(formatter);
   }
-  void write(const spdlog::details::log_msg& message) {
+  void write(const spdlog::details::log_msg& message, Fields fields) {
     MutexLock lock{mutex_};
     if (missing_ > 0) {
       const std::string text =
@@ -119,19 +122,31 @@ class Output {
       }
       missing_ = 0;
     }
-    missing_ += put(message) ? 0 : 1;
+    missing_ += put(message, fields) ? 0 : 1;
   }
 
  private:
-  bool put(const spdlog::details::log_msg& message) TROUPE_REQUIRES(mutex_) {
+  bool put(const spdlog::details::log_msg& message, Fields fields = {}) TROUPE_REQUIRES(mutex_) {
     spdlog::memory_buf_t line;
     formatter_->format(message, line);
+    const std::string_view end = is_json_ ? "}\n" : "\n";
+    line.resize(line.size() - end.size());
+    for (const auto& [name, value] : fields) {
+      if (!value.empty()) {
+        const std::string lead =
+            is_json_ ? fmt::format(R"(,"{}":")", name) : fmt::format(R"( {}=")", name);
+        JsonFormatter::append_field(line, lead, escaped(value, "\n\t"));
+        line.push_back('"');
+      }
+    }
+    line.append(end);
     return writer_.write({line.data(), line.size()});
   }
 
   Mutex mutex_;
   std::unique_ptr<spdlog::formatter> formatter_ TROUPE_GUARDED_BY(mutex_) = text_formatter({});
   LineWriter writer_ TROUPE_GUARDED_BY(mutex_){STDERR_FILENO};
+  bool is_json_ TROUPE_GUARDED_BY(mutex_) = false;
   std::uint64_t missing_ TROUPE_GUARDED_BY(mutex_) = 0;
 };
 
@@ -166,10 +181,15 @@ bool Log::enabled(LogLevel level) {
 }
 
 void Log::write(LogLevel level, std::string_view part, std::string_view message) {
+  write(level, part, message, {});
+}
+
+void Log::write(LogLevel level, std::string_view part, std::string_view message,
+                std::initializer_list<Field> fields) {
   const spdlog::details::log_msg msg{
       spdlog::string_view_t{part.data(), part.size()}, spdlog_level(level),
       spdlog::string_view_t{message.data(), message.size()}};
-  output().write(msg);
+  output().write(msg, fields);
 }
 
 }  // namespace troupe::base

@@ -19,6 +19,13 @@ struct Log {
   [[nodiscard]] static bool enabled(LogLevel level);
   /// `part` is the folder that logs, such as "transport".
   static void write(LogLevel level, std::string_view part, std::string_view message);
+  struct Field {
+    std::string_view name;
+    std::string_view value;
+  };
+  /// Leaves out empty fields.
+  static void write(LogLevel level, std::string_view part, std::string_view message,
+                    std::initializer_list<Field> fields);
 };
 
 template <class... Args>

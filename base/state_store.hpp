@@ -12,6 +12,7 @@
 #include "base/bytes.hpp"
 #include "base/clock.hpp"
 #include "base/errors.hpp"
+#include "base/histogram.hpp"
 
 namespace troupe::base {
 
@@ -105,6 +106,9 @@ class StateStore {
     TimePoint oldest_since = time_never;   ///< of the oldest request that waits or is under way
     std::size_t damaged = 0;  ///< states that could not be opened, and were not mended since
     std::string damage{};     ///< what is wrong with one of them
+    Histogram commits{};
+    /// Of the last commit, if it has just ended, and several in a row were slow. Else 0.
+    Duration slow_commit{};
   };
   template <class T>
   using Callback = std::function<void(Result<T>)>;

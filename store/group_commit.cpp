@@ -19,6 +19,9 @@ constexpr base::Backoff between_attempts{.min = std::chrono::milliseconds{10},
 /// A database refuses a request of some GB, and so much may gather while it does not answer.
 constexpr std::size_t batch_bytes_max = std::size_t{16} << 20U;
 constexpr std::size_t damages_max = 1'000;
+constexpr base::Duration slow_commit_min = std::chrono::milliseconds{250};
+constexpr std::uint32_t slow_commits_min = 3;
+constexpr base::Duration slow_commit_kept = std::chrono::seconds{2};
 
 std::size_t bytes_of(const State& state) {
   std::size_t bytes = state.fields.size();
@@ -179,7 +182,18 @@ StateStore::Health GroupCommit::health() const {
           .failing_since = failing_since_,
           .oldest_since = std::min(next_.since, under_way_since_),
           .damaged = damages_.size(),
-          .damage = damages_.empty() ? "" : damages_.begin()->second};
+          .damage = damages_.empty() ? "" : damages_.begin()->second,
+          .commits = commits_,
+          .slow_commit = clock_.now() < slow_until_ ? last_commit_ : base::Duration{}};
+}
+
+void GroupCommit::note_commit(base::TimePoint began) {
+  const base::TimePoint now = clock_.now();
+  base::MutexLock lock(mutex_);
+  last_commit_ = now - began;
+  commits_.add(last_commit_);
+  slow_commits_ = last_commit_ >= slow_commit_min ? slow_commits_ + 1 : 0;
+  slow_until_ = slow_commits_ >= slow_commits_min ? now + slow_commit_kept : base::TimePoint{};
 }
 
 template <class T, class Call>
@@ -282,7 +296,11 @@ Result<void> GroupCommit::save_all(Requests& requests) {
     for (std::size_t bytes = 0; count < count_max && bytes < batch_bytes_max; ++count) {
       bytes += bytes_of(left[count].state);
     }
+    const base::TimePoint began = clock_.now();
     result = table_->save(left.first(count));
+    if (result) {
+      note_commit(began);
+    }
     saves_size_.adapt(count, !result);
     saved += result ? count : 0;
   }

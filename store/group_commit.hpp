@@ -86,6 +86,7 @@ class GroupCommit final : public StateStore {
   base::Result<void> carry_out(Requests& requests);
   base::Result<void> save_all(Requests& requests);
   base::Result<void> open_some(Requests& requests);
+  void note_commit(base::TimePoint began);
   void note_damage(const std::string& name, const std::string& damage);
 
   const std::unique_ptr<StateTable> table_;
@@ -103,6 +104,10 @@ class GroupCommit final : public StateStore {
   std::size_t under_way_ TROUPE_GUARDED_BY(mutex_) = 0;
   base::TimePoint under_way_since_ TROUPE_GUARDED_BY(mutex_) = base::time_never;
   std::map<std::string, std::string> damages_ TROUPE_GUARDED_BY(mutex_);  ///< by name
+  base::Histogram commits_ TROUPE_GUARDED_BY(mutex_);
+  base::Duration last_commit_ TROUPE_GUARDED_BY(mutex_){};
+  std::uint32_t slow_commits_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< in a row
+  base::TimePoint slow_until_ TROUPE_GUARDED_BY(mutex_);
   std::string problem_ TROUPE_GUARDED_BY(mutex_);
   base::TimePoint failing_since_ TROUPE_GUARDED_BY(mutex_) = base::time_never;
 };

@@ -41,9 +41,13 @@ struct Outgoing {
   base::RecordKind kind = base::RecordKind::message;  ///< message, request or offer
   base::Request request;                              ///< not for a message
   base::ByteView body;
+  const base::TraceContext* trace = nullptr;
 
   /// Appends the message without its receiver.
   void append_to(base::Bytes& records) const {
+    if (trace != nullptr) {
+      base::append_record(records, base::RecordKind::trace, {}, *trace);
+    }
     kind == base::RecordKind::message ? base::append_record(records, kind, body)
                                       : base::append_record(records, kind, body, request);
   }

@@ -5,6 +5,7 @@
 
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/dispatch.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/turn_clock.hpp"
 #include "actors/send.hpp"
@@ -14,11 +15,6 @@ namespace troupe::actors {
 
 namespace {
 
-std::string name_of(const MessageBlock& block) {
-  return block.type != nullptr ? std::string{block.type->name}
-                               : "#" + std::to_string(block.type_id);
-}
-
 // What runs for each message is inlined by force: the calls cost more than the work.
 
 [[gnu::always_inline]] inline bool has_next_aside(const ActorCell::Parts& parts) {
@@ -26,11 +22,6 @@ std::string name_of(const MessageBlock& block) {
          (parts.stash && parts.stash->has_next()) ||
          (parts.state &&
           (parts.state->has_urgent() || (!parts.deferred && parts.state->has_ready_reminder())));
-}
-
-[[gnu::always_inline]] inline void drop_delivered(MessageInHand& message, SystemCore& system) {
-  message.drop();
-  system.count_delivered();
 }
 
 }  // namespace
@@ -56,7 +47,11 @@ class ActorCell::CurrentCell {
 
 bool ActorCell::may_block() const {
   // The requests of an actor with state leave after its handler. It would wait in vain.
-  return type().state == nullptr && &scheduler() != &system().scheduler();
+  return type().state == nullptr && has_own_scheduler();
+}
+
+bool ActorCell::has_own_scheduler() const {
+  return &scheduler() != &system().scheduler();
 }
 
 std::string ActorCell::would_block(std::string_view what) const {
@@ -227,6 +222,51 @@ void ActorCell::wait_for_room(const std::shared_ptr<WaitingSend>& sender) {
   }
 }
 
+/// `counters` saves looking for them again, and may be null.
+[[gnu::always_inline]] inline void ActorCell::call_handler(MessageInHand& message,
+                                                           Ledger::KindCounters* counters) {
+  MessageBlock& block = *message;
+  Asker asker{block.reply(), block.by_name, block.deadline, block.sender};
+  asker_ = &asker;
+  Handled handled = Handled::done;
+  try {
+    handled = type().dispatch(*actor_, *this, block);
+  } catch (...) {
+    note_exception();
+    blame(message->type_id);
+  }
+  if (handled == Handled::done) [[likely]] {
+    asker_ = nullptr;
+    message.drop();
+    counters != nullptr ? counters->count_handled() : system().ledger().count_handled(type().kind);
+  } else {
+    finish_message(message, handled);
+  }
+}
+
+void ActorCell::call_timed_handler(MessageInHand& message) {
+  TimedHandler timed{*this, *message, system().ledger().draw_weight(type().kind)};
+  const std::size_t tasks = parts_ ? parts_->tasks.size() : 0;
+  const TraceScope scope{timed.context()};
+  call_handler(message, nullptr);
+  timed.leave_worker();
+  if (parts_ && parts_->tasks.size() > tasks) {
+    parts_->tasks.back().timed = std::make_unique<TimedHandler>(std::move(timed));
+  } else {
+    timed.end(crashed_ ? parts_->crash_text : "");
+  }
+}
+
+void ActorCell::add_current_trace(Envelope& message) const {
+  add_trace(message, TraceScope::current(), system().clock());
+}
+
+void ActorCell::blame(std::uint32_t message_type) {
+  if (crashed_) {
+    parts_->crashed_type = message_type;
+  }
+}
+
 [[gnu::always_inline]] inline void ActorCell::handle_message(MessageInHand& message) {
   MessageBlock& block = *message;
   if (state_ != State::running || !is_for_this_actor(block)) {
@@ -244,19 +284,11 @@ void ActorCell::wait_for_room(const std::shared_ptr<WaitingSend>& sender) {
                      "its asker gave it up while it waited in the mailbox");
     return;
   }
-  Asker asker{block.reply(), block.by_name, block.deadline, block.sender};
-  asker_ = &asker;
-  Handled handled = Handled::done;
-  try {
-    handled = type().dispatch(*actor_, *this, block);
-  } catch (...) {
-    note_exception();
-  }
-  if (handled == Handled::done) [[likely]] {
-    asker_ = nullptr;
-    drop_delivered(message, system());
+  Ledger::KindCounters* const counters = system().ledger().own_counters(type().kind);
+  if (counters == nullptr || counters->is_due() || block.is_traced) [[unlikely]] {
+    call_timed_handler(message);
   } else {
-    finish_message(message, handled);
+    call_handler(message, counters);
   }
   after_user_code();
 }
@@ -306,14 +338,15 @@ void ActorCell::finish_message(MessageInHand& message, Handled handled) {
       if (message->reply().sink == this && remembers() && !type().is_reentrant) {  // a reminder
         parts_->state->note_waiting_delivery();
       }
-      drop_delivered(message, system());
+      message.drop();
+      system().ledger().count_handled(type().kind);
       return;
     case Handled::not_understood:
       if (take_pair(message) || take_delivery(message) || take_job_offer(message)) {
         return;
       }
       if (type().unhandled != nullptr && message->reply().sink != this) {  // else a reminder
-        system().count_delivered();
+        system().ledger().count_handled(type().kind);
         // An exception answers the request, unless the handler has taken the message.
         Asker asker;
         guarded([&, taken = message.take()]() mutable {
@@ -331,7 +364,7 @@ void ActorCell::finish_message(MessageInHand& message, Handled handled) {
         return;
       }
       make_dead_letter(message, base::Outcome::refused,
-                       "the actor's protocol has no message '" + name_of(*message) + "'");
+                       "the actor's protocol has no message '" + content_name(*message) + "'");
       return;
     case Handled::banned:
       system().dead_letter(message.take(), {AskError::Kind::refusal, base::Outcome::refused,
@@ -393,8 +426,9 @@ void ActorCell::resume(std::uint64_t token) {
 
 Handled ActorCell::start_task(Task<Envelope> task) {
   std::vector<RunningTask>& tasks = parts().tasks;
-  tasks.push_back(
-      {.task = std::move(task), .asker = asker_ != nullptr ? std::exchange(*asker_, {}) : Asker{}});
+  tasks.push_back({.task = std::move(task),
+                   .asker = asker_ != nullptr ? std::exchange(*asker_, {}) : Asker{},
+                   .message = HandlerScope::current().type});
   tasks.back().task.start();  // starts no other task
   const bool suspended = !tasks.back().task.done();
   collect_finished_tasks();
@@ -420,6 +454,12 @@ void ActorCell::collect_finished_tasks() {
       }
     });
     asker_ = outer;
+    if (crashed_ && finished.message != nullptr) [[unlikely]] {
+      blame(finished.message->id);
+    }
+    if (finished.timed) [[unlikely]] {
+      finished.timed->end(crashed_ ? parts_->crash_text : "");
+    }
   }
 }
 

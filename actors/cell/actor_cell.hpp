@@ -16,6 +16,8 @@
 #include "actors/cell/maker.hpp"
 #include "actors/cell/parts/family.hpp"
 #include "actors/coroutine/task.hpp"
+#include "actors/message/ledger.hpp"
+#include "actors/message/trace_scope.hpp"
 #include "actors/request/call_chain.hpp"
 #include "actors/rules/tie.hpp"
 #include "actors/scheduler/timers.hpp"
@@ -24,6 +26,7 @@
 namespace troupe::actors {
 
 class StateKeeper;
+class TimedHandler;
 class TurnClock;
 
 /// Runs an actor: its turns, its start, its restarts and its end.
@@ -59,12 +62,15 @@ class ActorCell final : public Inbox {
   [[nodiscard]] static ActorCell* current() { return current_; }
   /// Whether handlers may block, because the actor has a thread of its own.
   [[nodiscard]] bool may_block() const;
+  [[nodiscard]] bool has_own_scheduler() const;
   /// The error for a handler that called `what`, and must not block.
   [[nodiscard]] std::string would_block(std::string_view what) const;
   /// Calls a user's function that belongs to no actor. Its exceptions are logged.
   static void call_outside(const std::function<void()>& function);
 
   using Inbox::type;
+  /// Thread-safe. Empty if the actor has ended, or has no name in the cluster.
+  [[nodiscard]] std::string cluster_name(base::ActorId actor) const;
   /// For the exit hook: why the actor ended, in words.
   [[nodiscard]] std::string exit_text() const;
   [[nodiscard]] ExitReport exit_report() const;
@@ -90,6 +96,12 @@ class ActorCell final : public Inbox {
   }
   /// For the requests that the running handler sends.
   [[nodiscard]] Caller caller() const;
+  /// For a message that the running handler sends.
+  void continue_trace(Envelope& message) const {
+    if (TraceScope::current()) [[unlikely]] {
+      add_current_trace(message);
+    }
+  }
   void reply(Envelope value);
   [[nodiscard]] ReplyRight take_reply_right();
   /// Takes back an unused right to answer while the handler throws, so that the exception answers.
@@ -205,6 +217,11 @@ class ActorCell final : public Inbox {
   }
   [[nodiscard]] bool is_held_up() const;
   void handle_message(MessageInHand& message);
+  void call_handler(MessageInHand& message, Ledger::KindCounters* counters);
+  [[gnu::noinline]] void call_timed_handler(MessageInHand& message);
+  [[gnu::cold]] void add_current_trace(Envelope& message) const;
+  /// After user code for a message of this type, which may have crashed.
+  void blame(std::uint32_t message_type);
   void make_dead_letter(MessageInHand& message, base::Outcome outcome, std::string why);
   void finish_message(MessageInHand& message, Handled handled);
   bool take_pair(MessageInHand& message);
@@ -240,6 +257,7 @@ class ActorCell final : public Inbox {
   void kill(std::string why);
   void finish_stop();
   void become_vacant();
+  void await_name_readers() const;
   void destroy_tasks(base::Outcome outcome, const char* why);
   void flush_stash();
   void flush_mailbox(std::uint32_t count_max = 0xFFFF'FFFFU);

@@ -15,6 +15,7 @@
 #include "actors/cell/parts/suspended_coroutines.hpp"
 #include "actors/cell/parts/watchers.hpp"
 #include "actors/cell/system_core.hpp"
+#include "actors/cell/timed_handler.hpp"
 #include "base/random.hpp"
 
 namespace troupe::actors {
@@ -25,6 +26,8 @@ struct ActorCell::RunningTask {
   std::shared_ptr<BehaviourBase> behaviour{};
   Task<Envelope> task;
   Asker asker;
+  const MessageType* message = nullptr;
+  std::unique_ptr<TimedHandler> timed{};
 };
 
 /// The state of a cell that few actors need. Belongs to the actor's turn. Allocated on first use,
@@ -65,6 +68,7 @@ struct ActorCell::Parts {
   SuspendedCoroutines suspended;
   /// See hold_messages().
   std::uint32_t holds = 0;
+  std::uint32_t crashed_type = 0;  ///< of the message, until the failure is noted
   std::optional<ActorTimers> timers;
   std::optional<base::Random> random;
   std::string crash_text;

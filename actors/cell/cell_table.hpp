@@ -43,6 +43,12 @@ class CellTable {
   [[nodiscard]] ActorCell* find(std::uint32_t index) const;
   /// The cell that a scheduler knows by this address. Null if the address is not that of a cell.
   [[nodiscard]] const ActorCell* find(const Runnable* runnable) const;
+  /// All indices in use are lower.
+  [[nodiscard]] std::uint32_t size() const { return used_.load(std::memory_order_acquire); }
+  /// See ActorCell::cluster_name(). Many cells share one.
+  [[nodiscard]] base::Mutex& name_mutex(std::uint32_t index) {
+    return name_mutexes_[index % name_mutexes_.size()];
+  }
   template <class Function>
   void visit(Function&& function) const {
     const std::uint32_t used = used_.load(std::memory_order_acquire);
@@ -76,6 +82,7 @@ class CellTable {
   PerThread<Cache> caches_;
   /// Guards the cache that threads without a number share. Locked before mutex_.
   base::Mutex shared_cache_mutex_;
+  std::array<base::Mutex, 64> name_mutexes_;
   base::Mutex mutex_;
   std::vector<std::uint32_t> free_ TROUPE_GUARDED_BY(mutex_);
 };

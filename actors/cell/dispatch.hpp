@@ -334,6 +334,7 @@ const ActorType& actor_type() {
             return detail::dispatch_to(static_cast<A&>(actor), cell, message,
                                        std::type_identity<ProtocolOf<A>>{});
           },
+      .kind = kind_id(detail::readable_name(typeid(A))),
       .state = detail::StateOf::fields<A>(),
       .can_read =
           [](const MessageBlock& message, const void* context) {

@@ -2,6 +2,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/system_events.hpp"
 #include "base/log.hpp"
@@ -47,6 +48,7 @@ void ActorCell::fail(ExitReason reason, std::string text) {
   } else {
     base::log(base::LogLevel::warn, "actors", "actor '{}' {}: {}", label(), to_string(reason),
               text);
+    system().observer().note_failure(*this, std::exchange(parts().crashed_type, 0), text);
     if (system().tells_events()) {
       system().tell_event(ActorFailed{std::string{label()}, id().value, text});
     }
@@ -77,6 +79,7 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
       return;
     case RestartTracker::Action::stop: begin_stop(reason, std::move(text)); return;
     case RestartTracker::Action::escalate:
+      system().observer().note(*this, {.what = "given_up", .text = text});
       tell_parent(Control::child_failed,
                   Ending{ref(), reason, std::move(text), std::string{label()}});
       return;

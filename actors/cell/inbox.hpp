@@ -73,6 +73,10 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   }
   /// The class of the present actor, or else of the last one. Empty if there was none.
   [[nodiscard]] std::string_view type_name() const;
+  [[nodiscard]] KindId kind() const {
+    const ActorType* type = type_.acquire();
+    return type != nullptr ? type->kind : other_kind;
+  }
   /// Whether that class has TROUPE_STATE.
   [[nodiscard]] bool remembers() const { return type_ != nullptr && type_->state != nullptr; }
   /// Why the last actor ended.
@@ -107,6 +111,8 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   void vacate();
 
   [[nodiscard]] const ActorType& type() const { return *type_; }
+  /// Thread-safe. Whether the present or last actor has a name in the cluster.
+  [[nodiscard]] bool has_epoch() const { return counts_senders_.load(std::memory_order_acquire); }
   void set_type(const ActorType& type) { type_ = &type; }
   [[nodiscard]] Scheduler& scheduler() const { return *scheduler_.load(std::memory_order_relaxed); }
   [[nodiscard]] bool is_for_this_actor(const MessageBlock& message) const {

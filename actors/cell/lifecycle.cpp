@@ -59,6 +59,7 @@ void ActorCell::cancel_life() {
   refuse_messages();
   end_sends();
   vacate();
+  await_name_readers();
   state_ = State::vacant;
   parts_.reset();
   maker_.reset();
@@ -162,6 +163,22 @@ std::uint64_t ActorCell::epoch() const {
 
 std::string_view ActorCell::label() const {
   return parts_ && !parts_->label.empty() ? std::string_view{parts_->label} : type().name;
+}
+
+std::string ActorCell::cluster_name(base::ActorId actor) const {
+  if (!has_epoch()) {
+    return {};
+  }
+  base::MutexLock lock{system().cells().name_mutex(index())};
+  // The second look tells that the epoch was this actor's, and not that of the next one.
+  return actor && id() == actor && has_epoch() && id() == actor ? parts_->label : "";
+}
+
+/// After vacate(): returns when no cluster_name() reads the label any more.
+void ActorCell::await_name_readers() const {
+  if (has_epoch()) {
+    base::MutexLock lock{system().cells().name_mutex(index())};
+  }
 }
 
 /// Makes the actor's object, at its start and after a failure.
@@ -348,6 +365,7 @@ void ActorCell::become_vacant() {
   state_ = State::vacant;
   stop_requested_ = false;
   vacate();
+  await_name_readers();
   flush_mailbox();
   const std::unique_ptr<Parts> parts = std::move(parts_);
   maker_.reset();
@@ -359,7 +377,7 @@ void ActorCell::become_vacant() {
     return;
   }
   family_.reset();
-  system().ledger().count_ended();
+  system().ledger().count_ended(type().kind);
   Family::leave(*this);
 }
 

@@ -81,13 +81,14 @@ bool ActorCell::take_delivery(MessageInHand& message) {
     Asker asker{message->reply(), message->by_name, message->deadline, message->sender};
     asker_ = &asker;
     guarded([&] { handle_delivery(*delivery); });
+    blame(delivery->type_id);
     asker_ = nullptr;
   } else if (!ask_for_job(*delivery, *message)) {
     make_dead_letter(message, base::Outcome::refused, receiver_lacks_state);
     return true;
   }
   message.drop();
-  system().count_delivered();
+  system().ledger().count_handled(type().kind);
   return true;
 }
 
@@ -107,6 +108,7 @@ void ActorCell::handle_delivery(const StoredDelivery& delivery) {
     Envelope again = request_of(delivery, sender());
     again->target = id();
     take_reply_right().move_into(*again);
+    continue_trace(again);
     state.handle_when_stored(std::move(again));
     return;
   }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/cell/system_events.hpp"
 #include "base/log.hpp"
 
@@ -11,12 +12,17 @@ namespace troupe::actors {
 SystemCore::SystemCore(ActorSystem& handle, Options options, const base::Clock& clock,
                        Scheduler& scheduler)
     : handle_(handle),
+      observer_(std::make_unique<Observer>(
+          *this, clock, base::Random{options.seed ^ std::hash<base::NodeId>{}(options.node)})),
       clock_(clock),
       scheduler_(scheduler),
       options_(std::move(options)),
       requests_(std::make_unique<PendingRequests>(*this, clock, timers_)),
       errands_(scheduler) {
   set_node(options_.node);
+  requests_->set_on_failure([this](base::ActorId asker, const Envelope& failure) {
+    observer_->note_failed_ask(asker, failure);
+  });
 }
 
 SystemCore::~SystemCore() {
@@ -35,35 +41,41 @@ MessageSink* SystemCore::sink_of(base::ActorId id) {
   return cells_.find(static_cast<std::uint32_t>(id.value));
 }
 
-void SystemCore::undeliver(const MessageBlock& message, base::Outcome outcome) {
+void SystemCore::undeliver(const MessageBlock& message, base::Outcome outcome,
+                           std::string_view receiver) {
   ledger_.uncount_delivered();
-  note_dead(message, outcome);
+  note_dead(message, outcome, receiver.empty() ? "(on another node)" : receiver);
 }
 
-void SystemCore::note_dead(const MessageBlock& message, base::Outcome reason, std::string cause,
-                           bool is_told) {
-  DeadLetter letter{message.type != nullptr ? std::string{message.type->name}
-                                            : "#" + std::to_string(message.type_id),
-                    message.target, message.sender, reason, std::move(cause)};
+void SystemCore::note_dead(const MessageBlock& message, base::Outcome reason,
+                           std::string_view receiver, std::string cause, bool is_told) {
+  DeadLetter letter{content_name(message), message.target,       message.sender, reason,
+                    std::move(cause),      std::string{receiver}};
+  observer_->note_dead_letter(letter);
   if (is_told && tells_events() && message.type_id != message_type<MessageLost>.id) {
     tell_event(MessageLost{letter.message, letter.target.value, letter.sender.value, reason,
-                           letter.cause});
+                           letter.cause, letter.receiver});
   }
   ledger_.count_dead(std::move(letter));
 }
 
-void SystemCore::reject(const Envelope& message, base::Outcome outcome) {
+void SystemCore::reject(const Envelope& message, base::Outcome outcome, std::string_view receiver) {
   if (message->kind == BlockKind::message) {
     ledger_.count_sent();
-    note_dead(*message, outcome);
+    note_dead(*message, outcome, receiver);
   }
 }
 
 void SystemCore::dead_letter(Envelope message, AskError error, bool is_told) {
+  dead_letter(std::string_view{}, std::move(message), std::move(error), is_told);
+}
+
+void SystemCore::dead_letter(std::string_view receiver, Envelope message, AskError error,
+                             bool is_told) {
   if (message->kind != BlockKind::message) {
     return;
   }
-  note_dead(*message, error.outcome, error.reason, is_told);
+  note_dead(*message, error.outcome, receiver, error.reason, is_told);
   ReplyRight{message->reply(), message->by_name, message->deadline}.fail(std::move(error));
 }
 

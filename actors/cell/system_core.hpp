@@ -24,6 +24,7 @@
 namespace troupe::actors {
 
 class Names;
+class Observer;
 
 /// The part of an actor system that cells and sinks share: time, ledger, open asks and cells. Users
 /// see it through ActorSystem, which owns it.
@@ -51,6 +52,7 @@ class SystemCore {
   [[nodiscard]] Scheduler& scheduler() { return scheduler_; }
   [[nodiscard]] Ledger& ledger() { return ledger_; }
   [[nodiscard]] const Ledger& ledger() const { return ledger_; }
+  [[nodiscard]] Observer& observer() const { return *observer_; }
   [[nodiscard]] CellTable& cells() { return cells_; }
   [[nodiscard]] const CellTable& cells() const { return cells_; }
   [[nodiscard]] ActorCell& cell(std::uint32_t index) const { return cells_.at(index); }
@@ -111,13 +113,15 @@ class SystemCore {
   void count_delivered() { ledger_.count_delivered(); }
   /// A message has left for another node.
   void count_passed_on() { ledger_.count_passed_on(); }
-  /// Counts a message that deliver() did not accept: as sent and as dead.
-  void reject(const Envelope& message, base::Outcome outcome);
+  /// Counts a message that deliver() did not accept: as sent and as dead. `receiver` is the
+  /// name that it was sent to, or empty if its target is an actor of this system.
+  void reject(const Envelope& message, base::Outcome outcome, std::string_view receiver = {});
   /// Counts an accepted message that will not be handled as dead. Tells its asker and, if
   /// `is_told`, publishes an event.
   void dead_letter(Envelope message, AskError error, bool is_told = true);
+  void dead_letter(std::string_view receiver, Envelope message, AskError error, bool is_told = true);
   /// Corrects the counts for a message that was given to a link but did not arrive.
-  void undeliver(const MessageBlock& message, base::Outcome outcome);
+  void undeliver(const MessageBlock& message, base::Outcome outcome, std::string_view receiver = {});
 
   /// Stops an actor and its children.
   static void stop(const AnyRef& actor, ExitReason reason = ExitReason::stopped,
@@ -134,10 +138,11 @@ class SystemCore {
  private:
   static constexpr std::uint32_t root_index = 0;
 
-  void note_dead(const MessageBlock& message, base::Outcome reason, std::string cause = {},
-                 bool is_told = true);
+  void note_dead(const MessageBlock& message, base::Outcome reason, std::string_view receiver,
+                 std::string cause = {}, bool is_told = true);
 
   ActorSystem& handle_;
+  std::unique_ptr<Observer> observer_;
   Ledger ledger_;
   CellTable cells_{*this};
   const base::Clock& clock_;

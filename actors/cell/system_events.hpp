@@ -37,7 +37,8 @@ struct MessageLost {
   std::uint64_t sender = 0;
   base::Outcome reason = base::Outcome::stopped;
   std::string cause;  ///< may be empty
-  TROUPE_MESSAGE(MessageLost, message, target, sender, reason, cause)
+  std::string receiver{};
+  TROUPE_MESSAGE(MessageLost, message, target, sender, reason, cause, receiver)
 };
 
 }  // namespace troupe::actors

@@ -4,6 +4,56 @@
 
 namespace troupe::actors {
 
+namespace {
+
+void move_behind_trace(Envelope& message, const TraceHead& head) {
+  const MessageType* type = message->type;
+  if (type != nullptr && type->move == nullptr) {
+    return;
+  }
+  const std::size_t value_bytes = type != nullptr
+                                      ? type->bytes_of_value
+                                      : sizeof(MessageBlock::EncodedHead) + message->body().size();
+  const std::size_t bytes = sizeof head + sizeof(ReplyAddress) + sizeof(MessageBlock) + value_bytes;
+  void* memory = new (allocate_block(bytes)) TraceHead{head} + 1;
+  memory = new (memory) ReplyAddress{message->reply()} + 1;
+  Envelope traced{new (memory) MessageBlock{.target = message->target,
+                                            .sender = message->sender,
+                                            .deadline = message->deadline,
+                                            .type_id = message->type_id,
+                                            .kind = message->kind,
+                                            .control = message->control,
+                                            .wants_receipt = message->wants_receipt,
+                                            .by_name = message->by_name,
+                                            .is_answerable = true,
+                                            .is_job = message->is_job,
+                                            .is_accepted = message->is_accepted,
+                                            .is_large = message->is_large,
+                                            .is_traced = true,
+                                            .size_class = block_pool::mark_of(bytes)}};
+  if (type != nullptr) {
+    type->move(traced->value(), message->value());
+    traced->type = type;
+  } else {
+    std::memcpy(traced->value(), message->value(), value_bytes);
+  }
+  message = std::move(traced);
+}
+
+}  // namespace
+
+void add_trace(Envelope& message, const base::TraceContext& context, const base::Clock& clock) {
+  if (context) {
+    move_behind_trace(message, {context, clock.now()});
+  }
+}
+
+void copy_trace(const MessageBlock& original, Envelope& copy) {
+  if (original.is_traced) {
+    move_behind_trace(copy, *original.trace());
+  }
+}
+
 Envelope Envelope::encoded(BlockKind kind, std::uint32_t type_id, std::uint32_t shape,
                            base::ByteView body) {
   MessageBlock* block =

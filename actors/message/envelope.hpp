@@ -31,6 +31,12 @@ struct ReplyAddress {
   explicit operator bool() const { return sink != nullptr; }
 };
 
+/// Lies before the ReplyAddress of a traced message.
+struct alignas(16) TraceHead {
+  base::TraceContext context;
+  base::TimePoint arrived;  ///< in this process
+};
+
 enum class BlockKind : std::uint8_t {
   message,  ///< for a handler
   reply,    ///< the value that an ask returns
@@ -61,6 +67,7 @@ struct alignas(16) MessageBlock {
   bool is_accepted : 1 = false;    ///< its sender was told so: no lack of room may refuse it
   bool is_large : 1 = false;       ///< it fills more than one place of the mailbox; see places_of()
   bool is_chained : 1 = false;     ///< it lies in a MessageChain
+  bool is_traced : 1 = false;      ///< it is answerable, and has a TraceHead
   /// See block_pool::mark_of(); or `borrowed`.
   std::uint8_t size_class = block_pool::classes;
 
@@ -85,6 +92,14 @@ struct alignas(16) MessageBlock {
     const ReplyAddress to = reply();
     set_reply({});
     return to;
+  }
+  /// Null unless it is traced.
+  [[nodiscard]] const TraceHead* trace() const {
+    if (!is_traced) {
+      return nullptr;
+    }
+    const auto* address = reinterpret_cast<const ReplyAddress*>(this) - 1;
+    return std::launder(reinterpret_cast<const TraceHead*>(address) - 1);
   }
   [[nodiscard]] void* value() { return this + 1; }
   [[nodiscard]] const void* value() const { return this + 1; }
@@ -136,8 +151,13 @@ inline void destroy_block(MessageBlock* block) {
     block->type->destroy(block->value());
   }
   const std::size_t size_class = block->size_class;
-  void* memory =
-      block->is_answerable ? static_cast<void*>(reinterpret_cast<ReplyAddress*>(block) - 1) : block;
+  void* memory = block;
+  if (block->is_answerable) {
+    memory = reinterpret_cast<ReplyAddress*>(block) - 1;
+    if (block->is_traced) [[unlikely]] {
+      memory = static_cast<TraceHead*>(memory) - 1;
+    }
+  }
   block->~MessageBlock();
   if (size_class < block_pool::classes) {
     block_pool::give(memory, size_class);
@@ -212,6 +232,12 @@ void encode_body(const MessageBlock& block, base::Bytes& out, bool by_name);
 
 /// Moves the value into an answerable message, unless it is one.
 [[nodiscard]] Envelope make_answerable(Envelope message);
+
+/// Moves the message into a traced one. Does nothing if the context is empty, or for a local_type.
+[[gnu::cold]] void add_trace(Envelope& message, const base::TraceContext& context,
+                             const base::Clock& clock);
+/// Gives a copy the trace of its original, if that has one.
+void copy_trace(const MessageBlock& original, Envelope& copy);
 
 /// Copies the value into a new message without sender, asker and deadline.
 [[nodiscard]] Envelope copy_message(const MessageBlock& message, Answerable answerable);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/message/kind_table.hpp"
 #include "actors/scheduler/thread_number.hpp"
 #include "base/ids.hpp"
 #include "base/mutex.hpp"
@@ -36,6 +37,7 @@ struct DeadLetter {
   base::ActorId sender;
   base::Outcome reason = base::Outcome::stopped;
   std::string cause;  ///< to read, not to parse; may be empty
+  std::string receiver{};  ///< the name that it was sent to, or else the kind; may be empty
 };
 
 /// Counts the messages and actors of one system, and keeps the last dead letters. Each message
@@ -46,6 +48,41 @@ class Ledger {
  public:
   static constexpr std::size_t dead_letters_kept = 256;
 
+  /// What one thread has counted for one kind.
+  struct KindCounters {
+    std::atomic<std::uint64_t> handled{0};
+    std::atomic<std::uint64_t> timed_from{0};  ///< a value of `handled`
+    std::atomic<std::uint64_t> timed{0};       ///< since begin_second()
+    std::atomic<std::uint64_t> spawned{0};
+    std::atomic<std::uint64_t> ended{0};
+
+    /// Whether the next handler is in the sample.
+    [[nodiscard]] bool is_due() const {
+      return handled.load(std::memory_order_relaxed) >= timed_from.load(std::memory_order_relaxed);
+    }
+    /// Counts as delivered.
+    void count_handled() { add_own(handled, 1); }
+  };
+  struct KindCount {
+    std::uint64_t handled = 0;
+    std::uint64_t spawned = 0;
+    std::uint64_t ended = 0;
+    [[nodiscard]] std::uint64_t actors() const { return spawned > ended ? spawned - ended : 0; }
+  };
+
+  /// Null if this thread has no counters of its own, or none yet.
+  [[nodiscard]] KindCounters* own_counters(KindId kind) {
+    Counters* counters = counters_.own();
+    return counters != nullptr ? &counters->kinds[kind] : nullptr;
+  }
+  /// How many handlers the next one stands for in the sample. 0 if it is not in it.
+  [[nodiscard]] std::uint32_t draw_weight(KindId kind);
+  /// From now on each thread times its first 1,000 handlers of each kind, and then ever fewer.
+  void begin_second();
+
+  /// Counts as delivered.
+  void count_handled(KindId kind) { add(kind, &KindCounters::handled); }
+  void count_waiting_deliveries(std::int64_t change) { add(&Counters::deliveries, change); }
   void count_sent(std::uint32_t messages = 1) { add(&Counters::sent, messages); }
   void uncount_sent() { add(&Counters::sent, -1); }
   void count_delivered() { add(&Counters::delivered, 1); }
@@ -55,34 +92,51 @@ class Ledger {
     count_delivered();
   }
   void uncount_delivered() { add(&Counters::delivered, -1); }
-  void count_spawned() { add(&Counters::spawned, 1); }
-  void count_ended() { add(&Counters::ended, 1); }
+  void count_spawned(KindId kind) { add(kind, &KindCounters::spawned); }
+  void count_ended(KindId kind) { add(kind, &KindCounters::ended); }
   void count_dead(DeadLetter letter);
 
   /// Computes in_flight from the other counts, so that they always add up.
   [[nodiscard]] LedgerSnapshot snapshot() const;
   [[nodiscard]] std::uint32_t actor_count() const;
+  /// Indexed by KindId.
+  [[nodiscard]] std::vector<KindCount> by_kind() const;
+  /// Messages of deliver() in the outboxes of the actors.
+  [[nodiscard]] std::uint64_t waiting_deliveries() const;
   /// The last dead_letters_kept dead letters, the oldest first.
   [[nodiscard]] std::vector<DeadLetter> recent_dead_letters() const;
 
  private:
   struct alignas(64) Counters {
     std::atomic<std::uint64_t> sent{0};
-    std::atomic<std::uint64_t> delivered{0};
-    std::atomic<std::uint64_t> spawned{0};
-    std::atomic<std::uint64_t> ended{0};
+    std::atomic<std::uint64_t> delivered{0};  ///< to no handler
+    std::atomic<std::uint64_t> deliveries{0};
+    /// begin_second() writes those of other threads.
+    mutable std::array<KindCounters, kinds_max> kinds;
   };
   using Counter = std::atomic<std::uint64_t> Counters::*;
+  using KindCounter = std::atomic<std::uint64_t> KindCounters::*;
 
+  [[gnu::always_inline]] static void add_own(std::atomic<std::uint64_t>& own, std::int64_t count) {
+    own.store(own.load(std::memory_order_relaxed) + static_cast<std::uint64_t>(count),
+              std::memory_order_relaxed);
+  }
   [[gnu::always_inline]] void add(Counter counter, std::int64_t count) {
     if (Counters* counters = counters_.own()) [[likely]] {
-      auto& own = counters->*counter;
-      own.store(own.load(std::memory_order_relaxed) + static_cast<std::uint64_t>(count),
-                std::memory_order_relaxed);
+      add_own(counters->*counter, count);
     } else {
       add_first(counter, count);
     }
   }
+  [[gnu::always_inline]] void add(KindId kind, KindCounter counter) {
+    if (KindCounters* counters = own_counters(kind)) [[likely]] {
+      add_own(counters->*counter, 1);
+    } else {
+      ++(own_or_shared().kinds[kind].*counter);
+    }
+  }
+  [[nodiscard]] Counters& own_or_shared();
+  [[nodiscard]] std::uint64_t sum(KindCounter counter) const;
   void add_first(Counter counter, std::int64_t count);
   [[nodiscard]] std::uint64_t sum(Counter counter) const;
 

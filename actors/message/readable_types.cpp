@@ -27,6 +27,15 @@ std::vector<std::uint64_t> readable_types() {
   return types;
 }
 
+std::string message_name(std::uint32_t type_id) {
+  for (const ReadableType* one = latest.load(); one != nullptr; one = one->next_) {
+    if (one->type_.id == type_id) {
+      return std::string{one->type_.name};
+    }
+  }
+  return "#" + std::to_string(type_id);
+}
+
 bool encode_by_name(const MessageBlock& message, base::Bytes& out, const void* context) {
   if (message.type != nullptr || message.shape() == 0 ||
       base::WireReader{message.body()}.peek() == base::WireReader::Kind::map) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <type_traits>
 #include <vector>
 
@@ -34,6 +35,7 @@ class ReadableType {
 
  private:
   friend std::vector<std::uint64_t> readable_types();
+  friend std::string message_name(std::uint32_t type_id);
   friend bool encode_by_name(const MessageBlock& message, base::Bytes& out, const void* context);
   const MessageType& type_;
   const WriteByName write_by_name_;
@@ -47,6 +49,9 @@ inline const ReadableType readable_type{message_type<T>, &detail::write_by_name<
 
 /// The types that this process can read: `type << 32 | shape` of each, sorted. Thread-safe.
 [[nodiscard]] std::vector<std::uint64_t> readable_types();
+
+/// The name of a type that this process can read. For any other, "#" and its number.
+[[nodiscard]] std::string message_name(std::uint32_t type_id);
 
 /// Appends the value as a map by field name, for readers that do not know its type. Returns false
 /// if it is a list whose fields this process does not know either. `context` resolves the

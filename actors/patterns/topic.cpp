@@ -145,6 +145,7 @@ AnyRef Topics::relay() {
 
 base::Outcome Topics::publish(const std::string& topic, Envelope&& message) {
   if (!is_here(topic)) {
+    message->by_name = true;  // a listener does not know its fields
     return find_(topic).post(std::move(message));
   }
   const AnyRef to = relay();

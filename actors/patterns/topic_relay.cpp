@@ -200,7 +200,7 @@ bool TopicRelay::advance(Topic& topic, const TopicNumber& to, std::uint64_t got)
     look_again();
   }
   for (Subscriber& subscriber : topic.subscribers) {
-    subscriber.missed += subscriber.type == to.type && !subscriber.is_new ? missed : 0;
+    subscriber.missed += subscriber.wants(to.type) && !subscriber.is_new ? missed : 0;
   }
   return true;
 }
@@ -235,7 +235,7 @@ void TopicRelay::on_unhandled(Envelope&& message) {
 
 void TopicRelay::give(const std::string& name, Topic& topic, const MessageBlock& message) {
   for (Subscriber& subscriber : topic.subscribers) {
-    if (subscriber.type == message.type_id) {
+    if (subscriber.wants(message.type_id)) {
       give(name, subscriber, message);
     }
   }

@@ -52,6 +52,10 @@ class TopicRelay final : public Actor {
     std::uint64_t missed = 0;  ///< messages that it has not been told of
     bool is_count_known = true;
     bool is_quiet = false;  ///< no message was offered to it since the last Again
+
+    [[nodiscard]] bool wants(std::uint32_t other) const {
+      return type == other || type == Subscription::any_type;
+    }
   };
   struct Topic {
     std::vector<Subscriber> subscribers;

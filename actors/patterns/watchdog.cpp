@@ -233,6 +233,13 @@ std::uint32_t Watchdog::workers() const {
   return state_->pool.workers();
 }
 
+std::vector<CurrentTurn> Watchdog::turns() const {
+  std::vector<CurrentTurn> turns = state_->turns_of(BusyActor::Kind::stuck);
+  const std::vector<CurrentTurn> own = state_->turns_of(BusyActor::Kind::blocked);
+  turns.insert(turns.end(), own.begin(), own.end());
+  return turns;
+}
+
 std::vector<BusyActor> Watchdog::busy() const {
   const State& state = *state_;
   std::vector<BusyActor> busy;

@@ -59,6 +59,8 @@ class Watchdog {
   /// moment.
   [[nodiscard]] std::vector<BusyActor> busy() const;
   [[nodiscard]] std::uint32_t workers() const;
+  /// What the workers and the actors' own threads run now.
+  [[nodiscard]] std::vector<CurrentTurn> turns() const;
 
  private:
   struct State;

@@ -451,6 +451,7 @@ const ActorType& pool_type(const ActorType& worker) {
   const auto [known, is_new] = types.try_emplace(&worker, actor_type<PoolActor>());
   if (is_new) {
     known->second.name = "Pool";
+    known->second.kind = kind_id("Pool");
     known->second.protocol = worker.protocol;
     known->second.can_read = worker.can_read;
     known->second.priority_of = worker.priority_of;

@@ -118,6 +118,7 @@ Envelope copy_of(const MessageBlock& message) {
   copy->sender = message.sender;
   copy->deadline = message.deadline;
   copy->by_name = message.by_name;
+  copy_trace(message, copy);
   return copy;
 }
 

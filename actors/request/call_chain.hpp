@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/clock.hpp"
 #include "base/ids.hpp"
 
 namespace troupe::actors {
@@ -13,6 +14,7 @@ namespace troupe::actors {
 struct Caller {
   base::ActorId actor;    ///< 0 if no actor sent it
   base::ActorId request;  ///< 0 if there is none in this process
+  base::TimePoint since = base::time_never;  ///< when the actor sent it
 };
 
 /// Links a request to the one before it in a chain of asks. The number of a request leads to its

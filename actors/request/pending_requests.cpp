@@ -67,7 +67,10 @@ struct PendingRequests::SlotTypes {
 struct alignas(64) PendingRequests::Slot : BasicReplySlot<SlotTypes> {
   std::atomic<base::TimePoint> deadline{base::time_never};
   std::atomic<std::uint32_t> next_free{0};
+  std::uint32_t named_generation = 0;  ///< that `receiver` belongs to
   CallLink link;
+  std::atomic<base::TimePoint> since{base::time_never};
+  std::unique_ptr<std::string> receiver;
 
   static std::uint32_t generation_of(base::ActorId request) {
     return static_cast<std::uint32_t>(request.value >> 32U) & generation_mask;
@@ -131,6 +134,7 @@ base::ActorId PendingRequests::open(base::TimePoint deadline, const Caller& call
   }
   Slot& slot = slot_at(index);
   slot.deadline.store(deadline, std::memory_order_relaxed);
+  slot.since.store(caller.since, std::memory_order_relaxed);
   slot.link.begin(caller);
   const std::uint32_t generation = slot.open();
   if (deadline != base::time_never) {
@@ -205,6 +209,37 @@ base::ActorId PendingRequests::awaited_by(base::ActorId actor) const {
   return {};
 }
 
+bool PendingRequests::visit_waits(std::uint32_t first, std::uint32_t count,
+                                  const std::function<void(const Wait&)>& visit) const {
+  const std::uint32_t used = slots_used_.load(std::memory_order_acquire);
+  for (std::uint32_t index = first; index < std::min(used, first + count); ++index) {
+    const Slot& slot = slot_at(index);
+    const Slot::View seen = slot.look();
+    const Wait wait{id_of(seen.generation, index), slot.link.caller().actor,
+                    slot.since.load(std::memory_order_relaxed)};
+    if (seen.is_open() && wait.asker && wait.since != base::time_never) {
+      visit(wait);
+    }
+  }
+  return first + count < used;
+}
+
+void PendingRequests::name_receiver(base::ActorId request, std::string name) {
+  Slot& slot = *find(request);
+  base::MutexLock lock{naming_[slot_index(request) % naming_.size()]};
+  if (!slot.receiver) {
+    slot.receiver = std::make_unique<std::string>();
+  }
+  *slot.receiver = std::move(name);
+  slot.named_generation = Slot::generation_of(request);
+}
+
+std::string PendingRequests::named_receiver(base::ActorId request) const {
+  const Slot& slot = *find(request);
+  base::MutexLock lock{naming_[slot_index(request) % naming_.size()]};
+  return slot.receiver && slot.named_generation == Slot::generation_of(request) ? *slot.receiver : "";
+}
+
 std::uint32_t PendingRequests::open_count() const {
   std::uint32_t count = 0;
   const std::uint32_t used = slots_used_.load(std::memory_order_acquire);
@@ -249,6 +284,9 @@ base::Outcome PendingRequests::deliver(Envelope&& reply) {
   Slot* slot = find(request);
   if (slot == nullptr) {
     return base::Outcome::no_such_actor;
+  }
+  if (reply->kind == BlockKind::failure && on_failure_ && is_open(request)) [[unlikely]] {
+    on_failure_(slot->link.caller().actor, reply);
   }
   const bool is_taken = slot->fill(Slot::generation_of(request), std::move(reply),
                                    [&] { release(slot_index(request)); });

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <string>
 
 #include "actors/coroutine/suspension.hpp"
 #include "actors/message/message_sink.hpp"
@@ -71,6 +72,24 @@ class PendingRequests final : public MessageSink {
   /// The actor that another actor's handler waits for while it holds its mailbox; 0 if there is
   /// none in this process. Looks at every place of the table.
   [[nodiscard]] base::ActorId awaited_by(base::ActorId actor) const;
+
+  /// An open request of an actor.
+  struct Wait {
+    base::ActorId request;
+    base::ActorId asker;
+    base::TimePoint since;
+  };
+  /// Looks at `count` places of the table from `first` on. Returns false if no more follow.
+  bool visit_waits(std::uint32_t first, std::uint32_t count,
+                   const std::function<void(const Wait&)>& visit) const;
+  /// The asker holds its mailbox, and waits for a receiver that is no actor of this process now.
+  void name_receiver(base::ActorId request, std::string name);
+  /// Empty unless name_receiver() was called.
+  [[nodiscard]] std::string named_receiver(base::ActorId request) const;
+  /// Called for each failure that ends a request. Set it before the first request.
+  void set_on_failure(std::function<void(base::ActorId asker, const Envelope&)> function) {
+    on_failure_ = std::move(function);
+  }
   /// How many requests are open. Looks at every place of the table.
   [[nodiscard]] std::uint32_t open_count() const;
 
@@ -100,6 +119,9 @@ class PendingRequests final : public MessageSink {
   /// The time of the next sweep.
   std::atomic<base::TimePoint> armed_for_{base::time_never};
   base::Mutex growing_;
+  /// For the named receivers. Many places share one.
+  mutable std::array<base::Mutex, 64> naming_;
+  std::function<void(base::ActorId, const Envelope&)> on_failure_;
 };
 
 /// Makes a failure block for an asker.

@@ -28,9 +28,11 @@ class WatchedPointer {
  public:
   WatchedPointer() = default;
   WatchedPointer& operator=(T* pointer) {
-    pointer_.store(pointer, std::memory_order_relaxed);
+    pointer_.store(pointer, std::memory_order_release);
     return *this;
   }
+  /// For threads other than the one that has set it.
+  [[nodiscard]] T* acquire() const { return pointer_.load(std::memory_order_acquire); }
   operator T*() const { return pointer_.load(std::memory_order_relaxed); }
   T* operator->() const { return pointer_.load(std::memory_order_relaxed); }
   T& operator*() const { return *pointer_.load(std::memory_order_relaxed); }

@@ -63,6 +63,8 @@ class PerThread {
     if (part == nullptr) {
       part = new Part;
       parts_[thread].store(part, std::memory_order_release);
+      for (std::uint32_t last = last_; last < thread && !last_.compare_exchange_weak(last, thread);) {
+      }
     }
     return part;
   }
@@ -71,8 +73,8 @@ class PerThread {
   template <class Function>
   void visit(Function&& function) const {
     function(shared_);
-    for (const auto& place : parts_) {
-      if (const Part* part = place.load(std::memory_order_acquire)) {
+    for (std::uint32_t place = 1, last = last_; place <= last; ++place) {
+      if (const Part* part = parts_[place].load(std::memory_order_acquire)) {
         function(*part);
       }
     }
@@ -81,6 +83,7 @@ class PerThread {
  private:
   /// Indexed by thread_place().
   std::array<std::atomic<Part*>, thread_numbers_max + 2> parts_{};
+  std::atomic<std::uint32_t> last_{0};  ///< no later place has a part
   Part shared_;
 };
 

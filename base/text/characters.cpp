@@ -1,5 +1,6 @@
 #include "base/text/characters.hpp"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace troupe::base {
@@ -39,6 +40,22 @@ std::string abridged(std::string_view text, std::size_t bytes_max) {
   };
   return std::string{text.substr(0, start_of_character(bytes_max / 2))} + "…" +
          std::string{text.substr(start_of_character(text.size() - 1 - bytes_max / 2))};
+}
+
+std::string escaped(std::string_view text, std::string_view kept) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string out;
+  while (!text.empty()) {
+    const std::size_t length =
+        kept.find(text.front()) == std::string_view::npos ? printable_length(text) : 1;
+    if (length == 0) {
+      const auto code = static_cast<unsigned char>(text.front());
+      out += {'\\', 'x', digits[code / 16], digits[code % 16]};
+    }
+    out += text.substr(0, length);
+    text.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  return out;
 }
 
 }  // namespace troupe::base

@@ -15,5 +15,7 @@ namespace troupe::base {
 
 /// The text, with "…" in place of its middle if it has more than `bytes_max` bytes.
 [[nodiscard]] std::string abridged(std::string_view text, std::size_t bytes_max = 300);
+/// Writes control characters, except those in `kept`, and bytes that are not UTF-8 like \x0a.
+[[nodiscard]] std::string escaped(std::string_view text, std::string_view kept = {});
 
 }  // namespace troupe::base

@@ -10,6 +10,7 @@
 
 #include "base/bytes.hpp"
 #include "base/clock.hpp"
+#include "base/trace_context.hpp"
 
 /// Records as they lie in a frame: a head of 4 bytes, `size << 8 | kind`, and `size` bytes of
 /// content. The content is the fixed part of the kind, and then its body. See "Records" in
@@ -34,6 +35,7 @@ enum class RecordKind : std::uint8_t {
   offer = 14,       ///< Request; body. A receipt is wanted instead of a reply.
   receipt = 15,     ///< number of the request; body
   given_up = 17,    ///< number of a request whose asker no longer waits
+  trace = 18,       ///< TraceContext, of the next message, request or offer
 };
 
 /// Kinds from here on begin with the number of a request. A node that does not know them answers

@@ -8,7 +8,7 @@
 namespace troupe::node {
 
 /// Increased with every incompatible change of the library's binary interface.
-inline constexpr int plugin_abi = 4;
+inline constexpr int plugin_abi = 5;
 
 /// Loads a shared library, which registers its kinds. Never unloads it. Fails with not_found (no
 /// such file), malformed (not a plugin) or version_mismatch (built for another version).

@@ -46,6 +46,7 @@ transport::Outgoing outgoing(const actors::MessageBlock& message, const EncodeOp
                              base::ByteView body) {
   transport::Outgoing out;
   out.body = body;
+  out.trace = message.is_traced ? &message.trace()->context : nullptr;
   out.is_accepted = message.is_accepted;
   const bool by_name = message.by_name || options.by_name;
   out.to = {.target = message.target.value,

@@ -29,6 +29,7 @@ struct Recipient {
   base::To to;
   std::string_view name;  ///< empty if the receiver has a number
   bool is_known = false;
+  base::TraceContext trace{};  ///< of the next message
 
   /// Reads `to` and `to_name`. Returns false if the record is malformed.
   [[nodiscard]] bool read(base::Record record);

@@ -341,7 +341,7 @@ Outcome NameSink::start_for(Envelope&& envelope, Origin origin) {
 /// An outcome has no text, so the asker is answered here.
 Outcome NameSink::fail_request(Envelope&& request, AskError error) {
   system().count_sent();
-  system().dead_letter(std::move(request), std::move(error));
+  system().dead_letter(name(), std::move(request), std::move(error));
   return Outcome::accepted;
 }
 
@@ -391,7 +391,7 @@ void NameSink::release() {
     return;
   }
   for (Parked& each : ended) {
-    system().dead_letter(std::move(each.message),
+    system().dead_letter(name(), std::move(each.message),
                          {AskError::Kind::not_run, start,
                           start == Outcome::stopped
                               ? "'" + std::string{name()} + "' rests until it is started again"
@@ -408,9 +408,10 @@ std::size_t NameSink::close() {
     ended = take_waiting();
   }
   for (Parked& each : ended) {
-    system().dead_letter(std::move(each.message), {AskError::Kind::not_run, Outcome::stopped,
-                                               "the node ended while the message waited for '" +
-                                                   std::string{name()} + "'"});
+    system().dead_letter(name(), std::move(each.message),
+                         {AskError::Kind::not_run, Outcome::stopped,
+                          "the node ended while the message waited for '" +
+                              std::string{name()} + "'"});
   }
   return ended.size();
 }
@@ -424,7 +425,7 @@ void NameSink::refuse(const std::string& why, bool drops_messages) {
         [&](const Parked& each) { return drops_messages || is_request(*each.message); });
   }
   for (Parked& each : ended) {
-    system().dead_letter(std::move(each.message),
+    system().dead_letter(name(), std::move(each.message),
                          AskError::of_exception(AskError::Kind::not_run, why));
   }
 }
@@ -471,7 +472,7 @@ Outcome NameSink::give_all(const actors::AnyRef& to, std::vector<Parked>& messag
     system().count_delivered();  // and sent again, to the holder
     if (outcome != Outcome::accepted) {
       if (!envelope->wants_receipt) {  // else the sender tries again
-        system().reject(envelope, outcome);
+        system().reject(envelope, outcome, name());
       }
       actors::ReplyRight{envelope->reply(), envelope->by_name, envelope->deadline}.fail(
           {AskError::Kind::not_run, outcome, "the message was not accepted"});
@@ -544,9 +545,9 @@ void NameSink::check_waiting(base::TimePoint planned) {
     });
   }
   for (Parked& each : expired) {
-    system().dead_letter(std::move(each.message), {AskError::Kind::not_run, Outcome::expired,
-                                                   "the holder of '" + std::string{name()} +
-                                                       "' could not be reached in time"});
+    system().dead_letter(name(), std::move(each.message),
+                         {AskError::Kind::not_run, Outcome::expired,
+                          "the holder of '" + std::string{name()} + "' could not be reached in time"});
   }
   flush();
   check_later(next);

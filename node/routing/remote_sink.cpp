@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/message/readable_types.hpp"
 #include "base/log.hpp"
 #include "base/wire/record.hpp"
@@ -231,7 +232,7 @@ Outcome RemoteSink::refuse(Envelope&& message, std::string why) {
     return Outcome::refused;
   }
   system().count_sent();
-  system().dead_letter(std::move(message),
+  system().dead_letter(actors::receiver_behind(*this), std::move(message),
                        {actors::AskError::Kind::not_run, Outcome::refused, std::move(why)});
   return Outcome::accepted;
 }
@@ -412,7 +413,7 @@ void RemoteSink::return_unsent() {
   for (const base::Bytes& records : owned_link_->take_unsent()) {
     for_each_undelivered(records, [this](Undelivered undelivered) {
       if (!send_to_successor(undelivered)) {
-        system().undeliver(*undelivered.message, Outcome::node_lost);
+        system().undeliver(*undelivered.message, Outcome::node_lost, undelivered.name);
         asks_.note_never_sent({undelivered.request});
       }
     });

@@ -198,14 +198,16 @@ void Router::on_records(const std::shared_ptr<transport::Link>& from, Lane,
     switch (record.kind) {
       case RecordKind::to:
       case RecordKind::to_name: is_valid = recipient.read(record); break;
+      case RecordKind::trace: is_valid = record.take(recipient.trace); break;
       case RecordKind::message:
-        if (on_messages(last_, recipient, record, reader)) {
+        if (!recipient.trace && on_messages(last_, recipient, record, reader)) {
           break;
         }
         [[fallthrough]];
       case RecordKind::request:
       case RecordKind::offer:
         is_valid = on_message(last_, recipient, record, arrived.clock_offset);
+        recipient.trace.span = 0;
         break;
       default: is_valid = on_record(last_, record);
     }
@@ -348,11 +350,14 @@ bool Router::on_message(const Source& from, const Recipient& recipient, const ba
     return false;
   }
   Envelope envelope = std::move(*decoded);
+  if (recipient.trace) [[unlikely]] {
+    actors::add_trace(envelope, recipient.trace, system_.clock());
+  }
   envelope->sender =
       from.sink != nullptr ? from.sink->number_of_sender(envelope->sender) : base::ActorId{};
   envelope->set_reply(reply_address(from, recipient, number, envelope->deadline));
   if (envelope->reply() && !envelope->reply().request) {
-    system_.reject(envelope, Outcome::mailbox_full);
+    system_.reject(envelope, Outcome::mailbox_full, recipient.name);
     refuse(from, number, Outcome::mailbox_full, "too many asks are open in this node");
     return true;
   }
@@ -365,7 +370,7 @@ bool Router::on_message(const Source& from, const Recipient& recipient, const ba
     return true;
   }
   if (!envelope->wants_receipt) {  // else the sender tries again, and counts it if it gives up
-    system_.reject(envelope, outcome);
+    system_.reject(envelope, outcome, recipient.name);
   }
   actors::ReplyRight asker{envelope->reply(), envelope->by_name, envelope->deadline};
   if (envelope->wants_receipt) {
@@ -458,7 +463,7 @@ void Router::on_undelivered(const transport::Link& link, Lane, base::ByteView re
   if (!link.peer().is_client) {
     // on_peer_down() ends the asks.
     for_each_undelivered(records, [this](const Undelivered& undelivered) {
-      system_.undeliver(*undelivered.message, Outcome::node_lost);
+      system_.undeliver(*undelivered.message, Outcome::node_lost, undelivered.name);
     });
   }
 }

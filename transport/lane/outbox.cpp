@@ -56,7 +56,7 @@ Outbox::Pushed Outbox::put(const Outgoing& message) {
   const std::uint32_t places = base::places_for(message.body.size());
   const std::uint64_t flow =
       message.name.empty() ? message.to.target : base::flow_of_name(message.name);
-  if (bytes_max > frame_bytes_max - batch_header_bytes) {
+  if (bytes_max > frame_bytes_max - batch_header_bytes || message.trace != nullptr) {
     return put_large(message, flow, places);
   }
   const base::MutexLock lock{mutex_};

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 
 namespace troupe::actors {
@@ -55,15 +56,17 @@ bool Backlog::try_send(const AnyRef& to, Envelope& message) {
     outcome = base::Outcome::expired;
   }
   if (outcome != base::Outcome::accepted && message) {
-    bury(std::move(message), outcome, "the message was not accepted");
+    bury(to, std::move(message), outcome, "the message was not accepted");
   }
   return true;
 }
 
-void Backlog::bury(Envelope message, base::Outcome outcome, const std::string& why) {
+void Backlog::bury(const AnyRef& to, Envelope message, base::Outcome outcome,
+                   const std::string& why) {
   if (message->kind == BlockKind::message) {
     cell_.system().count_sent();
-    cell_.system().dead_letter(std::move(message), {AskError::Kind::not_run, outcome, why});
+    cell_.system().dead_letter(to ? receiver_behind(*to.sink()) : "", std::move(message),
+                               {AskError::Kind::not_run, outcome, why});
   }
 }
 
@@ -120,7 +123,7 @@ void Backlog::drop(const std::string& why) {
   size_ = 0;
   for (Line& line : std::exchange(lines_, {})) {
     for (Envelope& message : line.messages) {
-      bury(std::move(message), base::Outcome::stopped, why);
+      bury(line.to, std::move(message), base::Outcome::stopped, why);
     }
   }
 }

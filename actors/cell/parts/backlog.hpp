@@ -54,7 +54,7 @@ class Backlog {
 
   [[nodiscard]] static Key key_of(const AnyRef& to) { return {to.sink(), to.id().value}; }
   [[nodiscard]] bool try_send(const AnyRef& to, Envelope& message);
-  void bury(Envelope message, base::Outcome outcome, const std::string& why);
+  void bury(const AnyRef& to, Envelope message, base::Outcome outcome, const std::string& why);
   void send_waiting();
   void retry_later();
   void retry();

@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "actors/ask.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/system_core.hpp"
 #include "base/backoff.hpp"
@@ -51,6 +52,15 @@ bool is_final(const AskError& error, const AnyRef& to) {
 }  // namespace
 
 Deliveries::Deliveries(StateKeeper& state) : state_(state), cell_(state.cell()) {}
+
+Deliveries::~Deliveries() {
+  cell_.system().ledger().count_waiting_deliveries(-reported_size_);
+}
+
+void Deliveries::report_size() {
+  const auto size = static_cast<std::int64_t>(size_ + state_.job_count());
+  cell_.system().ledger().count_waiting_deliveries(size - std::exchange(reported_size_, size));
+}
 
 /// Whether the messages outlive the actor.
 bool Deliveries::is_kept() const {
@@ -130,7 +140,7 @@ void Deliveries::add(const AnyRef& to, const MessageBlock& message, const Delive
     return;
   }
   noted_[entry.key()] = base::to_wire(entry);
-  added_.push_back({std::move(entry), ++last_index_});
+  added_.push_back({std::move(entry), ++last_index_, TraceScope::current()});
   state_.call_when_stored([this, receiver, index = last_index_] {
     stored_index_ = index;
     if (const auto at = lines_.find(receiver); at != lines_.end()) {
@@ -236,10 +246,13 @@ void Deliveries::send_next(const std::string& to, Line& line) {
     content.first = std::min(content.first, *line.unstored.begin());
   }
   const bool wants_reply = content.wants_reply;
-  send_request(message.entry.to,
-               line.is_urgent ? request_of(UrgentDelivery{std::move(content), size_}, cell_.id())
-                              : request_of(std::move(content), cell_.id()),
-               attempt_time,
+  Envelope request = line.is_urgent
+                         ? request_of(UrgentDelivery{std::move(content), size_}, cell_.id())
+                         : request_of(std::move(content), cell_.id());
+  if (message.trace) {
+    add_trace(request, message.trace, cell_.system().clock());
+  }
+  send_request(message.entry.to, std::move(request), attempt_time,
                [wants_reply, on_answer = expect_answer(to, line, message.index)](Envelope&& reply) {
                  const bool is_done = reply->kind == BlockKind::reply;
                  base::Bytes body;
@@ -345,6 +358,7 @@ void Deliveries::on_failed_round(const std::string& to, Line& line) {
   }
   line.is_pausing = true;
   line.failure = error.is_exception() ? error.reason : error.text();
+  cell_.system().observer().note_delivery(cell_, to, first.entry.type, line.failure);
   if (++line.failures == failures_to_log) {
     base::log(base::LogLevel::warn, "actors", "'{}' repeats a message to '{}': {}", cell_.label(),
               to, error.text());
@@ -526,6 +540,7 @@ void Deliveries::end() {
     const StoredDelivery& content = entry.content;
     cell_.system().count_sent();
     cell_.system().dead_letter(
+        entry.to.address().name,
         Envelope::encoded(BlockKind::message, content.type_id, content.shape, content.body),
         {AskError::Kind::may_have_run, base::Outcome::stopped,
          "its sender ended before it was delivered"});

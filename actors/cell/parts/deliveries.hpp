@@ -38,6 +38,7 @@ class Deliveries {
   using Status = OutboxStatus;
 
   explicit Deliveries(StateKeeper& state);
+  ~Deliveries();
 
   /// Whether an entry of the actor's state is a message of deliver().
   [[nodiscard]] static bool has_entry(std::string_view key);
@@ -56,6 +57,8 @@ class Deliveries {
   void begin();
   /// The actor ends. Messages that are not stored become dead letters.
   void end();
+  /// Tells the ledger how many messages and jobs wait.
+  void report_size();
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] bool is_empty() const { return lines_.empty(); }
   [[nodiscard]] bool is_full() const { return size_ >= messages_max; }
@@ -77,6 +80,7 @@ class Deliveries {
   struct Message {
     Entry entry;
     std::uint64_t index = 0;  ///< grows with each message of this outbox
+    base::TraceContext trace{};
     base::TimePoint sent_at{};
     bool was_first = false;    ///< of its line, when it was sent
     bool is_answered = false;  ///< done or refused
@@ -130,6 +134,7 @@ class Deliveries {
   ActorCell& cell_;
   std::map<std::string, Line> lines_;  ///< by receiver: its name, or else its number
   std::size_t size_ = 0;
+  std::int64_t reported_size_ = 0;
   std::uint64_t last_index_ = 0;
   std::uint64_t stored_index_ = 0;  ///< messages up to this one may leave
   std::uint64_t next_place_ = 0;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/observer.hpp"
 
 namespace troupe::actors {
 
@@ -21,6 +22,7 @@ constexpr std::uint32_t misses_max = 5;
 constexpr std::uint32_t client_misses_max = 15;
 constexpr base::Duration miss_interval = std::chrono::seconds{1};
 constexpr std::size_t failure_bytes_max = 1'024;
+constexpr base::Duration overdue_time = std::chrono::minutes{1};
 
 }  // namespace
 
@@ -180,7 +182,34 @@ void Jobs::go_on() {
   changed_lines_.clear();
 }
 
+void Jobs::watch_offers() {
+  if (!std::exchange(watches_offers_, true)) {
+    (void)cell_.system().timers().add(cell_.system().clock().now() + overdue_time,
+                                      cell_.in_turn([this] { note_overdue_offers(); }));
+  }
+}
+
+void Jobs::note_overdue_offers() {
+  watches_offers_ = false;
+  for (const auto& [to, line] : lines_) {
+    if (line.offered == 0) {
+      continue;
+    }
+    watch_offers();
+    if (cell_.system().clock().now() - line.served_at >= overdue_time) {
+      cell_.system().observer().note_delivery(
+          cell_, to, line.offered_type,
+          "no worker has begun a job for a minute; waiting: " + std::to_string(line.count));
+    }
+  }
+}
+
 void Jobs::offer(Job& job) {
+  if (job.line->offered == 0) {
+    job.line->served_at = cell_.system().clock().coarse_now();
+    job.line->offered_type = job.entry.type;
+    watch_offers();
+  }
   enter(job, Phase::offered);
   send_request(job.entry.to, request_of(JobOffer{job.entry.content, cell_.ref()}, cell_.id()),
                offer_time, expect(job, &Jobs::on_offer_ended));
@@ -206,6 +235,7 @@ void Jobs::on_offer_ended(Job& job, Envelope& reply) {
   enter(job, Phase::queued);
   line.failure = std::string{to_string(error.outcome)} + ": " + error.reason;
   if (!std::exchange(line.is_pausing, true)) {
+    cell_.system().observer().note_delivery(cell_, line.to, job.entry.type, line.failure);
     line.window = std::max(line.window / 2, window_min);
     (void)cell_.call_later(offer_backoff.delay(++line.failures, cell_.random()),
                            [this, to = line.to] {
@@ -227,6 +257,7 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   Job& job = at->second;
   job.line->window = std::min(job.line->window + 1, window_max);
   job.line->failures = 0;
+  job.line->served_at = cell_.system().clock().coarse_now();
   job.line->failure.clear();
   job.misses = 0;
   job.entry.may_have_arrived = true;
@@ -289,6 +320,7 @@ void Jobs::on_report(Job& job, Envelope& reply) {
 
 void Jobs::try_again(Job& job, const RunReport& report) {
   OutboxEntry& entry = job.entry;
+  cell_.system().observer().note_delivery(cell_, job.line->to, entry.type, report.why);
   const bool has_begun = report.state == RunReport::State::failed;
   if (has_begun && entry.content.attempts != 0 && entry.runs >= entry.content.attempts) {
     finish(job, {report.state, attempts_used_text(entry.runs) + ": " + report.why});

@@ -71,6 +71,8 @@ class Jobs {
     std::uint32_t failures = 0;  ///< of offers, in a row
     std::string failure;
     bool is_pausing = false;
+    base::TimePoint served_at;  ///< when a worker last began a job, or none was offered
+    std::string offered_type;
   };
   enum class Phase : std::uint8_t { unstored, queued, offered, running, pausing };
   struct Job {
@@ -87,6 +89,8 @@ class Jobs {
   [[nodiscard]] std::function<void()> in_step(const Job& job, std::function<void(Job&)> function);
   [[nodiscard]] OnReply expect(const Job& job, void (Jobs::*take)(Job&, Envelope&));
   void resume(Job& job);
+  void watch_offers();
+  void note_overdue_offers();
   void offer(Job& job);
   void on_offer_ended(Job& job, Envelope& reply);
   void await(Job& job);
@@ -104,6 +108,7 @@ class Jobs {
   std::set<std::string> changed_lines_;  ///< since go_on()
   std::set<DeliverySerial> running_;
   std::size_t unstored_ends_ = 0;
+  bool watches_offers_ = false;
   Entries unsaved_;
   // Of the running handler.
   std::vector<OutboxEntry> added_;

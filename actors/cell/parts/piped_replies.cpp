@@ -4,10 +4,17 @@
 #include <utility>
 
 #include "actors/cell/control.hpp"
+#include "actors/message/trace_scope.hpp"
 
 namespace troupe::actors {
 
 void PipedReplies::add(const AnyRef& self, OpenAsk& ask, Function function) {
+  if (const base::TraceContext& trace = TraceScope::current()) [[unlikely]] {
+    function = [trace, inner = std::move(function)](Envelope&& reply) {
+      const TraceScope scope{trace};
+      inner(std::move(reply));
+    };
+  }
   const std::uint64_t number = ++last_;
   waiting_.emplace(number, std::move(function));
   ask.call_when_ready([this, self, number, message = HandlerScope::current()](Envelope&& reply) {

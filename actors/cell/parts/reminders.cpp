@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/cell/system_core.hpp"
 
@@ -163,6 +164,10 @@ void Reminders::take_answer(const Envelope& answer) {
   const bool is_banned = error.outcome == base::Outcome::refused;
   if (is_answer(answer) && !is_banned && cell_.has_object()) {
     noted_.try_emplace(at->first, std::nullopt);  // unless the handler has set it anew
+  } else {
+    const Status& status = reminder.status;
+    cell_.system().observer().note(
+        cell_, {.what = "reminder", .message = status.entry.type, .text = status.failure});
   }
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "base/log.hpp"
 
@@ -117,6 +118,9 @@ bool StateKeeper::needs_object(SpawnOptions::Woken woken) const {
 
 /// Offers jobs, and sets the timer of reminders and the sweeper.
 void StateKeeper::plan_work() {
+  if (deliveries_) {
+    deliveries_->report_size();
+  }
   if (has_finished_ || has_erased_ || state_.is_lost) {
     return;
   }
@@ -464,7 +468,8 @@ void StateKeeper::drop(std::vector<ActorState::Output> all, const AskError& erro
   for (ActorState::Output& output : all) {
     if (output.message->kind == BlockKind::message) {
       cell_.system().count_sent();
-      cell_.system().dead_letter(std::move(output.message), error);
+      cell_.system().dead_letter(output.to ? receiver_behind(*output.to.sink()) : "",
+                                 std::move(output.message), error);
     } else if (output.message->kind != BlockKind::control) {
       const ReplyAddress asker{output.to.sink(), output.to.id()};
       ReplyRight{asker, output.message->by_name, base::time_never}.fail(error);

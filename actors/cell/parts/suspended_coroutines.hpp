@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/cell/handler_scope.hpp"
+#include "actors/message/trace_scope.hpp"
 
 namespace troupe::actors {
 
@@ -15,7 +16,7 @@ namespace troupe::actors {
 class SuspendedCoroutines {
  public:
   [[nodiscard]] std::uint64_t add(std::coroutine_handle<> waiting) {
-    all_.push_back({++last_token_, waiting, HandlerScope::current()});
+    all_.push_back({++last_token_, waiting, HandlerScope::current(), TraceScope::current()});
     return last_token_;
   }
   /// False if the coroutine was resumed before, or is gone.
@@ -28,6 +29,7 @@ class SuspendedCoroutines {
     }
     const std::coroutine_handle<> waiting = found->handle;
     const HandlerScope scope{found->message};
+    const TraceScope trace{found->trace};
     all_.erase(found);
     waiting.resume();
     return true;
@@ -46,6 +48,7 @@ class SuspendedCoroutines {
     std::uint64_t token = 0;
     std::coroutine_handle<> handle;
     HandledMessage message;
+    base::TraceContext trace;
   };
 
   std::vector<Waiting> all_;  ///< by rising tokens

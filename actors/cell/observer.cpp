@@ -1,0 +1,162 @@
+#include "actors/cell/observer.hpp"
+
+#include <utility>
+
+#include "actors/cell/runtime_requests.hpp"
+#include "actors/cell/system_core.hpp"
+#include "actors/state/job_messages.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+/// Reads the first field of a JobOffer, and no reference.
+struct OfferedJob {
+  StoredDelivery job;
+  TROUPE_MESSAGE(OfferedJob, job)
+};
+
+}  // namespace
+
+std::uint32_t content_type(const MessageBlock& message) {
+  auto& block = const_cast<MessageBlock&>(message);  // value_in() only copies
+  std::uint32_t inner = 0;
+  if (block.type_id == message_type<StoredDelivery>.id) {
+    inner = value_in<StoredDelivery>(block).value_or({}).type_id;
+  } else if (block.type_id == message_type<UrgentDelivery>.id) {
+    inner = value_in<UrgentDelivery>(block).value_or({}).delivery.type_id;
+  } else if (block.type_id == message_type<JobOffer>.id) {
+    inner = value_in<OfferedJob>(block).value_or({}).job.type_id;
+  }
+  return inner != 0 ? inner : block.type_id;
+}
+
+std::string content_name(const MessageBlock& message) {
+  const std::uint32_t type = content_type(message);
+  return message.type != nullptr && type == message.type_id ? std::string{message.type->name}
+                                                            : message_name(type);
+}
+
+std::string receiver_behind(MessageSink& sink) {
+  if (!sink.exists() || sink.local_cell() != nullptr) {
+    return {};
+  }
+  ActorAddress address = sink.address_of({});
+  return address.node.name.empty() ? std::move(address.name) : "(on " + address.node.name + ")";
+}
+
+void Observer::note(const ActorCell& cell, Incident incident) {
+  incident.actor = cell.label();
+  incident.kind = kind_name(cell.kind());
+  events_.add(std::move(incident));
+}
+
+void Observer::note_failure(const ActorCell& cell, std::uint32_t message_type,
+                            const std::string& text) {
+  note(cell, {.what = "failure",
+              .message = message_type != 0 ? message_name(message_type) : "",
+              .text = text});
+  const base::MutexLock lock{mutex_};
+  ++figures_[cell.kind()].failures;
+}
+
+void Observer::note_dead_letter(DeadLetter& letter) {
+  const bool has_name = !letter.receiver.empty();
+  const KindId kind = has_name ? kind_of_name(letter.receiver) : kind_of(letter.target);
+  if (!has_name) {
+    letter.receiver = label_of(letter.target);
+  }
+  events_.add({.what = "dead_letter",
+               .actor = letter.receiver,
+               .kind = kind_name(kind),
+               .message = letter.message,
+               .sender = label_of(letter.sender),
+               .reason = std::string{base::to_string(letter.reason)},
+               .text = letter.cause});
+  const base::MutexLock lock{mutex_};
+  ++figures_[kind].dead_letters.at(static_cast<std::size_t>(letter.reason));
+}
+
+void Observer::note_delivery(const ActorCell& sender, const std::string& receiver,
+                             const std::string& message, const std::string& text) {
+  events_.add({.what = "delivery",
+               .actor = receiver,
+               .kind = kind_name(kind_of_name(receiver)),
+               .message = message,
+               .sender = std::string{sender.label()},
+               .text = text});
+}
+
+void Observer::note_failed_ask(base::ActorId asker, const Envelope& failure) {
+  const AskError error = detail::error_of(failure);
+  const auto reason = static_cast<std::size_t>(error.outcome);
+  if (error.kind != AskError::Kind::refusal && reason < base::outcome_count) {
+    const base::MutexLock lock{mutex_};
+    ++figures_[kind_of(asker)].failed_asks.at(reason);
+  }
+}
+
+void Observer::note_handler(KindId kind, std::uint32_t message_type, base::Duration time,
+                            std::uint32_t weight) {
+  const base::MutexLock lock{mutex_};
+  figures_[kind].handlers[message_type].add(time, weight);
+}
+
+void Observer::note_busy(KindId kind, base::Duration time) {
+  const base::MutexLock lock{mutex_};
+  figures_[kind].busy += time;
+}
+
+void Observer::note_http_request(KindId kind, int status) {
+  const base::MutexLock lock{mutex_};
+  ++figures_[kind].http_requests[status];
+}
+
+FiguresByKind Observer::figures() const {
+  FiguresByKind all;
+  {
+    const base::MutexLock lock{mutex_};
+    all = figures_;
+  }
+  const std::vector<Ledger::KindCount> counts = system_.ledger().by_kind();
+  for (std::size_t kind = 0; kind < counts.size(); ++kind) {
+    if (counts[kind].spawned > 0) {
+      KindFigures& figures = all[static_cast<KindId>(kind)];
+      figures.actors = counts[kind].actors();
+      figures.starts = counts[kind].spawned;
+      figures.messages = counts[kind].handled;
+    }
+  }
+  return all;
+}
+
+const ActorCell* Observer::cell_of(base::ActorId actor) const {
+  const ActorCell* cell = system_.cells().find(static_cast<std::uint32_t>(actor.value));
+  return cell != nullptr && cell->last_id() == actor ? cell : nullptr;
+}
+
+KindId Observer::kind_of(base::ActorId actor) const {
+  const ActorCell* cell = cell_of(actor);
+  return cell != nullptr ? cell->kind() : other_kind;
+}
+
+std::string Observer::name_of(base::ActorId actor) const {
+  const ActorCell* cell = cell_of(actor);
+  const std::string name = cell != nullptr ? cell->cluster_name(actor) : "";
+  return !name.empty() ? name
+                       : std::string{kind_name(kind_of(actor))} + "#" + std::to_string(actor.value);
+}
+
+std::string Observer::label_of(base::ActorId actor) const {
+  const ActorCell* cell = cell_of(actor);
+  if (cell == nullptr) {
+    const bool is_remote = (actor.value >> 63U) != 0;
+    return is_remote ? "(on another node)" : "";
+  }
+  const std::string name = cell == ActorCell::current() && cell->id() == actor
+                               ? std::string{cell->label()}
+                               : cell->cluster_name(actor);
+  return name.empty() ? std::string{kind_name(cell->kind())} : name;
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "actors/message/envelope.hpp"
+#include "actors/message/ledger.hpp"
+#include "actors/observe/event_ring.hpp"
+#include "actors/observe/kind_figures.hpp"
+#include "actors/observe/own_metrics.hpp"
+#include "actors/observe/span_book.hpp"
+#include "base/mutex.hpp"
+
+namespace troupe::actors {
+
+class ActorCell;
+class SystemCore;
+
+/// The type of a message. For one of deliver(), the type that the program gave.
+[[nodiscard]] std::uint32_t content_type(const MessageBlock& message);
+/// Its name, or else "#" and its number.
+[[nodiscard]] std::string content_name(const MessageBlock& message);
+/// The `receiver` for a dead letter that was sent to this sink; see SystemCore::reject().
+[[nodiscard]] std::string receiver_behind(MessageSink& sink);
+
+/// What a system records for its operators: events, figures by kind, and spans.
+///
+/// Thread-safe. It takes locks, so only failures and a sample of the messages come here; the Ledger
+/// counts the others. Functions that take a cell are called in its turn.
+class Observer {
+ public:
+  Observer(SystemCore& system, const base::Clock& clock, base::Random random)
+      : system_(system), events_(clock), spans_(random) {}
+
+  /// `message_type` is 0 if no handler of a message has failed.
+  void note_failure(const ActorCell& cell, std::uint32_t message_type, const std::string& text);
+  /// Sets `letter.receiver`, unless it has one.
+  void note_dead_letter(DeadLetter& letter);
+  void note_failed_ask(base::ActorId asker, const Envelope& failure);
+  void note_handler(KindId kind, std::uint32_t message_type, base::Duration time,
+                    std::uint32_t weight);
+  void note_busy(KindId kind, base::Duration time);
+  void note_http_request(KindId kind, int status);
+  /// Adds an event about this actor.
+  void note(const ActorCell& cell, Incident incident);
+  /// A message of deliver() does not get through.
+  void note_delivery(const ActorCell& sender, const std::string& receiver,
+                     const std::string& message, const std::string& text);
+
+  /// Only the kinds that have done anything.
+  [[nodiscard]] FiguresByKind figures() const;
+  [[nodiscard]] EventRing& events() { return events_; }
+  [[nodiscard]] SpanBook& spans() { return spans_; }
+  [[nodiscard]] OwnMetrics& own_metrics() { return own_metrics_; }
+
+  /// other_kind unless it is an actor of this system, or was the last one of its cell.
+  [[nodiscard]] KindId kind_of(base::ActorId actor) const;
+  /// Its name in the cluster. Without one, its kind, "#" and its number.
+  [[nodiscard]] std::string name_of(base::ActorId actor) const;
+
+ private:
+  [[nodiscard]] const ActorCell* cell_of(base::ActorId actor) const;
+  /// Without a number, so that short-lived actors of a class share their events.
+  [[nodiscard]] std::string label_of(base::ActorId actor) const;
+
+  SystemCore& system_;
+  EventRing events_;
+  SpanBook spans_;
+  OwnMetrics own_metrics_;
+  mutable base::Mutex mutex_;
+  FiguresByKind figures_ TROUPE_GUARDED_BY(mutex_);
+};
+
+}  // namespace troupe::actors

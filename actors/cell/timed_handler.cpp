@@ -1,0 +1,98 @@
+#include "actors/cell/timed_handler.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/cell/cell_parts.hpp"
+#include "actors/cell/observer.hpp"
+#include "actors/message/readable_types.hpp"
+#include "actors/state/job_messages.hpp"
+
+namespace troupe::actors {
+
+/// Goes into the book however its handler ends.
+struct TimedHandler::OpenSpan {
+  OpenSpan(SystemCore& its_system, base::TimePoint now) : system(its_system), since(now) {}
+  OpenSpan(const OpenSpan&) = delete;
+  OpenSpan& operator=(const OpenSpan&) = delete;
+  ~OpenSpan() {
+    if (running != nullptr) {
+      span.failure =
+          running == &span.in_store ? "its changes were not stored" : "its handler was cut off";
+      go_on_with(nullptr);
+    }
+    system.observer().spans().add(std::move(span));
+  }
+  void go_on_with(base::Duration* next) {
+    const base::TimePoint now = system.clock().now();
+    *std::exchange(running, next) = now - std::exchange(since, now);
+  }
+
+  SystemCore& system;
+  Span span;
+  base::TimePoint since;
+  base::Duration* running = &span.in_handler;
+};
+
+TimedHandler::TimedHandler(ActorCell& cell, const MessageBlock& message, std::uint32_t weight)
+    : cell_(cell),
+      type_(message.type_id == message_type<JobOffer>.id ? 0 : content_type(message)),
+      weight_(weight),
+      began_(cell.system().clock().now()) {
+  if (!cell.type().understands(type_)) {
+    weight_ = 0;  // so that no sender can add series to the metrics
+  } else if (const TraceHead* head = message.trace()) {
+    open_span(head->context, std::min(head->arrived, began_));
+  } else if (!message.sender && !cell.label().starts_with("system/")) {
+    if (const auto root = cell.system().observer().spans().draw_trace(weight)) {
+      open_span(*root, began_);
+    }
+  }
+}
+
+void TimedHandler::open_span(const base::TraceContext& parent, base::TimePoint arrived) {
+  SystemCore& system = cell_.system();
+  open_ = std::make_shared<OpenSpan>(system, began_);
+  open_->span = {.context = {parent.trace_high, parent.trace_low,
+                             system.observer().spans().new_span_id(), parent.depth + 1},
+                 .parent = parent.span == base::TraceContext::no_parent ? 0 : parent.span,
+                 .actor = std::string{cell_.label()},
+                 .kind = kind_name(cell_.kind()),
+                 .message = message_name(type_),
+                 .arrived = system.clock().wall_now() - (system.clock().now() - arrived),
+                 .in_mailbox = began_ - arrived};
+}
+
+base::TraceContext TimedHandler::context() const {
+  return open_ && open_->span.context.depth < depth_max ? open_->span.context
+                                                        : base::TraceContext{};
+}
+
+void TimedHandler::leave_worker() {
+  const base::Duration time = cell_.system().clock().now() - began_;
+  if (time >= slow_min && weight_ > 0 && !cell_.has_own_scheduler()) {
+    const std::string ms = std::to_string(time / std::chrono::milliseconds{1});
+    cell_.system().observer().note(cell_, {.what = "slow_handler",
+                                           .message = message_name(type_),
+                                           .text = "it kept a worker for " + ms + " ms"});
+  }
+}
+
+void TimedHandler::end(const std::string& failure) {
+  SystemCore& system = cell_.system();
+  if (weight_ > 0) {
+    system.observer().note_handler(cell_.kind(), type_, system.clock().now() - began_, weight_);
+  }
+  const std::shared_ptr<OpenSpan> open = std::move(open_);
+  if (!open) {
+    return;
+  }
+  StateKeeper* state = failure.empty() ? ActorCell::current_state() : nullptr;
+  open->span.failure = failure.substr(0, EventRing::text_bytes_max);
+  open->go_on_with(state != nullptr ? &open->span.in_store : nullptr);
+  if (state != nullptr) {
+    state->call_when_stored([open] { open->go_on_with(nullptr); });
+  }
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,97 @@
+#include <gtest/gtest.h>
+
+#include "actors/message/ledger.hpp"
+#include "actors/observe/event_ring.hpp"
+#include "actors/observe/own_metrics.hpp"
+#include "actors/observe/span_book.hpp"
+
+namespace troupe::actors {
+namespace {
+
+TEST(EventRing, KeepsAFailureThroughAFloodOfDeadLetters) {
+  base::ManualClock clock;
+  EventRing ring{clock};
+  ring.add({.what = "failure", .actor = "a", .text = std::string(9'999, 'x')});
+  for (int i = 0; i < 3'000; ++i) {
+    ring.add({.what = "dead_letter", .actor = std::to_string(i)});
+  }
+  const auto groups = ring.since(0);
+  EXPECT_EQ(groups.size(), EventRing::groups_max);
+  EXPECT_EQ(groups.back().incident.text.size(), EventRing::text_bytes_max);
+  EXPECT_EQ(ring.since(3'000).at(0).incident.actor, "2999");
+}
+
+TEST(EventRing, LogsAGroupOnceInTenSeconds) {
+  base::ManualClock clock;
+  EventRing ring{clock};
+  std::vector<std::uint64_t> logged;
+  for (int second = 0; second < 60; ++second, clock.advance(std::chrono::seconds{1})) {
+    if (second < 15) {
+      ring.add({.what = "failure", .text = std::to_string(second)});
+    }
+    for (const auto& group : ring.take_for_log(5)) {
+      logged.push_back(group.count);
+    }
+  }
+  EXPECT_EQ(logged, (std::vector<std::uint64_t>{1, 11, 15}));
+}
+
+TEST(OwnMetrics, BoundTheSeriesAndRefuseWhatWouldBreakAScrape) {
+  OwnMetrics metrics;
+  for (int i = 0; i < 300; ++i) {
+    metrics.add("a_total", 1, {{"key", "\xFF" + std::to_string(i)}});
+  }
+  auto series = metrics.all()["a_total"];
+  EXPECT_EQ((series[{{"overflow", "true"}}]), 44);
+  EXPECT_EQ((series[{{"key", "\\xff7"}}]), 1);
+  for (const char* name : {"", "a", "a b_total", "1_total", "troupe_starts_total"}) {
+    EXPECT_THROW(metrics.add(name, 1, {}), std::invalid_argument) << name;
+  }
+  EXPECT_THROW(metrics.add("a_total", -1, {}), std::invalid_argument);
+  EXPECT_THROW(metrics.add("a_total", 1, {{"__name__", "b"}}), std::invalid_argument);
+}
+
+TEST(SpanBook, TellsASlowReaderWhatWasDropped) {
+  SpanBook book{base::Random{1}};
+  for (std::uint64_t i = 0; i < SpanBook::spans_max + 7; ++i) {
+    book.add({.parent = i});
+  }
+  const SpanBook::Batch batch = book.read(2, 3);
+  EXPECT_EQ(batch.dropped, 5U);
+  EXPECT_EQ(batch.spans.at(0).parent, 7U);
+  EXPECT_EQ(batch.next, 10U);
+}
+
+TEST(HandlerSample, HasWeightsThatAddUpToAllHandlers) {
+  Ledger ledger;
+  double weights = 0;
+  int timed = 0;
+  for (int i = 0; i < 500'000; ++i) {
+    const std::uint32_t weight = ledger.draw_weight(other_kind);
+    weights += weight;
+    timed += weight > 0 ? 1 : 0;
+    ledger.count_handled(other_kind);
+  }
+  EXPECT_NEAR(weights, 500'000, 5'000);
+  EXPECT_LT(timed, 2'100);
+  ledger.begin_second();
+  EXPECT_EQ(ledger.draw_weight(other_kind), 1U);
+}
+
+TEST(Traceparent, IsReadOnlyIfValidAndSampled) {
+  const std::string trace = "4bf92f3577b34da6a3ce929d0e0e4736";
+  const std::string ids = "-" + trace + "-00f067aa0ba902b7-";
+  const auto read = base::parse_traceparent("00" + ids + "01").value_or(base::TraceContext{});
+  EXPECT_EQ(read.trace_id(), trace);
+  EXPECT_EQ(read.span, 0xf067aa0ba902b7U);
+  EXPECT_TRUE(base::parse_traceparent("01" + ids + "03-more"));
+  for (const std::string& wrong :
+       {std::string{}, "00" + ids + "00", "ff" + ids + "01", "00" + ids + "01-more",
+        "00" + ids + "0G", "00-" + trace + "-0000000000000000-01",
+        "00-" + std::string(32, '0') + "-00f067aa0ba902b7-01"}) {
+    EXPECT_FALSE(base::parse_traceparent(wrong)) << wrong;
+  }
+}
+
+}  // namespace
+}  // namespace troupe::actors

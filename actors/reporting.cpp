@@ -1,0 +1,53 @@
+#include "actors/reporting.hpp"
+
+#include <stdexcept>
+#include <utility>
+
+#include "actors/cell/handler_scope.hpp"
+#include "actors/cell/observer.hpp"
+#include "actors/cell/system_core.hpp"
+#include "actors/message/trace_scope.hpp"
+#include "base/log.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+void log_for_actor(base::LogLevel level, std::string_view text) {
+  if (!base::Log::enabled(level)) {
+    return;
+  }
+  const ActorCell* cell = ActorCell::current();
+  const MessageType* message = HandlerScope::current().type;
+  const base::TraceContext& trace = TraceScope::current();
+  base::Log::write(level, "program", text,
+                   {{"actor", cell != nullptr ? cell->label() : ""},
+                    {"handler", message != nullptr ? message->name : ""},
+                    {"trace", trace ? trace.trace_id() : ""}});
+}
+
+}  // namespace
+
+void log_info(std::string_view text) {
+  log_for_actor(base::LogLevel::info, text);
+}
+
+void log_warning(std::string_view text) {
+  log_for_actor(base::LogLevel::warn, text);
+}
+
+void log_error(std::string_view text) {
+  log_for_actor(base::LogLevel::error, text);
+}
+
+void count_metric(const std::string& name, double amount,
+                  std::map<std::string, std::string> labels) {
+  const ActorCell* cell = ActorCell::current();
+  if (cell == nullptr) {
+    throw std::logic_error{"count_metric() is for handlers: only an actor knows its node"};
+  }
+  labels.emplace("kind", kind_name(cell->kind()));
+  cell->system().observer().own_metrics().add(name, amount, std::move(labels));
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,40 @@
+#include "base/trace_context.hpp"
+
+#include <fmt/format.h>
+
+#include <charconv>
+
+namespace troupe::base {
+
+std::string TraceContext::trace_id() const {
+  return fmt::format("{:016x}{:016x}", trace_high, trace_low);
+}
+
+std::optional<TraceContext> parse_traceparent(std::string_view header) {
+  constexpr std::string_view form = "xx-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx-xxxxxxxxxxxxxxxx-xx";
+  constexpr std::string_view digits = "0123456789abcdef";
+  // Later versions may append fields.
+  const bool has_more =
+      header.size() > form.size() && header[form.size()] == '-' && !header.starts_with("00");
+  if ((header.size() != form.size() && !has_more) || header.starts_with("ff")) {
+    return std::nullopt;
+  }
+  for (std::size_t i = 0; i < form.size(); ++i) {
+    if (form[i] == '-' ? header[i] != '-' : digits.find(header[i]) == std::string_view::npos) {
+      return std::nullopt;
+    }
+  }
+  const auto number = [&](std::size_t at, std::size_t length) {
+    std::uint64_t value = 0;
+    std::from_chars(header.data() + at, header.data() + at + length, value, 16);
+    return value;
+  };
+  const TraceContext context{number(3, 16), number(19, 16), number(36, 16)};
+  const bool is_sampled = (number(53, 2) & 1U) != 0;
+  if (!is_sampled || !context || (context.trace_high | context.trace_low) == 0) {
+    return std::nullopt;
+  }
+  return context;
+}
+
+}  // namespace troupe::base
