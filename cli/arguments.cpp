@@ -101,6 +101,8 @@ class Parser {
     app_.set_version_flag("--version", "", "The same as 'version'");
     global_options();
     message_commands();
+    topic_commands();
+    watch_commands();
     actor_commands();
     cluster_commands();
     store_commands();
@@ -206,6 +208,10 @@ class Parser {
     place(sub, "JSON", command.payload, "The message's fields: JSON, @FILE or -");
     auto* lines = sub.add_flag("--each-line", command.each_line,
                                "Send one message for each line of the input");
+    if (command.wants_reply) {
+      sub.add_flag("--trace", command.is_traced, "Also show the handlers that the message leads to")
+          ->excludes(lines);
+    }
     sub.add_option("--name-from", command.name_from,
                    "Append this field of each line to NAME, which is such as account/")
         ->needs(lines)
@@ -221,6 +227,34 @@ class Parser {
     message_options(add("send", "Send a message to an actor", [this] { return send_; }), send_);
     message_options(add("ask", "Send a message and print the reply", [this] { return ask_; }),
                     ask_);
+  }
+
+  void topic_commands() {
+    auto& sub = add("sub", "Print the messages of a topic as they come", [this] { return sub_; });
+    place(sub, "TOPIC", sub_.topic, "The topic's name")->required();
+    sub.add_option("--count", sub_.count, "End after so many messages")
+        ->check(CLI::Range(1, 1'000'000'000))
+        ->option_text("COUNT");
+
+    auto& pub = add("pub", "Publish a message to a topic", [this] { return pub_; });
+    place(pub, "TOPIC", pub_.topic, "The topic's name")->required();
+    place(pub, "MESSAGE", pub_.message, "The message's type")->required();
+    place(pub, "JSON", pub_.payload, "The message's fields: JSON, @FILE or -");
+  }
+
+  void watch_commands() {
+    auto& top = add("top", "Show the busiest kinds and actors", [this] { return top_; });
+    top.add_option("--kind", top_.kind, "Only this kind")->type_name("KIND");
+    top.add_option("--by", top_.by, "busy, mailbox, waiting or failures (busy)")->type_name("ORDER");
+    top.add_option("--limit", top_.limit, "Number of actors (10)")
+        ->check(CLI::Range(1, 100))
+        ->option_text("COUNT");
+    top.add_flag("--once", top_.once, "Do not redraw on a terminal");
+
+    auto& events = add("events", "Show failures, dead letters and other problems",
+                       [this] { return events_; });
+    place(events, "NAME", events_.actor, "Only those of this actor");
+    events.add_flag("-f,--follow", events_.follows, "Go on printing new ones");
   }
 
   void actor_commands() {
@@ -453,6 +487,7 @@ class Parser {
     using Living = CompleteCommand::Living;
     static const std::map<std::string, std::vector<std::string>> words{
         {"FORMAT", {"table", "wide", "json", "jsonl", "yaml", "name"}},
+        {"ORDER", {"busy", "mailbox", "waiting", "failures"}},
         {"SHELL", {"bash", "zsh"}},
         {"ROLE", {"observe", "operate", "admin", "member"}},
         {"CONDITION", {"ready", "nodes=", "name="}}};
@@ -536,6 +571,10 @@ class Parser {
   StoreCommand store_;
   RecallCommand recall_;
   TypesCommand types_;
+  TopCommand top_;
+  EventsCommand events_;
+  SubCommand sub_;
+  PubCommand pub_;
   HealthCommand health_;
   WaitCommand wait_;
   DrainCommand drain_;

@@ -35,6 +35,7 @@ struct MessageCommand {
   bool each_line = false;
   std::string name_from{};  ///< the field of each line that completes `actor`
   std::size_t in_flight = 1024;
+  bool is_traced = false;
 };
 struct SpawnCommand {
   std::string kind;
@@ -84,6 +85,25 @@ struct WhyCommand {
 };
 struct TypesCommand {
   std::string kind;  ///< empty for all
+};
+struct TopCommand {
+  std::string kind;
+  std::string by;
+  std::uint32_t limit = 10;
+  bool once = false;
+};
+struct EventsCommand {
+  std::string actor;
+  bool follows = false;
+};
+struct SubCommand {
+  std::string topic;
+  std::uint64_t count = 0;  ///< 0: without end
+};
+struct PubCommand {
+  std::string topic;
+  std::string message;
+  std::optional<std::string> payload;
 };
 struct StatusCommand {};
 struct HealthCommand {
@@ -146,7 +166,8 @@ using Command =
                  StateCommand, WhereCommand, WhyCommand, TypesCommand, StatusCommand, HealthCommand,
                  WaitCommand, NodeListCommand, DrainCommand, CordonCommand, RebalanceCommand,
                  LedgerCommand, DevCommand, KeysCommand, CompletionCommand, CompleteCommand,
-                 VersionCommand, RecallCommand, StoreCommand>;
+                 VersionCommand, RecallCommand, StoreCommand, TopCommand, EventsCommand, SubCommand,
+                 PubCommand>;
 
 struct Arguments {
   Settings settings;

@@ -16,22 +16,6 @@ constexpr std::string_view bold = "\033[1m";
 constexpr std::string_view red = "\033[31m";
 constexpr std::string_view plain = "\033[0m";
 
-std::string escaped(std::string_view text, std::string_view kept) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string out;
-  while (!text.empty()) {
-    const std::size_t length =
-        kept.find(text.front()) == std::string_view::npos ? base::printable_length(text) : 1;
-    if (length == 0) {
-      const auto code = static_cast<unsigned char>(text.front());
-      out += {'\\', 'x', digits[code / 16], digits[code % 16]};
-    }
-    out += text.substr(0, length);
-    text.remove_prefix(std::max<std::size_t>(length, 1));
-  }
-  return out;
-}
-
 /// Removes control characters, which could control the terminal, except those in `kept`.
 std::string printable(std::string_view text, std::string_view kept = {}) {
   std::string out;
@@ -40,7 +24,7 @@ std::string printable(std::string_view text, std::string_view kept = {}) {
     const bool steers = (code < 0x20 || code == 0x7F) && kept.find(c) == std::string_view::npos;
     out += steers ? ' ' : c;
   }
-  return escaped(out, kept);
+  return base::escaped(out, kept);
 }
 
 /// No cell is empty, so that programs find their columns.
@@ -59,7 +43,7 @@ std::size_t width_of(std::string_view text) {
 
 /// A key may have any bytes. With blanks in their place, it would be the name of another actor.
 std::string name_text(std::string_view name) {
-  return escaped(name, {});
+  return base::escaped(name, {});
 }
 
 std::optional<Format> parse_format(std::string_view name) {
@@ -199,6 +183,16 @@ void Output::problem(const Problem& problem, std::string_view place) {
 
 void Output::text(std::string_view text) {
   data_ << text;
+}
+
+Output Output::for_notes() const {
+  OutputOptions options = options_;
+  options.has_colored_data = options.has_colored_notes;
+  return {notes_, notes_, options};
+}
+
+bool Output::is_open() const {
+  return !data_.fail();
 }
 
 void Output::flush() {

@@ -41,6 +41,8 @@ struct OutputOptions {
   bool has_colored_data = false;   ///< on a terminal, unless NO_COLOR is set
   bool has_colored_notes = false;  ///< the same for what is not data
   bool is_terminal = false;        ///< control characters are removed from replies
+
+  [[nodiscard]] bool has_tables() const { return format == Format::table || format == Format::wide; }
 };
 
 /// Writes results to one stream and all else to the other. Not thread-safe. The streams outlive it.
@@ -64,6 +66,10 @@ class Output {
   void text(std::string_view text);
   /// Writes all buffered output.
   void flush();
+  /// Writes results, too, to the stream of notes.
+  [[nodiscard]] Output for_notes() const;
+  /// False once a result could not be written.
+  [[nodiscard]] bool is_open() const;
 
   [[nodiscard]] const OutputOptions& options() const { return options_; }
 

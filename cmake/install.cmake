@@ -26,6 +26,7 @@ if(TARGET troupe_troupe)
 endif()
 install(FILES node/gateway/dashboard/notices.txt
   DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT programs)
+install(FILES node/watch/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe COMPONENT programs)
 foreach(program trouped troupe)
   if(TARGET ${program})
     install(TARGETS ${program} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT programs)

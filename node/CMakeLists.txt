@@ -27,6 +27,9 @@ troupe_module(node
     routing/permissions.hpp
     routing/peer/peer_watches.hpp routing/remote_sink.hpp routing/peer/room_waits.hpp
     routing/router.hpp
+    watch/busy_sampler.hpp watch/load_book.hpp watch/merging.hpp
+    watch/node_watch.hpp watch/queues.hpp watch/topic_clients.hpp
+    watch/topic_listener.hpp watch/topic_ring.hpp watch/watch_actor.hpp
   SOURCES
     cluster_loop.cpp cluster_thread.cpp demo_actors.cpp leaving.cpp node.cpp node_core.cpp
     rejoining.cpp
@@ -51,6 +54,9 @@ troupe_module(node
     routing/permissions.cpp
     routing/remote_sink.cpp routing/peer/room_waits.cpp routing/router.cpp
     control/stream_relay.cpp
+    watch/busy_sampler.cpp watch/load_book.cpp watch/merging.cpp
+    watch/node_watch.cpp watch/queues.cpp watch/topic_clients.cpp
+    watch/topic_listener.cpp watch/topic_ring.cpp watch/watch_actor.cpp watch/span_exporter.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp

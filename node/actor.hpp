@@ -10,6 +10,7 @@
 #include "actors/patterns/reply_stream.hpp"
 #include "actors/patterns/throttle.hpp"
 #include "actors/pool/pool.hpp"
+#include "actors/reporting.hpp"
 #include "actors/rules/rate_limiter.hpp"
 
 namespace troupe {
@@ -25,12 +26,16 @@ using actors::AskResult;
 using actors::Behaviour;
 using actors::CircuitBreaker;
 using actors::CircuitBreakerOptions;
+using actors::count_metric;
 using actors::DeliveryOptions;
 using actors::Done;
 using actors::ExitReason;
 using actors::first_of;
 using actors::FirstReply;
 using actors::gather;
+using actors::log_error;
+using actors::log_info;
+using actors::log_warning;
 using actors::Member;
 using actors::Missed;
 using actors::NodeDown;

@@ -46,8 +46,9 @@ struct MemberRow {
   std::vector<Condition> conditions{};
   std::string version{};  ///< of Troupe
   std::string build{};    ///< differs between two builds of the program or of its plugins
+  std::vector<std::string> labels{};  ///< KEY=VALUE
   TROUPE_MESSAGE(MemberRow, name, incarnation, state, address, actors, messages_per_second,
-                 mailbox_messages, uptime_ms, conditions, version, build)
+                 mailbox_messages, uptime_ms, conditions, version, build, labels)
 };
 struct StatusReply {
   std::string cluster;
@@ -115,7 +116,8 @@ struct TreeReply {
   std::vector<std::string> unanswered{};  ///< the nodes that did not answer
   TROUPE_MESSAGE(TreeReply, names, unanswered)
 };
-/// The started names at `name` and below it, sorted. Refused with not_found.
+/// The started names at `name` and below it, sorted. Refused with not_found. Without a name: all
+/// trees, until they have 1,000 names.
 struct Tree {
   using Reply = TreeReply;
   std::string name;
@@ -152,7 +154,8 @@ struct KindRow {
 };
 struct TypesReply {
   std::vector<KindRow> kinds;
-  TROUPE_MESSAGE(TypesReply, kinds)
+  std::vector<std::string> unanswered{};  ///< the nodes that did not answer
+  TROUPE_MESSAGE(TypesReply, kinds, unanswered)
 };
 /// A message for a worker; see Work.
 struct Job {
@@ -178,10 +181,11 @@ struct Work {
   TROUPE_MESSAGE(Work, name, done, reply, reason, code, running)
 };
 
-/// The kinds that this node can spawn.
+/// The kinds of all nodes, sorted. Where they differ, the asked node's own description counts.
 struct Types {
   using Reply = TypesReply;
-  TROUPE_MESSAGE(Types)
+  bool here = false;  ///< only those of this node
+  TROUPE_MESSAGE(Types, here)
 };
 
 struct DescribeReply {
@@ -256,6 +260,14 @@ struct Recall {
   std::string receiver;
   TROUPE_MESSAGE(Recall, sender, receiver)
 };
+/// An actor that another one waits for; see WhyReply. `state` may also be unknown.
+struct AwaitedActor {
+  std::string name;
+  std::string node;
+  std::string state;
+  std::string verdict;
+  TROUPE_MESSAGE(AwaitedActor, name, node, state, verdict)
+};
 /// What the holder's node knows about its actor. `state` is one of
 ///   unsaved   it has TROUPE_STATE, and the store is slow or does not answer
 ///   gone      the name has no holder; `last_end` tells how the last one ended
@@ -283,7 +295,7 @@ struct WhyReply {
   std::int64_t held_ms = -1;  ///< -1: it does not keep a worker for long
   /// -1: it has no thread of its own, or keeps that for no handler for long
   std::int64_t own_thread_ms = -1;
-  std::string waits_for;      ///< a name or a class; empty: no actor of its node
+  std::string waits_for;      ///< a name, a class or "(on NODE)"; may be empty
   std::uint32_t workers = 0;  ///< of its node
   std::vector<HeldWorker> held_workers;
   std::vector<LostMessage> dead_letters;  ///< the last ones to this actor, the oldest first
@@ -293,9 +305,10 @@ struct WhyReply {
   std::vector<DeliveryRow> deliveries{};  ///< for at most 20 receivers, the oldest first
   std::vector<Condition> conditions{};    ///< of the node that explains
   std::vector<ReminderRow> reminders{};   ///< at most 20, the earliest first
+  std::vector<AwaitedActor> chain{};      ///< `waits_for`, what that waits for, and so on
   TROUPE_MESSAGE(WhyReply, where, state, verdict, type, mailbox_messages, mailbox_messages_max,
                  held_ms, own_thread_ms, waits_for, workers, held_workers, dead_letters, last_end,
-                 store_problem, store_failing_ms, deliveries, conditions, reminders)
+                 store_problem, store_failing_ms, deliveries, conditions, reminders, chain)
 };
 /// Why a named actor does not answer. The node of the holder answers. If the name has no holder,
 /// all nodes are asked how the last one ended. Refused with not_found, or with timed_out if the
@@ -305,7 +318,8 @@ struct Why {
   std::string name;
   NameRow where;         ///< set only between nodes
   bool is_gone = false;  ///< between nodes: ask about an actor that has ended there
-  TROUPE_MESSAGE(Why, name, where, is_gone)
+  bool is_alone = false;  ///< between nodes: without the chain
+  TROUPE_MESSAGE(Why, name, where, is_gone, is_alone)
 };
 
 /// Starts a named actor of a hosted kind. `node` is a node's name, a placement ("local", "any",

@@ -27,6 +27,7 @@
 #include "node/process/plugin.hpp"
 #include "node/process/seed_watcher.hpp"
 #include "node/process/signals.hpp"
+#include "node/watch/span_exporter.hpp"
 #include "registry/slots.hpp"
 #include "transport/zmq/zmq_transport.hpp"
 
@@ -336,6 +337,11 @@ base::Result<void> Node::start_real() {
           .name_of = [core = core_.get()](base::ActorId actor) { return core->name_of(actor); }});
   core_->set_watchdog(real.watchdog.get());
   core_->set_build(build_id(core_->config().plugins));
+  if (const Config& config = core_->config(); !config.otlp.empty()) {
+    export_spans(system(), {config.cluster, [url = traces_url(config.otlp)](const std::string& json) {
+                              return http_post(url, "application/json", json, std::chrono::seconds{2});
+                            }});
+  }
   real.thread->start();
   real.seeds = std::make_unique<SeedWatcher>(
       core_->config().seeds, system().timers(), real.clock,

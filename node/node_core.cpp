@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/cell/observer.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/patterns/topic_relay.hpp"
 #include "base/log.hpp"
@@ -62,8 +63,10 @@ NodeCore::NodeCore(Config config, NodeParts parts)
                        apply(cluster_->on_store(answer, clock_.now()));
                      }}),
       next_incarnation_(std::move(parts.next_incarnation)),
-      started_at_(parts.clock.now()) {
+      started_at_(parts.clock.now()),
+      watch_(make_watch()) {
   system_.set_resolver(&router_);
+  system_.core().observer().spans().set_ratio(config_.trace_ratio);
   // The first actor after the root, so that its number is control_actor_id.
   const auto control =
       system_.spawn<ControlActor>({.name = control::actor_name, .scheduler = &loop_}, this);
@@ -100,6 +103,28 @@ Hosting::Parts NodeCore::parts_of_hosting() {
            [this](registry::Effects effects) { apply(std::move(effects)); }},
           [this] { return states(); },
           [this] { loop_.post([this] { join_again_when_stopped(); }); }};
+}
+
+std::unique_ptr<NodeWatch> NodeCore::make_watch() {
+  const auto turns = [this] {
+    return watchdog_ != nullptr ? watchdog_->turns() : std::vector<actors::CurrentTurn>{};
+  };
+  const auto peers = [this] {
+    std::vector<NodeWatch::Peer> all;
+    for (const registry::Member& member : cluster_->members()) {
+      if (registry::is_live(member)) {
+        all.push_back({member.id, control_of(member.id)});
+      }
+    }
+    return all;
+  };
+  return std::make_unique<NodeWatch>(NodeWatch::Parts{
+      system_, loop_, topics_, turns, [this] { return store_health().commits; }, peers});
+}
+
+void NodeCore::note_member(const registry::Member& member, const char* news, std::string why) {
+  system_.core().observer().events().add(
+      {.what = "node", .reason = member.id.name + " " + news, .text = std::move(why)});
 }
 
 base::Result<void> NodeCore::start() {
@@ -319,6 +344,7 @@ void NodeCore::become_ready() {
     changed_.notify_all();
   }
   base::log(LogLevel::info, "node", "ready: {} in cluster '{}'", id().text(), config_.cluster);
+  note_member(cluster_->self(), "has joined");
   note_conditions();
   hosting_.on_ready();
   if (const auto hook = std::exchange(ready_hook_, nullptr)) {
@@ -331,11 +357,15 @@ void NodeCore::carry_out(const registry::Event& event) {
     NodeCore& core;
     void operator()(const registry::MemberUp& e) const {
       base::log(LogLevel::info, "node", "{} is up at {}", e.member.id.text(), e.member.address);
+      for (const std::string& kind : e.member.hosts) {
+        actors::kind_id(kind);  // for the dead letters to its names
+      }
       core.publish_view();
       core.publish(actors::NodeUp{public_member(e.member)});
     }
     void operator()(const registry::MemberSuspect& e) const {
       base::log(LogLevel::warn, "node", "{} does not answer", e.member.id.text());
+      core.note_member(e.member, "does not answer");
       core.publish_view();
     }
     void operator()(const registry::MemberAlive& e) const {
@@ -437,6 +467,7 @@ void NodeCore::cut(const base::NodeId& peer, const std::string& reason) {
 
 void NodeCore::on_member_down(const registry::MemberDown& down) {
   base::log(LogLevel::warn, "node", "{} is down: {}", down.member.id.text(), down.reason);
+  note_member(down.member, "is down", down.reason);
   cut(down.member.id, down.reason);
   publish(actors::NodeDown{public_member(down.member)});
 }
@@ -447,6 +478,7 @@ void NodeCore::on_member_left(const registry::MemberLeft& left) {
   if (peer == id()) {
     return;
   }
+  note_member(left.member, "has left");
   publish_view();
   publish(actors::NodeDown{public_member(left.member)});
   departed_.insert(peer);
@@ -497,6 +529,14 @@ void NodeCore::sample_rate() {
     names_held_ = static_cast<std::uint32_t>(hosting_.names_held());
   }
   note_conditions();
+  const control::HealthReply present = health();
+  for (const control::Condition& condition : present.conditions) {
+    if (condition.code != "joining") {  // which each start has
+      system_.core().observer().events().add(
+          {.what = "condition", .reason = condition.code, .text = condition.text});
+    }
+  }
+  watch_->begin_second();
   const bool is_store_away =
       (has_joined_ && cluster_->acts_until() <= clock_.now()) || !store_health().problem.empty();
   if (is_store_away || !left_.empty()) {

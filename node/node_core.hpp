@@ -33,6 +33,7 @@
 namespace troupe::node {
 
 class ControlActor;
+class NodeWatch;
 
 /// What programs learn about a member.
 [[nodiscard]] actors::Member public_member(const registry::Member& member);
@@ -104,6 +105,7 @@ class NodeCore final : public RouterListener {
 
   // Cluster thread.
   [[nodiscard]] const registry::Cluster& cluster() const { return *cluster_; }
+  [[nodiscard]] NodeWatch& watch() { return *watch_; }
   [[nodiscard]] Crews& crews() { return crews_; }
   [[nodiscard]] NamesAccess& names_access() { return names_access_; }
   [[nodiscard]] DeathBook& deaths() { return deaths_; }
@@ -145,6 +147,9 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] std::vector<actors::AnyRef> other_controls();
   [[nodiscard]] registry::Self self() const;
   [[nodiscard]] Hosting::Parts parts_of_hosting();
+  [[nodiscard]] std::unique_ptr<NodeWatch> make_watch();
+  /// Adds an event such as "n2 is down".
+  void note_member(const registry::Member& member, const char* news, std::string why = {});
   void carry_out(const registry::Event& event);
   void on_member_down(const registry::MemberDown& down);
   void on_member_left(const registry::MemberLeft& left);
@@ -205,6 +210,7 @@ class NodeCore final : public RouterListener {
   base::TimePoint started_at_;
 
   // Cluster thread.
+  std::unique_ptr<NodeWatch> watch_;
   std::deque<registry::Effects> effects_;
   bool applying_ = false;
   bool has_joined_ = false;

@@ -13,20 +13,23 @@
 
 namespace troupe::node::control {
 
+/// A longer `wait_ms` counts as this.
+inline constexpr std::uint32_t wait_ms_max = 30'000;
+
 /// All actors of a kind, over the last 10 seconds.
 struct KindLoad {
   std::string kind{};
   std::uint64_t actors = 0;
   double messages_per_second = 0;
   double busy = 0;     ///< 1: as much as one worker all the time
-  double p99_ms = -1;  ///< of its handlers; -1: none was timed
+  double p99_ms = -1;  ///< at most, of its handlers on the slowest node; -1: none was timed
   double failures_per_second = 0;
   double lost_per_second = 0;  ///< dead letters to it
   TROUPE_MESSAGE(KindLoad, kind, actors, messages_per_second, busy, p99_ms, failures_per_second,
                  lost_per_second)
 };
 struct ActorLoad {
-  std::string name{};  ///< for an actor without one: its class, "#" and its number
+  std::string name{};  ///< for an actor without one: its kind, "#" and its number
   std::string kind{};
   std::string node{};
   double busy = 0;  ///< its share of the last 10 seconds on a worker or on its own thread
@@ -72,7 +75,8 @@ struct EventRow {
                  last_unix_ms)
 };
 struct EventsReply {
-  /// Groups of the last 10 seconds come first, the most frequent first; then the others by age.
+  /// Groups of the last 10 seconds come first: conditions, then the most frequent ones. The others
+  /// follow by age.
   std::vector<EventRow> events{};
   std::string next{};  ///< `after` for the next request
   std::vector<std::string> unanswered{};
@@ -83,7 +87,7 @@ struct Events {
   using Reply = EventsReply;
   std::string after{};        ///< empty: all
   std::string actor{};        ///< not empty: only those with this actor or sender
-  std::uint32_t wait_ms = 0;  ///< how long to wait if there are none; at most 30,000
+  std::uint32_t wait_ms = 0;  ///< how long to wait if there are none
   bool here = false;          ///< between nodes: does not ask the others
   TROUPE_MESSAGE(Events, after, actor, wait_ms, here)
 };
@@ -131,7 +135,7 @@ struct Listen {
   using Reply = ListenReply;
   std::string topic{};
   std::string after{};
-  std::uint32_t wait_ms = 0;  ///< how long to wait if there are none; at most 30,000
+  std::uint32_t wait_ms = 0;  ///< how long to wait if there are none
   TROUPE_MESSAGE(Listen, topic, after, wait_ms)
 };
 struct Published {
@@ -145,6 +149,35 @@ struct Publish {
   std::string message{};  ///< its type
   base::Bytes body{};     ///< a MessagePack map by field name
   TROUPE_MESSAGE(Publish, topic, message, body)
+};
+
+/// One handler of a trace. Its three times follow each other.
+struct SpanRow {
+  std::string id{};
+  std::string parent{};
+  std::string node{};
+  std::string actor{};
+  std::string message{};
+  std::int64_t arrived_unix_ns = 0;
+  double mailbox_ms = 0;
+  double handler_ms = 0;
+  double store_ms = 0;
+  std::string failure{};
+  TROUPE_MESSAGE(SpanRow, id, parent, node, actor, message, arrived_unix_ns, mailbox_ms, handler_ms,
+                 store_ms, failure)
+};
+struct SpansReply {
+  std::vector<SpanRow> spans{};  ///< the earliest first
+  bool has_more = false;         ///< a node tells 2,000 at most
+  std::vector<std::string> unanswered{};
+  TROUPE_MESSAGE(SpansReply, spans, has_more, unanswered)
+};
+/// The handlers of a trace that have ended. Refused with invalid_argument.
+struct Spans {
+  using Reply = SpansReply;
+  std::string trace{};  ///< 32 hexadecimal digits
+  bool here = false;    ///< between nodes: does not ask the others
+  TROUPE_MESSAGE(Spans, trace, here)
 };
 
 }  // namespace troupe::node::control

@@ -10,6 +10,7 @@
 #include "base/clock.hpp"
 #include "base/errors.hpp"
 #include "base/outcome.hpp"
+#include "base/trace_context.hpp"
 #include "cli/problem.hpp"
 
 namespace troupe::cli {
@@ -21,6 +22,7 @@ struct Request {
   base::Bytes body;            ///< a map by field name
   bool wants_receipt = false;  ///< ask for the outcome instead of a reply
   base::Duration timeout{};    ///< travels with the request as its deadline
+  base::TraceContext trace{};
 };
 
 /// The body of a reply, the outcome of a send, or how it failed.

@@ -144,6 +144,9 @@ base::Result<std::vector<Answer>> RecordCluster::exchange(std::span<const Reques
     left = std::max(left, deadline - now);
     base::append_record(records, base::RecordKind::to_name, base::as_bytes(request.target),
                         base::ToName{.type = request.type});
+    if (request.trace) {
+      base::append_record(records, base::RecordKind::trace, {}, request.trace);
+    }
     base::append_record(records,
                         request.wants_receipt ? base::RecordKind::offer : base::RecordKind::request,
                         request.body, base::Request{++last_request_, base::to_wire_time(deadline)});

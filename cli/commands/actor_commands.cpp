@@ -48,6 +48,10 @@ Report why_report(const control::WhyReply& why) {
   if (!why.waits_for.empty()) {
     add("waits for", fmt::format("a reply of '{}'", why.waits_for));
   }
+  for (const auto& link : why.chain) {
+    add("and", fmt::format("{}{} is {}: {}", name_text(link.name),
+                           link.node.empty() ? "" : " on " + link.node, link.state, link.verdict));
+  }
   for (const auto& delivery : why.deliveries) {
     add("delivery", delivery_text(delivery));
   }
@@ -240,7 +244,7 @@ Done run_command(const TypesCommand& command, Context& context) {
     if (kind == nullptr) {
       return Problem{
           ExitCode::unknown, "there is no kind '" + command.kind + "'",
-          "the connected node can spawn " + std::to_string(types->kinds.size()) + " kinds",
+          "the cluster has " + std::to_string(types->kinds.size()) + " kinds",
           kind_hint(*types, command.kind)};
     }
     types->kinds = {control::KindRow{*kind}};
@@ -260,7 +264,7 @@ Done run_command(const TypesCommand& command, Context& context) {
   }
   report.value = *to_value(*types).find("kinds");
   context.output.report(report);
-  return ExitCode::done;
+  return report_unanswered(types->unanswered, context.output);
 }
 
 }  // namespace troupe::cli

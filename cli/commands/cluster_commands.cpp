@@ -22,11 +22,13 @@ Report member_report(const control::StatusReply& status, bool shows_versions) {
     report.rows.push_back({member.name, member.state, member.address, figure_text(member.actors),
                            figure_text(member.messages_per_second),
                            figure_text(member.mailbox_messages), uptime_text(member.uptime_ms),
-                           std::to_string(member.incarnation), member.version, member.build});
+                           std::to_string(member.incarnation), member.version, member.build,
+                           fmt::format("{}", fmt::join(member.labels, ","))});
     report.names.push_back(member.name);
   }
   report.columns.push_back({"TROUPE", false, !shows_versions});
   report.columns.push_back({"BUILD", false, !shows_versions});
+  report.columns.push_back({"LABELS", false, true});
   report.value = to_value(status);
   return report;
 }

@@ -35,9 +35,15 @@ ExitCode report_unanswered(const std::vector<std::string>& nodes, Output& output
 [[nodiscard]] Done run_command(const CordonCommand& command, Context& context);
 [[nodiscard]] Done run_command(const RebalanceCommand& command, Context& context);
 [[nodiscard]] Done run_command(const LedgerCommand& command, Context& context);
+[[nodiscard]] Done run_command(const TopCommand& command, Context& context);
+[[nodiscard]] Done run_command(const EventsCommand& command, Context& context);
+[[nodiscard]] Done run_command(const SubCommand& command, Context& context);
+[[nodiscard]] Done run_command(const PubCommand& command, Context& context);
 /// Prints a line for each possible word: the word, a tab and a description.
 [[nodiscard]] Done run_command(const CompleteCommand& command, Context& context);
 
+/// `troupe ask --trace`.
+[[nodiscard]] Done ask_with_trace(MessageCommand command, Context& context);
 /// `troupe state ls`.
 [[nodiscard]] Done list_states(const StateCommand& command, Context& context);
 

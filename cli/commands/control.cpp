@@ -67,7 +67,16 @@ template Checked<control::StateSet> ask_control(const Asking&, const control::Se
 template Checked<control::StateErased> ask_control(const Asking&, const control::EraseState&);
 template Checked<control::DeliveryRow> ask_control(const Asking&, const control::Recall&);
 template Checked<control::HealthReply> ask_control(const Asking&, const control::Health&);
+template Checked<control::TopReply> ask_control(const Asking&, const control::Top&);
+template Checked<control::EventsReply> ask_control(const Asking&, const control::Events&);
+template Checked<control::ListenReply> ask_control(const Asking&, const control::Listen&);
+template Checked<control::SpansReply> ask_control(const Asking&, const control::Spans&);
+template Checked<control::Published> ask_control(const Asking&, const control::Publish&);
 
+template Value to_value(const control::TopReply&);
+template Value to_value(const control::EventsReply&);
+template Value to_value(const control::SpansReply&);
+template Value to_value(const control::Published&);
 template Value to_value(const control::StatusReply&);
 template Value to_value(const control::NameRow&);
 template Value to_value(const control::TreeRow&);

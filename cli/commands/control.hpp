@@ -4,6 +4,7 @@
 #include "cli/payload/json.hpp"
 #include "cli/problem.hpp"
 #include "node/control_protocol.hpp"
+#include "node/watch_protocol.hpp"
 
 namespace troupe::cli {
 

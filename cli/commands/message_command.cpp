@@ -330,6 +330,9 @@ Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::ist
 }  // namespace
 
 Done run_command(const MessageCommand& command, Context& context) {
+  if (command.is_traced) {
+    return ask_with_trace(command, context);
+  }
   const std::string source = command.payload.value_or("-");
   std::ifstream file;
   if (command.each_line && source.starts_with('@')) {

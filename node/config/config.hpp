@@ -61,6 +61,10 @@ struct Config {
   bool gateway = false;
   /// A folder whose files the gateway serves below /pages/. Empty: none.
   std::string http_pages{};
+  /// The collector that gets the spans of traces, as http://HOST:PORT. Empty: none.
+  std::string otlp{};
+  /// The share of the messages from outside of actors that begin a trace.
+  double trace_ratio = 0;
 
   /// The program that reads its command line: `trouped`, or one with its own flags.
   enum class Program { trouped, users };

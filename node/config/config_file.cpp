@@ -103,6 +103,10 @@ class FileReader {
       values.push_back(std::to_string(*node.value<std::int64_t>()));
       return true;
     }
+    if (node.is_number() && setting.kind == ValueKind::ratio) {
+      values.push_back(fmt::format("{}", node.value<double>().value_or(-1)));
+      return true;
+    }
     if (node.is_boolean() && setting.kind == ValueKind::flag) {
       values.push_back(*node.value<bool>() ? "true" : "false");
       return true;

@@ -68,6 +68,27 @@ constexpr Word<base::LogFormat> log_formats[] = {{"text", base::LogFormat::text}
 constexpr Word<bool> booleans[] = {{"true", true},   {"1", true},  {"yes", true},
                                    {"false", false}, {"0", false}, {"no", false}};
 
+Taken take_ratio(double& to, const std::string& value) {
+  const char* const end = value.data() + value.size();
+  const auto read = std::from_chars(value.data(), end, to);
+  if (read.ec != std::errc{} || read.ptr != end || !(to >= 0 && to <= 1)) {
+    return Refused{};
+  }
+  return {};
+}
+
+std::string why_not_collector(const std::string& url) {
+  constexpr std::string_view scheme = "http://";
+  if (url.starts_with("https://")) {
+    return "there is no TLS here; run a collector beside the node";
+  }
+  const bool has_host = url.starts_with(scheme) && url.size() > scheme.size() &&
+                        url.find_first_of(":/", scheme.size()) != scheme.size();
+  return has_host && url.find_first_of("@ \r\n") == std::string::npos
+             ? ""
+             : "it is not http://HOST:PORT, with or without a path";
+}
+
 template <class Number>
 Taken take_number(Number& to, const std::string& value, std::uint64_t max) {
   const auto number = parse_number(value, max);
@@ -96,6 +117,8 @@ Taken take(std::string_view key, const std::string& value, Config& config) {
   if (key == "log-format") return take_word(log_formats, config.log_format, value);
   if (key == "load") return take_checked({}, config.plugins.emplace_back(), value);
   if (key == "demo") return take_word(booleans, config.demo, value);
+  if (key == "otlp") return take_checked(why_not_collector(value), config.otlp, value);
+  if (key == "trace-ratio") return take_ratio(config.trace_ratio, value);
   if (key == "seed") {
     return take_number(config.seed, value, std::numeric_limits<std::uint64_t>::max());
   }
@@ -184,6 +207,10 @@ const std::vector<Setting>& settings() {
        "serve the gateway and the dashboard of --http to other machines"},
       {"http-pages", Kind::text, "DIR", "a folder", "/srv/pages",
        "folder of your own web pages, which the gateway serves below /pages/ [none]"},
+      {"otlp", Kind::text, "URL", "http://HOST:PORT", "http://127.0.0.1:4318",
+       "send traces to this collector of OpenTelemetry [off]"},
+      {"trace-ratio", Kind::ratio, "SHARE", "a number from 0 to 1", "0.01",
+       "share of the messages from outside that begin a trace [0]"},
       {"log-level", Kind::text, "LEVEL", "debug, info, warn, error or off", "info",
        "debug, info, warn, error or off [info]"},
       {"log-format", Kind::text, "FORMAT", "text or json", "json",

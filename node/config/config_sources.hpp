@@ -12,7 +12,7 @@
 
 namespace troupe::node::detail {
 
-enum class ValueKind { text, number, flag, list, pairs };
+enum class ValueKind { text, number, flag, list, pairs, ratio };
 
 /// A setting, for all sources.
 struct Setting {

@@ -79,6 +79,9 @@ void Conditions::add_store(const base::StateStore::Health& store) {
          fmt::format("the store of states {}: its oldest request has waited for {} s",
                      is_failing ? "does not answer" : "is slow", whole_seconds(waited)),
          is_failing});
+  } else if (store.slow_commit > base::Duration{0}) {
+    add(Code::store_slow, {now_, fmt::format("the store of states is slow: commits take {} ms",
+                                             store.slow_commit / std::chrono::milliseconds{1})});
   }
   add(Code::store_damaged, {now_, store.damage});
 }

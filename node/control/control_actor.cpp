@@ -23,6 +23,7 @@ namespace {
 
 /// Actors for patterns that a node lists.
 constexpr std::uint32_t listed_max = 1'000;
+constexpr std::size_t awaited_max = 8;
 /// A node asks each actor that should move.
 constexpr base::Duration plan_timeout = std::chrono::seconds{3};
 
@@ -229,12 +230,28 @@ Task<control::ListReply> ControlActor::on(control::List message) {
   co_return reply;
 }
 
-control::TypesReply ControlActor::on(const control::Types&) {
+Task<control::TypesReply> ControlActor::on(control::Types message) {
   control::TypesReply reply;
   for (const auto& kind : core_->kinds().all()) {
     reply.kinds.push_back(kind->description);
   }
-  return reply;
+  if (message.here || !core_->knows_names()) {
+    co_return reply;
+  }
+  const auto nodes = node_names();
+  auto asking = ask_all(control::Types{.here = true});
+  const auto told = co_await std::move(asking);
+  reply.unanswered = unanswered(nodes, told);
+  for (const auto& one : told) {
+    control::TypesReply theirs = one.value_or({});
+    for (control::KindRow& kind : theirs.kinds) {
+      const auto place = std::ranges::lower_bound(reply.kinds, kind.kind, {}, &control::KindRow::kind);
+      if (place == reply.kinds.end() || place->kind != kind.kind) {
+        reply.kinds.insert(place, std::move(kind));
+      }
+    }
+  }
+  co_return reply;
 }
 
 Task<control::DescribeReply> ControlActor::on(control::Describe message) {
@@ -397,6 +414,29 @@ Task<std::optional<control::WhyReply>> ControlActor::find_end(std::string name) 
 }
 
 Task<control::WhyReply> ControlActor::on(control::Why message) {
+  const bool is_alone = std::exchange(message.is_alone, true);
+  auto explaining = explain_one(message);
+  control::WhyReply reply = co_await std::move(explaining);
+  std::set<std::string> seen{message.name};
+  std::string next = is_alone ? "" : reply.waits_for;
+  while (!next.empty() && reply.chain.size() < awaited_max && seen.insert(next).second &&
+         core_->hosting().status(next).state != NameStatus::State::unknown) {
+    try {
+      auto following = explain_one({.name = next, .is_alone = true});
+      const control::WhyReply link = co_await std::move(following);
+      reply.chain.push_back({next, link.where.node, link.state, link.verdict});
+      if (link.state == "idle") {
+        reply.chain.back().verdict += ", but has not replied: it may await a delay, or keep a ReplyTo";
+      }
+      next = link.waits_for;
+    } catch (const Refusal& refusal) {
+      reply.chain.push_back({next, {}, "unknown", refusal.what()});
+    }
+  }
+  co_return reply;
+}
+
+Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
   if (message.is_gone) {
     auto told = explain_end(*core_, message.name);
     if (!told) {
@@ -502,6 +542,24 @@ void ControlActor::on(const control::Recall& message, actors::ReplyTo<control::D
 void ControlActor::on(const control::ReadStream& message,
                       actors::ReplyTo<control::StreamItems> reply) {
   read_stream(system(), core_->router(), message, std::move(reply));
+}
+
+actors::ActorRef<WatchActor> ControlActor::watch_service() const {
+  return actors::ActorRef<WatchActor>{core_->watch().service()};
+}
+
+void ControlActor::on(const control::Listen& message, actors::ReplyTo<control::ListenReply> reply) {
+  (void)is_refused(reply, [&] {
+    check_joined();
+    core_->watch().topic_clients().listen(message, self(), reply);
+  });
+}
+
+void ControlActor::on(const control::Publish& message, actors::ReplyTo<control::Published> reply) {
+  (void)is_refused(reply, [&] {
+    check_joined();
+    core_->watch().topic_clients().publish(message, reply);
+  });
 }
 
 void ControlActor::on(const PassMessages& message, actors::ReplyTo<bool> reply) {

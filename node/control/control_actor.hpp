@@ -16,6 +16,7 @@
 #include "node/hosting/pools.hpp"
 #include "node/names/names_access.hpp"
 #include "node/stream_protocol.hpp"
+#include "node/watch/watch_actor.hpp"
 
 namespace troupe::node {
 
@@ -31,8 +32,10 @@ class ControlActor final : public actors::Actor {
                        control::Cordon, control::Rebalance, control::Ledger, control::Health,
                        control::Why, control::States, control::ReadState, control::EraseState,
                        control::SetState, control::Recall, control::ReadStream,
+                       control::Top, control::Events, control::History, control::Spans,
+                       control::Listen, control::Publish,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
-                       AskNames, PassMessages, HoldMessages, EndActivation>;
+                       AskNames, PassMessages, HoldMessages, EndActivation, NameMessage>;
   /// It answers other requests while it waits for other nodes.
   static constexpr bool reentrant = true;
 
@@ -41,7 +44,7 @@ class ControlActor final : public actors::Actor {
   actors::Task<control::StatusReply> on(control::Status);
   control::MemberRow on(const control::NodeStats&);
   actors::Task<control::ListReply> on(control::List message);
-  control::TypesReply on(const control::Types&);
+  actors::Task<control::TypesReply> on(control::Types message);
   actors::Task<control::DescribeReply> on(control::Describe message);
   void on(const control::Spawn& message, actors::ReplyTo<control::NameRow> reply);
   void on(const control::Stop& message, actors::ReplyTo<control::NameRow> reply);
@@ -66,6 +69,16 @@ class ControlActor final : public actors::Actor {
   void on(const EndActivation& message, actors::ReplyTo<bool> reply);
   base::Result<Crew> on(const FindCrew& message);
   void on(const AskNames& message, actors::ReplyTo<registry::StoreAnswer> reply);
+  void on(const control::Listen& message, actors::ReplyTo<control::ListenReply> reply);
+  void on(const control::Publish& message, actors::ReplyTo<control::Published> reply);
+  template <class M>
+  requires(WatchActor::Protocol::contains<M>)
+  void on(const M& message, actors::ReplyTo<typename M::Reply> reply) {
+    if (!message.here) {
+      check_joined();
+    }
+    (void)reply.forward(watch_service(), message);
+  }
 
  private:
   /// How long to wait for the figures of another node.
@@ -75,6 +88,9 @@ class ControlActor final : public actors::Actor {
   /// Refuses with unavailable, "not joined yet", unless this node is a member.
   void check_joined() const;
   [[nodiscard]] control::NameRow find_name(const std::string& name) const;
+  [[nodiscard]] actors::ActorRef<WatchActor> watch_service() const;
+  /// Answers a Why without its chain.
+  actors::Task<control::WhyReply> explain_one(control::Why message);
   /// Asks all nodes how the last actor with this name ended. Empty if none knows.
   actors::Task<std::optional<control::WhyReply>> find_end(std::string name);
   [[nodiscard]] actors::ActorRef<ControlActor> peer(const std::string& node) const;

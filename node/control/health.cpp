@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/cell/observer.hpp"
 #include "base/version.hpp"
 #include "node/node_core.hpp"
 
@@ -108,6 +109,16 @@ MetricsSnapshot NodeCore::metrics_snapshot() const {
                                     present.duration_of(Conditions::Code::paused));
   const base::TimePoint now = clock_.now();
   snapshot.store_oldest = now - std::min(now, store.oldest_since);
+  snapshot.commits = store.commits;
+  snapshot.kinds = system_.core().observer().figures();
+  for (const auto& kind : kinds_.all()) {
+    snapshot.kinds.try_emplace(kind->counted_type->kind);  // so that its first failure is a rise
+  }
+  snapshot.kinds.try_emplace(actors::other_kind);
+  snapshot.deliveries_waiting = system_.core().ledger().waiting_deliveries();
+  snapshot.own = system_.core().observer().own_metrics().all();
+  snapshot.spans_dropped = system_.core().observer().spans().unexported();
+  snapshot.process = process_usage();
   base::MutexLock lock{mutex_};
   snapshot.names_held = names_held_;
   for (const registry::Member& member : members_) {
@@ -126,6 +137,9 @@ control::MemberRow NodeCore::own_row() const {
   row.version = base::version;
   const auto label = config_.labels.find("version");
   row.build = label == config_.labels.end() ? build_ : label->second + "/" + build_;
+  for (const auto& [key, value] : config_.labels) {
+    row.labels.push_back(key + "=" + value);
+  }
   row.address = transport_.address();
   row.actors = system_.actor_count();
   row.messages_per_second = messages_per_second_.load(std::memory_order_relaxed);

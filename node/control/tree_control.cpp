@@ -13,6 +13,8 @@ namespace troupe::node {
 
 namespace {
 
+constexpr std::size_t tree_rows_max = 1'000;
+
 std::string wanted(const registry::TreeName& name) {
   return name.is_stopped || name.want == registry::Want::gone ? "stop"
          : name.want == registry::Want::halt                  ? "halt"
@@ -51,14 +53,21 @@ control::TreeRow row_of(NodeCore& core, const registry::TreeName& name) {
 actors::Task<control::TreeReply> ControlActor::on(control::Tree message) {
   check_joined();
   control::TreeReply reply;
-  if (const registry::Tree* tree = core_->hosting().tree_of(message.name)) {
+  if (message.name.empty()) {
+    const auto& trees = core_->hosting().trees();
+    for (auto at = trees.begin(); at != trees.end() && reply.names.size() < tree_rows_max; ++at) {
+      for (const registry::TreeName& name : at->second.names) {
+        reply.names.push_back(row_of(*core_, name));
+      }
+    }
+  } else if (const registry::Tree* tree = core_->hosting().tree_of(message.name)) {
     for (const registry::TreeName& name : tree->names) {
       if (name.name == message.name || registry::is_below(name.name, message.name)) {
         reply.names.push_back(row_of(*core_, name));
       }
     }
   }
-  if (reply.names.empty()) {
+  if (reply.names.empty() && !message.name.empty()) {
     throw actors::Refusal{"nothing was started below '" + message.name + "'",
                           base::Errc::not_found};
   }

@@ -7,6 +7,7 @@
 
 #include "actors/actor_system.hpp"
 #include "node/node_core.hpp"
+#include "node/watch/queues.hpp"
 
 namespace troupe::node {
 
@@ -159,6 +160,8 @@ control::WhyReply explain(NodeCore& core, const control::NameRow& where) {
       }
       if (const base::ActorId awaited = core.system().requests().awaited_by(actor)) {
         reply.waits_for = label_of(core, awaited);
+      } else {
+        reply.waits_for = awaited_elsewhere(core.system(), actor);
       }
     }
     add_busy_actors(core, actor, reply);

@@ -118,9 +118,13 @@ void Calls::send(std::uint64_t number) {
   message->wants_receipt = call.wants_receipt;
   message->deadline = call.deadline;
   message->set_reply({&requests, request});
+  if (const auto trace = base::parse_traceparent(call.traceparent)) {
+    actors::add_trace(message, *trace, system_.clock());
+  }
   const Outcome outcome = names_.deliver(call.name, std::move(message));
   if (outcome != Outcome::accepted) {
-    system_.reject(message, outcome);  // NOLINT(bugprone-use-after-move): it was not taken
+    // NOLINTNEXTLINE(bugprone-use-after-move): it was not taken
+    system_.reject(message, outcome, call.name);
     actors::ReplyRight{{&requests, request}, true, call.deadline}.fail(not_accepted(outcome));
   }
 }

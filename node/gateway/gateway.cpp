@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "base/log.hpp"
 #include "node/gateway/openapi.hpp"
@@ -296,8 +297,8 @@ void Gateway::answer(const Request& request, const Checked<HttpResponse>& respon
 }
 
 void Gateway::count(const Schemas::Schema& schema, int status) {
-  const std::string kind = schema == nullptr || schema->kind.empty() ? "other" : schema->kind;
-  base::log(base::LogLevel::debug, "http", "{} for {}", status, kind);
+  parts_.system.observer().note_http_request(
+      schema == nullptr ? actors::other_kind : actors::kind_of_name(schema->kind), status);
 }
 
 }  // namespace troupe::node::gateway

@@ -55,7 +55,7 @@ base::Result<OwnActor> Activator::actor_of_kind(const Order& order) const {
   if (!options.ok()) {
     return options.error();
   }
-  return OwnActor{kind->type, std::move(factory).value(), std::move(options).value()};
+  return OwnActor{kind->counted_type, std::move(factory).value(), std::move(options).value()};
 }
 
 actors::ExitHook Activator::exit_hook(const Order& order, actors::ExitHook users) {

@@ -23,6 +23,7 @@ base::Result<void> Kinds::add(Kind kind) {
     return base::Error{base::Errc::invalid_argument,
                        "'" + kind.name + "' is neither a name nor a pattern such as account/*"};
   }
+  kind.counted_type = &actors::as_kind(*kind.type, kind.name);
   base::MutexLock lock{mutex_};
   const std::string name = kind.name;
   if (kinds_.contains(name) && giving_way_.erase(name) == 0) {

@@ -32,6 +32,8 @@ struct Kind {
   actors::SpawnOptions options{};  ///< of each of its actors
   /// For `troupe types`, and to check payloads.
   control::KindRow description;
+  /// `type`, for actors that count under `name`. Kinds::add() sets it.
+  const actors::ActorType* counted_type = nullptr;
 };
 
 namespace detail {

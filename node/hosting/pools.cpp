@@ -72,7 +72,8 @@ base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {
               .desk = nullptr,
               .asked = {}};
   auto setup = std::make_shared<actors::detail::PoolSetup>(actors::detail::pool_setup(
-      *kind->type, actors::MakerPtr{new actors::detail::FunctionMaker{std::move(factory).value()}},
+      *kind->counted_type,
+      actors::MakerPtr{new actors::detail::FunctionMaker{std::move(factory).value()}},
       options));
   setup->workers = entry.crew.workers;
   setup->is_crew = true;

@@ -53,6 +53,7 @@ class TreeSupervisor final : public Supervision {
   /// Whether a tree has this name, or one below it.
   [[nodiscard]] bool contains(const std::string& name) const;
   [[nodiscard]] const registry::TreeName* find(const std::string& name) const;
+  [[nodiscard]] const std::map<std::string, registry::Tree>& all() const { return trees_; }
   [[nodiscard]] const registry::Tree* tree_of(const std::string& name) const;
 
   /// When the actor of a name began to run on this node. 0 if it does not run here.

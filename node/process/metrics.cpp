@@ -2,12 +2,17 @@
 
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
+#include <unistd.h>
 
 #include <chrono>
+#include <ctime>
+#include <fstream>
+#include <limits>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "actors/message/readable_types.hpp"
 #include "base/outcome.hpp"
 
 namespace troupe::node {
@@ -25,6 +30,9 @@ class Families {
   void counter(std::string name, std::string help) {
     families_.push_back({std::move(name), std::move(help), prometheus::MetricType::Counter, {}});
   }
+  void histogram(std::string name, std::string help) {
+    families_.push_back({std::move(name), std::move(help), prometheus::MetricType::Histogram, {}});
+  }
   /// Adds a value to the last family.
   void value(double value, std::vector<Label> labels = {}) {
     prometheus::ClientMetric metric;
@@ -35,6 +43,17 @@ class Families {
   }
   void value(std::uint64_t number, std::vector<Label> labels = {}) {
     value(static_cast<double>(number), std::move(labels));
+  }
+  void value(const base::Histogram& times, std::vector<Label> labels = {}) {
+    value(0.0, std::move(labels));
+    auto& histogram = families_.back().metric.back().histogram;
+    const auto& bounds = base::Histogram::bounds_seconds;
+    for (std::size_t i = 0; i < times.counts.size(); ++i) {
+      histogram.sample_count += times.counts[i];
+      histogram.bucket.push_back({histogram.sample_count,
+                                  i < bounds.size() ? bounds[i] : std::numeric_limits<double>::infinity()});
+    }
+    histogram.sample_sum = times.sum_seconds;
   }
   [[nodiscard]] std::string text() const {
     return prometheus::TextSerializer{}.Serialize(families_);
@@ -91,6 +110,73 @@ void add_store(Families& to, const MetricsSnapshot& from) {
   to.value(std::chrono::duration<double>(from.store_failing).count());
   to.gauge("troupe_store_oldest_seconds", "Age of the oldest request that waits for the store.");
   to.value(std::chrono::duration<double>(from.store_oldest).count());
+  to.histogram("troupe_store_commit_seconds", "Time of each commit of states.");
+  to.value(from.commits);
+  to.gauge("troupe_deliveries_waiting", "Messages of deliver() in the outboxes of this node.");
+  to.value(from.deliveries_waiting);
+}
+
+void add_kinds(Families& to, const actors::FiguresByKind& kinds) {
+  using Figures = actors::KindFigures;
+  const auto label = [](actors::KindId id) { return Label{"kind", std::string{actors::kind_name(id)}}; };
+  const auto by_kind = [&](auto figure_of) {
+    for (const auto& [kind, figures] : kinds) {
+      to.value(std::invoke(figure_of, figures), {label(kind)});
+    }
+  };
+  const auto by_reason = [&](Figures::ByOutcome Figures::*counts) {
+    for (const auto& [kind, figures] : kinds) {
+      for (std::uint8_t i = 1; i < base::outcome_count; ++i) {
+        const std::string reason{base::to_string(static_cast<base::Outcome>(i))};
+        to.value((figures.*counts)[i], {label(kind), {"reason", reason}});
+      }
+    }
+  };
+  to.gauge("troupe_kind_actors", "Actors alive on this node, by kind.");
+  by_kind(&Figures::actors);
+  to.counter("troupe_messages_total", "Messages that the actors of a kind have handled.");
+  by_kind(&Figures::messages);
+  to.counter("troupe_busy_seconds_total", "Time on a worker or an own thread, from samples.");
+  by_kind([](const Figures& of) { return std::chrono::duration<double>(of.busy).count(); });
+  to.counter("troupe_starts_total", "Actors that were started or woken, without restarts.");
+  by_kind(&Figures::starts);
+  to.counter("troupe_failures_total", "Crashes of actors.");
+  by_kind(&Figures::failures);
+  to.counter("troupe_kind_dead_letters_total", "Dead letters, by the kind of their receiver.");
+  by_reason(&Figures::dead_letters);
+  to.counter("troupe_asks_failed_total", "Asks without reply or refusal, by the asker's kind.");
+  by_reason(&Figures::failed_asks);
+  to.counter("troupe_http_requests_total", "Requests to the gateway, by the receiver's kind.");
+  for (const auto& [kind, figures] : kinds) {
+    for (const auto& [status, count] : figures.http_requests) {
+      to.value(count, {label(kind), {"status", std::to_string(status)}});
+    }
+  }
+  to.histogram("troupe_handler_seconds", "Time of handlers until their end, from samples.");
+  for (const auto& [kind, figures] : kinds) {
+    for (const auto& [type, times] : figures.handlers) {
+      to.value(times, {label(kind), {"message", actors::message_name(type)}});
+    }
+  }
+}
+
+void add_process(Families& to, const MetricsSnapshot& from) {
+  to.gauge("troupe_process_resident_memory_bytes", "Memory of the process that is in RAM.");
+  to.value(from.process.resident_bytes);
+  to.counter("troupe_process_cpu_seconds_total", "Processor time of the process.");
+  to.value(from.process.cpu_seconds);
+  to.counter("troupe_spans_dropped_total", "Spans that did not reach the collector.");
+  to.value(from.spans_dropped);
+  for (const auto& [name, series] : from.own) {
+    to.counter(name, "Counted by the program.");
+    for (const auto& [labels, count] : series) {
+      std::vector<Label> all;
+      for (const auto& [key, value] : labels) {
+        all.push_back({key, value});
+      }
+      to.value(count, std::move(all));
+    }
+  }
 }
 
 void add_transport(Families& to, const transport::TransportCounters& from) {
@@ -131,10 +217,20 @@ void add_transport(Families& to, const transport::TransportCounters& from) {
 
 }  // namespace
 
+ProcessUsage process_usage() {
+  std::uint64_t mapped_pages = 0;
+  std::uint64_t resident_pages = 0;
+  std::ifstream{"/proc/self/statm"} >> mapped_pages >> resident_pages;
+  return {resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)),
+          static_cast<double>(std::clock()) / CLOCKS_PER_SEC};
+}
+
 std::string metrics_text(const MetricsSnapshot& snapshot) {
   Families families;
   add_node(families, snapshot);
   add_actors(families, snapshot);
+  add_kinds(families, snapshot.kinds);
+  add_process(families, snapshot);
   add_store(families, snapshot);
   add_transport(families, snapshot.transport);
   return families.text();

@@ -5,10 +5,18 @@
 #include <string>
 
 #include "actors/actor_system.hpp"
+#include "actors/observe/kind_figures.hpp"
+#include "actors/observe/own_metrics.hpp"
 #include "base/clock.hpp"
 #include "transport/transport.hpp"
 
 namespace troupe::node {
+
+struct ProcessUsage {
+  std::uint64_t resident_bytes = 0;
+  double cpu_seconds = 0;
+};
+[[nodiscard]] ProcessUsage process_usage();
 
 /// The figures of a node at one moment.
 struct MetricsSnapshot {
@@ -28,6 +36,12 @@ struct MetricsSnapshot {
   transport::TransportCounters transport;
   base::Duration store_oldest{0};            ///< for so long its oldest request has waited
   std::map<std::string, bool> conditions{};  ///< all codes, so that no series comes and goes
+  actors::FiguresByKind kinds{};
+  base::Histogram commits{};
+  std::uint64_t deliveries_waiting = 0;
+  std::uint64_t spans_dropped = 0;
+  ProcessUsage process{};
+  actors::OwnMetrics::All own{};
 };
 
 /// Writes the figures in Prometheus' text format. Uses base units, and counters end in `_total`. No

@@ -71,7 +71,8 @@ const std::vector<Permission>& control_permissions() {
     using namespace control;
     std::vector<Permission> all;
     add<Status, NodeStats, Health, List, Tree, Types, Describe, Why, Ledger>(all, Role::observe);
-    add<States, ReadState, ReadStream>(all, Role::operate);
+    add<Top, Events, History, Spans>(all, Role::observe);
+    add<States, ReadState, ReadStream, Listen, Publish>(all, Role::operate);
     add<Spawn, Work, Start, Stop, EraseState, Recall, Drain, Cordon, Rebalance>(all, Role::admin);
     add<SetState>(all, Role::admin);
     return all;

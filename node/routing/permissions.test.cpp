@@ -36,7 +36,8 @@ TEST(Permissions, CoverEveryMessageOfTheControlService) {
   for (const std::string& message : NamesOf<ControlActor::Protocol>::all()) {
     const bool is_between_nodes =
         message == "FindCrew" || message == "AskNames" || message == "WorkElsewhere" ||
-        message == "PassMessages" || message == "HoldMessages" || message == "EndActivation";
+        message == "PassMessages" || message == "HoldMessages" || message == "EndActivation" ||
+        message == "NameMessage";
     EXPECT_EQ(table.contains(message), !is_between_nodes) << message;
   }
 }

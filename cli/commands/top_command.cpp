@@ -1,0 +1,100 @@
+#include <fmt/format.h>
+
+#include "cli/commands/commands.hpp"
+#include "cli/commands/figure_text.hpp"
+
+namespace troupe::cli {
+
+namespace {
+
+constexpr std::string_view clear_screen = "\033[H\033[2J";
+constexpr base::Duration redraw_interval = std::chrono::seconds{1};
+
+std::string share_text(double share) {
+  return fmt::format("{:.0f}%", 100 * share);
+}
+
+std::string rate_text(double rate) {
+  return rate > 0 && rate < 10 ? fmt::format("{:.1f}", rate) : fmt::format("{:.0f}", rate);
+}
+
+Report cluster_report(const control::StatusReply& status, const control::TopReply& top) {
+  Report report;
+  report.headline =
+      fmt::format("{}   {}/{} nodes", status.cluster, count_up(status), status.members.size());
+  if (top.commit_ms >= 0) {
+    report.headline += "   commits take " + ms_text(top.commit_ms);
+  }
+  report.remarks = troubles_of(status);
+  return report;
+}
+
+Report kinds_report(const control::TopReply& top) {
+  Report report;
+  report.columns = {{"KIND"},      {"ACTORS", true},   {"MSG/S", true}, {"BUSY", true},
+                    {"P99", true}, {"FAILED/S", true}, {"LOST/S", true}};
+  for (const control::KindLoad& row : top.kinds) {
+    report.rows.push_back({row.kind, std::to_string(row.actors), rate_text(row.messages_per_second),
+                           share_text(row.busy), ms_text(row.p99_ms),
+                           rate_text(row.failures_per_second), rate_text(row.lost_per_second)});
+  }
+  report.remarks = {""};
+  return report;
+}
+
+Report actors_report(const control::TopReply& top) {
+  Report report;
+  report.columns = {{"ACTOR"},      {"KIND", false, true}, {"NODE"},         {"BUSY", true},
+                    {"MBOX", true}, {"WAITS", true},       {"FAILED", true}, {"NOTE"}};
+  for (const control::ActorLoad& row : top.actors) {
+    report.rows.push_back(
+        {name_text(row.name), row.kind, row.node, share_text(row.busy), std::to_string(row.mailbox),
+         ms_text(static_cast<double>(row.waiting_ms)), std::to_string(row.failures), row.note});
+    report.names.push_back(row.name);
+  }
+  report.value = to_value(top);
+  return report;
+}
+
+Done show_top(const TopCommand& command, Context& context, std::string_view first) {
+  Output& output = context.output;
+  const auto top =
+      ask_control(context.asking(), control::Top{command.by, command.kind, command.limit});
+  if (!top.ok()) {
+    return top.error();
+  }
+  if (output.options().has_tables()) {
+    const auto status = ask_control(context.asking(), control::Status{});
+    if (!status.ok()) {
+      return status.error();
+    }
+    output.text(first);
+    output.report(cluster_report(*status, *top));
+    output.report(kinds_report(*top));
+  }
+  output.report(actors_report(*top));
+  output.flush();
+  if (!command.kind.empty() && top->kinds.empty()) {
+    output.note("no actor of the kind '" + command.kind + "' runs; 'troupe types' lists the kinds");
+  }
+  return report_unanswered(top->unanswered, output);
+}
+
+}  // namespace
+
+Done run_command(const TopCommand& command, Context& context) {
+  Output& output = context.output;
+  const bool redraws =
+      output.options().is_terminal && output.options().has_tables() && !command.once;
+  Done first = show_top(command, context, redraws ? clear_screen : "");
+  while (redraws && first.ok() && output.is_open()) {
+    context.cluster.pause(redraw_interval);
+    if (const Done next = show_top(command, context, clear_screen); !next.ok()) {
+      output.text(clear_screen);
+      output.problem(next.error());
+    }
+  }
+  return first;
+}
+
+}  // namespace troupe::cli

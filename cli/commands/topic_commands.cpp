@@ -1,0 +1,95 @@
+#include <algorithm>
+
+#include "cli/commands/following.hpp"
+#include "cli/payload/json.hpp"
+#include "cli/payload/payload_source.hpp"
+
+namespace troupe::cli {
+
+namespace {
+
+void print_heard(const control::HeardMessage& heard, Output& output) {
+  const Value fields = decode_value(heard.body).value_or(Value{});
+  Report report;
+  report.headline = heard.message + " " + to_json(fields);
+  report.names = {heard.message};
+  report.value = Value::Object{{"message", heard.message}, {"fields", fields}};
+  output.report(report);
+}
+
+/// Checks the fields if a kind of the cluster has such a message. Several may have one of its name.
+Checked<base::Bytes> encode_published(const control::TypesReply& types, const std::string& message,
+                                      const Value& fields) {
+  std::optional<Problem> misfit;
+  for (const control::KindRow& kind : types.kinds) {
+    if (std::ranges::count(kind.messages, message, &control::MessageRow::name) > 0) {
+      auto body = encode_payload(kind.structs, message, fields);
+      if (body.ok()) {
+        return std::move(*body);
+      }
+      misfit = Problem{ExitCode::payload, body.error().context,
+                       message + " is " + describe_struct(kind.structs, message),
+                       "nothing was published"};
+    }
+  }
+  if (misfit) {
+    return *misfit;
+  }
+  return encode_untyped(fields);
+}
+
+}  // namespace
+
+Done run_command(const SubCommand& command, Context& context) {
+  Output& output = context.output;
+  control::Listen request{.topic = command.topic};
+  std::uint64_t printed = 0;
+  for (bool is_first = true; output.is_open(); is_first = false) {
+    const auto reply = ask_for_more(request, context);
+    if (!reply.ok()) {
+      return reply.error();
+    }
+    if (is_first) {
+      output.note("listening to " + command.topic);
+    }
+    if (reply->missed != 0) {
+      output.note(reply->missed < 0 ? "messages may have been missed"
+                                    : "messages missed: " + std::to_string(reply->missed));
+    }
+    for (const control::HeardMessage& heard : reply->messages) {
+      print_heard(heard, output);
+      if (++printed == command.count) {
+        return ExitCode::done;
+      }
+    }
+    output.flush();
+  }
+  return ExitCode::done;
+}
+
+Done run_command(const PubCommand& command, Context& context) {
+  const auto text = read_payload(command.payload, context.input);
+  if (!text.ok()) {
+    return text.error();
+  }
+  const auto fields = parse_payload(*text, "the payload", "a message is a JSON object");
+  if (!fields.ok()) {
+    return fields.error();
+  }
+  const auto types = ask_control(context.asking(), control::Types{});
+  auto body = types.ok() ? encode_published(*types, command.message, *fields)
+                         : Checked<base::Bytes>{types.error()};
+  if (!body.ok()) {
+    return body.error();
+  }
+  const auto published = ask_control(
+      context.asking(), control::Publish{command.topic, command.message, std::move(*body)});
+  if (!published.ok()) {
+    return published.error();
+  }
+  context.output.done("published " + command.message + " to " + command.topic, command.topic,
+                      to_value(*published));
+  return ExitCode::done;
+}
+
+}  // namespace troupe::cli

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "node/watch/busy_sampler.hpp"
+#include "node/watch/load_book.hpp"
+#include "node/watch/topic_clients.hpp"
+
+namespace troupe::node {
+
+[[nodiscard]] inline std::int64_t unix_ms(base::WallTime time) {
+  return time.time_since_epoch() / std::chrono::milliseconds{1};
+}
+
+/// What one node knows of its own load, events and traces. Owned by the cluster thread.
+class NodeWatch {
+ public:
+  /// The control service of a living member.
+  struct Peer {
+    base::NodeId node;
+    actors::AnyRef control;
+  };
+  struct Parts {
+    actors::ActorSystem& system;
+    actors::Scheduler& cluster_thread;
+    actors::Topics& topics;
+    BusySampler::Turns turns;
+    std::function<base::Histogram()> commits;
+    /// With this node.
+    std::function<std::vector<Peer>()> peers;
+  };
+
+  explicit NodeWatch(Parts parts);
+
+  /// Takes a reading, and writes the events to the log.
+  void begin_second();
+  /// The WatchActor, which starts when it is first needed. Empty if the node is ending.
+  [[nodiscard]] actors::AnyRef service();
+  [[nodiscard]] TopicClients& topic_clients() { return topic_clients_; }
+  [[nodiscard]] std::vector<Peer> peers() const { return parts_.peers(); }
+
+  /// Adds kinds, and busy and failing actors, to the result of walk_queues(). It is not merged.
+  [[nodiscard]] control::TopReply load(std::vector<control::ActorLoad> queues) const;
+  [[nodiscard]] control::HistoryReply history() const;
+  /// `after` and `next` are numbers.
+  [[nodiscard]] control::EventsReply events(const control::Events& request) const;
+  [[nodiscard]] control::SpansReply spans(const base::TraceContext& trace) const;
+
+ private:
+  [[nodiscard]] LoadBook::Reading read() const;
+  void log_events() const;
+
+  const Parts parts_;
+  actors::Observer& observer_;
+  /// Those who look are not shown.
+  const std::vector<actors::KindId> hidden_;
+  BusySampler sampler_;
+  LoadBook book_;
+  TopicClients topic_clients_;
+  actors::AnyRef service_;
+};
+
+}  // namespace troupe::node

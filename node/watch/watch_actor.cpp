@@ -1,0 +1,164 @@
+#include "node/watch/watch_actor.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "node/watch/merging.hpp"
+#include "node/watch/queues.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr base::Duration node_answer_time = std::chrono::milliseconds{800};
+constexpr base::Duration walk_interval = std::chrono::seconds{1};
+constexpr base::Duration events_interval = std::chrono::milliseconds{500};
+constexpr std::uint32_t top_actors_default = 20;
+
+[[noreturn]] void refuse_argument(const std::string& text) {
+  throw actors::Refusal{"invalid_argument: " + text, base::Errc::invalid_argument};
+}
+
+/// A cursor has this, a number and a comma for each node.
+std::string cursor_key(const base::NodeId& node) {
+  return fmt::format("{:08x}:", base::fnv1a(node.text()));
+}
+
+std::string place_in(const std::string& cursor, const base::NodeId& node) {
+  const std::string key = cursor_key(node);
+  const std::size_t at = cursor.find(key);
+  return at == std::string::npos
+             ? "0"
+             : cursor.substr(at + key.size(), cursor.find(',', at) - at - key.size());
+}
+
+}  // namespace
+
+template <class Request>
+actors::Task<std::vector<typename Request::Reply>> WatchActor::ask_nodes(
+    Request request, std::vector<std::string>& unanswered) {
+  request.here = true;
+  const std::vector<NodeWatch::Peer> peers = watch_.peers();
+  std::vector<actors::Ask<typename Request::Reply>> asks;
+  asks.reserve(peers.size());
+  for (const NodeWatch::Peer& peer : peers) {
+    asks.push_back(actors::ActorRef<Protocol>{peer.control}.ask(request, node_answer_time));
+  }
+  std::vector<typename Request::Reply> replies;
+  for (std::size_t i = 0; i < peers.size(); ++i) {
+    auto told = co_await std::move(asks[i]);
+    told.ok() ? replies.push_back(std::move(told).value())
+              : unanswered.push_back(peers[i].node.name);
+  }
+  co_return replies;
+}
+
+actors::Task<control::TopReply> WatchActor::on(control::Top request) {
+  if (!is_top_order(request.by)) {
+    refuse_argument("cannot order by '" + request.by + "': use busy, mailbox, waiting or failures");
+  }
+  request.limit = request.limit == 0 ? top_actors_default
+                                     : std::min<std::uint32_t>(request.limit, top_actors_max);
+  std::vector<control::TopReply> parts;
+  std::vector<std::string> unanswered;
+  if (request.here) {
+    if (now() >= next_walk_) {
+      next_walk_ = now() + walk_interval;
+      queues_ = co_await walk_queues(system());
+    }
+    parts.push_back(watch_.load(queues_));
+  } else {
+    auto asking = ask_nodes(request, unanswered);
+    parts = co_await std::move(asking);
+  }
+  control::TopReply reply = merge_top(parts, request);
+  reply.unanswered = std::move(unanswered);
+  co_return reply;
+}
+
+actors::Task<control::EventsReply> WatchActor::collect_events(control::Events request) {
+  const std::vector<NodeWatch::Peer> peers = watch_.peers();
+  std::vector<actors::Ask<control::EventsReply>> asks;
+  for (const NodeWatch::Peer& peer : peers) {
+    const control::Events part{place_in(request.after, peer.node), request.actor, 0, true};
+    asks.push_back(actors::ActorRef<Protocol>{peer.control}.ask(part, node_answer_time));
+  }
+  control::EventsReply reply;
+  for (std::size_t i = 0; i < peers.size(); ++i) {
+    const base::NodeId& node = peers[i].node;
+    auto told = co_await std::move(asks[i]);
+    reply.next += cursor_key(node) + (told.ok() ? told->next : place_in(request.after, node)) + ",";
+    if (told.ok()) {
+      std::ranges::move(told.value().events, std::back_inserter(reply.events));
+    } else {
+      reply.unanswered.push_back(node.name);
+    }
+  }
+  sort_events(reply.events, unix_ms(wall_now()));
+  co_return reply;
+}
+
+actors::Task<control::EventsReply> WatchActor::on(control::Events request) {
+  if (request.here) {
+    co_return watch_.events(request);
+  }
+  const base::TimePoint until =
+      now() + std::chrono::milliseconds{std::min(request.wait_ms, control::wait_ms_max)};
+  for (;;) {
+    auto collecting = collect_events(request);
+    control::EventsReply reply = co_await std::move(collecting);
+    if (!reply.events.empty() || now() >= until) {
+      co_return reply;
+    }
+    request.after = reply.next;
+    const base::Duration pause = std::min(events_interval, until - now());
+    co_await delay(pause);
+  }
+}
+
+actors::Task<control::HistoryReply> WatchActor::on(control::History request) {
+  if (request.here) {
+    co_return watch_.history();
+  }
+  std::vector<std::string> unanswered;
+  auto asking = ask_nodes(request, unanswered);
+  const auto parts = co_await std::move(asking);
+  control::HistoryReply reply = merge_history(parts);
+  reply.unanswered = std::move(unanswered);
+  co_return reply;
+}
+
+actors::Task<control::SpansReply> WatchActor::on(control::Spans request) {
+  const auto trace = base::parse_traceparent("00-" + request.trace + "-0000000000000001-01");
+  if (!trace) {
+    refuse_argument("the id of a trace has 32 hexadecimal digits in lower case");
+  }
+  if (request.here) {
+    co_return watch_.spans(*trace);
+  }
+  control::SpansReply reply;
+  auto asking = ask_nodes(request, reply.unanswered);
+  auto parts = co_await std::move(asking);
+  for (control::SpansReply& part : parts) {
+    std::ranges::move(part.spans, std::back_inserter(reply.spans));
+    reply.has_more = reply.has_more || part.has_more;
+  }
+  std::ranges::stable_sort(reply.spans, {}, &control::SpanRow::arrived_unix_ns);
+  co_return reply;
+}
+
+actors::Task<std::string> WatchActor::on(NameMessage request) {
+  std::string name = watch_.topic_clients().name_of(request.type);
+  if (name.empty() && !request.here) {
+    std::vector<std::string> unanswered;
+    auto asking = ask_nodes(request, unanswered);
+    const auto names = co_await std::move(asking);
+    name = names.empty() ? "" : std::ranges::max(names);
+  }
+  co_return name;
+}
+
+}  // namespace troupe::node
