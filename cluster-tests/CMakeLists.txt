@@ -1,5 +1,5 @@
 # Tests with more than one node: simulated ones, and real processes.
-foreach(folder harness sim process all-features door fuzz releases stores)
+foreach(folder harness sim process all-features door fuzz releases stores watching)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

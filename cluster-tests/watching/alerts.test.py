@@ -1,0 +1,74 @@
+"""The metrics and the shipped alerts, as Prometheus sees them."""
+
+import json
+import re
+import shutil
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+from nodes import StoreTest, eventually
+from servers import Server
+from shop import SLOW_COMMITS, Shop, fetch, free_address
+
+HERE = Path(__file__).resolve().parent
+RULES = HERE.parents[1] / "node/watch/alerts.yml"
+
+
+class Alerts(StoreTest):
+    def test_promtool_passes_the_rules(self):
+        subprocess.run(["promtool", "check", "rules", RULES], check=True)
+        subprocess.run(["promtool", "test", "rules", HERE / "alerts.test.yml"], check=True)
+
+    def start_prometheus(self, targets):
+        # alerts.test.yml checks how long an alert is pending.
+        Path("rules.yml").write_text(re.sub(r"for: \w+", "for: 0s", RULES.read_text()))
+        config = {
+            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
+            "rule_files": ["rules.yml"],
+            "scrape_configs": [{"job_name": "troupe", "static_configs": [{"targets": targets}]}],
+        }
+        Path("config.yml").write_text(json.dumps(config))
+        address = free_address()
+        line = ["prometheus", "--config.file=config.yml", "--storage.tsdb.path=data"]
+        line += [f"--web.listen-address={address}", "--log.level=error"]
+        process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *line])
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return address
+
+    def test_each_incident_raises_an_alert(self):
+        server = Server(self)
+        shop = Shop(self, "--store", server.url(), count=1)
+        prometheus = self.start_prometheus(shop.http)
+
+        def fires(name, **labels):
+            try:
+                alerts = json.loads(fetch(prometheus, "/api/v1/alerts"))["data"]["alerts"]
+            except (ConnectionError, json.JSONDecodeError):  # it is starting
+                return False
+            wanted = {"alertname": name, **labels}.items()
+            return any(a["state"] == "firing" and wanted <= a["labels"].items() for a in alerts)
+
+        shop.run("ask", "hop/1", "Pass")
+        shop.cause("crash", 777)
+        eventually(lambda: fires("TroupeCrashLoop", kind="cart/*"), "a crash loop")
+        self.assertFalse(fires("TroupeDeadLetters", kind="other"))
+        shop.cause("lost")
+        server.sql(SLOW_COMMITS)
+        eventually(lambda: fires("TroupeDeadLetters", kind="other"), "dead letters")
+        eventually(lambda: fires("TroupeStoreSlow"), "a slow store")
+        server.crash()
+        eventually(lambda: fires("TroupeStoreDown"), "a store that is down")
+        metrics = fetch(shop.http[0], "/metrics")
+        subprocess.run(["promtool", "check", "metrics"], input=metrics, text=True, check=True)
+        for name in re.findall(r"troupe_\w+", RULES.read_text()):
+            self.assertIn("\n" + name, metrics)
+
+
+if __name__ == "__main__":
+    if not shutil.which("prometheus") or not shutil.which("promtool"):
+        print("skipped: Prometheus is not installed")
+        sys.exit(77)
+    unittest.main()
