@@ -41,7 +41,7 @@ class Promises:
 
     def use_spare_node(self, is_member=False):
         """Connects to a second node, with the first one as the alternative."""
-        address = self.address.replace("17420", "17421")
+        address = self.address.replace("17420", "17423" if is_member else "17421")
         folder = self.folder if is_member else self.enterContext(tempfile.TemporaryDirectory())
         spare = Node(folder, address, name="spare", seeds=[self.address] if is_member else ())
         self.addCleanup(spare.kill)
@@ -94,6 +94,35 @@ class Promises:
     def test_passes_over_a_server_that_is_down(self):
         self.client = self.connect(self.address.replace("17420", "17422"), self.address)
         self.assertEqual(self.node_in_use(), "n1")
+
+    def publish(self, topic, **fields):
+        self.done(self.client.publish(topic, "Line", fields, timeout=LONG_S))
+
+    def test_hears_a_topic_in_order_from_its_subscription_on(self):
+        heard = self.done(self.client.subscribe("room/a", timeout=LONG_S))
+        for number in range(20):
+            self.publish("room/a", number=number)
+        for number in range(20):
+            self.assertEqual(self.take(heard), troupe.Published("Line", {"number": number}))
+        with self.assertRaises(troupe.Refused):
+            self.done(self.client.subscribe(""))
+
+    def test_counts_what_a_slow_reader_has_missed(self):
+        heard = self.done(self.client.subscribe("room/b", timeout=LONG_S))
+        for number in range(60):
+            self.publish("room/b", number=number, text="x" * 200_000)
+        missed = self.take(heard)
+        self.assertEqual(self.take(heard).fields["number"], missed.count)
+
+    def test_hears_a_topic_after_the_kill_of_its_node(self):
+        spare = self.use_spare_node(is_member=True)
+        heard = self.done(self.client.subscribe("room/c", timeout=LONG_S))
+        spare.kill()
+        self.assertEqual(self.take(heard), troupe.Missed(None))
+        self.publish("room/c", text="again")
+        while isinstance(item := self.take(heard), troupe.Missed):
+            pass
+        self.assertEqual(item.fields, {"text": "again"})
 
 
 class BlockingTest(Promises, unittest.TestCase):
