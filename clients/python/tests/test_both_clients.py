@@ -190,6 +190,16 @@ class AsyncioTest(Promises, unittest.TestCase):
             self.done(closed)
         self.assertEqual(self.node_in_use(), "n1")
 
+    def test_waits_for_its_only_node_as_long_as_each_ask_may(self):
+        self.node_in_use()
+        self.node._process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.node._process.send_signal, signal.SIGCONT)
+        patient = self.loop.create_task(self.client.ask("counter/a", "Get", timeout=LONG_S))
+        with self.assertRaises(troupe.NotRun):
+            self.done(self.client.ask("counter/b", "Get", timeout=2.5))
+        self.node._process.send_signal(signal.SIGCONT)
+        self.assertEqual(self.done(patient), 0)
+
     def test_names_the_server_that_cannot_be_used(self):
         with self.assertRaisesRegex(troupe.NotConnected, "ftp://x: "):
             self.done(troupe.AsyncClient("ftp://x").__aenter__())

@@ -36,7 +36,7 @@ class AsyncClient:
         self._exchange: Exchange | None = None
         # Requests that wait for a description, by the first part of the name. So one description
         # serves all names of a pattern, and other kinds do not wait for it.
-        self._held: dict[str, deque[tuple[Request, str, str, Any]]] = {}
+        self._held: dict[str, deque[tuple[Request, str, str, Any, asyncio.Handle]]] = {}
         self._checks: set[asyncio.Task[None]] = set()
 
     async def __aenter__(self) -> AsyncClient:
@@ -110,17 +110,21 @@ class AsyncClient:
             task = asyncio.create_task(self._check_held(group))
             self._checks.add(task)
             task.add_done_callback(self._checks.discard)
-        self._held[group].append((request, actor, message, fields))
+        expiry = asyncio.get_running_loop().call_later(
+            request.deadline - time.monotonic(),
+            lambda: request.fail(NotRun(f"the cluster did not describe '{actor}' in time")),
+        )
+        self._held[group].append((request, actor, message, fields, expiry))
 
     async def _check_held(self, group: str) -> None:
         held = self._held[group]
         while held:
-            request, actor, message, fields = held[0]
+            request, actor, message, fields, expiry = held[0]
             try:
-                left = request.deadline - time.monotonic()
-                if left <= 0:
-                    request.fail(NotRun(f"the cluster did not describe '{actor}' in time"))
-                elif not self._schemas.is_known_to_fit(actor, message, fields):
+                if not (
+                    request.answer.done() or self._schemas.is_known_to_fit(actor, message, fields)
+                ):
+                    left = request.deadline - time.monotonic()
                     description = await self._control("Describe", {"name": actor}, left)
                     self._schemas.check(description, actor, message, fields)
             except (Mistyped, NotConnected) as error:
@@ -130,5 +134,6 @@ class AsyncClient:
             except TroupeError:
                 pass  # the answer to the message itself says what is wrong
             held.popleft()
+            expiry.cancel()
             self._exchange_of_loop().submit(request)
         del self._held[group]
