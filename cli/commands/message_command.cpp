@@ -123,6 +123,10 @@ class LetterWriter {
     static const Receiver unknown;
     auto payload = parse_payload(text, "the payload",
                                  (receivers_.size() == 1 ? receivers_.begin()->second : unknown).fits);
+    if (!payload.ok() && command_.each_line) {
+      const Problem& problem = payload.error();
+      return Problem{problem.code, problem.what, problem.why, "write one JSON object on each line"};
+    }
     const Checked<std::string> actor = payload.ok() ? name_in(*payload) : payload.error();
     const Checked<const Receiver*> found = actor.ok() ? receiver_of(*actor) : actor.error();
     if (!found.ok()) {

@@ -13,6 +13,7 @@ namespace {
 /// Meanwhile the actor may start on another node.
 constexpr base::Duration repeat_pause = std::chrono::milliseconds{100};
 constexpr base::Duration room_pause = std::chrono::milliseconds{5};
+constexpr std::size_t rooms_max = 1024;
 
 const Failure* failure_in(const base::Result<Answer>& answer) {
   return answer.ok() ? std::get_if<Failure>(&*answer) : nullptr;
@@ -81,6 +82,9 @@ void OrderedSender::send(std::vector<Posting*> postings) {
 }
 
 base::Result<base::Duration> OrderedSender::send_round(std::vector<Queue>& queues) {
+  // A sleeping actor has told of no room. By now it may be awake.
+  const bool is_crowded = rooms_.size() > rooms_max;
+  std::erase_if(rooms_, [&](const auto& known) { return is_crowded || known.second <= 0; });
   std::size_t open = 0;
   for (const Queue& queue : queues) {
     open += queue.open.size();
@@ -114,14 +118,21 @@ base::Result<base::Duration> OrderedSender::send_round(std::vector<Queue>& queue
 }
 
 /// A full mailbox could refuse one message and take the next. So an actor gets several at a time
-/// only after its node has said that they fit twice. That question pays only for long queues.
-std::size_t OrderedSender::count_fitting(const Queue& queue, std::size_t open_in_all) const {
-  if (queue.open.size() < std::max<std::size_t>(4, open_in_all / 32)) {
+/// only after a node has said that they fit twice. That question pays only for long queues. Short
+/// ones of asks, which leave no backlog, rely on the answer for another actor of their kind.
+std::size_t OrderedSender::count_fitting(const Queue& queue, std::size_t open_in_all) {
+  const Request& first = queue.open.front()->request;
+  const bool is_short = queue.open.size() < std::max<std::size_t>(4, open_in_all / 32);
+  if (queue.open.size() == 1 || (is_short && first.wants_receipt)) {
     return 1;
   }
-  const auto why =
-      ask_control(context_.asking(), control::Why{.name = queue.open.front()->request.target});
-  std::int64_t room = why.ok() ? (why->mailbox_messages_max - why->mailbox_messages) / 2 : 0;
+  const std::size_t slash = first.target.rfind('/');
+  const std::string kind = slash == std::string::npos ? first.target : first.target.substr(0, slash + 1);
+  if (!is_short || !rooms_.contains(kind)) {
+    const auto why = ask_control(context_.asking(), control::Why{.name = first.target});
+    rooms_[kind] = why.ok() ? (why->mailbox_messages_max - why->mailbox_messages) / 2 : 0;
+  }
+  std::int64_t room = rooms_[kind];
   std::size_t count = 0;
   for (const Posting* posting : queue.open) {
     room -= base::places_for(posting->request.body.size());

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -40,12 +41,13 @@ class OrderedSender {
 
   /// Returns the pause before the next round, or why no node can be reached.
   base::Result<base::Duration> send_round(std::vector<Queue>& queues);
-  [[nodiscard]] std::size_t count_fitting(const Queue& queue, std::size_t open_in_all) const;
+  [[nodiscard]] std::size_t count_fitting(const Queue& queue, std::size_t open_in_all);
   /// Empty if the answer is final.
   [[nodiscard]] std::optional<base::Duration> pause_before_repeat(const Posting& posting);
 
   Context& context_;
   WhenFull when_full_;
+  std::map<std::string, std::int64_t> rooms_;  ///< places in a mailbox, by name without its key
   std::string stuck_;  ///< the actor whose mailbox has stayed full for a whole timeout
 };
 
