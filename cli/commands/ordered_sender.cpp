@@ -127,7 +127,8 @@ std::size_t OrderedSender::count_fitting(const Queue& queue, std::size_t open_in
     return 1;
   }
   const std::size_t slash = first.target.rfind('/');
-  const std::string kind = slash == std::string::npos ? first.target : first.target.substr(0, slash + 1);
+  const std::string kind =
+      slash == std::string::npos ? first.target : first.target.substr(0, slash + 1);
   if (!is_short || !rooms_.contains(kind)) {
     const auto why = ask_control(context_.asking(), control::Why{.name = first.target});
     rooms_[kind] = why.ok() ? (why->mailbox_messages_max - why->mailbox_messages) / 2 : 0;

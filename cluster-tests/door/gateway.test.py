@@ -1,12 +1,16 @@
 """Requests by HTTP: their answers, their limits, and the loss of nodes."""
 
 import socket
+import subprocess
+import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
 from doors import PATIENT, Door
 from nodes import StoreTest, eventually
+
+CLIENT = Path(__file__).resolve().parents[2] / "clients/python"
 
 
 class GatewayTest(StoreTest):
@@ -102,6 +106,14 @@ class GatewayTest(StoreTest):
             ("Step", {"id": 8}, "7", "differs"),
         ]:
             self.assert_problem(door.ask(f"desk/a/{message}", body, Idempotency_Key=key), 400, detail)
+
+    def test_a_worker_in_python_takes_any_json(self):
+        door = Door(self, "n1")
+        script = f"import troupe; troupe.Client('{door.address()}').work('echoes', Say=dict)"
+        worker = self.enterContext(subprocess.Popen([sys.executable, "-Bc", script], cwd=CLIENT))
+        self.addCleanup(worker.kill)
+        eventually(lambda: door.ask("echoes/Say", {"a": [1]}).value == {"a": [1]}, "the worker")
+        self.assert_problem(door.ask("echoes/Say", Idempotency_Key="1"), 400, "could run twice")
 
     def open_step_on_second_node(self, **headers):
         first = Door(self, "n1")

@@ -106,6 +106,7 @@ class ScriptsTest(StoreTest):
         door.kill()
         other = Door(self, "n1", program="trouped")
         self.assertEqual(other.command("ask", "desk/a", "Note", seconds=1).returncode, 75)
+        self.assertEqual(other.ask("desk/a/Step", Idempotency_Key="1").status, 503)
 
 
 unittest.main()

@@ -43,7 +43,10 @@ void Schemas::describe(const std::string& name, Found found) {
   const auto take = [this, name, key = place->first](const Checked<control::DescribeReply>& reply) {
     const auto waiting = waiting_.extract(key);
     Checked<Schema> result = Problem{};
-    if (reply.ok()) {
+    if (reply.ok() && reply->kind.kind.empty() && reply->kind.messages.empty() &&
+        !kind_of_(name).empty()) {
+      result = Problem{503, "unavailable", "no node that hosts " + key + " answers"};
+    } else if (reply.ok()) {
       result = std::make_shared<const control::KindRow>(reply->kind);
       if (known_.size() >= schemas_max) {
         known_.clear();
