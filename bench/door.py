@@ -89,7 +89,7 @@ class Ways:
 
 
 async def output_of(command: str) -> str:
-    return (await asyncio.to_thread(subprocess.check_output, command.split())).decode()
+    return await asyncio.to_thread(lambda: subprocess.check_output(command.split(), text=True))
 
 
 async def compare(server: str, http: str, count: int, window: int) -> None:

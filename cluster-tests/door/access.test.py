@@ -109,12 +109,12 @@ class AccessTest(StoreTest):
 
     def test_a_port_for_metrics_is_no_door(self):
         token = bearer("shop", "admin")
-        door = Door(self, "n1", "--keys", "keys", host="0.0.0.0")
+        door = Door(self, "n1", "--keys", "keys", ip="0.0.0.0")
         for path, body, least in ROUTES:
             status = door.open(path, None if body is None else b"", Authorization=token).status
             self.assertEqual(status, 404 if least or path == "/" else 200, path)
         door.stop()
-        door = Door(self, "n1", "--keys", "keys", "--gateway", host="0.0.0.0")
+        door = Door(self, "n1", "--keys", "keys", "--gateway", ip="0.0.0.0")
         self.assertEqual(door.ask("desk/a/Note", Authorization=token, Host="shop").status, 200)
         keyless = Node(self, "n2", "--http", "0.0.0.0:0", "--gateway")
         self.assertIn("without a key", keyless.refusal())

@@ -44,9 +44,9 @@ class Door(Node):
     """A node that is ready. Keyword arguments of its requests are headers."""
 
     def __init__(
-        self, test: StoreTest, name: str, *flags: str, program: str = "desk", host: str = "127.0.0.1"
+        self, test: StoreTest, name: str, *flags: str, program: str = "desk", ip: str = "127.0.0.1"
     ) -> None:
-        super().__init__(test, name, "--store", "s", "--http", f"{host}:0", *flags, program=program)
+        super().__init__(test, name, "--store", "s", "--http", f"{ip}:0", *flags, program=program)
         self._test = test
         self.port = int(self.ready().says(r"serving http://[0-9.]+:(\d+)/")[1])
 

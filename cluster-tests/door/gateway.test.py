@@ -23,7 +23,8 @@ class GatewayTest(StoreTest):
 
     def test_json_comes_back_the_same(self):
         door = Door(self, "n1")
-        note = {"text": "<é\n\0>", "shape": {"Label": {"text": "a"}}, "only": {"Label": {"text": ""}}}
+        label = {"Label": {"text": "a"}}
+        note = {"text": "<é\n\0>", "shape": label, "only": label}
         sent = {**note, "large": str(2**64 - 1), "when": "2026-12-03T07:25:35-05:00"}
         self.assertEqual(
             door.ask("desk/Ada%20L%2Fx/Note", sent).value,
@@ -105,7 +106,8 @@ class GatewayTest(StoreTest):
             ("Step", {}, "seven", "an integer"),
             ("Step", {"id": 8}, "7", "differs"),
         ]:
-            self.assert_problem(door.ask(f"desk/a/{message}", body, Idempotency_Key=key), 400, detail)
+            answer = door.ask(f"desk/a/{message}", body, Idempotency_Key=key)
+            self.assert_problem(answer, 400, detail)
 
     def test_a_worker_in_python_takes_any_json(self):
         door = Door(self, "n1")

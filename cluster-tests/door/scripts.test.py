@@ -82,8 +82,8 @@ class ScriptsTest(StoreTest):
     def test_yaml_and_the_log_can_be_read_back(self):
         door = Door(self, "n1")
         note = {"text": "a\x85b\x7f \u2028 \uffff", "rates": {"no": 1e-5, "k" * 2000: 1e22}}
-        printed = door.command("ask", "desk/a", "Note", *lines_of([note, note]), "-o", "yaml").stdout
-        read = [{key: one[key] for key in note} for one in yaml.safe_load_all(printed)]
+        printed = door.command("ask", "desk/a", "Note", *lines_of([note, note]), "-o", "yaml")
+        read = [{key: one[key] for key in note} for one in yaml.safe_load_all(printed.stdout)]
         self.assertEqual(read, [note, note])
         door.ask("desk/caf%E9/Increment", {"crash": "\x9b2J"})
         door.says(r"caf\\\\xe9")

@@ -7,6 +7,9 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <thread>
+
+#include "node/node.hpp"
 
 namespace troupe::node {
 namespace {
@@ -138,6 +141,33 @@ TEST_F(HttpServerTest, CanBeStoppedTwiceAndWithOpenConnections) {
   server.stop();
   server.stop();
   EXPECT_FALSE(Connection{address}.is_open());
+}
+
+/// For the sanitizers, under which the scripts of cluster-tests/door do not run.
+TEST_F(HttpServerTest, OfANodeEndsWithOpenRequestsAndStreams) {
+  server.stop();  // for its port
+  Node node{Config{.name = "n1",
+                   .listen = "tcp://127.0.0.1:0",
+                   .workers = 2,
+                   .http = server.address(),
+                   .demo = true}};
+  ASSERT_TRUE(node.wait_until_ready(std::chrono::seconds{60}).ok());
+  const auto post = [this](const std::string& path) {
+    const std::string url = "http://" + server.address() + "/v1/" + path + "?timeout=60s";
+    return http_post(url, "application/json", "{}", std::chrono::seconds{60}).value_or(0);
+  };
+  const std::jthread reader{[this] { get("/v1/topics/room"); }};
+  const std::jthread asker{[&] {
+    while (post("ask/counter/b/Increment") == 204) {
+    }
+  }};
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_EQ(post("send/counter/a/Increment"), 202);
+    EXPECT_EQ(post("ask/counter/a/Get"), 200);
+    EXPECT_EQ(post("topics/room/Line"), 202);
+  }
+  (void)node.leave();
+  EXPECT_EQ(post("ask/counter/a/Get"), 0);
 }
 
 TEST(HttpServerAddress, MustBeOneOfThisMachine) {
