@@ -92,6 +92,7 @@ class Lot : public troupe::Actor {
     view_.is_open = false;
     announce();
   }
+  void on(const troupe::Undelivered&) {}  // the bid stands without the notice
 
  private:
   static void require(bool holds, const char* otherwise) {

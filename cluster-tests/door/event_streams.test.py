@@ -24,7 +24,7 @@ class EventStreamsTest(StoreTest):
         self.assertIn(("LotView", view), iter(lambda: next_event(stream), None))
         holder.kill()
         view = other.ask("lot/vase/Bid", {"who": "bob", "cents": 2}, Idempotency_Key="b").value
-        self.assertEqual(view["bids"], 2)
+        self.assertEqual(view.get("bids"), 2, view)
         event = next_event(stream)
         self.assertTrue(event == ("LotView", view) or event[0] == "missed", event)
         view = other.ask("lot/vase/Bid", {"who": "bob", "cents": 3}).value
@@ -52,7 +52,7 @@ class EventStreamsTest(StoreTest):
         self.assertEqual(heard + missed, len(lines))
         self.assertGreater(missed, 0)
         door.stop()
-        self.assertEqual(door.process.returncode, 0)
+        self.assertEqual(door.process.returncode, 0, door.log())
 
     def test_the_longest_idle_connection_makes_room(self):
         door = Door(self, "n1")

@@ -8,6 +8,7 @@
 #include "actors/actor_system.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "base/wire/record.hpp"
+#include "actors/patterns/topic.hpp"
 #include "node/routing/name_directory.hpp"
 #include "node/routing/remote_sink.hpp"
 
@@ -407,13 +408,18 @@ std::size_t NameSink::close() {
     base::MutexLock lock{mutex()};
     ended = take_waiting();
   }
+  // What a topic tells its successor about subscribers is no message of the program.
+  const auto lost = std::ranges::count_if(ended, [](const Parked& each) {
+    return each.message->type_id != actors::message_type<actors::TopicRelayHere>.id &&
+           each.message->type_id != actors::message_type<actors::TopicBefore>.id;
+  });
   for (Parked& each : ended) {
     system().dead_letter(name(), std::move(each.message),
                          {AskError::Kind::not_run, Outcome::stopped,
                           "the node ended while the message waited for '" +
                               std::string{name()} + "'"});
   }
-  return ended.size();
+  return static_cast<std::size_t>(lost);
 }
 
 void NameSink::refuse(const std::string& why, bool drops_messages) {
