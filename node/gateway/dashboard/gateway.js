@@ -38,7 +38,7 @@ export async function ask(name, message, body, seconds = TIMEOUT_S) {
   }
   if (response.ok) return text;
   const problem = response.headers.get("Content-Type")?.includes("json") ? JSON.parse(text) : {};
-  const detail = problem.detail ?? `HTTP status ${response.status}`;
+  const detail = problem.detail?.replace(`${problem.code}: `, "") ?? `HTTP status ${response.status}`;
   throw new Failure(response.status, detail, problem.outcome, problem.code);
 }
 

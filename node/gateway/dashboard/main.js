@@ -58,11 +58,12 @@ function showFailure(error) {
   part("screen").classList.add("stale");
 }
 
-async function refresh() {
-  const asked = screen;
+/** @param {() => boolean} isWanted is asked again when the replies are there */
+async function refresh(isWanted) {
+  if (!isWanted()) return;
   const asking = control("Status");
-  const [status, content] = await Promise.allSettled([asking, asked.load(asking)]);
-  if (asked !== screen) return;
+  const [status, content] = await Promise.allSettled([asking, screen.load(asking)]);
+  if (!isWanted()) return;
   if (status.status === "fulfilled") showStatus(status.value);
   if (content.status === "rejected") return showFailure(content.reason);
   if (status.status === "rejected") return showFailure(status.reason);
@@ -90,7 +91,7 @@ async function navigate() {
   part("sign-in").hidden = true;
   part("sign-out").hidden = !sessionStorage.getItem("token");
   for (let isFirst = true; screen === opened && part("sign-in").hidden; isFirst = false) {
-    if (isFirst || !(document.hidden || isPressed("pause"))) await refresh();
+    await refresh(() => screen === opened && (isFirst || !(document.hidden || isPressed("pause"))));
     await new Promise((resolve) => setTimeout(resolve, REFRESH_MS));
   }
 }

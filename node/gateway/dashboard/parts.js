@@ -38,9 +38,9 @@ export function address(screen, options = {}) {
   return `#${screen}${query && "?"}${query}`;
 }
 
-/** An actor without a name is shown as CLASS#NUMBER, and has no screen. @param {string} name */
+/** CLASS#NUMBER and (a remark) stand for an actor without a name. @param {string} name */
 export function actorLink(name) {
-  if (/^([^/]*#\d+)?$/.test(name)) return h("span", { class: "name" }, name);
+  if (/^([^/]*#\d+|\(.*\))?$/.test(name)) return h("span", { class: "name" }, name);
   return h("a", { class: "name", href: address("actor", { name }) }, name);
 }
 

@@ -1,0 +1,80 @@
+// Chromium, and the cluster that browser.test.py has started.
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { test } from "node:test";
+import axe from "axe-core";
+import { chromium } from "playwright-core";
+
+const WAIT_MS = 60_000;
+export const given = JSON.parse(process.env.TROUPE_GIVEN);
+
+function findChromium() {
+  const places = process.env.PATH.split(":").map((folder) => `${folder}/chromium`);
+  const program = process.env.TROUPE_CHROMIUM ?? places.find(existsSync);
+  assert(program, "Chromium is missing. Put it on the PATH, or set TROUPE_CHROMIUM to the program.");
+  return program;
+}
+
+/** Runs each step in a fresh tab. An exception in the page, or a breach of its policy, fails it. */
+export function inBrowser(subject, steps) {
+  test(subject, async (suite) => {
+    const args = ["--disable-gpu", "--disable-quic"];
+    const browser = await chromium.launch({ executablePath: findChromium(), args });
+    for (const [claim, step] of Object.entries(steps)) {
+      await suite.test(claim, () => inTab(browser, step));
+    }
+    await browser.close();
+  });
+}
+
+async function inTab(browser, step) {
+  const page = await browser.newPage({ baseURL: given.url, viewport: { width: 1280, height: 760 } });
+  const faults = [];
+  page.setDefaultTimeout(WAIT_MS);
+  page.on("pageerror", (error) => faults.push(error.stack));
+  page.on("console", (line) => /Content Security Policy/.test(line.text()) && faults.push(line.text()));
+  try {
+    await step(page);
+    assert.deepEqual(faults, []);
+  } catch (error) {
+    console.log(`${page.url()} shows:\n${await page.innerText("body")}`, faults);
+    throw error;
+  } finally {
+    await page.close();
+  }
+}
+
+/** Returns the reply, or the problem. */
+export async function ask(name, message, fields = {}) {
+  const response = await fetch(`${given.url}/v1/ask/${encodeURIComponent(name)}/${message}?timeout=60s`, {
+    method: "POST",
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify(fields),
+  });
+  return response.status === 204 ? null : response.json();
+}
+
+export const card = (page, name) => page.getByRole("region", { name, exact: true });
+
+/** Waits until a part of the page has this text. */
+export const shows = (part, hasText) => part.filter({ hasText }).first().waitFor();
+
+/** Checks what is on the screen with axe-core, in light and dark, and that it fits a phone. */
+export async function review(page, name) {
+  if (await page.evaluate(() => !window.axe)) await page.evaluate(axe.source);
+  for (const [colorScheme, rules] of [["dark", { runOnly: "color-contrast" }], ["light", {}]]) {
+    await page.emulateMedia({ colorScheme });
+    await page.evaluate(() => new Promise(requestAnimationFrame));
+    const faults = await page.evaluate(async (options) => {
+      const { violations } = await window.axe.run({ ...options, resultTypes: ["violations"] });
+      return violations.map(({ id, nodes: [one] }) => `${id}: ${one.html} ${one.failureSummary}`);
+    }, rules);
+    assert.deepEqual(faults, []);
+    const folder = process.env.TROUPE_SCREENSHOTS;
+    if (folder) await page.screenshot({ path: `${folder}/${name}-${colorScheme}.png` });
+  }
+  const size = page.viewportSize();
+  await page.setViewportSize({ ...size, width: 380 });
+  await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
+  await page.setViewportSize(size);
+}

@@ -1,0 +1,92 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { ask, card, given, inBrowser, review, shows } from "./browser.js";
+
+const MARKUP = `<img/src=x/onerror=alert(1)><b>"'&amp;$(echo)?a=%41#/../b`;
+const actorPage = (name) => `/#actor?${new URLSearchParams({ name })}`;
+
+async function tabTo(page, target) {
+  for (let presses = 0; !(await target.evaluate((one) => one === document.activeElement)); ++presses) {
+    assert(presses < 30, "the Tab key does not reach it");
+    await page.keyboard.press("Tab");
+  }
+}
+
+async function refreshed(page) {
+  for (let round = 0; round < 2; ++round) await page.waitForRequest(/Status/);
+}
+
+inBrowser("The dashboard", {
+  async "shows an empty cluster, with a key for each screen"(page) {
+    await page.goto("/");
+    await shows(card(page, "Nodes"), /n1\s*up/);
+    for (const [key, title] of [["2", "Kinds"], ["3", "Events"], ["4", "Names"], ["1", "Nodes"]]) {
+      await page.keyboard.press(key);
+      await card(page, title).waitFor();
+      await review(page, `empty-${key}`);
+    }
+    await page.getByRole("button", { name: "Dark" }).click();
+    await page.reload();
+    await page.waitForFunction(() => getComputedStyle(document.body).colorScheme === "dark");
+  },
+
+  async "finds and asks an actor by keyboard, with every digit"(page) {
+    const large = "9007199254740993";
+    await page.goto("/");
+    await page.keyboard.type("/counter/1\n");
+    await tabTo(page, page.getByLabel("by int"));
+    await page.keyboard.type(large);
+    await refreshed(page);
+    await page.keyboard.press("Enter");
+    await shows(card(page, "Stored state"), large);
+    await page.keyboard.press("Shift+Tab");
+    await page.keyboard.type("Get");
+    await tabTo(page, page.getByRole("button", { name: "Ask" }));
+    await page.keyboard.press("Enter");
+    await shows(page.locator("output"), large);
+  },
+
+  async "draws a supervision tree"(page) {
+    for (const name of ["counter/a", "counter/a/b", "counter/a/b/c", "counter/a/d"]) {
+      await ask("system/control", "Start", { name });
+    }
+    await page.goto("/");
+    const grandchild = page.locator(".tree li li li");
+    await shows(grandchild, /counter\/a\/b\/c\s*running/);
+    await grandchild.getByRole("link").click();
+    await shows(card(page, "Supervision tree").locator("li li li"), "counter/a/b/c");
+  },
+
+  async "keeps names, states and errors as text"(page) {
+    const showsAsText = async (part, text) => {
+      await shows(part, text);
+      assert.equal(await page.locator("main :is(img, b)").count(), 0);
+    };
+    const name = `counter/${MARKUP}`;
+    await ask(name, "Increment", { by: 41 });
+    await page.goto(actorPage("counter/"));
+    await page.getByRole("link", { name }).click();
+    await showsAsText(page.locator("h1"), name);
+    await page.getByRole("button", { name: "Ask" }).click();
+    await showsAsText(card(page, "Stored state"), "42");
+    const script = `troupe() { printf %s "$2"; }; ${await page.textContent("#command")}`;
+    assert.equal(execFileSync("sh", ["-c", script], { encoding: "utf8" }), name);
+
+    await ask("users", "Create", { name: `${MARKUP}\u202e`, email: "a@example.org" });
+    await page.goto(actorPage("users"));
+    await showsAsText(card(page, "Stored state"), `${JSON.stringify(MARKUP).slice(0, -1)}\\u202e`);
+    await page.goto(actorPage(MARKUP + "w".repeat(150)));
+    await showsAsText(page.locator("#screen .banner"), MARKUP);
+    await review(page, "markup");
+  },
+
+  async "says when its node is silent, and goes on afterwards"(page) {
+    await page.goto("/");
+    await card(page, "Nodes").waitFor();
+    process.kill(given.pid, "SIGSTOP");
+    await shows(page.getByRole("alert"), /does not answer.*the state at/);
+    await shows(card(page, "Nodes"), "n1");
+    process.kill(given.pid, "SIGCONT");
+    await page.getByRole("alert").waitFor({ state: "hidden" });
+  },
+});
