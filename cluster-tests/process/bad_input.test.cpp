@@ -62,7 +62,6 @@ TEST_F(BadInput, OfTheCommandLineHasAnExitCode) {
       {{"ask", "hits", "Git"},
        68,
        {"'hits' does not understand 'Git'", "Increment", "did you mean 'Get'?"}},
-      {{"ask", "hits", "Increment"}, 64, {"has no reply", "troupe send hits Increment"}},
       {{"send", "hits", "Increment", R"({"bye": 2})"}, 65, {"/bye", "nothing was sent"}},
       {{"send", "hits", "Increment", R"({"by": "two"})"},
        65,

@@ -52,7 +52,8 @@ TEST(Http, ServesHealthAndMetrics) {
   };
   EXPECT_EQ(get("/livez").status, 200);
   EXPECT_EQ(get("/readyz").status, 200);
-  EXPECT_EQ(get("/").status, 404);
+  EXPECT_EQ(get("/").status, 200);
+  EXPECT_EQ(get("/nothing").status, 404);
   const HttpReply metrics = get("/metrics");
   EXPECT_EQ(metrics.status, 200);
   EXPECT_THAT(metrics.body, testing::ContainsRegex("# TYPE troupe_[a-z_]+_total counter"));

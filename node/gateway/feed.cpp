@@ -11,8 +11,8 @@ namespace {
 
 constexpr base::Duration check_interval = std::chrono::milliseconds{250};
 constexpr base::Duration room_poll = std::chrono::milliseconds{10};
-/// About the time of one write. A feed with many readers leaves as much to other requests.
-constexpr base::Duration pause_for_each_reader = std::chrono::microseconds{30};
+/// Other requests get their turn after so many writes.
+constexpr std::size_t readers_a_slice = 16;
 
 bool has_room(const Feed::Reader& reader) {
   return reader.http->unsent_bytes() < Feed::unsent_bytes_max;
@@ -69,7 +69,12 @@ void Feed::take(Checked<EventBatch> batch) {
       std::ranges::for_each(readers_, begin_answer);
       check_readers();
     }
-    write(std::move(*batch));
+    batch_ = std::move(*batch);
+    text_ = std::make_shared<const std::string>(std::move(batch_.text));
+    for (Reader& reader : readers_) {
+      reader.awaits_batch = true;
+    }
+    write_slice();
   } else if (state_ == State::open) {
     run_after(check_interval, &Feed::pull);
   } else {
@@ -81,24 +86,32 @@ void Feed::take(Checked<EventBatch> batch) {
   }
 }
 
-void Feed::write(EventBatch batch) {
-  const auto text = std::make_shared<const std::string>(std::move(batch.text));
+void Feed::write_slice() {
+  std::size_t written = 0;
   for (Reader& reader : readers_) {
-    add_missed(reader, batch.missed);
+    if (written == readers_a_slice) {
+      run_after({}, &Feed::write_slice);
+      return;
+    }
+    if (!std::exchange(reader.awaits_batch, false)) {
+      continue;
+    }
+    add_missed(reader, batch_.missed);
     if (has_room(reader)) {
       tell_missed(reader);
-      reader.http->write_events(text);
+      reader.http->write_events(text_);
+      ++written;
     } else {
-      add_missed(reader, batch.count);
+      add_missed(reader, batch_.count);
     }
-    if (batch.is_last) {
+    if (batch_.is_last) {
       reader.http->end_events();
     }
   }
-  if (batch.is_last) {
+  if (batch_.is_last) {
     state_ = State::over;
   } else {
-    run_after(batch.pause + pause_for_each_reader * (std::ssize(readers_) - 1), &Feed::pull);
+    run_after(batch_.pause, &Feed::pull);
   }
 }
 

@@ -24,6 +24,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
     /// Called with the status of the answer.
     std::function<void(int)> answered;
     std::int64_t missed = 0;
+    bool awaits_batch = false;
   };
   /// What happens if a reader is slow.
   enum class Pace { skip, wait };
@@ -40,7 +41,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
 
   void pull();
   void take(Checked<EventBatch> batch);
-  void write(EventBatch batch);
+  void write_slice();
   void check_readers();
   void run_after(base::Duration delay, void (Feed::*step)());
 
@@ -49,6 +50,8 @@ class Feed : public std::enable_shared_from_this<Feed> {
   Pace pace_;
   State state_ = State::fresh;
   std::vector<Reader> readers_;
+  EventBatch batch_;
+  std::shared_ptr<const std::string> text_;  ///< of `batch_`
 };
 
 }  // namespace troupe::node::gateway
