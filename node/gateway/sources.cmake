@@ -3,7 +3,7 @@ set(gateway_sources access calls event_source feed gateway message_body openapi 
   schemas)
 list(TRANSFORM gateway_sources REPLACE "(.+)" "gateway/\\1.cpp")
 
-include(${CMAKE_CURRENT_LIST_DIR}/dashboard/files.cmake OPTIONAL)
+include(${CMAKE_CURRENT_LIST_DIR}/dashboard/files.cmake)
 list(TRANSFORM TROUPE_DASHBOARD_FILES REPLACE "^[^=]+=(.+)" "\\1" OUTPUT_VARIABLE dashboard_paths)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cpp)
 set(embed ${PROJECT_SOURCE_DIR}/cmake/embed_files.cmake)
