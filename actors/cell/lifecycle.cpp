@@ -38,6 +38,8 @@ base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, Spawn
     parts_->keep_mailbox = options.keep_mailbox;
     parts_->tasks_max = std::max(options.tasks_max, 1U);
     parts_->idle_max = options.epoch != 0 ? std::max(options.idle, idle_min) : never;
+  } else if (options.epoch != 0) {
+    (void)parts();  // now, because cluster_name() reads its label on other threads
   }
   if (type.state != nullptr) [[unlikely]] {
     parts().state = std::make_unique<StateKeeper>(*this, *type.state, options.store, options.epoch);
