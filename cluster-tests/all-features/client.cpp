@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster-tests/all-features/application.hpp"
+#include "cluster-tests/all-features/lookout.hpp"
 #include "cluster-tests/all-features/orders.hpp"
 
 namespace troupe::all_features {
@@ -106,6 +107,7 @@ class Client final : public actors::Actor {
   }
 
   void place_order() {
+    const actors::TraceScope scope{some_trace()};
     const std::string maker = any_of(std::array{"makers", "makers", "maker/1", "factory/1"});
     const JobEnd end = random().chance(0.8) ? JobEnd::replies : static_cast<JobEnd>(up_to(2));
     const Id id = begin("place", 1, maker, std::to_string(static_cast<int>(end))).id;
@@ -131,6 +133,7 @@ class Client final : public actors::Actor {
   }
 
   void pay_at_random() {
+    const actors::TraceScope scope{some_trace()};
     const Twist twist =
         random().chance(0.02) ? Twist::throws_at_times : static_cast<Twist>(random().below(3));
     const std::string from = any_account();
@@ -144,6 +147,7 @@ class Client final : public actors::Actor {
   }
 
   void tell_notes(Id count) {
+    const actors::TraceScope scope{some_trace()};
     const std::string name = any_of(receivers);
     const auto to = find<Accounts>(name);
     send_while_accepted(begin("note", count, label(), name),
@@ -176,6 +180,7 @@ class Client final : public actors::Actor {
   }
 
   void give_work() {
+    const actors::TraceScope scope{some_trace()};
     const std::string to = random().chance(0.5) ? "workers" : "clerk/" + std::to_string(up_to(3));
     const Id id = begin("work", 1, to).id;
     follow(id, find<actors::Protocol<Work>>(to).ask(Work{id, up_to(900)}, timeout));
@@ -283,6 +288,10 @@ class Client final : public actors::Actor {
     }
   }
 
+  /// Traced messages keep the same promises, also between others.
+  [[nodiscard]] base::TraceContext some_trace() const {
+    return {1, static_cast<std::uint64_t>(next_id_), ticks_ % 3 == 0 ? 1U : 0U};
+  }
   [[nodiscard]] bool is_auditor() const { return node_.id().name == "n1"; }
   [[nodiscard]] std::string label() const { return "client " + std::to_string(options_.number); }
   Id up_to(std::uint64_t max) { return 1 + static_cast<Id>(random().below(max)); }
@@ -306,6 +315,7 @@ void spawn_client(node::Node& node, History& history, ClientOptions options) {
   (void)node.system()
       .spawn<Client>({.mailbox_messages_max = 1'000'000}, &node, &history, options)
       .value();
+  spawn_lookout(node, history);
 }
 
 }  // namespace troupe::all_features

@@ -16,12 +16,12 @@ namespace control = node::control;
 class Watching : public ::testing::Test {
  protected:
   template <class M>
-  auto ask(const std::string& name, M message, const std::string& node = "n1") {
+  auto ask(const std::string& name, const M& message, const std::string& node = "n1") {
     return cluster.ask(ActorRef<Protocol<M>>{cluster.node(node).find_any(name)}, message, 40s);
   }
   template <class M>
-  typename M::Reply look(M message, const std::string& node = "n1") {
-    return ask(control::actor_name, std::move(message), node).value();
+  typename M::Reply look(const M& message, const std::string& node = "n1") {
+    return ask(control::actor_name, message, node).value();
   }
   void tell(const std::string& name, const Pass& message, const base::TraceContext& trace = {}) {
     actors::Envelope envelope = actors::request_of(message);
