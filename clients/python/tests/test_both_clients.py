@@ -7,6 +7,7 @@ import tempfile
 import threading
 import time
 import unittest
+from datetime import datetime
 
 import troupe
 from test_client import Node, own_address
@@ -58,6 +59,24 @@ class Promises:
             with self.assertRaisesRegex(troupe.Mistyped, text):
                 self.done(self.client.send("counter/typo", message, fields))
         self.assertEqual(self.ask("counter/typo", "Get"), 0)
+
+    def test_takes_addresses_as_the_command_line_does(self):
+        bare = self.address.removeprefix("tcp://")
+        for servers in (bare, f"{bare}, {self.address}", [bare, self.address]):
+            self.client = self.connect(servers)
+            self.assertEqual(self.node_in_use(), "n1")
+
+    def test_explains_wrong_arguments(self):
+        for *arguments, text in (
+            ("Say", {}, None, "number of seconds"),
+            ({"text": "a"}, "the message's name"),
+            ("Say", '{"text": "a"}', "json.loads"),
+        ):
+            for call in (self.client.ask, self.client.send, self.client.publish):
+                with self.assertRaisesRegex(TypeError, text):
+                    self.done(call("echo", *arguments))
+        with self.assertRaisesRegex(TypeError, "time zone"):
+            self.done(self.client.publish("room", "Met", {"when": datetime(2026, 1, 1)}))
 
     def test_sends_unknown_fields_without_the_check(self):
         self.client = self.connect(self.address, check=False)

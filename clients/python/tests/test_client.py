@@ -222,7 +222,7 @@ class KeysTest(unittest.TestCase):
         with troupe.Client(address, keys=keys) as cluster:
             cluster.send("counter/sum", "Increment")
             self.assertEqual(cluster.ask("counter/sum", "Get"), 1)
-        with self.assertRaises(troupe.NotConnected):
+        with self.assertRaisesRegex(troupe.NotConnected, "wants? a key"):
             troupe.Client(address)
 
 

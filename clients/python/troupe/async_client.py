@@ -9,6 +9,7 @@ from collections import deque
 from typing import Any
 
 from troupe import protocol
+from troupe.arguments import check_message, deadline_after
 from troupe.client import read_keys
 from troupe.errors import MayHaveRun, Mistyped, NotConnected, NotRun, TroupeError
 from troupe.exchange import Exchange, Request
@@ -27,7 +28,11 @@ class AsyncClient:
     """
 
     def __init__(
-        self, *servers: str, cluster: str = "", keys: str | None = None, check: bool = True
+        self,
+        *servers: str | list[str],
+        cluster: str = "",
+        keys: str | None = None,
+        check: bool = True,
     ) -> None:
         self._servers = Servers(servers, cluster, read_keys(keys) if keys else None)
         self._check = check
@@ -91,7 +96,8 @@ class AsyncClient:
         self, kind: int, actor: str, message: str, fields: Any, timeout: float, check: bool
     ) -> asyncio.Future[Any]:
         exchange = self._exchange_of_loop()
-        number, deadline = next(self._numbers), time.monotonic() + timeout
+        check_message(actor, message, fields)
+        number, deadline = next(self._numbers), deadline_after(timeout)
         records = protocol.request(number, actor, message, fields, int(deadline * 1e6), kind)
         request = Request(number, records, deadline, exchange.loop.create_future())
         if check and (

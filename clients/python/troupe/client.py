@@ -6,6 +6,7 @@ import time
 import traceback
 
 from troupe import protocol, topics
+from troupe.arguments import check_message, deadline_after
 from troupe.connection import FRESH_S, IDLE_S
 from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
 from troupe.schemas import Schemas
@@ -180,10 +181,11 @@ class Client:
 
     def _control(self, message, fields, timeout):
         return self._request(protocol.REQUEST, protocol.CONTROL, message, fields,
-                             time.monotonic() + timeout)
+                             deadline_after(timeout))
 
     def _checked_request(self, kind, actor, message, fields, timeout):
-        deadline = time.monotonic() + timeout
+        check_message(actor, message, fields)
+        deadline = deadline_after(timeout)
         if self._schemas and not self._schemas.is_known_to_fit(actor, message, fields):
             if description := self._describe(actor, deadline):
                 self._schemas.check(description, actor, message, fields)

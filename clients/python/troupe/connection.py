@@ -8,6 +8,7 @@ import time
 from collections.abc import Iterable, Sequence
 
 import zmq
+from zmq.utils.monitor import parse_monitor_message
 
 from troupe import protocol
 
@@ -17,6 +18,22 @@ SILENT_S = 1.5  # without that sign, after which the node counts as silent
 IDLE_S = 20  # a node forgets a client after 30 s of silence
 LINGER_MS = 200
 READABLE, WRITABLE = int(zmq.POLLIN), int(zmq.POLLOUT)
+FAILED_HANDSHAKES = (
+    zmq.EVENT_HANDSHAKE_FAILED_AUTH
+    | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
+    | zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
+)
+
+
+def handshake_problem(report: list[bytes], has_keys: bool) -> str:
+    failure = parse_monitor_message(report)
+    if failure["event"] == zmq.EVENT_HANDSHAKE_FAILED_AUTH:
+        return "the node does not allow this key; 'troupe keys add' allows a key"
+    if has_keys:
+        return "the node ended the handshake; it has another cluster.key, or no keys"
+    if failure["value"] == zmq.PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH:
+        return "the node wants a key; name the folder of your keys with keys="
+    return "the node ended the handshake; it may want a key (keys=)"
 
 
 class Connection:
@@ -43,6 +60,10 @@ class Connection:
         if keys:
             self.socket.curve_serverkey, self.socket.curve_secretkey = keys
             self.socket.curve_publickey = zmq.curve_public(keys[1])
+        self._has_keys = bool(keys)
+        self._monitor = self.socket.get_monitor_socket(
+            FAILED_HANDSHAKES, f"inproc://handshake-{secrets.token_hex(8)}"
+        )
         try:
             self.socket.connect(server)
         except zmq.ZMQError as error:
@@ -72,6 +93,8 @@ class Connection:
         """
         records: list[tuple[int, bytes]] = []
         unacknowledged: dict[int, int] = {}
+        if not self.is_welcome and self._monitor.poll(0):
+            self.problem = handshake_problem(self._monitor.recv_multipart(), self._has_keys)
         while not self.problem:
             events = int(self.socket.get(zmq.EVENTS))
             if events & READABLE:
@@ -109,6 +132,7 @@ class Connection:
 
     def close(self) -> None:
         is_heard = self.is_welcome and self.put(protocol.goodbye("closed"))
+        self._end_monitor()
         self.socket.close(linger=LINGER_MS if is_heard else 0)
 
     def is_fresh(self) -> bool:
@@ -118,9 +142,15 @@ class Connection:
         """Call `read` first: the sign of life may be waiting."""
         return self._probed_at is not None and time.monotonic() > self._probed_at + SILENT_S
 
+    def _end_monitor(self) -> None:
+        if not self._monitor.closed:
+            self.socket.disable_monitor()
+            self._monitor.close(linger=0)
+
     def _take_greeting(self, frame: bytes) -> None:
         if frame[0] == protocol.WELCOME:
             self.is_welcome = True
+            self._end_monitor()
         elif frame[0] == protocol.REFUSE:
             refusal = protocol.read_struct(frame[1:], protocol.REFUSE_FIELDS)
             self.problem = refusal.get("text") or "refused"

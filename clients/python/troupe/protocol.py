@@ -9,6 +9,7 @@ from dataclasses import dataclass
 
 import msgpack
 
+from troupe.arguments import check_message, time_text
 from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
 
 VERSION = 2
@@ -45,7 +46,7 @@ class Packers(threading.local):
     """One for each thread: making a packer costs more than packing a small message."""
 
     def __init__(self):
-        self.pack = msgpack.Packer().pack
+        self.pack = msgpack.Packer(default=time_text).pack
 
 
 PACKERS = Packers()
@@ -96,6 +97,7 @@ def request(number, actor, message, fields, deadline, kind=REQUEST):
 
 def publication(topic, message, fields):
     """The fields of `Publish`."""
+    check_message(topic, message, fields)
     return {"topic": topic, "message": message, "body": PACKERS.pack(fields or {})}
 
 
@@ -133,7 +135,7 @@ def read(body):
 
 def body(reply):
     """The body of a reply; empty for None. Raises ValueError if it is too large."""
-    packed = b"" if reply is None else msgpack.packb(reply)
+    packed = b"" if reply is None else msgpack.packb(reply, default=time_text)
     if len(packed) > REPLY_BYTES_MAX:
         raise ValueError(f"a reply has at most {REPLY_BYTES_MAX} bytes, this one {len(packed)}")
     return packed

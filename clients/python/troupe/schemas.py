@@ -5,6 +5,7 @@ from __future__ import annotations
 import difflib
 import reprlib
 from collections.abc import Collection
+from datetime import datetime, timedelta
 from typing import Any
 
 from troupe.errors import Mistyped
@@ -20,8 +21,12 @@ CLASSES: dict[str, tuple[type, ...]] = {
     "float32": (float, int),
     "string": (str,),
     "bytes": (bytes, bytearray, memoryview),
-    "duration": (str, int),
-    "time": (str, int),
+    "duration": (str, int, timedelta),
+    "time": (str, int, datetime),
+}
+FORMS = {
+    "duration": "; give a timedelta, a text such as '10m', or an int of nanoseconds",
+    "time": "; give an aware datetime, '2026-12-03T12:25:35Z', or an int of nanoseconds since 1970",
 }
 
 
@@ -75,7 +80,9 @@ class Kind:
                 for key, item in value.items() if outer == "map" else enumerate(value):
                     if misfit := self._misfit(inner, item):
                         return f"[{reprlib.repr(key)}]{misfit}"
-        return "" if fits else f" must be {wanted}, not {reprlib.repr(value)}"
+        if fits:
+            return ""
+        return f" must be {wanted}, not {reprlib.repr(value)}{FORMS.get(wanted, '')}"
 
     def _misfit_of_fields(self, types: dict[str, str], fields: dict[str, Any]) -> str:
         for name, value in fields.items():

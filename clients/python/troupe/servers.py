@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Generator, Sequence
 
+from troupe.arguments import addresses_of
 from troupe.connection import Connection
 from troupe.errors import NotConnected
 
@@ -16,8 +17,10 @@ DIAL_STEP_S = 0.002
 class Servers:
     """The addresses of a client, the most promising first."""
 
-    def __init__(self, addresses: Sequence[str], cluster: str, keys: list[bytes] | None) -> None:
-        self._addresses = list(dict.fromkeys(addresses)) or ["tcp://127.0.0.1:7400"]
+    def __init__(
+        self, addresses: Sequence[str | list[str]], cluster: str, keys: list[bytes] | None
+    ) -> None:
+        self._addresses = list(dict.fromkeys(addresses_of(addresses))) or ["tcp://127.0.0.1:7400"]
         self._cluster = cluster
         self._keys = keys
 
