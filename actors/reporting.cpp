@@ -46,7 +46,10 @@ void count_metric(const std::string& name, double amount,
   if (cell == nullptr) {
     throw std::logic_error{"count_metric() is for handlers: only an actor knows its node"};
   }
-  labels.emplace("kind", kind_name(cell->kind()));
+  if (!labels.emplace("kind", kind_name(cell->kind())).second) {
+    throw std::invalid_argument{"Troupe sets the label 'kind' of the metric '" + name +
+                                "': give your label another name"};
+  }
   cell->system().observer().own_metrics().add(name, amount, std::move(labels));
 }
 
