@@ -253,7 +253,7 @@ class Parser {
 
     auto& events = add("events", "Show failures, dead letters and other problems",
                        [this] { return events_; });
-    place(events, "NAME", events_.actor, "Only those of this actor");
+    place(events, "NAME", events_.actor, "Only those of this actor, prefix (cart/), kind or WHAT");
     events.add_flag("-f,--follow", events_.follows, "Go on printing new ones");
   }
 

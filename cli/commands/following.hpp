@@ -23,7 +23,7 @@ template <class Request>
       return reply;
     }
     if (is_first) {
-      context.output.note(reply.error().what + "; trying again");
+      context.output.note("the node does not answer (" + reply.error().why + "); trying again");
     }
     context.cluster.pause(wait / 4);
   }

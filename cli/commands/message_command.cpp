@@ -124,7 +124,11 @@ class LetterWriter {
     auto payload = parse_payload(text, "the payload",
                                  (receivers_.size() == 1 ? receivers_.begin()->second : unknown).fits);
     if (!payload.ok() && command_.each_line) {
-      const Problem& problem = payload.error();
+      Problem problem = payload.error();
+      constexpr std::string_view only_line = "line 1, ";
+      if (const auto at = problem.what.find(only_line); at != std::string::npos) {
+        problem.what.erase(at, only_line.size());
+      }
       return Problem{problem.code, problem.what, problem.why, "write one JSON object on each line"};
     }
     const Checked<std::string> actor = payload.ok() ? name_in(*payload) : payload.error();
@@ -144,7 +148,7 @@ class LetterWriter {
     if (!body.ok()) {
       const bool broken = body.error().code == base::Errc::internal;
       return Problem{broken ? ExitCode::internal : ExitCode::payload, body.error().context,
-                     receiver.fits, broken ? "report this with the actor's kind" : "nothing was sent"};
+                     receiver.fits, broken ? "report this with the actor's kind" : not_sent()};
     }
     const control::MessageRow& message = receiver.message;
     return Letter{{.request = {.target = *actor,
@@ -159,6 +163,11 @@ class LetterWriter {
   }
 
  private:
+  [[nodiscard]] const char* not_sent() const {
+    return command_.each_line ? "this line was not sent; correct it, and send only it again"
+                              : "nothing was sent";
+  }
+
   [[nodiscard]] Checked<std::string> name_in(const Value& payload) const {
     std::string name = command_.actor;
     if (command_.name_from.empty()) {
@@ -169,11 +178,15 @@ class LetterWriter {
     const std::string key = is_text ? *field->text() : field != nullptr ? to_json(*field) : "";
     name.resize(name.size() - (name.ends_with('*') ? 1 : 0));
     name += (name.empty() || name.ends_with('/') ? "" : "/") + key;
-    if (key.empty() || (!is_text && !parse_integer(key)) ||
-        name.size() > base::record_name_bytes_max) {
+    if (key.empty()) {
+      return Problem{ExitCode::payload,
+                     "the field '" + command_.name_from + "' is " + (is_text ? "empty" : "missing"),
+                     "--name-from completes the actor's name with it", not_sent()};
+    }
+    if ((!is_text && !parse_integer(key)) || name.size() > base::record_name_bytes_max) {
       return Problem{ExitCode::payload, "the field '" + command_.name_from + "' names no actor",
                      "it must be a text or an integer, and a name has at most 255 bytes",
-                     "nothing was sent"};
+                     not_sent()};
     }
     return name;
   }

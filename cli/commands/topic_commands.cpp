@@ -43,6 +43,9 @@ Checked<base::Bytes> encode_published(const control::TypesReply& types, const st
 Done run_command(const SubCommand& command, Context& context) {
   Output& output = context.output;
   control::Listen request{.topic = command.topic};
+  if (command.topic.find('*') != std::string::npos) {
+    output.note("* is no wildcard: only the topic with exactly this name is heard");
+  }
   std::uint64_t printed = 0;
   for (bool is_first = true; output.is_open(); is_first = false) {
     const auto reply = ask_for_more(request, context);

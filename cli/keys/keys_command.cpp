@@ -53,7 +53,8 @@ class KeyEditor {
     for (const std::string& pattern : patterns) {
       if (!transport::is_key_pattern(pattern) || (role != Role::operate && role != Role::admin)) {
         return Problem{ExitCode::usage, "this key cannot have the pattern '" + pattern + "'",
-                       "a pattern is NAMES:MESSAGE, and limits the role operate or admin",
+                       "a pattern is NAMES:MESSAGE, and limits the role operate or admin; "
+                       "a * must come last in NAMES, or be the whole MESSAGE",
                        "write it as: troupe keys add shop operate 'account/*:Transfer'"};
       }
     }
@@ -173,7 +174,10 @@ Done init(const KeyFolder& folder, Output& output) {
 
 Done list(const std::vector<AllowedKey>& keys, Output& output) {
   Report report;
-  report.columns = {{"NAME"}, {"ROLE"}, {"PUBLIC KEY"}, {.title = "PATTERNS", .is_wide = true}};
+  const bool are_unlimited =
+      std::ranges::all_of(keys, [](const AllowedKey& key) { return key.patterns.empty(); });
+  report.columns = {
+      {"NAME"}, {"ROLE"}, {"PUBLIC KEY"}, {.title = "PATTERNS", .is_wide = are_unlimited}};
   Value::List values;
   for (const AllowedKey& key : keys) {
     const std::string name =

@@ -34,9 +34,13 @@ bool PayloadLines::fill(Wait wait) {
 }
 
 std::optional<Checked<std::string>> PayloadLines::next(Wait wait) {
-  while (fill(wait)) {
+  while (!is_unreadable_ && fill(wait)) {
     ++number_;
     std::string line = std::exchange(line_, {});
+    if (auto problem = number_ == 1 ? problem_of_encoding(line, "the input") : std::nullopt) {
+      is_unreadable_ = true;
+      return std::move(*problem);
+    }
     if (line.size() > payload_bytes_max) {
       return Problem{ExitCode::payload, "the line is too long", "a message has at most 16 MiB",
                      "write one JSON object on each line"};

@@ -31,6 +31,7 @@ class PayloadLines {
   std::size_t taken_ = 0;  ///< of `chunk_`
   std::string line_;
   std::size_t number_ = 0;
+  bool is_unreadable_ = false;  ///< the input has another encoding
 };
 
 }  // namespace troupe::cli

@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 import yaml
-from doors import Door
+from doors import Door, keys
 from nodes import PROGRAMS, WAIT_SECONDS, Node, StoreTest
 
 
@@ -66,6 +66,26 @@ class ScriptsTest(StoreTest):
         self.addCleanup(os.close, folder)
         asking = self.start(door, "ask", "desk/a", "Note", "--each-line", stdin=folder)
         self.assertEqual(asking.wait(), 66)
+
+    def test_errors_of_lines_say_what_to_mend(self):
+        door = Door(self, "n1")
+        ask = ["ask", "desk/", "Note", "@lines", "--each-line", "--name-from", "text"]
+        Path("lines").write_text('{"text": "a"}\n{}\n{"text": ""}\nx\n{"text": "a", "b": 1}\n')
+        errors = door.command(*ask).stderr
+        self.assertRegex(errors, r"(?s)2: .*is missing.*3: .*is empty.*4: .*at column 1.*line 5")
+        self.assertNotIn("nothing was sent", errors)
+        for encoding in ["utf-16", "utf-16-le", "utf-16-be"]:
+            Path("lines").write_text("{}\n{}\n", encoding)
+            for words in [ask, ["ask", "desk/a", "Note", "@lines"]]:
+                done = door.command(*words)
+                self.assertEqual((done.returncode, done.stderr.count("error:")), (65, 1))
+                self.assertIn("is in UTF-16", done.stderr)
+
+    def test_a_limited_key_is_listed_as_such(self):
+        keys("init")
+        self.assertNotIn("PATTERNS", keys("ls"))
+        keys("add", "shop", "operate", "lot/*:Listen")
+        self.assertIn("lot/*:Listen", keys("ls"))
 
     def test_ask_prints_a_stream_and_its_end(self):
         door = Door(self, "n1")
