@@ -41,4 +41,9 @@ inBrowser("The auction's page", {
     await ask(`lot/${key}`, "Close");
     await shows(leader, "Sold to Cy.");
   },
+
+  async "leaves the killed node on the dashboard"(page) {
+    await page.goto("/");
+    await shows(page.locator("#conditions"), `${given.doomed.name} went down at`);
+  },
 });

@@ -48,6 +48,7 @@ class GatewayTest(StoreTest):
             ("dusk/a/Note", {}, 404, "no actor 'dusk/a'"),
             ("desk", {}, 404, "NAME/MESSAGE"),
             ("system/control/AskNames", {}, 403, "role member"),
+            ("system/control/Statu", {}, 404, "did you mean 'Status'"),
             ("desk/a/Step", {"to": 5}, 422, "the next step is 1", "refusal"),
             ("desk/a/Increment", {"crash": "a bug"}, 500, "a bug", "may_have_run"),
         ]:
@@ -116,6 +117,25 @@ class GatewayTest(StoreTest):
         self.addCleanup(worker.kill)
         eventually(lambda: door.ask("echoes/Say", {"a": [1]}).value == {"a": [1]}, "the worker")
         self.assert_problem(door.ask("echoes/Say", Idempotency_Key="1"), 400, "could run twice")
+
+    def test_python_sends_its_own_times(self):
+        script = f"""if True:
+            import datetime, troupe
+            cluster = troupe.Client("{Door(self, "n1").address()}")
+            when = datetime.datetime.fromisoformat("2026-12-03T07:25:35-05:00")
+            print(cluster.ask("desk/a", "Note", dict(when=when), 60)["when"])
+            takes = datetime.timedelta(milliseconds=2)
+            print(cluster.ask("desk/a", "Step", dict(to=1, takes=takes), 60))"""
+        printed = subprocess.check_output([sys.executable, "-Bc", script], cwd=CLIENT, text=True)
+        self.assertEqual(printed, "2026-12-03T12:25:35Z\n1\n")
+
+    def test_only_names_of_messages_are_published(self):
+        door = Door(self, "n1", program="trouped")
+        for name in ["missed", "error", "end", "7up", "a-b"]:
+            answer = door.fetch(f"/v1/topics/room/{name}{PATIENT}", {})
+            self.assert_problem(answer, 400, "cannot be published")
+        self.assertIn("then its fields", door.command("pub", "room", '{"text":"hi"}').stderr)
+        self.assertEqual(door.command("pub", "room", "chat::Said_2").returncode, 0)
 
     def open_step_on_second_node(self, **headers):
         first = Door(self, "n1")

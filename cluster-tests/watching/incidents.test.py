@@ -8,7 +8,7 @@ import subprocess
 import time
 import unittest
 
-from nodes import PROGRAMS, StoreTest, eventually
+from nodes import PROGRAMS, Node, StoreTest, eventually
 from servers import Server
 from shop import SLOW_COMMITS, Shop, fetch
 
@@ -20,6 +20,47 @@ class Incidents(StoreTest):
         began = time.monotonic()
         found = eventually(lambda: re.search(pattern, shop.run(command)), pattern)
         print(f"after {time.monotonic() - began:.1f} s: {found[0].splitlines()[-1]}")
+
+    def test_events_are_chosen_by_prefix_and_kind(self):
+        node = Node(self, "n1", program="desk").ready()
+        node.command("ask", "desk/a", "Increment", '{"crash": "a bug"}')
+        eventually(lambda: "a bug" in node.command("events").stdout, "the failure")
+        for word in ["desk/a", "desk/", "desk/*", "failure"]:
+            self.assertIn("a bug", node.command("events", word).stdout, word)
+        for word in ["desk/b", "narrow/", "narrow/*", "node"]:
+            self.assertNotIn("a bug", node.command("events", word).stdout, word)
+
+    def test_top_names_a_lost_node_until_it_is_back(self):
+        first = Node(self, "n1", "--store", "s").ready()
+        flags = ["--store", "s", "--seeds", first.address()]
+        Node(self, "n2", *flags).ready().kill()
+        lost = r"(?s)1/2 nodes.*n2 went down"
+        eventually(lambda: re.search(lost, first.command("top").stdout), lost)
+        Node(self, "n2", *flags).ready()
+        eventually(lambda: "2/2 nodes" in first.command("top").stdout, "its return")
+        self.assertNotIn("went down", first.command("top").stdout)
+
+    def test_the_gateway_answers_while_the_store_is_away(self):
+        server = Server(self)
+        node = Node(self, "n1", "--store", server.url(), "--http", "127.0.0.1:0", program="desk")
+        http = node.ready().says(r"serving http://([0-9.:]+)/")[1]
+
+        def step(to, seconds=10):
+            path = f"/v1/ask/desk/a/Step?timeout={seconds}s"
+            return json.loads(fetch(http, path, {"to": to}, **{"Idempotency-Key": str(to)}))
+
+        self.assertEqual(step(1, 60), 1)
+        alive = fetch(http, "/livez")
+        server.crash()
+        problem = step(2, 1)
+        self.assertIn(
+            (problem["status"], problem["outcome"]), [(503, "not_run"), (504, "may_have_run")]
+        )
+        self.assertEqual(fetch(http, "/livez"), alive)
+        eventually(lambda: "store" in fetch(http, "/readyz"), "the probe to name the store")
+        server.start()
+        eventually(lambda: step(2) == 2, "the repeat")  # a second run would refuse
+        self.assertEqual([step(2, 60), step(3, 60)], [2, 3])
 
     def test_each_culprit_leads_its_table(self):
         server = Server(self)

@@ -6,6 +6,7 @@
 #include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "base/log.hpp"
+#include "base/text/suggest.hpp"
 #include "node/gateway/openapi.hpp"
 #include "node/gateway/pages.hpp"
 #include "node/routing/permissions.hpp"
@@ -54,6 +55,28 @@ control::KindRow public_part(control::KindRow service) {
   return service;
 }
 
+/// No client may send it: it is for nodes, or it does not exist.
+bool is_unlisted_control_message(const Route& route) {
+  return (route.what == What::ask || route.what == What::send) &&
+         route.name == control::actor_name &&
+         std::ranges::none_of(control_permissions(),
+                              [&](const Permission& one) { return one.message == route.message; });
+}
+
+Problem unknown_or(const Problem& refusal, const control::KindRow& service, const Route& route) {
+  if (std::ranges::count(service.messages, route.message, &control::MessageRow::name) > 0) {
+    return refusal;
+  }
+  std::vector<std::string> names;
+  for (const Permission& one : control_permissions()) {
+    names.emplace_back(one.message);
+  }
+  const std::string hint = base::did_you_mean(route.message, names);
+  return {404, "not_found",
+          "the control service has no such message; " +
+              (hint.empty() ? "/openapi.json lists them" : hint)};
+}
+
 }  // namespace
 
 Gateway::Gateway(Parts parts)
@@ -90,7 +113,14 @@ base::Result<void> Gateway::start() {
 void Gateway::handle(const std::shared_ptr<HttpExchange>& http) {
   Request request{http};
   if (const auto admitted = admit(request); !admitted.ok()) {
-    answer(request, admitted.error());
+    const Problem& problem = admitted.error();
+    if (problem.status == 403 && is_unlisted_control_message(request.route)) {
+      schemas_.describe(control::actor_name, [this, request, problem](const auto& service) {
+        answer(request, service.ok() ? unknown_or(problem, **service, request.route) : problem);
+      });
+    } else {
+      answer(request, problem);
+    }
     return;
   }
   const auto with_types = [&](auto step) {

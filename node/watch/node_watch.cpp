@@ -24,6 +24,17 @@ std::string incident_text(const actors::Incident& incident) {
   return base::escaped(incident.reason + (has_both ? ": " : "") + incident.text, "\n\t");
 }
 
+/// `filter` is empty, a name, a prefix that ends in "/" or "*", a kind, or a `what`.
+bool is_selected(const actors::Incident& incident, std::string_view filter) {
+  const bool is_prefix = filter.ends_with('/') || filter.ends_with('*');
+  const std::string_view prefix = filter.substr(0, filter.size() - (filter.ends_with('*') ? 1 : 0));
+  const auto fits = [&](std::string_view name) {
+    return is_prefix ? name.starts_with(prefix) : name == filter;
+  };
+  return filter.empty() || filter == incident.what || fits(incident.actor) ||
+         fits(incident.sender) || fits(incident.kind);
+}
+
 }  // namespace
 
 NodeWatch::NodeWatch(Parts parts)
@@ -118,8 +129,7 @@ control::EventsReply NodeWatch::events(const control::Events& request) const {
   for (const auto& group : observer_.events().since(change)) {
     change = std::max(change, group.change);
     const actors::Incident& incident = group.incident;
-    if (request.actor.empty() || request.actor == incident.actor ||
-        request.actor == incident.sender) {
+    if (is_selected(incident, request.actor)) {
       reply.events.push_back({parts_.system.node().name, group.id, std::string{incident.what},
                               incident.actor, std::string{incident.kind}, incident.message,
                               incident.sender, incident_text(incident), group.count,

@@ -34,19 +34,35 @@ bool is_reserved_type(std::uint32_t type) {
          actors::detail::has_message(type, std::type_identity<Reserved>{});
 }
 
+std::string broken_message_rule(std::string name) {
+  // The gateway's own events have these names.
+  if (name == "missed" || name == "error" || name == "end" || is_reserved_type(base::fnv1a(name))) {
+    return "Troupe uses this name itself; give the name of a message of your program";
+  }
+  const bool is_short = name.size() <= base::record_name_bytes_max;
+  for (auto at = name.find("::"); is_short && at != std::string::npos; at = name.find("::")) {
+    name.replace(at, 2, "_");
+  }
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  const auto fits = [&](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || is_digit(c) || c == '_';
+  };
+  if (name.empty() || !is_short || is_digit(name.front()) || !std::ranges::all_of(name, fits)) {
+    return "give the name of a message of your program, such as Said, and then its fields";
+  }
+  return {};
+}
+
 void check_publish(const control::Publish& request, const base::Bytes& body) {
   check_topic(request.topic);
   if (request.topic.starts_with(actors::node_topics)) {
     refuse_topic_request(base::Errc::invalid_argument,
                          "only nodes publish to topics below system/");
   }
-  const auto fits = [](unsigned char c) { return c > ' ' && c < 0x7F && c != '#'; };
-  if (request.message.empty() || request.message.size() > base::record_name_bytes_max ||
-      !std::ranges::all_of(request.message, fits) ||
-      is_reserved_type(base::fnv1a(request.message))) {
+  if (const std::string rule = broken_message_rule(request.message); !rule.empty()) {
     refuse_topic_request(base::Errc::invalid_argument,
                          "'" + request.message.substr(0, base::record_name_bytes_max) +
-                             "' cannot be published: give the name of a message of your program");
+                             "' cannot be published: " + rule);
   }
   if (base::WireReader in{body};
       in.peek() != base::WireReader::Kind::map || !in.skip() || !in.at_end()) {

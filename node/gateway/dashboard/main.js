@@ -7,9 +7,10 @@ import { control, Failure } from "./gateway.js";
 import { address, banner, tab, toneOf } from "./parts.js";
 import { problemsScreen } from "./problems.js";
 import { topScreen } from "./top.js";
-/** @import { StatusReply } from "./protocol.js" */
+/** @import { EventRow, StatusReply } from "./protocol.js" */
 
 const REFRESH_MS = 1000;
+const LOST_NODE_SHOWN_MS = 3_600_000;
 const SCREENS = [
   { path: "cluster", label: "Cluster", open: clusterScreen },
   { path: "top", label: "Top", open: topScreen },
@@ -28,10 +29,24 @@ const isPressed = (id) => part(id).ariaPressed === "true";
 let screen;
 let shownAt = 0;
 
-/** @param {StatusReply} status */
-function showStatus({ cluster, node, members, unanswered }) {
+/** The nodes that went down lately, and when. @param {EventRow[]} events */
+function wentDown(events) {
+  /** @type {Map<string, number>} */
+  const times = new Map();
+  for (const row of events.toSorted((a, b) => a.last_unix_ms - b.last_unix_ms)) {
+    const [, name, news] = (row.what === "node" && row.text.match(/^(\S+) (is down|has left)/)) || [];
+    if (news === "is down") times.set(name, row.last_unix_ms);
+    if (news === "has left") times.delete(name);
+  }
+  return [...times].filter(([, time]) => Date.now() - time < LOST_NODE_SHOWN_MS);
+}
+
+/** @param {StatusReply} status @param {EventRow[]} events */
+function showStatus({ cluster, node, members, unanswered }, events) {
+  const lost = wentDown(events).filter(([name]) => !members.some((one) => one.name === name));
+  const total = members.length + lost.length;
   const up = members.filter((member) => member.state === "up").length;
-  show(part("summary"), `${cluster} · ${up} of ${members.length} nodes up · seen from ${node}`);
+  show(part("summary"), `${cluster} · ${up} of ${total} nodes up · seen from ${node}`);
   const all = members.flatMap(({ name, conditions }) => conditions.map((one) => ({ name, ...one })));
   const banners = [...Map.groupBy(all, (one) => one.code)].map(([code, same]) => {
     const oldest = same.reduce((a, b) => (b.since_ms > a.since_ms ? b : a));
@@ -39,7 +54,9 @@ function showStatus({ cluster, node, members, unanswered }) {
     return banner(toneOf(code), h("strong", {}, words(code)),
       ` on ${names} for ${duration(oldest.since_ms)}: ${oldest.text}`);
   });
-  show(part("conditions"), banners, unanswered.length > 0 &&
+  const losses = lost.map(([name, time]) =>
+    banner("warn", h("strong", {}, name), ` went down at ${clock(time)}, and has not come back.`));
+  show(part("conditions"), banners, losses, unanswered.length > 0 &&
     banner("warn", `No answer from ${unanswered.join(", ")}. The figures below are incomplete.`));
 }
 
@@ -62,9 +79,12 @@ function showFailure(error) {
 async function refresh(isWanted) {
   if (!isWanted()) return;
   const asking = control("Status");
-  const [status, content] = await Promise.allSettled([asking, screen.load(asking)]);
+  const [status, content, news] = await Promise.allSettled([
+    asking, screen.load(asking), control("Events", { actor: "node" }),
+  ]);
   if (!isWanted()) return;
-  if (status.status === "fulfilled") showStatus(status.value);
+  const events = news.status === "fulfilled" ? news.value.events : [];
+  if (status.status === "fulfilled") showStatus(status.value, events);
   if (content.status === "rejected") return showFailure(content.reason);
   if (status.status === "rejected") return showFailure(status.reason);
   show(part("failure"));
