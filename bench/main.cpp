@@ -28,6 +28,8 @@ int usage(std::FILE* out) {
                "                    [--scale F]\n"
                "         measures this library and its peers in turn, and prints medians, ratios\n"
                "         and gates; only the works whose name has REGEX, F times as much of each\n"
+               "       troupe-bench app|soak [--help]\n"
+               "         measures an application on three nodes; looks for what grows over time\n"
                "       troupe-bench one WORK COUNT [WORKERS]\n"
                "         measures one work of this library\nworks:");
   for (const Work& work : troupe::bench::works) {
@@ -44,6 +46,21 @@ std::string own_folder() {
   troupe::bench::require(length > 0, "readlink");
   const std::string program(path, static_cast<std::size_t>(length));
   return program.substr(0, program.rfind('/'));
+}
+
+/// The scripts find the programs of this folder first.
+int run_script(const std::vector<std::string_view>& words) {
+  const char* const others = std::getenv("PATH");
+  setenv("PATH", (own_folder() + ":" + (others != nullptr ? others : "/usr/bin")).c_str(), 1);
+  const std::string script = SCRIPTS + std::string{words[0]} + ".py";
+  std::vector<const char*> command{"python3", "-B", script.c_str()};
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    command.push_back(words[i].data());
+  }
+  command.push_back(nullptr);
+  execvp(command[0], const_cast<char**>(command.data()));
+  std::perror("troupe-bench: python3");
+  return 69;
 }
 
 int run_one(const std::vector<std::string_view>& words) {
@@ -96,6 +113,9 @@ int main(int argc, char** argv) {
   const std::string_view command = words.empty() ? "" : words[0];
   if (command == "one") {
     return run_one(words);
+  }
+  if (command == "app" || command == "soak") {
+    return run_script(words);
   }
   if (command == "help" || command == "--help" || command == "-h") {
     return usage(stdout);

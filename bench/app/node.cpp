@@ -1,0 +1,121 @@
+// bench-app: a node that reads commands from its standard input, and answers each with one line of
+// JSON. cluster.py gives them.
+
+#include <malloc.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <iostream>
+#include <sstream>
+#include <thread>
+
+#include "bench/app/load.hpp"
+
+namespace app {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+void print(const char* name, auto value) {
+  std::cout << '"' << name << "\":" << value << ',';
+}
+
+void run_load(troupe::Node& node, std::istream& words) {
+  Load load;
+  std::size_t askers = 0;
+  Number milliseconds = 0;
+  words >> load.verb >> load.kind >> load.first >> load.keys >> load.count >> askers >>
+      milliseconds;
+  load.end = Clock::now() + std::chrono::milliseconds{milliseconds};
+  std::vector<troupe::Ask<Tally>> running;
+  while (running.size() < askers) {
+    running.push_back(node.spawn<Asker>({}, &load).value().ask(Go{}, 1h));
+  }
+  Tally all;
+  for (auto& asker : running) {
+    const Tally tally = asker.get().value();
+    all.done += tally.done;
+    all.failed += tally.failed;
+    all.sum += tally.sum;
+    std::ranges::copy(tally.milliseconds, std::back_inserter(all.milliseconds));
+  }
+  print("done", all.done);
+  print("failed", all.failed);
+  print("sum", all.sum);
+  const auto p99 = all.milliseconds.begin() + std::ssize(all.milliseconds) * 99 / 100;
+  std::ranges::nth_element(all.milliseconds, p99);
+  print("p99", all.milliseconds.empty() ? 0 : *p99);
+}
+
+void subscribe_all(troupe::Node& node, const std::string& prefix, Number topics) {
+  std::vector<troupe::Ask<Number>> ready;
+  while (std::ssize(ready) < topics) {
+    const std::string topic = prefix + std::to_string(ready.size());
+    ready.push_back(node.spawn<Subscriber>({}, topic).value().ask(Balance{}, 1min));
+  }
+  for (auto& subscriber : ready) {
+    (void)subscriber.get().value();
+  }
+}
+
+void obey(troupe::Node& node, std::istringstream words) {
+  std::string command;
+  words >> command;
+  if (command == "run") {
+    run_load(node, words);
+    return;
+  }
+  std::string name;
+  Number count = 0;
+  Number first = 0;
+  words >> name >> count >> first;
+  if (command == "join") {
+    print("joined", node.wait_for_nodes(std::stoul(name), 1min));
+  } else if (command == "heap") {
+    const auto heap = ::mallinfo2();
+    print("heap", heap.uordblks + heap.hblkhd);
+    ::malloc_trim(0);
+  } else if (command == "subscribe") {
+    subscribe_all(node, name, count);
+  } else if (command == "stop") {
+    node.stop(name);
+  } else if (command == "start" && count == 0) {
+    (void)node.start<Plain>(name);
+  } else if (command == "start") {
+    for (Number key = first; key < first + count; ++key) {
+      (void)node.start<Plain>(name, key);
+    }
+  }
+}
+
+void serve(troupe::Node& node) {
+  for (std::string line; std::getline(std::cin, line);) {
+    std::cout << '{';
+    obey(node, std::istringstream{line});
+    print("arrived", counts.arrived.load());
+    print("awake", counts.awake.load());
+    std::cout << "\"lost\":" << counts.lost << "}\n" << std::flush;
+  }
+  std::_Exit(0);
+}
+
+}  // namespace
+
+}  // namespace app
+
+int main(int argc, char** argv) {
+  using namespace std::chrono_literals;
+  troupe::Node node{troupe::Config::from_command_line(argc, argv)};
+  node.host<app::Plain>("plain/*");
+  node.host<app::Plain>("plant");
+  node.host<app::Plain>("plant/*");
+  node.host<app::Plain>("workers", {.workers = 2});
+  node.host<app::Account>("account/*", {.idle = 1h});
+  node.host<app::Account>("session/*", {.idle = 100ms});
+  node.host<app::Document>("document/*");
+  node.host<app::Order>("order/*", {.idle = 1s});
+  node.start().value();
+  std::thread{app::serve, std::ref(node)}.detach();
+  std::_Exit(node.run());
+}

@@ -1,0 +1,179 @@
+"""The works of `troupe-bench app`, with their gates. Each yields the rows of one round."""
+
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from functools import partial
+
+import peers
+from cluster import Cluster, Load, three_nodes
+from processes import Figure, require, timed
+
+ACCOUNTS = 100_000
+STORES = ("folder", "PostgreSQL")
+
+
+@dataclass
+class Row:
+    title: str
+    value: float
+    gate: float
+    is_minimum: bool = False
+    figures: list[Figure] = field(default_factory=list)
+
+    def margin(self) -> float:
+        """At least 1 if the gate holds."""
+        return self.value / self.gate if self.is_minimum else self.gate / max(self.value, 1e-9)
+
+
+def by_cpu(title: str, gate: float, ours: Figure, other: Figure) -> Row:
+    return Row(title, ours.cpu_us() / other.cpu_us(), gate, figures=[ours, other])
+
+
+def by_rate(title: str, gate: float, ours: Figure, other: Figure) -> Row:
+    return Row(title, ours.rate() / other.rate(), gate, True, [ours, other])
+
+
+def ask_names(cluster: Cluster, names: int, seconds: int) -> Figure:
+    cluster.run(Load("ask plain", count=names))
+    cluster.run(Load("ask plain", count=names))
+    return cluster.measure(Load("ask plain", names, seconds=seconds))
+
+
+def asks() -> Iterator[Row]:
+    with three_nodes() as cluster:
+        remote = 0
+        while cluster.run(Load("ask plain", first=remote, count=1))["awake"] > remote:
+            remote += 1
+        many = ask_names(cluster, 1000, 2)
+        one = cluster.measure(Load("burst plain", 1, remote, askers=1, seconds=1))
+    yield by_cpu("A1 256 askers to 1,000 names ÷ one to one", 2.5, many, one)
+    yield by_rate("A2 the same, rate ÷ Erlang", 4, many, peers.erlang(1000, 2))
+
+
+def million() -> Iterator[Row]:
+    with three_nodes() as cluster:
+        few = ask_names(cluster, 1000, 2)
+        yield by_cpu("A3 a million names ÷ 1,000", 3, ask_names(cluster, 10**6, 5), few)
+
+
+def bank(store: str, verb: str) -> Figure:
+    with three_nodes(store) as cluster:
+        cluster.run(Load("deposit account", count=ACCOUNTS, askers=2000))
+        figure = cluster.measure(Load(f"{verb} account", ACCOUNTS, count=50_000), arrivals=1)
+        require(cluster.run(Load("read account", count=ACCOUNTS))["sum"] == ACCOUNTS, "money is lost")
+        return figure
+
+
+def bank_on_postgres() -> Iterator[Row]:
+    for title, gate, verb in (("uniform", 0.6, "pay"), ("one hot account", 0.125, "pay-one")):
+        ours, theirs = bank("PostgreSQL", verb), peers.pgbench(ACCOUNTS, 4, verb != "pay")
+        yield by_cpu(f"A4 bank ÷ pgbench, {title}", gate, ours, theirs)
+
+
+def bank_on_folder() -> Iterator[Row]:
+    ours = bank("folder", "pay")
+    yield by_cpu("A5 bank on a folder ÷ Redis", 6, ours, peers.redis(ACCOUNTS, 100_000))
+
+
+def start_names(cluster: Cluster, kind: str, keys: range) -> Figure:
+    """`keys.step` at a time."""
+    awake = cluster.total("awake")
+    with timed() as figure:
+        for first in keys:
+            cluster.nodes[0].ask(f"start {kind} {keys.step} {first}")
+            figure.count += keys.step
+            time.sleep(0.002)
+            cluster.reach("awake", awake + figure.count, 0.002)
+    return figure
+
+
+def starts() -> Iterator[Row]:
+    with three_nodes() as cluster:
+        start = partial(start_names, cluster, "plain")
+        start(range(0, 1000, 1000))
+        few = start(range(1000, 2000, 1000))
+        start(range(2000, 30_000, 28_000))
+        yield by_cpu("A6 a start at 30,000 ÷ at 1,000", 3, start(range(30_000, 31_000, 1000)), few)
+    with three_nodes() as cluster:
+        cluster.nodes[0].ask("start plant")
+        cluster.reach("awake", 1)
+        start = partial(start_names, cluster, "plant")
+        start(range(0, 900, 900))
+        few = start(range(900, 950))
+        start(range(950, 9000, 8050))
+        yield by_cpu("A6 a child at 9,000 ÷ at 900", 3, start(range(9000, 9050)), few)
+
+
+def growth(work: str, count: int, size: Callable[[Cluster], float]) -> float:
+    """For each name of a second batch, so that caches and pools have their size before."""
+    sizes = []
+    with three_nodes() as cluster:
+        for first in (0, count):
+            cluster.run(Load(work, first=first, count=count, askers=500))
+            time.sleep(32)
+            sizes.append(size(cluster))
+    return (sizes[1] - sizes[0]) / count
+
+
+def memory() -> Iterator[Row]:
+    awake = growth("deposit account", 200_000, lambda c: sum(n.resident_bytes() for n in c.nodes))
+    yield Row("A7 bytes of an awake stored actor", awake, 1000)
+    asleep = growth("read session", 200_000, lambda c: c.total("heap", "heap"))
+    yield Row("A7 bytes of a sleeping name", asleep, 16)
+
+
+def wake_receiver(cluster: Cluster, senders: int) -> Figure:
+    cluster.measure(Load("pay-one account", count=senders, askers=1000), arrivals=1)
+    figures = []
+    for _ in range(9):
+        cluster.nodes[0].ask("stop account/0")
+        cluster.reach("awake", senders - 1)
+        answer = cluster.run(Load("read account", count=1, askers=1))
+        figures.append(Figure(1, answer["p99"] / 1000))
+    return sorted(figures, key=Figure.rate)[4]
+
+
+def senders() -> Iterator[Row]:
+    for store in STORES:
+        with three_nodes(store) as cluster:
+            few, many = wake_receiver(cluster, 1000), wake_receiver(cluster, 100_000)
+        title = f"A8 waking with 100,000 senders ÷ 1,000, {store}"
+        yield Row(title, many.seconds / few.seconds, 2, figures=[many, few])
+
+
+def neighbours() -> Iterator[Row]:
+    small = Load("deposit account", 12, askers=12, seconds=2)
+    for store in STORES:
+        with three_nodes(store) as cluster:
+            cluster.run(Load("deposit account", count=12))
+            cluster.run(Load("deposit document", count=1))
+            alone = cluster.measure(small, arrivals=1)
+            cluster.nodes[1].tell(Load("deposit document", 1, askers=1, seconds=2.2))
+            with timed() as beside:
+                answer = cluster.run(small)
+            beside.count, beside.p99_ms = answer["done"], answer["p99"]
+            large = cluster.nodes[1].answer()
+            require(large["done"] > 5 and large["failed"] == 0, "the large actor starves")
+        yield by_rate(f"A9 rate beside 900 KB ÷ alone, {store}", 0.4, beside, alone)
+
+
+def topics() -> Iterator[Row]:
+    with three_nodes() as cluster:
+        cluster.total("lost", "subscribe t 10000")
+        ours = cluster.measure(Load("publish t", 10_000, count=300, askers=1), arrivals=3)
+    ours.p99_ms = 0  # nothing waits for a copy
+    yield by_cpu("A10 a copy, 10,000 topics ÷ nats-server", 2, ours, peers.nats(10_000, 300_000))
+
+
+WORKS = {
+    "A1 A2": asks,
+    "A3": million,
+    "A4": bank_on_postgres,
+    "A5": bank_on_folder,
+    "A6": starts,
+    "A7": memory,
+    "A8": senders,
+    "A9": neighbours,
+    "A10": topics,
+}
