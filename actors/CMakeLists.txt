@@ -14,6 +14,8 @@ troupe_module(actors
     cell/parts/once_requests.hpp cell/parts/piped_replies.hpp cell/parts/stash.hpp
     cell/parts/state_keeper.hpp
     cell/parts/suspended_coroutines.hpp cell/parts/watchers.hpp
+    cell/parts/stored_work.hpp cell/parts/sender_reader.hpp message/sink_pointer.hpp
+    message/atomic_ref.hpp scheduler/usable_cores.hpp
     coroutine/await_guard.hpp coroutine/channel.hpp coroutine/pause.hpp coroutine/suspension.hpp
     coroutine/task.hpp
     mailbox/intake.hpp mailbox/mailbox.hpp mailbox/mailbox_policy.hpp mailbox/message_in_hand.hpp
@@ -50,7 +52,8 @@ troupe_module(actors
     cell/parts/backlog.cpp cell/parts/family.cpp cell/parts/name_orders.cpp
     cell/parts/idle_timer.cpp cell/parts/interceptor.cpp cell/parts/once_requests.cpp
     cell/parts/piped_replies.cpp cell/parts/stash.cpp cell/parts/state_keeper.cpp
-    cell/parts/watchers.cpp
+    cell/parts/watchers.cpp cell/parts/stored_work.cpp cell/parts/sender_reader.cpp
+    message/sink_pointer.cpp scheduler/usable_cores.cpp
     mailbox/intake.cpp mailbox/mailbox_policy.cpp
     message/block_pool.cpp message/chain.cpp message/envelope.cpp message/ledger.cpp
     message/readable_types.cpp message/sink_memory.cpp

@@ -80,10 +80,10 @@ void Actor::watch(const AnyRef& actor) {
   if (cell_->type().terminated == nullptr) {
     throw std::logic_error{"watch() wants a handler `on(const Terminated&)`"};
   }
-  cell_->parts().watchers.watch(self(), actor);
+  cell_->parts().use_rare().watchers.watch(self(), actor);
 }
 void Actor::unwatch(const AnyRef& actor) {
-  cell_->parts().watchers.unwatch(self(), actor);
+  cell_->parts().use_rare().watchers.unwatch(self(), actor);
 }
 void Actor::cancel(TimerId timer) {
   cell_->parts().use_timers().cancel(timer);

@@ -35,6 +35,10 @@ constexpr base::Duration coarse_timeout_min = std::chrono::seconds{1};
 
 }  // namespace
 
+AnyRef RefResolver::ref_for(const ActorAddress& address) {
+  return {*sink_for(address), address.actor};
+}
+
 ActorAddress AnyRef::address() const {
   return *this ? sink()->address_of(id_) : ActorAddress{};
 }
@@ -65,7 +69,7 @@ base::Outcome AnyRef::post_within(base::Duration within, Envelope&& message) con
 base::Outcome AnyRef::pass_on(Envelope&& message) const {
   if (!*this) [[unlikely]] {
     fail_unsent(message, outcome_of_nobody(),
-                sink_ == 0 ? "the reference is empty" : "its actor system has ended");
+                sink() == nullptr ? "the reference is empty" : "its actor system has ended");
     return outcome_of_nobody();
   }
   message->target = id_;
@@ -164,7 +168,7 @@ std::string_view readable_name(const std::type_info& type) {
   return names.emplace_back(scope == std::string::npos ? name : name.substr(scope + 2));
 }
 
-void throw_refusal(const base::Error& error) {
+[[noreturn]] void throw_refusal(const base::Error& error) {
   throw Refusal{error.context, error.code};
 }
 
@@ -209,7 +213,7 @@ bool decode_ref(base::WireReader& in, AnyRef& ref) {
   if (resolver == nullptr) {
     return in.fail("no reference outside of a node");
   }
-  ref = {*const_cast<RefResolver*>(resolver)->sink_for(address), address.actor};
+  ref = const_cast<RefResolver*>(resolver)->ref_for(address);
   return true;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <compare>
+#include <concepts>
 #include <cstdint>
 #include <string>
 #include <type_traits>
@@ -8,11 +9,13 @@
 
 #include "actors/ask.hpp"
 #include "actors/coroutine/await_guard.hpp"
+#include "actors/message/atomic_ref.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/message/message_of.hpp"
 #include "actors/message/message_sink.hpp"
 #include "actors/message/mistakes.hpp"
 #include "actors/message/protocol.hpp"
+#include "actors/message/sink_pointer.hpp"
 #include "actors/send.hpp"
 #include "base/clock.hpp"
 #include "base/wire/message.hpp"
@@ -30,17 +33,14 @@ inline constexpr base::Duration ask_timeout_default = std::chrono::seconds{5};
 class AnyRef {
  public:
   AnyRef() = default;
-  AnyRef(MessageSink& sink, base::ActorId id)
-      : sink_(reinterpret_cast<std::uintptr_t>(&sink) | (sink.takes_values() ? 1U : 0U)), id_(id) {}
+  AnyRef(MessageSink& sink, base::ActorId id) : sink_(&sink), id_(id) {}
 
   /// False if the reference is empty or its actor system has ended.
-  explicit operator bool() const { return sink_ != 0 && sink()->exists(); }
+  explicit operator bool() const { return sink() != nullptr && sink()->exists(); }
   bool operator==(const AnyRef&) const = default;
   [[nodiscard]] base::ActorId id() const { return id_; }
   /// Must not be used if operator bool is false.
-  [[nodiscard]] MessageSink* sink() const {
-    return reinterpret_cast<MessageSink*>(sink_ & ~std::uintptr_t{1});
-  }
+  [[nodiscard]] MessageSink* sink() const { return sink_.get(); }
   /// The node and number of the actor, or its name. Empty for an empty reference.
   [[nodiscard]] ActorAddress address() const;
 
@@ -60,7 +60,7 @@ class AnyRef {
   }
   /// The outcome of a message if operator bool is false.
   [[nodiscard]] base::Outcome outcome_of_nobody() const {
-    return sink_ == 0 ? base::Outcome::no_such_actor : base::Outcome::stopped;
+    return sink() == nullptr ? base::Outcome::no_such_actor : base::Outcome::stopped;
   }
   /// The untyped form of ActorRef::ask(). Precondition: the message is answerable.
   [[nodiscard]] base::ActorId request(Envelope&& message, base::Duration timeout) const;
@@ -69,12 +69,15 @@ class AnyRef {
 
  protected:
   /// Whether post_value() may succeed.
-  [[nodiscard]] bool is_for_other_node() const { return (sink_ & 1U) != 0; }
+  [[nodiscard]] bool is_for_other_node() const { return sink_.takes_values(); }
+  /// Leaves `from` empty, and counts nothing.
+  void take(AnyRef& from) {
+    sink_ = from.sink_.take();
+    id_ = from.id_;
+  }
 
  private:
-  /// The address of the sink. Its lowest bit is MessageSink::takes_values(), so that tell() need not
-  /// look at the sink first.
-  std::uintptr_t sink_ = 0;
+  SinkPointer sink_;
   base::ActorId id_;
 };
 
@@ -88,7 +91,7 @@ class ActorRef : public AnyRef {
 
   ActorRef() = default;
   /// The caller guarantees that the actor handles the messages of T.
-  explicit ActorRef(AnyRef any) : AnyRef(any) {}
+  explicit ActorRef(AnyRef any) { take(any); }
   /// Converts a reference to one with fewer messages.
   template <class U>
   requires(!std::is_same_v<T, U> && Protocol::template is_part_of<ProtocolOf<U>>)
@@ -190,6 +193,12 @@ void encode_ref(base::WireWriter& out, const AnyRef& ref);
 }  // namespace detail
 
 }  // namespace troupe::actors
+
+template <std::derived_from<troupe::actors::AnyRef> Ref>
+struct std::atomic<Ref> : troupe::actors::detail::AtomicRef<Ref> {
+  using troupe::actors::detail::AtomicRef<Ref>::AtomicRef;
+  using troupe::actors::detail::AtomicRef<Ref>::operator=;
+};
 
 /// On the wire a reference is a list: node, incarnation, actor number, name. An empty one is nil.
 template <class T>

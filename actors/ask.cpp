@@ -15,7 +15,7 @@ OpenAsk& OpenAsk::operator=(OpenAsk&& other) noexcept {
     if (request_) {
       give_up();
     }
-    to_ = std::exchange(other.to_, nullptr);
+    to_ = other.to_.take();
     target_ = other.target_;
     requests_ = other.requests_;
     request_ = std::exchange(other.request_, base::ActorId{});
@@ -74,7 +74,7 @@ void OpenAsk::wait() {
     return;
   }
   // The actor asks itself.
-  const bool is_own = cell != nullptr && to_ == cell && target_ == cell->id();
+  const bool is_own = cell != nullptr && to_.get() == cell && target_ == cell->id();
   if (cell == nullptr || (cell->may_block() && !is_own)) {
     if (!requests_->wait(request_)) {
       requests_ = nullptr;

@@ -9,6 +9,7 @@
 #include "actors/coroutine/suspension.hpp"
 #include "actors/message/protocol.hpp"
 #include "actors/message/readable_types.hpp"
+#include "actors/message/sink_pointer.hpp"
 #include "actors/request/ask_error.hpp"
 #include "actors/request/pending_requests.hpp"
 #include "base/errors.hpp"
@@ -67,7 +68,7 @@ class OpenAsk {
   OpenAsk(MessageSink* to, base::ActorId target, PendingRequests* requests, base::ActorId request)
       : to_(to), target_(target), requests_(requests), request_(request) {}
   OpenAsk(OpenAsk&& other) noexcept
-      : to_(std::exchange(other.to_, nullptr)),
+      : to_(other.to_.take()),
         target_(other.target_),
         requests_(other.requests_),
         request_(std::exchange(other.request_, base::ActorId{})),
@@ -119,7 +120,7 @@ class OpenAsk {
   [[nodiscard]] bool is_open() const { return request_ && requests_->exists(); }
   void notice_end_of_system();
 
-  MessageSink* to_;  ///< null once the result was taken or moved to another ask
+  SinkPointer to_;  ///< null once the result was taken or moved to another ask
   base::ActorId target_;
   PendingRequests* requests_;
   base::ActorId request_;

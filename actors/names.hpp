@@ -69,7 +69,12 @@ class Names {
   /// end as no_such_actor, and the error of an ask names the rule.
   template <class A, class... Key>
   [[nodiscard]] ActorRef<A> find(const std::string& name, const Key&... key) {
-    return ActorRef<A>{find_as(joined(name, key...), {class_name<A>(), &protocol_info<A>})};
+    static constexpr Expected as{class_name<A>(), &protocol_info<A>};
+    if constexpr (sizeof...(Key) == 0) {
+      return ActorRef<A>{find_as(name, as)};
+    } else {
+      return ActorRef<A>{find_as(joined(name, key...), as)};
+    }
   }
   /// The same. From now on the actor runs without messages, too: if its node dies, it starts on
   /// another one at once. No effect if it was started before.

@@ -194,10 +194,10 @@ bool Send::await_suspend(std::coroutine_handle<> sender) {
   StateKeeper* state = ActorCell::current_state();
   // An actor's message to itself has to see whether its own handler holds the mailbox.
   if (state != nullptr && waiting_ && waiting_->to_ != nullptr && waiting_->to_->exists() &&
-      waiting_->to_ != &state->cell()) {
+      waiting_->to_.get() != &state->cell()) {
     waiting_->begin(sender);
     state->call_when_stored([waiting = waiting_] { waiting->leave(); },
-                            {*waiting_->to_, waiting_->target_});
+                            {*waiting_->to_.get(), waiting_->target_});
     return true;
   }
   if (is_done_at_once()) {
@@ -218,7 +218,7 @@ bool Send::is_done_at_once() {
   if (!waiting_) {
     return true;
   }
-  MessageSink* to = waiting_->to_;
+  MessageSink* to = waiting_->to_.get();
   if (to == nullptr || !to->exists()) {
     base::MutexLock lock{waiting_->mutex_};
     waiting_->outcome_ = to == nullptr ? base::Outcome::no_such_actor : base::Outcome::stopped;

@@ -8,6 +8,7 @@
 #include "actors/coroutine/suspension.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/message/message_sink.hpp"
+#include "actors/message/sink_pointer.hpp"
 #include "base/clock.hpp"
 #include "base/mutex.hpp"
 
@@ -43,7 +44,7 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
   void attempt_later(base::Duration pause);
   [[nodiscard]] bool give_up();
 
-  MessageSink* const to_;
+  const SinkPointer to_;
   const base::TimePoint deadline_;
   const base::ActorId sender_id_;
   const base::ActorId target_;

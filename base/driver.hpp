@@ -27,7 +27,7 @@ class Driver {
   /// Handles events without waiting for them. Does little if another thread waits for them.
   virtual void poll() = 0;
 
-  /// Set by a thread that calls poll() after its turn if this is true. A driver sets it instead of
+  /// Set by a thread that calls poll() soon if this is true. A driver sets it instead of
   /// waking a thread. Null for other threads.
   static inline constinit thread_local bool* is_poll_due = nullptr;
 };

@@ -28,6 +28,12 @@ class StateStore {
   using Entries = std::map<std::string, Bytes>;
   static constexpr WallTime due_at_once{};
   static constexpr WallTime never_due = WallTime::max();
+  /// list_due() gives the names that were opened and never saved, if `after` has this time.
+  static constexpr WallTime unsaved_due = never_due - Duration{1};
+  /// An actor may have millions of entries with this prefix, and needs few of them at a time.
+  static constexpr const char* sender_prefix = "from/";
+  static constexpr const char* behind_senders = "from0";
+  static constexpr std::size_t senders_opened_max = 1'000;
 
   /// What an actor remembers.
   struct State {
@@ -41,6 +47,8 @@ class StateStore {
     /// This save removes the state and all its entries. In the end the store has nothing of the
     /// name, and open() gives version 0. The holder saves no more until it has opened it again.
     bool is_gone = false;
+    /// open() may have left out some with sender_prefix. read_entries() gives them.
+    bool lacks_senders = false;
 
     /// Makes this the state after a later save.
     void apply(State save) {

@@ -295,7 +295,10 @@ Kinds& Node::kinds() {
 }
 
 base::Result<void> Node::start() {
-  std::call_once(starting_, [this] { started_ = start_now(); });
+  std::call_once(starting_, [this] {
+    started_ = start_now();
+    is_started_ = started_.ok();
+  });
   if (has_ended_.load(std::memory_order_acquire)) {
     return Error{Errc::closed, "the node has ended"};
   }
@@ -458,6 +461,9 @@ base::Result<actors::AnyRef> Node::spawn_named(const actors::ActorType& type,
 }
 
 void Node::start_or_log() {
+  if (is_started_.load(std::memory_order_acquire) && !has_ended_.load(std::memory_order_relaxed)) {
+    return;
+  }
   if (const auto started = real_ ? start() : base::Result<void>{}; !started.ok()) {
     base::log(LogLevel::error, "node", "cannot start: {}", started.error().text());
   }
@@ -483,12 +489,14 @@ void Node::subscribe_any(const std::string& topic, actors::Subscription subscrip
 }
 
 actors::AnyRef Node::find_as(const std::string& name, const Expected& as) {
-  if (const actors::AnyRef known = core_->names().known_ref(name)) {
+  actors::AnyRef found = core_->names().known_ref(name);
+  if (!found) {
+    core_->hosting().check_class(name, as);  // once a name, because it takes a while
+    found = find_any(name);
+  } else {
     start_or_log();
-    return known;
   }
-  core_->hosting().check_class(name, as);  // once a name, because it takes a while
-  return find_any(name);
+  return found;
 }
 
 void Node::start_any(const std::string& name) {
@@ -511,7 +519,13 @@ std::string Node::key_of(const std::string& name) const {
 }
 
 std::optional<bool> Node::hosts_message(const std::string& name, std::uint32_t type_id) const {
+  if (core_->names().understands(name, type_id)) {
+    return true;
+  }
   const auto kind = core_->kinds().find(core_->hosting().host_of(name));
+  if (kind != nullptr && kind->type->understands(type_id)) {
+    core_->names().note_understood(name, type_id);
+  }
   return kind != nullptr ? std::optional{kind->type->understands(type_id)} : std::nullopt;
 }
 

@@ -176,6 +176,7 @@ class Node : public actors::Names {
   std::optional<base::Error> incomplete_;
   std::once_flag starting_;
   base::Result<void> started_;
+  std::atomic<bool> is_started_{false};
   std::atomic<bool> has_ended_{false};
   std::unique_ptr<Real> real_;
   std::unique_ptr<NodeCore> core_;

@@ -19,6 +19,7 @@ using base::LogLevel;
 
 namespace {
 
+constexpr const char* unopened_store = "its store cannot be opened: ";
 /// How long a node that has left may take to send its last answers.
 constexpr base::Duration goodbye_wait_max = std::chrono::seconds{2};
 /// Its last records may arrive after one of its connections has ended.
@@ -187,7 +188,7 @@ void NodeCore::set_seeds(std::vector<std::string> seeds) {
 void NodeCore::set_store(base::Result<registry::StoreId> store) {
   loop_.post([this, store = std::move(store)] {
     if (!store) {
-      stay_outside("its store cannot be opened: " + store.error().context);
+      stay_outside(unopened_store + store.error().context);
       return;
     }
     stay_outside({});
@@ -537,8 +538,11 @@ void NodeCore::sample_rate() {
     }
   }
   watch_->begin_second();
+  names_.tidy();
   const bool is_store_away =
-      (has_joined_ && cluster_->acts_until() <= clock_.now()) || !store_health().problem.empty();
+      (has_joined_ ? !knows_names_ || cluster_->acts_until() <= clock_.now()
+                   : store_refusal_.starts_with(unopened_store)) ||
+      !store_health().problem.empty();
   if (is_store_away || !left_.empty()) {
     names_.extend_waits();
   }

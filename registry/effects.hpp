@@ -91,6 +91,7 @@ struct NameReleased {
 struct TreeChanged {
   std::string record;  ///< "plant/**"
   Tree tree;
+  bool has_grown = false;  ///< nothing else has changed, and `tree` has only the further names
 };
 /// This node's life ended before the store had this event. Note it again after joining.
 struct TreeEventLost {

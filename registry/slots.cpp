@@ -16,11 +16,6 @@ namespace {
 
 constexpr std::string_view slot_mark = "/*#";
 
-struct Kept {
-  std::vector<std::string> names;
-  TROUPE_MESSAGE(Kept, names)
-};
-
 }  // namespace
 
 std::string slot_name(std::string_view pattern, std::size_t number) {
@@ -71,13 +66,40 @@ std::size_t slot_number(std::string_view slot) {
   return number % slots_of_a_pattern;
 }
 
+// The arguments are a list with one field, the list of the names.
+std::vector<std::string_view> kept_views(const Record& slot) {
+  base::WireReader in{slot.args};
+  std::uint32_t count = 0;
+  if (slot.args.empty() || !in.enter_array(count) || !in.enter_array(count)) {
+    return {};
+  }
+  std::vector<std::string_view> names;
+  for (std::string_view name; names.size() < count && in.text(name);) {
+    names.push_back(name);
+  }
+  if (!std::ranges::is_sorted(names)) {  // an export that was edited
+    std::ranges::sort(names);
+  }
+  return names;
+}
+
+void set_kept_views(Record& slot, const std::vector<std::string_view>& names) {
+  base::WireWriter out;
+  out.array(1);
+  out.array(static_cast<std::uint32_t>(names.size()));
+  for (const std::string_view name : names) {
+    out.text(name);
+  }
+  slot.args = names.empty() ? base::Bytes{} : out.take();
+}
+
 std::set<std::string> kept_names(const Record& slot) {
-  const Kept kept = base::from_wire<Kept>(slot.args).value_or(Kept{});
-  return {kept.names.begin(), kept.names.end()};
+  const std::vector<std::string_view> names = kept_views(slot);
+  return {names.begin(), names.end()};
 }
 
 void set_kept_names(Record& slot, const std::set<std::string>& names) {
-  slot.args = names.empty() ? base::Bytes{} : base::to_wire(Kept{{names.begin(), names.end()}});
+  set_kept_views(slot, {names.begin(), names.end()});
 }
 
 std::vector<base::NodeId> deal_slots(const std::string& pattern,

@@ -37,7 +37,10 @@ struct StoreId {
 /// the record's state, not its holder.
 struct Put {
   Record record;
-  TROUPE_MESSAGE(Put, record)
+  /// So many bytes from the end of the present `args` belong into the new ones, at `kept_at`.
+  std::uint32_t kept = 0;
+  std::uint32_t kept_at = 0;
+  TROUPE_MESSAGE(Put, record, kept, kept_at)
 };
 
 /// Ends another life. An ended life writes nothing more, and its names may get new holders.

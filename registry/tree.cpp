@@ -24,6 +24,7 @@ void visit_above(std::string_view name, const Visit& visit) {
 
 void forget(Tree& tree, const std::string& name) {
   std::erase_if(tree.names, [&](const TreeName& each) { return each.name == name; });
+  tree.places.clear();
 }
 
 /// Gives the orders that follow from what has happened.
@@ -32,9 +33,7 @@ class Settlement {
   Settlement(Tree& tree, const TreeRules& rules) : tree_(tree), rules_(rules) {}
 
   void run() {
-    if (std::ranges::none_of(tree_.names, [](const TreeName& each) {
-          return each.is_stopped || each.strategy != TreeStrategy::one_for_one;
-        })) {
+    if (!rules_.settles || tree_.is_plain()) {
       return;  // quickly, because trees may be large
     }
     do {
@@ -157,9 +156,7 @@ class Settlement {
 };
 
 TreeName* find(Tree& tree, std::string_view name) {
-  const auto found = std::find_if(tree.names.begin(), tree.names.end(),
-                                  [&](const TreeName& each) { return each.name == name; });
-  return found == tree.names.end() ? nullptr : &*found;
+  return const_cast<TreeName*>(tree.find(name));
 }
 
 /// A name that begins, or begins again. With one_for_one above it, its node needs no order.
@@ -291,7 +288,32 @@ bool note(Tree& tree, const TreeEvent& event, const TreeRules& rules) {
 
 }  // namespace
 
+void Tree::add(const Tree& growth) {
+  orders = growth.orders;
+  names.insert(names.end(), growth.names.begin(), growth.names.end());
+}
+
+void Tree::truncate(std::size_t size) {
+  for (; names.size() > size; names.pop_back()) {
+    places.erase(names.back().name);
+  }
+}
+
+bool Tree::is_plain() const {
+  return std::ranges::none_of(names, [](const TreeName& each) {
+    return (each.is_stopped && !(each.want == Want::gone && each.has_ended())) ||
+           each.strategy != TreeStrategy::one_for_one;
+  });
+}
+
 const TreeName* Tree::find(std::string_view name) const {
+  if (names.size() > 32) {
+    for (std::size_t i = places.size(); i < names.size(); ++i) {
+      places.emplace(names[i].name, i);
+    }
+    const auto place = places.find(std::string{name});
+    return place == places.end() ? nullptr : &names[place->second];
+  }
   const auto found = std::find_if(names.begin(), names.end(),
                                   [&](const TreeName& each) { return each.name == name; });
   return found == names.end() ? nullptr : &*found;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "base/wire/message.hpp"
@@ -51,11 +52,18 @@ struct Tree {
   std::uint64_t orders = 0;       ///< the number of the last order
   std::vector<TreeName> names{};  ///< in the order of their start
   TROUPE_MESSAGE(Tree, orders, names)
+  /// For find(): the places of the first names. Clear it after removing a name.
+  mutable std::unordered_map<std::string, std::size_t> places{};
 
-  /// Then no further name starts: each change writes the whole tree.
+  /// Then no further name starts: each change but a new name writes the whole tree.
   static constexpr std::size_t names_max = 10'000;
 
   [[nodiscard]] const TreeName* find(std::string_view name) const;
+  /// Appends the names of TreeChanged::has_grown.
+  void add(const Tree& growth);
+  void truncate(std::size_t size);
+  /// Whether no name waits for another one.
+  [[nodiscard]] bool is_plain() const;
   /// The nearest name above, or null.
   [[nodiscard]] const TreeName* parent_of(std::string_view name) const;
   /// Whether the name or one above it was stopped.
@@ -93,6 +101,7 @@ struct TreeRules {
   bool looks_above = true;      ///< nothing starts below a name that is stopped
   bool compares_orders = true;  ///< counts only what a node says about the last order
   bool begins_once = true;      ///< an order begins one life
+  bool settles = true;          ///< gives orders; a plain tree needs none
 };
 
 /// Notes what has happened, and gives the orders that follow. Returns false if that changes

@@ -49,10 +49,13 @@ void CommitThread::run(const base::Clock& clock) {
       if (pause > base::Duration{} && !is_stopping_) {
         changed_.wait_for(lock, pause);
       } else if (!has_work_ && !is_stopping_) {
-        changed_.wait_for(lock, next_tidy - clock.now());
+        changed_.wait_for(lock, std::min(next_tidy, commits_.next_turn()) - clock.now());
       }
       has_work_ = false;
       is_last = is_stopping_;
+    }
+    if (is_last) {
+      commits_.hurry();
     }
     pause = commits_.commit();
     commits_.answer();

@@ -18,6 +18,7 @@ constexpr base::Backoff between_attempts{.min = std::chrono::milliseconds{10},
 
 /// A database refuses a request of some GB, and so much may gather while it does not answer.
 constexpr std::size_t batch_bytes_max = std::size_t{16} << 20U;
+constexpr base::Duration large_pause_max = std::chrono::milliseconds{100};
 constexpr std::size_t damages_max = 1'000;
 constexpr base::Duration slow_commit_min = std::chrono::milliseconds{250};
 constexpr std::uint32_t slow_commits_min = 3;
@@ -29,6 +30,13 @@ std::size_t bytes_of(const State& state) {
     bytes += key.size() + value.size();
   }
   return bytes;
+}
+
+/// A burst of jobs or messages is as large, but is the work of many saves.
+bool is_large(const StateTable::Save& save) {
+  constexpr std::size_t bytes = std::size_t{128} << 10U;
+  return save.state.fields.size() >= bytes ||
+         std::ranges::any_of(save.state.entries, [](const auto& each) { return each.second.size() >= bytes; });
 }
 
 Error closed() {
@@ -113,7 +121,8 @@ void GroupCommit::open(std::string name, std::uint64_t epoch, Callback<State> do
 }
 
 void GroupCommit::save(std::string name, std::uint64_t epoch, State state, Callback<void> done) {
-  state.due = std::max(state.due, due_at_once);  // the first page of list_due() begins there
+  // The first page of list_due() begins with due_at_once.
+  state.due = state.due == unsaved_due ? never_due : std::max(state.due, due_at_once);
   add([&](Requests& next) {
     std::vector<Callback<void>> callbacks;
     callbacks.push_back(std::move(done));
@@ -166,13 +175,16 @@ void GroupCommit::read_entries(EntryQuery query, Callback<EntryPage> done) {
 }
 
 void GroupCommit::list_due(DueQuery query, Callback<std::vector<Due>> done) {
+  if (query.after.time != unsaved_due) {
+    query.until = std::min(query.until, unsaved_due - base::Duration{1});
+  }
   ask(std::move(done), [this, query = std::move(query)](StateTable& table) {
     auto page = table.list_due(query);
     if (!page && page.error().code == Errc::malformed) {
       note_damage("", page.error().context);  // no start of an actor would report it
     }
     return page;
-  });
+  }, false);
 }
 
 StateStore::Health GroupCommit::health() const {
@@ -197,8 +209,9 @@ void GroupCommit::note_commit(base::TimePoint began) {
 }
 
 template <class T, class Call>
-void GroupCommit::ask(Callback<T> done, Call call) {
+void GroupCommit::ask(Callback<T> done, Call call, bool reads_states) {
   add([&](Requests& next) {
+    next.reads_states |= reads_states;
     next.queries.push_back([done = std::move(done), call = std::move(call)](StateTable* table) {
       auto result = table != nullptr ? call(*table) : Result<T>{closed()};
       return Answer{[done, result = std::move(result)]() mutable { done(std::move(result)); }};
@@ -213,6 +226,7 @@ void GroupCommit::ask_reader(Callback<T> done, Call call) {
     return;
   }
   add([&](Requests& next) {
+    next.reads_states = true;
     next.queries.push_back([this, done = std::move(done), call = std::move(call)](StateTable*) {
       return Answer{[this, done, call] { reader_->ask_reader(done, call); }};
     });
@@ -223,8 +237,8 @@ void GroupCommit::add(const std::function<void(Requests&)>& add_to) {
   bool is_first = false;
   {
     base::MutexLock lock(mutex_);
-    is_first = next_.size() == 0;
-    if (is_first) {
+    is_first = !std::exchange(is_woken_, true);
+    if (next_.size() == 0) {
       next_.since = clock_.now();
     }
     add_to(next_);
@@ -239,12 +253,21 @@ base::Duration GroupCommit::commit() {
   {
     base::MutexLock lock(mutex_);
     std::swap(requests, next_);
+    is_woken_ = false;
     under_way_ = requests.size();
     under_way_since_ = requests.since;
   }
+  Requests postponed = postpone_large(requests);
+  const bool has_large = std::ranges::any_of(requests.saves, is_large);
+  const base::TimePoint began = clock_.now();
   const Result<void> done = carry_out(requests);
-  const bool has_more = done && requests.size() > 0;
-  if (has_more) {
+  if (has_large) {
+    large_at_ = clock_.now() + std::min(4 * (clock_.now() - began), large_pause_max);
+  }
+  has_postponed_ = postponed.size() > 0;
+  const bool has_more = done && (requests.size() > 0 || next_turn() <= clock_.now());
+  requests.append(std::move(postponed));
+  if (done) {
     requests.since = clock_.now();  // the table works; they only wait for their turn
   }
   const std::string problem = done ? "" : done.error().text();
@@ -257,6 +280,7 @@ base::Duration GroupCommit::commit() {
     base::MutexLock lock(mutex_);
     under_way_ = 0;
     under_way_since_ = base::time_never;
+    is_woken_ = is_woken_ || (!done && requests.size() > 0);  // new requests do not shorten the pause
     problem_ = problem;
     failing_since_ = done ? base::time_never : std::min(failing_since_, clock_.now());
     if (requests.size() > 0) {  // to be repeated
@@ -276,6 +300,29 @@ void GroupCommit::answer() {
   }
 }
 
+/// Takes out the large saves whose turn has not come, unless another request has to see them.
+GroupCommit::Requests GroupCommit::postpone_large(Requests& requests) {
+  const base::TimePoint now = clock_.now();
+  const auto large = std::ranges::count_if(requests.saves, is_large);
+  if (large < std::ssize(requests.saves)) {
+    small_until_ = now + large_pause_max;
+  }
+  Requests later;
+  if (large == 0 || requests.reads_states || hurries_ || now >= small_until_) {
+    return later;
+  }
+  auto turns = now >= large_at_ ? 1 + large / 8 : 0;  // so that none waits for long
+  auto saves = std::exchange(requests.saves, {});
+  auto callbacks = std::exchange(requests.save_callbacks, {});
+  requests.save_index.clear();
+  for (std::size_t i = 0; i < saves.size(); ++i) {
+    const bool waits = is_large(saves[i]) && turns-- <= 0 &&
+                       std::ranges::count(requests.opens, saves[i].name, &StateTable::Open::name) == 0;
+    (waits ? later : requests).add(std::move(saves[i]), std::move(callbacks[i]));
+  }
+  return later;
+}
+
 /// Leaves the requests that have to be repeated. Saves come first, so that whoever opens a name on
 /// this node finds what its holder before has saved.
 Result<void> GroupCommit::carry_out(Requests& requests) {
@@ -283,6 +330,7 @@ Result<void> GroupCommit::carry_out(Requests& requests) {
   for (const Query& query : std::exchange(requests.queries, {})) {
     answers_.push_back(query(table_.get()));
   }
+  requests.reads_states = false;
   return saved && !requests.opens.empty() ? open_some(requests) : saved;
 }
 
@@ -377,6 +425,7 @@ void GroupCommit::Requests::append(Requests later) {
   }
   move_to_end(opens, std::move(later.opens));
   move_to_end(open_callbacks, std::move(later.open_callbacks));
+  reads_states |= later.reads_states;
   move_to_end(queries, std::move(later.queries));
 }
 

@@ -18,8 +18,9 @@
 namespace troupe::store {
 
 /// The StateStore over any StateTable. Requests gather while the table works, and then go to it
-/// together: so the slower the disk, the larger the batch, up to 16 MiB. There is no timer. After
-/// a failure the batches are smaller, because their size may be the reason.
+/// together: so the slower the disk, the larger the batch, up to 16 MiB. After a failure the
+/// batches are smaller, because their size may be the reason. While small saves come, large ones get
+/// a fifth of the table's time.
 ///
 /// It has no thread. CommitThread, or a simulation, calls commit() and answer() in turn.
 class GroupCommit final : public StateStore {
@@ -44,6 +45,10 @@ class GroupCommit final : public StateStore {
   /// Carries out what has gathered; waits for the table. Returns after which time to try again, or
   /// 0 if nothing failed.
   base::Duration commit();
+  /// When commit() has to be called although no request has come. time_never: it has not.
+  [[nodiscard]] base::TimePoint next_turn() const { return has_postponed_ ? large_at_ : base::time_never; }
+  /// The next commit() postpones nothing.
+  void hurry() { hurries_ = true; }
   /// Calls back for what commit() has done.
   void answer();
   /// See StateTable::tidy().
@@ -67,6 +72,7 @@ class GroupCommit final : public StateStore {
     std::vector<StateTable::Open> opens;
     std::vector<Callback<State>> open_callbacks;
     std::vector<Query> queries;
+    bool reads_states = false;  ///< a query has to see all saves
     base::TimePoint since = base::time_never;  ///< of the oldest
   };
   /// How many requests go to the table at once.
@@ -79,10 +85,11 @@ class GroupCommit final : public StateStore {
   };
 
   template <class T, class Call>
-  void ask(Callback<T> done, Call call);
+  void ask(Callback<T> done, Call call, bool reads_states = true);
   template <class T, class Call>
   void ask_reader(Callback<T> done, Call call);
   void add(const std::function<void(Requests&)>& add_to);
+  [[nodiscard]] Requests postpone_large(Requests& requests);
   base::Result<void> carry_out(Requests& requests);
   base::Result<void> save_all(Requests& requests);
   base::Result<void> open_some(Requests& requests);
@@ -96,11 +103,16 @@ class GroupCommit final : public StateStore {
   base::Random random_;
   BatchSize saves_size_;
   BatchSize opens_size_;
+  base::TimePoint small_until_{};  ///< small saves are expected
+  base::TimePoint large_at_{};     ///< the next turn of large ones
+  bool has_postponed_ = false;
+  bool hurries_ = false;
   std::uint32_t failures_ = 0;
   std::vector<Answer> answers_;
 
   mutable base::Mutex mutex_;
   Requests next_ TROUPE_GUARDED_BY(mutex_);
+  bool is_woken_ TROUPE_GUARDED_BY(mutex_) = false;
   std::size_t under_way_ TROUPE_GUARDED_BY(mutex_) = 0;
   base::TimePoint under_way_since_ TROUPE_GUARDED_BY(mutex_) = base::time_never;
   std::map<std::string, std::string> damages_ TROUPE_GUARDED_BY(mutex_);  ///< by name

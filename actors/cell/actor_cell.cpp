@@ -85,7 +85,7 @@ void ActorCell::abandon() {
       parts_->state->end_deliveries();
     }
     parts_->on_left = nullptr;
-    parts_->successor = {};
+    parts_->use_rare().successor = {};
   }
   flush_stash();
   flush_mailbox();
@@ -253,7 +253,7 @@ void ActorCell::call_timed_handler(MessageInHand& message) {
   if (parts_ && parts_->tasks.size() > tasks) {
     parts_->tasks.back().timed = std::make_unique<TimedHandler>(std::move(timed));
   } else {
-    timed.end(crashed_ ? parts_->crash_text : "");
+    timed.end(crashed_ ? parts_->rare().crash_text : "");
   }
 }
 
@@ -263,7 +263,7 @@ void ActorCell::add_current_trace(Envelope& message) const {
 
 void ActorCell::blame(std::uint32_t message_type) {
   if (crashed_) {
-    parts_->crashed_type = message_type;
+    parts_->use_rare().crashed_type = message_type;
   }
 }
 
@@ -304,7 +304,7 @@ void ActorCell::handle_put_aside() {
     return;
   }
   if (parts_->state && parts_->state->has_urgent()) {
-    MessageInHand message{parts_->state->take_urgent()};
+    MessageInHand message{parts_->state->work().take_urgent()};
     system().count_sent();
     handle_message(message);
     return;
@@ -368,10 +368,10 @@ void ActorCell::finish_message(MessageInHand& message, Handled handled) {
       return;
     case Handled::banned:
       system().dead_letter(message.take(), {AskError::Kind::refusal, base::Outcome::refused,
-                                            std::exchange(parts().undecodable, {})});
+                                            std::exchange(parts().use_rare().undecodable, {})});
       return;
     case Handled::undecodable:
-      make_dead_letter(message, base::Outcome::undecodable, std::exchange(parts().undecodable, {}));
+      make_dead_letter(message, base::Outcome::undecodable, std::exchange(parts().use_rare().undecodable, {}));
       return;
   }
 }
@@ -396,11 +396,11 @@ void ActorCell::note_exception() {
     take_reply_right().fail(refusal.error());
     return;
   } catch (...) {
-    parts().crash_text = detail::text_of_exception();
+    parts().use_rare().crash_text = detail::text_of_exception();
   }
   crashed_ = true;
   const AskError error = AskError::of_exception(AskError::Kind::may_have_run,
-                                                "the actor crashed: " + parts_->crash_text);
+                                                "the actor crashed: " + parts_->rare().crash_text);
   if (parts_->state) {
     parts_->state->undo(error);
   }
@@ -458,7 +458,7 @@ void ActorCell::collect_finished_tasks() {
       blame(finished.message->id);
     }
     if (finished.timed) [[unlikely]] {
-      finished.timed->end(crashed_ ? parts_->crash_text : "");
+      finished.timed->end(crashed_ ? parts_->rare().crash_text : "");
     }
   }
 }
@@ -471,14 +471,14 @@ void ActorCell::act_on_user_code() {
   if (std::exchange(crashed_, false)) {
     // Watchers must hear of the failure, even if the handler has called stop().
     stop_requested_ = false;
-    fail(ExitReason::crashed, std::exchange(parts_->crash_text, {}));
+    fail(ExitReason::crashed, std::exchange(parts_->use_rare().crash_text, {}));
   }
   if (with_state_ != nullptr && state_ == State::running && parts_->state->has_erased()) {
     stop_requested_ = false;
     begin_stop(ExitReason::stopped, "it has erased its state");
   }
   if (std::exchange(stop_requested_, false)) {
-    if (parts_ && parts_->restart.restart == Restart::permanent) {
+    if (parts_ && parts_->rare().restart.restart == Restart::permanent) {
       fail(ExitReason::stopped, "it ended by itself");
     } else {
       begin_stop(ExitReason::stopped, {});
@@ -533,7 +533,7 @@ bool ActorCell::keeps_itself_busy() {
 }
 
 void ActorCell::note_undecodable(std::string why) {
-  parts().undecodable = std::move(why);
+  parts().use_rare().undecodable = std::move(why);
 }
 
 }  // namespace troupe::actors

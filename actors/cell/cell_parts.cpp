@@ -2,7 +2,20 @@
 
 namespace troupe::actors {
 
+ActorCell::Parts::Rare& ActorCell::Parts::use_rare() {
+  if (!rare_part) {
+    rare_part = std::make_unique<Rare>();
+  }
+  return *rare_part;
+}
+
+const ActorCell::Parts::Rare& ActorCell::Parts::unused_rare() {
+  static const Rare* const unused = new Rare;  // actors may outlive static objects
+  return *unused;
+}
+
 ActorTimers& ActorCell::Parts::use_timers() {
+  std::optional<ActorTimers>& timers = use_rare().timers;
   if (!timers) {
     timers.emplace(cell.ref());
   }

@@ -44,14 +44,53 @@ struct ActorCell::Parts {
   /// See ActorCell::tie(). `is_restored`: timers and subscriptions do not count.
   [[nodiscard]] Tie tie(bool is_restored) const;
 
+  /// What most named actors never need.
+  struct Rare {
+    RestartPolicy restart = SpawnOptions::restart_default;
+    /// Made by the first failure.
+    std::optional<RestartTracker> restarts;
+    Watchers watchers;
+    /// They may close when this actor begins to wait for a reply.
+    std::vector<AskRing> rings;
+    std::optional<ActorTimers> timers;
+    std::optional<base::Random> random;
+    std::string crash_text;
+    std::uint32_t crashed_type = 0;  ///< of the message, until the failure is noted
+    std::string undecodable;
+    std::string exit_text;
+    AnyRef successor;
+    /// Gets the remaining messages if the actor is to move. Empty: it stays.
+    AnyRef moves_to;
+    std::shared_ptr<void> late_work;
+    base::WallTime due = base::StateStore::never_due;  ///< see ExitReport
+  };
+  [[nodiscard]] Rare& use_rare();
+  [[nodiscard]] const Rare& rare() const { return rare_part ? *rare_part : unused_rare(); }
+  [[nodiscard]] static const Rare& unused_rare();
+
+  // Each turn reads these.
+  std::vector<RunningTask> tasks;
+  std::uint32_t tasks_max = SpawnOptions::tasks_max_default;
+  /// See hold_messages().
+  std::uint32_t holds = 0;
+  /// See defer_messages(). Its messages come after the stash, and before the mailbox.
+  struct Deferred {
+    std::vector<Envelope> messages;
+    bool has_admitted = false;
+  };
+  std::unique_ptr<Deferred> deferred;
+  std::unique_ptr<Stash> stash;
+  std::unique_ptr<PipedReplies> piped_replies;
+  std::unique_ptr<Interceptor> interceptor;
+  std::unique_ptr<Rare> rare_part;
+  /// Only for classes with TROUPE_STATE.
+  std::unique_ptr<StateKeeper> state;
+
   ActorCell& cell;
   std::string label;  ///< empty: the type's name
   std::uint64_t epoch = 0;
-  RestartPolicy restart = SpawnOptions{}.restart;
   ExitHook on_exit;
   LeftHook on_left;
-  /// Made by the first failure.
-  std::optional<RestartTracker> restarts;
   bool keep_mailbox = true;
   /// See SpawnOptions. Until on_start() has returned.
   bool is_successor = false;
@@ -60,46 +99,17 @@ struct ActorCell::Parts {
   bool is_stopped_by_name = false;
   /// The next object is made once the children have ended.
   bool restart_wanted = false;
-  Watchers watchers;
-  std::vector<RunningTask> tasks;
-  std::uint32_t tasks_max = SpawnOptions::tasks_max_default;
-  /// They may close when this actor begins to wait for a reply.
-  std::vector<AskRing> rings;
+  /// See ExitReport.
+  bool was_waiting = false;
+  /// Objects in a row that ended before their first message.
+  std::uint32_t failed_starts = 0;
+  /// Counts the objects of this actor.
+  std::uint32_t object = 1;
   SuspendedCoroutines suspended;
-  /// See hold_messages().
-  std::uint32_t holds = 0;
-  std::uint32_t crashed_type = 0;  ///< of the message, until the failure is noted
-  std::optional<ActorTimers> timers;
-  std::optional<base::Random> random;
-  std::string crash_text;
-  std::string undecodable;
-  std::string exit_text;
-  AnyRef successor;
-  /// Gets the remaining messages if the actor is to move. Empty: it stays.
-  AnyRef moves_to;
   /// The actor ends after so much time without work.
   base::Duration idle_max = base::Duration::max();
   base::TimePoint worked_at;
   Timers::Id idle_timer = 0;
-  std::shared_ptr<void> late_work;
-  /// See defer_messages(). Its messages come after the stash, and before the mailbox.
-  struct Deferred {
-    std::vector<Envelope> messages;
-    bool has_admitted = false;
-  };
-  std::unique_ptr<Deferred> deferred;
-  /// Objects in a row that ended before their first message.
-  std::uint32_t failed_starts = 0;
-  /// See ExitReport.
-  bool was_waiting = false;
-  base::WallTime due = base::StateStore::never_due;
-  std::unique_ptr<Stash> stash;
-  std::unique_ptr<PipedReplies> piped_replies;
-  std::unique_ptr<Interceptor> interceptor;
-  /// Counts the objects of this actor.
-  std::uint64_t object = 1;
-  /// Only for classes with TROUPE_STATE.
-  std::unique_ptr<StateKeeper> state;
 };
 
 /// Calls user code. Its exceptions are caught only here.

@@ -48,13 +48,13 @@ void ActorCell::fail(ExitReason reason, std::string text) {
   } else {
     base::log(base::LogLevel::warn, "actors", "actor '{}' {}: {}", label(), to_string(reason),
               text);
-    system().observer().note_failure(*this, std::exchange(parts().crashed_type, 0), text);
+    system().observer().note_failure(*this, std::exchange(parts().use_rare().crashed_type, 0), text);
     if (system().tells_events()) {
       system().tell_event(ActorFailed{std::string{label()}, id().value, text});
     }
     give_up_object("the actor crashed");
   }
-  parts().crash_text = text;
+  parts().use_rare().crash_text = text;
   answer_failure(reason, std::move(text));
 }
 
@@ -66,10 +66,10 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
     return;
   }
   const base::TimePoint now = system().clock().now();
-  if (!parts_->restarts) {
-    parts_->restarts.emplace(parts_->restart, now);
+  if (!parts_->rare().restarts) {
+    parts_->use_rare().restarts.emplace(parts_->rare().restart, now);
   }
-  const RestartTracker::Decision decision = parts_->restarts->on_exit(reason, now, random());
+  const RestartTracker::Decision decision = parts_->use_rare().restarts->on_exit(reason, now, random());
   switch (decision.action) {
     case RestartTracker::Action::restart:
       (void)system().timers().add(base::later(now, decision.delay), [this, failed = id()] {
@@ -98,7 +98,7 @@ void ActorCell::refuse_requests() {
     if (message && message->reply()) {
       system().dead_letter(message.take(), AskError::of_exception(
                                                AskError::Kind::not_run,
-                                               failed_start_text(parts_->label, parts_->crash_text)));
+                                               failed_start_text(parts_->label, parts_->rare().crash_text)));
     } else if (message) {
       parts_->stash->put_next(message.take());
       system().count_delivered();

@@ -34,7 +34,9 @@ base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, Spawn
     parts_->woken = options.woken;
     parts_->on_exit = std::move(options.on_exit);
     parts_->on_left = std::move(options.on_left);
-    parts_->restart = options.restart;
+    if (options.restart != SpawnOptions::restart_default) {
+      parts_->use_rare().restart = options.restart;
+    }
     parts_->keep_mailbox = options.keep_mailbox;
     parts_->tasks_max = std::max(options.tasks_max, 1U);
     parts_->idle_max = options.epoch != 0 ? std::max(options.idle, idle_min) : never;
@@ -81,7 +83,7 @@ void ActorCell::handle_control(Envelope control) {
     case Control::stop: {
       auto& order = control->as<StopOrder>();
       if (order.successor) {
-        parts().successor = order.successor;
+        parts().use_rare().successor = order.successor;
       }
       begin_stop(order.reason, std::move(order.text));
       return;
@@ -101,7 +103,7 @@ void ActorCell::handle_control(Envelope control) {
     case Control::watch: add_watcher(control->as<WatchOrder>().watcher, control->target); return;
     case Control::unwatch:
       if (parts_) {
-        parts_->watchers.remove(control->as<WatchOrder>().watcher);
+        parts_->use_rare().watchers.remove(control->as<WatchOrder>().watcher);
       }
       return;
     case Control::terminated: watched_actor_ended(control->as<Ending>()); return;
@@ -127,8 +129,8 @@ void ActorCell::handle_control(Envelope control) {
       after_user_code();
       return;
     case Control::move:
-      parts().moves_to = control->as<MoveOrder>().successor;
-      if (parts_->moves_to) {
+      parts().use_rare().moves_to = control->as<MoveOrder>().successor;
+      if (parts_->rare().moves_to) {
         move_if_free();
       }
       return;
@@ -143,7 +145,7 @@ ActorCell::Parts& ActorCell::parts() {
 }
 
 std::string ActorCell::exit_text() const {
-  return parts_ ? parts_->exit_text : std::string{};
+  return parts_ ? parts_->rare().exit_text : std::string{};
 }
 
 ExitReport ActorCell::exit_report() const {
@@ -151,11 +153,11 @@ ExitReport ActorCell::exit_report() const {
       parts_->state && !parts_->state->is_loaded() && exit_reason() == ExitReason::killed;
   return {.actor = id(),
           .reason = exit_reason(),
-          .text = parts_->exit_text,
+          .text = parts_->rare().exit_text,
           .has_failed_start = parts_->failed_starts > 0 || has_no_state,
           .was_waiting = parts_->was_waiting,
-          .is_handed_over = static_cast<bool>(parts_->successor),
-          .due = parts_->due,
+          .is_handed_over = static_cast<bool>(parts_->rare().successor),
+          .due = parts_->rare().due,
           .is_outdated = has_no_state && parts_->state->is_outdated()};
 }
 
@@ -206,7 +208,7 @@ void ActorCell::create_actor() {
         parts_->state->restore(*actor_);
       }
       if (is_restart) {
-        actor_->on_restart(std::exchange(parts().crash_text, {}));
+        actor_->on_restart(std::exchange(parts().use_rare().crash_text, {}));
       }
       actor_->on_start();
       if (parts_) {
@@ -230,7 +232,7 @@ void ActorCell::create_actor() {
   watch_idle_time();
   after_user_code();
   if (is_restart && parts_) {  // it may have ended at once
-    for (const Ending& ending : parts_->watchers.take_kept()) {
+    for (const Ending& ending : parts_->use_rare().watchers.take_kept()) {
       watched_actor_ended(ending);
     }
   }
@@ -244,7 +246,7 @@ void ActorCell::kill(std::string why) {
   state_ = State::stopping;
   refuse_messages();
   set_exit_reason(ExitReason::killed);
-  parts().exit_text = std::move(why);
+  parts().use_rare().exit_text = std::move(why);
   destroy_tasks(base::Outcome::stopped, "the actor was killed");
   destroy_object();
   if (type().state != nullptr) {
@@ -275,7 +277,7 @@ void ActorCell::end_object(ExitReason reason) {
   }
   if (std::exchange(crashed_, false)) {
     base::log(base::LogLevel::warn, "actors", "on_stop of actor '{}' threw: {}", label(),
-              std::exchange(parts().crash_text, {}));
+              std::exchange(parts().use_rare().crash_text, {}));
   }
   stop_requested_ = false;
 }
@@ -295,14 +297,14 @@ void ActorCell::begin_stop(ExitReason reason, std::string text) {
     return;
   }
   const bool was_running = state_ == State::running;
-  if (parts_ && parts_->successor) {
+  if (parts_ && parts_->rare().successor) {
     parts_->was_waiting = is_waiting();
   }
   state_ = State::stopping;
   refuse_messages();
   set_exit_reason(reason);
   if (!text.empty()) {
-    parts().exit_text = std::move(text);
+    parts().use_rare().exit_text = std::move(text);
   }
   if (parts_) {
     destroy_tasks(base::Outcome::stopped, "the actor was stopped");
@@ -328,7 +330,7 @@ void ActorCell::finish_stop() {
     return;  // called again when the store has answered
   }
   if (parts_ && parts_->state) {
-    parts_->due = parts_->state->due();
+    parts_->use_rare().due = parts_->state->due();
     parts_->state->end_deliveries();
   }
   lease_life_ = 0;  // nothing is left that could act
@@ -372,7 +374,7 @@ void ActorCell::become_vacant() {
   const std::unique_ptr<Parts> parts = std::move(parts_);
   maker_.reset();
   if (parts) {
-    parts->watchers.end({AnyRef{*this, ended_id}, exit_reason(), parts->exit_text});
+    parts->rare().watchers.end({AnyRef{*this, ended_id}, exit_reason(), parts->rare().exit_text});
   }
   if (is_root()) {
     system().root_ended();  // its family stays, because other threads may just be spawning
@@ -407,8 +409,8 @@ void ActorCell::destroy_tasks(base::Outcome outcome, const char* why) {
   if (parts_->piped_replies) {
     parts_->piped_replies->clear();
   }
-  if (parts_->timers) {
-    parts_->timers->cancel_all();
+  if (parts_->rare().timers) {
+    parts_->use_rare().timers->cancel_all();
   }
   ++parts_->object;
   parts_->holds = 0;
@@ -456,10 +458,11 @@ void ActorCell::pass_on(Envelope message) {
   const bool goes_on =
       parts_ && !(parts_->is_stopped_by_name && timer != ActorTimers::Source::none) &&
       !(parts_->epoch != 0 && parts_->was_waiting && timer == ActorTimers::Source::every);
-  if (goes_on && parts_->successor) {
-    (void)parts_->successor.pass_on(std::move(message));
+  if (goes_on && parts_->rare().successor) {
+    (void)parts_->rare().successor.pass_on(std::move(message));
     is_taken = true;
   } else if (goes_on && parts_->on_left) {
+    message->target = id();
     call_outside([&] {
       parts_->on_left(std::move(message));
       is_taken = true;
@@ -480,7 +483,7 @@ void ActorCell::pass_on(Envelope message) {
 /// `target` is the actor to be watched. The cell may have another one by now.
 void ActorCell::add_watcher(const AnyRef& watcher, base::ActorId target) {
   if (target == id() && state_ != State::vacant) {
-    parts().watchers.add(watcher);
+    parts().use_rare().watchers.add(watcher);
     return;
   }
   (void)watcher.deliver(control_envelope(Control::terminated, watcher.id(),
@@ -494,10 +497,10 @@ void ActorCell::watched_actor_ended(const Ending& ending) {
     return;
   }
   if (state_ == State::failed) {
-    parts_->watchers.keep(ending);
+    parts_->use_rare().watchers.keep(ending);
     return;
   }
-  const std::optional<Terminated> notice = parts_->watchers.take_notice(ending);
+  const std::optional<Terminated> notice = parts_->use_rare().watchers.take_notice(ending);
   if (notice && state_ == State::running) {
     guarded([&] { type().terminated(*actor_, *notice); });
     after_user_code();
@@ -515,10 +518,10 @@ Timers::Id ActorCell::call_later(base::Duration delay, std::function<void()> fun
 }
 
 base::Random& ActorCell::random() {
-  if (!parts().random) {
-    parts_->random.emplace(system().seed() ^ (id().value * 0x9E3779B97F4A7C15U));
+  if (!parts().rare().random) {
+    parts_->use_rare().random.emplace(system().seed() ^ (id().value * 0x9E3779B97F4A7C15U));
   }
-  return *parts_->random;
+  return *parts_->use_rare().random;
 }
 
 std::uint64_t ActorCell::object_number() {

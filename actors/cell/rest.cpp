@@ -23,8 +23,9 @@ Tie ActorCell::tie() {
 Tie ActorCell::Parts::tie(bool is_restored) const {
   const bool is_at_work = !tasks.empty() || (piped_replies && !piped_replies->is_empty()) ||
                           (stash && !stash->is_empty()) || state->is_at_work() ||
-                          (late_work && late_work.use_count() > 1) || holds != 0;
-  const bool has_timer = !is_restored && timers && !timers->is_empty();
+                          rare().late_work.use_count() > 1 || holds != 0;
+  const bool has_timer = !is_restored && rare().timers && !rare().timers->is_empty();
+  const Watchers& watchers = rare().watchers;
   const bool has_watch = is_restored ? !watchers.is_only_subscribed() : !watchers.is_empty();
   return is_at_work                                ? Tie::work
          : !state->store() && !state->is_empty()   ? Tie::memory
@@ -38,10 +39,10 @@ std::shared_ptr<void> ActorCell::late_work() {
   if (!remembers() && epoch() == 0) {
     return {};
   }
-  if (!parts_->late_work) {
-    parts_->late_work = std::make_shared<char>();
+  if (!parts_->rare().late_work) {
+    parts_->use_rare().late_work = std::make_shared<char>();
   }
-  return parts_->late_work;
+  return parts_->rare().late_work;
 }
 
 base::Duration ActorCell::idle_time() const {
@@ -60,7 +61,11 @@ void ActorCell::watch_idle_time() {
 }
 
 void ActorCell::look_again_after(base::Duration delay) {
-  parts_->idle_timer = call_later(delay, [this] { rest_if_idle(); });
+  // As call_later(), but small enough to need no memory of its own.
+  const auto look = [this, owner = id()] {
+    push_control(control_envelope(Control::call, owner, Call{[this] { rest_if_idle(); }}));
+  };
+  parts_->idle_timer = system().timers().add(base::later(system().clock().now(), delay), look);
 }
 
 void ActorCell::stay_awake() {
@@ -95,14 +100,14 @@ void ActorCell::note_work() {
   if (parts_->idle_timer != 0) {
     parts_->worked_at = system().clock().coarse_now();
   }
-  if (parts_->moves_to) {
+  if (parts_->rare_part && parts_->rare().moves_to) {
     move_if_free();
   }
 }
 
 void ActorCell::move_if_free() {
   if (state_ == State::running && tie() == Tie::none) {
-    parts_->successor = std::exchange(parts_->moves_to, {});
+    parts_->use_rare().successor = std::exchange(parts_->use_rare().moves_to, {});
     begin_stop(ExitReason::stopped, "it is moved");
   }
 }
@@ -114,7 +119,7 @@ bool ActorCell::is_waiting() {
   }
   const Parts& mine = *parts_;
   return (state_ == State::failed && mine.failed_starts == 0) || has_children() ||
-         (mine.timers && !mine.timers->is_empty()) || !mine.watchers.is_empty() || mine.holds != 0 ||
+         (mine.rare().timers && !mine.rare().timers->is_empty()) || !mine.rare().watchers.is_empty() || mine.holds != 0 ||
          (mine.piped_replies && !mine.piped_replies->is_empty()) ||
          (mine.interceptor && mine.interceptor->idle_timer().is_set());
 }
@@ -122,7 +127,7 @@ bool ActorCell::is_waiting() {
 void ActorCell::defer_messages() {
   if (!parts().deferred) {
     parts_->deferred = std::make_unique<Parts::Deferred>();
-    parts_->moves_to = {};
+    parts_->use_rare().moves_to = {};
   }
 }
 
@@ -165,7 +170,7 @@ ActorCell::OpenHandlers ActorCell::open_handlers() {
                             (!mine.stash || mine.stash->is_empty()) &&
                             (mine.state->has_open_request() || mine.state->has_urgent());
   return {static_cast<std::uint32_t>(mine.tasks.size()),
-          mine.late_work ? static_cast<std::uint32_t>(mine.late_work.use_count() - 1) : 0,
+          mine.rare().late_work ? static_cast<std::uint32_t>(mine.rare().late_work.use_count() - 1) : 0,
           answers_once || (mine.deferred && mine.deferred->has_admitted && has_put_aside()),
           mine.state && mine.state->job_count() > 0 && mine.state->jobs().has_run_here()};
 }

@@ -95,6 +95,18 @@ bool ActorCell::take_delivery(MessageInHand& message) {
 void ActorCell::handle_delivery(const StoredDelivery& delivery) {
   StateKeeper& state = *parts_->state;
   OnceRequests& once = state.once();
+  const auto again = [&] {
+    Envelope same = request_of(delivery, sender());
+    same->target = id();
+    take_reply_right().move_into(*same);
+    continue_trace(same);
+    return same;
+  };
+  if (SenderReader* senders = state.work().senders(); senders && !senders->require(delivery.key.text)) {
+    state.work().handle_next(again(), 0);
+    skip_state_comparison();
+    return;
+  }
   once.forget_answers_before(delivery);
   if (once.is_early(delivery)) {
     take_reply_right().fail({AskError::Kind::not_run, base::Outcome::mailbox_full,
@@ -105,11 +117,7 @@ void ActorCell::handle_delivery(const StoredDelivery& delivery) {
   const bool is_counted = delivery.attempts > 0 && !delivery.is_recalled && once.is_new(delivery.key);
   const auto verdict = is_counted ? state.attempts().judge(delivery) : Attempts::Verdict::begin;
   if (verdict == Attempts::Verdict::store_first) {
-    Envelope again = request_of(delivery, sender());
-    again->target = id();
-    take_reply_right().move_into(*again);
-    continue_trace(again);
-    state.handle_when_stored(std::move(again));
+    state.handle_when_stored(again());
     return;
   }
   if (!begin_once(delivery.key)) {
@@ -135,7 +143,7 @@ void ActorCell::handle_delivery(const StoredDelivery& delivery) {
   }
   const std::string why = handled == Handled::not_understood
                               ? "the receiver's protocol has no such message"
-                              : std::exchange(parts_->undecodable, {});
+                              : std::exchange(parts_->use_rare().undecodable, {});
   if (handled == Handled::banned || !delivery.is_expected) {
     throw Refusal{why};
   }
@@ -167,7 +175,7 @@ void ActorCell::take_urgent(Envelope message) {
   if (message->type_id == message_type<RunStep>.id) {
     take_run_step(*this, std::move(message));
   } else if (type().state != nullptr) {
-    parts_->state->add_urgent(std::move(message));
+    parts_->state->work().add_urgent(std::move(message));
   } else if (const auto urgent = value_in<UrgentDelivery>(*message);
              !urgent.ok() || !ask_for_job(urgent->delivery, *message)) {
     system().count_sent();

@@ -68,10 +68,12 @@ class SystemCore {
   [[nodiscard]] Suspects& suspects() { return suspects_; }
   [[nodiscard]] RunBook& runs() { return runs_; }
 
-  /// Grows with each call, from 1. A name keeps its epoch while it sleeps or is erased, so an actor
+  static constexpr std::uint64_t delivery_numbers = 64;
+  /// The first of so many new numbers. They grow, from 1.
+  /// A name keeps its epoch while it sleeps or is erased, so an actor
   /// cannot count its messages of deliver() itself.
-  [[nodiscard]] std::uint64_t next_delivery_number() {
-    return last_delivery_number_.fetch_add(1, std::memory_order_relaxed) + 1;
+  [[nodiscard]] std::uint64_t take_delivery_numbers() {
+    return last_delivery_number_.fetch_add(delivery_numbers, std::memory_order_relaxed) + 1;
   }
 
   /// Turns references in messages into sinks. Null outside of a node.

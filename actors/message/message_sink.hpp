@@ -13,6 +13,7 @@
 namespace troupe::actors {
 
 class ActorCell;
+class AnyRef;
 class SystemCore;
 
 /// The address of an actor in the cluster, as references travel in messages. A reference by name
@@ -26,12 +27,12 @@ struct ActorAddress {
 /// Receives messages for an actor. A mailbox, an actor on another node, an open ask and a name each
 /// have a sink, so that all of them look the same to a sender.
 ///
-/// Thread-safe. References do not keep a sink alive. Its memory stays readable after its end, so
-/// that they can call exists().
+/// Thread-safe. References keep only a CountedSink alive. The memory of the others stays readable
+/// after their end, so that references can call exists().
 class MessageSink {
  public:
   explicit MessageSink(SystemCore& system, bool takes_values = false)
-      : system_(reinterpret_cast<std::uintptr_t>(&system) | (takes_values ? 1U : 0U)) {}
+      : system_(reinterpret_cast<std::uintptr_t>(&system) | (takes_values ? values_bit : 0U)) {}
   virtual ~MessageSink() = default;
   MessageSink(const MessageSink&) = delete;
   MessageSink& operator=(const MessageSink&) = delete;
@@ -41,7 +42,7 @@ class MessageSink {
 
   /// False after the sink was destroyed, at the latest when its actor system ends. Then no other
   /// function may be called.
-  [[nodiscard]] bool exists() const { return system_ != 0; }
+  [[nodiscard]] bool exists() const { return system_ > flag_bits; }
 
   /// Takes the envelope if the outcome is `accepted`. Otherwise the envelope stays with the caller,
   /// who tells the sender. Never blocks.
@@ -55,7 +56,7 @@ class MessageSink {
   }
 
   /// Whether deliver_value() may succeed.
-  [[nodiscard]] bool takes_values() const { return (system_ & 1U) != 0; }
+  [[nodiscard]] bool takes_values() const { return (system_ & values_bit) != 0; }
   /// Encodes a message for another node, without an envelope. Returns false if it could not leave
   /// at once: then deliver() it, which tells why.
   [[nodiscard]] virtual bool deliver_value(const MessageType& type, const void* value,
@@ -105,12 +106,17 @@ class MessageSink {
 
   /// The system whose ledger counts the messages through this sink.
   [[nodiscard]] SystemCore& system() const {
-    return *reinterpret_cast<SystemCore*>(system_ & ~std::uintptr_t{1});
+    return *reinterpret_cast<SystemCore*>(system_ & ~flag_bits);
   }
 
  private:
-  /// The address of the system. Its lowest bit is takes_values(), because each sleeping name has a
-  /// sink.
+  friend class CountedSink;
+  friend class SinkPointer;
+  static constexpr std::uintptr_t values_bit = 1;
+  static constexpr std::uintptr_t counted_bit = 2;
+  static constexpr std::uintptr_t flag_bits = values_bit | counted_bit;
+
+  /// The address of the system, with the flags.
   std::uintptr_t system_;
 };
 
@@ -120,6 +126,8 @@ class RefResolver {
   virtual ~RefResolver() = default;
   /// Never null. For an address without an actor, the sink returns node_lost or no_such_actor.
   [[nodiscard]] virtual MessageSink* sink_for(const ActorAddress& address) = 0;
+  /// The same as a reference. The sink of a name need not outlive it.
+  [[nodiscard]] virtual AnyRef ref_for(const ActorAddress& address);
 };
 
 }  // namespace troupe::actors

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/request/reply_slot.hpp"
+#include "actors/scheduler/worker_pool.hpp"
 
 namespace troupe::actors {
 
@@ -109,10 +110,12 @@ PendingRequests::Slot* PendingRequests::find(base::ActorId request) const {
 }
 
 std::uint32_t PendingRequests::take_index() {
-  const std::uint32_t free =
-      free_.pop([this](std::uint32_t index) -> auto& { return slot_at(index).next_free; });
-  if (free != IndexStack::none) {
-    return free;
+  for (std::uint32_t i = 0; i < stacks; ++i) {
+    const std::uint32_t free = free_[(WorkerPool::current_worker() + i) % stacks].pop(
+        [this](std::uint32_t index) -> auto& { return slot_at(index).next_free; });
+    if (free != IndexStack::none) {
+      return free;
+    }
   }
   base::MutexLock lock{growing_};
   const std::uint32_t index = slots_used_.load(std::memory_order_relaxed);
@@ -144,7 +147,7 @@ base::ActorId PendingRequests::open(base::TimePoint deadline, const Caller& call
 }
 
 void PendingRequests::release(std::uint32_t index) {
-  free_.push(
+  free_[WorkerPool::current_worker() % stacks].push(
       index, [this](std::uint32_t at) -> auto& { return slot_at(at).next_free; });
 }
 

@@ -115,7 +115,10 @@ class PendingRequests final : public MessageSink {
   Timers& timers_;
   std::unique_ptr<std::array<std::atomic<Chunk*>, chunks_max>> chunks_;
   std::atomic<std::uint32_t> slots_used_{0};
-  IndexStack free_;
+  /// One for each worker, so that they share no counter.
+  struct alignas(64) FreeSlots : IndexStack {};
+  static constexpr std::uint32_t stacks = 64;
+  const std::unique_ptr<FreeSlots[]> free_ = std::make_unique<FreeSlots[]>(stacks);
   /// The time of the next sweep.
   std::atomic<base::TimePoint> armed_for_{base::time_never};
   base::Mutex growing_;

@@ -12,7 +12,7 @@ namespace troupe::actors {
 namespace {
 
 /// How long busy workers leave the driver alone.
-constexpr base::Duration poll_interval = std::chrono::microseconds{50};
+constexpr base::Duration poll_interval = std::chrono::microseconds{100};
 constexpr std::uint32_t turns_a_poll_max = 256;
 constexpr base::Duration without_end = std::chrono::hours{1};
 
@@ -33,6 +33,8 @@ Runnable* WorkerPool::drive(Worker& me) {
     mutex_.unlock();
     waited = driver_->wait(is_patrolled ? options_.patrol_interval : without_end);
     note_look(me);
+    me.polled_at = clock_.now();
+    me.turns_until_poll = me.turns_a_poll;
     runnable = next_local(me);
     mutex_.lock();
     if (waited == base::Driver::Waited::timed_out && runnable == nullptr && !me.is_woken &&
@@ -56,6 +58,11 @@ void WorkerPool::wake(Worker& worker) {
   worker.is_driving.load(std::memory_order_relaxed) ? driver_->wake() : worker.wake.notify_one();
 }
 
+// What many short turns have sent leaves in one batch. During a long turn, a patrol sends it.
+bool WorkerPool::must_send(const Worker& me) const {
+  return clock_.now() - me.polled_at >= poll_interval;
+}
+
 void WorkerPool::poll_driver(Worker& me) {
   const base::TimePoint now = clock_.now();
   const std::uint32_t turns = me.turns_a_poll - me.turns_until_poll;
@@ -63,10 +70,10 @@ void WorkerPool::poll_driver(Worker& me) {
   me.turns_a_poll = static_cast<std::uint32_t>(
       std::clamp<base::Duration::rep>(poll_interval / each, 1, turns_a_poll_max));
   me.turns_until_poll = me.turns_a_poll;
-  me.polled_at = now;
   me.is_poll_due = false;
   note_look(me);
   driver_->poll();
+  me.polled_at = clock_.now();
 }
 
 void WorkerPool::note_look(Worker& me) {

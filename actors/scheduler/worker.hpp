@@ -44,7 +44,7 @@ struct WorkerPool::Worker {
   base::TimePoint stole_at = base::time_never;
   std::uint64_t stole_at_turn = 0;
 
-  /// Whether the driver wants to be polled after this turn.
+  /// Whether the driver wants to be polled soon.
   bool is_poll_due = false;
   /// How many turns pass between two polls of the driver, and how many are left.
   std::uint32_t turns_a_poll = 1;

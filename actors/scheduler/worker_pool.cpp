@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/scheduler/thread_guard.hpp"
+#include "actors/scheduler/usable_cores.hpp"
 #include "actors/scheduler/worker.hpp"
 #include "base/check.hpp"
 
@@ -42,7 +43,7 @@ constexpr std::uint64_t long_turns_max = 32;
 constexpr std::uint32_t quiet_patrols_max = 100;
 
 WorkerPoolOptions fit_to_machine(WorkerPoolOptions options) {
-  const std::uint32_t cores = std::max(std::thread::hardware_concurrency(), 1U);
+  const std::uint32_t cores = usable_cores();
   options.workers =
       std::clamp(options.workers != 0 ? options.workers : cores, 1U, options.workers_max);
   if (cores == 1) {
@@ -53,7 +54,6 @@ WorkerPoolOptions fit_to_machine(WorkerPoolOptions options) {
 
 constinit thread_local void* this_pool = nullptr;
 constinit thread_local void* this_worker = nullptr;
-constinit thread_local std::uint32_t this_index = WorkerPool::no_worker;
 
 }  // namespace
 
@@ -110,10 +110,6 @@ void WorkerPool::stop() {
   }
 }
 
-std::uint32_t WorkerPool::current_worker() {
-  return this_index;
-}
-
 CurrentTurn WorkerPool::current_turn(std::uint32_t worker) const {
   const Worker& asked = *all_[worker];
   return {asked.turns.load(std::memory_order_relaxed),
@@ -147,6 +143,10 @@ void WorkerPool::schedule(Runnable& runnable) {
 void WorkerPool::work(Worker& me) {
   for (;;) {
     Runnable* runnable = next_local(me);
+    if (runnable == nullptr && me.is_poll_due) {
+      poll_driver(me);
+      continue;
+    }
     if (runnable == nullptr) {
       runnable = wait_for_work(me);
       if (runnable == nullptr) {
@@ -162,7 +162,7 @@ void WorkerPool::work(Worker& me) {
       me.queue.push_last(*runnable);
       offer_backlog(me);
     }
-    if (driver_ != nullptr && (me.is_poll_due || --me.turns_until_poll == 0)) {
+    if (driver_ != nullptr && (--me.turns_until_poll == 0 || (me.is_poll_due && must_send(me)))) {
       poll_driver(me);
     }
     if (is_stopping_.load(std::memory_order_relaxed)) [[unlikely]] {

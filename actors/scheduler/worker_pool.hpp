@@ -18,7 +18,7 @@
 namespace troupe::actors {
 
 struct WorkerPoolOptions {
-  /// The number of threads, at most workers_max. 0: one for each core.
+  /// The number of threads, at most workers_max. 0: one for each core, within the CPU quota.
   std::uint32_t workers = 0;
   static constexpr std::uint32_t workers_max = 1024;
   /// The limit of one turn. More is faster under load, less is fairer to other actors.
@@ -75,9 +75,10 @@ class WorkerPool final : public Scheduler {
   [[nodiscard]] CurrentTurn current_turn(std::uint32_t worker) const;
 
   /// The number of the worker that calls, from 0, in whichever pool. no_worker on other threads.
-  [[nodiscard]] static std::uint32_t current_worker();
+  [[nodiscard]] static std::uint32_t current_worker() { return this_index; }
 
  private:
+  static inline constinit thread_local std::uint32_t this_index = no_worker;
   struct Worker;
 
   void work(Worker& me);
@@ -99,6 +100,7 @@ class WorkerPool final : public Scheduler {
   // driving.cpp
   Runnable* drive(Worker& me) TROUPE_REQUIRES(mutex_);
   void wake(Worker& worker);
+  [[nodiscard]] bool must_send(const Worker& me) const;
   void poll_driver(Worker& me);
   static void note_look(Worker& me);
   [[nodiscard]] bool is_driver_neglected() TROUPE_REQUIRES(mutex_);

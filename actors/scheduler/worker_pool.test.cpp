@@ -13,6 +13,7 @@
 #include "actors/testing/calls.hpp"
 #include "actors/testing/failure.hpp"
 #include "actors/testing/fake_driver.hpp"
+#include "actors/scheduler/usable_cores.hpp"
 #include "base/clock.hpp"
 #include "base/random.hpp"
 
@@ -26,7 +27,7 @@ using testing::Calls;
 using testing::without_stealing;
 
 TEST(WorkerPool, HasOneWorkerForEachCoreByDefault) {
-  EXPECT_EQ(WorkerPool{}.workers(), std::max(1U, std::thread::hardware_concurrency()));
+  EXPECT_EQ(WorkerPool{}.workers(), usable_cores());
   EXPECT_EQ(WorkerPool{{.workers = 3}}.workers(), 3U);
 }
 

@@ -9,10 +9,17 @@ void ActorState::load(std::uint64_t version) {
 }
 
 void ActorState::settle() {
-  for (Output& output : fresh_) {
-    held_.push_back({version_, std::move(output)});
+  for (auto at = held_.rbegin(); fresh_ > 0; --fresh_) {
+    at++->version = version_;
   }
-  fresh_.clear();
+}
+
+std::vector<ActorState::Output> ActorState::take_fresh() {
+  std::vector<Output> fresh(fresh_);
+  for (; fresh_ > 0; held_.pop_back()) {
+    fresh[--fresh_] = std::move(held_.back().output);
+  }
+  return fresh;
 }
 
 std::optional<ActorState::Output> ActorState::take_stored() {

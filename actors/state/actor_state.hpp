@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -46,7 +46,10 @@ class ActorState {
   [[nodiscard]] std::uint64_t version() const { return version_; }
 
   /// Keeps what the running handler sends.
-  void put(Output output) { fresh_.push_back(std::move(output)); }
+  void put(Output output) {
+    held_.push_back({unsettled, std::move(output)});
+    ++fresh_;
+  }
   /// The handler has ended. What it sent waits for the present version.
   void settle();
   /// The store has this version.
@@ -54,29 +57,32 @@ class ActorState {
   [[nodiscard]] std::uint64_t stored_version() const { return stored_; }
   /// The version for which the next output waits.
   [[nodiscard]] std::uint64_t next_output_version() const {
-    return held_.empty() ? version_ : held_.front().version;
+    return settled() == 0 ? version_ : held_.front().version;
   }
   /// Takes what may leave next.
   [[nodiscard]] std::optional<Output> take_stored();
   /// Takes what the running handler has sent.
-  [[nodiscard]] std::vector<Output> take_fresh() { return std::exchange(fresh_, {}); }
+  [[nodiscard]] std::vector<Output> take_fresh();
   /// Takes all that waits, because it can never leave.
   [[nodiscard]] std::vector<Output> take_all();
 
-  [[nodiscard]] bool is_stored() const { return stored_ >= version_ && held_.empty(); }
-  [[nodiscard]] bool is_full() const { return held_.size() >= held_max; }
+  [[nodiscard]] bool is_stored() const { return stored_ >= version_ && settled() == 0; }
+  [[nodiscard]] bool is_full() const { return settled() >= held_max; }
 
  private:
   struct Held {
     std::uint64_t version = 0;
     Output output;
   };
+  static constexpr std::uint64_t unsettled = ~std::uint64_t{0};
+
+  [[nodiscard]] std::size_t settled() const { return held_.size() - fresh_; }
 
   bool is_loaded_ = false;
+  std::uint32_t fresh_ = 0;  ///< the last so many are of the running handler
   std::uint64_t version_ = 0;
   std::uint64_t stored_ = 0;
-  std::vector<Output> fresh_;
-  std::deque<Held> held_;
+  std::list<Held> held_;  ///< an empty deque would take 600 bytes
 };
 
 }  // namespace troupe::actors

@@ -55,6 +55,9 @@ base::Bytes FieldValues::encode(const Actor& actor) const {
 // From the store into an object.
 
 void FieldValues::restore(Actor& actor) {
+  if (!good_) {
+    load(std::move(known_));
+  }
   known_.clear();
   Reading reading = begin_reading();
   read_maps(actor, reading);
@@ -81,17 +84,19 @@ void FieldValues::restore(Actor& actor) {
   } else if (rare_) {
     rare_->merged.clear();
   }
-  if (known != good_) {
+  if (known != *good_) {
     check(actor, known);
+  } else {
+    good_.reset();
   }
   known_ = std::move(known);
 }
 
 FieldValues::Reading FieldValues::begin_reading() const {
-  if (good_.empty()) {
+  if (bytes().empty()) {
     return {.stored = {}, .version = fields_.version};
   }
-  Reading reading{.stored = split_fields(good_)};
+  Reading reading{.stored = split_fields(bytes())};
   if (const base::ByteView stored = value_of_field(reading.stored, version_field);
       !stored.empty()) {
     const auto version = base::from_wire<int>(stored);
@@ -217,7 +222,7 @@ bool FieldValues::note_changes(Actor& actor, bool is_waiting) {
 }
 
 void FieldValues::adopt() {
-  good_ = rare_ && !rare_->merged.empty() ? rare_->merged : known_;
+  rare_ && !rare_->merged.empty() ? load(rare_->merged) : good_.reset();
   if (rare_) {
     for (const std::string& name : std::exchange(rare_->dropped_maps, {})) {
       map_of(name).erase_all(rare_->unsaved);
@@ -226,7 +231,7 @@ void FieldValues::adopt() {
 }
 
 void FieldValues::erase() {
-  good_.clear();
+  load({});
   if (rare_) {
     for (auto& [name, entries] : std::exchange(rare_->maps, {})) {
       entries.erase_all(rare_->unsaved);

@@ -23,7 +23,7 @@ class FieldValues {
   FieldValues(const StateFields& fields, const void* context)
       : fields_(fields), context_(context) {}
 
-  void load(base::Bytes fields) { good_ = std::move(fields); }
+  void load(base::Bytes fields) { good_ = std::make_unique<base::Bytes>(std::move(fields)); }
   /// An entry for which MapEntries::field_of() names a field.
   void load_entry(std::string_view key, const base::Bytes& value);
   /// Gives the values to a new object. Throws std::runtime_error if a field does not fit.
@@ -36,7 +36,7 @@ class FieldValues {
   void adopt();
   void erase();
   /// The plain fields. Empty if none were ever saved, or if they are erased.
-  [[nodiscard]] const base::Bytes& bytes() const { return good_; }
+  [[nodiscard]] const base::Bytes& bytes() const { return good_ ? *good_ : known_; }
   /// The changed items of maps.
   [[nodiscard]] Entries take_unsaved();
 
@@ -75,7 +75,7 @@ class FieldValues {
 
   const StateFields& fields_;
   const void* const context_;
-  base::Bytes good_;
+  std::unique_ptr<base::Bytes> good_;  ///< null: as known_
   base::Bytes known_;  ///< the same as the class encodes it
   std::unique_ptr<Rare> rare_;
 };

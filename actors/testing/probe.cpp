@@ -101,7 +101,7 @@ void Probe::subscribe_any(const std::string& topic, std::uint32_t type) {
 void Probe::watch(const actors::AnyRef& actor) {
   actors::ActorCell* cell = ref_.sink()->local_cell();
   const bool is_alive = system_->system().call(
-      ref_, [cell, actor] { cell->parts().watchers.watch(cell->ref(), actor); });
+      ref_, [cell, actor] { cell->parts().use_rare().watchers.watch(cell->ref(), actor); });
   if (!is_alive) {
     system_->fail(name_ + " has been stopped and cannot watch");
   }

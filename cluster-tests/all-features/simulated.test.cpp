@@ -78,16 +78,12 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
     std::vector<std::string> problems = Scenario{seed, machines, history}.run(0);
     machines.world.check_ledgers();
     machines.world.states().failing = machines.world.states().losing_answers = 0;
-    // An open that its actor has not lived to see leaves an empty row.
-    const bool may_have_fences =
-        seed % 2 != 0 || seed % 3 == 0 ||
-        std::ranges::count(history.events(), "store away", &Event::text) > 0;
     for (const Event& event : history.events()) {
       const std::string order = "order/" + std::to_string(event.id);
       const auto is_gone = [&, &states = machines.world.states()] {
-        return !states.has_row(order) || (may_have_fences && !states.connect()->read(order).ok());
+        return !states.has_row(order);
       };
-      if (event.what == "filed" && !machines.world.run_until(is_gone, std::chrono::seconds{20})) {
+      if (event.what == "filed" && !machines.world.run_until(is_gone, std::chrono::minutes{4})) {
         problems.push_back("broken: nothing is left of an erased state: " + order);
       }
     }

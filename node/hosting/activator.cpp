@@ -29,13 +29,18 @@ base::Result<actors::AnyRef> Activator::activate(const Order& order) {
   }
   options.on_exit = exit_hook(order, std::move(options.on_exit));
   if (order.has_successor && !options.on_left) {
-    options.on_left = router_.to_successor(order.name);
+    options.on_left =
+        options.workers > 0 ? router_.to_successor(order.name) : router_.to_own_successor();
   }
   if (order.adjust) {
     order.adjust(options);
   }
-  if (order.own == nullptr && options.workers > 0) {
-    return spawn_pool(system_, *kinds_.find(order.kind), std::move(options), hosted_, router_);
+  const auto kind = order.own == nullptr ? kinds_.find(order.kind) : nullptr;
+  if (kind != nullptr && options.workers > 0) {
+    return spawn_pool(system_, *kind, std::move(options), hosted_, router_);
+  }
+  if (kind != nullptr && kind->shared_maker != nullptr) {
+    return system_.spawn_any(*actor->type, kind->shared_maker(), std::move(options), nullptr);
   }
   return system_.spawn_any(*actor->type, std::move(actor->factory), std::move(options), nullptr);
 }
@@ -59,14 +64,19 @@ base::Result<OwnActor> Activator::actor_of_kind(const Order& order) const {
 }
 
 actors::ExitHook Activator::exit_hook(const Order& order, actors::ExitHook users) {
-  return [&loop = loop_, on_exit = order.on_exit, users = std::move(users)](
-             actors::ExitReason reason, const std::function<void()>& proceed) {
-    const auto report = [&loop, on_exit, proceed,
-                         exit = actors::ActorCell::current()->exit_report()] {
-      loop.post([on_exit, exit, proceed] { on_exit(exit, proceed); });
+  const auto report_for = [&loop = loop_, on_exit = order.on_exit](const auto& proceed) {
+    const actors::ActorCell& cell = *actors::ActorCell::current();
+    return [&loop, on_exit, proceed, name = std::string{cell.label()}, exit = cell.exit_report()] {
+      loop.post([=] { (*on_exit)(name, exit, proceed); });
     };
+  };
+  if (!users) {  // small enough to need no memory of its own
+    return [report_for](actors::ExitReason, const auto& proceed) { report_for(proceed)(); };
+  }
+  return [report_for, users = std::move(users)](actors::ExitReason reason, const auto& proceed) {
+    const auto report = report_for(proceed);
     try {
-      users ? users(reason, report) : report();
+      users(reason, report);
     } catch (...) {
       report();
       throw;

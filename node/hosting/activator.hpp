@@ -28,6 +28,9 @@ using OpenStates = std::function<base::Result<base::StateStore*>()>;
 /// thread.
 class Activator {
  public:
+  /// Runs on the cluster thread, after the user's hook. `proceed` tells the watchers.
+  using OnExit = std::function<void(const std::string& name, const actors::ExitReport&,
+                                    const std::function<void()>& proceed)>;
   struct Order {
     std::string name{};
     std::string kind{};
@@ -40,8 +43,7 @@ class Activator {
     bool has_successor = false;
     /// Has the last word on the options. May be empty.
     std::function<void(actors::SpawnOptions&)> adjust{};
-    /// Runs on the cluster thread, after the user's hook. `proceed` tells the watchers.
-    std::function<void(const actors::ExitReport&, const std::function<void()>& proceed)> on_exit{};
+    const OnExit* on_exit = nullptr;  ///< outlives the actor
   };
 
   Activator(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,

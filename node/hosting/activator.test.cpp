@@ -23,12 +23,13 @@ TEST_F(ActivatorTest, ReportsTheEndAfterTheUsersHookEvenIfThatThrows) {
     calls += "hook ";
     throw std::runtime_error{"in the hook"};
   };
+  const Activator::OnExit report = [&](const auto&...) { calls += "report"; };
   kinds.host<Adder>("hooked", {.on_exit = hook}, &starts).value();
   system.stop(activator
                   .activate({.name = "hooked",
                              .kind = "hooked",
                              .epoch = 1,
-                             .on_exit = [&](const auto&, const auto&) { calls += "report"; }})
+                             .on_exit = &report})
                   .value());
   run_for(50ms);
   EXPECT_EQ(calls, "hook report");

@@ -30,6 +30,25 @@ void note_stop_by_name(actors::ActorSystem& system, base::ActorId actor) {
   }
 }
 
+/// Makes the set equal to the sorted names. Returns the new ones.
+std::vector<std::string> update_set(std::set<std::string>& set,
+                                    const std::vector<std::string_view>& names) {
+  std::vector<std::string> added;
+  auto at = set.begin();
+  for (const std::string_view name : names) {
+    while (at != set.end() && *at < name) {
+      at = set.erase(at);
+    }
+    if (at != set.end() && *at == name) {
+      ++at;
+    } else {
+      added.push_back(*set.emplace_hint(at, name));
+    }
+  }
+  set.erase(at, set.end());
+  return added;
+}
+
 }  // namespace
 
 // The life of a slot.
@@ -76,14 +95,11 @@ void Catalog::on_settled(const registry::Record& record) {
     return;
   }
   Slot& slot = found->second;
-  const std::set<std::string> before = std::exchange(slot.kept, registry::kept_names(record));
-  for (const std::string& name : slot.kept) {
-    if (!before.contains(name)) {
-      if (const base::ActorId actor = actor_of(name)) {
-        system_.run_in_turn(actor, [] { actors::ActorCell::current()->stay_awake(); });
-      }
-      activate_in(record.name, name);
+  for (const std::string& name : update_set(slot.kept, registry::kept_views(record))) {
+    if (const base::ActorId actor = actor_of(name)) {
+      system_.run_in_turn(actor, [] { actors::ActorCell::current()->stay_awake(); });
     }
+    activate_in(record.name, name);
   }
   if (slot.state == Slot::State::open) {
     for (const std::string& name : std::exchange(slot.resumed, {})) {
@@ -274,7 +290,7 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
             }
             supervision_.set_restart(name, options);
           },
-      .on_exit = [this, name](const auto& exit, const auto& then) { on_exit(name, exit, then); }};
+      .on_exit = &on_exit_};
   if (const auto* record = held.is_single ? claims_.cluster().find(slot) : nullptr) {
     order.args = record->args;
     order.options = record->options;
@@ -284,7 +300,7 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
     on_spawn_failed(slot, name, actor.error());
     return;
   }
-  set(name, {.slot = slot, .actor = actor->id()});
+  set(slot, name, {.actor = actor->id()});
   if (start.prepare) {
     start.prepare(actor->id());
   }
@@ -364,7 +380,7 @@ void Catalog::on_exit(const std::string& name, const actors::ExitReport& exit,
   }
   const Activation ended = activations_.at(name);
   remove(name);
-  const Slot& slot = slots_.at(ended.slot);
+  const Slot& slot = slots_.at(*ended.slot);
   const bool is_alone = slot.is_single;
   if (is_alone || exit.reason != ExitReason::stopped) {
     past_ends_.add({{name, slot.kind, system_.node().name, slot.epoch, exit.actor.value, "ended"},
@@ -375,7 +391,7 @@ void Catalog::on_exit(const std::string& name, const actors::ExitReport& exit,
   if (!is_alone) {
     forget_later(exit.actor);
   }
-  after_end(ended.slot, name, exit, ended.state == Activation::State::stopping);
+  after_end(std::string{*ended.slot}, name, exit, ended.state == Activation::State::stopping);
   if (is_alone && !slots_.contains(name) && claims_.cluster().find(name) != nullptr) {
     releasing_.emplace(name, std::pair{exit.actor, proceed});
     run_after(system_, release_wait_max,
@@ -484,7 +500,7 @@ void Catalog::await_message(const std::string& slot, const std::string& name) {
 /// Calls `then` after the time, unless the name has another Activation by then, or its slot shuts.
 void Catalog::wait_in(const std::string& slot, const std::string& name, Activation::State state,
                       base::Duration time, std::function<void()> then) {
-  set(name, {.state = state, .slot = slot, .timer = ++last_timer_});
+  set(slot, name, {.state = state, .timer = ++last_timer_});
   run_after(system_, time, [this, name, timer = last_timer_, then = std::move(then)] {
     const auto found = activations_.find(name);
     if (found != activations_.end() && found->second.timer == timer) {
@@ -521,7 +537,7 @@ bool Catalog::lock(const std::string& name, const LockedWork& work) {
 }
 
 void Catalog::run_locked(const std::string& slot, const std::string& name, const LockedWork& work) {
-  set(name, {.state = Activation::State::locked, .slot = slot});
+  set(slot, name, {.state = Activation::State::locked});
   names_.expect(name);
   failed_starts_.erase(name);
   work([this, slot, name, epoch = slots_.at(slot).epoch] {
@@ -539,17 +555,17 @@ void Catalog::run_locked(const std::string& slot, const std::string& name, const
   });
 }
 
-void Catalog::set(const std::string& name, Activation activation) {
+void Catalog::set(const std::string& slot, const std::string& name, Activation activation) {
   remove(name);
-  Slot& slot = slots_.at(activation.slot);
-  slot.names.insert(name);
-  slot.actors += activation.actor ? 1 : 0;
-  activations_.emplace(name, std::move(activation));
+  auto& [key, held] = *slots_.find(slot);
+  activation.slot = &key;
+  held.actors += activation.actor ? 1 : 0;
+  held.names.insert(activations_.emplace(name, activation).first->first);
 }
 
 void Catalog::remove(const std::string& name) {
   if (const auto removed = activations_.extract(name)) {
-    Slot& slot = slots_.at(removed.mapped().slot);
+    Slot& slot = slots_.at(*removed.mapped().slot);
     slot.names.erase(name);
     slot.actors -= removed.mapped().actor ? 1 : 0;
   }
@@ -601,7 +617,7 @@ base::ActorId Catalog::actor_that_may_sleep(const std::string& name) const {
   const auto found = activations_.find(name);
   const bool may_sleep = found != activations_.end() &&
                          found->second.state == Activation::State::running &&
-                         origin_of(slots_.at(found->second.slot), name) == End::Origin::message;
+                         origin_of(slots_.at(*found->second.slot), name) == End::Origin::message;
   return may_sleep ? found->second.actor : base::ActorId{};
 }
 

@@ -35,10 +35,10 @@ class Catalog {
       backing_off,  ///< no actor: its start has failed, and no message starts one
       locked,       ///< no actor: see lock()
     };
-    State state = State::running;
-    std::string slot{};
+    State state : 8 = State::running;
+    std::uint64_t timer : 56 = 0;  ///< the number of the only timer that counts
     base::ActorId actor{};
-    std::uint64_t timer = 0;  ///< the number of the only timer that counts
+    const std::string* slot = nullptr;  ///< the key in slots()
   };
   struct Slot {
     enum class State : std::uint8_t {
@@ -52,7 +52,8 @@ class Catalog {
     std::string kind{};
     bool is_single = false;
     bool is_arriving = true;            ///< until open()
-    std::set<std::string> names{};      ///< with an Activation; a sleeping name has none
+    /// The keys in activations(); a sleeping name has none.
+    std::set<std::reference_wrapper<const std::string>, std::less<std::string>> names{};
     std::set<std::string> kept{};       ///< see registry::kept_names()
     std::set<std::string> resumed{};    ///< see registry::Record
     std::set<std::string> continued{};  ///< they ran on the last holder, and not yet here
@@ -156,7 +157,7 @@ class Catalog {
   void wait_in(const std::string& slot, const std::string& name, Activation::State state,
                base::Duration time, std::function<void()> then);
   void run_locked(const std::string& slot, const std::string& name, const LockedWork& work);
-  void set(const std::string& name, Activation activation);
+  void set(const std::string& slot, const std::string& name, Activation activation);
   void remove(const std::string& name);
   void shut(Slot& slot, Slot::State state);
   void finish_if_empty(const std::string& slot);
@@ -173,6 +174,7 @@ class Catalog {
   Activator& activator_;
   Supervision& supervision_;
   const std::function<void()> on_closed_;
+  const Activator::OnExit on_exit_ = std::bind_front(&Catalog::on_exit, this);
   std::function<bool(const std::string&)> stays_open_;  ///< empty unless the node drains
   std::map<std::string, Slot> slots_;
   std::map<std::string, Activation> activations_;

@@ -107,7 +107,7 @@ void DrainPacer::put_to_sleep(const std::vector<std::string>& names) {
         // In a slot that has closed meanwhile, Drainer ends the actor.
         const auto found = catalog_.activations().find(name);
         if (found != catalog_.activations().end() && found->second.actor == actor &&
-            catalog_.epoch_of(found->second.slot) != 0) {
+            catalog_.epoch_of(*found->second.slot) != 0) {
           catalog_.hand_over(name);
         }
       });

@@ -142,7 +142,7 @@ void Drainer::start_needed(const Round& round) {
   std::set<std::string> kept_slots;
   for (const auto& [name, progress] : progress_) {
     if (round->open_actors.contains(progress.actor.value)) {
-      kept_slots.insert(catalog_.activations().at(name).slot);
+      kept_slots.insert(*catalog_.activations().at(name).slot);
     }
   }
   for (const std::string& name :

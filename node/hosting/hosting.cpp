@@ -109,11 +109,7 @@ void Hosting::stop(const std::string& name, Done done) {
 }
 
 void Hosting::check_class(const std::string& name, const actors::Names::Expected& as) const {
-  std::set<std::string, std::less<>> kinds;
-  for (const auto& each : parts_.kinds.all()) {
-    kinds.insert(each->name);
-  }
-  const auto kind = parts_.kinds.find(registry::host_of(name, kinds));
+  const auto kind = parts_.kinds.host_of(name);
   if (kind == nullptr || kind->type->protocol == as.protocol) {
     return;
   }
@@ -259,10 +255,12 @@ void Hosting::on_event(const registry::Event& event) {
     on_record(released->record);
   } else if (const auto* changed = std::get_if<registry::TreeChanged>(&event)) {
     trees_.on_changed(*changed);
+    return;
   } else if (const auto* lost = std::get_if<registry::TreeEventLost>(&event)) {
     trees_.on_lost(*lost);
   } else if (const auto* done = std::get_if<registry::ClaimDone>(&event)) {
     claims_.on_done(*done);
+    return;
   }
   trees_.reconcile_soon();
 }
@@ -282,7 +280,7 @@ void Hosting::on_record(const registry::Record& record) {
   if (!is_single(record.name) || record.kind == record.name) {
     hosted_.add_stored(record.kind);
   }
-  locator_.follow(record);
+  locator_.follow(record, true);
   if (record.state == NameState::bound || record.state == NameState::released) {
     catalog_.on_settled(record);
     waker_.on_settled(record);
@@ -316,6 +314,7 @@ void Hosting::close() {
 
 void Hosting::reset() {
   catalog_.reset();
+  locator_.reset();
   trees_.reset();
   rebalancer_.reset();
 }

@@ -1,5 +1,7 @@
 #include "node/hosting/kinds.hpp"
 
+#include "registry/slots.hpp"
+
 namespace troupe::node {
 
 namespace detail {
@@ -29,6 +31,9 @@ base::Result<void> Kinds::add(Kind kind) {
   if (kinds_.contains(name) && giving_way_.erase(name) == 0) {
     return base::Error{base::Errc::already_exists, "'" + name + "' is already hosted"};
   }
+  if (!name.starts_with("system/")) {
+    names_.insert(name);
+  }
   kinds_[name] = std::make_shared<const Kind>(std::move(kind));
   return {};
 }
@@ -43,6 +48,12 @@ void Kinds::let_all_give_way() {
 std::shared_ptr<const Kind> Kinds::find(const std::string& kind) const {
   base::MutexLock lock{mutex_};
   const auto found = kinds_.find(kind);
+  return found == kinds_.end() ? nullptr : found->second;
+}
+
+std::shared_ptr<const Kind> Kinds::host_of(const std::string& name) const {
+  base::MutexLock lock{mutex_};
+  const auto found = kinds_.find(registry::host_of(name, names_));
   return found == kinds_.end() ? nullptr : found->second;
 }
 

@@ -34,6 +34,8 @@ struct Kind {
   control::KindRow description;
   /// `type`, for actors that count under `name`. Kinds::add() sets it.
   const actors::ActorType* counted_type = nullptr;
+  /// Does what `prepare` does, without memory for each actor. May be null.
+  actors::MakerPtr (*shared_maker)() = nullptr;
 };
 
 namespace detail {
@@ -77,6 +79,9 @@ class Kinds {
   base::Result<void> host(const std::string& names, actors::SpawnOptions options, Given... given) {
     Kind entry = describe<A>(names, options.workers > 0);
     entry.options = std::move(options);
+    if constexpr (sizeof...(Given) == 0) {
+      entry.shared_maker = [] { return actors::make_maker<A>(); };
+    }
     entry.prepare = [given...](base::ByteView) -> base::Result<actors::ActorFactory> {
       return actors::ActorFactory{[given...] { return std::make_unique<A>(given...); }};
     };
@@ -112,6 +117,8 @@ class Kinds {
   /// New kinds may replace the present ones from now on.
   void let_all_give_way();
   [[nodiscard]] std::shared_ptr<const Kind> find(const std::string& kind) const;
+  /// The one of all() that hosts a name, or null.
+  [[nodiscard]] std::shared_ptr<const Kind> host_of(const std::string& name) const;
   /// Sorted by name, without those that every node has.
   [[nodiscard]] std::vector<std::shared_ptr<const Kind>> all() const;
 
@@ -132,6 +139,7 @@ class Kinds {
 
   mutable base::Mutex mutex_;
   std::map<std::string, std::shared_ptr<const Kind>> kinds_ TROUPE_GUARDED_BY(mutex_);
+  std::set<std::string, std::less<>> names_ TROUPE_GUARDED_BY(mutex_);
   std::set<std::string> giving_way_ TROUPE_GUARDED_BY(mutex_);
 };
 

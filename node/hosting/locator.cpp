@@ -84,13 +84,18 @@ void Locator::release_later(const std::string& slot, base::Duration delay) {
   });
 }
 
-void Locator::follow(const registry::Record& slot) {
+void Locator::follow(const registry::Record& slot, bool is_news) {
   const bool is_bound = slot.state == NameState::bound;
   const bool is_free = slot.state == NameState::released;
   if (is_free && slot.failures > 0 && check_start(slot.name) == base::Outcome::accepted) {
     names_.refuse(slot.name, actors::failed_start_text(slot.name, slot.text), false);
     release_later(slot.name, failed_claim_interval);
     return;
+  }
+  if (!is_bound || is_single(slot.name)) {
+    followed_.erase(slot.name);
+  } else if (std::exchange(followed_[slot.name], slot.epoch) == slot.epoch && is_news) {
+    return;  // only its started names have changed
   }
   for (const std::string& name : names_of(slot.name)) {
     if (is_bound && slot.holder != system_.node()) {

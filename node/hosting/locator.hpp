@@ -32,7 +32,10 @@ class Locator final : public NameStarter {
   /// Opens the way to the actor of a name: starts it here, finds its node, or claims its slot.
   void reach(const std::string& name);
   /// Lets the names of a slot follow its record. Messages wait while it is not bound.
-  void follow(const registry::Record& slot);
+  /// `is_news`: the record has changed, and nothing else.
+  void follow(const registry::Record& slot, bool is_news = false);
+  /// The node joins again.
+  void reset() { followed_.clear(); }
   /// The names of a slot to which this node can send.
   [[nodiscard]] std::vector<std::string> names_of(const std::string& slot) const;
 
@@ -49,6 +52,7 @@ class Locator final : public NameStarter {
   Catalog& catalog_;
   const Supervision& supervision_;
   std::set<std::string> claiming_;
+  std::map<std::string, std::uint64_t> followed_;  ///< the epochs of bound slots
 };
 
 }  // namespace troupe::node

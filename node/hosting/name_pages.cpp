@@ -66,7 +66,7 @@ control::ListReply page_of_actors(const Catalog& catalog, const base::NodeId& no
   const auto row_for =
       [&](const std::string& name,
           const Catalog::Activation& activation) -> std::optional<control::NameRow> {
-    const Catalog::Slot& slot = catalog.slots().at(activation.slot);
+    const Catalog::Slot& slot = catalog.slots().at(*activation.slot);
     if (!activation.actor || slot.is_single) {
       return std::nullopt;
     }

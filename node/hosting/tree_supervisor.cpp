@@ -70,6 +70,26 @@ bool TreeSupervisor::contains(const std::string& name) const {
 }
 
 void TreeSupervisor::on_changed(const registry::TreeChanged& change) {
+  if (!change.has_grown) {
+    on_replaced(change);
+    return;
+  }
+  Tree& tree = trees_[change.record];
+  const auto is_barred = [](const TreeName& each) { return each.is_stopped || !each.failure.empty(); };
+  if (!tree.is_plain() || !change.tree.is_plain() || std::ranges::any_of(change.tree.names, is_barred) ||
+      tree.names.size() + change.tree.names.size() >= Tree::names_max) {
+    registry::TreeChanged whole{change.record, tree};
+    whole.tree.add(change.tree);
+    on_replaced(whole);
+    return;
+  }
+  tree.add(change.tree);
+  for (const TreeName& each : change.tree.names) {
+    reconcile_soon(each.name);
+  }
+}
+
+void TreeSupervisor::on_replaced(const registry::TreeChanged& change) {
   const Tree before = std::exchange(trees_[change.record], change.tree);
   if (change.tree.names.size() >= Tree::names_max && before.names.size() < Tree::names_max) {
     base::log(LogLevel::error, "node", "{} has {} started names: no further ones start",
@@ -275,6 +295,19 @@ void TreeSupervisor::reconcile_soon() {
   }
 }
 
+void TreeSupervisor::reconcile_soon(const std::string& name) {
+  unreconciled_.push_back(name);
+  if (unreconciled_.size() == 1) {
+    loop_.post([this] {
+      for (const std::string& each : std::exchange(unreconciled_, {})) {
+        if (const TreeName* found = find(each)) {
+          reconcile_name(*tree_of(each), TreeName{*found});
+        }
+      }
+    });
+  }
+}
+
 void TreeSupervisor::reconcile_later(base::Duration delay) {
   run_after(system_, delay, [this] { reconcile_soon(); });
 }
@@ -342,7 +375,7 @@ void TreeSupervisor::reconcile_name(const Tree& tree, const TreeName& name) {
       if (may_begin_now(name)) {
         catalog_.activate(name.name);
         if (here(name.name).actor) {
-          reconcile_soon();
+          reconcile_soon(name.name);
         }
       }
       break;
@@ -391,9 +424,7 @@ void TreeSupervisor::claim(const std::string& name) {
   }
   const Claims::Done done = [this, name](const auto& result) {
     claiming_.erase(name);
-    if (!result.ok()) {
-      reconcile_later(begin_again_after);
-    }
+    result.ok() ? reconcile_soon(name) : reconcile_later(begin_again_after);
   };
   claims_.claim_slot(place, "any", done);
 }

@@ -91,7 +91,9 @@ class TreeSupervisor final : public Supervision {
   [[nodiscard]] registry::TreeDuty duty(const registry::Tree& tree, const registry::TreeName& name,
                                         const Here& here);
   [[nodiscard]] bool may_begin_now(const registry::TreeName& name);
+  void reconcile_soon(const std::string& name);
   void reconcile();
+  void on_replaced(const registry::TreeChanged& change);
   void reconcile_name(const registry::Tree& tree, const registry::TreeName& name);
   void reconcile_unheld(const registry::TreeName& name);
   void end_below(const registry::Tree& tree, const std::string& stopped);
@@ -116,6 +118,7 @@ class TreeSupervisor final : public Supervision {
   std::set<std::string> claiming_;
   std::map<std::string, std::vector<Claims::Done>> stopping_;
   std::multiset<std::string> starting_;  ///< their trees do not show them yet
+  std::vector<std::string> unreconciled_;
   bool will_reconcile_ = false;
 
   std::atomic<bool> has_barred_{false};

@@ -11,6 +11,8 @@ namespace {
 /// Slots come in bursts, and one query serves many.
 constexpr base::Duration query_delay = std::chrono::milliseconds{20};
 constexpr base::Duration failed_query_delay = std::chrono::milliseconds{500};
+constexpr std::uint64_t ticks_a_clearing = 36;
+constexpr base::WallTime unsaved_due = base::StateStore::unsaved_due;
 
 }  // namespace
 
@@ -21,6 +23,9 @@ void Waker::start() {
 void Waker::tick() {
   if (!is_stopped_) {
     want_all();
+    if (++ticks_ % ticks_a_clearing == 0 && wanted_.any()) {
+      ask({.slots = wanted_, .until = unsaved_due, .after = {unsaved_due}, .count_max = page_size});
+    }
     run_after(system_, interval, [this] { tick(); });
   }
 }
@@ -72,7 +77,7 @@ void Waker::query_after(base::Duration delay) {
 void Waker::ask(const Query& query) {
   base::StateStore* const store = is_active() ? states_().value_or(nullptr) : nullptr;
   if (store == nullptr) {
-    is_querying_ = false;  // until the next tick
+    is_querying_ = is_querying_ && query.until == unsaved_due;  // until the next tick
     return;
   }
   store->list_due(query, [this, &loop = loop_, query](const base::Result<std::vector<Due>>& page) {
@@ -82,12 +87,17 @@ void Waker::ask(const Query& query) {
 
 void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
   if (!page.ok()) {
-    run_after(system_, failed_query_delay, [this, query] { ask(query); });
+    if (query.until != unsaved_due) {
+      run_after(system_, failed_query_delay, [this, query] { ask(query); });
+    }
     return;
   }
   const base::WallTime now = system_.clock().wall_now();
   for (const Due& due : page.value()) {
-    if (due.time <= now) {
+    if (due.time == unsaved_due && claims_.place_of(due.name).is_single) {
+      continue;  // its object would start
+    }
+    if (due.time <= now || due.time == unsaved_due) {
       wake(due.name);
     } else if (planned_.insert(due).second) {
       run_after(system_, due.time - now, [this, due] {
@@ -99,7 +109,7 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
   if (page->size() == page_size) {
     query.after = page->back();
     run_after(system_, query_delay, [this, query] { ask(query); });
-  } else {
+  } else if (query.until != unsaved_due) {
     is_querying_ = false;
     query_after(query_delay);
   }

@@ -17,6 +17,9 @@ namespace troupe::node {
 /// It asks the store when this node gets a slot, and at intervals for all slots that this node
 /// holds or could claim. That also finds a late commit of an earlier holder. Owned by the cluster
 /// thread. One query runs at a time, page by page, and is repeated while the store fails.
+///
+/// Now and then it also wakes the names whose actors have ended without any save. They get no
+/// object, and remove their rows.
 class Waker {
  public:
   static constexpr base::Duration interval = std::chrono::seconds{5};
@@ -63,6 +66,7 @@ class Waker {
   std::map<std::string, std::uint64_t> epochs_;   ///< with which each slot of a pattern last came
   std::map<std::string, base::TimePoint> freed_;  ///< when each hosted name without "*" last ended
   std::set<Due> planned_;                         ///< with a timer
+  std::uint64_t ticks_ = 0;
   bool is_querying_ = false;
   bool is_ticking_ = false;
   bool is_stopped_ = false;

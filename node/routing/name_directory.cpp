@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "actors/cell/system_core.hpp"
+#include "base/name_hash.hpp"
 #include "node/control_protocol.hpp"
 #include "node/routing/name_directory.hpp"
 
@@ -13,133 +14,161 @@ namespace troupe::node {
 using actors::Envelope;
 using base::Outcome;
 
-NameDirectory::~NameDirectory() {
-  base::MutexLock lock{mutex_};
-  sinks_.for_each([](NameSink& sink) { delete &sink; });
+template <class Function>
+auto NameDirectory::with_sink(std::string_view name, bool creates, Function function) const {
+  const std::uint64_t hash = base::name_hash(name);
+  Part& part = parts_[hash % registry::slots_of_a_pattern];
+  base::MutexLock lock{part.mutex};
+  NameSink* sink = part.sinks.find(name, hash);
+  if (sink != nullptr) {
+    sink->is_recent_ = true;
+  } else if (creates) {
+    sink = NameSink::make(system_, const_cast<NameDirectory&>(*this), name);
+    sink->is_expected_ = !is_ready_;
+    part.sinks.add(*sink);
+  }
+  return function(sink);
 }
 
-/// The sink of a name, a new one if need be.
-NameSink& NameDirectory::known(const std::string& name) {
-  if (NameSink* const known = sinks_.find(name)) {
-    return *known;
+template <class Function>
+void NameDirectory::for_each_sink(Function function) {
+  for (Part& part : parts_) {
+    base::MutexLock lock{part.mutex};
+    part.sinks.for_each(function);
   }
-  NameSink* const fresh = NameSink::make(system_, *this, name);
-  fresh->is_expected_ = !is_ready_;
-  sinks_.add(*fresh);
-  return *fresh;
+}
+
+NameDirectory::~NameDirectory() {
+  for_each_sink([](NameSink& sink) {
+    sink.waiting_.reset();  // its messages may refer to the name
+    sink.abandon();
+  });
 }
 
 NameSink& NameDirectory::sink(const std::string& name) {
-  base::MutexLock lock{mutex_};
-  NameSink& sink = known(name);
-  sink.is_referenced_ = true;
-  return sink;
+  return *with_sink(name, true, [](NameSink* sink) {
+    sink->is_pinned_ = true;
+    return sink;
+  });
 }
 
 actors::AnyRef NameDirectory::ref(const std::string& name) {
-  return {sink(name), {}};
+  return with_sink(name, true, [](NameSink* sink) { return actors::AnyRef{*sink, {}}; });
 }
 
 actors::AnyRef NameDirectory::known_ref(const std::string& name) {
-  base::MutexLock lock{mutex_};
-  NameSink* const sink = sinks_.find(name);
-  if (sink == nullptr) {
-    return {};
-  }
-  sink->is_referenced_ = true;
-  return {*sink, {}};
+  return with_sink(name, false, [](NameSink* sink) {
+    return sink != nullptr ? actors::AnyRef{*sink, {}} : actors::AnyRef{};
+  });
 }
 
 bool NameDirectory::contains(const std::string& name) const {
-  base::MutexLock lock{mutex_};
-  return sinks_.find(name) != nullptr;
+  return use(name).has_value();
+}
+
+bool NameDirectory::understands(const std::string& name, std::uint32_t type) const {
+  return with_sink(name, false,
+                   [type](const NameSink* sink) { return sink != nullptr && sink->understood_ == type; });
+}
+
+void NameDirectory::note_understood(const std::string& name, std::uint32_t type) {
+  with_sink(name, true, [type](NameSink* sink) { sink->understood_ = type; });
 }
 
 Outcome NameDirectory::deliver(const std::string& name, Envelope&& envelope, Origin origin) {
   std::optional<User> sink = use(name);
   if (!sink) {
-    const Outcome start = check_start(name);
-    base::MutexLock lock{mutex_};
-    if (is_ready_ ? start != Outcome::accepted : sinks_.size() >= unresolved_max) {
-      return is_ready_ ? start : Outcome::mailbox_full;
+    const Outcome start = is_ready_                  ? check_start(name)
+                          : size() >= unresolved_max ? Outcome::mailbox_full
+                                                     : Outcome::accepted;
+    if (start != Outcome::accepted) {
+      return start;
     }
-    sink.emplace(known(name));
+    sink = with_sink(name, true, [](NameSink* fresh) { return User{*fresh}; });
   }
   return (*sink)->deliver_from(origin, std::move(envelope));
 }
 
 base::ActorId NameDirectory::holder_here(std::string_view name) const {
-  base::MutexLock lock{mutex_};
-  const NameSink* const sink = sinks_.find(name);
-  const std::uint64_t direct = sink != nullptr ? sink->direct_.load(std::memory_order_acquire) : 0;
+  const std::uint64_t direct = with_sink(
+      name, false, [](const NameSink* sink) { return sink != nullptr ? sink->direct_.load() : 0; });
   return {(direct & NameSink::is_remote) != 0 ? 0 : direct};
 }
 
 std::size_t NameDirectory::parked_for(std::string_view name) const {
-  base::MutexLock lock{mutex_};
-  const NameSink* const sink = sinks_.find(name);
-  return sink != nullptr ? sink->parked() : 0;
+  return with_sink(name, false,
+                   [](const NameSink* sink) { return sink != nullptr ? sink->parked() : 0; });
+}
+
+NameSink& NameDirectory::resolved(const std::string& name) {
+  return *with_sink(name, true, [](NameSink* sink) {
+    sink->is_resolved_ = true;
+    return sink;
+  });
 }
 
 void NameDirectory::bind(const std::string& name, actors::AnyRef holder) {
-  NameSink* sink = nullptr;
-  {
-    base::MutexLock lock{mutex_};
-    sink = &known(name);
-    sink->is_resolved_ = true;
-  }
-  sink->bind(holder);
+  resolved(name).bind(holder);
 }
 
 void NameDirectory::expect(const std::string& name) {
-  NameSink* sink = nullptr;
-  {
-    base::MutexLock lock{mutex_};
-    sink = &known(name);
-    sink->is_resolved_ = true;
-  }
-  sink->expect();
+  resolved(name).expect();
 }
 
 void NameDirectory::release(const std::string& name) {
+  Part& part = parts_[base::slot_of_name(name)];
   NameSink* sink = nullptr;
   {
-    base::MutexLock lock{mutex_};
-    sink = sinks_.find(name);
+    base::MutexLock lock{part.mutex};
+    sink = part.sinks.find(name);
     if (sink == nullptr) {
       return;
     }
     sink->is_resolved_ = false;
   }
   sink->release();
-  base::MutexLock lock{mutex_};
-  // A message may wait for the next actor, or be about to.
-  if (!sink->is_referenced_ && sink->users_ == 0 && sink->parked() == 0) {
-    sinks_.erase(*sink);
+  base::MutexLock lock{part.mutex};
+  if (sink->is_dispensable()) {
+    part.sinks.erase(*sink);
     delete sink;
+  }
+}
+
+void NameDirectory::tidy() {
+  for (std::size_t i = 0; i <= parts_.size() / 12; ++i) {
+    Part& part = parts_[next_untidy_++ % parts_.size()];
+    base::MutexLock lock{part.mutex};
+    NameIndex<NameSink>& sinks = part.sinks;
+    sinks.for_each([&sinks](NameSink& sink) {
+      if (sink.is_recent_) {
+        sink.is_recent_ = false;
+      } else if (sink.is_dispensable()) {
+        sinks.erase(sink);
+        delete &sink;
+      }
+    });
+    sinks.shrink();
   }
 }
 
 std::vector<std::string> NameDirectory::names_in(std::size_t slot) const {
   std::vector<std::string> names;
-  base::MutexLock lock{mutex_};
-  sinks_.for_each_in(slot, [&](const NameSink& sink) { names.emplace_back(sink.name()); });
+  Part& part = parts_[slot];
+  base::MutexLock lock{part.mutex};
+  part.sinks.for_each([&](const NameSink& sink) { names.emplace_back(sink.name()); });
   return names;
 }
 
 void NameDirectory::set_ready() {
-  std::vector<std::string> unresolved;
-  {
-    base::MutexLock lock{mutex_};
-    if (std::exchange(is_ready_, true)) {
-      return;
-    }
-    sinks_.for_each([&](const NameSink& sink) {
-      if (!sink.is_resolved_) {
-        unresolved.emplace_back(sink.name());
-      }
-    });
+  if (is_ready_.exchange(true)) {
+    return;
   }
+  std::vector<std::string> unresolved;
+  for_each_sink([&](const NameSink& sink) {
+    if (!sink.is_resolved_) {
+      unresolved.emplace_back(sink.name());
+    }
+  });
   std::sort(unresolved.begin(), unresolved.end());  // so that a seeded run repeats
   for (const std::string& name : unresolved) {
     release(name);
@@ -147,9 +176,8 @@ void NameDirectory::set_ready() {
 }
 
 void NameDirectory::expect_all() {
-  base::MutexLock lock{mutex_};
   is_ready_ = false;
-  sinks_.for_each([](NameSink& sink) {
+  for_each_sink([](NameSink& sink) {
     if (sink.name() != control::actor_name) {
       sink.is_resolved_ = false;
       sink.expect();
@@ -181,9 +209,9 @@ std::vector<NameDirectory::User> NameDirectory::with_messages() const {
 }
 
 std::optional<NameDirectory::User> NameDirectory::use(const std::string& name) const {
-  base::MutexLock lock{mutex_};
-  NameSink* const found = sinks_.find(name);
-  return found != nullptr ? std::optional<User>{std::in_place, *found} : std::nullopt;
+  return with_sink(name, false, [](NameSink* sink) {
+    return sink != nullptr ? std::optional<User>{std::in_place, *sink} : std::nullopt;
+  });
 }
 
 void NameDirectory::refuse(const std::string& name, const std::string& why, bool drops_messages) {
@@ -209,9 +237,8 @@ std::vector<std::string> NameDirectory::awaited_by(
 }
 
 bool NameDirectory::is_sending(std::string_view name) const {
-  base::MutexLock lock{mutex_};
-  const NameSink* const sink = sinks_.find(name);
-  return sink != nullptr && sink->users_ != 0;
+  return with_sink(name, false,
+                   [](const NameSink* sink) { return sink != nullptr && sink->users_ != 0; });
 }
 
 void NameDirectory::flush() {
@@ -238,8 +265,12 @@ std::uint64_t NameDirectory::parked() const {
 }
 
 std::size_t NameDirectory::size() const {
-  base::MutexLock lock{mutex_};
-  return sinks_.size();
+  std::size_t sum = 0;
+  for (Part& part : parts_) {
+    base::MutexLock lock{part.mutex};
+    sum += part.sinks.size();
+  }
+  return sum;
 }
 
 }  // namespace troupe::node

@@ -17,10 +17,12 @@
 
 namespace troupe::node {
 
-/// The names that this node can send to: all names of the cluster, and free ones with references to
-/// them. Thread-safe, but the events of the registry come from one thread.
+/// The names that this node can send to: those without "*", those of its own actors, and those
+/// that it refers to or has used lately. Thread-safe, but the events of the registry and tidy()
+/// come from one thread.
 ///
-/// Locks are taken in this order: the directory's, a sink's, that of the set of waiting sinks.
+/// Each slot number has a part with a lock of its own. Locks are taken in this order: a part's, a
+/// sink's, that of the set of waiting sinks.
 class NameDirectory {
  public:
   explicit NameDirectory(actors::SystemCore& system, NameStarter* starter = nullptr)
@@ -32,12 +34,17 @@ class NameDirectory {
   /// Call it before the first message.
   void set_starter(NameStarter& starter) { starter_ = &starter; }
 
-  /// The sink for references to a name. It lives as long as the node.
+  /// This sink lives as long as the node. That of ref() goes after the last reference.
   [[nodiscard]] NameSink& sink(const std::string& name);
   [[nodiscard]] actors::AnyRef ref(const std::string& name);
   /// Like ref(), but empty if the name has no sink yet.
   [[nodiscard]] actors::AnyRef known_ref(const std::string& name);
   [[nodiscard]] bool contains(const std::string& name) const;
+  /// Remembers for each name one type of message that its class is known to have.
+  [[nodiscard]] bool understands(const std::string& name, std::uint32_t type) const;
+  void note_understood(const std::string& name, std::uint32_t type);
+  /// Forgets names that nothing needs. Call it each second: it looks at each name once in 12 calls.
+  void tidy();
   using Origin = NameSink::Origin;
   /// Sends to a name. Does not keep a sink for it.
   [[nodiscard]] base::Outcome deliver(const std::string& name, actors::Envelope&& envelope,
@@ -111,7 +118,16 @@ class NameDirectory {
     NameSink* sink_;
   };
 
-  NameSink& known(const std::string& name) TROUPE_REQUIRES(mutex_);
+  struct alignas(64) Part {
+    base::Mutex mutex;
+    NameIndex<NameSink> sinks TROUPE_GUARDED_BY(mutex);
+  };
+  /// Calls `function` with the name's sink or null, under the lock of its part.
+  template <class Function>
+  auto with_sink(std::string_view name, bool creates, Function function) const;
+  template <class Function>
+  void for_each_sink(Function function);
+  NameSink& resolved(const std::string& name);
   [[nodiscard]] std::vector<User> with_messages() const;
   /// Whether messages wait in a sink. Called with the sink's lock.
   void note_waiting(NameSink& sink, bool is_waiting);
@@ -124,9 +140,9 @@ class NameDirectory {
   std::atomic<bool> is_closed_{false};
   std::atomic<base::TimePoint> waits_until_{};
   const std::shared_ptr<void> relays_ = std::make_shared<char>();
-  mutable base::Mutex mutex_;
-  bool is_ready_ TROUPE_GUARDED_BY(mutex_) = false;
-  NameIndex<NameSink> sinks_ TROUPE_GUARDED_BY(mutex_);
+  std::atomic<bool> is_ready_{false};
+  mutable std::vector<Part> parts_{registry::slots_of_a_pattern};
+  std::size_t next_untidy_ = 0;
   mutable base::Mutex waiting_mutex_;
   std::set<NameSink*> waiting_ TROUPE_GUARDED_BY(waiting_mutex_);
 };

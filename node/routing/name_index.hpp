@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <string_view>
 #include <utility>
@@ -9,16 +10,17 @@
 
 namespace troupe::node {
 
-/// A hash table of objects with a name(). It takes 4 to 8 bytes an object, and links the objects of
+/// A hash table of objects with a name(). It takes 8 to 32 bytes an object, and links the objects of
 /// one bucket by their `next_`. Not thread-safe. Owns nothing.
 template <class T>
 class NameIndex {
  public:
-  [[nodiscard]] T* find(std::string_view name) const {
+  [[nodiscard]] T* find(std::string_view name) const { return find(name, registry::slot_hash(name)); }
+  [[nodiscard]] T* find(std::string_view name, std::uint64_t hash) const {
     if (buckets_.empty()) {
       return nullptr;
     }
-    T* each = buckets_[bucket_of(name)];
+    T* each = buckets_[bucket_of(hash)];
     while (each != nullptr && each->name() != name) {
       each = each->next_;
     }
@@ -26,14 +28,8 @@ class NameIndex {
   }
   /// No object with this name may be in the table.
   void add(T& object) {
-    if (++size_ > 2 * buckets_.size()) {
-      std::vector<T*> before(buckets_.empty() ? registry::slots_of_a_pattern : 2 * buckets_.size());
-      before.swap(buckets_);
-      for (T* each : before) {
-        while (each != nullptr) {
-          put(*std::exchange(each, each->next_));
-        }
-      }
+    if (++size_ > buckets_.size()) {
+      resize();
     }
     put(object);
   }
@@ -46,31 +42,41 @@ class NameIndex {
     --size_;
   }
   [[nodiscard]] std::size_t size() const { return size_; }
+  /// The function may erase and delete its object.
   template <class Function>
   void for_each(Function&& function) const {
-    for (std::size_t slot = 0; slot < registry::slots_of_a_pattern; ++slot) {
-      for_each_in(slot, function);
+    for (T* each : buckets_) {
+      while (each != nullptr) {
+        function(*std::exchange(each, each->next_));
+      }
     }
   }
-  /// The objects whose names are in the slot with this number, of any pattern.
-  template <class Function>
-  void for_each_in(std::size_t slot, Function&& function) const {
-    for (std::size_t i = slot; i < buckets_.size(); i += registry::slots_of_a_pattern) {
-      for (T* each = buckets_[i]; each != nullptr;) {
-        function(*std::exchange(each, each->next_));  // it may delete the object
-      }
+  void shrink() {
+    if (4 * size_ < buckets_.size() && buckets_.size() > 1) {
+      resize();
     }
   }
 
  private:
+  /// Without the bits that the names of one slot share.
+  [[nodiscard]] std::size_t bucket_of(std::uint64_t hash) const {
+    return hash / registry::slots_of_a_pattern & (buckets_.size() - 1);
+  }
   [[nodiscard]] std::size_t bucket_of(std::string_view name) const {
-    return registry::slot_hash(name) & (buckets_.size() - 1);
+    return bucket_of(registry::slot_hash(name));
+  }
+  void resize() {
+    for (T* each : std::exchange(buckets_, std::vector<T*>(std::bit_ceil(size_)))) {
+      while (each != nullptr) {
+        put(*std::exchange(each, each->next_));
+      }
+    }
   }
   void put(T& object) {
     object.next_ = std::exchange(buckets_[bucket_of(object.name())], &object);
   }
 
-  std::vector<T*> buckets_;  ///< a power of two, at least the number of slots
+  std::vector<T*> buckets_;  ///< a power of two
   std::size_t size_ = 0;
 };
 

@@ -39,7 +39,7 @@ bool is_link_busy(const actors::AnyRef& to, Outcome outcome) {
 // Memory.
 
 NameSink::NameSink(actors::SystemCore& system, NameDirectory& directory, std::string_view name)
-    : MessageSink(system),
+    : CountedSink(system),
       directory_(directory),
       name_bytes_(static_cast<std::uint32_t>(name.size())) {
   std::memcpy(reinterpret_cast<char*>(this) + sizeof(NameSink), name.data(), name.size());
@@ -49,14 +49,13 @@ NameSink::~NameSink() = default;
 
 NameSink* NameSink::make(actors::SystemCore& system, NameDirectory& directory,
                          std::string_view name) {
-  void* const memory = actors::sink_memory::take(sizeof(NameSink) + name.size());
+  void* const memory = ::operator new(sizeof(NameSink) + name.size());
   return ::new (memory) NameSink{system, directory, name};
 }
 
 void NameSink::operator delete(NameSink* sink, std::destroying_delete_t) {
-  const std::size_t bytes = sizeof(NameSink) + sink->name_bytes_;
   sink->~NameSink();
-  actors::sink_memory::give(sink, bytes);
+  ::operator delete(sink);
 }
 
 std::string_view NameSink::name() const {
@@ -107,7 +106,7 @@ void NameSink::set_holder(const actors::AnyRef& holder, bool is_expected) {
   is_expected_ = is_expected;
   const std::uint64_t direct = as_direct(holder);
   if (!waiting_ && (direct != 0 || !holder)) {
-    direct_.store(direct, std::memory_order_release);
+    direct_.store(direct);
   } else {
     waiting().holder = holder;
     waiting_->failure.clear();
@@ -120,7 +119,7 @@ NameSink::Waiting& NameSink::waiting() {
   if (!waiting_) {
     auto fresh = std::make_unique<Waiting>();
     fresh->holder = direct();
-    direct_.store(0, std::memory_order_release);
+    direct_.store(0);
     waiting_ = std::move(fresh);
   }
   return *waiting_;
@@ -136,8 +135,18 @@ void NameSink::settle() {
   const std::uint64_t direct = as_direct(holder);
   if (waiting_->is_empty() && waiting_->failure.empty() && (direct != 0 || !holder)) {
     waiting_.reset();
-    direct_.store(direct, std::memory_order_release);
+    direct_.store(direct);
   }
+}
+
+/// Locator finds the node of a pattern's name again. Other holders are reported only once.
+bool NameSink::is_dispensable() const {
+  if (is_pinned_ || is_referenced() || users_ != 0) {
+    return false;
+  }
+  base::MutexLock lock{mutex()};
+  const std::uint64_t direct = direct_.load();
+  return users_ == 0 && !waiting_ && (direct == 0 ? !is_expected_ : (direct & is_remote) != 0);
 }
 
 bool NameSink::can_pass() const {
@@ -203,6 +212,19 @@ Outcome NameSink::deliver(Envelope&& envelope) {
     return outcome == Outcome::accepted
                ? outcome
                : after_refusal(outcome, here(direct), std::move(envelope), Origin::sender);
+  }
+  return deliver_elsewhere(std::move(envelope));
+}
+
+Outcome NameSink::deliver_elsewhere(Envelope&& envelope) {
+  {
+    const NameDirectory::User sending{*this};  // first: see NameDirectory::is_sending()
+    const std::uint64_t direct = direct_.load();
+    auto* const remote = reinterpret_cast<RemoteSink*>(direct & ~is_remote);
+    if ((direct & is_remote) != 0 && remote->is_connected()) {
+      envelope->target = {};
+      return remote->deliver_to(name(), std::move(envelope));
+    }
   }
   return deliver_or_park(std::move(envelope), Origin::sender);
 }

@@ -43,8 +43,8 @@ class NameStarter {
 /// is hosted, the first of them starts the actor.
 ///
 /// Thread-safe. Owned by a NameDirectory. A program may speak to a million names, so a sink is
-/// small while no message waits: its text and 56 bytes.
-class NameSink final : public actors::MessageSink {
+/// small while no message waits: its text and 64 bytes.
+class NameSink final : public actors::CountedSink {
  public:
   static constexpr std::size_t parked_max = 10'000;
   static constexpr base::Duration parked_time_max = std::chrono::seconds{10};
@@ -127,6 +127,9 @@ class NameSink final : public actors::MessageSink {
   void park(actors::Envelope&& envelope, Origin origin);
   void put_back(std::vector<Parked> messages);
 
+  /// Whether a new sink would serve as well.
+  [[nodiscard]] bool is_dispensable() const;
+  base::Outcome deliver_elsewhere(actors::Envelope&& envelope);
   [[nodiscard]] actors::AnyRef direct() const;
   [[nodiscard]] actors::AnyRef here(std::uint64_t actor) const;
   [[nodiscard]] static std::uint64_t as_direct(const actors::AnyRef& holder);
@@ -146,6 +149,8 @@ class NameSink final : public actors::MessageSink {
   [[nodiscard]] base::Outcome check_start() const;
   void check_waiting(base::TimePoint planned);
 
+  /// See NameDirectory::understands().
+  std::uint32_t understood_ = 0;
   NameDirectory& directory_;
   /// The holder, for sending without the lock: the number of an actor of this node, or `is_remote`
   /// and the address of the sink to another node. 0 if there is none, or while waiting_ exists.
@@ -153,14 +158,15 @@ class NameSink final : public actors::MessageSink {
   /// Exists while messages wait, or if the holder does not fit into direct_.
   std::unique_ptr<Waiting> waiting_;
   bool is_expected_ = false;
-  // Under the directory's lock.
-  bool is_referenced_ : 1 = false;
+  // Under the lock of its part of the directory.
+  bool is_pinned_ : 1 = false;
+  bool is_recent_ : 1 = true;     ///< it was looked up since the last NameDirectory::tidy()
   bool is_resolved_ : 1 = false;  ///< the registry has reported its state
   std::atomic<std::uint16_t> users_{0};  ///< threads that found it by its name, or send
   const std::uint32_t name_bytes_;
   NameSink* next_ = nullptr;  ///< in the NameIndex
   // The text follows in memory.
 };
-static_assert(sizeof(NameSink) == 56, "names that sleep must stay small");
+static_assert(sizeof(NameSink) == 64, "each awake name has one");
 
 }  // namespace troupe::node

@@ -103,6 +103,10 @@ void Router::add_own(const base::NodeId& earlier) {
   own_.push_back(earlier);
 }
 
+actors::AnyRef Router::ref_for(const actors::ActorAddress& address) {
+  return address.name.empty() ? RefResolver::ref_for(address) : names_.ref(address.name);
+}
+
 actors::MessageSink* Router::sink_for(const actors::ActorAddress& address) {
   if (!address.name.empty()) {
     return &names_.sink(address.name);
@@ -487,6 +491,13 @@ actors::LeftHook Router::to_successor(const std::string& name) {
   return [this, name](Envelope&& message) {
     const base::ActorId ended = message->target;
     (void)successor_of(ended, name).pass_on(std::move(message));
+  };
+}
+
+actors::LeftHook Router::to_own_successor() {
+  return [this](Envelope&& message) {
+    const actors::ActorCell& ended = system_.cell(static_cast<std::uint32_t>(message->target.value));
+    to_successor(std::string{ended.label()})(std::move(message));
   };
 }
 

@@ -58,6 +58,7 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
 
   // RefResolver
   [[nodiscard]] actors::MessageSink* sink_for(const actors::ActorAddress& address) override;
+  [[nodiscard]] actors::AnyRef ref_for(const actors::ActorAddress& address) override;
 
   /// The sink of a node that is or was linked, or null. Do not keep it: a lost node without
   /// references is forgotten.
@@ -73,6 +74,8 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   /// forget_moved().
   [[nodiscard]] actors::AnyRef successor_of(base::ActorId actor, const std::string& name);
   void forget_moved(base::ActorId actor);
+  /// As to_successor(), for an actor whose label is the name. It allocates nothing.
+  [[nodiscard]] actors::LeftHook to_own_successor();
   /// For SpawnOptions::on_left: what an ended actor leaves in its mailbox goes to the next holder
   /// of its name.
   [[nodiscard]] actors::LeftHook to_successor(const std::string& name);

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/wire/message.hpp"
-#include "registry/tree.hpp"
+#include "registry/tree_bytes.hpp"
 
 namespace troupe::registry {
 
@@ -39,7 +39,22 @@ void NameTable::count(const Record& record, bool added) {
   }
 }
 
+void NameTable::put_tree(const Record& record, Outbox& out) {
+  const Record* const before = find(record.name);
+  Tree& tree = trees_[record.name];
+  if (auto growth = before != nullptr ? decode_growth(before->args, record.args) : std::nullopt) {
+    tree.add(*growth);
+    out.event(TreeChanged{record.name, std::move(*growth), true});
+  } else {
+    tree = base::from_wire<Tree>(record.args).value_or(Tree{});
+    out.event(TreeChanged{record.name, tree});
+  }
+}
+
 void NameTable::put(Record record, Outbox& out) {
+  if (record.state == NameState::noted) {
+    put_tree(record, out);
+  }
   const auto at = records_.lower_bound(record.name);
   const bool is_free = record.state == NameState::released;
   const bool was_free = at == records_.end() || at->first != record.name;
@@ -62,7 +77,6 @@ void NameTable::put(Record record, Outbox& out) {
     records_.erase(at);
   }
   if (record.state == NameState::noted) {
-    out.event(TreeChanged{record.name, base::from_wire<Tree>(record.args).value_or(Tree{})});
     return;
   }
   if (record.state == NameState::bound && !(was_bound && same_holder && same_actor && same_args)) {

@@ -24,6 +24,8 @@ class NameTable {
 
   /// Null if the name is free.
   [[nodiscard]] const Record* find(std::string_view name) const;
+  /// The decoded record of a tree. A caller that adds names takes them back.
+  [[nodiscard]] Tree& tree(const std::string& record) const { return trees_[record]; }
   [[nodiscard]] const Records& records() const { return records_; }
   [[nodiscard]] std::vector<Record> copy() const;
   /// The number of names that each node holds.
@@ -32,9 +34,11 @@ class NameTable {
   [[nodiscard]] std::size_t size() const { return records_.size(); }
 
  private:
+  void put_tree(const Record& record, Outbox& out);
   void count(const Record& record, bool added);
 
   Records records_;
+  mutable std::map<std::string, Tree> trees_;
   Loads loads_;
   std::uint64_t digest_ = 0;
 };

@@ -1,6 +1,7 @@
 #include "registry/names/names.hpp"
 
 #include <algorithm>
+#include "registry/tree_bytes.hpp"
 
 namespace troupe::registry {
 
@@ -70,7 +71,9 @@ void Names::send(Now now, Outbox& out) {
   for (auto at = open_.begin(); at != open_.end() && bytes < store_bytes_max;) {
     if (std::optional<Record> record = next_write(*at)) {
       bytes += sizeof(Record) + base::held_bytes(*record);
-      request_->puts.push_back({std::move(*record)});
+      const Record* const tree = is_tree(*at) ? table_.find(*at) : nullptr;
+      request_->puts.push_back(tree != nullptr ? shortened_put(tree->args, std::move(*record))
+                                               : Put{std::move(*record)});
       ++at;
     } else {
       at = open_.erase(at);
@@ -175,6 +178,9 @@ void Names::look(const std::string& name, const Record* row, Outbox& out) {
     return;
   }
   answer_claims(name, row, out);
+  if (row != nullptr && row->state == NameState::released && row->kind == name) {
+    formers_[name] = row->former;
+  }
   const bool is_orphan = row != nullptr && row->state != NameState::released &&
                          (row->state == NameState::unplaced || lives_.has_ended(row->holder));
   if (is_orphan) {

@@ -139,6 +139,7 @@ class Names {
   // What has to be written, in names_write.cpp.
   [[nodiscard]] std::optional<Record> next_write(const std::string& name) const;
   [[nodiscard]] std::optional<Record> write_hold(const Record& row) const;
+  [[nodiscard]] bool is_arriving(const Record& row) const;
   [[nodiscard]] std::optional<Record> write_claim(const Record* row, const Waiting& waiting) const;
   [[nodiscard]] std::optional<Record> write_new(Record next) const;
   [[nodiscard]] std::optional<Record> write_kept(const Record* row, const Waiting& waiting) const;
@@ -159,7 +160,8 @@ class Names {
   [[nodiscard]] static bool outlasts_leaving(const Record& record, const Wish& wish);
   void answer_claims(const std::string& name, const Record* row, Outbox& out);
   [[nodiscard]] ClaimResult result_of_withdrawal(Waiting& waiting, const Record* row);
-  [[nodiscard]] ClaimResult result_of_keeping(const Waiting& waiting, const Record* row);
+  [[nodiscard]] ClaimResult result_of_keeping(const Waiting& waiting, const Record* row,
+                                              const std::vector<std::string_view>& kept);
   [[nodiscard]] ClaimResult result_of_claim(const Waiting& waiting, const Record* row);
   [[nodiscard]] ClaimResult result_if_free(const Waiting& waiting);
   [[nodiscard]] ClaimResult result_if_held(const Waiting& waiting, const Record& row);
@@ -171,6 +173,8 @@ class Names {
   Lives lives_;
   NameTable table_;
   std::map<std::string, Hold> holds_;
+  /// The last holders of free hosted names. They may still have messages for the next ones.
+  std::map<std::string, base::NodeId> formers_;
   AllWaiting waiting_;
   std::map<std::string, std::vector<NewEvent>> new_events_;  ///< by the record of their tree
   std::set<std::string> unsettled_;  ///< names whose claims wait for more than a change of the name

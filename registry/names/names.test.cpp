@@ -398,7 +398,10 @@ TEST_F(OneNode, AppliesItsEventsToTheLatestTree) {
   const std::vector<TreeChanged> changes = take<TreeChanged>();
   ASSERT_EQ(changes.size(), 2U);
   std::string names;
-  for (const TreeName& name : changes.back().tree.names) {
+  EXPECT_TRUE(changes.back().has_grown);
+  tree.add(changes.back().tree);
+  EXPECT_EQ(base::to_wire(tree), cluster_.find("p/**")->args);
+  for (const TreeName& name : tree.names) {
     names += name.name + " ";
   }
   EXPECT_EQ(names, "p p/a p/b ");

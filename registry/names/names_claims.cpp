@@ -43,12 +43,16 @@ void Names::claim(std::uint64_t token, Record record, Wish wish, Now now, Outbox
 }
 
 void Names::answer_claims(const std::string& name, const Record* row, Outbox& out) {
+  std::vector<std::string_view> kept;
   for (auto at = waiting_.lower_bound({name, 0});
        at != waiting_.end() && at->first.first == name;) {
     Waiting& waiting = at->second;
+    if (kept.empty() && row != nullptr && is_slot(name)) {
+      kept = kept_views(*row);
+    }
     const ClaimResult result = waiting.wish.kind == Wish::Kind::withdraw
                                    ? result_of_withdrawal(waiting, row)
-                               : !waiting.wish.name.empty() ? result_of_keeping(waiting, row)
+                               : !waiting.wish.name.empty() ? result_of_keeping(waiting, row, kept)
                                                             : result_of_claim(waiting, row);
     if (!result) {
       ++at;
@@ -68,6 +72,7 @@ Names::ClaimResult Names::result_of_withdrawal(Waiting& waiting, const Record* r
   const bool is_free = row == nullptr || row->state == NameState::released;
   if (!is_free) {
     waiting.was_held = true;
+    unsettled_.insert(row->name);  // see is_arriving()
     return std::nullopt;
   }
   if (waiting.was_held && row != nullptr) {
@@ -80,7 +85,8 @@ Names::ClaimResult Names::result_of_withdrawal(Waiting& waiting, const Record* r
   return base::Error{base::Errc::not_found, "no name '" + waiting.record.name + "'"};
 }
 
-Names::ClaimResult Names::result_of_keeping(const Waiting& waiting, const Record* row) {
+Names::ClaimResult Names::result_of_keeping(const Waiting& waiting, const Record* row,
+                                              const std::vector<std::string_view>& kept) {
   const bool keeps = waiting.wish.kind == Wish::Kind::keep;
   const auto is_kept = [&] {
     if (row == nullptr || row->state == NameState::released) {
@@ -89,7 +95,7 @@ Names::ClaimResult Names::result_of_keeping(const Waiting& waiting, const Record
     if (!keeps && std::ranges::find(row->resumed, waiting.wish.name) != row->resumed.end()) {
       return true;
     }
-    return is_slot(row->name) ? kept_names(*row).contains(waiting.wish.name)
+    return is_slot(row->name) ? std::binary_search(kept.begin(), kept.end(), waiting.wish.name)
                               : row->state != NameState::moving && (row->is_started || !keeps);
   };
   if (answered_ < waiting.request || is_kept() != keeps) {

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "registry/names/names.hpp"
+#include "registry/tree_bytes.hpp"
 
 // The trees of started names. Each event is applied to this node's copy of the tree, and the result
 // is written. The store refuses it if the tree has changed meanwhile; then the event is applied
@@ -22,10 +23,19 @@ std::optional<Record> Names::write_tree(const std::string& name) const {
     return std::nullopt;
   }
   const Record* row = table_.find(name);
-  Tree tree = row == nullptr ? Tree{} : base::from_wire<Tree>(row->args).value_or(Tree{});
+  Tree& present = table_.tree(name);
+  const std::size_t known = present.names.size();
+  const std::uint64_t orders = present.orders;
+  const bool only_grows =
+      row != nullptr && present.is_plain() && std::ranges::all_of(events->second, [&](const auto& each) {
+        return each.event.kind == TreeEvent::Kind::start &&
+               each.event.strategy == TreeStrategy::one_for_one && !present.find(each.event.name);
+      });
+  Tree copy = only_grows ? Tree{} : present;
+  Tree& tree = only_grows ? present : copy;
   bool is_changed = false;
   for (const NewEvent& each : events->second) {
-    is_changed |= apply(tree, each.event);
+    is_changed |= apply(tree, each.event, {.settles = !only_grows});
   }
   if (!is_changed) {
     return std::nullopt;
@@ -33,7 +43,9 @@ std::optional<Record> Names::write_tree(const std::string& name) const {
   Record next;
   next.name = name;
   next.state = NameState::noted;
-  next.args = base::to_wire(tree);
+  next.args = only_grows ? encode_grown(tree, row->args, known) : base::to_wire(tree);
+  present.truncate(known);
+  present.orders = orders;
   return next;
 }
 
@@ -42,11 +54,11 @@ std::optional<Record> Names::write_tree(const std::string& name) const {
 void Names::forget_noted(const StoreRequest& request, const StoreAnswer& answer, Outbox& out) {
   for (auto at = new_events_.begin(); at != new_events_.end();) {
     const auto& [name, events] = *at;
-    bool is_done = !answer.more && !write_tree(name);
+    bool is_done = false;
     for (std::size_t i = 0; i < std::min(request.puts.size(), answer.written.size()); ++i) {
       is_done = is_done || (answer.written[i] && request.puts[i].record.name == name);
     }
-    if (is_done) {
+    if (is_done || (!answer.more && !write_tree(name))) {
       for (const NewEvent& each : events) {
         if (each.request <= request.number && each.event.token != 0) {
           out.event(ClaimDone{each.event.token, Record{}});

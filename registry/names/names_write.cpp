@@ -25,8 +25,12 @@ std::optional<Record> Names::next_write(const std::string& name) const {
       }
     }
   }
+  bool has_tried_kept = false;  // write_kept() serves all wishes at once
   for (auto at = waiting_.lower_bound({name, 0}); at != waiting_.end() && at->first.first == name;
        ++at) {
+    if (!at->second.wish.name.empty() && is_slot(name) && std::exchange(has_tried_kept, true)) {
+      continue;
+    }
     if (std::optional<Record> next = write_claim(row, at->second)) {
       return next;
     }
@@ -103,6 +107,13 @@ std::optional<Record> Names::place_again(Record record, bool is_wanted,
   return record;
 }
 
+/// Whether the new holder still gets the messages of the former one. A stop waits for that.
+bool Names::is_arriving(const Record& row) const {
+  return row.state == NameState::starting && row.failures == 0 && !row.former.name.empty() &&
+         row.former != row.holder && !lives_.has_ended(row.former) &&
+         std::ranges::count(lives_.placeable(), row.holder, &Member::id) > 0;
+}
+
 std::optional<Record> Names::write_claim(const Record* row, const Waiting& waiting) const {
   if (!waiting.wish.name.empty() && is_slot(waiting.record.name)) {
     return write_kept(row, waiting);
@@ -111,7 +122,7 @@ std::optional<Record> Names::write_claim(const Record* row, const Waiting& waiti
     return write_started(row, waiting);
   }
   if (waiting.wish.kind != Wish::Kind::hold) {
-    if (row == nullptr || (row->state == NameState::moving && !row->respawn)) {
+    if (row == nullptr || (row->state == NameState::moving && !row->respawn) || is_arriving(*row)) {
       return std::nullopt;
     }
     Record next = *row;
@@ -135,22 +146,27 @@ std::optional<Record> Names::write_claim(const Record* row, const Waiting& waiti
 /// Writes all that waits for the slot at once. Of the wishes for one name, the first counts.
 std::optional<Record> Names::write_kept(const Record* row, const Waiting& waiting) const {
   Record next = row != nullptr ? *row : waiting.record;
-  std::set<std::string> names = kept_names(next);
+  const Record& before = row != nullptr ? *row : waiting.record;
+  std::vector<std::string_view> names = kept_views(before);
   std::set<std::string_view> seen;
   bool is_changed = false;
   for (auto at = waiting_.lower_bound({next.name, 0});
        at != waiting_.end() && at->first.first == next.name; ++at) {
     const Wish& wish = at->second.wish;
     if (!wish.name.empty() && seen.insert(wish.name).second) {
-      is_changed |= wish.kind == Wish::Kind::keep
-                        ? names.insert(wish.name).second
-                        : names.erase(wish.name) + std::erase(next.resumed, wish.name) > 0;
+      const bool keeps = wish.kind == Wish::Kind::keep;
+      const auto place = std::ranges::lower_bound(names, std::string_view{wish.name});
+      if (keeps != (place != names.end() && *place == wish.name)) {
+        keeps ? names.insert(place, wish.name) : names.erase(place);
+        is_changed = true;
+      }
+      is_changed |= !keeps && std::erase(next.resumed, wish.name) > 0;
     }
   }
   if (!is_changed) {
     return std::nullopt;
   }
-  set_kept_names(next, names);
+  set_kept_views(next, names);
   next.ran = true;  // so it outlasts a time without hosts
   return row != nullptr ? next : write_lasting(std::move(next));
 }
@@ -176,6 +192,9 @@ std::optional<Record> Names::write_new(Record next) const {
   const auto node = place(next, false);
   if (!node) {
     return std::nullopt;
+  }
+  if (const auto former = formers_.find(next.name); former != formers_.end()) {
+    next.former = former->second;
   }
   next.holder = node.value();
   next.state = NameState::starting;

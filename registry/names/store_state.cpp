@@ -59,7 +59,8 @@ void StoreState::apply(const base::NodeId& life, const StoreRequest& request) {
   }
   own.written.clear();
   for (const Put& each : request.puts) {
-    own.written.push_back(put(life, request.seen, each.record));
+    std::optional<Record> whole = completed(each);
+    own.written.push_back(whole && put(life, request.seen, std::move(*whole)));
   }
   change_deaths(request);
   forget_released();
@@ -125,6 +126,20 @@ void StoreState::end(const base::NodeId& life) {
   }
   lives_.erase(life);
   ++revision_;
+}
+
+/// If the present record is another one than its writer has seen, put() refuses the result.
+std::optional<Record> StoreState::completed(const Put& put) const {
+  Record record = put.record;
+  if (put.kept > 0) {
+    const auto old = names_.find(record.name);
+    if (old == names_.end() || old->second.args.size() < put.kept || record.args.size() < put.kept_at) {
+      return std::nullopt;
+    }
+    const base::Bytes& args = old->second.args;
+    record.args.insert(record.args.begin() + put.kept_at, args.end() - put.kept, args.end());
+  }
+  return record;
 }
 
 bool StoreState::put(const base::NodeId& life, std::uint64_t seen, Record record) {

@@ -82,6 +82,7 @@ class StoreState {
   void end(const Ending& ending);
   void end(const base::NodeId& life);
   bool put(const base::NodeId& life, std::uint64_t seen, Record record);
+  [[nodiscard]] std::optional<Record> completed(const Put& put) const;
   void forget_released();
   void change_deaths(const StoreRequest& request);
 

@@ -68,6 +68,7 @@ Result<base::Bytes> PostgresCursor::value() const {
 
 Result<StateStore::State> checked_state(const PostgresRows& rows, int row) {
   StateStore::State state{rows.number(row, 1), rows.bytes(row, 2), {}, rows.time(row, 3)};
+  state.due = state.version == 0 ? StateStore::never_due : state.due;
   const std::uint64_t sum = rows.number(row, 4);
   const bool is_new = sum == 0 && state.version == 0 && state.fields.empty();
   if (!is_new && sum != state_checksum(rows.text(row, 0), state)) {

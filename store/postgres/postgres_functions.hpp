@@ -34,13 +34,15 @@ BEGIN
   RETURN writer.removed;
 END $$;
 
+-- The due time of a new row is StateStore::unsaved_due.
 CREATE OR REPLACE FUNCTION troupe_state_open(ticket bigint[], names bytea[], epochs bigint[],
   slots bigint[]) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   PERFORM troupe_admit(ticket);
-  INSERT INTO troupe_state AS s(name, epoch, slot, version, fields)
-    SELECT *, 0, '' FROM unnest(names, epochs, slots) ORDER BY 1
-    ON CONFLICT(name) DO UPDATE SET epoch=excluded.epoch, erased=false
+  INSERT INTO troupe_state AS s(name, epoch, slot, version, fields, due)
+    SELECT *, 0, '', 9223372036854775806 FROM unnest(names, epochs, slots) ORDER BY 1
+    ON CONFLICT(name) DO UPDATE SET epoch=excluded.epoch, erased=false,
+      due=CASE s.version WHEN 0 THEN excluded.due ELSE s.due END
     WHERE s.epoch<excluded.epoch OR (s.epoch=excluded.epoch AND s.erased);
 END $$;
 
@@ -118,8 +120,8 @@ BEGIN
     UPDATE troupe_state SET erased=true, generation=generation+1, version=0, fields='',
       due=NULL, checksum=0 WHERE name=actor;
   ELSE
-    UPDATE troupe_state SET erased=true, version=new_version, fields=body, checksum=new_sum
-      WHERE name=actor;
+    UPDATE troupe_state SET erased=true, version=new_version, fields=body, checksum=new_sum,
+      due=CASE WHEN version>0 THEN due END WHERE name=actor;
   END IF;
   RETURN FOUND;
 END $$)sql";

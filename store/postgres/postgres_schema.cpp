@@ -15,13 +15,14 @@ namespace troupe::store {
 namespace {
 
 // Names are bytes, so that none fails for its encoding, and all engines sort them alike. With a
-// fill factor, an update finds room in its page.
+// fill factor, an update finds room in its page. Compressing large fields costs more than it saves.
 constexpr const char* create_missing = R"(
   CREATE TABLE IF NOT EXISTS troupe_store(key TEXT PRIMARY KEY, value TEXT NOT NULL);
   CREATE TABLE IF NOT EXISTS troupe_state(name BYTEA PRIMARY KEY, epoch BIGINT NOT NULL,
     erased BOOLEAN NOT NULL DEFAULT false, version BIGINT NOT NULL, fields BYTEA NOT NULL,
     generation BIGINT NOT NULL DEFAULT 0, slot SMALLINT NOT NULL DEFAULT 0, due BIGINT,
     checksum BIGINT NOT NULL DEFAULT 0) WITH (fillfactor=70);
+  ALTER TABLE troupe_state ALTER fields SET STORAGE EXTERNAL;
   CREATE INDEX IF NOT EXISTS troupe_state_due ON troupe_state(due, name, slot)
     WHERE due IS NOT NULL;
   CREATE TABLE IF NOT EXISTS troupe_entry(name BYTEA, key BYTEA, value BYTEA NOT NULL,

@@ -36,12 +36,18 @@ constexpr const char* read_opened_rows =
     "SELECT a.name, r.* FROM unnest($1::bytea[], $2::bigint[]) AS a(name, epoch),"
     " LATERAL (SELECT * FROM troupe_state WHERE name=a.name AND epoch=a.epoch OFFSET 0) s,"
     " LATERAL (SELECT s.version, s.fields, s.due, s.checksum, 0, ''::bytea UNION ALL"
-    " SELECT NULL, value, NULL, checksum, 1, key FROM troupe_entry"
-    " WHERE name=a.name AND generation=s.generation OFFSET 0) r";
+    " SELECT NULL, value, NULL, checksum, 1, key FROM ("
+    " (SELECT * FROM troupe_entry WHERE name=a.name AND key<'from/') UNION ALL"
+    " (SELECT * FROM troupe_entry WHERE name=a.name AND key>='from/' AND key<'from0'"
+    " AND generation=s.generation LIMIT 1001) UNION ALL"
+    " (SELECT * FROM troupe_entry WHERE name=a.name AND key>='from0')) e"
+    " WHERE s.version>0 AND generation=s.generation OFFSET 0) r";
+static_assert(StateStore::senders_opened_max + 1 == 1001);
 constexpr const char* read_row =
     "SELECT name, version, fields, due, checksum FROM troupe_state WHERE name=$1::bytea";
 constexpr const char* look_at_row =
-    "SELECT seen, clock_timestamp()+interval '3s', version, due FROM (SELECT) one LEFT JOIN"
+    "SELECT seen, clock_timestamp()+interval '3s', version, CASE WHEN version>0 THEN due END"
+    " FROM (SELECT) one LEFT JOIN"
     " (SELECT (epoch, generation, version)::text AS seen, version, due FROM troupe_state"
     " WHERE name=$1::bytea) s ON true";
 constexpr const char* list_rows =
@@ -147,6 +153,12 @@ void answer_opens(const NewestOpens& opens, const PostgresRows& rows) {
     } else {
       open.damage = state.error().context;
     }
+  }
+  for (const auto& [name, open] : opens) {
+    const StateStore::Entries& entries = open->state.entries;
+    const auto senders = std::distance(entries.lower_bound(StateStore::sender_prefix),
+                                       entries.lower_bound(StateStore::behind_senders));
+    open->state.lacks_senders = std::cmp_greater(senders, StateStore::senders_opened_max);
   }
 }
 

@@ -154,6 +154,11 @@ void SqliteTable::save_all(std::span<Save> batch) {
     }
   });
   const auto look_for_successors = [&] {
+    for (StateFile* const each : folder_.files()) {
+      if (each != &file) {
+        each->claims().refresh();
+      }
+    }
     for (std::size_t i = 0; i < batch.size(); ++i) {
       batch[i].is_refused = batch[i].is_refused || has_successor(file, batch[i], generations[i]);
     }
@@ -165,7 +170,10 @@ void SqliteTable::save_all(std::span<Save> batch) {
 bool SqliteTable::has_successor(const StateFile& file, const Save& save, std::uint64_t generation) {
   try {
     return std::ranges::any_of(folder_.files(), [&](StateFile* other) {
-      const StateHead head = other == &file ? StateHead{} : other->head(save.name);
+      if (other == &file || !other->claims().may_have_holder_from(save.name, save.epoch)) {
+        return false;
+      }
+      const StateHead head = other->head(save.name);
       return head.holder > save.epoch || std::tuple{head.epoch, head.generation, head.is_erased} >
                                              std::tuple{save.epoch, generation, false};
     });
@@ -216,9 +224,11 @@ void SqliteTable::take_over(StateFile& file, Open& open) {
   if (open.is_refused) {
     return;
   }
-  open.state = found.file->read(open.name, found.head);
-  open.state.entries = found.file->entries(open.name, found.head);
+  open.state = found.file->read_opened(open.name, found.head);
   const bool is_here = found.file == &file;
+  if (!is_here && std::exchange(open.state.lacks_senders, false)) {
+    open.state.entries = found.file->entries(open.name, found.head);
+  }
   StateHead head = is_here ? found.head : file.head(open.name);
   head.epoch = open.epoch;
   head.generation = found.head.generation + (found.head.is_erased ? 1 : 0);

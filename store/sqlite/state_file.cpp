@@ -24,8 +24,9 @@ std::uint64_t fields_checksum(const base::Bytes& fields) {
 template <class... More>
 void run_with_head(SqliteConnection& connection, const char* sql, const std::string& name,
                    const StateHead& head, const More&... more) {
+  const base::WallTime due = head.version == 0 && !head.is_erased ? StateStore::unsaved_due : head.due;
   connection.run(sql, head.holder, head.epoch, head.generation, std::uint64_t{head.is_erased},
-                 head.version, head.due, head.entries, head.checksum, head_checksum(name, head),
+                 head.version, due, head.entries, head.checksum, head_checksum(name, head),
                  more...);
 }
 
@@ -47,6 +48,7 @@ void StateFile::create_tables() {
   connection_.run(
       "CREATE TABLE entry(name TEXT, key BLOB, checksum INTEGER NOT NULL, value BLOB NOT NULL,"
       " PRIMARY KEY(name, key)) WITHOUT ROWID");
+  claims_.create_table();
   connection_.run("CREATE TABLE untidy(name TEXT PRIMARY KEY) WITHOUT ROWID");
   connection_.run("CREATE TABLE progress(commits INTEGER NOT NULL, removals INTEGER NOT NULL)");
   connection_.run("INSERT INTO progress VALUES(0, 0)");
@@ -84,6 +86,7 @@ void StateFile::write_head(const std::string& name, const StateHead& head) {
     write_row(name, head, {});
     return;
   }
+  claims_.note(name, std::max(head.holder, head.epoch));
   run_with_head(connection_,
                 "UPDATE state SET holder=?1, epoch=?2, generation=?3, erased=?4, version=?5,"
                 " due=?6, entries=?7, checksum=?8, head_checksum=?9 WHERE rowid=?10",
@@ -92,6 +95,7 @@ void StateFile::write_head(const std::string& name, const StateHead& head) {
 
 void StateFile::write_row(const std::string& name, const StateHead& head,
                           const base::Bytes& fields) {
+  claims_.note(name, std::max(head.holder, head.epoch));
   if (head.row == 0) {
     run_with_head(connection_, "INSERT INTO state VALUES(?10,?11,?1,?2,?3,?4,?5,?6,?7,?8,?9,?12)",
                   name, head, name, std::uint64_t{base::slot_of_name(name)}, fields);
@@ -131,7 +135,7 @@ void StateFile::write(const std::string& name, StateHead head, const State& stat
 }
 
 void StateFile::update(const std::string& name, StateHead head, const State& state) {
-  if (state.due != head.due) {
+  if (state.due != head.due || head.version == 0) {
     write(name, head, state);
     return;
   }
@@ -214,7 +218,7 @@ StateHead StateFile::checked_head(const std::string& name, const SqliteRows& row
                        .generation = row.number(3),
                        .is_erased = row.number(4) != 0,
                        .version = row.number(5),
-                       .due = row.time(6),
+                       .due = row.time(6) == StateStore::unsaved_due ? StateStore::never_due : row.time(6),
                        .entries = row.number(7),
                        .checksum = row.number(8),
                        .bytes = row.number(9)};
@@ -237,6 +241,24 @@ StateStore::Entries StateFile::entries(const std::string& name, const StateHead&
     return true;
   });
   return all;
+}
+
+State StateFile::read_opened(const std::string& name, const StateHead& head) {
+  State state = read(name, head);
+  std::size_t senders = 0;
+  const VisitEntry add = [&](std::string key, base::Bytes value) {
+    if (key.starts_with(StateStore::sender_prefix) && ++senders > StateStore::senders_opened_max) {
+      state.lacks_senders = true;
+      return false;
+    }
+    state.entries.emplace_hint(state.entries.end(), std::move(key), std::move(value));
+    return true;
+  };
+  visit_entries(name, head, "", add);
+  if (state.lacks_senders) {
+    visit_entries(name, head, StateStore::behind_senders, add);
+  }
+  return state;
 }
 
 void StateFile::visit_entries(const std::string& name, const StateHead& head,

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "store/format/progress_mark.hpp"
+#include "store/sqlite/slot_claims.hpp"
 #include "store/sqlite/sqlite_connection.hpp"
 #include "store/state_table.hpp"
 
@@ -78,9 +79,11 @@ class StateFile {
   [[nodiscard]] std::uint64_t marked_commits() const { return mark_.read().position; }
   [[nodiscard]] std::vector<std::string> untidy_names(const std::string& from, std::size_t count);
   [[nodiscard]] StateHead head(const std::string& name);
-  /// Call these three in the transaction that has read `head`. read() leaves the entries out.
+  /// Call these four in the transaction that has read `head`. read() leaves the entries out.
   [[nodiscard]] State read(const std::string& name, const StateHead& head);
   [[nodiscard]] StateStore::Entries entries(const std::string& name, const StateHead& head);
+  /// With the entries that StateStore::open() gives.
+  [[nodiscard]] State read_opened(const std::string& name, const StateHead& head);
   void visit_entries(const std::string& name, const StateHead& head, const std::string& from,
                      const VisitEntry& visit);
   /// In the order of the names. The next two functions read these rows. `from` must outlive them.
@@ -91,6 +94,7 @@ class StateFile {
   void visit_due(const StateStore::DueQuery& query,
                  const std::function<bool(StateStore::Due)>& visit);
 
+  [[nodiscard]] SlotClaims& claims() { return claims_; }
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] SqliteConnection& connection() { return connection_; }
 
@@ -101,6 +105,7 @@ class StateFile {
 
   const std::string path_;
   SqliteConnection connection_;
+  SlotClaims claims_{connection_};
   ProgressMark mark_;
   int changes_at_begin_ = 0;
   bool has_removed_ = false;  ///< in this transaction

@@ -25,6 +25,7 @@ class SimulatedTable final : public StateTable {
           row.is_erased = false;
           row.epoch = each.epoch;
           each.state = row.state;
+          leave_out_senders(each.state);
         }
       }
       return Result<void>{};
@@ -156,7 +157,8 @@ class SimulatedTable final : public StateTable {
     return transact([&] {
       std::vector<StateStore::Due> page;
       for (const auto& [name, row] : database_.rows_) {
-        const base::WallTime time = row.state.due;
+        const base::WallTime time =
+            row.state.version == 0 && !row.is_erased ? StateStore::unsaved_due : row.state.due;
         if (time != StateStore::never_due && time <= query.until &&
             query.slots[base::slot_of_name(name)] && query.after < StateStore::Due{time, name}) {
           page.push_back({time, name});
@@ -169,6 +171,16 @@ class SimulatedTable final : public StateTable {
   }
 
  private:
+  /// Much sooner than a real table, so that small tests meet it.
+  static void leave_out_senders(State& state) {
+    const auto first = state.entries.lower_bound(StateStore::sender_prefix);
+    const auto end = state.entries.lower_bound(StateStore::behind_senders);
+    state.lacks_senders = std::distance(first, end) > 2;
+    if (state.lacks_senders) {
+      state.entries.erase(std::next(first, 2), end);
+    }
+  }
+
   template <class Iterator>
   [[nodiscard]] bool has_state(Iterator at) const {
     return at != database_.rows_.end() && at->second.state.version > 0;

@@ -18,7 +18,7 @@ void visit(ActorCell& cell, AskRing ring) {
   }
   if (!link->awaited()) {
     // The actor may begin to wait later.
-    std::vector<AskRing>& rings = cell.parts().rings;
+    std::vector<AskRing>& rings = cell.parts().use_rare().rings;
     std::erase_if(rings, [&](const AskRing& one) { return !requests.is_open(one.request); });
     rings.push_back(std::move(ring));
     return;
@@ -48,9 +48,8 @@ void look_for_ring(ActorCell& cell, base::ActorId request, base::ActorId receive
   if (requests.is_awaited_by(request, receiver)) {
     visit(cell, {.request = request, .receiver = receiver, .at = request});
   }
-  std::vector<AskRing>& rings = cell.parts().rings;
-  if (!rings.empty()) {
-    for (AskRing& ring : std::exchange(rings, {})) {
+  if (const auto& rare = cell.parts().rare_part; rare && !rare->rings.empty()) {
+    for (AskRing& ring : std::exchange(rare->rings, {})) {
       visit(cell, std::move(ring));
     }
   }

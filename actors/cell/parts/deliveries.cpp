@@ -115,6 +115,9 @@ void Deliveries::add(const AnyRef& to, const MessageBlock& message, const Delive
     throw std::length_error{std::to_string(messages_limit) +
                             " messages of deliver() wait already: spread them over several handlers"};
   }
+  last_number_ = last_number_ % SystemCore::delivery_numbers == 0
+                     ? cell_.system().take_delivery_numbers()
+                     : last_number_ + 1;
   const bool has_name = cell_.epoch() != 0;
   const std::string receiver = receiver_key(to);
   const Names* const names = to.id() ? nullptr : cell_.system().names();
@@ -122,7 +125,7 @@ void Deliveries::add(const AnyRef& to, const MessageBlock& message, const Delive
                            names->hosts_message(receiver, message.type_id).value_or(traits.knows_class);
   Entry entry{.to = to,
               .content = {.key = {has_name ? std::string{cell_.label()} : receiver_key(cell_.ref()),
-                                  cell_.epoch(), cell_.system().next_delivery_number()},
+                                  cell_.epoch(), last_number_},
                           .type_id = message.type_id,
                           .shape = message.shape(),
                           .body = body_to_store(message, "deliver()"),

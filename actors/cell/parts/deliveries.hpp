@@ -135,6 +135,7 @@ class Deliveries {
   std::map<std::string, Line> lines_;  ///< by receiver: its name, or else its number
   std::size_t size_ = 0;
   std::int64_t reported_size_ = 0;
+  std::uint64_t last_number_ = 0;
   std::uint64_t last_index_ = 0;
   std::uint64_t stored_index_ = 0;  ///< messages up to this one may leave
   std::uint64_t next_place_ = 0;

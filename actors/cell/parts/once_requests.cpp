@@ -9,7 +9,7 @@ namespace troupe::actors {
 namespace {
 
 constexpr const char* once_prefix = "once/";
-constexpr const char* sender_prefix = "from/";
+constexpr const char* sender_prefix = base::StateStore::sender_prefix;
 constexpr const char* refusal_prefix = "refused/";
 /// The calendar of the next holder may be ahead by so much.
 constexpr std::int64_t clock_skew_ms = 5'000;
@@ -54,12 +54,16 @@ base::Result<void> OnceRequests::load(std::string_view key, const base::Bytes& e
   }
   if (key.starts_with(refusal_prefix)) {
     unconfirmed_.emplace(answer->key, answer.value());
-  } else if (answer->key.number != 0) {
-    keep_last(std::move(answer).value());
-  } else {
+  } else if (answer->key.number == 0) {
     keep_once(std::move(answer).value());
+  } else if (!has_sender(answer->key.text)) {
+    keep_last(std::move(answer).value());
   }
   return {};
+}
+
+void OnceRequests::expect_unread_senders() {
+  first_quiet_ = std::min(first_quiet_, time_of_ms(wall_ms_at({}) + quiet_ms));
 }
 
 bool OnceRequests::is_early(const StoredDelivery& delivery) const {

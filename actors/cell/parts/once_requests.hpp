@@ -45,8 +45,12 @@ class OnceRequests {
 
   /// Whether an entry of the actor's state is an answer.
   [[nodiscard]] static bool has_entry(std::string_view key);
-  /// Begins with an answer that is stored.
+  /// Begins with an answer that is stored. No effect for a sender that it knows.
   [[nodiscard]] base::Result<void> load(std::string_view key, const base::Bytes& entry);
+
+  [[nodiscard]] bool has_sender(const std::string& sender) const { return last_.contains(sender); }
+  /// The store has further senders, which will be quiet at some time.
+  void expect_unread_senders();
 
   /// Whether an earlier message of its sender has no answer yet.
   [[nodiscard]] bool is_early(const StoredDelivery& delivery) const;

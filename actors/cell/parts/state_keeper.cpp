@@ -23,24 +23,9 @@ constexpr base::WallTime overdue = base::StateStore::due_at_once + base::Duratio
 constexpr base::Duration due_shortly = std::chrono::seconds{1};
 /// A stored due time that is so far ahead is not moved later while the actor is awake.
 constexpr base::Duration due_far = std::chrono::seconds{20};
-/// The calendar may jump, and timers do not follow it.
-constexpr base::Duration alarm_delay_max = std::chrono::minutes{1};
-
-template <class Part, class... Args>
-Part& made(std::unique_ptr<Part>& part, Args&... args) {
-  if (!part) {
-    part = std::make_unique<Part>(args...);
-  }
-  return *part;
-}
 
 AskError ended_because(const std::string& why) {
   return {AskError::Kind::may_have_run, base::Outcome::stopped, why};
-}
-
-void turn_away(Envelope request, base::Outcome outcome, const char* why) {
-  ReplyRight{request->reply(), request->by_name, request->deadline}.fail(
-      {AskError::Kind::not_run, outcome, why});
 }
 
 }  // namespace
@@ -49,41 +34,41 @@ StateKeeper::StateKeeper(ActorCell& cell, const StateFields& fields, base::State
                          std::uint64_t epoch)
     : cell_(cell), state_(store, epoch), values_(fields, cell.decode_context()) {}
 
+StoredWork& StateKeeper::work() {
+  if (!work_) {
+    work_ = std::make_unique<StoredWork>(*this);
+  }
+  return *work_;
+}
+
+Backlog& StateKeeper::backlog() {
+  if (!backlog_) {
+    backlog_ = std::make_unique<Backlog>(cell_, [this] { go_on(); });
+  }
+  return *backlog_;
+}
+
 bool StateKeeper::is_empty() const {
-  return cell_.type().state->count == 0 && !once_ && job_count() == 0 &&
-         (!reminders_ || reminders_->size() == 0);
+  return cell_.type().state->count == 0 && (!work_ || work_->is_empty());
 }
 
 bool StateKeeper::has_open_request() const {
-  return (once_ && once_->has_open()) || (reminders_ && reminders_->has_open());
+  return work_ && work_->has_open_request();
 }
 
 bool StateKeeper::is_at_work() const {
-  return has_open_request() || (deliveries_ && !deliveries_->is_empty()) ||
-         (orders_ && !orders_->is_empty()) || backlog_.size() > 0;
+  return (work_ && work_->is_at_work()) || has_backlog();
 }
 
 bool StateKeeper::is_full() const {
-  const bool is_outbox_full = (deliveries_ && deliveries_->is_full()) || job_count() >= Jobs::jobs_max;
-  return state_.is_full() || state_.stored_version() < awaited_version_ ||
-         (is_outbox_full && urgent_.empty());
+  return state_.is_full() || (work_ && work_->holds_mailbox(state_.stored_version()));
 }
 
 // What is due.
 
-bool StateKeeper::has_outgoing() const {
-  return (deliveries_ && deliveries_->size() > 0) || job_count() > 0 ||
-         (orders_ && !orders_->is_empty());
-}
-
 /// Whether the store could forget the name.
 bool StateKeeper::is_blank() const {
-  return values_.bytes().empty() && !has_outgoing() && (!once_ || once_->is_empty()) &&
-         (!attempts_ || attempts_->is_empty());
-}
-
-base::WallTime StateKeeper::sweep_time() const {
-  return once_ ? sweeper_.due(*once_) : never_due;
+  return values_.bytes().empty() && (!work_ || work_->is_blank());
 }
 
 base::WallTime StateKeeper::due() const {
@@ -93,7 +78,7 @@ base::WallTime StateKeeper::due() const {
   if (is_erased() && is_blank()) {
     return is_gone_ ? never_due : overdue;
   }
-  return std::max(overdue, std::min(sweep_time(), reminders_ ? reminders_->due() : never_due));
+  return work_ ? std::max(overdue, work_->due()) : never_due;
 }
 
 /// Waking too early does no harm. So renewing a reminder need not change the store's index.
@@ -116,74 +101,40 @@ bool StateKeeper::needs_object(SpawnOptions::Woken woken) const {
          (woken == SpawnOptions::Woken::maybe && saved_due_ > cell_.system().clock().wall_now());
 }
 
-/// Offers jobs, and sets the timer of reminders and the sweeper.
 void StateKeeper::plan_work() {
-  if (deliveries_) {
-    deliveries_->report_size();
+  if (work_) {
+    work_->report_size();
   }
-  if (has_finished_ || has_erased_ || state_.is_lost) {
-    return;
+  if (work_ && !has_finished_ && !has_erased_ && !state_.is_lost) {
+    work_->plan(!state_.is_full());
   }
-  if (jobs_ && !state_.is_full() && !deliveries().is_full()) {
-    jobs_->go_on();
-  }
-  const base::WallTime next = std::min(sweeper_.is_sweeping() ? never_due : sweep_time(),
-                                       reminders_ ? reminders_->next_time() : never_due);
-  if (next >= alarm_at_) {
-    return;
-  }
-  SystemCore& system = cell_.system();
-  const base::WallTime now = system.clock().wall_now();
-  alarm_at_ = next;
-  (void)system.timers().cancel(alarm_);
-  alarm_ = system.timers().add(system.clock().now() + std::clamp(next - now, {}, alarm_delay_max),
-                               cell_.in_turn([this] { on_alarm(); }));
-}
-
-void StateKeeper::on_alarm() {
-  if (has_finished_) {
-    return;
-  }
-  const base::WallTime now = cell_.system().clock().wall_now();
-  alarm_at_ = never_due;
-  if (reminders_) {
-    reminders_->note_time(now);
-  }
-  if (!sweeper_.is_sweeping() && sweep_time() <= now) {
-    sweeper_.begin();
-  }
-  plan_work();
 }
 
 void StateKeeper::finish() {
+  const bool has_noted = !has_finished_ && work_ && work_->finish();
   if (!std::exchange(has_finished_, true) && is_loaded() && !state_.is_lost) {
-    if (attempts_) {
-      attempts_->take_back_unused();
-    }
     const bool was_woken = cell_.parts().woken == SpawnOptions::Woken::yes;
     is_gone_ = (rests_ || has_erased_ || was_woken) && is_blank();
-    if (is_gone_ || (rests_ && due() != saved_due_) || (attempts_ && attempts_->has_noted())) {
+    if (is_gone_ || (rests_ && due() != saved_due_) || has_noted) {
       state_.add_version();
       save();
     }
   }
-  sweeper_.stop();
-  (void)cell_.system().timers().cancel(std::exchange(alarm_, 0));
-  backlog_.hurry();
+  backlog().hurry();
 }
 
 // Loading and saving.
 
 bool StateKeeper::is_stored() const {
-  return state_.is_stored() && backlog_.size() == 0 &&
-         (state_.is_lost || !orders_ || !orders_->is_awaited());
+  return state_.is_stored() && !has_backlog() &&
+         (state_.is_lost || used_orders() == nullptr || !used_orders()->is_awaited());
 }
 
 void StateKeeper::ask() {
   state_.store->open(
-      cell_.parts().label, state_.epoch, [&cell = cell_, owner = cell_.id()](const auto& stored) {
-        cell.push_control(control_envelope(Control::stored, owner,
-                                           Call{[&cell, stored] { cell.state_loaded(stored); }}));
+      cell_.parts().label, state_.epoch, [&cell = cell_, owner = cell_.id()](auto found) {
+        Call load{[&cell, stored = std::move(found)] { cell.state_loaded(stored); }};
+        cell.push_control(control_envelope(Control::stored, owner, std::move(load)));
       });
 }
 
@@ -195,7 +146,12 @@ bool StateKeeper::load(const base::Result<base::StateStore::State>& stored) {
   }
   base::Bytes fields = stored->fields;
   const base::Bytes reminder = take_field(fields, ReminderEntry::field);
-  auto read = load_entries(stored->entries);
+  for (const auto& [key, entry] : stored->entries) {
+    if (!entry.empty() && !MapEntries::field_of(key).empty()) {
+      values_.load_entry(key, entry);
+    }
+  }
+  auto read = stored->entries.empty() ? base::Result<void>{} : work().load(stored.value());
   if (read.ok() && !reminder.empty()) {
     read = reminders().load(reminder, true);
   }
@@ -210,34 +166,6 @@ bool StateKeeper::load(const base::Result<base::StateStore::State>& stored) {
   return true;
 }
 
-/// Entries of a later release stay in the store.
-base::Result<void> StateKeeper::load_entries(const base::StateStore::Entries& entries) {
-  std::vector<const base::Bytes*> outbox;
-  for (const auto& [key, entry] : entries) {
-    base::Result<void> read;
-    if (entry.empty()) {
-      continue;
-    }
-    if (Deliveries::has_entry(key)) {
-      outbox.push_back(&entry);
-    } else if (NameOrders::has_entry(key)) {
-      read = orders().load(entry);
-    } else if (key.starts_with(ReminderEntry::prefix)) {
-      read = reminders().load(entry);
-    } else if (key.starts_with(Attempts::prefix)) {
-      read = attempts().load(entry);
-    } else if (!MapEntries::field_of(key).empty()) {
-      values_.load_entry(key, entry);
-    } else if (OnceRequests::has_entry(key)) {
-      read = once().load(key, entry);
-    }
-    if (!read.ok()) {
-      return read;
-    }
-  }
-  return outbox.empty() ? base::Result<void>{} : deliveries().load(outbox);
-}
-
 void StateKeeper::restore(Actor& actor) {
   is_unchanged_ = false;
   values_.set_mark(false);
@@ -247,7 +175,7 @@ void StateKeeper::restore(Actor& actor) {
 base::Outcome StateKeeper::send_when_stored(const AnyRef& to, Envelope&& message) {
   // Replies are bounded by the messages that the actor takes.
   if (message->kind == BlockKind::message) {
-    if (state_.is_full() || (backlog_.is_full() && backlog_.waits_for(to))) {
+    if (state_.is_full() || (backlog_ && backlog_->is_full() && backlog_->waits_for(to))) {
       return base::Outcome::mailbox_full;
     }
     if (const base::Outcome known = to.sink()->prospect(to.id()); known != base::Outcome::accepted) {
@@ -287,12 +215,10 @@ void StateKeeper::note_changes(Actor* actor) {
     return;
   }
   const std::size_t bytes_before = values_.bytes().size();
-  const bool has_answered = once_ && once_->check_noted();
+  const bool has_noted = work_ && work_->check_noted();
   has_changed_ = note_fields(actor);
-  const bool has_reminded = reminders_ && reminders_->has_noted();
-  const bool has_entries = has_answered || has_reminded || (deliveries_ && deliveries_->has_noted()) ||
-                           (jobs_ && jobs_->has_noted()) || (orders_ && orders_->has_noted()) ||
-                           (attempts_ && attempts_->has_noted());
+  const bool has_reminded = used_reminders() != nullptr && used_reminders()->has_noted();
+  const bool has_entries = has_noted || has_reminded;
   // A stored delivery or answer of the coroutine, or another handler's change, cannot be undone.
   if ((std::exchange(is_coroutine_step_, false) ? has_entries : has_changed_) ||
       cell_.parts().tasks.empty()) {
@@ -329,31 +255,16 @@ void StateKeeper::settle() {
 void StateKeeper::save() {
   const std::uint64_t version = state_.version();
   base::StateStore::Entries entries = values_.take_unsaved();
-  if (once_) {
-    entries.merge(once_->keep_noted());
-  }
-  if (attempts_) {
-    entries.merge(attempts_->keep_noted(once()));
-  }
-  if (jobs_) {
-    entries.merge(jobs_->keep_noted());
-  }
-  if (reminders_) {
-    entries.merge(reminders_->keep_noted());
-  }
-  if (deliveries_) {
-    entries.merge(deliveries_->keep_noted());
-  }
-  if (orders_) {
-    entries.merge(orders_->keep_noted(version));
+  if (work_) {
+    entries.merge(work_->keep_noted(version));
   }
   if (state_.store == nullptr) {
     state_.note_stored(version);
     return;
   }
   saved_due_ = due_to_save();
-  base::Bytes fields = reminders_ && !reminders_->field().empty()
-                           ? with_field(values_.bytes(), {ReminderEntry::field, reminders_->field()})
+  base::Bytes fields = used_reminders() != nullptr && !reminders().field().empty()
+                           ? with_field(values_.bytes(), {ReminderEntry::field, reminders().field()})
                            : values_.bytes();
   state_.store->save(
       cell_.parts().label, state_.epoch,
@@ -392,17 +303,19 @@ void StateKeeper::go_on() {
 }
 
 void StateKeeper::let_output_out() {
-  if (orders_ && !state_.is_lost) {
-    orders_->on_stored(state_.stored_version());
+  if (used_orders() != nullptr && !state_.is_lost) {
+    orders().on_stored(state_.stored_version());
   }
-  while (!orders_ || !orders_->holds_back(state_.next_output_version())) {
+  while (used_orders() == nullptr || !orders().holds_back(state_.next_output_version())) {
     std::optional<ActorState::Output> output = state_.take_stored();
     if (!output) {
       return;
     }
     const BlockKind kind = output->message->kind;
-    if (kind == BlockKind::message || kind == BlockKind::control) {
-      backlog_.send(output->to, std::move(output->message));
+    if (kind == BlockKind::control && !has_backlog()) {
+      ActorCell::call_outside(output->message->as<Call>().function);
+    } else if (kind == BlockKind::message || kind == BlockKind::control) {
+      backlog().send(output->to, std::move(output->message));
     } else {  // refused: nobody waits for it
       ActorCell::call_outside([&] { (void)output->to.deliver(std::move(output->message)); });
     }
@@ -413,7 +326,7 @@ void StateKeeper::let_output_out() {
 void StateKeeper::drop_output(const std::string& why) {
   state_.is_lost = true;
   drop(state_.take_all(), ended_because(why));
-  backlog_.drop(why);
+  backlog().drop(why);
 }
 
 /// The object lives on, with the last good values. So do coroutines that wait for the store.
@@ -446,20 +359,8 @@ void StateKeeper::undo(const AskError& error) {
   }
   drop(state_.take_fresh(), error);
   wants_erasure_ = false;
-  if (jobs_) {
-    jobs_->drop_noted();
-  }
-  if (reminders_) {
-    reminders_->drop_noted();
-  }
-  if (orders_) {
-    orders_->drop_noted();
-  }
-  if (once_) {
-    once_->drop_noted();
-  }
-  if (deliveries_) {
-    deliveries_->drop_noted();
+  if (work_) {
+    work_->drop_noted();
   }
 }
 
@@ -477,8 +378,6 @@ void StateKeeper::drop(std::vector<ActorState::Output> all, const AskError& erro
   }
 }
 
-/// The state has another holder now, or was erased. This actor ends, and tells nobody anything that
-/// is not stored.
 void StateKeeper::lose(const base::Error& error) {
   if (std::exchange(state_.is_lost, true)) {
     return;
@@ -487,10 +386,6 @@ void StateKeeper::lose(const base::Error& error) {
   base::log(base::LogLevel::warn, "actors", "'{}' ends: {}", cell_.label(), why);
   drop_output(why);
   cell_.begin_stop(ExitReason::killed, why);
-}
-
-OnceRequests& StateKeeper::once() {
-  return made(once_, cell_.system().clock());
 }
 
 void StateKeeper::take_answer(Envelope answer) {
@@ -504,12 +399,12 @@ void StateKeeper::take_answer(Envelope answer) {
 }
 
 bool StateKeeper::is_stored_work(base::ActorId request) const {
-  return (reminders_ && reminders_->is_open(request)) || (once_ && once_->is_delivered(request));
+  return work_ && work_->is_stored_work(request);
 }
 
 void StateKeeper::pass_answer_on(Envelope answer) {
-  if (reminders_ && reminders_->is_open(answer->target)) {
-    reminders_->take_answer(answer);
+  if (used_reminders() != nullptr && reminders().is_open(answer->target)) {
+    reminders().take_answer(answer);
     return;
   }
   std::optional<OnceRequests::Open> open = once().close(answer->target);
@@ -517,7 +412,7 @@ void StateKeeper::pass_answer_on(Envelope answer) {
     return;
   }
   if (is_answer(answer) && cell_.has_object()) {
-    once_->note(*open, *answer);
+    once().note(*open, *answer);
   } else if (is_answer(answer)) {  // it came while the actor has no object, and is not stored
     answer = failure_envelope(
         {AskError::Kind::may_have_run, base::Outcome::stopped, "the actor ended or restarted"});
@@ -529,72 +424,22 @@ void StateKeeper::pass_answer_on(Envelope answer) {
   }
 }
 
-Deliveries& StateKeeper::deliveries() {
-  return made(deliveries_, *this);
-}
-
 void StateKeeper::begin_deliveries() {
-  if (deliveries_) {
-    deliveries_->begin();
-  }
-  if (jobs_) {
-    jobs_->begin();
+  if (work_) {
+    work_->begin();
   }
 }
 
 void StateKeeper::end_deliveries() {
-  if (deliveries_) {
-    deliveries_->end();
+  if (work_) {
+    work_->end();
   }
-  backlog_.drop("its sender ended while it waited for room");
-  while (has_urgent()) {
-    turn_away(take_urgent(), base::Outcome::stopped, "the actor has ended");
-  }
-}
-
-void StateKeeper::add_urgent(Envelope message) {
-  while (has_urgent() && urgent_.front()->deadline < cell_.system().clock().now()) {
-    urgent_.pop_front();
-  }
-  auto urgent = value_in<UrgentDelivery>(*message);
-  if (!urgent.ok()) {
-    turn_away(std::move(message), base::Outcome::undecodable, "the delivery cannot be read");
-  } else if (!deliveries().yields_to(urgent->outbox)) {
-    turn_away(std::move(message), base::Outcome::mailbox_full, "the receiver's outbox is full");
-  } else {
-    Envelope plain = request_of(std::move(urgent->delivery), message->sender);
-    plain->target = message->target;
-    ReplyRight{message->take_reply(), message->by_name, message->deadline}.move_into(*plain);
-    urgent_.push_back(std::move(plain));
-  }
+  backlog().drop("its sender ended while it waited for room");
 }
 
 void StateKeeper::handle_when_stored(Envelope delivery) {
-  awaited_version_ = state_.version() + 1;
-  urgent_.push_front(std::move(delivery));
+  work().handle_next(std::move(delivery), state_.version() + 1);
   skip_comparison();
-}
-
-Envelope StateKeeper::take_urgent() {
-  Envelope first = std::move(urgent_.front());
-  urgent_.pop_front();
-  return first;
-}
-
-NameOrders& StateKeeper::orders() {
-  return made(orders_, *this);
-}
-
-Attempts& StateKeeper::attempts() {
-  return made(attempts_);
-}
-
-Jobs& StateKeeper::jobs() {
-  return made(jobs_, *this);
-}
-
-Reminders& StateKeeper::reminders() {
-  return made(reminders_, cell_);
 }
 
 }  // namespace troupe::actors

@@ -2,19 +2,12 @@
 
 #include <cstdint>
 #include <functional>
-#include <list>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "actors/cell/parts/attempts.hpp"
 #include "actors/cell/parts/backlog.hpp"
-#include "actors/cell/parts/deliveries.hpp"
-#include "actors/cell/parts/jobs.hpp"
-#include "actors/cell/parts/name_orders.hpp"
-#include "actors/cell/parts/once_requests.hpp"
-#include "actors/cell/parts/reminders.hpp"
-#include "actors/cell/parts/sweeper.hpp"
+#include "actors/cell/parts/stored_work.hpp"
 #include "actors/spawn_options.hpp"
 #include "actors/state/actor_state.hpp"
 #include "actors/state/field_values.hpp"
@@ -91,39 +84,44 @@ class StateKeeper {
   /// The actor ends, and has no object any more: makes its last save. See also Backlog::hurry().
   void finish();
   /// See Backlog::take_own().
-  [[nodiscard]] std::vector<Envelope> take_own_messages() { return backlog_.take_own(); }
+  [[nodiscard]] std::vector<Envelope> take_own_messages() { return backlog().take_own(); }
   /// Between handlers: saves the entries that have changed.
   void save_entries();
   /// Between handlers: sends the output that may leave now. May destroy this object.
   void go_on();
 
-  [[nodiscard]] OnceRequests& once();
+  /// Offers jobs, and sets the timer of reminders and the sweeper.
+  void plan_work();
+  /// The state has another holder, or cannot be read. This actor ends, and tells nobody anything
+  /// that is not stored. May destroy this object.
+  void lose(const base::Error& error);
+
+  [[nodiscard]] StoredWork& work();
+  [[nodiscard]] OnceRequests& once() { return work().once(); }
   /// Remembers the answer to a request with `once`, and passes it on to all who have asked.
   void take_answer(Envelope answer);
-  [[nodiscard]] Deliveries& deliveries();
+  [[nodiscard]] Deliveries& deliveries() { return work().deliveries(); }
   /// The actor has an object, maybe a new one.
   void begin_deliveries();
   /// The actor ends.
   void end_deliveries();
-  /// Queues an UrgentDelivery that has come, or tells its sender to wait.
-  void add_urgent(Envelope message);
-  [[nodiscard]] bool has_urgent() const { return !urgent_.empty(); }
-  /// As a StoredDelivery.
-  [[nodiscard]] Envelope take_urgent();
+  [[nodiscard]] bool has_urgent() const { return work_ && work_->has_urgent(); }
 
   /// The actor handles this delivery next, and nothing before the running handler's save is stored.
   void handle_when_stored(Envelope delivery);
   /// Whether an open request is a delivery or a reminder.
   [[nodiscard]] bool is_stored_work(base::ActorId request) const;
 
-  [[nodiscard]] NameOrders& orders();
-  [[nodiscard]] Attempts& attempts();
-  [[nodiscard]] Jobs& jobs();
-  [[nodiscard]] std::size_t job_count() const { return jobs_ ? jobs_->size() : 0; }
-  [[nodiscard]] Reminders& reminders();
-  [[nodiscard]] bool has_ready_reminder() const { return reminders_ && reminders_->has_ready(); }
+  [[nodiscard]] NameOrders& orders() { return work().orders(); }
+  [[nodiscard]] Attempts& attempts() { return work().attempts(); }
+  [[nodiscard]] Jobs& jobs() { return work().jobs(); }
+  [[nodiscard]] std::size_t job_count() const { return work_ ? work_->job_count() : 0; }
+  [[nodiscard]] Reminders& reminders() { return work().reminders(); }
+  [[nodiscard]] bool has_ready_reminder() const {
+    return used_reminders() != nullptr && used_reminders()->has_ready();
+  }
   [[nodiscard]] bool is_outdated_reminder(base::ActorId request) const {
-    return reminders_ && reminders_->is_outdated(request);
+    return used_reminders() != nullptr && used_reminders()->is_outdated(request);
   }
 
   /// See Actor::erase_state().
@@ -136,21 +134,20 @@ class StateKeeper {
   [[nodiscard]] bool is_erased() const { return state_.version() > 0 && values_.bytes().empty(); }
 
  private:
-  [[nodiscard]] base::Result<void> load_entries(const base::StateStore::Entries& entries);
-  [[nodiscard]] bool has_outgoing() const;
+  [[nodiscard]] Reminders* used_reminders() const { return work_ ? work_->used_reminders() : nullptr; }
+  [[nodiscard]] NameOrders* used_orders() const { return work_ ? work_->used_orders() : nullptr; }
+  [[nodiscard]] Backlog& backlog();
+  [[nodiscard]] bool has_backlog() const { return backlog_ && backlog_->size() > 0; }
+  [[nodiscard]] bool has_outgoing() const { return work_ && work_->has_outgoing(); }
   [[nodiscard]] bool is_blank() const;
-  [[nodiscard]] base::WallTime sweep_time() const;
   [[nodiscard]] base::WallTime due_to_save() const;
   [[nodiscard]] bool note_fields(Actor* actor);
-  void plan_work();
-  void on_alarm();
   void save();
   void saved(std::uint64_t version, const base::Result<void>& saved);
   void let_output_out();
   void pass_answer_on(Envelope answer);
   void undo_refused_delivery(Actor& actor);
   void drop(std::vector<ActorState::Output> all, const AskError& error);
-  void lose(const base::Error& error);
 
   ActorCell& cell_;
   ActorState state_;
@@ -164,19 +161,9 @@ class StateKeeper {
   bool has_finished_ = false;
   bool is_gone_ = false;
   bool is_coroutine_step_ = false;
-  std::uint64_t awaited_version_ = 0;  ///< see handle_when_stored()
   base::WallTime saved_due_ = base::StateStore::never_due;
-  base::WallTime alarm_at_ = base::StateStore::never_due;
-  std::uint64_t alarm_ = 0;
-  Sweeper sweeper_{*this};
-  std::unique_ptr<Attempts> attempts_;
-  std::unique_ptr<Jobs> jobs_;
-  std::unique_ptr<Reminders> reminders_;
-  std::unique_ptr<OnceRequests> once_;
-  std::unique_ptr<Deliveries> deliveries_;
-  std::unique_ptr<NameOrders> orders_;
-  Backlog backlog_{cell_, [this] { go_on(); }};
-  std::list<Envelope> urgent_;  ///< at most the windows of their senders
+  std::unique_ptr<StoredWork> work_;
+  std::unique_ptr<Backlog> backlog_;
   /// The running handler has refused its delivery with this.
   Envelope refusal_;
 };

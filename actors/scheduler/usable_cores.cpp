@@ -1,0 +1,51 @@
+#include "actors/scheduler/usable_cores.hpp"
+
+#include <sched.h>
+
+#include <algorithm>
+#include <fstream>
+#include <thread>
+
+namespace troupe::actors {
+
+namespace {
+
+std::uint32_t within_quota_of(const std::string& group, std::uint32_t cores) {
+  std::int64_t quota = 0;  // without one, cgroup v2 says "max" and v1 says -1
+  std::int64_t period = 0;
+  if (!(std::ifstream{group + "/cpu.max"} >> quota >> period)) {
+    std::ifstream{group + "/cpu.cfs_quota_us"} >> quota;
+    std::ifstream{group + "/cpu.cfs_period_us"} >> period;
+  }
+  return quota > 0 && period > 0
+             ? static_cast<std::uint32_t>(std::min<std::int64_t>(cores, (quota - 1) / period + 1))
+             : cores;
+}
+
+}  // namespace
+
+std::uint32_t within_cpu_quota(std::uint32_t cores, const std::string& root) {
+  std::ifstream groups{root + "/proc/self/cgroup"};
+  std::string number;
+  std::string controllers;
+  std::string path;
+  while (std::getline(groups, number, ':') && std::getline(groups, controllers, ':') &&
+         std::getline(groups, path)) {
+    const std::string mount = (root + "/sys/fs/cgroup/").append(controllers);
+    cores = within_quota_of(mount, cores);
+    for (; path.starts_with('/'); path.erase(path.rfind('/'))) {
+      cores = within_quota_of(mount + path, cores);
+    }
+  }
+  return cores;
+}
+
+std::uint32_t usable_cores() {
+  cpu_set_t allowed;
+  const std::uint32_t cores = ::sched_getaffinity(0, sizeof allowed, &allowed) == 0
+                                  ? static_cast<std::uint32_t>(CPU_COUNT(&allowed))
+                                  : std::thread::hardware_concurrency();
+  return within_cpu_quota(std::max(cores, 1U), "");
+}
+
+}  // namespace troupe::actors
