@@ -322,5 +322,45 @@ TEST(GroupCommit, WouldBreakTheBooksWithoutEpochs) {
   EXPECT_GT(broken, 10) << "the test above must notice a missing rule";
 }
 
+/// Each save takes 10 ms.
+struct SlowTable final : StateTable {
+  explicit SlowTable(base::ManualClock& its_clock) : clock(its_clock) {}
+  base::Result<void> open(std::span<Open>) override { return {}; }
+  base::Result<void> save(std::span<Save>) override {
+    clock.set(clock.now() + std::chrono::milliseconds{10});
+    return {};
+  }
+  base::Result<State> read(const std::string&) override { return State{}; }
+  base::Result<void> erase(const std::string&) override { return {}; }
+  base::Result<std::vector<StateStore::Row>> list(const std::string&) override {
+    return std::vector<StateStore::Row>{};
+  }
+  base::ManualClock& clock;
+};
+
+TEST(GroupCommit, LetsSmallSavesPassLargeOnesUnlessARequestNeedsThem) {
+  base::ManualClock clock;
+  std::string stored;
+  GroupCommit commits{std::make_unique<SlowTable>(clock), clock, base::Random{1}, [] {}};
+  const auto commit = [&](std::string_view names) {
+    for (const char name : names) {
+      commits.save({name}, 1, {1, base::Bytes(name == 'L' ? 900'000 : 9)},
+                   [&, name](const auto&) { stored += name; });
+    }
+    (void)commits.commit();
+    commits.answer();
+    return std::exchange(stored, {});
+  };
+  EXPECT_EQ(commit("L"), "L");
+  EXPECT_EQ(commit("L"), "L");
+  EXPECT_EQ(commit("Ls"), "s");
+  clock.set(commits.next_turn());
+  EXPECT_EQ(commit(""), "L");
+  commits.read("L", [](const auto&) {});
+  EXPECT_EQ(commit("Ls"), "Ls");
+  commits.open("L", 1, [](const auto&) {});
+  EXPECT_EQ(commit("Ls"), "Ls");
+}
+
 }  // namespace
 }  // namespace troupe::store

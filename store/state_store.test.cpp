@@ -514,5 +514,29 @@ TEST_P(StateStoreSuite, GivesEveryNameToItsLastHolderWhenManyOpenAtOnce) {
   }
 }
 
+TEST_P(StateStoreSuite, OpensAStateWithoutMostOfItsSenders) {
+  State saved = state(1, "x");
+  saved.entries = {{"a", saved.fields}, {"from", saved.fields}, {"from0", saved.fields}};
+  for (int i = 0; i < 3'000; ++i) {
+    saved.entries["from/" + std::to_string(i)] = saved.fields;
+  }
+  ASSERT_TRUE(a_->open("hub", 1).ok() && a_->save("hub", 1, saved).ok() && b_->open("hub", 2).ok());
+  const State opened = b_->open("hub", 2).value();
+  EXPECT_TRUE(opened.lacks_senders);
+  EXPECT_LT(opened.entries.size(), 1'010U);
+  EXPECT_EQ(opened.entries.count("a") + opened.entries.count("from") + opened.entries.count("from0"), 3U);
+  EXPECT_EQ(b_->read_entries({.name = "hub", .count_max = 4'000})->state.entries, saved.entries);
+}
+
+TEST_P(StateStoreSuite, ListsNamesThatWereNeverSavedOnlyOnRequest) {
+  ASSERT_TRUE(a_->open("saved", 1).ok() && a_->save("saved", 1, state(1, "x")).ok());
+  EXPECT_EQ(a_->open("unsaved", 1)->due, StateStore::never_due);
+  StateStore::DueQuery query{.slots = ~std::bitset<256>{}, .until = StateStore::never_due};
+  EXPECT_TRUE(b_->list_due(query)->empty());
+  query.after.time = StateStore::unsaved_due;
+  const std::vector<StateStore::Due> unsaved{{StateStore::unsaved_due, "unsaved"}};
+  EXPECT_EQ(b_->list_due(query).value(), unsaved);
+}
+
 }  // namespace
 }  // namespace troupe::store

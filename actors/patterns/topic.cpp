@@ -125,10 +125,13 @@ void TopicActor::on_unhandled(Envelope&& message) {
     throw Refusal{"the message could not be encoded: " + detail::text_of_exception()};
   }
   copy.number.last = ++numbers_[message->type_id];
+  const bool has_room = backlog_.size() == 0;
   for (const AnyRef& relay : relays_) {
-    send(relay, copy);
+    if (!has_room || !relay.post_value(message_type<TopicMessage>, &copy)) {
+      send(relay, copy);
+    }
   }
-  if (now() < forget_at_ && first_.size() < first_max) {
+  if (forget_at_ != base::TimePoint{} && now() < forget_at_ && first_.size() < first_max) {
     first_.push_back(std::move(copy));
   } else if (forget_at_ != base::TimePoint{}) {
     first_ = {};

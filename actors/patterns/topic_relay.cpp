@@ -196,9 +196,10 @@ bool TopicRelay::advance(Topic& topic, const TopicNumber& to, std::uint64_t got)
   }
   const std::uint64_t missed = to.last - last - got;
   last = to.last;
-  if (missed > 0) {
-    look_again();
+  if (missed == 0) {
+    return true;
   }
+  look_again();
   for (Subscriber& subscriber : topic.subscribers) {
     subscriber.missed += subscriber.wants(to.type) && !subscriber.is_new ? missed : 0;
   }

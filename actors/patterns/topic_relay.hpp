@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <unordered_map>
 #include <vector>
 
 #include "actors/patterns/topic.hpp"
@@ -83,7 +84,7 @@ class TopicRelay final : public Actor {
   void give(const std::string& name, Subscriber& to, const MessageBlock& message);
 
   const Topics::Find find_;
-  std::map<std::string, Topic> topics_;
+  std::unordered_map<std::string, Topic> topics_;
   std::map<base::ActorId, std::vector<std::string>> topics_of_;  ///< by subscriber
   TimerId again_ = 0;
 };

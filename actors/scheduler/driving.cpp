@@ -12,7 +12,9 @@ namespace troupe::actors {
 namespace {
 
 /// How long busy workers leave the driver alone.
-constexpr base::Duration poll_interval = std::chrono::microseconds{100};
+constexpr base::Duration poll_interval = std::chrono::microseconds{50};
+/// How long they gather what their turns send.
+constexpr base::Duration gather_time = std::chrono::microseconds{500};
 constexpr std::uint32_t turns_a_poll_max = 256;
 constexpr base::Duration without_end = std::chrono::hours{1};
 
@@ -60,15 +62,15 @@ void WorkerPool::wake(Worker& worker) {
 
 // What many short turns have sent leaves in one batch. During a long turn, a patrol sends it.
 bool WorkerPool::must_send(const Worker& me) const {
-  return clock_.now() - me.polled_at >= poll_interval;
+  return clock_.now() - me.polled_at >= gather_time;
 }
 
 void WorkerPool::poll_driver(Worker& me) {
-  const base::TimePoint now = clock_.now();
-  const std::uint32_t turns = me.turns_a_poll - me.turns_until_poll;
-  const base::Duration each = (now - me.polled_at) / std::max(turns, 1U) + base::Duration{1};
-  me.turns_a_poll = static_cast<std::uint32_t>(
-      std::clamp<base::Duration::rep>(poll_interval / each, 1, turns_a_poll_max));
+  if (!me.is_poll_due) {  // else its turns were not counted
+    const base::Duration each = (clock_.now() - me.polled_at) / me.turns_a_poll + base::Duration{1};
+    me.turns_a_poll = static_cast<std::uint32_t>(
+        std::clamp<base::Duration::rep>(poll_interval / each, 1, turns_a_poll_max));
+  }
   me.turns_until_poll = me.turns_a_poll;
   me.is_poll_due = false;
   note_look(me);

@@ -162,7 +162,7 @@ void WorkerPool::work(Worker& me) {
       me.queue.push_last(*runnable);
       offer_backlog(me);
     }
-    if (driver_ != nullptr && (--me.turns_until_poll == 0 || (me.is_poll_due && must_send(me)))) {
+    if (driver_ != nullptr && (me.is_poll_due ? must_send(me) : --me.turns_until_poll == 0)) {
       poll_driver(me);
     }
     if (is_stopping_.load(std::memory_order_relaxed)) [[unlikely]] {

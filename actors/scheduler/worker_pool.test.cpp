@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
 #include <functional>
 #include <latch>
 #include <memory>
@@ -373,6 +375,23 @@ TEST(WorkerPool, RunsEachRunnableOnOneThreadAtATime) {
       ASSERT_EQ(poked->runs(), poked->scheduled());
     }
   }
+}
+
+TEST(WorkerPool, FollowsTheLowestCpuQuota) {
+  std::string root = ::testing::TempDir() + "quota-XXXXXX";
+  ASSERT_NE(::mkdtemp(root.data()), nullptr);
+  const auto cores_with = [&](const std::string& file, const char* text) {
+    std::filesystem::create_directories(std::filesystem::path{root + file}.parent_path());
+    std::ofstream{root + file} << text;
+    return within_cpu_quota(64, root);
+  };
+  EXPECT_EQ(cores_with("/proc/self/cgroup", "3:cpu,cpuacct:/old\n0::/pod/app\n"), 64U);
+  EXPECT_EQ(cores_with("/sys/fs/cgroup/pod/app/cpu.max", "max 100000\n"), 64U);
+  EXPECT_EQ(cores_with("/sys/fs/cgroup/pod/cpu.max", "250000 100000\n"), 3U);
+  EXPECT_EQ(cores_with("/sys/fs/cgroup/cpu,cpuacct/cpu.cfs_period_us", "100000\n"), 3U);
+  EXPECT_EQ(cores_with("/sys/fs/cgroup/cpu,cpuacct/cpu.cfs_quota_us", "-1\n"), 3U);
+  EXPECT_EQ(cores_with("/sys/fs/cgroup/cpu,cpuacct/cpu.cfs_quota_us", "10000\n"), 1U);
+  std::filesystem::remove_all(root);
 }
 
 }  // namespace

@@ -161,6 +161,7 @@ def neighbours() -> Iterator[Row]:
 def topics() -> Iterator[Row]:
     with three_nodes() as cluster:
         cluster.total("lost", "subscribe t 10000")
+        time.sleep(10)  # a topic keeps the messages of its first seconds
         ours = cluster.measure(Load("publish t", 10_000, count=300, askers=1), arrivals=3)
     ours.p99_ms = 0  # nothing waits for a copy
     yield by_cpu("A10 a copy, 10,000 topics ÷ nats-server", 2, ours, peers.nats(10_000, 300_000))

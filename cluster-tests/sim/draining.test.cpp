@@ -217,5 +217,25 @@ TEST_F(OneSender, LosesNothingWhileAStoppingActorWaitsForItsStore) {
   expect_all_in_order();
 }
 
+TEST_F(OneSender, KeepsItsOrderThroughAStopAtAnyMomentOfAMove) {
+  for (int moment = 0; moment < 12; ++moment) {
+    const std::string home = wake("solo");
+    world.leave(home);
+    send({"solo"}, 3 * moment, 200us);
+    world.node(other_than(home)).stop("solo");
+    send({"solo"}, 100, 200us);
+    expect_all_in_order();
+    join(home);
+  }
+}
+
+TEST_F(OneSender, LosesNothingWhileItsNodeWaitsForTheStoreToJoin) {
+  world.names().down_until = world.now() + 25s;
+  world.start("n4");
+  ASSERT_EQ(at("n4", "solo").tell(Note{"n4"}), base::Outcome::accepted);
+  world.run_for(30s);
+  EXPECT_EQ(diaries["solo"].notes["n4"].size(), 1U);
+}
+
 }  // namespace
 }  // namespace troupe::harness::clerk

@@ -417,5 +417,30 @@ TEST_F(DurableWork, TimersOfVeryManyActorsGoOnAfterADrain) {
   EXPECT_EQ(seen_.ticks.size(), 3'600U);
 }
 
+TEST_F(DurableWork, AReceiverThatBeginsWithoutItsSendersHandlesNoRepeat) {
+  world.states().failing = 0.1;
+  for (int i = 0; i < 40; ++i) {
+    ask("n1/" + std::to_string(i), Submit{"n2/hub", {i, 1s}});
+  }
+  world.crash("n1");
+  world.run_for(20s);
+  kill_and_start({"n2"});
+  world.start("n1");
+  EXPECT_EQ(results_after(90s, "n2/hub").handled, 40);
+  EXPECT_EQ(ask("n1/7", Fetch{}).replies, 1);
+  world.states().failing = 0;
+  ask("n2/hub", Forget{});
+  EXPECT_TRUE(world.run_until([&] { return !world.states().has_row("n2/hub"); }, 5min));
+}
+
+TEST_F(DurableWork, ANameThatOnlyReadLeavesNothingAlthoughItsNodeDies) {
+  ask("n1/reader", Fetch{});
+  kill_and_start({"n1"});
+  ASSERT_TRUE(world.states().has_row("n1/reader"));
+  EXPECT_TRUE(world.run_until([&] { return !world.states().has_row("n1/reader"); }, 4min));
+  EXPECT_EQ(seen_.objects, 1);
+  EXPECT_FALSE(world.node("n3").core().names().contains("n1/reader"));
+}
+
 }  // namespace
 }  // namespace troupe::harness

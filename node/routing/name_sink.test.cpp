@@ -205,5 +205,29 @@ TEST_F(NameDirectoryTest, ExpiresMessagesOfForgottenNames) {
   EXPECT_EQ(dead(Outcome::no_such_actor), 1U);
 }
 
+TEST_F(NameDirectoryTest, ForgetsANameAfterItsLastReference) {
+  const auto size_later = [this] {
+    for (int second = 0; second < 24; ++second) {
+      names.tidy();
+    }
+    return names.size();
+  };
+  names.set_ready();
+  std::atomic<actors::AnyRef> kept{names.ref("hosted/kept")};
+  (void)names.ref("hosted/dropped");
+  EXPECT_EQ(size_later(), 1U);
+  EXPECT_EQ(kept.load(), names.ref("hosted/kept"));
+  kept = actors::AnyRef{};
+  EXPECT_EQ(size_later(), 0U);
+}
+
+TEST_F(NameDirectoryTest, LeavesReferencesSafeToUseAfterItsEnd) {
+  const actors::ActorRef<Notebook> late{NameDirectory{system.core()}.ref("a")};
+  const actors::ActorRef<Notebook> copy = late;
+  EXPECT_FALSE(copy);
+  EXPECT_EQ(copy.tell(Note{}), Outcome::stopped);
+  EXPECT_EQ(copy.ask(Note{}).get().error().outcome, Outcome::stopped);
+}
+
 }  // namespace
 }  // namespace troupe::node

@@ -450,5 +450,17 @@ TEST_F(NamesOfThree, ComeBackAfterARestartOfAllNodes) {
   EXPECT_EQ(last_result(), "already_exists");
 }
 
+TEST_F(OneNode, WritesOnlyTheNewNamesOfATree) {
+  Tree expected;
+  for (int i = 0; i < 300; ++i) {
+    const TreeEvent start{.name = "p/" + std::to_string(i), .above = {"p"}};
+    ASSERT_TRUE(apply(expected, start));
+    Effects effects = cluster_.note(start, now_);
+    EXPECT_LT(effects.store->puts.at(0).record.args.size(), 50U);
+    run(std::move(effects));
+    ASSERT_EQ(cluster_.find("p/**")->args, base::to_wire(expected));
+  }
+}
+
 }  // namespace
 }  // namespace troupe::registry

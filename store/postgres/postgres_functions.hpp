@@ -3,8 +3,8 @@
 namespace troupe::store {
 
 /// The functions that change a store. Each is one request, so the server never waits for a node
-/// between two steps. The server keeps their plans, also behind a pooler. No statement joins a
-/// table: each finds its rows by their keys, whatever the server believes about their number.
+/// between two steps. The server keeps their plans, also behind a pooler. Each statement
+/// finds its rows by their keys or places, whatever the server believes about their number.
 ///
 /// Stores keep these functions. To change a released one, add one with another name.
 inline constexpr const char* create_postgres_functions = R"sql(
@@ -56,17 +56,25 @@ DECLARE
   removed_before bigint[] := troupe_admit(ticket);
   removed_now bigint[];
   generations bigint[];
+  numbers int[];
+  their_generations bigint[];
   saved bigint;
 BEGIN
+  WITH changed AS (
+    UPDATE troupe_state s SET version=a.version, fields=a.body, checksum=a.sum,
+      due=nullif(a.due, 9223372036854775807)
+    FROM (SELECT *, (SELECT ctid FROM troupe_state WHERE name=u.name) AS place
+      FROM unnest(names, epochs, versions, bodies, dues, sums, removals) WITH ORDINALITY
+      AS u(name, epoch, version, body, due, sum, removal, number) WHERE removal=0 OFFSET 0) a
+    WHERE s.ctid=a.place AND s.epoch=a.epoch AND NOT s.erased AND s.version<=a.version
+    RETURNING a.number, s.generation)
+  SELECT array_agg(number), array_agg(generation) INTO numbers, their_generations FROM changed;
+  FOR i IN 1..coalesce(cardinality(numbers), 0) LOOP
+    generations[numbers[i]] := their_generations[i];
+  END LOOP;
   FOR i IN 1..cardinality(names) LOOP
-    IF removals[i]=0 THEN
-      UPDATE troupe_state SET version=versions[i], fields=bodies[i], checksum=sums[i],
-        due=nullif(dues[i], 9223372036854775807)
-        WHERE name=names[i] AND epoch=epochs[i] AND NOT erased AND version<=versions[i]
-        RETURNING generation INTO saved;
-      generations[i] := saved;
-      CONTINUE WHEN FOUND;
-    ELSE
+    CONTINUE WHEN generations[i] IS NOT NULL;
+    IF removals[i]<>0 THEN
       DELETE FROM troupe_state
         WHERE name=names[i] AND epoch=epochs[i] AND NOT erased AND version<=versions[i]
         RETURNING generation INTO saved;

@@ -90,7 +90,7 @@ void Backlog::retry_later() {
     return;
   }
   timer_ = std::make_shared<char>();
-  pause_ = std::clamp(2 * pause_, retry_pause_min, retry_pause_max);
+  pause_ = std::clamp(4 * pause_, retry_pause_min, retry_pause_max);
   (void)cell_.system().timers().add(cell_.system().clock().now() + pause_,
                                     cell_.in_turn([this, timer = std::weak_ptr{timer_}] {
                                       if (!timer.expired()) {
@@ -105,7 +105,8 @@ void Backlog::retry() {
   send_waiting();
   const bool has_sent = size_ < before;
   if (has_sent) {
-    pause_ = {};
+    // Thousands of senders with a few messages each may wait for one receiver.
+    pause_ = before >= 64 ? base::Duration{} : pause_ / 8;
   }
   retry_later();
   if (has_sent) {

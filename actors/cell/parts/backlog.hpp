@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <list>
 #include <map>
@@ -48,7 +47,7 @@ class Backlog {
  private:
   struct Line {
     AnyRef to;
-    std::deque<Envelope> messages{};
+    std::list<Envelope> messages{};
   };
   using Key = std::pair<const MessageSink*, std::uint64_t>;
 
