@@ -134,7 +134,7 @@ void OpenAsk::note_wait() {
     if (const base::ActorId receiver = to_->reached_here(target_)) {
       look_for_ring(*cell, request_, receiver);
     } else {
-      requests_->name_receiver(request_, receiver_behind(*to_));
+      requests_->name_receiver(request_, receiver_behind(*to_.get()));
     }
   }
 }

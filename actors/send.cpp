@@ -154,7 +154,7 @@ void WaitingSend::finish(base::Outcome outcome) {
     sender = sender_;
   }
   if (outcome != base::Outcome::accepted && unsent && to_->exists()) {
-    to_->system().reject(unsent, outcome, receiver_behind(*to_));
+    to_->system().reject(unsent, outcome, receiver_behind(*to_.get()));
   }
   if (sender) {
     sender.resume();

@@ -49,6 +49,9 @@ function(troupe_module name)
   target_compile_features(${target} PUBLIC cxx_std_20)
   target_link_libraries(${target} PUBLIC ${ARG_LINKS} PRIVATE ${ARG_PRIVATE_LINKS})
   troupe_warnings(${target})
+  if(TROUPE_SANITIZE AND NOT name MATCHES "^(base|actors|transport|registry|store)$")
+    target_compile_options(${target} PRIVATE -O0)  # see troupe_tests()
+  endif()
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # As position-independent as before, but nobody replaces these functions at load time, and what
     # a thread has of its own, some hundred bytes, is found without a call.

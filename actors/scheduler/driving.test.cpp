@@ -98,5 +98,27 @@ TEST(Driving, HandlesEventsDuringALongTurn) {
   pool.stop();
 }
 
+TEST(Driving, SendsWhatAnEarlierTurnHasLeftWhileALongOneRuns) {
+  FakeDriver driver;
+  WorkerPool pool{{.workers = 2}};
+  pool.set_driver(driver);
+  std::latch sent{1};
+  std::uint32_t sender = WorkerPool::no_worker;
+  Calls blocking{[&] { return sent.wait(), After::idle; }};
+  Calls sending{[&] {
+    driver.leave([&] {
+      sender = WorkerPool::current_worker();
+      sent.count_down();
+    });
+    pool.schedule(blocking);
+    return After::idle;
+  }};
+  pool.schedule(sending);
+  pool.start();
+  sent.wait();
+  pool.stop();
+  EXPECT_LT(sender, 2U);
+}
+
 }  // namespace
 }  // namespace troupe::actors

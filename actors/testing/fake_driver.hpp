@@ -18,6 +18,12 @@ class FakeDriver final : public base::Driver {
     events_.push_back(std::move(event));
     changed_.notify_one();
   }
+  /// As a send in a worker's turn: it wakes nobody.
+  void leave(std::function<void()> event) {
+    const base::MutexLock lock{mutex_};
+    events_.push_back(std::move(event));
+    *is_poll_due = true;
+  }
   Waited wait(base::Duration longest) override {
     bool in_time = false;
     {
