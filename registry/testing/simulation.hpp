@@ -104,6 +104,12 @@ class Simulation {
   [[nodiscard]] bool had_islands() const { return formed_ > 1; }
   /// The broken promises. Empty if all is well.
   [[nodiscard]] const std::vector<std::string>& problems() const { return problems_; }
+  /// Of all nodes.
+  struct Traffic {
+    double messages = 0;
+    double store_requests = 0;
+  };
+  Traffic traffic;
   /// Prints every event to standard error.
   bool trace = false;
 

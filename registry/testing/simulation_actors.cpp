@@ -24,6 +24,8 @@ Overloaded(Handlers...) -> Overloaded<Handlers...>;
 
 void Simulation::carry_out(Node& node, Effects effects, bool is_tick) {
   const NodeId id = node.id;
+  traffic.messages += static_cast<double>(effects.sends.size());
+  traffic.store_requests += effects.store ? 1 : 0;
   for (Send& message : effects.sends) {
     send(node, std::move(message));
   }
