@@ -127,5 +127,40 @@ INSTANTIATE_TEST_SUITE_P(
                                   {.rules = {.compares = false, .guards_holders = false}}}),
     [](const auto& rule) { return rule.param.name; });
 
+/// Prints what each node sends in 10 s, and returns the messages of an idle one.
+double messages_of_one_among(std::uint64_t nodes) {
+  ClusterOptions options;
+  options.seeds = {"tcp://n1"};
+  Simulation cluster{1, options, {.proves_death = false}};
+  const auto report = [&](const char* what) {
+    cluster.run_for(seconds{10});
+    EXPECT_EQ(cluster.problems(), std::vector<std::string>{});
+    const Simulation::Traffic all = std::exchange(cluster.traffic, {});
+    const auto size = static_cast<double>(nodes);
+    std::printf("%.0f nodes, %s: %.0f messages, %.0f requests to the store\n", size, what,
+                all.messages / size, all.store_requests / size);
+    return all.messages / size;
+  };
+  for (std::uint64_t number = 1; number <= nodes; ++number) {
+    cluster.start_node("n" + std::to_string(number));
+    cluster.run_for(milliseconds{50});
+  }
+  cluster.run_for(seconds{10});
+  cluster.traffic = {};
+  const double idle = report("idle");
+  cluster.start_node("new");
+  report("one joins");
+  cluster.crash("n2", true);
+  report("one dies");
+  EXPECT_EQ(std::ranges::count_if(cluster.cluster("new").members(), is_live),
+            static_cast<std::ptrdiff_t>(nodes));
+  return idle;
+}
+
+TEST(Traffic, OfAnIdleNodeDoesNotGrowWithTheCluster) {
+  EXPECT_LE(messages_of_one_among(from_environment("TROUPE_NODES", 20)),
+            1.2 * messages_of_one_among(10));
+}
+
 }  // namespace
 }  // namespace troupe::registry

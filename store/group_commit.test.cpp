@@ -323,8 +323,8 @@ TEST(GroupCommit, WouldBreakTheBooksWithoutEpochs) {
 }
 
 /// Each save takes 10 ms.
-struct SlowTable final : StateTable {
-  explicit SlowTable(base::ManualClock& its_clock) : clock(its_clock) {}
+struct TimedTable final : StateTable {
+  explicit TimedTable(base::ManualClock& its_clock) : clock(its_clock) {}
   base::Result<void> open(std::span<Open>) override { return {}; }
   base::Result<void> save(std::span<Save>) override {
     clock.set(clock.now() + std::chrono::milliseconds{10});
@@ -341,7 +341,7 @@ struct SlowTable final : StateTable {
 TEST(GroupCommit, LetsSmallSavesPassLargeOnesUnlessARequestNeedsThem) {
   base::ManualClock clock;
   std::string stored;
-  GroupCommit commits{std::make_unique<SlowTable>(clock), clock, base::Random{1}, [] {}};
+  GroupCommit commits{std::make_unique<TimedTable>(clock), clock, base::Random{1}, [] {}};
   const auto commit = [&](std::string_view names) {
     for (const char name : names) {
       commits.save({name}, 1, {1, base::Bytes(name == 'L' ? 900'000 : 9)},

@@ -76,7 +76,7 @@ class FieldValues {
   const StateFields& fields_;
   const void* const context_;
   std::unique_ptr<base::Bytes> good_;  ///< null: as known_
-  base::Bytes known_;  ///< the same as the class encodes it
+  base::Bytes known_;                  ///< the same as the class encodes it
   std::unique_ptr<Rare> rare_;
 };
 

@@ -21,11 +21,12 @@ def show(row: Row) -> None:
 
 def main() -> int:
     parser = argparse.ArgumentParser("troupe-bench app", description=__doc__)
-    parser.add_argument("--only", type=re.compile, default="A.*", help="such as 'A1|A4'")
+    parser.add_argument("--only", default="|".join(WORKS), help="such as 'A1|A4'")
     parser.add_argument("--rounds", type=int, choices=range(1, 100), metavar="N", default=3)
     parser.add_argument("--chart", type=Path, help="an SVG file to write")
     options = parser.parse_args()
-    chosen = [name for name in WORKS if any(map(options.only.fullmatch, name.split()))]
+    wanted = set(re.findall(r"\w+", options.only.upper()))
+    chosen = [name for name in WORKS if wanted.intersection(name.split())]
     if not chosen:
         parser.error("--only fits none of " + " ".join(WORKS))
     rows = []

@@ -87,7 +87,7 @@ def main() -> int:
         last = statistics.mean(each[what] for each in samples[-third:])
         changes.append(last / second - 1)
         print(f"{what}: {second:.1f}, then {last:.1f}: {changes[-1]:+.1%} (gate: 10 %)")
-    return 0 if max(map(abs, changes)) <= 0.1 else 1
+    return 0 if all(abs(change) <= 0.1 for change in changes) else 1
 
 
 sys.exit(main())

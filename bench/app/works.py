@@ -61,7 +61,8 @@ def bank(store: str, verb: str) -> Figure:
     with three_nodes(store) as cluster:
         cluster.run(Load("deposit account", count=ACCOUNTS, askers=2000))
         figure = cluster.measure(Load(f"{verb} account", ACCOUNTS, count=50_000), arrivals=1)
-        require(cluster.run(Load("read account", count=ACCOUNTS))["sum"] == ACCOUNTS, "money is lost")
+        cents = cluster.run(Load("read account", count=ACCOUNTS))["sum"]
+        require(cents == ACCOUNTS, "money is lost")
         return figure
 
 

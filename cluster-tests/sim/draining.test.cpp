@@ -146,6 +146,14 @@ TEST_F(Draining, WaitsForRoomInAFullLink) {
   EXPECT_EQ(diaries["job/1"].notes["test"], sent);
 }
 
+TEST_F(ClerkTest, AParentThatRanBeforeItsFirstChildShowsAsRunning) {
+  for (const char* name : {"job/a", "job/a/b"}) {
+    any_node().start<Clerk>(name);
+    world.run_for(1s);
+  }
+  EXPECT_EQ(command(node::control::Tree{}).value().names.at(0).state, "running");
+}
+
 class OneSender : public ClerkTest {
  protected:
   /// Each node that stays tells numbered messages to the names.

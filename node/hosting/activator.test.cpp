@@ -25,12 +25,9 @@ TEST_F(ActivatorTest, ReportsTheEndAfterTheUsersHookEvenIfThatThrows) {
   };
   const Activator::OnExit report = [&](const auto&...) { calls += "report"; };
   kinds.host<Adder>("hooked", {.on_exit = hook}, &starts).value();
-  system.stop(activator
-                  .activate({.name = "hooked",
-                             .kind = "hooked",
-                             .epoch = 1,
-                             .on_exit = &report})
-                  .value());
+  system.stop(
+      activator.activate({.name = "hooked", .kind = "hooked", .epoch = 1, .on_exit = &report})
+          .value());
   run_for(50ms);
   EXPECT_EQ(calls, "hook report");
 }

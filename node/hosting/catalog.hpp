@@ -51,7 +51,7 @@ class Catalog {
     std::uint64_t epoch = 0;
     std::string kind{};
     bool is_single = false;
-    bool is_arriving = true;            ///< until open()
+    bool is_arriving = true;  ///< until open()
     /// The keys in activations(); a sleeping name has none.
     std::set<std::reference_wrapper<const std::string>, std::less<std::string>> names{};
     std::set<std::string> kept{};       ///< see registry::kept_names()

@@ -367,6 +367,9 @@ void TreeSupervisor::reconcile_name(const Tree& tree, const TreeName& name) {
   }
   if (now.actor && name.want == Want::run) {
     tell_strategy(name);
+    if (base::TimePoint& began_at = own_[name.name].began_at; began_at == base::TimePoint{}) {
+      began_at = system_.clock().now();  // it ran before it was in a tree
+    }
   }
   registry::TreeDuty next = duty(tree, name, now);
   switch (next.step) {

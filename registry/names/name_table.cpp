@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/wire/message.hpp"
-#include "registry/tree_bytes.hpp"
+#include "registry/names/tree_bytes.hpp"
 
 namespace troupe::registry {
 

@@ -1,7 +1,7 @@
 #include "registry/names/names.hpp"
 
 #include <algorithm>
-#include "registry/tree_bytes.hpp"
+#include "registry/names/tree_bytes.hpp"
 
 namespace troupe::registry {
 

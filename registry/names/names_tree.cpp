@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "registry/names/names.hpp"
-#include "registry/tree_bytes.hpp"
+#include "registry/names/tree_bytes.hpp"
 
 // The trees of started names. Each event is applied to this node's copy of the tree, and the result
 // is written. The store refuses it if the tree has changed meanwhile; then the event is applied

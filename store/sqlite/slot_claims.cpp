@@ -29,7 +29,8 @@ void SlotClaims::note(const std::string& name, std::uint64_t holder) {
 }
 
 void SlotClaims::refresh() {
-  auto rows = connection_.query("SELECT * FROM claim WHERE change>?1 ORDER BY change", last_change_);
+  auto rows =
+      connection_.query("SELECT * FROM claim WHERE change>?1 ORDER BY change", last_change_);
   while (rows.next()) {
     last_change_ = rows.number(0);
     holders_[rows.number(1)] = rows.number(2);

@@ -24,7 +24,8 @@ std::uint64_t fields_checksum(const base::Bytes& fields) {
 template <class... More>
 void run_with_head(SqliteConnection& connection, const char* sql, const std::string& name,
                    const StateHead& head, const More&... more) {
-  const base::WallTime due = head.version == 0 && !head.is_erased ? StateStore::unsaved_due : head.due;
+  const base::WallTime due =
+      head.version == 0 && !head.is_erased ? StateStore::unsaved_due : head.due;
   connection.run(sql, head.holder, head.epoch, head.generation, std::uint64_t{head.is_erased},
                  head.version, due, head.entries, head.checksum, head_checksum(name, head),
                  more...);
@@ -212,16 +213,17 @@ std::string StateFile::name_in(const SqliteRows& row) {
 }
 
 StateHead StateFile::checked_head(const std::string& name, const SqliteRows& row) const {
-  const StateHead head{.row = row.number(0),
-                       .holder = row.number(1),
-                       .epoch = row.number(2),
-                       .generation = row.number(3),
-                       .is_erased = row.number(4) != 0,
-                       .version = row.number(5),
-                       .due = row.time(6) == StateStore::unsaved_due ? StateStore::never_due : row.time(6),
-                       .entries = row.number(7),
-                       .checksum = row.number(8),
-                       .bytes = row.number(9)};
+  const StateHead head{
+      .row = row.number(0),
+      .holder = row.number(1),
+      .epoch = row.number(2),
+      .generation = row.number(3),
+      .is_erased = row.number(4) != 0,
+      .version = row.number(5),
+      .due = row.time(6) == StateStore::unsaved_due ? StateStore::never_due : row.time(6),
+      .entries = row.number(7),
+      .checksum = row.number(8),
+      .bytes = row.number(9)};
   require(head_checksum(name, head) == row.number(10), name);
   return head;
 }

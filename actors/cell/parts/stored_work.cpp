@@ -133,7 +133,8 @@ bool StoredWork::is_stored_work(base::ActorId request) const {
 }
 
 bool StoredWork::holds_mailbox(std::uint64_t stored_version) const {
-  const bool is_outbox_full = (deliveries_ && deliveries_->is_full()) || job_count() >= Jobs::jobs_max;
+  const bool is_outbox_full =
+      (deliveries_ && deliveries_->is_full()) || job_count() >= Jobs::jobs_max;
   return stored_version < awaited_version_ || (senders_ && senders_->is_awaited()) ||
          (is_outbox_full && urgent_.empty());
 }
@@ -144,8 +145,8 @@ bool StoredWork::has_outgoing() const {
 }
 
 bool StoredWork::is_blank() const {
-  return !has_outgoing() && (!once_ || once_->is_empty()) && (!attempts_ || attempts_->is_empty()) &&
-         (!senders_ || senders_->has_all());
+  return !has_outgoing() && (!once_ || once_->is_empty()) &&
+         (!attempts_ || attempts_->is_empty()) && (!senders_ || senders_->has_all());
 }
 
 // What is due.

@@ -37,7 +37,8 @@ class StoredWork {
 
   /// Entries of a later release stay in the store.
   [[nodiscard]] base::Result<void> load(const base::StateStore::State& stored);
-  /// Whether the running handler has changed an entry. Throws std::length_error if that is too much.
+  /// Whether the running handler has changed an entry. Throws std::length_error if that is too
+  /// much.
   [[nodiscard]] bool check_noted() const;
   [[nodiscard]] Entries keep_noted(std::uint64_t version);
   void drop_noted();

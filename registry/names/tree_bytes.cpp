@@ -1,4 +1,4 @@
-#include "registry/tree_bytes.hpp"
+#include "registry/names/tree_bytes.hpp"
 
 #include <cstring>
 #include <limits>
@@ -76,7 +76,8 @@ std::optional<Tree> decode_growth(base::ByteView before, base::ByteView after) {
 Put shortened_put(base::ByteView before, Record after) {
   Put put{std::move(after)};
   base::Bytes& args = put.record.args;
-  if (const auto [old, now] = std::pair{split_tree(before), split_tree(args)}; now.begins_with(old)) {
+  if (const auto [old, now] = std::pair{split_tree(before), split_tree(args)};
+      now.begins_with(old)) {
     put.kept = static_cast<std::uint32_t>(old.names.size());
     put.kept_at = static_cast<std::uint32_t>(args.size() - now.names.size());
     args.erase(args.begin() + put.kept_at, args.begin() + put.kept_at + put.kept);
