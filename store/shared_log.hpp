@@ -20,7 +20,7 @@ struct SharedLogOptions {
   std::string name = "names";  ///< the files are called names.1, names.2 and so on
   /// A file is sealed when the entries in it reach this size, or the size of the state that the
   /// file begins with. A smaller value saves disk; a larger one writes the state less often.
-  std::uint64_t file_bytes_max = 8U << 20U;
+  std::uint64_t file_bytes_max = 512U << 10U;
   std::string boot;  ///< a name for this run of the kernel; empty: the kernel's own
   bool is_read_only = false;  ///< changes no file, and does not call StateMachine::reboot()
   bool skips_damage = false;  ///< reads what is left

@@ -343,13 +343,8 @@ TEST_F(SleepingNames, TakeFewBytes) {
       }
     }
   };
-  // The database is no part of a node. It has the same rows at both measurements.
-  const auto table = world.states().connect();
   const auto heap_bytes = [&] {
-    for (int i = 0; i < all; ++i) {
-      store::StateTable::Open row{.name = "sleeper/" + std::to_string(100'000 + i)};
-      EXPECT_TRUE(table->open({&row, 1}).ok());
-    }
+    world.run_for(seconds{240});  // until their empty rows are gone
     return ::mallinfo2().uordblks;
   };
   wake(0, early);
@@ -357,8 +352,7 @@ TEST_F(SleepingNames, TakeFewBytes) {
   wake(early, all);
   const std::size_t after = heap_bytes();
   EXPECT_LT(world.node("n2").system().actor_count(), 100U);
-  // n1 can send to each name. n2 forgets those that sleep.
-  EXPECT_LE((after - before) / (all - early), 95U);
+  EXPECT_LE(after, before + std::size_t{16} * (all - early));
 }
 
 /// Kills, freezes and drains nodes under load. The books of every account must add up.
