@@ -462,7 +462,7 @@ void ActorCell::pass_on(Envelope message) {
     (void)parts_->rare().successor.pass_on(std::move(message));
     is_taken = true;
   } else if (goes_on && parts_->on_left) {
-    message->target = id();
+    message->target = message->target ? message->target : id();
     call_outside([&] {
       parts_->on_left(std::move(message));
       is_taken = true;

@@ -228,6 +228,7 @@ TEST_F(OneSender, LosesNothingWhileAStoppingActorWaitsForItsStore) {
 TEST_F(OneSender, KeepsItsOrderThroughAStopAtAnyMomentOfAMove) {
   for (int moment = 0; moment < 12; ++moment) {
     const std::string home = wake("solo");
+    send({"solo"}, 1, 200us);
     world.leave(home);
     send({"solo"}, 3 * moment, 200us);
     world.node(other_than(home)).stop("solo");
