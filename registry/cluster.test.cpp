@@ -116,16 +116,16 @@ TEST_P(WithoutARule, TheSimulationFindsABrokenPromise) {
 
 INSTANTIATE_TEST_SUITE_P(
     Rules, WithoutARule,
-    ::testing::Values(MissingRule{"LeaseBeforeEachTurn", 61, {.checks_lease = false}},
-                      MissingRule{"LeaseCountsFromSending", 237, {.counts_from_sending = false}},
+    ::testing::Values(MissingRule{"LeaseBeforeEachTurn", 63, {.checks_lease = false}},
+                      MissingRule{"LeaseCountsFromSending", 341, {.counts_from_sending = false}},
                       MissingRule{
-                          "MarginOfTheOthers", 649, {}, {.takeover_after = NamesOptions{}.lease}},
-                      MissingRule{"StoresWaitForEarlierLeases", 14, {.waits_for_leases = false}},
-                      MissingRule{"EndedLivesAreRefused", 53, {.rules = {.refuses_ended = false}}},
-                      MissingRule{"RequestsAreCarriedOutOnce", 139, {.rules = {.once = false}}},
+                          "MarginOfTheOthers", 1147, {}, {.takeover_after = NamesOptions{}.lease}},
+                      MissingRule{"StoresWaitForEarlierLeases", 63, {.waits_for_leases = false}},
+                      MissingRule{"EndedLivesAreRefused", 77, {.rules = {.refuses_ended = false}}},
+                      MissingRule{"RequestsAreCarriedOutOnce", 153, {.rules = {.once = false}}},
                       // Each of these two covers for the other.
                       MissingRule{"PutsCompareAndHoldersAreGuarded",
-                                  4,
+                                  7,
                                   {.rules = {.compares = false, .guards_holders = false}}}),
     [](const auto& rule) { return rule.param.name; });
 
