@@ -138,16 +138,17 @@ void NameDirectory::tidy() {
   for (std::size_t i = 0; i <= parts_.size() / 12; ++i) {
     Part& part = parts_[next_untidy_++ % parts_.size()];
     base::MutexLock lock{part.mutex};
-    NameIndex<NameSink>& sinks = part.sinks;
-    sinks.for_each([&sinks](NameSink& sink) {
-      if (sink.is_recent_) {
-        sink.is_recent_ = false;
-      } else if (sink.is_dispensable()) {
-        sinks.erase(sink);
-        delete &sink;
+    std::vector<std::unique_ptr<NameSink>> unused;
+    part.sinks.for_each([&unused](NameSink& sink) {
+      if (!sink.is_recent_ && sink.is_dispensable()) {
+        unused.emplace_back(&sink);
       }
+      sink.is_recent_ = false;
     });
-    sinks.shrink();
+    for (const auto& sink : unused) {
+      part.sinks.erase(*sink);
+    }
+    part.sinks.shrink();
   }
 }
 
