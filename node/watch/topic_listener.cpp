@@ -16,7 +16,7 @@ constexpr base::Duration type_names_kept = std::chrono::minutes{1};
 TopicListener::TopicListener(actors::Topics* topics, std::string topic, actors::AnyRef namer)
     : topics_(*topics),
       topic_(std::move(topic)),
-      namer_(namer),
+      namer_(std::move(namer)),
       ring_(random().next() ^ std::hash<base::NodeId>{}(system().node())) {}
 
 void TopicListener::on_start() {
