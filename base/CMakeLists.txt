@@ -7,7 +7,7 @@ troupe_module(base
     log_level.hpp mutex.hpp name_hash.hpp outcome.hpp process_death.hpp random.hpp state_store.hpp
     json/base64.hpp json/json.hpp json/json_payload.hpp json/type_text.hpp json/value.hpp
     text/characters.hpp text/suggest.hpp text/time_text.hpp
-    histogram.hpp trace_context.hpp version.hpp
+    histogram.hpp number_map.hpp trace_context.hpp version.hpp
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
     wire/time_wire.hpp wire/wire.hpp
   SOURCES
@@ -17,7 +17,7 @@ troupe_module(base
     json/base64.cpp json/type_text.cpp json/value.cpp json/json.cpp json/json_payload.cpp
   TESTS
     backoff.test.cpp clock.test.cpp errors.test.cpp line_writer.test.cpp log.test.cpp mutex.test.cpp
-    text/suggest.test.cpp text/time_text.test.cpp
+    number_map.test.cpp text/suggest.test.cpp text/time_text.test.cpp
     wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp
   LINKS fmt::fmt Threads::Threads
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog troupe_json

@@ -2,8 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <vector>
 
+#include "base/number_map.hpp"
 #include "base/outcome.hpp"
 #include "base/wire/record.hpp"
 
@@ -18,31 +18,23 @@ class FlowTable {
   /// Fills so many places. Returns false if none is left; one is enough for a message of any size.
   [[nodiscard]] bool take(std::uint64_t target, std::uint32_t places);
   /// Fills them although none may be left.
-  void exceed(std::uint64_t target, std::uint32_t places) { flow_to(target).filled += places; }
+  void exceed(std::uint64_t target, std::uint32_t places) { flows_[target].filled += places; }
   /// Takes back the last take() or exceed().
-  void give_back(std::uint64_t target, std::uint32_t places) { flow_to(target).filled -= places; }
+  void give_back(std::uint64_t target, std::uint32_t places) { flows_[target].filled -= places; }
   /// Takes a credit of the peer. Returns true if it ends the flow: answer with `done`, and forget
   /// the flow. The next message begins a new one.
   [[nodiscard]] bool hear(const base::Credit& credit);
-  void forget(std::uint64_t target);
+  void forget(std::uint64_t target) { flows_.erase(target); }
 
-  [[nodiscard]] std::size_t size() const { return size_; }
+  [[nodiscard]] std::size_t size() const { return flows_.size(); }
 
  private:
   struct Flow {
-    std::uint64_t target = 0;  ///< 0: no flow
     std::uint32_t filled = 0;
     std::uint32_t total = base::first_credit;
   };
 
-  [[nodiscard]] std::size_t place_of(std::uint64_t target) const;
-  Flow& flow_to(std::uint64_t target);
-  void grow();
-
-  /// Open addressing: a flow lies at its home or in one of the next places, without a gap. The size
-  /// is a power of 2.
-  std::vector<Flow> flows_ = std::vector<Flow>(8);
-  std::size_t size_ = 0;
+  base::NumberMap<Flow> flows_;
 };
 
 }  // namespace troupe::transport

@@ -146,7 +146,7 @@ Inflow::Flow& Inflow::flow_to(base::ActorId actor, std::string_view name) {
 
 Inflow::Flow& Inflow::find_flow(std::uint64_t target, std::string_view name) {
   bool is_new = false;
-  std::shared_ptr<Flow> flow;
+  Flow* flow = nullptr;
   {
     base::MutexLock lock{mutex_};
     std::shared_ptr<Flow>& known = flows_[target];
@@ -157,7 +157,7 @@ Inflow::Flow& Inflow::find_flow(std::uint64_t target, std::string_view name) {
       looks_.push_back(known);
       look_later();
     }
-    flow = known;
+    flow = known.get();
   }
   if (is_new && name.empty()) {
     bind(*flow, {target});
@@ -178,7 +178,7 @@ void Inflow::bind(Flow& flow, base::ActorId actor) {
     before = std::exchange(
         flow.places, cell == nullptr
                          ? nullptr
-                         : std::make_shared<Places>(*this, flows_.at(flow.target), actor, *cell));
+                         : std::make_shared<Places>(*this, flows_[flow.target], actor, *cell));
     if (before != nullptr && !std::exchange(before->is_over, true)) {
       flow.is_asking = false;
     }
@@ -239,10 +239,10 @@ void Inflow::done(std::uint64_t target) {
   {
     base::MutexLock lock{mutex_};
     const auto found = flows_.find(target);
-    if (found == flows_.end()) {
+    if (found == nullptr) {
       return;
     }
-    flow = found->second;
+    flow = *found;
     flow->is_forgotten = true;
   }
   last_ = nullptr;
@@ -256,13 +256,13 @@ void Inflow::lose() {
   {
     base::MutexLock lock{mutex_};
     is_lost_ = true;
-    for (const auto& [target, flow] : flows_) {
+    flows_.for_each([&](std::uint64_t, const std::shared_ptr<Flow>& flow) {
       flow->is_forgotten = true;
       if (flow->places != nullptr) {
         flow->places->is_over = true;
         all.push_back(flow->places);
       }
-    }
+    });
   }
   for (const auto& places : all) {
     places->cell.release(*places);
@@ -270,9 +270,9 @@ void Inflow::lose() {
 }
 
 Inflow::~Inflow() {
-  for (const auto& [target, flow] : flows_) {
+  flows_.for_each([&](std::uint64_t, const std::shared_ptr<Flow>& flow) {
     flow->places.reset();  // which points to the flow
-  }
+  });
 }
 
 std::size_t Inflow::size() const {

@@ -1,12 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
-#include <list>
 #include <memory>
 #include <span>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 
 #include "actors/cell/system_core.hpp"
@@ -15,6 +14,7 @@
 #include "base/clock.hpp"
 #include "base/ids.hpp"
 #include "base/mutex.hpp"
+#include "base/number_map.hpp"
 #include "base/outcome.hpp"
 #include "base/wire/record.hpp"
 
@@ -88,9 +88,9 @@ class Inflow final : public std::enable_shared_from_this<Inflow> {
   /// The flow of the last message.
   Flow* last_ = nullptr;
   mutable base::Mutex mutex_;
-  std::unordered_map<std::uint64_t, std::shared_ptr<Flow>> flows_ TROUPE_GUARDED_BY(mutex_);
+  base::NumberMap<std::shared_ptr<Flow>> flows_ TROUPE_GUARDED_BY(mutex_);
   /// The flows in the order in which they are looked at, to find the idle ones.
-  std::list<std::weak_ptr<Flow>> looks_ TROUPE_GUARDED_BY(mutex_);
+  std::deque<std::weak_ptr<Flow>> looks_ TROUPE_GUARDED_BY(mutex_);
   bool is_armed_ TROUPE_GUARDED_BY(mutex_) = false;
   bool is_lost_ TROUPE_GUARDED_BY(mutex_) = false;
 };

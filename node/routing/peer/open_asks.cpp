@@ -22,16 +22,14 @@ std::vector<base::ActorId> OpenAsks::take_given_up() {
   std::vector<std::pair<std::uint64_t, actors::ReplyAddress>> askers;
   {
     base::MutexLock lock{mutex_};
-    for (const auto& [request, open] : asks_) {
-      askers.emplace_back(request, open.asker);
-    }
+    asks_.for_each([&](std::uint64_t request, Open& open) { askers.emplace_back(request, open.asker); });
   }
   std::erase_if(askers, [](const auto& each) { return !actors::is_given_up(each.second); });
   std::vector<base::ActorId> given_up;
   base::MutexLock lock{mutex_};
   for (const auto& [request, asker] : askers) {
-    if (const auto found = asks_.find(request); found != asks_.end()) {
-      found->second.asker = {};
+    if (Open* const found = asks_.find(request)) {
+      found->asker = {};
       given_up.push_back({request});
     }
   }
@@ -45,49 +43,49 @@ void OpenAsks::keep(Ask sent) {
   }
   const std::size_t bytes = type->bytes(sent.message->value());
   base::MutexLock lock{mutex_};
-  const auto found = asks_.find(sent.request.value);
-  if (found == asks_.end() || bytes_ + bytes > bytes_max) {
+  Open* const found = asks_.find(sent.request.value);
+  if (found == nullptr || bytes_ + bytes > bytes_max) {
     return;
   }
   bytes_ += bytes;
-  found->second.bytes = bytes;
-  found->second.name = std::move(sent.name);
-  found->second.message = std::move(sent.message);
+  found->bytes = bytes;
+  found->name = std::move(sent.name);
+  found->message = std::move(sent.message);
 }
 
 void OpenAsks::note_never_sent(base::ActorId request) {
   base::MutexLock lock{mutex_};
-  if (const auto found = asks_.find(request.value); found != asks_.end()) {
-    found->second.was_sent = false;
+  if (Open* const found = asks_.find(request.value)) {
+    found->was_sent = false;
   }
 }
 
 OpenAsks::Ask OpenAsks::end(base::ActorId request) {
   base::MutexLock lock{mutex_};
-  const auto found = asks_.find(request.value);
-  if (found == asks_.end()) {
+  Open* const found = asks_.find(request.value);
+  if (found == nullptr) {
     return {request};
   }
-  Open open = std::move(found->second);
-  asks_.erase(found);
+  Open open = std::move(*found);
+  asks_.erase(request.value);
   bytes_ -= open.bytes;
   return {request, std::move(open.name), std::move(open.message)};
 }
 
 std::vector<OpenAsks::Ask> OpenAsks::end_all() {
-  std::unordered_map<std::uint64_t, Open> asks;
+  base::NumberMap<Open> asks;
   {
     base::MutexLock lock{mutex_};
     has_ended_ = true;
-    asks.swap(asks_);
+    std::swap(asks, asks_);
     bytes_ = 0;
   }
   std::vector<std::pair<std::uint64_t, Ask>> sent;
   sent.reserve(asks.size());
-  for (auto& [request, open] : asks) {
+  asks.for_each([&](std::uint64_t request, Open& open) {
     sent.emplace_back(open.number,
                       Ask{{request}, std::move(open.name), std::move(open.message), open.was_sent});
-  }
+  });
   std::sort(sent.begin(), sent.end(),
             [](const auto& a, const auto& b) { return a.first < b.first; });
   std::vector<Ask> in_order;

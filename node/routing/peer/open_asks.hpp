@@ -3,12 +3,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "actors/message/envelope.hpp"
 #include "base/ids.hpp"
 #include "base/mutex.hpp"
+#include "base/number_map.hpp"
 
 namespace troupe::node {
 
@@ -51,7 +51,7 @@ class OpenAsks {
     actors::ReplyAddress asker{};  ///< empty after take_given_up()
   };
   mutable base::Mutex mutex_;
-  std::unordered_map<std::uint64_t, Open> asks_ TROUPE_GUARDED_BY(mutex_);
+  base::NumberMap<Open> asks_ TROUPE_GUARDED_BY(mutex_);
   std::uint64_t sent_ TROUPE_GUARDED_BY(mutex_) = 0;
   std::size_t bytes_ TROUPE_GUARDED_BY(mutex_) = 0;
   bool has_ended_ TROUPE_GUARDED_BY(mutex_) = false;
