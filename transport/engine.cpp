@@ -319,6 +319,7 @@ void Engine::tick(base::TimePoint now) {
   tick_peers(now);
   if (now >= sweep_at_) {
     sweep(now - sweep_interval);
+    total_->memory->trim();
     sweep_at_ = inbounds_.empty() ? base::time_never : now + sweep_interval;
   }
   wake_at(sweep_at_);

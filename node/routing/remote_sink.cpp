@@ -37,7 +37,7 @@ constexpr base::Duration askers_interval = std::chrono::milliseconds{250};
 /// Sets `problem` if the message can never be sent.
 Outcome encode_and_send(const actors::MessageBlock& message, EncodeOptions options,
                         std::string_view name, transport::Link& link, std::string& problem) {
-  std::array<std::byte, 1024> room;
+  std::array<std::byte, 4096> room;
   base::WireWriter body{room.data(), room.size()};
   body.by_name = options.by_name || message.by_name;
   try {
@@ -136,7 +136,7 @@ bool RemoteSink::deliver_value(const actors::MessageType& type, const void* valu
   if (to == nullptr) {
     return false;
   }
-  std::array<std::byte, 1024> room;
+  std::array<std::byte, 4096> room;
   base::WireWriter body{room.data(), room.size()};
   body.by_name = !known_types_.contains(type);
   try {

@@ -1,5 +1,6 @@
 #include "transport/lane/frame_memory.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace troupe::transport {
@@ -37,13 +38,18 @@ Frame FrameMemory::share(base::Bytes&& frame) {
   return {kept, &kept->bytes};
 }
 
+void FrameMemory::trim() {
+  const base::MutexLock lock{mutex_};
+  free_.resize(std::min(free_.size(), used_));
+}
+
 void FrameMemory::give(base::Bytes&& memory) {
   base::Bytes surplus;  // freed without the lock, like `memory`
   const base::MutexLock lock{mutex_};
   --used_;
-  if (free_.size() < used_) {
+  if (free_.size() < used_ + spares_max) {
     free_.push_back(std::move(memory));
-  } else if (free_.size() > used_) {
+  } else if (free_.size() > used_ + spares_max) {
     surplus = std::move(free_.back());
     free_.pop_back();
   }

@@ -43,7 +43,16 @@ TEST(FrameMemory, HoldsNoMoreFramesThanAreInUse) {
   frames.resize(count * 6 / 10);
   EXPECT_EQ(count_free(*memory), count * 4 / 10);
   frames.clear();
+  memory->trim();
   EXPECT_EQ(count_free(*memory), 0U);
+}
+
+TEST(FrameMemory, KeepsSomeFramesWhileAFloodPauses) {
+  const auto memory = std::make_shared<FrameMemory>();
+  for (std::size_t i = 0; i < 2 * FrameMemory::spares_max; ++i) {
+    (void)memory->share(base::Bytes(FrameMemory::bytes_min));
+  }
+  EXPECT_EQ(count_free(*memory), FrameMemory::spares_max);
 }
 
 TEST(FrameMemory, MayEndBeforeItsFrames) {

@@ -163,13 +163,19 @@ Outbox::Pushed Outbox::push_large(base::ByteView records, Room room) {
   return {base::Outcome::accepted, !std::exchange(known_, true)};
 }
 
+/// A frame costs several system calls, however few records it has.
+std::size_t Outbox::batch_bytes_with(std::size_t record_bytes) const {
+  return record_bytes < base::place_bytes ? options_.batch_bytes_max
+                                          : std::min(4 * options_.batch_bytes_max, frame_bytes_max);
+}
+
 base::Outcome Outbox::check_room(std::size_t bytes, Room room) {
   if (closed_) {
     return base::Outcome::node_lost;
   }
   const bool is_notice = room == Room::of_notices;
   // Frames are counted, not messages: an atomic addition for each message would be too slow.
-  const bool begins_frame = used_ == 0 || used_ + bytes > options_.batch_bytes_max;
+  const bool begins_frame = used_ == 0 || used_ + bytes > batch_bytes_with(bytes);
   const bool is_total_reached = begins_frame && !is_notice && total_ != nullptr &&
                                 total_->bytes.load(std::memory_order_relaxed) >= total_->bytes_max;
   if (is_total_reached ||
@@ -185,7 +191,7 @@ std::byte* Outbox::make_room(std::size_t bytes, Room room, base::Outcome& outcom
   if (outcome != base::Outcome::accepted) {
     return nullptr;
   }
-  if (used_ > 0 && used_ + bytes > options_.batch_bytes_max) {
+  if (used_ > 0 && used_ + bytes > batch_bytes_with(bytes)) {
     seal();
     has_sealed_ = true;
   }
@@ -195,10 +201,11 @@ std::byte* Outbox::make_room(std::size_t bytes, Room room, base::Outcome& outcom
     if (total_ != nullptr && reserve_bytes_ >= FrameMemory::bytes_min) {
       open_.frame = total_->memory->take();
     }
-    open_.frame.resize(std::max(reserve_bytes_, used_ + bytes));
-  } else if (used_ + bytes > open_.frame.size()) {
-    open_.frame.resize(
-        std::max(std::min(2 * open_.frame.size(), options_.batch_bytes_max), used_ + bytes));
+    open_.frame.reserve(reserve_bytes_);
+  }
+  if (used_ + bytes > open_.frame.size()) {
+    // In steps, because it clears the bytes.
+    open_.frame.resize(std::max(std::min(used_ + 4'096, open_.frame.capacity()), used_ + bytes));
   }
   return &open_.frame[used_];
 }

@@ -25,7 +25,8 @@ struct OutboxOptions {
   std::size_t bytes_max = 64U << 20U;
   /// Additional room, for notices only.
   std::size_t notice_bytes_max = 1U << 20U;
-  /// A batch of this size is closed. A single larger record still fits.
+  /// A batch of this size is closed; with records of 1 KiB or more, one of four times the size.
+  /// A single larger record still fits.
   std::size_t batch_bytes_max = 64U << 10U;
 };
 
@@ -90,6 +91,7 @@ class Outbox {
       TROUPE_EXCLUDES(mutex_);
   /// Puts records into frames of their own.
   Pushed push_large(base::ByteView records, Room room) TROUPE_EXCLUDES(mutex_);
+  [[nodiscard]] std::size_t batch_bytes_with(std::size_t record_bytes) const;
   /// Whether so many bytes may be added.
   base::Outcome check_room(std::size_t bytes, Room room) TROUPE_REQUIRES(mutex_);
   [[nodiscard]] Pushed write(base::ByteView records, Room room) TROUPE_REQUIRES(mutex_);

@@ -98,6 +98,15 @@ TEST(Outbox, RingsOnceUntilItIsFoundEmpty) {
   EXPECT_TRUE(outbox.push(text_record("d")).ring);
 }
 
+TEST(Outbox, GathersLargeRecordsUpToTheLargestFrame) {
+  Outbox outbox{{}};
+  for (int i = 0; i < 4; ++i) {
+    (void)outbox.push(text_record(std::string(frame_bytes_max / 4, 'x')));
+  }
+  EXPECT_EQ(outbox.take()->record_count, 3U);
+  EXPECT_EQ(outbox.take()->record_count, 1U);
+}
+
 TEST(Outbox, ClosesABatchAtItsSizeAndSendsALargeRecordAlone) {
   Outbox outbox{{.batch_bytes_max = 90}};
   const std::string thirty(30, 'x');
