@@ -19,6 +19,7 @@ constexpr base::Backoff between_attempts{.min = std::chrono::milliseconds{10},
 /// A database refuses a request of some GB, and so much may gather while it does not answer.
 constexpr std::size_t batch_bytes_max = std::size_t{16} << 20U;
 constexpr base::Duration large_pause_max = std::chrono::milliseconds{100};
+constexpr std::size_t saves_reserved_max = 512;
 constexpr std::size_t damages_max = 1'000;
 constexpr base::Duration slow_commit_min = std::chrono::milliseconds{250};
 constexpr std::uint32_t slow_commits_min = 3;
@@ -100,10 +101,8 @@ GroupCommit::~GroupCommit() {
     base::MutexLock lock(mutex_);
     std::swap(left, next_);
   }
-  for (const auto& callbacks : left.save_callbacks) {
-    for (const auto& done : callbacks) {
-      done(closed());
-    }
+  for (const auto& done : left.save_callbacks) {
+    done(closed());
   }
   for (const Query& query : left.queries) {
     query(nullptr)();
@@ -124,10 +123,8 @@ void GroupCommit::save(std::string name, std::uint64_t epoch, State state, Callb
   // The first page of list_due() begins with due_at_once.
   state.due = state.due == unsaved_due ? never_due : std::max(state.due, due_at_once);
   add([&](Requests& next) {
-    std::vector<Callback<void>> callbacks;
-    callbacks.push_back(std::move(done));
     next.add({.name = std::move(name), .epoch = epoch, .state = std::move(state)},
-             std::move(callbacks));
+             {std::move(done)});
   });
 }
 
@@ -233,7 +230,8 @@ void GroupCommit::ask_reader(Callback<T> done, Call call) {
   });
 }
 
-void GroupCommit::add(const std::function<void(Requests&)>& add_to) {
+template <class Add>
+void GroupCommit::add(Add add_to) {
   bool is_first = false;
   {
     base::MutexLock lock(mutex_);
@@ -253,6 +251,8 @@ base::Duration GroupCommit::commit() {
   {
     base::MutexLock lock(mutex_);
     std::swap(requests, next_);
+    next_.saves.reserve(std::min(2 * requests.saves.size(), saves_reserved_max));
+    next_.save_callbacks.reserve(next_.saves.capacity());
     is_woken_ = false;
     under_way_ = requests.size();
     under_way_since_ = requests.since;
@@ -314,7 +314,7 @@ GroupCommit::Requests GroupCommit::postpone_large(Requests& requests) {
   auto turns = now >= large_at_ ? 1 + large / 8 : 0;  // so that none waits for long
   auto saves = std::exchange(requests.saves, {});
   auto callbacks = std::exchange(requests.save_callbacks, {});
-  requests.save_index.clear();
+  requests.save_index = {};
   for (std::size_t i = 0; i < saves.size(); ++i) {
     const bool waits = is_large(saves[i]) && turns-- <= 0 &&
                        std::ranges::count(requests.opens, saves[i].name, &StateTable::Open::name) == 0;
@@ -358,14 +358,12 @@ Result<void> GroupCommit::save_all(Requests& requests) {
   answers_.push_back([saves = take_first(requests.saves, saved),
                       callbacks = take_first(requests.save_callbacks, saved)] {
     for (std::size_t i = 0; i < saves.size(); ++i) {
-      for (const auto& done : callbacks[i]) {
-        done(saves[i].is_refused ? Result<void>{refused(saves[i].name)} : Result<void>{});
-      }
+      callbacks[i](saves[i].is_refused ? Result<void>{refused(saves[i].name)} : Result<void>{});
     }
   });
-  requests.save_index.clear();
+  requests.save_index = {};
   for (std::size_t i = 0; i < requests.saves.size(); ++i) {
-    requests.save_index[{requests.saves[i].name, requests.saves[i].epoch}] = i;
+    requests.index_of(requests.saves[i], i);
   }
   return result;
 }
@@ -408,14 +406,32 @@ void GroupCommit::BatchSize::adapt(std::size_t tried, bool has_failed) {
   }
 }
 
-void GroupCommit::Requests::add(StateTable::Save save, std::vector<Callback<void>> done) {
-  const auto [at, is_new] = save_index.try_emplace({save.name, save.epoch}, saves.size());
-  if (is_new) {
+void GroupCommit::SaveCallbacks::operator()(const Result<void>& result) const {
+  first(result);
+  for (const auto& done : later) {
+    done(result);
+  }
+}
+
+std::size_t GroupCommit::Requests::index_of(const StateTable::Save& save, std::size_t fresh) {
+  std::uint64_t key = std::hash<std::string>{}(save.name);
+  for (; const std::size_t* at = save_index.find(key); ++key) {
+    if (saves[*at].epoch == save.epoch && saves[*at].name == save.name) {
+      return *at;
+    }
+  }
+  return save_index[key] = fresh;
+}
+
+void GroupCommit::Requests::add(StateTable::Save&& save, SaveCallbacks&& done) {
+  const std::size_t at = index_of(save, saves.size());
+  if (at == saves.size()) {
     saves.push_back(std::move(save));
     save_callbacks.push_back(std::move(done));
   } else {
-    saves[at->second].state.apply(std::move(save.state));
-    move_to_end(save_callbacks[at->second], std::move(done));
+    saves[at].state.apply(std::move(save.state));
+    save_callbacks[at].later.push_back(std::move(done.first));
+    move_to_end(save_callbacks[at].later, std::move(done.later));
   }
 }
 

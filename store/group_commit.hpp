@@ -11,6 +11,7 @@
 #include "base/backoff.hpp"
 #include "base/clock.hpp"
 #include "base/mutex.hpp"
+#include "base/number_map.hpp"
 #include "base/random.hpp"
 #include "base/state_store.hpp"
 #include "store/state_table.hpp"
@@ -59,16 +60,25 @@ class GroupCommit final : public StateStore {
   /// Carries out a request that is not repeated. Without a table it has to fail.
   using Query = std::function<Answer(StateTable*)>;
 
+  /// Of a save, and of those that have joined it.
+  struct SaveCallbacks {
+    void operator()(const base::Result<void>& result) const;
+
+    Callback<void> first;
+    std::vector<Callback<void>> later{};
+  };
   /// Each part of `callbacks` belongs to the request with the same index.
   struct Requests {
-    void add(StateTable::Save save, std::vector<Callback<void>> done);
+    void add(StateTable::Save&& save, SaveCallbacks&& done);
+    /// The index of the save with this name and epoch. If there is none, it will be `fresh`.
+    std::size_t index_of(const StateTable::Save& save, std::size_t fresh);
     /// Later requests join these.
     void append(Requests later);
     [[nodiscard]] std::size_t size() const { return saves.size() + opens.size() + queries.size(); }
 
     std::vector<StateTable::Save> saves;
-    std::vector<std::vector<Callback<void>>> save_callbacks;
-    std::map<std::pair<std::string, std::uint64_t>, std::size_t> save_index;  ///< name, epoch
+    std::vector<SaveCallbacks> save_callbacks;
+    base::NumberMap<std::size_t> save_index;  ///< by a hash of the name
     std::vector<StateTable::Open> opens;
     std::vector<Callback<State>> open_callbacks;
     std::vector<Query> queries;
@@ -88,7 +98,8 @@ class GroupCommit final : public StateStore {
   void ask(Callback<T> done, Call call, bool reads_states = true);
   template <class T, class Call>
   void ask_reader(Callback<T> done, Call call);
-  void add(const std::function<void(Requests&)>& add_to);
+  template <class Add>
+  void add(Add add_to);
   [[nodiscard]] Requests postpone_large(Requests& requests);
   base::Result<void> carry_out(Requests& requests);
   base::Result<void> save_all(Requests& requests);

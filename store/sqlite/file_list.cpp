@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "store/local_folder.hpp"
+#include "store/sqlite/page_checksums.hpp"
 #include "store/sqlite/state_file.hpp"
 
 namespace troupe::store {
@@ -35,6 +36,8 @@ void make_state_file(const std::string& path) {
   require_written(write_file_durably(draft, ""));  // SQLite would let all users read it
   {
     StateFile file{draft};
+    static_assert(sqlite_page_bytes == 2'048);
+    file.connection().run("PRAGMA page_size=2048");
     file.connection().reserve_checksums();
     file.connection().run("BEGIN");
     file.create_tables();

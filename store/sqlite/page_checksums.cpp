@@ -8,8 +8,10 @@
 #include <cstdint>
 #include <cstring>
 #include <new>
+#include <span>
 
 #include "store/format/format.hpp"
+#include "store/sqlite/gathered_frames.hpp"
 
 namespace troupe::store {
 
@@ -17,8 +19,8 @@ namespace {
 
 // https://www.sqlite.org/fileformat2.html describes the header of a file and of a page.
 constexpr int reserved_bytes_at = 20;
-constexpr int page_content_bytes = sqlite_page_bytes - page_checksum_bytes;
-using Page = std::array<unsigned char, sqlite_page_bytes>;
+constexpr int page_bytes_max = 4'096;
+using Page = std::span<unsigned char>;  ///< without its checksum
 
 /// Lies behind the file object of SQLite's own file system.
 struct CheckedFile {
@@ -42,11 +44,15 @@ bool is_checked_page(CheckedFile& file, const void* data, int size, sqlite3_int6
   if (offset == 0 && size > reserved_bytes_at) {
     file.has_checksums = static_cast<const char*>(data)[reserved_bytes_at] == page_checksum_bytes;
   }
-  return file.has_checksums && size == sqlite_page_bytes;
+  return file.has_checksums && (size == sqlite_page_bytes || size == page_bytes_max);
 }
 
-std::uint64_t page_checksum(const void* page, sqlite3_int64 offset) {
-  std::string_view content{static_cast<const char*>(page), page_content_bytes};
+Page content_of(void* page, int size) {
+  return {static_cast<unsigned char*>(page), static_cast<std::size_t>(size - page_checksum_bytes)};
+}
+
+std::uint64_t page_checksum(Page page, sqlite3_int64 offset) {
+  std::string_view content{reinterpret_cast<const char*>(page.data()), page.size()};
   Checksum sum;
   sum.add(static_cast<std::uint64_t>(offset));
   if (offset == 0) {
@@ -63,16 +69,17 @@ int read_checked(sqlite3_file* file, void* data, int size, sqlite3_int64 offset)
   if (code != SQLITE_OK || !is_checked_page(checked, data, size, offset)) {
     return code;
   }
-  char* const end = static_cast<char*>(data) + page_content_bytes;
+  const Page page = content_of(data, size);
+  unsigned char* const end = page.data() + page.size();
   std::uint64_t sum = 0;
   std::memcpy(&sum, end, sizeof sum);
   std::memset(end, 0, sizeof sum);  // or the changed page would take it to the write-ahead log
-  return sum == 0 || sum == page_checksum(data, offset) ? SQLITE_OK : SQLITE_CORRUPT;
+  return sum == 0 || sum == page_checksum(page, offset) ? SQLITE_OK : SQLITE_CORRUPT;
 }
 
 /// SQLite leaves copies of rows in the unused middle of a tree's page, also with secure_delete.
-void clear_unused_bytes(sqlite3_file* file, Page& page) {
-  // The other pages begin with the number of a page. From 128 GiB on, that may look like a type.
+void clear_unused_bytes(sqlite3_file* file, Page page) {
+  // The other pages begin with the number of a page. From 64 GiB on, that may look like a type.
   constexpr sqlite3_int64 file_bytes_max = sqlite3_int64{32} << 30U;
   const bool is_leaf = page[0] == 10 || page[0] == 13;
   const bool is_interior = page[0] == 2 || page[0] == 5;
@@ -83,7 +90,7 @@ void clear_unused_bytes(sqlite3_file* file, Page& page) {
   }
   const int begin = (is_leaf ? 8 : 12) + 2 * (page[3] * 256 + page[4]);
   const int end = page[5] * 256 + page[6];
-  if (begin < end && end <= page_content_bytes) {
+  if (begin < end && end <= std::ssize(page)) {
     std::fill(page.begin() + begin, page.begin() + end, static_cast<unsigned char>(0));
   }
 }
@@ -93,22 +100,35 @@ int write_checked(sqlite3_file* file, const void* data, int size, sqlite3_int64 
   if (!is_checked_page(checked, data, size, offset)) {
     return checked.plain->xWrite(file, data, size, offset);
   }
-  Page page;
-  std::memcpy(page.data(), data, page_content_bytes);
+  std::array<unsigned char, page_bytes_max> copy;
+  const Page page = content_of(copy.data(), size);
+  std::memcpy(page.data(), data, page.size());
   clear_unused_bytes(file, page);
-  const std::uint64_t sum = page_checksum(page.data(), offset);
-  std::memcpy(&page[page_content_bytes], &sum, sizeof sum);
+  const std::uint64_t sum = page_checksum(page, offset);
+  std::memcpy(&copy[page.size()], &sum, sizeof sum);
   return checked.plain->xWrite(file, page.data(), size, offset);
+}
+
+int read_frames(sqlite3_file* log, void* data, int size, sqlite3_int64 offset) {
+  const sqlite3_io_methods& plain = *checked_part(log)->plain;
+  const int code = GatheredFrames::flush(log, plain);
+  return code == SQLITE_OK ? plain.xRead(log, data, size, offset) : code;
+}
+
+int write_frames(sqlite3_file* log, const void* data, int size, sqlite3_int64 offset) {
+  const std::string_view bytes{static_cast<const char*>(data), static_cast<std::size_t>(size)};
+  return GatheredFrames::write(log, *checked_part(log)->plain, bytes, offset);
 }
 
 int open_checked(sqlite3_vfs* /*own*/, const char* name, sqlite3_file* file, int flags,
                  int* out_flags) {
   const int code = plain_file_system().xOpen(&plain_file_system(), name, file, flags, out_flags);
-  if (code == SQLITE_OK && (flags & SQLITE_OPEN_MAIN_DB) != 0) {
+  const bool is_log = (flags & SQLITE_OPEN_WAL) != 0;
+  if (code == SQLITE_OK && (is_log || (flags & SQLITE_OPEN_MAIN_DB) != 0)) {
     auto* const checked = new (checked_part(file)) CheckedFile{*file->pMethods, file->pMethods};
     checked->methods.iVersion = 2;  // has no mapped pages, which would pass the checks by
-    checked->methods.xRead = read_checked;
-    checked->methods.xWrite = write_checked;
+    checked->methods.xRead = is_log ? read_frames : read_checked;
+    checked->methods.xWrite = is_log ? write_frames : write_checked;
     file->pMethods = &checked->methods;
   }
   return code;

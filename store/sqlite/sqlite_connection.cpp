@@ -127,8 +127,6 @@ void SqliteConnection::finish_publishing() {
 }
 
 void SqliteConnection::reserve_checksums() {
-  static_assert(sqlite_page_bytes == 4'096);
-  run("PRAGMA page_size=4096");
   int bytes = page_checksum_bytes;
   sqlite3_file_control(database_, "main", SQLITE_FCNTL_RESERVE_BYTES, &bytes);
 }

@@ -4,9 +4,9 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <stdexcept>
 #include <string>
+#include <unordered_map>
 
 #include "base/bytes.hpp"
 #include "base/clock.hpp"
@@ -98,7 +98,7 @@ class SqliteConnection {
   static void bind(sqlite3_stmt* statement, int index, base::WallTime value);
 
   sqlite3* database_ = nullptr;
-  std::map<const char*, sqlite3_stmt*> statements_;
+  std::unordered_map<const char*, sqlite3_stmt*> statements_;
 };
 
 }  // namespace troupe::store

@@ -4,6 +4,7 @@
 
 #include "base/name_hash.hpp"
 #include "store/format/format.hpp"
+#include "store/sqlite/gathered_frames.hpp"
 
 namespace troupe::store {
 
@@ -77,6 +78,7 @@ bool StateFile::commit() {
   connection_.run("UPDATE progress SET commits=commits+1, removals=removals+?1",
                   std::uint64_t{has_removed_});
   const std::uint64_t commits = progress().commits;
+  GatheredFrames gathered;
   connection_.run("COMMIT");
   mark_.write({.position = commits});
   return true;

@@ -83,7 +83,7 @@ void StateFolder::add(const std::string& path) {
     opened->connection().run("PRAGMA synchronous=FULL");
     opened->connection().run("PRAGMA secure_delete=ON");
     opened->connection().run("PRAGMA cache_size=-8000");
-    opened->connection().run("PRAGMA wal_autocheckpoint=8000");
+    opened->connection().run("PRAGMA wal_autocheckpoint=16000");
     files_.push_back(opened.get());
     connected.file = std::move(opened);
   } catch (const SqliteError& failure) {
