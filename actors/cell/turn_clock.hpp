@@ -37,6 +37,8 @@ class TurnClock {
 
   /// Counts other work of the running turn, such as a spawn, as one message. Returns the count.
   static std::uint32_t charge() { return ++charge_; }
+  /// The running message does not count. The time of the turn stays bounded.
+  static void waive() { --charge_; }
   [[nodiscard]] static std::uint32_t take_charge() { return std::exchange(charge_, 0); }
   /// The clock of the running turn.
   [[nodiscard]] static TurnClock& current() { return *current_; }

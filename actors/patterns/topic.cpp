@@ -21,6 +21,24 @@ constexpr base::Duration before_wait = std::chrono::milliseconds{1'500};
 
 }  // namespace
 
+std::uint64_t& TopicNumbers::operator[](std::uint32_t type) {
+  if (!first_) {
+    first_ = TopicNumber{type, 0};
+  }
+  return first_->type == type ? first_->last : others_[type];
+}
+
+std::vector<TopicNumber> TopicNumbers::all() const {
+  std::vector<TopicNumber> numbers;
+  if (first_) {
+    numbers.push_back(*first_);
+  }
+  for (const auto& [type, last] : others_) {
+    numbers.push_back({type, last});
+  }
+  return numbers;
+}
+
 template <class M>
 void TopicActor::send(const AnyRef& relay, M message) {
   Envelope envelope = Envelope::of(BlockKind::message, message_type<M>, std::move(message));
@@ -48,19 +66,11 @@ void TopicActor::on_start() {
 void TopicActor::on_stop(ExitReason) {
   backlog_.hurry();
   for (const AnyRef& relay : relays_) {
-    send(relay, TopicClosed{topic_, series_, numbers()});
+    send(relay, TopicClosed{topic_, series_, numbers_.all()});
   }
   if (!relays_.empty()) {
     send(find<TopicActor>(name()), TopicBefore{series_});
   }
-}
-
-std::vector<TopicNumber> TopicActor::numbers() const {
-  std::vector<TopicNumber> numbers;
-  for (const auto& [type, last] : numbers_) {
-    numbers.push_back({type, last});
-  }
-  return numbers;
 }
 
 void TopicActor::on(const TopicBefore& m) {
@@ -84,7 +94,7 @@ void TopicActor::on(const TopicRelayHere& m) {
   const bool is_new = std::find(relays_.begin(), relays_.end(), m.relay) == relays_.end();
   const bool gets_first = is_new && m.had_earlier && now() < forget_at_;
   send(m.relay, TopicJoined{topic_, self(), series_,
-                            gets_first ? std::vector<TopicNumber>{} : numbers(), follows});
+                            gets_first ? std::vector<TopicNumber>{} : numbers_.all(), follows});
   if (!is_new) {
     return;
   }

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -30,6 +31,16 @@ struct TopicNumber {
   std::uint32_t type = 0;
   std::uint64_t last = 0;
   TROUPE_MESSAGE(TopicNumber, type, last)
+};
+/// The last number of each type. Most topics have one type, which takes no memory of its own.
+class TopicNumbers {
+ public:
+  std::uint64_t& operator[](std::uint32_t type);
+  [[nodiscard]] std::vector<TopicNumber> all() const;
+
+ private:
+  std::optional<TopicNumber> first_;
+  std::map<std::uint32_t, std::uint64_t> others_;
 };
 /// To the relay of a node, for all its subscribers. `series` is new for each life of the topic.
 struct TopicMessage {
@@ -91,12 +102,11 @@ class TopicActor final : public Actor {
   void send(const AnyRef& relay, M message);
   void take_messages_if_room();
   void remove(const AnyRef& relay);
-  [[nodiscard]] std::vector<TopicNumber> numbers() const;
 
   std::string topic_;
   std::uint64_t series_ = 0;
-  std::map<std::uint32_t, std::uint64_t> numbers_;
   std::vector<AnyRef> relays_;
+  TopicNumbers numbers_;
   std::uint64_t before_ = 0;
   base::TimePoint started_;
   /// They know an earlier series, and this actor does not yet know the one before its own.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "actors/cell/turn_clock.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -66,6 +68,7 @@ void TopicRelay::forget(const AnyRef& subscriber) {
         (void)ActorRef<TopicActor>{topic->second.actor}.tell(
             TopicRelayHere{.relay = self(), .is_gone = true});
       }
+      by_series_.erase(topic->second.series);
       topics_.erase(topic);
     }
   }
@@ -137,9 +140,9 @@ void TopicRelay::begin_series(Topic& topic, const TopicJoined& m) {
     // What the earlier actor still had is lost, unless it has ended in order.
     subscriber.is_count_known = subscriber.is_count_known && (subscriber.is_new || m.follows);
   }
-  topic.series = m.series;
+  by_series_.erase(std::exchange(topic.series, m.series));
   topic.is_closed = false;
-  topic.numbers.clear();
+  topic.numbers = {};
   for (const TopicNumber& number : m.numbers) {
     topic.numbers[number.type] = m.follows ? 0 : number.last;
   }
@@ -206,12 +209,31 @@ bool TopicRelay::advance(Topic& topic, const TopicNumber& to, std::uint64_t got)
   return true;
 }
 
-void TopicRelay::on(const TopicMessage& m) {
+TopicRelay::Topic* TopicRelay::topic_of(const TopicMessage& m) {
+  if (const auto* known = by_series_.find(m.series); known != nullptr && (*known)->first == m.topic) {
+    return &(*known)->second;
+  }
   const auto found = topics_.find(m.topic);
-  if (found != topics_.end() && found->second.series == m.series &&
-      advance(found->second, m.number, 1)) {
-    give(m.topic, found->second,
-         *Envelope::encoded(BlockKind::message, m.number.type, m.shape, m.body));
+  if (found == topics_.end() || found->second.series != m.series) {
+    return nullptr;
+  }
+  by_series_[m.series] = &*found;
+  return &found->second;
+}
+
+void TopicRelay::on(const TopicMessage& m) {
+  Topic* const topic = topic_of(m);
+  if (topic == nullptr || !advance(*topic, m.number, 1)) {
+    return;
+  }
+  give(m.topic, *topic, *Envelope::encoded(BlockKind::message, m.number.type, m.shape, m.body));
+  // With the turns of one actor, the relay would fall behind thousands of topics.
+  const auto keeps_up = [](const Subscriber& one) {
+    const ActorCell* const cell = one.actor.sink()->local_cell();
+    return cell != nullptr && cell->queued() <= cell->queued_max() / 64;
+  };
+  if (std::ranges::all_of(topic->subscribers, keeps_up)) {
+    TurnClock::waive();
   }
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/patterns/topic.hpp"
+#include "base/number_map.hpp"
 
 namespace troupe::actors {
 
@@ -60,11 +61,11 @@ class TopicRelay final : public Actor {
   };
   struct Topic {
     std::vector<Subscriber> subscribers;
+    TopicNumbers numbers;
+    std::uint64_t series = 0;
     /// Called when the topic knows of this relay.
     std::vector<std::function<void()>> waiting;
     AnyRef actor;  ///< empty until it has answered
-    std::uint64_t series = 0;
-    std::map<std::uint32_t, std::uint64_t> numbers;
     bool is_closed = false;
     std::uint32_t attempts = 0;
   };
@@ -72,9 +73,11 @@ class TopicRelay final : public Actor {
   [[nodiscard]] bool is_here(const std::string& topic) const {
     return !find_ || topic.starts_with(node_topics);
   }
+  /// Null unless the message is of the series that this relay knows.
+  [[nodiscard]] Topic* topic_of(const TopicMessage& m);
   void forget(const AnyRef& subscriber);
   void announce(const std::string& name, Topic& topic);
-  static void begin_series(Topic& topic, const TopicJoined& m);
+  void begin_series(Topic& topic, const TopicJoined& m);
   static void let_go(Topic& topic);
   void look_again();
   [[nodiscard]] static bool tell_last_gap(const std::string& name, Subscriber& to);
@@ -85,6 +88,7 @@ class TopicRelay final : public Actor {
 
   const Topics::Find find_;
   std::unordered_map<std::string, Topic> topics_;
+  base::NumberMap<std::pair<const std::string, Topic>*> by_series_;  ///< a cache of topic_of()
   std::map<base::ActorId, std::vector<std::string>> topics_of_;  ///< by subscriber
   TimerId again_ = 0;
 };
