@@ -33,6 +33,12 @@ constexpr base::Duration coarse_timeout_min = std::chrono::seconds{1};
   fail_unsent(message, outcome, "the message was not accepted");
 }
 
+/// Apart from post(), which then saves no registers.
+[[gnu::noinline]] base::Outcome pass_on_traced(const AnyRef& to, Envelope&& message) {
+  ActorCell::current()->continue_trace(message);
+  return to.pass_on(std::move(message));
+}
+
 }  // namespace
 
 AnyRef RefResolver::ref_for(const ActorAddress& address) {
@@ -46,7 +52,9 @@ ActorAddress AnyRef::address() const {
 base::Outcome AnyRef::post(Envelope&& message) const {
   if (const ActorCell* sender = ActorCell::current()) {
     message->sender = sender->id();
-    sender->continue_trace(message);
+    if (TraceScope::current()) [[unlikely]] {
+      return pass_on_traced(*this, std::move(message));
+    }
   }
   return pass_on(std::move(message));
 }

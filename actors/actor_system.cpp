@@ -95,9 +95,8 @@ base::Result<AnyRef> ActorSystem::spawn_any(const ActorType& type, MakerPtr make
     return base::Error{base::Errc::closed, "the actor system has stopped"};
   }
   core_.ledger().count_spawned(type.kind);
-  const AnyRef ref{*child, id};
   scheduler->schedule(*child);
-  return ref;
+  return AnyRef{*child, id};
 }
 
 /// Returns null if the actor needs a thread of its own and there is none.

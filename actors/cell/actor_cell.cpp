@@ -177,6 +177,14 @@ Runnable::After ActorCell::run(Turn turn) {
   }
 }
 
+void ActorCell::prefetch() const {
+  __builtin_prefetch(actor_);
+  if (parts_) {
+    __builtin_prefetch(&parts_->tasks);
+    __builtin_prefetch(&parts_->state);
+  }
+}
+
 /// Handles up to about `count_max` control messages. Returns their number, or `count_max` if they
 /// took long.
 std::uint32_t ActorCell::drain_control(std::uint32_t count_max, TurnClock& time) {
@@ -411,7 +419,7 @@ void ActorCell::resume(std::uint64_t token) {
   if (state_ != State::running || !parts_) {
     return;
   }
-  if (!parts_->suspended.resume(token)) {
+  if (!parts_->suspended || !parts_->suspended->resume(token)) {
     return;
   }
   if (parts_->state) {
@@ -529,7 +537,7 @@ const void* ActorCell::decode_context() const {
 }
 
 bool ActorCell::keeps_itself_busy() {
-  return is_next_own() || (parts_ && parts_->suspended.has_pause());
+  return is_next_own() || (parts_ && parts_->suspended && parts_->suspended->has_pause());
 }
 
 void ActorCell::note_undecodable(std::string why) {

@@ -57,6 +57,7 @@ class ActorCell final : public Inbox {
   void abandon();
 
   After run(Turn turn) override;
+  void prefetch() const override;
 
   /// The cell whose turn this thread runs, or null.
   [[nodiscard]] static ActorCell* current() { return current_; }

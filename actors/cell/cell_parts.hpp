@@ -105,7 +105,7 @@ struct ActorCell::Parts {
   std::uint32_t failed_starts = 0;
   /// Counts the objects of this actor.
   std::uint32_t object = 1;
-  SuspendedCoroutines suspended;
+  std::unique_ptr<SuspendedCoroutines> suspended;
   /// The actor ends after so much time without work.
   base::Duration idle_max = base::Duration::max();
   base::TimePoint worked_at;

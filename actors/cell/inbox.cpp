@@ -422,7 +422,7 @@ bool Inbox::has_waiting_senders() const {
   return in != nullptr && in->has_waiting();
 }
 
-bool Inbox::let_senders_in() {
+bool Inbox::let_waiting_senders_in() {
   if (!has_waiting_senders()) {
     return false;
   }

@@ -54,7 +54,9 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   void release(Reservation& reservation);
   /// Delivers the messages of waiting senders while there is room. Returns false if no sender
   /// waits.
-  bool let_senders_in();
+  bool let_senders_in() {
+    return intake_.load(std::memory_order_acquire) != nullptr && let_waiting_senders_in();
+  }
 
   /// 0 if the cell is vacant.
   [[nodiscard]] base::ActorId id() const {
@@ -152,6 +154,7 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   static constexpr std::uint64_t vacant_bit = std::uint64_t{1} << 63U;
 
   void await_senders() const;
+  bool let_waiting_senders_in();
   base::Outcome pass_mailbox(Envelope&& urgent);
   void give_places(std::uint32_t places);
   base::Outcome admit(Envelope&& envelope);

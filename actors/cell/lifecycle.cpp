@@ -390,7 +390,9 @@ void ActorCell::destroy_tasks(base::Outcome outcome, const char* why) {
   if (!parts_) {
     return;
   }
-  parts_->suspended.clear();
+  if (parts_->suspended) {
+    parts_->suspended->clear();
+  }
   std::vector<RunningTask> tasks = std::exchange(parts_->tasks, {});
   const auto untold =
       std::ranges::count_if(tasks, [](const RunningTask& task) { return !task.asker.to; });

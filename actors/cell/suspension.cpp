@@ -15,7 +15,11 @@ Suspension Suspension::of_current_actor(std::coroutine_handle<> waiting) {
   Suspension suspension;
   suspension.cell_ = cell;
   suspension.actor_ = cell->id();
-  suspension.token_ = cell->parts().suspended.add(waiting);
+  auto& suspended = cell->parts().suspended;
+  if (!suspended) [[unlikely]] {
+    suspended = std::make_unique<SuspendedCoroutines>();
+  }
+  suspension.token_ = suspended->add(waiting);
   return suspension;
 }
 
@@ -32,7 +36,7 @@ bool Suspension::pause_if_due(std::coroutine_handle<> running) {
     return false;
   }
   const Suspension pause = of_current_actor(running);
-  pause.cell_->parts().suspended.note_pause();
+  pause.cell_->parts().suspended->note_pause();
   pause.resume();
   return true;
 }

@@ -110,7 +110,7 @@ class SystemCore {
     }
   }
 
-  void count_sent(std::uint32_t messages = 1) { ledger_.count_sent(messages); }
+  [[gnu::always_inline]] void count_sent(std::uint32_t messages = 1) { ledger_.count_sent(messages); }
   void uncount_sent() { ledger_.uncount_sent(); }
   void count_delivered() { ledger_.count_delivered(); }
   /// A message has left for another node.

@@ -132,7 +132,8 @@ static_assert(sizeof(ReplyAddress) == alignof(MessageBlock));
   return block.is_large ? base::places_for(block.body().size()) : 1;
 }
 
-[[nodiscard]] inline MessageBlock* make_block(std::size_t value_bytes, Answerable answerable) {
+[[nodiscard, gnu::always_inline]] inline MessageBlock* make_block(std::size_t value_bytes,
+                                                                  Answerable answerable) {
   const bool is_answerable = answerable == Answerable::yes;
   const std::size_t bytes =
       (is_answerable ? sizeof(ReplyAddress) : 0) + sizeof(MessageBlock) + value_bytes;

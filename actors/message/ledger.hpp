@@ -83,7 +83,7 @@ class Ledger {
   /// Counts as delivered.
   void count_handled(KindId kind) { add(kind, &KindCounters::handled); }
   void count_waiting_deliveries(std::int64_t change) { add(&Counters::deliveries, change); }
-  void count_sent(std::uint32_t messages = 1) { add(&Counters::sent, messages); }
+  [[gnu::always_inline]] void count_sent(std::uint32_t messages = 1) { add(&Counters::sent, messages); }
   void uncount_sent() { add(&Counters::sent, -1); }
   void count_delivered() { add(&Counters::delivered, 1); }
   /// Sent and delivered.

@@ -45,7 +45,7 @@ class SinkPointer {
     std::swap(bits_, other.bits_);
     return *this;
   }
-  constexpr ~SinkPointer() {
+  [[gnu::always_inline]] constexpr ~SinkPointer() {
     if ((bits_ & MessageSink::counted_bit) != 0) [[unlikely]] {
       static_cast<CountedSink*>(get())->drop();
     }
@@ -66,7 +66,7 @@ class SinkPointer {
   }
 
  private:
-  constexpr void hold() const {
+  [[gnu::always_inline]] constexpr void hold() const {
     if ((bits_ & MessageSink::counted_bit) != 0) [[unlikely]] {
       static_cast<CountedSink*>(get())->count_.fetch_add(1, std::memory_order_relaxed);
     }

@@ -19,6 +19,8 @@ class Runnable {
   enum class After { idle, again };
   /// Runs one turn. `again` asks for another one, behind the runnables that are queued now.
   virtual After run(Turn turn) = 0;
+  /// It is about to be queued. What its turn reads first can come into the cache while it waits.
+  virtual void prefetch() const {}
 
   /// The scheduler's list of queued runnables. For schedulers only.
   Runnable* next_runnable = nullptr;

@@ -125,6 +125,7 @@ void WorkerPool::schedule(Runnable& runnable) {
         resume_patrols();
       }
     } else {
+      runnable.prefetch();
       push_local(me, runnable);
     }
     return;

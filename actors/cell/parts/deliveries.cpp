@@ -169,7 +169,7 @@ Deliveries::Entries Deliveries::keep_noted() {
     Line& line = line_to(message.entry.to);
     line.messages.push_back(std::move(message));
   }
-  ended_.clear();
+  ended_ = std::vector<Message>{};  // with its memory
   watch_full_outbox();
   return std::exchange(noted_, {});
 }

@@ -270,8 +270,10 @@ void StateKeeper::save() {
       cell_.parts().label, state_.epoch,
       {version, std::move(fields), std::move(entries), saved_due_, is_gone_},
       [this, &cell = cell_, owner = cell_.id(), version](const base::Result<void>& result) {
-        cell.push_control(control_envelope(
-            Control::stored, owner, Call{[this, version, result] { saved(version, result); }}));
+        // The first one needs no memory of its own.
+        Call go_on = result.ok() ? Call{[this, version] { saved(version, {}); }}
+                                 : Call{[this, version, result] { saved(version, result); }};
+        cell.push_control(control_envelope(Control::stored, owner, std::move(go_on)));
       });
 }
 
