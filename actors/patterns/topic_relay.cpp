@@ -210,14 +210,23 @@ bool TopicRelay::advance(Topic& topic, const TopicNumber& to, std::uint64_t got)
 }
 
 TopicRelay::Topic* TopicRelay::topic_of(const TopicMessage& m) {
-  if (const auto* known = by_series_.find(m.series); known != nullptr && (*known)->first == m.topic) {
-    return &(*known)->second;
+  if (const Known* const known = by_series_.find(m.series)) {
+    __builtin_prefetch(&known->topic->second.numbers);
+    __builtin_prefetch(known->subscribers);
+    for (std::uintptr_t line = 0; line < sizeof(ActorCell); line += alignof(ActorCell)) {
+      __builtin_prefetch(reinterpret_cast<const void*>(known->first_cell + line));
+    }
+    if (known->topic->first == m.topic) {
+      return &known->topic->second;
+    }
   }
   const auto found = topics_.find(m.topic);
   if (found == topics_.end() || found->second.series != m.series) {
     return nullptr;
   }
-  by_series_[m.series] = &*found;
+  const std::vector<Subscriber>& subscribers = found->second.subscribers;
+  by_series_[m.series] = {&*found, subscribers.data(),
+                          reinterpret_cast<std::uintptr_t>(subscribers.front().actor.sink())};
   return &found->second;
 }
 

@@ -69,6 +69,13 @@ class TopicRelay final : public Actor {
     bool is_closed = false;
     std::uint32_t attempts = 0;
   };
+  /// What topic_of() has found before.
+  struct Known {
+    std::pair<const std::string, Topic>* topic = nullptr;
+    // Only for prefetching, so that the waits for memory overlap. They may be outdated.
+    const Subscriber* subscribers = nullptr;
+    std::uintptr_t first_cell = 0;
+  };
 
   [[nodiscard]] bool is_here(const std::string& topic) const {
     return !find_ || topic.starts_with(node_topics);
@@ -88,7 +95,7 @@ class TopicRelay final : public Actor {
 
   const Topics::Find find_;
   std::unordered_map<std::string, Topic> topics_;
-  base::NumberMap<std::pair<const std::string, Topic>*> by_series_;  ///< a cache of topic_of()
+  base::NumberMap<Known> by_series_;
   std::map<base::ActorId, std::vector<std::string>> topics_of_;  ///< by subscriber
   TimerId again_ = 0;
 };
