@@ -86,11 +86,11 @@ void Actor::unwatch(const AnyRef& actor) {
   cell_->parts().use_rare().watchers.unwatch(self(), actor);
 }
 void Actor::cancel(TimerId timer) {
-  cell_->parts().use_timers().cancel(timer);
+  cell_->parts().use_timers(*cell_).cancel(timer);
 }
 
 void Actor::become_any(std::unique_ptr<BehaviourBase> behaviour) {
-  cell_->parts().use_interceptor().set_behaviour(std::move(behaviour));
+  cell_->parts().use_interceptor(*cell_).set_behaviour(std::move(behaviour));
 }
 void Actor::unbecome() {
   become_any(nullptr);
@@ -102,7 +102,7 @@ void Actor::unstash_all() {
   cell_->parts().use_stash().unstash_all();
 }
 void Actor::set_receive_timeout(base::Duration idle_max) {
-  cell_->parts().use_interceptor().idle_timer().start(*this, idle_max);
+  cell_->parts().use_interceptor(*cell_).idle_timer().start(*this, idle_max);
 }
 base::Outcome Actor::stash_any(Envelope message) {
   return stash_any(std::move(message), cell_->take_reply_right());
@@ -171,14 +171,14 @@ void Actor::pipe_any(OpenAsk& ask, std::function<void(Envelope&&)> handler) {
 }
 
 Actor::TimerId Actor::add_timer(base::Duration delay, MessageMaker maker) {
-  return cell_->parts().use_timers().add(delay, base::Duration{0}, std::move(maker));
+  return cell_->parts().use_timers(*cell_).add(delay, base::Duration{0}, std::move(maker));
 }
 
 Actor::TimerId Actor::add_repeated_timer(base::Duration interval, MessageMaker maker) {
   if (interval <= base::Duration{0}) {
     throw std::invalid_argument{"every() needs an interval longer than 0"};
   }
-  return cell_->parts().use_timers().add(interval, interval, std::move(maker));
+  return cell_->parts().use_timers(*cell_).add(interval, interval, std::move(maker));
 }
 
 }  // namespace troupe::actors

@@ -14,7 +14,7 @@ const ActorCell::Parts::Rare& ActorCell::Parts::unused_rare() {
   return *unused;
 }
 
-ActorTimers& ActorCell::Parts::use_timers() {
+ActorTimers& ActorCell::Parts::use_timers(ActorCell& cell) {
   std::optional<ActorTimers>& timers = use_rare().timers;
   if (!timers) {
     timers.emplace(cell.ref());
@@ -36,7 +36,7 @@ PipedReplies& ActorCell::Parts::use_piped_replies() {
   return *piped_replies;
 }
 
-Interceptor& ActorCell::Parts::use_interceptor() {
+Interceptor& ActorCell::Parts::use_interceptor(ActorCell& cell) {
   if (!interceptor) {
     interceptor = std::make_unique<Interceptor>(cell);
     cell.set_type(interceptor->type());

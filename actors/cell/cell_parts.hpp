@@ -33,13 +33,11 @@ struct ActorCell::RunningTask {
 /// The state of a cell that few actors need. Belongs to the actor's turn. Allocated on first use,
 /// and lives as long as the actor.
 struct ActorCell::Parts {
-  explicit Parts(ActorCell& of) : cell(of) {}
-
   // Made on first use.
-  [[nodiscard]] ActorTimers& use_timers();
+  [[nodiscard]] ActorTimers& use_timers(ActorCell& cell);
   [[nodiscard]] Stash& use_stash();
   [[nodiscard]] PipedReplies& use_piped_replies();
-  [[nodiscard]] Interceptor& use_interceptor();
+  [[nodiscard]] Interceptor& use_interceptor(ActorCell& cell);
 
   /// See ActorCell::tie(). `is_restored`: timers and subscriptions do not count.
   [[nodiscard]] Tie tie(bool is_restored) const;
@@ -86,7 +84,6 @@ struct ActorCell::Parts {
   /// Only for classes with TROUPE_STATE.
   std::unique_ptr<StateKeeper> state;
 
-  ActorCell& cell;
   std::string label;  ///< empty: the type's name
   std::uint64_t epoch = 0;
   ExitHook on_exit;

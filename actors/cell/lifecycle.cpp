@@ -139,7 +139,7 @@ void ActorCell::handle_control(Envelope control) {
 
 ActorCell::Parts& ActorCell::parts() {
   if (!parts_) {
-    parts_ = std::make_unique<Parts>(*this);
+    parts_ = std::make_unique<Parts>();
   }
   return *parts_;
 }

@@ -153,14 +153,14 @@ class StateKeeper {
   ActorState state_;
   FieldValues values_;
   bool has_changed_ = false;
-  bool is_outdated_ = false;
   bool is_unchanged_ = false;
   bool wants_erasure_ = false;
   bool has_erased_ = false;
-  bool rests_ = false;
   bool has_finished_ = false;
   bool is_gone_ = false;
   bool is_coroutine_step_ = false;
+  bool is_outdated_ : 1 = false;  // a ninth byte would cost each actor 16
+  bool rests_ : 1 = false;
   base::WallTime saved_due_ = base::StateStore::never_due;
   std::unique_ptr<StoredWork> work_;
   std::unique_ptr<Backlog> backlog_;
