@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <cstdint>
 #include <utility>
@@ -9,8 +10,8 @@
 
 namespace troupe::actors {
 
-/// Ends a turn that takes too long with few messages. Reads the clock after 2 steps, 4, 8 and so
-/// on, so that short turns cost nothing. A long turn ends within about twice `time_max`, or when
+/// Ends a turn that takes too long with few messages. Reads the clock after 3 steps, 4, 8 and so
+/// on, so that a turn with one message costs nothing. A long turn ends within about twice `time_max`, or when
 /// its handler returns or awaits.
 ///
 /// Belongs to the thread that runs the turn.
@@ -31,7 +32,7 @@ class TurnClock {
     const base::TimePoint now = clock_.coarse_now();
     end_ = std::min(end_, now + time_max);
     const bool is_late = now >= end_;
-    next_look_ = is_late ? 0 : 2 * steps_;  // the next steps are late, too
+    next_look_ = is_late ? 0 : std::bit_ceil(steps_ + 1);  // the next steps are late, too
     return is_late;
   }
 
@@ -51,7 +52,7 @@ class TurnClock {
 
   const base::Clock& clock_;
   std::uint32_t steps_ = 0;
-  std::uint32_t next_look_ = 2;
+  std::uint32_t next_look_ = 3;
   base::TimePoint end_ = base::time_never;
 };
 

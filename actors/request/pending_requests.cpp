@@ -100,19 +100,25 @@ PendingRequests::Slot& PendingRequests::slot_at(std::uint32_t index) const {
       ->slots[index % slots_a_chunk];
 }
 
-PendingRequests::Slot* PendingRequests::find(base::ActorId request) const {
+[[gnu::always_inline]] inline PendingRequests::Slot* PendingRequests::find(
+    base::ActorId request) const {
   const std::uint32_t index = slot_index(request);
-  if ((request.value & request_bit) == 0 || index >= requests_max ||
-      (*chunks_)[index / slots_a_chunk].load(std::memory_order_acquire) == nullptr) {
+  if ((request.value & request_bit) == 0 || index >= requests_max) {
     return nullptr;
   }
-  return &slot_at(index);
+  Chunk* const chunk = (*chunks_)[index / slots_a_chunk].load(std::memory_order_acquire);
+  return chunk != nullptr ? &chunk->slots[index % slots_a_chunk] : nullptr;
 }
 
-std::uint32_t PendingRequests::take_index() {
-  for (std::uint32_t i = 0; i < stacks; ++i) {
-    const std::uint32_t free = free_[(WorkerPool::current_worker() + i) % stacks].pop(
-        [this](std::uint32_t index) -> auto& { return slot_at(index).next_free; });
+[[gnu::always_inline]] inline std::uint32_t PendingRequests::pop_free(std::uint32_t worker) {
+  return free_[worker % stacks].pop(
+      [this](std::uint32_t index) -> auto& { return slot_at(index).next_free; });
+}
+
+/// The stack of this worker is empty.
+[[gnu::noinline]] std::uint32_t PendingRequests::take_index() {
+  for (std::uint32_t i = 1; i < stacks; ++i) {
+    const std::uint32_t free = pop_free(WorkerPool::current_worker() + i);
     if (free != IndexStack::none) {
       return free;
     }
@@ -131,8 +137,8 @@ std::uint32_t PendingRequests::take_index() {
 }
 
 base::ActorId PendingRequests::open(base::TimePoint deadline, const Caller& caller) {
-  const std::uint32_t index = take_index();
-  if (index == IndexStack::none) {
+  std::uint32_t index = pop_free(WorkerPool::current_worker());
+  if (index == IndexStack::none && (index = take_index()) == IndexStack::none) {
     return {};
   }
   Slot& slot = slot_at(index);
@@ -254,7 +260,7 @@ std::uint32_t PendingRequests::open_count() const {
 }
 
 bool PendingRequests::is_ready(base::ActorId request) {
-  return find(request)->is_ready();
+  return slot_at(slot_index(request)).is_ready();
 }
 
 bool PendingRequests::resume_when_ready(base::ActorId request, Suspension waiting) {
@@ -279,7 +285,7 @@ bool PendingRequests::wait(base::ActorId request) {
 }
 
 Envelope PendingRequests::take(base::ActorId request) {
-  return find(request)->take([&] { release(slot_index(request)); });
+  return slot_at(slot_index(request)).take([&] { release(slot_index(request)); });
 }
 
 base::Outcome PendingRequests::deliver(Envelope&& reply) {

@@ -106,6 +106,7 @@ class PendingRequests final : public MessageSink {
   Slot* find(base::ActorId request) const;
   Slot* find_open(base::ActorId request) const;
   Slot& slot_at(std::uint32_t index) const;
+  [[nodiscard]] std::uint32_t pop_free(std::uint32_t worker);
   [[nodiscard]] std::uint32_t take_index();
   void release(std::uint32_t index);
   void arm(base::TimePoint deadline);
