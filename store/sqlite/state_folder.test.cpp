@@ -146,7 +146,7 @@ TEST_F(DamagedFolder, ServesTheStatesOfOtherPages) {
   const std::string path = stopped_ + "/states/state.1.db";
   std::fstream file{path, std::ios::in | std::ios::out | std::ios::binary};
   const std::string content{std::istreambuf_iterator<char>{file}, {}};
-  file.seekp(static_cast<int>(content.find(std::string(4'000, 'f')))).put('g').flush();
+  file.seekp(static_cast<int>(content.find(std::string(2'000, 'f')))).put('g').flush();
   std::vector<StateTable::Open> batch{{name_of(4), 3, {}}, {name_of(5), 3, {}}, {"new", 3, {}}};
   ASSERT_TRUE(open_sqlite_table(stopped_ + "/states").value()->open(batch).ok());
   EXPECT_EQ(batch[0].damage + batch[2].damage, "");
