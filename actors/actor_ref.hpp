@@ -34,6 +34,9 @@ class AnyRef {
  public:
   AnyRef() = default;
   AnyRef(MessageSink& sink, base::ActorId id) : sink_(&sink), id_(id) {}
+  [[gnu::always_inline]] AnyRef(const AnyRef&) = default;
+  [[gnu::always_inline]] AnyRef& operator=(const AnyRef&) = default;
+  [[gnu::always_inline]] ~AnyRef() = default;
 
   /// False if the reference is empty or its actor system has ended.
   explicit operator bool() const { return sink() != nullptr && sink()->exists(); }

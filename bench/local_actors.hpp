@@ -45,7 +45,9 @@ class LocalActors {
 template <class Ref, class M>
 void tell(const Ref& to, M message) {
   const Outcome outcome = to.tell(std::move(message));
-  require(outcome == Outcome::accepted, base::to_string(outcome).data());
+  if (outcome != Outcome::accepted) {
+    require(false, base::to_string(outcome).data());
+  }
 }
 
 }  // namespace troupe::bench

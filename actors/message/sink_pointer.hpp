@@ -40,7 +40,10 @@ class SinkPointer {
     hold();
   }
   // There is no move, because a reference stays valid after std::move().
-  constexpr SinkPointer(const SinkPointer& other) noexcept : bits_(other.bits_) { hold(); }
+  [[gnu::always_inline]] constexpr SinkPointer(const SinkPointer& other) noexcept
+      : bits_(other.bits_) {
+    hold();
+  }
   constexpr SinkPointer& operator=(SinkPointer other) noexcept {
     std::swap(bits_, other.bits_);
     return *this;
