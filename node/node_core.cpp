@@ -7,6 +7,7 @@
 #include "actors/message/readable_types.hpp"
 #include "actors/patterns/topic_relay.hpp"
 #include "base/log.hpp"
+#include "base/text/time_text.hpp"
 #include "node/control/control_actor.hpp"
 #include "node/hosting/job_queue.hpp"
 #include "node/names/store_identity.hpp"
@@ -66,6 +67,9 @@ NodeCore::NodeCore(Config config, NodeParts parts)
       next_incarnation_(std::move(parts.next_incarnation)),
       started_at_(parts.clock.now()),
       watch_(make_watch()) {
+  if (config_.lease != registry::lease_default) {
+    cluster_options_.names = cluster_options_.names.with_lease(config_.lease);
+  }
   system_.set_resolver(&router_);
   system_.core().observer().spans().set_ratio(config_.trace_ratio);
   // The first actor after the root, so that its number is control_actor_id.
@@ -543,8 +547,13 @@ void NodeCore::sample_rate() {
       (has_joined_ ? !knows_names_ || cluster_->acts_until() <= clock_.now()
                    : store_refusal_.starts_with(unopened_store)) ||
       !store_health().problem.empty();
-  if (is_store_away || !left_.empty()) {
+  if (is_store_away || !left_.empty() || cluster_->awaits_long_lease()) {
     names_.extend_waits();
+  }
+  if (knows_names_ && std::exchange(told_lease_, cluster_->lease()) != cluster_->lease()) {
+    base::log(LogLevel::info, "node",
+              "the cluster's lease is now {}, the longest of its nodes; this node was given {}",
+              base::exact_text(told_lease_), base::exact_text(config_.lease));
   }
   if (knows_names_ && !ending_ && !has_left_) {
     if (cluster_->self().hosts.size() < self().hosts.size()) {

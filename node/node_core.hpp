@@ -213,6 +213,7 @@ class NodeCore final : public RouterListener {
   std::unique_ptr<NodeWatch> watch_;
   std::deque<registry::Effects> effects_;
   bool applying_ = false;
+  base::Duration told_lease_ = config_.lease;  ///< the last that the log has named
   bool has_joined_ = false;
   bool knows_names_ = false;
   /// Set while this node, which was declared down, stops its named actors.

@@ -16,7 +16,7 @@ troupe_module(registry
     names/lives.cpp names/name_table.cpp names/names.cpp names/names_claims.cpp
     names/names_tree.cpp names/names_write.cpp names/store_state.cpp
   TESTS
-    cluster.test.cpp failover.test.cpp messages.test.cpp placement.test.cpp slots.test.cpp
+    cluster.test.cpp failover.test.cpp lease.test.cpp messages.test.cpp placement.test.cpp slots.test.cpp
     tree.test.cpp tree.model.test.cpp
     membership/membership.test.cpp
     names/names.test.cpp names/store_state.test.cpp

@@ -360,6 +360,12 @@ bool Cluster::has_table() const {
 base::TimePoint Cluster::acts_until() const {
   return parts_->names.acts_until();
 }
+base::Duration Cluster::lease() const {
+  return parts_->names.lives().lease();
+}
+bool Cluster::awaits_long_lease() const {
+  return parts_->names.lives().awaits_long_lease();
+}
 
 std::optional<NodeId> Cluster::leader() const {
   return leader_of(parts_->membership.members());

@@ -135,6 +135,10 @@ class Cluster {
   /// The end of this node's lease. Named actors may begin a turn before it, and never at it or
   /// after it: then another node may run them. Each answer of the store moves it.
   [[nodiscard]] base::TimePoint acts_until() const;
+  /// The lease of the cluster: the longest that a living node wants.
+  [[nodiscard]] base::Duration lease() const;
+  /// Whether names wait for the end of a lease that is longer than the default.
+  [[nodiscard]] bool awaits_long_lease() const;
   /// The store of this node's cluster. Its own one before Ready.
   [[nodiscard]] const StoreId& store() const;
   /// The store of a cluster that this node has met and must not join. It forms no second one then.

@@ -54,7 +54,8 @@ Outcome run_seed(std::uint64_t seed, World world = {}, NamesOptions names = {},
                       .store_down = random.chance(0.4),
                       .store_late = random.chance(0.5),
                       .power_cut = random.chance(0.2)};
-  simulation.run_random(3 + random.below(5), faults, seconds{12}, seconds{12});
+  simulation.run_random(3 + random.below(5), faults, seconds{12},
+                        seconds{world.leases.empty() ? 12 : 30});
   return {simulation.problems(), simulation.steps(), simulation.starts()};
 }
 
@@ -86,6 +87,20 @@ TEST_P(ClusterSimulation, KeepsItsPromisesDuringRandomFaults) {
   }
   RecordProperty("events", std::to_string(steps));
   RecordProperty("starts", std::to_string(starts));
+}
+
+TEST_P(ClusterSimulation, KeepsItsPromisesWhenNodesWantDifferentLeases) {
+  const std::uint64_t only = from_environment("TROUPE_SEED", 0);
+  const std::uint64_t last = only != 0 ? only : from_environment("TROUPE_SEEDS", seeds_default / 4);
+  const std::vector<std::vector<base::Duration>> mixtures{
+      {lease_min}, {lease_min, lease_min, seconds{8}}, {milliseconds{1500}, seconds{3}, seconds{6}}};
+  for (std::uint64_t seed = only != 0 ? only : 1; seed <= last && !HasFailure(); ++seed) {
+    if (seed % blocks == GetParam()) {
+      const World world{.leases = mixtures[seed % mixtures.size()]};
+      EXPECT_EQ(run_seed(seed, world, {}, only != 0).problems, std::vector<std::string>{})
+          << "replay: TROUPE_SEED=" << seed << " registry-tests --gtest_filter=*DifferentLeases*";
+    }
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, ClusterSimulation, ::testing::Range(std::uint64_t{0}, blocks));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -9,8 +10,11 @@
 
 namespace troupe::registry {
 
+inline constexpr base::Duration lease_default = std::chrono::seconds{3};
+inline constexpr base::Duration lease_min = std::chrono::seconds{1};
+inline constexpr base::Duration lease_max = std::chrono::minutes{1};
+
 /// How fast silent nodes are found, and how often a living one is suspected by mistake.
-/// docs/failure-model.md has the formulas.
 struct MembershipOptions {
   /// Each interval one member gets a ping. A shorter one finds dead nodes sooner and needs more
   /// traffic.
@@ -68,8 +72,8 @@ struct NamesOptions {
   /// A node renews its lease in the store this often.
   base::Duration renew_interval = std::chrono::milliseconds{1000};
   /// Named actors may run for this time after a renewal was sent. Keep it above two renewals and
-  /// the slowest answer of the store.
-  base::Duration lease = std::chrono::milliseconds{3000};
+  /// the slowest answer of the store. The cluster uses the longest that a living node wants.
+  base::Duration lease = lease_default;
   /// Other nodes wait this long after the last renewal that they saw. At least 1.1 times `lease`,
   /// because clocks may differ in speed by a tenth.
   base::Duration takeover_after = std::chrono::milliseconds{3300};
@@ -85,6 +89,19 @@ struct NamesOptions {
   base::Duration quiet_before_moves = std::chrono::seconds{10};
   /// Names of the whole cluster; further claims are refused.
   std::uint32_t names_max = 1'000'000;
+
+  /// The same options with another lease, and the times that follow from it.
+  [[nodiscard]] NamesOptions with_lease(base::Duration other) const {
+    NamesOptions options = *this;
+    if (other != lease) {
+      constexpr std::chrono::milliseconds unit{1};
+      options.lease = other;
+      options.renew_interval = std::min(other, lease_default) / 3;
+      options.repeat_interval = options.renew_interval;
+      options.takeover_after = other * (takeover_after / unit) / (lease / unit);
+    }
+    return options;
+  }
 };
 
 /// How a node depends on its own store.

@@ -11,6 +11,7 @@
 #include "base/process_death.hpp"
 #include "base/wire/ids_wire.hpp"
 #include "base/wire/message.hpp"
+#include "registry/options.hpp"
 #include "registry/record.hpp"
 
 /// What a node and the store of its cluster say to each other. The store decides who holds a name,
@@ -70,15 +71,21 @@ struct StoreRequest {
   std::vector<std::string> pardons{};        ///< actors or processes whose deaths are forgotten
   /// Not 0: a state has a higher epoch than its name. See StoreState::raise_epochs().
   std::uint64_t epoch_min = 0;
+  base::Duration lease = lease_default;         ///< see Life
+  base::Duration lease_wanted = lease_default;  ///< see Life
   TROUPE_MESSAGE(StoreRequest, number, seen, boot, puts, endings, silent, deaths, pardons,
-                 epoch_min)
+                 epoch_min, lease, lease_wanted)
 };
 
 /// A life that has not ended.
 struct Life {
   base::NodeId id;
   std::uint64_t renewals = 0;
-  TROUPE_MESSAGE(Life, id, renewals)
+  /// It acts for at most this time after it has sent its last renewal, whether that was answered or
+  /// not.
+  base::Duration lease = lease_default;
+  base::Duration lease_wanted = lease_default;  ///< its setting
+  TROUPE_MESSAGE(Life, id, renewals, lease, lease_wanted)
 };
 
 /// Requests and answers get no more records once they are this large. A record is never larger.

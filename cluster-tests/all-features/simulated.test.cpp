@@ -63,6 +63,10 @@ class SimulatedMachines final : public Machines {
     if (seed % 5 == 0) {
       options.network.delay_max = std::chrono::milliseconds{20};
     }
+    if (seed % 4 == 2) {
+      using std::chrono::seconds;
+      options.leases = {seconds{1}, seconds{1}, seconds{seed % 8 == 2 ? 1 : 8}};
+    }
     return options;
   }
 

@@ -113,6 +113,9 @@ node::Node& World::start(const std::string& name, StartOptions options) {
   config.name = name;
   config.labels = options.labels;
   config.demo = options_.demo;
+  if (!options_.leases.empty()) {
+    config.lease = options_.leases[random_.below(options_.leases.size())];
+  }
   life.node = std::make_unique<node::Node>(std::move(config), parts_of(name, life));
   life.node->set_waker([&life] { life.is_woken = true; });
   life.node->core().set_end_request(

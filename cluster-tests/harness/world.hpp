@@ -34,6 +34,8 @@ struct WorldOptions {
   std::optional<transport::AllowList> allowed;
   /// All nodes are given one store, as with --store. Otherwise the first node brings its own.
   bool shares_store = false;
+  /// Each start of a node draws its Config::lease from these. Empty: the default.
+  std::vector<base::Duration> leases{};
 };
 
 /// Options for one node.

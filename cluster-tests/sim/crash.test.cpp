@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster-tests/harness/fixture.hpp"
+#include "node/demo_actors.hpp"
 
 namespace troupe::harness {
 namespace {
@@ -39,6 +40,34 @@ TEST_F(Crash, ARequestThatNeverLeftItsNodeEndsAsNotRun) {
   ASSERT_TRUE(world.run_until([&] { return asked.back()->is_over(); }, seconds{30}));
   EXPECT_EQ(asked.front()->result->error().kind, AskError::Kind::may_have_run);
   EXPECT_EQ(asked.back()->result->error().kind, AskError::Kind::not_run);
+}
+
+class LongLease : public WorldTest {
+ protected:
+  LongLease() : WorldTest(WorldOptions{.leases = {seconds{30}}}) {}
+};
+
+TEST_F(LongLease, AcceptedTellsWaitForItsEnd) {
+  using Counter = node::demo::Counter;
+  ASSERT_TRUE(world.start_all()) << world.differences();
+  ASSERT_TRUE(world.finish(world.node("n1").find<Counter>("counter").ask(node::demo::Get{})).ok());
+  const std::string holder = world.find("n1", "counter")->holder.name;
+  // It is frozen, and so not known to be dead, while all others start again.
+  world.freeze(holder);
+  std::vector<std::string> others = world.running();
+  std::erase(others, holder);
+  for (const std::string& other : others) {
+    world.crash(other);
+  }
+  for (const std::string& other : others) {
+    world.start(other);
+  }
+  const auto counter = world.node(others[0]).find<Counter>("counter");
+  ASSERT_EQ(counter.tell(node::demo::Increment{}), base::Outcome::accepted);
+  const base::TimePoint began = world.now();
+  EXPECT_EQ(world.finish(counter.ask(node::demo::Get{}, seconds{60}), seconds{70}).value_or(-1), 1);
+  EXPECT_GT(world.now() - began, seconds{30});
+  world.thaw(holder);
 }
 
 TEST_F(Crash, ASuccessorAnswersAfterEachOfTwentyKills) {

@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "base/text/time_text.hpp"
 #include "node/config/config_sources.hpp"
 #include "transport/address.hpp"
 
@@ -149,6 +150,7 @@ base::Result<void> Config::complete() {
       check("cluster", cluster, detail::why_not_name(cluster)),
       check("listen", listen, detail::why_not_listen(listen)),
       check("advertise", advertise, advertise.empty() ? "" : detail::why_not_advertise(advertise)),
+      check("lease", base::exact_text(lease), detail::why_not_lease(lease)),
       check("http", http, http.empty() ? "" : detail::why_not_http(http))};
   for (const auto& seed_address : seeds) {
     checks.push_back(check("seeds", seed_address, detail::why_not_seed(seed_address)));

@@ -65,6 +65,9 @@ struct Config {
   std::string otlp{};
   /// The share of the messages from outside of actors that begin a trace.
   double trace_ratio = 0;
+  /// How long named actors go on without an answer of the store, and so how long the names of a lost
+  /// machine wait. From 1 s to 1 min. The cluster uses the longest that a living node was given.
+  base::Duration lease = std::chrono::seconds{3};
 
   /// The program that reads its command line: `trouped`, or one with its own flags.
   enum class Program { trouped, users };

@@ -132,6 +132,14 @@ TEST(Config, TakesEverythingFromFlags) {
   expect_all_set(config);
 }
 
+TEST(Config, ChecksTheLeaseOfAProgramToo) {
+  EXPECT_EQ(good({"--lease", "1.5s"}).lease, std::chrono::milliseconds{1500});
+  Config config = good({}, {{"TROUPE_LEASE", "1m"}});
+  EXPECT_EQ(config.lease, std::chrono::minutes{1});
+  config.lease = {};
+  EXPECT_EQ(config.complete().error().code, base::Errc::invalid_argument);
+}
+
 TEST(Config, TakesEverythingFromTheEnvironment) {
   const Config config = good({}, {{"TROUPE_NAME", "n1"},
                                   {"TROUPE_LISTEN", "tcp://0.0.0.0:7401"},
@@ -264,6 +272,9 @@ TEST(Config, RefusesBadFlagsAsUsage) {
            Case{{"--label", "zone"}, "a label is KEY=VALUE"},
            Case{{"--label", "a b=c"}, "a label's key"},
            Case{{"--label", "zone="}, "a label's value"},
+           Case{{"--lease", "999ms"}, "from 1s to 1m"},
+           Case{{"--lease", "61s"}, "from 1s to 1m"},
+           Case{{"--lease", "long"}, "such as 1500ms"},
            Case{{"--drain-timeout", "soon"}, "such as 500ms"},
            Case{{"--drain-timeout", "61m"}, "up to an hour"},
            Case{{"--seed", "18446744073709551616"}, "64 bits"},

@@ -6,6 +6,7 @@
 
 #include "base/text/time_text.hpp"
 #include "node/config/config_sources.hpp"
+#include "registry/options.hpp"
 #include "transport/address.hpp"
 
 namespace troupe::node::detail {
@@ -99,6 +100,15 @@ Taken take_number(Number& to, const std::string& value, std::uint64_t max) {
   return {};
 }
 
+Taken take_lease(base::Duration& to, const std::string& value) {
+  const auto lease = base::parse_duration(value);
+  if (!lease || !why_not_lease(*lease).empty()) {
+    return Refused{};
+  }
+  to = *lease;
+  return {};
+}
+
 Taken take(std::string_view key, const std::string& value, Config& config) {
   if (key == "name") return take_checked(why_not_name(value), config.name, value);
   if (key == "cluster") return take_checked(why_not_name(value), config.cluster, value);
@@ -119,6 +129,7 @@ Taken take(std::string_view key, const std::string& value, Config& config) {
   if (key == "demo") return take_word(booleans, config.demo, value);
   if (key == "otlp") return take_checked(why_not_collector(value), config.otlp, value);
   if (key == "trace-ratio") return take_ratio(config.trace_ratio, value);
+  if (key == "lease") return take_lease(config.lease, value);
   if (key == "seed") {
     return take_number(config.seed, value, std::numeric_limits<std::uint64_t>::max());
   }
@@ -223,6 +234,9 @@ const std::vector<Setting>& settings() {
        "offer the kinds counter, users, echo, square and the pool squares [on in trouped]"},
       {"drain-timeout", Kind::text, "TIME", "a time up to an hour, such as 500ms, 20s or 2m", "20s",
        "how long leaving may take [20s]"},
+      {"lease", Kind::text, "TIME", "a time from 1s to 1m, such as 1500ms or 10s", "10s",
+       "how long a node may be out of reach and keep its names; the cluster uses the longest "
+       "lease of its nodes [3s]"},
       {"seed", Kind::number, "N", "a whole number of at most 64 bits (0: a new one each start)",
        "42", "seed of all random numbers, 0 for a new one each start [0]"},
   };
@@ -348,6 +362,12 @@ std::string why_not_http(const std::string& address) {
   return parse_number(std::string_view{address}.substr(colon + 1), 65'535).ok()
              ? ""
              : "the port must be a number from 0 to 65535";
+}
+
+std::string why_not_lease(base::Duration lease) {
+  return lease >= registry::lease_min && lease <= registry::lease_max
+             ? ""
+             : "a lease takes from 1s to 1m";
 }
 
 std::string why_not_label(const std::string& pair) {

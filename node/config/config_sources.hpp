@@ -88,5 +88,6 @@ inline constexpr std::size_t file_bytes_max = 1U << 20U;
 [[nodiscard]] std::string why_not_seed(const std::string& seed);
 [[nodiscard]] std::string why_not_http(const std::string& address);
 [[nodiscard]] std::string why_not_label(const std::string& pair);
+[[nodiscard]] std::string why_not_lease(base::Duration lease);
 
 }  // namespace troupe::node::detail

@@ -3,6 +3,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <charconv>
 #include <filesystem>
 #include <optional>
 #include <system_error>
@@ -59,6 +61,28 @@ void remove_abandoned_stores() {
       remove_if_unused(each.path());
     }
   }
+}
+
+/// A power cut costs the log its last entries, and these may have granted a lease. So each long lease
+/// has an empty file, such as `lease-10000` for 10 s, which is on the disk before.
+constexpr std::string_view lease_file_prefix = "lease-";
+
+base::Result<void> note_lease(const std::string& folder, base::Duration lease) {
+  const auto ms = std::chrono::ceil<std::chrono::milliseconds>(lease).count();
+  return store::write_file_durably(fmt::format("{}/{}{}", folder, lease_file_prefix, ms), "");
+}
+
+base::Duration longest_lease(const std::string& folder) {
+  base::Duration longest = registry::lease_default;
+  std::error_code ignored;
+  for (const auto& each : fs::directory_iterator{folder, ignored}) {
+    if (const std::string name = each.path().filename(); name.starts_with(lease_file_prefix)) {
+      std::uint32_t ms = 0;
+      std::from_chars(name.data() + lease_file_prefix.size(), name.data() + name.size(), ms);
+      longest = std::max<base::Duration>(longest, std::chrono::milliseconds{ms});
+    }
+  }
+  return std::min(longest, registry::lease_max);
 }
 
 }  // namespace
@@ -246,14 +270,16 @@ std::unique_ptr<NamesStore> ClusterStore::open_names(const StoreId& store,
           store::StateMachine& names) mutable -> base::Result<std::unique_ptr<store::Log>> {
         // Before this machine was started anew, nodes of other machines may have got leases for
         // names that the log has lost.
-        if (clock.now().time_since_epoch() < registry::NamesOptions{}.takeover_after) {
+        if (clock.now().time_since_epoch() <
+            registry::NamesOptions{}.with_lease(longest_lease(names_folder)).takeover_after) {
           return Error{Errc::unavailable, "this machine has just been started"};
         }
         if (auto upgraded = store::upgrade_store_folder(folder, cluster); !upgraded) {
           return upgraded.error();
         }
         return store::SharedLog::open({.folder = names_folder}, names, random.split());
-      });
+      },
+      [names_folder](base::Duration lease) { return note_lease(names_folder, lease); });
 }
 
 base::Result<std::shared_ptr<base::StateStore>> ClusterStore::open_states(

@@ -102,6 +102,26 @@ TEST_F(ClusterStoreTest, AnswersOnlyWhenLeasesFromBeforeAStartOfTheMachineAreOve
   answered.get_future().wait();
 }
 
+TEST_F(ClusterStoreTest, WaitsForItsLongestLeaseAfterAStartOfTheMachine) {
+  using std::chrono::seconds;
+  const auto answers = [&](base::Duration since_start, base::Duration lease) {
+    base::ManualClock machine;
+    machine.advance(since_start);
+    ClusterStore process{{.where = folder, .data = {}, .cluster = "shop"}, machine};
+    std::atomic<bool> is_answered{false};
+    const auto names = process.open_names(process.own(), {"n1", 1});
+    names->ask({"n1", 1}, {.number = 1, .lease = lease},
+               [&](const registry::StoreAnswer&) { is_answered = true; });
+    while (!is_answered && names->problem().empty()) {
+      std::this_thread::yield();
+    }
+    return is_answered.load();
+  };
+  ASSERT_TRUE(answers(seconds{4}, seconds{20}));
+  EXPECT_FALSE(answers(seconds{21}, seconds{1}));
+  EXPECT_TRUE(answers(seconds{22}, seconds{1}));
+}
+
 TEST_F(ClusterStoreTest, TellsOnlyWhichDatabaseItUses) {
   const auto id = [&](const std::string& where) {
     const ClusterStore process{{.where = where, .data = {}, .cluster = "shop"}, clock};

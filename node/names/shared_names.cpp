@@ -35,10 +35,12 @@ class SharedNames::State final : public store::StateMachine {
   registry::StoreState names_;
 };
 
-SharedNames::SharedNames(std::string locks, base::NodeId life, OpenLog open_log)
+SharedNames::SharedNames(std::string locks, base::NodeId life, OpenLog open_log,
+                         NoteLease note_lease)
     : locks_(std::move(locks)),
       life_(std::move(life)),
       open_log_(std::move(open_log)),
+      note_lease_(std::move(note_lease)),
       thread_([this] { run(); }) {}
 
 SharedNames::~SharedNames() {
@@ -154,6 +156,12 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
   std::vector<base::NodeId> dead;
   std::map<std::string, base::ProcessDeath> notes;
   for (Request& each : requests) {
+    if (note_lease_ && each.request.lease > noted_lease_) {
+      if (auto noted = note_lease_(each.request.lease); !noted) {
+        return noted;
+      }
+      noted_lease_ = each.request.lease;
+    }
     // A process that is dead stays so. Therefore, this proof holds for all that apply the entry.
     std::erase_if(each.request.endings, [&](const Ending& ending) {
       return ending.how == Ending::How::if_dead &&

@@ -26,9 +26,11 @@ class SharedNames final : public NamesStore {
  public:
   using OpenLog =
       std::function<base::Result<std::unique_ptr<store::Log>>(store::StateMachine& names)>;
+  /// Called before a request gets a lease that is longer than the default and than all earlier ones.
+  using NoteLease = std::function<base::Result<void>(base::Duration lease)>;
 
   /// `locks` is a folder that exists, or empty for no locks. `open_log` is called until it succeeds.
-  SharedNames(std::string locks, base::NodeId life, OpenLog open_log);
+  SharedNames(std::string locks, base::NodeId life, OpenLog open_log, NoteLease note_lease = {});
   ~SharedNames() override;
   SharedNames(const SharedNames&) = delete;
   SharedNames& operator=(const SharedNames&) = delete;
@@ -54,7 +56,9 @@ class SharedNames final : public NamesStore {
   const std::string locks_;
   const base::NodeId life_;
   const OpenLog open_log_;
+  const NoteLease note_lease_;
   /// Of the thread.
+  base::Duration noted_lease_ = registry::lease_default;
   std::optional<store::ProcessLock> lock_;
   std::unique_ptr<State> state_;
   std::unique_ptr<store::Log> log_;

@@ -16,13 +16,16 @@ void Lives::on_view(const std::vector<Member>& members, std::set<base::NodeId> s
 }
 
 bool Lives::on_answer(const std::vector<Life>& lives, Now now) {
-  const bool was_away = now - answered_at_ > options_.renew_interval * 2;
+  const bool was_away = now - answered_at_ > options_.with_lease(lease_).renew_interval * 2;
   answered_at_ = now;
+  lease_ = options_.lease;
   std::set<base::NodeId> living;
   for (const Life& life : lives) {
     living.insert(life.id);
     const auto [at, is_new] = lives_.try_emplace(life.id);
     Watched& watched = at->second;
+    watched.lease = life.lease;
+    lease_ = std::max(lease_, life.lease_wanted);
     if (!answers(life.id) && !watched.last_renewals) {
       watched.last_renewals = life.renewals;
     }
@@ -88,7 +91,10 @@ void Lives::count_sides() {
     if (answers(id)) {
       life.last_renewals.reset();
     }
-    if (life.ended || answered_at_ - life.renewed_at >= options_.renew_interval * 2) {
+    life.silent_since =
+        silent_.contains(id) ? life.silent_since.value_or(answered_at_) : std::optional<Now>{};
+    if (life.ended ||
+        answered_at_ - life.renewed_at >= options_.with_lease(life.lease).renew_interval * 2) {
       continue;
     }
     ++all;
@@ -111,6 +117,14 @@ void Lives::count_sides() {
   is_warden_ = warden != nullptr && *warden == self_ && is_minority(silent, is_silent(*oldest));
 }
 
+bool Lives::awaits_long_lease() const {
+  return std::ranges::any_of(lives_, [this](const auto& at) {
+    const Watched& life = at.second;
+    return !life.ended && life.lease > lease_default &&
+           answered_at_ - life.renewed_at >= lease_default;
+  });
+}
+
 bool Lives::has_ended(const base::NodeId& id) const {
   const auto at = lives_.find(id);
   return at == lives_.end() || at->second.ended;
@@ -128,7 +142,7 @@ std::vector<Ending> Lives::endings() const {
     if (life.ended || id == self_ || !(is_warden_ || is_own_earlier)) {
       continue;
     }
-    if (answered_at_ - life.renewed_at >= options_.takeover_after) {
+    if (answered_at_ - life.renewed_at >= options_.with_lease(life.lease).takeover_after) {
       wanted.push_back({id, Ending::How::if_unrenewed, life.renewals});
     }
     if (!answers(id)) {
@@ -141,10 +155,13 @@ std::vector<Ending> Lives::endings() const {
 std::vector<base::NodeId> Lives::silent() const {
   std::vector<base::NodeId> silent;
   // When a cut network heals, connections are made again one after another.
-  const bool may_judge =
-      hears_most_since_ && answered_at_ - *hears_most_since_ >= options_.takeover_after;
+  const bool may_judge = hears_most_since_ && answered_at_ - *hears_most_since_ >=
+                                                  options_.with_lease(lease_default).takeover_after;
   for (const base::NodeId& id : silent_) {
-    if (may_judge && lives_.contains(id)) {
+    // The times of membership fit the default lease. A longer one forgives a longer silence, too.
+    const auto life = lives_.find(id);
+    if (may_judge && life != lives_.end() &&
+        answered_at_ - life->second.silent_since.value_or(answered_at_) >= lease_ - lease_default) {
       silent.push_back(id);
     }
   }

@@ -24,13 +24,18 @@ class Lives {
  public:
   using Now = base::TimePoint;
 
-  Lives(base::NodeId self, NamesOptions options) : self_(std::move(self)), options_(options) {}
+  Lives(base::NodeId self, NamesOptions options)
+      : self_(std::move(self)), options_(options), lease_(options.lease) {}
 
   /// `silent` are the suspects whose time to answer is over.
   void on_view(const std::vector<Member>& members, std::set<base::NodeId> silent);
   /// Returns true if a life has ended since the last answer.
   bool on_answer(const std::vector<Life>& lives, Now now);
 
+  /// The lease of the cluster: the longest that a life wants.
+  [[nodiscard]] base::Duration lease() const { return lease_; }
+  /// Whether a life has stopped renewing, and goes on only because its lease is a long one.
+  [[nodiscard]] bool awaits_long_lease() const;
   /// Only for lives that were in the store once, such as the holder of a name.
   [[nodiscard]] bool has_ended(const base::NodeId& id) const;
   /// Whether this node knows if the life goes on. Not at first, for one that the store remembers
@@ -66,6 +71,8 @@ class Lives {
     Now renewed_at;        ///< or when this node began to look
     bool renewed = false;  ///< while this node looked
     bool ended = false;
+    base::Duration lease = lease_default;  ///< of its last renewal
+    std::optional<Now> silent_since;
     /// When this node looked first after the node stopped answering. If it is dead, it stays so.
     std::optional<std::uint64_t> last_renewals;
   };
@@ -77,6 +84,7 @@ class Lives {
 
   base::NodeId self_;
   NamesOptions options_;
+  base::Duration lease_;
   std::map<base::NodeId, Member> members_;
   std::set<base::NodeId> silent_;
   std::map<base::NodeId, Watched> lives_;

@@ -30,7 +30,7 @@ base::TimePoint Names::next_tick() const {
 
 void Names::tick(Now now, Outbox& out) {
   if (request_ && repeat_at_ <= now) {
-    repeat_at_ = now + options_.repeat_interval;
+    repeat_at_ = now + options_.with_lease(request_->lease).repeat_interval;
     out.store(*request_);
   }
   is_due_ = is_due_ || renew_at_ <= now;
@@ -64,7 +64,9 @@ void Names::send(Now now, Outbox& out) {
                           .puts = {},
                           .endings = lives_.endings(),
                           .silent = lives_.silent(),
-                          .epoch_min = epoch_min_};
+                          .epoch_min = epoch_min_,
+                          .lease = lives_.lease(),
+                          .lease_wanted = options_.lease};
   sent_at_ = now;
   request_->puts.reserve(std::min(open_.size(), store_bytes_max / sizeof(Record)));
   std::size_t bytes = 0;
@@ -79,7 +81,7 @@ void Names::send(Now now, Outbox& out) {
       at = open_.erase(at);
     }
   }
-  repeat_at_ = now + options_.repeat_interval;
+  repeat_at_ = now + options_.with_lease(request_->lease).repeat_interval;
   out.store(*request_);
 }
 
@@ -90,8 +92,11 @@ void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
   const StoreRequest request = std::move(*request_);
   request_.reset();
   answered_ = answer.more ? answered_ : request.number;
-  lease_ends_ = sent_at_ + options_.lease;
   const bool has_one_ended = lives_.on_answer(answer.lives, now);
+  // The others wait for the lease that the store has last heard of. So a longer lease holds only
+  // when its request is answered, and a shorter one before its request is sent.
+  const NamesOptions times = options_.with_lease(std::min(request.lease, lives_.lease()));
+  lease_ends_ = sent_at_ + times.lease;
   deals_.clear();
   staying_deals_.clear();
   if (has_one_ended) {
@@ -107,8 +112,8 @@ void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
   read_changes(answer, out);
   forget_noted(request, answer, out);
 
-  renew_at_ = sent_at_ + (lives_.may_be_dead() ? options_.watch_interval : options_.renew_interval);
-  is_due_ = is_due_ || answer.more ||
+  renew_at_ = sent_at_ + (lives_.may_be_dead() ? times.watch_interval : times.renew_interval);
+  is_due_ = is_due_ || answer.more || request.lease != lives_.lease() ||
             std::any_of(open_.begin(), open_.end(),
                         [this](const std::string& name) { return next_write(name).has_value(); });
   const bool wrote =

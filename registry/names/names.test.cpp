@@ -318,6 +318,26 @@ TEST_F(OneNode, HoldsALeaseFromItsLastRenewal) {
   EXPECT_EQ(cluster_.acts_until(), sent + NamesOptions{}.lease);
 }
 
+TEST_F(OneNode, ActsNoLongerThanTheStoreMayHaveHeard) {
+  const base::NodeId other{"n2", 1};
+  const auto answer = [&](const Effects& effects) {
+    store_.apply(cluster_.self().id, effects.store.value());
+    return cluster_.on_store(store_.answer(cluster_.self().id, *effects.store), now_);
+  };
+  store_.apply(other, {.number = 1, .lease_wanted = seconds{20}});
+  now_ += seconds{1};
+  const Effects longer = answer(cluster_.tick(now_));
+  EXPECT_EQ(longer.store.value().lease, seconds{20});
+  EXPECT_EQ(cluster_.acts_until(), now_ + lease_default) << "the store does not know it yet";
+  (void)answer(longer);
+  EXPECT_EQ(cluster_.acts_until(), now_ + seconds{20});
+
+  store_.apply(other, {.number = 2, .lease_wanted = seconds{1}});
+  now_ += seconds{1};
+  EXPECT_EQ(answer(cluster_.tick(now_)).store.value().lease, lease_default);
+  EXPECT_EQ(cluster_.acts_until(), now_ + lease_default) << "the answer may be lost";
+}
+
 TEST_F(OneNode, TellsWhyAFirstStartFailed) {
   run(cluster_.claim(counter("x", "any"), now_));
   const std::vector<StartHere> starts = take<StartHere>();

@@ -139,7 +139,7 @@ Names::ClaimResult Names::result_if_free(const Waiting& waiting) {
     return std::nullopt;
   }
   // A node that has just joined is in the store a moment later.
-  const bool may_come = lives_.is_one_missing() && sent_at_ < waiting.since + options_.lease;
+  const bool may_come = lives_.is_one_missing() && sent_at_ < waiting.since + lease_default;
   if (lives_.placeable().empty() || may_come) {
     unsettled_.insert(waiting.record.name);
     return std::nullopt;

@@ -49,6 +49,8 @@ void StoreState::apply(const base::NodeId& life, const StoreRequest& request) {
     return;
   }
   ++own.life.renewals;
+  own.life.lease = request.lease;
+  own.life.lease_wanted = request.lease_wanted;
   own.request = request.number;
   own.seen = request.seen;
   own.silent = request.silent;

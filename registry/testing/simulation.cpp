@@ -94,6 +94,9 @@ void Simulation::start_node(const std::string& name, const SelfDown& last_life) 
   ClusterOptions options = options_;
   options.contacts = last_life.contacts;
   options.awaited = last_life.awaited;
+  if (!world_.leases.empty()) {
+    options.names = options.names.with_lease(world_.leases[random_.below(world_.leases.size())]);
+  }
   node.cluster = std::make_unique<Cluster>(Self{.id = node.id,
                                                 .address = address(name),
                                                 .labels = {{"zone", name == "n1" ? "a" : "b"}},
@@ -184,13 +187,15 @@ StoreAnswer Simulation::apply(const NodeId& life, const StoreId& store, StoreReq
       on_disk_[id] = each.snapshot();
     }
   }
+  longest_lease_ = std::max(longest_lease_, request.lease);
   state.apply(life, request);
   return state.answer(life, request);
 }
 
 void Simulation::cut_power() {
   // The store answers only when nobody can act on what it has lost.
-  stop_store(world_.waits_for_leases ? options_.names.takeover_after : milliseconds{300});
+  stop_store(world_.waits_for_leases ? options_.names.with_lease(longest_lease_).takeover_after
+                                     : milliseconds{300});
   for (auto& [id, state] : stores_) {
     if (!state.restore(on_disk_[id])) {
       state = StoreState{world_.rules};

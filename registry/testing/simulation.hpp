@@ -44,6 +44,8 @@ struct World {
   /// After a start of its machine, a store waits until all earlier leases are over.
   bool waits_for_leases = true;
   StoreRules rules{};
+  /// Each start of a node draws its lease from these. Empty: that of the options.
+  std::vector<base::Duration> leases{};
 };
 
 /// Several Clusters with simulated clocks, links, stores, actors and faults.
@@ -110,6 +112,8 @@ class Simulation {
     double store_requests = 0;
   };
   Traffic traffic;
+  /// For the nodes that start from now on.
+  void set_lease(base::Duration lease) { options_.names = options_.names.with_lease(lease); }
   /// Prints every event to standard error.
   bool trace = false;
 
@@ -200,6 +204,7 @@ class Simulation {
   base::TimePoint local_now_;  ///< by the clock of the node whose step this is
   base::TimePoint store_down_until_;
   bool store_late_ = false;
+  base::Duration longest_lease_ = lease_default;  ///< on the disk of the stores
   std::map<StoreId, StoreState> stores_;
   std::map<StoreId, base::Bytes> on_disk_;  ///< what the stores find after a power cut
   base::TimePoint synced_at_;
