@@ -421,6 +421,10 @@ class Parser {
           add_keys("rotate", "Replace a key by a new one", KeysCommand::What::rotate)}) {
       place(*changing, "ENTRY", keys_.name, "A name that 'troupe keys ls' shows")->required();
     }
+    keys->get_subcommand("rotate")
+        ->add_option("--step", keys_.step,
+                     "For ENTRY cluster, while nodes run: prepare, then switch, then finish")
+        ->type_name("STEP");
   }
 
   void other_commands() {

@@ -136,6 +136,7 @@ struct KeysCommand {
   std::string name;
   std::string role;
   std::vector<std::string> patterns{};
+  std::string step{};  ///< of a rotation of the cluster's key; empty: all at once
 };
 /// Prints the completion script of a shell.
 struct CompletionCommand {
