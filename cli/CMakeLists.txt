@@ -8,7 +8,7 @@ troupe_module(cli
     cluster/client_channel.hpp cluster/cluster.hpp cluster/record_cluster.hpp
     commands/commands.hpp commands/control.hpp commands/pending_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
-    keys/keys_command.hpp
+    keys/keys_command.hpp keys/cluster_rotation.hpp
     payload/duration.hpp payload/json.hpp
     payload/payload_source.hpp payload/yaml.hpp
   SOURCES
@@ -18,7 +18,7 @@ troupe_module(cli
     commands/list_command.cpp
     commands/message_command.cpp commands/pending_text.cpp commands/state_command.cpp commands/wait_command.cpp
     dev/children.cpp dev/dev_command.cpp dev/dev_plan.cpp dev/free_ports.cpp
-    keys/keys_command.cpp
+    keys/keys_command.cpp keys/cluster_rotation.cpp
     payload/duration.cpp
     payload/payload_source.cpp payload/yaml.cpp
     commands/state_list_command.cpp payload/exact_json.cpp

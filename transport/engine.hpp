@@ -50,6 +50,8 @@ class Carrier {
   [[nodiscard]] virtual std::string sender_key() const = 0;
   /// Later connections show this key.
   virtual void set_own_key(const KeyPair& key) = 0;
+  /// Later connections also accept a node that listens with this key; see Keys::other_cluster.
+  virtual void set_other_cluster_key(const std::string& /*key*/) {}
 };
 
 struct EngineOptions {

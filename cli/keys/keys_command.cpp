@@ -6,6 +6,7 @@
 #include <functional>
 #include <utility>
 
+#include "cli/keys/cluster_rotation.hpp"
 #include "transport/address.hpp"
 #include "transport/keys/key_folder.hpp"
 
@@ -18,14 +19,6 @@ using transport::AllowList;
 using transport::KeyFolder;
 using transport::KeyPair;
 using transport::Role;
-
-Problem problem_of(const base::Error& error) {
-  const bool is_missing = error.code == base::Errc::not_found;
-  return {is_missing ? ExitCode::input_file : ExitCode::configuration,
-          error.context,
-          {},
-          is_missing ? "'troupe keys init' makes the keys of a new cluster" : ""};
-}
 
 /// The name in the allow-list. All nodes share the key of the cluster.
 std::string listed_name(const std::string& name) {
@@ -79,7 +72,7 @@ class KeyEditor {
     }
     const auto key = folder_.read_key(name);
     if (!key.ok()) {
-      return problem_of(key.error());
+      return problem_of_keys(key.error());
     }
     output_.reply(transport::token_of(*key));
     return ExitCode::done;
@@ -104,9 +97,10 @@ class KeyEditor {
     if (old == keys_.end()) {
       return unknown(name);
     }
-    keys_.erase(old);
+    // During a rotation, the cluster has two.
+    std::erase_if(keys_, [listed = old->name](const auto& key) { return key.name == listed; });
     if (const auto written = folder_.write_allowed(AllowList{keys_}); !written.ok()) {
-      return problem_of(written.error());
+      return problem_of_keys(written.error());
     }
     if (name != KeyFolder::cluster) {  // nodes listen with that one
       folder_.remove_key(name);
@@ -135,7 +129,7 @@ class KeyEditor {
     for (const auto& written :
          {folder_.write_key(name, key), folder_.write_allowed(AllowList{keys_})}) {
       if (!written.ok()) {
-        return problem_of(written.error());
+        return problem_of_keys(written.error());
       }
     }
     const std::string path = folder_.path() + "/" + name + ".key";
@@ -162,7 +156,7 @@ Done init(const KeyFolder& folder, Output& output) {
              [&] { return folder.write_allowed(allowed); },
              [&] { return folder.write_key(KeyFolder::cluster, cluster); }}) {
       if (const auto written = write(); !written.ok()) {
-        return problem_of(written.error());
+        return problem_of_keys(written.error());
       }
     }
   }
@@ -212,7 +206,10 @@ Done run_keys(const KeysCommand& command, const Settings& settings, Output& outp
   }
   const auto allowed = folder.read_allowed();
   if (!allowed.ok()) {
-    return problem_of(allowed.error());
+    return problem_of_keys(allowed.error());
+  }
+  if (command.what == What::rotate && is_step_of_rotation(command, folder)) {
+    return rotate_cluster_key(command, folder, *allowed, output);
   }
   KeyEditor editor{folder, allowed->keys(), output};
   switch (command.what) {

@@ -83,6 +83,42 @@ TEST_F(KeysCommandTest, KeepsTheClustersKeyWhenNodesMayNoLongerShowIt) {
   EXPECT_EQ(allowed("cluster"), "");
 }
 
+TEST_F(KeysCommandTest, RotatesTheClustersKeyInStepsThatMayBeRepeated) {
+  const auto step = [&](const char* name) { return run({"rotate", "cluster", "--step", name}); };
+  ASSERT_EQ(run({"init"}), ExitCode::done);
+  const auto old = folder.read_key("cluster").value();
+  EXPECT_EQ(step("switch"), ExitCode::negative) << "it is not prepared";
+  EXPECT_EQ(step("next"), ExitCode::usage);
+  EXPECT_EQ(run({"rotate", "admin", "--step", "prepare"}), ExitCode::usage);
+
+  ASSERT_EQ(step("prepare"), ExitCode::done) << session.err;
+  const std::string next = folder.read_other_cluster(old.public_key).value();
+  ASSERT_EQ(step("prepare"), ExitCode::done) << session.err;
+  EXPECT_EQ(folder.read_key("cluster").value(), old);
+  EXPECT_EQ(folder.read_allowed()->keys().size(), 3U);
+  EXPECT_EQ(step("finish"), ExitCode::negative) << "all nodes have the old key";
+  EXPECT_EQ(run({"rotate", "cluster"}), ExitCode::negative) << "it would be a third key";
+
+  for (const char* name : {"switch", "switch", "finish"}) {
+    EXPECT_NE(folder.read_allowed()->find(old.public_key), nullptr);
+    ASSERT_EQ(step(name), ExitCode::done) << session.err;
+    EXPECT_EQ(folder.read_cluster_public().value(), next);
+    EXPECT_EQ(allowed("cluster"), "member *");
+  }
+  EXPECT_EQ(folder.read_allowed()->find(old.public_key), nullptr);
+  EXPECT_EQ(folder.read_other_cluster(next).value(), "");
+}
+
+TEST_F(KeysCommandTest, LetsNoRevokedKeyOfTheClusterInByARotation) {
+  ASSERT_EQ(run({"init"}), ExitCode::done);
+  ASSERT_EQ(run({"rotate", "cluster", "--step", "prepare"}), ExitCode::done);
+  ASSERT_EQ(run({"revoke", "cluster"}), ExitCode::done);
+  for (const char* name : {"switch", "finish", "prepare", "switch", "finish"}) {
+    ASSERT_EQ(run({"rotate", "cluster", "--step", name}), ExitCode::done) << session.err;
+    EXPECT_EQ(folder.read_allowed()->keys().size(), 1U) << "only admin";
+  }
+}
+
 TEST_F(KeysCommandTest, ExplainsMistakes) {
   EXPECT_EQ(session.run({"keys", "ls"}), ExitCode::usage);
   EXPECT_THAT(session.err, HasSubstr("--keys DIR"));

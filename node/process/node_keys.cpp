@@ -12,7 +12,7 @@ NodeKeys::NodeKeys(const std::string& folder, std::string node)
     return;
   }
   auto cluster = folder_.read_key(transport::KeyFolder::cluster);
-  auto keys = cluster.ok() ? folder_.keys_of_node(node_) : cluster.error();
+  auto keys = cluster.ok() ? read_keys(*cluster) : cluster.error();
   if (!keys.ok()) {
     const std::string todo = keys.error().code == base::Errc::not_found
                                  ? "; 'troupe keys init --keys " + folder + "' makes new keys"
@@ -22,6 +22,34 @@ NodeKeys::NodeKeys(const std::string& folder, std::string node)
   }
   cluster_ = std::move(*cluster);
   use(std::move(*keys));
+}
+
+base::Result<transport::Keys> NodeKeys::read_keys(const transport::KeyPair& listening) const {
+  auto keys = folder_.keys_of_node(node_);
+  if (!keys.ok()) {
+    return keys;
+  }
+  auto other = folder_.read_other_cluster(listening.public_key);
+  if (!other.ok()) {
+    return other.error();
+  }
+  keys->other_cluster = std::move(*other);
+  return keys;
+}
+
+/// A socket listens with the key that it had when it was bound.
+void NodeKeys::tell_of_new_cluster_key(const transport::Keys& keys) {
+  const auto in_file = folder_.read_key(transport::KeyFolder::cluster);
+  const bool is_late = keys.other_cluster.empty();
+  std::string text;
+  if (in_file.ok() && in_file.value() != cluster_) {
+    text = "cluster.key has changed, but this node still listens with the old key; restart it";
+    text += is_late ? " now, because others can no longer connect to it"
+                    : " before the rotation is finished";
+  }
+  if (std::exchange(told_of_cluster_key_, text) != text && !text.empty()) {
+    base::log(is_late ? base::LogLevel::error : base::LogLevel::warn, "node", "{}", text);
+  }
 }
 
 void NodeKeys::use(transport::Keys keys) {
@@ -45,7 +73,10 @@ void NodeKeys::watch(transport::Transport& transport, actors::Timers& timers,
 
 void NodeKeys::look(transport::Transport& transport, actors::Timers& timers,
                     const base::Clock& clock) {
-  auto keys = folder_.keys_of_node(node_);
+  if (!cluster_) {
+    return;
+  }
+  auto keys = read_keys(*cluster_);
   if (keys.ok() && keys->allowed.keys().empty()) {
     keys = base::Error{base::Errc::malformed, folder_.path() + "/allow has no key"};
   }
@@ -57,8 +88,9 @@ void NodeKeys::look(transport::Transport& transport, actors::Timers& timers,
   }
   told_problem_ = problem;
   if (!keys.ok()) {
-    keys = transport::Keys{keys_.own, folder_.still_allowed(keys_.allowed)};
+    keys = transport::Keys{keys_.own, folder_.still_allowed(keys_.allowed), keys_.other_cluster};
   }
+  tell_of_new_cluster_key(*keys);
   if (!(*keys == keys_)) {
     use(std::move(*keys));
     base::log(base::LogLevel::info, "node", "the keys have changed; {} may connect",

@@ -36,6 +36,8 @@ class NodeKeys {
 
  private:
   void use(transport::Keys keys);
+  [[nodiscard]] base::Result<transport::Keys> read_keys(const transport::KeyPair& listening) const;
+  void tell_of_new_cluster_key(const transport::Keys& keys);
   void look(transport::Transport& transport, actors::Timers& timers, const base::Clock& clock);
 
   const transport::KeyFolder folder_;
@@ -44,6 +46,7 @@ class NodeKeys {
   transport::Keys keys_;
   base::Result<void> usable_;
   std::string told_problem_;
+  std::string told_of_cluster_key_;
   mutable base::Mutex mutex_;
   std::shared_ptr<const transport::AllowList> allowed_ TROUPE_GUARDED_BY(mutex_);
 };

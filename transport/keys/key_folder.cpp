@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <sstream>
 #include <utility>
 
 #include "base/text/characters.hpp"
@@ -20,6 +21,9 @@ using base::Errc;
 using base::Error;
 
 constexpr const char* secret_suffix = ".key";
+constexpr const char* rotation_public = "/rotation.pub";
+constexpr const char* rotation_secret = "/rotation.secret";
+constexpr std::size_t key_letters_in_file = 40;
 constexpr std::size_t file_bytes_max = 16U << 20U;
 constexpr mode_t secret_mode = 0600;
 constexpr mode_t public_mode = 0644;
@@ -95,6 +99,22 @@ std::string trimmed(std::string text) {
   return std::string{base::without_bom(text)};
 }
 
+base::Result<KeyPair> read_secret(const std::string& path) {
+  auto text = read_file(path, Content::secret);
+  if (!text.ok()) {
+    return text.error();
+  }
+  auto pair = pair_of_secret(trimmed(std::move(*text)));
+  return pair.ok() ? pair : Error{Errc::malformed, path + ": " + pair.error().context};
+}
+
+base::Result<void> remove_file(const std::string& path) {
+  if (::unlink(path.c_str()) != 0 && errno != ENOENT) {
+    return Error{Errc::internal, "cannot remove " + path + ": " + std::strerror(errno)};
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string KeyFolder::path_of(std::string_view name) const {
@@ -106,13 +126,7 @@ bool KeyFolder::has_key(std::string_view name) const {
 }
 
 base::Result<KeyPair> KeyFolder::read_key(std::string_view name) const {
-  const std::string path = path_of(name);
-  auto text = read_file(path, Content::secret);
-  if (!text.ok()) {
-    return text.error();
-  }
-  auto pair = pair_of_secret(trimmed(std::move(*text)));
-  return pair.ok() ? pair : Error{Errc::malformed, path + ": " + pair.error().context};
+  return read_secret(path_of(name));
 }
 
 base::Result<std::string> KeyFolder::read_cluster_public() const {
@@ -163,6 +177,64 @@ void KeyFolder::remove_key(std::string_view name) const {
   (void)::unlink(path_of(name).c_str());
 }
 
+base::Result<std::optional<Rotation>> KeyFolder::read_rotation() const {
+  const std::string path = path_ + rotation_public;
+  auto text = read_file(path, Content::open);
+  if (!text.ok()) {
+    if (text.error().code == Errc::not_found) {
+      return std::optional<Rotation>{};
+    }
+    return text.error();
+  }
+  Rotation rotation;
+  std::string more;
+  std::istringstream{trimmed(std::move(*text))} >> rotation.old_key >> rotation.new_key >> more;
+  if (rotation.old_key.size() != key_letters_in_file ||
+      rotation.new_key.size() != key_letters_in_file || !more.empty()) {
+    return Error{Errc::malformed, path + ": it must have two keys of 40 letters; copy it again"};
+  }
+  return std::optional{std::move(rotation)};
+}
+
+base::Result<std::string> KeyFolder::read_other_cluster(const std::string& known) const {
+  const auto read = read_rotation();
+  if (!read.ok()) {
+    return read.error();
+  }
+  if (const std::optional<Rotation>& rotation = *read) {
+    return rotation->new_key == known ? rotation->old_key : rotation->new_key;
+  }
+  return std::string{};
+}
+
+base::Result<void> KeyFolder::begin_rotation(const std::string& old_key,
+                                             const KeyPair& next) const {
+  auto written = write_file(path_ + rotation_secret, next.secret_key + "\n", secret_mode);
+  return written.ok() ? write_file(path_ + rotation_public,
+                                   old_key + "\n" + next.public_key + "\n", public_mode)
+                      : written;
+}
+
+base::Result<void> KeyFolder::switch_rotation(const Rotation& rotation) const {
+  const auto present = read_key(cluster);
+  const bool is_switched = present.ok() && present->public_key == rotation.new_key;
+  const auto next = is_switched ? present : read_secret(path_ + rotation_secret);
+  if (!next.ok()) {
+    return Error{Errc::refused,
+                 next.error().context + "; take this step where the rotation was prepared"};
+  }
+  if (next->public_key != rotation.new_key) {
+    return Error{Errc::malformed, path_ + rotation_secret + " is not the new key of rotation.pub"};
+  }
+  auto written = write_key(cluster, *next);
+  return written.ok() ? remove_file(path_ + rotation_secret) : written;
+}
+
+base::Result<void> KeyFolder::end_rotation() const {
+  auto removed = remove_file(path_ + rotation_secret);
+  return removed.ok() ? remove_file(path_ + rotation_public) : removed;
+}
+
 base::Result<Keys> KeyFolder::keys_of_node(const std::string& name) const {
   auto own = read_key(has_key(name) ? std::string_view{name} : cluster);
   if (!own.ok()) {
@@ -194,7 +266,11 @@ base::Result<ConnectionKeys> read_client_keys(const std::string& path) {
   if (!cluster.ok()) {
     return cluster.error();
   }
-  return ConnectionKeys{std::move(*cluster), std::move(*own)};
+  auto other = folder.read_other_cluster(*cluster);
+  if (!other.ok()) {
+    return other.error();
+  }
+  return ConnectionKeys{std::move(*cluster), std::move(*own), std::move(*other)};
 }
 
 }  // namespace troupe::transport

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -8,11 +9,21 @@
 
 namespace troupe::transport {
 
+/// The public keys of a cluster while one replaces the other.
+struct Rotation {
+  std::string old_key;
+  std::string new_key;
+};
+
 /// The folder with the keys of a cluster:
 ///   cluster.key  the secret key that all nodes share
 ///   cluster.pub  its public half, for clients
 ///   allow        the keys that may connect, see AllowList
 ///   NAME.key     the secret key of one node or client
+///
+/// While the cluster's key is replaced, it also has:
+///   rotation.pub     the old and the new public key, a line each
+///   rotation.secret  the new secret key, until it becomes cluster.key
 ///
 /// Files are replaced whole, so a reader never sees half of one. Errors name the file: not_found,
 /// malformed, refused (other users can read a secret, or change the list), internal (it cannot be
@@ -37,6 +48,15 @@ class KeyFolder {
   base::Result<void> write_key(std::string_view name, const KeyPair& key) const;
   base::Result<void> write_allowed(const AllowList& allowed) const;
   void remove_key(std::string_view name) const;
+
+  /// Empty unless the cluster's key is being replaced.
+  [[nodiscard]] base::Result<std::optional<Rotation>> read_rotation() const;
+  /// The key of a rotation that is not `known`. Empty without a rotation.
+  [[nodiscard]] base::Result<std::string> read_other_cluster(const std::string& known) const;
+  base::Result<void> begin_rotation(const std::string& old_key, const KeyPair& next) const;
+  /// Makes the new key that of the cluster. May be repeated.
+  base::Result<void> switch_rotation(const Rotation& rotation) const;
+  base::Result<void> end_rotation() const;
 
   /// What the node `name` uses: its own key if there is one, else that of the cluster.
   [[nodiscard]] base::Result<Keys> keys_of_node(const std::string& name) const;

@@ -87,12 +87,16 @@ class AllowList {
 struct ConnectionKeys {
   std::string cluster;  ///< the cluster's public key, which proves that its nodes are genuine
   KeyPair own;          ///< proves who connects
+  /// While the cluster's key is replaced: the one to try if a node does not have `cluster`.
+  std::string other_cluster{};
 };
 
 /// The keys that a node uses at the moment.
 struct Keys {
   KeyPair own;        ///< new connections show it
   AllowList allowed;  ///< others may show these
+  /// While the cluster's key is replaced: the public key that some other nodes listen with.
+  std::string other_cluster{};
   bool operator==(const Keys&) const = default;
 };
 

@@ -41,6 +41,12 @@ class ZmqClient final : public Client {
   base::Result<void> open(const std::string& endpoint, base::TimePoint deadline);
   /// Whether the node ended the last attempt before it said anything.
   [[nodiscard]] bool was_cut_short() const { return was_cut_short_; }
+  /// The next attempt expects the other key of the cluster, if it has two.
+  void try_other_key() {
+    if (keys_ && !keys_->other_cluster.empty()) {
+      std::swap(keys_->cluster, keys_->other_cluster);
+    }
+  }
 
   [[nodiscard]] const PeerInfo& node() const override { return node_; }
   [[nodiscard]] const base::NodeId& id() const override { return id_; }
@@ -316,6 +322,7 @@ base::Result<void> open_surely(ZmqClient& client, const std::string& endpoint,
   constexpr int attempts_max = 4;
   auto opened = client.open(endpoint, deadline);
   for (int i = 1; i < attempts_max && !opened.ok() && client.was_cut_short(); ++i) {
+    client.try_other_key();
     opened = client.open(endpoint, deadline);
   }
   if (!opened.ok() && client.was_cut_short()) {

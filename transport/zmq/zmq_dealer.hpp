@@ -41,6 +41,7 @@ class ZmqDealer {
   [[nodiscard]] zmq::socket_t& monitor() { return monitor_; }
   /// The next event of the connection, if there is one.
   [[nodiscard]] std::optional<Event> next_event();
+  [[nodiscard]] bool was_opened() const { return opened_; }
   /// How long closing may wait for queued frames to be written. Default: 0.
   void set_linger(int linger_ms) { socket_.set(zmq::sockopt::linger, linger_ms); }
 

@@ -40,7 +40,12 @@ void ZmqOutbounds::open(Channel channel, const std::string& address) {
 void ZmqOutbounds::dial(Channel channel, Outbound& outbound, const std::string& host) {
   try {
     const Address address{host, parse_address(outbound.address).value().port};
-    outbound.dealer = std::make_unique<ZmqDealer>(context_, address.text(), channel, keys_);
+    std::optional<ConnectionKeys> keys = keys_;
+    if (keys && outbound.tries_other_key) {
+      keys->cluster = keys->other_cluster;
+    }
+    outbound.host = host;
+    outbound.dealer = std::make_unique<ZmqDealer>(context_, address.text(), ++dealers_, keys);
     const std::uint64_t number = 2 * channel + first_number_;
     epoll_.add(outbound.dealer->socket().get(zmq::sockopt::fd), number);
     epoll_.add(outbound.dealer->monitor().get(zmq::sockopt::fd), number + 1);
@@ -50,6 +55,23 @@ void ZmqOutbounds::dial(Channel channel, Outbound& outbound, const std::string& 
     outbound.failure = error.what();
   }
   touch(channel, outbound);
+}
+
+/// A node that listens with another key ends the handshake without a word. Returns false if no key
+/// is left to try.
+bool ZmqOutbounds::dial_with_other_key(Channel channel, Outbound& outbound) {
+  if (!keys_ || keys_->other_cluster.empty() || outbound.dealer->was_opened() ||
+      std::exchange(outbound.tries_other_key, true)) {
+    return false;
+  }
+  remove_from_epoll(*outbound.dealer);
+  dial(channel, outbound, outbound.host);
+  return true;
+}
+
+void ZmqOutbounds::remove_from_epoll(ZmqDealer& dealer) {
+  epoll_.remove(dealer.socket().get(zmq::sockopt::fd));
+  epoll_.remove(dealer.monitor().get(zmq::sockopt::fd));
 }
 
 void ZmqOutbounds::take_answers() {
@@ -78,8 +100,7 @@ void ZmqOutbounds::close(Channel channel, int linger_ms) {
   Outbound& outbound = *found->second;
   outbound.is_closed = true;
   if (outbound.dealer) {
-    epoll_.remove(outbound.dealer->socket().get(zmq::sockopt::fd));
-    epoll_.remove(outbound.dealer->monitor().get(zmq::sockopt::fd));
+    remove_from_epoll(*outbound.dealer);
     outbound.dealer->set_linger(linger_ms);
   }
   closed_.push_back(std::move(found->second));
@@ -157,6 +178,8 @@ void ZmqOutbounds::serve(Channel channel, Outbound& outbound, Engine& engine, ba
       outbound.has_changed = false;
     } else if (event->change == ZmqDealer::Change::opened) {
       engine.channel_opened(channel, now);
+    } else if (event->code != base::Errc::refused && dial_with_other_key(channel, outbound)) {
+      return;
     } else {
       engine.channel_broken(channel, event->reason, now);
     }

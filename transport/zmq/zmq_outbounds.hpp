@@ -35,6 +35,12 @@ class ZmqOutbounds {
 
   /// For later connections. None: they are not encrypted.
   void set_keys(ConnectionKeys keys) { keys_ = std::move(keys); }
+  /// See ConnectionKeys::other_cluster. No effect without keys.
+  void set_other_cluster(const std::string& key) {
+    if (keys_) {
+      keys_->other_cluster = key;
+    }
+  }
 
   // As the functions of Carrier.
   void open(Channel channel, const std::string& address);
@@ -57,6 +63,8 @@ class ZmqOutbounds {
  private:
   struct Outbound {
     std::string address;
+    std::string host;                   // numeric
+    bool tries_other_key = false;
     std::unique_ptr<ZmqDealer> dealer;  // none while the name is being resolved
     std::string failure;                // why the attempt could not start; not reported yet
     bool is_blocked = false;
@@ -67,6 +75,8 @@ class ZmqOutbounds {
 
   void serve(Channel channel, Outbound& outbound, Engine& engine, base::TimePoint now);
   void dial(Channel channel, Outbound& outbound, const std::string& host);
+  [[nodiscard]] bool dial_with_other_key(Channel channel, Outbound& outbound);
+  void remove_from_epoll(ZmqDealer& dealer);
   void touch(Channel channel, Outbound& outbound);
 
   zmq::context_t& context_;
@@ -74,6 +84,7 @@ class ZmqOutbounds {
   const std::uint64_t first_number_;
   Resolver resolver_;
   std::optional<ConnectionKeys> keys_;
+  std::uint64_t dealers_ = 0;  ///< how many were made
   std::map<Channel, std::unique_ptr<Outbound>> outbounds_;
   std::vector<Channel> touched_;
   std::vector<std::unique_ptr<Outbound>> closed_;

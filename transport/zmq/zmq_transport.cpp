@@ -86,6 +86,7 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
       outbounds_.set_keys({options_.cluster_key->public_key, key});
     }
   }
+  void set_other_cluster_key(const std::string& key) override { outbounds_.set_other_cluster(key); }
 
   void run();
   bool attend(base::Duration longest) TROUPE_EXCLUDES(mutex_);
