@@ -41,6 +41,11 @@ add_dependencies(process-tests fatal-node)
 target_compile_definitions(process-tests PRIVATE TROUPE_TEST_FATAL="$<TARGET_FILE:fatal-node>"
   TROUPE_TEST_PYTHON_CLIENT="${PROJECT_SOURCE_DIR}/clients/python")
 
+add_test(NAME key-rotation COMMAND /usr/bin/python3
+  ${CMAKE_CURRENT_SOURCE_DIR}/key_rotation_test.py $<TARGET_FILE_DIR:trouped>)
+set_tests_properties(key-rotation PROPERTIES TIMEOUT 300
+  ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/clients/python;PYTHONDONTWRITEBYTECODE=1")
+
 # Takes minutes, so that ctest does not run it.
 add_executable(endurance-tests EXCLUDE_FROM_ALL endurance.test.cpp
   ${PROJECT_SOURCE_DIR}/store/testing/postgres_server.cpp)

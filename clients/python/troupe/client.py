@@ -22,6 +22,8 @@ WORK_S = 60  # how long a worker waits before it asks again
 def read_keys(path):
     """The public key of the cluster, and a client's secret key.
 
+    While the cluster's key is replaced, its other public key follows.
+
     `path` is a folder of `troupe keys`, or one of its files NAME.key.
     """
     file = os.path.join(path, "admin.key") if os.path.isdir(path) else path
@@ -29,6 +31,12 @@ def read_keys(path):
     for name in (os.path.join(os.path.dirname(file), "cluster.pub"), file):
         with open(name, "rb") as key:
             keys.append(key.read().strip())
+    try:
+        with open(os.path.join(os.path.dirname(file), "rotation.pub"), "rb") as both:
+            words = both.read().removeprefix(b"\xef\xbb\xbf").split()
+            keys += [key for key in words if key != keys[0]]
+    except FileNotFoundError:
+        pass
     return keys
 
 

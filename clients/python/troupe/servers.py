@@ -22,14 +22,17 @@ class Servers:
     ) -> None:
         self._addresses = list(dict.fromkeys(addresses_of(addresses))) or ["tcp://127.0.0.1:7400"]
         self._cluster = cluster
-        self._keys = keys
+        # While the cluster's key is replaced, a node may listen with either.
+        self._keys: Sequence[list[bytes] | None] = (
+            [[public, keys[1]] for public in [keys[0], *keys[2:]]] if keys else [None]
+        )
 
     def dial(self) -> Generator[Connection | None, None, None]:
         """Yields None while the caller should wait DIAL_STEP_S, then the first welcome connection.
 
         Closing the generator closes all others. Raises NotConnected.
         """
-        untried = list(self._addresses)
+        untried = [(address, keys) for address in self._addresses for keys in self._keys]
         tried: list[Connection] = []
         last_try = 0.0
         try:
@@ -44,7 +47,8 @@ class Servers:
                         return
                 have_failed = all(one.problem for one in tried)
                 if untried and (have_failed or waited > HEAD_START_S):
-                    tried.append(Connection(untried.pop(0), self._cluster, self._keys))
+                    address, keys = untried.pop(0)
+                    tried.append(Connection(address, self._cluster, keys))
                     self._try_last(tried[-1].server)  # in case that the caller gives up
                     last_try = time.monotonic()
                 elif have_failed or waited > CONNECT_S:
