@@ -93,6 +93,7 @@ struct ActorType {
   bool passes_jobs_on = false;
   /// on_start() sets its timers and subscriptions again, so they do not keep it on its node.
   bool restores_on_start = false;
+  bool traps_exits = false;  ///< for the deprecated link()
 };
 
 /// The same class, counted under a hosted name or pattern. Lives forever.

@@ -53,7 +53,9 @@ using actors::ReplyTo;
 using actors::Resize;
 using actors::Restart;
 using actors::RestartPolicy;
+#ifndef TROUPE_ROUTING_FUNCTIONS  // see docs/compatibility.md
 using actors::Routing;
+#endif
 using actors::SpawnOptions;
 using actors::StoredMap;
 using actors::Stream;

@@ -411,7 +411,8 @@ const ActorType& actor_type() {
             }
           },
       .passes_jobs_on = requires { requires A::troupe_passes_jobs_on; },
-      .restores_on_start = detail::StateOf::restores_on_start<A>()};
+      .restores_on_start = detail::StateOf::restores_on_start<A>(),
+      .traps_exits = requires { requires A::traps_exits; }};
   return type;
 }
 

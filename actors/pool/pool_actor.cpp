@@ -232,9 +232,13 @@ void PoolActor::leave_key(PoolJob& job) {
   }
 }
 
+JobTraits PoolActor::traits_of(MessageBlock& message) {
+  return traits_in_pool(*setup_, message, cell().decode_context());
+}
+
 bool PoolActor::route_now(const Job& job) {
   MessageBlock& message = *job->message;
-  const JobTraits traits = traits_in_pool(*setup_, message, cell().decode_context());
+  const JobTraits traits = traits_of(message);
   if (!traits.is_known) {
     job->refuse(system().core(), base::Outcome::refused, "the workers' protocol lacks the message");
     return true;
@@ -313,7 +317,7 @@ void PoolActor::give_or_bind(const std::shared_ptr<PoolWorker>& worker, const Jo
 bool PoolActor::route_by_key(const Job& job, std::uint64_t key) {
   std::shared_ptr<PoolKey>& place = keys_[key];
   if (place == nullptr || place->jobs.load(std::memory_order_seq_cst) == 0) {
-    const std::shared_ptr<PoolWorker> worker = choose();
+    const std::shared_ptr<PoolWorker> worker = choose_for(key);
     if (worker == nullptr) {
       return false;
     }

@@ -50,7 +50,7 @@ class PoolActor : public Actor {
 
   // In the pool's turn, through the desk.
   /// Gives out what waits, as far as there is room.
-  void go_on();
+  virtual void go_on();
   /// A worker did not answer the job.
   void job_failed(const std::shared_ptr<PoolJob>& job, Envelope reply);
   /// From now on the pool takes no messages. It ends when its workers have done what they have.
@@ -75,6 +75,12 @@ class PoolActor : public Actor {
   void retire_worker(std::size_t at);
   /// Starts and retires workers, until there are as many as are wanted.
   virtual void apply_size();
+  [[nodiscard]] virtual JobTraits traits_of(MessageBlock& message);
+  /// The worker for a key that no worker has a message of, or null.
+  [[nodiscard]] virtual std::shared_ptr<PoolWorker> choose_for(std::uint64_t /*key*/) {
+    return choose();
+  }
+  [[nodiscard]] std::size_t waiting() const;
 
  private:
   using Job = std::shared_ptr<PoolJob>;
@@ -82,7 +88,6 @@ class PoolActor : public Actor {
 
   Task<Envelope> hold_mailbox();
   [[nodiscard]] bool is_full() const { return waiting() >= setup_->waiting_max; }
-  [[nodiscard]] std::size_t waiting() const;
   bool give_what_waits();
 
   template <class Function>
