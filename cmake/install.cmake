@@ -8,6 +8,9 @@ set(TROUPE_CMAKE ${CMAKE_INSTALL_LIBDIR}/cmake/troupe)
 if(TARGET troupe_troupe)
   set(libraries troupe_base troupe_actors troupe_transport troupe_registry troupe_store troupe_node troupe_troupe
     troupe_asio_face troupe_test_kit troupe_cluster_test_kit troupe_testing)
+  if(TARGET troupe_compat)
+    list(APPEND libraries troupe_compat)
+  endif()
   install(TARGETS ${libraries} EXPORT troupe-targets
     ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library
     FILE_SET HEADERS DESTINATION ${TROUPE_INCLUDE} COMPONENT library)
