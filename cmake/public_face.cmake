@@ -7,10 +7,11 @@ if(NOT TARGET troupe_node OR TARGET troupe_troupe)
   return()
 endif()
 
-# Makes <troupe/NAME.hpp> the same as HEADER for those who link the target.
+# Makes <troupe/NAME.hpp> the same as HEADER for those who link the target. A further argument
+# is text that follows.
 function(troupe_face_header target name header)
   file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/include/troupe/${name}.hpp
-    CONTENT "#pragma once\n\n#include \"${header}\"\n")
+    CONTENT "#pragma once\n\n#include \"${header}\"\n${ARGN}")
   target_sources(${target} INTERFACE FILE_SET HEADERS
     BASE_DIRS ${PROJECT_BINARY_DIR}/include FILES ${PROJECT_BINARY_DIR}/include/troupe/${name}.hpp)
 endfunction()
@@ -23,8 +24,13 @@ function(troupe_face target name header)
   target_link_libraries(${target} INTERFACE ${ARGN})
 endfunction()
 
-troupe_face(troupe_troupe troupe node/troupe.hpp troupe::node)
+if(TARGET troupe_compat)
+  troupe_face(troupe_troupe troupe compat/troupe.hpp troupe::compat troupe::node)
+else()
+  troupe_face(troupe_troupe troupe node/troupe.hpp troupe::node)
+endif()
 troupe_face_header(troupe_troupe actor node/actor.hpp)
+include(headers_hash)
 troupe_face(troupe_asio_face asio node/asio.hpp troupe::node troupe_asio)
 troupe_face(troupe_testing testing actors/testing/testing.hpp troupe::test_kit
   troupe::cluster_test_kit)

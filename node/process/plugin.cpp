@@ -3,8 +3,11 @@
 #include <dlfcn.h>
 #include <fmt/format.h>
 
+#include <cstring>
 #include <exception>
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 
 namespace troupe::node {
 
@@ -25,6 +28,50 @@ base::Error no_plugin(const std::string& path, const std::string& why) {
           path, why)};
 }
 
+std::string_view text_of(const PluginStamp::Text& text) {
+  return {text.data(), ::strnlen(text.data(), text.size())};
+}
+
+/// Empty if there is none.
+std::string difference_to(const PluginStamp& theirs) {
+  if (theirs.release != plugin_stamp.release || theirs.headers != plugin_stamp.headers) {
+    return fmt::format("it has the headers {} of Troupe {}, this node has {} of {}",
+                       text_of(theirs.headers), text_of(theirs.release),
+                       text_of(plugin_stamp.headers), text_of(plugin_stamp.release));
+  }
+  return theirs.sizes == plugin_stamp.sizes
+             ? ""
+             : "its types have other sizes, as with another standard library or -D_GLIBCXX_DEBUG";
+}
+
+/// Reads the file without loading it. Loading runs the constructors of its static objects, and fails
+/// for a symbol that has gone. Empty if the layout fits, or if this is no plugin at all.
+std::string why_other_layout(const std::string& path) {
+  std::ostringstream read;
+  if (std::error_code ignored; std::filesystem::is_regular_file(path, ignored)) {
+    read << std::ifstream{path, std::ios::binary}.rdbuf();
+  }
+  const std::string_view file = read.view();
+  const std::string_view mark{plugin_stamp.mark.data(), plugin_stamp.mark.size()};
+  bool has_stamp = false;
+  // A plugin that links the library has that one's stamp, too.
+  for (std::size_t at = file.find(mark);
+       at != std::string_view::npos && file.size() - at >= sizeof(PluginStamp);
+       at = file.find(mark, at + 1)) {
+    PluginStamp stamp;
+    std::memcpy(&stamp, file.data() + at, sizeof stamp);
+    if (stamp.sizes == ~stamp.sizes_inverted) {
+      has_stamp = true;
+      if (std::string difference = difference_to(stamp); !difference.empty()) {
+        return difference;
+      }
+    }
+  }
+  const bool is_plugin = file.starts_with("\177ELF") &&
+                         file.find("troupe_plugin_register") != std::string_view::npos;
+  return is_plugin && !has_stamp ? "it has the headers of an earlier release of Troupe" : "";
+}
+
 std::string loader_error() {
   const char* text = ::dlerror();
   return text != nullptr ? text : "the loader gives no reason";
@@ -41,6 +88,14 @@ base::Result<void> load_plugin(const std::string& path, Kinds& kinds) {
                                    "  try: the path of the .so file to --load",
                                    path, std::filesystem::current_path(ignored).string())};
   }
+  if (const std::string why = why_other_layout(path); !why.empty()) {
+    return base::Error{
+        base::Errc::version_mismatch,
+        fmt::format("plugin '{}' was built for another layout of actors in memory\n"
+                    "  why: {}\n"
+                    "  try: build the plugin again with the headers and the compiler of this Troupe",
+                    path, why)};
+  }
   // Never closed, because its code may be in use until the process ends.
   void* library = ::dlopen(as_path(path).c_str(), RTLD_NOW | RTLD_LOCAL);
   if (library == nullptr) {
@@ -51,15 +106,6 @@ base::Result<void> load_plugin(const std::string& path, Kinds& kinds) {
       reinterpret_cast<void (*)(Kinds&)>(::dlsym(library, "troupe_plugin_register"));
   if (abi == nullptr || register_kinds == nullptr) {
     return no_plugin(path, "it lacks troupe_plugin_abi or troupe_plugin_register");
-  }
-  if (const int theirs = abi(); theirs != plugin_abi) {
-    return base::Error{
-        base::Errc::version_mismatch,
-        fmt::format(
-            "plugin '{}' was built for version {} of the plugin interface, this node has {}\n"
-            "  why: the two lay out actors differently in memory\n"
-            "  try: build the plugin again with the headers of this Troupe",
-            path, theirs, plugin_abi)};
   }
   try {
     register_kinds(kinds);

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 
 #include "actors/scheduler/step_scheduler.hpp"
 
@@ -54,6 +55,28 @@ TEST(Plugin, CanBeLoadedByAPathWithoutASlash) {
   const auto loaded = load_plugin("greeter.so", kinds);
   std::filesystem::current_path(before);
   ASSERT_TRUE(loaded.ok()) << loaded.error().text();
+}
+
+TEST(Plugin, IsRefusedIfItWasBuiltForAnotherLayout) {
+  std::ostringstream read;
+  read << std::ifstream{module("greeter"), std::ios::binary}.rdbuf();
+  const auto refusal_of = [original = read.str()](const PluginStamp& stamp) {
+    const auto bytes_of = [](const PluginStamp& some) {
+      return std::string{reinterpret_cast<const char*>(&some), sizeof some};
+    };
+    std::string file = original;
+    file.replace(file.find(bytes_of(plugin_stamp)), sizeof stamp, bytes_of(stamp));
+    const std::string path = module("other_layout");
+    std::ofstream{path, std::ios::binary} << file;
+    Kinds kinds;
+    const auto loaded = load_plugin(path, kinds);
+    EXPECT_TRUE(kinds.all().empty());
+    return loaded.ok() ? "loaded" : loaded.error().text();
+  };
+  PluginStamp other_headers = plugin_stamp;
+  other_headers.headers = PluginStamp::text("0123");
+  EXPECT_NE(refusal_of(other_headers).find("it has the headers 0123 of"), std::string::npos);
+  EXPECT_NE(refusal_of(PluginStamp::of<char>()).find("other sizes"), std::string::npos);
 }
 
 TEST(Plugin, ReportsWhatIsWrongWithAFile) {
