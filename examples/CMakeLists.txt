@@ -17,7 +17,7 @@ function(example_test name)
   set_tests_properties(${TROUPE_TEST_PREFIX}examples.${name} PROPERTIES LABELS examples TIMEOUT 120)
 endfunction()
 
-foreach(name counter users requests mailbox streams supervisor pool pipeline rate_limit
+foreach(name counter users requests mailbox streams supervisor pool pipeline rate_limit retry
         circuit_breaker asio two_nodes sensors)
   example(${name})
   example_test(${name} $<TARGET_FILE:example-${name}> --name ${name} --listen tcp://127.0.0.1:0)
