@@ -28,11 +28,11 @@ class BoardPool final : public PoolActor {
     go_on();
     look_later();
   }
-  void on_unhandled(actors::Envelope&& message) {
+  void take(actors::Envelope&& message) {
     if (board_->wanted != workers_wanted()) {
       go_on();
     }
-    PoolActor::on_unhandled(std::move(message));
+    on_unhandled(std::move(message));
     board_->waiting = waiting();
   }
   void go_on() override {
@@ -138,7 +138,9 @@ void PoolBoard::resize(const actors::AnyRef& pool, std::uint32_t count) {
 
 actors::ActorType pool_type_for(const actors::ActorType& worker) {
   actors::ActorType type = actors::detail::pool_type(worker);
-  type.unhandled = actors::actor_type<BoardPool>().unhandled;
+  type.unhandled = [](actors::Actor& pool, actors::Envelope&& message) {
+    static_cast<BoardPool&>(pool).take(std::move(message));
+  };
   return type;
 }
 

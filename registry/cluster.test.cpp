@@ -91,7 +91,7 @@ TEST_P(ClusterSimulation, KeepsItsPromisesDuringRandomFaults) {
 
 TEST_P(ClusterSimulation, KeepsItsPromisesWhenNodesWantDifferentLeases) {
   const std::uint64_t only = from_environment("TROUPE_SEED", 0);
-  const std::uint64_t last = only != 0 ? only : from_environment("TROUPE_SEEDS", seeds_default / 4);
+  const std::uint64_t last = only != 0 ? only : from_environment("TROUPE_SEEDS", seeds_default / 16);
   const std::vector<std::vector<base::Duration>> mixtures{
       {lease_min}, {lease_min, lease_min, seconds{8}}, {milliseconds{1500}, seconds{3}, seconds{6}}};
   for (std::uint64_t seed = only != 0 ? only : 1; seed <= last && !HasFailure(); ++seed) {

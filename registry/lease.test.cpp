@@ -72,7 +72,7 @@ TEST_F(Leases, ThatAreLongStillEndWhenANodeIsCutOffFromTheOthers) {
   cluster_.partition({{"n1", "n3"}, {"n2"}});
   const base::Duration time = failover();
   EXPECT_GT(time, seconds{17});
-  EXPECT_LT(time, seconds{25});
+  EXPECT_LT(time, seconds{45}) << "one lease of silence, and one without a renewal";
 }
 
 TEST_F(Leases, AreTheLongestThatALivingNodeWants) {

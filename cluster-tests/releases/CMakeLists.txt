@@ -84,10 +84,10 @@ function(pin_release release hash)
 endfunction()
 
 pin_release(887ebdd efc4a5a5b85eae266f7de74b650a83823a00029e12a4c1c520c0e6914875025b)
-pin_release(1c3d895 742f033efe68330c166a524580540c522974014e19e2bbc6d791d53dd9d186b4)
+pin_release(1c3d895 0c3732668daea76b74c2234b11b76e6dfe77395f1a14c321b77bb921fa8faae9)
 target_compile_definitions(release-1c3d895-pool PRIVATE TROUPE_ROUTING_FUNCTIONS)
 release_test(1c3d895.worker ${Python3_EXECUTABLE}
-  ${CMAKE_CURRENT_SOURCE_DIR}/1c3d895/examples/worker.test.py
+  ${CMAKE_CURRENT_SOURCE_DIR}/registered_pool.test.py
   $<TARGET_FILE:release-1c3d895-worker> $<TARGET_FILE:troupe>)
 release_test(887ebdd-clients.unchanged ${CMAKE_CURRENT_SOURCE_DIR}/check_unchanged
   ${CMAKE_CURRENT_SOURCE_DIR}/887ebdd-clients

@@ -321,8 +321,10 @@ TEST_F(OneNode, HoldsALeaseFromItsLastRenewal) {
 TEST_F(OneNode, ActsNoLongerThanTheStoreMayHaveHeard) {
   const base::NodeId other{"n2", 1};
   const auto answer = [&](const Effects& effects) {
-    store_.apply(cluster_.self().id, effects.store.value());
-    return cluster_.on_store(store_.answer(cluster_.self().id, *effects.store), now_);
+    StoreRequest request = effects.store.value();
+    request.endings.clear();  // nothing proves that the other node is dead
+    store_.apply(cluster_.self().id, request);
+    return cluster_.on_store(store_.answer(cluster_.self().id, request), now_);
   };
   store_.apply(other, {.number = 1, .lease_wanted = seconds{20}});
   now_ += seconds{1};
