@@ -102,6 +102,8 @@ troupe_module(cluster_test_kit
     ${PROJECT_SOURCE_DIR}/store/testing/simulated_store.cpp
     ${PROJECT_SOURCE_DIR}/store/testing/simulated_table.cpp
   LINKS troupe::node troupe::test_kit)
+# The user's test chooses its framework.
+target_compile_definitions(troupe_cluster_test_kit PRIVATE TROUPE_NO_GOOGLETEST)
 
 add_executable(trouped main.cpp)
 target_link_libraries(trouped PRIVATE troupe::node)
