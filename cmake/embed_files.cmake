@@ -1,6 +1,6 @@
-# cmake -DOUTPUT=SOURCE -DFILES="NAME=PATH;…" -P embed_files.cmake
+# cmake -DOUTPUT=SOURCE -DFILES="NAME=PATH;…" -DHEADER=… -DNAMESPACE=… -DFUNCTION=… -P embed_files.cmake
 #
-# Writes the C++ source of dashboard_files(), with the bytes of each file.
+# Writes the C++ source of the FUNCTION that HEADER declares, with the bytes of each file.
 set(arrays "")
 set(rows "")
 set(count 0)
@@ -14,16 +14,16 @@ foreach(entry ${FILES})
 endforeach()
 file(WRITE ${OUTPUT} "#include <array>
 
-#include \"node/gateway/pages.hpp\"
+#include \"${HEADER}\"
 
-namespace troupe::node::gateway {
+namespace ${NAMESPACE} {
 
 ${arrays}
-std::span<const EmbeddedFile> dashboard_files() {
+std::span<const EmbeddedFile> ${FUNCTION}() {
   static constexpr std::array<EmbeddedFile, ${count}> files{{
 ${rows}  }};
   return files;
 }
 
-}  // namespace troupe::node::gateway
+}  // namespace ${NAMESPACE}
 ")

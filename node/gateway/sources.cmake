@@ -8,7 +8,9 @@ list(TRANSFORM TROUPE_DASHBOARD_FILES REPLACE "^[^=]+=(.+)" "\\1" OUTPUT_VARIABL
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cpp)
 set(embed ${PROJECT_SOURCE_DIR}/cmake/embed_files.cmake)
 add_custom_command(OUTPUT ${embedded} DEPENDS ${embed} ${dashboard_paths} VERBATIM
-  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${embedded} "-DFILES=${TROUPE_DASHBOARD_FILES}" -P ${embed})
+  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${embedded} "-DFILES=${TROUPE_DASHBOARD_FILES}"
+    -DHEADER=node/gateway/pages.hpp -DNAMESPACE=troupe::node::gateway -DFUNCTION=dashboard_files
+    -P ${embed})
 set_source_files_properties(${embedded} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
 
 target_sources(troupe_node PRIVATE ${gateway_sources} ${embedded})
