@@ -9,6 +9,7 @@ troupe_module(cli
     commands/commands.hpp commands/control.hpp commands/pending_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
     keys/keys_command.hpp
+    new/new_command.hpp new/project_files.hpp
     payload/duration.hpp payload/json.hpp
     payload/payload_source.hpp payload/yaml.hpp
   SOURCES
@@ -26,6 +27,7 @@ troupe_module(cli
     store/progress_bar.cpp store/store_command.cpp
     commands/ordered_sender.cpp payload/payload_lines.cpp commands/traced_ask.cpp
     commands/events_command.cpp commands/top_command.cpp commands/topic_commands.cpp
+    new/new_command.cpp
   TESTS
     arguments.test.cpp completion.test.cpp output.test.cpp problem.test.cpp
     cluster/client_channel.test.cpp cluster/record_cluster.test.cpp
@@ -34,10 +36,18 @@ troupe_module(cli
     keys/keys_command.test.cpp
     payload/json.test.cpp payload/json_payload.test.cpp payload/text.test.cpp
     payload/exact_json.test.cpp testing/fake_cluster.cpp
+    new/new_command.test.cpp
   LINKS troupe::base
   PRIVATE_LINKS troupe::registry troupe::store troupe::transport
     nlohmann_json::nlohmann_json CLI11::CLI11 troupe_asio)
+include(new/sources.cmake)
 
 add_executable(troupe main.cpp)
 target_link_libraries(troupe PRIVATE troupe::cli)
 troupe_warnings(troupe)
+
+if(TROUPE_TESTS AND PROJECT_IS_TOP_LEVEL AND NOT TROUPE_SANITIZE)
+  add_test(NAME new-project COMMAND ${Python3_EXECUTABLE} -B
+    ${CMAKE_CURRENT_SOURCE_DIR}/new/new_project.test.py $<TARGET_FILE:troupe> ${PROJECT_BINARY_DIR})
+  set_tests_properties(new-project PROPERTIES LABELS long TIMEOUT 600)
+endif()

@@ -142,8 +142,12 @@ class Parser {
   }
 
   Checked<Arguments> parse(const std::vector<std::string>& words, const Environment& environment) {
+    // The library would read the nodes' arguments too, and take "[a,b]" for a list.
+    const auto end = first_word(words) == "dev" ? std::ranges::find(words, "--") : words.end();
+    dev_.arguments.assign(end == words.end() ? end : end + 1, words.end());
     try {
-      app_.parse(std::vector<std::string>{words.rbegin(), words.rend()});  // last word first
+      // The last word comes first.
+      app_.parse(std::vector<std::string>{std::make_reverse_iterator(end), words.rend()});
     } catch (const CLI::CallForHelp&) {
       return Arguments{{}, HelpCommand{help_text()}};
     } catch (const CLI::CallForVersion&) {
@@ -424,7 +428,15 @@ class Parser {
   }
 
   void other_commands() {
+    auto& project = add("new", "Write a small project, with a test and files for containers",
+                        [this] { return new_; });
+    place(project, "FOLDER", new_.folder, "A new folder; its name is that of the program")
+        ->required();
     auto& dev = add("dev", "Run a cluster on this machine until ctrl-c", [this] { return dev_; });
+    dev.add_option_function<std::string>(
+           "PROGRAM", [this](const std::string& path) { dev_.program = path; },
+           "The path of your own program (trouped). Each node also gets the words after --")
+        ->type_name("");
     dev.add_option("--nodes", dev_.nodes, "Number of nodes (3)")
         ->check(CLI::Range(1, 9))
         ->option_text("COUNT");
@@ -580,6 +592,7 @@ class Parser {
   DrainCommand drain_;
   CordonCommand cordon_;
   RebalanceCommand rebalance_;
+  NewCommand new_;
   DevCommand dev_;
   KeysCommand keys_;
   CompletionCommand completion_;

@@ -128,6 +128,11 @@ struct LedgerCommand {};
 struct DevCommand {
   int nodes = 3;
   int port = 0;  ///< of the first node; 0: 7400 and the next ones, or free ports if one is in use
+  std::optional<std::string> program{};  ///< none: trouped
+  std::vector<std::string> arguments{};  ///< for each node
+};
+struct NewCommand {
+  std::string folder;
 };
 /// For `troupe keys init`, `add`, `ls`, `revoke`, `rotate` and `token`.
 struct KeysCommand {
@@ -167,7 +172,7 @@ using Command =
                  WaitCommand, NodeListCommand, DrainCommand, CordonCommand, RebalanceCommand,
                  LedgerCommand, DevCommand, KeysCommand, CompletionCommand, CompleteCommand,
                  VersionCommand, RecallCommand, StoreCommand, TopCommand, EventsCommand, SubCommand,
-                 PubCommand>;
+                 PubCommand, NewCommand>;
 
 struct Arguments {
   Settings settings;

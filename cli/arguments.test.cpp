@@ -140,6 +140,12 @@ TEST(Arguments, OfTheOthers) {
   EXPECT_EQ(std::get<DevCommand>(parse({"dev", "--nodes", "5", "--port", "9000"})->command).port,
             9000);
   EXPECT_FALSE(parse({"dev", "--nodes", "0"}).ok());
+  const auto own = std::get<DevCommand>(
+      parse({"dev", "./shop", "--nodes", "2", "--", "--workers", "1", "a,b", "[c]"})->command);
+  EXPECT_EQ(own.program, "./shop");
+  EXPECT_EQ(own.nodes, 2);
+  EXPECT_EQ(own.arguments, (std::vector<std::string>{"--workers", "1", "a,b", "[c]"}));
+  EXPECT_FALSE(std::get<DevCommand>(parse({"dev", "--", "--no-demo"})->command).program);
 }
 
 TEST(Arguments, GiveAdviceOnMistakes) {

@@ -7,6 +7,7 @@
 #include "base/version.hpp"
 #include "cli/completion.hpp"
 #include "cli/keys/keys_command.hpp"
+#include "cli/new/new_command.hpp"
 #include "cli/store/store_command.hpp"
 #include "transport/frame.hpp"
 
@@ -35,6 +36,7 @@ struct Runner {
     return ExitCode::done;
   }
   Done operator()(const DevCommand& command) const { return world.dev(command, settings, output); }
+  Done operator()(const NewCommand& command) const { return run_new(command, output); }
   Done operator()(const KeysCommand& command) const { return run_keys(command, settings, output); }
   Done operator()(const StoreCommand& command) const {
     return run_store(command, settings, world, output);

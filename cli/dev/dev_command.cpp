@@ -1,5 +1,7 @@
 #include "cli/dev/dev_command.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
@@ -78,6 +80,15 @@ std::vector<std::uint16_t> choose_http_ports(const std::vector<std::uint16_t>& t
   return ports;
 }
 
+/// Why the user's program cannot be started. Empty if it can.
+std::string why_not_program(const std::string& path) {
+  if (access(path.c_str(), X_OK) != 0) {
+    return errno == EACCES ? "it is not executable" : std::strerror(errno);
+  }
+  std::error_code ignored;
+  return std::filesystem::is_regular_file(path, ignored) ? "" : "it is no file";
+}
+
 void tell_ended(Children& children, Output& output) {
   for (const auto& end : children.take_ended()) {
     output.note(end.name + " ended: " + end.how);
@@ -123,6 +134,10 @@ bool stay(Children& children, Output& output) {
 
 Done run_dev(const DevCommand& command, const Settings& settings, Output& output,
              const DevWorld& world) {
+  if (const auto why = command.program ? why_not_program(*command.program) : ""; !why.empty()) {
+    return Problem{ExitCode::input_file, "cannot run '" + *command.program + "'", why,
+                   "build the program, and give its path, as in: troupe dev ./build/shop"};
+  }
   Settings own = settings;
   own.cluster = settings.cluster.empty() ? default_cluster : settings.cluster;
   const auto ports = choose_ports(command);
@@ -137,11 +152,12 @@ Done run_dev(const DevCommand& command, const Settings& settings, Output& output
   const auto http_ports = choose_http_ports(*ports);
   Children children;
   for (const auto& node :
-       plan_nodes({world.program, own.cluster, folder.path(), *ports, own.keys, http_ports})) {
+       plan_nodes({command.program.value_or(world.program), own.cluster, folder.path(), *ports,
+                   own.keys, http_ports, command.arguments})) {
     const auto started = children.start(node);
     if (!started.ok()) {
       return Problem{ExitCode::configuration, "cannot start a node", started.error().context,
-                     "trouped must lie beside troupe"};
+                     command.program ? "" : "trouped must lie beside troupe"};
     }
   }
   own.servers = dev_addresses(*ports);
@@ -151,19 +167,23 @@ Done run_dev(const DevCommand& command, const Settings& settings, Output& output
   const auto up = wait_until_up(ports->size(), children, context);
   const bool interrupted = children.stop_requested();
   if (up.ok() && *up) {
-    output.text(dev_greeting(own.cluster, *ports, http_ports));
+    output.text(dev_greeting(own.cluster, *ports, http_ports, !command.program));
     output.flush();
   } else if (!interrupted) {
     children.stop();
   }
   const bool all_ended_alone = stay(children, output);
+  const char* const be_a_node =
+      "the program must make its Node from Config::from_command_line(argc, argv), and call run()";
   if (!up.ok()) {
-    return up.error();
+    Problem problem = up.error();
+    problem.todo = command.program ? be_a_node : problem.todo;
+    return problem;
   }
   if (!*up && !interrupted) {
     return Problem{ExitCode::configuration,
                    "a node ended while it was starting",
-                   {},
+                   command.program ? be_a_node : "",
                    "its log above says why"};
   }
   if (all_ended_alone) {

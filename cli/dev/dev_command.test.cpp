@@ -38,6 +38,13 @@ TEST(DevPlan, PrintsCommandsThatCanBeCopied) {
   EXPECT_NE(other.find("\n  troupe -s 127.0.0.1:9000 status\n"), std::string::npos) << other;
 }
 
+TEST(DevPlan, OffersNoDemoActorsForAnotherProgram) {
+  const std::string text = dev_greeting("dev", {9000, 9001}, {}, false);
+  EXPECT_EQ(text.find("counter"), std::string::npos) << text;
+  EXPECT_NE(text.find("\n  troupe -s 127.0.0.1:9000 types\n"), std::string::npos) << text;
+  EXPECT_NE(text.find("'name n2 --listen tcp://127.0.0.1:9001'"), std::string::npos) << text;
+}
+
 /// A script instead of trouped, and a fake cluster.
 class Dev : public ::testing::Test {
  protected:
@@ -115,6 +122,22 @@ TEST_F(Dev, ReportsAMissingNodeProgram) {
   const Done done = run_dev({.nodes = 1}, {}, output, world);
   ASSERT_FALSE(done.ok());
   EXPECT_EQ(done.error().todo, "trouped must lie beside troupe");
+}
+
+TEST_F(Dev, RefusesAProgramThatCannotRun) {
+  std::ofstream{folder_ / "main.cpp"} << "int main() {}";
+  const std::pair<std::string, std::string> cases[] = {
+      {folder_ / "shop", "No such file or directory"},
+      {"", "No such file or directory"},
+      {folder_, "it is no file"},
+      {folder_ / "main.cpp", "it is not executable"}};
+  for (const auto& [path, why] : cases) {
+    Output output{data_, notes_, {}};
+    const Done done = run_dev({.program = path}, {}, output, {"/bin/true", cluster_.clock, {}});
+    ASSERT_FALSE(done.ok());
+    EXPECT_EQ(done.error().code, ExitCode::input_file);
+    EXPECT_EQ(done.error().why, why);
+  }
 }
 
 TEST_F(Dev, RefusesPortsThatAreTaken) {

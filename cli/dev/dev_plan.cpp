@@ -34,12 +34,14 @@ std::vector<ChildCommand> plan_nodes(const DevSetup& setup) {
     if (!setup.keys.empty()) {
       commands.back().words.insert(commands.back().words.end(), {"--keys", setup.keys});
     }
+    commands.back().words.insert(commands.back().words.end(), setup.arguments.begin(),
+                                 setup.arguments.end());
   }
   return commands;
 }
 
 std::string dev_greeting(const std::string& cluster, const std::vector<std::uint16_t>& ports,
-                         const std::vector<std::uint16_t>& http_ports) {
+                         const std::vector<std::uint16_t>& http_ports, bool has_demo) {
   std::string text = fmt::format("cluster {} is ready:", cluster);
   const auto addresses = dev_addresses(ports);
   for (std::size_t i = 0; i < addresses.size(); ++i) {
@@ -54,6 +56,14 @@ std::string dev_greeting(const std::string& cluster, const std::vector<std::uint
     call += fmt::format(" -s 127.0.0.1:{}", ports.front());
   }
   text += "\n\ntry in another terminal:";
+  if (!has_demo) {
+    text += fmt::format("\n  {0} status\n  {0} types\n  {0} ask NAME MESSAGE JSON", call);
+    if (ports.size() > 1) {
+      text += "\n\nkill a node, such as n2, and ask again:";
+      text += fmt::format("\n  pkill -9 -f 'name n2 --listen {}'", addresses[1]);
+    }
+    return text + "\n\nctrl-c ends it, and deletes its state\n";
+  }
   for (const char* words :
        {"status", "send counter/hits Increment '{\"by\": 2}'", "ask counter/hits Get",
         "where counter/hits", "ask squares Square '{\"number\": 12}'", "types"}) {

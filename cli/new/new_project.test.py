@@ -1,0 +1,71 @@
+"""new_project.test.py TROUPE BUILD: writes a project, builds it against the installed library, runs
+its test, and runs it with `troupe dev`."""
+
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import urllib.request
+from pathlib import Path
+
+TROUPE, BUILD = (Path(argument).resolve() for argument in sys.argv[1:])
+# Away from other tests, and from the ports that the system hands out.
+DEV = [TROUPE, "dev", "--port", str(23000 + os.getpid() % 100 * 4)]
+
+
+def run(*words):
+    done = subprocess.run(words, stdout=subprocess.PIPE, text=True)
+    assert done.returncode == 0, f"{words} ended with {done.returncode}:\n{done.stdout}"
+    return done.stdout.strip()
+
+
+def build():
+    run("cmake", "--install", BUILD, "--component", "library", "--prefix", "prefix")
+    prefix = Path("prefix").resolve()
+    run(TROUPE, "new", "shop")
+    os.chdir("shop")
+    strict = "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Wconversion -Wshadow -Werror"
+    run("cmake", "-B", "build", "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={prefix}", strict)
+    run("cmake", "--build", "build", "-j2")
+    run("ctest", "--test-dir", "build", "--output-on-failure", "--no-tests=error")
+
+
+def use(greeting):
+    address, url = re.search(r"n1 +(tcp://\S+) +(http://\S+)", greeting).groups()
+    troupe = [TROUPE, "-s", address, "--timeout", "60s"]
+    assert run(*troupe, "ask", "cart/ada", "Add", '{"item": "tea", "cents": 500}') == "1"
+    assert run(*troupe, "ask", "cart/ada", "GetTotal") == "600"
+    assert run(*troupe, "node", "ls").count(" seven/") == 3
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with direct.open(f"{url}/openapi.json") as answer:
+        assert "/v1/ask/cart/{key}/Add" in json.load(answer)["paths"]
+
+
+def develop():
+    words = [*DEV, "./build/shop", "--", "--label", "version=seven"]
+    with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as dev:
+        try:
+            greeting = ""
+            while "ctrl-c" not in greeting:
+                line = dev.stdout.readline()
+                assert line, "troupe dev has ended"
+                greeting += line
+            use(greeting)
+        finally:
+            dev.send_signal(signal.SIGINT)
+    assert dev.returncode == 0, dev.returncode
+
+
+def refuse_what_is_no_node():
+    done = subprocess.run([*DEV, "/bin/true"], capture_output=True, text=True)
+    assert done.returncode == 78 and "Config::from_command_line" in done.stderr, done
+
+
+with tempfile.TemporaryDirectory() as folder:
+    os.chdir(folder)
+    build()
+    develop()
+    refuse_what_is_no_node()

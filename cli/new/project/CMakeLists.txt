@@ -1,0 +1,14 @@
+cmake_minimum_required(VERSION 3.25)
+project(@NAME@ LANGUAGES CXX)
+
+find_package(troupe @VERSION@ REQUIRED)
+
+add_executable(@NAME@ main.cpp)
+target_link_libraries(@NAME@ PRIVATE troupe::troupe)
+
+# To use GoogleTest, link GTest::gtest_main and remove TROUPE_NO_GOOGLETEST.
+enable_testing()
+add_executable(@NAME@-test actors.test.cpp)
+target_link_libraries(@NAME@-test PRIVATE troupe::troupe troupe::testing)
+target_compile_definitions(@NAME@-test PRIVATE TROUPE_NO_GOOGLETEST)
+add_test(NAME actors COMMAND @NAME@-test)

@@ -1,0 +1,81 @@
+# Three encrypted nodes and PostgreSQL on one machine. Run ./prepare first.
+x-troupe: &troupe
+  image: "@NAME@:${TAG:-dev}"
+  init: true
+  read_only: true
+  tmpfs: [/tmp]
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  environment:
+    TROUPE_CLUSTER: "@NAME@"
+    TROUPE_KEYS: /keys
+    TROUPE_STORE: postgresql://troupe@db/troupe
+  secrets: [db_password]
+  volumes: ["keys:/keys:ro"]
+  # Runs the command with the password, which `docker inspect` then does not show.
+  entrypoint:
+    - sh
+    - -ec
+    - &with-password PGPASSWORD=$$(cat /run/secrets/db_password); export PGPASSWORD; exec "$$0" "$$@"
+
+x-node: &node
+  <<: *troupe
+  command:
+    - /app/@NAME@
+    - --seeds=dns://node1:7400,dns://node2:7400,dns://node3:7400
+    - --http=0.0.0.0:8400
+    - --gateway
+    - --label=version=${TAG:-dev}
+  depends_on:
+    keys: {condition: service_completed_successfully}
+    db: {condition: service_healthy}
+  healthcheck:
+    test: [CMD, troupe, health, --ready, -q]
+    interval: 5s
+    timeout: 5s
+    start_period: 10s
+  stop_grace_period: 45s  # --drain-timeout, which is 20s, and 25s more
+  restart: unless-stopped
+
+services:
+  # Each node is a service, so that you can replace one at a time. Each serves the gateway and the
+  # dashboard, to this machine only.
+  node1: {<<: *node, hostname: node1, ports: ["127.0.0.1:${PORT_1-8400}:8400"]}
+  node2: {<<: *node, hostname: node2, ports: ["127.0.0.1:${PORT_2-8401}:8400"]}
+  node3: {<<: *node, hostname: node3, ports: ["127.0.0.1:${PORT_3-8402}:8400"]}
+
+  db:
+    image: ${POSTGRES_IMAGE:-postgres:17}
+    environment:
+      POSTGRES_USER: troupe
+      POSTGRES_PASSWORD_FILE: /run/secrets/db_password
+    secrets: [db_password]
+    volumes: ["db:/var/lib/postgresql/data"]
+    healthcheck:
+      test: [CMD, pg_isready, -q, -h, 127.0.0.1, -U, troupe]
+      interval: 2s
+      retries: 30
+    restart: unless-stopped
+
+  # Builds the image, and makes the keys at the first start. Only this service may change them:
+  # docker-compose run --rm keys add grafana observe
+  keys:
+    <<: *troupe
+    build: {context: ., args: {BASE: "${BASE:?run ./prepare first}"}}
+    entrypoint: [troupe, keys]
+    command: [init]
+    volumes: ["keys:/keys"]
+
+  # The command line: docker-compose run --rm troupe status
+  troupe:
+    <<: *troupe
+    profiles: [command-line]
+    entrypoint: [sh, -ec, *with-password, troupe, "--server=node1:7400,node2:7400,node3:7400"]
+    command: [status]
+
+secrets:
+  db_password: {file: ./secrets/db_password}
+
+volumes:
+  keys:
+  db:

@@ -1,0 +1,9 @@
+#include <troupe/troupe.hpp>
+
+#include "actors.hpp"
+
+int main(int argc, char** argv) {
+  troupe::Node node{troupe::Config::from_command_line(argc, argv)};  // --help lists the flags
+  host_actors(node);
+  return node.run();  // until SIGTERM; then the node hands its actors over
+}
