@@ -1,6 +1,8 @@
 # docker-compose up --build               three nodes, one cluster
 # docker-compose up -d --scale node=5     five
 # docker-compose run --rm troupe status   the command line
+# docker-compose up -d dashboard          one more node, which serves http://127.0.0.1:8400/
+# docker-compose run --rm troupe keys token admin    what that page asks for
 x-troupe: &troupe
   image: troupe:local
   init: true
@@ -19,7 +21,7 @@ services:
     entrypoint: [troupe, keys, init]
     volumes: ["keys:/keys"]
 
-  node:
+  node: &node
     <<: *troupe
     # The nodes find each other by the service's name, which resolves to all of them; each is named
     # after its container.
@@ -39,6 +41,16 @@ services:
     # Longer than a drain may take.
     stop_grace_period: 60s
     restart: on-failure
+
+  # Not started by a plain `up`. To remove it with the rest: docker-compose --profile dashboard down
+  dashboard:
+    <<: *node
+    profiles: [dashboard]
+    environment: {TROUPE_KEYS: /keys, TROUPE_HTTP: "0.0.0.0:8400", TROUPE_GATEWAY: "true"}
+    depends_on: {node: {condition: service_started}}
+    deploy:
+      replicas: 1
+    ports: ["127.0.0.1:${DASHBOARD_PORT-8400}:8400"]
 
   # Not started by `up`: for `docker-compose run --rm troupe …`.
   troupe:
