@@ -1,0 +1,12 @@
+# systemd looks in lib/, also where libraries go to lib64/ or lib/ARCHITECTURE/.
+include(GNUInstallDirs)
+install(FILES systemd/trouped.service DESTINATION lib/systemd/system COMPONENT programs)
+install(FILES systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME troupe.conf COMPONENT programs)
+install(FILES systemd/trouped.toml DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe COMPONENT programs)
+install(DIRECTORY helm/troupe/ DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe/chart COMPONENT programs)
+
+if(TROUPE_TESTS AND TARGET trouped AND TARGET troupe)
+  add_test(NAME deploy.systemd COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check systemd Configuration)
+  set_tests_properties(deploy.systemd PROPERTIES TIMEOUT 120
+    ENVIRONMENT TROUPE_BIN=$<TARGET_FILE_DIR:trouped>)
+endif()

@@ -1,0 +1,100 @@
+{{- if gt (len .Release.Name) 52 }}
+{{- fail "the name of the release has at most 52 letters, because the labels of its pods add 11" }}
+{{- end }}
+# A StatefulSet replaces one pod at a time, and a node keeps its name. The state is in the database.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ quote .Release.Name }}
+  labels: {{ include "troupe.labels" . }}
+spec:
+  serviceName: {{ .Release.Name }}-nodes
+  replicas: {{ int .Values.replicas }}
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  selector:
+    matchLabels: {{ include "troupe.labels" . }}
+  template:
+    metadata:
+      labels: {{ include "troupe.labels" . }}
+      annotations: {{ toJson .Values.podAnnotations }}
+    spec:
+      # The sleep before the stop, the drain, and 25 s more.
+      terminationGracePeriodSeconds: {{ add 5 .Values.drainSeconds 25 }}
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 7400
+        runAsGroup: 7400
+        fsGroup: 7400
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{ include "troupe.labels" . }}
+      containers:
+        - name: node
+          image: {{ required "set image, such as shop:1" .Values.image | quote }}
+          args:
+            - --name=$(POD_NAME)
+            - --listen=tcp://0.0.0.0:7400
+            - --advertise=tcp://$(POD_IP):7400
+            - --seeds=dns://{{ .Release.Name }}-nodes:7400
+            - --http=0.0.0.0:8400
+            - --drain-timeout={{ int .Values.drainSeconds }}s
+            {{- if .Values.gateway }}
+            - --gateway
+            {{- end }}
+            {{- range .Values.args }}
+            - {{ quote . }}
+            {{- end }}
+          # As variables, these also serve `kubectl exec POD -- troupe …`.
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: TROUPE_KEYS, value: /keys}
+            - name: TROUPE_CLUSTER
+              value: {{ default .Release.Name .Values.cluster | quote }}
+            - name: TROUPE_STORE
+              value: {{ required "set store to postgresql://USER@HOST/DATABASE" .Values.store | quote }}
+            {{- with .Values.passwordSecret }}
+            - {name: PGPASSWORD, valueFrom: {secretKeyRef: {name: {{ quote . }}, key: password}}}
+            {{- end }}
+            {{- range .Values.env }}
+            - {{ toJson . }}
+            {{- end }}
+          ports:
+            - {name: troupe, containerPort: 7400}
+            - {name: http, containerPort: 8400}
+          startupProbe:
+            httpGet: {path: /livez, port: http}
+            periodSeconds: 2
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: {path: /livez, port: http}
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          # The node serves on until the Service has stopped sending it new connections.
+          lifecycle:
+            preStop: {sleep: {seconds: 5}}
+          resources: {{ toJson .Values.resources }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: keys, mountPath: /keys, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - name: keys
+          secret:
+            secretName: {{ required "set keysSecret to a Secret with the files of 'troupe keys init'" .Values.keysSecret | quote }}
+            defaultMode: 288  # 0440: a node refuses a key that other users can read
+        - {name: tmp, emptyDir: {}}

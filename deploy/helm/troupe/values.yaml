@@ -1,0 +1,24 @@
+# Required. An image whose entry point is your program or trouped, such as shop:1.
+image: ""
+# Required. The database, without its password: postgresql://USER@HOST/DATABASE.
+store: ""
+# Required. A Secret with the files of `troupe keys init`.
+keysSecret: ""
+# A Secret whose key `password` has that of the database.
+passwordSecret: ""
+
+replicas: 3
+# The cluster's name, which is also its schema in the database. Empty: the name of the release.
+cluster: ""
+# Serve the gateway and the dashboard. Probes and metrics are always served.
+gateway: false
+# How long a node may take to hand over its actors. The pod's grace period follows from it.
+drainSeconds: 20
+
+# More arguments, such as --log-level=debug, and more variables in the form of Kubernetes.
+args: []
+env: []
+imagePullSecrets: []
+podAnnotations: {}
+resources:
+  requests: {cpu: 250m, memory: 256Mi}
