@@ -41,7 +41,8 @@ std::string why_not_project_name(const std::string& name) {
   if (std::ranges::count(build_targets, name) > 0) {
     return "CMake keeps this name for a target of its own";
   }
-  return name == "troupe" || name == "trouped" ? "one of Troupe's programs has this name" : "";
+  const bool is_ours = name == "troupe" || name == "trouped" || name.starts_with("troupe_");
+  return is_ours ? "Troupe keeps this name for its own programs and libraries" : "";
 }
 
 std::string replaced(std::string text, std::string_view from, std::string_view to) {

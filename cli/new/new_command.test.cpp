@@ -52,9 +52,10 @@ TEST_F(New, PrintsOnlyTheFormatThatIsAskedFor) {
 }
 
 TEST_F(New, RefusesNamesThatWouldBreakTheBuild) {
-  for (const std::string& name : std::vector<std::string>{
-           "Shop", "my shop", "2shop", "-shop", "shop-", "a--b", "a_-b", "shop.v2", "caf\xc3\xa9",
-           "$(shop)", "a\nb", "@NAME@", "test", "all", "troupe", std::string(51, 'a')}) {
+  for (const std::string& name :
+       std::vector<std::string>{"Shop", "my shop", "2shop", "-shop", "shop-", "a--b", "a_-b",
+                                "shop.v2", "caf\xc3\xa9", "$(shop)", "a\nb", "@NAME@", "test",
+                                "all", "troupe", "troupe_zmq", std::string(51, 'a')}) {
     EXPECT_EQ(make(name), ExitCode::usage) << name;
     EXPECT_NE(session_.err.find("a project cannot be called"), std::string::npos) << session_.err;
   }
