@@ -4,12 +4,11 @@ find_package(CLI11 REQUIRED)
 troupe_module(cli
   HEADERS
     arguments.hpp completion.hpp context.hpp exit_code.hpp output.hpp problem.hpp run.hpp
-    servers.hpp
+    servers.hpp new/new_command.hpp new/project_files.hpp
     cluster/client_channel.hpp cluster/cluster.hpp cluster/record_cluster.hpp
     commands/commands.hpp commands/control.hpp commands/pending_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
     keys/keys_command.hpp
-    new/new_command.hpp new/project_files.hpp
     payload/duration.hpp payload/json.hpp
     payload/payload_source.hpp payload/yaml.hpp
   SOURCES
