@@ -1,5 +1,6 @@
 // Topics whose subscribers are on all nodes, while nodes and connections fail.
 
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>

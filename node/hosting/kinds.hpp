@@ -60,7 +60,7 @@ template <class M>
 /// Notes which messages may be repeated.
 template <class... Messages>
 void describe_repeating(control::KindRow& row, std::type_identity<actors::Protocol<Messages...>>) {
-  std::size_t i = 0;
+  [[maybe_unused]] std::size_t i = 0;
   ((row.messages[i].is_idempotent = actors::is_idempotent<Messages>,
     row.messages[i++].once = once_field<Messages>()),
    ...);

@@ -62,7 +62,7 @@ class SqliteConnection {
   template <class... Values>
   SqliteRows query(const char* sql, const Values&... values) {
     sqlite3_stmt* const statement = compiled(sql);
-    int index = 0;
+    [[maybe_unused]] int index = 0;
     (bind(statement, ++index, values), ...);
     return SqliteRows{statement};
   }
