@@ -26,8 +26,8 @@ TEST_NAME = re.compile(r"[A-Z]\w+\.(?:[A-Z]\w+|\*)")  # Suite.Case or Suite.*
 class Tree:
     def __init__(self, root):
         self.root = root
-        self.files = sorted(p.relative_to(root).as_posix() for p in root.rglob("*")
-                            if p.is_file() and p.relative_to(root).parts[0] not in NOT_OURS)
+        self.files = sorted(p.relative_to(root).as_posix() for top in root.iterdir()
+                            if top.name not in NOT_OURS for p in [top, *top.rglob("*")] if p.is_file())
         self.tests = set()
         for name in self.files:
             if name.endswith(".cpp"):
