@@ -1,6 +1,7 @@
 """Lints the files that were added after the first release. Every finding is an error."""
 
 import argparse
+import json
 import os
 import re
 import shutil
@@ -20,6 +21,10 @@ LLVM_VERSION = 22
 NPM_TOOLS = ("eslint", "tsc")
 TSC_FLAGS = "--noEmit --strict --allowJs --checkJs --target es2024 --module preserve".split()
 FINDING = re.compile(r"^(?=\S.*:\d+:\d+: (?:warning|error): )", re.MULTILINE)
+BATCH_SOURCES_MAX = 12
+# clang-tidy finds unused using-declarations only in the file that it was given, and a program has
+# only one main().
+NEEDS_OWN_RUN = re.compile(r"^\s*using [\w:]*::\w+;|^int main\(", re.MULTILINE)
 
 
 class Check(NamedTuple):
@@ -68,13 +73,18 @@ def find_program(tool: str) -> str:
     sys.exit(f"lint: {tool} is missing. Install it; on Debian, run ./bootstrap packages lint")
 
 
-def checks_of(name: str, selected: list[str], reformat: bool) -> Iterator[Check]:
+def included_by(selected: list[str]) -> set[str]:
+    sources = [ROOT / name for name in selected if language_of(ROOT / name) == "c++"]
+    pattern = re.compile(r'^#include "(.+\.hpp)"', re.MULTILINE)
+    return {name for path in sources for name in pattern.findall(path.read_text(errors="replace"))}
+
+
+def checks_of(name: str, included: set[str], reformat: bool) -> Iterator[Check]:
     language = language_of(ROOT / name)
     if language == "c++":
         yield Check("clang-format", name, ["-i"] if reformat else ["--dry-run", "--Werror"])
-        source = str(Path(name).with_suffix(".cpp"))
-        if source in selected and f'#include "{name}"' in (ROOT / source).read_text():
-            return  # clang-tidy sees this header with its source
+        if name in included:
+            return  # clang-tidy sees this header with the file that includes it
         # A header borrows the command of a source nearby, which may lack these folders.
         includes = [f"--extra-arg=-I{folder}" for folder in (ROOT, BUILD / "include")]
         flags = [f"-p={BUILD}", "--quiet", "--use-color=false", "--header-filter=.*"]
@@ -103,8 +113,35 @@ def gathered(checks: list[Check]) -> list[Check]:
     return runs
 
 
+def batched(checks: list[Check]) -> list[Check]:
+    """Gives clang-tidy the sources of a target in batches: most of its time goes into headers."""
+    commands = json.loads((BUILD / "compile_commands.json").read_text())
+    options = {row["file"]: re.sub(r"(?<=\.dir/).*", "", row["command"]) for row in commands}
+    runs: list[Check] = []
+    groups: dict[str, list[Check]] = {}
+    for check in checks:
+        path = ROOT / check.file
+        is_source = check.tool == "clang-tidy" and str(path) in options and not is_test(check.file)
+        if is_source and not NEEDS_OWN_RUN.search(path.read_text(errors="replace")):
+            groups.setdefault(options[str(path)], []).append(check)
+        else:
+            runs.append(check)
+    for group in groups.values():
+        for begin in range(0, len(group), BATCH_SOURCES_MAX):
+            first, *others = group[begin : begin + BATCH_SOURCES_MAX]
+            runs.insert(0, first._replace(other_files=tuple(check.file for check in others)))
+    return runs
+
+
 def findings_of(check: Check, program: str, selected: list[str]) -> list[str]:
-    result = run(program, *check.flags, check.file, *check.other_files)
+    if check.tool == "clang-tidy" and check.other_files:
+        others = [f"--extra-arg=-include{ROOT / name}" for name in check.other_files]
+        result = run(program, *check.flags, *others, check.file)
+        if result.returncode != 0:  # an error, or two of the sources have a name in common
+            singles = [Check(check.tool, n, check.flags) for n in (check.file, *check.other_files)]
+            return [text for single in singles for text in findings_of(single, program, selected)]
+    else:
+        result = run(program, *check.flags, check.file, *check.other_files)
     if result.returncode != 0:
         subject = "lint" if check.other_files else check.file
         return [f"{subject}: {check.tool} failed\n{result.stdout}"]
@@ -139,15 +176,17 @@ def main() -> int:
         sys.stdout.writelines(f"{name}\n" for name in selected)
         return 0
 
-    checks = [check for name in selected for check in checks_of(name, selected, arguments.format)]
+    included = included_by(selected)
+    checks = [check for name in selected for check in checks_of(name, included, arguments.format)]
     if arguments.format:
         checks = [check for check in checks if check.tool == "clang-format"]
     programs = {tool: find_program(tool) for tool in sorted({check.tool for check in checks})}
+    runs = gathered(checks)
     if "clang-tidy" in programs:
         prepare("cmake", "--preset", "lint")
+        runs = batched(runs)
 
     findings = set()
-    runs = gathered(checks)
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         for found in pool.map(lambda c: findings_of(c, programs[c.tool], selected), runs):
             for text in found:

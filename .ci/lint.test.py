@@ -129,6 +129,26 @@ class Findings(Project):
         self.write("base/a.cpp", '#include "base/a.hpp"\n')
         self.assertIn("base/a.hpp:2:10: warning", self.lint(code=1))
 
+    def write_library(self, **sources):
+        for name, text in sources.items():
+            self.write(f"base/{name}.cpp", text)
+        with (self.root / "CMakeLists.txt").open("a") as file:
+            file.writelines(f"target_sources(p PRIVATE base/{name}.cpp)\n" for name in sources)
+
+    def test_checks_each_source_of_a_batch(self):
+        using = "namespace n {\nstruct Type {};\n}  // namespace n\nusing n::Type;\n"
+        self.write_library(a=NULL_AS_ZERO, b=NULL_AS_ZERO.replace("none", "other"), c=using)
+        findings = self.lint(code=1)
+        for finding in ["a.cpp:2:10: warning", "b.cpp:2:10: warning", "misc-unused-using-decls"]:
+            self.assertIn(finding, findings)
+        self.assertIn("3 findings", findings)
+
+    def test_sources_of_a_batch_may_have_a_name_in_common(self):
+        self.write_library(a="static int none;\n", b=NULL_AS_ZERO)
+        findings = self.lint(code=1)
+        self.assertIn("b.cpp:2:10: warning", findings)
+        self.assertIn("1 findings", findings)
+
     def test_old_headers_and_the_types_of_tests_do_not_count(self):
         self.write("base/a.cpp", '#include "base/old.hpp"\n')
         self.write("a.test.py", 'number: int = ""\n')
