@@ -150,7 +150,7 @@ if(TROUPE_TESTS AND NOT TROUPE_SANITIZE)
         add_test(NAME ${test}
           COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_compile_error.py
             ${PROJECT_SOURCE_DIR} ${mistakes} ${case} ${compiler})
-        set_tests_properties(${test} PROPERTIES LABELS house TIMEOUT 300)
+        set_tests_properties(${test} PROPERTIES LABELS "house;long" TIMEOUT 300)
       endif()
     endforeach()
   endfunction()

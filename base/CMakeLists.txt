@@ -1,6 +1,3 @@
-# Only to build: no installed header needs it. msgpack-cxx's own package asks for Boost, which the
-# library does not need with this definition.
-troupe_dependency(troupe_msgpack msgpack/pack.hpp DEFINITIONS MSGPACK_NO_BOOST)
 troupe_module(base
   HEADERS
     backoff.hpp bytes.hpp check.hpp clock.hpp driver.hpp errors.hpp ids.hpp line_writer.hpp log.hpp
@@ -20,5 +17,5 @@ troupe_module(base
     number_map.test.cpp text/suggest.test.cpp text/time_text.test.cpp
     wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp
   LINKS fmt::fmt Threads::Threads
-  PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog troupe_json
+  PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog $<BUILD_INTERFACE:troupe_json>
   TEST_LINKS troupe_msgpack)

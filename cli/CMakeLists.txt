@@ -1,7 +1,4 @@
-find_package(nlohmann_json REQUIRED)
-find_package(CLI11 REQUIRED)
-
-troupe_module(cli
+troupe_module(cli INTERNAL
   HEADERS
     arguments.hpp completion.hpp context.hpp exit_code.hpp output.hpp problem.hpp run.hpp
     servers.hpp

@@ -2,5 +2,8 @@
 foreach(folder harness sim process all-features door fuzz releases stores watching)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
+    if(NOT folder MATCHES "^(harness|sim)$")
+      set_property(DIRECTORY ${folder} APPEND PROPERTY LABELS long)  # for ./bootstrap test-long
+    endif()
   endif()
 endforeach()

@@ -11,11 +11,12 @@ house_test(docs ${Python3_EXECUTABLE} cmake/check_docs.py ${PROJECT_SOURCE_DIR})
 house_test(docs-check ${Python3_EXECUTABLE} cmake/check_docs.test.py)
 house_test(lint-selection ${Python3_EXECUTABLE} -B .ci/lint.test.py Selection)
 house_test(skips-check ${Python3_EXECUTABLE} .ci/check_skips.test.py)
+house_test(bootstrap ${Python3_EXECUTABLE} -B cmake/bootstrap.test.py)
 
 # Each header alone is a translation unit of this target.
 house_test(headers
   ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target all_verify_interface_header_sets)
-set_tests_properties(headers PROPERTIES RESOURCE_LOCK build)
+set_tests_properties(headers PROPERTIES RESOURCE_LOCK build LABELS "house;long" TIMEOUT 1200)
 
 house_test(compose-context cluster-tests/compose/check_context)
 
@@ -24,18 +25,19 @@ if(TARGET trouped AND TARGET troupe)
   house_test(demo examples/demo $<TARGET_FILE_DIR:trouped>)
   house_test(completion ${Python3_EXECUTABLE} cmake/check_completion.py $<TARGET_FILE_DIR:troupe>)
   house_test(compose cluster-tests/compose/run)
-  set_tests_properties(compose PROPERTIES LABELS compose SKIP_RETURN_CODE 77 TIMEOUT 1200
+  set_tests_properties(compose PROPERTIES LABELS "compose;long" SKIP_RETURN_CODE 77 TIMEOUT 1200
     RESOURCE_LOCK docker)
 endif()
 
 # What a user does with the library: install it, find it, link it.
 if(TARGET troupe_troupe)
   house_test(package ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
-    -DWORK=${PROJECT_BINARY_DIR}/package_test -P cmake/package_test/run.cmake)
-  set_tests_properties(package PROPERTIES RESOURCE_LOCK build)
+    -DWORK=${PROJECT_BINARY_DIR}/package_test -DCXX=${CMAKE_CXX_COMPILER}
+    -DPYTHON=${Python3_EXECUTABLE} -P cmake/package_test/run.cmake)
+  set_tests_properties(package PROPERTIES RESOURCE_LOCK build LABELS "house;long" TIMEOUT 600)
 endif()
 
 # The same from Debian packages, in a clean container (skipped where no engine answers).
 house_test(debian-packages cmake/package_test/in_container)
-set_tests_properties(debian-packages PROPERTIES LABELS compose SKIP_RETURN_CODE 77 TIMEOUT 1200
+set_tests_properties(debian-packages PROPERTIES LABELS "compose;long" SKIP_RETURN_CODE 77 TIMEOUT 1200
   RESOURCE_LOCK docker)

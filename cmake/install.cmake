@@ -1,16 +1,19 @@
-# find_package(troupe), pkg-config, and the programs. Headers keep their folders below
-# include/troupe-0/, so that `#include "base/ids.hpp"` means the same there.
+# find_package(troupe), pkg-config, and the programs. public_headers.cmake describes the headers.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 set(TROUPE_INCLUDE ${CMAKE_INSTALL_INCLUDEDIR}/troupe-${PROJECT_VERSION_MAJOR})
 set(TROUPE_CMAKE ${CMAKE_INSTALL_LIBDIR}/cmake/troupe)
 
 if(TARGET troupe_troupe)
-  set(libraries troupe_base troupe_actors troupe_transport troupe_registry troupe_store troupe_node troupe_troupe
-    troupe_asio_face troupe_test_kit troupe_cluster_test_kit troupe_testing)
-  install(TARGETS ${libraries} EXPORT troupe-targets
+  get_property(libraries GLOBAL PROPERTY TROUPE_LIBRARIES)
+  get_property(faces GLOBAL PROPERTY TROUPE_FACES)
+  install(TARGETS ${libraries} ${faces} EXPORT troupe-targets
     ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library
-    FILE_SET HEADERS DESTINATION ${TROUPE_INCLUDE} COMPONENT library)
+    INCLUDES DESTINATION ${TROUPE_INCLUDE})
+  get_property(public_headers GLOBAL PROPERTY TROUPE_HEADERS)
+  get_property(face_headers GLOBAL PROPERTY TROUPE_FACE_HEADERS)
+  configure_file(cmake/install_headers.cmake.in ${PROJECT_BINARY_DIR}/install_headers.cmake @ONLY)
+  install(SCRIPT ${PROJECT_BINARY_DIR}/install_headers.cmake COMPONENT library)
   install(EXPORT troupe-targets NAMESPACE troupe:: DESTINATION ${TROUPE_CMAKE} COMPONENT library)
   configure_package_config_file(cmake/troupe-config.cmake.in
     ${PROJECT_BINARY_DIR}/troupe-config.cmake INSTALL_DESTINATION ${TROUPE_CMAKE})
@@ -20,6 +23,15 @@ if(TARGET troupe_troupe)
     ${PROJECT_BINARY_DIR}/troupe-config-version.cmake
     DESTINATION ${TROUPE_CMAKE} COMPONENT library)
   file(RELATIVE_PATH TROUPE_PREFIX_FROM_PC /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
+  # A module is declared after those that it links, and a linker wants it before them.
+  list(REVERSE libraries)
+  list(JOIN libraries " -l" TROUPE_PC_LIBRARIES)
+  if(TARGET tomlplusplus::tomlplusplus)
+    get_target_property(toml_type tomlplusplus::tomlplusplus TYPE)
+    if(NOT toml_type STREQUAL "INTERFACE_LIBRARY")
+      set(TROUPE_PC_TOML tomlplusplus)
+    endif()
+  endif()
   configure_file(cmake/troupe.pc.in ${PROJECT_BINARY_DIR}/troupe.pc @ONLY)
   install(FILES ${PROJECT_BINARY_DIR}/troupe.pc
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT library)

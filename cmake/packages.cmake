@@ -2,21 +2,28 @@
 # library, headers and CMake package.
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME troupe)
-set(CPACK_PACKAGE_CONTACT "The maintainers of Troupe")
+# Debian demands an address, and Troupe has none. Whoever distributes the packages sets their own.
+set(CPACK_PACKAGE_CONTACT "The maintainers of Troupe <nobody@troupe.invalid>"
+  CACHE STRING "The maintainer of the Debian packages")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "${PROJECT_DESCRIPTION}")
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_COMPONENTS_ALL programs library)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
+set(CPACK_STRIP_FILES ON)
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/debian_documents.cmake)
 
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_NAME troupe)
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_PROGRAMS_DESCRIPTION
+  "trouped runs a node of a cluster of actors. troupe is the command line that\nshows a cluster and sends messages to its actors.")
 
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libtroupe-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
+set(CPACK_DEBIAN_LIBRARY_DESCRIPTION
+  "The static C++20 libraries, headers, test kit, CMake package and pkg-config\nfile for programs that run their own actors.")
 # What dependencies.cmake looks for.
-set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS libzmq3-dev cppzmq-dev libasio-dev libfmt-dev
-  libspdlog-dev libcli11-dev libtomlplusplus-dev nlohmann-json3-dev
-  prometheus-cpp-dev libsqlite3-dev libpq-dev)
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS libzmq3-dev libasio-dev libfmt-dev libspdlog-dev
+  libtomlplusplus-dev prometheus-cpp-dev libsqlite3-dev libpq-dev)
 list(JOIN CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS ", " CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS)
 include(CPack)

@@ -18,6 +18,9 @@ if(PROJECT_IS_TOP_LEVEL)
   if(TROUPE_MOLD)
     add_link_options(-fuse-ld=mold)
   endif()
+else()
+  # Troupe's sources inherit the folders of the project around them, which may have a base/ too.
+  include_directories(BEFORE ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}/include)
 endif()
 
 if(TROUPE_SANITIZE)

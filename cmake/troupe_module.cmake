@@ -1,8 +1,10 @@
-# troupe_module(NAME [HEADERS …] [SOURCES …] [TESTS …] [LINKS …] [TEST_LINKS …] [PRIVATE_LINKS …])
+# troupe_module(NAME [INTERNAL] [HEADERS …] [SOURCES …] [TESTS …] [LINKS …] [TEST_LINKS …]
+#               [PRIVATE_LINKS …])
 #
 # Declares the library troupe::NAME of the folder that calls it, proves that its headers compile
 # alone, and builds its tests into the program NAME-tests, whose cases ctest finds. A header with a
 # source of the same name needs no proof of its own, because that source includes it first.
+# The library and its HEADERS are installed, unless the module is INTERNAL.
 include(GoogleTest)
 
 # When it optimises, GCC 12 warns of what the standard library does inside std::string (its bug
@@ -26,16 +28,26 @@ function(troupe_warnings target)
 endfunction()
 
 function(troupe_module name)
-  cmake_parse_arguments(ARG "" "" "HEADERS;SOURCES;TESTS;LINKS;PRIVATE_LINKS;TEST_LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "INTERNAL" "" "HEADERS;SOURCES;TESTS;LINKS;PRIVATE_LINKS;TEST_LINKS" ${ARGN})
   set(target troupe_${name})
   add_library(${target} STATIC ${ARG_SOURCES})
   add_library(troupe::${name} ALIAS ${target})
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name} OUTPUT_NAME troupe_${name}
     LINKER_LANGUAGE CXX
     UNITY_BUILD "${TROUPE_UNITY}" UNITY_BUILD_BATCH_SIZE 16)
-  target_sources(${target} PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}
-    FILES ${ARG_HEADERS})
+  target_sources(${target} PRIVATE ${ARG_HEADERS})
+  if(PROJECT_IS_TOP_LEVEL)
+    target_include_directories(${target} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
+  endif()
+  if(NOT ARG_INTERNAL)
+    set_property(GLOBAL APPEND PROPERTY TROUPE_LIBRARIES ${target})
+  endif()
   foreach(header ${ARG_HEADERS})
+    if(NOT ARG_INTERNAL)
+      cmake_path(ABSOLUTE_PATH header NORMALIZE OUTPUT_VARIABLE path)
+      cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+      set_property(GLOBAL APPEND PROPERTY TROUPE_HEADERS ${path})
+    endif()
     string(REGEX REPLACE "\\.hpp$" ".cpp" source ${header})
     if(source IN_LIST ARG_SOURCES)
       list(REMOVE_ITEM ARG_HEADERS ${header})

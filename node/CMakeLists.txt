@@ -1,5 +1,3 @@
-# Only to build: no installed header needs it.
-troupe_dependency(troupe_beast boost/beast/version.hpp)
 troupe_module(node
   HEADERS
     actor.hpp asio.hpp cluster_loop.hpp cluster_thread.hpp control_protocol.hpp watch_protocol.hpp demo_actors.hpp
@@ -74,8 +72,8 @@ troupe_module(node
     routing/peer/room_waits.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry
     troupe::store
-  PRIVATE_LINKS $<BUILD_INTERFACE:troupe_beast> troupe_prometheus troupe_toml troupe_cli11
-    ${CMAKE_DL_LIBS})
+  PRIVATE_LINKS $<BUILD_INTERFACE:troupe_beast> troupe_prometheus troupe_toml
+    $<BUILD_INTERFACE:troupe_cli11> ${CMAKE_DL_LIBS})
 include(gateway/sources.cmake)
 set_source_files_properties(process/http.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(TROUPE_SANITIZE MATCHES thread AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
@@ -102,6 +100,8 @@ troupe_module(cluster_test_kit
     ${PROJECT_SOURCE_DIR}/store/testing/simulated_store.cpp
     ${PROJECT_SOURCE_DIR}/store/testing/simulated_table.cpp
   LINKS troupe::node troupe::test_kit)
+# The user's test chooses its framework.
+target_compile_definitions(troupe_cluster_test_kit PRIVATE TROUPE_NO_GOOGLETEST)
 
 add_executable(trouped main.cpp)
 target_link_libraries(trouped PRIVATE troupe::node)

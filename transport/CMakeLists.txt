@@ -26,7 +26,7 @@ troupe_module(transport
     zmq/zmq_strange_frames.test.cpp zmq/zmq_strangers.test.cpp
     zmq/zmq_transport.test.cpp
   LINKS troupe::base
-  PRIVATE_LINKS troupe_zmq
+  PRIVATE_LINKS $<BUILD_INTERFACE:troupe_zmq> troupe_libzmq
   TEST_LINKS troupe_zmq)
 if(TARGET transport-tests)
   target_compile_definitions(transport-tests PRIVATE

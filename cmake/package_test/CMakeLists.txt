@@ -1,14 +1,23 @@
-# A user's project. TROUPE_SOURCE: by add_subdirectory; otherwise by find_package.
+# A user's project. It takes Troupe by FetchContent from TROUPE_GIT, by add_subdirectory from
+# TROUPE_SOURCE, or else by find_package. BANK is the path of a copy of examples/bank.cpp.
 cmake_minimum_required(VERSION 3.25)
 project(troupe_user LANGUAGES CXX)
-if(TROUPE_SOURCE)
+include_directories(own)
+if(TROUPE_GIT)
+  include(FetchContent)
+  FetchContent_Declare(troupe GIT_REPOSITORY ${TROUPE_GIT} GIT_TAG ${TROUPE_COMMIT})
+  FetchContent_MakeAvailable(troupe)
+elseif(TROUPE_SOURCE)
   add_subdirectory(${TROUPE_SOURCE} troupe)
 else()
   find_package(troupe 0.1 REQUIRED)
 endif()
-# As users compile: the headers add no warning.
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Werror)
 add_executable(user main.cpp)
 target_link_libraries(user PRIVATE troupe::troupe)
 add_executable(user-test test.cpp)
 target_link_libraries(user-test PRIVATE troupe::troupe troupe::testing)
+if(BANK)
+  add_executable(bank ${BANK})
+  target_link_libraries(bank PRIVATE troupe::troupe)
+endif()

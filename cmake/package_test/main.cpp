@@ -2,6 +2,11 @@
 
 #include <iostream>
 
+#include "base/clock.hpp"  // the program's own
+#include "base/ids.hpp"    // Troupe's, by its short name
+
+static_assert(shop::opening_hour == 9 && sizeof(troupe::base::NodeId) > 0);
+
 struct Double {
   using Reply = std::int64_t;
   std::int64_t number = 0;

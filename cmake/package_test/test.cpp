@@ -1,6 +1,7 @@
 // No framework here: what fails is thrown.
 #define TROUPE_NO_GOOGLETEST
 #include <troupe/actor.hpp>
+#include <troupe/cluster_testing.hpp>
 #include <troupe/testing.hpp>
 
 struct Add {
@@ -19,6 +20,7 @@ class Doubler : public troupe::Actor {
 };
 
 int main() {
+  const troupe::testing::Cluster cluster{1, [](auto&) {}};
   troupe::testing::TestSystem system;
   troupe::testing::Probe probe = system.probe();
   const auto doubler = system.spawn<Doubler>({}, probe.as<troupe::Protocol<Add>>());

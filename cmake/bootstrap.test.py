@@ -1,0 +1,92 @@
+"""Runs ./bootstrap with stand-ins for apt, the compiler, CMake and ctest."""
+
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+# The files `absent` and `unknown` list the packages that are not installed, and not offered.
+TOOLS = {
+    "dpkg-query": 'grep -qxF -- "${*: -1}" absent || printf installed',
+    "apt-cache": """for name in "${@:2}"; do
+        grep -qxF "$name" unknown || printf '%s:\\n  Candidate: 1\\n' "$name"; done""",
+    "apt-get": """echo "apt-get $*" >>calls
+        for name; do sed -i "/^$name$/d" absent; done""",
+    "sudo": 'exec "$@"',
+    "c++": "! grep -qFf no-headers",
+    "ninja": "",
+    "cmake": """echo "cmake $*" >>calls
+        [[ $1 == --build ]] || exit 0
+        for step in {1..40}; do echo "[$step/40] Building"; done
+        [[ ! -e broken ]] || { echo "a.cpp:1:1: error: no good"; exit 1; }""",
+    "ctest": 'echo "ctest $*" >>calls',
+}
+
+
+class Bootstrap(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copy(ROOT / "bootstrap", self.root)
+        (self.root / "tools").mkdir()
+        for name, text in TOOLS.items():
+            self.write(f"tools/{name}", f"#!/usr/bin/env bash\n{text}\n")
+            (self.root / "tools" / name).chmod(0o755)
+        for name in ["absent", "unknown", "no-headers", "calls"]:
+            self.write(name, "")
+
+    def write(self, name, text):
+        (self.root / name).write_text(text)
+
+    def calls(self):
+        return (self.root / "calls").read_text()
+
+    def bootstrap(self, *arguments, code=0):
+        env = {**os.environ, "PATH": f"{self.root}/tools:{os.environ['PATH']}"}
+        command = [self.root / "bootstrap", *arguments]
+        result = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
+        self.assertEqual(result.returncode, code, result.stderr)
+        return result.stderr
+
+    def test_leaves_apt_alone_if_nothing_is_missing(self):
+        self.bootstrap("packages", "build")
+        self.assertEqual(self.calls(), "")
+
+    def test_installs_what_is_offered_and_names_the_rest(self):
+        self.write("absent", "libfmt-dev\nmold\n")
+        self.write("unknown", "mold\n")
+        self.assertIn("does not offer these packages: mold\n", self.bootstrap("packages", "build"))
+        self.assertIn("--no-install-recommends libfmt-dev\n", self.calls())
+
+    def test_fails_if_a_library_is_neither_offered_nor_there(self):
+        self.write("absent", "cppzmq-dev\n")
+        self.write("unknown", "cppzmq-dev\n")
+        self.write("no-headers", "zmq.hpp\n")
+        self.assertIn("Missing: <zmq.hpp>\n", self.bootstrap("build", code=1))
+        self.assertNotIn("cmake", self.calls())
+
+    def test_shows_the_progress_of_a_build(self):
+        output = self.bootstrap("build")
+        self.assertIn("step 20 of 40", output)
+        self.assertEqual(output.count("step "), 10)
+
+    def test_shows_the_error_of_a_build_and_runs_no_test(self):
+        self.write("broken", "")
+        self.assertIn("error: no good", self.bootstrap("test", code=1))
+        self.assertNotIn("ctest", self.calls())
+
+    def test_each_test_is_quick_or_long(self):
+        self.bootstrap("test")
+        self.bootstrap("test-long")
+        self.assertRegex(self.calls(), r"--target quick-tests\nctest .*--label-exclude \^long\$\n")
+        self.assertRegex(self.calls(), r"--target all .*\nctest .*--label-regex \^long\$\n")
+
+    def test_a_name_chooses_among_all_tests(self):
+        self.bootstrap("test", "-R", "fuzz")
+        self.assertRegex(self.calls(), r"--target all\nctest .* -j \d+ -R fuzz\n")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,23 @@
+# The target quick-tests builds what the tests without the label `long` need: the targets of all
+# folders that lack this label. A folder gives its label to its tests and to the folders inside it.
+function(troupe_quick_targets folder)
+  get_property(labels DIRECTORY ${folder} PROPERTY LABELS)
+  if("long" IN_LIST labels)
+    return()
+  endif()
+  get_property(targets DIRECTORY ${folder} PROPERTY BUILDSYSTEM_TARGETS)
+  foreach(target ${targets})
+    get_target_property(type ${target} TYPE)
+    get_target_property(is_excluded ${target} EXCLUDE_FROM_ALL)
+    if(type MATCHES "^(EXECUTABLE|STATIC_LIBRARY|MODULE_LIBRARY)$" AND NOT is_excluded)
+      add_dependencies(quick-tests ${target})
+    endif()
+  endforeach()
+  get_property(folders DIRECTORY ${folder} PROPERTY SUBDIRECTORIES)
+  foreach(inner ${folders})
+    troupe_quick_targets(${inner})
+  endforeach()
+endfunction()
+
+add_custom_target(quick-tests)
+troupe_quick_targets(${PROJECT_SOURCE_DIR})
