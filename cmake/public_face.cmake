@@ -7,10 +7,11 @@ if(NOT TARGET troupe_node OR TARGET troupe_troupe)
   return()
 endif()
 
-# Makes <troupe/NAME.hpp> the same as HEADER for those who link the target.
+# Makes <troupe/NAME.hpp> the same as HEADER for those who link the target. A further argument
+# is text that follows.
 function(troupe_face_header target name header)
   file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/include/troupe/${name}.hpp
-    CONTENT "#pragma once\n\n#include \"${header}\"\n")
+    CONTENT "#pragma once\n\n#include \"${header}\"\n${ARGN}")
   set_property(GLOBAL APPEND PROPERTY TROUPE_FACE_HEADERS ${name}.hpp)
   if(PROJECT_IS_TOP_LEVEL)
     target_include_directories(${target} INTERFACE $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>)
