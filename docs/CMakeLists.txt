@@ -1,0 +1,28 @@
+# The programs of the tutorial, and a test for each page that types the page's commands.
+if(NOT TARGET troupe)
+  return()
+endif()
+
+add_subdirectory(${PROJECT_SOURCE_DIR}/examples/tutorial tutorial)
+set(programs bank1 bank2 bank3 bank4 bank5 bank-test)
+set_target_properties(${programs} PROPERTIES
+  RUNTIME_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/tutorial)
+foreach(program ${programs})
+  troupe_warnings(${program})
+endforeach()
+
+function(page_test name page)
+  add_test(NAME ${TROUPE_TEST_PREFIX}manual.${name}
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tools/run_page.py
+      ${CMAKE_CURRENT_SOURCE_DIR}/${page} $<TARGET_FILE_DIR:troupe> $<TARGET_FILE_DIR:bank1>)
+  set_tests_properties(${TROUPE_TEST_PREFIX}manual.${name} PROPERTIES LABELS examples TIMEOUT 180)
+endfunction()
+
+page_test(readme ../README.md)
+foreach(chapter 1-account 2-durable-state 3-three-nodes 4-transfer 5-background-work 6-testing)
+  page_test(${chapter} tutorial/${chapter}.md)
+endforeach()
+
+add_test(NAME ${TROUPE_TEST_PREFIX}manual.tools
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tools/tools.test.py)
+set_tests_properties(${TROUPE_TEST_PREFIX}manual.tools PROPERTIES LABELS house TIMEOUT 120)

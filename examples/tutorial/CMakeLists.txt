@@ -1,0 +1,17 @@
+# The programs of the tutorial. This folder also builds alone, against an installed Troupe.
+cmake_minimum_required(VERSION 3.25)
+project(bank LANGUAGES CXX)
+if(PROJECT_IS_TOP_LEVEL)
+  find_package(troupe REQUIRED)
+  find_package(GTest)
+endif()
+
+foreach(program bank1 bank2 bank3 bank4 bank5)
+  add_executable(${program} ${program}.cpp)
+  target_link_libraries(${program} PRIVATE troupe::troupe)
+endforeach()
+
+if(TARGET GTest::gtest_main)
+  add_executable(bank-test bank.test.cpp)
+  target_link_libraries(bank-test PRIVATE troupe::troupe troupe::testing GTest::gtest_main)
+endif()
