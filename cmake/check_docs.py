@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """check_docs.py ROOT: holds the documents against the tree.
 
-Checked are: paths in backticks and relative links; C++ blocks that begin with a path, such as
+Checked are: paths in backticks; relative links and their headings; C++ blocks that begin with a path, such as
 `// examples/x.cpp`, against that file; the tests that docs/guarantees.md names; and that every folder
 has a README of at most 40 lines. Prints one line a problem, `file:line: what`, and exits with 1 if
 there is any.
@@ -18,7 +18,7 @@ README_LINES_MAX = 40
 SUFFIXES = (".hpp", ".cpp", ".md", ".txt", ".cmake", ".py", ".yml", ".json")
 CODE_SPAN = re.compile(r"`([^`\n]+)`")
 PATH = re.compile(r"(?:\./)?[\w.*-]+(?:/[\w.*-]+)*/?")
-LINK = re.compile(r"\]\(([^)#\s]+)(?:#[^)]*)?\)")
+LINK = re.compile(r"\]\(([^)#\s]*)(?:#([^)]*))?\)")
 PLACEHOLDER = re.compile(r"(?:.*/)?\w(?:\.\w+)+")  # x.hpp, x.test.cpp
 TEST_NAME = re.compile(r"[A-Z]\w+\.(?:[A-Z]\w+|\*)")  # Suite.Case or Suite.*
 
@@ -55,6 +55,12 @@ def is_path(text):
             or ("/" not in text and text.endswith(SUFFIXES) and not text.startswith((".", "*"))))
 
 
+def anchors_of(text: str) -> set[str]:
+    prose = re.sub(r"^```.*?^```", "", text, flags=re.DOTALL | re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
+            for heading in re.findall(r"^#+ (.*)", prose, re.MULTILINE)}
+
+
 def check_text(tree, name, number, line):
     folder = name.rpartition("/")[0]
     for span in CODE_SPAN.findall(line):
@@ -68,9 +74,14 @@ def check_text(tree, name, number, line):
         elif name == "docs/guarantees.md" and TEST_NAME.fullmatch(span):
             if not any(fnmatchcase(test, span) for test in tree.tests):
                 yield f"{name}:{number}: there is no test '{span}'"
-    for target in LINK.findall(line):
-        if "://" not in target and not (tree.root / folder / target).exists():
+    for target, anchor in LINK.findall(line):
+        path = tree.root / folder / target if target else tree.root / name
+        if "://" in target:
+            continue
+        if not path.exists():
             yield f"{name}:{number}: the link to '{target}' leads nowhere"
+        elif anchor and path.suffix == ".md" and anchor not in anchors_of(tree.read(path)):
+            yield f"{name}:{number}: '{path.name}' has no heading '#{anchor}'"
 
 
 def check_block(tree, name, number, block):

@@ -43,6 +43,12 @@ class CheckDocs(unittest.TestCase):
         self.assertEqual(check({"README.md": "[a](docs/a.md) [b](https://example.org/b)\n"}),
                          ["README.md:1: the link to 'docs/a.md' leads nowhere"])
 
+    def test_names_a_link_to_a_heading_that_does_not_exist(self):
+        tree = {"a.md": "## G1: `ask`, once\n```\n# comment\n```\n[here](#g1-ask-once)\n",
+                "README.md": "[a](a.md#g1-ask-once) [b](a.md#comment)\n[c](#gone)\n"}
+        self.assertEqual(check(tree), ["README.md:1: 'a.md' has no heading '#comment'",
+                                       "README.md:2: 'README.md' has no heading '#gone'"])
+
     def test_holds_code_against_the_example(self):
         fence = "```cpp\n// examples/x.cpp\n{}\n```\n"
         self.assertEqual(check({"README.md": fence.format("int main() {\n  return 0;\n}"),

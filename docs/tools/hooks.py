@@ -1,0 +1,85 @@
+"""What MkDocs adds to the pages of docs/: the C++ reference, and the files that they link to.
+
+A page links to a file outside of docs/ by its relative path, which works in the repository. The
+site gets a copy of each such file as a page below source/.
+"""
+
+import posixpath
+import re
+import sys
+import tempfile
+from pathlib import Path
+
+from mkdocs.config.defaults import MkDocsConfig
+from mkdocs.structure.files import File, Files
+from mkdocs.structure.pages import Page
+
+sys.dont_write_bytecode = True
+sys.path.append(str(Path(__file__).parent))
+import reference  # noqa: E402
+
+ROOT = Path(__file__).resolve().parents[2]
+LINK = re.compile(r"(?<=\]\()(?!\w+:)[^)#\s]+(?=(?:#[^)]*)?\))")
+LANGUAGES = {".hpp": "cpp", ".cpp": "cpp", ".py": "python", ".yml": "yaml", ".yaml": "yaml"}
+generated = tempfile.TemporaryDirectory()
+
+
+def target_of(link: str, origin: str) -> str:
+    return posixpath.normpath(posixpath.join(posixpath.dirname(origin), link))
+
+
+def page_of(path: str) -> str:
+    """Where a file of the repository lies in the manual."""
+    if path.startswith("docs/"):
+        return path.removeprefix("docs/")
+    path = path.lstrip(".")  # MkDocs leaves out hidden folders
+    return f"source/{path}" if path.endswith(".md") else f"source/{path}.md"
+
+
+def relinked(text: str, origin: str) -> str:
+    here = posixpath.dirname(page_of(origin)) or "."
+    return LINK.sub(lambda link: posixpath.relpath(page_of(target_of(link[0], origin)), here), text)
+
+
+def copy_of(path: str) -> str:
+    if (ROOT / path).is_dir():
+        names = sorted(each.name for each in (ROOT / path).iterdir())
+        return f"# {path}/\n\n" + "".join(f"- `{name}`\n" for name in names)
+    text = (ROOT / path).read_text("utf-8")
+    if path.endswith(".md"):
+        return relinked(text, path)
+    return f"# {path}\n\n````{LANGUAGES.get(Path(path).suffix, 'text')}\n{text}````\n"
+
+
+def linked_files(origins: list[str]) -> set[str]:
+    """The files outside of docs/ that links lead to, also by way of other such files."""
+    found = set()
+    while origins:
+        origin = origins.pop()
+        for link in LINK.findall((ROOT / origin).read_text("utf-8")):
+            path = target_of(link, origin)
+            if not path.startswith(("docs/", "..")) and path not in found and (ROOT / path).exists():
+                found.add(path)
+                origins += [path] if path.endswith(".md") else []
+    return found
+
+
+def on_files(files: Files, config: MkDocsConfig) -> Files:
+    written = [f"docs/{file.src_uri}" for file in files.documentation_pages()]
+    index, pages = reference.make(ROOT)
+    pages["reference.md"] = (ROOT / "docs/reference.md").read_text("utf-8") + index
+    pages |= {page_of(path): copy_of(path) for path in linked_files(written)}
+    for file in list(files):
+        if file.src_uri in pages or file.src_uri.startswith(("tools/", "build", "CMakeLists.txt")):
+            files.remove(file)
+    for name, text in pages.items():
+        path = Path(generated.name, name)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text, "utf-8")
+        files.append(File(name, generated.name, config.site_dir, config.use_directory_urls))
+    return files
+
+
+def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, files: Files) -> str:
+    name = page.file.src_uri
+    return markdown if name.startswith("source/") else relinked(markdown, f"docs/{name}")

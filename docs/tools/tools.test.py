@@ -1,0 +1,53 @@
+"""Tests that run_page.py notices a page that is wrong, and how comments become Markdown."""
+
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from reference import comment_at, markdown_of
+
+
+def run_page(block):
+    with tempfile.TemporaryDirectory() as folder:
+        page = Path(folder, "page.md")
+        page.write_text(f"# Title\n\n```console\n{block}```\n", "utf-8")
+        script = Path(__file__).with_name("run_page.py")
+        done = subprocess.run([sys.executable, script, page], capture_output=True, text=True)
+        return done.returncode, done.stdout.replace(f"{folder}/", "")
+
+
+class RunPage(unittest.TestCase):
+    def test_keeps_one_shell_and_waits_for_the_output_of_a_job(self):
+        code, text = run_page("$ x=7\n$ echo $x is seven &\n7 … seven\n$ false  # exits with 1\n")
+        self.assertEqual((code, text), (0, "page.md: 3 commands print what the page says\n"))
+
+    def test_names_the_line_whose_output_differs(self):
+        code, text = run_page("$ true\n$ echo 500\n300\n")
+        self.assertEqual(code, 1)
+        self.assertIn("page.md:5: `echo 500` exits with 0, and prints:\n500\n", text)
+
+    def test_fails_on_an_exit_code_on_more_output_and_without_commands(self):
+        for block in ("$ false\n", "$ echo error >&2\n", ""):
+            self.assertEqual(run_page(block)[0], 1, block)
+
+    def test_repeats_only_a_command_for_a_moment_later(self):
+        self.assertEqual(run_page("$ echo $((++n))  # a moment later\n3\n")[0], 0)
+        self.assertEqual(run_page("$ echo $((++n))\n3\n")[0], 1)
+
+
+class Reference(unittest.TestCase):
+    def test_finds_the_comment_above_a_template_and_not_that_of_a_neighbour(self):
+        lines = ["/// Sends.", "template <class M>", "void tell(M);", "int a;", "int b;  ///< B"]
+        self.assertEqual([comment_at(lines, n) for n in (3, 4, 5)], ["Sends.", "", "B"])
+
+    def test_keeps_code_and_signs(self):
+        self.assertEqual(
+            markdown_of('A Task<R> for "a/*" and `x<y>`:\n\n  f<A>();'),
+            'A Task&lt;R> for "a/\\*" and `x<y>`:\n\n```cpp\nf<A>();\n```',
+        )
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,71 @@
+# `docs/build` installs the tools and runs `mkdocs build --strict`.
+site_name: Troupe
+site_description: Durable virtual actors for C++20
+site_dir: build/site
+use_directory_urls: false  # so that the site also works from a folder
+hooks: [docs/tools/hooks.py]
+extra_css: [site.css]
+
+theme:
+  name: material
+  font: false  # load nothing from other servers
+  features: [navigation.sections, search.highlight]
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+      toggle: {icon: material/weather-night, name: Dark}
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+      toggle: {icon: material/weather-sunny, name: Light}
+
+markdown_extensions:
+  - toc: {permalink: true}
+  - pymdownx.highlight
+  - pymdownx.superfences
+
+nav:
+  - What Troupe is: README.md
+  - Install: install.md
+  - Learn:
+      - tutorial/1-account.md
+      - tutorial/2-durable-state.md
+      - tutorial/3-three-nodes.md
+      - tutorial/4-transfer.md
+      - tutorial/5-background-work.md
+      - tutorial/6-testing.md
+  - Understand:
+      - actor-life.md
+      - sending.md
+      - durable-work.md
+      - Guarantees: guarantees.md
+      - Failure model: failure-model.md
+      - Coming from other systems: coming-from.md
+  - Operate:
+      - Deploy: deploy.md
+      - operating.md
+      - postgresql.md
+      - Security: security.md
+      - New versions: new-versions.md
+      - Backup and restore: backup.md
+      - troubleshooting.md
+      - Metrics, events and traces: watching.md
+      - Dashboard: dashboard.md
+  - Look up:
+      - how-to.md
+      - Examples: source/examples/README.md
+      - reference.md
+      - Command line: commands.md
+      - HTTP: gateway.md
+      - python.md
+      - Wire protocol: wire-protocol.md
+      - Store format: store-format.md
+      - Benchmarks: benchmarks.md
+      - Scaling: scaling.md
+      - glossary.md
+  - Project:
+      - Changelog: source/CHANGELOG.md
+      - Compatibility: compatibility.md
+      - Contributing: source/CONTRIBUTING.md
+      - architecture.md
+      - concurrency.md
+      - style.md
