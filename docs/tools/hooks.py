@@ -21,6 +21,7 @@ import reference  # noqa: E402
 ROOT = Path(__file__).resolve().parents[2]
 LINK = re.compile(r"(?<=\]\()(?!\w+:)[^)#\s]+(?=(?:#[^)]*)?\))")
 LANGUAGES = {".hpp": "cpp", ".cpp": "cpp", ".py": "python", ".yml": "yaml", ".yaml": "yaml"}
+NOT_PAGES = ("docs/tools/", "docs/build", "docs/CMakeLists.txt")
 generated = tempfile.TemporaryDirectory()
 
 
@@ -28,9 +29,13 @@ def target_of(link: str, origin: str) -> str:
     return posixpath.normpath(posixpath.join(posixpath.dirname(origin), link))
 
 
+def is_in_manual(path: str) -> bool:
+    return path.startswith("docs/") and not path.startswith(NOT_PAGES)
+
+
 def page_of(path: str) -> str:
     """Where a file of the repository lies in the manual."""
-    if path.startswith("docs/"):
+    if is_in_manual(path):
         return path.removeprefix("docs/")
     path = path.lstrip(".")  # MkDocs leaves out hidden folders
     return f"source/{path}" if path.endswith(".md") else f"source/{path}.md"
@@ -58,7 +63,8 @@ def linked_files(origins: list[str]) -> set[str]:
         origin = origins.pop()
         for link in LINK.findall((ROOT / origin).read_text("utf-8")):
             path = target_of(link, origin)
-            if not path.startswith(("docs/", "..")) and path not in found and (ROOT / path).exists():
+            is_ours = not path.startswith(("..", "/")) and (ROOT / path).exists()
+            if is_ours and not is_in_manual(path) and path not in found:
                 found.add(path)
                 origins += [path] if path.endswith(".md") else []
     return found
@@ -68,9 +74,9 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
     written = [f"docs/{file.src_uri}" for file in files.documentation_pages()]
     index, pages = reference.make(ROOT)
     pages["reference.md"] = (ROOT / "docs/reference.md").read_text("utf-8") + index
-    pages |= {page_of(path): copy_of(path) for path in linked_files(written)}
+    pages |= {page_of(path): copy_of(path) for path in linked_files([*written, "README.md"])}
     for file in list(files):
-        if file.src_uri in pages or file.src_uri.startswith(("tools/", "build", "CMakeLists.txt")):
+        if file.src_uri in pages or not is_in_manual(f"docs/{file.src_uri}"):
             files.remove(file)
     for name, text in pages.items():
         path = Path(generated.name, name)

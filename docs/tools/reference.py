@@ -39,8 +39,11 @@ INTERNAL = re.compile(
     r"~.*|operator=|await_\w+|promise_type|\w+_any|find_as|\w+::(?:cell|core|sink|requests)"
     r"|AnyRef::(?:AnyRef|post\w*|deliver|request|outcome_of_nobody|take|is_for_other_node)"
     r"|Node::(?:step|set_waker|give_order|key_of|hosts_message|Order|Expected|class_name)"
+    r"|Ask::(?:OpenAsk|resume_when_ready|note_wait)|Task::(?:Task|start|done|take)"
+    r"|OldState::(?:OldState|Names|Find)|Undelivered::Undelivered"
     r"|SpawnOptions::(?:store|epoch|is_successor|[wW]oken|has_plain_mailbox|mailbox_policy)"
 )
+SENTENCE_END = re.compile(r"(?<=[^A-Z]\.)\s|:?\n\n")
 INNER_NAMESPACE = re.compile(r"\b(?:troupe::)?(?:actors|base|node)::")
 
 
@@ -52,16 +55,18 @@ class Declaration(NamedTuple):
 
 
 def markdown_of(comment: str) -> str:
-    """An indented paragraph is code. Elsewhere `<` and `*` are text."""
-    paragraphs = []
-    for text in re.split(r"\n\n|(?<=[.:])\n(?=  \S+\()", comment.strip("\n")):
-        if text.startswith("  "):
-            paragraphs.append(f"```cpp\n{textwrap.dedent(text)}\n```")
-        else:
-            parts = re.split(r"(`[^`]*`)", text)
-            parts[::2] = [part.replace("<", "&lt;").replace("*", r"\*") for part in parts[::2]]
-            paragraphs.append("".join(parts))
-    return "\n\n".join(paragraphs)
+    """Indented lines are code, unless they continue an item of a list. `<` and `*` are text."""
+    blocks = []
+    for paragraph in comment.strip("\n").split("\n\n"):
+        before, *items = re.split(r"^(?=- )", paragraph + "\n", maxsplit=1, flags=re.MULTILINE)
+        for text in filter(str.strip, [*re.split(r"(?m)((?:^  .*\n)+)", before), *items]):
+            if text.startswith("  "):
+                blocks.append(f"```cpp\n{textwrap.dedent(text)}```")
+            else:
+                parts = re.split(r"(`[^`]*`)", text.rstrip())
+                parts[::2] = [part.replace("<", "&lt;").replace("*", r"\*") for part in parts[::2]]
+                blocks.append("".join(parts))
+    return "\n\n".join(blocks)
 
 
 def comment_at(lines: list[str], number: int) -> str:
@@ -81,7 +86,7 @@ def text_of(element: Element, tag: str) -> str:
     child = element.find(tag)
     text = "" if child is None else " ".join("".join(child.itertext()).split())
     text = re.sub(r"(?<=<) | (?=>)", "", INNER_NAMESPACE.sub("", text))
-    return re.sub(r" (&&?|\*)(\.\.\.)? ?", r"\1\2 ", text).strip()
+    return re.sub(r" (&&?|\*)(\.\.\.)? ?", r"\1\2 ", text).replace(" )", ")").strip()
 
 
 def template_of(element: Element) -> str:
@@ -95,15 +100,18 @@ def template_of(element: Element) -> str:
 def code_of(member: Element) -> str:
     name, kind, result = text_of(member, "name"), member.get("kind"), text_of(member, "type")
     if kind == "define":
-        return f"#define {name}({', '.join(text_of(p, 'defname') for p in member.findall('param'))})"
+        parameters = [text_of(each, "defname") for each in member.findall("param")]
+        return f"#define {name}({', '.join(parameters)})"
     if kind == "enum":
         return f"enum class {name};"
     if kind == "typedef":
         return f"{template_of(member)}using {name} = {result};"
     static = "static " if member.get("static") == "yes" else ""
-    arguments = re.sub(r"=0$| override$", "", text_of(member, "argsstring")).replace("=", " = ")
+    virtual = "virtual " if member.get("virt") == "virtual" else ""
+    arguments = re.sub(r"=0$| override$", "", text_of(member, "argsstring"))
+    arguments = re.sub(r" ?=", " = ", arguments)
     value = text_of(member, "initializer").removeprefix("{}")
-    line = f"{static}{result} {name}{arguments}{' ' if value.startswith('=') else ''}{value};"
+    line = f"{static}{virtual}{result} {name}{arguments}{value.replace('=', ' =', 1)};"
     lines = textwrap.wrap(line.strip(), 88, subsequent_indent="    ", break_long_words=False)
     return template_of(member) + "\n".join(lines)
 
@@ -161,11 +169,9 @@ class Sources:
         """In the order of the header, and then the public ones of the base classes."""
         shown = ("public", "protected") if owner == "Actor" else ("public",)
         members = [m for m in compound.findall("sectiondef/memberdef") if m.get("prot") in shown]
-        names = set()
         for member in sorted(members, key=lambda m: int(m.findall("location")[0].attrib["line"])):
             name = text_of(member, "name")
             is_deleted = text_of(member, "argsstring").endswith("=delete")
-            names.add(name)
             if member.get("kind") != "friend" and not is_deleted and is_public(owner, name):
                 yield self.declaration(member)
         for base in compound.findall("basecompoundref[@prot='public']"):
@@ -217,15 +223,16 @@ def make(root: Path) -> tuple[str, dict[str, str]]:
     sources = Sources(root, "base actors node")
     index, pages = "", dict[str, str]()
     for header in HEADERS:
-        used = re.findall(r"^using (\w+::\w+);", (root / header.source).read_text(), re.MULTILINE)
+        source = (root / header.source).read_text("utf-8")
+        used = re.findall(r"^using (\w+::[\w:]+);", source, re.MULTILINE)
         rows = []
         for name in used + header.other_names.split():
-            short_name = INNER_NAMESPACE.sub("", name)
+            short_name = name.rpartition("::")[2] if name in used else name
             title = short_name if short_name.isupper() else f"troupe::{short_name}"
             path = f"reference/{short_name.replace('::', '-')}.md"
             declarations = sources.declarations(name)
             pages[path] = page_of(title, header.name, declarations)
-            summary = re.split(r"(?<=\.)\s|:?\n\n", declarations[0].comment)[0].replace("\n", " ")
+            summary = SENTENCE_END.split(declarations[0].comment)[0].replace("\n", " ")
             rows.append(f"| [`{short_name}`]({path}) | {summary} |\n")
         index += f"\n## `<troupe/{header.name}.hpp>`\n\n| name | purpose |\n|---|---|\n"
         index += "".join(sorted(rows, key=str.lower))

@@ -147,7 +147,8 @@ def main() -> int:
             if problem := problem_of(step, shell):
                 print(f"{page}:{step.line}: {problem}")
                 for log in sorted(Path(work).glob("*.log")):
-                    print(f"\nThe end of {log.name}:", *log.read_text().splitlines()[-10:], sep="\n")
+                    print(f"\nThe end of {log.name}:")
+                    print(*log.read_text("utf-8").splitlines()[-10:], sep="\n")
                 return 1
     print(f"{page.name}: {len(steps)} commands print what the page says")
     return 0
