@@ -24,7 +24,12 @@ class Header(NamedTuple):
 
 HEADERS = (
     Header("actor", "node/actor.hpp", "TROUPE_MESSAGE TROUPE_STATE"),
-    Header("troupe", "node/troupe.hpp", "TROUPE_PLUGIN"),
+    Header(
+        "troupe",
+        "node/troupe.hpp",
+        "TROUPE_PLUGIN actors::ActorSystem actors::Pipeline node::Kinds "
+        "node::control::DrainReply base::LogLevel",
+    ),
     Header("asio", "node/asio.hpp"),
     Header(
         "testing",
@@ -34,14 +39,15 @@ HEADERS = (
     ),
     Header("cluster_testing", "node/testing/cluster.hpp", "testing::Cluster"),
 )
-# Members that C++ makes public only so that the runtime or the compiler can reach them.
+# Members that C++ makes public only for the runtime or the compiler; see compatibility.md.
 INTERNAL = re.compile(
     r"~.*|operator=|await_\w+|promise_type|\w+_any|find_as|\w+::(?:cell|core|sink|requests)"
     r"|AnyRef::(?:AnyRef|post\w*|deliver|request|outcome_of_nobody|take|is_for_other_node)"
     r"|Node::(?:step|set_waker|give_order|key_of|hosts_message|Order|Expected|class_name)"
     r"|Ask::(?:OpenAsk|resume_when_ready|note_wait)|Task::(?:Task|start|done|take)"
     r"|OldState::(?:OldState|Names|Find)|Undelivered::Undelivered"
-    r"|SpawnOptions::(?:store|epoch|is_successor|[wW]oken|has_plain_mailbox|mailbox_policy)"
+    r"|SpawnOptions::(?:store|epoch|scheduler|is_successor|[wW]oken|has_plain\w+|mailbox_policy)"
+    r"|ActorSystem::(?!(?:spawn|stop|stop_all|ledger|recent_dead_letters)$).*"
 )
 SENTENCE_END = re.compile(r"(?<=[^A-Z]\.)\s|:?\n\n")
 INNER_NAMESPACE = re.compile(r"\b(?:troupe::)?(?:actors|base|node)::")
@@ -145,14 +151,15 @@ class Sources:
             raise LookupError(f"the public name '{name}' is declared in no header")
         return [self.declaration(element) for element in self.elements[name]]
 
+    def place_of(self, element: Element) -> tuple[list[str], int]:
+        """The lines of its header, and the number of its own."""
+        place = element.findall("location")[0].attrib
+        return (self.root / place["file"]).read_text("utf-8").splitlines(), int(place["line"])
+
     def declaration(self, element: Element) -> Declaration:
-        place = next(iter(element.findall("location")))
-        lines = (self.root / place.attrib["file"]).read_text("utf-8").splitlines()
-        number = int(place.attrib["line"])
+        lines, number = self.place_of(element)
         is_class = element.tag == "compounddef"
         name = text_of(element, "compoundname" if is_class else "name").rpartition("::")[2]
-        if is_class and lines[number - 1].lstrip().startswith("{"):
-            number -= 1
         comment = markdown_of(comment_at(lines, number))
         if is_class:
             code = f"{template_of(element)}{element.get('kind')} {name};"
@@ -169,10 +176,11 @@ class Sources:
         """In the order of the header, and then the public ones of the base classes."""
         shown = ("public", "protected") if owner == "Actor" else ("public",)
         members = [m for m in compound.findall("sectiondef/memberdef") if m.get("prot") in shown]
-        for member in sorted(members, key=lambda m: int(m.findall("location")[0].attrib["line"])):
-            name = text_of(member, "name")
-            is_deleted = text_of(member, "argsstring").endswith("=delete")
-            if member.get("kind") != "friend" and not is_deleted and is_public(owner, name):
+        for member in sorted(members, key=lambda each: self.place_of(each)[1]):
+            lines, number = self.place_of(member)
+            is_gone = re.search(r"\[\[deprecated|= delete;", lines[number - 1])
+            is_member = member.get("kind") != "friend"
+            if is_member and not is_gone and is_public(owner, text_of(member, "name")):
                 yield self.declaration(member)
         for base in compound.findall("basecompoundref[@prot='public']"):
             base_name = (base.text or "").removeprefix("troupe::")
