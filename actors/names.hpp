@@ -80,9 +80,9 @@ class Names {
   /// another one at once. No effect if it was started before.
   ///
   /// The nearest started name above it is its parent: plant for plant/north. If the actor fails too
-  /// often, it rests until the next start(). An actor that runs under the parent's name gets
-  /// Terminated, or fails, too, if it has no handler for that. Its options say which of its children
-  /// restart together (SpawnOptions::strategy).
+  /// often, it rests: in such a tree until the next start(), else for 10 s or until a message. The
+  /// parent gets Terminated, or fails, too, if it has no handler for that. Its options say which of
+  /// its children restart together (SpawnOptions::strategy).
   template <class A, class... Key>
   ActorRef<A> start(const std::string& name, const Key&... key) {
     const std::string full = joined(name, key...);

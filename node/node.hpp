@@ -130,8 +130,8 @@ class Node : public actors::Names {
   using Names::start;
   /// Ends the actor of a name; see Names::stop().
   void stop(const std::string& name) override;
-  /// The untyped form of find(). The node keeps about 500 bytes for each name. If the node cannot
-  /// start, the log says why.
+  /// The untyped form of find(). The node forgets a name that nothing refers to. If the node
+  /// cannot start, the log says why.
   [[nodiscard]] actors::AnyRef find_any(const std::string& name) override;
   [[nodiscard]] actors::AnyRef find_as(const std::string& name, const Expected& as) override;
   void start_any(const std::string& name) override;

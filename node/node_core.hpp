@@ -87,7 +87,7 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] control::MemberRow own_row() const;
   /// The last published view, sorted by name.
   [[nodiscard]] std::vector<registry::Member> members() const;
-  /// Called if the node has to end: after a drain from outside, or if it was declared down.
+  /// Called if the node has to end, after a drain from outside.
   void set_end_request(std::function<void(const std::string& reason)> end);
   void request_end(const std::string& reason);
   /// Names an actor that the leader of every cluster starts. So it need not be handed over. Call it

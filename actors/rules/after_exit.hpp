@@ -46,7 +46,7 @@ struct AfterExit {
   bool operator==(const AfterExit&) const = default;
 };
 
-/// The table "The life of a named actor" of docs/guarantees.md. Nodes and TestSystem follow it.
+/// The table "When the next activation begins" of docs/actor-life.md, for nodes and TestSystem.
 [[nodiscard]] AfterExit after_exit(const ActivationEnd& end);
 
 }  // namespace troupe::actors

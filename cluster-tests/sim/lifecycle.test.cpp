@@ -1,4 +1,4 @@
-// The table "The life of a named actor" of docs/guarantees.md, with and without "*", for a sender
+// The table of next activations in docs/actor-life.md, with and without "*", for a sender
 // on the holder's node and on another one.
 
 #include <tuple>
