@@ -115,7 +115,8 @@ if(TROUPE_TESTS AND NOT TROUPE_SANITIZE STREQUAL "thread")
       scheduler/run_queue.model.test.cpp scheduler/run_ring.model.test.cpp
       scheduler/run_slot.model.test.cpp
       testing/model/explorer.test.cpp
-    LINKS troupe::actors troupe::test_kit)
+    LINKS troupe::actors troupe::test_kit
+    LONG *Model.*)
   # Clang does not know the explorer's mutex.
   target_compile_options(model-tests PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-thread-safety>)
 endif()

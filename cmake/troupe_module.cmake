@@ -1,5 +1,5 @@
 # troupe_module(NAME [INTERNAL] [HEADERS …] [SOURCES …] [TESTS …] [LINKS …] [TEST_LINKS …]
-#               [PRIVATE_LINKS …])
+#               [PRIVATE_LINKS …] [LONG filter])
 #
 # Declares the library troupe::NAME of the folder that calls it, proves that its headers compile
 # alone, and builds its tests into the program NAME-tests, whose cases ctest finds. A header with a
@@ -28,7 +28,7 @@ function(troupe_warnings target)
 endfunction()
 
 function(troupe_module name)
-  cmake_parse_arguments(ARG "INTERNAL" "" "HEADERS;SOURCES;TESTS;LINKS;PRIVATE_LINKS;TEST_LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "INTERNAL" "LONG" "HEADERS;SOURCES;TESTS;LINKS;PRIVATE_LINKS;TEST_LINKS" ${ARGN})
   set(target troupe_${name})
   add_library(${target} STATIC ${ARG_SOURCES})
   add_library(troupe::${name} ALIAS ${target})
@@ -70,7 +70,8 @@ function(troupe_module name)
     target_compile_options(${target} PRIVATE -fno-semantic-interposition -ftls-model=initial-exec)
   endif()
   if(TROUPE_TESTS AND ARG_TESTS)
-    troupe_tests(${name}-tests SOURCES ${ARG_TESTS} LINKS troupe::${name} ${ARG_TEST_LINKS})
+    troupe_tests(${name}-tests SOURCES ${ARG_TESTS} LINKS troupe::${name} ${ARG_TEST_LINKS}
+      LONG "${ARG_LONG}")
   endif()
 endfunction()
 
@@ -95,9 +96,10 @@ function(troupe_batches variable name)
   set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 
-# troupe_tests(NAME SOURCES … LINKS …): a GoogleTest program whose cases ctest finds.
+# troupe_tests(NAME SOURCES … LINKS … [LONG filter]): a GoogleTest program whose cases ctest finds.
+# The cases that match GoogleTest's filter get the label `long`.
 function(troupe_tests name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "" "LONG" "SOURCES;LINKS" ${ARGN})
   if(TROUPE_UNITY)
     troupe_batches(ARG_SOURCES ${name} ${ARG_SOURCES})
   endif()
@@ -111,5 +113,11 @@ function(troupe_tests name)
   if(TROUPE_TEST_PREFIX)
     set(prefix TEST_PREFIX ${TROUPE_TEST_PREFIX})
   endif()
-  gtest_discover_tests(${name} ${prefix} DISCOVERY_TIMEOUT 120 PROPERTIES TIMEOUT 900)
+  set(options ${prefix} DISCOVERY_TIMEOUT 120 PROPERTIES TIMEOUT 900)
+  if(ARG_LONG)
+    gtest_discover_tests(${name} TEST_FILTER "${ARG_LONG}" ${options} LABELS long)
+    gtest_discover_tests(${name} TEST_FILTER "-${ARG_LONG}" ${options})
+  else()
+    gtest_discover_tests(${name} ${options})
+  endif()
 endfunction()

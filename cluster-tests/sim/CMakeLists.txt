@@ -7,7 +7,8 @@ troupe_tests(sim-tests
           hosted_names.test.cpp keys.test.cpp leave.test.cpp many_names.test.cpp names.test.cpp pool.test.cpp
           random.test.cpp random_tree.test.cpp rebalancing.test.cpp repeated_asks.test.cpp
           stored_state.test.cpp topics.test.cpp workers.test.cpp tree.test.cpp
-  LINKS cluster_harness)
+  LINKS cluster_harness
+  LONG *RandomSchedules*:*RandomTree*)
 troupe_tests(lifecycle-tests
   SOURCES draining.test.cpp lifecycle.test.cpp operating.test.cpp waking.test.cpp
   LINKS cluster_harness)
