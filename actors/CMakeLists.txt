@@ -132,7 +132,8 @@ else()
   add_test(NAME ${TROUPE_TEST_PREFIX}actors-stress COMMAND actors-stress --messages 300000)
   add_test(NAME ${TROUPE_TEST_PREFIX}actors-stress-steps COMMAND actors-stress --messages 100000 --steps 1)
   set_tests_properties(${TROUPE_TEST_PREFIX}actors-stress ${TROUPE_TEST_PREFIX}actors-stress-steps
-    PROPERTIES TIMEOUT 300)
+    PROPERTIES TIMEOUT 300 LABELS long)
+  set_target_properties(actors-stress PROPERTIES LABELS long)
 endif()
 
 # What must not compile, and what the compilers say first: a test for each case and compiler.

@@ -1,5 +1,5 @@
-# The target quick-tests builds what the tests without the label `long` need: the targets of all
-# folders that lack this label. A folder gives its label to its tests and to the folders inside it.
+# The target quick-tests builds what the tests without the label `long` need: the targets that
+# lack this label, as do their folders. A folder gives its label to its tests and to the folders inside it.
 function(troupe_quick_targets folder)
   get_property(labels DIRECTORY ${folder} PROPERTY LABELS)
   if("long" IN_LIST labels)
@@ -9,7 +9,9 @@ function(troupe_quick_targets folder)
   foreach(target ${targets})
     get_target_property(type ${target} TYPE)
     get_target_property(is_excluded ${target} EXCLUDE_FROM_ALL)
-    if(type MATCHES "^(EXECUTABLE|STATIC_LIBRARY|MODULE_LIBRARY)$" AND NOT is_excluded)
+    get_target_property(labels ${target} LABELS)
+    if(type MATCHES "^(EXECUTABLE|STATIC_LIBRARY|MODULE_LIBRARY)$" AND NOT is_excluded
+        AND NOT "long" IN_LIST labels)
       add_dependencies(quick-tests ${target})
     endif()
   endforeach()

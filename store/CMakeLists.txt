@@ -30,6 +30,6 @@ troupe_module(store
 if(TROUPE_TESTS)
   add_test(NAME ${TROUPE_TEST_PREFIX}StoresOnPostgres
     COMMAND store-tests --gtest_filter=Engines/*)
-  set_tests_properties(${TROUPE_TEST_PREFIX}StoresOnPostgres PROPERTIES TIMEOUT 120
+  set_tests_properties(${TROUPE_TEST_PREFIX}StoresOnPostgres PROPERTIES TIMEOUT 120 LABELS long
     ENVIRONMENT TROUPE_POSTGRES=1 SKIP_REGULAR_EXPRESSION "is not installed")
 endif()

@@ -8,7 +8,7 @@ troupe_tests(sim-tests
           random.test.cpp random_tree.test.cpp rebalancing.test.cpp repeated_asks.test.cpp
           stored_state.test.cpp topics.test.cpp workers.test.cpp tree.test.cpp
   LINKS cluster_harness
-  LONG *RandomSchedules*:*RandomTree*)
+  LONG *)
 troupe_tests(lifecycle-tests
   SOURCES draining.test.cpp lifecycle.test.cpp operating.test.cpp waking.test.cpp
   LINKS cluster_harness)
