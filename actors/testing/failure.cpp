@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <exception>
 #include <optional>
+#include <stdexcept>
 
 namespace troupe::testing {
 
@@ -17,7 +18,26 @@ std::optional<std::uint64_t> from_environment(const char* variable) {
   if (text == nullptr || *text == '\0') {
     return std::nullopt;
   }
-  return std::strtoull(text, nullptr, 0);
+  char* end = nullptr;
+  const std::uint64_t number = std::strtoull(text, &end, 0);
+  if (*end != '\0' || *text == '-') {
+    throw std::invalid_argument{std::string{variable} + " is '" + text +
+                                "', but a test needs a whole number there; unset it"};
+  }
+  return number;
+}
+
+/// For a node, the same variable has the addresses of its seeds.
+std::uint64_t seed_count_or(std::uint64_t otherwise) {
+  const char* text = std::getenv("TROUPE_SEEDS");
+  if (text != nullptr && std::string_view{text}.find(':') != std::string_view::npos) {
+    return otherwise;
+  }
+  const std::optional<std::uint64_t> count = from_environment("TROUPE_SEEDS");
+  if (count == 0U) {
+    throw std::invalid_argument{"TROUPE_SEEDS is 0, so the test would check nothing; unset it"};
+  }
+  return count.value_or(otherwise);
 }
 
 void print(std::string_view text) {
@@ -41,7 +61,7 @@ std::uint64_t seed_or(std::uint64_t otherwise) {
 
 void for_each_seed(std::uint64_t count, const std::function<void(std::uint64_t seed)>& test) {
   const std::optional<std::uint64_t> only = from_environment("TROUPE_SEED");
-  const std::uint64_t last = only.value_or(from_environment("TROUPE_SEEDS").value_or(count));
+  const std::uint64_t last = only ? *only : seed_count_or(count);
   const bool failed_before = detail::test_has_failed();
   for (std::uint64_t seed = only.value_or(1); seed <= last; ++seed) {
     try {

@@ -277,6 +277,27 @@ TEST(ForEachSeed, StopsAtTheFirstFailureAndPrintsItsReplay) {
   }
 }
 
+/// In a process of its own. Exits with the number of runs, or with 100 if the value is refused.
+[[noreturn]] void count_runs_with(const char* seeds) {
+  unsetenv("TROUPE_SEED");
+  setenv("TROUPE_SEEDS", seeds, 1);
+  int runs = 0;
+  try {
+    for_each_seed(3, [&](std::uint64_t) { ++runs; });
+  } catch (const std::invalid_argument&) {
+    runs = 100;
+  }
+  std::_Exit(runs);
+}
+
+TEST(ForEachSeedDeathTest, NeverPassesWithoutARun) {
+  EXPECT_EXIT(count_runs_with("5"), ::testing::ExitedWithCode(5), "");
+  EXPECT_EXIT(count_runs_with("tcp://127.0.0.1:7401"), ::testing::ExitedWithCode(3), "");
+  for (const char* wrong : {"0", "many", "2x", "-1"}) {
+    EXPECT_EXIT(count_runs_with(wrong), ::testing::ExitedWithCode(100), "") << wrong;
+  }
+}
+
 TEST(ForEachSeed, StopsAtAFailureWithoutAnException) {
   static std::uint64_t running = 0;
   use_framework({.has_failed = [] { return running == 2; }});
