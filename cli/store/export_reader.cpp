@@ -115,8 +115,8 @@ std::optional<base::WallTime> parse_due_time(std::string text) {
 
 class ExportReader {
  public:
-  ExportReader(store::StoreBuilder& builder, ProgressBar& progress)
-      : builder_(builder), progress_(progress) {}
+  ExportReader(store::StoreBuilder& builder, ProgressBar& progress, std::string cluster)
+      : builder_(builder), progress_(progress), cluster_(std::move(cluster)) {}
 
   Result<ExportCounts> run(std::istream& lines, const base::Clock& clock);
 
@@ -132,6 +132,7 @@ class ExportReader {
 
   store::StoreBuilder& builder_;
   ProgressBar& progress_;
+  const std::string cluster_;
   std::uint64_t line_number_ = 0;
   bool has_begun_ = false;
   bool has_ended_ = false;
@@ -218,6 +219,13 @@ void ExportReader::read_head(ExportLine& line) {
   if (const std::uint64_t format = line.number_or("troupe_export", 0); format != export_format) {
     throw BadLine{fmt::format("the export has format {}, and this program reads format {}", format,
                               export_format)};
+  }
+  if (const std::string of = line.has("cluster") ? line.text("cluster") : cluster_;
+      !cluster_.empty() && of != cluster_) {
+    throw BadLine{fmt::format(
+        "the export is of the cluster '{0}', whose nodes would not find a store of '{1}'; add "
+        "--cluster {0}, or --cluster {1} to copy it there",
+        of, cluster_)};
   }
   line.ignore("cluster");
   line.ignore("time");
@@ -325,8 +333,9 @@ void ExportReader::read_end(ExportLine& line) {
 }  // namespace
 
 Result<ExportCounts> read_export(std::istream& lines, store::StoreBuilder& builder,
-                                 ProgressBar& progress, const base::Clock& clock) {
-  return ExportReader{builder, progress}.run(lines, clock);
+                                 ProgressBar& progress, const base::Clock& clock,
+                                 const std::string& cluster) {
+  return ExportReader{builder, progress, cluster}.run(lines, clock);
 }
 
 }  // namespace troupe::cli

@@ -29,6 +29,7 @@ struct StorePlace {
   std::string cluster;
   std::string folder;
   std::string url;
+  bool is_cluster_given = false;
 };
 
 class ExportEnded : public std::runtime_error {
@@ -205,9 +206,10 @@ Done StoreRun::import_lines() {
   const auto builder = place_.url.empty()
                            ? store::import_into_folder(place_.folder, place_.cluster)
                            : store::import_into_postgres({place_.url, place_.cluster});
-  const auto counts =
-      builder ? read_export(has_file() ? file : world_.input, **builder, progress_, world_.clock)
-              : builder.error();
+  const auto counts = builder
+                          ? read_export(has_file() ? file : world_.input, **builder, progress_,
+                                        world_.clock, place_.is_cluster_given ? "" : place_.cluster)
+                          : builder.error();
   progress_.clear();
   if (!counts) {
     const bool is_unsure = builder && counts.error().code == Errc::unavailable;
@@ -241,6 +243,7 @@ Done run_store(const StoreCommand& command, const Settings& settings, const Worl
   if (!place) {
     return place.error();
   }
+  place->is_cluster_given = !settings.cluster.empty();
   StoreRun run{command, std::move(place).value(), world, output};
   switch (command.what) {
     case StoreCommand::What::export_lines: return run.export_lines();

@@ -38,8 +38,8 @@ def manual(word, code=0, **variables):
     return done.stderr
 
 
-def store(verb, place, text="", code=0):
-    line = [PROGRAMS / "troupe", "store", verb, "--store", place]
+def store(verb, place, text="", code=0, flags=()):
+    line = [PROGRAMS / "troupe", "store", verb, "--store", place, *flags]
     done = subprocess.run(line, input=text, capture_output=True, encoding="utf-8", check=False)
     assert done.returncode == code, done
     return done.stderr if code else done.stdout
@@ -230,6 +230,13 @@ class Restore(StoreTest):
         first.command("store", "export", "--data", "d2", "file").check_returncode()
         first.command("store", "import", "--data", "d3", "file").check_returncode()
         self.assertEqual(Node(self, "n1", "--data", "d3").get("a"), 5)
+
+    def test_imports_for_another_cluster_only_if_it_is_named(self):
+        text = '{"troupe_export":1,"cluster":"shop"}\n' + END
+        for place in ("s", Server(self).url()):
+            self.assertIn("add --cluster shop", store("import", place, text, code=65))
+            for cluster in ("shop", "troupe"):
+                store("import", place, text, flags=["--cluster", cluster])
 
     def test_gives_higher_epochs_and_refuses_a_store_in_use(self):
         for place in ("s", Server(self).url()):
