@@ -69,6 +69,7 @@ NodeCore::NodeCore(Config config, NodeParts parts)
       watch_(make_watch()) {
   if (config_.lease != registry::lease_default) {
     cluster_options_.names = cluster_options_.names.with_lease(config_.lease);
+    told_lease_ = registry::lease_default;
   }
   system_.set_resolver(&router_);
   system_.core().observer().spans().set_ratio(config_.trace_ratio);

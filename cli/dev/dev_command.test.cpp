@@ -43,6 +43,7 @@ TEST(DevPlan, OffersNoDemoActorsForAnotherProgram) {
   EXPECT_EQ(text.find("counter"), std::string::npos) << text;
   EXPECT_NE(text.find("\n  troupe -s 127.0.0.1:9000 types\n"), std::string::npos) << text;
   EXPECT_NE(text.find("'name n2 --listen tcp://127.0.0.1:9001'"), std::string::npos) << text;
+  EXPECT_NE(text.find("add -s tcp://127.0.0.1:9001"), std::string::npos) << text;
 }
 
 /// A script instead of trouped, and a fake cluster.

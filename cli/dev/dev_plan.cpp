@@ -61,6 +61,7 @@ std::string dev_greeting(const std::string& cluster, const std::vector<std::uint
     if (ports.size() > 1) {
       text += "\n\nkill a node, such as n2, and ask again:";
       text += fmt::format("\n  pkill -9 -f 'name n2 --listen {}'", addresses[1]);
+      text += fmt::format("\n\nthese commands ask n1; after you have killed that one, add -s {}", addresses[1]);
     }
     return text + "\n\nctrl-c ends it, and deletes its state\n";
   }
