@@ -52,8 +52,8 @@ class Link final : public Actor {
  public:
   using Protocol = actors::Protocol<>;
 
-  Link(AnyRef one, AnyRef other, std::uint64_t number)
-      : one_(std::move(one)), other_(std::move(other)), number_(number) {}
+  Link(const AnyRef& one, const AnyRef& other, std::uint64_t number)
+      : one_(one), other_(other), number_(number) {}
   ~Link() override { end(); }
 
   void on_start() override {

@@ -13,10 +13,10 @@ constexpr base::Duration type_names_kept = std::chrono::minutes{1};
 
 }  // namespace
 
-TopicListener::TopicListener(actors::Topics* topics, std::string topic, actors::AnyRef namer)
+TopicListener::TopicListener(actors::Topics* topics, std::string topic, const actors::AnyRef& namer)
     : topics_(*topics),
       topic_(std::move(topic)),
-      namer_(std::move(namer)),
+      namer_(namer),
       ring_(random().next() ^ std::hash<base::NodeId>{}(system().node())) {}
 
 void TopicListener::on_start() {

@@ -24,7 +24,7 @@ class TopicListener final : public actors::Actor {
   static constexpr std::size_t readers_max = 10'000;
 
   /// `namer` handles NameMessage.
-  TopicListener(actors::Topics* topics, std::string topic, actors::AnyRef namer);
+  TopicListener(actors::Topics* topics, std::string topic, const actors::AnyRef& namer);
 
   /// Call it in the actor's turn. It is no message, so that it passes a full mailbox.
   void listen(const control::Listen& request, actors::ReplyTo<control::ListenReply> reply);
