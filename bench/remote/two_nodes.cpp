@@ -99,6 +99,7 @@ TwoNodes::TwoNodes(Keys keys) : keys_(keys == Keys::with ? make_keys() : "") {
 
 TwoNodes::~TwoNodes() {
   int status = 0;
+  require(host_.ask(Unblock{}, patience).get().ok(), "the other node does not answer");
   node_.reset();
   require(kill(pid_, SIGTERM) == 0 && waitpid(pid_, &status, 0) == pid_ && status == 0,
           "the other node did not leave in order");

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -51,11 +52,21 @@ class Sink : public Actor {
   std::uint64_t sum_ = 0;
 };
 
-/// Never ends its first item.
+/// Ends its first item only after Unblock.
 class Stuck : public Actor {
  public:
   using Protocol = troupe::Protocol<Item>;
-  Task<> on(Item) { co_await delay(std::chrono::hours{1}); }
+  Task<> on(Item) {
+    while (!is_unblocked) {
+      co_await delay(std::chrono::milliseconds{100});
+    }
+  }
+
+  static inline std::atomic<bool> is_unblocked{false};
+};
+/// A drain would wait for a Stuck.
+struct Unblock {
+  TROUPE_MESSAGE(Unblock)
 };
 
 struct Question {
@@ -72,9 +83,10 @@ class Answerer : public Actor {
 /// The actor by which the other node is reached.
 class Host : public Actor {
  public:
-  using Protocol = troupe::Protocol<Make, UsedTime>;
+  using Protocol = troupe::Protocol<Make, UsedTime, Unblock>;
   std::vector<actors::AnyRef> on(const Make& m);
   std::uint64_t on(const UsedTime&);
+  void on(const Unblock&) { Stuck::is_unblocked = true; }
 };
 
 /// The processor time of this process in nanoseconds.
