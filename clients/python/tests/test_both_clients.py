@@ -2,6 +2,7 @@
 
 import asyncio
 import multiprocessing
+import os
 import signal
 import tempfile
 import threading
@@ -213,6 +214,7 @@ class AsyncioTest(Promises, unittest.TestCase):
         self.node_in_use()
         self.node._process.send_signal(signal.SIGSTOP)
         self.addCleanup(self.node._process.send_signal, signal.SIGCONT)
+        os.waitpid(self.node._process.pid, os.WUNTRACED)  # until then its threads may answer
         patient = self.loop.create_task(self.client.ask("counter/a", "Get", timeout=LONG_S))
         with self.assertRaises(troupe.NotRun):
             self.done(self.client.ask("counter/b", "Get", timeout=2.5))
