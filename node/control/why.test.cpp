@@ -63,13 +63,13 @@ class WhyTest : public ::testing::Test {
     return reply;
   }
 
+  Latches latches_[2];  // they outlive the handlers that wait for them
   Node node_{config()};
   actors::ActorRef<ControlActor> control_{node_.control()};
 };
 
 TEST_F(WhyTest, NamesStuckHandlersEvenIfTheyKeepAllWorkers) {
-  Latches first;
-  Latches second;
+  auto& [first, second] = latches_;
   const auto one = node_.spawn<Blocking>({.name = "one"}, &first).value();
   const auto two = node_.spawn<Blocking>({.name = "two"}, &second).value();
   const auto three = node_.spawn<Patient>({.name = "three"}, one).value();
