@@ -11,7 +11,8 @@ namespace troupe::store::testing {
 
 /// A place for files in memory, for tests that do not need a disk.
 inline std::string fast_folder() {
-  return std::filesystem::is_directory("/dev/shm")
+  std::error_code missing;  // a container has 64 MiB there, which two write-ahead logs fill
+  return std::filesystem::space("/dev/shm", missing).available >= 256U << 20U && !missing
              ? "/dev/shm"
              : std::filesystem::temp_directory_path().string();
 }
