@@ -21,8 +21,9 @@ class FrameMemory : public std::enable_shared_from_this<FrameMemory> {
   /// It does not keep memory of fewer or more bytes.
   static constexpr std::size_t bytes_min = 32U << 10U;
   static constexpr std::size_t bytes_max = 2 * frame_bytes_max;
-  /// A flood pauses whenever its credit ends, and then no frame is in use.
-  static constexpr std::size_t spares_max = 64;
+  /// A flood pauses whenever its credit ends, and then no frame is in use. So many large
+  /// frames fill a link.
+  static constexpr std::size_t spares_max = 256;
 
   /// The memory of an earlier frame, with old contents, or empty bytes.
   [[nodiscard]] base::Bytes take() TROUPE_EXCLUDES(mutex_);

@@ -201,7 +201,8 @@ std::byte* Outbox::make_room(std::size_t bytes, Room room, base::Outcome& outcom
     if (total_ != nullptr && reserve_bytes_ >= FrameMemory::bytes_min) {
       open_.frame = total_->memory->take();
     }
-    open_.frame.reserve(reserve_bytes_);
+    const bool is_flooded = 2 * reserve_bytes_ >= options_.batch_bytes_max;
+    open_.frame.reserve(is_flooded ? batch_bytes_with(bytes) : reserve_bytes_);
   }
   if (used_ + bytes > open_.frame.size()) {
     // In steps, because it clears the bytes.
@@ -260,9 +261,11 @@ std::size_t Outbox::bytes() const {
 }
 
 void Outbox::seal() {
-  // The next batch is probably as large as this one. Reserving its size now avoids copies.
+  // The next batch is probably about as large as this one. Reserving it now avoids copies.
+  // A flood has a small one now and then, when it waits for credit.
   const bool is_flooded = used_ > options_.batch_bytes_max / 8;
-  reserve_bytes_ = is_flooded ? options_.batch_bytes_max : std::max<std::size_t>(used_, 512);
+  reserve_bytes_ = is_flooded ? options_.batch_bytes_max
+                              : std::max({2 * used_, reserve_bytes_ * 3 / 4, std::size_t{512}});
   open_.frame.resize(used_);
   count(used_);
   sealed_.push_back(std::exchange(open_, {}));
