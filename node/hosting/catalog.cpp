@@ -30,6 +30,10 @@ void note_stop_by_name(actors::ActorSystem& system, base::ActorId actor) {
   }
 }
 
+auto place_in(const Catalog::Slot& slot, const std::string& name) {
+  return std::lower_bound(slot.names.begin(), slot.names.end(), name, std::less<std::string>{});
+}
+
 /// Makes the set equal to the sorted names. Returns the new ones.
 std::vector<std::string> update_set(std::set<std::string>& set,
                                     const std::vector<std::string_view>& names) {
@@ -185,12 +189,13 @@ void Catalog::begin_drain(std::function<bool(const std::string&)> stays_open,
 /// Ends the pauses. The next holder finds in the stores what has to run.
 void Catalog::shut(Slot& slot, Slot::State state) {
   slot.state = state;
-  for (auto next = slot.names.begin(); next != slot.names.end();) {
-    const std::string name = *next++;
-    if (activations_.at(name).timer != 0) {
-      remove(name);
-      names_.expect(name);
-    }
+  std::vector<std::string> paused;
+  std::ranges::copy_if(slot.names, std::back_inserter(paused), [this](const std::string& name) {
+    return activations_.at(name).timer != 0;
+  });
+  for (const std::string& name : paused) {
+    remove(name);
+    names_.expect(name);
   }
 }
 
@@ -560,13 +565,13 @@ void Catalog::set(const std::string& slot, const std::string& name, Activation a
   auto& [key, held] = *slots_.find(slot);
   activation.slot = &key;
   held.actors += activation.actor ? 1 : 0;
-  held.names.insert(activations_.emplace(name, activation).first->first);
+  held.names.insert(place_in(held, name), activations_.emplace(name, activation).first->first);
 }
 
 void Catalog::remove(const std::string& name) {
   if (const auto removed = activations_.extract(name)) {
     Slot& slot = slots_.at(*removed.mapped().slot);
-    slot.names.erase(name);
+    slot.names.erase(place_in(slot, name));
     slot.actors -= removed.mapped().actor ? 1 : 0;
   }
 }

@@ -52,8 +52,9 @@ class Catalog {
     std::string kind{};
     bool is_single = false;
     bool is_arriving = true;  ///< until open()
-    /// The keys in activations(); a sleeping name has none.
-    std::set<std::reference_wrapper<const std::string>, std::less<std::string>> names{};
+    /// The keys in activations(), in order; a sleeping name has none. A set would cost each of
+    /// them 40 bytes more.
+    std::vector<std::reference_wrapper<const std::string>> names{};
     std::set<std::string> kept{};       ///< see registry::kept_names()
     std::set<std::string> resumed{};    ///< see registry::Record
     std::set<std::string> continued{};  ///< they ran on the last holder, and not yet here

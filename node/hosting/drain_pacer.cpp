@@ -82,7 +82,8 @@ bool DrainPacer::is_last_step_over() const {
 std::vector<std::string> DrainPacer::next_slice() {
   std::vector<std::string> names;
   if (const Catalog::Slot* slot = catalog_.find_slot(waiting_.begin()->first)) {
-    for (auto at = slot->names.upper_bound(last_name_);
+    for (auto at = std::upper_bound(slot->names.begin(), slot->names.end(), last_name_,
+                                    std::less<std::string>{});
          at != slot->names.end() && names.size() < slice_size; ++at) {
       names.push_back(last_name_ = *at);
     }

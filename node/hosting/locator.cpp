@@ -24,6 +24,11 @@ base::Outcome Locator::check_start(const std::string& name) const {
                                          : base::Outcome::accepted;
 }
 
+std::string Locator::slot_of(const std::string& name) const {
+  const std::string kind = hosted_.host_of(name);
+  return registry::is_pattern(kind) ? registry::slot_of(name, kind) : std::string{};
+}
+
 void Locator::start_for_message(const std::string& name) {
   loop_.post([this, name] { reach(name); });
 }
@@ -87,6 +92,12 @@ void Locator::release_later(const std::string& slot, base::Duration delay) {
 void Locator::follow(const registry::Record& slot, bool is_news) {
   const bool is_bound = slot.state == NameState::bound;
   const bool is_free = slot.state == NameState::released;
+  const bool is_elsewhere = is_bound && slot.holder != system_.node();
+  const actors::AnyRef holder =
+      is_elsewhere ? router_.ref(slot.holder, slot.actor) : actors::AnyRef{};
+  if (registry::is_slot(slot.name)) {
+    names_.bind_slot(slot.name, holder);
+  }
   if (is_free && slot.failures > 0 && check_start(slot.name) == base::Outcome::accepted) {
     names_.refuse(slot.name, actors::failed_start_text(slot.name, slot.text), false);
     release_later(slot.name, failed_claim_interval);
@@ -98,8 +109,8 @@ void Locator::follow(const registry::Record& slot, bool is_news) {
     return;  // only its started names have changed
   }
   for (const std::string& name : names_of(slot.name)) {
-    if (is_bound && slot.holder != system_.node()) {
-      names_.bind(name, router_.ref(slot.holder, slot.actor));
+    if (is_elsewhere) {
+      names_.bind(name, holder);
     } else if (catalog_.activations().contains(name)) {
       continue;  // Catalog points it
     } else if (is_free || (is_bound && !is_single(slot.name))) {

@@ -26,6 +26,7 @@ class Locator final : public NameStarter {
         supervision_(supervision) {}
 
   [[nodiscard]] base::Outcome check_start(const std::string& name) const override;
+  [[nodiscard]] std::string slot_of(const std::string& name) const override;
   void start_for_message(const std::string& name) override;
   void locate(const std::string& name, Found found) override;
 

@@ -111,6 +111,25 @@ void NameDirectory::bind(const std::string& name, actors::AnyRef holder) {
   resolved(name).bind(holder);
 }
 
+void NameDirectory::bind_slot(const std::string& slot, const actors::AnyRef& holder) {
+  Part& part = parts_[registry::slot_number(slot)];
+  base::MutexLock lock{part.mutex};
+  if (holder) {
+    part.slot_holders.insert_or_assign(slot, holder);
+  } else {
+    part.slot_holders.erase(slot);
+  }
+}
+
+void NameDirectory::bind_by_slot(NameSink& sink) {
+  const std::string slot = starter_->slot_of(std::string{sink.name()});
+  Part& part = parts_[base::slot_of_name(sink.name())];
+  base::MutexLock lock{part.mutex};
+  if (const auto holder = part.slot_holders.find(slot); holder != part.slot_holders.end()) {
+    sink.bind_if_blank(holder->second);
+  }
+}
+
 void NameDirectory::expect(const std::string& name) {
   resolved(name).expect();
 }
@@ -178,6 +197,10 @@ void NameDirectory::set_ready() {
 
 void NameDirectory::expect_all() {
   is_ready_ = false;
+  for (Part& part : parts_) {
+    base::MutexLock lock{part.mutex};
+    part.slot_holders.clear();
+  }
   for_each_sink([](NameSink& sink) {
     if (sink.name() != control::actor_name) {
       sink.is_resolved_ = false;

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -22,7 +23,7 @@ namespace troupe::node {
 /// come from one thread.
 ///
 /// Each slot number has a part with a lock of its own. Locks are taken in this order: a part's, a
-/// sink's, that of the set of waiting sinks.
+/// sink's, that of the set of waiting sinks or of the timers.
 class NameDirectory {
  public:
   explicit NameDirectory(actors::SystemCore& system, NameStarter* starter = nullptr)
@@ -55,6 +56,9 @@ class NameDirectory {
   void expect(const std::string& name);
   void release(const std::string& name);
   void refuse(const std::string& name, const std::string& why, bool drops_messages);
+  /// The other node that holds a slot of a pattern, or none. A first message to one of its names
+  /// goes there at once. Call it before you tell the slot's known names, so that none is missed.
+  void bind_slot(const std::string& slot, const actors::AnyRef& holder);
 
   /// No waiting message expires in the next NameSink::parked_time_max, except by its own deadline.
   void extend_waits();
@@ -121,12 +125,14 @@ class NameDirectory {
   struct alignas(64) Part {
     base::Mutex mutex;
     NameIndex<NameSink> sinks TROUPE_GUARDED_BY(mutex);
+    std::map<std::string, actors::AnyRef> slot_holders TROUPE_GUARDED_BY(mutex);
   };
   /// Calls `function` with the name's sink or null, under the lock of its part.
   template <class Function>
   auto with_sink(std::string_view name, bool creates, Function function) const;
   template <class Function>
   void for_each_sink(Function function);
+  void bind_by_slot(NameSink& sink);
   NameSink& resolved(const std::string& name);
   [[nodiscard]] std::vector<User> with_messages() const;
   /// Whether messages wait in a sink. Called with the sink's lock.

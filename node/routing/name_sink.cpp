@@ -134,6 +134,7 @@ void NameSink::settle() {
   const actors::AnyRef holder = waiting_->holder;
   const std::uint64_t direct = as_direct(holder);
   if (waiting_->is_empty() && waiting_->failure.empty() && (direct != 0 || !holder)) {
+    (void)system().timers().cancel(waiting_->check_timer);
     waiting_.reset();
     direct_.store(direct);
   }
@@ -147,6 +148,13 @@ bool NameSink::is_dispensable() const {
   base::MutexLock lock{mutex()};
   const std::uint64_t direct = direct_.load();
   return users_ == 0 && !waiting_ && (direct == 0 ? !is_expected_ : (direct & is_remote) != 0);
+}
+
+void NameSink::bind_if_blank(const actors::AnyRef& holder) {
+  base::MutexLock lock{mutex()};
+  if (!is_resolved_ && !is_expected_ && !waiting_ && direct_.load() == 0) {
+    set_holder(holder, false);
+  }
 }
 
 bool NameSink::can_pass() const {
@@ -353,6 +361,9 @@ Outcome NameSink::start_for(Envelope&& envelope, Origin origin) {
   }
   const Outcome start = check_start();
   if (start == Outcome::accepted) {
+    if (origin == Origin::sender) {
+      directory_.bind_by_slot(*this);
+    }
     return deliver_or_park(std::move(envelope), origin, true);
   }
   const std::string rule = actors::broken_key_rule(name());
@@ -377,11 +388,19 @@ void NameSink::check_later(base::TimePoint time) {
     waiting_->checks_at = time;
   }
   // The sink may be gone by then.
-  (void)system().timers().add(time, [&directory = directory_, name = std::string{name()}, time] {
-    if (const auto sink = directory.use(name)) {
-      (*sink)->check_waiting(time);
+  actors::Timers::Id timer =
+      system().timers().add(time, [&directory = directory_, name = std::string{name()}, time] {
+        if (const auto sink = directory.use(name)) {
+          (*sink)->check_waiting(time);
+        }
+      });
+  {
+    base::MutexLock lock{mutex()};
+    if (waiting_ && waiting_->checks_at == time) {
+      std::swap(timer, waiting_->check_timer);
     }
-  });
+  }
+  (void)system().timers().cancel(timer);
 }
 
 void NameSink::bind(actors::AnyRef holder) {

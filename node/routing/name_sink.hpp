@@ -30,6 +30,8 @@ class NameStarter {
   /// `accepted` if a message may start the actor of this name. Otherwise how the message ends:
   /// `no_such_actor` if no node hosts the name, `stopped` if it rests until it is started again.
   [[nodiscard]] virtual base::Outcome check_start(const std::string& name) const = 0;
+  /// The slot of a pattern to which the name belongs, or no text.
+  [[nodiscard]] virtual std::string slot_of(const std::string& /*name*/) const { return {}; }
   /// A message waits for the name, which has no holder. Bind the name when its actor runs.
   virtual void start_for_message(const std::string& name) = 0;
   /// Finds the actor of a name that another node holds; see MessageSink::ask_for_reached().
@@ -101,6 +103,7 @@ class NameSink final : public actors::CountedSink {
     bool awaits_room = false;  ///< the link to the holder was full
     std::size_t in_hand = 0;   ///< messages of the thread that flushes
     base::TimePoint checks_at = base::time_never;
+    std::uint64_t check_timer = 0;
     std::string failure;  ///< see refuse()
     std::array<std::vector<Parked>, 3> queues;
     [[nodiscard]] std::vector<Parked>& queue(Origin of) {
@@ -129,6 +132,8 @@ class NameSink final : public actors::CountedSink {
 
   /// Whether a new sink would serve as well.
   [[nodiscard]] bool is_dispensable() const;
+  /// Takes the holder unless the sink knows anything of its name. With the lock of its part.
+  void bind_if_blank(const actors::AnyRef& holder);
   base::Outcome deliver_elsewhere(actors::Envelope&& envelope);
   [[nodiscard]] actors::AnyRef direct() const;
   [[nodiscard]] actors::AnyRef here(std::uint64_t actor) const;

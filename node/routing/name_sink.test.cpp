@@ -34,6 +34,9 @@ class Starter : public NameStarter {
            : name.starts_with("hosted/") ? Outcome::accepted
                                          : Outcome::no_such_actor;
   }
+  [[nodiscard]] std::string slot_of(const std::string& name) const override {
+    return registry::slot_of(name, "hosted/*");
+  }
   void start_for_message(const std::string& name) override { started.push_back(name); }
   void locate(const std::string&, Found found) override { found({}); }
   std::vector<std::string> started;
@@ -115,6 +118,45 @@ TEST_F(NameDirectoryTest, StartsTheActorOfAHostedNameForItsFirstMessage) {
   run();
   std::sort(notes.begin(), notes.end());
   EXPECT_EQ(notes, (std::vector<std::int64_t>{1, 2, 3}));
+}
+
+TEST_F(NameDirectoryTest, SendsAFirstMessageToTheHolderOfItsSlot) {
+  names.set_ready();
+  names.bind_slot(starter.slot_of("hosted/a"), spawn<Notebook>({}, &notes));
+  EXPECT_EQ(send("hosted/a", 1), Outcome::accepted);
+  EXPECT_EQ(send("hosted/b", 2), Outcome::accepted);
+  run();
+  EXPECT_EQ(notes, std::vector<std::int64_t>{1});
+  EXPECT_EQ(starter.started, std::vector<std::string>{"hosted/b"});
+  EXPECT_EQ(names.close(), 1U);
+}
+
+TEST_F(NameDirectoryTest, HoldsAFirstMessageBackIfItsSlotOrItsNameHasNews) {
+  names.set_ready();
+  const auto former = spawn<Notebook>({}, &notes);
+  for (const char* name : {"hosted/moves", "hosted/expected", "hosted/rejoins"}) {
+    names.bind_slot(starter.slot_of(name), former);
+  }
+  names.bind_slot(starter.slot_of("hosted/moves"), {});
+  EXPECT_EQ(send("hosted/moves", 1), Outcome::accepted);
+  names.expect("hosted/expected");
+  EXPECT_EQ(send("hosted/expected", 2), Outcome::accepted);
+  names.expect_all();
+  names.set_ready();
+  EXPECT_EQ(send("hosted/rejoins", 3), Outcome::accepted);
+  run();
+  EXPECT_TRUE(notes.empty());
+  EXPECT_EQ(names.close(), 3U);
+}
+
+TEST_F(NameDirectoryTest, KeepsNoTimerForAMessageThatHasLeft) {
+  names.set_ready();
+  const std::size_t timers = system.core().timers().size();
+  EXPECT_EQ(send("hosted/a", 1), Outcome::accepted);
+  EXPECT_EQ(system.core().timers().size(), timers + 1);
+  names.bind("hosted/a", spawn<Notebook>({}, &notes));
+  EXPECT_EQ(system.core().timers().size(), timers);
+  run();
 }
 
 TEST_F(NameDirectoryTest, StartsTheNextActorForMessagesAfterTheEnd) {
