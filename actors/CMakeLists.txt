@@ -20,6 +20,7 @@ troupe_module(actors
     coroutine/task.hpp
     mailbox/intake.hpp mailbox/mailbox.hpp mailbox/mailbox_policy.hpp mailbox/message_in_hand.hpp
     mailbox/reservation.hpp
+    message/block_allocator.hpp
     message/block_pool.hpp message/chain.hpp message/envelope.hpp message/ledger.hpp message/message_of.hpp
     message/message_sink.hpp message/message_type.hpp message/mistakes.hpp message/protocol.hpp message/readable_types.hpp
     message/repeatable.hpp message/sink_memory.hpp

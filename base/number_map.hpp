@@ -39,6 +39,12 @@ class NumberMap {
       }
     }
   }
+  /// So many keys can be added without moving a value.
+  void reserve(std::size_t keys) {
+    if (2 * keys > items_.size()) {
+      resize(std::bit_ceil(2 * keys));
+    }
+  }
   [[nodiscard]] std::size_t size() const { return used_ + (of_zero_ ? 1 : 0); }
   /// Calls `visit(key, value)`, which must neither add nor erase a key.
   template <class Visit>

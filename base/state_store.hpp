@@ -49,11 +49,15 @@ class StateStore {
     bool is_gone = false;
     /// open() may have left out some with sender_prefix. read_entries() gives them.
     bool lacks_senders = false;
+    /// Further entries, which hide those with the same keys; see PackedEntries. Each save replaces
+    /// all of them, and only open() gives them back in this form. Empty unless keeps_packed().
+    Bytes packed{};
 
     /// Makes this the state after a later save.
     void apply(State save) {
       version = save.version;
       fields = std::move(save.fields);
+      packed = std::move(save.packed);
       due = save.due;
       is_gone = save.is_gone;
       for (auto& [key, value] : save.entries) {
@@ -180,6 +184,9 @@ class StateStore {
     (void)query;
     done(std::vector<Due>{});
   }
+
+  /// Whether a save may have State::packed.
+  [[nodiscard]] virtual bool keeps_packed() const { return false; }
 
   [[nodiscard]] virtual Health health() const = 0;
 };

@@ -8,6 +8,8 @@ namespace {
 
 constexpr auto tidy_period = std::chrono::seconds{1};
 constexpr auto tidy_period_with_work = std::chrono::milliseconds{20};
+/// After a smaller one, a commit begins at once.
+constexpr std::size_t busy_batch_min = 8;
 
 std::unique_ptr<CommitThread> start_reader(StateTable& table, const base::Clock& clock,
                                            base::Random random) {
@@ -56,6 +58,9 @@ void CommitThread::run(const base::Clock& clock) {
     }
     if (is_last) {
       commits_.hurry();
+    }
+    if (commits_.last_batch() >= busy_batch_min) {
+      std::this_thread::yield();  // if cores are short, the workers fill the batch meanwhile
     }
     pause = commits_.commit();
     commits_.answer();

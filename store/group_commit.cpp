@@ -26,7 +26,7 @@ constexpr std::uint32_t slow_commits_min = 3;
 constexpr base::Duration slow_commit_kept = std::chrono::seconds{2};
 
 std::size_t bytes_of(const State& state) {
-  std::size_t bytes = state.fields.size();
+  std::size_t bytes = state.fields.size() + state.packed.size();
   for (const auto& [key, value] : state.entries) {
     bytes += key.size() + value.size();
   }
@@ -253,10 +253,12 @@ base::Duration GroupCommit::commit() {
     std::swap(requests, next_);
     next_.saves.reserve(std::min(2 * requests.saves.size(), saves_reserved_max));
     next_.save_callbacks.reserve(next_.saves.capacity());
+    next_.save_index.reserve(next_.saves.capacity());
     is_woken_ = false;
     under_way_ = requests.size();
     under_way_since_ = requests.since;
   }
+  last_batch_ = requests.size();
   Requests postponed = postpone_large(requests);
   const bool has_large = std::ranges::any_of(requests.saves, is_large);
   const base::TimePoint began = clock_.now();

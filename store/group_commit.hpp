@@ -41,6 +41,7 @@ class GroupCommit final : public StateStore {
   void read_entries(EntryQuery query, Callback<EntryPage> done) override;
   void set_fields(std::string name, base::Bytes fields, Callback<void> done) override;
   void list_due(DueQuery query, Callback<std::vector<Due>> done) override;
+  [[nodiscard]] bool keeps_packed() const override { return keeps_packed_; }
   [[nodiscard]] StateStore::Health health() const override;
 
   /// Carries out what has gathered; waits for the table. Returns after which time to try again, or
@@ -48,6 +49,8 @@ class GroupCommit final : public StateStore {
   base::Duration commit();
   /// When commit() has to be called although no request has come. time_never: it has not.
   [[nodiscard]] base::TimePoint next_turn() const { return has_postponed_ ? large_at_ : base::time_never; }
+  /// How many requests the last commit() has found.
+  [[nodiscard]] std::size_t last_batch() const { return last_batch_; }
   /// The next commit() postpones nothing.
   void hurry() { hurries_ = true; }
   /// Calls back for what commit() has done.
@@ -108,6 +111,7 @@ class GroupCommit final : public StateStore {
   void note_damage(const std::string& name, const std::string& damage);
 
   const std::unique_ptr<StateTable> table_;
+  const bool keeps_packed_ = table_->keeps_packed();
   const base::Clock& clock_;
   const std::function<void()> wake_;
   GroupCommit* const reader_;
@@ -116,6 +120,7 @@ class GroupCommit final : public StateStore {
   BatchSize opens_size_;
   base::TimePoint small_until_{};  ///< small saves are expected
   base::TimePoint large_at_{};     ///< the next turn of large ones
+  std::size_t last_batch_ = 0;
   bool has_postponed_ = false;
   bool hurries_ = false;
   std::uint32_t failures_ = 0;

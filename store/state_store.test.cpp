@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "base/name_hash.hpp"
+#include "base/packed_entries.hpp"
 #include "store/commit_thread.hpp"
 #include "store/postgres/postgres_table.hpp"
 #include "store/sqlite/sqlite_table.hpp"
@@ -466,6 +467,64 @@ TEST_P(StateStoreSuite, SetsFieldsKeepsTheRestAndStopsTheHolder) {
     ASSERT_TRUE(setter->set_fields("hits", state(0, "again").fields).ok());
     ASSERT_TRUE(a_->erase("hits").ok());
     EXPECT_EQ(text(b_->read("hits")), "not_found");
+  }
+}
+
+/// "from/b" has a row, and a newer value among the packed entries.
+void save_some_packed(StoreProcess& process, std::uint64_t epoch) {
+  ASSERT_TRUE(process.store().keeps_packed());
+  ASSERT_TRUE(process.open("hits", epoch).ok());
+  State saved = with_entries(1, {{"from/a", "1"}, {"from/b", "2"}, {"to/1", "5"}});
+  base::PackedEntries packer;
+  packer.pack(saved.entries);
+  saved = with_entries(1, {{"from/b", "old"}, {"from/c", "3"}, {"map/x", "4"}});
+  saved.packed = packer.bytes();
+  ASSERT_TRUE(process.save("hits", epoch, saved).ok());
+}
+std::string unpacked(base::Result<State> opened) {
+  EXPECT_TRUE(base::PackedEntries{}.load(opened.value()));
+  return entries(opened);
+}
+constexpr const char* with_packed = "from/a=1 from/b=2 from/c=3 map/x=4 to/1=5 ";
+
+TEST_P(StateStoreSuite, ReadsPackedEntriesAmongTheOthers) {
+  save_some_packed(*a_, 1);
+  for (std::size_t count = 1; count <= 6; ++count) {
+    std::string all;
+    StateStore::EntryQuery query{.name = "hits", .count_max = count};
+    do {
+      const auto page = b_->read_entries(query).value();
+      EXPECT_LE(page.state.entries.size(), count);
+      all += entries(page.state);
+      query.from = page.next;
+    } while (!query.from.empty());
+    EXPECT_EQ(all, with_packed);
+  }
+  EXPECT_EQ(entries(b_->read_entries({"hits", "from/b"}).value().state), "from/b=2 ");
+  const auto outbox = b_->read_entries({"hits", "to/"}).value();
+  EXPECT_EQ(entries(outbox.state) + outbox.next, "to/1=5 ");
+  EXPECT_TRUE(outbox.state.packed.empty() && b_->read("hits")->packed.empty());
+}
+
+TEST_P(StateStoreSuite, KeepsPackedEntriesUntilASaveReplacesThem) {
+  save_some_packed(*a_, 1);
+  EXPECT_EQ(unpacked(a_->open("hits", 2)), with_packed);
+  EXPECT_EQ(unpacked(b_->open("hits", 3)), with_packed);
+  EXPECT_FALSE(a_->save("hits", 2, state(2, "late")).ok());
+  EXPECT_EQ(unpacked(b_->open("hits", 3)), with_packed);
+  ASSERT_TRUE(b_->save("hits", 3, with_entries(2, {{"from/b", ""}})).ok());
+  EXPECT_EQ(unpacked(a_->open("hits", 4)), "from/c=3 map/x=4 ");
+}
+
+TEST_P(StateStoreSuite, KeepsPackedEntriesWhenFieldsAreSetAndErasesThemWithTheirState) {
+  for (StoreProcess* const setter : {a_.get(), b_.get()}) {
+    save_some_packed(*a_, 1);
+    ASSERT_TRUE(setter->set_fields("hits", state(0, "set").fields).ok());
+    EXPECT_EQ(unpacked(a_->open("hits", 1)), with_packed);
+    ASSERT_TRUE(setter->erase("hits").ok());
+    save_some_packed(*a_, 1);
+    ASSERT_TRUE(setter->erase("hits").ok());
+    EXPECT_EQ(unpacked(a_->open("hits", 1)), "");
   }
 }
 

@@ -182,6 +182,7 @@ void ActorCell::prefetch() const {
   if (parts_) {
     __builtin_prefetch(&parts_->tasks);
     __builtin_prefetch(&parts_->state);
+    __builtin_prefetch(&parts_->interceptor);
   }
 }
 

@@ -181,7 +181,7 @@ class ActorCell final : public Inbox {
   /// An UrgentDelivery or a RunStep has passed the mailbox.
   void take_urgent(Envelope message);
   /// The store has answered: makes the actor's object, unless the actor was stopped before.
-  void state_loaded(const base::Result<base::StateStore::State>& stored);
+  void state_loaded(base::Result<base::StateStore::State>& stored);
   /// The store has answered again, and the actor may have waited for that to end.
   void state_saved();
   /// Ends the actor once its children have ended.

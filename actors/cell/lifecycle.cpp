@@ -44,7 +44,7 @@ base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, Spawn
     (void)parts();  // now, because cluster_name() reads its label on other threads
   }
   if (type.state != nullptr) [[unlikely]] {
-    parts().state = std::make_unique<StateKeeper>(*this, *type.state, options.store, options.epoch);
+    parts().state = std::make_unique<StateKeeper>(*this, *type.state, options.store);
   }
   // The root has no lease, and another thread may be ending it.
   const bool has_actor_above = parent != nullptr && !parent->is_root();

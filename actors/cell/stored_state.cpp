@@ -200,7 +200,7 @@ base::Result<void> ActorCell::tell_replied(const AnyRef& from, const StoredDeliv
   return {};
 }
 
-void ActorCell::state_loaded(const base::Result<base::StateStore::State>& stored) {
+void ActorCell::state_loaded(base::Result<base::StateStore::State>& stored) {
   // Otherwise it was stopped before it began.
   if (state_ != State::failed || !parts_->state->load(stored)) {
     return;

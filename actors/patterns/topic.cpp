@@ -1,6 +1,7 @@
 #include "actors/patterns/topic.hpp"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 
@@ -41,7 +42,19 @@ std::vector<TopicNumber> TopicNumbers::all() const {
 
 template <class M>
 void TopicActor::send(const AnyRef& relay, M message) {
-  Envelope envelope = Envelope::of(BlockKind::message, message_type<M>, std::move(message));
+  send(relay, Envelope::of(BlockKind::message, message_type<M>, std::move(message)));
+}
+
+/// Encoded, so that a copy that waits is one piece of memory.
+void TopicActor::send_copy(const AnyRef& relay, const TopicMessage& copy) {
+  const MessageType& type = message_type<TopicMessage>;
+  std::array<std::byte, 1'024> room;
+  base::WireWriter writer{room.data(), room.size()};
+  type.encode(writer, &copy);
+  send(relay, Envelope::encoded(BlockKind::message, type.id, type.shape(), writer.written()));
+}
+
+void TopicActor::send(const AnyRef& relay, Envelope envelope) {
   envelope->sender = self().id();
   backlog_.send(relay, std::move(envelope));
   if (backlog_.is_full() && !release_mailbox_) {
@@ -138,7 +151,7 @@ void TopicActor::on_unhandled(Envelope&& message) {
   const bool has_room = backlog_.size() == 0;
   for (const AnyRef& relay : relays_) {
     if (!has_room || !relay.post_value(message_type<TopicMessage>, &copy)) {
-      send(relay, copy);
+      send_copy(relay, copy);
     }
   }
   if (forget_at_ != base::TimePoint{} && now() < forget_at_ && first_.size() < first_max) {

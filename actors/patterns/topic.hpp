@@ -100,6 +100,8 @@ class TopicActor final : public Actor {
  private:
   template <class M>
   void send(const AnyRef& relay, M message);
+  void send(const AnyRef& relay, Envelope envelope);
+  void send_copy(const AnyRef& relay, const TopicMessage& copy);
   void take_messages_if_room();
   void remove(const AnyRef& relay);
 

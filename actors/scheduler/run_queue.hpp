@@ -110,7 +110,9 @@ class BasicRunQueue {
     const std::uint32_t count = std::min(size, count_max);
     for (std::uint32_t i = 0; i < count; ++i) {
       // Remove it from the list first: once it is in the ring, another thread may run and link it.
-      TROUPE_CHECK(to.push(overflow_.pop()), "an empty ring has no room");
+      Runnable& runnable = overflow_.pop();
+      runnable.prefetch();
+      TROUPE_CHECK(to.push(runnable), "an empty ring has no room");
     }
     set_size(size - count);
   }

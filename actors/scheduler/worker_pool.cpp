@@ -453,7 +453,9 @@ Runnable* WorkerPool::take_shared(Worker& me, std::uint32_t count_max) {
   const std::uint32_t count = std::min(count_max, (size + workers() - 1) / workers());
   Runnable& taken = shared_.pop();
   for (std::uint32_t i = 1; i < count; ++i) {
-    me.queue.push(shared_.pop());
+    Runnable& runnable = shared_.pop();
+    runnable.prefetch();
+    me.queue.push(runnable);
   }
   shared_size_.store(size - count, std::memory_order_relaxed);
   return &taken;

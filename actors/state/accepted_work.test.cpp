@@ -190,6 +190,7 @@ class AcceptedWork : public ::testing::Test {
   base::StateStore::State take_over(const std::string& name) {
     store::StateTable::Open open{.name = name, .epoch = ++epoch_};
     EXPECT_TRUE(processes_.database.connect()->open({&open, 1}).ok());
+    EXPECT_TRUE(base::PackedEntries{}.load(open.state));
     return open.state;
   }
 

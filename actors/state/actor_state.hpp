@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <list>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "actors/actor_ref.hpp"
+#include "actors/message/block_allocator.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/state/stored_value.hpp"
 #include "base/bytes.hpp"
@@ -31,11 +31,9 @@ class ActorState {
   static constexpr std::size_t held_max = 10'000;
 
   /// Without a store, the state outlives the actor's restarts only.
-  ActorState(base::StateStore* kept_in, std::uint64_t epoch_of_holder)
-      : store(kept_in), epoch(epoch_of_holder), is_loaded_(kept_in == nullptr) {}
+  explicit ActorState(base::StateStore* kept_in) : store(kept_in), is_loaded_(kept_in == nullptr) {}
 
   base::StateStore* const store;
-  const std::uint64_t epoch;
   /// Set when the state has another holder. Nothing is saved any more, and nothing leaves.
   bool is_lost = false;
 
@@ -82,7 +80,7 @@ class ActorState {
   std::uint32_t fresh_ = 0;  ///< the last so many are of the running handler
   std::uint64_t version_ = 0;
   std::uint64_t stored_ = 0;
-  std::list<Held> held_;  ///< an empty deque would take 600 bytes
+  BlockList<Held> held_;  ///< an empty deque would take 600 bytes
 };
 
 }  // namespace troupe::actors

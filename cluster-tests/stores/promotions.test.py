@@ -106,7 +106,7 @@ class BehindAPooler(StoreTest):
                 }
 
             read()  # wakes the senders of deliveries
-            waiting = "SELECT 1 FROM troupe.troupe_entry WHERE key LIKE 'to/%'"
+            waiting = "SELECT 1 FROM troupe.troupe_state WHERE due=0"
             eventually(lambda: not server.sql(waiting), "the last deliveries")
             self.assertEqual(read(), balances)
         print(f"{len(transfers)} transfers, {PROMOTIONS} promotions, every balance is right")

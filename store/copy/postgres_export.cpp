@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "store/format/packed_column.hpp"
 #include "store/postgres/postgres_cursor.hpp"
 #include "store/postgres/postgres_schema.hpp"
 
@@ -57,13 +58,22 @@ void visit_rows(PostgresConnection& connection, StoreVisitor& visitor) {
   while (states.next()) {
     const std::string name = states.name();
     const bool is_visited = visit_row(states, visitor);
+    const auto packed = is_visited ? states.packed() : base::Bytes{};
+    if (!packed) {
+      visitor.on_damage(packed.error().context);
+    }
+    EntryMerger merger{packed.value_or({}), "", [&visitor](const auto& key, const auto& value) {
+                         visitor.on_entry(key, value);
+                         return true;
+                       }};
     for (; has_entry && entries.name() <= name; has_entry = entries.next()) {
       if (const auto value = entries.value(); !value) {
         visitor.on_damage(value.error().context);
       } else if (is_visited && entries.name() == name) {
-        visitor.on_entry(entries.key(), *value);
+        merger.add_row(entries.key(), *value);
       }
     }
+    merger.finish();
   }
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "store/format/packed_column.hpp"
+
 namespace troupe::store {
 
 using base::Result;
@@ -14,7 +16,7 @@ constexpr std::size_t cursor_rows_max = 2'000;
 
 // length() does not fetch a large value. With a constant limit, the server follows the index.
 constexpr const char* next_states =
-    "SELECT name, version, body, due, checksum, epoch, length(fields) FROM"
+    "SELECT name, version, body, due, checksum, epoch, length(fields), packed FROM"
     " (SELECT *, sum(length(body)) OVER (ORDER BY name ROWS UNBOUNDED PRECEDING) AS bytes FROM"
     " (SELECT *, CASE WHEN $2::bytea='' THEN '' ELSE fields END AS body FROM troupe_state"
     " WHERE name>=$1::bytea ORDER BY name LIMIT 2000) page ORDER BY name LIMIT $3::bigint) counted"
@@ -55,7 +57,12 @@ StateStore::Row PostgresCursor::head() const {
 }
 
 Result<StateStore::State> PostgresCursor::state() const {
-  return checked_state(rows_, row_);
+  return checked_state(rows_, row_, 0);
+}
+
+Result<base::Bytes> PostgresCursor::packed() const {
+  auto state = checked_state(rows_, row_, 7);
+  return state ? Result<base::Bytes>{std::move(state->packed)} : state.error();
 }
 
 Result<base::Bytes> PostgresCursor::value() const {
@@ -66,14 +73,18 @@ Result<base::Bytes> PostgresCursor::value() const {
   return bytes;
 }
 
-Result<StateStore::State> checked_state(const PostgresRows& rows, int row) {
+Result<StateStore::State> checked_state(const PostgresRows& rows, int row, int packed_column) {
   StateStore::State state{rows.number(row, 1), rows.bytes(row, 2), {}, rows.time(row, 3)};
   state.due = state.version == 0 ? StateStore::never_due : state.due;
   const std::uint64_t sum = rows.number(row, 4);
   const bool is_new = sum == 0 && state.version == 0 && state.fields.empty();
-  if (!is_new && sum != state_checksum(rows.text(row, 0), state)) {
-    return damaged_state("PostgreSQL, table troupe_state", rows.text(row, 0));
+  const std::string name = rows.text(row, 0);
+  auto packed =
+      packed_of_column(name, packed_column == 0 ? base::Bytes{} : rows.bytes(row, packed_column));
+  if (!packed || (!is_new && sum != state_checksum(name, state))) {
+    return damaged_state("PostgreSQL, table troupe_state", name);
   }
+  state.packed = std::move(*packed);
   return state;
 }
 
@@ -113,19 +124,18 @@ Result<StateStore::EntryPage> read_entries_of(PostgresConnection& connection,
                         {query.name, std::max(query.prefix, query.from)},
                         std::min(query.count_max, cursor_rows_max) + 1};
   StateStore::EntryPage page{std::move(state)};
-  std::size_t bytes = 0;
+  EntryMerger merger{std::exchange(page.state.packed, {}), std::max(query.prefix, query.from),
+                     page_filler(page, query)};
   while (cursor.next() && cursor.name() == query.name && cursor.key().starts_with(query.prefix)) {
-    if (page.state.entries.size() >= query.count_max || bytes >= StateStore::page_bytes_max) {
-      page.next = cursor.key();
-      break;
-    }
     auto value = cursor.value();
     if (!value) {
       return value.error();
     }
-    bytes += cursor.key().size() + value->size();
-    page.state.entries.emplace(cursor.key(), std::move(value).value());
+    if (!merger.add_row(cursor.key(), std::move(value).value())) {
+      break;
+    }
   }
+  merger.finish();
   return page;
 }
 

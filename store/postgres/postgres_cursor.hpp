@@ -31,6 +31,8 @@ class PostgresCursor {
   [[nodiscard]] base::StateStore::Row head() const;
   /// Of a state. Fails if it is damaged.
   [[nodiscard]] base::Result<base::StateStore::State> state() const;
+  /// The same for State::packed, which state() leaves out.
+  [[nodiscard]] base::Result<base::Bytes> packed() const;
   /// These two are of an entry.
   [[nodiscard]] std::string key() const { return rows_.text(row_, 1); }
   [[nodiscard]] base::Result<base::Bytes> value() const;
@@ -44,11 +46,12 @@ class PostgresCursor {
   int row_ = 0;
 };
 
-/// Of a row that begins with name, version, fields, due and checksum.
-[[nodiscard]] base::Result<base::StateStore::State> checked_state(const PostgresRows& rows,
-                                                                  int row);
+/// Of a row that begins with name, version, fields, due and checksum. With the packed entries,
+/// unless their column is 0.
+[[nodiscard]] base::Result<base::StateStore::State> checked_state(const PostgresRows& rows, int row,
+                                                                  int packed_column);
 
-/// As the functions of StateTable. They throw PostgresError.
+/// As the functions of StateTable. They throw PostgresError. `state` has its packed entries.
 [[nodiscard]] base::Result<base::StateStore::Page> list_page_of(
     PostgresConnection& connection, const base::StateStore::PageQuery& query);
 [[nodiscard]] base::Result<base::StateStore::EntryPage> read_entries_of(

@@ -49,7 +49,7 @@ END $$;
 -- removals: 0, or a number that stands for this removal of the state. owners: the position of each
 -- entry's state. Returns the positions of the refused states.
 CREATE OR REPLACE FUNCTION troupe_state_save(ticket bigint[], names bytea[], epochs bigint[],
-  versions bigint[], bodies bytea[], dues bigint[], sums bigint[], removals bigint[],
+  versions bigint[], bodies bytea[], packs bytea[], dues bigint[], sums bigint[], removals bigint[],
   owners bigint[], keys bytea[], contents bytea[], entry_sums bigint[])
   RETURNS SETOF bigint LANGUAGE plpgsql AS $$
 DECLARE
@@ -59,20 +59,26 @@ DECLARE
   numbers int[];
   their_generations bigint[];
   saved bigint;
+  unsaved int := cardinality(names);
 BEGIN
   WITH changed AS (
-    UPDATE troupe_state s SET version=a.version, fields=a.body, checksum=a.sum,
+    UPDATE troupe_state s SET version=a.version, fields=a.body, packed=a.pack, checksum=a.sum,
       due=nullif(a.due, 9223372036854775807)
     FROM (SELECT *, (SELECT ctid FROM troupe_state WHERE name=u.name) AS place
-      FROM unnest(names, epochs, versions, bodies, dues, sums, removals) WITH ORDINALITY
-      AS u(name, epoch, version, body, due, sum, removal, number) WHERE removal=0 OFFSET 0) a
+      FROM unnest(names, epochs, versions, bodies, packs, dues, sums, removals) WITH ORDINALITY
+      AS u(name, epoch, version, body, pack, due, sum, removal, number) WHERE removal=0 OFFSET 0) a
     WHERE s.ctid=a.place AND s.epoch=a.epoch AND NOT s.erased AND s.version<=a.version
     RETURNING a.number, s.generation)
   SELECT array_agg(number), array_agg(generation) INTO numbers, their_generations FROM changed;
-  FOR i IN 1..coalesce(cardinality(numbers), 0) LOOP
-    generations[numbers[i]] := their_generations[i];
-  END LOOP;
-  FOR i IN 1..cardinality(names) LOOP
+  IF numbers=ARRAY(SELECT generate_series(1, cardinality(names))) THEN
+    generations := their_generations;
+    unsaved := 0;
+  ELSE
+    FOR i IN 1..coalesce(cardinality(numbers), 0) LOOP
+      generations[numbers[i]] := their_generations[i];
+    END LOOP;
+  END IF;
+  FOR i IN 1..unsaved LOOP
     CONTINUE WHEN generations[i] IS NOT NULL;
     IF removals[i]<>0 THEN
       DELETE FROM troupe_state
@@ -126,7 +132,7 @@ BEGIN
   ELSIF new_version=0 THEN
     DELETE FROM troupe_entry WHERE name=actor;
     UPDATE troupe_state SET erased=true, generation=generation+1, version=0, fields='',
-      due=NULL, checksum=0 WHERE name=actor;
+      packed='', due=NULL, checksum=0 WHERE name=actor;
   ELSE
     UPDATE troupe_state SET erased=true, version=new_version, fields=body, checksum=new_sum,
       due=CASE WHEN version>0 THEN due END WHERE name=actor;

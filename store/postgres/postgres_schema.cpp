@@ -22,7 +22,8 @@ constexpr const char* create_missing = R"(
     erased BOOLEAN NOT NULL DEFAULT false, version BIGINT NOT NULL, fields BYTEA NOT NULL,
     generation BIGINT NOT NULL DEFAULT 0, slot SMALLINT NOT NULL DEFAULT 0, due BIGINT,
     checksum BIGINT NOT NULL DEFAULT 0) WITH (fillfactor=70);
-  ALTER TABLE troupe_state ALTER fields SET STORAGE EXTERNAL;
+  ALTER TABLE troupe_state ADD IF NOT EXISTS packed BYTEA NOT NULL DEFAULT '';
+  ALTER TABLE troupe_state ALTER fields SET STORAGE EXTERNAL, ALTER packed SET STORAGE PLAIN;
   CREATE INDEX IF NOT EXISTS troupe_state_due ON troupe_state(due, name, slot)
     WHERE due IS NOT NULL;
   CREATE TABLE IF NOT EXISTS troupe_entry(name BYTEA, key BYTEA, value BYTEA NOT NULL,
@@ -96,10 +97,10 @@ Columns read_columns(PostgresConnection& connection) {
 }
 
 bool is_complete(const Columns& columns) {
-  constexpr std::array wanted{"troupe_store.value",    "troupe_state_due.due",
-                              "troupe_entry.checksum", "troupe_log.last_number",
-                              "troupe_log_entry.mark", "troupe_log_state.state",
-                              "troupe_writer.id",      "troupe_state_save()"};
+  constexpr std::array wanted{
+      "troupe_store.value",     "troupe_state_due.due",  "troupe_entry.checksum",
+      "troupe_log.last_number", "troupe_log_entry.mark", "troupe_log_state.state",
+      "troupe_writer.id",       "troupe_state_save()",   "troupe_state.packed"};
   return std::ranges::all_of(wanted, [&](const char* each) { return columns.contains(each); });
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/name_hash.hpp"
 #include "store/format/format.hpp"
+#include "store/format/packed_column.hpp"
 #include "store/postgres/postgres_connection.hpp"
 #include "store/postgres/postgres_cursor.hpp"
 #include "store/postgres/postgres_schema.hpp"
@@ -28,14 +29,15 @@ constexpr const char* add_writer =
 // See postgres_functions.hpp.
 constexpr const char* open_rows = "SELECT troupe_state_open($1, $2, $3, $4)";
 constexpr const char* save_rows =
-    "SELECT troupe_state_save($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)";
+    "SELECT troupe_state_save($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)";
 constexpr const char* replace_row = "SELECT troupe_state_replace($1, $2, $3, $4, $5, $6, $7, $8)";
 // Not a part of open_rows, whose locks would last until this process has read the answer. Nothing
-// is sorted, so the server sends without a pause. The rows of entries have 1 in the sixth column.
+// is sorted, so the server sends without a pause. The rows of entries have 1 in the sixth column,
+// and their key in the place of the packed entries.
 constexpr const char* read_opened_rows =
     "SELECT a.name, r.* FROM unnest($1::bytea[], $2::bigint[]) AS a(name, epoch),"
     " LATERAL (SELECT * FROM troupe_state WHERE name=a.name AND epoch=a.epoch OFFSET 0) s,"
-    " LATERAL (SELECT s.version, s.fields, s.due, s.checksum, 0, ''::bytea UNION ALL"
+    " LATERAL (SELECT s.version, s.fields, s.due, s.checksum, 0, s.packed UNION ALL"
     " SELECT NULL, value, NULL, checksum, 1, key FROM ("
     " (SELECT * FROM troupe_entry WHERE name=a.name AND key<'from/') UNION ALL"
     " (SELECT * FROM troupe_entry WHERE name=a.name AND key>='from/' AND key<'from0'"
@@ -44,7 +46,7 @@ constexpr const char* read_opened_rows =
     " WHERE s.version>0 AND generation=s.generation OFFSET 0) r";
 static_assert(StateStore::senders_opened_max + 1 == 1001);
 constexpr const char* read_row =
-    "SELECT name, version, fields, due, checksum FROM troupe_state WHERE name=$1::bytea";
+    "SELECT name, version, fields, due, checksum, packed FROM troupe_state WHERE name=$1::bytea";
 constexpr const char* look_at_row =
     "SELECT seen, clock_timestamp()+interval '3s', version, CASE WHEN version>0 THEN due END"
     " FROM (SELECT) one LEFT JOIN"
@@ -68,7 +70,7 @@ class PostgresTable final : public StateTable {
 
   Result<void> open(std::span<Open> batch) override;
   Result<void> save(std::span<Save> batch) override;
-  Result<State> read(const std::string& name) override;
+  Result<State> read(const std::string& name) override { return read(name, false); }
   Result<void> erase(const std::string& name) override { return replace(name, nullptr); }
   Result<void> set_fields(const std::string& name, const base::Bytes& fields) override {
     return replace(name, &fields);
@@ -79,10 +81,11 @@ class PostgresTable final : public StateTable {
     return connection_.guarded([&] { return list_page_of(connection_, query); });
   }
   Result<StateStore::EntryPage> read_entries(const StateStore::EntryQuery& query) override {
-    const auto state = read(query.name);
+    const auto state = read(query.name, true);
     return state ? connection_.guarded([&] { return read_entries_of(connection_, query, *state); })
                  : state.error();
   }
+  [[nodiscard]] bool keeps_packed() const override { return true; }
   /// A reader has no writer.
   std::unique_ptr<StateTable> make_reader() override {
     return writer_ ? std::make_unique<PostgresTable>(connection_.place(), nullptr) : nullptr;
@@ -92,6 +95,7 @@ class PostgresTable final : public StateTable {
   using Position = PostgresWriter::Position;
 
   Position position();
+  Result<State> read(const std::string& name, bool with_packed);
   template <std::size_t size>
   PostgresRows write(Position from, const char* sql, std::array<std::string, size> parameters);
   Result<void> replace(const std::string& name, const base::Bytes* fields);
@@ -148,7 +152,7 @@ void answer_opens(const NewestOpens& opens, const PostgresRows& rows) {
       if (entry_checksum(open.name, entry->first, entry->second) != rows.number(i, 4)) {
         open.damage = damaged_state("PostgreSQL, table troupe_entry", open.name).context;
       }
-    } else if (auto state = checked_state(rows, i)) {
+    } else if (auto state = checked_state(rows, i, 6)) {
       open.state.apply(std::move(state).value());
     } else {
       open.damage = state.error().context;
@@ -194,15 +198,17 @@ Result<void> PostgresTable::open(std::span<Open> batch) {
   });
 }
 
-std::array<std::string, 12> parameters_of(const std::vector<StateTable::Save*>& saves) {
+std::array<std::string, 13> parameters_of(const std::vector<StateTable::Save*>& saves) {
   PostgresArray names{PostgresArray::bytea, saves.size()};
   PostgresArray epochs{PostgresArray::bigint, saves.size()};
   PostgresArray versions{PostgresArray::bigint, saves.size()};
   PostgresArray fields{PostgresArray::bytea, saves.size()};
+  PostgresArray packs{PostgresArray::bytea, saves.size()};
   PostgresArray times{PostgresArray::bigint, saves.size()};
   PostgresArray sums{PostgresArray::bigint, saves.size()};
   PostgresArray removals{PostgresArray::bigint, saves.size()};
   std::size_t entries = 0;
+  base::Bytes column;
   for (const StateTable::Save* each : saves) {
     const std::uint64_t sum = state_checksum(each->name, each->state);
     entries += each->state.entries.size();
@@ -210,6 +216,8 @@ std::array<std::string, 12> parameters_of(const std::vector<StateTable::Save*>& 
     epochs.add(each->epoch);
     versions.add(each->state.version);
     fields.add(base::as_text(each->state.fields));
+    to_packed_column(each->name, each->state.packed, column);
+    packs.add(base::as_text(column));
     times.add(to_column(each->state.due));
     sums.add(sum);
     removals.add(each->state.is_gone ? Checksum{}.add(sum).add(each->epoch).value() | 1U : 0);
@@ -226,9 +234,9 @@ std::array<std::string, 12> parameters_of(const std::vector<StateTable::Save*>& 
       entry_sums.add(entry_checksum(saves[i]->name, key, value));
     }
   }
-  return {"",          names.data(),    epochs.data(), versions.data(), fields.data(), times.data(),
-          sums.data(), removals.data(), owners.data(), keys.data(),     values.data(),
-          entry_sums.data()};
+  return {"",           names.data(),  epochs.data(),    versions.data(), fields.data(),
+          packs.data(), times.data(),  sums.data(),      removals.data(), owners.data(),
+          keys.data(),  values.data(), entry_sums.data()};
 }
 
 Result<void> PostgresTable::save(std::span<Save> batch) {
@@ -258,10 +266,10 @@ Result<void> PostgresTable::save(std::span<Save> batch) {
   return done;
 }
 
-Result<State> PostgresTable::read(const std::string& name) {
+Result<State> PostgresTable::read(const std::string& name, bool with_packed) {
   return connection_.guarded([&]() -> Result<State> {
     const PostgresRows rows = connection_.run(read_row, std::array{name});
-    Result<State> state = rows.size() == 0 ? State{} : checked_state(rows, 0);
+    Result<State> state = rows.size() == 0 ? State{} : checked_state(rows, 0, with_packed ? 5 : 0);
     if (state && state->version == 0) {
       return Error{Errc::not_found, "no state of '" + name + "'"};
     }

@@ -5,6 +5,7 @@
 #include <csignal>
 #include <cstdlib>
 
+#include "base/packed_entries.hpp"
 #include "store/postgres/postgres_connection.hpp"
 #include "store/postgres/postgres_log.hpp"
 #include "store/testing/books.hpp"
@@ -76,6 +77,22 @@ TEST_P(PostgresRequests, ChangeNothingIfTheyRunAfterALaterOne) {
   EXPECT_EQ(testing::opened(*table_, "a", 1), "0:");
   thaw();
   EXPECT_EQ(testing::opened(*table_, "a", 1), "0:");
+}
+
+TEST_P(PostgresRequests, NoticeDamagedPackedEntries) {
+  State saved{.version = 5, .fields = {}, .entries = {{"to/1", {std::byte{1}}}}};
+  base::PackedEntries packer;
+  packer.pack(saved.entries);
+  saved.packed = packer.bytes();
+  for (const char* damage : {"set_bit(packed, 64, 0)", "substr(packed, 1, 8)", "packed||'x'"}) {
+    ASSERT_EQ(save(1, saved), "saved");
+    EXPECT_TRUE(table_->read_entries({.name = "a"}).ok());
+    sql(std::string{"UPDATE troupe_state SET packed="} + damage);
+    EXPECT_EQ(table_->read_entries({.name = "a"}).error().code, base::Errc::malformed);
+    std::vector<StateTable::Open> batch{{"a", 1, {}}};
+    ASSERT_TRUE(table_->open(batch).ok());
+    EXPECT_NE(batch[0].damage.find("'a' is damaged"), std::string::npos) << damage;
+  }
 }
 
 TEST_P(PostgresRequests, RepeatARemovalWhoseAnswerWasLost) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/log.hpp"
+#include "store/format/packed_column.hpp"
 #include "store/local_folder.hpp"
 #include "store/process_lock.hpp"
 #include "store/sqlite/file_list.hpp"
@@ -49,6 +50,7 @@ class SqliteTable final : public StateTable {
   std::unique_ptr<StateTable> make_reader() override {
     return lock_ ? std::make_unique<SqliteTable>(path_, "", std::nullopt) : nullptr;
   }
+  [[nodiscard]] bool keeps_packed() const override { return true; }
   bool tidy() override;
 
  private:
@@ -255,20 +257,8 @@ Result<StateStore::EntryPage> SqliteTable::read_entries(const StateStore::EntryQ
       return;
     }
     page = StateStore::EntryPage{found.file->read(query.name, found.head)};
-    std::size_t bytes = 0;
-    const auto add = [&](std::string key, base::Bytes value) {
-      if (!key.starts_with(query.prefix)) {
-        return false;
-      }
-      if (page->state.entries.size() >= query.count_max || bytes >= StateStore::page_bytes_max) {
-        page->next = std::move(key);
-        return false;
-      }
-      bytes += key.size() + value.size();
-      page->state.entries.emplace(std::move(key), std::move(value));
-      return true;
-    };
-    found.file->visit_entries(query.name, found.head, std::max(query.prefix, query.from), add);
+    found.file->visit_entries(query.name, found.head, std::max(query.prefix, query.from),
+                              page_filler(page.value(), query));
   });
 }
 

@@ -1,9 +1,11 @@
 #include "store/sqlite/state_file.hpp"
 
+#include <optional>
 #include <utility>
 
 #include "base/name_hash.hpp"
 #include "store/format/format.hpp"
+#include "store/format/packed_column.hpp"
 #include "store/sqlite/gathered_frames.hpp"
 
 namespace troupe::store {
@@ -45,7 +47,8 @@ void StateFile::create_tables() {
       "CREATE TABLE state(name TEXT PRIMARY KEY, slot INTEGER NOT NULL, holder INTEGER NOT NULL,"
       " epoch INTEGER NOT NULL, generation INTEGER NOT NULL, erased INTEGER NOT NULL,"
       " version INTEGER NOT NULL, due INTEGER, entries INTEGER NOT NULL,"
-      " checksum INTEGER NOT NULL, head_checksum INTEGER NOT NULL, fields BLOB NOT NULL)");
+      " checksum INTEGER NOT NULL, head_checksum INTEGER NOT NULL, packed BLOB NOT NULL,"
+      " fields BLOB NOT NULL)");
   connection_.run("CREATE INDEX state_due ON state(due, name, slot) WHERE due IS NOT NULL");
   connection_.run(
       "CREATE TABLE entry(name TEXT, key BLOB, checksum INTEGER NOT NULL, value BLOB NOT NULL,"
@@ -96,18 +99,20 @@ void StateFile::write_head(const std::string& name, const StateHead& head) {
                 name, head, head.row);
 }
 
-void StateFile::write_row(const std::string& name, const StateHead& head,
-                          const base::Bytes& fields) {
+void StateFile::write_row(const std::string& name, const StateHead& head, const State& state) {
+  to_packed_column(name, state.packed, column_);
   claims_.note(name, std::max(head.holder, head.epoch));
   if (head.row == 0) {
-    run_with_head(connection_, "INSERT INTO state VALUES(?10,?11,?1,?2,?3,?4,?5,?6,?7,?8,?9,?12)",
-                  name, head, name, std::uint64_t{base::slot_of_name(name)}, fields);
+    run_with_head(connection_,
+                  "INSERT INTO state VALUES(?10,?11,?1,?2,?3,?4,?5,?6,?7,?8,?9,?12,?13)", name,
+                  head, name, std::uint64_t{base::slot_of_name(name)}, column_, state.fields);
     return;
   }
   run_with_head(connection_,
                 "UPDATE state SET holder=?1, epoch=?2, generation=?3, erased=?4, version=?5,"
-                " due=?6, entries=?7, checksum=?8, head_checksum=?9, fields=?11 WHERE rowid=?10",
-                name, head, head.row, fields);
+                " due=?6, entries=?7, checksum=?8, head_checksum=?9, packed=?11, fields=?12"
+                " WHERE rowid=?10",
+                name, head, head.row, column_, state.fields);
 }
 
 /// Brings `head` up to date with the state, for the row that the caller writes.
@@ -134,7 +139,7 @@ void StateFile::write_entries(const std::string& name, StateHead& head, const St
 
 void StateFile::write(const std::string& name, StateHead head, const State& state) {
   write_entries(name, head, state);
-  write_row(name, head, state.fields);
+  write_row(name, head, state);
 }
 
 void StateFile::update(const std::string& name, StateHead head, const State& state) {
@@ -143,11 +148,13 @@ void StateFile::update(const std::string& name, StateHead head, const State& sta
     return;
   }
   write_entries(name, head, state);
+  to_packed_column(name, state.packed, column_);
   // SQLite rewrites the index if a statement names `due`, even with the same value.
   connection_.run(
-      "UPDATE state SET version=?1, entries=?2, checksum=?3, head_checksum=?4, fields=?5"
-      " WHERE rowid=?6",
-      head.version, head.entries, head.checksum, head_checksum(name, head), state.fields, head.row);
+      "UPDATE state SET version=?1, entries=?2, checksum=?3, head_checksum=?4, packed=?5, fields=?6"
+      " WHERE rowid=?7",
+      head.version, head.entries, head.checksum, head_checksum(name, head), column_, state.fields,
+      head.row);
 }
 
 void StateFile::replace(const std::string& name, StateHead head, const State& state) {
@@ -249,6 +256,7 @@ StateStore::Entries StateFile::entries(const std::string& name, const StateHead&
 
 State StateFile::read_opened(const std::string& name, const StateHead& head) {
   State state = read(name, head);
+  state.packed = packed(name, head);
   std::size_t senders = 0;
   const VisitEntry add = [&](std::string key, base::Bytes value) {
     if (key.starts_with(StateStore::sender_prefix) && ++senders > StateStore::senders_opened_max) {
@@ -258,15 +266,30 @@ State StateFile::read_opened(const std::string& name, const StateHead& head) {
     state.entries.emplace_hint(state.entries.end(), std::move(key), std::move(value));
     return true;
   };
-  visit_entries(name, head, "", add);
+  visit_rows(name, head, "", add);
   if (state.lacks_senders) {
-    visit_entries(name, head, StateStore::behind_senders, add);
+    visit_rows(name, head, StateStore::behind_senders, add);
   }
   return state;
 }
 
 void StateFile::visit_entries(const std::string& name, const StateHead& head,
                               const std::string& from, const VisitEntry& visit) {
+  EntryMerger merger{packed(name, head), from, visit};
+  visit_rows(name, head, from, std::bind_front(&EntryMerger::add_row, &merger));
+  merger.finish();
+}
+
+base::Bytes StateFile::packed(const std::string& name, const StateHead& head) {
+  auto rows = connection_.query("SELECT packed FROM state WHERE rowid=?1", head.row);
+  std::optional<base::Bytes> read =
+      rows.next() ? packed_of_column(name, rows.bytes(0)) : std::nullopt;
+  require(read.has_value(), name);
+  return std::move(read).value_or(base::Bytes{});
+}
+
+void StateFile::visit_rows(const std::string& name, const StateHead& head, const std::string& from,
+                           const VisitEntry& visit) {
   if (head.entries == 0) {
     return;
   }

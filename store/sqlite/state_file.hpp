@@ -28,7 +28,7 @@ struct StateHead {
   bool is_erased = false;        ///< or set: saves are refused until the name is opened
   std::uint64_t version = 0;
   base::WallTime due = StateStore::never_due;
-  std::uint64_t entries = 0;   ///< how many
+  std::uint64_t entries = 0;   ///< how many have rows
   std::uint64_t checksum = 0;  ///< of the fields
   std::uint64_t bytes = 0;     ///< of the fields
 
@@ -57,7 +57,7 @@ class StateFile {
   /// These two return whether anything was written.
   bool commit();
   bool transact(const std::function<void()>& work);
-  /// Changes all of a row but its fields. Adds the row if `head.row` is 0.
+  /// Changes all of a row but its fields and packed entries. Adds the row if `head.row` is 0.
   void write_head(const std::string& name, const StateHead& head);
   /// Stores a save. The entries that it does not name stay.
   void write(const std::string& name, StateHead head, const State& state);
@@ -82,7 +82,7 @@ class StateFile {
   /// Call these four in the transaction that has read `head`. read() leaves the entries out.
   [[nodiscard]] State read(const std::string& name, const StateHead& head);
   [[nodiscard]] StateStore::Entries entries(const std::string& name, const StateHead& head);
-  /// With the entries that StateStore::open() gives.
+  /// With the entries as StateStore::open() gives them.
   [[nodiscard]] State read_opened(const std::string& name, const StateHead& head);
   void visit_entries(const std::string& name, const StateHead& head, const std::string& from,
                      const VisitEntry& visit);
@@ -100,13 +100,18 @@ class StateFile {
 
  private:
   void write_entries(const std::string& name, StateHead& head, const State& state);
-  void write_row(const std::string& name, const StateHead& head, const base::Bytes& fields);
+  void write_row(const std::string& name, const StateHead& head, const State& state);
+  [[nodiscard]] base::Bytes packed(const std::string& name, const StateHead& head);
+  /// The entries that are not packed.
+  void visit_rows(const std::string& name, const StateHead& head, const std::string& from,
+                  const VisitEntry& visit);
   void require(bool is_whole, const std::string& name) const;
 
   const std::string path_;
   SqliteConnection connection_;
   SlotClaims claims_{connection_};
   ProgressMark mark_;
+  base::Bytes column_;  ///< of packed entries; kept for its memory
   int changes_at_begin_ = 0;
   bool has_removed_ = false;  ///< in this transaction
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/name_hash.hpp"
+#include "store/format/packed_column.hpp"
 
 namespace troupe::store::testing {
 
@@ -129,16 +130,13 @@ class SimulatedTable final : public StateTable {
       }
       const State& state = row->second.state;
       StateStore::EntryPage page{{state.version, state.fields, {}, state.due}};
-      std::size_t bytes = 0;
-      for (auto at = state.entries.lower_bound(std::max(query.prefix, query.from));
-           at != state.entries.end() && at->first.starts_with(query.prefix); ++at) {
-        if (page.state.entries.size() >= query.count_max || bytes >= StateStore::page_bytes_max) {
-          page.next = at->first;
-          break;
-        }
-        page.state.entries.insert(*at);
-        bytes += at->first.size() + at->second.size();
+      const std::string& from = std::max(query.prefix, query.from);
+      EntryMerger merger{state.packed, from, page_filler(page, query)};
+      auto at = state.entries.lower_bound(from);
+      while (at != state.entries.end() && merger.add_row(at->first, at->second)) {
+        ++at;
       }
+      merger.finish();
       return page;
     });
   }
@@ -169,6 +167,8 @@ class SimulatedTable final : public StateTable {
       return Result<std::vector<StateStore::Due>>{std::move(page)};
     });
   }
+
+  [[nodiscard]] bool keeps_packed() const override { return true; }
 
  private:
   /// Much sooner than a real table, so that small tests meet it.

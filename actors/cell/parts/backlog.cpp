@@ -89,7 +89,7 @@ void Backlog::retry_later() {
   if (timer_ || size_ == 0) {
     return;
   }
-  timer_ = std::make_shared<char>();
+  timer_ = std::allocate_shared<char>(BlockAllocator<char>{});
   pause_ = std::clamp(4 * pause_, retry_pause_min, retry_pause_max);
   (void)cell_.system().timers().add(cell_.system().clock().now() + pause_,
                                     cell_.in_turn([this, timer = std::weak_ptr{timer_}] {

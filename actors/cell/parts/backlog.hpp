@@ -3,14 +3,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <list>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "actors/actor_ref.hpp"
+#include "actors/message/block_allocator.hpp"
 #include "actors/message/envelope.hpp"
 #include "base/clock.hpp"
 
@@ -47,7 +46,7 @@ class Backlog {
  private:
   struct Line {
     AnyRef to;
-    std::list<Envelope> messages{};
+    BlockList<Envelope> messages{};
   };
   using Key = std::pair<const MessageSink*, std::uint64_t>;
 
@@ -60,8 +59,8 @@ class Backlog {
 
   ActorCell& cell_;
   const std::function<void()> on_progress_;
-  std::list<Line> lines_;  ///< not by address, so that a seeded run repeats
-  std::map<Key, Line*> by_receiver_;
+  BlockList<Line> lines_;  ///< not by address, so that a seeded run repeats
+  BlockMap<Key, Line*> by_receiver_;
   std::vector<Envelope> own_;
   std::size_t size_ = 0;
   bool hurries_ = false;

@@ -169,7 +169,7 @@ Deliveries::Entries Deliveries::keep_noted() {
     Line& line = line_to(message.entry.to);
     line.messages.push_back(std::move(message));
   }
-  ended_ = std::vector<Message>{};  // with its memory
+  ended_ = BlockVector<Message>{};  // with its memory
   watch_full_outbox();
   return std::exchange(noted_, {});
 }
@@ -269,22 +269,22 @@ void Deliveries::send_next(const std::string& to, Line& line) {
 
 // Answers.
 
-/// The function is for any thread.
 Deliveries::OnAnswer Deliveries::expect_answer(const std::string& to, Line& line,
                                                std::uint64_t index) {
   ++line.open;
-  return [this, &cell = cell_, owner = cell_.id(), to, round = line.round,
-          index](const std::optional<AskError>& error, const base::Bytes& reply) {
-    const auto take = [=, this] {
-      if (Line* answered = find(to, round)) {
-        on_answer(*answered, index, error, reply);
-        advance(to);
-      }
-    };
-    if (cell.exists()) {
-      cell.push_control(control_envelope(Control::call, owner, Call{take}));
+  return {this, &cell_, cell_.id(), to, line.round, index};
+}
+
+void Deliveries::OnAnswer::operator()(std::optional<AskError> error, base::Bytes reply) const {
+  auto take = [*this, error = std::move(error), reply = std::move(reply)] {
+    if (Line* answered = deliveries->find(to, round)) {
+      deliveries->on_answer(*answered, index, error, reply);
+      deliveries->advance(to);
     }
   };
+  if (cell->exists()) {
+    cell->push_control(control_envelope(Control::call, owner, Call{std::move(take)}));
+  }
 }
 
 void Deliveries::on_answer(Line& line, std::uint64_t index, const std::optional<AskError>& error,

@@ -2,9 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -12,6 +10,7 @@
 #include <vector>
 
 #include "actors/actor_ref.hpp"
+#include "actors/message/block_allocator.hpp"
 #include "actors/request/ask_error.hpp"
 #include "actors/state/work_entries.hpp"
 #include "base/bytes.hpp"
@@ -89,7 +88,7 @@ class Deliveries {
   };
   /// The messages to one receiver.
   struct Line {
-    std::deque<Message> messages;
+    BlockDeque<Message> messages;
     std::uint64_t round = 0;  ///< answers and timers of earlier rounds do not count
     std::size_t sent = 0;     ///< the first so many messages, in this round
     std::size_t open = 0;     ///< their requests that have not ended
@@ -106,7 +105,17 @@ class Deliveries {
     bool is_urgent = false;
     bool has_advanced = true;  ///< since find_stuck_lines()
   };
-  using OnAnswer = std::function<void(const std::optional<AskError>& error, base::Bytes reply)>;
+  /// Brings the answer to a message into the actor's turn. For any thread.
+  struct OnAnswer {
+    void operator()(std::optional<AskError> error, base::Bytes reply) const;
+
+    Deliveries* deliveries;
+    ActorCell* cell;
+    base::ActorId owner;
+    std::string to;
+    std::uint64_t round;
+    std::uint64_t index;
+  };
 
   [[nodiscard]] bool is_kept() const;
   [[nodiscard]] std::int64_t now_ms() const;
@@ -132,7 +141,7 @@ class Deliveries {
 
   StateKeeper& state_;
   ActorCell& cell_;
-  std::map<std::string, Line> lines_;  ///< by receiver: its name, or else its number
+  BlockMap<std::string, Line> lines_;  ///< by receiver: its name, or else its number
   std::size_t size_ = 0;
   std::int64_t reported_size_ = 0;
   std::uint64_t last_number_ = 0;
@@ -143,8 +152,8 @@ class Deliveries {
   std::uint64_t watch_timer_ = 0;
   // Of the running handler.
   Entries noted_;
-  std::vector<Message> added_;
-  std::vector<Message> ended_;
+  BlockVector<Message> added_;
+  BlockVector<Message> ended_;
 };
 
 }  // namespace troupe::actors

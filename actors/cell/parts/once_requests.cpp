@@ -142,7 +142,7 @@ base::ActorId OnceRequests::open(const RequestKey& key, ReplyRight asker, base::
     at->second = (actor.value >> 32U << 32U) | (++last_open_ & 0x7FFF'FFFFU);
     open_[at->second] = {key, {}, is_delivered};
   }
-  std::vector<ReplyRight>& askers = open_[at->second].askers;
+  BlockVector<ReplyRight>& askers = open_[at->second].askers;
   std::erase_if(askers, [now](const ReplyRight& earlier) { return earlier.deadline() < now; });
   if (asker) {
     askers.push_back(std::move(asker));
@@ -278,7 +278,6 @@ void OnceRequests::forget_expired_answers() {
 
 void OnceRequests::keep_once(Answer answer) {
   last_answer_ = std::max(last_answer_, answer.number);
-  newest_.insert(answer.number);
   answer_numbers_[answer.key.text] = answer.number;
   answers_.insert_or_assign(answer.number, std::move(answer));
 }
@@ -288,15 +287,15 @@ void OnceRequests::forget(std::uint64_t number) {
     const Answer& answer = forgotten.mapped();
     unsaved_[entry_of(answer)] = {};
     answer_numbers_.erase(answer.key.text);
-    newest_.erase(number);
     expiring_.erase({answer.kept_until_ms, number});
   }
 }
 
 void OnceRequests::forget_old_answers() {
-  while (newest_.size() > answers_max) {
-    const std::uint64_t number = newest_.extract(newest_.begin()).value();
-    expiring_.emplace(answers_.at(number).kept_until_ms, number);
+  while (answers_.size() - expiring_.size() > answers_max) {
+    const auto& [number, oldest] = *answers_.lower_bound(newest_from_);
+    expiring_.emplace(oldest.kept_until_ms, number);
+    newest_from_ = number + 1;
   }
   const std::int64_t now_ms = expiring_.empty() ? 0 : wall_ms_at({});
   while (!expiring_.empty() && expiring_.begin()->first <= now_ms + 1) {

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/message/block_allocator.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/state/delivery.hpp"
@@ -35,7 +36,7 @@ class OnceRequests {
   struct Open {
     RequestKey key;
     /// All that have sent it, unless it was a tell.
-    std::vector<ReplyRight> askers;
+    BlockVector<ReplyRight> askers;
     /// It is a message of deliver(), or came in one.
     bool is_delivered = false;
     bool keeps_reply = false;
@@ -119,22 +120,24 @@ class OnceRequests {
   void forget_old_answers();
 
   const base::Clock& clock_;
-  std::map<RequestKey, std::uint64_t> open_numbers_;
-  std::map<std::uint64_t, Open> open_;
+  BlockMap<RequestKey, std::uint64_t> open_numbers_;
+  BlockMap<std::uint64_t, Open> open_;
   std::uint32_t last_open_ = 0;
 
   std::map<std::string, std::uint64_t> answer_numbers_;
   std::map<std::uint64_t, Answer> answers_;
   std::uint64_t last_answer_ = 0;
-  std::set<std::uint64_t> newest_;                            ///< at most answers_max, after a save
-  std::set<std::pair<std::int64_t, std::uint64_t>> expiring_;  ///< the others, by kept_until_ms
+  /// The answers below this number are in `expiring_`, by kept_until_ms. After a save, at most
+  /// answers_max are not.
+  std::uint64_t newest_from_ = 0;
+  std::set<std::pair<std::int64_t, std::uint64_t>> expiring_;
   /// The last answer to each sender of deliver(). They come in order, so all earlier ones are known
   /// there.
   std::map<std::string, Answer> last_;
   base::WallTime first_quiet_ = base::StateStore::never_due;
   /// Earlier refusals and replies that their senders may not have stored yet: at most a window of each.
   std::map<RequestKey, Answer> unconfirmed_;
-  std::vector<Answer> noted_;
+  BlockVector<Answer> noted_;
   Entries unsaved_;
 };
 

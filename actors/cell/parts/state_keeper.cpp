@@ -30,9 +30,8 @@ AskError ended_because(const std::string& why) {
 
 }  // namespace
 
-StateKeeper::StateKeeper(ActorCell& cell, const StateFields& fields, base::StateStore* store,
-                         std::uint64_t epoch)
-    : cell_(cell), state_(store, epoch), values_(fields, cell.decode_context()) {}
+StateKeeper::StateKeeper(ActorCell& cell, const StateFields& fields, base::StateStore* store)
+    : cell_(cell), state_(store), values_(fields, cell.decode_context()) {}
 
 StoredWork& StateKeeper::work() {
   if (!work_) {
@@ -132,26 +131,26 @@ bool StateKeeper::is_stored() const {
 
 void StateKeeper::ask() {
   state_.store->open(
-      cell_.parts().label, state_.epoch, [&cell = cell_, owner = cell_.id()](auto found) {
-        Call load{[&cell, stored = std::move(found)] { cell.state_loaded(stored); }};
+      cell_.parts().label, cell_.epoch(), [&cell = cell_, owner = cell_.id()](auto found) {
+        Call load{[&cell, stored = std::move(found)]() mutable { cell.state_loaded(stored); }};
         cell.push_control(control_envelope(Control::stored, owner, std::move(load)));
       });
 }
 
-bool StateKeeper::load(const base::Result<base::StateStore::State>& stored) {
+bool StateKeeper::load(base::Result<base::StateStore::State>& stored) {
   if (!stored.ok()) {
     is_outdated_ = stored.error().code == base::Errc::refused;
     lose(stored.error());
     return false;
   }
-  base::Bytes fields = stored->fields;
-  const base::Bytes reminder = take_field(fields, ReminderEntry::field);
+  const base::Bytes reminder = take_field(stored->fields, ReminderEntry::field);
   for (const auto& [key, entry] : stored->entries) {
     if (!entry.empty() && !MapEntries::field_of(key).empty()) {
       values_.load_entry(key, entry);
     }
   }
-  auto read = stored->entries.empty() ? base::Result<void>{} : work().load(stored.value());
+  const bool has_entries = !stored->entries.empty() || !stored->packed.empty();
+  auto read = has_entries ? work().load(stored.value()) : base::Result<void>{};
   if (read.ok() && !reminder.empty()) {
     read = reminders().load(reminder, true);
   }
@@ -160,7 +159,7 @@ bool StateKeeper::load(const base::Result<base::StateStore::State>& stored) {
     return false;
   }
   state_.load(stored->version);
-  values_.load(std::move(fields));
+  values_.load(std::move(stored->fields));
   saved_due_ = stored->due;
   let_output_out();  // the stored orders
   return true;
@@ -208,7 +207,7 @@ bool StateKeeper::note_fields(Actor* actor) {
 }
 
 void StateKeeper::note_changes(Actor* actor) {
-  if (refusal_) {
+  if (has_refusal()) {
     undo_refused_delivery(*actor);
   }
   if (state_.is_lost) {
@@ -266,9 +265,12 @@ void StateKeeper::save() {
   base::Bytes fields = used_reminders() != nullptr && !reminders().field().empty()
                            ? with_field(values_.bytes(), {ReminderEntry::field, reminders().field()})
                            : values_.bytes();
+  base::StateStore::State state{version, std::move(fields), std::move(entries), saved_due_, is_gone_};
+  if (work_ && state_.store->keeps_packed()) {
+    work_->pack(state);
+  }
   state_.store->save(
-      cell_.parts().label, state_.epoch,
-      {version, std::move(fields), std::move(entries), saved_due_, is_gone_},
+      cell_.parts().label, cell_.epoch(), std::move(state),
       [this, &cell = cell_, owner = cell_.id(), version](const base::Result<void>& result) {
         // The first one needs no memory of its own.
         Call go_on = result.ok() ? Call{[this, version] { saved(version, {}); }}
@@ -335,7 +337,7 @@ void StateKeeper::drop_output(const std::string& why) {
 void StateKeeper::undo_refused_delivery(Actor& actor) {
   values_.roll_back(actor);
   is_unchanged_ = false;
-  Envelope refusal = std::move(refusal_);
+  Envelope refusal = std::move(work_->refusal());
   std::vector<ActorState::Output> calls;
   for (ActorState::Output& output : state_.take_fresh()) {
     if (output.message->kind == BlockKind::control) {
@@ -356,8 +358,8 @@ void StateKeeper::undo(const std::string& why) {
 }
 
 void StateKeeper::undo(const AskError& error) {
-  if (refusal_) {
-    pass_answer_on(std::move(refusal_));  // so that its askers are told below
+  if (has_refusal()) {
+    pass_answer_on(std::move(work_->refusal()));  // so that its askers are told below
   }
   drop(state_.take_fresh(), error);
   wants_erasure_ = false;
@@ -392,9 +394,9 @@ void StateKeeper::lose(const base::Error& error) {
 
 void StateKeeper::take_answer(Envelope answer) {
   // Another handler that refuses it later, by its ReplyTo, keeps its own changes.
-  if (answer->kind == BlockKind::failure && is_answer(answer) && cell_.has_object() && !refusal_ &&
+  if (answer->kind == BlockKind::failure && is_answer(answer) && cell_.has_object() && !has_refusal() &&
       cell_.request_in_hand().request == answer->target && is_stored_work(answer->target)) {
-    refusal_ = std::move(answer);
+    work_->refusal() = std::move(answer);
   } else {
     pass_answer_on(std::move(answer));
   }

@@ -25,8 +25,7 @@ namespace troupe::actors {
 class StateKeeper {
  public:
   /// Without a store, the state outlives the actor's restarts only.
-  StateKeeper(ActorCell& cell, const StateFields& fields, base::StateStore* store,
-              std::uint64_t epoch);
+  StateKeeper(ActorCell& cell, const StateFields& fields, base::StateStore* store);
 
   [[nodiscard]] ActorCell& cell() const { return cell_; }
   [[nodiscard]] base::StateStore* store() const { return state_.store; }
@@ -46,8 +45,8 @@ class StateKeeper {
   [[nodiscard]] bool is_loaded() const { return state_.is_loaded(); }
   /// Asks the store for the state. ActorCell::state_loaded() follows.
   void ask();
-  /// Begins with the store's answer. Returns false if it is of no use; then the actor ends.
-  [[nodiscard]] bool load(const base::Result<base::StateStore::State>& stored);
+  /// Takes the store's answer. Returns false if it is of no use; then the actor ends.
+  [[nodiscard]] bool load(base::Result<base::StateStore::State>& stored);
   /// Gives the last good values to a new object. Throws std::runtime_error if a field does not fit.
   void restore(Actor& actor);
 
@@ -139,6 +138,7 @@ class StateKeeper {
   [[nodiscard]] Backlog& backlog();
   [[nodiscard]] bool has_backlog() const { return backlog_ && backlog_->size() > 0; }
   [[nodiscard]] bool has_outgoing() const { return work_ && work_->has_outgoing(); }
+  [[nodiscard]] bool has_refusal() const { return work_ && work_->refusal(); }
   [[nodiscard]] bool is_blank() const;
   [[nodiscard]] base::WallTime due_to_save() const;
   [[nodiscard]] bool note_fields(Actor* actor);
@@ -164,8 +164,6 @@ class StateKeeper {
   base::WallTime saved_due_ = base::StateStore::never_due;
   std::unique_ptr<StoredWork> work_;
   std::unique_ptr<Backlog> backlog_;
-  /// The running handler has refused its delivery with this.
-  Envelope refusal_;
 };
 
 }  // namespace troupe::actors

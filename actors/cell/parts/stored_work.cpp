@@ -53,7 +53,10 @@ Reminders& StoredWork::reminders() {
 
 // Loading and saving.
 
-base::Result<void> StoredWork::load(const base::StateStore::State& stored) {
+base::Result<void> StoredWork::load(base::StateStore::State& stored) {
+  if (!packed_.load(stored)) {
+    return base::Error{base::Errc::malformed, "its packed entries cannot be read"};
+  }
   std::vector<const base::Bytes*> outbox;
   for (const auto& [key, entry] : stored.entries) {
     base::Result<void> read;
@@ -106,6 +109,11 @@ StoredWork::Entries StoredWork::keep_noted(std::uint64_t version) {
     entries.merge(orders_->keep_noted(version));
   }
   return entries;
+}
+
+void StoredWork::pack(base::StateStore::State& save) {
+  packed_.pack(save.entries);
+  save.packed = packed_.bytes();
 }
 
 void StoredWork::drop_noted() {
@@ -189,8 +197,15 @@ void StoredWork::plan(bool has_room) {
   const base::WallTime now = system.clock().wall_now();
   alarm_at_ = next;
   (void)system.timers().cancel(alarm_);
-  alarm_ = system.timers().add(system.clock().now() + std::clamp(next - now, {}, alarm_delay_max),
-                               state_.cell().in_turn([this] { on_alarm(); }));
+  // As in_turn(), but small enough to need no memory of its own.
+  const auto ring = [&cell = state_.cell(), owner = state_.cell().id()] {
+    if (cell.exists()) {
+      Call call{[&cell] { cell.parts().state->work().on_alarm(); }};
+      cell.push_control(control_envelope(Control::stored, owner, std::move(call)));
+    }
+  };
+  alarm_ =
+      system.timers().add(system.clock().now() + std::clamp(next - now, {}, alarm_delay_max), ring);
 }
 
 void StoredWork::on_alarm() {

@@ -12,6 +12,7 @@
 #include "actors/cell/parts/reminders.hpp"
 #include "actors/cell/parts/sender_reader.hpp"
 #include "actors/cell/parts/sweeper.hpp"
+#include "base/packed_entries.hpp"
 
 namespace troupe::actors {
 
@@ -35,13 +36,15 @@ class StoredWork {
   /// Null if the actor has begun with all its senders.
   [[nodiscard]] SenderReader* senders() const { return senders_.get(); }
 
-  /// Entries of a later release stay in the store.
-  [[nodiscard]] base::Result<void> load(const base::StateStore::State& stored);
+  /// Unpacks the entries of `stored`. Those of a later release stay in the store.
+  [[nodiscard]] base::Result<void> load(base::StateStore::State& stored);
   /// Whether the running handler has changed an entry. Throws std::length_error if that is too
   /// much.
   [[nodiscard]] bool check_noted() const;
   [[nodiscard]] Entries keep_noted(std::uint64_t version);
   void drop_noted();
+  /// For a store that keeps packed entries.
+  void pack(base::StateStore::State& save);
 
   // See StateKeeper.
   [[nodiscard]] bool is_empty() const;
@@ -75,6 +78,9 @@ class StoredWork {
   /// As a StoredDelivery.
   [[nodiscard]] Envelope take_urgent();
 
+  /// The running handler has refused its delivery or reminder with this.
+  [[nodiscard]] Envelope& refusal() { return refusal_; }
+
  private:
   [[nodiscard]] base::WallTime sweep_time() const;
   void on_alarm();
@@ -92,6 +98,8 @@ class StoredWork {
   std::unique_ptr<Deliveries> deliveries_;
   std::unique_ptr<NameOrders> orders_;
   std::list<Envelope> urgent_;  ///< at most the windows of their senders
+  Envelope refusal_;
+  base::PackedEntries packed_;
 };
 
 }  // namespace troupe::actors

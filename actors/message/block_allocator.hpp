@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <list>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "actors/message/block_pool.hpp"
+
+namespace troupe::actors {
+
+/// Gives containers the memory of messages. For elements that live as long as a request: the blocks
+/// are still in the cache, but their sizes are rounded up to whole cache lines.
+template <class T>
+struct BlockAllocator {
+  using value_type = T;
+
+  BlockAllocator() = default;
+  template <class Other>
+  explicit(false) BlockAllocator(const BlockAllocator<Other>& /*same*/) {}
+
+  [[nodiscard]] T* allocate(std::size_t count) {
+    static_assert(alignof(T) <= __STDCPP_DEFAULT_NEW_ALIGNMENT__);
+    return static_cast<T*>(allocate_block(count * sizeof(T[1])));
+  }
+  void deallocate(T* memory, std::size_t count) { free_block(memory, count * sizeof(T[1])); }
+  bool operator==(const BlockAllocator&) const = default;
+};
+
+template <class T>
+using BlockVector = std::vector<T, BlockAllocator<T>>;
+template <class T>
+using BlockDeque = std::deque<T, BlockAllocator<T>>;
+template <class T>
+using BlockList = std::list<T, BlockAllocator<T>>;
+template <class Key, class T>
+using BlockMap = std::map<Key, T, std::less<>, BlockAllocator<std::pair<const Key, T>>>;
+
+}  // namespace troupe::actors
