@@ -1,7 +1,6 @@
 #include "transport/frame.hpp"
 
 #include <array>
-#include <utility>
 #include <cstddef>
 #include <cstring>
 
@@ -138,11 +137,6 @@ std::optional<std::size_t> count_records(base::ByteView records) {
   std::size_t count = 0;
   base::RecordReader reader{records};
   for (base::Record record; reader.next(record);) {
-    // Another core has written the frame, and the next records are often as large as this one.
-    if (const std::size_t ahead = 8 * (base::record_head_bytes + record.content.size());
-        std::cmp_less(ahead, &records.back() - record.content.data())) {
-      __builtin_prefetch(record.content.data() + ahead - base::record_head_bytes);
-    }
     const bool is_one = record.kind != RecordKind::to && record.kind != RecordKind::to_name &&
                         record.kind != RecordKind::chunk;
     count += is_one ? 1 : 0;

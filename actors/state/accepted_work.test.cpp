@@ -187,11 +187,15 @@ class AcceptedWork : public ::testing::Test {
   void recall() {
     running_["a"]->system.call(actors_["a"], [this] { EXPECT_TRUE(outbox("a").recall("b")); });
   }
-  base::StateStore::State take_over(const std::string& name) {
+  base::StateStore::State take_over_packed(const std::string& name) {
     store::StateTable::Open open{.name = name, .epoch = ++epoch_};
     EXPECT_TRUE(processes_.database.connect()->open({&open, 1}).ok());
-    EXPECT_TRUE(base::PackedEntries{}.load(open.state));
     return open.state;
+  }
+  base::StateStore::State take_over(const std::string& name) {
+    base::StateStore::State state = take_over_packed(name);
+    EXPECT_TRUE(base::PackedEntries{}.load(state));
+    return state;
   }
 
   std::uint64_t epoch_ = 0;
@@ -208,6 +212,17 @@ TEST_F(AcceptedWork, SeveralDeliveriesTravelAtOnce) {
   run_only("a");
   running_["a"].reset();
   EXPECT_EQ(totals("b").got, 10);
+}
+
+TEST_F(AcceptedWork, OneDeliveryNeedsNoRowOfItsOwnAtEitherEnd) {
+  give("a", "b", 1);
+  run_only("a");
+  run_only("b");
+  for (const char* name : {"a", "b"}) {
+    const base::StateStore::State state = take_over_packed(name);
+    EXPECT_TRUE(state.entries.empty()) << name;
+    EXPECT_FALSE(state.packed.empty()) << name;
+  }
 }
 
 TEST_F(AcceptedWork, AReentrantReceiverGetsAWindowInOrder) {

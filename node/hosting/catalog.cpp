@@ -30,8 +30,8 @@ void note_stop_by_name(actors::ActorSystem& system, base::ActorId actor) {
   }
 }
 
-auto place_in(const Catalog::Slot& slot, const std::string& name) {
-  return std::lower_bound(slot.names.begin(), slot.names.end(), name, std::less<std::string>{});
+auto range_of(const Catalog::Slot& slot, const std::string& name) {
+  return std::equal_range(slot.names.begin(), slot.names.end(), name, std::less<std::string>{});
 }
 
 /// Makes the set equal to the sorted names. Returns the new ones.
@@ -565,13 +565,15 @@ void Catalog::set(const std::string& slot, const std::string& name, Activation a
   auto& [key, held] = *slots_.find(slot);
   activation.slot = &key;
   held.actors += activation.actor ? 1 : 0;
-  held.names.insert(place_in(held, name), activations_.emplace(name, activation).first->first);
+  held.names.insert(range_of(held, name).first,
+                    activations_.emplace(name, activation).first->first);
 }
 
 void Catalog::remove(const std::string& name) {
   if (const auto removed = activations_.extract(name)) {
     Slot& slot = slots_.at(*removed.mapped().slot);
-    slot.names.erase(place_in(slot, name));
+    const auto [first, end] = range_of(slot, name);
+    slot.names.erase(first, end);
     slot.actors -= removed.mapped().actor ? 1 : 0;
   }
 }

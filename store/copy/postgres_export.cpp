@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "store/format/packed_column.hpp"
+#include "store/format/entry_merger.hpp"
 #include "store/postgres/postgres_cursor.hpp"
 #include "store/postgres/postgres_schema.hpp"
 

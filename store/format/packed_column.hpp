@@ -1,12 +1,9 @@
 #pragma once
 
-#include <functional>
 #include <optional>
-#include <string>
 #include <string_view>
 
 #include "base/bytes.hpp"
-#include "base/state_store.hpp"
 
 /// How all engines keep StateStore::State::packed.
 namespace troupe::store {
@@ -16,32 +13,5 @@ void to_packed_column(std::string_view name, base::ByteView packed, base::Bytes&
 /// Empty if the column is damaged.
 [[nodiscard]] std::optional<base::Bytes> packed_of_column(std::string_view name,
                                                           base::Bytes column);
-
-/// Goes through the entries of one state in the order of their keys: those with rows, and the
-/// packed ones, which hide a row with the same key.
-class EntryMerger {
- public:
-  /// Returns whether to go on.
-  using Visit = std::function<bool(std::string key, base::Bytes value)>;
-
-  /// Packed entries below the key `from` are left out.
-  EntryMerger(base::ByteView packed, std::string_view from, Visit visit);
-
-  /// Give it the rows in order. Returns whether to go on.
-  bool add_row(std::string key, base::Bytes value);
-  /// No row follows.
-  void finish();
-
- private:
-  void visit_first_packed();
-
-  base::StateStore::Entries packed_;
-  Visit visit_;
-  bool goes_on_ = true;
-};
-
-/// Fills the page with what the query asks for. `page` and `query` must outlive the result.
-[[nodiscard]] EntryMerger::Visit page_filler(base::StateStore::EntryPage& page,
-                                             const base::StateStore::EntryQuery& query);
 
 }  // namespace troupe::store

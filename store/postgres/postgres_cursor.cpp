@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "store/format/entry_merger.hpp"
 #include "store/format/packed_column.hpp"
 
 namespace troupe::store {
@@ -16,7 +17,7 @@ constexpr std::size_t cursor_rows_max = 2'000;
 
 // length() does not fetch a large value. With a constant limit, the server follows the index.
 constexpr const char* next_states =
-    "SELECT name, version, body, due, checksum, epoch, length(fields), packed FROM"
+    "SELECT name, version, body, due, checksum, packed, epoch, length(fields) FROM"
     " (SELECT *, sum(length(body)) OVER (ORDER BY name ROWS UNBOUNDED PRECEDING) AS bytes FROM"
     " (SELECT *, CASE WHEN $2::bytea='' THEN '' ELSE fields END AS body FROM troupe_state"
     " WHERE name>=$1::bytea ORDER BY name LIMIT 2000) page ORDER BY name LIMIT $3::bigint) counted"
@@ -53,16 +54,15 @@ bool PostgresCursor::next() {
 }
 
 StateStore::Row PostgresCursor::head() const {
-  return {name(), rows_.number(row_, 5), rows_.number(row_, 1), rows_.number(row_, 6)};
+  return {name(), rows_.number(row_, 6), rows_.number(row_, 1), rows_.number(row_, 7)};
 }
 
 Result<StateStore::State> PostgresCursor::state() const {
-  return checked_state(rows_, row_, 0);
+  return checked_state(rows_, row_);
 }
 
 Result<base::Bytes> PostgresCursor::packed() const {
-  auto state = checked_state(rows_, row_, 7);
-  return state ? Result<base::Bytes>{std::move(state->packed)} : state.error();
+  return checked_packed(rows_, row_);
 }
 
 Result<base::Bytes> PostgresCursor::value() const {
@@ -73,19 +73,32 @@ Result<base::Bytes> PostgresCursor::value() const {
   return bytes;
 }
 
-Result<StateStore::State> checked_state(const PostgresRows& rows, int row, int packed_column) {
+Result<StateStore::State> checked_state(const PostgresRows& rows, int row) {
   StateStore::State state{rows.number(row, 1), rows.bytes(row, 2), {}, rows.time(row, 3)};
   state.due = state.version == 0 ? StateStore::never_due : state.due;
   const std::uint64_t sum = rows.number(row, 4);
   const bool is_new = sum == 0 && state.version == 0 && state.fields.empty();
-  const std::string name = rows.text(row, 0);
-  auto packed =
-      packed_of_column(name, packed_column == 0 ? base::Bytes{} : rows.bytes(row, packed_column));
-  if (!packed || (!is_new && sum != state_checksum(name, state))) {
-    return damaged_state("PostgreSQL, table troupe_state", name);
+  if (!is_new && sum != state_checksum(rows.text(row, 0), state)) {
+    return damaged_state("PostgreSQL, table troupe_state", rows.text(row, 0));
   }
-  state.packed = std::move(*packed);
   return state;
+}
+
+Result<base::Bytes> checked_packed(const PostgresRows& rows, int row) {
+  auto packed = packed_of_column(rows.text(row, 0), rows.bytes(row, 5));
+  if (!packed) {
+    return damaged_state("PostgreSQL, table troupe_state", rows.text(row, 0));
+  }
+  return std::move(*packed);
+}
+
+Result<StateStore::State> checked_state_with_packed(const PostgresRows& rows, int row) {
+  auto state = checked_state(rows, row);
+  auto packed = checked_packed(rows, row);
+  if (state && packed) {
+    state->packed = std::move(packed).value();
+  }
+  return packed ? state : packed.error();
 }
 
 Result<StateStore::Page> list_page_of(PostgresConnection& connection,

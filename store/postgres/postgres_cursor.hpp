@@ -46,10 +46,13 @@ class PostgresCursor {
   int row_ = 0;
 };
 
-/// Of a row that begins with name, version, fields, due and checksum. With the packed entries,
-/// unless their column is 0.
-[[nodiscard]] base::Result<base::StateStore::State> checked_state(const PostgresRows& rows, int row,
-                                                                  int packed_column);
+/// Of a row that begins with name, version, fields, due, checksum and packed. checked_state()
+/// leaves the packed entries out, so their damage does not hide the fields.
+[[nodiscard]] base::Result<base::StateStore::State> checked_state(const PostgresRows& rows,
+                                                                  int row);
+[[nodiscard]] base::Result<base::Bytes> checked_packed(const PostgresRows& rows, int row);
+[[nodiscard]] base::Result<base::StateStore::State> checked_state_with_packed(
+    const PostgresRows& rows, int row);
 
 /// As the functions of StateTable. They throw PostgresError. `state` has its packed entries.
 [[nodiscard]] base::Result<base::StateStore::Page> list_page_of(

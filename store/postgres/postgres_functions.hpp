@@ -59,7 +59,7 @@ DECLARE
   numbers int[];
   their_generations bigint[];
   saved bigint;
-  unsaved int := cardinality(names);
+  to_check int := cardinality(names);
 BEGIN
   WITH changed AS (
     UPDATE troupe_state s SET version=a.version, fields=a.body, packed=a.pack, checksum=a.sum,
@@ -70,15 +70,15 @@ BEGIN
     WHERE s.ctid=a.place AND s.epoch=a.epoch AND NOT s.erased AND s.version<=a.version
     RETURNING a.number, s.generation)
   SELECT array_agg(number), array_agg(generation) INTO numbers, their_generations FROM changed;
-  IF numbers=ARRAY(SELECT generate_series(1, cardinality(names))) THEN
+  IF numbers=ARRAY(SELECT generate_series(1, cardinality(names))) THEN  -- all, and in order
     generations := their_generations;
-    unsaved := 0;
+    to_check := 0;
   ELSE
     FOR i IN 1..coalesce(cardinality(numbers), 0) LOOP
       generations[numbers[i]] := their_generations[i];
     END LOOP;
   END IF;
-  FOR i IN 1..unsaved LOOP
+  FOR i IN 1..to_check LOOP
     CONTINUE WHEN generations[i] IS NOT NULL;
     IF removals[i]<>0 THEN
       DELETE FROM troupe_state

@@ -32,13 +32,13 @@ constexpr const char* save_rows =
     "SELECT troupe_state_save($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)";
 constexpr const char* replace_row = "SELECT troupe_state_replace($1, $2, $3, $4, $5, $6, $7, $8)";
 // Not a part of open_rows, whose locks would last until this process has read the answer. Nothing
-// is sorted, so the server sends without a pause. The rows of entries have 1 in the sixth column,
+// is sorted, so the server sends without a pause. The rows of entries have 1 in the last column,
 // and their key in the place of the packed entries.
 constexpr const char* read_opened_rows =
     "SELECT a.name, r.* FROM unnest($1::bytea[], $2::bigint[]) AS a(name, epoch),"
     " LATERAL (SELECT * FROM troupe_state WHERE name=a.name AND epoch=a.epoch OFFSET 0) s,"
-    " LATERAL (SELECT s.version, s.fields, s.due, s.checksum, 0, s.packed UNION ALL"
-    " SELECT NULL, value, NULL, checksum, 1, key FROM ("
+    " LATERAL (SELECT s.version, s.fields, s.due, s.checksum, s.packed, 0 UNION ALL"
+    " SELECT NULL, value, NULL, checksum, key, 1 FROM ("
     " (SELECT * FROM troupe_entry WHERE name=a.name AND key<'from/') UNION ALL"
     " (SELECT * FROM troupe_entry WHERE name=a.name AND key>='from/' AND key<'from0'"
     " AND generation=s.generation LIMIT 1001) UNION ALL"
@@ -70,7 +70,7 @@ class PostgresTable final : public StateTable {
 
   Result<void> open(std::span<Open> batch) override;
   Result<void> save(std::span<Save> batch) override;
-  Result<State> read(const std::string& name) override { return read(name, false); }
+  Result<State> read(const std::string& name) override { return read_with(name, checked_state); }
   Result<void> erase(const std::string& name) override { return replace(name, nullptr); }
   Result<void> set_fields(const std::string& name, const base::Bytes& fields) override {
     return replace(name, &fields);
@@ -81,7 +81,7 @@ class PostgresTable final : public StateTable {
     return connection_.guarded([&] { return list_page_of(connection_, query); });
   }
   Result<StateStore::EntryPage> read_entries(const StateStore::EntryQuery& query) override {
-    const auto state = read(query.name, true);
+    const auto state = read_with(query.name, checked_state_with_packed);
     return state ? connection_.guarded([&] { return read_entries_of(connection_, query, *state); })
                  : state.error();
   }
@@ -93,9 +93,10 @@ class PostgresTable final : public StateTable {
 
  private:
   using Position = PostgresWriter::Position;
+  using Decode = Result<State> (*)(const PostgresRows& rows, int row);
 
   Position position();
-  Result<State> read(const std::string& name, bool with_packed);
+  Result<State> read_with(const std::string& name, Decode decode);
   template <std::size_t size>
   PostgresRows write(Position from, const char* sql, std::array<std::string, size> parameters);
   Result<void> replace(const std::string& name, const base::Bytes* fields);
@@ -146,13 +147,13 @@ void answer_opens(const NewestOpens& opens, const PostgresRows& rows) {
   for (int i = 0; i < rows.size(); ++i) {
     StateTable::Open& open = *opens.at(rows.text(i, 0));
     open.is_refused = false;
-    if (rows.number(i, 5) == 1) {
+    if (rows.number(i, 6) == 1) {
       StateStore::Entries& entries = open.state.entries;
-      const auto entry = entries.emplace_hint(entries.end(), rows.text(i, 6), rows.bytes(i, 2));
+      const auto entry = entries.emplace_hint(entries.end(), rows.text(i, 5), rows.bytes(i, 2));
       if (entry_checksum(open.name, entry->first, entry->second) != rows.number(i, 4)) {
         open.damage = damaged_state("PostgreSQL, table troupe_entry", open.name).context;
       }
-    } else if (auto state = checked_state(rows, i, 6)) {
+    } else if (auto state = checked_state_with_packed(rows, i)) {
       open.state.apply(std::move(state).value());
     } else {
       open.damage = state.error().context;
@@ -266,10 +267,10 @@ Result<void> PostgresTable::save(std::span<Save> batch) {
   return done;
 }
 
-Result<State> PostgresTable::read(const std::string& name, bool with_packed) {
+Result<State> PostgresTable::read_with(const std::string& name, Decode decode) {
   return connection_.guarded([&]() -> Result<State> {
     const PostgresRows rows = connection_.run(read_row, std::array{name});
-    Result<State> state = rows.size() == 0 ? State{} : checked_state(rows, 0, with_packed ? 5 : 0);
+    Result<State> state = rows.size() == 0 ? State{} : decode(rows, 0);
     if (state && state->version == 0) {
       return Error{Errc::not_found, "no state of '" + name + "'"};
     }

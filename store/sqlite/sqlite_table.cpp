@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/log.hpp"
-#include "store/format/packed_column.hpp"
+#include "store/format/entry_merger.hpp"
 #include "store/local_folder.hpp"
 #include "store/process_lock.hpp"
 #include "store/sqlite/file_list.hpp"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/name_hash.hpp"
-#include "store/format/packed_column.hpp"
+#include "store/format/entry_merger.hpp"
 
 namespace troupe::store::testing {
 
