@@ -95,10 +95,11 @@ Result<base::Bytes> checked_packed(const PostgresRows& rows, int row) {
 Result<StateStore::State> checked_state_with_packed(const PostgresRows& rows, int row) {
   auto state = checked_state(rows, row);
   auto packed = checked_packed(rows, row);
-  if (state && packed) {
-    state->packed = std::move(packed).value();
+  if (!state || !packed) {
+    return state ? packed.error() : state.error();
   }
-  return packed ? state : packed.error();
+  state->packed = std::move(packed).value();
+  return state;
 }
 
 Result<StateStore::Page> list_page_of(PostgresConnection& connection,

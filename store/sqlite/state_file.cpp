@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/name_hash.hpp"
+#include "store/format/entry_merger.hpp"
 #include "store/format/format.hpp"
 #include "store/format/packed_column.hpp"
 #include "store/sqlite/gathered_frames.hpp"
