@@ -45,7 +45,7 @@ troupe_module(node
     process/http.cpp process/incarnation.cpp process/metrics.cpp process/node_keys.cpp
     process/plugin.cpp
     process/seed_watcher.cpp process/signals.cpp
-    routing/envelope_codec.cpp routing/peer/client_asks.cpp routing/peer/inflow.cpp
+    routing/envelope_codec.cpp routing/peer/client_asks.cpp routing/peer/brief_flows.cpp routing/peer/inflow.cpp
     routing/name_directory.cpp
     routing/name_sink.cpp routing/peer/open_asks.cpp
     routing/options_codec.cpp routing/peer/peer_replies.cpp routing/peer/peer_watches.cpp

@@ -15,7 +15,7 @@ using base::Outcome;
 
 namespace {
 
-/// So many flows are looked at in one go.
+/// About so many flows are looked at in one go.
 constexpr std::size_t looks_max = 1'000;
 
 }  // namespace
@@ -81,8 +81,11 @@ class Inflow::Places final : public actors::Reservation {
 };
 
 Outcome Inflow::deliver(actors::Envelope&& message, std::string_view name) {
-  Flow& flow = flow_to(message->target, name);
   const std::uint32_t places = base::places_for(message->body().size());
+  if (message->reply() && !message->wants_receipt && !name.empty() && count_as_brief(name, places)) {
+    return give_by_name(name, message);
+  }
+  Flow& flow = flow_to(message->target, name);
   if (flow.name != name) {
     // Another name with the same number.
     flow.came.store(flow.came.load(std::memory_order_relaxed) + places, std::memory_order_relaxed);
@@ -136,6 +139,35 @@ Outcome Inflow::give(Flow& flow, actors::Envelope& message) {
              : outcome;
 }
 
+/// Returns false if the flow is not brief.
+bool Inflow::count_as_brief(std::string_view name, std::uint32_t places) {
+  if (last_ != nullptr && last_->name == name) {
+    return false;
+  }
+  const std::uint64_t target = base::flow_of_name(name);
+  base::MutexLock lock{mutex_};
+  if (const std::shared_ptr<Flow>* known = flows_.find(target)) {
+    last_ = known->get();
+    return false;
+  }
+  if (is_lost_ || !brief_.count(target, places)) {
+    return false;
+  }
+  look_later();
+  return true;
+}
+
+Outcome Inflow::give_by_name(std::string_view name, actors::Envelope& ask) {
+  Outcome outcome = Outcome::stopped;
+  if (const base::ActorId holder = names_.holder_here(name)) {
+    ask->target = holder;
+    outcome = system_.cell(static_cast<std::uint32_t>(holder.value)).deliver(std::move(ask));
+  }
+  return outcome == Outcome::stopped
+             ? names_.deliver(std::string{name}, std::move(ask), NameSink::Origin::other_node)
+             : outcome;
+}
+
 Inflow::Flow& Inflow::flow_to(base::ActorId actor, std::string_view name) {
   const std::uint64_t target = name.empty() ? actor.value : base::flow_of_name(name);
   if (last_ == nullptr || last_->target != target) {
@@ -153,6 +185,7 @@ Inflow::Flow& Inflow::find_flow(std::uint64_t target, std::string_view name) {
     is_new = known == nullptr;
     if (is_new) {
       known = std::make_shared<Flow>(target, name);
+      known->came = brief_.take(target);
       known->is_forgotten = is_lost_;
       looks_.push_back(known);
       look_later();
@@ -240,6 +273,7 @@ void Inflow::done(std::uint64_t target) {
     base::MutexLock lock{mutex_};
     const auto found = flows_.find(target);
     if (found == nullptr) {
+      brief_.take(target);
       return;
     }
     flow = *found;
@@ -256,6 +290,7 @@ void Inflow::lose() {
   {
     base::MutexLock lock{mutex_};
     is_lost_ = true;
+    brief_ = {};
     flows_.for_each([&](std::uint64_t, const std::shared_ptr<Flow>& flow) {
       flow->is_forgotten = true;
       if (flow->places != nullptr) {
@@ -277,17 +312,21 @@ Inflow::~Inflow() {
 
 std::size_t Inflow::size() const {
   base::MutexLock lock{mutex_};
-  return flows_.size();
+  return flows_.size() + brief_.size();
+}
+
+/// In so many goes all flows are looked at.
+std::size_t Inflow::rounds() const {
+  return std::max<std::size_t>((looks_.size() + brief_.looks()) / looks_max, 1);
 }
 
 /// Looks at each flow once in idle_time.
 void Inflow::look_later() {
-  if (is_armed_ || looks_.empty()) {
+  if (is_armed_ || looks_.size() + brief_.looks() == 0) {
     return;
   }
   is_armed_ = true;
-  const std::size_t rounds = std::max<std::size_t>(looks_.size() / looks_max, 1);
-  const base::Duration pause = idle_time / static_cast<base::Duration::rep>(rounds);
+  const base::Duration pause = idle_time / static_cast<base::Duration::rep>(rounds());
   (void)system_.timers().add(system_.clock().now() + pause, [owner = weak_from_this()] {
     if (const std::shared_ptr<Inflow> self = owner.lock()) {
       self->look();
@@ -300,7 +339,9 @@ void Inflow::look() {
   {
     base::MutexLock lock{mutex_};
     is_armed_ = false;
-    for (std::size_t i = std::min(looks_.size(), looks_max); i != 0; --i) {
+    const auto share_of = [all = rounds()](std::size_t looks) { return (looks + all - 1) / all; };
+    brief_.look(share_of(brief_.looks()), tell_);
+    for (std::size_t i = share_of(looks_.size()); i != 0; --i) {
       const std::shared_ptr<Flow> flow = looks_.front().lock();
       looks_.pop_front();
       if (flow == nullptr || flow->is_forgotten) {

@@ -17,6 +17,7 @@
 #include "base/number_map.hpp"
 #include "base/outcome.hpp"
 #include "base/wire/record.hpp"
+#include "node/routing/peer/brief_flows.hpp"
 
 namespace troupe::node {
 
@@ -70,6 +71,8 @@ class Inflow final : public std::enable_shared_from_this<Inflow> {
   struct Flow;
   class Places;
 
+  [[nodiscard]] bool count_as_brief(std::string_view name, std::uint32_t places);
+  base::Outcome give_by_name(std::string_view name, actors::Envelope& ask);
   [[nodiscard]] Flow& flow_to(base::ActorId actor, std::string_view name);
   [[nodiscard]] Flow& find_flow(std::uint64_t target, std::string_view name);
   base::Outcome give(Flow& flow, actors::Envelope& message);
@@ -79,6 +82,7 @@ class Inflow final : public std::enable_shared_from_this<Inflow> {
   void ask_for_places(Flow& flow);
   void grant(Flow& flow, std::uint32_t places) TROUPE_REQUIRES(mutex_);
   void end(Flow& flow, base::Outcome outcome) TROUPE_REQUIRES(mutex_);
+  [[nodiscard]] std::size_t rounds() const TROUPE_REQUIRES(mutex_);
   void look_later() TROUPE_REQUIRES(mutex_);
   void look();
 
@@ -91,6 +95,8 @@ class Inflow final : public std::enable_shared_from_this<Inflow> {
   base::NumberMap<std::shared_ptr<Flow>> flows_ TROUPE_GUARDED_BY(mutex_);
   /// The flows in the order in which they are looked at, to find the idle ones.
   std::deque<std::weak_ptr<Flow>> looks_ TROUPE_GUARDED_BY(mutex_);
+  /// None of them is in `flows_`.
+  BriefFlows brief_ TROUPE_GUARDED_BY(mutex_);
   bool is_armed_ TROUPE_GUARDED_BY(mutex_) = false;
   bool is_lost_ TROUPE_GUARDED_BY(mutex_) = false;
 };

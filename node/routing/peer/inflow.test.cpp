@@ -318,6 +318,20 @@ class InflowToAName : public InflowTest, public NameStarter {
     }
     return sent;
   }
+  void ask() {
+    Envelope message =
+        Envelope::encoded(actors::BlockKind::message, actors::message_type<Note>.id,
+                          actors::message_type<Note>.shape(), base::to_wire(Note{1, number++, {}}));
+    actors::PendingRequests& requests = system.system().core().requests();
+    const base::ActorId request = requests.open(base::time_never);
+    requests.call_when_ready(request, [this](Envelope&& answer) {
+      replies += answer->kind == actors::BlockKind::reply ? 1 : 0;
+    });
+    message->set_reply({&requests, request});
+    ++filled;
+    EXPECT_EQ(inflow->deliver(std::move(message), "name"), Outcome::accepted);
+    system.run_until_idle();
+  }
   void start() {
     actors::SpawnOptions options{.mailbox_messages_max = 10};
     options.on_left = [this](Envelope&& message) {
@@ -332,13 +346,55 @@ class InflowToAName : public InflowTest, public NameStarter {
   std::uint32_t total = base::first_credit;
   std::int64_t number = 0;
   int starts = 0;
+  std::uint32_t replies = 0;
+  Credit last_told;
   actors::ActorRef<Reader> holder;
   const std::shared_ptr<Inflow> inflow =
       std::make_shared<Inflow>(system.system().core(), names, [this](const Credit& told) {
         EXPECT_EQ(told.target, base::flow_of_name("name"));
         total = told.outcome == 0 ? told.total : total;
+        last_told = told;
       });
 };
+
+TEST_F(InflowToAName, EndsTheFlowOfAFewAsksWhenItIsIdle) {
+  names.set_ready();
+  start();
+  ask();
+  ask();
+  system.advance(Inflow::idle_time);
+  EXPECT_EQ(last_told, Credit{});
+  system.advance(Inflow::idle_time);
+  EXPECT_EQ(last_told, (Credit{base::flow_of_name("name"), 2, Credit::idle}));
+  ask();  // it crosses the credit
+  system.advance(2 * Inflow::idle_time);
+  EXPECT_EQ(last_told, (Credit{base::flow_of_name("name"), 3, Credit::idle}));
+  EXPECT_EQ(inflow->size(), 1U);
+  inflow->done(last_told.target);
+  EXPECT_EQ(inflow->size(), 0U);
+  EXPECT_EQ(replies, 3U);
+}
+
+TEST_F(InflowToAName, CountsTheFirstAsksWhenMoreOrOtherMessagesFollow) {
+  names.set_ready();
+  for (const std::uint32_t asks : {3U, 2 * BriefFlows::places_max}) {
+    filled = 0;
+    for (std::uint32_t i = 0; i < asks; ++i) {
+      ask();
+    }
+    if (!holder) {
+      EXPECT_EQ(starts, 1);
+      start();
+    }
+    EXPECT_EQ(flood(2), 2);
+    EXPECT_EQ(inflow->size(), 1U);
+    system.advance(2 * Inflow::idle_time);
+    EXPECT_EQ(last_told, (Credit{base::flow_of_name("name"), asks + 2, Credit::idle}));
+    inflow->done(last_told.target);
+  }
+  EXPECT_EQ((*handled)[1], number);
+  EXPECT_EQ(replies, 3 + 2 * BriefFlows::places_max);
+}
 
 TEST_F(InflowToAName, LosesNothingWhileTheActorSleepsOrStarts) {
   names.set_ready();

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+
+#include "base/number_map.hpp"
+#include "base/wire/record.hpp"
+
+namespace troupe::node {
+
+/// The flows of an Inflow that have had only a few asks. Those need no reserved places, so a count
+/// is enough. When actors ask a million names, nearly all flows stay like this.
+///
+/// Not thread-safe.
+class BriefFlows {
+ public:
+  static constexpr std::uint32_t places_max = 16;
+
+  /// Counts an ask. Returns false if the flow would no longer be brief.
+  [[nodiscard]] bool count(std::uint64_t target, std::uint32_t places);
+  /// Forgets the flow. Returns the places that have come.
+  std::uint32_t take(std::uint64_t target);
+  /// Looks at the next so many flows, and tells the end of those that were idle since their last
+  /// look.
+  void look(std::size_t count, const std::function<void(const base::Credit&)>& tell);
+
+  [[nodiscard]] std::size_t size() const { return flows_.size(); }
+  /// How many looks go round once.
+  [[nodiscard]] std::size_t looks() const { return looks_.size(); }
+
+ private:
+  struct Flow {
+    std::uint32_t came = 0;
+    std::uint32_t seen = 0;  ///< had come at the last look
+  };
+
+  base::NumberMap<Flow> flows_;
+  std::deque<std::uint64_t> looks_;
+};
+
+}  // namespace troupe::node
