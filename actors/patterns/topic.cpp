@@ -19,6 +19,8 @@ constexpr base::Duration first_kept = std::chrono::seconds{10};
 constexpr std::size_t first_max = 50'000;
 /// How long the earlier life may take to say which series it had.
 constexpr base::Duration before_wait = std::chrono::milliseconds{1'500};
+/// All topics share the relay. A copy that finds no room there costs its topic a timer and a turn.
+constexpr std::uint32_t relay_messages_max = 65'536;
 
 }  // namespace
 
@@ -187,7 +189,8 @@ void Topics::subscribe(const std::string& topic, Subscription subscription) {
   {
     base::MutexLock lock{mutex_};
     if (!relay_) {
-      relay_ = system_.spawn<TopicRelay>({.name = "system/topics"}, find_, place_).value_or({});
+      const SpawnOptions options{.name = "system/topics", .mailbox_messages_max = relay_messages_max};
+      relay_ = system_.spawn<TopicRelay>(options, find_, place_).value_or({});
     }
     to = relay_;
   }
