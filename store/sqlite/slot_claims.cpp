@@ -25,6 +25,7 @@ void SlotClaims::note(const std::string& name, std::uint64_t holder) {
     const std::uint64_t key = claim_key(name);
     connection_.run("REPLACE INTO claim VALUES(?1, ?2, ?3)", ++last_change_, key, holder);
     holders_[key] = holder;
+    slots_.set(key % slots_.size());
   }
 }
 
@@ -34,6 +35,7 @@ void SlotClaims::refresh() {
   while (rows.next()) {
     last_change_ = rows.number(0);
     holders_[rows.number(1)] = rows.number(2);
+    slots_.set(rows.number(1) % slots_.size());
   }
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bitset>
 #include <cstdint>
 #include <string>
 #include <unordered_map>
@@ -22,12 +23,14 @@ class SlotClaims {
   void note(const std::string& name, std::uint64_t holder);
   /// Reads what has changed.
   void refresh();
-  /// As of the last refresh().
+  /// These two are as of the last refresh().
+  [[nodiscard]] const std::bitset<256>& slots() const { return slots_; }
   [[nodiscard]] bool may_have_holder_from(const std::string& name, std::uint64_t epoch) const;
 
  private:
   SqliteConnection& connection_;
   std::unordered_map<std::uint64_t, std::uint64_t> holders_;
+  std::bitset<256> slots_;  ///< of all names that the file ever had
   std::uint64_t last_change_ = 0;
 };
 

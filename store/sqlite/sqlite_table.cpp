@@ -165,7 +165,7 @@ void SqliteTable::save_all(std::span<Save> batch) {
       batch[i].is_refused = batch[i].is_refused || has_successor(file, batch[i], generations[i]);
     }
   };
-  folder_.view(look_for_successors, &file);
+  folder_.view_listed(look_for_successors, file);
 }
 
 /// Whether another process has opened the name, or erased or set its state.

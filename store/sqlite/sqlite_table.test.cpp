@@ -127,6 +127,18 @@ TEST_P(SqliteTableBesideAFrozenWriter, GoesOnAndTakesItsNamesOver) {
 
 /// Holders in three threads, each with a file of its own, take a counter from each other at any
 /// moment.
+TEST(SqliteTable, NoticesWithASaveThatAFileHasComeOrGone) {
+  const TestFolder folder;
+  const auto first = open_sqlite_table(folder.path()).value();
+  ASSERT_TRUE(testing::put(*first, "moves", 1, {1, {}}));
+  ASSERT_TRUE(testing::put(*first, "stays", 1, {1, {}}));
+  EXPECT_EQ(testing::opened(*open_sqlite_table(folder.path()).value(), "moves", 2), "1:");
+  EXPECT_FALSE(save(*first, "moves", 1, {2, {}}));
+  EXPECT_TRUE(save(*first, "stays", 1, {2, {}}));
+  std::filesystem::remove(folder.path() + "/state.2.db");
+  EXPECT_FALSE(save(*first, "stays", 1, {3, {}}));
+}
+
 TEST(SqliteTable, NeverLetsTwoHoldersTellTheSameNumber) {
   const TestFolder folder{testing::fast_folder()};
   std::atomic<std::uint64_t> epochs{0};

@@ -311,6 +311,10 @@ void StateFile::visit_rows(const std::string& name, const StateHead& head, const
 
 void StateFile::visit_due(const StateStore::DueQuery& query,
                           const std::function<bool(StateStore::Due)>& visit) {
+  claims_.refresh();
+  if ((claims_.slots() & query.slots).none()) {
+    return;
+  }
   auto rows = connection_.query(
       "SELECT due, name, slot FROM state INDEXED BY state_due"
       " WHERE due IS NOT NULL AND (due, name)>(?1, ?2) AND due<=?3 ORDER BY due, name",

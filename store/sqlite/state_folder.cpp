@@ -1,5 +1,7 @@
 #include "store/sqlite/state_folder.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <list>
@@ -43,9 +45,11 @@ void NewestCopy::merge(StateFile& from, const StateHead& other) {
 }
 
 StateFolder::StateFolder(std::string folder, Complain salvage)
-    : folder_(std::move(folder)), salvage_(std::move(salvage)) {}
+    : folder_(std::move(folder)), salvage_(std::move(salvage)), list_(file_list_path(folder_)) {}
 
 void StateFolder::connect() {
+  std::error_code missing;
+  list_bytes_ = std::filesystem::file_size(list_, missing);
   if (connected_.empty()) {
     for (const std::string& path : listed_state_files(folder_)) {
       add(path);
@@ -125,32 +129,49 @@ void StateFolder::close() {
 
 void StateFolder::view(const std::function<void()>& work, const StateFile* written) {
   for (int attempt = 0; attempt < view_attempts_max; ++attempt) {
-    const bool is_whole = begin_view(written);
-    if (is_whole) {
-      work();
-    }
-    for (StateFile* const each : files_) {
-      if (each != written) {
-        each->connection().run("COMMIT");
-      }
-    }
-    if (is_whole) {
+    connect();
+    if (try_view(work, written)) {
       return;
     }
   }
   throw SqliteError{folder_ + ": its files change too fast to be read"};
 }
 
+void StateFolder::view_listed(const std::function<void()>& work, const StateFile& written) {
+  for (StateFile* const each : files_) {
+    each->connection().finish_publishing();
+  }
+  if (!has_same_files() || !try_view(work, &written)) {
+    view(work, &written);
+  }
+}
+
+/// A process lists its file before its first commit, and the list only grows.
+bool StateFolder::has_same_files() const {
+  std::error_code missing;
+  return std::filesystem::file_size(list_, missing) == list_bytes_ && !missing &&
+         std::ranges::all_of(files_, [](const StateFile* each) {
+           return ::access(each->path().c_str(), F_OK) == 0;
+         });
+}
+
 /// The files are read one after the other. Meanwhile a state may be copied to one that was read,
 /// and removed from one that was not. So a view counts only if nothing was removed since the last.
-bool StateFolder::begin_view(const StateFile* written) {
-  connect();
+bool StateFolder::try_view(const std::function<void()>& work, const StateFile* written) {
   bool is_whole = true;
   for (auto& [path, each] : connected_) {
     if (each.file && each.file.get() != written) {
       each.file->connection().run("BEGIN");
       const std::uint64_t removals = each.file->progress().removals;
       is_whole = std::exchange(each.removals, removals) == removals && is_whole;
+    }
+  }
+  if (is_whole) {
+    work();
+  }
+  for (StateFile* const each : files_) {
+    if (each != written) {
+      each->connection().run("COMMIT");
     }
   }
   return is_whole;

@@ -43,6 +43,9 @@ class StateFolder {
   /// Within `work`, no file changes but `written`, which only the caller writes. It sees
   /// each row that was committed before the call, or a newer one of that name.
   void view(const std::function<void()>& work, const StateFile* written = nullptr);
+  /// The same after a commit of saves. It reads the folder only if a file has come or gone, so a
+  /// file that is not listed is noticed by the next view() or connect().
+  void view_listed(const std::function<void()>& work, const StateFile& written);
   /// Call these two within view().
   [[nodiscard]] NewestCopy newest(const std::string& name);
   /// In the order of the names, beginning with `from`.
@@ -65,10 +68,13 @@ class StateFolder {
   void add(const std::string& path);
   void check(StateFile& file) const;
   void complain(const std::string& damage) const;
-  bool begin_view(const StateFile* written);
+  [[nodiscard]] bool has_same_files() const;
+  bool try_view(const std::function<void()>& work, const StateFile* written);
 
   const std::string folder_;
   const Complain salvage_;
+  const std::string list_;
+  std::uintmax_t list_bytes_ = 0;  ///< before the last connect()
   std::map<std::string, Connected> connected_;
   std::vector<StateFile*> files_;
 };
