@@ -28,7 +28,7 @@ start(Host, Port, Words) ->
 
 serve() ->
     io:format("ready~n"),
-    eof = io:get_line(""),
+    _ = io:get_line(""),  % eof, or an error if its reader has ended first
     halt(0).
 
 ask([Count, Seconds]) ->

@@ -38,7 +38,7 @@ Config config_of(const char* name, const std::string& keys) {
   config.cluster = "bench";
   config.listen = "tcp://127.0.0.1:0";
   config.keys = keys;
-  config.log_level = base::LogLevel::warn;
+  config.log_level = base::LogLevel::error;
   return config;
 }
 
