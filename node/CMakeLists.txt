@@ -17,7 +17,7 @@ troupe_module(node
     process/http.hpp process/incarnation.hpp process/metrics.hpp process/node_keys.hpp
     process/http_exchange.hpp process/plugin.hpp stream_protocol.hpp
     process/seed_watcher.hpp process/signals.hpp
-    routing/envelope_codec.hpp routing/peer/client_asks.hpp routing/peer/inflow.hpp
+    routing/envelope_codec.hpp routing/peer/client_asks.hpp routing/peer/brief_flows.hpp routing/peer/inflow.hpp
     routing/peer/known_types.hpp
     routing/name_directory.hpp routing/name_index.hpp
     routing/name_sink.hpp routing/peer/open_asks.hpp routing/options_codec.hpp
