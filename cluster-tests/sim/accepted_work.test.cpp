@@ -326,6 +326,31 @@ TEST_F(WorkAcrossNodes, ATopicWaitsForARelayThatStandsStill) {
   EXPECT_EQ(counts_.handled, 8'000);
 }
 
+TEST_F(WorkAcrossNodes, AFullTopicRefusesMoreAndAccountsForAllThatItTook) {
+  for (const char* subscriber : {"n1/a", "n2/a"}) {
+    (void)send(subscriber, {"subscribe", "news"});
+  }
+  world.run_for(1s);
+  world.network().partition(world.address("n1"), world.address("n2"), transport::Direction::both);
+  std::uint64_t accepted = 0;
+  for (int refused = 0; refused < 20;) {
+    ASSERT_LT(accepted, 40'000U);
+    const base::Outcome outcome = world.node("n3").publish("news", Item{});
+    if (outcome == base::Outcome::accepted) {
+      ++accepted;
+      refused = 0;
+    } else {
+      ASSERT_EQ(outcome, base::Outcome::mailbox_full);
+      ++refused;
+      world.run_for(1ms);
+    }
+  }
+  EXPECT_GT(accepted, actors::Backlog::messages_max);
+  world.network().heal();
+  world.run_for(5s);
+  EXPECT_EQ(counts_.handled + counts_.missed, 2 * accepted);
+}
+
 TEST_F(WorkAcrossNodes, ASubscriberLearnsOfAGapAtTheEnd) {
   (void)send("n1-small", {"subscribe", "news"});
   world.run_for(1s);
