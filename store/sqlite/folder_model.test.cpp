@@ -72,7 +72,10 @@ std::string dues_of(StateTable& table, const std::bitset<256>& slots) {
 class ExportedStates final : public StoreVisitor {
  public:
   void on_begin(std::uint64_t /*states*/) override {}
-  void on_state(const CopiedState& copied) override { *(last_ = &all[copied.name]) = copied.state; }
+  void on_state(const CopiedState& copied) override {
+    last_ = &all[copied.name];
+    *last_ = copied.state;
+  }
   void on_entry(const std::string& key, base::ByteView value) override {
     last_->entries[key].assign(value.begin(), value.end());
   }

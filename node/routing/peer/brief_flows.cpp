@@ -6,24 +6,23 @@
 namespace troupe::node {
 
 bool BriefFlows::count(std::uint64_t target, std::uint32_t places) {
-  if (places > places_max) {
-    return false;
-  }
+  const std::size_t known = flows_.size();
   Flow& flow = flows_[target];
+  if (flows_.size() != known) {
+    looks_.push_back(target);
+  }
   if (flow.came + places > places_max) {
     return false;
   }
-  if (flow.came == 0) {
-    looks_.push_back(target);
-  }
+  size_ += flow.came == 0 ? 1 : 0;
   flow.came += places;
   return true;
 }
 
 std::uint32_t BriefFlows::take(std::uint64_t target) {
-  const Flow* const flow = flows_.find(target);
-  const std::uint32_t came = flow != nullptr ? flow->came : 0;
-  flows_.erase(target);
+  Flow* const flow = flows_.find(target);
+  const std::uint32_t came = flow != nullptr ? std::exchange(*flow, {}).came : 0;
+  size_ -= came != 0 ? 1 : 0;
   return came;
 }
 
@@ -31,11 +30,14 @@ void BriefFlows::look(std::size_t count, const std::function<void(const base::Cr
   for (count = std::min(count, looks_.size()); count != 0; --count) {
     const std::uint64_t target = looks_.front();
     looks_.pop_front();
-    if (Flow* const flow = flows_.find(target)) {
-      looks_.push_back(target);
-      if (std::exchange(flow->seen, flow->came) == flow->came) {
-        tell({target, flow->came, base::Credit::idle});
-      }
+    Flow& flow = flows_[target];
+    if (flow.came == 0) {
+      flows_.erase(target);
+      continue;
+    }
+    looks_.push_back(target);
+    if (std::exchange(flow.seen, flow.came) == flow.came) {
+      tell({target, flow.came, base::Credit::idle});
     }
   }
 }

@@ -26,18 +26,19 @@ class BriefFlows {
   /// look.
   void look(std::size_t count, const std::function<void(const base::Credit&)>& tell);
 
-  [[nodiscard]] std::size_t size() const { return flows_.size(); }
-  /// How many looks go round once.
+  [[nodiscard]] std::size_t size() const { return size_; }
+  /// How many looks it takes to see all flows.
   [[nodiscard]] std::size_t looks() const { return looks_.size(); }
 
  private:
   struct Flow {
-    std::uint32_t came = 0;
+    std::uint32_t came = 0;  ///< 0: it has ended, and goes at its next look
     std::uint32_t seen = 0;  ///< had come at the last look
   };
 
   base::NumberMap<Flow> flows_;
-  std::deque<std::uint64_t> looks_;
+  std::deque<std::uint64_t> looks_;  ///< each key of `flows_` once
+  std::size_t size_ = 0;
 };
 
 }  // namespace troupe::node

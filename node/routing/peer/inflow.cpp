@@ -315,7 +315,7 @@ std::size_t Inflow::size() const {
   return flows_.size() + brief_.size();
 }
 
-/// In so many goes all flows are looked at.
+/// How many calls of look() see all flows.
 std::size_t Inflow::rounds() const {
   return std::max<std::size_t>((looks_.size() + brief_.looks()) / looks_max, 1);
 }

@@ -375,6 +375,20 @@ TEST_F(InflowToAName, EndsTheFlowOfAFewAsksWhenItIsIdle) {
   EXPECT_EQ(replies, 3U);
 }
 
+TEST_F(InflowToAName, LooksOnceAtAFlowThatBeginsAgainRightAfterItsEnd) {
+  names.set_ready();
+  start();
+  for (int life = 0; life < 20; ++life) {
+    ask();
+    system.advance(Inflow::idle_time);
+    ASSERT_EQ(last_told, Credit{}) << "life " << life;
+    system.advance(Inflow::idle_time);
+    ASSERT_EQ(std::exchange(last_told, {}).outcome, Credit::idle);
+    inflow->done(base::flow_of_name("name"));
+  }
+  EXPECT_EQ(inflow->size(), 0U);
+}
+
 TEST_F(InflowToAName, CountsTheFirstAsksWhenMoreOrOtherMessagesFollow) {
   names.set_ready();
   for (const std::uint32_t asks : {3U, 2 * BriefFlows::places_max}) {
