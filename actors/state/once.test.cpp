@@ -148,6 +148,7 @@ TEST_F(Once, ARepeatedRequestGetsTheFirstAnswer) {
   EXPECT_EQ(ask(Pay{"a", 7}).value(), 9'993);
   EXPECT_EQ(ask(Pay{"b", 1}).value(), 9'992);
   EXPECT_EQ(ask(Pay{"a", 7}).value(), 9'993);
+  EXPECT_EQ(ask(Pay{"a", 500}).value(), 9'993) << "only the id counts";
   restart();
   EXPECT_EQ(ask(Pay{"a", 7}).value(), 9'993);
   EXPECT_EQ(ask(Statement{"a", 1}).value(), "x") << "another type has ids of its own";
