@@ -68,8 +68,9 @@ std::optional<std::chrono::minutes> parse_offset(std::string_view text) {
 
 std::optional<Duration> parse_duration(std::string_view text) {
   long double number = 0;  // exact for every Duration
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, number, std::chars_format::fixed);
+  const std::string copy{text};  // for this type, the library of GCC 12 reads on to a final zero
+  const char* const end = copy.data() + copy.size();
+  const auto [stop, error] = std::from_chars(copy.data(), end, number, std::chars_format::fixed);
   if (error != std::errc{}) {
     return std::nullopt;
   }

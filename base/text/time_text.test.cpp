@@ -1,6 +1,10 @@
 #include "base/text/time_text.hpp"
 
 #include <gtest/gtest.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <algorithm>
 
 namespace troupe::base {
 namespace {
@@ -21,6 +25,23 @@ TEST(DurationText, RefusesOtherTexts) {
   for (const char* text : {"", "s", "5 s", "5sec", "nan", "inf", "1e3s", "s5", "300000d", "+1s"}) {
     EXPECT_FALSE(parse_duration(text)) << text;
   }
+}
+
+TEST(DurationText, ReadsNothingBehindItsText) {
+  const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  void* const pages =
+      ::mmap(nullptr, 2 * page, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  ASSERT_NE(pages, MAP_FAILED);
+  char* const unreadable = static_cast<char*>(pages) + page;
+  ASSERT_EQ(::mprotect(unreadable, page, PROT_NONE), 0);
+  for (const std::string_view whole : {"never", "-nan(1)s", "Infinity", "-12.5ms", "1e3s", "0x1p3"}) {
+    for (std::size_t size = 0; size <= whole.size(); ++size) {
+      const std::string text{whole.substr(0, size)};
+      std::ranges::copy(text, unreadable - size);
+      EXPECT_EQ(parse_duration({unreadable - size, size}), parse_duration(text)) << text;
+    }
+  }
+  ::munmap(pages, 2 * page);
 }
 
 TEST(DurationText, LosesNothing) {
