@@ -4,13 +4,15 @@ namespace troupe::base {
 
 namespace {
 
-/// Pauses between two looks: 1, 2, 4 and so on, so that the owner keeps the cache line.
-constexpr int pauses_max = 32;
+/// Pauses before a look: twice as many each time. An owner that locks again and again keeps its
+/// cache lines meanwhile. With an earlier look, two threads would take turns and pass them on.
+constexpr int pauses_min = 16;
+constexpr int pauses_max = 64;
 
 }  // namespace
 
 void Mutex::lock_after_others() {
-  for (int pauses = 1; pauses <= pauses_max; pauses *= 2) {
+  for (int pauses = pauses_min; pauses <= pauses_max; pauses *= 2) {
     for (int i = 0; i < pauses; ++i) {
       pause_briefly();
     }

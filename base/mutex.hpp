@@ -29,7 +29,7 @@ inline void pause_briefly() {
 }
 
 /// A std::mutex with annotations for Clang's analysis. Hold it for moments only: a thread that finds
-/// it locked looks again for about a microsecond before it sleeps, because to sleep and to wake
+/// it locked looks again for a few microseconds before it sleeps, because to sleep and to wake
 /// costs more.
 class TROUPE_CAPABILITY("mutex") Mutex {
  public:
