@@ -355,6 +355,35 @@ TEST_F(SleepingNames, TakeFewBytes) {
   EXPECT_LE(after, before + std::size_t{16} * (all - early));
 }
 
+/// What a node knows of a lost one stays, because references may point to it.
+TEST_F(SleepingNames, LeaveFewBytesWhenTheirSenderOrHolderIsLost) {
+  constexpr std::size_t names = 3'000;
+  constexpr std::size_t losses = 3;
+  const auto lose = [&](const std::string& node) {
+    for (const std::string other : {"n1", "n2", "n3"}) {
+      (void)world.node(other).core().router().ref(world.node(node).id(), {});
+    }
+    for (std::size_t key = 0; key < names; ++key) {
+      (void)world.node("n1").find<Sleeper>("sleeper", key).tell(EndItself{});
+    }
+    world.run_for(milliseconds{500});
+    world.crash(node);
+    world.run_for(seconds{10});
+    world.start(node);
+    world.run_for(seconds{240});
+    return ::mallinfo2().uordblks;
+  };
+  for (const std::string node : {"n1", "n2"}) {
+    (void)lose(node);
+    const std::size_t before = lose(node);
+    std::size_t after = 0;
+    for (std::size_t i = 0; i < losses; ++i) {
+      after = lose(node);
+    }
+    EXPECT_LE(after, before + losses * names * 16) << node;
+  }
+}
+
 /// Kills, freezes and drains nodes under load. The books of every account must add up.
 TEST_F(HostedNames, KeepTheirBooksThroughAllFaults) {
   struct Paid {

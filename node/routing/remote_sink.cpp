@@ -441,6 +441,7 @@ void RemoteSink::lose(const std::string& reason) {
     return;
   }
   inflow_->lose();
+  given_up_.clear();
   return_unsent();
   replies_.drop();
   waits_.serve_all();  // their sends end, or go to the next holder of the name

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <utility>
 
 #include "actors/rules/name_rule.hpp"
@@ -178,7 +179,23 @@ void Router::on_peer_down(const transport::Link& link, const std::string& reason
       remotes_.erase(known);
     }
   }
+  clear_inflows(peer);
   listener_.on_link_down(peer);
+}
+
+/// The sinks of a lost node stay for their references, but need no flows.
+void Router::clear_inflows(const base::NodeId& peer) {
+  std::vector<std::shared_ptr<RemoteSink>> sinks{find(peer)};
+  {
+    base::MutexLock lock{mutex_};
+    std::ranges::copy_if(lost_remotes_, std::back_inserter(sinks),
+                         [&](const auto& sink) { return sink->peer() == peer; });
+  }
+  for (const std::shared_ptr<RemoteSink>& sink : sinks) {
+    if (sink != nullptr && sink->is_lost()) {
+      sink->inflow().clear();
+    }
+  }
 }
 
 void Router::on_unreachable(const std::string& address, const base::Error& error) {

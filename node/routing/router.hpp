@@ -103,6 +103,7 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   [[nodiscard]] actors::MessageSink* referred(const base::NodeId& node);
   [[nodiscard]] std::shared_ptr<RemoteSink> link_up(const base::NodeId& node);
   std::shared_ptr<RemoteSink>& entry_of(const base::NodeId& node) TROUPE_REQUIRES(mutex_);
+  void clear_inflows(const base::NodeId& peer);
   // They return false if the record is malformed.
   bool on_record(const Source& from, const base::Record& record);
   bool on_message(const Source& from, const Recipient& recipient, const base::Record& record,

@@ -250,6 +250,7 @@ std::vector<Outbox::Gathered> Outbox::close() {
   std::vector<Gathered> left{std::make_move_iterator(sealed_.begin()),
                              std::make_move_iterator(sealed_.end())};
   sealed_.clear();
+  flows_ = {};
   bytes_ = 0;
   discount(counted_);
   return left;

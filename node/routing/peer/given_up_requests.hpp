@@ -23,15 +23,22 @@ class GivenUpRequests {
     }
     newer_.insert(request.value);
   }
+  void clear() {
+    base::MutexLock lock{mutex_};
+    newer_ = Requests{};
+    older_ = Requests{};
+  }
   [[nodiscard]] bool contains(base::ActorId request) const {
     base::MutexLock lock{mutex_};
     return newer_.contains(request.value) || older_.contains(request.value);
   }
 
  private:
+  using Requests = std::unordered_set<std::uint64_t>;
+
   mutable base::Mutex mutex_;
-  std::unordered_set<std::uint64_t> newer_ TROUPE_GUARDED_BY(mutex_);
-  std::unordered_set<std::uint64_t> older_ TROUPE_GUARDED_BY(mutex_);
+  Requests newer_ TROUPE_GUARDED_BY(mutex_);
+  Requests older_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::node

@@ -304,10 +304,24 @@ void Inflow::lose() {
   }
 }
 
-Inflow::~Inflow() {
+void Inflow::clear() {
+  lose();
+  free_flows();
+}
+
+void Inflow::free_flows() {
+  last_ = nullptr;
+  base::MutexLock lock{mutex_};
   flows_.for_each([&](std::uint64_t, const std::shared_ptr<Flow>& flow) {
     flow->places.reset();  // which points to the flow
   });
+  flows_ = {};
+  looks_.clear();
+  looks_.shrink_to_fit();
+}
+
+Inflow::~Inflow() {
+  free_flows();
 }
 
 std::size_t Inflow::size() const {

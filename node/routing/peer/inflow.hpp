@@ -31,7 +31,7 @@ class NameDirectory;
 /// most `credit_max` and half of the free ones. So every message that the other node accepts has
 /// its place. While a name has no holder here, its messages wait in its NameSink.
 ///
-/// deliver() and done() belong to one thread at a time. Credits are told from any thread,
+/// deliver(), done() and clear() belong to one thread at a time. Credits are told from any thread,
 /// each while a lock is held, so that they stay in order. Shared by the router and timers. Call
 /// lose() before the end.
 class Inflow final : public std::enable_shared_from_this<Inflow> {
@@ -63,6 +63,8 @@ class Inflow final : public std::enable_shared_from_this<Inflow> {
   void done(std::uint64_t target);
   /// The other node was lost: its places are free. Thread-safe; nothing is reserved afterwards.
   void lose();
+  /// As lose(), and frees the flows. For the thread that delivers, which uses them without the lock.
+  void clear();
 
   /// The number of flows.
   [[nodiscard]] std::size_t size() const;
@@ -85,6 +87,7 @@ class Inflow final : public std::enable_shared_from_this<Inflow> {
   [[nodiscard]] std::size_t rounds() const TROUPE_REQUIRES(mutex_);
   void look_later() TROUPE_REQUIRES(mutex_);
   void look();
+  void free_flows();
 
   actors::SystemCore& system_;
   NameDirectory& names_;
