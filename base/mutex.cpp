@@ -4,8 +4,8 @@ namespace troupe::base {
 
 namespace {
 
-/// Pauses before a look: twice as many each time. An owner that locks again and again keeps its
-/// cache lines meanwhile. With an earlier look, two threads would take turns and pass them on.
+/// The backoff before each attempt. A shorter one lets two busy threads take the lock in turns, and
+/// each turn moves the guarded data to the other core.
 constexpr int pauses_min = 16;
 constexpr int pauses_max = 64;
 
