@@ -15,19 +15,40 @@ namespace {
 
 constexpr std::size_t cursor_rows_max = 2'000;
 
+/// The least text above all that begin with `prefix`. Empty if there is none.
+std::string end_of(std::string prefix) {
+  while (prefix.ends_with('\xFF')) {
+    prefix.pop_back();
+  }
+  if (!prefix.empty()) {
+    prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
+  }
+  return prefix;
+}
+
+// Plans are generic, so the server stops at a bound only if the text of the statement has it.
 // length() does not fetch a large value. With a constant limit, the server follows the index.
-constexpr const char* next_states =
-    "SELECT name, version, body, due, checksum, packed, epoch, length(fields) FROM"
-    " (SELECT *, sum(length(body)) OVER (ORDER BY name ROWS UNBOUNDED PRECEDING) AS bytes FROM"
-    " (SELECT *, CASE WHEN $2::bytea='' THEN '' ELSE fields END AS body FROM troupe_state"
-    " WHERE name>=$1::bytea ORDER BY name LIMIT 2000) page ORDER BY name LIMIT $3::bigint) counted"
-    " WHERE bytes-length(body)<$4::bigint ORDER BY name";
-constexpr const char* next_entries =
-    "SELECT name, key, value, checksum FROM"
-    " (SELECT *, sum(length(value)) OVER (ORDER BY name, key ROWS UNBOUNDED PRECEDING) AS bytes"
-    " FROM (SELECT * FROM troupe_entry WHERE (name, key)>=($1::bytea, $2::bytea)"
-    " ORDER BY name, key LIMIT 2000) page ORDER BY name, key LIMIT $3::bigint) counted"
-    " WHERE bytes-length(value)<$4::bigint ORDER BY name, key";
+std::string next_states(bool has_end) {
+  return std::string{
+             "SELECT name, version, body, due, checksum, packed, epoch, length(fields) FROM"
+             " (SELECT *, sum(length(body)) OVER (ORDER BY name ROWS UNBOUNDED PRECEDING) AS bytes"
+             " FROM (SELECT *, CASE WHEN $2::bytea='' THEN '' ELSE fields END AS body"
+             " FROM troupe_state WHERE name>=$1::bytea AND "} +
+         (has_end ? "name<$5::bytea" : "$5::bytea=''") +
+         " ORDER BY name LIMIT 2000) page ORDER BY name LIMIT $3::bigint) counted"
+         " WHERE bytes-length(body)<$4::bigint ORDER BY name";
+}
+
+std::string next_entries(bool is_of_one, bool has_end) {
+  return std::string{
+             "SELECT name, key, value, checksum FROM (SELECT *, sum(length(value))"
+             " OVER (ORDER BY name, key ROWS UNBOUNDED PRECEDING) AS bytes"
+             " FROM (SELECT * FROM troupe_entry WHERE "} +
+         (is_of_one ? "name=$1::bytea AND key>=$2::bytea" : "(name, key)>=($1::bytea, $2::bytea)") +
+         (has_end ? " AND key<$5::bytea" : " AND $5::bytea=''") +
+         " ORDER BY name, key LIMIT 2000) page ORDER BY name, key LIMIT $3::bigint) counted"
+         " WHERE bytes-length(value)<$4::bigint ORDER BY name, key";
+}
 
 }  // namespace
 
@@ -36,7 +57,10 @@ PostgresCursor::PostgresCursor(PostgresConnection& connection, Over over, From f
     : connection_(connection),
       over_(over),
       page_rows_(std::clamp<std::size_t>(page_rows, 1, cursor_rows_max)),
-      from_(std::move(from)) {}
+      from_(std::move(from)),
+      end_(over == Over::entries ? "" : end_of(from_.prefix)),
+      statement_(is_over_entries() ? next_entries(over == Over::entries_of_one, !end_.empty())
+                                   : next_states(!end_.empty())) {}
 
 bool PostgresCursor::next() {
   if (row_ + 1 < rows_.size()) {
@@ -44,11 +68,12 @@ bool PostgresCursor::next() {
     return true;
   }
   if (rows_.size() > 0) {
-    from_ = over_ == Over::entries ? From{name(), key() + '\0'} : From{name() + '\0'};
+    from_ = is_over_entries() ? From{name(), key() + '\0'} : From{name() + '\0'};
   }
-  rows_ = connection_.run(over_ == Over::entries ? next_entries : next_states,
-                          std::array{from_.name, over_ == Over::states ? "fields" : from_.key,
-                                     to_bigint(page_rows_), to_bigint(StateStore::page_bytes_max)});
+  rows_ = connection_.run(
+      statement_.c_str(),
+      std::array{from_.name, over_ == Over::states ? "fields" : from_.key, to_bigint(page_rows_),
+                 to_bigint(StateStore::page_bytes_max), end_});
   row_ = 0;
   return rows_.size() > 0;
 }
@@ -105,14 +130,15 @@ Result<StateStore::State> checked_state_with_packed(const PostgresRows& rows, in
 Result<StateStore::Page> list_page_of(PostgresConnection& connection,
                                       const StateStore::PageQuery& query) {
   using Over = PostgresCursor::Over;
-  PostgresCursor cursor{connection,
-                        query.with_fields ? Over::states : Over::heads,
-                        {std::max(query.prefix, query.after + '\0')},
-                        query.count_max};
+  PostgresCursor cursor{
+      connection,
+      query.with_fields ? Over::states : Over::heads,
+      {.name = std::max(query.prefix, query.after + '\0'), .prefix = query.prefix},
+      query.count_max};
   StateStore::Page page;
   std::size_t names = 0;
   std::size_t bytes = 0;
-  while (page.next.empty() && cursor.next() && cursor.name().starts_with(query.prefix)) {
+  while (page.next.empty() && cursor.next()) {
     StateStore::Row row = cursor.head();
     if (query.with_fields) {
       auto state = cursor.state();
@@ -134,13 +160,13 @@ Result<StateStore::EntryPage> read_entries_of(PostgresConnection& connection,
                                               const StateStore::EntryQuery& query,
                                               StateStore::State state) {
   PostgresCursor cursor{connection,
-                        PostgresCursor::Over::entries,
-                        {query.name, std::max(query.prefix, query.from)},
+                        PostgresCursor::Over::entries_of_one,
+                        {query.name, std::max(query.prefix, query.from), query.prefix},
                         std::min(query.count_max, cursor_rows_max) + 1};
   StateStore::EntryPage page{std::move(state)};
   EntryMerger merger{std::exchange(page.state.packed, {}), std::max(query.prefix, query.from),
                      page_filler(page, query)};
-  while (cursor.next() && cursor.name() == query.name && cursor.key().starts_with(query.prefix)) {
+  while (cursor.next()) {
     auto value = cursor.value();
     if (!value) {
       return value.error();

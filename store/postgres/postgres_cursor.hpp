@@ -15,10 +15,14 @@ namespace troupe::store {
 /// Not thread-safe. Throws PostgresError. The connection must outlive it.
 class PostgresCursor {
  public:
-  enum class Over { heads, states, entries };
+  /// `entries_of_one` are those of From::name only.
+  enum class Over { heads, states, entries, entries_of_one };
   struct From {
     std::string name{};
     std::string key{};
+    /// The cursor ends behind the names that begin with this; for `entries_of_one`, behind such
+    /// keys. The server reads no further. `entries` has no such end.
+    std::string prefix{};
   };
 
   PostgresCursor(PostgresConnection& connection, Over over, From from, std::size_t page_rows);
@@ -38,10 +42,16 @@ class PostgresCursor {
   [[nodiscard]] base::Result<base::Bytes> value() const;
 
  private:
+  [[nodiscard]] bool is_over_entries() const {
+    return over_ == Over::entries || over_ == Over::entries_of_one;
+  }
+
   PostgresConnection& connection_;
   const Over over_;
   const std::size_t page_rows_;
   From from_;
+  const std::string end_;  ///< the first name or key that is left out; empty: none
+  const std::string statement_;
   PostgresRows rows_{nullptr};
   int row_ = 0;
 };

@@ -7,6 +7,7 @@
 
 #include "base/packed_entries.hpp"
 #include "store/postgres/postgres_connection.hpp"
+#include "store/postgres/postgres_cursor.hpp"
 #include "store/postgres/postgres_log.hpp"
 #include "store/testing/books.hpp"
 #include "store/testing/postgres_server.hpp"
@@ -59,6 +60,17 @@ class PostgresRequests : public ::testing::TestWithParam<bool> {
     return sql("SELECT (SELECT count(*) FROM troupe_state)+(SELECT count(*) FROM troupe_entry)");
   }
 
+  /// How many rows of a table the server reads for `work`.
+  template <class Work>
+  int rows_read(const std::string& table, Work work) {
+    PostgresConnection connection{place_, [] {}};
+    connection.begin();
+    work(connection);
+    const std::string count =
+        "SELECT idx_tup_fetch+seq_tup_read FROM pg_stat_xact_user_tables WHERE relname=";
+    return std::stoi(connection.run_script(count + "'" + table + "'").text(0, 0));
+  }
+
   const State removal_{.version = 9, .fields = {}, .is_gone = true};
   PostgresPlace place_;
   std::unique_ptr<StateTable> table_;
@@ -77,6 +89,34 @@ TEST_P(PostgresRequests, ChangeNothingIfTheyRunAfterALaterOne) {
   EXPECT_EQ(testing::opened(*table_, "a", 1), "0:");
   thaw();
   EXPECT_EQ(testing::opened(*table_, "a", 1), "0:");
+}
+
+TEST_P(PostgresRequests, ReadNoEntriesOfOtherNamesOrBehindThePrefix) {
+  State many = testing::state_with_entry();
+  many.entries.clear();
+  for (const char* key : {"from/1", "to/1", "to/2", "to0", "\xFE\xFF", "\xFE\xFF!", "\xFF!"}) {
+    many.entries[key] = {std::byte{1}};
+  }
+  ASSERT_TRUE(testing::put(*table_, "b", 1, many) && testing::put(*table_, "c", 1, many));
+  const std::pair<const char*, int> cases[] = {
+      {"to/", 2}, {"once/", 0}, {"", 7}, {"\xFE\xFF", 2}, {"\xFF", 1}};
+  for (const auto& each : cases) {
+    const int read = rows_read("troupe_entry", [&](PostgresConnection& connection) {
+      const auto page = read_entries_of(connection, {.name = "b", .prefix = each.first}, {});
+      EXPECT_EQ(std::ssize(page.value().state.entries), each.second) << each.first;
+    });
+    EXPECT_EQ(read, each.second) << each.first;
+  }
+}
+
+TEST_P(PostgresRequests, ListNoStatesBehindThePrefix) {
+  for (const char* name : {"b/1", "b/2", "b0", "c/1"}) {
+    ASSERT_TRUE(testing::put(*table_, name, 1, testing::state_with_entry()));
+  }
+  const int read = rows_read("troupe_state", [](PostgresConnection& connection) {
+    EXPECT_EQ(list_page_of(connection, {.prefix = "b/"}).value().rows.size(), 2U);
+  });
+  EXPECT_EQ(read, 2);
 }
 
 TEST_P(PostgresRequests, NoticeDamagedPackedEntries) {
