@@ -17,8 +17,9 @@ if(TARGET troupe_troupe)
   install(EXPORT troupe-targets NAMESPACE troupe:: DESTINATION ${TROUPE_CMAKE} COMPONENT library)
   configure_package_config_file(cmake/troupe-config.cmake.in
     ${PROJECT_BINARY_DIR}/troupe-config.cmake INSTALL_DESTINATION ${TROUPE_CMAKE})
+  # A program that asks for one release builds with every later one (docs/compatibility.md).
   write_basic_package_version_file(${PROJECT_BINARY_DIR}/troupe-config-version.cmake
-    COMPATIBILITY SameMinorVersion)
+    COMPATIBILITY AnyNewerVersion)
   install(FILES cmake/dependencies.cmake ${PROJECT_BINARY_DIR}/troupe-config.cmake
     ${PROJECT_BINARY_DIR}/troupe-config-version.cmake
     DESTINATION ${TROUPE_CMAKE} COMPONENT library)

@@ -10,7 +10,7 @@ if(TROUPE_GIT)
 elseif(TROUPE_SOURCE)
   add_subdirectory(${TROUPE_SOURCE} troupe)
 else()
-  find_package(troupe 0.1 REQUIRED)
+  find_package(troupe 0.1 REQUIRED)  # as the programs of the first releases ask
 endif()
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Werror)
 add_executable(user main.cpp)
