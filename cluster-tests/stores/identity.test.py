@@ -85,6 +85,14 @@ class Identity(StoreTest):
             Path(file).write_text("")
             self.assertIn(file, Node(self, "n1", "--data", "d").refusal())
 
+    def test_opens_a_folder_that_exists_although_its_name_looks_like_an_address(self):
+        for folder in ("state-2026-12-24T15:31", "env=prod", "shop@blue"):
+            self.assertIn("put ./ before it", Node(self, "n1", "--store", folder).refusal())
+            first = Node(self, "n1", "--store", f"./{folder}")
+            first.add("hits", 5)
+            first.stop()
+            self.assertEqual(Node(self, "n1", "--store", folder).get("hits"), 5)
+
     def test_takes_no_address_for_a_folder_and_prints_no_password(self):
         for flags in (
             ("--store", "host=/none password=s3cret"),

@@ -2,6 +2,7 @@
 
 #include <libpq-fe.h>
 
+#include <filesystem>
 #include <map>
 #include <memory>
 
@@ -49,7 +50,12 @@ base::Result<void> check_store_text(const std::string& text) {
     const auto name = name_of({text});
     return name ? base::Result<void>{} : name.error();
   }
-  if (text.find_first_of(":=@") < text.find('/')) {
+  // Earlier releases made a folder of any name, and its store must still open. A mistyped URL is
+  // never taken for one, because the log would show its password.
+  std::error_code ignored;
+  const bool is_folder =
+      text.find("://") == std::string::npos && std::filesystem::is_directory(text, ignored);
+  if (!is_folder && text.find_first_of(":=@") < text.find('/')) {
     return base::Error{base::Errc::invalid_argument,
                        "the store looks like an address, but is no URL of PostgreSQL"
                        "\n  why: it has ':', '=' or '@' before its first '/'"

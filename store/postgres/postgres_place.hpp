@@ -27,8 +27,9 @@ struct PostgresIdentity {
 [[nodiscard]] base::Result<std::string> name_of(const PostgresPlace& place);
 
 [[nodiscard]] bool is_database_url(const std::string& text);
-/// Succeeds for a folder and for a good URL of PostgreSQL, but for no other address. The error
-/// does not repeat the text, which may have a password.
+/// Succeeds for a folder and for a good URL of PostgreSQL, but for no other address. A folder whose
+/// name looks like an address must exist. The error does not repeat the text, which may have a
+/// password.
 [[nodiscard]] base::Result<void> check_store_text(const std::string& text);
 
 }  // namespace troupe::store
