@@ -131,6 +131,22 @@ TEST_F(Compat, ALinkPassesOnACrashInBothDirections) {
   EXPECT_FALSE(lives(c));
 }
 
+namespace own {
+int link(const AnyRef& /*actor*/) {
+  return 1;
+}
+int unlink(const AnyRef& /*actor*/) {
+  return 2;
+}
+int both(const AnyRef& actor) {
+  return link(actor) + unlink(actor);
+}
+}  // namespace own
+
+TEST_F(Compat, AProgramsOwnLinkWins) {
+  EXPECT_EQ(own::both(AnyRef{}), 3);
+}
+
 TEST_F(Compat, ALinkEndsWithAStopOrAnUnlink) {
   const auto a = part("a");
   const auto b = part("b");

@@ -91,7 +91,7 @@ ActorCell& linking_cell() {
 
 }  // namespace
 
-void link(const AnyRef& actor) {
+void detail::link_running_actor(const AnyRef& actor) {
   ActorCell& cell = linking_cell();
   const LinkTable::Key key = LinkTable::key_of(cell.ref(), actor);
   const std::uint64_t number = LinkTable::of_process().add(key);
@@ -100,7 +100,7 @@ void link(const AnyRef& actor) {
   }
 }
 
-void unlink(const AnyRef& actor) {
+void detail::unlink_running_actor(const AnyRef& actor) {
   LinkTable::of_process().remove(LinkTable::key_of(linking_cell().ref(), actor), 0);
 }
 
