@@ -8,6 +8,7 @@ import tempfile
 import threading
 import time
 import unittest
+import warnings
 from datetime import datetime
 
 import troupe
@@ -60,6 +61,16 @@ class Promises:
             with self.assertRaisesRegex(troupe.Mistyped, text):
                 self.done(self.client.send("counter/typo", message, fields))
         self.assertEqual(self.ask("counter/typo", "Get"), 0)
+
+    def test_sends_an_unknown_field_that_is_no_typo_and_warns(self):
+        record = {"by": 2, "source": "import"}
+        with warnings.catch_warnings(action="error", category=troupe.UnknownFieldWarning):
+            for _ in range(2):
+                with self.assertRaises(troupe.UnknownFieldWarning):
+                    self.done(self.client.send("counter/record", "Increment", record))
+        with self.assertWarnsRegex(troupe.UnknownFieldWarning, "no field 'source'"):
+            self.done(self.client.send("counter/record", "Increment", record))
+        self.assertEqual(self.ask("counter/record", "Get"), 2)
 
     def test_takes_addresses_as_the_command_line_does(self):
         bare = self.address.removeprefix("tcp://")

@@ -3,9 +3,10 @@
 import re
 import tomllib
 import unittest
+import warnings
 from pathlib import Path
 
-from troupe import Mistyped, client, protocol, schemas
+from troupe import Mistyped, UnknownFieldWarning, client, protocol, schemas
 
 ORDER = {"lines": "list<Line>", "note": "optional<string>", "tags": "map<bool>", "own": "picture"}
 LINE = {"count": "uint8", "price": "float", "within": "duration"}
@@ -38,7 +39,8 @@ class SchemasTest(unittest.TestCase):
     def test_names_the_place_of_a_mistake(self):
         for fields, text in (
             ({"NOTE": ""}, "Order has no field 'NOTE'; did you mean 'note'?"),
-            ({"lines": [{}, {"x": 1}]}, "Order.lines[1] has no field 'x'; it has count, price"),
+            ({"lines": [{}, {"cuont": 1}]}, "Order.lines[1] has no field 'cuont'; did you mean"),
+            ({"source": 1, "note": 1}, "Order.note must be string, not 1"),
             ({"lines": [{"count": 256}]}, "Order.lines[0].count must be uint8, not 256"),
             ({"lines": [{"price": True}]}, "Order.lines[0].price must be float, not True"),
             ({"lines": "ab"}, "Order.lines must be list<Line>, not 'ab'"),
@@ -48,6 +50,24 @@ class SchemasTest(unittest.TestCase):
         ):
             with self.assertRaisesRegex(Mistyped, re.escape(text)):
                 self.check(fields)
+
+    def test_warns_once_of_an_unknown_field_that_is_no_typo(self):
+        for fields, text in (
+            ({"source": "import"}, "Order has no field 'source', .*; it has lines, note"),
+            ({"note": "", "notes": ""}, "Order has no field 'notes'"),
+            ({"lines": [{"x": 1}, {"x": 2}]}, "Line has no field 'x', .*; it has count, price"),
+        ):
+            self.assertFalse(self.schemas.is_known_to_fit("shop/1", "Order", fields))
+            with self.assertWarnsRegex(UnknownFieldWarning, text) as caught:
+                self.check(fields)
+            self.assertEqual(len(caught.warnings), 1)
+            self.assertTrue(self.schemas.is_known_to_fit("shop/1", "Order", fields))
+
+    def test_gives_up_warning_of_ever_new_fields(self):
+        with warnings.catch_warnings(record=True, action="always") as caught:
+            self.check(dict.fromkeys(range(schemas.WARNINGS_MAX + 5)))
+        self.assertEqual(len(caught), schemas.WARNINGS_MAX)
+        self.assertTrue(self.schemas.is_known_to_fit("shop/1", "Order", {"source": 1}))
 
     def test_learns_the_field_of_a_newer_program(self):
         self.check(None)

@@ -8,8 +8,9 @@
 """
 from troupe.async_client import AsyncClient
 from troupe.client import Client
-from troupe.errors import MayHaveRun, Mistyped, NotConnected, NotRun, Refused, TroupeError
+from troupe.errors import (MayHaveRun, Mistyped, NotConnected, NotRun, Refused, TroupeError,
+                           UnknownFieldWarning)
 from troupe.topics import Missed, Published
 
 __all__ = ["AsyncClient", "Client", "MayHaveRun", "Missed", "Mistyped", "NotConnected", "NotRun",
-           "Published", "Refused", "TroupeError"]
+           "Published", "Refused", "TroupeError", "UnknownFieldWarning"]

@@ -11,7 +11,14 @@ from typing import Any
 from troupe import protocol
 from troupe.arguments import check_message, deadline_after
 from troupe.client import read_keys
-from troupe.errors import MayHaveRun, Mistyped, NotConnected, NotRun, TroupeError
+from troupe.errors import (
+    MayHaveRun,
+    Mistyped,
+    NotConnected,
+    NotRun,
+    TroupeError,
+    UnknownFieldWarning,
+)
 from troupe.exchange import Exchange, Request
 from troupe.schemas import Schemas
 from troupe.servers import Servers
@@ -133,7 +140,7 @@ class AsyncClient:
                     left = request.deadline - time.monotonic()
                     description = await self._control("Describe", {"name": actor}, left)
                     self._schemas.check(description, actor, message, fields)
-            except (Mistyped, NotConnected) as error:
+            except (Mistyped, NotConnected, UnknownFieldWarning) as error:
                 request.fail(error)
             except MayHaveRun:
                 continue  # the node was lost, or the time is over

@@ -19,7 +19,14 @@ class NotConnected(NotRun):
 
 
 class Mistyped(NotRun):
-    """The actor has no such message or field, or a value has the wrong type. Nothing was sent."""
+    """The actor has no such message, a field has a typo, or a value has the wrong type.
+
+    Nothing was sent.
+    """
+
+
+class UnknownFieldWarning(UserWarning):
+    """A message was sent with a field that its actor does not have, and ignores."""
 
 
 class MayHaveRun(TroupeError):
