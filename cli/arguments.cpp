@@ -220,7 +220,9 @@ class Parser {
                    "Append this field of each line to NAME, which is such as account/")
         ->needs(lines)
         ->option_text("FIELD");
-    sub.add_option("--in-flight", command.in_flight, "Send at most so many lines at a time (1024)")
+    sub.add_option("--in-flight", command.in_flight,
+                   command.wants_reply ? "Send at most so many lines at a time (1024; to a pool, 1)"
+                                       : "Send at most so many lines at a time (1024)")
         ->needs(lines)
         ->check(CLI::Range(1, 16'384))
         ->option_text("COUNT");

@@ -34,7 +34,7 @@ struct MessageCommand {
   std::optional<std::string> payload;  ///< JSON, @file, or - for standard input
   bool each_line = false;
   std::string name_from{};  ///< the field of each line that completes `actor`
-  std::size_t in_flight = 1024;
+  std::size_t in_flight = 0;  ///< the most lines at a time; 0: the user has not said
   bool is_traced = false;
 };
 struct SpawnCommand {

@@ -23,6 +23,7 @@ namespace {
 constexpr std::string_view system_prefix = "system/";
 constexpr std::size_t batch_bytes_max = std::size_t{1} << 20U;
 constexpr std::size_t receivers_max = 1024;
+constexpr std::size_t lines_in_flight_default = 1024;
 
 /// What the cluster tells about the receiver. It cannot describe hidden system actors, nor names
 /// whose messages go to workers that are no actors. Nor can it describe a kind that only one node
@@ -33,7 +34,13 @@ struct Receiver {
   control::MessageRow message{};
   bool is_pattern = false;  ///< names with another key have the same kind
   std::string fits = "write it as a JSON object";
+  bool may_be_pool = true;
 };
+
+/// Every pool takes Resize{workers} besides the messages of its workers.
+bool is_pool(const control::KindRow& kind) {
+  return !field_type(kind.structs, "Resize", "workers").empty();
+}
 
 Problem unknown_message(const MessageCommand& command, const control::KindRow& kind) {
   std::vector<std::string> names;
@@ -85,7 +92,8 @@ Checked<Receiver> find_receiver(const MessageCommand& command, const Context& co
     return unknown_message(command, kind);
   }
   return Receiver{true, kind.structs, *message, kind.kind.ends_with("/*"),
-                  command.message + " takes " + describe_struct(kind.structs, command.message)};
+                  command.message + " takes " + describe_struct(kind.structs, command.message),
+                  is_pool(kind)};
 }
 
 /// One payload, ready to be sent.
@@ -93,6 +101,7 @@ struct Letter {
   Posting posting;
   bool has_reply = true;
   bool is_stream = false;
+  bool holds_next_line = false;  ///< until this one is answered
 };
 
 /// Checks payloads, and finds their receivers.
@@ -151,6 +160,8 @@ class LetterWriter {
                      receiver.fits, broken ? "report this with the actor's kind" : not_sent()};
     }
     const control::MessageRow& message = receiver.message;
+    // Workers would run several lines at once. Scripts rely on each ask ending before the next.
+    const bool is_serial = receiver.may_be_pool && command_.wants_reply && command_.in_flight == 0;
     return Letter{{.request = {.target = *actor,
                                .type = base::fnv1a(command_.message),
                                .body = std::move(*body),
@@ -159,7 +170,8 @@ class LetterWriter {
                    .may_repeat = message.is_idempotent ||
                                  has_request_id(*payload, message.once, structs, message.name)},
                   !receiver.is_described || !message.reply.empty(),
-                  is_stream(structs, message.reply)};
+                  is_stream(structs, message.reply),
+                  is_serial};
   }
 
  private:
@@ -294,7 +306,8 @@ NumberedLetters read_batch(PayloadLines& lines, LetterWriter& writer, std::size_
     bytes += line->ok() ? line->value().size() : 0;
     const Checked<Letter>& letter =
         batch.emplace_back(lines.number(), line->ok() ? writer.write(**line) : line->error()).second;
-    if (letter.ok() ? letter->is_stream : letter.error().code == ExitCode::unreachable) {
+    if (letter.ok() ? letter->is_stream || letter->holds_next_line
+                    : letter.error().code == ExitCode::unreachable) {
       break;
     }
   }
@@ -307,6 +320,7 @@ Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::ist
                    Context& context) {
   PayloadLines lines{input};
   OrderedSender sender{context, OrderedSender::WhenFull::wait};
+  const std::size_t window_max = command.in_flight > 0 ? command.in_flight : lines_in_flight_default;
   std::size_t delivered = 0;
   ExitCode failed = ExitCode::done;
   for (std::size_t window = 1; failed != ExitCode::unreachable;) {
@@ -325,7 +339,7 @@ Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::ist
     // No line may use up its time behind the others.
     const bool is_quick = context.clock.now() - start < context.settings.timeout / 16;
     window = std::clamp<std::size_t>(is_quick ? std::max(window, 2 * postings.size()) : window / 2, 1,
-                                     command.in_flight);
+                                     window_max);
     for (const auto& [number, letter] : batch) {
       const Done done = letter.ok() ? print_answer(*letter, context) : letter.error();
       if (done.ok()) {

@@ -227,6 +227,38 @@ TEST(Send, TakesOneMessageALine) {
   EXPECT_EQ(sent_json(session, 1), R"({"by":2})");
 }
 
+/// The most of 50 lines that are on their way together, to `grid` as an actor of this kind.
+std::size_t lines_at_once(const control::KindRow& kind, std::vector<std::string> words) {
+  Session session;
+  session.cluster.types.kinds.back() = kind;
+  session.cluster.why.mailbox_messages = 0;
+  session.cluster.why.mailbox_messages_max = 10'000;
+  session.cluster.on_message = [](const Request& request) {
+    return request.wants_receipt ? Answer{base::Outcome::accepted} : reply_with(std::int64_t{1});
+  };
+  words.insert(words.begin() + 1, {"grid", "Fill", "--each-line"});
+  std::string lines;
+  for (int i = 0; i < 50; ++i) {
+    lines += "{}\n";
+  }
+  EXPECT_EQ(session.run(words, lines), ExitCode::done) << session.err;
+  EXPECT_EQ(session.cluster.messages.size(), 50U);
+  return session.cluster.requests_at_once_max;
+}
+
+TEST(Ask, GivesAPoolOneLineAtATimeUnlessAFlagSaysOtherwise) {
+  const control::KindRow single = testing::FakeCluster{}.types.kinds.back();
+  control::KindRow pool = single;
+  pool.structs.push_back({"Resize", {{"workers", "uint32"}}});
+  const control::KindRow workers_in_python{.kind = single.kind};
+  for (const control::KindRow& kind : {pool, workers_in_python}) {
+    EXPECT_EQ(lines_at_once(kind, {"ask"}), 1U);
+    EXPECT_EQ(lines_at_once(kind, {"ask", "--in-flight", "8"}), 8U);
+    EXPECT_GT(lines_at_once(kind, {"send"}), 8U);
+  }
+  EXPECT_GT(lines_at_once(single, {"ask"}), 8U);
+}
+
 TEST(Send, ContinuesAfterALineThatFailed) {
   Session session;
   EXPECT_EQ(session.run({"send", "hits", "Increment", "-", "--each-line"},

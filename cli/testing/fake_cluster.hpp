@@ -39,6 +39,7 @@ class FakeCluster final : public Cluster {
   std::function<void()> on_pause;
 
   std::vector<Request> messages;  ///< to other actors than the control service
+  std::size_t requests_at_once_max = 0;
   std::vector<control::Spawn> spawned;
   std::vector<base::Duration> drain_timeouts;
   base::ManualClock clock;

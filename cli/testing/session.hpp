@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <sstream>
 #include <string>
@@ -59,6 +60,10 @@ class Session {
     explicit Lent(FakeCluster& lent) : cluster(lent) {}
     base::Result<Answer> request(const Request& request) override {
       return cluster.request(request);
+    }
+    base::Result<std::vector<Answer>> request_all(std::span<const Request> requests) override {
+      cluster.requests_at_once_max = std::max(cluster.requests_at_once_max, requests.size());
+      return cluster.request_all(requests);
     }
     void pause(base::Duration duration) override { cluster.pause(duration); }
     FakeCluster& cluster;

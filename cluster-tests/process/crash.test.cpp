@@ -195,7 +195,7 @@ TEST_F(Crash, APoolContinuesWhenOneOfItsNodesDies) {
   }
   const auto stream = cluster_.begin({"-s", cluster_.address(holder), "ask", "squares", "Square",
                                       "@" + cluster_.write_file("lines", lines), "--each-line",
-                                      "--timeout", "10s"});
+                                      "--in-flight", "1024", "--timeout", "10s"});
   ASSERT_TRUE(stream->wait_for_text(Stream::output, "\n400\n", seconds{20}));
   cluster_.node(victim).signal(SIGKILL);
   const Ran ran = Cluster::finish(*stream);
