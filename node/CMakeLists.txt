@@ -55,6 +55,7 @@ troupe_module(node
     watch/busy_sampler.cpp watch/load_book.cpp watch/merging.cpp
     watch/node_watch.cpp watch/queues.cpp watch/topic_clients.cpp
     watch/topic_listener.cpp watch/topic_ring.cpp watch/watch_actor.cpp watch/span_exporter.cpp
+    config/shared_flags.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp
@@ -69,7 +70,7 @@ troupe_module(node
     routing/options_codec.test.cpp
     routing/peer/peer_replies.test.cpp routing/peer/peer_watches.test.cpp
     routing/permissions.test.cpp routing/remote_sink.test.cpp
-    routing/peer/room_waits.test.cpp
+    routing/peer/room_waits.test.cpp config/shared_flags.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry
     troupe::store
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_beast> troupe_prometheus troupe_toml

@@ -15,6 +15,7 @@
 #include "base/log.hpp"
 #include "base/mutex.hpp"
 #include "node/cluster_thread.hpp"
+#include "node/config/shared_flags.hpp"
 #include "node/demo_actors.hpp"
 #include "node/gateway/gateway.hpp"
 #include "node/names/cluster_store.hpp"
@@ -226,6 +227,9 @@ Node::Node(Config config) {
                        config.log_format.value_or(is_read_by_a_person ? base::LogFormat::text
                                                                       : base::LogFormat::json),
                        config.name);
+  for (const std::string& warning : detail::unclaimed_shared_flags(config)) {
+    base::log(LogLevel::warn, "node", "{}", warning);
+  }
   const auto incarnation = next_incarnation(config.data, base::wall_clock_ms());
   if (!incarnation.ok() && !incomplete_) {
     incomplete_ = incarnation.error();

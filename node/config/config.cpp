@@ -11,6 +11,7 @@
 
 #include "base/text/time_text.hpp"
 #include "node/config/config_sources.hpp"
+#include "node/config/shared_flags.hpp"
 #include "transport/address.hpp"
 
 namespace troupe::node {
@@ -53,7 +54,7 @@ std::string host_name() {
 
 Config::Parsed parse_as(const std::string& program, const std::vector<std::string>& arguments,
                         const Config::Environment& environment, Config::Program whose) {
-  auto flags = detail::read_flags(program, arguments);
+  auto flags = detail::read_flags(program, arguments, whose);
   if (!flags.ok()) {
     return failed(program, exit_usage, flags.error());
   }
@@ -80,6 +81,11 @@ Config::Parsed parse_as(const std::string& program, const std::vector<std::strin
   for (const auto& setting : detail::settings()) {
     const std::string key{setting.key};
     const auto take = [&](const Given& given) { return detail::apply(setting, given, config); };
+    if (!flags->given.contains(key)) {
+      if (auto shared = detail::claim_shared_flag(setting, config)) {
+        flags->given[key] = *std::move(shared);
+      }
+    }
     base::Result<void, Mistake> taken;
     int exit_code = exit_configuration;
     if (const auto flag = flags->given.find(key); flag != flags->given.end()) {

@@ -11,10 +11,6 @@ namespace troupe::node::detail {
 
 namespace {
 
-std::string flag_name(const Setting& setting) {
-  return "--" + std::string{setting.key} + (setting.key == "demo" ? ",!--no-demo" : "");
-}
-
 /// The values that CLI11 reads for one setting.
 struct Slot {
   std::vector<std::string> values;
@@ -22,13 +18,14 @@ struct Slot {
   CLI::Option* option = nullptr;
 };
 
-void add_option(CLI::App& app, const Setting& setting, Slot& slot) {
+void add_option(CLI::App& app, const Setting& setting, Config::Program whose, Slot& slot) {
+  const std::string name = flag_of(setting, whose) + (setting.key == "demo" ? ",!--no-demo" : "");
   if (setting.kind == ValueKind::flag) {
-    slot.option = app.add_flag(flag_name(setting), slot.flag, std::string{setting.help});
+    slot.option = app.add_flag(name, slot.flag, std::string{setting.help});
     slot.option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
     return;
   }
-  slot.option = app.add_option(flag_name(setting), slot.values, std::string{setting.help});
+  slot.option = app.add_option(name, slot.values, std::string{setting.help});
   slot.option->option_text(std::string{setting.placeholder});
   if (setting.kind == ValueKind::list || setting.kind == ValueKind::pairs) {
     slot.option->allow_extra_args(false);
@@ -57,7 +54,8 @@ Mistake unknown_argument(const std::string& program, const std::string& argument
 }
 
 base::Result<CommandLine, Mistake> read_flags(const std::string& program,
-                                              const std::vector<std::string>& arguments) {
+                                              const std::vector<std::string>& arguments,
+                                              Config::Program whose) {
   CLI::App app{
       "Runs one node of a cluster of actors. Without flags it is alone and serves this machine "
       "only.",
@@ -67,15 +65,19 @@ base::Result<CommandLine, Mistake> read_flags(const std::string& program,
                        "print the version and exit");
   app.allow_extras();
   app.footer(
-      "Each flag is also an environment variable (TROUPE_LOG_LEVEL for --log-level) and a key of "
-      "the\nfile (log-level = \"debug\"). A flag wins over the environment, the environment over "
-      "the file.\nSIGTERM makes the node hand over its named actors and leave. A second one ends "
-      "it at once.");
+      std::string{
+          "Each flag is also an environment variable (TROUPE_LOG_LEVEL for --log-level) and a key "
+          "of the\nfile (log-level = \"debug\"). A flag wins over the environment, the environment "
+          "over the file.\n"} +
+      (whose == Config::Program::users
+           ? "Variables and keys leave out the prefix: TROUPE_LEASE and lease for --troupe-lease.\n"
+           : "") +
+      "SIGTERM makes the node hand over its named actors and leave. A second one ends it at once.");
   CommandLine result;
   const auto& all = settings();
   std::vector<Slot> slots(all.size());
   for (std::size_t i = 0; i < all.size(); ++i) {
-    add_option(app, all[i], slots[i]);
+    add_option(app, all[i], whose, slots[i]);
   }
   app.add_option("--config", result.file, "read settings from this TOML file")->option_text("FILE");
   try {
@@ -99,8 +101,8 @@ base::Result<CommandLine, Mistake> read_flags(const std::string& program,
     if (all[i].kind == ValueKind::flag) {
       slot.values = {slot.flag ? "true" : "false"};
     }
-    const std::string key{all[i].key};
-    result.given[key] = {std::move(slot.values), Source::flag, "--" + key};
+    result.given[std::string{all[i].key}] = {std::move(slot.values), Source::flag,
+                                             flag_of(all[i], whose)};
   }
   return result;
 }

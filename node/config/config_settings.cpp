@@ -258,6 +258,17 @@ std::vector<std::string> setting_keys() {
   return keys;
 }
 
+std::string flag_of(const Setting& setting, Config::Program program) {
+  // Never add to this list: a released program may have any other flag as its own.
+  static constexpr std::string_view first_keys[] = {
+      "name", "listen", "advertise", "seeds", "data", "store", "cluster", "keys", "insecure",
+      "workers", "http", "log-level", "log-format", "load", "label", "demo", "drain-timeout",
+      "seed"};
+  const bool is_bare =
+      program == Config::Program::trouped || std::ranges::count(first_keys, setting.key) > 0;
+  return (is_bare ? "--" : "--troupe-") + std::string{setting.key};
+}
+
 std::string variable_of(std::string_view key) {
   std::string name = "TROUPE_";
   for (const char c : key) {
@@ -297,11 +308,15 @@ base::Result<void, Mistake> apply(const Setting& setting, const Given& given, Co
   for (const auto& value : values) {
     const Taken refused = take(setting.key, value, config);
     if (refused) {
+      std::string todo = example(setting, given.source);
+      if (given.source == Source::flag) {
+        todo.replace(0, todo.find(' '), given.place);  // which may be --troupe-KEY
+      }
       return Mistake{fmt::format("{}: '{}' is not allowed", given.place, value),
                      refused->why.empty()
                          ? fmt::format("{} must be {}", setting.key, setting.allowed)
                          : refused->why,
-                     example(setting, given.source)};
+                     todo};
     }
   }
   return {};

@@ -29,6 +29,10 @@ struct Setting {
 [[nodiscard]] const Setting* find_setting(std::string_view key);
 [[nodiscard]] std::vector<std::string> setting_keys();
 
+/// The flag of a setting in a user's program, which has flags of its own: --KEY for the settings of
+/// the first release, and --troupe-KEY for all later ones. In `trouped` it is always --KEY.
+[[nodiscard]] std::string flag_of(const Setting& setting, Config::Program program);
+
 enum class Source { flag, environment, file };
 
 /// "TROUPE_LOG_LEVEL" for "log-level".
@@ -65,7 +69,7 @@ struct CommandLine {
 
 /// `arguments` without the program's name. The help text uses `program`.
 [[nodiscard]] base::Result<CommandLine, Mistake> read_flags(
-    const std::string& program, const std::vector<std::string>& arguments);
+    const std::string& program, const std::vector<std::string>& arguments, Config::Program whose);
 
 /// The mistake for an argument that `trouped` does not know.
 [[nodiscard]] Mistake unknown_argument(const std::string& program, const std::string& argument);
