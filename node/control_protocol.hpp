@@ -393,7 +393,9 @@ struct EraseState {
 };
 struct StateSet {
   std::string name;
-  TROUPE_MESSAGE(StateSet, name)
+  /// Those of the fields that the class lacks. Empty if the answering node does not host the name.
+  std::vector<std::string> unknown_fields{};
+  TROUPE_MESSAGE(StateSet, name, unknown_fields)
 };
 /// Replaces all fields of a state, or makes one. What the actor still has to do stays. Refused with
 /// invalid_argument, or with already_exists while an actor holds the name.

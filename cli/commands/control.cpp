@@ -88,6 +88,7 @@ template Value to_value(const control::CordonReply&);
 template Value to_value(const control::RebalanceReply&);
 template Value to_value(const control::StatesReply&);
 template Value to_value(const control::StateErased&);
+template Value to_value(const control::StateSet&);
 template Value to_value(const control::DeliveryRow&);
 template Value to_value(const control::LedgerReply&);
 template Value to_value(const control::HealthReply&);

@@ -136,8 +136,13 @@ Done set_state(const StateCommand& command, Context& context) {
   if (!set.ok()) {
     return with_advice_to_stop(set.error());
   }
-  context.output.done("set the state of " + command.name, command.name,
-                      Value::Object{{"name", command.name}});
+  context.output.done("set the state of " + command.name, command.name, to_value(*set));
+  context.output.flush();
+  for (const std::string& field : set->unknown_fields) {
+    context.output.note("warning: the class of " + command.name + " has no field '" + field +
+                        "', so its value is stored but not used. If that is a typo, the intended "
+                        "field has its initial value now: set the state again");
+  }
   return ExitCode::done;
 }
 

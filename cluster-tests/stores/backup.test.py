@@ -286,6 +286,22 @@ class States(StoreTest):
         node.command("state", "set", "counter/hits", '{"count":2}').check_returncode()
         self.assertEqual(node.get("hits"), 2)
 
+    def test_are_set_with_a_warning_of_fields_that_the_class_lacks(self):
+        first = Node(self, "n1", "--store", "s")
+        first.add("hits", 5)
+        node = Node(self, "n2", "--store", "s", "--seeds", first.address()).ready()
+        node.command("stop", "counter/hits").check_returncode()
+        for name, fields, unknown in [
+            ("counter/hits", {"cuont": 12, "z": 1}, ["cuont", "z"]),
+            ("counter/new", {"count_": 12}, ["count_"]),
+            ("counter/hits", {"count": 12, "$version": 1}, []),
+            ("of-no-class", {"any": 1}, []),
+        ]:
+            done = node.command("state", "set", name, json.dumps(fields), "-o", "json")
+            self.assertEqual(json.loads(done.stdout), {"name": name, "unknown_fields": unknown})
+            self.assertEqual(re.findall(r"warning: .* has no field '(\w+)'", done.stderr), unknown)
+            self.assertEqual(done.returncode, 0)
+
     def test_are_listed_in_pages_without_waking_anybody(self):
         fields = [{"silent": i % 1100 == 0, "at": {"city": f"c{i}"}} for i in range(2300)]
         rows = [{"state": f"counter/{i:04}", "fields": each} for i, each in enumerate(fields)]

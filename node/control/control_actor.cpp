@@ -506,9 +506,8 @@ void ControlActor::on(const control::SetState& message, actors::ReplyTo<control:
   } else {
     core_->hosting().replace_state(
         message.name, message.fields,
-        [done = answering(std::move(reply)), name = message.name](const auto& set) {
-          done(set ? Result{control::StateSet{name}} : Result{set.error()});
-        });
+        [done = answering(std::move(reply)), told = reply_to_new_state(*core_, message)](
+            const auto& set) { done(set ? Result{told} : Result{set.error()}); });
   }
 }
 

@@ -219,4 +219,23 @@ Result<void> check_new_state(const control::SetState& request) {
   return {};
 }
 
+control::StateSet reply_to_new_state(NodeCore& core, const control::SetState& request) {
+  constexpr std::size_t fields_max = 100;
+  control::StateSet reply{request.name};
+  const auto kind = core.kinds().host_of(request.name);
+  const auto names = field_names(request.fields);
+  if (kind == nullptr || !names) {
+    return reply;
+  }
+  const actors::StateFields* const state = kind->type->state;
+  for (const std::string_view name : *names) {
+    // The runtime's own fields, such as $version, are in no class.
+    const bool is_known = name.starts_with('$') || (state != nullptr && state->has(name));
+    if (!is_known && reply.unknown_fields.size() < fields_max) {
+      reply.unknown_fields.emplace_back(name);
+    }
+  }
+  return reply;
+}
+
 }  // namespace troupe::node

@@ -23,5 +23,8 @@ void read_stored_state(NodeCore& core, const std::string& name,
 
 /// Fails with invalid_argument if no actor could start with this state.
 [[nodiscard]] base::Result<void> check_new_state(const control::SetState& request);
+/// The reply for the case that the state is set. Precondition: check_new_state() has passed.
+[[nodiscard]] control::StateSet reply_to_new_state(NodeCore& core,
+                                                   const control::SetState& request);
 
 }  // namespace troupe::node
