@@ -1,0 +1,74 @@
+// A test of a whole cluster, in one thread: nodes are killed, frozen, drained and cut off, as the
+// seed decides. It finds a bug that no test of one actor shows.
+#include <gtest/gtest.h>
+
+#include <string>
+#include <troupe/cluster_testing.hpp>
+#include <troupe/troupe.hpp>
+#include <vector>
+
+using namespace std::chrono_literals;
+using troupe::testing::Cluster;
+using troupe::testing::for_each_seed;
+
+struct Deposit {
+  using Reply = std::int64_t;
+  std::string id;
+  std::int64_t cents = 0;
+  static constexpr auto once = &Deposit::id;
+  TROUPE_MESSAGE(Deposit, id, cents)
+};
+
+class Account : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Deposit>;
+  std::int64_t on(const Deposit& m) { return cents_ += m.cents; }
+
+ private:
+  std::int64_t cents_ = 0;
+  TROUPE_STATE(cents_)
+};
+
+/// The planted bug: the number of deposits is not in TROUPE_STATE. So the fee of every third
+/// deposit is wrong once the account has moved.
+class Forgetful : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Deposit>;
+  std::int64_t on(const Deposit& m) {
+    cents_ += m.cents - (++deposits_ % 3 == 0 ? 1 : 0);
+    return cents_;
+  }
+
+ private:
+  std::int64_t cents_ = 0;
+  int deposits_ = 0;
+  TROUPE_STATE(cents_)
+};
+
+/// Pays 30 times 10 cents while nodes fail. Returns the balance.
+template <class A>
+std::int64_t balance_after_faults(std::uint64_t seed) {
+  Cluster cluster{seed, [](troupe::Node& node) { node.host<A>("account/*"); }};
+  const auto account = cluster.node("n1").find<A>("account", 7);
+  std::int64_t balance = 0;
+  for (int i = 1; i <= 30; ++i) {
+    cluster.disturb();
+    balance = cluster.ask(account, Deposit{std::to_string(i), 10}, 1min).value();
+    cluster.run_for(500ms);
+  }
+  return balance;
+}
+
+TEST(Account, KeepsEveryCentWhateverFails) {
+  for_each_seed(20, [](std::uint64_t seed) {
+    EXPECT_EQ(balance_after_faults<Account>(seed), 300);
+  });
+}
+
+TEST(Account, ThatForgetsItsDepositsIsCaught) {
+  std::uint64_t seed = 1;
+  while (seed <= 20 && balance_after_faults<Forgetful>(seed) == 290) {
+    ++seed;
+  }
+  EXPECT_LE(seed, 20) << "no seed has found the bug";
+}
