@@ -97,6 +97,17 @@ Result<void> sync_folder_of(const std::string& path) {
   return sync_path(folder.empty() ? "." : folder);
 }
 
+void drop_cached_pages(const std::string& path) {
+  // It opens no descriptor of its own: closing that would release SQLite's locks of the file.
+  std::error_code ignored;
+  for (const auto& open : std::filesystem::directory_iterator{"/proc/self/fd", ignored}) {
+    if (std::filesystem::equivalent(open.path(), path, ignored)) {
+      (void)::posix_fadvise(std::stoi(open.path().filename()), 0, 0, POSIX_FADV_DONTNEED);
+      return;
+    }
+  }
+}
+
 Error system_error(const std::string& subject) {
   const int code = errno;
   const std::string reason = std::generic_category().message(code);

@@ -26,6 +26,11 @@ namespace troupe::store {
 [[nodiscard]] base::Result<void> sync_path(const std::string& path);
 [[nodiscard]] base::Result<void> sync_folder_of(const std::string& path);
 
+/// Call it after a failed sync, if the file's pages will be written again. Linux takes them for
+/// written, and ext4 then stores nothing into their blocks as long as they stay in memory. Reads
+/// show what is on the disk afterwards. Only for a file that this process has open.
+void drop_cached_pages(const std::string& path);
+
 /// The error of the last system call, with what it was about: "names.1: No space left on device".
 [[nodiscard]] base::Error system_error(const std::string& subject);
 

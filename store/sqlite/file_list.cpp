@@ -30,6 +30,16 @@ void require_written(const base::Result<void>& written) {
   }
 }
 
+/// A line whose sync has failed must not stay in memory: the next attempt would take it for stored.
+void sync_list(const std::string& list) {
+  const std::ifstream open{list};
+  const base::Result<void> synced = sync_path(list);
+  if (!synced) {
+    drop_cached_pages(list);
+  }
+  require_written(synced);
+}
+
 /// The file appears when it is complete.
 void make_state_file(const std::string& path) {
   const std::string draft = path + ".new";
@@ -99,6 +109,7 @@ void prepare_state_file(const std::string& folder, int number) {
   const std::string path = state_file_path(folder, number);
   const std::string list = file_list_path(folder);
   if (listed_state_files(folder).contains(path)) {
+    sync_list(list);  // the process that listed it may have been killed before its sync
     return;
   }
   if (::access(list.c_str(), R_OK | W_OK) != 0) {
@@ -114,7 +125,11 @@ void prepare_state_file(const std::string& folder, int number) {
   if (!(std::ofstream{list, std::ios::app} << line << std::flush)) {
     require_written(system_error(list));
   }
-  require_written(sync_path(list));
+  sync_list(list);
+  // The failed sync of another process drops this line together with its own.
+  if (!listed_state_files(folder).contains(path)) {
+    throw SqliteError{list + " could not be synced"};
+  }
 }
 
 }  // namespace troupe::store

@@ -42,7 +42,22 @@ int GatheredFrames::write(sqlite3_file* log, const sqlite3_io_methods& plain,
   }
   own->bytes_ += bytes;
   own->is_gathering_ = !is_header || !marks_commit(bytes);
+  if (!own->is_gathering_ && own->commit_at_ == 0) {
+    own->commit_at_ = offset;
+  }
   return own->is_gathering_ ? SQLITE_OK : flush(log, plain);
+}
+
+void GatheredFrames::revoke(sqlite3_file* log, const sqlite3_io_methods& plain) {
+  if (GatheredFrames* const own = frames_of_thread; own != nullptr && own->commit_at_ != 0) {
+    (void)plain.xTruncate(log, own->commit_at_);
+  }
+}
+
+void GatheredFrames::note_synced() {
+  if (frames_of_thread != nullptr) {
+    frames_of_thread->commit_at_ = 0;
+  }
 }
 
 int GatheredFrames::flush(sqlite3_file* log, const sqlite3_io_methods& plain) {

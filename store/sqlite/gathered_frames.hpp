@@ -21,10 +21,16 @@ class GatheredFrames {
                    sqlite3_int64 offset);
   /// Call it before the log is read.
   static int flush(sqlite3_file* log, const sqlite3_io_methods& plain);
+  /// Call it after a failed sync of the log. Cuts the commit off, so that no connection recovers
+  /// it from pages that are not on the disk.
+  static void revoke(sqlite3_file* log, const sqlite3_io_methods& plain);
+  /// Call it after a sync of the log. The commit counts, whatever a checkpoint meets afterwards.
+  static void note_synced();
 
  private:
   std::string bytes_;
   sqlite3_int64 offset_ = 0;
+  sqlite3_int64 commit_at_ = 0;  ///< the header that marks the commit; 0: none waits for its sync
   bool is_gathering_ = false;
 };
 

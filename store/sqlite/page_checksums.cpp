@@ -2,15 +2,20 @@
 
 #include <endian.h>
 #include <sqlite3.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <cstring>
 #include <new>
 #include <span>
+#include <string>
 
+#include "base/log.hpp"
 #include "store/format/format.hpp"
+#include "store/local_folder.hpp"
 #include "store/sqlite/gathered_frames.hpp"
 
 namespace troupe::store {
@@ -26,6 +31,7 @@ using Page = std::span<unsigned char>;  ///< without its checksum
 struct CheckedFile {
   sqlite3_io_methods methods;
   const sqlite3_io_methods* plain;
+  const char* path;  ///< SQLite keeps it until the file is closed
   bool has_checksums = false;
 };
 
@@ -120,15 +126,51 @@ int write_frames(sqlite3_file* log, const void* data, int size, sqlite3_int64 of
   return GatheredFrames::write(log, *checked_part(log)->plain, bytes, offset);
 }
 
+int sync_frames(sqlite3_file* log, int flags) {
+  const sqlite3_io_methods& plain = *checked_part(log)->plain;
+  const int code = plain.xSync(log, flags);
+  code == SQLITE_OK ? GatheredFrames::note_synced() : GatheredFrames::revoke(log, plain);
+  return code;
+}
+
+/// SQLite does not sync a checkpoint that copies a part of the log, and never copies that part
+/// again. So the count of copied frames goes back to 0; see "nBackfill" in
+/// https://www.sqlite.org/walformat.html. The caller holds the lock of checkpoints.
+void forget_copied_frames(sqlite3_file* file, const std::string& path) {
+  constexpr int index_bytes = 32'768;
+  constexpr std::size_t copied_frames_word = 24;
+  void volatile* index = nullptr;
+  if (::access((path + "-shm").c_str(), F_OK) == 0 &&
+      file->pMethods->xShmMap(file, 0, index_bytes, 0, &index) == SQLITE_OK && index != nullptr) {
+    auto* const words = static_cast<std::uint32_t*>(const_cast<void*>(index));
+    std::atomic_ref{words[copied_frames_word]}.store(0, std::memory_order_release);
+  }
+}
+
+/// After a failure the log still has all pages, and the next checkpoint writes them anew.
+int sync_pages(sqlite3_file* file, int flags) {
+  const CheckedFile& checked = *checked_part(file);
+  const int code = checked.plain->xSync(file, flags);
+  if (code != SQLITE_OK && checked.path != nullptr) {
+    forget_copied_frames(file, checked.path);
+    drop_cached_pages(checked.path);
+    base::log(base::LogLevel::warn, "store", "{}: a sync has failed; its pages will be written anew",
+              checked.path);
+  }
+  return code;
+}
+
 int open_checked(sqlite3_vfs* /*own*/, const char* name, sqlite3_file* file, int flags,
                  int* out_flags) {
   const int code = plain_file_system().xOpen(&plain_file_system(), name, file, flags, out_flags);
   const bool is_log = (flags & SQLITE_OPEN_WAL) != 0;
   if (code == SQLITE_OK && (is_log || (flags & SQLITE_OPEN_MAIN_DB) != 0)) {
-    auto* const checked = new (checked_part(file)) CheckedFile{*file->pMethods, file->pMethods};
+    auto* const checked =
+        new (checked_part(file)) CheckedFile{*file->pMethods, file->pMethods, name};
     checked->methods.iVersion = 2;  // has no mapped pages, which would pass the checks by
     checked->methods.xRead = is_log ? read_frames : read_checked;
     checked->methods.xWrite = is_log ? write_frames : write_checked;
+    checked->methods.xSync = is_log ? sync_frames : sync_pages;
     file->pMethods = &checked->methods;
   }
   return code;

@@ -45,6 +45,9 @@ constexpr int busy_ms_max = 100;
   if (const int code = sqlite3_errcode(database); code == SQLITE_CORRUPT || code == SQLITE_NOTADB) {
     throw DamagedPage{damaged_file(path, "is damaged: " + reason).context};
   }
+  if (sqlite3_extended_errcode(database) == SQLITE_IOERR_FSYNC) {
+    throw FailedSync{path + ": " + reason + " in a sync"};
+  }
   throw SqliteError{path + ": " + reason};
 }
 

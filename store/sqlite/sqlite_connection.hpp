@@ -25,6 +25,12 @@ class DamagedPage : public SqliteError {
   using SqliteError::SqliteError;
 };
 
+/// The disk has refused a sync. A later sync that succeeds does not cover the same pages.
+class FailedSync : public SqliteError {
+ public:
+  using SqliteError::SqliteError;
+};
+
 /// Whether a connection verifies the checksums of page_checksums.hpp.
 enum class Pages { checked, unchecked };
 

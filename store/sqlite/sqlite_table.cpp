@@ -80,7 +80,8 @@ class SqliteTable final : public StateTable {
   }
 
   Result<void> attempt(const std::function<void()>& work);
-  StateFile& own() { return folder_.file(file_); }
+  /// Ready for a transaction.
+  StateFile& own();
   void open_all(std::span<Open> batch);
   void claim(StateFile& file, Open& open);
   void take_over(StateFile& file, Open& open);
@@ -95,6 +96,7 @@ class SqliteTable final : public StateTable {
   StateFolder folder_{path_};
   StateSweeper sweeper_{folder_, file_};
   std::string tidy_problem_;  ///< the last one that was logged
+  bool is_own_durable_ = false;  ///< since the files were opened
 };
 
 /// After an error, all files are opened anew: what SQLite has in memory may differ from the disk.
@@ -111,7 +113,17 @@ Result<void> SqliteTable::attempt(const std::function<void()>& work) {
     failure = {Errc::malformed, error.what()};
   }
   folder_.close();
+  is_own_durable_ = false;
   return failure;
+}
+
+StateFile& SqliteTable::own() {
+  StateFile& file = folder_.file(file_);
+  if (!is_own_durable_) {
+    file.make_durable();
+    is_own_durable_ = true;
+  }
+  return file;
 }
 
 /// The holder of a damaged state is refused. The next open() tells of the damage.

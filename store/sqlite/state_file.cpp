@@ -7,11 +7,15 @@
 #include "store/format/entry_merger.hpp"
 #include "store/format/format.hpp"
 #include "store/format/packed_column.hpp"
+#include "store/local_folder.hpp"
 #include "store/sqlite/gathered_frames.hpp"
 
 namespace troupe::store {
 
 namespace {
+
+/// In the place of the number of a file in the mark of commits, which is 0 otherwise.
+constexpr std::uint64_t after_failed_sync = 1;
 
 std::uint64_t head_checksum(const std::string& name, const StateHead& head) {
   Checksum sum;
@@ -63,9 +67,40 @@ void StateFile::create_tables() {
 }
 
 bool StateFile::transact(const std::function<void()>& work) {
-  begin();
-  work();
-  return commit();
+  try {
+    begin();
+    work();
+    return commit();
+  } catch (const FailedSync&) {
+    note_failed_sync();
+    throw;
+  }
+}
+
+void StateFile::note_failed_sync() {
+  mark_.write({.file = after_failed_sync, .position = marked_commits()});
+}
+
+bool StateFile::is_durable() {
+  const std::uint64_t commits = progress().commits;
+  const ProgressMark::Point mark = mark_.read();
+  return mark.file != after_failed_sync && mark.position >= commits;
+}
+
+void StateFile::make_durable() {
+  if (is_durable()) {
+    return;
+  }
+  // A writer that was killed before its sync has left a commit in memory. A sync is enough for
+  // that, and does not wait for readers.
+  if (mark_.read().file == after_failed_sync || !sync_path(path_ + "-wal")) {
+    // A commit behind pages that never reach the disk would be lost in a power cut.
+    note_failed_sync();
+    if (!connection_.try_to_empty_log()) {
+      throw FailedSync{path_ + ": a sync has failed, and the file cannot be written anew yet"};
+    }
+  }
+  mark_.write({.position = progress().commits});
 }
 
 void StateFile::begin() {

@@ -57,6 +57,11 @@ class StateFile {
   /// These two return whether anything was written.
   bool commit();
   bool transact(const std::function<void()>& work);
+  /// Brings all commits that a reader sees onto the disk. After a failed sync, it writes them anew
+  /// and empties the log. Call it with the owner's lock, before the first transaction.
+  void make_durable();
+  /// Notes beside the file that a sync has failed, also for the next process that writes it.
+  void note_failed_sync();
   /// Changes all of a row but its fields and packed entries. Adds the row if `head.row` is 0.
   void write_head(const std::string& name, const StateHead& head);
   /// Stores a save. The entries that it does not name stay.
@@ -77,6 +82,8 @@ class StateFile {
   [[nodiscard]] Progress progress();
   /// So many commits were on the disk once.
   [[nodiscard]] std::uint64_t marked_commits() const { return mark_.read().position; }
+  /// Whether all commits that this connection sees are on the disk for certain.
+  [[nodiscard]] bool is_durable();
   [[nodiscard]] std::vector<std::string> untidy_names(const std::string& from, std::size_t count);
   [[nodiscard]] StateHead head(const std::string& name);
   /// Call these four in the transaction that has read `head`. read() leaves the entries out.

@@ -49,9 +49,18 @@ bool StateSweeper::sweep(const std::set<std::string>& names) {
   // The own file comes last, because its tombstones wait for the others.
   std::partition(files.begin(), files.end(),
                  [&](const StateFile* file) { return file->path() != own_file_; });
+  for (StateFile* const file : files) {
+    if (!file->is_durable()) {
+      if_writable(*file, [&] { file->make_durable(); });
+    }
+  }
   bool has_changed = false;
   for (StateFile* const file : files) {
     const auto sweep_rows = [&] {
+      // A row goes because of what other files have. A power cut must not take that back.
+      if (!std::ranges::all_of(folder_.files(), &StateFile::is_durable)) {
+        return;
+      }
       for (const std::string& name : names) {
         sweep_row(*file, name);
       }
