@@ -18,7 +18,8 @@ troupe_module(store
     format/entry_merger.cpp format/progress_mark.cpp postgres/postgres_cursor.cpp
     copy/folder_export.cpp copy/folder_import.cpp copy/postgres_export.cpp copy/postgres_import.cpp
   TESTS
-    group_commit.test.cpp process_lock.test.cpp shared_log.test.cpp state_store.test.cpp
+    group_commit.test.cpp log_sync.test.cpp
+    process_lock.test.cpp shared_log.test.cpp state_store.test.cpp
     format/format.test.cpp postgres/postgres_log.test.cpp postgres/postgres_schema.test.cpp
     postgres/postgres_table.test.cpp
     sqlite/failed_sync.test.cpp

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 
 #include "base/bytes.hpp"
 #include "base/errors.hpp"
@@ -17,8 +18,8 @@ class StateMachine {
   [[nodiscard]] virtual base::Bytes snapshot() const = 0;
   /// Replaces the state by one that snapshot() gave. False if it cannot be read.
   [[nodiscard]] virtual bool restore(base::ByteView snapshot) = 0;
-  /// For a log of one machine, which was started anew: all processes that appended are dead, and
-  /// entries of the last seconds may be missing. This function may use the time.
+  /// For a log of one machine, which may have been started anew: all processes that appended are
+  /// dead, and entries of the last seconds may be missing. This function may use the time.
   virtual void reboot() = 0;
   /// The database has lost commits that this process has seen. If entries are among them, restore()
   /// follows. Other processes may not notice it, so this must not change the state.
@@ -29,6 +30,8 @@ class StateMachine {
 /// functions wait for the disk or the network.
 class Log {
  public:
+  using Synced = std::function<void(const base::Result<void>&)>;
+
   virtual ~Log() = default;
   /// Adds an entry of at most `entry_bytes_max`. It counts once read() has applied it. After an
   /// error, it may be in the log nevertheless.
@@ -36,6 +39,10 @@ class Log {
   /// Applies all entries that are new, in the order of the log. After success, this includes every
   /// entry that was appended here. After an error, call it again later.
   virtual base::Result<void> read() = 0;
+  /// Call it after a read() that has succeeded. Calls `done` once, on any thread, when all entries
+  /// that were applied outlive a power cut, or with the reason why they may not. Does not wait.
+  /// The default is for a log whose append() waits for the disk.
+  virtual void sync(const Synced& done) { done({}); }
   /// Ends a wait for the network soon; the log is of no use afterwards. Any thread may call it.
   virtual void abandon() {}
 

@@ -7,7 +7,6 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <filesystem>
 #include <string_view>
 #include <utility>
 
@@ -71,7 +70,7 @@ bool write_all(int file, ByteView bytes) {
 }  // namespace
 
 Result<void> LogFile::make(const std::string& path, std::uint64_t mark, const std::string& boot,
-                           ByteView state) {
+                           ByteView state, Draft how) {
   base::Bytes content;
   base::append(content, base::as_bytes(magic));
   base::append(content, std::as_bytes(std::span{&mark, 1}));
@@ -85,6 +84,7 @@ Result<void> LogFile::make(const std::string& path, std::uint64_t mark, const st
   Result<void> made;
   // Whoever links first wins. ENOENT: the winner has removed this draft.
   if (!write_all(file, content) ||
+      (how == Draft::synced && TEMP_FAILURE_RETRY(::fdatasync(file)) != 0) ||
       (::link(draft.c_str(), path.c_str()) != 0 && errno != EEXIST && errno != ENOENT)) {
     made = system_error(path);
   }
@@ -132,6 +132,7 @@ LogFile::~LogFile() {
 }
 
 Result<std::uint64_t> LogFile::append(EntryKind kind, ByteView body) {
+  base::MutexLock lock(appending_);
   frame_.clear();
   add_frame(frame_, mark_, kind, body);
   errno = ENOSPC;  // for a write that ends early
@@ -219,16 +220,17 @@ std::optional<LogFile::Entry> LogFile::entry_at(std::size_t index) const {
 }
 
 Result<void> LogFile::sync() {
+  if (has_failed_sync_) {
+    return Error{Errc::unavailable, path_ + ": an earlier sync has failed"};
+  }
+  Result<void> synced;
   if (TEMP_FAILURE_RETRY(::fdatasync(file_)) != 0) {
-    return system_error(path_);
+    synced = system_error(path_);
+  } else if (!std::exchange(is_name_synced_, true)) {
+    synced = sync_folder_of(path_);
   }
-  if (!is_name_synced_.exchange(true)) {
-    const std::string folder = std::filesystem::path{path_}.parent_path().string();
-    const int descriptor = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    (void)TEMP_FAILURE_RETRY(::fsync(descriptor));
-    ::close(descriptor);
-  }
-  return {};
+  has_failed_sync_ = !synced;
+  return synced;
 }
 
 }  // namespace troupe::store

@@ -8,6 +8,7 @@
 
 #include "base/bytes.hpp"
 #include "base/errors.hpp"
+#include "base/mutex.hpp"
 
 namespace troupe::store {
 
@@ -22,7 +23,7 @@ enum class EntryKind : std::uint32_t {
 /// next one begins, because the kernel locks the file for each write(). A writer that is killed, or
 /// whose disk is full, may leave a part of an entry. All readers skip it.
 ///
-/// Not thread-safe, except sync().
+/// Not thread-safe, except append(), sync() and has_failed_sync().
 class LogFile {
  public:
   struct Entry {
@@ -31,11 +32,14 @@ class LogFile {
     base::ByteView body;   ///< valid until the next call of load()
   };
 
+  enum class Draft : std::uint8_t { unsynced, synced };
+
   /// Creates a file that begins with this state. It appears with all of its content, or not at all.
   /// Succeeds also if another process has created it meanwhile. `mark` is a random number that
   /// begins each entry, so that no content can look like an entry.
   static base::Result<void> make(const std::string& path, std::uint64_t mark,
-                                 const std::string& boot, base::ByteView state);
+                                 const std::string& boot, base::ByteView state,
+                                 Draft how = Draft::unsynced);
   /// Null if there is no whole beginning, because a power cut destroyed it.
   static base::Result<std::unique_ptr<LogFile>> open(const std::string& path);
   /// Marks a file of format 1, so that nodes of that format refuse it. Leaves other files alone.
@@ -51,8 +55,10 @@ class LogFile {
   base::Result<void> load();
   /// The next entry of what was loaded.
   std::optional<Entry> next();
-  /// Writes the file to the disk, and waits for it. Any thread.
+  /// Writes the file to the disk, and waits for it. One thread at a time. After a failure it fails
+  /// for good, because a later sync would not write the same pages again.
   base::Result<void> sync();
+  [[nodiscard]] bool has_failed_sync() const { return has_failed_sync_; }
 
   /// Where next() has first skipped bytes that no killed writer can have left. 0: nowhere.
   [[nodiscard]] std::uint64_t damaged_at() const { return damaged_at_; }
@@ -74,8 +80,10 @@ class LogFile {
   bool is_removed_ = false;
   base::Bytes loaded_;           ///< a part of the file
   std::uint64_t loaded_at_ = 0;  ///< where this part begins
-  base::Bytes frame_;            ///< the last appended entry, kept for its memory
-  std::atomic<bool> is_name_synced_{false};
+  base::Mutex appending_;
+  base::Bytes frame_ TROUPE_GUARDED_BY(appending_);  ///< the last entry, kept for its memory
+  bool is_name_synced_ = false;
+  std::atomic<bool> has_failed_sync_{false};
 };
 
 }  // namespace troupe::store

@@ -8,6 +8,8 @@
 #include <system_error>
 #include <utility>
 
+#include "base/log.hpp"
+#include "store/format/folder_upgrade.hpp"
 #include "store/format/format.hpp"
 #include "store/local_folder.hpp"
 
@@ -18,12 +20,6 @@ using base::Error;
 using base::Result;
 
 namespace {
-
-std::string kernel_boot() {
-  std::string boot;
-  std::getline(std::ifstream{"/proc/sys/kernel/random/boot_id"}, boot);
-  return boot;
-}
 
 std::string mark_path(const SharedLogOptions& options) {
   return options.folder + "/" + options.name + ".synced";
@@ -37,7 +33,7 @@ Result<std::unique_ptr<Log>> SharedLog::open(SharedLogOptions options, StateMach
     return local.error();
   }
   if (options.boot.empty()) {
-    options.boot = kernel_boot();
+    std::getline(std::ifstream{options.boot_path}, options.boot);  // empty if it cannot be read
   }
   std::unique_ptr<Log> log{new SharedLog{std::move(options), machine, random}};
   if (auto read = log->read(); !read) {
@@ -62,9 +58,11 @@ SharedLog::SharedLog(SharedLogOptions options, StateMachine& machine, base::Rand
     : options_(std::move(options)),
       machine_(machine),
       random_(random),
-      mark_(mark_path(options_)),
-      synced_(options_.skips_damage ? ProgressMark::Point{} : mark_.read()),
-      sync_(mark_path(options_)) {}
+      is_in_use_(has_living_owner(options_.folder)),
+      boot_(options_.boot),
+      synced_(options_.skips_damage ? ProgressMark::Point{}
+                                    : ProgressMark{mark_path(options_)}.read()),
+      sync_(mark_path(options_), [this](std::uint64_t number) { remove_before(number); }) {}
 
 Result<void> SharedLog::append(base::ByteView entry) {
   if (entry.size() > entry_bytes_max) {
@@ -89,9 +87,11 @@ Result<void> SharedLog::read() {
     if (auto applied = apply_loaded(); !applied) {
       return applied;
     }
-    if (!is_over_ && file_->position() < seal_at_) {
+    // Later syncs of this file would pass over the pages of one that has failed.
+    const bool is_spoiled = file_->has_failed_sync();
+    if (!is_over_ && !is_spoiled && file_->position() < seal_at_) {
       own_.clear();
-      return {};
+      return sync_if_needed();
     }
     if (!is_over_) {
       if (auto sealed = file_->append(EntryKind::sealed, {}); !sealed) {
@@ -99,6 +99,23 @@ Result<void> SharedLog::read() {
       }
     }
   }
+}
+
+Result<void> SharedLog::sync_if_needed() {
+  if (!needs_synced_file_) {
+    return {};
+  }
+  Result<void> synced = sync_.sync_now(*file_, {number_, last_at_});
+  needs_synced_file_ = !synced;
+  return synced;
+}
+
+void SharedLog::sync(const Synced& done) {
+  if (is_over_) {
+    done(Error{Errc::unavailable, path(number_) + " is sealed, and the next file is not there"});
+    return;
+  }
+  sync_.note(file_, {number_, last_at_}, done);
 }
 
 /// Appends what the present file does not have yet: new entries, and those that were too late for
@@ -130,6 +147,7 @@ Result<void> SharedLog::apply_loaded() {
     if (auto whole = check_read_part(); !whole) {
       return whole;
     }
+    last_at_ = entry->at;
     if (entry->kind == EntryKind::entry) {
       machine_.apply(entry->body);
     } else if (entry->kind == EntryKind::sealed) {
@@ -207,6 +225,7 @@ Result<void> SharedLog::enter_newest(const std::vector<std::uint64_t>& all) {
 
 /// Goes to the newest file. Makes one if the present file is the newest.
 Result<void> SharedLog::enter_next() {
+  needs_synced_file_ = needs_synced_file_ || (file_ && file_->has_failed_sync());
   for (;;) {
     const std::vector<std::uint64_t> all = numbers();
     if (auto entered = enter_newest(all); !entered) {
@@ -233,17 +252,21 @@ Result<bool> SharedLog::enter(std::uint64_t number) {
   if (!state || state->kind != EntryKind::state) {
     return false;
   }
-  if (!(knows_next_ && number == number_ + 1) && !machine_.restore(state->body)) {
+  const std::string its_boot{base::as_text(boot->body)};
+  const bool has_same_boot = !its_boot.empty() && its_boot == boot_;
+  // With another boot, the maker of the file may have called reboot() behind the seal.
+  if (!(knows_next_ && number == number_ + 1 && has_same_boot) && !machine_.restore(state->body)) {
     return Error{Errc::malformed, path(number) + ": its state cannot be read"};
   }
-  if (number_ == 0 && synced_.file == 0 && !options_.is_read_only) {
-    // A first file has none before it that could stand in after a power cut.
-    if (auto synced = file->sync(); !synced) {
-      return synced.error();
-    }
-    mark_.write({number, state->at});
+  // A first file has none before it that could stand in after a power cut.
+  needs_synced_file_ = needs_synced_file_ || (number_ == 0 && synced_.file == 0);
+  // Another id alone proves no reboot: a container may have its own, or none.
+  is_of_this_boot_ = has_same_boot || is_in_use_;
+  is_in_use_ = true;
+  if (is_of_this_boot_ && std::exchange(boot_, its_boot) != its_boot) {
+    base::log(base::LogLevel::info, "store", "{} has another boot id, but is in use", path(number));
   }
-  is_of_this_boot_ = base::as_text(boot->body) == options_.boot;
+  last_at_ = state->at;
   seal_at_ =
       file->position() + std::max<std::uint64_t>(options_.file_bytes_max, state->body.size());
   number_ = number;
@@ -251,33 +274,52 @@ Result<bool> SharedLog::enter(std::uint64_t number) {
   is_over_ = false;
   knows_next_ = false;
   if (!is_of_this_boot_ && !options_.is_read_only) {
-    if (auto applied = apply_loaded(); !applied) {
-      return applied.error();
+    if (auto left = leave_earlier_boot(); !left) {
+      return left.error();
     }
-    machine_.reboot();
-    is_over_ = true;
-    knows_next_ = false;
   }
   return true;
 }
 
-Result<void> SharedLog::make(std::uint64_t number) {
-  const base::Bytes state = machine_.snapshot();
-  auto made = LogFile::make(path(number), random_.next(), options_.boot, state);
-  if (made) {
-    remove_older();
+Result<void> SharedLog::leave_earlier_boot() {
+  if (auto applied = apply_loaded(); !applied) {
+    return applied;
   }
-  return made;
+  // A process with the file's id may have opened it just now, and have no lock yet. The seal takes
+  // that one along to the next file, so the log cannot fork.
+  while (!is_over_) {
+    if (auto sealed = file_->append(EntryKind::sealed, {}); !sealed) {
+      return sealed.error();
+    }
+    if (auto applied = apply_loaded(); !applied) {
+      return applied;
+    }
+  }
+  machine_.reboot();
+  knows_next_ = false;
+  // If the next power cut lost the new file, reboot() would start from the same state again.
+  needs_synced_file_ = true;
+  return {};
 }
 
-/// Keeps the present file: a power cut may destroy the next one. Processes that still read an older
-/// file have it open. One that was frozen for long may make an older file again; nobody enters it,
-/// because enter_next() takes the newest.
-void SharedLog::remove_older() const {
+Result<void> SharedLog::make(std::uint64_t number) {
+  const base::Bytes state = machine_.snapshot();
+  is_in_use_ = true;
+  // A disk that goes on failing then leaves no row of spoiled files.
+  const bool is_synced = needs_synced_file_ || number_ == 0;
+  return LogFile::make(path(number), random_.next(), boot_, state,
+                       is_synced ? LogFile::Draft::synced : LogFile::Draft::unsynced);
+}
+
+/// A file goes only when a later one is on the disk. The one before that stays, for a process that
+/// lists the folder just now. Processes that still read an older file have it open. One that was
+/// frozen for long may make an older file again; nobody enters it, because enter_next() takes the
+/// newest.
+void SharedLog::remove_before(std::uint64_t synced) const {
   std::error_code ignored;
   for (const auto& file : std::filesystem::directory_iterator{options_.folder, ignored}) {
     const auto [number, rest] = number_of(file.path().filename().string());
-    if (number != 0 && number < number_) {
+    if (number != 0 && number + 1 < synced) {
       std::filesystem::remove(file.path(), ignored);
     }
   }

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "store/process_lock.hpp"
 #include "store/testing/books.hpp"
 #include "store/testing/child_process.hpp"
 #include "store/testing/test_folder.hpp"
@@ -195,6 +196,44 @@ TEST(SharedLog, BeginsANewFileWhenTheMachineWasStartedAnew) {
   EXPECT_EQ(b.books.reboots(), 1U);
   EXPECT_TRUE(b.append_and_read());
   expect_equal(b, c);
+}
+
+TEST(SharedLog, TakesAnotherBootIdForNoRebootWhileAProcessLives) {
+  const TestFolder folder;
+  const SharedLogOptions usual{.folder = folder.path(), .file_bytes_max = 1'000, .boot = "usual"};
+  Writer a{"a", usual};
+  const auto lock = ProcessLock::take(folder.path() + "/a.lock");
+  for (const char* const boot : {"of a container", ""}) {
+    SharedLogOptions other = usual;
+    other.boot = boot;
+    other.boot_path = folder.path() + "/unreadable";
+    Writer b{"b" + std::to_string(other.boot.size()), other};
+    for (int i = 0; i < 100; ++i) {
+      EXPECT_TRUE(b.append_and_read());
+    }
+    EXPECT_TRUE(a.append_and_read());
+    expect_equal(a, b);
+  }
+  EXPECT_EQ(a.books.reboots(), 0U);
+  EXPECT_EQ(Writer("late", usual).books.text(), a.books.text());
+}
+
+TEST(SharedLog, DoesNotForkIfAProcessWithAnotherBootIdOverlooksOneThatStarts) {
+  const TestFolder folder;
+  Writer without_lock{"a", {.folder = folder.path(), .boot = "usual"}};
+  EXPECT_TRUE(without_lock.append_and_read());
+  Writer b{"b", {.folder = folder.path(), .boot = "of a container"}};
+  EXPECT_TRUE(without_lock.append_and_read());
+  EXPECT_TRUE(b.append_and_read());
+  expect_equal(without_lock, b);
+  EXPECT_EQ(b.books.count("a"), 2U);
+}
+
+TEST(SharedLog, ExpectsARebootIfNoProcessLivesAndTheBootIdCannotBeRead) {
+  const TestFolder folder;
+  const SharedLogOptions options{.folder = folder.path(), .boot_path = folder.path() + "/none"};
+  EXPECT_EQ(Writer("a", options).books.reboots(), 0U);
+  EXPECT_EQ(Writer("b", options).books.reboots(), 1U);
 }
 
 TEST(SharedLog, ReadsTheFileBeforeWhenAPowerCutDestroyedTheNewest) {
