@@ -246,7 +246,7 @@ void Engine::keep_next(Peer& peer, Lane lane, Outbox::Gathered gathered, base::T
                                       .sequence = session.next_sequence(),
                                       .acknowledgement = session.acknowledgement(),
                                       .sent = now});
-  session.keep(total_->memory->share(std::move(gathered.frame)));
+  session.keep(total_->memory->share(std::move(gathered.frame)), now);
   count(counters_.records_sent, gathered.record_count);
 }
 

@@ -101,6 +101,20 @@ base::Bytes batch_of(std::uint64_t sequence, const std::string& text, base::Time
   return frame;
 }
 
+TEST(Engine, LearnsFromARoundTripThatAPeersClockStoodStill) {
+  Bench bench;
+  bench.connect("a", 1);
+  bench.engine.connection_frame("a's", batch_of(1, "before", bench.now), bench.now);
+  EXPECT_EQ(bench.sink.state().clock_offset, 0s);
+  bench.now += 2s;
+  ASSERT_EQ(bench.sink.link("a")->send(Lane::control, text_record("ping")), base::Outcome::accepted);
+  bench.engine.attend(bench.now);
+  base::Bytes answer = batch_of(2, "after");
+  write_batch_header(answer, {.sequence = 2, .acknowledgement = 1, .sent = bench.now - 1500ms});
+  bench.engine.connection_frame("a's", answer, bench.now);
+  EXPECT_EQ(bench.sink.state().clock_offset, 1500ms);
+}
+
 TEST(Engine, AnswersARepeatedHelloAndRefusesOneThatDiffers) {
   Bench bench;
   const Frame hello = hello_frame(FrameKind::hello, node_hello("a", 1, 7));

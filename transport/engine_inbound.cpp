@@ -207,10 +207,10 @@ void Engine::on_batch(const ConnectionId& connection, Inbound& inbound, base::By
     return;
   }
   peer.heard_at = now;
-  peer.clock_offset.note(header.sent, now);
   const auto lane = static_cast<Lane>(header.lane);
   Session& session = peer.lanes[header.lane];
   const Session::Received received = session.receive(header, frame.size(), now);
+  peer.clock_offset.note(header.sent, now, received.asked);
   if (received.acknowledges_unsent) {
     count(counters_.frames_malformed);
   }

@@ -30,6 +30,31 @@ TEST(ClockOffset, FollowsClocksThatDrift) {
   EXPECT_LE(offset.get(), 60ms);
 }
 
+TEST(ClockOffset, RisesWhenARoundTripShowsThatThePeersClockStoodStill) {
+  ClockOffset offset;
+  offset.note(at(0s), at(1ms));
+  offset.note(at(500ms), at(2s + 1ms));  // it may have been under way for so long
+  EXPECT_EQ(offset.get(), 1ms);
+  offset.note(at(600ms), at(2101ms), at(2099ms));
+  EXPECT_EQ(offset.get(), 1501ms);
+}
+
+TEST(ClockOffset, FollowsAClockThatIsSlowByATenthFromOneRoundTripToTheNext) {
+  ClockOffset offset;
+  for (int second = 0; second <= 60; ++second) {
+    offset.note(at(900ms * second), at(1s * second + 1ms), at(1s * second - 1ms));
+    EXPECT_EQ(offset.get(), 100ms * second + 1ms);
+  }
+}
+
+TEST(ClockOffset, DoesNotRiseForASlowRoundTrip) {
+  ClockOffset offset;
+  offset.note(at(0s), at(1ms));
+  offset.note(at(1s + 1ms), at(4s), at(1s));  // the answer was held
+  offset.note(at(8s), at(8s + 2ms), at(5s));  // the question was held
+  EXPECT_EQ(offset.get(), 1ms);
+}
+
 TEST(ClockOffset, KnowsTheOffsetAfterAPause) {
   ClockOffset offset;
   offset.note(at(0s), at(1ms));

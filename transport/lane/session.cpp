@@ -4,8 +4,9 @@
 
 namespace troupe::transport {
 
-void Session::keep(Frame frame) {
+void Session::keep(Frame frame, base::TimePoint made) {
   kept_.push_back(std::move(frame));
+  made_.push_back(made);
 }
 
 const Frame* Session::unwritten() const {
@@ -37,7 +38,7 @@ Session::Received Session::receive(const BatchHeader& header, std::size_t bytes,
   if (header.acknowledgement > highest_written_) {
     received.acknowledges_unsent = true;
   } else {
-    received.released_bytes = release_up_to(header.acknowledgement, now);
+    received = release_up_to(header.acknowledgement, now);
   }
   if (header.sequence == 0) {
     return received;
@@ -64,11 +65,13 @@ base::TimePoint Session::waiting_since() const {
   return written_ == 0 ? base::time_never : progress_at_;
 }
 
-std::size_t Session::release_up_to(std::uint64_t acknowledged, base::TimePoint now) {
-  std::size_t released = 0;
+Session::Received Session::release_up_to(std::uint64_t acknowledged, base::TimePoint now) {
+  Received released;
   while (!kept_.empty() && first_ <= acknowledged) {
-    released += kept_.front()->size();
+    released.released_bytes += kept_.front()->size();
+    released.asked = made_.front();
     kept_.pop_front();
+    made_.pop_front();
     ++first_;
     written_ -= written_ > 0 ? 1 : 0;
     progress_at_ = now;

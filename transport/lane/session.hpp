@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 
 #include "base/clock.hpp"
 #include "transport/frame.hpp"
@@ -33,13 +34,14 @@ class Session {
     Arrival arrival = Arrival::control;
     std::size_t released_bytes = 0;    ///< of sent frames that are acknowledged now
     bool acknowledges_unsent = false;  ///< the acknowledgement was wrong and is ignored
+    std::optional<base::TimePoint> asked{};  ///< when the newest of these frames was made
   };
 
   explicit Session(SessionOptions options = {}) : options_(options) {}
 
   /// The sequence that the next kept frame must carry.
   [[nodiscard]] std::uint64_t next_sequence() const { return first_ + kept_.size(); }
-  void keep(Frame frame);
+  void keep(Frame frame, base::TimePoint made = {});
 
   /// The oldest frame that was not written to the current connection, or null.
   [[nodiscard]] const Frame* unwritten() const;
@@ -68,10 +70,11 @@ class Session {
   [[nodiscard]] const std::deque<Frame>& unacknowledged() const { return kept_; }
 
  private:
-  std::size_t release_up_to(std::uint64_t acknowledged, base::TimePoint now);
+  Received release_up_to(std::uint64_t acknowledged, base::TimePoint now);
 
   SessionOptions options_;
   std::deque<Frame> kept_;
+  std::deque<base::TimePoint> made_;   // for each of kept_
   std::uint64_t first_ = 1;            // the sequence of kept_.front()
   std::size_t written_ = 0;            // how many of kept_ this connection has carried
   std::uint64_t highest_written_ = 0;  // by any connection
