@@ -104,6 +104,17 @@ TEST(Ask, IsRepeatedIfItsNodeIsLostAndItMayRunTwice) {
   EXPECT_EQ(session.cluster.messages.size(), 1U) << "no email identifies the request";
 }
 
+TEST(Ask, IsRepeatedIfItsNodeIsLostBeforeItHasRun) {
+  Session session;
+  session.cluster.on_message = [&](const Request&) {
+    return session.cluster.messages.size() == 1
+               ? Answer{Failure{FailureKind::not_run, base::Outcome::node_lost, "gone"}}
+               : reply_with(std::int64_t{12});
+  };
+  EXPECT_EQ(session.run({"ask", "people", "Create"}), ExitCode::done) << session.err;
+  EXPECT_EQ(session.cluster.messages.size(), 2U);
+}
+
 TEST(Ask, IsNotRepeatedAfterAnException) {
   Session session;
   session.cluster.on_message = [](const Request&) {

@@ -5,13 +5,12 @@
 
 #include "actors/message/repeatable.hpp"
 #include "base/wire/record.hpp"
+#include "node/routing/lost_ask.hpp"
 
 namespace troupe::cli {
 
 namespace {
 
-/// Meanwhile the actor may start on another node.
-constexpr base::Duration repeat_pause = std::chrono::milliseconds{100};
 constexpr base::Duration room_pause = std::chrono::milliseconds{5};
 constexpr std::size_t rooms_max = 1024;
 
@@ -44,11 +43,9 @@ bool has_met_full_mailbox(const Answer& answer) {
   return receipt != nullptr && *receipt == base::Outcome::mailbox_full;
 }
 
-bool was_lost(const Failure* failure) {
-  return failure != nullptr && failure->kind == FailureKind::may_have_run &&
-         failure->code != base::Errc::internal &&  // an exception is an answer
-         (failure->outcome == base::Outcome::node_lost ||
-          failure->outcome == base::Outcome::stopped);
+/// Both kinds have the numbers of the wire.
+actors::AskError ask_error_of(const Failure& failure) {
+  return {static_cast<actors::AskError::Kind>(failure.kind), failure.outcome, {}, failure.code};
 }
 
 }  // namespace
@@ -143,23 +140,24 @@ std::size_t OrderedSender::count_fitting(const Queue& queue, std::size_t open_in
 }
 
 std::optional<base::Duration> OrderedSender::pause_before_repeat(const Posting& posting) {
-  const auto has_time_for = [&](base::Duration pause) {
-    return context_.clock.now() + pause - posting.sent_at <
-           std::min(posting.request.timeout, actors::once_repeat_time_max);
-  };
+  const base::Duration time_left = std::min(posting.request.timeout, actors::once_repeat_time_max) -
+                                   (context_.clock.now() - posting.sent_at);
   const std::string& actor = posting.request.target;
   if (has_met_full_mailbox(*posting.answer)) {
-    if (when_full_ == WhenFull::wait && stuck_ != actor && has_time_for(room_pause)) {
+    if (when_full_ == WhenFull::wait && stuck_ != actor && room_pause < time_left) {
       return room_pause;
     }
     stuck_ = actor;
   } else if (stuck_ == actor) {
     stuck_.clear();
   }
-  if (posting.may_repeat && was_lost(failure_in(posting.answer)) && has_time_for(repeat_pause)) {
-    return repeat_pause;
+  const Failure* failure = failure_in(posting.answer);
+  if (failure == nullptr) {
+    return std::nullopt;
   }
-  return std::nullopt;
+  return node::pause_before_repeat({.error = ask_error_of(*failure),
+                                    .may_run_twice = posting.may_repeat,
+                                    .time_left = time_left});
 }
 
 }  // namespace troupe::cli

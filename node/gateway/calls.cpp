@@ -4,6 +4,7 @@
 
 #include "actors/actor_system.hpp"
 #include "base/mutex.hpp"
+#include "node/routing/lost_ask.hpp"
 #include "node/routing/name_directory.hpp"
 
 namespace troupe::node::gateway {
@@ -12,9 +13,6 @@ using actors::AskError;
 using base::Outcome;
 
 namespace {
-
-/// Meanwhile the actor may start on another node.
-constexpr base::Duration repeat_pause = std::chrono::milliseconds{50};
 
 AskError not_accepted(Outcome outcome) {
   return {AskError::Kind::not_run, outcome,
@@ -136,13 +134,11 @@ void Calls::finish(std::uint64_t number, Answer answer) {
   }
   Open& open = open_.at(number);
   AskError error = answer.error();
-  const bool is_unsure = error.kind == AskError::Kind::may_have_run;
-  const bool is_lost = !error.is_exception() && (error.outcome == Outcome::node_lost ||
-                                                 (is_unsure && error.outcome == Outcome::stopped));
-  open.may_have_run |= is_unsure;
-  if (is_lost && (!is_unsure || open.call.may_repeat) &&
-      now() + repeat_pause < open.call.deadline) {
-    server_.run_after(repeat_pause, [this, number] { send(number); });
+  open.may_have_run |= error.kind == AskError::Kind::may_have_run;
+  if (const auto pause = pause_before_repeat({.error = error,
+                                              .may_run_twice = open.call.may_repeat,
+                                              .time_left = open.call.deadline - now()})) {
+    server_.run_after(*pause, [this, number] { send(number); });
     return;
   }
   if (open.may_have_run && error.kind == AskError::Kind::not_run) {

@@ -12,6 +12,7 @@
 #include "base/wire/record.hpp"
 #include "node/control_protocol.hpp"
 #include "node/routing/envelope_codec.hpp"
+#include "node/routing/lost_ask.hpp"
 #include "node/routing/name_directory.hpp"
 #include "node/routing/peer/inflow.hpp"
 #include "transport/frame.hpp"
@@ -29,8 +30,6 @@ using transport::Lane;
 
 /// The deadline of a forwarded request that has none.
 constexpr base::Duration relay_timeout = std::chrono::seconds{60};
-/// The pause before an ask is sent again that another node could not pass on.
-constexpr base::Duration repeat_pause = std::chrono::milliseconds{100};
 /// How often the peer is told which askers no longer wait.
 constexpr base::Duration askers_interval = std::chrono::milliseconds{250};
 
@@ -337,12 +336,13 @@ void RemoteSink::take_answer(Envelope&& answer) {
   OpenAsks::Ask ask = asks_.end(request);
   if (ask.message && answer->kind == BlockKind::failure) {
     const actors::AskError error = actors::detail::error_of(answer);
-    // The holder has ended, or a node between could not reach it.
-    const bool is_lost =
-        error.outcome == Outcome::node_lost ||
-        (error.outcome == Outcome::stopped && names_.check_start(ask.name) != Outcome::stopped);
-    if (is_lost && !error.is_exception()) {
-      repeat_later(std::move(ask), error.reason);
+    const auto pause =
+        pause_before_repeat({.error = error,
+                             .may_run_twice = true,  // no other message is kept
+                             .is_name_stopped = names_.check_start(ask.name) == Outcome::stopped,
+                             .time_left = ask.message->deadline - system().clock().now()});
+    if (pause) {
+      repeat_later(std::move(ask), error.reason, *pause);
       return;
     }
   }
@@ -394,8 +394,9 @@ void RemoteSink::repeat(OpenAsks::Ask&& ask, const std::string& reason) {
   }
 }
 
-void RemoteSink::repeat_later(OpenAsks::Ask&& ask, const std::string& reason) {
-  const base::TimePoint time = system().clock().now() + repeat_pause;
+void RemoteSink::repeat_later(OpenAsks::Ask&& ask, const std::string& reason,
+                              base::Duration pause) {
+  const base::TimePoint time = system().clock().now() + pause;
   const auto kept = std::make_shared<OpenAsks::Ask>(std::move(ask));
   (void)system().timers().add(time, [self = weak_from_this(), kept, reason] {
     if (const std::shared_ptr<RemoteSink> sink = self.lock()) {

@@ -102,7 +102,7 @@ class RemoteSink final : public actors::MessageSink,
   std::uint64_t open_request(actors::MessageBlock& message);
   base::Outcome refuse(actors::Envelope&& message, std::string why);
   void repeat(OpenAsks::Ask&& ask, const std::string& reason);
-  void repeat_later(OpenAsks::Ask&& ask, const std::string& reason);
+  void repeat_later(OpenAsks::Ask&& ask, const std::string& reason, base::Duration pause);
   void fail(const OpenAsks::Ask& ask, const std::string& reason);
   void watch_askers();
   void tell_given_up();
