@@ -61,7 +61,7 @@ troupe_module(node
     config/config.test.cpp
     control/conditions.test.cpp control/why.test.cpp
     hosting/sleeping.test.cpp
-    names/cluster_store.test.cpp names/shared_names.test.cpp
+    names/cluster_store.test.cpp names/names_access.test.cpp names/shared_names.test.cpp
     process/http.test.cpp process/incarnation.test.cpp process/metrics.test.cpp
     process/node_keys.test.cpp
     process/plugin.test.cpp process/seed_watcher.test.cpp process/signals.test.cpp

@@ -106,7 +106,8 @@ Hosting::Parts NodeCore::parts_of_hosting() {
           router_,
           crews_,
           {[this]() -> registry::Cluster& { return *cluster_; },
-           [this](registry::Effects effects) { apply(std::move(effects)); }},
+           [this](registry::Effects effects) { apply(std::move(effects)); },
+           [this](auto done) { names_access_.when_synced(std::move(done)); }},
           [this] { return states(); },
           [this] { loop_.post([this] { join_again_when_stopped(); }); }};
 }

@@ -217,6 +217,9 @@ Effects Cluster::on_store(const StoreAnswer& answer, Now now) {
     } else if (answer.ended != 0) {
       parts_->membership.end_life("its lease is over, and the store has ended its life",
                                   answer.ended, {}, out);
+    } else if (parts_->names.shows_namesake(answer)) {
+      // The store would ignore its requests, and grant it the lease of the other process.
+      parts_->membership.end_life("an earlier process had its incarnation", 0, {}, out);
     } else if (const auto member = parts_->copies.user_of_other_copy(answer)) {
       parts_->membership.end_life("it uses another copy of the store than " + member->name, 0, {},
                                   out, SelfDown::Cause::copy_of_store);

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "registry/names/store_state.hpp"
 #include "registry/testing/simulation.hpp"
 
 namespace troupe::registry {
@@ -57,6 +58,29 @@ Outcome run_seed(std::uint64_t seed, World world = {}, NamesOptions names = {},
   simulation.run_random(3 + random.below(5), faults, seconds{12},
                         seconds{world.leases.empty() ? 12 : 30});
   return {simulation.problems(), simulation.steps(), simulation.starts()};
+}
+
+TEST(Cluster, EndsALifeWhoseIncarnationAnEarlierProcessHad) {
+  const base::NodeId self{"n1", 7};
+  for (const std::uint64_t earlier_requests : {0U, 3U}) {
+    StoreState store;
+    for (std::uint64_t number = 1; number <= earlier_requests; ++number) {
+      store.apply(self, {.number = number});
+    }
+    Cluster cluster{{self, "tcp://n1", {}}, {}, base::Random{1}};
+    base::TimePoint now{seconds{1}};
+    Effects effects = cluster.start(now);
+    while (!effects.store) {
+      now = std::max(now, cluster.next_tick());
+      effects = cluster.tick(now);
+    }
+    store.apply(self, *effects.store);
+    store.apply(self, *effects.store);  // its own request, repeated
+    effects = cluster.on_store(store.answer(self, *effects.store), now);
+    EXPECT_EQ(std::ranges::any_of(effects.events,
+                                  [](const Event& each) { return std::holds_alternative<SelfDown>(each); }),
+              earlier_requests > 0);
+  }
 }
 
 /// One of eight blocks of seeds, which run in parallel.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/check.hpp"
+
 namespace troupe::harness {
 
 using registry::Ending;
@@ -24,7 +26,18 @@ class SimulatedNames::Access final : public node::NamesStore {
                  }
                });
   }
+  void sync(Synced done) override {
+    const std::weak_ptr<bool> asker = exists_;
+    names_.sync(store_, [asker, done = std::move(done)](const base::Result<std::uint64_t>& boot) {
+      if (!asker.expired()) {
+        done(boot);
+      }
+    });
+  }
   [[nodiscard]] std::string problem() const override {
+    if (names_.stores_[store_].has_failed_sync) {
+      return "a sync has failed";
+    }
     return names_.clock_.now() < names_.down_until ? "the store is down" : "";
   }
 
@@ -69,10 +82,64 @@ void SimulatedNames::ask(std::uint64_t store, const base::NodeId& life,
       const bool is_dead = process != alive_.end() && !process->second;
       return ending.how == Ending::How::if_dead && !is_dead;
     });
-    registry::StoreState& state = stores_[store];
-    state.apply(life, request);
-    add([done, answer = state.answer(life, request)] { done(answer); });
+    Store& own = stores_[store];
+    if (clock_.now() >= own.synced_at + std::chrono::seconds{1}) {
+      (void)sync_now(own);
+    }
+    own.state.apply(life, request);
+    own.log.emplace_back(life, request);
+    const bool waits_for_sync =
+        own.has_failed_sync || request.number == 1 || own.state.has_outrun(own.synced_revision);
+    if (!waits_for_sync || sync_now(own)) {
+      add([done, answer = own.state.answer(life, request)] { done(answer); });
+    }
   });
+}
+
+bool SimulatedNames::sync_now(Store& store) const {
+  constexpr std::size_t entries_max = 1'000;
+  store.has_failed_sync = fails_syncs;
+  if (fails_syncs) {
+    return false;
+  }
+  if (store.log.size() > entries_max) {
+    store.snapshot = store.state.snapshot();
+    store.log.clear();
+  }
+  store.synced = store.log.size();
+  store.synced_revision = store.state.revision();
+  store.synced_at = clock_.now();
+  return true;
+}
+
+void SimulatedNames::sync(std::uint64_t store, const node::NamesStore::Synced& done) {
+  add([=, this] {
+    Store& own = stores_[store];
+    if (clock_.now() >= down_until && sync_now(own)) {
+      add([done, boot = own.state.boot()] { done(boot); });
+    } else {
+      done(base::Error{base::Errc::unavailable, "the store cannot be synced"});
+    }
+  });
+}
+
+void SimulatedNames::cut_power() {
+  for (auto& [number, store] : stores_) {
+    // The kernel may have written some of the rest by itself.
+    const std::size_t unsynced = store.log.size() - store.synced;
+    store.log.resize(store.synced + (random_.chance(0.3) ? random_.below(unsynced + 1) : 0));
+    TROUPE_CHECK(store.state.restore(store.snapshot), "a snapshot of the names cannot be read");
+    for (const auto& [life, request] : std::exchange(store.log, {})) {
+      store.state.apply(life, request);
+    }
+    store.state.reboot(0, [this](const base::NodeId& life) {
+      const auto process = alive_.find(life);
+      return process == alive_.end() || process->second;
+    });
+    store.snapshot = store.state.snapshot();
+    store.synced = 0;
+    store.has_failed_sync = false;
+  }
 }
 
 }  // namespace troupe::harness

@@ -5,6 +5,8 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "base/clock.hpp"
 #include "base/random.hpp"
@@ -14,7 +16,7 @@
 namespace troupe::harness {
 
 /// The stores of names that the nodes of a simulation share, in memory. Each request and each
-/// answer takes a random time.
+/// answer takes a random time. Like a folder, a store syncs once a second and on demand.
 ///
 /// Not thread-safe. Outlives the stores that it opens.
 class SimulatedNames {
@@ -26,12 +28,30 @@ class SimulatedNames {
   /// The time of the next event, or time_never.
   [[nodiscard]] base::TimePoint next_event() const;
   void run_until(base::TimePoint now);
+  /// Each store loses some of the requests since its last sync, and begins a new boot with a
+  /// calendar that is behind. End the nodes first, or wait for their leases.
+  void cut_power();
 
   /// Until this time, requests are lost.
   base::TimePoint down_until;
+  /// After a sync that has failed, a store answers nothing until this is false.
+  bool fails_syncs = false;
 
  private:
+  /// A store and its disk.
+  struct Store {
+    registry::StoreState state;
+    base::Bytes snapshot = state.snapshot();
+    std::vector<std::pair<base::NodeId, registry::StoreRequest>> log;  ///< behind the snapshot
+    std::size_t synced = 0;  ///< so many entries of the log are on the disk
+    std::uint64_t synced_revision = 0;
+    base::TimePoint synced_at;
+    bool has_failed_sync = false;
+  };
+
   class Access;
+  bool sync_now(Store& store) const;
+  void sync(std::uint64_t store, const node::NamesStore::Synced& done);
   void add(std::function<void()> event);
   void ask(std::uint64_t store, const base::NodeId& life, registry::StoreRequest request,
            std::function<void(registry::StoreAnswer)> done);
@@ -39,7 +59,7 @@ class SimulatedNames {
   base::Random random_;
   const base::Clock& clock_;
   std::multimap<base::TimePoint, std::function<void()>> events_;
-  std::map<std::uint64_t, registry::StoreState> stores_;  ///< by StoreId::number
+  std::map<std::uint64_t, Store> stores_;  ///< by StoreId::number
   /// Whether the process of each life is alive.
   std::map<base::NodeId, bool> alive_;
 };

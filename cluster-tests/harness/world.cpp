@@ -138,7 +138,7 @@ void World::allow(transport::AllowList allowed) {
 }
 
 node::NodeParts World::parts_of(const std::string& name, Life& life) {
-  node::NodeParts parts{.clock = clock_,
+  node::NodeParts parts{.clock = machine_clocks_.try_emplace(name, *this).first->second,
                         .transport = *life.transport,
                         .scheduler = life.scheduler,
                         .incarnation = ++last_incarnation_,
@@ -208,6 +208,10 @@ void World::freeze(const std::string& name) {
 void World::thaw(const std::string& name) {
   life(name).is_frozen = false;
   network_.thaw(address(name));
+}
+
+void World::set_calendar_error(const std::string& name, base::Duration ahead) {
+  machine_clocks_.try_emplace(name, *this).first->second.ahead = ahead;
 }
 
 /// Ends a node as its program does: first the actors, then the links.

@@ -36,6 +36,8 @@ struct WorldOptions {
   bool shares_store = false;
   /// Each start of a node draws its Config::lease from these. Empty: the default.
   std::vector<base::Duration> leases{};
+  /// What the calendars show at the start.
+  base::WallTime calendar{};
 };
 
 /// Options for one node.
@@ -81,6 +83,8 @@ class World {
   /// Stops a node until thaw().
   void freeze(const std::string& name);
   void thaw(const std::string& name);
+  /// The calendar of this node's machine is so far ahead from now on, also after a restart.
+  void set_calendar_error(const std::string& name, base::Duration ahead);
 
   [[nodiscard]] bool is_running(const std::string& name) const { return lives_.contains(name); }
   /// Whether the node runs and is not leaving.
@@ -128,6 +132,10 @@ class World {
                                                    node::NameOptions options);
 
   [[nodiscard]] base::TimePoint now() const { return clock_.now(); }
+  /// By a calendar that is right.
+  [[nodiscard]] base::WallTime wall_now() const {
+    return options_.calendar + now().time_since_epoch();
+  }
   [[nodiscard]] base::Random& random() { return random_; }
   [[nodiscard]] std::uint64_t seed() const { return seed_; }
   [[nodiscard]] transport::MemoryNetwork& network() { return network_; }
@@ -158,6 +166,15 @@ class World {
 
  private:
   struct Life;
+  /// The world's monotonic clock, with the calendar of one machine.
+  struct MachineClock final : base::Clock {
+    explicit MachineClock(const World& its_world) : world(its_world) {}
+    [[nodiscard]] base::TimePoint now() const override { return world.now(); }
+    [[nodiscard]] base::WallTime wall_now() const override { return world.wall_now() + ahead; }
+
+    const World& world;
+    base::Duration ahead{};
+  };
 
   void settle();
   bool run_life(Life& life);
@@ -171,6 +188,7 @@ class World {
   WorldOptions options_;
   base::Random random_;
   base::ManualClock clock_;
+  std::map<std::string, MachineClock> machine_clocks_;
   transport::MemoryNetwork network_;
   SimulatedNames names_;
   store::testing::SimulatedDatabase states_;

@@ -35,7 +35,7 @@ class ControlActor final : public actors::Actor {
                        control::Top, control::Events, control::History, control::Spans,
                        control::Listen, control::Publish,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
-                       AskNames, PassMessages, HoldMessages, EndActivation, NameMessage>;
+                       AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames>;
   /// It answers other requests while it waits for other nodes.
   static constexpr bool reentrant = true;
 
@@ -48,7 +48,7 @@ class ControlActor final : public actors::Actor {
   actors::Task<control::DescribeReply> on(control::Describe message);
   void on(const control::Spawn& message, actors::ReplyTo<control::NameRow> reply);
   void on(const control::Stop& message, actors::ReplyTo<control::NameRow> reply);
-  control::StartReply on(const control::Start& message);
+  void on(const control::Start& message, actors::ReplyTo<control::StartReply> reply);
   actors::Task<control::TreeReply> on(control::Tree message);
   void on(const control::Drain& message, actors::ReplyTo<control::DrainReply> reply);
   void on(const control::Cordon& message, actors::ReplyTo<control::CordonReply> reply);
@@ -69,6 +69,7 @@ class ControlActor final : public actors::Actor {
   void on(const EndActivation& message, actors::ReplyTo<bool> reply);
   base::Result<Crew> on(const FindCrew& message);
   void on(const AskNames& message, actors::ReplyTo<registry::StoreAnswer> reply);
+  void on(const SyncNames& message, actors::ReplyTo<std::uint64_t> reply);
   void on(const control::Listen& message, actors::ReplyTo<control::ListenReply> reply);
   void on(const control::Publish& message, actors::ReplyTo<control::Published> reply);
   template <class M>

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <chrono>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -94,16 +95,23 @@ actors::Task<control::TreeReply> ControlActor::on(control::Tree message) {
   co_return reply;
 }
 
-control::StartReply ControlActor::on(const control::Start& message) {
-  check_joined();
+void ControlActor::on(const control::Start& message, actors::ReplyTo<control::StartReply> reply) {
+  try {
+    check_joined();
+  } catch (const actors::Refusal& refusal) {
+    reply.fail(refusal.error());
+    return;
+  }
   if (core_->hosting().host_of(message.name).empty()) {
     const std::string rule = actors::broken_key_rule(message.name);
-    throw actors::Refusal{rule.empty() ? "no node hosts '" + message.name + "'" : rule,
-                          base::Errc::not_found};
+    reply.refuse(rule.empty() ? "no node hosts '" + message.name + "'" : rule,
+                 base::Errc::not_found);
+    return;
   }
   core_->deaths().pardon(message.name);
-  core_->hosting().give_order(actors::Names::Order::start, message.name, nullptr);
-  return {message.name};
+  const auto shared = std::make_shared<actors::ReplyTo<control::StartReply>>(std::move(reply));
+  core_->hosting().give_order(actors::Names::Order::start, message.name,
+                              [shared, name = message.name] { shared->send({name}); });
 }
 
 std::optional<control::WhyReply> explain_rest(NodeCore& core, const std::string& name) {

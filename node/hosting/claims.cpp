@@ -47,12 +47,12 @@ const registry::Record* Claims::record_of(const std::string& name) const {
   return cluster().find(place_of(name).slot);
 }
 
-std::uint64_t Claims::open(Done done, Grant grant) {
+std::uint64_t Claims::open(Done done, Lasts lasts, Grant grant) {
   if (is_closed_) {
     done(Error{Errc::closed, "this node is ending"});
     return 0;
   }
-  requests_.emplace(++last_token_, Request{std::move(done), std::move(grant)});
+  requests_.emplace(++last_token_, Request{std::move(done), std::move(grant), lasts});
   return last_token_;
 }
 
@@ -69,7 +69,8 @@ void Claims::claim(registry::Claim claim, Done done, Grant grant) {
     return;
   }
   const bool has_timeout = static_cast<bool>(grant);
-  claim.token = open(std::move(done), std::move(grant));
+  claim.token =
+      open(std::move(done), has_timeout ? Lasts::process : Lasts::power_cut, std::move(grant));
   if (claim.token == 0) {
     return;
   }
@@ -82,26 +83,29 @@ void Claims::claim(registry::Claim claim, Done done, Grant grant) {
 }
 
 void Claims::claim_slot(const Place& place, const std::string& placement, Done done) {
-  if (const std::uint64_t token = open(std::move(done))) {
+  if (const std::uint64_t token = open(std::move(done), Lasts::process)) {
     registry_.carry_out(registry_.cluster().claim(claim_for(token, place, placement), now()));
   }
 }
 
 void Claims::keep(const Place& place, const registry::Keep& keep, Done done) {
-  if (const std::uint64_t token = open(std::move(done))) {
+  if (const std::uint64_t token = open(std::move(done), Lasts::power_cut)) {
     registry_.carry_out(registry_.cluster().keep(claim_for(token, place, "spread"), keep, now()));
   }
 }
 
 void Claims::withdraw(const std::string& name, Done done) {
-  if (const std::uint64_t token = open(std::move(done))) {
+  if (const std::uint64_t token = open(std::move(done), Lasts::power_cut)) {
     registry_.carry_out(registry_.cluster().withdraw(token, name, now()));
   }
 }
 
 void Claims::note(registry::TreeEvent event, Done done) {
   if (done) {
-    event.token = open(std::move(done));
+    event.token = open(std::move(done), Lasts::power_cut);
+    if (event.token != 0) {
+      requests_.at(event.token).event = event;
+    }
   }
   if (!is_closed_) {
     registry_.carry_out(registry_.cluster().note(std::move(event), now()));
@@ -173,6 +177,30 @@ bool Claims::on_granted(const registry::StartHere& order) {
 }
 
 void Claims::on_done(const registry::ClaimDone& done) {
+  const auto request = requests_.find(done.token);
+  // "It does not run" confirms a stop too, and may rest on an earlier one that is not synced yet.
+  const bool confirms = done.result.ok() || done.result.error().code == Errc::not_found;
+  if (request == requests_.end() || request->second.lasts == Lasts::process || !confirms) {
+    finish(done);
+    return;
+  }
+  ++unsynced_;
+  registry_.when_synced([this, done](bool is_kept) { on_synced(done, is_kept); });
+}
+
+void Claims::on_synced(const registry::ClaimDone& done, bool is_kept) {
+  --unsynced_;
+  const auto request = requests_.find(done.token);
+  if (is_kept || request == requests_.end()) {
+    finish(done);
+  } else if (const std::optional<registry::TreeEvent>& event = request->second.event) {
+    note(*event);
+  } else {
+    finish({done.token, Error{Errc::unavailable, "the store went back before it had synced this"}});
+  }
+}
+
+void Claims::finish(const registry::ClaimDone& done) {
   const auto request = requests_.extract(done.token);
   if (request && done.result.ok()) {
     request.mapped().done(row_of(done.result.value()));

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,11 +32,17 @@ struct Place {
 ///
 /// Owned by the cluster thread. Each request ends in one call of its `done`. Every function that
 /// changes the registry may carry out its events before it returns.
+///
+/// A request that starts or stops a name ends only when its result outlives a power cut. If the
+/// store goes back before that, it fails with `unavailable`. The claim of a slot and a claim with a
+/// Grant do not wait for the disk: a message or the program makes them again.
 class Claims {
  public:
   struct Registry {
     std::function<registry::Cluster&()> cluster;  ///< another one after the node has joined again
     std::function<void(registry::Effects)> carry_out;
+    /// See NamesAccess::when_synced().
+    std::function<void(std::function<void(bool is_kept)>)> when_synced;
   };
   using Done = std::function<void(const base::Result<control::NameRow>&)>;
   /// Takes a name that was granted to this node, in place of the usual start.
@@ -73,19 +80,27 @@ class Claims {
   void close();
 
   [[nodiscard]] bool is_closed() const { return is_closed_; }
+  /// Whether a result waits for the disk.
+  [[nodiscard]] bool awaits_sync() const { return unsynced_ > 0; }
   [[nodiscard]] const registry::Cluster& cluster() const { return registry_.cluster(); }
   [[nodiscard]] Place place_of(const std::string& name) const;
   /// The record of the name's slot, or null.
   [[nodiscard]] const registry::Record* record_of(const std::string& name) const;
 
  private:
+  /// What the result of a request outlives.
+  enum class Lasts : std::uint8_t { process, power_cut };
   struct Request {
     Done done;
     Grant grant;
+    Lasts lasts = Lasts::power_cut;
+    std::optional<registry::TreeEvent> event{};  ///< noted again if the store loses it
   };
 
   /// Returns the token, or 0 if the request has failed already.
-  std::uint64_t open(Done done, Grant grant = nullptr);
+  std::uint64_t open(Done done, Lasts lasts, Grant grant = nullptr);
+  void on_synced(const registry::ClaimDone& done, bool is_kept);
+  void finish(const registry::ClaimDone& done);
   [[nodiscard]] base::TimePoint now() const { return system_.clock().now(); }
 
   const Registry registry_;
@@ -93,6 +108,7 @@ class Claims {
   const HostedKinds& hosted_;
   std::map<std::uint64_t, Request> requests_;
   std::uint64_t last_token_ = 0;
+  std::size_t unsynced_ = 0;     ///< results that wait for the disk
   std::uint32_t raises_ = 0;     ///< of the epochs, in a row
   std::uint64_t raised_by_ = 0;  ///< the incarnation that asked last
   base::TimePoint raised_at_;

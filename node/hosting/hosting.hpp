@@ -91,7 +91,9 @@ class Hosting {
   /// See Drainer::start().
   void drain(base::Duration time, std::function<void()> leave);
   /// Whether a node that has given its slots away still has to pass on messages or orders.
-  [[nodiscard]] bool is_handing_over() { return handover_.owes_messages() || orders_.is_busy(); }
+  [[nodiscard]] bool is_handing_over() {
+    return handover_.owes_messages() || orders_.is_busy() || claims_.awaits_sync();
+  }
   /// By name: the handlers that a drain has cut off, and one for a timer or watch that it has lost.
   [[nodiscard]] std::map<std::string, std::uint32_t> cut_off() const;
   /// The node has left or ends. Nothing starts any more, and all waits for names end.

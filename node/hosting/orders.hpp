@@ -22,8 +22,8 @@ struct EndActivation {
 
 /// Carries out start(name) and stop(name), for each name in sequence.
 ///
-/// Owned by the cluster thread. An order is repeated until the registry has it. It fails with
-/// `closed` if the node ends first.
+/// Owned by the cluster thread. An order is repeated until the store has it on its disk. It fails
+/// with `closed` if the node ends first.
 class Orders {
  public:
   static constexpr base::Duration record_wait_max = std::chrono::seconds{2};

@@ -18,6 +18,35 @@ TEST_F(OrdersTest, AreRecordedOnlyWhenTheRegistryHasThem) {
   EXPECT_EQ(recorded, 2);
 }
 
+TEST_F(OrdersTest, AreRecordedOnlyWhenTheyAreOnTheDisk) {
+  is_disk_away = true;
+  give(Order::start, "solo");
+  give(Order::start, "solo/below");
+  give(Order::start, "job/1");
+  give(Order::stop, "job/2");
+  run_for(2s);
+  EXPECT_EQ(recorded, 0);
+  EXPECT_TRUE(runs("job/1"));
+  EXPECT_EQ(add("job/3"), 1) << "a first message does not wait for the disk";
+  is_disk_away = false;
+  run_for(10ms);
+  EXPECT_EQ(recorded, 4);
+}
+
+TEST_F(OrdersTest, AreGivenAgainIfTheStoreGoesBackBeforeItsSync) {
+  is_disk_away = true;
+  give(Order::start, "job/1");
+  give(Order::start, "solo");
+  give(Order::start, "solo/below");
+  run_for(1s);
+  end_sync_waits(false);
+  run_for(1s);
+  EXPECT_EQ(recorded, 0);
+  is_disk_away = false;
+  run_for(10ms);
+  EXPECT_EQ(recorded, 3);
+}
+
 TEST_F(OrdersTest, DoNotWaitForTheEndOfAnActor) {
   give(Order::start, "job/1/child");
   give(Order::start, "job/1/child/below");

@@ -18,6 +18,7 @@ bool NamesAccess::enter(registry::StoreId store, base::NodeId life) {
   store_ = std::move(store);
   life_ = std::move(life);
   own_ = parts_.open(store_, life_);
+  is_syncing_ = false;  // the store of the last life may never call back
   return own_ != nullptr;
 }
 
@@ -34,7 +35,7 @@ void NamesAccess::ask(registry::StoreRequest request) {
     return;
   }
   own_->ask(life_, std::move(request), [this](registry::StoreAnswer answer) {
-    parts_.loop.post([this, answer = std::move(answer)] { parts_.answered(answer); });
+    parts_.loop.post([this, answer = std::move(answer)] { on_answer(answer); });
   });
 }
 
@@ -45,6 +46,72 @@ bool NamesAccess::ask_for(const base::NodeId& life, registry::StoreRequest reque
   }
   own_->ask(life, std::move(request), std::move(done));
   return true;
+}
+
+void NamesAccess::on_answer(const registry::StoreAnswer& answer) {
+  if (answer.life == life_ && answer.ended == 0) {
+    boot_ = answer.boot;
+  }
+  parts_.answered(answer);
+  begin_sync();  // repeats one that has failed
+}
+
+void NamesAccess::when_synced(std::function<void(bool is_kept)> done) {
+  sync_waits_.push_back({++last_wait_, boot_, std::move(done)});
+  if (sync_waits_.size() == 1) {
+    parts_.loop.post([this] { begin_sync(); });  // one answer may end many orders
+  }
+}
+
+bool NamesAccess::sync_for_member(NamesStore::Synced done) {
+  if (own_ != nullptr) {
+    own_->sync(std::move(done));
+  }
+  return own_ != nullptr;
+}
+
+void NamesAccess::begin_sync() {
+  if (sync_waits_.empty() || is_syncing_) {
+    return;
+  }
+  const NamesStore::Synced done = [this, last = last_wait_](const auto& boot) {
+    parts_.loop.post([this, last, boot] { on_synced(last, boot); });
+  };
+  if (own_ != nullptr) {
+    is_syncing_ = true;
+    own_->sync(done);
+    return;
+  }
+  const std::vector<actors::AnyRef> members = parts_.members();
+  if (members.empty()) {
+    return;
+  }
+  is_syncing_ = true;
+  const actors::ActorRef<actors::Protocol<SyncNames>> member{members[member_ % members.size()]};
+  member.ask(SyncNames{}).then([done, known = boot_](actors::AskResult<std::uint64_t> boot) {
+    if (boot.ok()) {
+      done(boot.value());
+    } else if (boot.error().kind == actors::AskError::Kind::not_run &&
+               boot.error().outcome == base::Outcome::refused) {
+      done(known);  // a member of release 0.1 lacks the message, and syncs once a second
+    } else {
+      done(base::Error{base::Errc::unavailable, boot.error().text()});
+    }
+  });
+}
+
+void NamesAccess::on_synced(std::uint64_t last_wait, const base::Result<std::uint64_t>& boot) {
+  is_syncing_ = false;
+  if (!boot) {
+    return;  // the next answer of the store leads to another attempt
+  }
+  while (!sync_waits_.empty() && sync_waits_.front().number <= last_wait) {
+    const SyncWait wait = std::move(sync_waits_.front());
+    sync_waits_.pop_front();
+    // A sync after a power cut says nothing of what was answered before the cut.
+    wait.done(wait.boot == boot.value());
+  }
+  begin_sync();
 }
 
 /// Tries the next member if one refuses, because it cannot reach the store either.
@@ -63,7 +130,7 @@ void NamesAccess::ask_member(const registry::StoreRequest& request, std::size_t 
           }
           if (result.ok()) {
             problem_.clear();
-            parts_.answered(result.value());
+            on_answer(result.value());
             return;
           }
           ++member_;

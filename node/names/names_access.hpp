@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -19,6 +21,12 @@ struct AskNames {
   base::NodeId life;
   registry::StoreRequest request;
   TROUPE_MESSAGE(AskNames, life, request)
+};
+
+/// Between the same two nodes: see NamesStore::sync(). Refused: unavailable.
+struct SyncNames {
+  using Reply = std::uint64_t;
+  TROUPE_MESSAGE(SyncNames)
 };
 
 /// Asks the store of names. If this process cannot reach the store, it asks through a member that
@@ -46,6 +54,11 @@ class NamesAccess {
   /// Asks for another node. Returns false if this process cannot reach the store.
   [[nodiscard]] bool ask_for(const base::NodeId& life, registry::StoreRequest request,
                              NamesStore::Answered done);
+  /// Calls `done` when all answers so far outlive a power cut, or with false if the store has gone
+  /// back meanwhile. Waits as long as the disk fails, also into the node's next life.
+  void when_synced(std::function<void(bool is_kept)> done);
+  /// Syncs for another node. Returns false if this process cannot reach the store.
+  [[nodiscard]] bool sync_for_member(NamesStore::Synced done);
 
   [[nodiscard]] const registry::StoreId& store() const { return store_; }
   /// Where the store is, for a person. Empty before enter().
@@ -54,7 +67,16 @@ class NamesAccess {
   [[nodiscard]] std::string problem() const;
 
  private:
+  struct SyncWait {
+    std::uint64_t number = 0;
+    std::uint64_t boot = 0;  ///< of the answers that it depends on
+    std::function<void(bool)> done;
+  };
+
   void ask_member(const registry::StoreRequest& request, std::size_t tries);
+  void on_answer(const registry::StoreAnswer& answer);
+  void begin_sync();
+  void on_synced(std::uint64_t last_wait, const base::Result<std::uint64_t>& boot);
 
   const Parts parts_;
   registry::StoreId store_;
@@ -63,6 +85,10 @@ class NamesAccess {
   std::size_t member_ = 0;           ///< the one that answered last
   std::string problem_;              ///< of the members
   std::vector<std::unique_ptr<NamesStore>> closing_;  ///< of earlier lives
+  std::uint64_t boot_ = 0;  ///< of the last answer that has not refused this node
+  std::deque<SyncWait> sync_waits_;
+  std::uint64_t last_wait_ = 0;
+  bool is_syncing_ = false;  ///< one at a time; those that come meanwhile share the next
 };
 
 }  // namespace troupe::node

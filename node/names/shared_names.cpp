@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <future>
 #include <system_error>
 #include <utility>
 
@@ -18,10 +19,12 @@ using Entry = registry::LogEntry;
 
 class SharedNames::State final : public store::StateMachine {
  public:
+  explicit State(std::function<bool(const base::NodeId&)> may_act) : may_act_(std::move(may_act)) {}
+
   void apply(base::ByteView bytes) override { registry::apply_log_entry(names_, bytes); }
   [[nodiscard]] base::Bytes snapshot() const override { return names_.snapshot(); }
   [[nodiscard]] bool restore(base::ByteView snapshot) override { return names_.restore(snapshot); }
-  void reboot() override { names_.reboot(base::wall_clock_ms() * 1000); }
+  void reboot() override { names_.reboot(base::wall_clock_ms() * 1000, may_act_); }
   void on_commits_lost() override {
     base::log(base::LogLevel::error, "node", "the database has lost commits that it had confirmed");
     loss = {.boot = names_.boot(),
@@ -32,6 +35,7 @@ class SharedNames::State final : public store::StateMachine {
   std::optional<registry::StoreRequest> loss;  ///< not in the log yet
 
  private:
+  const std::function<bool(const base::NodeId&)> may_act_;
   registry::StoreState names_;
 };
 
@@ -74,6 +78,14 @@ void SharedNames::ask(const base::NodeId& life, registry::StoreRequest request, 
   changed_.notify_one();
 }
 
+void SharedNames::sync(Synced done) {
+  {
+    base::MutexLock lock{mutex_};
+    syncs_.push_back(std::move(done));
+  }
+  changed_.notify_one();
+}
+
 std::string SharedNames::problem() const {
   base::MutexLock lock{mutex_};
   return problem_;
@@ -82,9 +94,10 @@ std::string SharedNames::problem() const {
 void SharedNames::run() {
   for (;;) {
     std::vector<Request> requests;
+    std::vector<Synced> syncs;
     {
       base::MutexLock lock{mutex_};
-      while (requests_.empty() && !is_stopping_) {
+      while (requests_.empty() && syncs_.empty() && !is_stopping_) {
         changed_.wait(lock);
       }
       if (is_stopping_) {
@@ -94,8 +107,12 @@ void SharedNames::run() {
         return;
       }
       requests.swap(requests_);
+      syncs.swap(syncs_);
     }
     const auto done = carry_out(requests);
+    if (!syncs.empty()) {
+      begin_sync(std::move(syncs), done);
+    }
     std::string problem = done ? "" : done.error().text();
     bool is_new = false;
     {
@@ -115,7 +132,9 @@ std::string SharedNames::lock_of(const base::NodeId& life) const {
 
 base::Result<void> SharedNames::open() {
   if (log_ == nullptr) {
-    state_ = std::make_unique<State>();
+    // The log may take a new container for a reboot. A node of another machine has its lease then.
+    state_ = std::make_unique<State>(
+        [this](const base::NodeId& life) { return !store::is_owner_dead(lock_of(life)); });
     state_->reboot();  // a new store begins with epochs above those of a deleted one
     auto log = open_log_(*state_);
     if (!log) {
@@ -149,9 +168,54 @@ base::Result<void> SharedNames::read_log() {
   }
 }
 
+void SharedNames::begin_sync(std::vector<Synced> waiting, const base::Result<void>& read) {
+  const std::uint64_t boot = read ? state_->names().boot() : 0;
+  const auto tell = [boot, waiting = std::move(waiting)](const base::Result<void>& synced) {
+    for (const Synced& done : waiting) {
+      done(synced ? base::Result<std::uint64_t>{boot} : synced.error());
+    }
+  };
+  read ? log_->sync(tell) : tell(read);
+}
+
+base::Result<void> SharedNames::sync_before_answers(const std::vector<Request>& requests) {
+  // The next process of a node has to learn of this incarnation, also after a power cut.
+  const bool has_new_life =
+      std::ranges::any_of(requests, [](const Request& each) { return each.request.number == 1; });
+  if (!has_new_life && !state_->names().has_outrun(synced_revision_)) {
+    return {};
+  }
+  const auto result = std::make_shared<std::promise<base::Result<void>>>();
+  log_->sync([result](const base::Result<void>& synced) { result->set_value(synced); });
+  base::Result<void> synced = result->get_future().get();
+  synced_revision_ = synced ? state_->names().revision() : synced_revision_;
+  return synced;
+}
+
+/// A calendar that went back may give a process the incarnation of a dead one. The store would take
+/// its requests for repetitions.
+base::Result<void> SharedNames::refuse_used_life(std::vector<Request>& requests) {
+  const auto own = std::ranges::find(requests, life_, &Request::life);
+  if (is_life_new_ || own == requests.end() || own->request.number != 1) {
+    return {};
+  }
+  if (auto read = read_log(); !read) {
+    return read;
+  }
+  is_life_new_ = !state_->names().knows(life_);
+  if (!is_life_new_) {
+    own->done(state_->names().refusal(life_, own->request));
+    requests.erase(own);
+  }
+  return {};
+}
+
 base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
   if (auto opened = open(); !opened) {
     return opened;
+  }
+  if (auto looked = refuse_used_life(requests); !looked) {
+    return looked;
   }
   std::vector<base::NodeId> dead;
   std::map<std::string, base::ProcessDeath> notes;
@@ -185,6 +249,9 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
   }
   if (auto read = read_log(); !read) {
     return read;
+  }
+  if (auto synced = sync_before_answers(requests); !synced) {
+    return synced;
   }
   for (const Request& each : requests) {
     each.done(state_->names().answer(each.life, each.request));

@@ -18,7 +18,8 @@ namespace troupe::node {
 
 /// A store of names that several processes share as a log. Its thread waits for the disk or the
 /// database. A failed request is not repeated here. A request that waits is dropped when the next
-/// one of its life comes.
+/// one of its life comes. An answer waits for a sync only if a power cut could otherwise give out
+/// its incarnation or its epochs a second time.
 ///
 /// `life` keeps a file locked until this object is destroyed, or its process ends. So the other
 /// processes of its machine can prove that it is dead.
@@ -36,6 +37,7 @@ class SharedNames final : public NamesStore {
   SharedNames& operator=(const SharedNames&) = delete;
 
   void ask(const base::NodeId& life, registry::StoreRequest request, Answered done) override;
+  void sync(Synced done) override;
   [[nodiscard]] std::string problem() const override;
   [[nodiscard]] bool close() override;
 
@@ -50,7 +52,10 @@ class SharedNames final : public NamesStore {
   void run();
   base::Result<void> open();
   base::Result<void> read_log();
+  base::Result<void> refuse_used_life(std::vector<Request>& requests);
   base::Result<void> carry_out(std::vector<Request>& requests);
+  base::Result<void> sync_before_answers(const std::vector<Request>& requests);
+  void begin_sync(std::vector<Synced> waiting, const base::Result<void>& read);
   [[nodiscard]] std::string lock_of(const base::NodeId& life) const;
 
   const std::string locks_;
@@ -59,6 +64,8 @@ class SharedNames final : public NamesStore {
   const NoteLease note_lease_;
   /// Of the thread.
   base::Duration noted_lease_ = registry::lease_default;
+  std::uint64_t synced_revision_ = 0;  ///< the disk has at least this one
+  bool is_life_new_ = false;           ///< the store has not known `life_` before this object
   std::optional<store::ProcessLock> lock_;
   std::unique_ptr<State> state_;
   std::unique_ptr<store::Log> log_;
@@ -66,6 +73,7 @@ class SharedNames final : public NamesStore {
   mutable base::Mutex mutex_;
   std::condition_variable_any changed_;
   std::vector<Request> requests_ TROUPE_GUARDED_BY(mutex_);
+  std::vector<Synced> syncs_ TROUPE_GUARDED_BY(mutex_);
   std::string problem_ TROUPE_GUARDED_BY(mutex_);
   store::Log* opened_log_ TROUPE_GUARDED_BY(mutex_) = nullptr;  ///< log_, for close()
   bool is_stopping_ TROUPE_GUARDED_BY(mutex_) = false;

@@ -92,6 +92,65 @@ TEST_F(SharedNamesTest, KeepsNamesWhenAllProcessesHaveEnded) {
   EXPECT_EQ(ask(*open(n2), n2, {.number = 1}).changed.size(), 1U);
 }
 
+TEST_F(SharedNamesTest, RefusesAProcessWithTheIncarnationOfADeadOne) {
+  EXPECT_EQ(ask(*open(n1), n1, {.number = 1}).ended, 0U);
+  const auto again = open(n1);
+  EXPECT_EQ(ask(*again, n1, {.number = 1}).ended, n1.incarnation);
+  EXPECT_EQ(ask(*again, n1, {.number = 1}).ended, n1.incarnation);
+}
+
+TEST_F(SharedNamesTest, EndsOnlyDeadLivesWhenTheBootIdHasChanged) {
+  const base::NodeId remote{"remote", 3};
+  {
+    const auto one = open(n1);
+    (void)ask(*one, n1, {.number = 1});
+    (void)ask(*one, remote, {.number = 1});
+  }
+  SharedNames two{folder, n2, [this](store::StateMachine& names) {
+                    return store::SharedLog::open({.folder = folder, .boot = "of a new container"},
+                                                  names, base::Random{1});
+                  }};
+  const std::vector<registry::Life> lives = ask(two, n2, {.number = 1}).lives;
+  ASSERT_EQ(lives.size(), 2U);
+  EXPECT_EQ(lives.back().id, remote) << "its lease may last";
+}
+
+/// Carries out its entries at once, and notes the entry after which each sync was asked for.
+class SyncingLog final : public store::Log {
+ public:
+  SyncingLog(store::StateMachine& machine, std::vector<int>& syncs)
+      : machine_(machine), syncs_(syncs) {}
+  base::Result<void> append(base::ByteView entry) override {
+    ++entries_;
+    machine_.apply(entry);
+    return {};
+  }
+  base::Result<void> read() override { return {}; }
+  void sync(const Synced& done) override {
+    syncs_.push_back(entries_);
+    done({});
+  }
+
+ private:
+  store::StateMachine& machine_;
+  std::vector<int>& syncs_;
+  int entries_ = 0;
+};
+
+TEST_F(SharedNamesTest, SyncsBeforeAnAnswerOnlyForANewLifeOrHigherEpochs) {
+  std::vector<int> syncs;
+  SharedNames one{folder, n1, [&](store::StateMachine& names) {
+                    return base::Result<std::unique_ptr<store::Log>>{
+                        std::make_unique<SyncingLog>(names, syncs)};
+                  }};
+  const std::uint64_t boot = ask(one, n1, {.number = 1}).boot;
+  (void)ask(one, n1, {.number = 2, .boot = boot, .puts = {bound("hits", n1)}});
+  (void)ask(one, n2, {.number = 1});
+  (void)ask(one, n1, {.number = 3, .boot = boot});
+  (void)ask(one, n1, {.number = 4, .boot = boot, .epoch_min = 1});
+  EXPECT_EQ(syncs, (std::vector{1, 3, 5}));
+}
+
 /// Carries out its entries at once, and counts them.
 class CountingLog final : public store::Log {
  public:

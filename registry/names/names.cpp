@@ -128,6 +128,13 @@ void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
   }
 }
 
+bool Names::shows_namesake(const StoreAnswer& answer) const {
+  // Each request renews once, however often it is sent, and this life has sent only one.
+  return number_ == 1 && std::ranges::any_of(answer.lives, [this](const Life& life) {
+           return life.id == self_ && life.renewals > 1;
+         });
+}
+
 void Names::note_written(const StoreRequest& request, const StoreAnswer& answer) {
   for (std::size_t i = 0; i < std::min(request.puts.size(), answer.written.size()); ++i) {
     const Record& record = request.puts[i].record;

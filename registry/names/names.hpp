@@ -87,6 +87,8 @@ class Names {
   [[nodiscard]] std::uint64_t boot() const { return boot_; }
   /// Whether this node has a copy of all names.
   [[nodiscard]] bool has_table() const { return answered_ != 0; }
+  /// Whether this answer shows that an earlier process had this node's incarnation.
+  [[nodiscard]] bool shows_namesake(const StoreAnswer& answer) const;
   /// See Cluster::misplaced().
   [[nodiscard]] std::vector<Misplaced> misplaced(Now now, bool is_quiet) const;
   /// Members that hold nothing any more and have to be declared down.

@@ -181,16 +181,28 @@ void StoreState::forget_released() {
   }
 }
 
-StoreAnswer StoreState::answer(const base::NodeId& life, const StoreRequest& request) const {
+StoreAnswer StoreState::refusal(const base::NodeId& life, const StoreRequest& request) const {
   StoreAnswer answer;
   answer.life = life;
   answer.number = request.number;
   answer.boot = boot_;
+  answer.ended = std::max(life.incarnation, last_ended(life.name));
+  // The life of a process that was killed has not ended yet, but its incarnation is used.
+  for (const auto& [id, entry] : lives_) {
+    answer.ended = id.name == life.name ? std::max(answer.ended, id.incarnation) : answer.ended;
+  }
+  return answer;
+}
+
+StoreAnswer StoreState::answer(const base::NodeId& life, const StoreRequest& request) const {
   const auto own = lives_.find(life);
   if (own == lives_.end() || own->second.is_cut_off) {
-    answer.ended = std::max(life.incarnation, last_ended(life.name));
-    return answer;
+    return refusal(life, request);
   }
+  StoreAnswer answer;
+  answer.life = life;
+  answer.number = request.number;
+  answer.boot = boot_;
   answer.revision = revision_;
   if (own->second.request == request.number) {
     answer.written = own->second.written;
@@ -274,9 +286,19 @@ void StoreState::raise_epochs(std::uint64_t epoch_min, std::uint64_t boot) {
   boot_ = revision_;
 }
 
-void StoreState::reboot(std::uint64_t epoch_min) {
-  while (!lives_.empty()) {
-    end(base::NodeId{lives_.begin()->first});
+bool StoreState::has_outrun(std::uint64_t synced) const {
+  return revision_ >= synced + lost_max / 2;
+}
+
+void StoreState::reboot(std::uint64_t epoch_min,
+                        const std::function<bool(const base::NodeId&)>& may_act) {
+  for (auto next = lives_.begin(); next != lives_.end();) {
+    auto& [id, entry] = *next++;
+    if (may_act && may_act(id)) {
+      entry.is_cut_off = true;
+    } else {
+      end(base::NodeId{id});
+    }
   }
   revision_ = std::max(revision_ + lost_max, epoch_min);
   boot_ = revision_;

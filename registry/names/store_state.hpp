@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -35,6 +36,10 @@ class StoreState {
   void apply(const base::NodeId& life, const StoreRequest& request);
   /// The answer to a request that was applied. Can be asked for again.
   [[nodiscard]] StoreAnswer answer(const base::NodeId& life, const StoreRequest& request) const;
+  /// The answer for a life that has to end. It names the highest incarnation of its node.
+  [[nodiscard]] StoreAnswer refusal(const base::NodeId& life, const StoreRequest& request) const;
+  /// Whether this life has made a request, and has not ended.
+  [[nodiscard]] bool knows(const base::NodeId& life) const { return lives_.contains(life); }
   [[nodiscard]] bool knows_death_of(const std::string& process) const;
 
   [[nodiscard]] base::Bytes snapshot() const;
@@ -44,7 +49,12 @@ class StoreState {
   /// Ends all lives, so that none keeps a name that the store has forgotten. Later epochs are above
   /// all that were lost, and above `epoch_min`: give the microseconds since 1970. Call it for a new
   /// store, too, because it may follow one that was deleted.
-  void reboot(std::uint64_t epoch_min);
+  /// A life for which `may_act` is true is only cut off, and ends when its lease is over.
+  void reboot(std::uint64_t epoch_min,
+              const std::function<bool(const base::NodeId&)>& may_act = nullptr);
+  /// Whether reboot() of the state with revision `synced` could give out an epoch that this state
+  /// has given out, or is about to. No answer may leave then before the store is synced.
+  [[nodiscard]] bool has_outrun(std::uint64_t synced) const;
   /// The store went back while nodes ran. Cuts all lives off, so that their actors start again from
   /// what the store has, with epochs above `epoch_min`. `boot` is the last one that the caller knew
   /// before: if several nodes report one loss, only the first report cuts lives off.

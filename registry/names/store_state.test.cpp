@@ -188,6 +188,41 @@ TEST(StoreState, EndsAllLivesWhenItsMachineWasStartedAnew) {
   EXPECT_EQ(after.changed[0].epoch, before.changed[0].epoch);
 }
 
+TEST(StoreState, NamesTheHighestIncarnationAlsoIfThatLifeHasNotEnded) {
+  StoreState state;
+  Sender{state, {"n1", 100}}.send();
+  Sender{state, {"n1", 101}}.send({}, {{{"n1", 100}, Ending::How::if_dead, 0}});
+  Sender{state, {"n2", 500}}.send();
+  EXPECT_EQ(Sender(state, {"n1", 7}).send().ended, 101U);
+}
+
+TEST(StoreState, LeavesItsNamesAfterARebootToALifeThatMayStillAct) {
+  StoreState state;
+  Sender remote{state, n1};
+  remote.send({{held("a", n1)}});
+  Sender{state, n2}.send();
+  state.reboot(0, [](const base::NodeId& life) { return life == n1; });
+  EXPECT_FALSE(state.knows(n2));
+  EXPECT_NE(remote.send().ended, 0U) << "it cannot renew its lease";
+  const base::NodeId n3{"n3", 3};
+  Sender next{state, n3};
+  next.send();
+  EXPECT_FALSE(next.send({{held("a", n3)}}).written.at(0));
+  EXPECT_TRUE(next.send({{held("a", n3)}}, {{n1, Ending::How::if_unrenewed, 1}}).written.at(0));
+}
+
+TEST(StoreState, HasOutrunItsDiskAfterEachLeapOfItsEpochs) {
+  StoreState state;
+  Sender{state, n1}.send({{held("a", n1)}});
+  EXPECT_FALSE(state.has_outrun(0));
+  state.reboot(0);
+  EXPECT_TRUE(state.has_outrun(0));
+  const std::uint64_t synced = state.revision();
+  EXPECT_FALSE(state.has_outrun(synced));
+  state.raise_epochs(1, state.boot());
+  EXPECT_TRUE(state.has_outrun(synced));
+}
+
 TEST(StoreState, DoesNotGrowWithTheNumberOfNodesThatHaveEnded) {
   StoreState state;
   Sender watcher{state, {"watcher", 10'000}};

@@ -69,7 +69,8 @@ class LoneNode : public ::testing::Test, private RouterListener {
   void carry_out(registry::Effects effects) { effects_.push_back(std::move(effects)); }
   Claims::Registry way_to_registry() {
     return {[this]() -> registry::Cluster& { return cluster; },
-            [this](registry::Effects effects) { carry_out(std::move(effects)); }};
+            [this](registry::Effects effects) { carry_out(std::move(effects)); },
+            [this](auto done) { sync_waits.push_back(std::move(done)); }};
   }
   OpenStates open_states() {
     return [this] { return base::Result<base::StateStore*>{&states.store()}; };
@@ -96,12 +97,22 @@ class LoneNode : public ::testing::Test, private RouterListener {
       for (; !effects_.empty(); effects_.pop_front()) {
         apply(effects_.front());
       }
+      if (!is_disk_away) {
+        end_sync_waits(true);
+      }
+    }
+  }
+  void end_sync_waits(bool is_kept) {
+    for (const auto& done : std::exchange(sync_waits, {})) {
+      done(is_kept);
     }
   }
 
   const base::NodeId self{"n1", 1};
   std::map<std::string, int> starts;
   bool is_registry_away = false;
+  bool is_disk_away = false;  ///< the registry answers, but is not synced
+  std::list<std::function<void(bool)>> sync_waits;
   base::ManualClock clock;
   actors::StepScheduler scheduler{base::Random{1}};
   ClusterLoop loop;
