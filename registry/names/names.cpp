@@ -92,13 +92,17 @@ void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
   const StoreRequest request = std::move(*request_);
   request_.reset();
   answered_ = answer.more ? answered_ : request.number;
+  const std::vector<Member> staying = lives_.staying();
   const bool has_one_ended = lives_.on_answer(answer.lives, now);
   // The others wait for the lease that the store has last heard of. So a longer lease holds only
   // when its request is answered, and a shorter one before its request is sent.
   const NamesOptions times = options_.with_lease(std::min(request.lease, lives_.lease()));
   lease_ends_ = sent_at_ + times.lease;
-  deals_.clear();
-  staying_deals_.clear();
+  // An answer changes only which members count, and most answers do not. Dealing is expensive.
+  if (!std::ranges::equal(staying, lives_.staying(), {}, &Member::id, &Member::id)) {
+    deals_.clear();
+    staying_deals_.clear();
+  }
   if (has_one_ended) {
     for (const auto& [name, record] : table_.records()) {
       if (is_held(record.state) && lives_.has_ended(record.holder)) {
