@@ -384,7 +384,7 @@ class Crasher : public Actor {
   std::int64_t on(const Refuse&) { throw Refusal{"no"}; }
 };
 
-TEST_F(AskTest, ErrorThatIsPassedOnKeepsItsKind) {
+TEST_F(AskTest, ErrorThatIsPassedOnKeepsItsReasonButIsNeverNotRun) {
   using Gettables = Protocol<Get, Refuse>;
   const auto last = spawn<Crasher>({});
   const auto middle = spawn<Broker>({}, ActorRef<Gettables>{last});
@@ -396,7 +396,34 @@ TEST_F(AskTest, ErrorThatIsPassedOnKeepsItsKind) {
             "may_have_run (stopped): the actor crashed: power cut");
   system.stop(last);
   run();
-  EXPECT_EQ(ask(first, Get{}).error().text(), "not_run (stopped): the message was not accepted");
+  EXPECT_EQ(ask(first, Get{}).error().text(),
+            "may_have_run (stopped): the message was not accepted");
+}
+
+/// Forwards a Get, and fails an Add.
+class Relay : public Actor {
+ public:
+  using Protocol = actors::Protocol<Get, Add>;
+  explicit Relay(ActorRef<Gettable> next) : next_(next) {}
+  void on(const Get& m, ReplyTo<std::int64_t> reply) { (void)reply.forward(next_, m); }
+  void on(const Add&, ReplyTo<ReplyOf<Add>> reply) {
+    reply.fail({AskError::Kind::not_run, base::Outcome::node_lost, "another node is lost"});
+  }
+
+ private:
+  ActorRef<Gettable> next_;
+};
+
+TEST_F(AskTest, ErrorOfAReplyToIsNeitherNotRunNorRepeated) {
+  const auto last = spawn<Counter>({});
+  const auto relay = spawn<Relay>({}, ActorRef<Gettable>{last});
+  EXPECT_EQ(ask(relay, Get{}).value(), 0);
+  system.stop(last);
+  run();
+  for (const AskError& error : {ask(relay, Get{}).error(), ask(relay, Add{}).error()}) {
+    EXPECT_EQ(error.kind, AskError::Kind::may_have_run) << error.text();
+    EXPECT_TRUE(error.is_exception());
+  }
 }
 
 TEST(AskOnThreads, CallsBackOnAWorker) {

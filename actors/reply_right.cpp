@@ -121,4 +121,29 @@ base::Outcome ReplyRight::forward(const AnyRef& to, Envelope message) {
   return outcome;
 }
 
+base::Outcome ReplyRight::forward_begun(const AnyRef& to, Envelope message) {
+  if (!to_ || !to_.sink->exists()) {
+    return forward(to, std::move(message));
+  }
+  PendingRequests& requests = to_.sink->system().requests();
+  if (to_.sink == &requests) {
+    requests.note_forwarded(to_.request);
+    return forward(to, std::move(message));
+  }
+  // The asker's node cannot know that a handler has begun (G7). So the answer comes here first.
+  const base::ActorId request = requests.open(deadline_);
+  if (!request) {
+    requests.system().reject(message, base::Outcome::mailbox_full);
+    fail(AskError{AskError::Kind::not_run, base::Outcome::mailbox_full, "too many asks are open"}
+             .passed_on());
+    return base::Outcome::mailbox_full;
+  }
+  ReplyRight through_here{{&requests, request}, by_name_, deadline_};
+  requests.call_when_ready(
+      request, [asker = std::make_shared<ReplyRight>(std::move(*this))](Envelope&& answer) {
+        asker->send(passed_on(std::move(answer)));
+      });
+  return through_here.forward(to, std::move(message));
+}
+
 }  // namespace troupe::actors

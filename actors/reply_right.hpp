@@ -45,6 +45,9 @@ class ReplyRight {
   void move_into(MessageBlock& message);
   /// Moves the right into the message and sends it.
   [[nodiscard]] base::Outcome forward(const AnyRef& to, Envelope message);
+  /// The same for a handler that has begun the request: errors reach the asker as
+  /// AskError::passed_on() has them.
+  [[nodiscard]] base::Outcome forward_begun(const AnyRef& to, Envelope message);
   /// Whether the asker cancelled the request or has ended.
   [[nodiscard]] bool is_given_up() const { return actors::is_given_up(to_); }
   /// The actor that asked. 0 if no actor did, or one of another node.
@@ -55,6 +58,26 @@ class ReplyRight {
   bool by_name_ = false;
   base::TimePoint deadline_ = base::time_never;
 };
+
+template <class R>
+class ReplyTo;
+
+namespace detail {
+
+/// For the runtime's own actors, which know that they have done nothing, and may say not_run.
+template <class R>
+[[nodiscard]] ReplyRight right_of(ReplyTo<R>& reply) {
+  return reply.use();
+}
+/// As ReplyTo::forward(), but errors reach the asker as they are.
+template <class R, class A, base::Message M>
+requires std::is_same_v<ReplyOf<M>, R>
+void relay(ReplyTo<R>& reply, const ActorRef<A>& to, M message) {
+  (void)right_of(reply).forward(
+      to, Envelope::of(BlockKind::message, message_type<M>, std::move(message), Answerable::yes));
+}
+
+}  // namespace detail
 
 /// The right to answer later. A handler gets it as its second argument:
 /// `void on(const M&, ReplyTo<R> reply)`, or as a coroutine `Task<> on(M, ReplyTo<R> reply)`.
@@ -83,18 +106,17 @@ class ReplyTo {
   void refuse(std::string reason, base::Errc code = base::Errc::refused) {
     use().fail({AskError::Kind::refusal, base::Outcome::accepted, std::move(reason), code});
   }
-  /// Answers with any other error. Use not_run only if the request had no effect, because the asker
-  /// may then send it again.
-  void fail(AskError error) { use().fail(std::move(error)); }
-  /// Lets another actor answer the request. If that actor does not accept the message, the asker
-  /// gets an error.
+  /// Answers with any other error. The handler has begun, so not_run becomes may_have_run.
+  void fail(const AskError& error) { use().fail(error.passed_on()); }
+  /// Lets another actor answer the request. If that actor does not handle the message, the asker
+  /// gets may_have_run with the reason.
   template <class A, base::Message M>
   requires std::is_same_v<ReplyOf<M>, R>
   [[nodiscard]] base::Outcome forward(const ActorRef<A>& to, M message) {
     if constexpr (!ProtocolOf<A>::template contains<M>) {
       (void)mistake::ProtocolLacksMessage<M, ProtocolOf<A>>{};
     }
-    return use().forward(
+    return use().forward_begun(
         to, Envelope::of(BlockKind::message, message_type<M>, std::move(message), Answerable::yes));
   }
   explicit operator bool() const { return static_cast<bool>(right_); }
@@ -105,6 +127,7 @@ class ReplyTo {
 
  private:
   friend class Actor;
+  friend ReplyRight detail::right_of<R>(ReplyTo& reply);
   ReplyRight use() {
     work_.reset();
     return std::move(right_);

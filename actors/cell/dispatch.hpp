@@ -35,15 +35,15 @@ Handled handle_stream(A& actor, ActorCell& cell, M& message);
 /// The text of the exception that is being handled.
 [[nodiscard]] std::string text_of_exception();
 
-/// Turns a handler's result into a reply block. An AskError is passed on unchanged, so that the
-/// asker knows whether it may ask again. Any other error becomes a refusal.
+/// Turns a handler's result into a reply block. An AskError is passed on. Any other error becomes
+/// a refusal.
 template <class M, class A, class Value>
 Envelope reply_envelope(Value&& value) {
   using Plain = std::remove_cvref_t<Value>;
   if constexpr (IsResult<Plain>::value) {
     if (!value.ok()) {
       if constexpr (std::is_same_v<std::remove_cvref_t<decltype(value.error())>, AskError>) {
-        return failure_envelope(value.error());
+        return failure_envelope(value.error().passed_on());
       } else {
         throw_refusal(value.error());
       }

@@ -32,6 +32,11 @@ struct AskError {
     return kind != Kind::refusal && code == base::Errc::internal;
   }
 
+  /// What the asker gets if a handler answers with this error, which may be that of another request.
+  /// The handler has begun, so it is never not_run. Nor is it the loss of the receiver, after which
+  /// Troupe would repeat the request.
+  [[nodiscard]] AskError passed_on() const;
+
   /// For example "may_have_run (expired): no reply within the deadline". For a refusal, only its
   /// reason.
   [[nodiscard]] std::string text() const;

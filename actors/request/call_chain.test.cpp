@@ -143,7 +143,7 @@ TEST_F(AskChainTest, ForwardThatClosesACycleEndsTheRequest) {
   auto b = spawn<Forwarder>({.name = "b"});
   auto asked = a.ask(Pass{{b, a}});  // b lets a answer itself
   run();
-  EXPECT_EQ(asked.get().value(), "not_run (refused): ask cycle: a → a");
+  EXPECT_EQ(asked.get().value(), "may_have_run (refused): ask cycle: a → a");
   EXPECT_EQ(Forwarder::outcome, base::Outcome::accepted);
   EXPECT_EQ(dead(base::Outcome::cancelled), 1U);
 }

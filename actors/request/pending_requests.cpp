@@ -31,8 +31,29 @@ std::string AskError::text() const {
   return reason.empty() ? result : result + ": " + reason;
 }
 
+AskError AskError::passed_on() const {
+  if (kind == Kind::refusal) {
+    return {kind, base::Outcome::accepted, reason, code};  // another outcome would say "banned"
+  }
+  const bool would_be_repeated = kind == Kind::not_run || outcome == base::Outcome::stopped ||
+                                 outcome == base::Outcome::node_lost;
+  return {Kind::may_have_run, outcome, reason, would_be_repeated ? base::Errc::internal : code};
+}
+
 Envelope failure_envelope(AskError error) {
   return Envelope::of(BlockKind::failure, message_type<AskError>, std::move(error));
+}
+
+Envelope passed_on(Envelope answer) {
+  if (answer->kind != BlockKind::failure) {
+    return answer;
+  }
+  const AskError error = answer->type != nullptr
+                             ? answer->as<AskError>()
+                             : base::from_wire<AskError>(answer->body()).value_or({});
+  Envelope failure = failure_envelope(error.passed_on());
+  failure->target = answer->target;
+  return failure;
 }
 
 /// A plain thread that waits for a result.
@@ -72,6 +93,7 @@ struct alignas(64) PendingRequests::Slot : BasicReplySlot<SlotTypes> {
   CallLink link;
   std::atomic<base::TimePoint> since{base::time_never};
   std::unique_ptr<std::string> receiver;
+  std::atomic<std::uint64_t> forwarded{0};  ///< the last request that a handler has forwarded
 
   static std::uint32_t generation_of(base::ActorId request) {
     return static_cast<std::uint32_t>(request.value >> 32U) & generation_mask;
@@ -180,6 +202,12 @@ PendingRequests::Slot* PendingRequests::find_open(base::ActorId request) const {
   }
   const Slot::View seen = slot->look();
   return seen.generation == Slot::generation_of(request) && seen.is_open() ? slot : nullptr;
+}
+
+void PendingRequests::note_forwarded(base::ActorId request) {
+  if (Slot* slot = find_open(request)) {
+    slot->forwarded.store(request.value, std::memory_order_relaxed);
+  }
 }
 
 bool PendingRequests::is_open(base::ActorId request) const {
@@ -294,8 +322,13 @@ base::Outcome PendingRequests::deliver(Envelope&& reply) {
   if (slot == nullptr) {
     return base::Outcome::no_such_actor;
   }
-  if (reply->kind == BlockKind::failure && on_failure_ && is_open(request)) [[unlikely]] {
-    on_failure_(slot->link.caller().actor, reply);
+  if (reply->kind == BlockKind::failure && is_open(request)) [[unlikely]] {
+    if (slot->forwarded.load(std::memory_order_relaxed) == request.value) {
+      reply = passed_on(std::move(reply));
+    }
+    if (on_failure_) {
+      on_failure_(slot->link.caller().actor, reply);
+    }
   }
   const bool is_taken = slot->fill(Slot::generation_of(request), std::move(reply),
                                    [&] { release(slot_index(request)); });

@@ -63,6 +63,9 @@ class PendingRequests final : public MessageSink {
     return is_open(request) ? base::Outcome::accepted : base::Outcome::cancelled;
   }
 
+  /// A handler has begun the request, and lets another actor answer; see AskError::passed_on().
+  void note_forwarded(base::ActorId request);
+
   /// Whether the request still waits for its reply. Lock-free.
   [[nodiscard]] bool is_open(base::ActorId request) const;
   /// Null if the request is not open.
@@ -130,5 +133,7 @@ class PendingRequests final : public MessageSink {
 
 /// Makes a failure block for an asker.
 [[nodiscard]] Envelope failure_envelope(AskError error);
+/// A reply as it is, and a failure as AskError::passed_on() has it.
+[[nodiscard]] Envelope passed_on(Envelope answer);
 
 }  // namespace troupe::actors

@@ -331,7 +331,7 @@ void ControlActor::on(const control::Stop& message, actors::ReplyTo<control::Nam
 
 void ControlActor::on(const control::Drain& message, actors::ReplyTo<control::DrainReply> reply) {
   if (message.node != system().node().name && !message.node.empty()) {
-    (void)is_refused(reply, [&] { (void)reply.forward(peer(message.node), message); });
+    (void)is_refused(reply, [&] { actors::detail::relay(reply, peer(message.node), message); });
     return;
   }
   auto shared = std::make_shared<actors::ReplyTo<control::DrainReply>>(std::move(reply));
@@ -343,7 +343,7 @@ void ControlActor::on(const control::Drain& message, actors::ReplyTo<control::Dr
 
 void ControlActor::on(const control::Cordon& message, actors::ReplyTo<control::CordonReply> reply) {
   if (message.node != system().node().name && !message.node.empty()) {
-    (void)is_refused(reply, [&] { (void)reply.forward(peer(message.node), message); });
+    (void)is_refused(reply, [&] { actors::detail::relay(reply, peer(message.node), message); });
     return;
   }
   core_->cordon(message.is_cordoned);
@@ -502,7 +502,7 @@ void ControlActor::on(const control::SetState& message, actors::ReplyTo<control:
   if (const auto good = check_new_state(message); !good) {
     answer(reply, Result{good.error()});
   } else if (const std::string holder = other_holder(message.name); !holder.empty()) {
-    (void)is_refused(reply, [&] { (void)reply.forward(peer(holder), message); });
+    (void)is_refused(reply, [&] { actors::detail::relay(reply, peer(holder), message); });
   } else {
     core_->hosting().replace_state(
         message.name, message.fields,
@@ -517,7 +517,7 @@ void ControlActor::on(const control::EraseState& message,
     return;
   }
   if (const std::string holder = other_holder(message.name); !holder.empty()) {
-    (void)is_refused(reply, [&] { (void)reply.forward(peer(holder), message); });
+    (void)is_refused(reply, [&] { actors::detail::relay(reply, peer(holder), message); });
     return;
   }
   auto shared = std::make_shared<actors::ReplyTo<control::StateErased>>(std::move(reply));
@@ -531,7 +531,7 @@ void ControlActor::on(const control::Recall& message, actors::ReplyTo<control::D
   (void)is_refused(reply, [&] {
     const control::NameRow where = find_name(message.sender);
     if (!where.node.empty() && where.node != system().node().name) {
-      (void)reply.forward(peer(where.node), message);
+      actors::detail::relay(reply, peer(where.node), message);
     } else {
       recall_delivery(system(), {where.actor}, message, std::move(reply));
     }

@@ -78,7 +78,7 @@ class ControlActor final : public actors::Actor {
     if (!message.here) {
       check_joined();
     }
-    (void)reply.forward(watch_service(), message);
+    actors::detail::relay(reply, watch_service(), message);
   }
 
  private:

@@ -101,7 +101,7 @@ class StreamRelay final : public actors::Actor {
     }
     const bool is_last = is_over_ && (!error_ || items_.empty());
     if (is_last && error_) {
-      client_.fail(*error_);
+      actors::detail::right_of(client_).fail(*error_);
     } else {
       bytes_ = 0;
       client_.send({self().id().value, std::exchange(items_, {}), is_last});
@@ -138,7 +138,7 @@ void read_stream(actors::ActorSystem& system, const actors::RefResolver& resolve
     reply.refuse("not_found: this node reads no such stream", base::Errc::not_found);
     return;
   }
-  (void)reply.forward(actors::ActorRef<StreamRelay>{relay}, TakeStreamItems{request.close});
+  actors::detail::relay(reply, actors::ActorRef<StreamRelay>{relay}, TakeStreamItems{request.close});
 }
 
 }  // namespace troupe::node

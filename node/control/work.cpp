@@ -22,7 +22,8 @@ constexpr base::Duration ask_again_interval = std::chrono::milliseconds{300};
 /// After an error, the worker tells again how its last job ended.
 void ask_again(const control::Work& work, const JobQueue::Answer& answer) {
   if ((work.done & actors::RunBook::run_bit) != 0) {
-    answer->fail({actors::AskError::Kind::not_run, base::Outcome::stopped, "the name is moving"});
+    actors::detail::right_of(*answer).fail(
+        {actors::AskError::Kind::not_run, base::Outcome::stopped, "the name is moving"});
   } else {
     answer->send({});
   }
@@ -72,7 +73,7 @@ void ControlActor::on(const control::Work& message, actors::ReplyTo<control::Job
   } else if (record->state != registry::NameState::bound) {
     ask_again_later(*core_, message, answer);
   } else {
-    (void)answer->forward(actors::ActorRef<ControlActor>{core_->control_of(record->holder)},
+    actors::detail::relay(*answer, actors::ActorRef<ControlActor>{core_->control_of(record->holder)},
                           WorkElsewhere{message, worker});
   }
 }

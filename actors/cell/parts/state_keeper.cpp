@@ -394,7 +394,7 @@ void StateKeeper::lose(const base::Error& error) {
 
 void StateKeeper::take_answer(Envelope answer) {
   // Another handler that refuses it later, by its ReplyTo, keeps its own changes.
-  if (answer->kind == BlockKind::failure && is_answer(answer) && cell_.has_object() && !has_refusal() &&
+  if (answer->kind == BlockKind::failure && cell_.is_running() && cell_.has_object() && !has_refusal() &&
       cell_.request_in_hand().request == answer->target && is_stored_work(answer->target)) {
     work_->refusal() = std::move(answer);
   } else {
