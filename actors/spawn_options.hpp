@@ -65,8 +65,8 @@ struct SpawnOptions {
   bool own_thread = false;
   /// Not 0: the actor is a pool of so many equal workers. A name that is hosted has so many on each
   /// node that hosts it. Messages for which no worker has room wait in the pool's mailbox. The
-  /// other options are for each worker. A worker that fails starts again, without a limit unless
-  /// `restart` has one. A message that it was handling is begun again, up to 3 times in all, if its
+  /// other options are for each worker. A worker that fails at a message starts again at once,
+  /// unless `restart` is set. A message that it was handling is begun again, up to 3 times in all, if its
   /// type is `idempotent`. Else the asker gets may_have_run. See also Resize.
   std::uint32_t workers = 0;
   Routing routing = Routing::on_demand;

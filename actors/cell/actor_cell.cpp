@@ -408,6 +408,10 @@ void ActorCell::note_exception() {
     parts().use_rare().crash_text = detail::text_of_exception();
   }
   crashed_ = true;
+  // One bad job says nothing about the next. The messages of a pool all have an asker, and those
+  // of the worker's own timers, which would fail in a loop, have none.
+  parts_->use_rare().restarts_at_once =
+      parts_->rare().restart == pool_worker_restarts && asker_ != nullptr && asker_->to.request;
   const AskError error = AskError::of_exception(AskError::Kind::may_have_run,
                                                 "the actor crashed: " + parts_->rare().crash_text);
   if (parts_->state) {

@@ -54,6 +54,8 @@ struct ActorCell::Parts {
     std::optional<base::Random> random;
     std::string crash_text;
     std::uint32_t crashed_type = 0;  ///< of the message, until the failure is noted
+    /// The message that has failed is to blame, not the actor. Until the failure is answered.
+    bool restarts_at_once = false;
     std::string undecodable;
     std::string exit_text;
     AnyRef successor;

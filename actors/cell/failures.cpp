@@ -65,6 +65,10 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
     begin_stop(reason, std::move(text));
     return;
   }
+  if (std::exchange(parts_->use_rare().restarts_at_once, false)) {
+    push_control(control_envelope(Control::restart, id(), Call{}));
+    return;
+  }
   const base::TimePoint now = system().clock().now();
   if (!parts_->rare().restarts) {
     parts_->use_rare().restarts.emplace(parts_->rare().restart, now);

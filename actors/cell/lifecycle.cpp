@@ -278,6 +278,7 @@ void ActorCell::end_object(ExitReason reason) {
   if (std::exchange(crashed_, false)) {
     base::log(base::LogLevel::warn, "actors", "on_stop of actor '{}' threw: {}", label(),
               std::exchange(parts().use_rare().crash_text, {}));
+    parts_->use_rare().restarts_at_once = false;
   }
   stop_requested_ = false;
 }

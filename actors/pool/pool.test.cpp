@@ -8,6 +8,16 @@ namespace {
 using namespace std::chrono_literals;
 using namespace pool_test;
 
+TEST_F(PoolTest, AWorkerGoesOnAtOnceAfterAMessageThatThrew) {
+  const auto pool = start({.workers = 1});
+  for (int i = 0; i < 100; ++i) {
+    EXPECT_EQ(pool.tell(Fail{}), base::Outcome::accepted);
+  }
+  auto behind = pool.ask(Who{}, 1h);
+  world.run_until_idle();
+  EXPECT_TRUE(behind.is_ready()) << "no time has passed";
+}
+
 TEST_F(PoolTest, GivesRoundRobinToEachInTurn) {
   const auto count = who(start({.workers = 3, .routing = Routing::round_robin}), 9);
   ASSERT_EQ(count.size(), 3U);

@@ -474,9 +474,7 @@ PoolSetup pool_setup(const ActorType& worker, MakerPtr maker, SpawnOptions& opti
   setup.worker.stop_timeout = options.stop_timeout;
   setup.worker.restart = std::exchange(options.restart, SpawnOptions::restart_default);
   if (setup.worker.restart == SpawnOptions::restart_default) {
-    setup.worker.restart = {.restarts_max = RestartPolicy::restarts_unlimited,
-                            .backoff_min = std::chrono::milliseconds{10},
-                            .backoff_max = std::chrono::seconds{1}};
+    setup.worker.restart = pool_worker_restarts;
   }
   setup.worker.restart.restart = Restart::permanent;
   if (options.has_plain_mailbox()) {

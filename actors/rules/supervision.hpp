@@ -61,6 +61,12 @@ struct RestartPolicy {
   bool operator==(const RestartPolicy&) const = default;
 };
 
+/// For the workers of a pool that has no policy of its own. The backoff is for a worker that cannot
+/// start: one that has failed at a message of the pool restarts at once.
+inline constexpr RestartPolicy pool_worker_restarts{.restarts_max = RestartPolicy::restarts_unlimited,
+                                                    .backoff_min = std::chrono::milliseconds{10},
+                                                    .backoff_max = std::chrono::seconds{1}};
+
 /// Decides after each exit of one child whether the child restarts, and when.
 ///
 /// Not thread-safe. Each child has one, which it keeps when it restarts. The caller passes the time
