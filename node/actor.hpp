@@ -71,6 +71,7 @@ using base::Bytes;
 using base::Duration;
 using base::Errc;
 using base::Error;
+using base::FormerField;
 using base::Outcome;
 using base::Result;
 using base::TimePoint;

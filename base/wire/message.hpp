@@ -17,6 +17,7 @@
 #include "base/bytes.hpp"
 #include "base/errors.hpp"
 #include "base/wire/field_types.hpp"
+#include "base/wire/former_fields.hpp"
 #include "base/wire/time_wire.hpp"
 #include "base/wire/wire.hpp"
 
@@ -271,6 +272,11 @@ bool decode_array(WireReader& in, T& value) {
   return ok;
 }
 
+template <class... Fields>
+constexpr std::array<std::string (*)(), sizeof...(Fields)> wire_kinds(TypeList<Fields...>) {
+  return {&wire_kind<Fields>...};
+}
+
 template <Message T>
 bool decode_map(WireReader& in, T& value) {
   constexpr auto names = T::troupe_field_names();
@@ -278,26 +284,50 @@ bool decode_map(WireReader& in, T& value) {
   if (!in.enter_map(count)) {
     return false;
   }
+  std::array<bool, names.size()> were_given{};
+  std::vector<UnknownField> unknown;
   for (std::uint32_t i = 0; i < count; ++i) {
     std::string_view key;
     if (!in.text(key)) {
       return false;
     }
+    bool is_former = false;
+    if constexpr (HasFormerFields<T>) {
+      static_assert(are_former_fields_of(T::former_fields, names),
+                    "in former_fields, `name` is no field of the message any more, and `now` is one");
+      for (const FormerField& former : T::former_fields) {
+        if (former.name == key) {
+          is_former = true;
+          // If the bytes have both names, the present one counts.
+          const auto now = std::find(names.begin(), names.end(), former.now);
+          key = now != names.end() && !were_given[now - names.begin()] ? *now : key;
+        }
+      }
+    }
     bool known = false;
     const bool ok = value.troupe_fields()([&](auto&... fields) {
       std::size_t at = 0;
-      return ((names[at++] == key ? (known = true, wire_decode(in, fields)) : true) && ...);
+      return ((names[at++] == key ? (were_given[at - 1] = known = true, wire_decode(in, fields))
+                                  : true) &&
+              ...);
     });
     if (!ok) {
       return in.fail_inside(key);
     }
-    in.has_unknown_fields |= !known;
-    if (!known && !in.skip()) {
-      return false;
+    if (!known) [[unlikely]] {
+      in.has_unknown_fields = true;
+      if (in.is_stored_message && !is_former) {
+        unknown.push_back({key, in});
+      }
+      if (!in.skip()) {
+        return false;
+      }
     }
   }
   in.leave();
-  return true;
+  return unknown.empty() ||
+         check_unknown_fields(
+             in, unknown, {T::troupe_message_name(), names, wire_kinds(FieldTypes<T>{}), were_given});
 }
 
 template <class T>
@@ -466,10 +496,10 @@ template <Serialisable T>
   return writer.take();
 }
 
-/// Decodes a whole body. Fails if bytes are left over.
+namespace detail {
+
 template <Serialisable T>
-[[nodiscard]] Result<T> from_wire(ByteView bytes, const void* context = nullptr) {
-  WireReader reader{bytes, context};
+Result<T> read_whole(WireReader& reader) {
   T value{};
   if (!wire_decode(reader, value)) {
     return reader.error();
@@ -480,11 +510,28 @@ template <Serialisable T>
   return value;
 }
 
+}  // namespace detail
+
+/// Decodes a whole body. Fails if bytes are left over.
+template <Serialisable T>
+[[nodiscard]] Result<T> from_wire(ByteView bytes, const void* context = nullptr) {
+  WireReader reader{bytes, context};
+  return detail::read_whole<T>(reader);
+}
+
+/// The same for a stored message; see WireReader::is_stored_message.
+template <Serialisable T>
+[[nodiscard]] Result<T> from_stored(ByteView bytes, const void* context = nullptr) {
+  WireReader reader{bytes, context};
+  reader.is_stored_message = true;
+  return detail::read_whole<T>(reader);
+}
+
 }  // namespace troupe::base
 
 /// Makes a struct a message. Write it at the end of the struct, with the struct's name and all its
 /// fields. You may add fields at the end later, with a default value: old and new nodes
-/// still understand each other.
+/// still understand each other. To rename one, see FormerField.
 #define TROUPE_MESSAGE(Name, ...)                                                            \
   static constexpr std::string_view troupe_message_name() { return #Name; }                  \
   static constexpr auto troupe_field_names() {                                               \

@@ -140,6 +140,10 @@ class WireReader {
 
   /// A struct had a field that its type lacks.
   bool has_unknown_fields = false;
+  /// The bytes are a stored message, which can wait. So reading fails if a field may have been
+  /// renamed; see FormerField. error() then has the code version_mismatch.
+  bool is_stored_message = false;
+  bool has_renamed_field = false;
 
  private:
   struct Failure {

@@ -186,7 +186,8 @@ Error WireReader::error() const {
     return {Errc::malformed, {}};
   }
   const auto& [place, problem] = *failure_;
-  return {Errc::malformed, place.empty() ? problem : place + ": " + problem};
+  return {has_renamed_field ? Errc::version_mismatch : Errc::malformed,
+          place.empty() ? problem : place + ": " + problem};
 }
 
 bool WireReader::nil() {

@@ -1,0 +1,56 @@
+#include "base/wire/former_fields.hpp"
+
+#include "base/wire/time_wire.hpp"
+
+namespace troupe::base::detail {
+
+namespace {
+
+bool could_be(std::string_view kind, WireReader value) {
+  using Encoded = WireReader::Kind;
+  const Encoded given = value.peek();
+  if (given == Encoded::nil) {
+    return kind.starts_with('?') || kind == "ref";
+  }
+  kind.remove_prefix(std::min(kind.find_first_not_of('?'), kind.size()));
+  if (Duration duration{}; kind == "duration") {
+    return given == Encoded::text && read_duration(value, duration);
+  }
+  if (WallTime time{}; kind == "time") {
+    return given == Encoded::text && read_time(value, time);
+  }
+  // A codec of a program may name any type. What is not known here could be anything.
+  const Encoded expected = kind == "bool"                                        ? Encoded::boolean
+                           : kind.starts_with("int") || kind.starts_with("uint") ? Encoded::integer
+                           : kind.starts_with("float")                           ? Encoded::floating
+                           : kind == "string"                                    ? Encoded::text
+                           : kind == "bytes"                                     ? Encoded::binary
+                           : kind.starts_with("list") || kind == "ref"           ? Encoded::array
+                           : kind.starts_with("map")                             ? Encoded::map
+                                                                                 : given;
+  return given == expected;
+}
+
+}  // namespace
+
+bool check_unknown_fields(WireReader& in, std::span<const UnknownField> unknown,
+                          const ReadFields& fields) {
+  for (std::size_t i = 0; i < fields.names.size(); ++i) {
+    if (fields.were_given[i]) {
+      continue;
+    }
+    const std::string kind = fields.kinds[i]();
+    for (const UnknownField& other : unknown) {
+      if (could_be(kind, other.value)) {
+        in.has_renamed_field = true;
+        in.fail("this field, got the unknown field '" + std::string{other.name} +
+                "' of the same type. If that was renamed or dropped, list it in former_fields of " +
+                std::string{fields.message});
+        return in.fail_inside(fields.names[i]);
+      }
+    }
+  }
+  return true;
+}
+
+}  // namespace troupe::base::detail

@@ -1,0 +1,86 @@
+#pragma once
+
+#include <algorithm>
+#include <concepts>
+#include <span>
+#include <string>
+#include <string_view>
+#include <type_traits>
+
+#include "base/bytes.hpp"
+#include "base/wire/field_types.hpp"
+#include "base/wire/wire.hpp"
+
+namespace troupe::base {
+
+/// A field that an earlier version of a message had. The message lists them:
+///
+///   struct Credit {
+///     std::int64_t amount = 0;
+///     static constexpr troupe::FormerField former_fields[] = {
+///         {.name = "cents", .now = "amount"},  // renamed
+///         {.name = "note"}};                   // dropped
+///     TROUPE_MESSAGE(Credit, amount)
+///   };
+///
+/// Without that, a stored message waits if it has an unknown field, and lacks one of the same type.
+struct FormerField {
+  std::string_view name;
+  std::string_view now{};  ///< the field that takes its value; empty if it was dropped
+};
+
+namespace detail {
+
+template <class T>
+concept HasFormerFields = requires { std::span<const FormerField>{T::former_fields}; };
+
+/// Whether no former name is in use, and each present one is.
+[[nodiscard]] constexpr bool are_former_fields_of(std::span<const FormerField> former,
+                                                  std::span<const std::string_view> names) {
+  const auto has = [names](std::string_view name) {
+    return std::find(names.begin(), names.end(), name) != names.end();
+  };
+  return std::all_of(former.begin(), former.end(), [&](const FormerField& field) {
+    return !has(field.name) && (field.now.empty() || has(field.now));
+  });
+}
+
+/// The type of a field, as far as its encoded value shows it. That of an optional begins with "?".
+template <class T>
+std::string wire_kind() {
+  if constexpr (HasWireCodec<T>) {
+    return std::string{WireCodec<T>::schema()};
+  } else if constexpr (IsOptional<T>::value) {
+    return "?" + wire_kind<typename T::value_type>();
+  } else {
+    return std::is_same_v<T, bool>                      ? "bool"
+           : std::is_integral_v<T> || std::is_enum_v<T> ? "int"
+           : std::is_floating_point_v<T>                ? "float"
+           : std::is_same_v<T, std::string>             ? "string"
+           : std::is_same_v<T, Bytes>                   ? "bytes"
+           : ListLike<T> || IsArray<T>::value           ? "list"
+                                                        : "map";
+  }
+}
+
+/// A field in the bytes that the struct lacks.
+struct UnknownField {
+  std::string_view name;
+  WireReader value;
+};
+/// The fields of a struct that was read by name.
+struct ReadFields {
+  std::string_view message;
+  std::span<const std::string_view> names;
+  std::span<std::string (*const)()> kinds;
+  std::span<const bool> were_given;
+};
+
+/// Fails the reader, and returns false, if an unknown field could be a missing one under another
+/// name.
+[[nodiscard]] bool check_unknown_fields(WireReader& in, std::span<const UnknownField> unknown,
+                                        const ReadFields& fields);
+
+}  // namespace detail
+
+}  // namespace troupe::base
