@@ -34,13 +34,15 @@ class StateStore {
   static constexpr const char* sender_prefix = "from/";
   static constexpr const char* behind_senders = "from0";
   static constexpr std::size_t senders_opened_max = 1'000;
+  /// Entries whose keys begin with this, or sort behind it, stay in the store until they are needed.
+  static constexpr const char* deferred_prefix = "~";
 
   /// What an actor remembers.
   struct State {
     std::uint64_t version = 0;  ///< grows with each save; 0: nothing was saved yet
     Bytes fields;
-    /// open() gives all of them. A save has only those that are new or changed; the others stay as
-    /// they are. An empty value deletes its entry. read() leaves them out.
+    /// open() gives all but the deferred ones. A save has only those that are new or changed; the
+    /// others stay as they are. An empty value deletes its entry. read() leaves them out.
     Entries entries{};
     /// When the actor has work to do without a message. Each save sets it anew; see list_due().
     WallTime due = never_due;
@@ -187,6 +189,8 @@ class StateStore {
 
   /// Whether a save may have State::packed.
   [[nodiscard]] virtual bool keeps_packed() const { return false; }
+  /// Whether open() leaves out the entries with deferred_prefix, and read_entries() gives them.
+  [[nodiscard]] virtual bool defers_entries() const { return false; }
 
   [[nodiscard]] virtual Health health() const = 0;
 };

@@ -42,6 +42,7 @@ class GroupCommit final : public StateStore {
   void set_fields(std::string name, base::Bytes fields, Callback<void> done) override;
   void list_due(DueQuery query, Callback<std::vector<Due>> done) override;
   [[nodiscard]] bool keeps_packed() const override { return keeps_packed_; }
+  [[nodiscard]] bool defers_entries() const override { return defers_entries_; }
   [[nodiscard]] StateStore::Health health() const override;
 
   /// Carries out what has gathered; waits for the table. Returns after which time to try again, or
@@ -112,6 +113,7 @@ class GroupCommit final : public StateStore {
 
   const std::unique_ptr<StateTable> table_;
   const bool keeps_packed_ = table_->keeps_packed();
+  const bool defers_entries_ = table_->defers_entries();
   const base::Clock& clock_;
   const std::function<void()> wake_;
   GroupCommit* const reader_;

@@ -587,6 +587,19 @@ TEST_P(StateStoreSuite, OpensAStateWithoutMostOfItsSenders) {
   EXPECT_EQ(b_->read_entries({.name = "hub", .count_max = 4'000})->state.entries, saved.entries);
 }
 
+TEST_P(StateStoreSuite, LeavesDeferredEntriesInTheStore) {
+  State saved = state(1, "x");
+  saved.entries = {{"a", saved.fields}, {"to/1", saved.fields}, {"~a/1", saved.fields}};
+  ASSERT_TRUE(a_->store().defers_entries());
+  ASSERT_TRUE(a_->open("old", 1).ok() && a_->save("old", 1, saved).ok());
+  for (int times = 0; times < 2; ++times) {  // from another process, and from this one
+    const State opened = b_->open("old", 2).value();
+    EXPECT_EQ(opened.entries.size(), 2U);
+    EXPECT_FALSE(opened.entries.contains("~a/1"));
+    EXPECT_EQ(b_->read_entries({.name = "old"})->state.entries, saved.entries);
+  }
+}
+
 TEST_P(StateStoreSuite, ListsNamesThatWereNeverSavedOnlyOnRequest) {
   ASSERT_TRUE(a_->open("saved", 1).ok() && a_->save("saved", 1, state(1, "x")).ok());
   EXPECT_EQ(a_->open("unsaved", 1)->due, StateStore::never_due);

@@ -62,6 +62,7 @@ class StateTable {
 
   /// Any thread may call this one.
   [[nodiscard]] virtual bool keeps_packed() const { return false; }
+  [[nodiscard]] virtual bool defers_entries() const { return false; }
   /// A second connection, on which another thread calls list(), list_page() and read_entries().
   /// It connects at its first request. Null: this table does that work too.
   [[nodiscard]] virtual std::unique_ptr<StateTable> make_reader() { return nullptr; }

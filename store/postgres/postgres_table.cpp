@@ -42,7 +42,7 @@ constexpr const char* read_opened_rows =
     " (SELECT * FROM troupe_entry WHERE name=a.name AND key<'from/') UNION ALL"
     " (SELECT * FROM troupe_entry WHERE name=a.name AND key>='from/' AND key<'from0'"
     " AND generation=s.generation LIMIT 1001) UNION ALL"
-    " (SELECT * FROM troupe_entry WHERE name=a.name AND key>='from0')) e"
+    " (SELECT * FROM troupe_entry WHERE name=a.name AND key>='from0' AND key<'~')) e"
     " WHERE s.version>0 AND generation=s.generation OFFSET 0) r";
 static_assert(StateStore::senders_opened_max + 1 == 1001);
 constexpr const char* read_row =
@@ -86,6 +86,7 @@ class PostgresTable final : public StateTable {
                  : state.error();
   }
   [[nodiscard]] bool keeps_packed() const override { return true; }
+  [[nodiscard]] bool defers_entries() const override { return true; }
   /// A reader has no writer.
   std::unique_ptr<StateTable> make_reader() override {
     return writer_ ? std::make_unique<PostgresTable>(connection_.place(), nullptr) : nullptr;

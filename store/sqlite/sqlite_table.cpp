@@ -51,6 +51,7 @@ class SqliteTable final : public StateTable {
     return lock_ ? std::make_unique<SqliteTable>(path_, "", std::nullopt) : nullptr;
   }
   [[nodiscard]] bool keeps_packed() const override { return true; }
+  [[nodiscard]] bool defers_entries() const override { return true; }
   bool tidy() override;
 
  private:
@@ -240,8 +241,10 @@ void SqliteTable::take_over(StateFile& file, Open& open) {
   }
   open.state = found.file->read_opened(open.name, found.head);
   const bool is_here = found.file == &file;
-  if (!is_here && std::exchange(open.state.lacks_senders, false)) {
+  if (!is_here && open.state.entries.size() < found.head.entries) {
+    // This file takes over all entries, also those that the actor does not need yet.
     open.state.entries = found.file->entries(open.name, found.head);
+    open.state.lacks_senders = false;
   }
   StateHead head = is_here ? found.head : file.head(open.name);
   head.epoch = open.epoch;
@@ -249,6 +252,8 @@ void SqliteTable::take_over(StateFile& file, Open& open) {
   head.is_erased = false;
   if (!is_here) {
     file.replace(open.name, head, open.state);
+    StateStore::Entries& entries = open.state.entries;
+    entries.erase(entries.lower_bound(StateStore::deferred_prefix), entries.end());
   } else if (found.head.epoch != open.epoch || found.head.is_erased) {
     file.write_head(open.name, head);
   }

@@ -26,7 +26,7 @@ class SimulatedTable final : public StateTable {
           row.is_erased = false;
           row.epoch = each.epoch;
           each.state = row.state;
-          leave_out_senders(each.state);
+          leave_out_entries(each.state);
         }
       }
       return Result<void>{};
@@ -169,10 +169,12 @@ class SimulatedTable final : public StateTable {
   }
 
   [[nodiscard]] bool keeps_packed() const override { return true; }
+  [[nodiscard]] bool defers_entries() const override { return true; }
 
  private:
   /// Much sooner than a real table, so that small tests meet it.
-  static void leave_out_senders(State& state) {
+  static void leave_out_entries(State& state) {
+    state.entries.erase(state.entries.lower_bound(StateStore::deferred_prefix), state.entries.end());
     const auto first = state.entries.lower_bound(StateStore::sender_prefix);
     const auto end = state.entries.lower_bound(StateStore::behind_senders);
     state.lacks_senders = std::distance(first, end) > 2;
