@@ -9,12 +9,11 @@ troupe_module(actors
     cell/handler_scope.hpp cell/suspects.hpp rules/bans.hpp scheduler/thread_guard.hpp
     cell/system_core.hpp cell/system_events.hpp cell/turn_clock.hpp
     cell/parts/actor_timers.hpp cell/parts/ask_rings.hpp cell/parts/by_actor.hpp
-    cell/parts/deliveries.hpp cell/parts/family.hpp cell/parts/idle_timer.hpp
-    cell/parts/backlog.hpp cell/parts/interceptor.hpp cell/parts/name_orders.hpp
-    cell/parts/once_requests.hpp cell/parts/piped_replies.hpp cell/parts/stash.hpp
-    cell/parts/state_keeper.hpp
+    cell/parts/family.hpp cell/parts/idle_timer.hpp
+    cell/parts/interceptor.hpp
+    cell/parts/piped_replies.hpp cell/parts/stash.hpp
     cell/parts/suspended_coroutines.hpp cell/parts/watchers.hpp
-    cell/parts/stored_work.hpp cell/parts/sender_reader.hpp message/sink_pointer.hpp
+    message/sink_pointer.hpp
     message/atomic_ref.hpp scheduler/usable_cores.hpp
     coroutine/await_guard.hpp coroutine/channel.hpp coroutine/pause.hpp coroutine/suspension.hpp
     coroutine/task.hpp
@@ -38,22 +37,28 @@ troupe_module(actors
     scheduler/thread_number.hpp scheduler/timer_thread.hpp scheduler/timers.hpp
     scheduler/worker.hpp scheduler/worker_pool.hpp
     cell/job_run.hpp cell/run_book.hpp cell/runtime_requests.hpp
-    cell/parts/attempts.hpp cell/parts/jobs.hpp cell/parts/reminders.hpp cell/parts/sweeper.hpp
     state/field_values.hpp state/job_messages.hpp state/map_entries.hpp state/old_state.hpp
     state/replied.hpp state/stored_map.hpp state/stored_value.hpp state/unknown_fields.hpp
     state/work_entries.hpp
     state/actor_state.hpp state/delivery.hpp state/state_fields.hpp
+    cell/cell_owner.hpp cell/stored_actor.hpp durable/answer_archive.hpp durable/answer_index.hpp
+    durable/attempts.hpp durable/backlog.hpp durable/deduplicator.hpp durable/deliveries.hpp
+    durable/entry_reader.hpp durable/jobs.hpp durable/name_orders.hpp durable/once_answers.hpp
+    durable/open_requests.hpp durable/outbox.hpp durable/outbox_entries.hpp durable/reminders.hpp
+    durable/retry.hpp durable/runtime_messages.hpp durable/sender_reader.hpp durable/senders.hpp
+    durable/state_keeper.hpp durable/stored_answer.hpp durable/sweeper.hpp durable/work_owner.hpp
+    durable/work_table.hpp durable/work_tables.hpp
   SOURCES
     actor.cpp actor_ref.cpp actor_system.cpp ask.cpp reply_right.cpp send.cpp
     cell/actor_cell.cpp cell/cell_parts.cpp cell/cell_table.cpp cell/errands.cpp cell/failures.cpp
-    cell/inbox.cpp cell/lease.cpp cell/lifecycle.cpp cell/rest.cpp cell/stored_state.cpp
+    cell/inbox.cpp cell/lease.cpp cell/lifecycle.cpp cell/rest.cpp
     cell/handler_scope.cpp cell/suspects.cpp rules/bans.cpp scheduler/thread_guard.cpp
     cell/suspension.cpp cell/system_core.cpp
-    cell/parts/actor_timers.cpp cell/parts/ask_rings.cpp cell/parts/deliveries.cpp
-    cell/parts/backlog.cpp cell/parts/family.cpp cell/parts/name_orders.cpp
-    cell/parts/idle_timer.cpp cell/parts/interceptor.cpp cell/parts/once_requests.cpp
-    cell/parts/piped_replies.cpp cell/parts/stash.cpp cell/parts/state_keeper.cpp
-    cell/parts/watchers.cpp cell/parts/stored_work.cpp cell/parts/sender_reader.cpp
+    cell/parts/actor_timers.cpp cell/parts/ask_rings.cpp
+    cell/parts/family.cpp
+    cell/parts/idle_timer.cpp cell/parts/interceptor.cpp
+    cell/parts/piped_replies.cpp cell/parts/stash.cpp
+    cell/parts/watchers.cpp
     message/sink_pointer.cpp scheduler/usable_cores.cpp
     mailbox/intake.cpp mailbox/mailbox_policy.cpp
     message/block_pool.cpp message/chain.cpp message/envelope.cpp message/ledger.cpp
@@ -67,10 +72,15 @@ troupe_module(actors
     scheduler/thread_number.cpp scheduler/timer_thread.cpp scheduler/timers.cpp
     scheduler/worker_pool.cpp
     cell/job_run.cpp cell/run_book.cpp cell/runtime_requests.cpp
-    cell/parts/attempts.cpp cell/parts/jobs.cpp cell/parts/reminders.cpp cell/parts/sweeper.cpp
     state/actor_state.cpp state/field_values.cpp state/map_entries.cpp state/unknown_fields.cpp
     reporting.cpp cell/observer.cpp cell/timed_handler.cpp message/kind_table.cpp
     observe/event_ring.cpp observe/own_metrics.cpp observe/span_book.cpp
+    cell/cell_owner.cpp cell/stored_actor.cpp state/work_entries.cpp durable/answer_archive.cpp
+    durable/answer_index.cpp durable/attempts.cpp durable/backlog.cpp durable/deduplicator.cpp
+    durable/deliveries.cpp durable/entry_reader.cpp durable/jobs.cpp durable/name_orders.cpp
+    durable/once_answers.cpp durable/open_requests.cpp durable/outbox.cpp durable/outbox_entries.cpp
+    durable/reminders.cpp durable/retry.cpp durable/runtime_messages.cpp durable/sender_reader.cpp
+    durable/senders.cpp durable/state_keeper.cpp durable/sweeper.cpp durable/work_tables.cpp
   TESTS
     actor.test.cpp actor_ref.test.cpp actor_system.test.cpp ask.test.cpp
     cell/dispatch.test.cpp cell/failures.test.cpp cell/lease.test.cpp cell/lifecycle.test.cpp
@@ -95,12 +105,21 @@ troupe_module(actors
     scheduler/worker_pool.test.cpp
     state/deliver.test.cpp state/once.test.cpp state/stored_actor.test.cpp
     state/accepted_work.test.cpp state/stored_coroutines.test.cpp
-    testing/hosted_name.test.cpp testing/testing.test.cpp
+    testing/hosted_name.test.cpp testing/testing.test.cpp cell/stored_actor.test.cpp
     ../store/testing/simulated_store.cpp ../store/testing/simulated_table.cpp
   LINKS troupe::base
   TEST_LINKS troupe::store troupe::test_kit troupe_asio)
 
 if(TROUPE_TESTS)
+  # Without an actor system.
+  troupe_tests(work-tests
+    SOURCES
+      durable/answer_archive.test.cpp durable/answer_index.test.cpp durable/deduplicator.test.cpp
+      durable/deliveries.test.cpp durable/entry_reader.test.cpp durable/jobs.test.cpp
+      durable/once_answers.test.cpp durable/open_requests.test.cpp durable/outbox.test.cpp
+      durable/outbox_entries.test.cpp durable/reminders.test.cpp durable/retry.test.cpp
+      durable/senders.test.cpp durable/work_tables.test.cpp
+    LINKS troupe::actors)
   troupe_tests(state-tests
     SOURCES state/remind.test.cpp state/stored_values.test.cpp
     LINKS troupe::actors troupe::test_kit)

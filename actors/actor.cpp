@@ -6,6 +6,9 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/cell_parts.hpp"
+#include "actors/durable/name_orders.hpp"
+#include "actors/durable/outbox.hpp"
+#include "actors/durable/reminders.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "base/log.hpp"
 
@@ -17,7 +20,7 @@ StateKeeper& state_for(ActorCell& cell, const char* function) {
   if (cell.type().state == nullptr) {
     throw std::logic_error{std::string{function} + " wants TROUPE_STATE in the class"};
   }
-  return *cell.parts().state;
+  return cell.parts().stored->keeper();
 }
 
 }  // namespace
@@ -122,8 +125,8 @@ base::Outcome Actor::stash_any(Envelope message, ReplyRight asker) {
 }
 void Actor::give_order(Names::Order order, const std::string& name) const {
   Names& all = names();
-  if (StateKeeper* state = ActorCell::current_state()) {
-    state->orders().add(order, name);
+  if (StoredActor* stored = ActorCell::current_stored()) {
+    stored->keeper().tables().get<NameOrders>().add(order, name);
   } else {
     order == Names::Order::start ? all.start_any(name) : all.stop(name);
   }
@@ -136,7 +139,7 @@ void Actor::deliver_any(const AnyRef& to, const Envelope& message, const Deliver
     throw std::logic_error{
         "deliver() wants TROUPE_STATE and a public handler `on(const Undelivered&)` in the class"};
   }
-  cell_->parts().state->deliveries().add(to, *message, options, traits);
+  cell_->parts().stored->keeper().tables().get<Outbox>().add(to, *message, options, traits);
 }
 void Actor::remind_any(base::WallTime from, base::Duration delay, const Envelope& message,
                        std::string_view key) {
@@ -145,13 +148,14 @@ void Actor::remind_any(base::WallTime from, base::Duration delay, const Envelope
     throw std::logic_error{"remind() wants " + std::string{message->type->name} +
                            " in the Protocol of " + std::string{cell_->type().name}};
   }
-  state.reminders().set(from + std::clamp(delay, {}, base::WallTime::max() - from), *message, key);
+  state.tables().get<Reminders>().set(from + std::clamp(delay, {}, base::WallTime::max() - from),
+                                      *message, key);
 }
 void Actor::cancel_reminder_any(const MessageType& message, std::string_view key) {
-  state_for(*cell_, "cancel_reminder()").reminders().cancel(message.name, key);
+  state_for(*cell_, "cancel_reminder()").tables().get<Reminders>().cancel(message.name, key);
 }
 void Actor::erase_state() {
-  state_for(*cell_, "erase_state()").want_erasure();
+  state_for(*cell_, "erase_state()").erase();
 }
 void Actor::subscribe_any(const std::string& topic, const MessageType& message) {
   const ActorType& type = cell_->type();

@@ -48,7 +48,14 @@ struct Terminated {
   std::string name{};
 };
 
-enum class Handled : std::uint8_t { done, suspended, not_understood, undecodable, banned };
+enum class Handled : std::uint8_t {
+  done,
+  suspended,
+  not_understood,
+  undecodable,
+  banned,
+  renamed,  ///< a field of a stored message seems to be; see FormerField
+};
 
 /// The untyped base of behaviours; see cell/behaviour.hpp.
 class BehaviourBase {
@@ -106,7 +113,8 @@ struct ActorType {
 ///
 ///   void on(const M&)              handles a message; an ask is answered when the function returns
 ///   R on(const M&)                 replies to an ask; M has `using Reply = R`. A Result<R> may
-///                                  refuse, an AskResult<R> passes on another ask's result
+///                                  refuse, an AskResult<R> passes on another ask's result.
+///                                  Its not_run becomes may_have_run, because this handler has run
 ///   Task<R> on(M)                  a coroutine, which may co_await. Other messages wait for its
 ///                                  end, unless the class has
 ///                                  `static constexpr bool reentrant = true`
@@ -252,7 +260,8 @@ class Actor {
   ///   reference must be one from find().
   /// - For a pool, or another receiver without TROUPE_STATE, the message must be `idempotent`. Such
   ///   a job runs at least once, and in any order.
-  /// - A Refusal undoes what the receiver's handler has changed and sent.
+  /// - A Refusal undoes what the receiver's handler has changed and sent. So does any other error
+  ///   with which it answers, and that counts as a failed attempt.
   /// - While 10,000 messages or 200,000 jobs of this actor wait, so does its mailbox.
   /// - A message may take 64 KiB. A larger one throws std::length_error.
   template <class T, base::Message M>
@@ -278,8 +287,8 @@ class Actor {
   ///
   /// - It replaces an earlier one of the same type and key, which is then never handled.
   /// - It is never early, and takes effect once. To repeat it, call remind() in its handler.
-  /// - If its handler throws, it comes again after 1 to 10 s. A Refusal undoes the handler, and ends
-  ///   the reminder.
+  /// - If its handler throws or answers with an error, it is undone, and comes again after 1 to 10 s.
+  ///   A Refusal undoes the handler, and ends the reminder.
   /// - A message may take 64 KiB, and a key 1,024 bytes. More throws std::length_error.
   ///
   /// Throws std::logic_error unless the class has TROUPE_STATE, and M in its Protocol.

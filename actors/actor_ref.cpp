@@ -9,7 +9,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/observer.hpp"
-#include "actors/cell/parts/state_keeper.hpp"
+#include "actors/cell/stored_actor.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/reply_right.hpp"
 
@@ -60,7 +60,7 @@ base::Outcome AnyRef::post(Envelope&& message) const {
 }
 
 bool AnyRef::post_value(const MessageType& type, const void* value) const {
-  if (!*this || ActorCell::current_state() != nullptr || TraceScope::current()) {
+  if (!*this || ActorCell::current_stored() != nullptr || TraceScope::current()) {
     return false;
   }
   const ActorCell* const sender = ActorCell::current();
@@ -82,8 +82,8 @@ base::Outcome AnyRef::pass_on(Envelope&& message) const {
   }
   message->target = id_;
   base::Outcome outcome = base::Outcome::accepted;
-  if (StateKeeper* state = ActorCell::current_state()) [[unlikely]] {
-    outcome = state->send_when_stored(*this, std::move(message));
+  if (StoredActor* state = ActorCell::current_stored()) [[unlikely]] {
+    outcome = state->keeper().send_when_stored(*this, std::move(message));
   } else {
     outcome = sink()->deliver(std::move(message));
   }

@@ -5,7 +5,7 @@
 #include "actors/ask.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/parts/ask_rings.hpp"
-#include "actors/cell/parts/state_keeper.hpp"
+#include "actors/cell/stored_actor.hpp"
 #include "actors/cell/system_core.hpp"
 
 namespace troupe::actors {
@@ -86,14 +86,14 @@ void ReplyRight::send(Envelope reply) {
   if (!to.sink->exists()) {
     return;
   }
-  if (StateKeeper* state = ActorCell::current_state()) [[unlikely]] {
-    if (&state->cell() == to.sink) {  // a request with `once`
-      state->take_answer(std::move(reply));
+  if (StoredActor* state = ActorCell::current_stored()) [[unlikely]] {
+    if (&state->cell() == to.sink) {  // see OpenRequests
+      state->take_answer(std::move(reply), false);
       return;
     }
     // Other errors tell nothing of the actor's state, and need not wait for it.
     if (is_answer(reply)) {
-      (void)state->send_when_stored({*to.sink, to.request}, std::move(reply));
+      (void)state->keeper().send_when_stored({*to.sink, to.request}, std::move(reply));
       return;
     }
   }
@@ -128,6 +128,10 @@ base::Outcome ReplyRight::forward_begun(const AnyRef& to, Envelope message) {
   PendingRequests& requests = to_.sink->system().requests();
   if (to_.sink == &requests) {
     requests.note_forwarded(to_.request);
+    return forward(to, std::move(message));
+  }
+  if (StoredActor* stored = ActorCell::current_stored(); stored && &stored->cell() == to_.sink) {
+    stored->note_forwarded(to_.request);
     return forward(to, std::move(message));
   }
   // The asker's node cannot know that a handler has begun (G7). So the answer comes here first.

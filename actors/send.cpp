@@ -6,7 +6,7 @@
 #include "actors/ask.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/parts/state_keeper.hpp"
+#include "actors/cell/stored_actor.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/mailbox/mailbox_policy.hpp"
 
@@ -191,12 +191,12 @@ Send::~Send() {
 }
 
 bool Send::await_suspend(std::coroutine_handle<> sender) {
-  StateKeeper* state = ActorCell::current_state();
+  StoredActor* state = ActorCell::current_stored();
   // An actor's message to itself has to see whether its own handler holds the mailbox.
   if (state != nullptr && waiting_ && waiting_->to_ != nullptr && waiting_->to_->exists() &&
       waiting_->to_.get() != &state->cell()) {
     waiting_->begin(sender);
-    state->call_when_stored([waiting = waiting_] { waiting->leave(); },
+    state->keeper().call_when_stored([waiting = waiting_] { waiting->leave(); },
                             {*waiting_->to_.get(), waiting_->target_});
     return true;
   }

@@ -21,7 +21,7 @@ class Rules:
     def __init__(self, path):
         self.layers, self.libraries, self.forbidden, self.testing = {}, [], [], []
         self.frozen = []
-        self.orders = {}
+        self.orders, self.entries = {}, {}
         for number, line in enumerate(path.read_text().splitlines(), 1):
             if line.strip() and not line.startswith("#"):
                 try:
@@ -38,7 +38,8 @@ class Rules:
             self.layers[name.strip()] = allowed.split()
         elif kind == "order":
             folder, _, stems = rest.partition(":")
-            self.orders[folder.strip()] = stems.split()
+            self.orders[folder.strip()] = [stem.rstrip("+") for stem in stems.split()]
+            self.entries[folder.strip()] = [stem[:-1] for stem in stems.split() if stem[-1] == "+"]
         elif kind == "library":
             what, _, homes = rest.partition(" in ")
             name, *headers = what.split()
@@ -87,7 +88,7 @@ def check_order(rules, name, header):
     if wanted.stem not in stems or matches(name, rules.testing):
         return
     if source.parent != wanted.parent:
-        if wanted.stem != stems[-1]:
+        if wanted.stem not in [stems[-1], *rules.entries[wanted.parent.as_posix()]]:
             yield f"'{header}' is inside: include '{wanted.parent}/{stems[-1]}.hpp'"
     elif source.stem not in stems[stems.index(wanted.stem):]:
         yield f"'{source.stem}' comes before '{wanted.stem}', and must not include it"

@@ -60,6 +60,9 @@ class CheckLayers(unittest.TestCase):
         self.assert_refused("node/hosting/catalog.cpp", '#include "node/hosting/locator.hpp"', "before")
         self.assert_allowed("node/a.cpp", '#include "node/hosting/hosting.hpp"')
         self.assert_refused("node/a.cpp", '#include "node/hosting/catalog.hpp"', "is inside")
+        self.assert_allowed("actors/cell/a.cpp", '#include "actors/durable/outbox.hpp"')
+        self.assert_refused("actors/cell/a.cpp", '#include "actors/durable/jobs.hpp"', "is inside")
+        self.assert_refused("actors/durable/jobs.cpp", '#include "actors/cell/inbox.hpp"', "must not")
 
     def test_lets_a_test_use_all_that_its_folder_may(self):
         self.assert_allowed("actors/rules/a.test.cpp", '#include "actors/cell/actor_cell.hpp"')

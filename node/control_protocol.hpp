@@ -230,7 +230,7 @@ struct DeliveryRow {
   std::uint64_t count = 0;
   std::string message;  ///< its type; empty if it is not known
   std::int64_t age_ms = 0;
-  std::uint32_t failures = 0;  ///< since the sender was started
+  std::uint32_t failures = 0;
   std::string failure;         ///< the last one, for a person
   bool is_recalled = false;
   std::uint64_t running = 0;  ///< jobs that workers have begun
@@ -241,7 +241,7 @@ struct ReminderRow {
   std::string key;
   base::WallTime time{};
   std::int64_t in_ms = 0;      ///< negative if it is overdue
-  std::uint32_t failures = 0;  ///< since the actor was started
+  std::uint32_t failures = 0;
   std::string failure;         ///< the last one, for a person
   TROUPE_MESSAGE(ReminderRow, message, key, time, in_ms, failures, failure)
 };

@@ -5,6 +5,7 @@
 
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/dispatch.hpp"
+#include "actors/cell/job_run.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/turn_clock.hpp"
@@ -20,9 +21,11 @@ namespace {
 [[gnu::always_inline]] inline bool has_next_aside(const ActorCell::Parts& parts) {
   return (parts.piped_replies && parts.piped_replies->has_next()) ||
          (parts.stash && parts.stash->has_next()) ||
-         (parts.state &&
-          (parts.state->has_urgent() || (!parts.deferred && parts.state->has_ready_reminder())));
+         (parts.stored && parts.stored->has_put_aside());
 }
+
+constexpr const char* receiver_lacks_state =
+    "only actors with TROUPE_STATE get messages of deliver() that are not idempotent";
 
 }  // namespace
 
@@ -81,8 +84,8 @@ void ActorCell::abandon() {
   destroy_tasks(base::Outcome::stopped, "the node ended");
   destroy_object();
   if (parts_) {
-    if (parts_->state) {
-      parts_->state->end_deliveries();
+    if (parts_->stored) {
+      (void)parts_->stored->keeper().end();
     }
     parts_->on_left = nullptr;
     parts_->use_rare().successor = {};
@@ -181,7 +184,7 @@ void ActorCell::prefetch() const {
   __builtin_prefetch(actor_);
   if (parts_) {
     __builtin_prefetch(&parts_->tasks);
-    __builtin_prefetch(&parts_->state);
+    __builtin_prefetch(&parts_->stored);
     __builtin_prefetch(&parts_->interceptor);
   }
 }
@@ -205,7 +208,7 @@ bool ActorCell::is_held_up() const {
   const std::size_t tasks = parts_->tasks.size();
   return parts_->holds != 0 || (parts_->deferred && !has_put_aside()) ||
          (tasks != 0 && (!type().is_reentrant || tasks >= parts_->tasks_max)) ||
-         (parts_->state && parts_->state->is_full());
+         (parts_->stored && parts_->stored->keeper().holds_mailbox());
 }
 
 std::function<void()> ActorCell::hold_messages() {
@@ -239,10 +242,12 @@ void ActorCell::wait_for_room(const std::shared_ptr<WaitingSend>& sender) {
   asker_ = &asker;
   Handled handled = Handled::done;
   try {
-    handled = type().dispatch(*actor_, *this, block);
+    handled = block.type_id == message_type<StoredDelivery>.id && remembers()
+                  ? parts_->stored->take_delivery(block)
+                  : type().dispatch(*actor_, *this, block);
   } catch (...) {
     note_exception();
-    blame(message->type_id);
+    blame(content_type(*message));
   }
   if (handled == Handled::done) [[likely]] {
     asker_ = nullptr;
@@ -312,23 +317,18 @@ void ActorCell::handle_put_aside() {
     create_actor();
     return;
   }
-  if (parts_->state && parts_->state->has_urgent()) {
-    MessageInHand message{parts_->state->work().take_urgent()};
-    system().count_sent();
-    handle_message(message);
-    return;
-  }
-  if (parts_->piped_replies && parts_->piped_replies->has_next()) {
+  const bool is_urgent = parts_->stored && parts_->stored->has_urgent();
+  if (!is_urgent && parts_->piped_replies && parts_->piped_replies->has_next()) {
     guarded([this] { parts_->piped_replies->call_next(); });
     after_user_code();
     return;
   }
   const bool is_stashed = parts_->stash && parts_->stash->has_next();
-  MessageInHand message{is_stashed ? parts_->stash->take_next()
-                                   : parts_->state->reminders().take_ready()};
+  MessageInHand message{is_urgent    ? parts_->stored->take_urgent()
+                        : is_stashed ? parts_->stash->take_next()
+                                     : parts_->stored->take_reminder()};
   if (const ReplyAddress asker = message->reply();
-      asker.sink == this && remembers() && parts_->state->is_outdated_reminder(asker.request)) {
-    const ReplyRight dropped{asker, false, base::time_never};
+      asker.sink == this && remembers() && !parts_->stored->begin_again(asker.request)) {
     return;
   }
   system().count_sent();  // a stashed one was counted as delivered
@@ -344,14 +344,11 @@ void ActorCell::finish_message(MessageInHand& message, Handled handled) {
   switch (handled) {
     case Handled::done:
     case Handled::suspended:
-      if (message->reply().sink == this && remembers() && !type().is_reentrant) {  // a reminder
-        parts_->state->note_waiting_delivery();
-      }
       message.drop();
       system().ledger().count_handled(type().kind);
       return;
     case Handled::not_understood:
-      if (take_pair(message) || take_delivery(message) || take_job_offer(message)) {
+      if (take_pair(message) || take_job(message)) {
         return;
       }
       if (type().unhandled != nullptr && message->reply().sink != this) {  // else a reminder
@@ -382,7 +379,64 @@ void ActorCell::finish_message(MessageInHand& message, Handled handled) {
     case Handled::undecodable:
       make_dead_letter(message, base::Outcome::undecodable, std::exchange(parts().use_rare().undecodable, {}));
       return;
+    case Handled::renamed:  // it comes again, so it is no dead letter
+      system().count_delivered();
+      ReplyRight{message->reply(), message->by_name, message->deadline}.fail(
+          {AskError::Kind::not_run, base::Outcome::undecodable,
+           "it waits for a program that can read it: " + std::exchange(parts().use_rare().undecodable, {}),
+           base::Errc::version_mismatch});
+      return;
   }
+}
+
+/// For a message of deliver() to an actor without state, and the offer of a job. Returns false if it
+/// is another message, or if the actor has workers for it.
+bool ActorCell::take_job(MessageInHand& message) {
+  const bool is_delivery = message->type_id == message_type<StoredDelivery>.id;
+  if (!is_delivery && (message->type_id != message_type<JobOffer>.id || type().passes_jobs_on)) {
+    return false;
+  }
+  if (is_delivery) {
+    const auto delivery = value_in<StoredDelivery>(*message);
+    if (!delivery.ok() || !ask_for_job(*delivery, *message)) {
+      delivery.ok() ? make_dead_letter(message, base::Outcome::refused, receiver_lacks_state)
+                    : make_dead_letter(message, base::Outcome::undecodable, delivery.error().context);
+      return true;
+    }
+  } else if (const auto offer = value_in<JobOffer>(*message, decode_context()); offer.ok()) {
+    run_offered_job(*this, offer.value(), {message->reply(), message->by_name, message->deadline});
+  } else {
+    make_dead_letter(message, base::Outcome::undecodable, offer.error().context);
+    return true;
+  }
+  message.drop();
+  system().count_delivered();
+  return true;
+}
+
+void ActorCell::take_urgent(Envelope message) {
+  if (message->type_id == message_type<RunStep>.id) {
+    take_run_step(*this, std::move(message));
+  } else if (type().state != nullptr) {
+    parts_->stored->add_urgent(std::move(message));
+  } else if (const auto urgent = value_in<UrgentDelivery>(*message);
+             !urgent.ok() || !ask_for_job(urgent->delivery, *message)) {
+    system().count_sent();
+    system().dead_letter(std::move(message),
+                         {AskError::Kind::not_run, base::Outcome::refused, receiver_lacks_state});
+  }
+}
+
+StoredActor* ActorCell::stored_of_object() const {
+  return has_object() ? parts_->stored.get() : nullptr;
+}
+
+void ActorCell::skip_state_comparison() {
+  parts_->stored->keeper().skip_comparison();
+}
+
+bool ActorCell::begin_once(OnceRequest once, const MessageBlock& message) {
+  return parts_->stored->begin_once(std::move(once), message);
 }
 
 /// Puts the two messages aside, to be handled next. Returns false if it is another message.
@@ -408,15 +462,17 @@ void ActorCell::note_exception() {
     parts().use_rare().crash_text = detail::text_of_exception();
   }
   crashed_ = true;
-  // One bad job says nothing about the next. The messages of a pool all have an asker, and those
-  // of the worker's own timers, which would fail in a loop, have none.
-  parts_->use_rare().restarts_at_once =
-      parts_->rare().restart == pool_worker_restarts && asker_ != nullptr && asker_->to.request;
   const AskError error = AskError::of_exception(AskError::Kind::may_have_run,
                                                 "the actor crashed: " + parts_->rare().crash_text);
-  if (parts_->state) {
-    parts_->state->undo(error);
-  }
+  const base::ActorId request = asker_ != nullptr ? asker_->to.request : base::ActorId{};
+  const bool is_stored_work = (parts_->stored && parts_->stored->roll_back(error)) ||
+                              (request && request == parts_->rare().job_request);
+  // Stored work has a backoff of its own, and one bad job says nothing about the next. The messages
+  // of a pool all have an asker. Those of a worker's timers, which would fail in a loop, have none.
+  const RestartPolicy& policy = parts_->rare().restart;
+  parts_->use_rare().restarts_at_once =
+      (is_stored_work && policy == SpawnOptions::restart_default) ||
+      (request && policy == pool_worker_restarts);
   take_reply_right().fail(error);
 }
 
@@ -424,11 +480,10 @@ void ActorCell::resume(std::uint64_t token) {
   if (state_ != State::running || !parts_) {
     return;
   }
+  parts_->is_resuming = parts_->stored != nullptr;
   if (!parts_->suspended || !parts_->suspended->resume(token)) {
+    parts_->is_resuming = false;
     return;
-  }
-  if (parts_->state) {
-    parts_->state->note_resumed();
   }
   collect_finished_tasks();
   after_user_code();
@@ -478,15 +533,15 @@ void ActorCell::collect_finished_tasks() {
 
 /// Saves, fails or stops the actor, as its code has asked for.
 void ActorCell::act_on_user_code() {
-  if (with_state_ != nullptr) [[unlikely]] {
-    settle_state();
+  if (with_state_ != nullptr && parts_ && parts_->stored) [[unlikely]] {
+    parts_->stored->commit();
   }
   if (std::exchange(crashed_, false)) {
     // Watchers must hear of the failure, even if the handler has called stop().
     stop_requested_ = false;
     fail(ExitReason::crashed, std::exchange(parts_->use_rare().crash_text, {}));
   }
-  if (with_state_ != nullptr && state_ == State::running && parts_->state->has_erased()) {
+  if (with_state_ != nullptr && state_ == State::running && parts_->stored->keeper().has_erased()) {
     stop_requested_ = false;
     begin_stop(ExitReason::stopped, "it has erased its state");
   }

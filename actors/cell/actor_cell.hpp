@@ -25,7 +25,7 @@
 
 namespace troupe::actors {
 
-class StateKeeper;
+class StoredActor;
 class TimedHandler;
 class TurnClock;
 
@@ -53,6 +53,10 @@ class ActorCell final : public Inbox {
   /// Takes begin_life() back, before the cell is scheduled. No code of the actor has run.
   void cancel_life();
   [[nodiscard]] bool is_running() const { return state_ == State::running; }
+  /// Whether it runs, or will once it has its state or its next object.
+  [[nodiscard]] bool is_alive() const {
+    return state_ == State::running || state_ == State::loading || state_ == State::failed;
+  }
   /// Ends the actor while the system is being destroyed. No worker runs then.
   void abandon();
 
@@ -165,39 +169,32 @@ class ActorCell final : public Inbox {
   struct Parts;
   [[nodiscard]] Parts& parts();
 
-  // stored_state.cpp: actors with TROUPE_STATE
-  /// The state of the actor that runs on this thread, if its messages must wait until that is
-  /// stored. Else null.
-  [[nodiscard]] static StateKeeper* current_state() {
-    return with_state_ != nullptr ? with_state_->state_of_object() : nullptr;
+  /// The actor that runs on this thread, if its messages must wait until its state is stored. Else
+  /// null.
+  [[nodiscard]] static StoredActor* current_stored() {
+    return with_state_ != nullptr ? with_state_->stored_of_object() : nullptr;
   }
   [[nodiscard]] bool has_object() const { return actor_ != nullptr; }
   [[nodiscard]] Actor& object() const { return *actor_; }
   /// For a constant handler, which changes nothing.
   void skip_state_comparison();
-  /// Begins a request with `once`, or a message of deliver(). Returns false if it was begun before:
-  /// its handler must not run, and its asker gets the first answer.
-  [[nodiscard]] bool begin_once(const RequestKey& key);
+  /// See StoredActor::begin_once().
+  [[nodiscard]] bool begin_once(OnceRequest once, const MessageBlock& message);
   /// An UrgentDelivery or a RunStep has passed the mailbox.
   void take_urgent(Envelope message);
-  /// The store has answered: makes the actor's object, unless the actor was stopped before.
-  void state_loaded(base::Result<base::StateStore::State>& stored);
-  /// The store has answered again, and the actor may have waited for that to end.
-  void state_saved();
+  /// The store has answered, and the actor may have waited for that to end.
+  void go_on_stopping();
   /// Ends the actor once its children have ended.
   void begin_stop(ExitReason reason, std::string text);
   void child_given_up(const Terminated& notice);
-  void tell_undelivered(const Undelivered& notice) { type().undelivered(*actor_, notice); }
-  /// Calls the handler of Replied, if the delivery wants that. Fails if the reply does not fit.
-  [[nodiscard]] base::Result<void> tell_replied(const AnyRef& from, const StoredDelivery& delivery,
-                                                base::ByteView reply);
   /// Whether the actor runs without an object; see SpawnOptions::woken.
   [[nodiscard]] bool is_dormant() const { return actor_ == nullptr && state_ == State::running; }
   /// Has a dormant actor get its object, after the present call.
   void wake_up();
 
  private:
-  enum class State : std::uint8_t { vacant, launching, running, failed, stopping, releasing };
+  friend class StoredActor;
+  enum class State : std::uint8_t { vacant, launching, loading, running, failed, stopping, releasing };
   class CurrentCell;
   struct RunningTask;
   /// The sender of the message in hand, and the address for the answer.
@@ -226,6 +223,8 @@ class ActorCell final : public Inbox {
   void make_dead_letter(MessageInHand& message, base::Outcome outcome, std::string why);
   void finish_message(MessageInHand& message, Handled handled);
   bool take_pair(MessageInHand& message);
+  bool take_job(MessageInHand& message);
+  [[nodiscard]] StoredActor* stored_of_object() const;
   template <class Function>
   void guarded(Function&& function);
   void note_exception();
@@ -280,13 +279,6 @@ class ActorCell final : public Inbox {
   void children_overdue();
   void await_children();
   void child_failed(const Ending& ending);
-
-  // stored_state.cpp
-  [[nodiscard]] StateKeeper* state_of_object() const;
-  void settle_state();
-  bool take_delivery(MessageInHand& message);
-  void handle_delivery(const StoredDelivery& delivery);
-  bool take_job_offer(MessageInHand& message);
 
   static inline constinit thread_local ActorCell* current_ = nullptr;
   /// The same cell if its actor has TROUPE_STATE, else null.

@@ -11,9 +11,9 @@
 #include "actors/cell/parts/interceptor.hpp"
 #include "actors/cell/parts/piped_replies.hpp"
 #include "actors/cell/parts/stash.hpp"
-#include "actors/cell/parts/state_keeper.hpp"
 #include "actors/cell/parts/suspended_coroutines.hpp"
 #include "actors/cell/parts/watchers.hpp"
+#include "actors/cell/stored_actor.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/timed_handler.hpp"
 #include "base/random.hpp"
@@ -56,6 +56,8 @@ struct ActorCell::Parts {
     std::uint32_t crashed_type = 0;  ///< of the message, until the failure is noted
     /// The message that has failed is to blame, not the actor. Until the failure is answered.
     bool restarts_at_once = false;
+    base::ActorId job_request;  ///< of the last job that has begun here
+    std::vector<Envelope> postponed_work;  ///< see Control::work
     std::string undecodable;
     std::string exit_text;
     AnyRef successor;
@@ -84,7 +86,7 @@ struct ActorCell::Parts {
   std::unique_ptr<Interceptor> interceptor;
   std::unique_ptr<Rare> rare_part;
   /// Only for classes with TROUPE_STATE.
-  std::unique_ptr<StateKeeper> state;
+  std::unique_ptr<StoredActor> stored;
 
   std::string label;  ///< empty: the type's name
   std::uint64_t epoch = 0;
@@ -100,6 +102,10 @@ struct ActorCell::Parts {
   bool restart_wanted = false;
   /// See ExitReport.
   bool was_waiting = false;
+  /// The code that runs is a coroutine after a co_await. Only for an actor with TROUPE_STATE.
+  bool is_resuming = false;
+  /// The actor ends because it is idle.
+  bool sleeps = false;
   /// Objects in a row that ended before their first message.
   std::uint32_t failed_starts = 0;
   /// Counts the objects of this actor.

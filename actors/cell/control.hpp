@@ -30,8 +30,9 @@ enum class Control : std::uint8_t {
   released,          ///< the name of an actor that ended is free again
   call,              ///< Call: a function to run in the actor
   stored,            ///< Call, from the store, a topic or another node; runs in every state
-  answer,            ///< Envelope: the answer to a request with `once`
+  answer,            ///< Envelope: the answer to one of OpenRequests
   move,              ///< MoveOrder
+  work,              ///< Call of stored work: as `call`, but it waits for a restart
 };
 
 /// Makes the object of an actor, at its start and for each restart.

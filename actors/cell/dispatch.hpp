@@ -109,15 +109,31 @@ constexpr bool is_constant_handler() {
   };
 }
 
+/// For OnceRequest::check_reply. A reply of another type is the asker's to refuse.
+template <class Reply>
+base::Result<void> check_stored_reply(base::ByteView reply, std::uint32_t shape,
+                                      const void* context) {
+  if constexpr (std::is_default_constructible_v<Reply>) {
+    if (shape != base::fingerprint_of<Reply>()) {
+      const auto read = base::from_stored<Reply>(reply, context);
+      if (!read.ok() && read.error().code == base::Errc::version_mismatch) {
+        return read.error();
+      }
+    }
+  }
+  return {};
+}
+
 template <class M, class A>
-Handled handle(A& actor, ActorCell& cell, M& message) {
+Handled handle(A& actor, ActorCell& cell, M& message, [[maybe_unused]] const MessageBlock& block) {
   const HandlerScope scope{{.type = &message_type<M>}};
   if (HandlerScope::is_banned(cell, message_type<M>.id, &message)) [[unlikely]] {
     return Handled::banned;
   }
   if constexpr (HandledOnce<M>) {
     static_assert(!IsStream<ReplyOf<M>>::value, "a stream cannot be the answer of `once`");
-    if (!cell.begin_once({once_key(message)})) {
+    if (!cell.begin_once({once_key(message), once_retention_of<M>, &check_stored_reply<ReplyValue<M>>},
+                         block)) {
       return Handled::done;
     }
   }
@@ -169,7 +185,7 @@ Handled handle(A& actor, ActorCell& cell, M& message) {
 template <class M, class A>
 Handled handle_block(A& actor, ActorCell& cell, MessageBlock& block) {
   if (block.type == &message_type<M>) {
-    return handle<M>(actor, cell, block.as<M>());
+    return handle<M>(actor, cell, block.as<M>(), block);
   }
   static_cast<void>(&readable_type<M>);
   if constexpr (!std::is_void_v<ReplyOf<M>>) {
@@ -189,15 +205,16 @@ Handled handle_block(A& actor, ActorCell& cell, MessageBlock& block) {
     (void)mistake::MessageLacksDefault<M, ProtocolOf<A>>{};
   }
   M message{};
+  reader.is_stored_message = block.control == MessageBlock::stored_mark;
   if (!base::wire_decode(reader, message)) {
     cell.note_undecodable(reader.error().context);
-    return Handled::undecodable;
+    return reader.has_renamed_field ? Handled::renamed : Handled::undecodable;
   }
   if (!reader.at_end()) {
     cell.note_undecodable("bytes follow the message");
     return Handled::undecodable;
   }
-  return handle<M>(actor, cell, message);
+  return handle<M>(actor, cell, message, block);
 }
 
 /// A message with the same fields as here is accepted without decoding it.

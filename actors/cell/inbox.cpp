@@ -25,7 +25,7 @@ constexpr bool passes_mailbox(std::uint32_t type_id) {
   return type_id == urgent || type_id == run_step;
 }
 
-/// `answer` is that to a request with `once`. OnceRequests::open() has given the request's number.
+/// `answer` is that to an open request. OpenRequests::open() has given the request's number.
 Envelope as_control(Envelope answer, std::uint32_t index) {
   const base::ActorId actor{(answer->target.value >> 32U << 32U) | index};
   return control_envelope(Control::answer, actor, std::move(answer));

@@ -5,6 +5,7 @@
 
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/runtime_requests.hpp"
+#include "actors/durable/outbox.hpp"
 
 namespace troupe::actors {
 
@@ -26,7 +27,8 @@ RunReport report_of(const Envelope& reply, bool is_expected) {
   }
   const AskError error = detail::error_of(reply);
   const bool is_strange =
-      error.outcome == base::Outcome::refused || error.outcome == base::Outcome::undecodable;
+      (error.outcome == base::Outcome::refused || error.outcome == base::Outcome::undecodable) &&
+      error.code != base::Errc::version_mismatch;  // a renamed field always waits
   if (error.kind == AskError::Kind::may_have_run) {
     return {RunReport::State::failed, error.reason};
   }
@@ -79,15 +81,24 @@ void begin_run(const std::shared_ptr<ActorRun>& run) {
     }
     run->end(std::move(report));
   });
-  Envelope content =
-      Envelope::encoded(BlockKind::message, run->job.type_id, run->job.shape, run->job.body);
+  Envelope content = stored_message(run->job.type_id, run->job.shape, run->job.body);
   content->target = cell.id();
   content->by_name = true;
   content->set_reply({&requests, request});
+  cell.parts().use_rare().job_request = request;
   cell.parts().use_stash().put_first(std::move(content));
 }
 
 }  // namespace
+
+bool ask_for_job(const StoredDelivery& delivery, MessageBlock& message) {
+  if (delivery.is_idempotent) {
+    ReplyRight{message.reply(), message.by_name, message.deadline}.fail(
+        {AskError::Kind::not_run, base::Outcome::refused, "the receiver has no state",
+         takes_jobs_code});
+  }
+  return delivery.is_idempotent;
+}
 
 std::uint64_t new_run_number(ActorCell& cell) {
   // Processes may have the same seed.
@@ -140,7 +151,8 @@ void take_run_step(ActorCell& cell, Envelope message) {
   switch (step->verb) {
     case RunStep::Verb::begin:
       if (cell.remembers() && cell.is_running() && !cell.parts().deferred) {
-        cell.parts().state->jobs().permit(step.value(), std::move(asker));
+        Outbox& outbox = cell.parts().stored->keeper().tables().get<Outbox>();
+        outbox.permit(step.value(), std::move(asker));
       } else {
         asker.fail({AskError::Kind::not_run, base::Outcome::stopped, "the sender does not run"});
       }

@@ -17,6 +17,10 @@ enum class Permit : std::uint8_t {
   unheard,  ///< it may have counted the run, and has to learn that it did not begin
 };
 
+/// For a receiver without state: tells the sender of the message to offer it as a job. Returns
+/// false if it cannot become one.
+[[nodiscard]] bool ask_for_job(const StoredDelivery& delivery, MessageBlock& message);
+
 /// In the cell's turn: a number that no other run has.
 [[nodiscard]] std::uint64_t new_run_number(ActorCell& cell);
 /// Asks the sender whether the job may begin. Calls `then` once, on any thread.

@@ -44,7 +44,7 @@ base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, Spawn
     (void)parts();  // now, because cluster_name() reads its label on other threads
   }
   if (type.state != nullptr) [[unlikely]] {
-    parts().state = std::make_unique<StateKeeper>(*this, *type.state, options.store);
+    parts().stored = std::make_unique<StoredActor>(*this, *type.state, options.store);
   }
   // The root has no lease, and another thread may be ending it.
   const bool has_actor_above = parent != nullptr && !parent->is_root();
@@ -78,6 +78,9 @@ void ActorCell::handle_control(Envelope control) {
       add_watcher(control->as<WatchOrder>().watcher, control->target);
     }
     return;
+  }
+  if (parts_ && parts_->stored) {
+    parts_->stored->touch();
   }
   switch (kind) {
     case Control::stop: {
@@ -113,6 +116,12 @@ void ActorCell::handle_control(Envelope control) {
         become_vacant();
       }
       return;
+    case Control::work:
+      if (state_ == State::failed) {
+        parts().use_rare().postponed_work.push_back(std::move(control));
+        return;
+      }
+      [[fallthrough]];
     case Control::call:
       if (state_ == State::running) {
         const base::TimePoint worked_at = parts_ ? parts_->worked_at : base::TimePoint{};
@@ -125,7 +134,7 @@ void ActorCell::handle_control(Envelope control) {
       return;
     case Control::stored: control->as<Call>().function(); return;
     case Control::answer:
-      parts_->state->take_answer(std::move(control->as<Envelope>()));
+      parts_->stored->take_answer(std::move(control->as<Envelope>()), true);
       after_user_code();
       return;
     case Control::move:
@@ -149,8 +158,9 @@ std::string ActorCell::exit_text() const {
 }
 
 ExitReport ActorCell::exit_report() const {
-  const bool has_no_state =
-      parts_->state && !parts_->state->is_loaded() && exit_reason() == ExitReason::killed;
+  const auto state = parts_->stored ? parts_->stored->keeper().status()
+                                    : StateKeeper::Status{.is_loaded = true};
+  const bool has_no_state = !state.is_loaded && exit_reason() == ExitReason::killed;
   return {.actor = id(),
           .reason = exit_reason(),
           .text = parts_->rare().exit_text,
@@ -158,7 +168,7 @@ ExitReport ActorCell::exit_report() const {
           .was_waiting = parts_->was_waiting,
           .is_handed_over = static_cast<bool>(parts_->rare().successor),
           .due = parts_->rare().due,
-          .is_outdated = has_no_state && parts_->state->is_outdated()};
+          .is_outdated = has_no_state && state.is_outdated};
 }
 
 std::uint64_t ActorCell::epoch() const {
@@ -187,11 +197,10 @@ void ActorCell::await_name_readers() const {
 
 /// Makes the actor's object, at its start and after a failure.
 void ActorCell::create_actor() {
-  if (parts_ && parts_->state && !parts_->state->is_loaded()) {
-    if (state_ == State::launching) {
-      state_ = State::failed;  // which takes control only
-      parts_->state->ask();
-    }
+  if (state_ == State::launching && parts_ && parts_->stored &&
+      parts_->stored->keeper().store() != nullptr) {
+    state_ = State::loading;
+    parts_->stored->open();
     return;  // called again when the state is here
   }
   state_ = State::running;
@@ -205,7 +214,7 @@ void ActorCell::create_actor() {
         throw std::runtime_error{"its factory made no actor"};
       }
       if (type().state != nullptr) {
-        parts_->state->restore(*actor_);
+        parts_->stored->keeper().restore(*actor_);
       }
       if (is_restart) {
         actor_->on_restart(std::exchange(parts().use_rare().crash_text, {}));
@@ -220,11 +229,17 @@ void ActorCell::create_actor() {
     }
   });
   if (parts_) {
-    const bool would_end_again = stop_requested_ || (parts_->state && parts_->state->erases_nothing());
+    const bool would_end_again = stop_requested_ ||
+                                 (parts_->stored && parts_->stored->keeper().status().has_erased_nothing);
     parts_->failed_starts = crashed_ || would_end_again ? parts_->failed_starts + 1 : 0;
   }
-  if (parts_ && parts_->state) {
-    parts_->state->begin_deliveries();
+  if (parts_ && parts_->stored) {
+    parts_->stored->keeper().begin();
+  }
+  if (is_restart) {
+    for (Envelope& call : std::exchange(parts_->use_rare().postponed_work, {})) {
+      push_control(std::move(call));
+    }
   }
   if (is_restart && parts_->stash) {
     parts_->stash->unstash_all();
@@ -236,6 +251,14 @@ void ActorCell::create_actor() {
       watched_actor_ended(ending);
     }
   }
+}
+
+void ActorCell::wake_up() {
+  in_turn([this] {
+    if (is_dormant()) {
+      create_actor();
+    }
+  })();
 }
 
 /// Ends the actor without waiting for its children.
@@ -250,7 +273,7 @@ void ActorCell::kill(std::string why) {
   destroy_tasks(base::Outcome::stopped, "the actor was killed");
   destroy_object();
   if (type().state != nullptr) {
-    parts_->state->drop_output("the actor was killed");
+    parts_->stored->keeper().drop_output("the actor was killed");
   }
   if (family_) {
     family_->kill_all();
@@ -264,7 +287,8 @@ void ActorCell::destroy_object() {
   if (actor_ != nullptr) {
     maker_->unmake(std::exchange(actor_, nullptr));
     if (type().state != nullptr) {  // what the frames of its coroutines have sent
-      parts_->state->undo("the actor has ended");
+      parts_->stored->keeper().roll_back(
+          {AskError::Kind::may_have_run, base::Outcome::stopped, "the actor has ended"});
     }
   }
 }
@@ -273,7 +297,7 @@ void ActorCell::destroy_object() {
 void ActorCell::end_object(ExitReason reason) {
   guarded([this, reason] { actor_->on_stop(reason); });
   if (type().state != nullptr) {
-    settle_state();
+    parts_->stored->commit();
   }
   if (std::exchange(crashed_, false)) {
     base::log(base::LogLevel::warn, "actors", "on_stop of actor '{}' threw: {}", label(),
@@ -294,7 +318,7 @@ void ActorCell::stop_if_idle() {
 }
 
 void ActorCell::begin_stop(ExitReason reason, std::string text) {
-  if (state_ != State::running && state_ != State::failed) {
+  if (!is_alive()) {
     return;
   }
   const bool was_running = state_ == State::running;
@@ -318,30 +342,34 @@ void ActorCell::begin_stop(ExitReason reason, std::string text) {
   }
 }
 
+void ActorCell::go_on_stopping() {
+  if (state_ == State::stopping && !has_children()) {
+    finish_stop();
+  }
+}
+
 void ActorCell::finish_stop() {
   if (actor_) {
     end_object(exit_reason());
     destroy_object();
   }
+  std::vector<Envelope> own_messages;
   if (type().state != nullptr) {
-    parts_->state->finish();
-  }
-  const bool is_killed = exit_reason() == ExitReason::killed;
-  if (type().state != nullptr && !is_killed && !parts_->state->is_stored()) {
-    return;  // called again when the store has answered
-  }
-  if (parts_ && parts_->state) {
-    parts_->use_rare().due = parts_->state->due();
-    parts_->state->end_deliveries();
+    StateKeeper& keeper = parts_->stored->keeper();
+    keeper.finish(parts_->sleeps || parts_->woken == SpawnOptions::Woken::yes, parts_->sleeps);
+    const StateKeeper::Status status = keeper.status();
+    if (exit_reason() != ExitReason::killed && !status.is_stored) {
+      return;  // called again when the store has answered
+    }
+    parts_->use_rare().due = status.due;
+    own_messages = keeper.end();
   }
   lease_life_ = 0;  // nothing is left that could act
   flush_stash();
   flush_mailbox();
-  if (parts_ && parts_->state) {
-    for (Envelope& message : parts_->state->take_own_messages()) {
-      system().count_sent();
-      pass_on(std::move(message));
-    }
+  for (Envelope& message : own_messages) {
+    system().count_sent();
+    pass_on(std::move(message));
   }
   end_sends();
   if (!parts_ || !parts_->on_exit) {
@@ -448,7 +476,7 @@ void ActorCell::pass_on(Envelope message) {
   // Stored work comes again by itself, and must not come twice.
   if (const ReplyAddress asker = message->reply();
       (message->type_id == message_type<JobOffer>.id && !(message->is_job && parts_ && parts_->on_left)) ||
-      (asker.sink == this && parts_ && parts_->state && parts_->state->is_stored_work(asker.request))) {
+      (asker.sink == this && parts_ && parts_->stored && parts_->stored->is_stored_work(asker.request))) {
     system().count_delivered();
     ReplyRight{asker, message->by_name, message->deadline}.fail(
         {AskError::Kind::not_run, base::Outcome::stopped, "the actor has ended"});

@@ -21,14 +21,16 @@ Tie ActorCell::tie() {
 }
 
 Tie ActorCell::Parts::tie(bool is_restored) const {
+  const StateKeeper::Status state = stored->keeper().status();
   const bool is_at_work = !tasks.empty() || (piped_replies && !piped_replies->is_empty()) ||
-                          (stash && !stash->is_empty()) || state->is_at_work() ||
+                          (stash && !stash->is_empty()) || state.is_pinned ||
                           rare().late_work.use_count() > 1 || holds != 0;
   const bool has_timer = !is_restored && rare().timers && !rare().timers->is_empty();
   const Watchers& watchers = rare().watchers;
   const bool has_watch = is_restored ? !watchers.is_only_subscribed() : !watchers.is_empty();
+  const bool is_in_memory = stored->keeper().store() == nullptr && !state.is_empty;
   return is_at_work                                ? Tie::work
-         : !state->store() && !state->is_empty()   ? Tie::memory
+         : is_in_memory                            ? Tie::memory
          : has_timer                               ? Tie::timer
          : has_watch                               ? Tie::watch
          : interceptor && interceptor->is_in_use() ? Tie::behaviour
@@ -86,11 +88,12 @@ void ActorCell::rest_if_idle() {
     look_again_after(left);
   } else if (is_busy()) {
     look_again_after(idle_time());
-  } else if (tie() != Tie::none || mine.tie(false) != Tie::none || mine.state->stays_awake()) {
+  } else if (tie() != Tie::none || mine.tie(false) != Tie::none ||
+             mine.stored->keeper().status().stays_awake) {
     look_again_after(std::max(idle_time(), tied_look_min));
   } else {
     mine.idle_timer = 0;
-    mine.state->note_rest();
+    mine.sleeps = true;
     begin_stop(ExitReason::stopped, {});
   }
 }
@@ -118,7 +121,7 @@ bool ActorCell::is_waiting() {
     family_->collect();
   }
   const Parts& mine = *parts_;
-  return (state_ == State::failed && mine.failed_starts == 0) || has_children() ||
+  return (is_alive() && state_ != State::running && mine.failed_starts == 0) || has_children() ||
          (mine.rare().timers && !mine.rare().timers->is_empty()) || !mine.rare().watchers.is_empty() || mine.holds != 0 ||
          (mine.piped_replies && !mine.piped_replies->is_empty()) ||
          (mine.interceptor && mine.interceptor->idle_timer().is_set());
@@ -132,7 +135,7 @@ void ActorCell::defer_messages() {
 }
 
 void ActorCell::admit(const std::function<bool(const MessageBlock&)>& is_needed) {
-  if (state_ != State::running && state_ != State::failed) {
+  if (!is_alive()) {
     return;
   }
   std::vector<Envelope>& deferred = parts_->deferred->messages;
@@ -161,18 +164,18 @@ void ActorCell::admit(const std::function<bool(const MessageBlock&)>& is_needed)
 }
 
 ActorCell::OpenHandlers ActorCell::open_handlers() {
-  if (state_ != State::running && state_ != State::failed) {
+  if (!is_alive()) {
     return {};
   }
   Parts& mine = parts();
   // A request with `once` is also open while it lies in the stash, which the next actor gets.
-  const bool answers_once = state_ == State::running && mine.state &&
+  const bool answers_once = state_ == State::running && mine.stored &&
                             (!mine.stash || mine.stash->is_empty()) &&
-                            (mine.state->has_open_request() || mine.state->has_urgent());
+                            mine.stored->has_open_request();
   return {static_cast<std::uint32_t>(mine.tasks.size()),
           mine.rare().late_work ? static_cast<std::uint32_t>(mine.rare().late_work.use_count() - 1) : 0,
           answers_once || (mine.deferred && mine.deferred->has_admitted && has_put_aside()),
-          mine.state && mine.state->job_count() > 0 && mine.state->jobs().has_run_here()};
+          mine.stored && mine.stored->awaits_job_here()};
 }
 
 }  // namespace troupe::actors

@@ -18,8 +18,7 @@ class RunBook {
  public:
   /// Every number of a run has it.
   static constexpr std::uint64_t run_bit = std::uint64_t{1} << 63U;
-  /// An await is answered after this time at the latest, as a sign of life.
-  static constexpr base::Duration await_time = std::chrono::seconds{5};
+  static constexpr base::Duration await_time = run_await_time;
   static constexpr base::Duration report_kept = std::chrono::hours{1};
   /// So long a node that leaves waits for the sender of a report.
   static constexpr base::Duration report_awaited = std::chrono::seconds{30};

@@ -1,43 +1,12 @@
 #pragma once
 
-#include <functional>
-#include <utility>
-
-#include "actors/actor_ref.hpp"
-#include "actors/message/readable_types.hpp"
+#include "actors/durable/runtime_messages.hpp"
 
 // Requests that the runtime sends for an actor. They do not wait until its state is stored.
 
 namespace troupe::actors {
 
-/// Gets a reply or a failure, on any thread, and outside of any actor.
-using OnReply = std::function<void(Envelope&& reply)>;
-
 /// Calls `on_reply` once, maybe at once.
 void send_request(const AnyRef& to, Envelope message, base::Duration timeout, OnReply on_reply);
-
-template <class M>
-[[nodiscard]] Envelope request_of(M message, base::ActorId sender = {}) {
-  Envelope envelope =
-      Envelope::of(BlockKind::message, message_type<M>, std::move(message), Answerable::yes);
-  envelope->sender = sender;
-  return envelope;
-}
-
-/// The message or reply in a block, whether it is encoded or not.
-template <class T>
-[[nodiscard]] base::Result<T> value_in(MessageBlock& block, const void* context = nullptr) {
-  static_cast<void>(&readable_type<T>);  // so that other nodes send it without field names
-  if (block.type == &message_type<T>) {
-    return block.as<T>();
-  }
-  base::Bytes encoded;
-  encode_body(block, encoded, true);
-  return base::from_wire<T>(encoded, context);
-}
-
-/// The body of a message that is to be stored. Throws std::length_error if it takes more than
-/// 64 KiB, or is nested too deeply to be read. `function` is for the error.
-[[nodiscard]] base::Bytes body_to_store(const MessageBlock& message, const char* function);
 
 }  // namespace troupe::actors

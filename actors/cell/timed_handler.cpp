@@ -87,11 +87,11 @@ void TimedHandler::end(const std::string& failure) {
   if (!open) {
     return;
   }
-  StateKeeper* state = failure.empty() ? ActorCell::current_state() : nullptr;
+  StoredActor* state = failure.empty() ? ActorCell::current_stored() : nullptr;
   open->span.failure = failure.substr(0, EventRing::text_bytes_max);
   open->go_on_with(state != nullptr ? &open->span.in_store : nullptr);
   if (state != nullptr) {
-    state->call_when_stored([open] { open->go_on_with(nullptr); });
+    state->keeper().call_when_stored([open] { open->go_on_with(nullptr); });
   }
 }
 

@@ -59,7 +59,7 @@ struct alignas(16) MessageBlock {
   base::TimePoint deadline = base::time_never;
   std::uint32_t type_id = 0;
   BlockKind kind = BlockKind::message;
-  std::uint8_t control = 0;
+  std::uint8_t control = 0;  ///< a Control; for a message, see stored_mark and ActorTimers::Source
   bool wants_receipt : 1 = false;  ///< the sender wants a receipt when the message arrives
   bool by_name : 1 = false;        ///< the reply is encoded as a map by field name
   bool is_answerable : 1 = false;  ///< a ReplyAddress lies before the header
@@ -70,6 +70,9 @@ struct alignas(16) MessageBlock {
   bool is_traced : 1 = false;      ///< it is answerable, and has a TraceHead
   /// See block_pool::mark_of(); or `borrowed`.
   std::uint8_t size_class = block_pool::classes;
+
+  /// In `control`: the body comes from a store, and can wait for a program that reads it rightly.
+  static constexpr std::uint8_t stored_mark = 0xFF;
 
   /// Lies before the bytes of an encoded body.
   struct EncodedHead {

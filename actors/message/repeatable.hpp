@@ -36,9 +36,11 @@ inline constexpr bool is_idempotent = [] {
 ///
 /// - The actor needs TROUPE_STATE. The answer is stored in one step with the fields, and outlives
 ///   the actor's node as they do.
-/// - An actor knows its last 1,000 answers, and each one until the deadline of its request, for at
-///   most an hour. An answer may take 64 KiB.
-/// - A refusal is an answer. After any other error the handler runs again.
+/// - An actor keeps an answer for 24 hours, or as the message says:
+///   `static constexpr auto once_retention = std::chrono::hours{72}`. Beyond a million answers it
+///   forgets the oldest. It always keeps its last 1,000, and each one until the deadline of its
+///   request, for at most an hour. An answer may take 64 KiB.
+/// - A refusal is an answer. Any other error undoes the handler, which then runs again.
 /// - A coroutine, or a handler that answers later, begins anew if its node dies before the answer.
 /// - An empty id, or 0, is none: the message is handled each time.
 template <class M>
@@ -48,6 +50,22 @@ concept HandledOnce = requires(const M& message) {
 
 /// Troupe repeats a request with `once` for at most this time, because its answer is kept as long.
 inline constexpr base::Duration once_repeat_time_max = std::chrono::hours{1};
+
+inline constexpr base::Duration once_retention_default = std::chrono::hours{24};
+
+/// How long an actor keeps the answer to an M.
+template <class M>
+inline constexpr base::Duration once_retention_of = [] {
+  using Seconds = std::chrono::duration<double>;
+  if constexpr (requires { typename std::bool_constant<(M::once_retention > Seconds{})>; }) {
+    static_assert(Seconds{M::once_retention} >= Seconds{} &&
+                      Seconds{M::once_retention} <= std::chrono::years{100},
+                  "once_retention is from 0 to 100 years");
+    return std::chrono::duration_cast<base::Duration>(M::once_retention);
+  } else {
+    return once_retention_default;
+  }
+}();
 
 /// Identifies a request among all those with `once`. Empty if the message has no id.
 template <class M>

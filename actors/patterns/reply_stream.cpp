@@ -4,7 +4,7 @@
 #include <exception>
 #include <limits>
 
-#include "actors/cell/parts/state_keeper.hpp"
+#include "actors/cell/stored_actor.hpp"
 
 namespace troupe::actors::detail {
 
@@ -122,12 +122,12 @@ base::Outcome StreamDoor::send(Envelope item) {
 
 /// If the writer has TROUPE_STATE, the message waits like all that the writer sends.
 base::Outcome StreamDoor::send_when_stored(const AnyRef& reader, Envelope message) {
-  StateKeeper* writer = ActorCell::current_state();
+  StoredActor* writer = ActorCell::current_stored();
   if (writer == nullptr) {
     return send_or_keep(reader, std::move(message));
   }
   message->sender = writer->cell().id();
-  writer->call_when_stored(
+  writer->keeper().call_when_stored(
       [self = shared_from_this(), reader, held = std::make_shared<Envelope>(std::move(message))] {
         (void)self->send_or_keep(reader, std::move(*held));
       });

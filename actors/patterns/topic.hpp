@@ -11,7 +11,8 @@
 #include <vector>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/parts/backlog.hpp"
+#include "actors/cell/cell_owner.hpp"
+#include "actors/durable/backlog.hpp"
 #include "base/mutex.hpp"
 
 // How topics work. Each has one actor in the cluster, which numbers the messages and sends one copy
@@ -116,7 +117,8 @@ class TopicActor final : public Actor {
   base::TimePoint forget_at_;
   /// All messages until `forget_at_`, unless there were too many.
   std::vector<TopicMessage> first_;
-  Backlog backlog_{cell(), [this] { take_messages_if_room(); }};
+  CellOwner owner_{cell()};
+  Backlog backlog_{owner_, [this] { take_messages_if_room(); }};
   std::function<void()> release_mailbox_;
 };
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/durable/outbox.hpp"
 #include "actors/state/testing/names.hpp"
 #include "actors/state/testing/processes.hpp"
 
@@ -181,8 +182,8 @@ class AcceptedWork : public ::testing::Test {
     run_for(21s);
     return asked.get().value();
   }
-  Deliveries& outbox(const std::string& name) {
-    return actors_[name].sink()->local_cell()->parts().state->deliveries();
+  Outbox& outbox(const std::string& name) {
+    return actors_[name].sink()->local_cell()->parts().stored->keeper().tables().get<Outbox>();
   }
   void recall() {
     running_["a"]->system.call(actors_["a"], [this] { EXPECT_TRUE(outbox("a").recall("b")); });
@@ -294,7 +295,9 @@ TEST_F(AcceptedWork, ADeliveryThatKeepsFailingIsShownAndCanBeRecalled) {
   give("a", "b", 1, "crash");
   give("a", "b", 2);
   run_for(30s);
-  const Deliveries::Status status = outbox("a").status(5).at(0);
+  WaitingWork work{processes_.clock.wall_now()};
+  outbox("a").describe(work);
+  const OutboxStatus status = work.deliveries().at(0);
   EXPECT_EQ(status.to, "b");
   EXPECT_EQ(status.count, 3U);
   EXPECT_EQ(status.message, "Coin");
@@ -365,7 +368,10 @@ TEST_F(AcceptedWork, AnAnswerIsKeptUntilTheDeadlineOfItsRequest) {
   EXPECT_EQ(buy(1'501, 2'600, 1s), 2'600);
   EXPECT_EQ(buy(1, 1, 1s), 2'600);
   EXPECT_EQ(buy(2'601, 2'601, 1s), 2'601);
-  EXPECT_EQ(take_over("a").entries.size(), OnceRequests::answers_max + 1);
+  // Earlier releases read only these entries.
+  const auto entries = take_over("a").entries;
+  EXPECT_TRUE(entries.contains("once/1501")) << "the repeat with the later deadline";
+  EXPECT_LT(entries.size(), 1'300U);
 }
 
 TEST_F(AcceptedWork, AReplyWaitsUntilStartAndStopAreRecorded) {

@@ -19,10 +19,10 @@ namespace troupe::actors {
 /// What outlives the object of an actor with TROUPE_STATE: the versions of its state, and the
 /// messages and replies that wait until these are stored.
 ///
-/// Belongs to the actor's turn. It does not call the store; the cell does.
+/// Belongs to the actor's turn. It does not call the store; StateKeeper does.
 class ActorState {
  public:
-  /// A message or a reply. A Control::call is a function that runs in its place.
+  /// A message or a reply. A control block is a function that runs in its place.
   struct Output {
     AnyRef to;
     Envelope message;

@@ -2,6 +2,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <stdexcept>
 #include <string>
 #include <utility>
 
@@ -26,6 +27,20 @@ struct DeliveryOptions {
   return attempts == 1 ? "its only attempt has failed"
                        : "all " + std::to_string(attempts) + " attempts have failed";
 }
+
+/// The member of a message's map by which the gateway asks that a repeated id has the same body. It
+/// comes first, and its value is a hash of the body.
+inline constexpr std::string_view body_hash_field = "$body";
+
+/// A message with `once` that an actor is about to handle.
+struct OnceRequest {
+  std::string id;  ///< see once_key()
+  base::Duration retention = once_retention_default;
+  /// Fails if a stored reply cannot be read rightly as the Reply of the message.
+  base::Result<void> (*check_reply)(base::ByteView reply, std::uint32_t shape,
+                                    const void* context) = nullptr;
+  std::uint64_t body_hash = 0;  ///< 0: only the id counts
+};
 
 /// Orders the messages that one sender gives to Actor::deliver().
 struct DeliverySerial {
@@ -98,14 +113,19 @@ class Undelivered {
   const AnyRef to;
   const std::string why;  ///< to read, not to parse
 
-  /// The message. Fails if it is no M, so ask for each type that the actor delivers.
+  /// The message. Fails if it is no M, so ask for each type that the actor delivers. Throws if one
+  /// of its fields seems to be renamed, so that the notice waits; see FormerField.
   template <base::Message M>
   [[nodiscard]] base::Result<M> message() const {
     if (delivery_.type_id != message_type<M>.id) {
       return base::Error{base::Errc::not_found,
                          "the message that came back is no " + std::string{message_type<M>.name}};
     }
-    return base::from_wire<M>(delivery_.body, context_);
+    auto read = base::from_stored<M>(delivery_.body, context_);
+    if (!read.ok() && read.error().code == base::Errc::version_mismatch) {
+      throw std::runtime_error{"the message that came back cannot be read: " + read.error().context};
+    }
+    return read;
   }
 
  private:

@@ -18,6 +18,9 @@ struct JobOffer {
   TROUPE_MESSAGE(JobOffer, job, sender)
 };
 
+/// A runner answers RunStep::Verb::await after this time at the latest, as a sign of life.
+inline constexpr base::Duration run_await_time = std::chrono::seconds{5};
+
 /// What is known of one run of a job.
 struct RunReport {
   enum class State : std::uint8_t { running, replied, refused, failed, not_begun, unknown };

@@ -257,20 +257,40 @@ TEST_F(Once, AnAnswerThatIsTooLargeUndoesTheHandler) {
   EXPECT_EQ(paid(), 1);
 }
 
-TEST_F(Once, TheLastThousandAnswersAreKept) {
+TEST_F(Once, AnAnswerIsKeptForADay) {
   const auto pay_all = [&](int first, int end) {
     for (int i = first; i < end; ++i) {
       EXPECT_EQ(account_.tell(Pay{std::to_string(i)}), base::Outcome::accepted);
     }
+    processes_.run_for(1min, process_);
     return paid();
   };
-  EXPECT_EQ(pay_all(0, 1'200), 1'200);
-  EXPECT_EQ(pay_all(200, 1'200), 1'200);
+  EXPECT_EQ(pay_all(0, 2'000), 2'000);
+  EXPECT_EQ(pay_all(0, 300), 2'000);
+  processes_.run_for(23h, process_);
   restart();
-  EXPECT_EQ(pay_all(200, 1'200), 1'200);
-  EXPECT_EQ(pay_all(199, 200), 1'201);
-  EXPECT_EQ(pay_all(201, 1'200), 1'201);
-  EXPECT_EQ(pay_all(200, 201), 1'202) << "199 has taken its place";
+  EXPECT_EQ(pay_all(700, 1'100), 2'000);
+  EXPECT_EQ(ask(Pay{"7"}).value(), begin_balance - 8) << "the first answer";
+  processes_.run_for(1h, process_);
+  EXPECT_EQ(pay_all(0, 1), 2'001);
+  EXPECT_EQ(pay_all(7, 8), 2'001) << "its caller has repeated it";
+  EXPECT_EQ(pay_all(1'100, 2'000), 2'001) << "the newest stay whatever their age";
+}
+
+TEST_F(Once, AMessageThatWaitsForAnOldAnswerKeepsItsPlace) {
+  for (int i = 0; i < 1'500; ++i) {
+    EXPECT_EQ(account_.tell(Pay{std::to_string(i)}), base::Outcome::accepted);
+  }
+  EXPECT_EQ(paid(), 1'500);
+  processes_.database.is_away = true;
+  auto repeated = account_.ask(Pay{"0"}, 1min);
+  auto behind = account_.ask(Balance{}, 1min);
+  processes_.run_for(10s, process_);
+  EXPECT_FALSE(repeated.is_ready() || behind.is_ready());
+  processes_.database.is_away = false;
+  processes_.run_for(10s, process_);
+  EXPECT_EQ(repeated.get().value(), begin_balance - 1);
+  EXPECT_EQ(behind.get().value(), begin_balance - 1'500);
 }
 
 TEST_F(Once, WithoutAStoreAnswersOutliveRestarts) {

@@ -2,16 +2,51 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "actors/state/delivery.hpp"
-#include "base/backoff.hpp"
+#include "base/state_store.hpp"
 
 // The entries of a state that say what its actor still has to do; see docs/store-format.md.
 
 namespace troupe::actors {
+
+/// How a delivery, a job or a reminder has failed, and when it is tried again. See
+/// durable/retry.hpp.
+struct RetryState {
+  /// In a row. Without the attempts of an outbox entry, which has a count of its own.
+  std::uint32_t failures = 0;
+  std::string reason{};
+  base::WallTime not_before{};
+  base::Duration pause{};  ///< that ends at not_before, which a calendar may put far away
+};
+
+/// Replied or Undelivered, if its handler has failed.
+struct FailingNotice {
+  enum class Kind : std::uint8_t { none, replied, undelivered };
+
+  Kind kind = Kind::none;
+  Kind recalled = Kind::none;  ///< `kind` when an operator last recalled it
+  std::string reason{};
+  TROUPE_MESSAGE(FailingNotice, kind, recalled, reason)
+};
+
+/// Encodes an entry without the fields behind the first `count`. An entry that does not use the
+/// later ones so keeps the bytes that earlier releases wrote.
+template <base::Message Entry>
+[[nodiscard]] base::Bytes first_fields_to_wire(const Entry& entry, std::size_t count) {
+  base::WireWriter out;
+  out.array(count);
+  entry.troupe_fields()([&](const auto&... fields) {
+    std::size_t i = 0;
+    ((i++ < count ? base::wire_encode(out, fields) : void()), ...);
+  });
+  return out.take();
+}
 
 /// A message of Actor::deliver() that has not ended.
 template <class Ref>
@@ -26,19 +61,25 @@ struct BasicOutboxEntry {
   std::string type{};
   std::int64_t added_ms = 0;  ///< since 1970
   base::Duration backoff = DeliveryOptions{}.backoff;
-  // Only for a receiver without state.
-  bool is_job = false;
-  std::uint32_t runs = 0;  ///< that have begun
-  Ref runner{};            ///< knows how the run ends
-  std::uint64_t run = 0;   ///< 0 unless it runs
-  base::WallTime not_before{};
-  std::string failure{};
+  bool is_job = false;  ///< its receiver has no state
+  /// Of a job, the attempts that have begun. Of another delivery, those that have failed.
+  std::uint32_t runs = 0;
+  Ref runner{};           ///< knows how the run of a job ends
+  std::uint64_t run = 0;  ///< 0 unless the job runs
+  RetryState retry{};
+  FailingNotice notice{};
   TROUPE_MESSAGE(OutboxEntry, to, content, place, may_have_arrived, type, added_ms, backoff, is_job,
-                 runs, runner, run, not_before, failure)
+                 runs, runner, run, retry.not_before, retry.reason, retry.failures, retry.pause,
+                 notice)
 
   [[nodiscard]] std::string key() const { return std::string{prefix} + std::to_string(place); }
-  [[nodiscard]] base::Backoff backoff_after_failure() const {
-    return {.min = backoff, .max = 10 * backoff};
+  [[nodiscard]] base::Bytes bytes() const {
+    const bool is_plain = retry.failures == 0 && retry.pause == base::Duration{} &&
+                          notice.kind == FailingNotice::Kind::none;
+    return first_fields_to_wire(*this, is_plain ? 13 : troupe_field_names().size());
+  }
+  [[nodiscard]] std::uint32_t failure_count() const {
+    return runs - (run != 0 && runs != 0 ? 1 : 0) + retry.failures;
   }
 };
 
@@ -55,18 +96,6 @@ struct StoredAddress {
 /// For looking into the outbox of another actor.
 using ForeignOutboxEntry = BasicOutboxEntry<std::optional<StoredAddress>>;
 
-/// The messages of Actor::deliver() to one receiver, for people.
-struct OutboxStatus {
-  std::string to;
-  std::size_t count = 0;
-  std::string message;  ///< the type of the first one; empty if it is not known
-  base::Duration age{};
-  std::uint32_t failures = 0;
-  std::string failure;
-  bool is_recalled = false;
-  std::size_t running = 0;  ///< jobs
-};
-
 struct ReminderEntry {
   static constexpr std::string_view prefix = "remind/";
   /// One small reminder lies among the fields, so that renewing it writes no second row.
@@ -76,8 +105,72 @@ struct ReminderEntry {
   std::string type;
   std::string key;
   base::Bytes body{};
-  TROUPE_MESSAGE(ReminderEntry, time, type, key, body)
+  RetryState retry{};
+  TROUPE_MESSAGE(ReminderEntry, time, type, key, body, retry.not_before, retry.reason,
+                 retry.failures, retry.pause)
+
+  [[nodiscard]] base::Bytes bytes() const {
+    return first_fields_to_wire(*this, retry.failures == 0 ? 4 : troupe_field_names().size());
+  }
 };
+
+/// The messages of Actor::deliver() to one receiver, for people. It describes the one that has
+/// failed most often, or else the oldest.
+struct OutboxStatus {
+  std::string to;
+  std::size_t count = 0;
+  std::string message{};  ///< its type; empty if it is not known
+  base::Duration age{};
+  std::uint32_t failures = 0;
+  std::string failure{};
+  bool is_recalled = false;
+  std::size_t running = 0;  ///< jobs
+};
+
+/// What an actor still has to do, for people: the same for one that is awake and one that sleeps.
+class WaitingWork {
+ public:
+  explicit WaitingWork(base::WallTime now) : now_(now) {}
+
+  /// Takes the work among the entries of a state, and the reminder among its fields.
+  void add(const base::StateStore::State& stored);
+  template <class Ref>
+  void add(const std::string& receiver, const BasicOutboxEntry<Ref>& entry) {
+    OutboxStatus& row = receivers_.try_emplace(receiver, OutboxStatus{receiver}).first->second;
+    const base::WallTime added{std::chrono::milliseconds{entry.added_ms}};
+    const base::Duration age =
+        entry.type.empty() ? base::Duration{} : std::max(now_ - added, base::Duration{});
+    if (row.count++ == 0 ||
+        std::pair{entry.failure_count(), age} > std::pair{row.failures, row.age}) {
+      row.message = entry.type;
+      row.age = age;
+      row.failures = entry.failure_count();
+      row.failure = entry.notice.reason.empty() ? entry.retry.reason : entry.notice.reason;
+      row.is_recalled = entry.content.is_recalled;
+    }
+    row.running += entry.run != 0 && entry.notice.kind == FailingNotice::Kind::none ? 1 : 0;
+  }
+  void add(ReminderEntry reminder) { reminders_.push_back(std::move(reminder)); }
+  /// The offers of jobs to a receiver fail, which no entry records.
+  void note_failed_offers(const std::string& receiver, std::uint32_t count,
+                          const std::string& reason);
+
+  /// The oldest first.
+  [[nodiscard]] std::vector<OutboxStatus> deliveries() const;
+  /// The earliest first.
+  [[nodiscard]] std::vector<ReminderEntry> reminders() const;
+  [[nodiscard]] bool is_empty() const { return receivers_.empty() && reminders_.empty(); }
+
+ private:
+  base::WallTime now_;
+  std::map<std::string, OutboxStatus> receivers_;
+  std::vector<ReminderEntry> reminders_;
+};
+
+/// The stored fields of a state without the reminder that may lie among them.
+[[nodiscard]] base::Bytes without_stored_work(base::Bytes fields);
+/// New fields for a state, with the reminder that lay among its old ones.
+[[nodiscard]] base::Bytes with_stored_work(base::Bytes fields, base::Bytes old_fields);
 
 /// The name of an actor, or else its node and number.
 [[nodiscard]] inline std::string receiver_key(const AnyRef& to) {

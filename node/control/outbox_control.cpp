@@ -1,7 +1,6 @@
 #include "node/control/outbox_control.hpp"
 
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -9,6 +8,8 @@
 
 #include "actors/cell/cell_parts.hpp"
 #include "actors/coroutine/channel.hpp"
+#include "actors/durable/outbox.hpp"
+#include "actors/durable/reminders.hpp"
 
 namespace troupe::node {
 
@@ -24,8 +25,8 @@ struct OutboxView {
   bool is_full = false;
 };
 
-actors::Deliveries& own_outbox() {
-  return actors::ActorCell::current()->parts().state->deliveries();
+actors::StateKeeper& own_state() {
+  return actors::ActorCell::current()->parts().stored->keeper();
 }
 
 bool has_outbox(actors::ActorSystem& system, base::ActorId actor) {
@@ -33,75 +34,43 @@ bool has_outbox(actors::ActorSystem& system, base::ActorId actor) {
   return cell != nullptr && cell->remembers();
 }
 
-control::DeliveryRow delivery_row(const actors::Deliveries::Status& line) {
-  return {line.to,       line.count,   line.message,     line.age / std::chrono::milliseconds{1},
-          line.failures, line.failure, line.is_recalled, line.running};
+control::DeliveryRow delivery_row(const actors::OutboxStatus& row) {
+  return {row.to,       row.count,   row.message,     row.age / std::chrono::milliseconds{1},
+          row.failures, row.failure, row.is_recalled, row.running};
 }
 
-control::ReminderRow reminder_row(const actors::Reminders::Status& reminder, base::WallTime now) {
-  const actors::ReminderEntry& entry = reminder.entry;
-  return {entry.type,        entry.key,
-          entry.time,        (entry.time - now) / std::chrono::milliseconds{1},
-          reminder.failures, reminder.failure};
-}
-
-OutboxView own_view() {
-  actors::StateKeeper& state = *actors::ActorCell::current()->parts().state;
-  OutboxView view{.pending = {},
-                  .size = own_outbox().size() + state.job_count(),
-                  .is_full = own_outbox().is_full() || state.job_count() >= actors::Jobs::jobs_max};
-  for (const actors::OutboxStatus& line : own_outbox().status(rows_shown_max)) {
-    view.pending.deliveries.push_back(delivery_row(line));
+control::PendingWork rows_of(const actors::WaitingWork& work, base::WallTime now) {
+  control::PendingWork pending;
+  for (const actors::OutboxStatus& row : work.deliveries()) {
+    pending.deliveries.push_back(delivery_row(row));
   }
-  for (const auto& reminder : state.reminders().status(rows_shown_max)) {
-    view.pending.reminders.push_back(
-        reminder_row(reminder, state.cell().system().clock().wall_now()));
+  for (const actors::ReminderEntry& entry : work.reminders()) {
+    pending.reminders.push_back({entry.type, entry.key, entry.time,
+                                 (entry.time - now) / std::chrono::milliseconds{1},
+                                 entry.retry.failures, entry.retry.reason});
   }
-  return view;
-}
-
-void make_entry_of_reminder(base::StateStore::State& state) {
-  if (auto bytes = actors::take_field(state.fields, actors::ReminderEntry::field); !bytes.empty()) {
-    state.entries.emplace(actors::ReminderEntry::prefix, std::move(bytes));
-  }
-}
-
-void add_stored(const base::StateStore::EntryPage& page, base::WallTime now,
-                control::PendingWork& pending) {
-  const std::int64_t now_ms = now.time_since_epoch() / std::chrono::milliseconds{1};
-  std::map<std::string, control::DeliveryRow> lines;
-  for (const auto& [key, bytes] : page.state.entries) {
-    if (key.starts_with(actors::ReminderEntry::prefix)) {
-      const auto entry = base::from_wire<actors::ReminderEntry>(bytes);
-      pending.reminders.push_back(reminder_row({entry.value_or({})}, now));
-      continue;
-    }
-    const auto entry = base::from_wire<actors::ForeignOutboxEntry>(bytes).value_or({});
-    const std::string to = entry.to ? entry.to->name : "";
-    const std::uint32_t running = entry.run != 0 ? 1 : 0;
-    const std::int64_t age_ms = entry.type.empty() ? 0 : now_ms - entry.added_ms;
-    control::DeliveryRow& row = lines[to];
-    if (row.count == 0 || age_ms > row.age_ms) {
-      row = {to,
-             row.count,
-             entry.type,
-             age_ms,
-             entry.runs - running,
-             entry.failure,
-             entry.content.is_recalled,
-             row.running};
-    }
-    ++row.count;
-    row.running += running;
-  }
-  for (const auto& [to, row] : lines) {
-    pending.deliveries.push_back(row);
-  }
-  std::ranges::stable_sort(pending.reminders, {}, &control::ReminderRow::time);
-  pending.has_more |=
-      !page.next.empty() || std::max(lines.size(), pending.reminders.size()) > rows_shown_max;
+  pending.has_more = std::max(pending.deliveries.size(), pending.reminders.size()) > rows_shown_max;
   pending.reminders.resize(std::min(pending.reminders.size(), rows_shown_max));
   pending.deliveries.resize(std::min(pending.deliveries.size(), rows_shown_max));
+  return pending;
+}
+
+OutboxView own_view(base::WallTime now) {
+  actors::WorkTables* const tables = own_state().used_tables();
+  if (tables == nullptr) {
+    return {};
+  }
+  actors::WaitingWork work{now};
+  const auto* const outbox = tables->find<actors::Outbox>();
+  if (outbox != nullptr) {
+    outbox->describe(work);
+  }
+  if (const auto* const reminders = tables->find<actors::Reminders>()) {
+    reminders->describe(work, rows_shown_max);
+  }
+  return {.pending = rows_of(work, now),
+          .size = outbox != nullptr ? outbox->size() : 0,
+          .is_full = tables->needs().is_backed_up};
 }
 
 void explain_outbox(const OutboxView& outbox, control::WhyReply& reply) {
@@ -121,24 +90,33 @@ void explain_outbox(const OutboxView& outbox, control::WhyReply& reply) {
 void read_pending(base::StateStore& store, const std::string& name, base::WallTime now,
                   const base::StateStore::Callback<control::PendingWork>& done) {
   struct Reading {
-    base::Mutex mutex;
-    base::Result<control::PendingWork> result = control::PendingWork{};
+    actors::WaitingWork work;
+    base::Mutex mutex{};
+    base::Result<void> result{};
+    bool has_more = false;
+  };
+  const auto finish = [done, now](Reading* ended) {
+    const std::unique_ptr<Reading> read{ended};
+    control::PendingWork pending = rows_of(read->work, now);
+    pending.has_more |= read->has_more;
+    done(read->result.ok() ? base::Result<control::PendingWork>{std::move(pending)}
+                           : read->result.error());
   };
   // The later of the two answers calls `done`.
-  const std::shared_ptr<Reading> reading{
-      new Reading, [done](Reading* ended) { done(std::unique_ptr<Reading>{ended}->result); }};
+  const std::shared_ptr<Reading> reading{new Reading{actors::WaitingWork{now}}, finish};
   for (const std::string_view prefix :
        {actors::OutboxEntry::prefix, actors::ReminderEntry::prefix}) {
     store.read_entries({.name = name, .prefix = std::string{prefix}, .count_max = entries_read_max},
-                       [held = reading, now, prefix](auto page) mutable {
-                         if (page.ok() && prefix == actors::ReminderEntry::prefix) {
-                           make_entry_of_reminder(page->state);
-                         }
+                       [held = reading, prefix](auto page) mutable {
                          const auto own = std::move(held);
                          const base::MutexLock lock{own->mutex};
-                         if (page.ok() && own->result.ok()) {
-                           add_stored(page.value(), now, own->result.value());
-                         } else if (!page.ok() && page.error().code != base::Errc::not_found) {
+                         if (page.ok()) {
+                           if (prefix == actors::OutboxEntry::prefix) {
+                             page->state.fields.clear();  // the other page has them too
+                           }
+                           own->work.add(page->state);
+                           own->has_more |= !page->next.empty();
+                         } else if (page.error().code != base::Errc::not_found) {
                            own->result = page.error();
                          }
                        });
@@ -150,7 +128,8 @@ actors::Task<control::WhyReply> add_pending(actors::ActorSystem& system, base::S
   const base::ActorId actor{reply.where.actor};
   const actors::Channel<OutboxView> told{1};
   if (has_outbox(system, actor)) {
-    system.run_in_turn(actor, [told] { (void)told.try_send(own_view()); });
+    system.run_in_turn(
+        actor, [told, now = system.clock().wall_now()] { (void)told.try_send(own_view(now)); });
   } else if (!actor && store != nullptr) {
     read_pending(*store, reply.where.name, system.clock().wall_now(),
                  [told](const auto& read) { (void)told.try_send({read.value_or({})}); });
@@ -175,14 +154,22 @@ void recall_delivery(actors::ActorSystem& system, base::ActorId sender,
     return;
   }
   const auto asker = std::make_shared<actors::ReplyTo<control::DeliveryRow>>(std::move(reply));
-  // The reply is the actor's, so it leaves when the recall is stored.
-  (void)system.call(system.ref_of(sender), [asker, recall] {
-    if (const auto line = own_outbox().recall(recall.receiver)) {
-      asker->send(delivery_row(*line));
+  // This runs no user code, so it also reaches an actor whose notices crash it again and again.
+  system.run_in_turn(sender, [asker, recall] {
+    const auto refuse = [&](const std::string& why, base::Errc code) {
+      actors::ActorCell::call_outside(
+          [&] { asker->refuse("'" + recall.sender + "' " + why, code); });
+    };
+    actors::StateKeeper& state = own_state();
+    if (!actors::ActorCell::current()->is_alive() || !state.status().is_loaded) {
+      refuse("is starting or ending; try again", base::Errc::unavailable);
+    } else if (const auto row = state.tables().get<actors::Outbox>().recall(recall.receiver)) {
+      state.call_when_stored([asker, row] { asker->send(delivery_row(*row)); });
+      state.save_entries();
     } else {
-      asker->refuse("'" + recall.sender + "' has no delivery for '" + recall.receiver +
-                        "'; `troupe why` of the sender lists its receivers",
-                    base::Errc::not_found);
+      refuse("has no delivery for '" + recall.receiver +
+                 "'; `troupe why` of the sender lists its receivers",
+             base::Errc::not_found);
     }
   });
 }

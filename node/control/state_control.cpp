@@ -131,9 +131,7 @@ void StateReading::on_page(const Result<StateStore::EntryPage>& page) {
     ++map.count;
   }
   if (page->next.empty()) {
-    base::Bytes fields = page->state.fields;
-    (void)actors::take_field(fields, actors::ReminderEntry::field);
-    done_(reply_with(fields));
+    done_(reply_with(actors::without_stored_work(page->state.fields)));
   } else {
     read_from(std::move(next));
   }

@@ -138,7 +138,8 @@ void read_stream(actors::ActorSystem& system, const actors::RefResolver& resolve
     reply.refuse("not_found: this node reads no such stream", base::Errc::not_found);
     return;
   }
-  actors::detail::relay(reply, actors::ActorRef<StreamRelay>{relay}, TakeStreamItems{request.close});
+  actors::detail::relay(reply, actors::ActorRef<StreamRelay>{relay},
+                        TakeStreamItems{request.close});
 }
 
 }  // namespace troupe::node

@@ -200,10 +200,12 @@ void Hosting::replace_now(const std::string& name, const base::Bytes& fields, co
   store.value()->read_entries(
       {.name = name, .prefix = std::string{actors::ReminderEntry::prefix}, .count_max = 1},
       [&loop = parts_.loop, erase](auto page) {
+        actors::WaitingWork work{{}};
+        if (page.ok()) {
+          work.add(page->state);
+        }
         const bool had_work =
-            page.ok() &&
-            (page->state.due == base::StateStore::due_at_once || !page->state.entries.empty() ||
-             !actors::take_field(page->state.fields, actors::ReminderEntry::field).empty());
+            !work.is_empty() || (page.ok() && page->state.due == base::StateStore::due_at_once);
         loop.post([erase, had_work] { erase(had_work); });
       });
 }
@@ -211,19 +213,17 @@ void Hosting::replace_now(const std::string& name, const base::Bytes& fields, co
 /// Keeps the reminder among the old fields, unless they are damaged.
 void Hosting::set_fields(const std::string& name, base::Bytes fields,
                          base::Result<base::StateStore::State> old, const Erased& done) {
-  constexpr std::string_view field = actors::ReminderEntry::field;
   base::StateStore* const store = parts_.states().value_or(nullptr);
   if (store == nullptr ||
       (!old.ok() && old.error().code != Errc::not_found && old.error().code != Errc::malformed)) {
     done(old.ok() ? Error{Errc::unavailable, "this node has lost its store"} : old.error());
     return;
   }
-  (void)actors::take_field(fields, field);
-  const base::Bytes reminder = old.ok() ? actors::take_field(old->fields, field) : base::Bytes{};
-  store->set_fields(name, reminder.empty() ? fields : actors::with_field(fields, {field, reminder}),
-                    [&loop = parts_.loop, done](const auto& set) {
-                      loop.post([=] { done(set.ok() ? base::Result<bool>{false} : set.error()); });
-                    });
+  store->set_fields(
+      name, actors::with_stored_work(std::move(fields), old.ok() ? old->fields : base::Bytes{}),
+      [&loop = parts_.loop, done](const auto& set) {
+        loop.post([=] { done(set.ok() ? base::Result<bool>{false} : set.error()); });
+      });
 }
 
 // News of the registry.

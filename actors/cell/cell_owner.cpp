@@ -1,0 +1,164 @@
+#include "actors/cell/cell_owner.hpp"
+
+#include <utility>
+
+#include "actors/cell/cell_parts.hpp"
+#include "actors/cell/observer.hpp"
+#include "actors/cell/runtime_requests.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+void post_to_cell(void* target, base::ActorId actor, InTurn when,
+                  std::function<void()>&& function) {
+  if (ActorCell& cell = *static_cast<ActorCell*>(target); cell.exists()) {
+    cell.push_control(control_envelope(when == InTurn::always ? Control::stored : Control::work,
+                                       actor, Call{std::move(function)}));
+  }
+}
+
+}  // namespace
+
+std::string_view CellOwner::label() const {
+  return cell_.label();
+}
+
+std::uint64_t CellOwner::epoch() const {
+  return cell_.epoch();
+}
+
+base::ActorId CellOwner::id() const {
+  return cell_.id();
+}
+
+AnyRef CellOwner::ref() const {
+  return cell_.ref();
+}
+
+bool CellOwner::is_running() const {
+  return cell_.is_running();
+}
+
+bool CellOwner::is_leaving() const {
+  return cell_.parts().deferred != nullptr;
+}
+
+bool CellOwner::has_object() const {
+  return cell_.has_object();
+}
+
+void CellOwner::wake_up() {
+  cell_.wake_up();
+}
+
+void CellOwner::on_progress() {
+  cell_.go_on_stopping();
+}
+
+void CellOwner::kill(const std::string& why) {
+  ActorCell& cell = cell_;  // its end destroys this object
+  cell.begin_stop(ExitReason::killed, why);
+  cell.go_on_stopping();  // it may have been waiting for the store to end
+}
+
+const base::Clock& CellOwner::clock() const {
+  return cell_.system().clock();
+}
+
+base::Random& CellOwner::random() {
+  return cell_.random();
+}
+
+TurnPort CellOwner::port() {
+  return {&post_to_cell, &cell_, cell_.id()};
+}
+
+std::uint64_t CellOwner::set_timer(base::Duration delay, InTurn when,
+                                   std::function<void()> function) {
+  return cell_.system().timers().add(base::later(clock().now(), delay),
+                                     [to = port(), when, function = std::move(function)]() mutable {
+                                       to.post(when, std::move(function));
+                                     });
+}
+
+void CellOwner::cancel_timer(std::uint64_t timer) {
+  (void)cell_.system().timers().cancel(timer);
+}
+
+void CellOwner::call_outside(const std::function<void()>& function) {
+  ActorCell::call_outside(function);
+}
+
+const void* CellOwner::decode_context() const {
+  return cell_.decode_context();
+}
+
+void CellOwner::request(const AnyRef& to, Envelope message, base::Duration timeout,
+                        OnReply on_reply) {
+  send_request(to, std::move(message), timeout, std::move(on_reply));
+}
+
+std::uint64_t CellOwner::next_delivery_number(std::uint64_t last) {
+  return last % SystemCore::delivery_numbers == 0 ? cell_.system().take_delivery_numbers()
+                                                  : last + 1;
+}
+
+std::optional<bool> CellOwner::hosts_message(const std::string& name, std::uint32_t type_id) const {
+  const Names* const names = cell_.system().names();
+  return names != nullptr ? names->hosts_message(name, type_id) : false;
+}
+
+void CellOwner::give_order(Names::Order order, const std::string& name,
+                           std::function<void()> recorded) {
+  if (Names* const names = cell_.system().names()) {
+    call_outside([&] { names->give_order(order, name, std::move(recorded)); });
+  }
+}
+
+bool CellOwner::has_replied_handler(std::uint32_t type_id) const {
+  return cell_.type().replied(type_id) != nullptr;
+}
+
+base::Result<void> CellOwner::tell_replied(const OutboxEntry& entry, base::ByteView reply) {
+  const auto handler = cell_.type().replied(entry.content.type_id);
+  if (handler == nullptr) {
+    return base::Error{
+        base::Errc::not_found,
+        "it was handled, but its reply waits for a program with a handler of Replied"};
+  }
+  const auto told =
+      handler(cell_.object(), {entry.to, entry.content.body, reply, decode_context()});
+  if (!told.ok()) {
+    return base::Error{told.error().code,
+                       "it was handled, but its reply cannot be read: " + told.error().context};
+  }
+  return {};
+}
+
+void CellOwner::tell_undelivered(const OutboxEntry& entry, const std::string& why) {
+  if (cell_.type().undelivered == nullptr) {  // another version of the class has delivered it
+    throw std::logic_error{"the class has no handler of Undelivered"};
+  }
+  cell_.type().undelivered(cell_.object(), {entry.to, why, entry.content, decode_context()});
+}
+
+void CellOwner::note_event(Incident incident) {
+  cell_.system().observer().note(cell_, std::move(incident));
+}
+
+void CellOwner::note_failed_delivery(const std::string& receiver, const std::string& message,
+                                     const std::string& text) {
+  cell_.system().observer().note_delivery(cell_, receiver, message, text);
+}
+
+void CellOwner::dead_letter(const AnyRef& to, Envelope message, const AskError& error) {
+  cell_.system().count_sent();
+  cell_.system().dead_letter(to ? receiver_behind(*to.sink()) : "", std::move(message), error);
+}
+
+void CellOwner::count_waiting_deliveries(std::int64_t change) {
+  cell_.system().ledger().count_waiting_deliveries(change);
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,57 @@
+#pragma once
+
+#include "actors/durable/work_owner.hpp"
+
+namespace troupe::actors {
+
+/// The actor of a cell, as stored work and a Backlog see it. Belongs to the actor's turn.
+class CellOwner final : public WorkOwner {
+ public:
+  explicit CellOwner(ActorCell& cell) : cell_(cell) {}
+
+  [[nodiscard]] ActorCell& cell() const { return cell_; }
+
+  [[nodiscard]] std::string_view label() const override;
+  [[nodiscard]] std::uint64_t epoch() const override;
+  [[nodiscard]] base::ActorId id() const override;
+  [[nodiscard]] AnyRef ref() const override;
+  [[nodiscard]] bool is_running() const override;
+  [[nodiscard]] bool is_leaving() const override;
+  [[nodiscard]] bool has_object() const override;
+  void wake_up() override;
+  void on_progress() override;
+  void kill(const std::string& why) override;
+
+  [[nodiscard]] const base::Clock& clock() const override;
+  [[nodiscard]] base::Random& random() override;
+  [[nodiscard]] TurnPort port() override;
+  std::uint64_t set_timer(base::Duration delay, InTurn when,
+                          std::function<void()> function) override;
+  void cancel_timer(std::uint64_t timer) override;
+  void call_outside(const std::function<void()>& function) override;
+
+  [[nodiscard]] const void* decode_context() const override;
+  void request(const AnyRef& to, Envelope message, base::Duration timeout,
+               OnReply on_reply) override;
+  [[nodiscard]] std::uint64_t next_delivery_number(std::uint64_t last) override;
+  [[nodiscard]] std::optional<bool> hosts_message(const std::string& name,
+                                                  std::uint32_t type_id) const override;
+  void give_order(Names::Order order, const std::string& name,
+                  std::function<void()> recorded) override;
+
+  [[nodiscard]] bool has_replied_handler(std::uint32_t type_id) const override;
+  [[nodiscard]] base::Result<void> tell_replied(const OutboxEntry& entry,
+                                                base::ByteView reply) override;
+  void tell_undelivered(const OutboxEntry& entry, const std::string& why) override;
+
+  void note_event(Incident incident) override;
+  void note_failed_delivery(const std::string& receiver, const std::string& message,
+                            const std::string& text) override;
+  void dead_letter(const AnyRef& to, Envelope message, const AskError& error) override;
+  void count_waiting_deliveries(std::int64_t change) override;
+
+ private:
+  ActorCell& cell_;
+};
+
+}  // namespace troupe::actors

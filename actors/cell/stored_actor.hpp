@@ -1,0 +1,86 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "actors/actor.hpp"
+#include "actors/cell/cell_owner.hpp"
+#include "actors/durable/state_keeper.hpp"
+
+namespace troupe::actors {
+
+/// The part of a cell for an actor with TROUPE_STATE. It has the StateKeeper, and calls the user's
+/// handlers for deliveries, reminders and requests with `once`.
+///
+/// Belongs to the actor's turn, and lives as long as the actor.
+class StoredActor {
+ public:
+  StoredActor(ActorCell& cell, const StateFields& fields, base::StateStore* store)
+      : owner_(cell), keeper_(owner_, fields, store) {}
+
+  [[nodiscard]] ActorCell& cell() const { return owner_.cell(); }
+  [[nodiscard]] StateKeeper& keeper() { return keeper_; }
+
+  /// Asks the store for the state. The actor starts when it has answered.
+  void open();
+  /// User code has run: saves what it has changed, unless the actor has crashed.
+  void commit();
+  /// The running handler has thrown. Returns whether it was at work for a delivery, a reminder or
+  /// a notice.
+  [[nodiscard]] bool roll_back(const AskError& error);
+  /// A control message has come, which may change a table.
+  void touch() {
+    if (WorkTables* const tables = keeper_.used_tables()) {
+      tables->touch();
+    }
+  }
+
+  /// Handles what is in a StoredDelivery, once.
+  [[nodiscard]] Handled take_delivery(MessageBlock& message);
+  /// Returns false if the handler must not run now. If the request was begun before, its asker gets
+  /// the first answer.
+  [[nodiscard]] bool begin_once(OnceRequest once, const MessageBlock& message);
+  /// A reply or a failure that user code, or another thread, has sent to an open request.
+  void take_answer(Envelope answer, bool is_from_outside);
+  void note_forwarded(base::ActorId request);
+  /// Whether an open request is a delivery or a reminder, or came in one.
+  [[nodiscard]] bool is_stored_work(base::ActorId request) const;
+
+  // What goes before the mailbox.
+  /// Queues an UrgentDelivery that has come, or tells its sender to wait.
+  void add_urgent(Envelope message);
+  [[nodiscard]] bool has_urgent() const { return has(&WorkNeeds::has_urgent); }
+  [[nodiscard]] bool has_put_aside() const {
+    WorkTables* const tables = keeper_.used_tables();
+    return tables != nullptr && goes_first(tables->needs());
+  }
+  [[nodiscard]] Envelope take_urgent();
+  [[nodiscard]] Envelope take_reminder();
+  /// For the message of an open request, before its handler. Returns false if it is a reminder that
+  /// was replaced or cancelled while it lay in the stash.
+  [[nodiscard]] bool begin_again(base::ActorId request);
+
+  // For a node that drains.
+  [[nodiscard]] bool has_open_request() const;
+  /// Whether one of its jobs runs on this node.
+  [[nodiscard]] bool awaits_job_here() const;
+
+ private:
+  [[nodiscard]] static bool goes_first(const WorkNeeds& needs) {
+    return needs.has_urgent || needs.has_due_reminder;
+  }
+  [[nodiscard]] bool has(bool WorkNeeds::* need) const {
+    WorkTables* const tables = keeper_.used_tables();
+    return tables != nullptr && tables->needs().*need;
+  }
+  void on_opened(base::Result<base::StateStore::State>& opened);
+  [[nodiscard]] bool needs_object() const;
+  [[nodiscard]] bool is_in_hand(base::ActorId request) const;
+  void run_delivery(const StoredDelivery& delivery);
+  [[nodiscard]] Envelope put_back(Envelope copy, ReplyRight& asker);
+
+  CellOwner owner_;
+  StateKeeper keeper_;
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,325 @@
+#include "actors/durable/deduplicator.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+#include "actors/request/pending_requests.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+/// The calendar of the next holder may be ahead by so much.
+constexpr std::int64_t clock_skew_ms = 5'000;
+
+Envelope answer_envelope(const StoredAnswer& answer) {
+  return Envelope::encoded(answer.is_refusal ? BlockKind::failure : BlockKind::reply,
+                           answer.type_id, answer.shape, answer.body);
+}
+
+/// Only the gateway gives a hash. For other callers the id alone counts.
+bool refuse_other_body(std::uint64_t first_hash, const OnceRequest& once, ReplyRight& asker) {
+  const bool differs = first_hash != 0 && once.body_hash != 0 && first_hash != once.body_hash;
+  if (differs) {
+    asker.fail({AskError::Kind::refusal, base::Outcome::accepted,
+                "this Idempotency-Key was used with another body, so this request was not "
+                "handled. Give each request a key of its own",
+                base::Errc::already_exists});
+  }
+  return differs;
+}
+
+}  // namespace
+
+Attempts& Deduplicator::attempts() {
+  if (!attempts_) {
+    attempts_ = std::make_unique<Attempts>();
+  }
+  return *attempts_;
+}
+
+/// At most once_repeat_time_max ahead.
+std::int64_t Deduplicator::wall_ms_at(base::TimePoint time) const {
+  const base::Clock& clock = context_.owner.clock();
+  const base::TimePoint now = clock.now();
+  return StoredAnswer::ms_of(clock.wall_now() +
+                             (std::clamp(time, now, now + once_repeat_time_max) - now));
+}
+
+// Loading.
+
+bool Deduplicator::has_key(std::string_view key) {
+  return Senders::has_key(key) || OnceAnswers::has_key(key) || key.starts_with(Attempts::prefix);
+}
+
+base::Result<void> Deduplicator::load(std::string_view key, const base::Bytes& entry) {
+  return Senders::has_key(key)               ? senders_.load(key, entry)
+         : key.starts_with(Attempts::prefix) ? attempts().load(entry)
+                                             : answers_.load(key, entry);
+}
+
+base::Result<void> Deduplicator::on_loaded(const base::StateStore::State& opened) {
+  if (opened.lacks_senders) {
+    unread_senders_ = std::make_unique<SenderReader>(context_, senders_);
+    senders_.expect_quiet_at(context_.owner.clock().wall_now() + Senders::quiet_time);
+  }
+  return answers_.check_loaded();
+}
+
+// Verdicts.
+
+Deduplicator::Verdict Deduplicator::admit(const StoredDelivery& delivery, ReplyRight& asker) {
+  if (unread_senders_ && !unread_senders_->require(delivery.key.text)) {
+    return {Verdict::Kind::wait};
+  }
+  senders_.forget_answers_before(delivery);
+  // The last answer to a sender stands for all earlier ones, so none may be left out.
+  if (senders_.is_early(delivery)) {
+    asker.fail({AskError::Kind::not_run, base::Outcome::mailbox_full,
+                "an earlier delivery has no answer yet"});
+    return {};
+  }
+  if (const StoredAnswer* const answer = senders_.find(delivery.key)) {
+    asker.send(answer->key == delivery.key && !answer->body.empty()
+                   ? answer_envelope(*answer)
+                   : Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
+    return {};
+  }
+  if (OpenRequest* const open = context_.requests.find(delivery.key)) {
+    join(*open, asker);
+    return {};
+  }
+  const auto attempt = delivery.attempts > 0 && !delivery.is_recalled ? attempts().judge(delivery)
+                                                                      : Attempts::Verdict::begin;
+  // So the attempt also counts if the handler ends the process (G19).
+  if (attempt == Attempts::Verdict::store_first) {
+    awaited_version_ = WorkNeeds::no_version;
+    return {Verdict::Kind::wait};
+  }
+  OpenRequest& request = context_.requests.open({.kind = OpenRequest::Kind::delivery,
+                                                 .table = this,
+                                                 .key = delivery.key,
+                                                 .is_stored_work = true,
+                                                 .keeps_reply = delivery.wants_reply});
+  join(request, asker);
+  // The refusal is stored like any answer, so that no late copy of the message is handled.
+  if (delivery.is_recalled || attempt == Attempts::Verdict::used_up) {
+    return {Verdict::Kind::refuse, request.number,
+            delivery.is_recalled ? "an operator has recalled it"
+                                 : attempts_used_text(delivery.attempts)};
+  }
+  return {Verdict::Kind::run, request.number};
+}
+
+Deduplicator::Verdict Deduplicator::admit(const OnceRequest& once, ReplyRight& asker,
+                                          bool is_stored_work) {
+  RequestKey key{once.id};
+  if (OpenRequest* const open = context_.requests.find(key)) {
+    if (!refuse_other_body(open->body_hash, once, asker)) {
+      join(*open, asker);
+    }
+    return {};
+  }
+  OnceAnswers::Found found = answers_.find(once.id);
+  if (found.has_to_wait) {
+    return {Verdict::Kind::wait};
+  }
+  if (found.answer) {
+    repeat_answer(std::move(*found.answer), once, asker);
+    return {};
+  }
+  OpenRequest& request = context_.requests.open({.kind = OpenRequest::Kind::once,
+                                                 .table = this,
+                                                 .key = std::move(key),
+                                                 .is_stored_work = is_stored_work,
+                                                 .retention = once.retention,
+                                                 .body_hash = once.body_hash});
+  join(request, asker);
+  return {Verdict::Kind::run, request.number};
+}
+
+void Deduplicator::join(OpenRequest& request, ReplyRight& asker) const {
+  if (!request.askers.empty()) {
+    std::erase_if(request.askers, [now = context_.owner.clock().coarse_now()](const auto& earlier) {
+      return earlier.deadline() < now;
+    });
+  }
+  if (asker) {
+    request.askers.push_back(std::move(asker));
+  }
+}
+
+void Deduplicator::repeat_answer(StoredAnswer answer, const OnceRequest& once, ReplyRight& asker) {
+  if (!asker || refuse_other_body(answer.body_hash, once, asker)) {
+    return;
+  }
+  if (!answer.is_refusal && once.check_reply != nullptr) {
+    const auto read = once.check_reply(answer.body, answer.shape, context_.owner.decode_context());
+    if (!read.ok()) {
+      const std::string why = "its first answer cannot be read: " + read.error().context;
+      context_.owner.note_event(
+          {.what = "once", .message = once.id.substr(0, once.id.find('/')), .text = why});
+      asker.fail(
+          {AskError::Kind::may_have_run, base::Outcome::undecodable, why, base::Errc::internal});
+      return;
+    }
+  }
+  Envelope reply = answer_envelope(answer);
+  // Troupe's own repeats have the deadline of the first request, within the error of the clocks.
+  if (const std::int64_t needed = wall_ms_at(asker.deadline());
+      needed + clock_skew_ms * 4 / 5 > answer.kept_until_ms) {
+    answer.kept_until_ms = needed + clock_skew_ms;
+    if (answer.retained_until_ms != 0) {
+      answer.retained_until_ms = wall_ms_at({}) + once.retention / std::chrono::milliseconds{1};
+    }
+    noted_.push_back(std::move(answer));
+  }
+  asker.send(std::move(reply));
+}
+
+void Deduplicator::take_attempt_back(const StoredDelivery& delivery) {
+  if (delivery.attempts > 0) {
+    attempts().take_back(delivery.key.text);
+  }
+}
+
+void Deduplicator::put_last(Envelope delivery) {
+  while (!urgent_.empty() && urgent_.front()->deadline < context_.owner.clock().now()) {
+    urgent_.pop_front();
+  }
+  urgent_.push_back(std::move(delivery));
+}
+
+Envelope Deduplicator::take_urgent() {
+  Envelope first = std::move(urgent_.front());
+  urgent_.pop_front();
+  return first;
+}
+
+// Answers.
+
+void Deduplicator::take_answer(OpenRequest& request, Envelope answer) {
+  if (is_answer(answer) && context_.owner.has_object()) {
+    note_answer(request, *answer);
+  } else if (is_answer(answer)) {  // no commit follows, so nobody may rely on it
+    answer = failure_envelope(
+        {AskError::Kind::may_have_run, base::Outcome::stopped, "the actor ended or restarted"});
+  }
+  for (ReplyRight& asker : request.askers) {
+    Envelope copy = copy_message(*answer, Answerable::no);
+    copy->kind = answer->kind;
+    asker.send(std::move(copy));
+  }
+}
+
+void Deduplicator::note_answer(const OpenRequest& request, const MessageBlock& answer) {
+  const bool is_once = request.kind == OpenRequest::Kind::once;
+  StoredAnswer noted{.key = request.key,
+                     .is_refusal = answer.kind == BlockKind::failure,
+                     .type_id = answer.type_id,
+                     .shape = answer.shape(),
+                     .body_hash = request.body_hash};
+  if (is_once || noted.is_refusal || request.keeps_reply) {
+    encode_body(answer, noted.body, true);
+  }
+  if (is_once) {
+    noted.kept_until_ms = 1;  // Troupe never repeats a tell
+    for (const ReplyRight& asker : request.askers) {
+      noted.kept_until_ms =
+          std::max(noted.kept_until_ms, wall_ms_at(asker.deadline()) + clock_skew_ms);
+    }
+    if (request.askers.empty() || request.retention != once_retention_default) {
+      noted.retained_until_ms = wall_ms_at({}) + request.retention / std::chrono::milliseconds{1};
+    }
+  } else {
+    noted.kept_until_ms =
+        StoredAnswer::ms_of(context_.owner.clock().wall_now() + Senders::quiet_time);
+  }
+  has_answered_stored_work_ |= request.is_stored_work;
+  noted_.push_back(std::move(noted));
+}
+
+// Saving.
+
+void Deduplicator::validate() const {
+  for (const StoredAnswer& answer : noted_) {
+    if (const std::size_t bytes = answer.key.text.size() + answer.body.size();
+        bytes > answer_bytes_max) {
+      throw std::length_error{
+          (answer.key.number != 0 ? "its answer to a delivery would take "
+                                  : "its answer to a request with `once` would take ") +
+          std::to_string(bytes) + " bytes, and may take " + std::to_string(answer_bytes_max)};
+    }
+  }
+}
+
+void Deduplicator::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
+  for (StoredAnswer& answer : std::exchange(noted_, {})) {
+    answer.key.number != 0 ? senders_.add(std::move(answer)) : answers_.add(std::move(answer));
+  }
+  has_answered_stored_work_ = wants_commit_ = false;
+  senders_.commit(save.entries);
+  answers_.commit(save);
+  if (attempts_) {
+    save.entries.merge(attempts_->keep_noted(senders_));
+  }
+  awaited_version_ = std::min(awaited_version_, save.version);
+}
+
+bool Deduplicator::roll_back(const std::string& /*reason*/, Savepoint /*savepoint*/) {
+  noted_.clear();
+  return std::exchange(has_answered_stored_work_, false);
+}
+
+void Deduplicator::on_stored(std::uint64_t version) {
+  awaited_version_ = version >= awaited_version_ ? 0 : awaited_version_;
+  answers_.on_stored(version);
+}
+
+WorkNeeds Deduplicator::needs() const {
+  const base::WallTime sweep_time = sweeper_.due();
+  const bool is_sweeping =
+      sweeper_.is_sweeping() || (unread_senders_ && unread_senders_->is_reading_all());
+  return {.due = std::max(sweep_time, WorkNeeds::overdue),
+          .alarm = std::min(is_sweeping ? base::StateStore::never_due : sweep_time,
+                            answers_.archive_time()),
+          .is_changed = !noted_.empty() || wants_commit_ || (attempts_ && attempts_->has_noted()),
+          .is_irreversible = !noted_.empty(),
+          .has_entries = !senders_.is_empty() || !answers_.is_empty() ||
+                         (attempts_ && !attempts_->is_empty()) ||
+                         (unread_senders_ && !unread_senders_->has_all()),
+          .pins_actor = !urgent_.empty(),
+          .holds_mailbox = awaited_version_ != 0 || answers_.is_reading() ||
+                           (unread_senders_ && unread_senders_->is_awaited()),
+          .has_urgent = !urgent_.empty()};
+}
+
+void Deduplicator::on_alarm() {
+  const base::WallTime now = context_.owner.clock().wall_now();
+  wants_commit_ = answers_.archive_time() <= now;
+  sweeper_.note_time(now);
+  if (!sweeper_.is_sweeping() && sweeper_.due() <= now) {
+    unread_senders_ && !unread_senders_->has_all() ? unread_senders_->read_all() : sweeper_.begin();
+  }
+}
+
+void Deduplicator::stop() {
+  sweeper_.stop();
+  answers_.stop();
+  if (unread_senders_) {
+    unread_senders_->stop();
+  }
+  if (attempts_) {
+    attempts_->take_back_unused();
+  }
+}
+
+void Deduplicator::end() {
+  for (const Envelope& delivery : std::exchange(urgent_, {})) {
+    ReplyRight{delivery->reply(), delivery->by_name, delivery->deadline}.fail(
+        {AskError::Kind::not_run, base::Outcome::stopped, "the actor has ended"});
+  }
+}
+
+}  // namespace troupe::actors

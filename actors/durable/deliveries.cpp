@@ -1,0 +1,322 @@
+#include "actors/durable/deliveries.hpp"
+
+#include <algorithm>
+
+#include "actors/ask.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+/// The window shrinks if answers take longer, because other senders wait behind it.
+constexpr base::Duration answer_time_wanted = std::chrono::milliseconds{500};
+/// A queue of a full outbox that does not advance for so long becomes urgent.
+constexpr base::Duration stuck_time = std::chrono::milliseconds{250};
+
+std::string why_it_came_back(const AskError& error, const OutboxEntry& entry) {
+  if (error.outcome == base::Outcome::no_such_actor) {
+    return "no actor has this name";
+  }
+  const bool is_used_up = error.reason == attempts_used_text(entry.content.attempts);
+  return is_used_up && !entry.retry.reason.empty() ? error.reason + ": " + entry.retry.reason
+                                                   : error.reason;
+}
+
+}  // namespace
+
+void Deliveries::add(OutboxItem& item) {
+  const auto [at, is_new] = queues_.try_emplace(receiver_key(item.entry.to));
+  if (is_new) {
+    at->second.round = ++last_round_;
+  }
+  at->second.messages.push_back({&item});
+  ++size_;
+  watch_full_outbox();
+}
+
+OutboxItem& Deliveries::pop_first(Queue& queue) {
+  OutboxItem& item = *queue.messages.front().item;
+  queue.messages.pop_front();
+  queue.sent -= std::min<std::size_t>(queue.sent, 1);
+  ++queue.ended;
+  queue.has_advanced = true;
+  --size_;
+  return item;
+}
+
+// Sending.
+
+/// Null if the round is over.
+Deliveries::Queue* Deliveries::find(const std::string& to, std::uint64_t round) {
+  const auto at = queues_.find(to);
+  return at != queues_.end() && at->second.round == round ? &at->second : nullptr;
+}
+
+void Deliveries::on_stored(const std::string& to) {
+  if (const auto at = queues_.find(to); at != queues_.end()) {
+    send_window(to, at->second);
+  }
+}
+
+void Deliveries::begin() {
+  for (auto& [to, queue] : queues_) {
+    begin_round(to, queue);
+  }
+}
+
+void Deliveries::begin_round(const std::string& to, Queue& queue) {
+  for (std::size_t i = 0; i < queue.sent; ++i) {
+    Message& message = queue.messages[i];
+    message.item->entry.may_have_arrived |= !message.error;
+    message.is_answered = false;
+    message.error.reset();
+  }
+  queue.round = ++last_round_;
+  queue.sent = queue.open = 0;
+  queue.has_failed = false;
+  // Neither a restart nor a full outbox shortens a backoff, which would use up the attempts.
+  const base::Duration pause =
+      queue.messages.empty() ? base::Duration{} : entries_.pause_left(*queue.messages.front().item);
+  queue.is_pausing = pause > base::Duration{};
+  if (queue.is_pausing) {
+    context_.owner.set_timer(pause, InTurn::while_running, [this, to, round = queue.round] {
+      if (Queue* rested = find(to, round)) {
+        begin_round(to, *rested);
+      }
+      context_.committer.skip_comparison();
+    });
+  }
+  send_window(to, queue);
+}
+
+void Deliveries::send_window(const std::string& to, Queue& queue) {
+  while (!queue.is_held && !queue.has_failed && !queue.is_pausing &&
+         queue.sent < std::min(queue.window, queue.messages.size()) &&
+         queue.messages[queue.sent].item->is_stored) {
+    send_next(to, queue);
+  }
+}
+
+void Deliveries::send_next(const std::string& to, Queue& queue) {
+  WorkOwner& owner = context_.owner;
+  const std::size_t at = queue.sent++;
+  Message& message = queue.messages[at];
+  message.sent_at = owner.clock().coarse_now();
+  message.was_first = at == 0;
+  StoredDelivery content = message.item->entry.content;
+  if (at > 0) {
+    content.previous = queue.messages[at - 1].item->entry.content.key.serial();
+  }
+  content.first = queue.messages.front().item->entry.content.key.serial();
+  if (!queue.unstored.empty()) {
+    content.first = std::min(content.first, *queue.unstored.begin());
+  }
+  const bool wants_reply = content.wants_reply;
+  Envelope request = queue.is_urgent
+                         ? request_of(UrgentDelivery{std::move(content), size_}, owner.id())
+                         : request_of(std::move(content), owner.id());
+  if (message.item->trace) {
+    add_trace(request, message.item->trace, owner.clock());
+  }
+  owner.request(message.item->entry.to, std::move(request), attempt_time,
+                [wants_reply, on_answer = expect_answer(to, queue, at)](Envelope&& reply) {
+                  const bool is_done = reply->kind == BlockKind::reply;
+                  base::Bytes body;
+                  if (is_done && wants_reply) {
+                    encode_body(*reply, body, true);
+                  }
+                  on_answer(is_done ? std::optional<AskError>{} : detail::error_of(reply),
+                            std::move(body));
+                });
+}
+
+// Answers.
+
+Deliveries::OnAnswer Deliveries::expect_answer(const std::string& to, Queue& queue,
+                                               std::size_t at) {
+  ++queue.open;
+  return {this, context_.owner.port(), to, queue.round, queue.ended + at};
+}
+
+void Deliveries::OnAnswer::operator()(std::optional<AskError> error, base::Bytes reply) const {
+  port.post(InTurn::while_running, [*this, error = std::move(error), reply = std::move(reply)] {
+    if (Queue* queue = deliveries->find(to, round)) {
+      deliveries->on_answer(*queue, queue->messages.at(position - queue->ended), error, reply);
+      deliveries->advance(to);
+    }
+  });
+}
+
+void Deliveries::on_answer(Queue& queue, Message& message, const std::optional<AskError>& error,
+                           const base::Bytes& reply) {
+  --queue.open;
+  message.error = error;
+  message.reply = reply;
+  message.is_answered = !error || error->kind == AskError::Kind::refusal;
+  if (error && !message.is_answered) {
+    message.item->entry.may_have_arrived |= error->kind == AskError::Kind::may_have_run;
+    queue.has_failed = true;
+  } else if (context_.owner.clock().coarse_now() - message.sent_at < answer_time_wanted) {
+    queue.window = std::min(queue.window + 1, window_max);
+  } else if (queue.window > window_first) {
+    --queue.window;
+  }
+}
+
+/// Acts on the answers, in the order of the messages.
+void Deliveries::advance(const std::string& to) {
+  const auto at = queues_.find(to);
+  if (at == queues_.end() || at->second.is_held) {
+    return;
+  }
+  Queue& queue = at->second;
+  while (!queue.messages.empty() && queue.messages.front().is_answered) {
+    if (const Message& first = queue.messages.front();
+        first.error || first.item->entry.content.wants_reply) {
+      tell_sender(to, queue);
+      return;
+    }
+    entries_.remove(pop_first(queue));
+  }
+  if (queue.messages.empty()) {
+    if (queue.unstored.empty()) {
+      queues_.erase(at);
+    }
+  } else if (queue.has_failed && queue.open == 0) {
+    on_failed_round(to, queue);
+    return;
+  } else {
+    send_window(to, queue);
+  }
+  context_.committer.skip_comparison();
+}
+
+/// Each handler of the actor needs a call of its own.
+void Deliveries::advance_later(const std::string& to) {
+  context_.owner.port().post(InTurn::while_running, [this, to] { advance(to); });
+}
+
+void Deliveries::on_failed_round(const std::string& to, Queue& queue) {
+  const Message& first = queue.messages.front();
+  queue.window = 1;
+  if (!first.error || (!first.was_first && first.error->kind == AskError::Kind::not_run)) {
+    begin_round(to, queue);  // it may only have come too early
+    return;
+  }
+  const AskError error = *first.error;
+  OutboxEntry& entry = first.item->entry;
+  switch (after_failure(error, entry, context_.committer.store() != nullptr)) {
+    case AfterFailure::send_as_job: make_jobs(to, queue); return;
+    case AfterFailure::give_back: tell_sender(to, queue); return;
+    case AfterFailure::check_receiver: check_receiver(to, queue, error); return;
+    case AfterFailure::try_again: break;
+  }
+  const FailureKind kind = failure_kind(error, entry);
+  entry.runs += kind == FailureKind::attempt ? 1 : 0;
+  entries_.fail(*first.item, kind, error.is_exception() ? error.reason : error.text());
+  begin_round(to, queue);
+}
+
+/// The receiver has no state. The entries stay as they are until a job begins.
+void Deliveries::make_jobs(const std::string& to, Queue& queue) {
+  while (!queue.messages.empty() && queue.messages.front().item->is_stored &&
+         queue.messages.front().item->entry.content.is_idempotent) {
+    OutboxItem& item = pop_first(queue);
+    item.entry.runs = 0;  // no worker has begun it
+    send_as_job_(item);
+  }
+  begin_round(to, queue);
+  advance_later(to);
+}
+
+/// Gives the actor the end of the first message. If its handler throws, the message stays, and the
+/// receiver repeats its answer after a pause.
+void Deliveries::tell_sender(const std::string& to, Queue& queue) {
+  const Message& first = queue.messages.front();
+  const OutboxEntries::Ending ending{
+      .is_reply = !first.error,
+      .reply = first.reply,
+      .why = first.error ? why_it_came_back(*first.error, first.item->entry) : ""};
+  switch (entries_.end(*first.item, ending)) {
+    case OutboxEntries::Told::needs_object: advance_later(to); return;
+    case OutboxEntries::Told::needs_program: begin_round(to, queue); return;
+    case OutboxEntries::Told::yes: return;
+  }
+}
+
+void Deliveries::on_ended(const OutboxItem& item) {
+  const std::string to = receiver_key(item.entry.to);
+  Queue& queue = queues_.at(to);
+  const DeliverySerial serial = item.entry.content.key.serial();
+  // Until this end is stored, the next holder of the name would send the message again. So the
+  // receiver must not get a later message that lets it forget its answer (G15).
+  if (queue.messages.front().error) {
+    queue.is_held = true;
+  } else {
+    queue.unstored.insert(serial);
+    advance_later(to);
+  }
+  context_.committer.call_when_stored([this, to, serial] {
+    Queue& same = queues_.at(to);
+    if (same.unstored.erase(serial) == 0) {
+      same.is_held = false;
+    }
+    advance_later(to);
+  });
+  pop_first(queue);
+}
+
+/// No actor can start under the name, and the message may have arrived before. An actor that has
+/// handled it has a state, and will answer when it is started again.
+void Deliveries::check_receiver(const std::string& to, Queue& queue, const AskError& error) {
+  context_.committer.store()->read(to, [error, on_answer = expect_answer(to, queue, 0)](
+                                           const base::Result<base::StateStore::State>& found) {
+    const bool has_none = !found.ok() && found.error().code == base::Errc::not_found;
+    on_answer(AskError{has_none ? AskError::Kind::refusal : AskError::Kind::may_have_run,
+                       error.outcome, error.reason},
+              {});
+  });
+}
+
+// A full outbox.
+
+void Deliveries::watch_full_outbox() {
+  if (is_full() && !std::exchange(is_watching_, true)) {
+    context_.owner.set_timer(stuck_time, InTurn::while_running, [this] {
+      is_watching_ = false;
+      find_stuck_queues();
+      watch_full_outbox();
+    });
+  }
+}
+
+/// The receiver's outbox may be full too, and wait for this actor.
+void Deliveries::find_stuck_queues() {
+  for (auto& [to, queue] : queues_) {
+    if (is_full() && !std::exchange(queue.has_advanced, false) && !queue.is_urgent) {
+      queue.is_urgent = true;
+      begin_round(to, queue);
+    }
+  }
+}
+
+bool Deliveries::yields_to(std::uint64_t outbox) const {
+  // Both numbers change by a window while a message travels.
+  return !is_full() || size_ - 2 * window_max <= outbox;
+}
+
+// For operators.
+
+OutboxItem* Deliveries::first_for(const std::string& to) const {
+  const auto at = queues_.find(to);
+  return at == queues_.end() || at->second.messages.empty() ? nullptr
+                                                            : at->second.messages.front().item;
+}
+
+void Deliveries::on_recalled(const std::string& to) {
+  if (Queue& queue = queues_.at(to); queue.open == 0) {
+    begin_round(to, queue);
+  }
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,100 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+
+#include "actors/durable/outbox_entries.hpp"
+#include "actors/reply_right.hpp"
+#include "actors/state/job_messages.hpp"
+
+namespace troupe::actors {
+
+/// Carries the entries of an outbox to receivers without state. It offers each job, lets one worker
+/// begin it, counts that, and waits for the end of the run.
+///
+/// Belongs to the actor's turn. Owns no entry.
+class Jobs {
+ public:
+  /// From so many on, the actor's mailbox waits. Jobs may wait for hours, and their sender has to
+  /// answer meanwhile, so this is more than for other deliveries.
+  static constexpr std::size_t jobs_max = 200'000;
+
+  Jobs(const WorkContext& context, OutboxEntries& entries) : context_(context), entries_(entries) {}
+
+  /// It is offered after begin() or resume().
+  void add(OutboxItem& item);
+  /// Takes the step that follows from the entry, which is stored.
+  void resume(const OutboxItem& item);
+  void begin();
+  /// Offers what waits, as far as the actor can take more results.
+  void go_on();
+  /// Between handlers: answers a worker that wants to begin a job.
+  void permit(const RunStep& step, ReplyRight worker);
+  /// The job has ended, and its entry is about to be removed.
+  void on_ended(const OutboxItem& item);
+
+  /// The job for this receiver that an operator wants to be rid of first, or null.
+  [[nodiscard]] OutboxItem* worst_for(const std::string& to) const;
+  void describe_offers(WaitingWork& work) const;
+  [[nodiscard]] std::size_t size() const { return jobs_.size(); }
+  /// Whether this node keeps the run of one of them.
+  [[nodiscard]] bool has_run_here() const;
+  [[nodiscard]] bool has_receiver(const std::string& to) const { return queues_.contains(to); }
+
+ private:
+  using Key = OutboxItem::Key;
+  static constexpr std::size_t window_max = 512;
+  static constexpr std::size_t window_min = 8;
+
+  /// The jobs for one receiver.
+  struct Queue {
+    std::string to;
+    std::size_t window = window_max;
+    std::set<Key> waiting;
+    std::size_t count = 0;
+    std::size_t offered = 0;
+    std::uint32_t failures = 0;  ///< of offers, in a row
+    std::string failure;
+    bool is_pausing = false;
+    base::TimePoint served_at;  ///< when a worker last began a job, or none was offered
+    std::string offered_type;
+  };
+  enum class Phase : std::uint8_t { waiting, offered, running, pausing };
+  struct Job {
+    OutboxItem* item = nullptr;
+    Queue* queue = nullptr;
+    Phase phase = Phase::pausing;
+    std::uint32_t misses = 0;  ///< awaits in a row that did not find the run
+    std::uint64_t step = 0;    ///< answers and timers of earlier steps do not count
+  };
+
+  void enter(Job& job, Phase phase);
+  [[nodiscard]] std::function<void()> in_step(const Job& job, std::function<void(Job&)> function);
+  void after(base::Duration delay, const Job& job, std::function<void(Job&)> function);
+  [[nodiscard]] OnReply expect(const Job& job, void (Jobs::*take)(Job&, Envelope&));
+  void resume(Job& job);
+  void watch_offers();
+  void note_overdue_offers();
+  void offer(Job& job);
+  void on_offer_ended(Job& job, Envelope& reply);
+  void await(Job& job);
+  void on_report(Job& job, Envelope& reply);
+  void try_again(Job& job, const RunReport& report);
+  void finish(Job& job, const RunReport& report);
+  void forget_run_when_stored(const OutboxEntry& entry);
+
+  const WorkContext& context_;
+  OutboxEntries& entries_;
+  std::map<Key, Job> jobs_;
+  std::map<std::string, Queue> queues_;   ///< by receiver_key()
+  std::set<std::string> changed_queues_;  ///< since go_on()
+  std::set<Key> running_;
+  std::size_t unstored_ends_ = 0;
+  bool watches_offers_ = false;
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,199 @@
+#include "actors/durable/outbox.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+#include "actors/message/trace_scope.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+constexpr base::Duration backoff_limit = std::chrono::days{365};
+
+}  // namespace
+
+Outbox::Outbox(const WorkContext& context)
+    : context_(context),
+      entries_(context),
+      deliveries_(context, entries_, [this](OutboxItem& item) {
+        jobs().add(item);
+        jobs_->resume(item);
+      }) {}
+
+Outbox::~Outbox() {
+  context_.owner.count_waiting_deliveries(-reported_size_);
+}
+
+Jobs& Outbox::jobs() {
+  if (!jobs_) {
+    jobs_ = std::make_unique<Jobs>(context_, entries_);
+  }
+  return *jobs_;
+}
+
+void Outbox::hand_over(OutboxItem& item) {
+  item.entry.is_job ? jobs().add(item) : deliveries_.add(item);
+}
+
+void Outbox::report_size() {
+  const auto now = static_cast<std::int64_t>(size());
+  if (now != reported_size_) {
+    context_.owner.count_waiting_deliveries(now - std::exchange(reported_size_, now));
+  }
+}
+
+base::Result<void> Outbox::load(std::string_view /*key*/, const base::Bytes& entry) {
+  return entries_.load(entry);
+}
+
+base::Result<void> Outbox::on_loaded(const base::StateStore::State& /*opened*/) {
+  for (auto& [key, item] : entries_.items()) {
+    hand_over(item);
+  }
+  report_size();
+  return {};
+}
+
+void Outbox::add(const AnyRef& to, const MessageBlock& message, const DeliveryOptions& options,
+                 const DeliveryTraits& traits) {
+  WorkOwner& owner = context_.owner;
+  if (context_.committer.store() != nullptr && to && to.address().name.empty()) {
+    throw std::invalid_argument{"deliver() needs a reference from find()"};
+  }
+  if (options.backoff < base::Duration{0} || options.backoff > backoff_limit) {
+    throw std::invalid_argument{"the backoff of deliver() is from 0 to 365 days"};
+  }
+  if (size() >= messages_limit) {
+    throw std::length_error{
+        std::to_string(messages_limit) +
+        " messages of deliver() wait already: spread them over several handlers"};
+  }
+  last_number_ = owner.next_delivery_number(last_number_);
+  const std::string receiver = receiver_key(to);
+  const std::uint64_t epoch = owner.epoch();
+  OutboxItem& item = entries_.add(
+      {.to = to,
+       .content = {.key = {epoch != 0 ? std::string{owner.label()} : receiver_key(owner.ref()),
+                           epoch, last_number_},
+                   .type_id = message.type_id,
+                   .shape = message.shape(),
+                   .body = body_to_store(message, "deliver()"),
+                   .attempts = options.attempts,
+                   .wants_reply = owner.has_replied_handler(message.type_id),
+                   .is_idempotent = traits.is_idempotent,
+                   .is_expected =
+                       !to.id() &&
+                       owner.hosts_message(receiver, message.type_id).value_or(traits.knows_class)},
+       .type = std::string{message.type->name},
+       .added_ms = owner.clock().wall_now().time_since_epoch() / std::chrono::milliseconds{1},
+       .backoff = options.backoff,
+       .is_job =
+           traits.lacks_state || (traits.is_idempotent && jobs_ && jobs_->has_receiver(receiver))});
+  item.trace = TraceScope::current();
+  // No receiver gets a message that the death of this node could take back (G15).
+  context_.committer.call_when_stored([this, key = item.key()] { release(key); });
+}
+
+void Outbox::release(const OutboxItem::Key& key) {
+  const auto at = entries_.items().find(key);
+  if (at == entries_.items().end()) {
+    return;  // its handler was rolled back
+  }
+  OutboxItem& item = at->second;
+  item.is_stored = true;
+  item.entry.is_job ? jobs_->resume(item) : deliveries_.on_stored(receiver_key(item.entry.to));
+}
+
+void Outbox::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
+  entries_.commit(
+      save.entries, [this](OutboxItem& item) { hand_over(item); },
+      [this](const OutboxItem& item) {
+        item.entry.is_job ? jobs_->on_ended(item) : deliveries_.on_ended(item);
+      });
+  report_size();
+}
+
+bool Outbox::roll_back(const std::string& reason, Savepoint /*savepoint*/) {
+  const OutboxItem* const item = entries_.roll_back(reason);
+  if (item != nullptr) {
+    item->entry.is_job ? jobs_->resume(*item) : deliveries_.try_again(receiver_key(item->entry.to));
+  }
+  return item != nullptr;
+}
+
+WorkNeeds Outbox::needs() const {
+  return {.due = size() > 0 ? base::StateStore::due_at_once : base::StateStore::never_due,
+          .is_changed = entries_.is_changed(),
+          .is_irreversible = entries_.has_added(),
+          .has_entries = size() > 0,
+          .pins_actor = !deliveries_.is_idle(),  // a job goes on while its sender moves
+          .is_backed_up = deliveries_.is_full() || (jobs_ && jobs_->size() >= Jobs::jobs_max)};
+}
+
+void Outbox::begin() {
+  deliveries_.begin();
+  if (jobs_) {
+    jobs_->begin();
+  }
+}
+
+void Outbox::go_on(bool has_room) {
+  if (jobs_ && has_room && !deliveries_.is_full()) {
+    jobs_->go_on();
+  }
+}
+
+void Outbox::end() {
+  if (context_.committer.store() != nullptr || std::exchange(has_ended_, true)) {
+    return;  // the next holder of the name sends them
+  }
+  for (const auto& [key, item] : entries_.items()) {
+    const StoredDelivery& content = item.entry.content;
+    context_.owner.dead_letter(item.entry.to,
+                               stored_message(content.type_id, content.shape, content.body),
+                               {AskError::Kind::may_have_run, base::Outcome::stopped,
+                                "its sender ended before it was delivered"});
+  }
+}
+
+// For operators.
+
+void Outbox::describe(WaitingWork& work) const {
+  const AnyRef* last = nullptr;
+  std::string receiver;
+  for (const auto& [key, item] : entries_.items()) {
+    if (last == nullptr || *last != item.entry.to) {
+      last = &item.entry.to;
+      receiver = receiver_key(*last);
+    }
+    work.add(receiver, item.entry);
+  }
+  if (jobs_) {
+    jobs_->describe_offers(work);
+  }
+}
+
+std::optional<OutboxStatus> Outbox::recall(const std::string& to) {
+  OutboxItem* item = deliveries_.first_for(to);
+  item = item == nullptr && jobs_ ? jobs_->worst_for(to) : item;
+  if (item == nullptr) {
+    return std::nullopt;
+  }
+  entries_.recall(*item);
+  item->entry.is_job ? jobs_->resume(*item) : deliveries_.on_recalled(to);
+  const base::WallTime now = context_.owner.clock().wall_now();
+  WaitingWork recalled{now};
+  recalled.add(to, item->entry);
+  WaitingWork all{now};
+  describe(all);
+  const std::vector<OutboxStatus> rows = all.deliveries();
+  const OutboxStatus& receiver = *std::ranges::find(rows, to, &OutboxStatus::to);
+  OutboxStatus status = recalled.deliveries().front();
+  status.count = receiver.count;
+  status.running = receiver.running;
+  return status;
+}
+
+}  // namespace troupe::actors

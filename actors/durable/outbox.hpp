@@ -1,0 +1,78 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "actors/durable/deliveries.hpp"
+#include "actors/durable/jobs.hpp"
+#include "actors/durable/outbox_entries.hpp"
+#include "actors/durable/work_table.hpp"
+
+namespace troupe::actors {
+
+/// The table of the messages that an actor has given to deliver(), until each has ended. It chooses
+/// the protocol for a message: Deliveries, or Jobs if the receiver has no state.
+///
+/// From Deliveries::messages_max or Jobs::jobs_max on, the actor's mailbox waits.
+class Outbox final : public WorkTable {
+ public:
+  static constexpr std::size_t table_number = 0;
+  /// The handler that fills the outbox goes on, up to this.
+  static constexpr std::size_t messages_limit = 1'000'000;
+
+  explicit Outbox(const WorkContext& context);
+  ~Outbox() override;
+  Outbox(const Outbox&) = delete;
+  Outbox& operator=(const Outbox&) = delete;
+
+  [[nodiscard]] static bool has_key(std::string_view key) {
+    return key.starts_with(OutboxEntry::prefix);
+  }
+
+  /// Stores a message with what the running handler changes, and sends it afterwards. Throws
+  /// std::length_error if it is too large or one too many, and std::invalid_argument if nobody
+  /// could find the receiver after a restart.
+  void add(const AnyRef& to, const MessageBlock& message, const DeliveryOptions& options,
+           const DeliveryTraits& traits);
+  /// Takes back the first message to this receiver, or else the job that has failed most often. It
+  /// returns as Undelivered, unless the receiver has handled it. Empty if no message waits.
+  std::optional<OutboxStatus> recall(const std::string& to);
+  /// See Jobs::permit().
+  void permit(const RunStep& step, ReplyRight worker) { jobs().permit(step, std::move(worker)); }
+
+  void describe(WaitingWork& work) const;
+  [[nodiscard]] std::size_t size() const { return entries_.items().size(); }
+  /// See Deliveries::yields_to().
+  [[nodiscard]] bool yields_to(std::uint64_t outbox) const { return deliveries_.yields_to(outbox); }
+  /// See Jobs::has_run_here().
+  [[nodiscard]] bool has_run_here() const { return jobs_ && jobs_->has_run_here(); }
+
+  [[nodiscard]] base::Result<void> load(std::string_view key, const base::Bytes& entry) override;
+  [[nodiscard]] base::Result<void> on_loaded(const base::StateStore::State& opened) override;
+  void commit(base::StateStore::State& save, Savepoint savepoint) override;
+  bool roll_back(const std::string& reason, Savepoint savepoint) override;
+  [[nodiscard]] WorkNeeds needs() const override;
+  void begin() override;
+  void go_on(bool has_room) override;
+  /// Without a store, the messages become dead letters.
+  void end() override;
+
+ private:
+  [[nodiscard]] Jobs& jobs();
+  void hand_over(OutboxItem& item);
+  void release(const OutboxItem::Key& key);
+  void report_size();
+
+  const WorkContext& context_;
+  OutboxEntries entries_;
+  Deliveries deliveries_;
+  std::unique_ptr<Jobs> jobs_;
+  std::uint64_t last_number_ = 0;
+  std::int64_t reported_size_ = 0;
+  bool has_ended_ = false;
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,94 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "actors/durable/retry.hpp"
+#include "actors/durable/work_table.hpp"
+#include "actors/message/block_allocator.hpp"
+
+namespace troupe::actors {
+
+/// An entry of the outbox in memory. Its address stays until it is removed.
+struct OutboxItem {
+  /// Orders the items as their handlers have added them.
+  using Key = std::pair<DeliverySerial, std::uint64_t>;
+
+  OutboxEntry entry;
+  /// The end of its pause. Unlike the stored time, it does not follow the calendar.
+  base::TimePoint resume_at{};
+  base::TraceContext trace{};
+  bool is_stored = false;  ///< so it may leave
+
+  [[nodiscard]] Key key() const { return {entry.content.key.serial(), entry.place}; }
+};
+
+/// The entries `to/` of one actor, and all that happens to them whoever the receiver is: they fail,
+/// pause, are recalled, and end with one notice. Deliveries and Jobs carry them to their receivers.
+///
+/// Belongs to the actor's turn.
+class OutboxEntries {
+ public:
+  using Items = BlockMap<OutboxItem::Key, OutboxItem>;
+  /// How a receiver has answered.
+  struct Ending {
+    bool is_reply = false;
+    base::ByteView reply{};
+    std::string why{};  ///< if it is no reply
+  };
+  enum class Told : std::uint8_t {
+    yes,            ///< the commit removes the entry
+    needs_object,   ///< it has one at the next call in its turn
+    needs_program,  ///< another version of it. The entry pauses
+  };
+
+  explicit OutboxEntries(const WorkContext& context) : owner_(context.owner) {}
+
+  [[nodiscard]] base::Result<void> load(const base::Bytes& bytes);
+  [[nodiscard]] Items& items() { return items_; }
+  [[nodiscard]] const Items& items() const { return items_; }
+
+  // Book-keeping, which no roll-back undoes.
+  void note_change(const OutboxItem& item) { unsaved_[item.entry.key()] = item.entry.bytes(); }
+  /// Counts the failure, tells operators, and begins the pause.
+  void fail(OutboxItem& item, FailureKind kind, const std::string& reason);
+  [[nodiscard]] base::Duration pause_left(const OutboxItem& item) const;
+  /// Ends its pause too. A notice that fails is given up: Replied for Undelivered, and Undelivered
+  /// for a dead letter.
+  void recall(OutboxItem& item);
+  /// For an entry that ends without a notice.
+  void remove(const OutboxItem& item);
+
+  // The running handler.
+  /// Sets the entry's place.
+  OutboxItem& add(OutboxEntry entry);
+  /// Calls the handler of Replied or Undelivered, whose exception passes through. Once for each
+  /// commit.
+  [[nodiscard]] Told end(OutboxItem& item, const Ending& ending);
+  [[nodiscard]] bool has_added() const { return !added_.empty(); }
+  [[nodiscard]] bool has_ended() const { return ended_ != nullptr; }
+  [[nodiscard]] bool is_changed() const { return has_added() || has_ended() || !unsaved_.empty(); }
+
+  using Visit = std::function<void(OutboxItem&)>;
+  /// `on_ended` gets the item before it is removed.
+  void commit(WorkTable::Entries& save, const Visit& on_added, const Visit& on_ended);
+  /// Returns the item whose notice the handler had, or null. The item pauses now.
+  [[nodiscard]] OutboxItem* roll_back(const std::string& reason);
+
+ private:
+  void fail_notice(OutboxItem& item, const std::string& reason);
+
+  WorkOwner& owner_;
+  Items items_;
+  std::uint64_t next_place_ = 0;
+  WorkTable::Entries unsaved_;
+  // Of the running handler.
+  BlockVector<OutboxItem*> added_;
+  OutboxItem* ended_ = nullptr;
+  FailingNotice::Kind notice_ = FailingNotice::Kind::none;
+};
+
+}  // namespace troupe::actors

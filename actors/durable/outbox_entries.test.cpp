@@ -1,0 +1,44 @@
+#include "actors/durable/outbox_entries.hpp"
+
+#include <gtest/gtest.h>
+
+#include "actors/durable/testing/fake_owner.hpp"
+
+namespace troupe::actors {
+namespace {
+
+using namespace std::chrono_literals;
+
+TEST(OutboxEntries, ARollBackUndoesTheHandlerButNotTheBookKeeping) {
+  testing::FakeOwner owner;
+  OutboxEntries entries{owner.context()};
+  const auto commit = [&] {
+    WorkTable::Entries save;
+    entries.commit(save, [](OutboxItem&) {}, [](OutboxItem&) {});
+    return save;
+  };
+  OutboxItem& first = entries.add({.to = owner.find("b")});
+  EXPECT_EQ(commit().size(), 1U);
+  entries.recall(first);
+  entries.add({.to = owner.find("b")});
+  EXPECT_EQ(entries.roll_back("a bug"), nullptr);
+  EXPECT_EQ(entries.items().size(), 1U);
+  EXPECT_EQ(commit(), (WorkTable::Entries{{"to/0", first.entry.bytes()}}));
+  EXPECT_TRUE(first.entry.content.is_recalled);
+}
+
+TEST(OutboxEntries, ARecallBeforeAnyNoticeHasFailedLeavesTheReply) {
+  testing::FakeOwner owner;
+  OutboxEntries entries{owner.context()};
+  ASSERT_TRUE(entries.load(OutboxEntry{.to = owner.find("b")}.bytes()).ok());
+  OutboxItem& item = entries.items().begin()->second;
+  entries.recall(item);
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_EQ(entries.end(item, {.is_reply = true}), OutboxEntries::Told::yes);
+    EXPECT_EQ(entries.roll_back("a bug"), &item);
+  }
+  EXPECT_EQ(owner.notices, (std::vector<std::string>{"Replied", "Replied"}));
+}
+
+}  // namespace
+}  // namespace troupe::actors

@@ -1,0 +1,88 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "actors/durable/open_requests.hpp"
+#include "actors/durable/work_table.hpp"
+
+namespace troupe::actors {
+
+/// The table of the messages that an actor has given to remind(). Each is handled like a request of
+/// the actor to itself, and its entry is deleted in the save that stores the answer. One that fails
+/// pauses, and then comes behind those that have not failed.
+class Reminders final : public WorkTable {
+ public:
+  static constexpr std::size_t table_number = 2;
+  static constexpr std::size_t reminders_max = 1'000'000;
+  static constexpr std::size_t key_bytes_max = 1'024;
+
+  explicit Reminders(const WorkContext& context) : context_(context) {}
+
+  /// Also for ReminderEntry::field.
+  [[nodiscard]] static bool has_key(std::string_view key) {
+    return key.starts_with(ReminderEntry::prefix) || key == ReminderEntry::field;
+  }
+
+  // For the running handler. set() throws std::length_error beyond a limit.
+  void set(base::WallTime time, const MessageBlock& message, std::string_view key);
+  void cancel(std::string_view type, std::string_view key);
+
+  /// Opens the request of the next reminder that is due; see WorkNeeds::has_due_reminder.
+  [[nodiscard]] Envelope take_due();
+  /// Whether the reminder of a request that has lain in the stash was replaced or cancelled.
+  [[nodiscard]] bool is_outdated(const OpenRequest& request) const;
+  /// Adds those that have begun or failed, and the earliest of the others.
+  void describe(WaitingWork& work, std::size_t count_max) const;
+
+  [[nodiscard]] base::Result<void> load(std::string_view key, const base::Bytes& entry) override;
+  void commit(base::StateStore::State& save, Savepoint savepoint) override;
+  bool roll_back(const std::string& reason, Savepoint savepoint) override;
+  [[nodiscard]] WorkNeeds needs() const override;
+  void take_answer(OpenRequest& request, Envelope answer) override;
+  void erase() override;
+  void on_alarm() override;
+
+ private:
+  struct Reminder {
+    ReminderEntry entry;
+    base::ActorId request{};  ///< while its handler has not answered
+    std::uint64_t timer = 0;  ///< while it pauses
+  };
+  using All = std::map<std::string, Reminder, std::less<>>;
+  /// The texts are keys of all_.
+  using ByTime = std::set<std::pair<base::WallTime, std::string_view>>;
+
+  void note_unsaved(const std::string& key);
+  void put(const std::string& key, std::optional<Reminder> reminder);
+  void queue(All::iterator at);
+  void fail(All::iterator at, const std::string& reason);
+  void write(const std::string& key, bool has_row, Entries& save);
+
+  const WorkContext& context_;
+  All all_;  ///< by the key of the entry
+  // Each reminder is in one of these, unless it pauses or its handler has begun.
+  ByTime waiting_;
+  ByTime due_;
+  ByTime due_again_;  ///< after a failure
+  /// The keys of those that have begun or failed.
+  std::set<std::string_view> unsettled_;
+  std::string field_key_;
+  base::Bytes field_;
+  std::map<std::string, bool> unsaved_;  ///< whether each has a row
+  /// The reminders as they were before the handler of this savepoint.
+  Savepoint savepoint_;
+  std::map<std::string, std::optional<Reminder>> at_savepoint_;
+  // Of the running handler.
+  std::map<std::string, std::optional<ReminderEntry>> noted_;
+  std::vector<std::string> answered_;
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,525 @@
+#include "actors/durable/state_keeper.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "actors/ask.hpp"
+#include "actors/request/pending_requests.hpp"
+#include "base/log.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+/// A larger state is worth a warning: all of it is compared after each message.
+constexpr std::size_t large_state_bytes = std::size_t{64} << 10U;
+
+constexpr base::WallTime never_due = base::StateStore::never_due;
+/// An actor does not fall asleep so shortly before it is due.
+constexpr base::Duration due_shortly = std::chrono::seconds{1};
+/// A stored due time that is so far ahead is not moved later while the actor is awake.
+constexpr base::Duration due_far = std::chrono::seconds{20};
+/// The calendar may jump, and timers do not follow it.
+constexpr base::Duration alarm_delay_max = std::chrono::minutes{1};
+
+constexpr WorkNeeds no_needs;
+
+AskError ended_because(const std::string& why) {
+  return {AskError::Kind::may_have_run, base::Outcome::stopped, why};
+}
+
+}  // namespace
+
+StateKeeper::StateKeeper(WorkOwner& owner, const StateFields& fields, base::StateStore* store)
+    : owner_(owner),
+      state_(store),
+      values_(fields, owner.decode_context()),
+      has_fields_(fields.count > 0) {}
+
+StateKeeper::~StateKeeper() = default;
+
+WorkTables& StateKeeper::tables() {
+  if (!work_) {
+    work_ = std::make_unique<Work>(owner_, *this);
+  }
+  work_->tables.touch();
+  return work_->tables;
+}
+
+Backlog& StateKeeper::backlog() {
+  if (!backlog_) {
+    backlog_ = std::make_unique<Backlog>(owner_, [this] { go_on(); });
+  }
+  return *backlog_;
+}
+
+// What the tables need.
+
+const WorkNeeds& StateKeeper::needs() const {
+  return work_ ? work_->tables.needs() : no_needs;
+}
+
+bool StateKeeper::holds_mailbox() const {
+  const WorkNeeds& all = needs();
+  return state_.is_full() || all.holds_mailbox || (all.is_backed_up && !all.has_urgent);
+}
+
+StateKeeper::Status StateKeeper::status() const {
+  const WorkNeeds all = needs();
+  const base::WallTime next = due();
+  return {.is_loaded = state_.is_loaded(),
+          .is_outdated = is_outdated_,
+          .is_stored = state_.is_stored() && !has_backlog() &&
+                       (state_.is_lost || all.holds_output_from == WorkNeeds::no_version),
+          .is_empty = !has_fields_ && !all.has_entries,
+          .is_pinned = all.pins_actor || has_backlog(),
+          .stays_awake =
+              next != never_due && !is_blank() && next <= owner_.clock().wall_now() + due_shortly,
+          .has_erased_nothing = wants_erasure_ && values_.bytes().empty(),
+          .due = next,
+          .saved_due = saved_due_};
+}
+
+/// Whether the store could forget the name.
+bool StateKeeper::is_blank() const {
+  return values_.bytes().empty() && !needs().has_entries;
+}
+
+base::WallTime StateKeeper::due() const {
+  if (is_erased() && is_blank()) {
+    return is_gone_ ? never_due : WorkNeeds::overdue;
+  }
+  return needs().due;
+}
+
+/// Waking too early does no harm. So renewing a reminder need not change the store's index.
+base::WallTime StateKeeper::due_to_save() const {
+  const base::WallTime exact = due();
+  const bool may_stay = !has_finished_ && exact != never_due && saved_due_ < exact &&
+                        saved_due_ > owner_.clock().wall_now() + due_far;
+  return may_stay ? saved_due_ : exact;
+}
+
+/// Between handlers: lets the tables go on, and sets their timer.
+void StateKeeper::plan() {
+  if (!work_ || !work_->tables.is_touched()) {
+    return;
+  }
+  const bool goes_on = !has_finished_ && !has_erased_ && !state_.is_lost;
+  if (goes_on) {
+    work_->tables.for_each([this](WorkTable& table) { table.go_on(!state_.is_full()); });
+  }
+  work_->tables.rest();
+  if (const base::WallTime next = needs().alarm; goes_on && next < work_->alarm_at) {
+    work_->alarm_at = next;
+    if (work_->alarm != 0) {
+      owner_.cancel_timer(work_->alarm);
+    }
+    const base::WallTime now = owner_.clock().wall_now();
+    work_->alarm = owner_.set_timer(std::min(std::max(next, now) - now, alarm_delay_max),
+                                    InTurn::always, [this] { on_alarm(); });
+  }
+}
+
+void StateKeeper::on_alarm() {
+  if (has_finished_) {
+    return;
+  }
+  work_->alarm_at = never_due;
+  work_->tables.for_each([](WorkTable& table) { table.on_alarm(); });
+  needs().is_changed ? save_entries() : plan();
+}
+
+// The actor's life.
+
+bool StateKeeper::load(base::Result<base::StateStore::State>& opened) {
+  if (!opened.ok()) {
+    is_outdated_ = opened.error().code == base::Errc::refused;
+    lose(opened.error());
+    return false;
+  }
+  for (const auto& [key, entry] : opened->entries) {
+    if (!entry.empty() && !MapEntries::field_of(key).empty()) {
+      values_.load_entry(key, entry);
+    }
+  }
+  const bool has_work = !opened->entries.empty() || !opened->packed.empty() ||
+                        without_stored_work(opened->fields).size() != opened->fields.size();
+  if (const auto read = has_work ? tables().load(opened.value()) : base::Result<void>{}; !read) {
+    lose(read.error());
+    return false;
+  }
+  state_.load(opened->version);
+  values_.load(std::move(opened->fields));
+  saved_due_ = opened->due;
+  let_output_out();  // the stored orders
+  return true;
+}
+
+void StateKeeper::restore(Actor& actor) {
+  is_unchanged_ = was_waiting_ = false;
+  release_savepoint();
+  values_.restore(actor);
+}
+
+void StateKeeper::begin() {
+  if (work_) {
+    work_->tables.for_each([this](WorkTable& table) { has_begun_ ? void() : table.begin(); });
+  }
+  has_begun_ = true;
+}
+
+void StateKeeper::finish(bool may_forget, bool sleeps) {
+  if (!has_finished_) {
+    has_finished_ = true;
+    if (work_) {
+      owner_.cancel_timer(work_->alarm);
+      work_->tables.for_each([](WorkTable& table) { table.stop(); });
+    }
+    if (state_.is_loaded() && !state_.is_lost) {
+      is_gone_ = (may_forget || has_erased_) && is_blank();
+      // What has changed now is book-keeping, such as the failure that has ended the actor.
+      if (is_gone_ || (sleeps && due() != saved_due_) || needs().is_changed) {
+        state_.add_version();
+        save();
+      }
+    }
+  }
+  backlog().hurry();
+}
+
+std::vector<Envelope> StateKeeper::end() {
+  if (work_) {
+    work_->tables.for_each([](WorkTable& table) { table.end(); });
+  }
+  backlog().drop("its sender ended while it waited for room");
+  return backlog_->take_own();
+}
+
+// The running handler.
+
+base::Outcome StateKeeper::send_when_stored(const AnyRef& to, Envelope&& message) {
+  // Replies are bounded by the messages that the actor takes.
+  if (message->kind == BlockKind::message) {
+    if (state_.is_full() || (backlog_ && backlog_->is_full() && backlog_->waits_for(to))) {
+      return base::Outcome::mailbox_full;
+    }
+    if (const base::Outcome known = to.sink()->prospect(to.id());
+        known != base::Outcome::accepted) {
+      return known;
+    }
+  }
+  state_.put({to, std::move(message)});
+  return base::Outcome::accepted;
+}
+
+void StateKeeper::call_when_stored(std::function<void()> function, const AnyRef& behind) {
+  state_.put({behind, held_call(std::move(function))});
+}
+
+/// Whether the state is erased with this step.
+bool StateKeeper::takes_erasure(const Step& step) {
+  const bool is_of_coroutine =
+      !step.is_reentrant && (step.is_resumed || (step.is_waiting && !was_waiting_));
+  was_waiting_ = step.is_waiting;
+  if (!is_of_coroutine) {
+    // A notice does not wait for the coroutine: its own end is stored now, and so is its erasure.
+    // The coroutine is then cut off, and its delivery comes again (G19).
+    erases_at_end_ = erases_at_end_ && step.is_waiting;
+    return wants_erasure_;
+  }
+  const bool is_wanted = wants_erasure_ || erases_at_end_;
+  erases_at_end_ = is_wanted && step.is_waiting;
+  wants_erasure_ = is_wanted && !step.is_waiting;
+  return wants_erasure_;
+}
+
+/// Returns whether they have changed.
+bool StateKeeper::note_fields(Actor* actor, const Step& step) {
+  const bool is_unchanged = is_unchanged_;
+  is_unchanged_ = false;
+  if (takes_erasure(step) || has_erased_) {
+    values_.erase();
+    if (work_) {
+      work_->tables.for_each([](WorkTable& table) { table.erase(); });
+    }
+    const bool is_new = !has_erased_;
+    has_erased_ = true;
+    return is_new;
+  }
+  return actor != nullptr && !is_unchanged && values_.note_changes(*actor, step.is_waiting);
+}
+
+void StateKeeper::note_changes(Actor* actor, const Step& step) {
+  if (work_ && work_->failure) {
+    undo_failed_handler(*actor);
+  }
+  if (state_.is_lost) {
+    return;
+  }
+  const std::size_t bytes_before = values_.bytes().size();
+  if (work_ && work_->tables.is_touched()) {
+    work_->tables.for_each([](const WorkTable& table) { table.validate(); });
+  }
+  set_savepoint(step);
+  has_changed_ = note_fields(actor, step);
+  check_savepoint(step);
+  if (const WorkNeeds& all = needs(); all.is_changed && !has_changed_) {
+    if (actor != nullptr && !has_erased_ && (all.needs_fields || !is_erased())) {
+      values_.adopt();
+    }
+    has_changed_ = true;
+  }
+  if (has_changed_) {
+    state_.add_version();
+  }
+  if (bytes_before <= large_state_bytes && values_.bytes().size() > large_state_bytes) {
+    base::log(base::LogLevel::warn, "actors",
+              "'{}' remembers {} bytes, and compares all of them after each message",
+              owner_.label(), values_.bytes().size());
+  }
+}
+
+// Savepoints.
+
+/// Before the step's changes are noted.
+void StateKeeper::set_savepoint(const Step& step) {
+  if (!work_) {
+    return;
+  }
+  // A reentrant actor does not know which of its coroutines runs.
+  if (const base::ActorId begun = work_->tables.requests().take_begun();
+      begun && !step.is_reentrant) {
+    values_.set_mark(true);
+    work_->savepoint = begun;
+    work_->is_savepoint_resumed = step.is_waiting;
+    work_->is_tentative = true;
+  } else {
+    work_->is_tentative = work_->savepoint && work_->is_savepoint_resumed && step.is_resumed;
+  }
+}
+
+/// After that.
+void StateKeeper::check_savepoint(const Step& step) {
+  if (!work_ || !work_->savepoint) {
+    return;
+  }
+  work_->is_savepoint_resumed &= step.is_waiting;
+  // What the handler has delivered, and what another handler has changed, must stay.
+  const bool is_built_on = work_->is_tentative ? needs().is_irreversible : has_changed_;
+  if (is_built_on || has_erased_ || work_->tables.requests().find(work_->savepoint) == nullptr) {
+    release_savepoint();
+  }
+}
+
+void StateKeeper::release_savepoint() {
+  values_.set_mark(false);
+  if (work_) {
+    work_->savepoint = {};
+    work_->is_tentative = false;
+  }
+}
+
+// Saving.
+
+void StateKeeper::commit() {
+  if (state_.is_lost) {
+    drop_output("its state has another holder");
+    return;
+  }
+  if (has_changed_) {
+    has_changed_ = false;
+    save();
+  }
+  state_.settle();
+  let_output_out();
+  plan();
+}
+
+void StateKeeper::save() {
+  const std::uint64_t version = state_.version();
+  base::StateStore::State state{.version = version,
+                                .fields = values_.bytes(),
+                                .entries = values_.take_unsaved(),
+                                .is_gone = is_gone_};
+  if (work_) {
+    work_->tables.commit(state, std::exchange(work_->is_tentative, false) ? work_->savepoint
+                                                                          : WorkTable::Savepoint{});
+  }
+  if (state_.store == nullptr) {
+    state_.note_stored(version);
+    return;
+  }
+  state.due = saved_due_ = due_to_save();
+  state_.store->save(std::string{owner_.label()}, owner_.epoch(), std::move(state),
+                     [this, port = owner_.port(), version](const base::Result<void>& result) {
+                       if (result.ok()) {  // small enough to need no memory of its own
+                         port.post(InTurn::always, [this, version] { on_saved(version, {}); });
+                       } else {
+                         port.post(InTurn::always, [=, this] { on_saved(version, result); });
+                       }
+                     });
+}
+
+void StateKeeper::on_saved(std::uint64_t version, const base::Result<void>& saved) {
+  if (!saved.ok()) {
+    lose(saved.error());
+    return;
+  }
+  state_.note_stored(version);
+  go_on();
+}
+
+void StateKeeper::save_entries() {
+  if (!state_.is_lost && !is_gone_) {
+    state_.add_version();
+    save();
+    state_.settle();
+    go_on();
+  }
+}
+
+void StateKeeper::go_on() {
+  let_output_out();
+  plan();
+  owner_.on_progress();
+}
+
+void StateKeeper::let_output_out() {
+  if (work_ && work_->tables.is_touched() && !state_.is_lost) {
+    work_->tables.for_each([this](WorkTable& table) { table.on_stored(state_.stored_version()); });
+  }
+  const std::uint64_t held_from = needs().holds_output_from;
+  while (state_.next_output_version() < held_from) {
+    std::optional<ActorState::Output> output = state_.take_stored();
+    if (!output) {
+      return;
+    }
+    const BlockKind kind = output->message->kind;
+    if (kind == BlockKind::control && !has_backlog()) {
+      owner_.call_outside(output->message->as<HeldCall>().function);
+    } else if (kind == BlockKind::message || kind == BlockKind::control) {
+      backlog().send(output->to, std::move(output->message));
+    } else {  // refused: nobody waits for it
+      owner_.call_outside([&] { (void)output->to.deliver(std::move(output->message)); });
+    }
+  }
+}
+
+// Answers.
+
+void StateKeeper::take_answer(Envelope answer, Answerer answerer) {
+  const OpenRequest* const request = tables().requests().find(answer->target);
+  if (request == nullptr) {
+    return;
+  }
+  if (answer->kind != BlockKind::failure || answerer == Answerer::runtime) {
+    pass_answer_on(std::move(answer));
+    return;
+  }
+  AskError error = detail::error_of(answer);
+  error = request->is_forwarded ? error.passed_on() : error;
+  // The actor is well, so its handler has failed. For the sender that is an attempt, like an
+  // exception, and no reason to repeat the request at once.
+  if (error.kind == AskError::Kind::may_have_run && request->is_stored_work) {
+    error.code = base::Errc::internal;
+  }
+  // The request comes again, or its sender is told that nothing has changed (G15). Only the refusal
+  // of an ask keeps the changes. Another handler that answers keeps its own.
+  const bool undoes = (request->is_stored_work || error.kind != AskError::Kind::refusal) &&
+                      (answerer == Answerer::own_handler ||
+                       (answerer == Answerer::outside && work_->savepoint == request->number));
+  answer = failure_envelope(std::move(error));
+  answer->target = request->number;
+  if (undoes && !work_->failure) {
+    work_->failure = std::move(answer);
+  } else {
+    pass_answer_on(std::move(answer));
+  }
+}
+
+void StateKeeper::pass_answer_on(Envelope answer) {
+  if (std::optional<OpenRequest> request = tables().requests().close(answer->target)) {
+    request->table->take_answer(*request, std::move(answer));
+  }
+}
+
+// Undoing.
+
+/// The object lives on, with the last good values. So do coroutines that wait for the store.
+void StateKeeper::undo_failed_handler(Actor& actor) {
+  if (work_->savepoint != work_->failure->target) {
+    release_savepoint();
+  }
+  const WorkTable::Savepoint savepoint = work_->savepoint;
+  values_.roll_back(actor);
+  release_savepoint();
+  is_unchanged_ = false;
+  Envelope failure = std::move(work_->failure);
+  std::vector<ActorState::Output> calls;
+  for (ActorState::Output& output : state_.take_fresh()) {
+    if (output.message->kind == BlockKind::control) {
+      calls.push_back(std::move(output));
+    } else {
+      state_.put(std::move(output));
+    }
+  }
+  roll_back_to(savepoint,
+               ended_because(is_answer(failure) ? "its handler has refused a message of deliver()"
+                                                : "its handler has failed"));
+  for (ActorState::Output& call : calls) {
+    state_.put(std::move(call));
+  }
+  pass_answer_on(std::move(failure));
+}
+
+bool StateKeeper::roll_back(const AskError& error) {
+  if (work_ && work_->failure) {
+    pass_answer_on(std::move(work_->failure));  // so that its askers are told below
+  }
+  return roll_back_to({}, error);
+}
+
+bool StateKeeper::roll_back_to(WorkTable::Savepoint savepoint, const AskError& error) {
+  drop(state_.take_fresh(), error);
+  wants_erasure_ = erases_at_end_ = false;
+  bool was_at_work = false;
+  if (work_) {
+    (void)work_->tables.requests().take_begun();
+    work_->tables.for_each(
+        [&](WorkTable& table) { was_at_work |= table.roll_back(error.reason, savepoint); });
+  }
+  return was_at_work;
+}
+
+/// From now on the store's answers do not count: what they would confirm is gone.
+void StateKeeper::drop_output(const std::string& why) {
+  state_.is_lost = true;
+  drop(state_.take_all(), ended_because(why));
+  backlog().drop(why);
+}
+
+/// Tells the askers, and makes dead letters of the messages.
+void StateKeeper::drop(std::vector<ActorState::Output> all, const AskError& error) {
+  for (ActorState::Output& output : all) {
+    if (output.message->kind == BlockKind::message) {
+      owner_.dead_letter(output.to, std::move(output.message), error);
+    } else if (output.message->kind != BlockKind::control) {
+      const ReplyAddress asker{output.to.sink(), output.to.id()};
+      ReplyRight{asker, output.message->by_name, base::time_never}.fail(error);
+    }
+  }
+}
+
+void StateKeeper::lose(const base::Error& error) {
+  if (state_.is_lost) {
+    return;
+  }
+  const std::string why = "its state cannot be saved: " + error.context;
+  base::log(base::LogLevel::warn, "actors", "'{}' ends: {}", owner_.label(), why);
+  drop_output(why);
+  owner_.kill(why);
+}
+
+}  // namespace troupe::actors

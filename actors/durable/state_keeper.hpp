@@ -1,0 +1,164 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "actors/durable/backlog.hpp"
+#include "actors/durable/work_tables.hpp"
+#include "actors/state/actor_state.hpp"
+#include "actors/state/field_values.hpp"
+#include "base/errors.hpp"
+#include "base/outcome.hpp"
+#include "base/state_store.hpp"
+
+namespace troupe::actors {
+
+/// Loads and saves the state of an actor with TROUPE_STATE, and holds back what the actor sends
+/// until its state is stored. One save has the fields and the entries of all tables.
+///
+/// Belongs to the actor's turn. Survives the actor's restarts. If the store refuses the state, the
+/// actor ends.
+class StateKeeper final : public Committer {
+ public:
+  /// What user code has just done, as the cell sees it.
+  struct Step {
+    bool is_resumed = false;  ///< it was a coroutine, after a co_await
+    bool is_waiting = false;  ///< a coroutine is open now
+    bool is_reentrant = false;
+  };
+  /// Who has answered an open request.
+  enum class Answerer : std::uint8_t {
+    own_handler,
+    other_handler,  ///< of this actor, by a ReplyTo
+    outside,        ///< another actor or thread, between handlers
+    runtime,        ///< because the actor has crashed or ends
+  };
+  struct Status {
+    bool is_loaded = false;
+    bool is_outdated = false;         ///< a later holder had opened the name
+    bool is_stored = false;           ///< all changes are, and all output has left
+    bool is_empty = false;            ///< there is nothing to keep
+    bool is_pinned = false;           ///< a request is open, or a message or an order is on its way
+    bool stays_awake = false;         ///< it may move, but would be woken at once if it slept
+    bool has_erased_nothing = false;  ///< it wants an erasure, although no fields are stored
+    base::WallTime due{};             ///< see base::StateStore::State::due
+    base::WallTime saved_due{};
+  };
+
+  /// Without a store, the state outlives the actor's restarts only.
+  StateKeeper(WorkOwner& owner, const StateFields& fields, base::StateStore* store);
+  ~StateKeeper();
+  StateKeeper(const StateKeeper&) = delete;
+  StateKeeper& operator=(const StateKeeper&) = delete;
+
+  // The actor's life, in its order.
+  /// Takes what the store has opened. Returns false if it is of no use; then the actor ends.
+  [[nodiscard]] bool load(base::Result<base::StateStore::State>& opened);
+  /// Gives the last good values to a new object. Throws std::runtime_error if a field does not fit.
+  void restore(Actor& actor);
+  /// The actor runs, maybe with a new object.
+  void begin();
+  /// User code has run: notes what it has changed. Throws std::length_error if that is too much.
+  /// `actor` is null while the cell is dormant.
+  void note_changes(Actor* actor, const Step& step);
+  /// Saves what was noted, and sends what need not wait for that.
+  void commit();
+  /// Nothing counts that the running handler has sent, answered or stored. Returns whether it was
+  /// at work for an entry, which will be tried again.
+  bool roll_back(const AskError& error);
+  /// Nothing leaves that waits for the store or for room.
+  void drop_output(const std::string& why);
+  /// The actor ends, and has no object any more: makes its last save. `may_forget`: it loses
+  /// nothing by its end, so a state without content leaves the store. `sleeps`: it is idle.
+  void finish(bool may_forget, bool sleeps);
+  /// That save is over. Returns what the actor has sent to itself too late.
+  [[nodiscard]] std::vector<Envelope> end();
+
+  // For the running handler.
+  /// Sends a message or a reply once the state after the running handler is stored. A message
+  /// then waits for room. Returns mailbox_full if too many messages wait already, and other
+  /// outcomes if they are known now.
+  [[nodiscard]] base::Outcome send_when_stored(const AnyRef& to, Envelope&& message);
+  void call_when_stored(std::function<void()> function, const AnyRef& behind = {}) override;
+  void skip_comparison() override { is_unchanged_ = true; }
+  /// See Actor::erase_state().
+  void erase() { wants_erasure_ = true; }
+  /// Gives the answer to an open request to its table. A failure undoes the handler first.
+  void take_answer(Envelope answer, Answerer answerer);
+  [[nodiscard]] WorkTables& tables();
+
+  /// Null until a table is used.
+  [[nodiscard]] WorkTables* used_tables() const { return work_ ? &work_->tables : nullptr; }
+  /// Whether so many messages wait for the store, or in the outbox, that the actor has to pause.
+  [[nodiscard]] bool holds_mailbox() const;
+  /// Whether this actor has erased its state, and has to end.
+  [[nodiscard]] bool has_erased() const { return has_erased_; }
+  [[nodiscard]] Status status() const;
+  [[nodiscard]] base::StateStore* store() const override { return state_.store; }
+  [[nodiscard]] bool is_erased() const override {
+    return state_.version() > 0 && values_.bytes().empty();
+  }
+  void save_entries() override;
+
+ private:
+  /// What an actor without tables does not need.
+  struct Work {
+    Work(WorkOwner& owner, Committer& committer) : tables(owner, committer) {}
+
+    WorkTables tables;
+    base::WallTime alarm_at = base::StateStore::never_due;
+    std::uint64_t alarm = 0;
+    /// The running handler has refused or failed its request with this.
+    Envelope failure;
+    WorkTable::Savepoint savepoint;
+    bool is_savepoint_resumed = false;  ///< its handler is the coroutine that holds the mailbox
+    bool is_tentative = false;          ///< the next save is of that handler
+  };
+
+  void go_on() override;
+  void lose(const base::Error& error) override;
+
+  [[nodiscard]] const WorkNeeds& needs() const;
+  [[nodiscard]] Backlog& backlog();
+  [[nodiscard]] bool has_backlog() const { return backlog_ && backlog_->size() > 0; }
+  [[nodiscard]] bool is_blank() const;
+  [[nodiscard]] base::WallTime due() const;
+  [[nodiscard]] base::WallTime due_to_save() const;
+  void plan();
+  void on_alarm();
+  [[nodiscard]] bool takes_erasure(const Step& step);
+  [[nodiscard]] bool note_fields(Actor* actor, const Step& step);
+  void set_savepoint(const Step& step);
+  void check_savepoint(const Step& step);
+  void release_savepoint();
+  void save();
+  void on_saved(std::uint64_t version, const base::Result<void>& saved);
+  void let_output_out();
+  void pass_answer_on(Envelope answer);
+  void undo_failed_handler(Actor& actor);
+  bool roll_back_to(WorkTable::Savepoint savepoint, const AskError& error);
+  void drop(std::vector<ActorState::Output> all, const AskError& error);
+
+  WorkOwner& owner_;
+  ActorState state_;
+  FieldValues values_;
+  bool has_fields_ : 1;
+  bool has_changed_ : 1 = false;
+  bool is_unchanged_ : 1 = false;
+  bool was_waiting_ : 1 = false;    ///< see Step::is_waiting
+  bool wants_erasure_ : 1 = false;  ///< the running handler
+  bool erases_at_end_ : 1 = false;  ///< the coroutine that holds the mailbox
+  bool has_erased_ : 1 = false;
+  bool has_begun_ : 1 = false;
+  bool has_finished_ : 1 = false;
+  bool is_gone_ : 1 = false;
+  bool is_outdated_ : 1 = false;
+  base::WallTime saved_due_ = base::StateStore::never_due;
+  std::unique_ptr<Work> work_;
+  std::unique_ptr<Backlog> backlog_;
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+
+#include "actors/state/work_entries.hpp"
+
+namespace troupe::actors {
+
+/// What an actor has answered to a delivery, or to a request with `once`. Times are milliseconds
+/// since 1970.
+struct StoredAnswer {
+  std::uint64_t number = 0;  ///< grows with each answer to a request with `once`
+  RequestKey key;
+  bool is_refusal = false;
+  std::uint32_t type_id = 0;
+  std::uint32_t shape = 0;
+  base::Bytes body{};
+  /// Until then Troupe itself may repeat the request; 1 for a tell, and 0 in format 1. For a
+  /// delivery: from then on its sender counts as quiet.
+  std::int64_t kept_until_ms = 0;
+  /// Until then a caller may repeat it. 0: once_retention_default after kept_until_ms.
+  std::int64_t retained_until_ms = 0;
+  std::uint64_t body_hash = 0;  ///< see OnceRequest
+  TROUPE_MESSAGE(Answer, number, key, is_refusal, type_id, shape, body, kept_until_ms,
+                 retained_until_ms, body_hash)
+
+  [[nodiscard]] base::Bytes bytes() const {
+    return first_fields_to_wire(*this, body_hash != 0 ? 9 : retained_until_ms != 0 ? 8 : 7);
+  }
+  [[nodiscard]] std::int64_t expires_ms() const {
+    return retained_until_ms != 0
+               ? std::max(retained_until_ms, kept_until_ms)
+               : kept_until_ms + once_retention_default / std::chrono::milliseconds{1};
+  }
+
+  [[nodiscard]] static base::Result<StoredAnswer> from(const base::Bytes& entry) {
+    auto answer = base::from_wire<StoredAnswer>(entry);
+    if (!answer.ok()) {
+      return base::Error{answer.error().code,
+                         "a stored answer cannot be read: " + answer.error().context};
+    }
+    return answer;
+  }
+  [[nodiscard]] static std::int64_t ms_of(base::WallTime time) {
+    return time.time_since_epoch() / std::chrono::milliseconds{1};
+  }
+  [[nodiscard]] static base::WallTime time_of(std::int64_t ms) {
+    return base::WallTime{std::chrono::milliseconds{ms}};
+  }
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <vector>
+
+#include "actors/durable/once_answers.hpp"
+#include "actors/durable/senders.hpp"
+#include "actors/durable/work_table.hpp"
+
+namespace troupe::actors {
+
+/// Lets a receiver forget the senders of which no repeat can come any more, and an erased actor its
+/// answers.
+///
+/// Only a stored outbox makes repeats, so the sweeper reads that of each quiet sender, without
+/// waking it. Copies that were sent before have a deadline, which it then waits for. Belongs to the
+/// actor's turn. StateKeeper has the timer.
+class Sweeper {
+ public:
+  /// Three times the deadline of a copy.
+  static constexpr base::Duration copies_time = std::chrono::seconds{30};
+
+  Sweeper(const WorkContext& context, Senders& senders, OnceAnswers& answers)
+      : context_(context), senders_(senders), answers_(answers) {}
+
+  /// When there is something to forget.
+  [[nodiscard]] base::WallTime due() const;
+  /// Brings the times nearer that a calendar has set while it was ahead.
+  void note_time(base::WallTime now);
+  [[nodiscard]] bool is_sweeping() const { return round_ != nullptr; }
+  void begin();
+  void stop() { round_.reset(); }
+
+ private:
+  struct Round {
+    std::vector<RequestKey> unread;  ///< the last delivery of each sender
+    std::vector<RequestKey> settled{};
+    std::size_t reading = 0;
+    bool has_unsettled = false;
+  };
+
+  void read_next();
+  void on_read(const RequestKey& last, bool is_free);
+  void end();
+
+  const WorkContext& context_;
+  Senders& senders_;
+  OnceAnswers& answers_;
+  std::unique_ptr<Round> round_;
+  base::WallTime not_before_{};
+};
+
+}  // namespace troupe::actors

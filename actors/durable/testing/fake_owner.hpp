@@ -1,0 +1,317 @@
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <stdexcept>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/ask.hpp"
+#include "actors/durable/work_tables.hpp"
+#include "actors/request/pending_requests.hpp"
+
+namespace troupe::actors::testing {
+
+/// A name, or an asker, without an actor system. It keeps what it gets.
+class FakeSink final : public MessageSink {
+ public:
+  explicit FakeSink(std::string name = {}) : MessageSink(no_system()), name_(std::move(name)) {}
+
+  base::Outcome deliver(Envelope&& envelope) override {
+    got.push_back(std::move(envelope));
+    return base::Outcome::accepted;
+  }
+  [[nodiscard]] ActorAddress address_of(base::ActorId /*actor*/) const override {
+    return {{}, {}, name_};
+  }
+
+  std::vector<Envelope> got;
+
+ private:
+  /// A sink only keeps its address.
+  static SystemCore& no_system() {
+    alignas(128) static char memory[128];
+    return *reinterpret_cast<SystemCore*>(memory);
+  }
+
+  std::string name_;
+};
+
+/// The entries of one state. It answers reads at once.
+class FakeStore final : public base::StateStore {
+ public:
+  void read_entries(EntryQuery query, Callback<EntryPage> done) override {
+    ++reads;
+    EntryPage page;
+    const Entries& all = query.name == "own" ? state.entries : others;
+    for (auto at = all.lower_bound(std::max(query.prefix, query.from));
+         at != all.end() && at->first.starts_with(query.prefix) && page.next.empty(); ++at) {
+      page.state.entries.size() < query.count_max ? void(page.state.entries.insert(*at))
+                                                  : void(page.next = at->first);
+    }
+    done(is_away ? base::Result<EntryPage>{base::Error{base::Errc::unavailable, "away"}} : page);
+  }
+  void read(std::string /*name*/, Callback<State> done) override {
+    done(base::Error{base::Errc::not_found, "no state"});
+  }
+  [[nodiscard]] bool defers_entries() const override { return defers; }
+  void open(std::string, std::uint64_t, Callback<State>) override {}
+  void save(std::string, std::uint64_t, State, Callback<void>) override {}
+  void erase(std::string, Callback<void>) override {}
+  void list(std::string, Callback<std::vector<Row>>) override {}
+  [[nodiscard]] Health health() const override { return {}; }
+
+  State state;
+  Entries others;  ///< those of any other name
+  bool is_away = false;
+  bool defers = true;
+  int reads = 0;
+};
+
+/// Stands for the actor "own" and its StateKeeper, so that tables run without an actor system.
+class FakeOwner final : public WorkOwner, public Committer, private RefResolver {
+ public:
+  struct Request {
+    std::string to;
+    Envelope message;
+    OnReply on_reply;
+
+    void reply() const { on_reply(Envelope::of(BlockKind::reply, message_type<Done>, Done{})); }
+    void fail(AskError error) const { on_reply(failure_envelope(std::move(error))); }
+  };
+  /// A clock whose calendar can be set apart.
+  struct Time final : base::Clock {
+    [[nodiscard]] base::TimePoint now() const override { return base::TimePoint{passed}; }
+    [[nodiscard]] base::WallTime wall_now() const override {
+      return base::WallTime{passed + ahead};
+    }
+
+    base::Duration passed = std::chrono::seconds{1};
+    base::Duration ahead = std::chrono::years{50};
+  };
+
+  FakeOwner() { restart(); }
+  ~FakeOwner() override { tables_.reset(); }
+  FakeOwner(const FakeOwner&) = delete;
+  FakeOwner& operator=(const FakeOwner&) = delete;
+
+  [[nodiscard]] WorkTables& tables() { return *tables_; }
+  /// For a part of a table.
+  [[nodiscard]] const WorkContext& context() { return context_; }
+  [[nodiscard]] AnyRef find(const std::string& name) { return {*sink_for({{}, {}, name}), {}}; }
+  [[nodiscard]] FakeSink& sink(const std::string& name) {
+    return static_cast<FakeSink&>(*find(name).sink());
+  }
+
+  /// The process dies. The next holder of the name begins with what is stored.
+  void restart() {
+    calls_.clear();
+    timers_.clear();
+    when_stored_.clear();
+    requests.clear();
+    tables_ = std::make_unique<WorkTables>(*this, *this);
+    base::StateStore::State opened = disk.state;
+    opened.entries.erase(opened.entries.lower_bound(base::StateStore::deferred_prefix),
+                         opened.entries.end());
+    tables_->load(opened).value();
+    tables_->for_each([](WorkTable& table) { table.begin(); });
+    handle([] {});
+  }
+  /// Runs a handler, and commits or rolls back.
+  void handle(const std::function<void()>& handler) {
+    step(handler);
+    run_for({});
+  }
+  /// Gives a table the answer of a handler.
+  void answer(base::ActorId request, Envelope answer) {
+    std::optional<OpenRequest> open = tables_->requests().close(request);
+    if (!open) {
+      throw std::logic_error{"the request is not open"};
+    }
+    open->table->take_answer(*open, std::move(answer));
+  }
+  void run_for(base::Duration duration) {
+    const base::TimePoint end = time.now() + duration;
+    while (!calls_.empty() || (!timers_.empty() && timers_.begin()->first.first <= end)) {
+      if (calls_.empty()) {
+        auto timer = timers_.extract(timers_.begin());
+        time.passed = timer.key().first.time_since_epoch();
+        calls_.push_back(std::move(timer.mapped()));
+      }
+      const std::function<void()> call = std::move(calls_.front());
+      calls_.pop_front();
+      step(call);
+    }
+    time.passed = end.time_since_epoch();
+  }
+  /// The oldest request that was sent.
+  [[nodiscard]] Request take_request() {
+    Request first = std::move(requests.at(0));
+    requests.pop_front();
+    return first;
+  }
+  /// Stores a save that a test has made itself.
+  void store_now(base::StateStore::State save) {
+    disk.state.apply(std::move(save));
+    std::erase_if(disk.state.entries, [](const auto& entry) { return entry.second.empty(); });
+  }
+
+  // WorkOwner.
+  [[nodiscard]] std::string_view label() const override { return "own"; }
+  [[nodiscard]] std::uint64_t epoch() const override { return 1; }
+  [[nodiscard]] base::ActorId id() const override { return {1}; }
+  [[nodiscard]] AnyRef ref() const override { return {*self_, id()}; }
+  [[nodiscard]] bool is_running() const override { return true; }
+  [[nodiscard]] bool is_leaving() const override { return false; }
+  [[nodiscard]] bool has_object() const override { return true; }
+  void wake_up() override {}
+  void on_progress() override {}
+  void kill(const std::string& why) override { lost = why; }
+  [[nodiscard]] const base::Clock& clock() const override { return time; }
+  [[nodiscard]] base::Random& random() override { return random_; }
+  [[nodiscard]] TurnPort port() override {
+    return {[](void* owner, base::ActorId, InTurn, std::function<void()>&& function) {
+              static_cast<FakeOwner*>(owner)->calls_.push_back(std::move(function));
+            },
+            this, id()};
+  }
+  std::uint64_t set_timer(base::Duration delay, InTurn /*when*/,
+                          std::function<void()> function) override {
+    timers_[{time.now() + delay, ++last_number_}] = std::move(function);
+    return last_number_;
+  }
+  void cancel_timer(std::uint64_t timer) override {
+    std::erase_if(timers_, [timer](const auto& each) { return each.first.second == timer; });
+  }
+  void call_outside(const std::function<void()>& function) override { function(); }
+  [[nodiscard]] const void* decode_context() const override {
+    return static_cast<const RefResolver*>(this);
+  }
+  void request(const AnyRef& to, Envelope message, base::Duration /*timeout*/,
+               OnReply on_reply) override {
+    requests.push_back({to.address().name, std::move(message), std::move(on_reply)});
+  }
+  [[nodiscard]] std::uint64_t next_delivery_number(std::uint64_t /*last*/) override {
+    return ++last_delivery_;
+  }
+  [[nodiscard]] std::optional<bool> hosts_message(const std::string&,
+                                                  std::uint32_t) const override {
+    return true;
+  }
+  void give_order(Names::Order, const std::string& name, std::function<void()> recorded) override {
+    orders.emplace_back(name, std::move(recorded));
+  }
+  [[nodiscard]] bool has_replied_handler(std::uint32_t) const override { return wants_replies; }
+  [[nodiscard]] base::Result<void> tell_replied(const OutboxEntry&, base::ByteView) override {
+    tell("Replied");
+    return {};
+  }
+  void tell_undelivered(const OutboxEntry&, const std::string& why) override {
+    tell("Undelivered: " + why);
+  }
+  void note_event(Incident incident) override { events.push_back(std::move(incident.text)); }
+  void note_failed_delivery(const std::string&, const std::string&,
+                            const std::string& text) override {
+    events.push_back(text);
+  }
+  void dead_letter(const AnyRef&, Envelope, const AskError& error) override {
+    dead_letters.push_back(error.reason);
+  }
+  void count_waiting_deliveries(std::int64_t change) override { waiting += change; }
+
+  // Committer.
+  [[nodiscard]] base::StateStore* store() const override { return &disk; }
+  [[nodiscard]] bool is_erased() const override { return erased; }
+  void call_when_stored(std::function<void()> function, const AnyRef& /*behind*/ = {}) override {
+    when_stored_.push_back(std::move(function));
+  }
+  void skip_comparison() override {}
+  void save_entries() override {
+    base::StateStore::State save{.version = disk.state.version + 1,
+                                 .fields = base::to_wire(std::map<std::string, int>{})};
+    tables_->commit(save, std::exchange(savepoint, {}));
+    store_now(std::move(save));
+  }
+  void go_on() override {}
+  void lose(const base::Error& error) override { lost = error.context; }
+
+  Time time;
+  mutable FakeStore disk;
+  std::deque<Request> requests;
+  std::vector<std::string> notices;  ///< whose handlers have begun
+  std::vector<std::string> events;
+  std::vector<std::string> dead_letters;
+  std::vector<std::pair<std::string, std::function<void()>>> orders;
+  std::string lost;
+  std::string throwing;  ///< the handlers of notices that begin with it throw, unless it is empty
+  WorkTable::Savepoint savepoint;  ///< of the next commit
+  std::int64_t waiting = 0;
+  bool wants_replies = false;
+  bool erased = false;
+
+ private:
+  MessageSink* sink_for(const ActorAddress& address) override {
+    std::unique_ptr<FakeSink>& sink = sinks_[address.name];
+    if (!sink) {
+      sink = std::make_unique<FakeSink>(address.name);
+    }
+    return sink.get();
+  }
+  void tell(const std::string& notice) {
+    notices.push_back(notice);
+    if (!throwing.empty() && notice.starts_with(throwing)) {
+      throw std::runtime_error{"a bug"};
+    }
+  }
+  void step(const std::function<void()>& function) {
+    try {
+      function();
+      tables_->for_each([](const WorkTable& table) { table.validate(); });
+    } catch (const std::exception& exception) {
+      when_stored_.clear();
+      tables_->for_each([&](WorkTable& table) { table.roll_back(exception.what(), {}); });
+    }
+    if (tables_->needs().is_changed) {
+      save_entries();
+    }
+    tables_->for_each([this](WorkTable& table) { table.on_stored(disk.state.version); });
+    for (const std::function<void()>& call : std::exchange(when_stored_, {})) {
+      call();
+    }
+    tables_->for_each([](WorkTable& table) { table.go_on(true); });
+  }
+
+  std::map<std::string, std::unique_ptr<FakeSink>> sinks_;
+  std::unique_ptr<FakeSink> self_ = std::make_unique<FakeSink>("own");
+  base::Random random_{1};
+  std::uint64_t last_number_ = 0;
+  std::uint64_t last_delivery_ = 0;
+  std::deque<std::function<void()>> calls_;
+  std::map<std::pair<base::TimePoint, std::uint64_t>, std::function<void()>> timers_;
+  std::vector<std::function<void()>> when_stored_;
+  OpenRequests no_requests_{id()};
+  const WorkContext context_{*this, *this, no_requests_};
+  std::unique_ptr<WorkTables> tables_;
+};
+
+/// A message for tests of stored work.
+struct Coin {
+  std::int64_t cents = 0;
+  TROUPE_MESSAGE(Coin, cents)
+};
+[[nodiscard]] inline Envelope coin(std::int64_t cents, BlockKind kind = BlockKind::message) {
+  return Envelope::of(kind, message_type<Coin>, Coin{cents});
+}
+
+[[nodiscard]] inline std::string hex_of(base::ByteView bytes) {
+  std::string text;
+  for (const std::byte each : bytes) {
+    text += "0123456789abcdef"[static_cast<unsigned>(each) >> 4U];
+    text += "0123456789abcdef"[static_cast<unsigned>(each) & 15U];
+  }
+  return text;
+}
+
+}  // namespace troupe::actors::testing

@@ -1,0 +1,115 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "actors/durable/runtime_messages.hpp"
+#include "actors/names.hpp"
+#include "actors/observe/event_ring.hpp"
+#include "actors/request/ask_error.hpp"
+#include "actors/state/work_entries.hpp"
+#include "base/random.hpp"
+#include "base/state_store.hpp"
+
+namespace troupe::actors {
+
+/// In which turns of an actor a function runs. None runs after the actor's end.
+enum class InTurn : std::uint8_t {
+  /// It waits while the actor restarts, and is dropped if that stops. It may call handlers, and a
+  /// commit follows.
+  while_running,
+  /// Also while the actor loads, restarts or stops. It must not run user code.
+  always,
+};
+
+/// Brings functions into the turn of one actor. Thread-safe, and may outlive the actor.
+class TurnPort {
+ public:
+  using Post = void (*)(void* target, base::ActorId actor, InTurn when,
+                        std::function<void()>&& function);
+
+  TurnPort(Post function, void* target, base::ActorId actor)
+      : post_(function), target_(target), actor_(actor) {}
+
+  void post(InTurn when, std::function<void()> function) const {
+    post_(target_, actor_, when, std::move(function));
+  }
+
+ private:
+  Post post_;
+  void* target_;
+  base::ActorId actor_;
+};
+
+/// All that stored work may ask of its actor. Belongs to the actor's turn.
+class WorkOwner {
+ public:
+  virtual ~WorkOwner() = default;
+
+  // The actor.
+  /// Its name, or else its class.
+  [[nodiscard]] virtual std::string_view label() const = 0;
+  /// 0 if it has no name in the cluster.
+  [[nodiscard]] virtual std::uint64_t epoch() const = 0;
+  [[nodiscard]] virtual base::ActorId id() const = 0;
+  [[nodiscard]] virtual AnyRef ref() const = 0;
+  [[nodiscard]] virtual bool is_running() const = 0;
+  /// Whether its node drains.
+  [[nodiscard]] virtual bool is_leaving() const = 0;
+  [[nodiscard]] virtual bool has_object() const = 0;
+  /// Has an actor that runs without an object get one, after the present call.
+  virtual void wake_up() = 0;
+  /// Changes are stored or output has left, for which the actor's end may have waited. May destroy
+  /// the caller.
+  virtual void on_progress() = 0;
+  /// Ends the actor, whose state cannot be saved. May destroy the caller.
+  virtual void kill(const std::string& why) = 0;
+
+  // Time and turns.
+  [[nodiscard]] virtual const base::Clock& clock() const = 0;
+  [[nodiscard]] virtual base::Random& random() = 0;
+  [[nodiscard]] virtual TurnPort port() = 0;
+  /// Returns the timer's number, which is never 0.
+  virtual std::uint64_t set_timer(base::Duration delay, InTurn when,
+                                  std::function<void()> function) = 0;
+  virtual void cancel_timer(std::uint64_t timer) = 0;
+  /// What the function sends does not wait for the actor's state. Its exceptions are logged.
+  virtual void call_outside(const std::function<void()>& function) = 0;
+
+  // Other actors.
+  /// Resolves the references in stored values.
+  [[nodiscard]] virtual const void* decode_context() const = 0;
+  /// Sends a request at once. Calls `on_reply` once, maybe before it returns.
+  virtual void request(const AnyRef& to, Envelope message, base::Duration timeout,
+                       OnReply on_reply) = 0;
+  /// A number above `last`, and above those of all earlier actors of this process.
+  [[nodiscard]] virtual std::uint64_t next_delivery_number(std::uint64_t last) = 0;
+  /// See Names::hosts_message().
+  [[nodiscard]] virtual std::optional<bool> hosts_message(const std::string& name,
+                                                          std::uint32_t type_id) const = 0;
+  /// See Names::give_order().
+  virtual void give_order(Names::Order order, const std::string& name,
+                          std::function<void()> recorded) = 0;
+
+  // The handlers of notices. Their exceptions pass through.
+  [[nodiscard]] virtual bool has_replied_handler(std::uint32_t type_id) const = 0;
+  /// Fails without calling it: with `malformed` if the reply does not fit its type, and with
+  /// another code if it is for another version of the program.
+  [[nodiscard]] virtual base::Result<void> tell_replied(const OutboxEntry& entry,
+                                                        base::ByteView reply) = 0;
+  virtual void tell_undelivered(const OutboxEntry& entry, const std::string& why) = 0;
+
+  // For operators.
+  virtual void note_event(Incident incident) = 0;
+  virtual void note_failed_delivery(const std::string& receiver, const std::string& message,
+                                    const std::string& text) = 0;
+  /// For a message that was not counted as sent yet.
+  virtual void dead_letter(const AnyRef& to, Envelope message, const AskError& error) = 0;
+  virtual void count_waiting_deliveries(std::int64_t change) = 0;
+};
+
+}  // namespace troupe::actors

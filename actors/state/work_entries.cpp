@@ -1,0 +1,60 @@
+#include "actors/state/work_entries.hpp"
+
+#include <algorithm>
+#include <functional>
+
+#include "actors/state/unknown_fields.hpp"
+
+namespace troupe::actors {
+
+void WaitingWork::add(const base::StateStore::State& stored) {
+  base::Bytes fields = stored.fields;
+  if (const base::Bytes reminder = take_field(fields, ReminderEntry::field); !reminder.empty()) {
+    add(base::from_wire<ReminderEntry>(reminder).value_or({}));
+  }
+  for (const auto& [key, bytes] : stored.entries) {
+    if (key.starts_with(ReminderEntry::prefix)) {
+      add(base::from_wire<ReminderEntry>(bytes).value_or({}));
+    } else if (key.starts_with(OutboxEntry::prefix)) {
+      const auto entry = base::from_wire<ForeignOutboxEntry>(bytes).value_or({});
+      add(entry.to.value_or(StoredAddress{}).name, entry);
+    }
+  }
+}
+
+void WaitingWork::note_failed_offers(const std::string& receiver, std::uint32_t count,
+                                     const std::string& reason) {
+  if (const auto row = receivers_.find(receiver); row != receivers_.end() && !reason.empty()) {
+    row->second.failures = std::max(row->second.failures, count);
+    row->second.failure = reason;
+  }
+}
+
+std::vector<OutboxStatus> WaitingWork::deliveries() const {
+  std::vector<OutboxStatus> rows;
+  rows.reserve(receivers_.size());
+  for (const auto& [receiver, row] : receivers_) {
+    rows.push_back(row);
+  }
+  std::ranges::stable_sort(rows, std::greater{}, &OutboxStatus::age);
+  return rows;
+}
+
+std::vector<ReminderEntry> WaitingWork::reminders() const {
+  std::vector<ReminderEntry> rows = reminders_;
+  std::ranges::stable_sort(rows, {}, &ReminderEntry::time);
+  return rows;
+}
+
+base::Bytes without_stored_work(base::Bytes fields) {
+  (void)take_field(fields, ReminderEntry::field);
+  return fields;
+}
+
+base::Bytes with_stored_work(base::Bytes fields, base::Bytes old_fields) {
+  fields = without_stored_work(std::move(fields));
+  const base::Bytes reminder = take_field(old_fields, ReminderEntry::field);
+  return reminder.empty() ? fields : with_field(fields, {ReminderEntry::field, reminder});
+}
+
+}  // namespace troupe::actors
