@@ -103,12 +103,21 @@ class GatewayTest(StoreTest):
             self.assertEqual(door.ask("desk/a/Step", {"to": 1}, Idempotency_Key=key).value, 1)
         for message, body, key, detail in [
             ("Increment", {}, "7", "could run twice"),
+            ("Step", {}, "", "1 to 255 bytes"),
             ("Step", {}, "0", "other than 0"),
             ("Step", {}, "seven", "an integer"),
             ("Step", {"id": 8}, "7", "differs"),
         ]:
             answer = door.ask(f"desk/a/{message}", body, Idempotency_Key=key)
             self.assert_problem(answer, 400, detail)
+
+    def test_an_idempotency_key_with_another_body_is_refused(self):
+        door = Door(self, "n1")
+        self.assertEqual(door.ask("desk/a/Step", {"to": 1}, Idempotency_Key="7").value, 1)
+        other = door.ask("desk/a/Step", {"to": 2}, Idempotency_Key="7")
+        self.assert_problem(other, 422, "another body")
+        self.assertEqual(door.ask("desk/a/Step", {"id": 7, "to": 1}, Idempotency_Key="7").value, 1)
+        self.assertEqual(door.ask("desk/a/Step", {"id": 7, "to": 2}).value, 1, "only the id counts")
 
     def test_a_worker_in_python_takes_any_json(self):
         door = Door(self, "n1")

@@ -58,7 +58,8 @@ void read_http_request(std::string_view input) {
     return;
   }
   const std::string_view key = take_until('\n', input);
-  const auto body = gateway::encode_message(kind, {route->message, input, key});
+  const auto body = gateway::encode_message(
+      kind, {route->message, input, key.empty() ? std::nullopt : std::optional{key}});
   if (!body.ok()) {
     check_refusal(body.error());
     return;

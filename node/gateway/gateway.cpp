@@ -19,7 +19,9 @@ namespace {
 using What = Route::What;
 
 MessageText text_of(const HttpExchange& http, const Route& route) {
-  return {route.message, http.body(), http.header("Idempotency-Key")};
+  constexpr std::string_view key = "Idempotency-Key";
+  return {route.message, http.body(),
+          http.has_header(key) ? std::optional{http.header(key)} : std::nullopt};
 }
 
 Checked<HttpResponse> json_response(const Checked<std::string>& text) {
@@ -246,7 +248,7 @@ void Gateway::call(Request request, MessageBody body) {
 
 void Gateway::publish(const Request& request, const control::TypesReply& types) {
   const MessageText text = text_of(*request.http, request.route);
-  if (!text.idempotency_key.empty()) {
+  if (text.idempotency_key) {
     answer(request, Problem{400, "invalid_argument",
                             "Idempotency-Key: a topic would pass the message on twice"});
     return;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/state/delivery.hpp"
 #include "base/json/base64.hpp"
 #include "base/json/json.hpp"
 #include "base/json/json_payload.hpp"
@@ -28,19 +29,48 @@ Problem unknown_message(const control::KindRow& kind, std::string_view message) 
                       fmt::join(names, ", "), hint.empty() ? "" : "; " + hint)};
 }
 
+void sort_fields(Value& value) {
+  if (auto* fields = std::get_if<Value::Object>(&value.data)) {
+    std::ranges::stable_sort(*fields, {}, &Value::Field::name);
+    for (Value::Field& field : *fields) {
+      sort_fields(field.value);
+    }
+  } else if (auto* elements = std::get_if<Value::List>(&value.data)) {
+    std::ranges::for_each(*elements, sort_fields);
+  }
+}
+
+/// The message with a hash of its other fields in front, by which the receiver notices a key that
+/// comes with another body. Blanks and the order of fields do not count. Nodes of earlier releases
+/// skip it.
+base::Bytes with_body_hash(const base::Bytes& message, Value payload, std::string_view once) {
+  std::erase_if(std::get<Value::Object>(payload.data),
+                [once](const Value::Field& field) { return field.name == once; });
+  sort_fields(payload);
+  base::WireReader in{message};
+  std::uint32_t count = 0;
+  (void)in.enter_map(count);
+  base::WireWriter out;
+  out.map(count + 1);
+  out.text(actors::body_hash_field);
+  out.unsigned_integer(base::fnv1a(json::to_json(payload)) | 1U);  // 0 would be none
+  out.raw(base::ByteView{message}.last(in.remaining_bytes()));
+  return out.take();
+}
+
 /// Sets the field `once`. Returns why the key would be a false promise, or nothing.
 std::string fill_once(Value& payload, std::string_view key, const control::MessageRow& message,
                       const json::Structs& structs) {
-  if (message.once.empty()) {
-    return message.is_idempotent
-               ? ""
-               : message.name + " has no `once` field and is not idempotent, so it could run twice";
-  }
   if (key.size() >= 2 && key.front() == '"' && key.back() == '"') {
     key = key.substr(1, key.size() - 2);
   }
   if (key.empty() || key.size() > idempotency_key_bytes_max) {
     return fmt::format("it has 1 to {} bytes", idempotency_key_bytes_max);
+  }
+  if (message.once.empty()) {
+    return message.is_idempotent
+               ? ""
+               : message.name + " has no `once` field and is not idempotent, so it could run twice";
   }
   const Value text{std::string{key}};
   const Value id = json::field_type(structs, message.name, message.once) == "string"
@@ -89,9 +119,9 @@ Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageT
   if (payload->object() == nullptr) {
     return Problem{400, "invalid_argument", "the body must be an object with the message's fields"};
   }
-  if (!text.idempotency_key.empty()) {
+  if (text.idempotency_key) {
     const std::string why = is_described
-                                ? fill_once(*payload, text.idempotency_key, *found, kind.structs)
+                                ? fill_once(*payload, *text.idempotency_key, *found, kind.structs)
                                 : "the fields of this message are not known, so it could run twice";
     if (!why.empty()) {
       return Problem{400, "invalid_argument", "Idempotency-Key: " + why};
@@ -106,8 +136,9 @@ Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageT
                    fmt::format("{} ({} takes {})", bytes.error().context, text.message,
                                json::describe_struct(kind.structs, text.message))};
   }
+  const bool has_key = text.idempotency_key && !found->once.empty();
   return MessageBody{
-      .bytes = std::move(*bytes),
+      .bytes = has_key ? with_body_hash(*bytes, *payload, found->once) : std::move(*bytes),
       .may_repeat = found->is_idempotent ||
                     json::has_request_id(*payload, found->once, kind.structs, text.message),
       .has_reply = !found->reply.empty(),

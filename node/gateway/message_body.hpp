@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,7 +21,7 @@ struct MessageBody {
 struct MessageText {
   std::string_view message;
   std::string_view json;  ///< empty: no fields
-  std::string_view idempotency_key;
+  std::optional<std::string_view> idempotency_key{};
 };
 
 /// A kind without messages takes any, as the names of workers in other languages do.

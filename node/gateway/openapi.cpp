@@ -49,7 +49,7 @@ constexpr std::string_view fixed_parts = R"({
     "topic": {"name": "topic", "in": "path", "required": true, "schema": {"type": "string"}},
     "timeout": {"name": "timeout", "in": "query", "schema": {"type": "string", "default": "5s"}},
     "once": {"name": "Idempotency-Key", "in": "header", "schema": {"type": "string"},
-             "description": "Requests with the same key have the effect of one"}},
+             "description": "Requests with the same key have the effect of one. Another body under a key gets 422"}},
   "responses": {
     "Events": {"description": "Server-sent events",
                "content": {"text/event-stream": {"schema": {"type": "string"}}}},

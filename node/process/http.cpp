@@ -183,6 +183,9 @@ class HttpServer::Connection final : public HttpExchange,
   std::string_view header(std::string_view name) const override {
     return view_of(parser_->get()[boost::beast::string_view{name.data(), name.size()}]);
   }
+  bool has_header(std::string_view name) const override {
+    return parser_->get().count(boost::beast::string_view{name.data(), name.size()}) > 0;
+  }
   std::string_view body() const override { return parser_->get().body(); }
   std::size_t unsent_bytes() const override { return unsent_bytes_; }
   bool is_open() const override { return state_ != State::closed; }

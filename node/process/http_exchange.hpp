@@ -27,6 +27,8 @@ class HttpExchange {
   [[nodiscard]] virtual std::string_view target() const = 0;
   /// Empty if the request has no such header.
   [[nodiscard]] virtual std::string_view header(std::string_view name) const = 0;
+  /// Also if its value is empty.
+  [[nodiscard]] virtual bool has_header(std::string_view name) const = 0;
   [[nodiscard]] virtual std::string_view body() const = 0;
 
   /// Afterwards this object must not be used: it may stand for the next request.
