@@ -11,7 +11,7 @@
 
 #include "bench/figure.hpp"
 
-// What reminders, a StoredMap and jobs cost on one node. See docs/benchmarks.md.
+// What reminders, a StoredMap, ids of `once` and jobs cost on one node. See docs/benchmarks.md.
 
 namespace troupe::bench {
 
@@ -97,6 +97,28 @@ class Document : public Actor {
   TROUPE_STATE(lines_)
 };
 
+struct Pay {
+  using Reply = std::int64_t;
+  std::uint64_t id = 0;
+  static constexpr auto once = &Pay::id;
+  TROUPE_MESSAGE(Pay, id)
+};
+
+/// Counts its objects, so that a measurement knows that it has slept.
+class Till : public Actor {
+ public:
+  using Protocol = troupe::Protocol<Pay, Touch>;
+  explicit Till(Tally* tally) : tally_(*tally) { ++tally_.count; }
+  ~Till() override { --tally_.count; }
+  std::int64_t on(const Pay&) { return ++payments_; }
+  static void on(const Touch&) {}
+
+ private:
+  Tally& tally_;
+  std::int64_t payments_ = 0;
+  TROUPE_STATE(payments_)
+};
+
 struct Double {
   using Reply = int;
   static constexpr bool idempotent = true;
@@ -139,14 +161,19 @@ class Job : public Actor {
   TROUPE_STATE(result_)
 };
 
-void ask_all_of(int count, const std::function<Ask<void>(int)>& ask) {
-  std::deque<Ask<void>> open;
+template <class Asking>
+void ask_all_of(int count, const Asking& ask) {
+  std::deque<decltype(ask(0))> open;
   for (int i = 0; i < count || !open.empty(); open.pop_front()) {
     while (i < count && open.size() < open_max) {
       open.push_back(ask(i++));
     }
     require(open.front().get().ok(), "an ask has failed");
   }
+}
+
+double heap_bytes() {
+  return static_cast<double>(mallinfo2().uordblks + mallinfo2().hblkhd);
 }
 
 void wait_until(const std::function<bool()>& condition) {
@@ -178,6 +205,7 @@ class Works {
     node_.host<Document>("document/*");
     node_.host<Counter>("counter", {}, &tally_);
     node_.host<Job>("job/*");
+    node_.host<Till>("till/*", {.idle = 300ms}, &tally_);
     if (has_workers) {
       node_.host<Doubler>("doublers", {.workers = 4});
     }
@@ -205,7 +233,7 @@ class Works {
     const auto heap_after = [this](bool reminds) {
       ask_all_of(count_, [&](int i) { return touch("device", i, {reminds, now() + 24h}); });
       poll(nullptr, 0, 65'000);  // all sleep, and the timers of their asks and ends are over
-      return static_cast<double>(mallinfo2().uordblks + mallinfo2().hblkhd);
+      return heap_bytes();
     };
     const double without = heap_after(false);
     print_figure("sleeping", (heap_after(true) - without) / count_, "B a reminder (gate: 16)");
@@ -221,6 +249,39 @@ class Works {
     print_figure("late", tally_.late_ms[tally_.late_ms.size() * 99 / 100], "ms at p99 (gate: 100)");
   }
 
+  /// The time of a request with a new id to a sleeping actor, and the heap of its ids.
+  void ids() {
+    constexpr int few = 1'000;
+    for (const int ids : {few, count_}) {
+      ask_all_of(ids, [&](int i) { return pay(ids, i + 1); });
+    }
+    // Until the deadlines have passed, Troupe itself may repeat them, and they stay in memory.
+    for (const Stopwatch watch; watch.seconds() < 15; poll(nullptr, 0, 50)) {
+      require(touch("till", count_, {}).get().ok(), "an ask has failed");
+    }
+    std::map<int, std::vector<double>> wakes;
+    for (int round = 1; round <= 21; ++round) {
+      for (const int ids : {few, count_}) {
+        wait_for_sleep();
+        const Stopwatch watch;
+        require(pay(ids, ids + round).get().value() == ids + round, "a payment is wrong");
+        wakes[ids].push_back(1e3 * watch.seconds());
+      }
+    }
+    for (auto& [ids, times] : wakes) {
+      std::ranges::sort(times);
+      print_figure(ids == few ? "wake-few" : "wake-many", times[times.size() / 2], "ms");
+    }
+    print_figure("wake", wakes[count_][10] / wakes[few][10], "times that with 1,000 (gate: 2)");
+    wait_for_sleep();
+    const double asleep = heap_bytes();
+    // Old ids from all parts of the index, so that all of that is in memory.
+    for (int id = count_; id > count_ / 50; id -= std::max(count_ / 1'000, 1)) {
+      require(pay(count_, id).get().value() == id, "an id was forgotten");
+    }
+    print_figure("heap", (heap_bytes() - asleep) / count_, "B an id (gate: 16)");
+  }
+
   void jobs() {
     wait_until([this] { return node_.find<Doubler>("doublers").ask(Double{}).get().ok(); });
     (void)job_rate(0, 2'000);
@@ -232,6 +293,13 @@ class Works {
   WallTime now() { return node_.system().clock().wall_now(); }
   Ask<void> touch(const char* kind, int key, const Touch& message) {
     return node_.find<Protocol<Touch>>(kind, key).ask(message, 30s);
+  }
+  Ask<std::int64_t> pay(int till, int id) {
+    return node_.find<Till>("till", till).ask(Pay{static_cast<std::uint64_t>(id)});
+  }
+  void wait_for_sleep() {
+    wait_until([this] { return tally_.count == 0; });
+    poll(nullptr, 0, 50);  // its object ends before its memory is free
   }
   double job_rate(std::uint32_t attempts, int count) {
     const int before = tally_.count;
@@ -256,13 +324,14 @@ int main(int argc, char** argv) {
   using troupe::bench::Works;
   const std::map<std::string, void (Works::*)()> all{
       {"renew", &Works::renew}, {"map", &Works::map},   {"sleeping", &Works::sleeping},
-      {"late", &Works::late},   {"jobs", &Works::jobs}, {"python-jobs", &Works::jobs}};
+      {"late", &Works::late},   {"jobs", &Works::jobs}, {"python-jobs", &Works::jobs},
+      {"ids", &Works::ids}};
   auto config = troupe::Config::from_command_line(argc, argv);
   const std::vector<std::string>& words = config.arguments;
   const auto count = words.size() == 2 ? std::strtol(words[1].c_str(), nullptr, 10) : 0;
   if (count <= 0 || !all.contains(words[0])) {
     std::fprintf(stderr,
-                 "usage: bench-durable renew|map|sleeping|late|jobs|python-jobs COUNT "
+                 "usage: bench-durable renew|map|sleeping|late|ids|jobs|python-jobs COUNT "
                  "--store EMPTY_STORE\n");
     return 64;
   }
