@@ -71,7 +71,8 @@ TEST(FormerFields, OnlyAFieldOfTheSameTypeIsSuspected) {
 }
 
 TEST(FormerFields, ARenameIsFoundAtAnyDepth) {
-  const auto read = reread<Before<std::vector<After<int>>>>(Before<std::vector<Before<int>>>{{{7}}});
+  const auto read =
+      reread<Before<std::vector<After<int>>>>(Before<std::vector<Before<int>>>{{{7}}});
   EXPECT_TRUE(read.error().context.starts_with("/cents/0/amount:")) << read.error().context;
 }
 
