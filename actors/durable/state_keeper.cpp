@@ -419,9 +419,11 @@ void StateKeeper::take_answer(Envelope answer, Answerer answerer) {
     return;
   }
   AskError error = detail::error_of(answer);
-  error = request->is_forwarded ? error.passed_on() : error;
-  // The actor is well, so its handler has failed. For the sender that is an attempt, like an
-  // exception, and no reason to repeat the request at once.
+  // The actor is well, so its handler has failed, maybe by dropping its ReplyTo. That is no reason
+  // for Troupe to repeat an ask (G7), and for a delivery it is an attempt, like an exception.
+  if (request->is_forwarded || error.kind == AskError::Kind::may_have_run) {
+    error = error.passed_on();
+  }
   if (error.kind == AskError::Kind::may_have_run && request->is_stored_work) {
     error.code = base::Errc::internal;
   }
