@@ -4,7 +4,9 @@
 #include <functional>
 #include <stdexcept>
 
+#include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
+#include "cluster-tests/all-features/tabs.hpp"
 
 namespace troupe::all_features {
 
@@ -160,6 +162,8 @@ void host_application(node::Node& node, History& history) {
     node.host<Account>(names, account, std::ref(history));
   }
   host_orders(node, history, account);
+  host_mishaps(node, history, account);
+  host_tabs(node, history, account);
   node.host<Firm>("firm", {.strategy = actors::Strategy::one_for_all});
   node.host<Lamp>("lamp/*", {}, std::ref(history));
   node.host<Alarm>("alarm/*", {.idle = 200ms}, std::ref(history));

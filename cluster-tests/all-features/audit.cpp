@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cluster-tests/all-features/application.hpp"
+#include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
 
 namespace troupe::all_features {
@@ -34,6 +35,8 @@ class Audit {
     check_payments();
     check_order_of_credits();
     check_orders();
+    check_errands();
+    check_tabs();
     check_notes();
     check_handlers();
     check_started_names();
@@ -87,6 +90,74 @@ class Audit {
       expect(!options_.is_gentle || (is_made == (end == JobEnd::replies) &&
                                      runs == (end == JobEnd::throws ? job_attempts : 1)),
              "a move neither repeats a job nor costs it an attempt", *place);
+    }
+  }
+
+  void check_errands() {
+    for (const Event* errand : all("errand")) {
+      const auto way = static_cast<Way>(std::stoi(errand->actor));
+      const std::size_t tries = count("tried", errand->id);
+      if (way == Way::ask) {
+        expect(tries <= 1, "a passed-on error is no reason to repeat an ask", *errand);
+        expect(count("replied", errand->id) == 0, "a passed-on error is no reply", *errand);
+        check_outcome(*errand, tries);
+        continue;
+      }
+      const std::size_t engaged = count("engaged", errand->id);
+      const bool always_fails = errand->text == "always";
+      expect(engaged <= 1, "a request with `once` is handled once", *errand);
+      check_outcome(*errand, engaged);
+      expect(count("took_effect", errand->id) == (always_fails || way == Way::job ? 0 : engaged),
+             "a passed-on error undoes its handler, and the work takes effect once", *errand);
+      if (way != Way::reminder) {
+        check_notice(*errand, engaged);
+      } else if (always_fails && engaged > 0) {
+        check_pauses(*errand);
+      }
+    }
+  }
+
+  void check_notice(const Event& errand, std::size_t engaged) {
+    const std::size_t given_up = errand.text == "always" ? engaged : 0;
+    const std::size_t tries = count("tried", errand.id);
+    expect(count("given_up", errand.id) == given_up &&
+               count("succeeded", errand.id) == engaged - given_up,
+           "failing work ends with one true notice", errand);
+    expect(
+        given_up == 0 || (options_.is_gentle ? tries == errand_attempts : tries <= errand_attempts),
+        "a passed-on error uses one attempt", errand);
+  }
+
+  /// Of a reminder that fails for ever.
+  void check_pauses(const Event& errand) {
+    const Events& tries = of("tried", errand.id);
+    const auto is_in_calm_time = [&, &calm = all("calm")](const Event* tried) {
+      return calm.at(0) < tried && tried < calm.at(1);
+    };
+    expect(std::ranges::any_of(tries, is_in_calm_time),
+           "no pause is longer than its policy allows, whatever the calendar did", errand);
+    if (!options_.is_gentle || options_.had_wrong_calendar) {
+      return;
+    }
+    constexpr Id pause_ms_min = 500;
+    for (std::size_t i = 1; i < tries.size(); ++i) {
+      expect(std::stoll(tries[i]->text) - std::stoll(tries[i - 1]->text) >= pause_ms_min,
+             "failing work waits its turn", *tries[i]);
+    }
+  }
+
+  void check_tabs() {
+    for (const Event* tab : all("tab")) {
+      const std::size_t opened = count("opened", tab->id);
+      const std::size_t taken = tab->text == "refused" ? 0 : opened;
+      expect(opened <= 1, "a request with `once` is handled once", *tab);
+      check_outcome(*tab, opened);
+      expect(count("closed", tab->id) == opened && count("still_open", tab->id) == 0,
+             "an erasure is stored with the notice that asked for it", *tab);
+      expect(count("charge_taken", tab->id) == taken &&
+                 count("charge_returned", tab->id) == opened - taken,
+             "a delivery that an erasure cuts off ends with one true notice", *tab);
+      expect(count("charged", tab->id) == taken, "an erasure wipes no later delivery", *tab);
     }
   }
 

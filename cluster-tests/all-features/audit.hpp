@@ -12,6 +12,8 @@ struct AuditOptions {
   bool is_gentle = false;
   /// How many handlers an old holder may have begun at the moment when it was frozen.
   int late_handlers_max = 0;
+  /// A calendar has stepped, which may have ended a pause early.
+  bool had_wrong_calendar = false;
 };
 
 /// Checks each message of a history. Returns the broken promises, with one example of each.

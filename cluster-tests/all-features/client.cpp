@@ -7,7 +7,9 @@
 
 #include "cluster-tests/all-features/application.hpp"
 #include "cluster-tests/all-features/lookout.hpp"
+#include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
+#include "cluster-tests/all-features/tabs.hpp"
 
 namespace troupe::all_features {
 
@@ -61,8 +63,10 @@ class Client final : public actors::Actor {
     } else if (is_new && phase == Phase::read_receivers) {
       history_.add({"stayed", 0, 1, label()});
       if (is_auditor()) {
-        auto showing = find<actors::Protocol<ShowArchive>>("archive/1").ask(ShowArchive{}, timeout);
-        (void)co_await std::move(showing);
+        co_await show<ShowArchive>("archive/1");
+        co_await show<ShowErrands>("broker/1");
+        co_await show<ShowErrands>("principal/1");
+        co_await show<ShowTabs>("barkeeper/1");
       }
       co_await read(receivers, is_auditor());
     } else if (is_new && phase == Phase::read_senders) {
@@ -74,6 +78,12 @@ class Client final : public actors::Actor {
   Task<> act() {
     if (random().chance(0.1)) {
       place_order();
+    }
+    if (random().chance(0.08)) {
+      give_errand();
+    }
+    if (random().chance(0.03)) {
+      run_tab();
     }
     const std::uint64_t choice = random().below(100);
     if (options_.has_bursts && random().chance(0.01)) {
@@ -113,6 +123,24 @@ class Client final : public actors::Actor {
     const Id id = begin("place", 1, maker, std::to_string(static_cast<int>(end))).id;
     follow(id, find<actors::Protocol<Place>>("order", id)
                    .ask(Place{id, maker, up_to(3'000), end}, timeout));
+  }
+
+  void give_errand() {
+    const auto way = static_cast<Way>(random().below(way_count));
+    const bool always_fails = way == Way::ask || random().chance(0.5);
+    const Id id = begin("errand", 1, std::to_string(static_cast<int>(way)),
+                        always_fails ? "always" : "at times")
+                      .id;
+    const Errand errand{id, static_cast<Mishap>(random().below(mishap_count)), always_fails};
+    history_.add({"mishap", id, 1, "-", std::to_string(static_cast<int>(errand.mishap))});
+    follow(id, send_errand(node_, way, errand, timeout));
+  }
+
+  void run_tab() {
+    const bool is_charge_refused = random().chance(0.3);
+    const Id id = begin("tab", 1, "-", is_charge_refused ? "refused" : "-").id;
+    const RunTab plan{id, random().chance(0.5), is_charge_refused, random().chance(0.3)};
+    follow(id, find<actors::Protocol<RunTab>>("barkeeper/1").ask(plan, timeout));
   }
 
   void burst() {
@@ -243,6 +271,15 @@ class Client final : public actors::Actor {
       history_.add({"erased", credit, 1, name});
     }
     co_return erased.ok();
+  }
+
+  template <class Show>
+  Task<> show(const char* name) {
+    auto showing = find<actors::Protocol<Show>>(name).ask(Show{}, timeout);
+    const auto shown = co_await std::move(showing);
+    if (!shown.ok()) {
+      history_.add({"wrong", 0, 1, name, "it shows nothing: " + shown.error().text()});
+    }
   }
 
   Task<> read(std::span<const char* const> names, bool writes_books) {

@@ -1,9 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <iosfwd>
 #include <string>
 #include <vector>
+
+#include "base/clock.hpp"
 
 namespace troupe::all_features {
 
@@ -33,6 +36,8 @@ class History {
   [[nodiscard]] virtual std::vector<Event> events() const = 0;
   virtual void set_phase(Phase phase) = 0;
   [[nodiscard]] virtual Phase phase() const = 0;
+  /// By a calendar that is right.
+  [[nodiscard]] virtual base::WallTime true_time() const = 0;
 };
 
 /// For the nodes of a simulation.
@@ -42,6 +47,9 @@ class MemoryHistory final : public History {
   [[nodiscard]] std::vector<Event> events() const override { return events_; }
   void set_phase(Phase phase) override { phase_ = phase; }
   [[nodiscard]] Phase phase() const override { return phase_; }
+  [[nodiscard]] base::WallTime true_time() const override { return calendar(); }
+
+  std::function<base::WallTime()> calendar;
 
  private:
   std::vector<Event> events_;
@@ -60,6 +68,7 @@ class FileHistory final : public History {
   [[nodiscard]] std::vector<Event> events() const override;
   void set_phase(Phase phase) override;
   [[nodiscard]] Phase phase() const override;
+  [[nodiscard]] base::WallTime true_time() const override { return base::SteadyClock{}.wall_now(); }
 
  private:
   const std::string path_;

@@ -80,10 +80,11 @@ class Archive final : public actors::Actor {
 class Order final : public actors::Actor {
  public:
   using Protocol = actors::Protocol<Place, Expire>;
+  explicit Order(History& history) : history_(history) {}
   void on(const Place& m) {
     order_ = m;
     deliver(find<Maker::Protocol>(m.maker), Make{m}, {.attempts = job_attempts, .backoff = 300ms});
-    remind(1h, Expire{base::WallTime::max()});
+    remind(100 * 365 * 24h, Expire{base::WallTime::max()});  // beyond each wrong calendar
   }
   void on(const actors::Replied<Make>& r) { end(r.reply == order_.id ? "made" : "confused"); }
   void on(const actors::Undelivered&) { end("failed"); }
@@ -96,10 +97,12 @@ class Order final : public actors::Actor {
  private:
   void end(const char* result) {
     result_ += result;
-    const base::WallTime time = wall_now() + order_.time_ms * 1ms;
+    // A reminder rightly waits for a date that a wrong calendar has given it.
+    const base::WallTime time = history_.true_time() + order_.time_ms * 1ms;
     remind(time, Expire{time});
   }
 
+  History& history_;
   Place order_;
   std::string result_;
   TROUPE_STATE(order_, result_)
@@ -108,7 +111,7 @@ class Order final : public actors::Actor {
 }  // namespace
 
 void host_orders(node::Node& node, History& history, const actors::SpawnOptions& options) {
-  node.host<Order>("order/*", options);
+  node.host<Order>("order/*", options, std::ref(history));
   node.host<Archive>("archive/*", options, std::ref(history));
   node.host<Maker>("makers", {.mailbox_messages_max = 8, .workers = 2}, std::ref(history));
   node.host<Maker>("maker/*", options, std::ref(history));

@@ -1,7 +1,10 @@
 #include <gtest/gtest.h>
 #include <poll.h>
+#include <sys/mount.h>
 
+#include <algorithm>
 #include <csignal>
+#include <fstream>
 #include <functional>
 #include <iostream>
 #include <map>
@@ -11,6 +14,7 @@
 #include "cluster-tests/harness/seeds.hpp"
 #include "cluster-tests/process/harness/cluster.hpp"
 #include "cluster-tests/process/harness/small_disk.hpp"
+#include "store/testing/loop_disk.hpp"
 #include "store/testing/postgres_server.hpp"
 
 namespace troupe::all_features {
@@ -24,6 +28,36 @@ constexpr std::size_t database_host = Machines::count + 1;
 struct Store {
   std::string place;
   std::function<void(bool is_away)> set_away;
+  Disk* disk = nullptr;
+};
+
+/// The nodes see a boot id of this object's, which each power cut changes.
+class RealDisk final : public Disk {
+ public:
+  RealDisk(const store::testing::LoopDisk& disk, std::string boot_file)
+      : disk_(disk), boot_file_(std::move(boot_file)) {
+    std::ofstream{boot_file_} << "boot " << boots_ << '\n';
+    EXPECT_EQ(::mount(boot_file_.c_str(), boot_id, nullptr, MS_BIND, nullptr), 0);
+  }
+  ~RealDisk() override { ::umount2(boot_id, MNT_DETACH); }
+  RealDisk(const RealDisk&) = delete;
+  RealDisk& operator=(const RealDisk&) = delete;
+
+  void set_syncs_failing(bool is_failing) override {
+    is_failing ? disk_.fail_syncs() : disk_.mend_syncs();
+  }
+  void cut_power() override {
+    disk_.cut_power();
+    disk_.power_on();
+    std::ofstream{boot_file_} << "boot " << ++boots_ << '\n';
+  }
+
+ private:
+  static constexpr const char* boot_id = "/proc/sys/kernel/random/boot_id";
+
+  const store::testing::LoopDisk& disk_;
+  const std::string boot_file_;
+  int boots_ = 0;
 };
 
 /// Each node has a network namespace of its own.
@@ -77,6 +111,7 @@ class RealMachines final : public Machines {
   void rebalance(Node at) override {
     command_ = cluster_.begin({"-s", cluster_.address(at), "rebalance"});
   }
+  Disk* disk() override { return store_.disk; }
 
  private:
   static std::size_t host_of(Node node) { return std::stoul(node.substr(1)); }
@@ -112,11 +147,24 @@ class AllFeaturesInProcesses : public testing::Test {
     }
   }
 
-  void run(std::uint64_t seed, Store store) {
+  /// With `power_cuts`, these are the only faults beside failed syncs.
+  void run(std::uint64_t seed, Store store, int power_cuts = 0) {
     FileHistory history{cluster_.folder()};
     RealMachines machines{cluster_, history, std::move(store)};
-    for (const std::string& problem : Scenario{seed, machines, history}.run(1)) {
+    Scenario scenario{seed, machines, history};
+    for (const std::string& problem :
+         power_cuts > 0 ? scenario.run_power_cuts(power_cuts) : scenario.run(1)) {
       ADD_FAILURE() << "TROUPE_SEED=" << seed << ": " << problem;
+    }
+    if (power_cuts > 0) {
+      const std::vector<Event> events = history.events();
+      const auto count = [&](const char* what) {
+        return std::ranges::count(events, what, &Event::what);
+      };
+      EXPECT_GT(count("replied"), 10 * power_cuts) << "the cuts have to meet a load";
+      std::cout << std::ranges::count(events, "power cut", &Event::text) << " power cuts; audited "
+                << count("replied") << " confirmed requests, and " << count("on") + count("off")
+                << " confirmed starts and stops\n";
     }
     if (HasFailure()) {  // a real run cannot be replayed
       for (const Event& event : history.events()) {
@@ -137,6 +185,15 @@ TEST_F(AllFeaturesInProcesses, KeepTheirPromisesWithAFolder) {
     GTEST_SKIP() << "no file system can be mounted";
   }
   run(harness::seed(3), {folder, [&](bool is_away) { is_away ? disk.fill() : disk.empty(); }});
+}
+
+TEST_F(AllFeaturesInProcesses, KeepAllConfirmedWorkThroughPowerCuts) {
+  const store::testing::LoopDisk loop;
+  if (!loop.is_there()) {
+    GTEST_SKIP() << "this user cannot mount a loop device";
+  }
+  RealDisk disk{loop, cluster_.folder() + "/boot_id"};
+  run(harness::seed(7) | 1U, {loop.path() + "/store", nullptr, &disk}, cluster_tests::rounds_or(3));
 }
 
 TEST_F(AllFeaturesInProcesses, KeepTheirPromisesWithPostgres) {

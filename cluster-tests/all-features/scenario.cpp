@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/check.hpp"
 #include "cluster-tests/all-features/application.hpp"
 #include "cluster-tests/all-features/audit.hpp"
 
@@ -18,6 +19,8 @@ constexpr std::array<const char*, Machines::count> nodes{"n1", "n2", "n3", "n4"}
 constexpr base::Duration load_time = 20s;
 /// Long enough for a takeover, a delivery's timeout and its longest back-off.
 constexpr base::Duration quiet_time = 35s;
+/// The end of the quiet time. It is longer than any pause of a retry.
+constexpr base::Duration calm_time = 15s;
 constexpr base::Duration step = 100ms;
 
 }  // namespace
@@ -27,7 +30,8 @@ Scenario::Scenario(std::uint64_t seed, Machines& machines, History& history)
       history_(history),
       random_(seed),
       is_gentle_(seed % 2 == 0),
-      has_bursts_(seed % 16 < 2) {}
+      has_bursts_(seed % 16 < 2),
+      has_wrong_calendars_(seed % 3 == 1) {}
 
 std::vector<std::string> Scenario::run(int late_handlers_max) {
   start_missing(3);
@@ -35,16 +39,58 @@ std::vector<std::string> Scenario::run(int late_handlers_max) {
   enter(Phase::load, 1s);
   for (const base::Duration end = now_ + load_time; now_ < end; pass(up_to(2500ms))) {
     is_gentle_ || random_.chance(0.5) ? add_gentle_fault() : add_harsh_fault();
+    if (has_wrong_calendars_ && machines_.calendars() != nullptr && random_.chance(0.3)) {
+      step_calendars(*machines_.calendars());
+    }
   }
   enter(Phase::quiet, 0s);
   if (!is_gentle_ && random_.chance(0.5)) {
     kill_all();
   }
   end_faults();
-  pass(quiet_time);
+  calm_down(quiet_time);
+  if (had_wrong_calendar_) {
+    pass(30s);  // an actor that is awake looks at the calendar for its reminders once a minute
+  }
   if (!is_gentle_ && random_.chance(0.15)) {
     probe_with_one_broken_link();
   }
+  return read_and_audit(late_handlers_max);
+}
+
+std::vector<std::string> Scenario::run_power_cuts(int count) {
+  TROUPE_CHECK(!is_gentle_ && machines_.disk() != nullptr,
+               "power cuts need an odd seed and a disk");
+  start_missing(nodes.size());
+  history_.set_phase(Phase::load);
+  for (int cut = 0; cut < count; ++cut) {
+    const auto listening = std::ranges::count(history_.events(), "listens", &Event::what);
+    pass_until("listens", static_cast<std::size_t>(listening) + nodes.size());
+    pass(1s + up_to(1s));
+    if (cut % 2 == 0) {
+      fail_syncs(*machines_.disk(), 1500ms);
+      pass(3s + up_to(1s));  // what is confirmed afterwards has to last
+    }
+    cut_power(*machines_.disk());
+    if (cut % 5 == 3 && cut + 1 < count) {
+      pass(up_to(1500ms));  // the next one hits the start
+      cut_power(*machines_.disk());
+      ++cut;
+    }
+  }
+  enter(Phase::quiet, 0s);
+  calm_down(calm_time + 5s);
+  return read_and_audit(0);
+}
+
+void Scenario::calm_down(base::Duration time) {
+  pass(time - calm_time);
+  history_.add({"calm"});
+  pass(calm_time);
+  history_.add({"calm"});
+}
+
+std::vector<std::string> Scenario::read_and_audit(int late_handlers_max) {
   enter(Phase::read_receivers, 2s);
   pass_until("read", receivers.size());
   enter(Phase::read_senders, 1s);
@@ -53,7 +99,8 @@ std::vector<std::string> Scenario::run(int late_handlers_max) {
   const std::vector<Event> events = history_.events();
   // Without the store, a drain may run out of time. It has to say so.
   const bool has_told_loss = std::ranges::count(events, "lost", &Event::what) > 0;
-  auto problems = audit(events, {is_gentle_ && !has_told_loss, late_handlers_max});
+  auto problems =
+      audit(events, {is_gentle_ && !has_told_loss, late_handlers_max, had_wrong_calendar_});
   if (is_gentle_ && has_told_loss && !was_store_away_) {
     problems.emplace_back("broken: a drain of a healthy cluster loses nothing");
   }
@@ -62,7 +109,7 @@ std::vector<std::string> Scenario::run(int late_handlers_max) {
 
 void Scenario::add_gentle_fault() {
   const std::vector<std::string> sound = sound_nodes();
-  const std::uint64_t choice = random_.below(16);
+  const std::uint64_t choice = random_.below(machines_.disk() != nullptr ? 17 : 16);
   if (choice < 5 || sound.size() < 2) {
     start_missing(1 + random_.below(2));
     return;
@@ -79,6 +126,8 @@ void Scenario::add_gentle_fault() {
   } else if (choice < 15) {
     report("reset", node);
     machines_.reset_connections(node, sound[(at + 1) % sound.size()]);
+  } else if (choice == 16) {
+    fail_syncs(*machines_.disk(), 6s);
   } else if (!std::exchange(is_store_away_, true)) {
     report("store away");
     was_store_away_ = true;
@@ -93,8 +142,10 @@ void Scenario::add_gentle_fault() {
 
 void Scenario::add_harsh_fault() {
   const std::string node = nodes.at(random_.below(nodes.size()));
-  const std::uint64_t choice = random_.below(10);
-  if (choice < 3) {
+  const std::uint64_t choice = random_.below(machines_.disk() != nullptr ? 12 : 10);
+  if (choice >= 10) {
+    cut_power(*machines_.disk());
+  } else if (choice < 3) {
     kill(node);
   } else if (choice < 4) {
     kill_all();
@@ -110,6 +161,46 @@ void Scenario::add_harsh_fault() {
         machines_.set_frozen(node, false);
       }
     });
+  }
+}
+
+void Scenario::fail_syncs(Disk& disk, base::Duration time_max) {
+  if (std::exchange(is_store_away_, true)) {
+    return;
+  }
+  report("syncs fail");
+  was_store_away_ = true;
+  disk.set_syncs_failing(true);
+  mend_within(time_max, [this, &disk] {
+    report("syncs work");
+    is_store_away_ = false;
+    disk.set_syncs_failing(false);
+  });
+}
+
+void Scenario::cut_power(Disk& disk) {
+  kill_all();
+  report("power cut");
+  disk.cut_power();
+  start_missing(nodes.size());
+}
+
+/// Of one machine or of all, forwards or back, by a day or by years.
+void Scenario::step_calendars(Calendars& calendars) {
+  const int days = (random_.chance(0.5) ? 1 : 3 * 365) * (random_.chance(0.5) ? 1 : -1);
+  const bool hits_all = random_.chance(0.3);
+  const std::size_t one = random_.below(nodes.size());
+  had_wrong_calendar_ = true;
+  history_.add({"calendar_days", days});
+  for (std::size_t at = 0; at < nodes.size(); ++at) {
+    if (const std::string node = nodes.at(at); hits_all || at == one) {
+      report("calendar wrong", node);
+      calendars.set_calendar_error(node, days * 24h);
+      mend_within(10s, [this, &calendars, node] {
+        report("calendar right", node);
+        calendars.set_calendar_error(node, {});
+      });
+    }
   }
 }
 

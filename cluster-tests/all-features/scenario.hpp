@@ -15,6 +15,22 @@
 
 namespace troupe::all_features {
 
+/// The disk of the store.
+class Disk {
+ public:
+  virtual ~Disk() = default;
+  virtual void set_syncs_failing(bool is_failing) = 0;
+  /// No node runs. The disk loses what was not synced, and its machine starts anew.
+  virtual void cut_power() = 0;
+};
+
+class Calendars {
+ public:
+  virtual ~Calendars() = default;
+  /// Holds for the node's machine, also if the node starts again.
+  virtual void set_calendar_error(const std::string& node, base::Duration ahead) = 0;
+};
+
 /// The machines of a run, simulated or real. Only pass() waits.
 class Machines {
  public:
@@ -34,6 +50,10 @@ class Machines {
   virtual void reset_connections(Node one, Node other) = 0;
   virtual void set_store_away(bool is_away) = 0;
   virtual void rebalance(Node at) = 0;
+
+  /// The faults that not all machines can have. Null if these cannot.
+  [[nodiscard]] virtual Disk* disk() { return nullptr; }
+  [[nodiscard]] virtual Calendars* calendars() { return nullptr; }
 };
 
 /// One run: load under overlapping faults, a quiet time, and the audit. The seed chooses the
@@ -44,8 +64,15 @@ class Scenario {
 
   /// Returns the broken promises. See AuditOptions for the argument.
   [[nodiscard]] std::vector<std::string> run(int late_handlers_max);
+  /// A run whose only faults are so many power cuts, and failed syncs before every other one.
+  [[nodiscard]] std::vector<std::string> run_power_cuts(int count);
 
  private:
+  [[nodiscard]] std::vector<std::string> read_and_audit(int late_handlers_max);
+  void calm_down(base::Duration time);
+  void fail_syncs(Disk& disk, base::Duration time_max);
+  void cut_power(Disk& disk);
+  void step_calendars(Calendars& calendars);
   void add_gentle_fault();
   void add_harsh_fault();
   void cut_network();
@@ -67,12 +94,14 @@ class Scenario {
   base::Random random_;
   const bool is_gentle_;
   const bool has_bursts_;
+  const bool has_wrong_calendars_;
   base::Duration now_{};
   std::multimap<base::Duration, std::function<void()>> mends_;
   std::set<std::string> frozen_;
   std::set<std::string> draining_;
   bool is_store_away_ = false;
   bool was_store_away_ = false;
+  bool had_wrong_calendar_ = false;
   Id processes_ = 0;
 };
 

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <iostream>
 
 #include "cluster-tests/all-features/application.hpp"
@@ -10,12 +11,13 @@
 namespace troupe::all_features {
 namespace {
 
-class SimulatedMachines final : public Machines {
+class SimulatedMachines final : public Machines, public Disk, public Calendars {
  public:
-  SimulatedMachines(std::uint64_t seed, History& history)
+  SimulatedMachines(std::uint64_t seed, MemoryHistory& history)
       : world(seed, options_of(seed)), history_(history) {
+    history.calendar = [this] { return world.wall_now(); };
     world.prepare = [&history](node::Node& node) { host_application(node, history); };
-    world.states().failing = world.states().losing_answers = seed % 3 == 0 ? 0.02 : 0;
+    set_syncs_failing(false);
   }
 
   void pass(base::Duration time) override { world.run_for(time); }
@@ -53,6 +55,20 @@ class SimulatedMachines final : public Machines {
     const actors::ActorRef<actors::Protocol<Rebalance>> control{world.node(at).control()};
     (void)world.follow(control.ask(Rebalance{}));
   }
+  Disk* disk() override { return this; }
+  Calendars* calendars() override { return this; }
+
+  void set_syncs_failing(bool is_failing) override {
+    world.names().fails_syncs = is_failing;
+    // Nothing is confirmed then, but a commit may be there all the same.
+    const double flakiness = world.seed() % 3 == 0 ? 0.02 : 0;
+    world.states().failing = is_failing ? 0.7 : flakiness;
+    world.states().losing_answers = is_failing ? 1 : flakiness;
+  }
+  void cut_power() override { world.names().cut_power(); }
+  void set_calendar_error(Node node, base::Duration ahead) override {
+    world.set_calendar_error(node, ahead);
+  }
 
   harness::World world;
 
@@ -60,6 +76,7 @@ class SimulatedMachines final : public Machines {
   static harness::WorldOptions options_of(std::uint64_t seed) {
     harness::WorldOptions options{.seeds = {"n1", "n2", "n3", "n4"}, .demo = false};
     options.shares_store = true;
+    options.calendar = base::WallTime{std::chrono::hours{60 * 365 * 24}};
     if (seed % 5 == 0) {
       options.network.delay_max = std::chrono::milliseconds{20};
     }
@@ -73,6 +90,19 @@ class SimulatedMachines final : public Machines {
   History& history_;
 };
 
+/// The row of an erased actor leaves at a date, which a calendar that was ahead may have chosen.
+void reach_all_dates(harness::World& world, const History& history) {
+  base::Duration ahead{};
+  for (const Event& event : history.events()) {
+    if (event.what == "calendar_days") {
+      ahead = std::max<base::Duration>(ahead, std::chrono::hours{24} * event.id);
+    }
+  }
+  for (const std::string& node : world.running()) {
+    world.set_calendar_error(node, ahead);
+  }
+}
+
 TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
   const std::uint64_t offset = harness::from_environment("TROUPE_SEEDS_AFTER", 0);
   for (const std::uint64_t number : harness::seeds(20 / harness::sanitizer_share)) {
@@ -82,6 +112,7 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
     std::vector<std::string> problems = Scenario{seed, machines, history}.run(0);
     machines.world.check_ledgers();
     machines.world.states().failing = machines.world.states().losing_answers = 0;
+    reach_all_dates(machines.world, history);
     for (const Event& event : history.events()) {
       const std::string order = "order/" + std::to_string(event.id);
       const auto is_gone = [&, &states = machines.world.states()] {
