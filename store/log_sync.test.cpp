@@ -57,10 +57,10 @@ class LogOnAFailingDisk : public ::testing::Test {
   [[nodiscard]] const testing::LoopDisk& disk() const { return disk_; }
   [[nodiscard]] std::string folder() const { return disk_.path() + "/names"; }
   std::unique_ptr<LogUser> start(std::uint64_t file_bytes_max = 1U << 20U) {
-    return std::make_unique<LogUser>(SharedLogOptions{.folder = folder(),
-                                                      .file_bytes_max = file_bytes_max,
-                                                      .boot = std::to_string(boots_)},
-                                     ++seed_);
+    return std::make_unique<LogUser>(
+        SharedLogOptions{
+            .folder = folder(), .file_bytes_max = file_bytes_max, .boot = std::to_string(boots_)},
+        ++seed_);
   }
   /// Returns the first process after the cut.
   std::unique_ptr<LogUser> cut_power(std::unique_ptr<LogUser> last) {

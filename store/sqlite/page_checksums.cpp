@@ -154,8 +154,8 @@ int sync_pages(sqlite3_file* file, int flags) {
   if (code != SQLITE_OK && checked.path != nullptr) {
     forget_copied_frames(file, checked.path);
     drop_cached_pages(checked.path);
-    base::log(base::LogLevel::warn, "store", "{}: a sync has failed; its pages will be written anew",
-              checked.path);
+    base::log(base::LogLevel::warn, "store",
+              "{}: a sync has failed; its pages will be written anew", checked.path);
   }
   return code;
 }

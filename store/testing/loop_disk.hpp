@@ -1,6 +1,7 @@
 #pragma once
 
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <linux/major.h>
 #include <sched.h>
 #include <sys/ioctl.h>
@@ -38,15 +39,17 @@ class LoopDisk {
   LoopDisk& operator=(LoopDisk&&) = delete;
 
   /// The device gets no more room. Writes still succeed, but a sync fails if it needs a block that
-  /// was never used. Linux then takes the pages for written.
+  /// was free. Linux then takes the pages for written.
   void fail_syncs() const {
     // The file system would stop for good if one of its own blocks could not be written.
     const int root = open_root();
     ::syncfs(root);
+    fstrim_range all{.start = 0, .len = pool_bytes, .minlen = 0};
+    ::ioctl(root, FITRIM, &all);  // blocks that were freed lose their room too
     ::close(root);
     bool is_full = false;
     for (int attempt = 0; attempt < 1'000 && !is_full; ++attempt) {  // others may be writing
-      struct statvfs about {};
+      struct statvfs about{};
       ::statvfs(pool_.c_str(), &about);
       is_full = resize_pool((about.f_blocks - about.f_bfree) * about.f_frsize);
     }
@@ -77,7 +80,7 @@ class LoopDisk {
   static constexpr std::uint64_t pool_bytes = std::uint64_t{520} << 20U;
 
   static bool run(const std::string& command) {
-    // NOLINTNEXTLINE(cert-env33-c,concurrency-mt-unsafe): the commands are constants of this class
+    // NOLINTNEXTLINE(bugprone-command-processor): the commands are constants of this class
     return std::system(("PATH=$PATH:/usr/sbin:/sbin; " + command).c_str()) == 0;
   }
 
@@ -108,8 +111,8 @@ class LoopDisk {
   /// Aborts unless the loop device is mounted there: a cut must never hit the machine's own disk.
   [[nodiscard]] int open_root() const {
     const int root = ::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    struct stat own {};
-    struct stat above {};
+    struct stat own{};
+    struct stat above{};
     TROUPE_CHECK(::fstat(root, &own) == 0 && ::stat(folder_.path().c_str(), &above) == 0 &&
                      own.st_dev != above.st_dev && major(own.st_dev) == LOOP_MAJOR,
                  "the loop device is not mounted");
