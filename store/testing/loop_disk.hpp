@@ -80,7 +80,7 @@ class LoopDisk {
   static constexpr std::uint64_t pool_bytes = std::uint64_t{520} << 20U;
 
   static bool run(const std::string& command) {
-    // NOLINTNEXTLINE(bugprone-command-processor): the commands are constants of this class
+    // NOLINTNEXTLINE(bugprone-command-processor,concurrency-mt-unsafe): fixed commands of a test
     return std::system(("PATH=$PATH:/usr/sbin:/sbin; " + command).c_str()) == 0;
   }
 
