@@ -76,8 +76,13 @@ class Audit {
     for (const Event* place : all("place")) {
       const auto end = static_cast<JobEnd>(std::stoi(place->text));
       const std::size_t runs = count("ran", place->id);
-      expect(count("filed", place->id) <= 1, "a reminder takes effect once", *place);
-      expect(runs <= job_attempts, "a job begins at most as often as its sender says", *place);
+      // An erased actor keeps an answer of `once` until a date. If the calendar leaps over that, a
+      // repeated request is a new order.
+      const std::size_t lives =
+          options_.had_wrong_calendar ? std::max<std::size_t>(count("placed", place->id), 1) : 1;
+      expect(count("filed", place->id) <= lives, "a reminder takes effect once", *place);
+      expect(runs <= lives * job_attempts, "a job begins at most as often as its sender says",
+             *place);
       const Event* filed = first("filed", place->id);
       if (filed == nullptr) {
         expect(runs + count("replied", place->id) == 0, "a saga ends with nobody asking", *place);
@@ -87,8 +92,9 @@ class Audit {
       const bool is_made = filed->text == "made";
       expect(is_made ? end == JobEnd::replies && runs > 0 : filed->text == "failed",
              "a job has one true result, and no reminder is early", *filed);
-      expect(!options_.is_gentle || (is_made == (end == JobEnd::replies) &&
-                                     runs == (end == JobEnd::throws ? job_attempts : 1)),
+      expect(!options_.is_gentle || lives > 1 ||
+                 (is_made == (end == JobEnd::replies) &&
+                  runs == (end == JobEnd::throws ? job_attempts : 1)),
              "a move neither repeats a job nor costs it an attempt", *place);
     }
   }

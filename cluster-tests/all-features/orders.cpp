@@ -82,6 +82,7 @@ class Order final : public actors::Actor {
   using Protocol = actors::Protocol<Place, Expire>;
   explicit Order(History& history) : history_(history) {}
   void on(const Place& m) {
+    history_.add({"placed", m.id});
     order_ = m;
     deliver(find<Maker::Protocol>(m.maker), Make{m}, {.attempts = job_attempts, .backoff = 300ms});
     remind(100 * 365 * 24h, Expire{base::WallTime::max()});  // beyond each wrong calendar
