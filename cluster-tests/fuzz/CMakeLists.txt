@@ -41,3 +41,5 @@ add_custom_command(OUTPUT ${program} DEPENDS ${objects} VERBATIM
 add_custom_target(fuzz ALL DEPENDS ${program})
 
 add_test(NAME fuzz COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${program} 5)
+# A test must not fail by chance for a change that has nothing to do with it.
+set_tests_properties(fuzz PROPERTIES ENVIRONMENT TROUPE_FUZZ_SEED=1)
