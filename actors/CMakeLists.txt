@@ -163,6 +163,15 @@ if(TROUPE_TESTS AND NOT TROUPE_SANITIZE)
   set(mistakes ${CMAKE_CURRENT_SOURCE_DIR}/testing/compile_errors.cpp)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${mistakes})
   function(compile_errors name version compiler)
+    # All cases have the same includes, which one test compiles for them.
+    set(header ${CMAKE_CURRENT_BINARY_DIR}/compile-error.${name}.hpp)
+    file(STRINGS ${mistakes} includes REGEX "^#include")
+    list(JOIN includes "\n" includes)
+    file(CONFIGURE OUTPUT ${header} CONTENT "${includes}\n")
+    add_test(NAME compile-error.${name}
+      COMMAND ${compiler} -std=c++20 -I ${PROJECT_SOURCE_DIR} -x c++-header ${header} -o ${header}.gch)
+    set_tests_properties(compile-error.${name} PROPERTIES LABELS "house;long" FIXTURES_SETUP ${name})
+
     file(STRINGS ${mistakes} lines REGEX "^(#ifdef|// error)")
     foreach(line IN LISTS lines)
       if(line MATCHES "^#ifdef (.+)")
@@ -171,8 +180,9 @@ if(TROUPE_TESTS AND NOT TROUPE_SANITIZE)
         set(test compile-error.${name}.${case})
         add_test(NAME ${test}
           COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/cmake/check_compile_error.py
-            ${PROJECT_SOURCE_DIR} ${mistakes} ${case} ${compiler})
-        set_tests_properties(${test} PROPERTIES LABELS "house;long" TIMEOUT 300)
+            ${PROJECT_SOURCE_DIR} ${mistakes} ${case} ${compiler} -include ${header})
+        set_tests_properties(${test} PROPERTIES LABELS "house;long" TIMEOUT 300
+          FIXTURES_REQUIRED ${name})
       endif()
     endforeach()
   endfunction()
