@@ -7,6 +7,7 @@ import re
 import shutil
 import subprocess
 import sys
+import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -22,6 +23,7 @@ NPM_TOOLS = ("eslint", "tsc")
 TSC_FLAGS = "--noEmit --strict --allowJs --checkJs --target es2024 --module preserve".split()
 FINDING = re.compile(r"^(?=\S.*:\d+:\d+: (?:warning|error): )", re.MULTILINE)
 BATCH_SOURCES_MAX = 12
+TEST_COPIES = BUILD / "test-copies"
 # clang-tidy finds unused using-declarations only in the file that it was given, and a program has
 # only one main().
 NEEDS_OWN_RUN = re.compile(r"^\s*using [\w:]*::\w+;|^int main\(", re.MULTILINE)
@@ -93,7 +95,7 @@ def checks_of(name: str, included: set[str], reformat: bool) -> Iterator[Check]:
         yield Check("ruff", name, ["check", "--no-cache"])
         if not is_test(name):
             flags = ["--check-untyped-defs", "--follow-imports=silent", "--ignore-missing-imports"]
-            yield Check("mypy", name, [*flags, f"--cache-dir={os.devnull}"])
+            yield Check("mypy", name, flags)
     elif language == "shell":
         yield Check("shellcheck", name, ["--external-sources", "--source-path=SCRIPTDIR"])
     else:
@@ -113,6 +115,19 @@ def gathered(checks: list[Check]) -> list[Check]:
     return runs
 
 
+def path_for_batch(name: str) -> Path:
+    """Test files share many names. A copy has the same lines, in a namespace of its own."""
+    if not name.endswith(".test.cpp"):
+        return ROOT / name
+    own = re.sub(r"\W", "_", name)
+    text = (ROOT / name).read_text(errors="replace")
+    text = re.sub(r"^namespace \{$", f"namespace {{ namespace {own} {{", text, flags=re.MULTILINE)
+    copy = TEST_COPIES / name
+    copy.parent.mkdir(parents=True, exist_ok=True)
+    copy.write_text(re.sub(r"^\}  // namespace$", "}}", text, flags=re.MULTILINE))
+    return copy
+
+
 def batched(checks: list[Check]) -> list[Check]:
     """Gives clang-tidy the sources of a target in batches: most of its time goes into headers."""
     commands = json.loads((BUILD / "compile_commands.json").read_text())
@@ -121,7 +136,7 @@ def batched(checks: list[Check]) -> list[Check]:
     groups: dict[str, list[Check]] = {}
     for check in checks:
         path = ROOT / check.file
-        is_source = check.tool == "clang-tidy" and str(path) in options and not is_test(check.file)
+        is_source = check.tool == "clang-tidy" and str(path) in options
         if is_source and not NEEDS_OWN_RUN.search(path.read_text(errors="replace")):
             groups.setdefault(options[str(path)], []).append(check)
         else:
@@ -135,11 +150,14 @@ def batched(checks: list[Check]) -> list[Check]:
 
 def findings_of(check: Check, program: str, selected: list[str]) -> list[str]:
     if check.tool == "clang-tidy" and check.other_files:
-        others = [f"--extra-arg=-include{ROOT / name}" for name in check.other_files]
+        others = [f"--extra-arg=-include{path_for_batch(name)}" for name in check.other_files]
         result = run(program, *check.flags, *others, check.file)
         if result.returncode != 0:  # an error, or two of the sources have a name in common
             singles = [Check(check.tool, n, check.flags) for n in (check.file, *check.other_files)]
             return [text for single in singles for text in findings_of(single, program, selected)]
+    elif check.tool == "mypy":  # without a cache, most of its time goes into the standard library
+        cache = BUILD / "mypy" / threading.current_thread().name
+        result = run(program, *check.flags, f"--cache-dir={cache}", check.file)
     else:
         result = run(program, *check.flags, check.file, *check.other_files)
     if result.returncode != 0:
@@ -148,7 +166,7 @@ def findings_of(check: Check, program: str, selected: list[str]) -> list[str]:
     # clang-tidy succeeds with warnings. Its own filters would let a warning in an old header pass
     # whenever one of its notes points into a new file.
     paths = {ROOT / name for name in selected}
-    warnings = FINDING.split(result.stdout)[1:]
+    warnings = FINDING.split(result.stdout.replace(str(TEST_COPIES), str(ROOT)))[1:]
     return [text for text in warnings if (ROOT / text.partition(":")[0]).resolve() in paths]
 
 

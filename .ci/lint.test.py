@@ -143,6 +143,20 @@ class Findings(Project):
             self.assertIn(finding, findings)
         self.assertIn("3 findings", findings)
 
+    def test_checks_each_test_file_of_a_batch(self):
+        test = f"namespace {{\n\n{NULL_AS_ZERO}\n}}  // namespace\n"
+        self.write_library(**{"a.test": test, "b.test": test, "c.test": test})
+        findings = self.lint(code=1)
+        for name in "abc":
+            self.assertIn(f"{self.root}/base/{name}.test.cpp:4:10: warning", findings)
+        self.assertIn("3 findings", findings)
+
+    def test_checks_a_module_that_another_one_has_imported(self):
+        self.write("a.py", "import b\n\nprint(b)\n")
+        self.write("b.py", 'number: int = ""\n')
+        self.assertIn("0 findings", self.lint("a.py"))
+        self.assertIn("[assignment]", self.lint("b.py", code=1))
+
     def test_sources_of_a_batch_may_have_a_name_in_common(self):
         self.write_library(a="static int none;\n", b=NULL_AS_ZERO)
         findings = self.lint(code=1)
