@@ -61,7 +61,9 @@ function(troupe_module name)
   target_compile_features(${target} PUBLIC cxx_std_20)
   target_link_libraries(${target} PUBLIC ${ARG_LINKS} PRIVATE ${ARG_PRIVATE_LINKS})
   troupe_warnings(${target})
-  if(TROUPE_SANITIZE AND NOT name MATCHES "^(base|actors|transport|registry|store)$")
+  # Only these libraries have tests that run long enough to pay for optimisation.
+  if(TROUPE_SANITIZE AND NOT name MATCHES "^(base|transport|store)$"
+      AND NOT (name STREQUAL "registry" AND TROUPE_TESTS))
     target_compile_options(${target} PRIVATE -O0)  # see troupe_tests()
   endif()
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
@@ -105,6 +107,7 @@ function(troupe_tests name)
   endif()
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE ${ARG_LINKS} GTest::gtest_main)
+  set_target_properties(${name} PROPERTIES TROUPE_IS_TEST ON)
   troupe_warnings(${name})
   if(TROUPE_SANITIZE)
     # Optimising what sanitizers add to coroutines takes longer than all tests run.

@@ -1,0 +1,81 @@
+# With TROUPE_PRECOMPILE, the tests and the programs that use the library share precompiled headers.
+# That saves about three seconds for each source. The libraries get one only under a sanitizer, so
+# that a missing include there stays an error in the plain build.
+
+# troupe_precompiled(NAME HEADER…): the target precompiled-NAME, whose header others can reuse. A
+# compiler takes a header only for code of the same kind: that of a library, or of a program.
+function(troupe_precompiled name)
+  set(target precompiled-${name})
+  file(CONFIGURE OUTPUT ${target}.cpp CONTENT "int main() {}\n")
+  if(name STREQUAL "libraries")
+    add_library(${target} STATIC EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/${target}.cpp)
+  else()
+    add_executable(${target} EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/${target}.cpp)
+  endif()
+  target_precompile_headers(${target} PRIVATE ${ARGN})
+  target_include_directories(${target} PRIVATE ${PROJECT_BINARY_DIR}/include ${PROJECT_SOURCE_DIR})
+  target_link_libraries(${target} PRIVATE fmt::fmt)
+  set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "")
+  troupe_warnings(${target})
+  if(TROUPE_SANITIZE)
+    target_compile_options(${target} PRIVATE -O0)  # as in troupe_tests()
+  endif()
+endfunction()
+
+# Sets VARIABLE to the name of the header that fits a target, or to nothing. A program that is no
+# test gets only what its one source includes anyway.
+function(troupe_header_for variable target folder)
+  set(${variable} "" PARENT_SCOPE)
+  get_target_property(type ${target} TYPE)
+  get_target_property(is_test ${target} TROUPE_IS_TEST)
+  get_target_property(sources ${target} SOURCES)
+  get_target_property(definitions ${target} COMPILE_DEFINITIONS)
+  list(LENGTH sources count)
+  cmake_path(RELATIVE_PATH folder BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE place)
+  if(TROUPE_SANITIZE AND target MATCHES "^(troupe_(node|compat|cluster_test_kit)|all_features)$")
+    set(${variable} libraries PARENT_SCOPE)
+  elseif(NOT type STREQUAL "EXECUTABLE" OR target MATCHES "^precompiled-")
+    return()
+  elseif(is_test AND place MATCHES "^(base|transport|registry|store|cli|cluster-tests/process)$")
+    set(${variable} tests PARENT_SCOPE)
+  elseif(is_test)
+    set(${variable} actor-tests PARENT_SCOPE)
+  elseif(count EQUAL 1 AND NOT definitions AND NOT TROUPE_SANITIZE)
+    cmake_path(ABSOLUTE_PATH sources BASE_DIRECTORY ${folder})
+    set(lines "")
+    if(EXISTS ${sources})  # it may be generated
+      file(STRINGS ${sources} lines REGEX "^#(define|include <troupe/troupe.hpp>)")
+    endif()
+    if(lines MATCHES "^#include")
+      set(${variable} programs PARENT_SCOPE)
+    endif()
+  endif()
+endfunction()
+
+function(troupe_reuse_headers folder)
+  get_property(targets DIRECTORY ${folder} PROPERTY BUILDSYSTEM_TARGETS)
+  foreach(target ${targets})
+    troupe_header_for(name ${target} ${folder})
+    if(name)
+      target_precompile_headers(${target} REUSE_FROM precompiled-${name})
+      # ccache cannot see all changes behind a precompiled header.
+      set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "")
+    endif()
+  endforeach()
+  get_property(folders DIRECTORY ${folder} PROPERTY SUBDIRECTORIES)
+  foreach(inner ${folders})
+    troupe_reuse_headers(${inner})
+  endforeach()
+endfunction()
+
+set(CMAKE_PCH_PROLOGUE "")  # or they count as system headers, whose warnings are not shown
+set(standard <fmt/format.h> <algorithm> <atomic> <chrono> <condition_variable> <deque> <filesystem>
+  <fstream> <functional> <map> <mutex> <optional> <set> <span> <thread> <unordered_map> <variant>)
+set(actors ${PROJECT_SOURCE_DIR}/actors/actor_system.hpp)
+troupe_precompiled(libraries ${standard} ${actors})
+troupe_precompiled(tests <gtest/gtest.h> ${standard})
+troupe_precompiled(actor-tests <gtest/gtest.h> ${standard} ${actors})
+target_link_libraries(precompiled-tests PRIVATE GTest::gtest)
+target_link_libraries(precompiled-actor-tests PRIVATE GTest::gtest)
+troupe_precompiled(programs <troupe/troupe.hpp>)
+troupe_reuse_headers(${PROJECT_SOURCE_DIR})
