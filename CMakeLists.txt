@@ -24,11 +24,15 @@ if(TROUPE_TESTS)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
 endif()
 
-# Folders that only tests need are left out without them. Under a sanitizer, unit tests and
-# simulations are run, and nothing else. ThreadSanitizer leaves out what has one thread: the command
-# line, the simulations and the tests of the registry.
+# Folders that only tests need are left out without them. Under a sanitizer, unit tests,
+# simulations and the gateway's tests are run, and nothing else. ThreadSanitizer leaves out what has
+# one thread: the simulations, and the tests of the command line and of the registry.
 set(folders base actors transport registry store node)
-if(NOT TROUPE_SANITIZE STREQUAL "thread")
+if(TROUPE_SANITIZE STREQUAL "thread")
+  if(TROUPE_TESTS)
+    list(APPEND folders cli cluster-tests/door)
+  endif()
+else()
   list(APPEND folders compat cli)
   if(TROUPE_TESTS)
     list(APPEND folders cluster-tests)
@@ -60,4 +64,7 @@ endif()
 if(TROUPE_TESTS AND NOT TROUPE_SANITIZE)
   include(house_tests)
   include(quick_tests)
+endif()
+if(TROUPE_TESTS AND TROUPE_PRECOMPILE)
+  include(precompiled_headers)
 endif()

@@ -1,3 +1,6 @@
+if(TROUPE_SANITIZE STREQUAL "thread")
+  set(TROUPE_TESTS OFF)  # one thread; only the gateway's tests need the program
+endif()
 troupe_module(cli INTERNAL
   HEADERS
     arguments.hpp completion.hpp context.hpp exit_code.hpp output.hpp problem.hpp run.hpp

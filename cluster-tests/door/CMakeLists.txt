@@ -1,4 +1,4 @@
-if(NOT TARGET trouped OR NOT TARGET troupe OR TROUPE_SANITIZE)
+if(NOT TARGET trouped OR NOT TARGET troupe)
   return()
 endif()
 
@@ -6,9 +6,25 @@ add_executable(desk desk.cpp)
 target_link_libraries(desk PRIVATE troupe::troupe)
 troupe_warnings(desk)
 
-foreach(name gateway access event_streams scripts released_clients)
-  add_test(NAME door.${name}
+set(names gateway access event_streams)
+set(environment PYTHONPATH=${PROJECT_SOURCE_DIR}/cluster-tests/stores
+  TROUPE_BIN=$<TARGET_FILE_DIR:trouped>)
+if(TROUPE_SANITIZE)
+  # The other examples are not built with sanitizers.
+  add_executable(auction ${PROJECT_SOURCE_DIR}/examples/auction.cpp)
+  target_link_libraries(auction PRIVATE troupe::troupe)
+  set_target_properties(auction PROPERTIES
+    RUNTIME_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/examples)
+  foreach(program desk auction)
+    target_compile_options(${program} PRIVATE -O0)  # see troupe_tests()
+  endforeach()
+  list(APPEND environment TROUPE_SANITIZED=1)
+else()
+  list(APPEND names scripts released_clients)
+endif()
+foreach(name ${names})
+  add_test(NAME ${TROUPE_TEST_PREFIX}door.${name}
     COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test.py)
-  set_tests_properties(door.${name} PROPERTIES TIMEOUT 600 ENVIRONMENT
-    "PYTHONPATH=${PROJECT_SOURCE_DIR}/cluster-tests/stores;TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
+  set_tests_properties(${TROUPE_TEST_PREFIX}door.${name} PROPERTIES TIMEOUT 600
+    ENVIRONMENT "${environment}")
 endforeach()

@@ -3,6 +3,7 @@
 import os
 import re
 import shutil
+import signal
 import subprocess
 import tempfile
 import time
@@ -54,6 +55,14 @@ class Node:
                 env={**os.environ, "TMPDIR": str(test.folder), **variables},
             )
         test.addCleanup(self.kill)
+        if "TROUPE_SANITIZED" in os.environ:
+            test.addCleanup(self._heed_sanitizers)
+
+    def _heed_sanitizers(self) -> None:
+        """Ends the node in order, because only then are leaks and races of its end reported."""
+        self.process.send_signal(signal.SIGCONT)
+        self.stop()
+        assert not re.search(r"\w+Sanitizer: |: runtime error: ", self.log()), self.log()
 
     def log(self) -> str:
         return self._log.read_text()
