@@ -1,5 +1,6 @@
 # Only with -DTROUPE_BENCH=ON. A peer whose package is not installed is left out, and troupe-bench
 # says so.
+set_property(DIRECTORY APPEND PROPERTY LABELS long)  # ./bootstrap test does not build these
 add_executable(troupe-bench main.cpp compare.cpp contests.cpp child.cpp flood.cpp ring.cpp ask.cpp
   lives.cpp savina_fork_join.cpp savina_chameneos.cpp savina_waiting.cpp tail.cpp channel.cpp
   floor.cpp)

@@ -11,6 +11,7 @@ house_test(docs ${Python3_EXECUTABLE} cmake/check_docs.py ${PROJECT_SOURCE_DIR})
 house_test(docs-check ${Python3_EXECUTABLE} cmake/check_docs.test.py)
 house_test(lint-selection ${Python3_EXECUTABLE} -B .ci/lint.test.py Selection)
 house_test(skips-check ${Python3_EXECUTABLE} .ci/check_skips.test.py)
+house_test(ci-steps ${Python3_EXECUTABLE} -B .ci/run.test.py)
 house_test(version ${Python3_EXECUTABLE} -B cmake/version.test.py)
 house_test(bootstrap ${Python3_EXECUTABLE} -B cmake/bootstrap.test.py)
 

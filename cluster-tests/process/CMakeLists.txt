@@ -47,7 +47,7 @@ set_tests_properties(key-rotation PROPERTIES TIMEOUT 300
   ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/clients/python;PYTHONDONTWRITEBYTECODE=1")
 
 # Takes minutes, so that ctest does not run it.
-add_executable(endurance-tests EXCLUDE_FROM_ALL endurance.test.cpp
+add_executable(endurance-tests endurance.test.cpp
   ${PROJECT_SOURCE_DIR}/store/testing/postgres_server.cpp)
 target_link_libraries(endurance-tests PRIVATE process-harness GTest::gtest_main)
 troupe_warnings(endurance-tests)
