@@ -295,7 +295,7 @@ State StateFile::read_opened(const std::string& name, const StateHead& head) {
   state.packed = packed(name, head);
   std::size_t senders = 0;
   const VisitEntry add = [&](std::string key, base::Bytes value) {
-    if (key >= StateStore::deferred_prefix) {
+    if (std::string_view{key} >= StateStore::deferred_prefix) {
       return false;
     }
     if (key.starts_with(StateStore::sender_prefix) && ++senders > StateStore::senders_opened_max) {
