@@ -54,7 +54,9 @@ struct Script {
   std::vector<std::string> notices;
 };
 
-const AskError not_run{AskError::Kind::not_run, base::Outcome::no_such_actor, "nobody"};
+AskError not_run() {
+  return {AskError::Kind::not_run, base::Outcome::no_such_actor, "nobody"};
+}
 
 struct Clerk : Actor {
   using Protocol = actors::Protocol<Chore>;
@@ -75,7 +77,7 @@ struct Clerk : Actor {
       throw std::runtime_error{"a bug"};
     }
     if (how == "fail") {
-      reply.fail(not_run);
+      reply.fail(not_run());
     } else if (how == "refuse") {
       reply.refuse("no");
     } else if (how == "forward" || how == "forward to one that lacks it") {
@@ -110,7 +112,7 @@ struct Till : Clerk {
     if (how == "refuse") {
       throw Refusal{"no"};
     }
-    co_return how == "return" ? AskResult<Int>{not_run} : AskResult<Int>{charges};
+    co_return how == "return" ? AskResult<Int>{not_run()} : AskResult<Int>{charges};
   }
   Int on(const Act&) {
     script.act(*this);
