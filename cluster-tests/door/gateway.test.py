@@ -115,7 +115,7 @@ class GatewayTest(StoreTest):
         door = Door(self, "n1")
         self.assertEqual(door.ask("desk/a/Step", {"to": 1}, Idempotency_Key="7").value, 1)
         other = door.ask("desk/a/Step", {"to": 2}, Idempotency_Key="7")
-        self.assert_problem(other, 422, "another body")
+        self.assert_problem(other, 422, "another body", "refusal")
         self.assertEqual(door.ask("desk/a/Step", {"id": 7, "to": 1}, Idempotency_Key="7").value, 1)
         self.assertEqual(door.ask("desk/a/Step", {"id": 7, "to": 2}).value, 1, "only the id counts")
 
