@@ -35,7 +35,7 @@ class Client : public troupe::Actor {
   using Protocol = troupe::Protocol<Quote>;
   explicit Client(troupe::ActorRef<Shop> shop) : shop_(shop) {}
 
-  /// Returns the shop's answer, or its error, which tells whether the call may be repeated.
+  /// Returns the shop's answer, or the reason why there is none.
   troupe::Task<troupe::AskResult<std::int64_t>> on(Quote m) {
     auto call = breaker_.call(shop_, m, 1s);
     auto price = co_await std::move(call);

@@ -45,7 +45,7 @@ class Ship : public troupe::Actor {
   troupe::Task<troupe::AskResult<std::string>> on(Sail m) {
     const auto forecast = co_await station_.ask<GetForecast>(m.port);
     if (!forecast.ok()) {
-      co_return forecast.error();  // unchanged: the asker sees whether it may ask again
+      co_return forecast.error();  // the asker gets its reason, and never not_run
     }
     const auto asked = co_await station_.ask<WarnMe>(self_as<Ship>());
     if (!asked.ok()) {

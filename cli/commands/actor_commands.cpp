@@ -228,7 +228,8 @@ Done run_command(const RecallCommand& command, Context& context) {
     return row.error();
   }
   context.output.done(
-      fmt::format("recalled the oldest delivery to {}; {} gets it back unless it was handled",
+      fmt::format("recalled the oldest delivery to {}; {} gets it back unless it was handled. "
+                  "If its Replied or Undelivered was failing, that notice is given up",
                   command.receiver, command.sender),
       command.sender, to_value(*row));
   return ExitCode::done;
