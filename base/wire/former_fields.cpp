@@ -19,10 +19,13 @@ bool could_be(std::string_view kind, WireReader value) {
   if (WallTime time{}; kind == "time") {
     return given == Encoded::text && read_time(value, time);
   }
+  // A whole number of a floating type may be encoded as an integer.
+  if (kind.starts_with("float")) {
+    return given == Encoded::floating || given == Encoded::integer;
+  }
   // A codec of a program may name any type. What is not known here could be anything.
   const Encoded expected = kind == "bool"                                        ? Encoded::boolean
                            : kind.starts_with("int") || kind.starts_with("uint") ? Encoded::integer
-                           : kind.starts_with("float")                           ? Encoded::floating
                            : kind == "string"                                    ? Encoded::text
                            : kind == "bytes"                                     ? Encoded::binary
                            : kind.starts_with("list") || kind == "ref"           ? Encoded::array

@@ -57,6 +57,7 @@ TEST(FormerFields, OnlyAFieldOfTheSameTypeIsSuspected) {
   using std::chrono::seconds;
   EXPECT_TRUE((waits<std::int64_t, std::uint8_t>()));
   EXPECT_TRUE((waits<double, float>()));
+  EXPECT_TRUE((waits<double, double>(0.5)));
   EXPECT_TRUE((waits<std::string, std::string>()));
   EXPECT_TRUE((waits<seconds, seconds>()));
   EXPECT_TRUE((waits<WallTime, WallTime>()));
