@@ -4,6 +4,7 @@ troupe_module(actors
     names.hpp reporting.hpp spawn_options.hpp
     cell/observer.hpp cell/timed_handler.hpp message/kind_table.hpp message/trace_scope.hpp
     observe/event_ring.hpp observe/kind_figures.hpp observe/own_metrics.hpp observe/span_book.hpp
+    observe/work_book.hpp
     cell/actor_cell.hpp cell/behaviour.hpp cell/cell_parts.hpp cell/cell_table.hpp cell/control.hpp
     cell/dispatch.hpp cell/errands.hpp cell/inbox.hpp cell/lease.hpp cell/maker.hpp
     cell/handler_scope.hpp cell/suspects.hpp rules/bans.hpp scheduler/thread_guard.hpp
@@ -74,7 +75,7 @@ troupe_module(actors
     cell/job_run.cpp cell/run_book.cpp cell/runtime_requests.cpp
     state/actor_state.cpp state/field_values.cpp state/map_entries.cpp state/unknown_fields.cpp
     reporting.cpp cell/observer.cpp cell/timed_handler.cpp message/kind_table.cpp
-    observe/event_ring.cpp observe/own_metrics.cpp observe/span_book.cpp
+    observe/event_ring.cpp observe/own_metrics.cpp observe/span_book.cpp observe/work_book.cpp
     cell/cell_owner.cpp cell/stored_actor.cpp state/work_entries.cpp durable/answer_archive.cpp
     durable/answer_index.cpp durable/attempts.cpp durable/backlog.cpp durable/deduplicator.cpp
     durable/deliveries.cpp durable/entry_reader.cpp durable/jobs.cpp durable/name_orders.cpp

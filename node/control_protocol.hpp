@@ -200,6 +200,44 @@ struct Describe {
   TROUPE_MESSAGE(Describe, name)
 };
 
+struct ReasonCount {
+  std::string reason;
+  std::uint64_t count = 0;
+  TROUPE_MESSAGE(ReasonCount, reason, count)
+};
+/// The jobs and deliveries for one pool, or for all names of a pattern. Each counts as one of
+/// waiting, running and failing.
+struct ReceiverLoad {
+  std::string receiver{};
+  bool is_pool = false;  ///< it gets jobs
+  std::uint64_t waiting = 0;
+  std::uint64_t running = 0;
+  std::uint64_t failing = 0;  ///< they have failed, and wait for their next attempt
+  std::int64_t oldest_ms = 0;
+  /// This and the outcomes count from the start of each sender's node.
+  std::uint64_t failed_attempts = 0;
+  std::vector<ReasonCount> outcomes{};
+  TROUPE_MESSAGE(ReceiverLoad, receiver, is_pool, waiting, running, failing, oldest_ms,
+                 failed_attempts, outcomes)
+};
+/// A job that a worker has begun, as the worker's node sees it.
+struct RunningJob {
+  std::string id{};  ///< see WorkRow
+  std::string receiver{};
+  std::string sender{};
+  std::string message{};  ///< its type
+  std::string key{};
+  std::string node{};
+  std::uint32_t attempt = 0;
+  std::int64_t running_ms = 0;
+  std::uint64_t done = 0;
+  std::uint64_t total = 0;    ///< 0: it has reported no progress
+  std::int64_t quiet_ms = 0;  ///< since its progress last changed, or since it began
+  bool is_stopping = false;   ///< it was asked to stop
+  TROUPE_MESSAGE(RunningJob, id, receiver, sender, message, key, node, attempt, running_ms, done,
+                 total, quiet_ms, is_stopping)
+};
+
 /// An actor whose handler does not return and keeps a worker thread.
 struct HeldWorker {
   std::uint32_t worker = 0;
@@ -243,7 +281,8 @@ struct ReminderRow {
   std::int64_t in_ms = 0;      ///< negative if it is overdue
   std::uint32_t failures = 0;
   std::string failure;         ///< the last one, for a person
-  TROUPE_MESSAGE(ReminderRow, message, key, time, in_ms, failures, failure)
+  std::string schedule{};      ///< if it repeats: the cron text and its zone
+  TROUPE_MESSAGE(ReminderRow, message, key, time, in_ms, failures, failure, schedule)
 };
 /// What the store says that an actor still has to do.
 struct PendingWork {
@@ -283,7 +322,10 @@ struct AwaitedActor {
 ///   full      its mailbox is full
 ///   unserved  it has messages, and is a name for workers, but none is connected
 ///   delivering  its `deliveries` wait, and it has nothing else to do or its outbox is full
+///   working   it is a pool, and has work
+///   failing   one of its reminders fails, or it is a pool, and all its jobs fail
 ///   busy      it has messages to handle
+///   unknown   it has no messages, but may have other work; see `unknown`
 ///   idle      it has no messages
 struct WhyReply {
   NameRow where;
@@ -306,9 +348,14 @@ struct WhyReply {
   std::vector<Condition> conditions{};    ///< of the node that explains
   std::vector<ReminderRow> reminders{};   ///< at most 20, the earliest first
   std::vector<AwaitedActor> chain{};      ///< `waits_for`, what that waits for, and so on
+  std::optional<ReceiverLoad> work{};     ///< of a pool
+  std::vector<RunningJob> running_jobs{};  ///< of a pool: at most 20, the longest first
+  std::vector<std::string> unknown{};     ///< what is missing here and why, as sentences
+  bool has_more = false;                  ///< deliveries or reminders than these
   TROUPE_MESSAGE(WhyReply, where, state, verdict, type, mailbox_messages, mailbox_messages_max,
                  held_ms, own_thread_ms, waits_for, workers, held_workers, dead_letters, last_end,
-                 store_problem, store_failing_ms, deliveries, conditions, reminders, chain)
+                 store_problem, store_failing_ms, deliveries, conditions, reminders, chain,
+                 work, running_jobs, unknown, has_more)
 };
 /// Why a named actor does not answer. The node of the holder answers. If the name has no holder,
 /// all nodes are asked how the last one ended. Refused with not_found, or with timed_out if the
@@ -461,11 +508,6 @@ struct Rebalance {
   TROUPE_MESSAGE(Rebalance, is_dry_run, here)
 };
 
-struct ReasonCount {
-  std::string reason;
-  std::uint64_t count = 0;
-  TROUPE_MESSAGE(ReasonCount, reason, count)
-};
 /// The ledger of one node: sent = delivered + in_flight + the sum of dead. A message to another
 /// node counts as delivered here and as sent there.
 struct LedgerRow {

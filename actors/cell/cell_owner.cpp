@@ -143,6 +143,10 @@ void CellOwner::tell_undelivered(const OutboxEntry& entry, const std::string& wh
   cell_.type().undelivered(cell_.object(), {entry.to, why, entry.content, decode_context()});
 }
 
+WorkBook& CellOwner::work_book() {
+  return cell_.system().observer().work();
+}
+
 void CellOwner::note_event(Incident incident) {
   cell_.system().observer().note(cell_, std::move(incident));
 }

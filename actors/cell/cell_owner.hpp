@@ -44,6 +44,7 @@ class CellOwner final : public WorkOwner {
                                                 base::ByteView reply) override;
   void tell_undelivered(const OutboxEntry& entry, const std::string& why) override;
 
+  [[nodiscard]] WorkBook& work_book() override;
   void note_event(Incident incident) override;
   void note_failed_delivery(const std::string& receiver, const std::string& message,
                             const std::string& text) override;

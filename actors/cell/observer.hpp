@@ -10,6 +10,7 @@
 #include "actors/observe/kind_figures.hpp"
 #include "actors/observe/own_metrics.hpp"
 #include "actors/observe/span_book.hpp"
+#include "actors/observe/work_book.hpp"
 #include "base/mutex.hpp"
 
 namespace troupe::actors {
@@ -53,6 +54,7 @@ class Observer {
   [[nodiscard]] EventRing& events() { return events_; }
   [[nodiscard]] SpanBook& spans() { return spans_; }
   [[nodiscard]] OwnMetrics& own_metrics() { return own_metrics_; }
+  [[nodiscard]] WorkBook& work() { return work_; }
 
   /// other_kind unless it is an actor of this system, or was the last one of its cell.
   [[nodiscard]] KindId kind_of(base::ActorId actor) const;
@@ -68,6 +70,7 @@ class Observer {
   EventRing events_;
   SpanBook spans_;
   OwnMetrics own_metrics_;
+  WorkBook work_;
   mutable base::Mutex mutex_;
   FiguresByKind figures_ TROUPE_GUARDED_BY(mutex_);
 };

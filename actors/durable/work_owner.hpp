@@ -17,6 +17,8 @@
 
 namespace troupe::actors {
 
+class WorkBook;
+
 /// In which turns of an actor a function runs. None runs after the actor's end.
 enum class InTurn : std::uint8_t {
   /// It waits while the actor restarts, and is dropped if that stops. It may call handlers, and a
@@ -104,6 +106,8 @@ class WorkOwner {
   virtual void tell_undelivered(const OutboxEntry& entry, const std::string& why) = 0;
 
   // For operators.
+  /// Outlives the actor.
+  [[nodiscard]] virtual WorkBook& work_book() = 0;
   virtual void note_event(Incident incident) = 0;
   virtual void note_failed_delivery(const std::string& receiver, const std::string& message,
                                     const std::string& text) = 0;

@@ -10,6 +10,7 @@
 
 #include "actors/ask.hpp"
 #include "actors/durable/work_tables.hpp"
+#include "actors/observe/work_book.hpp"
 #include "actors/request/pending_requests.hpp"
 
 namespace troupe::actors::testing {
@@ -211,6 +212,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   void tell_undelivered(const OutboxEntry&, const std::string& why) override {
     tell("Undelivered: " + why);
   }
+  [[nodiscard]] WorkBook& work_book() override { return book; }
   void note_event(Incident incident) override { events.push_back(std::move(incident.text)); }
   void note_failed_delivery(const std::string&, const std::string&,
                             const std::string& text) override {
@@ -238,6 +240,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   void lose(const base::Error& error) override { lost = error.context; }
 
   Time time;
+  WorkBook book;
   mutable FakeStore disk;
   std::deque<Request> requests;
   std::vector<std::string> notices;  ///< whose handlers have begun
