@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/bytes.hpp"
+#include "base/clock.hpp"
 #include "base/ids.hpp"
 #include "base/wire/message.hpp"
 #include "base/wire/schema.hpp"
@@ -162,7 +163,15 @@ struct Job {
   std::uint64_t number = 0;  ///< 0: there is none. Ask again
   std::uint32_t type = 0;    ///< base::fnv1a of the message's name
   base::Bytes body;          ///< a MessagePack map by field name
-  TROUPE_MESSAGE(Job, number, type, body)
+  std::uint32_t place = 0;   ///< that of the request, if the nodes on its way know places
+  /// To Work::running: the job's time is over, or it was cancelled.
+  bool is_stop_requested = false;
+  std::uint32_t attempt = 0;  ///< counts from 1. 0: unknown
+  std::string key{};          ///< see DeliveryOptions
+  std::string traceparent{};  ///< as in W3C Trace Context. Empty if the message is not traced
+  base::Bytes ticket{};       ///< for Work::ticket. Only nodes read it
+  TROUPE_MESSAGE(Job, number, type, body, place, is_stop_requested, attempt, key, traceparent,
+                 ticket)
 };
 /// A worker that is no actor, such as a program in Python, asks for the next message to `name`, and
 /// tells how the last one ended. Starts the name unless it runs; its messages wait for workers.
@@ -177,8 +186,27 @@ struct Work {
   std::optional<std::uint8_t> code;  ///< it was refused: a base::Errc
   /// The worker is still busy with this job, and wants no other. Sent each second for a number
   /// with the highest bit, it lets a job of deliver() go on when the name or the connection moves.
+  /// 1: the worker has no job, and wants none.
   std::uint64_t running = 0;
-  TROUPE_MESSAGE(Work, name, done, reply, reason, code, running)
+  /// A worker has one job in each of its places, which it numbers from 1. 0: it has only one.
+  std::uint32_t place = 0;
+  std::vector<std::uint32_t> types{};  ///< of the messages that the worker handles. Empty: all
+  /// The job `done` wants to begin again after this time, without using an attempt.
+  std::optional<base::Duration> retry_after{};
+  bool is_too_large = false;  ///< the reply of the job `done`, so it is missing
+  /// With `running`: the job's ticket and age, for a node that has not seen it begin.
+  base::Bytes ticket{};
+  base::Duration age{};
+  std::uint64_t progress_done = 0;  ///< with `running`
+  std::uint64_t progress_total = 0;
+  /// The worker's jobs count as lost after this time without `running`. 0: with its connection.
+  base::Duration silence_max{};
+  /// Limits for all workers of the name together; the lowest of a connected worker counts. 0: none.
+  std::uint32_t running_jobs_max = 0;
+  double jobs_per_second = 0;
+  TROUPE_MESSAGE(Work, name, done, reply, reason, code, running, place, types, retry_after,
+                 is_too_large, ticket, age, progress_done, progress_total, silence_max,
+                 running_jobs_max, jobs_per_second)
 };
 
 /// The kinds of all nodes, sorted. Where they differ, the asked node's own description counts.
