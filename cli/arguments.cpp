@@ -418,8 +418,10 @@ class Parser {
     add_keys("ls", "List the keys that may connect", KeysCommand::What::list)->alias("list");
     CLI::App* adding = add_keys("add", "Make a key for a node or a client", KeysCommand::What::add);
     place(*adding, "ENTRY", keys_.name, "The node's name, or any name for a client")->required();
-    place(*adding, "ROLE", keys_.role, "observe, operate, admin, or member for a node")->required();
-    place(*adding, "PATTERN", keys_.patterns, "Allow only these messages: 'account/*:Transfer'");
+    place(*adding, "ROLE", keys_.role, "observe, operate, admin, work, or member for a node")
+        ->required();
+    place(*adding, "PATTERN", keys_.patterns,
+          "Allow only these messages: 'account/*:Transfer'. For work, the names to work for");
     for (CLI::App* changing :
          {add_keys("token", "Print a key's secret for HTTP's Authorization: Bearer",
                    KeysCommand::What::token),
@@ -507,7 +509,7 @@ class Parser {
         {"FORMAT", {"table", "wide", "json", "jsonl", "yaml", "name"}},
         {"ORDER", {"busy", "mailbox", "waiting", "failures"}},
         {"SHELL", {"bash", "zsh"}},
-        {"ROLE", {"observe", "operate", "admin", "member"}},
+        {"ROLE", {"observe", "operate", "admin", "work", "member"}},
         {"CONDITION", {"ready", "nodes=", "name="}}};
     static const std::map<std::string, Living> living{{"NAME", Living::actors},
                                                       {"NODE", Living::nodes},

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <optional>
 #include <utility>
 
 #include "cli/keys/cluster_rotation.hpp"
@@ -25,6 +26,29 @@ std::string listed_name(const std::string& name) {
   return name == KeyFolder::cluster ? std::string{transport::any_name} : name;
 }
 
+std::optional<Problem> problem_of_patterns(Role role, const std::vector<std::string>& patterns) {
+  if (role == Role::work) {
+    const auto wrong = std::ranges::find_if_not(patterns, transport::is_work_pattern);
+    if (!patterns.empty() && wrong == patterns.end()) {
+      return std::nullopt;
+    }
+    return Problem{ExitCode::usage,
+                   patterns.empty() ? "the names that this key may work for are missing"
+                                    : "this key cannot work for '" + *wrong + "'",
+                   "the role work takes names, each of which may end in *",
+                   "write it as: troupe keys add gpu work renderers 'resize/*'"};
+  }
+  for (const std::string& pattern : patterns) {
+    if (!transport::is_key_pattern(pattern) || (role != Role::operate && role != Role::admin)) {
+      return Problem{ExitCode::usage, "this key cannot have the pattern '" + pattern + "'",
+                     "a pattern is NAMES:MESSAGE, and limits the role operate or admin; "
+                     "a * must come last in NAMES, or be the whole MESSAGE",
+                     "write it as: troupe keys add shop operate 'account/*:Transfer'"};
+    }
+  }
+  return std::nullopt;
+}
+
 /// Changes the list and the key of one entry.
 class KeyEditor {
  public:
@@ -40,16 +64,11 @@ class KeyEditor {
           role ? "'" + name + "' cannot be the name of a key"
                : "there is no role '" + role_text + "'",
           role ? "a name has 1 to 64 letters, digits, '.', '_' or '-', and 'cluster' is taken"
-               : "the roles are observe, operate, admin, and member for nodes",
+               : "the roles are observe, operate, admin, work for workers, and member for nodes",
           "write it as: troupe keys add ada operate"};
     }
-    for (const std::string& pattern : patterns) {
-      if (!transport::is_key_pattern(pattern) || (role != Role::operate && role != Role::admin)) {
-        return Problem{ExitCode::usage, "this key cannot have the pattern '" + pattern + "'",
-                       "a pattern is NAMES:MESSAGE, and limits the role operate or admin; "
-                       "a * must come last in NAMES, or be the whole MESSAGE",
-                       "write it as: troupe keys add shop operate 'account/*:Transfer'"};
-      }
+    if (auto problem = problem_of_patterns(*role, patterns)) {
+      return *std::move(problem);
     }
     if (find(name) != keys_.end()) {
       return Problem{ExitCode::negative,

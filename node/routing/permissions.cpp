@@ -28,13 +28,15 @@ Role least_role(std::string_view name, std::uint32_t type) {
   return found == table.end() ? Role::member : found->role;
 }
 
+bool matches(std::string_view names, std::string_view name) {
+  return names.ends_with('*') ? name.starts_with(names.substr(0, names.size() - 1)) : name == names;
+}
+
 bool has_pattern_for(const transport::PeerInfo& client, std::string_view name, std::uint32_t type) {
   return std::any_of(client.patterns.begin(), client.patterns.end(), [&](std::string_view pattern) {
     const std::string_view names = pattern.substr(0, pattern.rfind(':'));
     const std::string_view message = pattern.substr(names.size() + 1);
-    return (names.ends_with('*') ? name.starts_with(names.substr(0, names.size() - 1))
-                                 : name == names) &&
-           (message == "*" || base::fnv1a(message) == type);
+    return matches(names, name) && (message == "*" || base::fnv1a(message) == type);
   });
 }
 
@@ -64,6 +66,24 @@ std::optional<std::string> refusal_by_patterns(const transport::PeerInfo& client
   return why;
 }
 
+std::optional<std::string> refusal_for_worker(const transport::PeerInfo& client,
+                                              std::string_view name, std::uint32_t type,
+                                              base::ByteView body) {
+  if (name == control::actor_name && type == base::fnv1a(control::Work::troupe_message_name())) {
+    const auto work = base::from_wire<control::Work>(body);
+    if (work.ok() && std::ranges::any_of(client.patterns, [&](std::string_view names) {
+          return matches(names, work->name);
+        })) {
+      return std::nullopt;
+    }
+  }
+  std::string why = "your key has the role work, and may only work for";
+  for (const std::string& pattern : client.patterns) {
+    why += " " + pattern;
+  }
+  return why;
+}
+
 }  // namespace
 
 const std::vector<Permission>& control_permissions() {
@@ -85,11 +105,17 @@ std::optional<std::string> refusal_for(const transport::PeerInfo& client, std::s
   if (name.empty()) {
     return "clients reach actors by name only";
   }
+  if (client.role == Role::work) {
+    return refusal_for_worker(client, name, type, body);
+  }
   const Role least = least_role(name, type);
   if (client.role >= least) {
     return least == Role::observe ? std::nullopt : refusal_by_patterns(client, name, type, body);
   }
+  const bool is_work =
+      least == Role::admin && type == base::fnv1a(control::Work::troupe_message_name());
   return "this needs a key with the role " + std::string{transport::to_string(least)} +
+         (is_work ? " or work" : "") +
          "; yours has the role " + std::string{transport::to_string(client.role)};
 }
 

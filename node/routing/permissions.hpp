@@ -20,7 +20,8 @@ struct Permission {
 [[nodiscard]] const std::vector<Permission>& control_permissions();
 
 /// Why a client may not send a message of this type to `name`. Empty if it may. The `body` of
-/// Listen and Publish names the topic, which the patterns of a key may allow.
+/// Listen and Publish names the topic, which the patterns of a key may allow. That of Work
+/// has the name to work for.
 [[nodiscard]] std::optional<std::string> refusal_for(const transport::PeerInfo& client,
                                                      std::string_view name, std::uint32_t type,
                                                      base::ByteView body = {});

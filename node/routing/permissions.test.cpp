@@ -73,5 +73,25 @@ TEST(Permissions, GrowWithTheRole) {
   EXPECT_FALSE(may(Role::member, "", "Increment")) << "by its number";
 }
 
+TEST(Permissions, LetTheRoleWorkOnlyWorkForItsNames) {
+  PeerInfo client{.is_client = true};
+  client.role = Role::work;
+  client.patterns = {"renderers", "resize/*"};
+  const auto refusal = [&](const char* to, std::string_view message, const char* name) {
+    return refusal_for(client, to, base::fnv1a(message),
+                       base::to_wire_by_name(control::Work{.name = name}));
+  };
+  const char* control = control::actor_name;
+  EXPECT_FALSE(refusal(control, "Work", "renderers"));
+  EXPECT_FALSE(refusal(control, "Work", "resize/small"));
+  EXPECT_EQ(refusal(control, "Work", "renderers2"),
+            "your key has the role work, and may only work for renderers resize/*");
+  EXPECT_TRUE(refusal("renderers", "Work", "renderers")) << "a message to the name itself";
+  EXPECT_TRUE(refusal_for(client, control, base::fnv1a("Work"))) << "without a body";
+  for (const Permission& one : control_permissions()) {
+    EXPECT_EQ(refusal(control, one.message, "renderers").has_value(), one.message != "Work");
+  }
+}
+
 }  // namespace
 }  // namespace troupe::node

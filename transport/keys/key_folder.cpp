@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -163,7 +164,12 @@ base::Result<void> KeyFolder::write_key(std::string_view name, const KeyPair& ke
 
 base::Result<void> KeyFolder::write_allowed(const AllowList& allowed) const {
   std::string text = "# PUBLIC-KEY ROLE NAME. Nodes read this file again when it changes.\n";
+  const std::string mark{work_line_mark};
+  if (std::ranges::count(allowed.keys(), Role::work, &AllowedKey::role) > 0) {
+    text += "# A line that begins with " + mark + " counts. It is hidden from older nodes.\n";
+  }
   for (const AllowedKey& key : allowed.keys()) {
+    text += key.role == Role::work ? mark + " " : "";
     text += key.key + " " + std::string{to_string(key.role)} + " " + key.name;
     for (const std::string& pattern : key.patterns) {
       text += " " + pattern;

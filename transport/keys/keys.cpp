@@ -15,7 +15,8 @@ namespace {
 using base::Errc;
 using base::Error;
 
-constexpr std::array<std::string_view, 4> role_names{"observe", "operate", "admin", "member"};
+constexpr std::array<std::string_view, 5> role_names{"work", "observe", "operate", "admin",
+                                                     "member"};
 constexpr std::size_t key_letters = 40;
 
 /// Takes the next word of a line.
@@ -34,10 +35,15 @@ std::string_view fault_of(std::string_view key, std::optional<Role> role, std::s
     return "a public key has 40 letters";
   }
   if (!role) {
-    return "the role must be observe, operate, admin or member";
+    return "the role must be observe, operate, admin or member, or work";
   }
   if (name != any_name && !is_valid_name(name)) {
     return "a name has 1 to 64 letters, digits, '.', '_' or '-'; '*' stands for any";
+  }
+  if (role == Role::work) {
+    return !patterns.empty() && std::all_of(patterns.begin(), patterns.end(), is_work_pattern)
+               ? ""
+               : "the role work needs the names to work for, such as renderers or resize/*";
   }
   if (!std::all_of(patterns.begin(), patterns.end(), is_key_pattern)) {
     return "nothing may follow the name but patterns such as account/*:Transfer";
@@ -49,7 +55,12 @@ std::string_view fault_of(std::string_view key, std::optional<Role> role, std::s
 std::string_view next_line(std::string_view& text) {
   const std::string_view line = text.substr(0, text.find('\n'));
   text.remove_prefix(std::min(line.size() + 1, text.size()));
-  return base::without_bom(line);
+  std::string_view rest = base::without_bom(line);
+  // Only before the role work, so that no older comment turns into a key.
+  const bool is_marked = next_word(rest) == work_line_mark;
+  std::string_view words = rest;
+  (void)next_word(words);
+  return is_marked && parse_role(next_word(words)) == Role::work ? rest : base::without_bom(line);
 }
 
 }  // namespace
@@ -72,6 +83,12 @@ bool is_key_pattern(std::string_view text) {
   }
   const std::string_view message = text.substr(colon + 1);
   return text.find('*') >= colon - 1 && (message == "*" || is_valid_name(message));
+}
+
+bool is_work_pattern(std::string_view text) {
+  return !text.empty() && !text.starts_with('#') &&
+         text.find_first_of(" \t\r\n") == std::string_view::npos &&
+         text.find('*') >= text.size() - 1;
 }
 
 AllowList::AllowList(std::vector<AllowedKey> keys) : keys_(std::move(keys)) {

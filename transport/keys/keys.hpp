@@ -10,8 +10,9 @@
 
 namespace troupe::transport {
 
-/// What the holder of a key may do. Each role includes those before it.
+/// What the holder of a key may do. From observe on, each role includes those before it.
 enum class Role : std::uint8_t {
+  work,     ///< only handle the messages to given names, which admin may as well
   observe,  ///< look at the cluster
   operate,  ///< send messages to actors
   admin,    ///< start and stop actors and nodes
@@ -39,6 +40,12 @@ struct KeyPair {
 /// Whether the text has the form NAMES:MESSAGE, such as "account/*:Transfer". NAMES may end in `*`,
 /// and MESSAGE may be `*`.
 [[nodiscard]] bool is_key_pattern(std::string_view text);
+/// Whether the text is a name, or the beginning of names followed by `*`.
+[[nodiscard]] bool is_work_pattern(std::string_view text);
+
+/// Stands before each line with the role work. Nodes that lack the role would refuse the whole
+/// list, and take such a line for a comment instead.
+inline constexpr std::string_view work_line_mark = "#+";
 
 /// A public key that may connect.
 struct AllowedKey {
@@ -47,7 +54,8 @@ struct AllowedKey {
   /// The node that the key belongs to. No other key may say its name. "*": any node without a key
   /// of its own. For clients it only tells them apart.
   std::string name;
-  /// If there are any, a client may do only these of the things beyond the role observe.
+  /// If there are any, a client may do only these of the things beyond the role observe. With
+  /// the role work: the names that it may work for.
   std::vector<std::string> patterns{};
   bool operator==(const AllowedKey&) const = default;
 };
@@ -59,8 +67,8 @@ class AllowList {
   AllowList() = default;
   explicit AllowList(std::vector<AllowedKey> keys);
 
-  /// Reads lines of the form "PUBLIC-KEY ROLE NAME [PATTERN…]". "#" begins a comment.
-  /// Fails with malformed, and the context names the line.
+  /// Reads lines of the form "PUBLIC-KEY ROLE NAME [PATTERN…]". "#" begins a comment, unless it
+  /// is the work_line_mark before a key. Fails with malformed, and the context names the line.
   [[nodiscard]] static base::Result<AllowList> parse(std::string_view text);
 
   /// What stays of this list when its file has a mistake: no key is added, but those that were

@@ -43,6 +43,16 @@ TEST(AllowList, ReadsCommentsAndPatterns) {
             (std::vector<AllowedKey>{{key('b'), Role::operate, "shop", {"a/*:Get", "b:*"}}}));
 }
 
+TEST(AllowList, ReadsMarkedLinesOnlyForTheRoleWork) {
+  const std::string line = "#+ " + key('a') + " work gpu renderers resize/*\n";
+  const AllowList list = AllowList::parse(line + "#+ " + key('b') + " admin ada\n").value();
+  EXPECT_EQ(list.keys(),
+            (std::vector<AllowedKey>{{key('a'), Role::work, "gpu", {"renderers", "resize/*"}}}));
+  EXPECT_EQ(list.confirmed_by(line + "a mistake"), list);
+  EXPECT_EQ(list.confirmed_by("#" + line + "a mistake"), AllowList{});
+  EXPECT_EQ(AllowList::parse("#" + line + "# " + line).value(), AllowList{});
+}
+
 TEST(AllowList, NamesTheLineThatIsWrong) {
   struct Case {
     std::string line;
@@ -53,6 +63,8 @@ TEST(AllowList, NamesTheLineThatIsWrong) {
                             {key('a'), "role"},
                             {key('a') + " admin", "a name has"},
                             {key('a') + " admin n/1", "a name has"},
+                            {key('a') + " work x", "the names to work for"},
+                            {key('a') + " work x a*b", "the names to work for"},
                             {key('a') + " admin x y", "nothing may follow"}}) {
     const auto list = AllowList::parse("# first\n" + wrong.line + "\n");
     ASSERT_FALSE(list.ok()) << wrong.line;
