@@ -2,6 +2,8 @@ troupe_module(actors
   HEADERS
     actor.hpp actor_ref.hpp actor_system.hpp ask.hpp reply_right.hpp send.hpp
     names.hpp reporting.hpp spawn_options.hpp
+    calendar/cron_pattern.hpp calendar/cron_schedule.hpp calendar/cron_times.hpp
+    calendar/time_zone.hpp
     cell/observer.hpp cell/timed_handler.hpp message/kind_table.hpp message/trace_scope.hpp
     observe/event_ring.hpp observe/kind_figures.hpp observe/own_metrics.hpp observe/span_book.hpp
     observe/work_book.hpp
@@ -82,6 +84,8 @@ troupe_module(actors
     durable/once_answers.cpp durable/open_requests.cpp durable/outbox.cpp durable/outbox_entries.cpp
     durable/reminders.cpp durable/retry.cpp durable/runtime_messages.cpp durable/sender_reader.cpp
     durable/senders.cpp durable/state_keeper.cpp durable/sweeper.cpp durable/work_tables.cpp
+    calendar/cron_pattern.cpp calendar/cron_schedule.cpp calendar/cron_times.cpp
+    calendar/time_zone.cpp
   TESTS
     actor.test.cpp actor_ref.test.cpp actor_system.test.cpp ask.test.cpp
     cell/dispatch.test.cpp cell/failures.test.cpp cell/lease.test.cpp cell/lifecycle.test.cpp
@@ -109,7 +113,12 @@ troupe_module(actors
     testing/hosted_name.test.cpp testing/testing.test.cpp cell/stored_actor.test.cpp
     ../store/testing/simulated_store.cpp ../store/testing/simulated_table.cpp
   LINKS troupe::base
+  PRIVATE_LINKS troupe_cctz
   TEST_LINKS troupe::store troupe::test_kit troupe_asio)
+if(NOT troupe_has_cctz)
+  set_source_files_properties(calendar/time_zone.cpp PROPERTIES
+    COMPILE_DEFINITIONS TROUPE_STANDARD_ZONES)
+endif()
 
 if(TROUPE_TESTS)
   # Without an actor system.

@@ -23,6 +23,15 @@ StateKeeper& state_for(ActorCell& cell, const char* function) {
   return cell.parts().stored->keeper();
 }
 
+Reminders& reminders_for(ActorCell& cell, const MessageBlock& message) {
+  StateKeeper& state = state_for(cell, "remind()");
+  if (!cell.type().understands(message.type_id)) {
+    throw std::logic_error{"remind() wants " + std::string{message.type->name} +
+                           " in the Protocol of " + std::string{cell.type().name}};
+  }
+  return state.tables().get<Reminders>();
+}
+
 }  // namespace
 
 const ActorType& as_kind(const ActorType& type, std::string_view kind) {
@@ -143,13 +152,11 @@ void Actor::deliver_any(const AnyRef& to, const Envelope& message, const Deliver
 }
 void Actor::remind_any(base::WallTime from, base::Duration delay, const Envelope& message,
                        std::string_view key) {
-  StateKeeper& state = state_for(*cell_, "remind()");
-  if (!cell_->type().understands(message->type_id)) {
-    throw std::logic_error{"remind() wants " + std::string{message->type->name} +
-                           " in the Protocol of " + std::string{cell_->type().name}};
-  }
-  state.tables().get<Reminders>().set(from + std::clamp(delay, {}, base::WallTime::max() - from),
-                                      *message, key);
+  reminders_for(*cell_, *message)
+      .set(from + std::clamp(delay, {}, base::WallTime::max() - from), *message, key);
+}
+void Actor::remind_any(const CronSchedule& schedule, const Envelope& message, std::string_view key) {
+  reminders_for(*cell_, *message).set(schedule, *message, key);
 }
 void Actor::cancel_reminder_any(const MessageType& message, std::string_view key) {
   state_for(*cell_, "cancel_reminder()").tables().get<Reminders>().cancel(message.name, key);

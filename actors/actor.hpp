@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/actor_ref.hpp"
+#include "actors/calendar/cron_schedule.hpp"
 #include "actors/cell/control.hpp"
 #include "actors/coroutine/pause.hpp"
 #include "actors/coroutine/task.hpp"
@@ -303,6 +304,20 @@ class Actor {
     remind_any(wall_now(), base::WireCodec<decltype(delay)>::to_ns(delay),
                Envelope::of(BlockKind::message, message_type<M>, std::move(message)), key);
   }
+  /// The same at each time of a schedule, until cancel_reminder():
+  ///
+  ///   remind(CronSchedule{"0 3 * * *", "Europe/Berlin"}, Night{});
+  ///
+  /// - After an outage it comes once, however many of its times have passed.
+  /// - Setting the same schedule again, as in on_start(), keeps a time that is overdue or failing.
+  ///   It changes only the message.
+  /// - A Refusal of the handler ends only the present occurrence.
+  ///
+  /// Throws Refusal if the text is wrong or never matches, or if the zone is unknown.
+  template <base::Message M>
+  void remind(const CronSchedule& schedule, M message, std::string_view key = {}) {
+    remind_any(schedule, Envelope::of(BlockKind::message, message_type<M>, std::move(message)), key);
+  }
   /// Does nothing if there is no such reminder.
   template <base::Message M>
   void cancel_reminder(std::string_view key = {}) {
@@ -410,6 +425,7 @@ class Actor {
                    const DeliveryTraits& traits);
   void remind_any(base::WallTime from, base::Duration delay, const Envelope& message,
                   std::string_view key);
+  void remind_any(const CronSchedule& schedule, const Envelope& message, std::string_view key);
   void cancel_reminder_any(const MessageType& message, std::string_view key);
   void subscribe_any(const std::string& topic, const MessageType& message);
   void pipe_any(OpenAsk& ask, std::function<void(Envelope&&)> handler);

@@ -33,6 +33,9 @@ if(TARGET troupe_troupe)
       set(TROUPE_PC_TOML tomlplusplus)
     endif()
   endif()
+  if(troupe_has_cctz)
+    set(TROUPE_PC_CCTZ -lcctz)  # it has no file for pkg-config
+  endif()
   configure_file(cmake/troupe.pc.in ${PROJECT_BINARY_DIR}/troupe.pc @ONLY)
   install(FILES ${PROJECT_BINARY_DIR}/troupe.pc
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT library)

@@ -15,6 +15,8 @@ set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/debian_documents.cmake)
 
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_NAME troupe)
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_SHLIBDEPS ON)
+# Schedules read it. The images of nodes install this package, and get it from here.
+set(CPACK_DEBIAN_PROGRAMS_PACKAGE_DEPENDS tzdata)
 set(CPACK_DEBIAN_PROGRAMS_DESCRIPTION
   "trouped runs a node of a cluster of actors. troupe is the command line that\nshows a cluster and sends messages to its actors.")
 
@@ -24,6 +26,6 @@ set(CPACK_DEBIAN_LIBRARY_DESCRIPTION
   "The static C++20 libraries, headers, test kit, CMake package and pkg-config\nfile for programs that run their own actors.")
 # What dependencies.cmake looks for.
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS libzmq3-dev libasio-dev libfmt-dev libspdlog-dev
-  libtomlplusplus-dev prometheus-cpp-dev libsqlite3-dev libpq-dev)
+  libtomlplusplus-dev prometheus-cpp-dev libsqlite3-dev libpq-dev libcctz-dev tzdata)
 list(JOIN CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS ", " CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS)
 include(CPack)

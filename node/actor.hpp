@@ -26,6 +26,7 @@ using actors::AskResult;
 using actors::Behaviour;
 using actors::CircuitBreaker;
 using actors::CircuitBreakerOptions;
+using actors::CronSchedule;
 using actors::count_metric;
 using actors::DeliveryOptions;
 using actors::Done;

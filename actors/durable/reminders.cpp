@@ -4,7 +4,9 @@
 #include <stdexcept>
 
 #include "actors/ask.hpp"
+#include "actors/calendar/cron_times.hpp"
 #include "actors/durable/retry.hpp"
+#include "actors/message/trace_scope.hpp"
 #include "actors/state/unknown_fields.hpp"
 
 namespace troupe::actors {
@@ -12,9 +14,27 @@ namespace troupe::actors {
 namespace {
 
 constexpr std::size_t field_bytes_max = 256;
+/// Later attempts are not traced, so that a reminder that fails for days makes no endless trace.
+constexpr std::uint32_t traced_attempts_max = 8;
 
 std::string reminder_key(std::string_view type, std::string_view key) {
   return std::string{ReminderEntry::prefix}.append(type).append("/").append(key);
+}
+
+/// A calendar that was wrong may have put the next occurrence years away. This brings it back, and
+/// returns whether it has. Clocks that differ by less than a day never repeat an occurrence.
+bool bound_occurrence(ReminderEntry& entry, base::WallTime now) {
+  const base::WallTime tomorrow = now + std::chrono::days{1};
+  if (!entry.schedule || entry.time <= tomorrow) {
+    return false;
+  }
+  const auto times = CronTimes::of(entry.schedule->text, entry.schedule->zone);
+  // The second day allows for a node whose rules of the zone differ.
+  if (!times.ok() || entry.time - std::chrono::days{1} <= times->next_after(tomorrow)) {
+    return false;
+  }
+  entry.time = times->next_after(now);
+  return true;
 }
 
 }  // namespace
@@ -30,9 +50,11 @@ base::Result<void> Reminders::load(std::string_view key, const base::Bytes& entr
     field_key_ = own_key;
     field_ = entry;
   }
+  const base::WallTime now = context_.owner.clock().wall_now();
   const bool has_changed =
-      read->retry.failures > 0 && bound_pause(read->retry, context_.owner.clock().wall_now(),
-                                              backoff_after(FailureKind::own_handler).max);
+      read->retry.failures > 0
+          ? bound_pause(read->retry, now, backoff_after(FailureKind::own_handler).max)
+          : bound_occurrence(read.value(), now);
   put(own_key, Reminder{std::move(read).value()});
   if (has_changed) {
     note_unsaved(own_key);
@@ -42,7 +64,8 @@ base::Result<void> Reminders::load(std::string_view key, const base::Bytes& entr
 
 // The running handler.
 
-void Reminders::set(base::WallTime time, const MessageBlock& message, std::string_view key) {
+/// Returns the key of the entry.
+std::string Reminders::checked_key(const MessageBlock& message, std::string_view key) const {
   if (key.size() > key_bytes_max) {
     throw std::length_error{"the key of a reminder may take " + std::to_string(key_bytes_max) +
                             " bytes"};
@@ -52,9 +75,56 @@ void Reminders::set(base::WallTime time, const MessageBlock& message, std::strin
     throw std::length_error{"an actor may have " + std::to_string(reminders_max) +
                             " reminders: spread them over several actors"};
   }
-  noted_.insert_or_assign(std::move(entry),
-                          ReminderEntry{time, std::string{message.type->name}, std::string{key},
-                                        body_to_store(message, "remind()")});
+  return entry;
+}
+
+/// A reminder that renews itself ends its trace, which would else go on for as long as it repeats.
+base::TraceContext Reminders::trace_for(const std::string& key) const {
+  if (!TraceScope::current()) {
+    return {};
+  }
+  const auto at = all_.find(key);
+  const bool renews = at != all_.end() && context_.requests.find(at->second.request) != nullptr &&
+                      at->second.entry.trace.trace_low == TraceScope::current().trace_low;
+  return renews ? base::TraceContext{} : TraceScope::current();
+}
+
+void Reminders::set(base::WallTime time, const MessageBlock& message, std::string_view key) {
+  std::string entry_key = checked_key(message, key);
+  ReminderEntry entry{.time = time,
+                      .type = std::string{message.type->name},
+                      .key = std::string{key},
+                      .body = body_to_store(message, "remind()"),
+                      .trace = trace_for(entry_key)};
+  noted_.insert_or_assign(std::move(entry_key), std::move(entry));
+}
+
+void Reminders::set(const CronSchedule& schedule, const MessageBlock& message, std::string_view key) {
+  std::string entry_key = checked_key(message, key);
+  base::Bytes body = base::to_wire(body_to_store(message, "remind()"));
+  const auto at = all_.find(entry_key);
+  const auto noted = noted_.find(entry_key);
+  const bool is_cancelled = noted != noted_.end() && !noted->second;
+  // The same schedule keeps its occurrence. It is not checked again, so on_start() also works on a
+  // node that lacks the zone.
+  if (at != all_.end() && at->second.entry.schedule == schedule && !is_cancelled) {
+    noted_.erase(entry_key);
+    if (at->second.entry.body != body) {
+      noted_.emplace(std::move(entry_key), at->second.entry).first->second->body = std::move(body);
+    }
+    return;
+  }
+  const auto next = schedule.next_after(context_.owner.clock().wall_now());
+  if (!next.ok()) {
+    throw Refusal{next.error().context, next.error().code};
+  }
+  ReminderEntry entry{.time = next.value(),
+                      .type = std::string{message.type->name},
+                      .key = std::string{key},
+                      .body = std::move(body),
+                      .schedule = schedule,
+                      .trace = trace_for(entry_key)};
+  noted_.insert_or_assign(std::move(entry_key), std::move(entry));
 }
 
 void Reminders::cancel(std::string_view type, std::string_view key) {
@@ -76,8 +146,12 @@ void Reminders::commit(base::StateStore::State& save, Savepoint savepoint) {
   if (savepoint && std::exchange(savepoint_, savepoint) != savepoint) {
     at_savepoint_.clear();
   }
-  for (const std::string& key : std::exchange(answered_, {})) {
-    noted_.try_emplace(key, std::nullopt);  // unless the handler has set it anew
+  const std::vector<std::string> answered = std::exchange(answered_, {});
+  for (const std::string& key : answered) {
+    const auto at = all_.find(key);
+    const bool repeats = at != all_.end() && at->second.entry.schedule;
+    // Unless the handler has set it anew.
+    noted_.try_emplace(key, repeats ? std::optional{at->second.entry} : std::nullopt);
   }
   for (auto& [key, entry] : std::exchange(noted_, {})) {
     if (savepoint) {
@@ -88,7 +162,9 @@ void Reminders::commit(base::StateStore::State& save, Savepoint savepoint) {
       at_savepoint_.erase(key);  // another handler's change stays
     }
     note_unsaved(key);
-    put(key, entry ? std::optional{Reminder{std::move(*entry)}} : std::nullopt);
+    const bool is_answered =
+        entry && entry->schedule && std::ranges::find(answered, key) != answered.end();
+    put(key, after_handler(key, std::move(entry), is_answered));
   }
   for (const auto& [key, has_row] : std::exchange(unsaved_, {})) {
     write(key, has_row, save.entries);
@@ -96,6 +172,30 @@ void Reminders::commit(base::StateStore::State& save, Savepoint savepoint) {
   if (!field_.empty()) {
     save.fields = with_field(save.fields, {ReminderEntry::field, field_});
   }
+}
+
+/// What becomes of an entry that the handler has set, or whose occurrence it has answered.
+std::optional<Reminders::Reminder> Reminders::after_handler(const std::string& key,
+                                                            std::optional<ReminderEntry> entry,
+                                                            bool is_answered) const {
+  if (!entry) {
+    return std::nullopt;
+  }
+  const auto at = entry->schedule ? all_.find(key) : all_.end();
+  if (at == all_.end() || at->second.entry.schedule != entry->schedule ||
+      at->second.entry.time != entry->time) {
+    return Reminder{std::move(*entry)};
+  }
+  if (is_answered) {
+    entry->time = at->second.next;
+    entry->retry = {};
+    entry->trace = {};  // only the first occurrence belongs to the trace that has set the schedule
+    return Reminder{std::move(*entry)};
+  }
+  // Only the message is new. A handler that has begun still answers for this occurrence.
+  Reminder same = at->second;
+  same.entry.body = std::move(entry->body);
+  return same;
 }
 
 bool Reminders::roll_back(const std::string& reason, Savepoint savepoint) {
@@ -184,7 +284,7 @@ void Reminders::queue(All::iterator at) {
       pause, InTurn::always, [this, key = at->first, time = retry.not_before] {
         const auto same = all_.find(key);
         if (same != all_.end() && same->second.entry.retry.not_before == time &&
-            std::exchange(same->second.timer, 0) != 0) {
+            std::exchange(same->second.timer, 0) != 0 && may_begin(same)) {
           due_again_.emplace(time, same->first);
         }
       });
@@ -193,8 +293,24 @@ void Reminders::queue(All::iterator at) {
 void Reminders::on_alarm() {
   const base::WallTime now = context_.owner.clock().wall_now();
   while (!waiting_.empty() && waiting_.begin()->first <= now) {
-    due_.insert(waiting_.extract(waiting_.begin()));
+    if (may_begin(all_.find(waiting_.begin()->second))) {
+      due_.insert(waiting_.extract(waiting_.begin()));
+    }
   }
+}
+
+/// A node that lacks the zone of a schedule could not find its next time. So the occurrence fails
+/// before its handler runs, and the schedule stays in the store.
+bool Reminders::may_begin(All::iterator at) {
+  if (const std::optional<CronSchedule>& schedule = at->second.entry.schedule) {
+    auto times = CronTimes::of(schedule->text, schedule->zone);
+    if (!times.ok()) {
+      fail(at, times.error().context);
+      return false;
+    }
+    at->second.times = std::make_shared<const CronTimes>(std::move(times).value());
+  }
+  return true;
 }
 
 WorkNeeds Reminders::needs() const {
@@ -222,7 +338,16 @@ Envelope Reminders::take_due() {
                                 .is_stored_work = true})
                          .number;
   unsettled_.insert(at->first);
-  Envelope message = stored_message(base::fnv1a(reminder.entry.type), 0, reminder.entry.body);
+  const ReminderEntry& entry = reminder.entry;
+  const base::Clock& clock = context_.owner.clock();
+  if (reminder.times) {
+    // This run stands for all times that have passed. One that passes while it runs gets its own.
+    reminder.next = reminder.times->next_after(std::max(clock.wall_now(), entry.time));
+  }
+  Envelope message = stored_message(base::fnv1a(entry.type), 0, entry.message_body());
+  if (entry.retry.failures < traced_attempts_max) {
+    add_trace(message, entry.trace, clock);
+  }
   message->target = message->sender = context_.owner.id();
   message->set_reply({context_.owner.ref().sink(), reminder.request});
   return message;
@@ -260,6 +385,37 @@ void Reminders::fail(All::iterator at, const std::string& reason) {
   owner.note_event({.what = "reminder", .message = entry.type, .text = reason});
   note_unsaved(at->first);
   put(at->first, Reminder{std::move(entry)});
+}
+
+// For operators.
+
+void Reminders::visit(const Visitor& visitor) const {
+  for (const auto& [key, reminder] : all_) {
+    visitor(key, reminder.entry, context_.requests.find(reminder.request) != nullptr);
+  }
+}
+
+bool Reminders::retry(std::string_view entry_key) {
+  const auto at = all_.find(entry_key);
+  if (at == all_.end() || at->second.timer == 0) {
+    return false;
+  }
+  ReminderEntry entry = at->second.entry;
+  entry.retry.not_before = context_.owner.clock().wall_now();
+  note_unsaved(at->first);
+  put(at->first, Reminder{std::move(entry)});
+  return true;
+}
+
+bool Reminders::drop(std::string_view entry_key) {
+  const std::string key{entry_key};
+  if (!all_.contains(key)) {
+    return false;
+  }
+  at_savepoint_.erase(key);  // so that no handler that is undone brings it back
+  note_unsaved(key);
+  put(key, std::nullopt);
+  return true;
 }
 
 void Reminders::describe(WaitingWork& work, std::size_t count_max) const {

@@ -2,7 +2,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -15,9 +17,12 @@
 
 namespace troupe::actors {
 
+class CronTimes;
+
 /// The table of the messages that an actor has given to remind(). Each is handled like a request of
 /// the actor to itself, and its entry is deleted in the save that stores the answer. One that fails
-/// pauses, and then comes behind those that have not failed.
+/// pauses, and then comes behind those that have not failed. With a schedule, that save moves the
+/// entry to its next time instead.
 class Reminders final : public WorkTable {
  public:
   static constexpr std::size_t table_number = 2;
@@ -33,7 +38,20 @@ class Reminders final : public WorkTable {
 
   // For the running handler. set() throws std::length_error beyond a limit.
   void set(base::WallTime time, const MessageBlock& message, std::string_view key);
+  /// Throws Refusal if the schedule is new and not valid.
+  void set(const CronSchedule& schedule, const MessageBlock& message, std::string_view key);
   void cancel(std::string_view type, std::string_view key);
+
+  // For operators, between handlers. Save the entries after a change.
+  using Visitor =
+      std::function<void(const std::string& entry_key, const ReminderEntry& entry, bool is_running)>;
+  /// In the order of the keys. The visitor must not change the table.
+  void visit(const Visitor& visitor) const;
+  /// Ends the pause after a failure. Returns false unless the reminder pauses.
+  bool retry(std::string_view entry_key);
+  /// Deletes a reminder or a schedule. A handler that has begun goes on. Returns false if there is
+  /// no such entry.
+  bool drop(std::string_view entry_key);
 
   /// Opens the request of the next reminder that is due; see WorkNeeds::has_due_reminder.
   [[nodiscard]] Envelope take_due();
@@ -55,11 +73,20 @@ class Reminders final : public WorkTable {
     ReminderEntry entry;
     base::ActorId request{};  ///< while its handler has not answered
     std::uint64_t timer = 0;  ///< while it pauses
+    // Of a schedule.
+    std::shared_ptr<const CronTimes> times{};  ///< from when it is due
+    base::WallTime next{};                     ///< follows the occurrence whose handler has begun
   };
   using All = std::map<std::string, Reminder, std::less<>>;
   /// The texts are keys of all_.
   using ByTime = std::set<std::pair<base::WallTime, std::string_view>>;
 
+  [[nodiscard]] std::string checked_key(const MessageBlock& message, std::string_view key) const;
+  [[nodiscard]] base::TraceContext trace_for(const std::string& key) const;
+  [[nodiscard]] std::optional<Reminder> after_handler(const std::string& key,
+                                                      std::optional<ReminderEntry> entry,
+                                                      bool is_answered) const;
+  [[nodiscard]] bool may_begin(All::iterator at);
   void note_unsaved(const std::string& key);
   void put(const std::string& key, std::optional<Reminder> reminder);
   void queue(All::iterator at);

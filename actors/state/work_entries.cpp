@@ -7,6 +7,20 @@
 
 namespace troupe::actors {
 
+base::Bytes ReminderEntry::bytes() const {
+  if (trace) {
+    return base::to_wire(*this);
+  }
+  if (schedule) {
+    return first_fields_to_wire(*this, 9);
+  }
+  return first_fields_to_wire(*this, retry.failures == 0 ? 4 : 8);
+}
+
+base::Bytes ReminderEntry::message_body() const {
+  return schedule ? base::from_wire<base::Bytes>(body).value_or({}) : body;
+}
+
 void WaitingWork::add(const base::StateStore::State& stored) {
   base::Bytes fields = stored.fields;
   if (const base::Bytes reminder = take_field(fields, ReminderEntry::field); !reminder.empty()) {

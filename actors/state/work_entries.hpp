@@ -8,8 +8,10 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/calendar/cron_schedule.hpp"
 #include "actors/state/delivery.hpp"
 #include "base/state_store.hpp"
+#include "base/trace_context.hpp"
 
 // The entries of a state that say what its actor still has to do; see docs/store-format.md.
 
@@ -104,14 +106,19 @@ struct ReminderEntry {
   base::WallTime time{};
   std::string type;
   std::string key;
+  /// With a schedule, the message is wrapped in a binary value. A release that knows no schedules
+  /// cannot decode that, so it keeps the entry. It would otherwise handle it once and delete it.
   base::Bytes body{};
   RetryState retry{};
+  std::optional<CronSchedule> schedule{};  ///< `time` is then its next occurrence
+  base::TraceContext trace{};              ///< of the handler that has set it
   TROUPE_MESSAGE(ReminderEntry, time, type, key, body, retry.not_before, retry.reason,
-                 retry.failures, retry.pause)
+                 retry.failures, retry.pause, schedule, trace.trace_high, trace.trace_low, trace.span,
+                 trace.depth)
 
-  [[nodiscard]] base::Bytes bytes() const {
-    return first_fields_to_wire(*this, retry.failures == 0 ? 4 : troupe_field_names().size());
-  }
+  [[nodiscard]] base::Bytes bytes() const;
+  /// The encoded message, without the wrapping.
+  [[nodiscard]] base::Bytes message_body() const;
 };
 
 /// The messages of Actor::deliver() to one receiver, for people. It describes the one that has
