@@ -13,7 +13,7 @@ troupe_module(actors
     cell/system_core.hpp cell/system_events.hpp cell/turn_clock.hpp
     cell/parts/actor_timers.hpp cell/parts/ask_rings.hpp cell/parts/by_actor.hpp
     cell/parts/family.hpp cell/parts/idle_timer.hpp
-    cell/parts/interceptor.hpp
+    cell/parts/interceptor.hpp cell/parts/late_work.hpp
     cell/parts/piped_replies.hpp cell/parts/stash.hpp
     cell/parts/suspended_coroutines.hpp cell/parts/watchers.hpp
     message/sink_pointer.hpp
@@ -59,7 +59,7 @@ troupe_module(actors
     cell/suspension.cpp cell/system_core.cpp
     cell/parts/actor_timers.cpp cell/parts/ask_rings.cpp
     cell/parts/family.cpp
-    cell/parts/idle_timer.cpp cell/parts/interceptor.cpp
+    cell/parts/idle_timer.cpp cell/parts/interceptor.cpp cell/parts/late_work.cpp
     cell/parts/piped_replies.cpp cell/parts/stash.cpp
     cell/parts/watchers.cpp
     message/sink_pointer.cpp scheduler/usable_cores.cpp
@@ -91,7 +91,7 @@ troupe_module(actors
     cell/dispatch.test.cpp cell/failures.test.cpp cell/lease.test.cpp cell/lifecycle.test.cpp
     cell/rest.test.cpp cell/turn.test.cpp
     cell/parts/by_actor.test.cpp cell/parts/interceptor.test.cpp cell/parts/stash.test.cpp
-    cell/parts/watching.test.cpp
+    cell/parts/watching.test.cpp cell/parts/late_work.test.cpp
     coroutine/channel.test.cpp coroutine/channel_in_actors.test.cpp
     mailbox/intake.test.cpp mailbox/mailbox.test.cpp mailbox/mailbox_policy.test.cpp
     mailbox/reservation.test.cpp

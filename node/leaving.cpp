@@ -137,6 +137,9 @@ control::DrainReply NodeCore::account() const {
       reply.moved += held.actors;
       continue;
     }
+    if (held.is_pool && record->state == registry::NameState::unplaced) {
+      continue;  // its jobs are stored with their senders, and its other messages count by themselves
+    }
     if (held.remembers && !is_temporary(names_access_.store()) &&
         record->state == registry::NameState::unplaced) {
       base::log(LogLevel::info, "node", "'{}' continues with its state on the next node{}",

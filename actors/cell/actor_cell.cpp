@@ -492,11 +492,12 @@ void ActorCell::resume(std::uint64_t token) {
   }
 }
 
-Handled ActorCell::start_task(Task<Envelope> task) {
+Handled ActorCell::start_task(Task<Envelope> task, bool writes_stream) {
   std::vector<RunningTask>& tasks = parts().tasks;
   tasks.push_back({.task = std::move(task),
                    .asker = asker_ != nullptr ? std::exchange(*asker_, {}) : Asker{},
-                   .message = HandlerScope::current().type});
+                   .message = HandlerScope::current().type,
+                   .writes_stream = writes_stream});
   tasks.back().task.start();  // starts no other task
   const bool suspended = !tasks.back().task.done();
   collect_finished_tasks();

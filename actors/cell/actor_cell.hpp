@@ -109,10 +109,15 @@ class ActorCell final : public Inbox {
   }
   void reply(Envelope value);
   [[nodiscard]] ReplyRight take_reply_right();
+  template <class R>
+  [[nodiscard]] ReplyTo<R> take_reply_to() {
+    std::shared_ptr<void> work = is_asked() ? late_work(asker_->to, asker_->deadline) : nullptr;
+    return ReplyTo<R>{take_reply_right(), std::move(work)};
+  }
   /// Takes back an unused right to answer while the handler throws, so that the exception answers.
   /// Returns false if the right belongs to another request.
   bool take_back(ReplyAddress to, bool by_name, base::TimePoint deadline);
-  [[nodiscard]] Handled start_task(Task<Envelope> task);
+  [[nodiscard]] Handled start_task(Task<Envelope> task, bool writes_stream = false);
   void note_undecodable(std::string why);
   [[nodiscard]] const void* decode_context() const;
   void request_stop() { stop_requested_ = true; }
@@ -128,21 +133,28 @@ class ActorCell final : public Inbox {
   [[nodiscard]] Tie tie();
   /// From now on the actor does not end because it is idle.
   void stay_awake();
-  /// For a handler with a ReplyTo: the actor is at work as long as somebody holds this.
-  [[nodiscard]] std::shared_ptr<void> late_work();
+  /// The actor is at work as long as somebody holds this. A drain waits for it, unless its asker
+  /// has gone.
+  [[nodiscard]] std::shared_ptr<void> late_work(ReplyAddress asker = {},
+                                                base::TimePoint deadline = base::time_never);
 
   // For a node that drains.
   /// From now on the actor begins only the messages that admit() lets in.
   void defer_messages();
   /// Lets the waiting messages in that fit, each with the earlier ones of its sender.
   void admit(const std::function<bool(const MessageBlock&)>& is_needed);
+  /// Leaves out each ReplyTo whose asker has gone, and each such coroutine of an idempotent message.
   struct OpenHandlers {
     std::uint32_t coroutines = 0;
     std::uint32_t replies = 0;  ///< each ReplyTo that has not answered
     bool has_more = false;      ///< an admitted message, or an answer of `once`, is on its way
     bool awaits_job = false;    ///< one of its jobs runs on this node
+    bool has_marked = false;    ///< one of them was open at mark_open_handlers()
   };
-  [[nodiscard]] OpenHandlers open_handlers();
+  enum class Streams : std::uint8_t { counted, left_out };
+  [[nodiscard]] OpenHandlers open_handlers(Streams streams);
+  /// Tells the handlers that are open now from those that begin later.
+  void mark_open_handlers();
   /// Some of them may have ended.
   [[nodiscard]] std::vector<base::ActorId> children() const {
     return family_ ? family_->children() : std::vector<base::ActorId>{};

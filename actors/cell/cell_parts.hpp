@@ -9,6 +9,7 @@
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/parts/actor_timers.hpp"
 #include "actors/cell/parts/interceptor.hpp"
+#include "actors/cell/parts/late_work.hpp"
 #include "actors/cell/parts/piped_replies.hpp"
 #include "actors/cell/parts/stash.hpp"
 #include "actors/cell/parts/suspended_coroutines.hpp"
@@ -28,6 +29,8 @@ struct ActorCell::RunningTask {
   Asker asker;
   const MessageType* message = nullptr;
   std::unique_ptr<TimedHandler> timed{};
+  bool writes_stream = false;
+  bool is_marked = false;  ///< see mark_open_handlers()
 };
 
 /// The state of a cell that few actors need. Belongs to the actor's turn. Allocated on first use,
@@ -63,7 +66,7 @@ struct ActorCell::Parts {
     AnyRef successor;
     /// Gets the remaining messages if the actor is to move. Empty: it stays.
     AnyRef moves_to;
-    std::shared_ptr<void> late_work;
+    LateWork late_work;
     base::WallTime due = base::StateStore::never_due;  ///< see ExitReport
   };
   [[nodiscard]] Rare& use_rare();

@@ -142,11 +142,11 @@ Handled handle(A& actor, ActorCell& cell, M& message, [[maybe_unused]] const Mes
     static_assert(std::is_void_v<Returned> || std::is_same_v<Returned, Task<>>,
                   "a handler with a ReplyTo answers by it, and returns void or Task<>");
     if constexpr (IsTask<Returned>::value) {
-      ReplyTo<ReplyOf<M>> reply{cell.take_reply_right(), cell.late_work()};
+      ReplyTo<ReplyOf<M>> reply = cell.take_reply_to<ReplyOf<M>>();
       return cell.start_task(
           run_answering_handler<M>(actor, std::move(message), std::move(reply), Task<>{}));
     } else {
-      actor.on(message, ReplyTo<ReplyOf<M>>{cell.take_reply_right(), cell.late_work()});
+      actor.on(message, cell.take_reply_to<ReplyOf<M>>());
       return Handled::done;
     }
   } else if constexpr (IsStream<ReplyOf<M>>::value) {

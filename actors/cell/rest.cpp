@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
@@ -24,7 +25,7 @@ Tie ActorCell::Parts::tie(bool is_restored) const {
   const StateKeeper::Status state = stored->keeper().status();
   const bool is_at_work = !tasks.empty() || (piped_replies && !piped_replies->is_empty()) ||
                           (stash && !stash->is_empty()) || state.is_pinned ||
-                          rare().late_work.use_count() > 1 || holds != 0;
+                          !rare().late_work.is_empty() || holds != 0;
   const bool has_timer = !is_restored && rare().timers && !rare().timers->is_empty();
   const Watchers& watchers = rare().watchers;
   const bool has_watch = is_restored ? !watchers.is_only_subscribed() : !watchers.is_empty();
@@ -37,14 +38,11 @@ Tie ActorCell::Parts::tie(bool is_restored) const {
                                                    : Tie::none;
 }
 
-std::shared_ptr<void> ActorCell::late_work() {
+std::shared_ptr<void> ActorCell::late_work(ReplyAddress asker, base::TimePoint deadline) {
   if (!remembers() && epoch() == 0) {
     return {};
   }
-  if (!parts_->rare().late_work) {
-    parts_->use_rare().late_work = std::make_shared<char>();
-  }
-  return parts_->rare().late_work;
+  return parts_->use_rare().late_work.add({asker, deadline});
 }
 
 base::Duration ActorCell::idle_time() const {
@@ -163,7 +161,16 @@ void ActorCell::admit(const std::function<bool(const MessageBlock&)>& is_needed)
   std::erase_if(deferred, [](const Envelope& message) { return !message; });
 }
 
-ActorCell::OpenHandlers ActorCell::open_handlers() {
+void ActorCell::mark_open_handlers() {
+  for (RunningTask& task : parts().tasks) {
+    task.is_marked = true;
+  }
+  for (const auto& piece : parts_->rare().late_work.pieces()) {
+    piece->is_marked = true;
+  }
+}
+
+ActorCell::OpenHandlers ActorCell::open_handlers(Streams streams) {
   if (!is_alive()) {
     return {};
   }
@@ -172,10 +179,36 @@ ActorCell::OpenHandlers ActorCell::open_handlers() {
   const bool answers_once = state_ == State::running && mine.stored &&
                             (!mine.stash || mine.stash->is_empty()) &&
                             mine.stored->has_open_request();
-  return {static_cast<std::uint32_t>(mine.tasks.size()),
-          mine.rare().late_work ? static_cast<std::uint32_t>(mine.rare().late_work.use_count() - 1) : 0,
-          answers_once || (mine.deferred && mine.deferred->has_admitted && has_put_aside()),
-          mine.stored && mine.stored->awaits_job_here()};
+  OpenHandlers open{
+      .has_more = answers_once || (mine.deferred && mine.deferred->has_admitted && has_put_aside()),
+      .awaits_job = mine.stored && mine.stored->awaits_job_here()};
+
+  const auto has_gone = [now = system().clock().now()](ReplyAddress asker, base::TimePoint deadline) {
+    return asker && (deadline <= now || is_given_up(asker));
+  };
+  // A coroutine with a ReplyTo still knows the number and the deadline of its request.
+  std::set<std::pair<base::ActorId, base::TimePoint>> unwanted;
+  for (const auto& piece : mine.rare().late_work.pieces()) {
+    if (has_gone(piece->asker, piece->deadline)) {
+      unwanted.emplace(piece->asker.request, piece->deadline);
+    } else {
+      ++open.replies;
+      open.has_marked |= piece->is_marked;
+    }
+  }
+  for (const RunningTask& task : mine.tasks) {
+    // Any other coroutine may be halfway through its effects, so it may finish without an asker (G12).
+    const bool is_idempotent =
+        task.message != nullptr && task.message->may_repeat != nullptr && !task.message->has_once;
+    const bool is_unwanted =
+        is_idempotent && (has_gone(task.asker.to, task.asker.deadline) ||
+                          unwanted.contains({task.asker.to.request, task.asker.deadline}));
+    if (task.writes_stream ? streams == Streams::counted : !is_unwanted) {
+      ++open.coroutines;
+      open.has_marked |= task.is_marked;
+    }
+  }
+  return open;
 }
 
 }  // namespace troupe::actors

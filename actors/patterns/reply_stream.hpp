@@ -315,7 +315,8 @@ Handled handle_stream(A& actor, ActorCell& cell, M& message) {
   if constexpr (IsTask<Returned>::value) {
     static_assert(std::is_same_v<Returned, Task<void>>,
                   "the handler of a stream returns Task<void> or void");
-    return cell.start_task(run_stream_handler<M>(actor, std::move(message), std::move(door)));
+    return cell.start_task(run_stream_handler<M>(actor, std::move(message), std::move(door)),
+                           /*writes_stream=*/true);
   } else {
     static_assert(std::is_void_v<Returned>, "the handler of a stream returns Task<void> or void");
     StreamDoor::Handling handling{*door};

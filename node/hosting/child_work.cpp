@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
-
 namespace troupe::node {
 
 void ChildWork::add(const std::vector<base::ActorId>& children) {
@@ -13,7 +11,8 @@ void ChildWork::add(const std::vector<base::ActorId>& children) {
   }
 }
 
-void ChildWork::inspect(const std::vector<base::ActorId>& children) {
+void ChildWork::inspect(const std::vector<base::ActorId>& children,
+                        actors::ActorCell::Streams streams) {
   add(children);
   const bool was_busy = count() > 0;
   std::erase_if(children_,
@@ -21,15 +20,15 @@ void ChildWork::inspect(const std::vector<base::ActorId>& children) {
   for (auto& [actor, child] : children_) {
     child.times_idle = was_busy ? 0 : child.times_idle;
     if (!std::exchange(child.is_asked, true)) {
-      ask(actor);
+      ask(actor, streams);
     }
   }
 }
 
-void ChildWork::ask(base::ActorId actor) {
-  const auto look = [self = shared_from_this(), actor] {
+void ChildWork::ask(base::ActorId actor, actors::ActorCell::Streams streams) {
+  const auto look = [self = shared_from_this(), actor, streams] {
     actors::ActorCell& cell = *actors::ActorCell::current();
-    const auto open = cell.open_handlers();
+    const auto open = cell.open_handlers(streams);
     const std::uint32_t work = cell.queued() + std::max(open.coroutines, open.replies);
     self->loop_.post([self, actor, work, below = cell.children()] {
       self->add(below);

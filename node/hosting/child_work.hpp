@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/actor_system.hpp"
+#include "actors/cell/actor_cell.hpp"
 #include "node/cluster_loop.hpp"
 
 namespace troupe::node {
@@ -19,7 +20,7 @@ class ChildWork : public std::enable_shared_from_this<ChildWork> {
   ChildWork(ClusterLoop& loop, actors::ActorSystem& system) : loop_(loop), system_(system) {}
 
   /// Asks each known descendant again, and these children.
-  void inspect(const std::vector<base::ActorId>& children);
+  void inspect(const std::vector<base::ActorId>& children, actors::ActorCell::Streams streams);
   /// Whether each was idle twice since the last one was busy: work may be passing between them.
   [[nodiscard]] bool is_done() const;
   /// The messages and handlers that were last seen. One for a child that has never got a turn.
@@ -34,7 +35,7 @@ class ChildWork : public std::enable_shared_from_this<ChildWork> {
   };
 
   void add(const std::vector<base::ActorId>& children);
-  void ask(base::ActorId actor);
+  void ask(base::ActorId actor, actors::ActorCell::Streams streams);
 
   ClusterLoop& loop_;
   actors::ActorSystem& system_;

@@ -16,6 +16,8 @@ constexpr base::Duration round_interval = std::chrono::milliseconds{5};
 /// the handlers that they let in.
 constexpr base::Duration first_window = std::chrono::milliseconds{500};
 constexpr base::Duration window_length = std::chrono::milliseconds{100};
+/// Kinds that work on begin no handler in the last quarter of the time, at most for so long.
+constexpr base::Duration last_handlers_time = std::chrono::seconds{5};
 
 /// Stands in the ledger for the message of a handler that was cut off.
 struct OpenHandler {
@@ -37,32 +39,68 @@ void Drainer::start(base::Duration time, std::function<void()> leave) {
   began_at_ = system_.clock().now();
   ends_at_ = base::later(began_at_, time);
   leave_ = std::move(leave);
-  pacer_.choose([this](const std::string& kind) { return only_passes_on(kind); });
   run_after(system_, time, [this] {
     crews_.end_all();
     crews_.cut_off([this](const std::string& crew, std::uint32_t jobs) {
       loop_.post([this, crew, jobs] { note_cut_off(crew, {.handlers = jobs}); });
     });
   });
-  const base::TimePoint half_time = base::later(began_at_, time / 2);
-  if (is_only_host()) {  // no slot can go before the others
-    pacer_.start(half_time, [this] {
-      shut_slots();
-      run_round();
-    });
+  bool is_only_host = false;
+  for (const auto& kind : kinds_.all()) {
+    if (has_other_host(kind->name)) {
+      working_on_.insert(kind->name);
+    } else {
+      is_only_host = true;
+      may_crews_need_node_ |= kind->options.workers == 0;
+    }
+  }
+  if (!is_only_host) {
+    this->leave();
+    run_round();
     return;
   }
-  shut_slots();
-  crews_.end_all();
+  for (const auto& [name, activation] : catalog_.activations()) {
+    const std::string& kind = catalog_.find_slot(*activation.slot)->kind;
+    if (activation.actor && working_on_.contains(kind) && !only_passes_on(kind)) {
+      ask_for_earlier_handlers(name, activation.actor, true);
+    }
+  }
+  run_after(system_, time - std::min(time / 4, last_handlers_time), [this] {
+    if (!std::exchange(working_on_, {}).empty()) {
+      earlier_.clear();  // inspect() finds these handlers now
+      shut_slots();
+    }
+  });
+  // No slot can go before the others.
+  pacer_.choose([this](const std::string& kind) { return stays_open(kind); });
+  pacer_.start(base::later(began_at_, time / 2), [this] {
+    shut_slots();
+    run_round();
+  });
+}
+
+/// Lets the slots go, each when its actors have ended.
+void Drainer::leave() {
+  const base::TimePoint now = system_.clock().now();
+  const bool has_open_slots = !std::exchange(working_on_, {}).empty() || !are_crews_ending_;
+  earlier_.clear();
+  if (has_open_slots) {
+    pacer_.choose([this](const std::string& kind) { return only_passes_on(kind); });
+    shut_slots();
+  }
+  if (!std::exchange(are_crews_ending_, true)) {
+    crews_.end_all();
+  }
   std::exchange(leave_, nullptr)();
-  pacer_.start(half_time, [this] { shut_slots(); });
-  run_round();
+  if (has_open_slots) {
+    pacer_.start(now + (ends_at_ - now) / 2, [this] { shut_slots(); });
+  }
 }
 
 /// The windows begin anew, for the open handlers of the slots that were shut last.
 void Drainer::shut_slots() {
   began_at_ = system_.clock().now();
-  catalog_.begin_drain([this](const std::string& kind) { return only_passes_on(kind); },
+  catalog_.begin_drain([this](const std::string& kind) { return stays_open(kind); },
                        [this](const std::string& slot) { return pacer_.holds_back(slot); });
 }
 
@@ -73,10 +111,49 @@ bool Drainer::only_passes_on(const std::string& kind) const {
   return kind.starts_with("system/") || (hosted != nullptr && hosted->options.workers > 0);
 }
 
-bool Drainer::is_only_host() const {
-  return std::ranges::any_of(kinds_.all(), [this](const auto& kind) {
-    return std::ranges::all_of(hosted_.hosts_of(kind->name),
-                               [this](const base::NodeId& host) { return host == system_.node(); });
+bool Drainer::stays_open(const std::string& kind) const {
+  return only_passes_on(kind) || working_on_.contains(kind);
+}
+
+bool Drainer::has_other_host(const std::string& kind) const {
+  return std::ranges::any_of(hosted_.hosts_of(kind),
+                             [this](const base::NodeId& host) { return host != system_.node(); });
+}
+
+actors::ActorCell::Streams Drainer::streams() const {
+  using Streams = actors::ActorCell::Streams;
+  const bool has_time = system_.clock().now() < began_at_ + stream_time && !is_overdue();
+  return has_time ? Streams::counted : Streams::left_out;
+}
+
+// The handlers that were open at the start may need the kinds that only this node hosts. Later ones
+// are no better off than those of other nodes, or a busy actor would keep the node for ever.
+
+void Drainer::watch_earlier_handlers() {
+  std::erase_if(earlier_, [this](const auto& entry) {
+    return catalog_.actor_of(entry.first) != entry.second.actor;
+  });
+  for (const auto& [name, earlier] : earlier_) {
+    if (!earlier.is_asked) {
+      ask_for_earlier_handlers(name, earlier.actor, false);
+    }
+  }
+}
+
+void Drainer::ask_for_earlier_handlers(const std::string& name, base::ActorId actor, bool is_first) {
+  earlier_[name] = {.actor = actor, .is_asked = true};
+  system_.run_in_turn(actor, [this, name, is_first, streams = streams()] {
+    actors::ActorCell& cell = *actors::ActorCell::current();
+    if (is_first) {
+      cell.mark_open_handlers();
+    }
+    loop_.post([this, name, is_open = cell.open_handlers(streams).has_marked] {
+      if (const auto at = earlier_.find(name); at != earlier_.end() && is_open) {
+        at->second.is_asked = false;
+      } else {
+        earlier_.erase(name);
+      }
+    });
   });
 }
 
@@ -84,6 +161,7 @@ void Drainer::run_round() {
   if (claims_.is_closed()) {
     return;
   }
+  watch_earlier_handlers();
   const Round round = plan_round();
   std::size_t draining = 0;
   for (const auto& [slot_name, slot] : catalog_.slots()) {
@@ -126,6 +204,9 @@ Drainer::Round Drainer::plan_round() {
       }
     }
   }
+  for (const auto& [name, earlier] : earlier_) {
+    round->open_actors.insert(earlier.actor.value);
+  }
   round->is_wide = leave_ && are_crews_ending_;
   const base::Duration passed = system_.clock().now() - began_at_;
   for (base::Duration at = first_window; at <= std::min(passed, (ends_at_ - began_at_) / 2);
@@ -167,10 +248,10 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
   progress.is_asked = true;
   // Its next holder would come too late for the results that this node keeps.
   const bool is_last_host = leave_ != nullptr;
-  system_.run_in_turn(progress.actor, [this, name, round, is_new, is_last_host] {
+  system_.run_in_turn(progress.actor, [this, name, round, is_new, is_last_host, streams = streams()] {
     actors::ActorCell& cell = *actors::ActorCell::current();
     cell.defer_messages();
-    const auto before = cell.open_handlers();
+    const auto before = cell.open_handlers(actors::ActorCell::Streams::counted);
     const std::vector<base::ActorId> children = cell.children();
     const bool can_use_messages = before.coroutines > 0 ? !cell.holds_mailbox_while_waiting()
                                                         : before.replies > 0 || !children.empty();
@@ -180,7 +261,7 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
                (before.replies > 0 && (round->is_wide || !message.reply()));
       });
     }
-    const auto open = cell.open_handlers();
+    const auto open = cell.open_handlers(streams);
     const Progress seen{.actor = cell.id(),
                         .is_open = is_open(open) || (is_last_host && open.awaits_job),
                         .handlers = std::max(open.coroutines, open.replies)};
@@ -196,7 +277,7 @@ void Drainer::on_inspected(const std::string& name, Progress progress,
   if (!children.empty()) {
     const auto& known = progress_[name].children;
     progress.children = known ? known : std::make_shared<ChildWork>(loop_, system_);
-    progress.children->inspect(children);
+    progress.children->inspect(children, streams());
     progress.is_open = progress.is_open || !progress.children->is_done();
   }
   if (progress.is_open && !is_overdue()) {
@@ -230,11 +311,12 @@ void Drainer::note_cut_off(const std::string& name, const Progress& progress) {
 
 /// Open handlers may need the crews, and the crews may need named actors.
 void Drainer::leave_if_done() {
-  if (leave_ && (progress_.empty() || is_overdue()) && !std::exchange(are_crews_ending_, true)) {
+  const bool has_no_handler = progress_.empty() && earlier_.empty();
+  if (leave_ && (has_no_handler || is_overdue()) && !std::exchange(are_crews_ending_, true)) {
     crews_.end_all();
   }
-  if (leave_ && are_crews_ending_ && (!crews_.is_busy() || is_overdue())) {
-    std::exchange(leave_, nullptr)();
+  if (leave_ && are_crews_ending_ && (!may_crews_need_node_ || !crews_.is_busy() || is_overdue())) {
+    leave();
   }
 }
 

@@ -24,9 +24,16 @@ namespace troupe::node {
 /// - in a few short windows, any message from an actor, because a chain may pass other nodes
 ///
 /// Such a message also starts its actor again, if open handlers keep its slot on this node.
+///
+/// If only this node hosts some kinds, it stays a full member while open handlers and jobs may need
+/// them. Meanwhile the kinds that other nodes host too work on as before.
+///
 /// Owned by the cluster thread.
 class Drainer {
  public:
+  /// A stream may have no end, so the drain waits only so long for a coroutine that writes one.
+  static constexpr base::Duration stream_time = std::chrono::seconds{3};
+
   Drainer(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,
           const HostedKinds& hosted, const NameDirectory& names, const Claims& claims,
           Catalog& catalog, Crews& crews)
@@ -63,9 +70,17 @@ class Drainer {
     std::uint32_t handlers = 0;
     std::shared_ptr<ChildWork> children{};  ///< null if it has had none
   };
+  /// An actor that works on, and may still have a handler from before the drain.
+  struct Earlier {
+    base::ActorId actor{};
+    bool is_asked = false;
+  };
   using Round = std::shared_ptr<const Admission>;
 
   void shut_slots();
+  void leave();
+  void watch_earlier_handlers();
+  void ask_for_earlier_handlers(const std::string& name, base::ActorId actor, bool is_first);
   void run_round();
   [[nodiscard]] Round plan_round();
   void start_needed(const Round& round);
@@ -75,7 +90,9 @@ class Drainer {
   void note_cut_off(const std::string& name, const Progress& progress);
   void leave_if_done();
   [[nodiscard]] bool only_passes_on(const std::string& kind) const;
-  [[nodiscard]] bool is_only_host() const;
+  [[nodiscard]] bool stays_open(const std::string& kind) const;
+  [[nodiscard]] bool has_other_host(const std::string& kind) const;
+  [[nodiscard]] actors::ActorCell::Streams streams() const;
   [[nodiscard]] bool is_overdue() const { return system_.clock().now() >= ends_at_; }
 
   ClusterLoop& loop_;
@@ -91,6 +108,10 @@ class Drainer {
   base::TimePoint began_at_{};
   base::TimePoint ends_at_{};
   bool are_crews_ending_ = false;
+  bool may_crews_need_node_ = false;  ///< only this node hosts some kind that is no pool
+  /// The kinds with another host, while they work on here.
+  std::set<std::string> working_on_;
+  std::map<std::string, Earlier> earlier_;
   std::map<std::string, Progress> progress_;
   std::map<std::string, std::uint32_t> cut_off_;
 };

@@ -292,9 +292,11 @@ void Hosting::on_record(const registry::Record& record) {
 
 void Hosting::drain(base::Duration time, std::function<void()> leave) {
   is_draining_ = true;
-  waker_.stop();
   rebalancer_.stop();
-  drainer_.start(time, std::move(leave));
+  drainer_.start(time, [this, leave = std::move(leave)] {
+    waker_.stop();  // until now, the reminders of the kinds that work on come here
+    leave();
+  });
 }
 
 std::map<std::string, std::uint32_t> Hosting::cut_off() const {
@@ -375,6 +377,7 @@ std::vector<Hosting::Movable> Hosting::movable_actors(std::size_t names_max) con
     const auto kind = parts_.kinds.find(slot.kind);
     Movable movable{name, slot.actors,
                     kind != nullptr && kind->type->state != nullptr && kind->options.workers == 0};
+    movable.is_pool = kind != nullptr && kind->options.workers > 0;
     for (auto at = slot.names.begin();
          at != slot.names.end() && movable.first_names.size() < names_max; ++at) {
       if (slot.actors == slot.names.size() || catalog_.actor_of(*at)) {

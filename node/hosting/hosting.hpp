@@ -120,6 +120,7 @@ class Hosting {
     std::uint32_t actors = 0;
     bool remembers = false;                  ///< they have TROUPE_STATE
     std::vector<std::string> first_names{};  ///< at least one
+    bool is_pool = false;
   };
   /// Names at most `names_max` actors of each slot.
   [[nodiscard]] std::vector<Movable> movable_actors(std::size_t names_max) const;

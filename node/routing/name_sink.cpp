@@ -1,6 +1,7 @@
 #include "node/routing/name_sink.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <iterator>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "actors/rules/name_rule.hpp"
 #include "base/wire/record.hpp"
 #include "actors/patterns/topic.hpp"
+#include "actors/state/job_messages.hpp"
 #include "node/routing/name_directory.hpp"
 #include "node/routing/remote_sink.hpp"
 
@@ -449,10 +451,16 @@ std::size_t NameSink::close() {
     base::MutexLock lock{mutex()};
     ended = take_waiting();
   }
-  // What a topic tells its successor about subscribers is no message of the program.
-  const auto lost = std::ranges::count_if(ended, [](const Parked& each) {
-    return each.message->type_id != actors::message_type<actors::TopicRelayHere>.id &&
-           each.message->type_id != actors::message_type<actors::TopicBefore>.id;
+  // What a topic tells its successor about subscribers is no message of the program. Deliveries and
+  // jobs are stored with their senders, which send them again.
+  constexpr std::array not_lost{actors::message_type<actors::TopicRelayHere>.id,
+                                actors::message_type<actors::TopicBefore>.id,
+                                actors::message_type<actors::StoredDelivery>.id,
+                                actors::message_type<actors::UrgentDelivery>.id,
+                                actors::message_type<actors::JobOffer>.id,
+                                actors::message_type<actors::RunStep>.id};
+  const auto lost = std::ranges::count_if(ended, [&](const Parked& each) {
+    return std::ranges::find(not_lost, each.message->type_id) == not_lost.end();
   });
   for (Parked& each : ended) {
     system().dead_letter(name(), std::move(each.message),
