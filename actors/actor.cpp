@@ -150,6 +150,9 @@ void Actor::deliver_any(const AnyRef& to, const Envelope& message, const Deliver
   }
   cell_->parts().stored->keeper().tables().get<Outbox>().add(to, *message, options, traits);
 }
+void detail::cancel_deliveries(ActorCell& cell, const MessageType& message, std::string_view key) {
+  state_for(cell, "cancel() of a message").tables().get<Outbox>().cancel(message.id, std::string{key});
+}
 void Actor::remind_any(base::WallTime from, base::Duration delay, const Envelope& message,
                        std::string_view key) {
   reminders_for(*cell_, *message)

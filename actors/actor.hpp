@@ -21,6 +21,7 @@
 #include "actors/rules/exit_reason.hpp"
 #include "actors/spawn_options.hpp"
 #include "actors/state/delivery.hpp"
+#include "actors/state/job_context.hpp"
 #include "actors/state/replied.hpp"
 #include "actors/state/state_fields.hpp"
 #include "base/clock.hpp"
@@ -32,7 +33,8 @@ namespace troupe::actors {
 class ActorSystem;
 namespace detail {
 [[nodiscard]] ActorCell& cell_of(const Actor& actor);
-}
+void cancel_deliveries(ActorCell& cell, const MessageType& message, std::string_view key);
+}  // namespace detail
 
 /// Tells an actor that it has been idle; see set_receive_timeout().
 struct ReceiveTimeout {};
@@ -48,6 +50,23 @@ struct Terminated {
   /// Of an actor below this one that failed too often. Otherwise empty.
   std::string name{};
 };
+
+namespace detail {
+
+template <int>
+struct ConstantPriority;
+
+template <class M>
+constexpr int priority() {
+  if constexpr (requires { typename ConstantPriority<int{M::priority}>; }) {
+    static_assert(M::priority >= -128 && M::priority <= 127, "a priority is from -128 to 127");
+    return M::priority;
+  } else {
+    return 0;
+  }
+}
+
+}  // namespace detail
 
 enum class Handled : std::uint8_t {
   done,
@@ -97,7 +116,8 @@ struct ActorType {
   JobTraits (*job_traits)(const MessageBlock& message, const void* context) = nullptr;
   /// The handler of Replied for a message type, by its number. Returns null if there is none.
   detail::RepliedHandler::Function (*replied)(std::uint32_t type_id) = nullptr;
-  /// `unhandled` gets each JobOffer, and passes it on to a worker.
+  /// `unhandled` gets each JobOffer at once, also while it holds its mailbox, and passes it on to a
+  /// worker.
   bool passes_jobs_on = false;
   /// on_start() sets its timers and subscriptions again, so they do not keep it on its node.
   bool restores_on_start = false;
@@ -121,6 +141,7 @@ struct ActorType {
 ///                                  `static constexpr bool reentrant = true`
 ///   void on(const M&, ReplyTo<R>)  replies later, or forwards the request; also as a coroutine:
 ///                                  Task<> on(M, ReplyTo<R>)
+///   … on(M, JobContext)            one of the first three, for a job that may be stopped
 ///   … on(M, StreamWriter<T>)       replies with many values; see reply_stream.hpp
 ///
 /// These public member functions are optional:
@@ -140,6 +161,7 @@ struct ActorType {
 /// What a handler throws:
 ///
 /// - Refusal: the asker gets the refusal, and the actor continues.
+/// - RetryAfter: a job, a delivery or a reminder comes again, and the actor continues.
 /// - Any other exception: the ask fails, and so does the actor. This includes the WrongResult that
 ///   a Result throws when a handler reads a value that it does not hold.
 ///
@@ -260,7 +282,8 @@ class Actor {
   /// - This actor needs TROUPE_STATE. To outlive their nodes, both actors need a name, and the
   ///   reference must be one from find().
   /// - For a pool, or another receiver without TROUPE_STATE, the message must be `idempotent`. Such
-  ///   a job runs at least once, and in any order.
+  ///   a job runs at least once, and may have a time limit and a priority. It waits for a name
+  ///   that no node has yet, if the reference names the class.
   /// - A Refusal undoes what the receiver's handler has changed and sent. So does any other error
   ///   with which it answers, and that counts as a failed attempt.
   /// - While 10,000 messages or 200,000 jobs of this actor wait, so does its mailbox.
@@ -277,7 +300,17 @@ class Actor {
       (void)mistake::ReceiverNeedsState<M, ProtocolOf<T>, T>{};
     }
     deliver_any(to, Envelope::of(BlockKind::message, message_type<M>, std::move(message)), options,
-                {is_idempotent<M>, knows_class, lacks_state});
+                {is_idempotent<M>, knows_class, lacks_state, detail::priority<M>()});
+  }
+  /// Cancels the messages M that this actor has given to deliver() with this key. The order is stored
+  /// with the handler's changes. Each message ends as Undelivered, unless its handler has ended.
+  ///
+  /// - A job that waits never begins. One that runs gets its stop token; see JobContext.
+  /// - A receiver with state refuses the message when its turn comes.
+  /// - The empty key stands for the messages without one.
+  template <base::Message M>
+  void cancel(std::string_view key) {
+    detail::cancel_deliveries(*cell_, message_type<M>, key);
   }
 
   /// Has this actor handle a message at a time of the calendar, also if it sleeps, moves or loses

@@ -85,6 +85,10 @@ struct SpawnOptions {
   /// alone what is due, the actor gets no object before its first message.
   enum class Woken : std::uint8_t { no, maybe, yes };
   Woken woken = Woken::no;
+  /// For a pool: how many jobs of deliver() may run at once, in the whole cluster. 0: no limit.
+  std::uint32_t running_jobs_max = 0;
+  /// For a pool: how many jobs may begin in a second, evenly, in the whole cluster. 0: no limit.
+  double jobs_per_second = 0;
 
   static constexpr RestartPolicy restart_default{.restart = Restart::transient};
   static constexpr base::Duration stop_timeout_default = std::chrono::seconds{5};

@@ -34,6 +34,7 @@ using actors::ExitReason;
 using actors::first_of;
 using actors::FirstReply;
 using actors::gather;
+using actors::JobContext;
 using actors::log_error;
 using actors::log_info;
 using actors::log_warning;
@@ -54,6 +55,7 @@ using actors::ReplyTo;
 using actors::Resize;
 using actors::Restart;
 using actors::RestartPolicy;
+using actors::RetryAfter;
 #ifndef TROUPE_ROUTING_FUNCTIONS  // see docs/compatibility.md
 using actors::Routing;
 #endif

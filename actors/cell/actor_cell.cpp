@@ -89,6 +89,7 @@ void ActorCell::abandon() {
     }
     parts_->on_left = nullptr;
     parts_->use_rare().successor = {};
+    parts_->use_rare().offers.reset();
   }
   flush_stash();
   flush_mailbox();
@@ -124,6 +125,7 @@ Runnable::After ActorCell::run(Turn turn) {
   }
   std::uint32_t handled = 0;
   std::uint32_t control = 0;
+  bool has_read_mailbox = false;
   TurnClock time{system().clock()};
   for (;;) {
     if (has_control()) {
@@ -149,6 +151,10 @@ Runnable::After ActorCell::run(Turn turn) {
       } else {
         let_senders_in();
       }
+      // Jobs and messages take turns, so that neither starves the others.
+      if (has_read_mailbox && parts_ && parts_->rare_part) [[unlikely]] {
+        (void)begin_next_job();
+      }
       return After::again;
     }
     if (parts_ && has_next_aside(*parts_)) [[unlikely]] {
@@ -158,6 +164,10 @@ Runnable::After ActorCell::run(Turn turn) {
     }
     MessageInHand message = next_message();
     if (!message) {
+      if (parts_ && parts_->rare_part && begin_next_job()) [[unlikely]] {
+        ++handled;
+        continue;
+      }
       let_senders_in();
       // A waiting sender has either seen the free places, or is seen here.
       if (try_idle()) {
@@ -169,6 +179,7 @@ Runnable::After ActorCell::run(Turn turn) {
       continue;
     }
     handled += 1 + TurnClock::take_charge();
+    has_read_mailbox = true;
     if (is_dormant()) [[unlikely]] {
       parts_->use_stash().put_next(message.take());
       system().count_delivered();  // as in the stash
@@ -348,7 +359,7 @@ void ActorCell::finish_message(MessageInHand& message, Handled handled) {
       system().ledger().count_handled(type().kind);
       return;
     case Handled::not_understood:
-      if (take_pair(message) || take_job(message)) {
+      if (take_pair(message) || take_delivery_as_job(message)) {
         return;
       }
       if (type().unhandled != nullptr && message->reply().sink != this) {  // else a reminder
@@ -389,34 +400,75 @@ void ActorCell::finish_message(MessageInHand& message, Handled handled) {
   }
 }
 
-/// For a message of deliver() to an actor without state, and the offer of a job. Returns false if it
-/// is another message, or if the actor has workers for it.
-bool ActorCell::take_job(MessageInHand& message) {
-  const bool is_delivery = message->type_id == message_type<StoredDelivery>.id;
-  if (!is_delivery && (message->type_id != message_type<JobOffer>.id || type().passes_jobs_on)) {
+/// For a message of deliver() to an actor without state. Returns false if it is another message.
+bool ActorCell::take_delivery_as_job(MessageInHand& message) {
+  if (message->type_id != message_type<StoredDelivery>.id) {
     return false;
   }
-  if (is_delivery) {
-    const auto delivery = value_in<StoredDelivery>(*message);
-    if (!delivery.ok() || !ask_for_job(*delivery, *message)) {
-      delivery.ok() ? make_dead_letter(message, base::Outcome::refused, receiver_lacks_state)
-                    : make_dead_letter(message, base::Outcome::undecodable, delivery.error().context);
-      return true;
-    }
-  } else if (const auto offer = value_in<JobOffer>(*message, decode_context()); offer.ok()) {
-    run_offered_job(*this, offer.value(), {message->reply(), message->by_name, message->deadline});
+  const auto delivery = value_in<StoredDelivery>(*message);
+  if (!delivery.ok()) {
+    make_dead_letter(message, base::Outcome::undecodable, delivery.error().context);
+  } else if (!ask_for_job(*delivery, *message)) {
+    make_dead_letter(message, base::Outcome::refused, receiver_lacks_state);
   } else {
-    make_dead_letter(message, base::Outcome::undecodable, offer.error().context);
-    return true;
+    message.drop();
+    system().count_delivered();
   }
-  message.drop();
-  system().count_delivered();
   return true;
+}
+
+void ActorCell::take_offer(Envelope offer) {
+  if (type().passes_jobs_on && is_running() && has_object()) {
+    guarded([&] { type().unhandled(*actor_, std::move(offer)); });
+    after_user_code();
+  } else if (type().passes_jobs_on || !is_alive() || parts().deferred) {
+    ReplyRight{offer->reply(), offer->by_name, offer->deadline}.fail(
+        {AskError::Kind::not_run, base::Outcome::stopped, "the actor is ending or leaving"});
+  } else {
+    std::unique_ptr<OfferQueue>& offers = parts_->use_rare().offers;
+    if (!offers) {
+      offers = std::make_unique<OfferQueue>();
+    }
+    offers->push(std::move(offer), decode_context(), system().clock().coarse_now());
+  }
+}
+
+/// Returns false if no offer waits.
+bool ActorCell::begin_next_job() {
+  OfferQueue* const offers = parts_->rare().offers.get();
+  if (offers == nullptr || offers->is_empty() || !is_running() || has_lease_run_out()) {
+    return false;
+  }
+  Envelope offer = offers->pop(system().clock().coarse_now());
+  if (offer) {
+    run_offered_job(*this, std::move(offer));
+  }
+  return true;
+}
+
+JobContext ActorCell::job_context() const {
+  const bool is_job = parts_ && asker_ != nullptr && asker_->to.request &&
+                      asker_->to.request == parts_->rare().job_request;
+  return is_job ? parts_->rare().job : JobContext{};
+}
+
+void ActorCell::end_task(base::ActorId request) {
+  std::vector<RunningTask>& tasks = parts().tasks;
+  const auto task = std::ranges::find_if(tasks, [&](const RunningTask& each) {
+    return each.asker.to.request == request && each.asker.to.sink != this;
+  });
+  if (task != tasks.end()) {
+    parts_->suspended->end_task(request);
+    const RunningTask ended = std::move(*task);
+    tasks.erase(task);
+  }
 }
 
 void ActorCell::take_urgent(Envelope message) {
   if (message->type_id == message_type<RunStep>.id) {
     take_run_step(*this, std::move(message));
+  } else if (message->type_id == message_type<JobOffer>.id) {
+    take_offer(std::move(message));
   } else if (type().state != nullptr) {
     parts_->stored->add_urgent(std::move(message));
   } else if (const auto urgent = value_in<UrgentDelivery>(*message);
@@ -458,6 +510,14 @@ void ActorCell::note_exception() {
   } catch (const Refusal& refusal) {
     take_reply_right().fail(refusal.error());
     return;
+  } catch (const RetryAfter& retry) {
+    // Nobody would send a tell again, so that must not pass in silence.
+    if (is_asked()) {
+      take_reply_right().fail({AskError::Kind::may_have_run, base::Outcome::refused, retry.what(),
+                               base::Errc::unavailable});
+      return;
+    }
+    parts().use_rare().crash_text = std::string{"no sender waits, but "} + retry.what();
   } catch (...) {
     parts().use_rare().crash_text = detail::text_of_exception();
   }
@@ -498,6 +558,9 @@ Handled ActorCell::start_task(Task<Envelope> task, bool writes_stream) {
                    .asker = asker_ != nullptr ? std::exchange(*asker_, {}) : Asker{},
                    .message = HandlerScope::current().type,
                    .writes_stream = writes_stream});
+  if (parts_->suspended) {
+    parts_->suspended->begin_task(tasks.back().asker.to.request);
+  }
   tasks.back().task.start();  // starts no other task
   const bool suspended = !tasks.back().task.done();
   collect_finished_tasks();

@@ -107,6 +107,8 @@ class ActorCell final : public Inbox {
       add_current_trace(message);
     }
   }
+  /// Empty unless the message in hand is a job.
+  [[nodiscard]] JobContext job_context() const;
   void reply(Envelope value);
   [[nodiscard]] ReplyRight take_reply_right();
   template <class R>
@@ -192,8 +194,10 @@ class ActorCell final : public Inbox {
   void skip_state_comparison();
   /// See StoredActor::begin_once().
   [[nodiscard]] bool begin_once(OnceRequest once, const MessageBlock& message);
-  /// An UrgentDelivery or a RunStep has passed the mailbox.
+  /// An UrgentDelivery, a JobOffer or a RunStep has passed the mailbox.
   void take_urgent(Envelope message);
+  /// Destroys the coroutine that handles this request, if one waits. The others go on.
+  void end_task(base::ActorId request);
   /// The store has answered, and the actor may have waited for that to end.
   void go_on_stopping();
   /// Ends the actor once its children have ended.
@@ -235,7 +239,9 @@ class ActorCell final : public Inbox {
   void make_dead_letter(MessageInHand& message, base::Outcome outcome, std::string why);
   void finish_message(MessageInHand& message, Handled handled);
   bool take_pair(MessageInHand& message);
-  bool take_job(MessageInHand& message);
+  bool take_delivery_as_job(MessageInHand& message);
+  void take_offer(Envelope offer);
+  [[nodiscard]] bool begin_next_job();
   [[nodiscard]] StoredActor* stored_of_object() const;
   template <class Function>
   void guarded(Function&& function);

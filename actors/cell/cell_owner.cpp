@@ -99,6 +99,12 @@ void CellOwner::request(const AnyRef& to, Envelope message, base::Duration timeo
   send_request(to, std::move(message), timeout, std::move(on_reply));
 }
 
+void CellOwner::await_receiver(const std::string& name, std::function<void()> function) {
+  cell_.system().absent_receivers().wait(name, [to = port(), function = std::move(function)] {
+    to.post(InTurn::while_running, function);
+  });
+}
+
 std::uint64_t CellOwner::next_delivery_number(std::uint64_t last) {
   return last % SystemCore::delivery_numbers == 0 ? cell_.system().take_delivery_numbers()
                                                   : last + 1;
@@ -136,11 +142,12 @@ base::Result<void> CellOwner::tell_replied(const OutboxEntry& entry, base::ByteV
   return {};
 }
 
-void CellOwner::tell_undelivered(const OutboxEntry& entry, const std::string& why) {
+void CellOwner::tell_undelivered(const OutboxEntry& entry, const DeliveryEnd& end) {
   if (cell_.type().undelivered == nullptr) {  // another version of the class has delivered it
     throw std::logic_error{"the class has no handler of Undelivered"};
   }
-  cell_.type().undelivered(cell_.object(), {entry.to, why, entry.content, decode_context()});
+  cell_.type().undelivered(cell_.object(), {entry.to, end.why, entry.content, decode_context(),
+                                            end.reason, end.code, entry.terms.key});
 }
 
 WorkBook& CellOwner::work_book() {

@@ -33,6 +33,7 @@ class CellOwner final : public WorkOwner {
   [[nodiscard]] const void* decode_context() const override;
   void request(const AnyRef& to, Envelope message, base::Duration timeout,
                OnReply on_reply) override;
+  void await_receiver(const std::string& name, std::function<void()> function) override;
   [[nodiscard]] std::uint64_t next_delivery_number(std::uint64_t last) override;
   [[nodiscard]] std::optional<bool> hosts_message(const std::string& name,
                                                   std::uint32_t type_id) const override;
@@ -42,7 +43,7 @@ class CellOwner final : public WorkOwner {
   [[nodiscard]] bool has_replied_handler(std::uint32_t type_id) const override;
   [[nodiscard]] base::Result<void> tell_replied(const OutboxEntry& entry,
                                                 base::ByteView reply) override;
-  void tell_undelivered(const OutboxEntry& entry, const std::string& why) override;
+  void tell_undelivered(const OutboxEntry& entry, const DeliveryEnd& end) override;
 
   [[nodiscard]] WorkBook& work_book() override;
   void note_event(Incident incident) override;

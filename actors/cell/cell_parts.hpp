@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/offer_queue.hpp"
 #include "actors/cell/parts/actor_timers.hpp"
 #include "actors/cell/parts/interceptor.hpp"
 #include "actors/cell/parts/late_work.hpp"
@@ -60,6 +61,8 @@ struct ActorCell::Parts {
     /// The message that has failed is to blame, not the actor. Until the failure is answered.
     bool restarts_at_once = false;
     base::ActorId job_request;  ///< of the last job that has begun here
+    JobContext job;             ///< of the same
+    std::unique_ptr<OfferQueue> offers;
     std::vector<Envelope> postponed_work;  ///< see Control::work
     std::string undecodable;
     std::string exit_text;

@@ -68,17 +68,17 @@ Envelope reply_envelope(Value&& value) {
 #pragma GCC diagnostic ignored "-Wsubobject-linkage"
 #endif
 /// Runs a coroutine handler. Owns the message and returns the reply.
-template <class M, class A>
-Task<Envelope> run_handler(A& actor, M message) {
-  using Returned = decltype(actor.on(std::move(message)));
+template <class M, class A, class... Context>
+Task<Envelope> run_handler(A& actor, M message, Context... context) {
+  using Returned = decltype(actor.on(std::move(message), context...));
   if constexpr (std::is_void_v<typename Returned::Value>) {
     if constexpr (!std::is_void_v<ReplyOf<M>>) {
       (void)mistake::HandlerReturnsNoReply<M, ProtocolOf<A>, void, ReplyOf<M>>{};
     }
-    co_await actor.on(std::move(message));
+    co_await actor.on(std::move(message), context...);
     co_return Envelope::of(BlockKind::reply, message_type<Done>, Done{});
   } else {
-    auto value = co_await actor.on(std::move(message));
+    auto value = co_await actor.on(std::move(message), context...);
     co_return reply_envelope<M, A>(std::move(value));
   }
 }
@@ -124,6 +124,42 @@ base::Result<void> check_stored_reply(base::ByteView reply, std::uint32_t shape,
   return {};
 }
 
+/// Fits a parameter of the type JobContext, and none that could also take any copyable value.
+struct OnlyJobContext {
+  OnlyJobContext(const OnlyJobContext&) = delete;
+  operator JobContext() const;
+};
+
+/// Calls a handler that answers by what it returns.
+template <class M, class A, class... Context>
+[[gnu::always_inline]] inline Handled call_on(A& actor, ActorCell& cell, M& message,
+                                              Context... context) {
+  using Returned = decltype(actor.on(std::move(message), context...));
+  if constexpr (IsTask<Returned>::value) {
+    return cell.start_task(run_handler<M>(actor, std::move(message), context...));
+  } else if constexpr (std::is_void_v<Returned>) {
+    if constexpr (!std::is_void_v<ReplyOf<M>>) {
+      (void)mistake::HandlerReturnsNoReply<M, ProtocolOf<A>, void, ReplyOf<M>>{};
+    }
+    actor.on(std::move(message), context...);
+    if (cell.is_asked()) {
+      cell.reply(Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
+    }
+    return Handled::done;
+  } else {
+    auto value = actor.on(std::move(message), context...);
+    if constexpr (StateOf::is_named<A> && sizeof...(Context) == 0) {
+      if constexpr (is_constant_handler<M, A>()) {
+        cell.skip_state_comparison();
+      }
+    }
+    if (cell.is_asked()) {
+      cell.reply(reply_envelope<M, A>(std::move(value)));
+    }
+    return Handled::done;
+  }
+}
+
 template <class M, class A>
 Handled handle(A& actor, ActorCell& cell, M& message, [[maybe_unused]] const MessageBlock& block) {
   const HandlerScope scope{{.type = &message_type<M>}};
@@ -151,34 +187,13 @@ Handled handle(A& actor, ActorCell& cell, M& message, [[maybe_unused]] const Mes
     }
   } else if constexpr (IsStream<ReplyOf<M>>::value) {
     return handle_stream(actor, cell, message);
+  } else if constexpr (requires(const OnlyJobContext& job) { actor.on(std::move(message), job); }) {
+    return call_on<M>(actor, cell, message, cell.job_context());
   } else if constexpr (!requires { actor.on(std::move(message)); }) {
     (void)mistake::ActorLacksHandler<M, ProtocolOf<A>, A>{};
     return Handled::not_understood;
   } else {
-    using Returned = decltype(actor.on(std::move(message)));
-    if constexpr (IsTask<Returned>::value) {
-      return cell.start_task(run_handler<M>(actor, std::move(message)));
-    } else if constexpr (std::is_void_v<Returned>) {
-      if constexpr (!std::is_void_v<ReplyOf<M>>) {
-        (void)mistake::HandlerReturnsNoReply<M, ProtocolOf<A>, void, ReplyOf<M>>{};
-      }
-      actor.on(std::move(message));
-      if (cell.is_asked()) {
-        cell.reply(Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
-      }
-      return Handled::done;
-    } else {
-      auto value = actor.on(std::move(message));
-      if constexpr (StateOf::is_named<A>) {
-        if constexpr (is_constant_handler<M, A>()) {
-          cell.skip_state_comparison();
-        }
-      }
-      if (cell.is_asked()) {
-        cell.reply(reply_envelope<M, A>(std::move(value)));
-      }
-      return Handled::done;
-    }
+    return call_on<M>(actor, cell, message);
   }
 }
 
@@ -255,19 +270,6 @@ Handled dispatch_to(A& actor, ActorCell& cell, MessageBlock& block,
           (result = handle_block<Messages>(actor, cell, block), true)) ||
          ...);
   return result;
-}
-
-template <int>
-struct ConstantPriority;
-
-template <class M>
-constexpr int priority() {
-  if constexpr (requires { typename ConstantPriority<int{M::priority}>; }) {
-    static_assert(M::priority >= -128 && M::priority <= 127, "a priority is from -128 to 127");
-    return M::priority;
-  } else {
-    return 0;
-  }
 }
 
 template <class... Messages>

@@ -22,7 +22,8 @@ constexpr std::uint32_t room_max = 4'096;
 constexpr bool passes_mailbox(std::uint32_t type_id) {
   constexpr std::uint32_t urgent = message_type<UrgentDelivery>.id;
   constexpr std::uint32_t run_step = message_type<RunStep>.id;
-  return type_id == urgent || type_id == run_step;
+  constexpr std::uint32_t offer = message_type<JobOffer>.id;
+  return type_id == urgent || type_id == run_step || type_id == offer;
 }
 
 /// `answer` is that to an open request. OpenRequests::open() has given the request's number.

@@ -1,11 +1,13 @@
 #include "actors/cell/job_run.hpp"
 
+#include <atomic>
 #include <memory>
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/durable/outbox.hpp"
+#include "actors/durable/retry.hpp"
 
 namespace troupe::actors {
 
@@ -13,6 +15,9 @@ namespace {
 
 /// The sender may have to store the attempt first.
 constexpr base::Duration permit_time = std::chrono::seconds{30};
+/// So long a blocking handler has to notice its stop token, before it loses its place.
+constexpr base::Duration stop_grace = std::chrono::seconds{1};
+constexpr const char* worker_left_text = "its handler ignores the stop token";
 
 void answer_done(ReplyRight& asker) {
   ActorCell::call_outside(
@@ -30,64 +35,139 @@ RunReport report_of(const Envelope& reply, bool is_expected) {
       (error.outcome == base::Outcome::refused || error.outcome == base::Outcome::undecodable) &&
       error.code != base::Errc::version_mismatch;  // a renamed field always waits
   if (error.kind == AskError::Kind::may_have_run) {
-    return {RunReport::State::failed, error.reason};
+    const bool is_postponed = RetryAfter::delay_in(error.reason).has_value();
+    return {is_postponed ? RunReport::State::not_begun : RunReport::State::failed,
+            cut_reason(error.reason)};
   }
   const bool is_final = error.kind == AskError::Kind::refusal || (is_strange && !is_expected);
-  return {is_final ? RunReport::State::refused : RunReport::State::not_begun, error.reason};
+  return {.state = is_final ? RunReport::State::refused : RunReport::State::not_begun,
+          .why = cut_reason(error.reason),
+          .code = error.kind == AskError::Kind::refusal ? error.code : base::Errc::malformed};
 }
 
 /// One run in an actor. Whoever holds it last tells the book and the pool how it has ended.
-struct ActorRun {
-  ActorRun(ActorCell& worker, StoredDelivery content, ReplyRight offer)
-      : cell(worker),
-        number(new_run_number(worker)),
-        job(std::move(content)),
-        place(std::move(offer)) {}
+///
+/// begin() belongs to the cell's turn. The others may be called on any thread.
+class ActorRun : public std::enable_shared_from_this<ActorRun> {
+ public:
+  ActorRun(ActorCell& worker, JobOffer offer, const MessageBlock& message)
+      : cell_(worker),
+        offer_(std::move(offer)),
+        trace_(message.trace() != nullptr ? message.trace()->context : base::TraceContext{}),
+        place_(message.reply(), message.by_name, message.deadline) {}
   ActorRun(const ActorRun&) = delete;
   ActorRun& operator=(const ActorRun&) = delete;
   ~ActorRun() { end({RunReport::State::not_begun, "its worker ended before it began"}); }
 
-  void end(RunReport report) {
-    if (std::exchange(has_ended, true) || !cell.exists()) {
+  void ask_sender() {
+    cell_.system().runs().note(number_, {});
+    ask_to_begin(offer_, number_, cell_.system().root().ref(),
+                 [run = shared_from_this(), release = cell_.hold_messages()](Permit permit) {
+                   if (permit == Permit::given) {
+                     run->in_turn([run] { run->begin(); });
+                   } else {
+                     run->end({permit == Permit::denied ? RunReport::State::unknown
+                                                        : RunReport::State::not_begun});
+                   }
+                   release();
+                 });
+  }
+
+ private:
+  void in_turn(std::function<void()> function) const {
+    if (cell_.exists()) {
+      cell_.push_control(control_envelope(Control::call, worker_, Call{std::move(function)}));
+    }
+  }
+
+  void begin() {
+    SystemCore& system = cell_.system();
+    auto state = system.runs().begin(number_, offer_, [weak = weak_from_this()] {
+      if (const std::shared_ptr<ActorRun> run = weak.lock()) {
+        run->stop();
+      }
+    });
+    request_ = state ? system.requests().open(base::time_never) : base::ActorId{};
+    if (!request_) {
+      end({RunReport::State::not_begun, state ? "too many asks are open" : "it was cancelled"});
       return;
     }
-    RunBook& book = cell.system().runs();
-    report.state == RunReport::State::unknown ? book.forget(number)
-                                              : book.note(number, std::move(report));
-    answer_done(place);
-    work.reset();
-  }
-
-  ActorCell& cell;
-  const std::uint64_t number;
-  const StoredDelivery job;
-  ReplyRight place;
-  std::shared_ptr<void> work = cell.late_work();  ///< a drain waits for it
-  bool has_ended = false;
-};
-
-void begin_run(const std::shared_ptr<ActorRun>& run) {
-  ActorCell& cell = run->cell;
-  PendingRequests& requests = cell.system().requests();
-  const base::ActorId request = requests.open(base::time_never);
-  if (!request) {
-    run->end({RunReport::State::not_begun, "too many asks are open"});
-    return;
-  }
-  requests.call_when_ready(request, [run](Envelope&& reply) {
-    RunReport report = report_of(reply, run->job.is_expected);
-    if (!run->job.wants_reply) {
-      report.reply.clear();
+    system.requests().call_when_ready(request_, [run = shared_from_this()](Envelope&& reply) {
+      RunReport report = report_of(reply, run->offer_.job.is_expected);
+      if (!run->offer_.job.wants_reply) {
+        report.reply.clear();
+      }
+      run->end(std::move(report), true);
+    });
+    Envelope content = stored_message(offer_.job.type_id, offer_.job.shape, offer_.job.body);
+    if (trace_) {
+      add_trace(content, trace_, system.clock());
     }
-    run->end(std::move(report));
-  });
-  Envelope content = stored_message(run->job.type_id, run->job.shape, run->job.body);
-  content->target = cell.id();
-  content->by_name = true;
-  content->set_reply({&requests, request});
-  cell.parts().use_rare().job_request = request;
-  cell.parts().use_stash().put_first(std::move(content));
-}
+    content->target = worker_;
+    content->by_name = true;
+    content->set_reply({&system.requests(), request_});
+    cell_.parts().use_rare().job_request = request_;
+    cell_.parts().use_rare().job = JobContext{std::move(state)};
+    cell_.parts().use_stash().put_first(std::move(content));
+  }
+
+  /// The book has ended the run. This frees its worker.
+  void stop() {
+    // In the actor's turn its handler waits, has kept a ReplyTo, has not begun, or has returned.
+    in_turn([run = shared_from_this()] {
+      run->cell_.end_task(run->request_);
+      Envelope failure = failure_envelope({.reason = "it was stopped"});
+      failure->target = run->request_;
+      (void)run->cell_.system().requests().deliver(std::move(failure));
+    });
+    leave_later();
+  }
+
+  void leave_later() {
+    SystemCore& system = cell_.system();
+    (void)system.timers().add(system.clock().now() + stop_grace, [weak = weak_from_this()] {
+      const std::shared_ptr<ActorRun> run = weak.lock();
+      if (!run || run->has_ended_) {
+        return;
+      }
+      if (run->cell_.system().runs().leave_thread(run->number_)) {
+        run->free_place(failure_envelope({.reason = worker_left_text}));
+      } else {
+        run->leave_later();  // it keeps its place while the node has too many such threads
+      }
+    });
+  }
+
+  void end(RunReport report, bool has_begun = false) {
+    if (has_ended_.exchange(true) || !cell_.exists()) {
+      return;
+    }
+    RunBook& book = cell_.system().runs();
+    report.state == RunReport::State::unknown ? book.drop(number_)
+                                              : book.note(number_, std::move(report));
+    free_place(has_begun ? Envelope::of(BlockKind::reply, message_type<Done>, Done{})
+                         : not_begun_answer());
+  }
+
+  void free_place(Envelope answer) {
+    if (!is_place_free_.exchange(true)) {
+      ActorCell::call_outside([&] { place_.send(std::move(answer)); });
+      work_.reset();
+    }
+  }
+
+  ActorCell& cell_;
+  const base::ActorId worker_ = cell_.id();
+  const std::uint64_t number_ = new_run_number(cell_);
+  const JobOffer offer_;
+  const base::TraceContext trace_;
+  base::ActorId request_;
+  // These two belong to the thread that sets is_place_free_.
+  ReplyRight place_;
+  std::shared_ptr<void> work_ = cell_.late_work();  ///< a drain waits for it
+  std::atomic<bool> has_ended_{false};
+  std::atomic<bool> is_place_free_{false};
+};
 
 }  // namespace
 
@@ -120,24 +200,26 @@ void ask_to_begin(const JobOffer& offer, std::uint64_t run, const AnyRef& runner
       });
 }
 
-void run_offered_job(ActorCell& cell, const JobOffer& offer, ReplyRight place) {
-  if (cell.parts().deferred) {
-    place.fail({AskError::Kind::not_run, base::Outcome::stopped, "its node is leaving"});
+Envelope not_begun_answer() {
+  return failure_envelope(
+      {AskError::Kind::refusal, base::Outcome::accepted, "its worker could not reach the sender"});
+}
+
+bool is_worker_left(const AskError& error) {
+  return error.reason == worker_left_text;
+}
+
+void run_offered_job(ActorCell& cell, Envelope offer) {
+  auto content = offer->type == &message_type<JobOffer>
+                     ? base::Result<JobOffer>{std::move(offer->as<JobOffer>())}
+                     : value_in<JobOffer>(*offer, cell.decode_context());
+  if (cell.parts().deferred || !content.ok()) {
+    ReplyRight{offer->reply(), offer->by_name, offer->deadline}.fail(
+        {AskError::Kind::not_run, base::Outcome::stopped,
+         content.ok() ? "its node is leaving" : content.error().context});
     return;
   }
-  const auto run = std::make_shared<ActorRun>(cell, offer.job, std::move(place));
-  cell.system().runs().note(run->number, {});
-  const auto then = [run, worker = cell.id(), release = cell.hold_messages()](Permit permit) {
-    if (permit != Permit::given) {
-      run->end(
-          {permit == Permit::denied ? RunReport::State::unknown : RunReport::State::not_begun});
-    } else if (run->cell.exists()) {
-      run->cell.push_control(
-          control_envelope(Control::call, worker, Call{[run] { begin_run(run); }}));
-    }
-    release();
-  };
-  ask_to_begin(offer, run->number, cell.system().root().ref(), then);
+  std::make_shared<ActorRun>(cell, std::move(content).value(), *offer)->ask_sender();
 }
 
 void take_run_step(ActorCell& cell, Envelope message) {
@@ -157,7 +239,12 @@ void take_run_step(ActorCell& cell, Envelope message) {
         asker.fail({AskError::Kind::not_run, base::Outcome::stopped, "the sender does not run"});
       }
       return;
-    case RunStep::Verb::await: book.await(step->run, std::move(asker)); return;
+    case RunStep::Verb::await:
+      if (step->is_cancelled) {
+        book.cancel(step->run);
+      }
+      book.await(step->run, std::move(asker));
+      return;
     case RunStep::Verb::forget: book.forget(step->run); break;
     case RunStep::Verb::adopt: book.note(step->run, std::move(step->report), cell.id()); break;
   }

@@ -27,9 +27,14 @@ enum class Permit : std::uint8_t {
 void ask_to_begin(const JobOffer& offer, std::uint64_t run, const AnyRef& runner,
                   std::function<void(Permit)> then);
 
-/// In the cell's turn: has its actor handle the job next, if the sender agrees. `place` is the
-/// offer's, and is answered when the actor is free again.
-void run_offered_job(ActorCell& cell, const JobOffer& offer, ReplyRight place);
+/// The answer to an offer whose job did not begin. It uses up no start of a pool's rate.
+[[nodiscard]] Envelope not_begun_answer();
+/// Whether a worker has answered an offer so, because its handler ignores the stop token.
+[[nodiscard]] bool is_worker_left(const AskError& error);
+
+/// In the cell's turn: has its actor handle the job of this JobOffer next, if the sender agrees.
+/// Answers the offer when the actor is free again, or has lost its place.
+void run_offered_job(ActorCell& cell, Envelope offer);
 /// In the cell's turn: answers a RunStep that has passed its mailbox.
 void take_run_step(ActorCell& cell, Envelope message);
 

@@ -367,6 +367,9 @@ void ActorCell::finish_stop() {
   lease_life_ = 0;  // nothing is left that could act
   flush_stash();
   flush_mailbox();
+  if (parts_ && parts_->rare().offers) {
+    parts_->rare().offers->refuse_all("the actor has ended");
+  }
   for (Envelope& message : own_messages) {
     system().count_sent();
     pass_on(std::move(message));
@@ -475,7 +478,7 @@ void ActorCell::flush_mailbox(std::uint32_t count_max) {
 void ActorCell::pass_on(Envelope message) {
   // Stored work comes again by itself, and must not come twice.
   if (const ReplyAddress asker = message->reply();
-      (message->type_id == message_type<JobOffer>.id && !(message->is_job && parts_ && parts_->on_left)) ||
+      message->type_id == message_type<JobOffer>.id ||
       (asker.sink == this && parts_ && parts_->stored && parts_->stored->is_stored_work(asker.request))) {
     system().count_delivered();
     ReplyRight{asker, message->by_name, message->deadline}.fail(

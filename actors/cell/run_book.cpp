@@ -27,6 +27,10 @@ void RunBook::note(std::uint64_t run, RunReport report, base::ActorId owner) {
   ReplyRight asker;
   {
     const base::MutexLock lock{mutex_};
+    // A late result is dropped, also after the sender has forgotten the run.
+    if (has_ended(report) && end_handler(run)) {
+      return;
+    }
     Run& known = runs_[run];
     if (has_ended(known.report)) {
       return;
@@ -40,6 +44,113 @@ void RunBook::note(std::uint64_t run, RunReport report, base::ActorId owner) {
     look_later();
   }
   send_report(std::move(asker), std::move(report));
+}
+
+std::shared_ptr<detail::JobState> RunBook::begin(std::uint64_t run, const JobOffer& offer,
+                                                 std::function<void()> on_stop) {
+  auto state = std::make_shared<detail::JobState>();
+  state->attempt = offer.attempt;
+  state->key = offer.terms.key;
+  const base::MutexLock lock{mutex_};
+  if (const auto known = runs_.find(run); known == runs_.end() || has_ended(known->second.report)) {
+    return nullptr;
+  }
+  (void)end_handler(run);
+  Handler& handler = handlers_[run] = {
+      {run, offer.receiver, offer.job.key.text, offer.job.type_id},
+      clock_.now(),
+      state,
+      std::move(on_stop)};
+  if (const base::Duration limit = offer.terms.timeout; limit > base::Duration{}) {
+    handler.timer = timers_.add(base::later(handler.began, limit), [this, run, limit] {
+      stop(run, {RunReport::State::timed_out, timed_out_text(limit)});
+    });
+  }
+  return state;
+}
+
+bool RunBook::end_handler(std::uint64_t run) {
+  const auto ended = handlers_.extract(run);
+  if (!ended) {
+    return false;
+  }
+  if (ended.mapped().timer != 0) {
+    (void)timers_.cancel(ended.mapped().timer);
+  }
+  left_threads_ -= ended.mapped().is_left ? 1 : 0;
+  return ended.mapped().job.is_stopped;
+}
+
+/// The report comes before the token. So what a handler returns on seeing it never counts.
+void RunBook::stop(std::uint64_t run, RunReport report) {
+  ReplyRight asker;
+  std::shared_ptr<detail::JobState> state;
+  std::function<void()> on_stop;
+  {
+    const base::MutexLock lock{mutex_};
+    if (const auto known = runs_.find(run);
+        known != runs_.end() && !has_ended(known->second.report)) {
+      known->second.report = report;
+      known->second.noted_at = clock_.coarse_now();
+      asker = std::move(known->second.asker);
+    }
+    if (const auto handler = handlers_.find(run);
+        handler != handlers_.end() && !std::exchange(handler->second.job.is_stopped, true)) {
+      state = handler->second.state;
+      on_stop = std::move(handler->second.on_stop);
+    }
+  }
+  if (state) {
+    ActorCell::call_outside([&] {
+      state->stop.request_stop();
+      if (on_stop) {
+        on_stop();
+      }
+    });
+  }
+  send_report(std::move(asker), std::move(report));
+}
+
+void RunBook::cancel(std::uint64_t run) {
+  stop(run, {RunReport::State::cancelled});
+}
+
+void RunBook::drop(std::uint64_t run) {
+  {
+    const base::MutexLock lock{mutex_};
+    (void)end_handler(run);
+  }
+  forget(run);
+}
+
+bool RunBook::leave_thread(std::uint64_t run) {
+  const base::MutexLock lock{mutex_};
+  const auto handler = handlers_.find(run);
+  if (handler == handlers_.end() || left_threads_ >= left_threads_max) {
+    return false;
+  }
+  left_threads_ += std::exchange(handler->second.is_left, true) ? 0 : 1;
+  return true;
+}
+
+std::size_t RunBook::left_threads() const {
+  const base::MutexLock lock{mutex_};
+  return left_threads_;
+}
+
+std::vector<RunningJob> RunBook::running() const {
+  std::vector<RunningJob> jobs;
+  const base::TimePoint now = clock_.now();
+  const base::MutexLock lock{mutex_};
+  for (const auto& [run, handler] : handlers_) {
+    RunningJob& job = jobs.emplace_back(handler.job);
+    job.key = handler.state->key;
+    job.attempt = handler.state->attempt;
+    job.age = std::max(now - handler.began, base::Duration{});
+    job.total = handler.state->total.load(std::memory_order_relaxed);
+    job.done = std::min(handler.state->done.load(std::memory_order_relaxed), job.total);
+  }
+  return jobs;
 }
 
 void RunBook::await(std::uint64_t run, ReplyRight asker) {
@@ -58,11 +169,16 @@ void RunBook::await(std::uint64_t run, ReplyRight asker) {
 
 void RunBook::forget(std::uint64_t run) {
   ReplyRight asker;
+  bool has_handler = false;
   {
     const base::MutexLock lock{mutex_};
     if (const auto known = runs_.extract(run)) {
       asker = std::move(known.mapped().asker);
     }
+    has_handler = handlers_.contains(run);
+  }
+  if (has_handler) {
+    cancel(run);
   }
   send_report(std::move(asker), {RunReport::State::unknown});
 }
@@ -78,7 +194,7 @@ std::map<std::uint64_t, RunReport> RunBook::take_all(base::ActorId owner) {
     }
   }
   for (const auto& [number, report] : reports) {
-    forget(number);
+    drop(number);
   }
   std::erase_if(reports, [](const auto& run) { return !has_ended(run.second); });
   return reports;
@@ -100,6 +216,7 @@ void RunBook::clear() {
   std::map<std::uint64_t, Run> dropped;
   const base::MutexLock lock{mutex_};
   dropped.swap(runs_);
+  handlers_.clear();
 }
 
 void RunBook::look_later() {

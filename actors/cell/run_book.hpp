@@ -2,18 +2,40 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
+#include <string>
 #include <vector>
 
 #include "actors/reply_right.hpp"
 #include "actors/scheduler/timers.hpp"
+#include "actors/state/job_context.hpp"
 #include "actors/state/job_messages.hpp"
 #include "base/mutex.hpp"
 
 namespace troupe::actors {
 
+/// A handler that is at work for a job, for operators.
+struct RunningJob {
+  std::uint64_t run = 0;  ///< as in the sender's OutboxEntry
+  std::string receiver{};
+  std::string sender{};
+  std::uint32_t type_id = 0;
+  std::string key{};
+  std::uint32_t attempt = 0;
+  base::Duration age{};
+  std::uint64_t done = 0;
+  std::uint64_t total = 0;  ///< 0: it has told no progress
+  /// It was cancelled or has timed out, and its handler has not returned.
+  bool is_stopped = false;
+};
+
 /// The runs of jobs on this node, each until its sender has stored how it ended. So a result waits
-/// for a sender that moves, also after its worker has ended. Thread-safe.
+/// for a sender that moves, also after its worker has ended. It ends a run whose time is over, or
+/// that its sender has cancelled, and drops the result of that handler.
+///
+/// Thread-safe. Calls nothing under its lock.
 class RunBook {
  public:
   /// Every number of a run has it.
@@ -22,18 +44,37 @@ class RunBook {
   static constexpr base::Duration report_kept = std::chrono::hours{1};
   /// So long a node that leaves waits for the sender of a report.
   static constexpr base::Duration report_awaited = std::chrono::seconds{30};
+  /// So many handlers that ignore their stop token may lose their places. Each keeps a thread.
+  static constexpr std::size_t left_threads_max = 32;
 
   RunBook(const base::Clock& clock, Timers& timers) : clock_(clock), timers_(timers) {}
 
-  /// Without effect if the run has ended. An `owner` takes its runs along when it moves.
+  /// Without effect if the run has ended. A report of its end also says that its handler has
+  /// returned. An `owner` takes its runs along when it moves.
   void note(std::uint64_t run, RunReport report, base::ActorId owner = {});
+  /// The sender has agreed to a noted run, and its time begins. Returns null if the run was
+  /// cancelled meanwhile, and must not begin. `on_stop` is called at most once, on any thread, after
+  /// the stop token is set.
+  [[nodiscard]] std::shared_ptr<detail::JobState> begin(std::uint64_t run, const JobOffer& offer,
+                                                        std::function<void()> on_stop);
+  /// The run has lost its worker, or was not permitted. Nothing of it stays.
+  void drop(std::uint64_t run);
+  /// Counts a handler that ignores its stop token, until it returns. False at the bound.
+  [[nodiscard]] bool leave_thread(std::uint64_t run);
+
+  // For the sender.
   /// Answers with a RunReport.
   void await(std::uint64_t run, ReplyRight asker);
+  void cancel(std::uint64_t run);
+  /// Also stops a handler that still runs, because nobody wants its result.
   void forget(std::uint64_t run);
+
   /// Forgets the runs of an owner, and returns the reports of those that have ended.
   [[nodiscard]] std::map<std::uint64_t, RunReport> take_all(base::ActorId owner);
   /// Whether a run has just ended, and its sender has not stored that.
   [[nodiscard]] bool has_fresh_report() const;
+  [[nodiscard]] std::vector<RunningJob> running() const;
+  [[nodiscard]] std::size_t left_threads() const;
   /// The system ends.
   void clear();
 
@@ -44,7 +85,18 @@ class RunBook {
     base::TimePoint noted_at;
     ReplyRight asker;
   };
+  struct Handler {
+    RunningJob job;
+    base::TimePoint began;
+    std::shared_ptr<detail::JobState> state;
+    std::function<void()> on_stop;
+    Timers::Id timer = 0;
+    bool is_left = false;
+  };
 
+  void stop(std::uint64_t run, RunReport report);
+  /// Returns whether the handler had been stopped.
+  bool end_handler(std::uint64_t run) TROUPE_REQUIRES(mutex_);
   void look_later() TROUPE_REQUIRES(mutex_);
   void look();
 
@@ -52,6 +104,8 @@ class RunBook {
   Timers& timers_;
   mutable base::Mutex mutex_;
   std::map<std::uint64_t, Run> runs_ TROUPE_GUARDED_BY(mutex_);
+  std::map<std::uint64_t, Handler> handlers_ TROUPE_GUARDED_BY(mutex_);
+  std::size_t left_threads_ TROUPE_GUARDED_BY(mutex_) = 0;
   bool will_look_ TROUPE_GUARDED_BY(mutex_) = false;
 };
 

@@ -18,6 +18,8 @@ Suspension Suspension::of_current_actor(std::coroutine_handle<> waiting) {
   auto& suspended = cell->parts().suspended;
   if (!suspended) [[unlikely]] {
     suspended = std::make_unique<SuspendedCoroutines>();
+    const auto& tasks = cell->parts().tasks;
+    suspended->begin_task(tasks.empty() ? base::ActorId{} : tasks.back().asker.to.request);
   }
   suspension.token_ = suspended->add(waiting);
   return suspension;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/actor_ref.hpp"
+#include "actors/cell/absent_receivers.hpp"
 #include "actors/cell/cell_table.hpp"
 #include "actors/cell/errands.hpp"
 #include "actors/cell/lease.hpp"
@@ -67,6 +68,7 @@ class SystemCore {
   [[nodiscard]] const Lease& lease() const { return lease_; }
   [[nodiscard]] Suspects& suspects() { return suspects_; }
   [[nodiscard]] RunBook& runs() { return runs_; }
+  [[nodiscard]] AbsentReceivers& absent_receivers() { return absent_receivers_; }
 
   static constexpr std::uint64_t delivery_numbers = 64;
   /// The first of so many new numbers. They grow, from 1.
@@ -164,6 +166,7 @@ class SystemCore {
   Errands errands_;
   Suspects suspects_;
   RunBook runs_{clock_, timers_};
+  AbsentReceivers absent_receivers_{clock_, timers_};
   std::atomic<std::uint64_t> last_delivery_number_{0};
 };
 

@@ -6,7 +6,6 @@
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/message/readable_types.hpp"
-#include "actors/state/job_messages.hpp"
 
 namespace troupe::actors {
 
@@ -36,7 +35,7 @@ struct TimedHandler::OpenSpan {
 
 TimedHandler::TimedHandler(ActorCell& cell, const MessageBlock& message, std::uint32_t weight)
     : cell_(cell),
-      type_(message.type_id == message_type<JobOffer>.id ? 0 : content_type(message)),
+      type_(content_type(message)),
       weight_(weight),
       began_(cell.system().clock().now()) {
   if (!cell.type().understands(type_)) {

@@ -4,7 +4,9 @@
 #include <stdexcept>
 #include <utility>
 
+#include "actors/ask.hpp"
 #include "actors/request/pending_requests.hpp"
+#include "actors/state/job_context.hpp"
 
 namespace troupe::actors {
 
@@ -106,8 +108,7 @@ Deduplicator::Verdict Deduplicator::admit(const StoredDelivery& delivery, ReplyR
   // The refusal is stored like any answer, so that no late copy of the message is handled.
   if (delivery.is_recalled || attempt == Attempts::Verdict::used_up) {
     return {Verdict::Kind::refuse, request.number,
-            delivery.is_recalled ? "an operator has recalled it"
-                                 : attempts_used_text(delivery.attempts)};
+            delivery.is_recalled ? recalled_text : attempts_used_text(delivery.attempts)};
   }
   return {Verdict::Kind::run, request.number};
 }
@@ -205,6 +206,9 @@ void Deduplicator::take_answer(OpenRequest& request, Envelope answer) {
   } else if (is_answer(answer)) {  // no commit follows, so nobody may rely on it
     answer = failure_envelope(
         {AskError::Kind::may_have_run, base::Outcome::stopped, "the actor ended or restarted"});
+  } else if (attempts_ && request.kind == OpenRequest::Kind::delivery &&
+             RetryAfter::delay_in(detail::error_of(answer).reason)) {
+    attempts_->take_back(request.key.text);
   }
   for (ReplyRight& asker : request.askers) {
     Envelope copy = copy_message(*answer, Answerable::no);

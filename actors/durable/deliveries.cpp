@@ -13,13 +13,23 @@ constexpr base::Duration answer_time_wanted = std::chrono::milliseconds{500};
 /// A queue of a full outbox that does not advance for so long becomes urgent.
 constexpr base::Duration stuck_time = std::chrono::milliseconds{250};
 
-std::string why_it_came_back(const AskError& error, const OutboxEntry& entry) {
-  if (error.outcome == base::Outcome::no_such_actor) {
-    return "no actor has this name";
+DeliveryEnd why_it_came_back(const AskError& error, const OutboxEntry& entry) {
+  using Reason = Undelivered::Reason;
+  const bool is_refusal =
+      error.kind == AskError::Kind::refusal && error.outcome == base::Outcome::accepted;
+  if (entry.content.is_recalled && (!is_refusal || error.reason == recalled_text)) {
+    return cancelled_end(entry);
   }
-  const bool is_used_up = error.reason == attempts_used_text(entry.content.attempts);
-  return is_used_up && !entry.retry.reason.empty() ? error.reason + ": " + entry.retry.reason
-                                                   : error.reason;
+  if (error.outcome == base::Outcome::no_such_actor) {
+    return {.why = "no actor has this name", .reason = Reason::no_receiver};
+  }
+  if (error.reason == attempts_used_text(entry.content.attempts)) {
+    return {.why = error.reason + (entry.retry.reason.empty() ? "" : ": " + entry.retry.reason),
+            .reason = Reason::attempts_used};
+  }
+  return {.why = error.reason,
+          .reason = error.outcome == base::Outcome::stopped ? Reason::no_receiver : Reason::refused,
+          .code = error.code};
 }
 
 }  // namespace
@@ -92,7 +102,7 @@ void Deliveries::begin_round(const std::string& to, Queue& queue) {
 void Deliveries::send_window(const std::string& to, Queue& queue) {
   while (!queue.is_held && !queue.has_failed && !queue.is_pausing &&
          queue.sent < std::min(queue.window, queue.messages.size()) &&
-         queue.messages[queue.sent].item->is_stored) {
+         queue.messages[queue.sent].item->is_stored()) {
     send_next(to, queue);
   }
 }
@@ -115,8 +125,8 @@ void Deliveries::send_next(const std::string& to, Queue& queue) {
   Envelope request = queue.is_urgent
                          ? request_of(UrgentDelivery{std::move(content), size_}, owner.id())
                          : request_of(std::move(content), owner.id());
-  if (message.item->trace) {
-    add_trace(request, message.item->trace, owner.clock());
+  if (message.item->entry.trace) {
+    add_trace(request, message.item->entry.trace, owner.clock());
   }
   owner.request(message.item->entry.to, std::move(request), attempt_time,
                 [wants_reply, on_answer = expect_answer(to, queue, at)](Envelope&& reply) {
@@ -219,7 +229,7 @@ void Deliveries::on_failed_round(const std::string& to, Queue& queue) {
 
 /// The receiver has no state. The entries stay as they are until a job begins.
 void Deliveries::make_jobs(const std::string& to, Queue& queue) {
-  while (!queue.messages.empty() && queue.messages.front().item->is_stored &&
+  while (!queue.messages.empty() && queue.messages.front().item->is_stored() &&
          queue.messages.front().item->entry.content.is_idempotent) {
     OutboxItem& item = pop_first(queue);
     item.entry.runs = 0;  // no worker has begun it
@@ -233,10 +243,8 @@ void Deliveries::make_jobs(const std::string& to, Queue& queue) {
 /// receiver repeats its answer after a pause.
 void Deliveries::tell_sender(const std::string& to, Queue& queue) {
   const Message& first = queue.messages.front();
-  const OutboxEntries::Ending ending{
-      .is_reply = !first.error,
-      .reply = first.reply,
-      .why = first.error ? why_it_came_back(*first.error, first.item->entry) : ""};
+  const DeliveryEnd ending = first.error ? why_it_came_back(*first.error, first.item->entry)
+                                         : DeliveryEnd{.is_reply = true, .reply = first.reply};
   switch (entries_.end(*first.item, ending)) {
     case OutboxEntries::Told::needs_object: advance_later(to); return;
     case OutboxEntries::Told::needs_program: begin_round(to, queue); return;
@@ -313,9 +321,13 @@ OutboxItem* Deliveries::first_for(const std::string& to) const {
                                                             : at->second.messages.front().item;
 }
 
-void Deliveries::on_recalled(const std::string& to) {
-  if (Queue& queue = queues_.at(to); queue.open == 0) {
+void Deliveries::on_changed(const OutboxItem& item) {
+  const std::string to = receiver_key(item.entry.to);
+  // The others wait for the first one, whose next round takes their changes along.
+  if (Queue& queue = queues_.at(to); queue.open == 0 && queue.messages.front().item == &item) {
     begin_round(to, queue);
+  } else {
+    send_window(to, queue);
   }
 }
 

@@ -36,7 +36,8 @@ class Deliveries {
   void on_ended(const OutboxItem& item);
   /// The first message to this receiver, or null.
   [[nodiscard]] OutboxItem* first_for(const std::string& to) const;
-  void on_recalled(const std::string& to);
+  /// It was recalled, or its pause has ended early.
+  void on_changed(const OutboxItem& item);
 
   [[nodiscard]] std::size_t size() const { return size_; }
   /// Whether nothing is on its way, not even the end of a message to the store.

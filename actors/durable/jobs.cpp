@@ -19,7 +19,13 @@ constexpr std::uint32_t absences_max = 15;
 constexpr std::uint32_t misses_max = 5;
 constexpr std::uint32_t client_misses_max = 15;
 constexpr base::Duration miss_interval = std::chrono::seconds{1};
-constexpr base::Duration overdue_time = std::chrono::minutes{1};
+
+using Reason = Undelivered::Reason;
+
+/// Offers expire together, because each expiry looks at all open requests of the node.
+base::Duration offer_timeout(base::TimePoint now) {
+  return offer_time - now.time_since_epoch() % std::chrono::minutes{1};
+}
 
 }  // namespace
 
@@ -46,15 +52,20 @@ void Jobs::on_ended(const OutboxItem& item) {
 
 void Jobs::enter(Job& job, Phase phase) {
   const Key key = job.item->key();
-  job.queue->waiting.erase(key);
-  job.queue->offered -= job.phase == Phase::offered ? 1 : 0;
-  job.queue->offered += phase == Phase::offered ? 1 : 0;
+  const int priority = job.item->entry.terms.priority;
+  job.queue->waiting.erase({-priority, key});
+  if (phase == Phase::offered) {
+    ++job.queue->offered[priority];
+  }
+  if (job.phase == Phase::offered && --job.queue->offered[priority] == 0) {
+    job.queue->offered.erase(priority);
+  }
   running_.erase(key);
   if (phase == Phase::running) {
     running_.insert(key);
   }
   if (phase == Phase::waiting) {
-    job.queue->waiting.insert(key);
+    job.queue->waiting.emplace(-priority, key);
   }
   if (!job.queue->waiting.empty()) {
     changed_queues_.insert(job.queue->to);
@@ -91,7 +102,8 @@ OnReply Jobs::expect(const Job& job, void (Jobs::*take)(Job&, Envelope&)) {
 
 void Jobs::begin() {
   for (auto& [key, job] : jobs_) {
-    if (job.item->is_stored) {
+    if (job.item->is_stored()) {
+      job.since = context_.owner.clock().coarse_now();
       resume(job);
     }
   }
@@ -99,6 +111,10 @@ void Jobs::begin() {
 
 void Jobs::resume(const OutboxItem& item) {
   resume(jobs_.at(item.key()));
+}
+
+void Jobs::hold(const OutboxItem& item) {
+  enter(jobs_.at(item.key()), Phase::pausing);
 }
 
 void Jobs::resume(Job& job) {
@@ -110,9 +126,9 @@ void Jobs::resume(Job& job) {
     await(job);
   } else if (entry.content.is_recalled) {
     enter(job, Phase::pausing);
-    after({}, job, [this](Job& same) {
-      finish(same, {RunReport::State::refused, "an operator has recalled it"});
-    });
+    context_.owner.port().post(InTurn::while_running, in_step(job, [this](Job& same) {
+                                 finish(same, cancelled_end(same.item->entry));
+                               }));
   } else {
     enter(job, Phase::waiting);
   }
@@ -127,87 +143,107 @@ void Jobs::go_on() {
   }
   for (const std::string& to : std::exchange(changed_queues_, {})) {
     const auto at = queues_.find(to);
-    while (at != queues_.end() && !at->second.is_pausing && !at->second.waiting.empty() &&
-           at->second.offered < at->second.window) {
-      offer(jobs_.at(*at->second.waiting.begin()));
+    while (at != queues_.end() && may_offer(at->second)) {
+      offer(jobs_.at(at->second.waiting.begin()->second));
     }
   }
   changed_queues_.clear();
 }
 
-void Jobs::watch_offers() {
-  if (!std::exchange(watches_offers_, true)) {
-    context_.owner.set_timer(overdue_time, InTurn::always, [this] { note_overdue_offers(); });
+/// Offers of a lower priority do not count, so an urgent job passes a full window.
+bool Jobs::may_offer(const Queue& queue) {
+  if (queue.pause != 0 || queue.waiting.empty()) {
+    return false;
   }
-}
-
-void Jobs::note_overdue_offers() {
-  watches_offers_ = false;
-  for (const auto& [to, queue] : queues_) {
-    if (queue.offered == 0) {
-      continue;
-    }
-    watch_offers();
-    if (context_.owner.clock().now() - queue.served_at >= overdue_time) {
-      context_.owner.note_failed_delivery(
-          to, queue.offered_type,
-          "no worker has begun a job for a minute; waiting: " + std::to_string(queue.count));
-    }
+  const int priority = -queue.waiting.begin()->first;
+  std::size_t ahead = 0;
+  for (auto at = queue.offered.begin(); at != queue.offered.end() && at->first >= priority; ++at) {
+    ahead += at->second;
   }
+  return ahead < queue.window;
 }
 
 void Jobs::offer(Job& job) {
   WorkOwner& owner = context_.owner;
   const OutboxEntry& entry = job.item->entry;
-  if (job.queue->offered == 0) {
-    job.queue->served_at = owner.clock().coarse_now();
-    job.queue->offered_type = entry.type;
-    watch_offers();
-  }
   enter(job, Phase::offered);
-  owner.request(entry.to, request_of(JobOffer{entry.content, owner.ref()}, owner.id()), offer_time,
+  job.since = owner.clock().now();
+  Envelope request = request_of(
+      JobOffer{entry.content, owner.ref(), entry.terms, entry.runs + 1, job.queue->to}, owner.id());
+  if (entry.trace) {
+    add_trace(request, entry.trace, owner.clock());
+  }
+  owner.request(entry.to, std::move(request), offer_timeout(job.since),
                 expect(job, &Jobs::on_offer_ended));
 }
 
 /// No worker has asked to begin it.
 void Jobs::on_offer_ended(Job& job, Envelope& reply) {
   const AskError error = reply->kind == BlockKind::reply
-                             ? AskError{.reason = "its worker could not reach the sender"}
+                             ? AskError{.outcome = base::Outcome::accepted,
+                                        .reason = "its worker could not reach the sender"}
                              : detail::error_of(reply);
   OutboxEntry& entry = job.item->entry;
   Queue& queue = *job.queue;
-  if (error.outcome == base::Outcome::no_such_actor &&
+  const bool is_absent = error.outcome == base::Outcome::no_such_actor;
+  // A sender that knows the receiver's class waits for its first node, however long that takes.
+  if (is_absent && !entry.content.is_expected &&
       (!entry.may_have_arrived || queue.failures >= absences_max)) {
-    finish(job, {RunReport::State::refused, "no actor has this name"});
+    finish(job, {.why = "no actor has this name", .reason = Reason::no_receiver});
     return;
   }
   if (error.outcome == base::Outcome::stopped && error.kind == AskError::Kind::not_run &&
       entry.to.address().name.empty()) {
-    finish(job, {RunReport::State::refused, error.reason});
+    finish(job, {.why = error.reason, .reason = Reason::no_receiver});
     return;
   }
   entry.may_have_arrived = true;
   enter(job, Phase::waiting);
-  queue.failure = std::string{to_string(error.outcome)} + ": " + error.reason;
-  if (std::exchange(queue.is_pausing, true)) {
-    return;
+  const base::TimePoint now = context_.owner.clock().now();
+  if (error.outcome == base::Outcome::expired && now - job.since > offer_time / 2) {
+    return;  // a long queue is no failure
   }
-  // The receiver has failed, and not this job. So all of them pause.
+  queue.failure = is_absent ? "no node hosts this name: start its workers, or check its spelling"
+                  : error.outcome == base::Outcome::accepted
+                      ? error.reason
+                      : std::string{to_string(error.outcome)} + ": " + error.reason;
+  if (queue.pause == 0) {
+    context_.owner.note_failed_delivery(queue.to, entry.type, queue.failure);
+    pause_offers(queue, is_absent && entry.content.is_expected);
+  }
+}
+
+/// The receiver has failed, and not one job. So all of them pause.
+void Jobs::pause_offers(Queue& queue, bool is_absent) {
   WorkOwner& owner = context_.owner;
-  owner.note_failed_delivery(queue.to, entry.type, queue.failure);
+  queue.pause = ++last_pause_;
   queue.window = std::max(queue.window / 2, window_min);
-  owner.set_timer(backoff_after(FailureKind::not_begun).delay(++queue.failures, owner.random()),
-                  InTurn::while_running, [this, to = queue.to] {
-                    if (const auto rested = queues_.find(to); rested != queues_.end()) {
-                      rested->second.is_pausing = false;
-                      changed_queues_.insert(to);
-                    }
-                  });
+  ++queue.failures;
+  const auto go_on = [this, to = queue.to, pause = queue.pause] {
+    if (const auto rested = queues_.find(to);
+        rested != queues_.end() && rested->second.pause == pause) {
+      end_pause(rested->second);
+    }
+  };
+  if (is_absent) {
+    owner.await_receiver(queue.to, go_on);
+  } else {
+    owner.set_timer(backoff_after(FailureKind::not_begun).delay(queue.failures, owner.random()),
+                    InTurn::while_running, go_on);
+  }
+}
+
+void Jobs::end_pause(Queue& queue) {
+  queue.pause = 0;
+  queue.tried_at = context_.owner.clock().coarse_now();
+  changed_queues_.insert(queue.to);
 }
 
 void Jobs::permit(const RunStep& step, ReplyRight worker) {
   const auto at = jobs_.lower_bound({step.job, 0});
+  // A job that was cancelled while it waited never begins (G19).
   if (at == jobs_.end() || at->first.first != step.job ||
+      at->second.item->entry.content.is_recalled ||
       (at->second.phase != Phase::offered && at->second.phase != Phase::waiting)) {
     worker.fail({AskError::Kind::not_run, base::Outcome::cancelled, "the job does not wait"});
     return;
@@ -216,7 +252,7 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   OutboxEntry& entry = job.item->entry;
   job.queue->window = std::min(job.queue->window + 1, window_max);
   job.queue->failures = 0;
-  job.queue->served_at = context_.owner.clock().coarse_now();
+  job.since = context_.owner.clock().coarse_now();
   job.queue->failure.clear();
   job.misses = 0;
   entry.may_have_arrived = true;
@@ -246,28 +282,46 @@ bool Jobs::has_run_here() const {
 void Jobs::await(Job& job) {
   const OutboxEntry& entry = job.item->entry;
   enter(job, Phase::running);
-  context_.owner.request(entry.runner, request_of(RunStep{RunStep::Verb::await, entry.run}),
-                         2 * run_await_time, expect(job, &Jobs::on_report));
+  const RunStep step{.verb = RunStep::Verb::await,
+                     .run = entry.run,
+                     .is_cancelled = entry.content.is_recalled && job.item->is_stored()};
+  context_.owner.request(entry.runner, request_of(step), 2 * run_await_time,
+                         expect(job, &Jobs::on_report));
 }
 
 void Jobs::on_report(Job& job, Envelope& reply) {
   using State = RunReport::State;
+  const OutboxEntry& entry = job.item->entry;
   RunReport report{State::unknown, "its worker was lost"};
   if (reply->kind == BlockKind::reply) {
     report = value_in<RunReport>(*reply).value_or(report);
   } else if (const AskError error = detail::error_of(reply);
              error.outcome == base::Outcome::refused) {
-    report.why = error.reason;  // such as a reply that is too large for the link
+    // The link has refused the report, and would refuse that of the next run too.
+    report = {error.kind == AskError::Kind::may_have_run ? State::too_large : State::unknown,
+              error.reason};
   }
-  const bool has_client = !job.item->entry.runner.address().name.empty();
-  if (report.state == State::running) {
-    job.misses = 0;
-    await(job);
-  } else if (report.state == State::replied || report.state == State::refused) {
-    finish(job, report);
-  } else if (report.state != State::unknown) {
-    try_again(job, report);
-  } else if (++job.misses <= (has_client ? client_misses_max : misses_max)) {
+  // The runner keeps the time limit. But one of an earlier release knows neither that nor a cancel.
+  const base::Duration limit = entry.terms.timeout;
+  if (report.state == State::running && entry.content.is_recalled) {
+    report.state = State::cancelled;
+  } else if (report.state == State::running && limit > base::Duration{} &&
+             context_.owner.clock().now() - job.since > limit + run_await_time) {
+    report = {State::timed_out, timed_out_text(limit)};
+  }
+  const bool has_client = !entry.runner.address().name.empty();
+  switch (report.state) {
+    case State::running:
+      job.misses = 0;
+      await(job);
+      return;
+    case State::replied: finish(job, {.is_reply = true, .reply = report.reply}); return;
+    case State::refused: finish(job, {.why = report.why, .code = report.code}); return;
+    case State::too_large: finish(job, {.why = report.why, .reason = Reason::too_large}); return;
+    case State::unknown: break;
+    default: try_again(job, report); return;
+  }
+  if (++job.misses <= (has_client ? client_misses_max : misses_max)) {
     after(miss_interval, job, [this](Job& same) { await(same); });
   } else {
     try_again(job, {State::failed, report.why.empty() ? "its worker was lost" : report.why});
@@ -276,10 +330,16 @@ void Jobs::on_report(Job& job, Envelope& reply) {
 
 void Jobs::try_again(Job& job, const RunReport& report) {
   OutboxEntry& entry = job.item->entry;
-  const bool has_begun = report.state == RunReport::State::failed;
+  if (entry.content.is_recalled) {
+    finish(job, cancelled_end(entry));
+    return;
+  }
+  const bool has_timed_out = report.state == RunReport::State::timed_out;
+  const bool has_begun = report.state == RunReport::State::failed || has_timed_out;
   if (has_begun && entry.content.attempts != 0 && entry.runs >= entry.content.attempts) {
     context_.owner.note_failed_delivery(job.queue->to, entry.type, report.why);
-    finish(job, {report.state, attempts_used_text(entry.runs) + ": " + report.why});
+    finish(job, {.why = attempts_used_text(entry.runs) + ": " + report.why,
+                 .reason = has_timed_out ? Reason::timed_out : Reason::attempts_used});
     return;
   }
   forget_run_when_stored(entry);
@@ -291,18 +351,19 @@ void Jobs::try_again(Job& job, const RunReport& report) {
 }
 
 /// Tells the actor. If its handler throws, the job stays, and its report is asked for again.
-void Jobs::finish(Job& job, const RunReport& report) {
+void Jobs::finish(Job& job, const DeliveryEnd& end) {
   OutboxItem& item = *job.item;
-  const bool has_reply = report.state == RunReport::State::replied;
   enter(job, Phase::pausing);
-  if (has_reply && !item.entry.content.wants_reply) {
+  if (end.is_reply && !item.entry.content.wants_reply) {
     on_ended(item);
     entries_.remove(item);
     return;
   }
-  switch (entries_.end(item, {has_reply, report.reply, report.why})) {
+  switch (entries_.end(item, end)) {
     case OutboxEntries::Told::needs_object:
-      after({}, job, [this, report](Job& same) { finish(same, report); });
+      after({}, job, [this, end, reply = base::Bytes{end.reply.begin(), end.reply.end()}](Job& same) {
+        finish(same, {end.is_reply, reply, end.why, end.reason, end.code});
+      });
       return;
     case OutboxEntries::Told::needs_program: resume(job); return;
     case OutboxEntries::Told::yes: return;
@@ -330,7 +391,7 @@ OutboxItem* Jobs::worst_for(const std::string& to) const {
   };
   OutboxItem* worst = nullptr;
   for (const auto& [key, job] : jobs_) {
-    if (queue != queues_.end() && job.queue == &queue->second && job.item->is_stored &&
+    if (queue != queues_.end() && job.queue == &queue->second && job.item->is_stored() &&
         (worst == nullptr || rank(job.item->entry) > rank(worst->entry))) {
       worst = job.item;
     }
@@ -338,9 +399,31 @@ OutboxItem* Jobs::worst_for(const std::string& to) const {
   return worst;
 }
 
+/// An offer that has found its receiver has no answer until a worker is free.
+std::string_view Jobs::offer_failure(const Queue& queue) const {
+  const bool is_over =
+      queue.pause == 0 && context_.owner.clock().coarse_now() - queue.tried_at > miss_interval;
+  return is_over ? std::string_view{} : queue.failure;
+}
+
+std::string_view Jobs::offer_failure(const OutboxItem& item) const {
+  const Job& job = jobs_.at(item.key());
+  const bool waits = job.phase == Phase::waiting || job.phase == Phase::offered;
+  return waits ? offer_failure(*job.queue) : std::string_view{};
+}
+
+bool Jobs::offer_again(const OutboxItem& item) {
+  Queue& queue = *jobs_.at(item.key()).queue;
+  const bool has_paused = !offer_failure(item).empty();
+  if (has_paused && queue.pause != 0) {
+    end_pause(queue);
+  }
+  return has_paused;
+}
+
 void Jobs::describe_offers(WaitingWork& work) const {
   for (const auto& [to, queue] : queues_) {
-    work.note_failed_offers(to, queue.failures, queue.failure);
+    work.note_failed_offers(to, queue.failures, std::string{offer_failure(queue)});
   }
 }
 

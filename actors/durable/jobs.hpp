@@ -29,6 +29,8 @@ class Jobs {
   void add(OutboxItem& item);
   /// Takes the step that follows from the entry, which is stored.
   void resume(const OutboxItem& item);
+  /// It is not offered or begun until resume().
+  void hold(const OutboxItem& item);
   void begin();
   /// Offers what waits, as far as the actor can take more results.
   void go_on();
@@ -39,6 +41,10 @@ class Jobs {
 
   /// The job for this receiver that an operator wants to be rid of first, or null.
   [[nodiscard]] OutboxItem* worst_for(const std::string& to) const;
+  /// Why the offers to its receiver fail. Empty if they do not, or if it does not wait for that.
+  [[nodiscard]] std::string_view offer_failure(const OutboxItem& item) const;
+  /// Ends the pause after such a failure. False if there is none.
+  bool offer_again(const OutboxItem& item);
   void describe_offers(WaitingWork& work) const;
   [[nodiscard]] std::size_t size() const { return jobs_.size(); }
   /// Whether this node keeps the run of one of them.
@@ -54,14 +60,13 @@ class Jobs {
   struct Queue {
     std::string to;
     std::size_t window = window_max;
-    std::set<Key> waiting;
+    std::set<std::pair<int, Key>> waiting;  ///< by the negated priority
+    std::map<int, std::size_t, std::greater<>> offered;  ///< how many, by priority
     std::size_t count = 0;
-    std::size_t offered = 0;
     std::uint32_t failures = 0;  ///< of offers, in a row
     std::string failure;
-    bool is_pausing = false;
-    base::TimePoint served_at;  ///< when a worker last began a job, or none was offered
-    std::string offered_type;
+    base::TimePoint tried_at;  ///< the end of the last pause
+    std::uint64_t pause = 0;  ///< its number; 0 unless the offers pause
   };
   enum class Phase : std::uint8_t { waiting, offered, running, pausing };
   struct Job {
@@ -70,6 +75,7 @@ class Jobs {
     Phase phase = Phase::pausing;
     std::uint32_t misses = 0;  ///< awaits in a row that did not find the run
     std::uint64_t step = 0;    ///< answers and timers of earlier steps do not count
+    base::TimePoint since{};   ///< of its offer or its run, as far as this actor knows
   };
 
   void enter(Job& job, Phase phase);
@@ -77,14 +83,16 @@ class Jobs {
   void after(base::Duration delay, const Job& job, std::function<void(Job&)> function);
   [[nodiscard]] OnReply expect(const Job& job, void (Jobs::*take)(Job&, Envelope&));
   void resume(Job& job);
-  void watch_offers();
-  void note_overdue_offers();
+  [[nodiscard]] static bool may_offer(const Queue& queue);
   void offer(Job& job);
   void on_offer_ended(Job& job, Envelope& reply);
+  void pause_offers(Queue& queue, bool is_absent);
+  void end_pause(Queue& queue);
+  [[nodiscard]] std::string_view offer_failure(const Queue& queue) const;
   void await(Job& job);
   void on_report(Job& job, Envelope& reply);
   void try_again(Job& job, const RunReport& report);
-  void finish(Job& job, const RunReport& report);
+  void finish(Job& job, const DeliveryEnd& end);
   void forget_run_when_stored(const OutboxEntry& entry);
 
   const WorkContext& context_;
@@ -94,7 +102,7 @@ class Jobs {
   std::set<std::string> changed_queues_;  ///< since go_on()
   std::set<Key> running_;
   std::size_t unstored_ends_ = 0;
-  bool watches_offers_ = false;
+  std::uint64_t last_pause_ = 0;
 };
 
 }  // namespace troupe::actors

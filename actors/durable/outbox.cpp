@@ -12,6 +12,30 @@ namespace {
 
 constexpr base::Duration backoff_limit = std::chrono::days{365};
 
+DeliveryTerms terms_of(const DeliveryOptions& options, const DeliveryTraits& traits) {
+  if (options.backoff < base::Duration{0} || options.backoff > backoff_limit) {
+    throw std::invalid_argument{"the backoff of deliver() is from 0 to 365 days"};
+  }
+  if (options.timeout < base::Duration{0} || options.timeout > backoff_limit) {
+    throw std::invalid_argument{"the timeout of deliver() is from 0, for none, to 365 days"};
+  }
+  const int priority = options.priority.value_or(traits.priority);
+  if (priority < -128 || priority > 127) {
+    throw std::invalid_argument{"the priority of deliver() is from -128 to 127"};
+  }
+  if (options.key && options.key->size() > Outbox::key_bytes_max) {
+    throw std::length_error{"the key of deliver() may take " +
+                            std::to_string(Outbox::key_bytes_max) + " bytes"};
+  }
+  const bool may_be_job = traits.is_idempotent && (traits.lacks_state || !traits.knows_class);
+  if (!may_be_job && (options.timeout != base::Duration{} || options.priority)) {
+    throw std::invalid_argument{
+        "the timeout and the priority of deliver() are for jobs. A receiver with TROUPE_STATE "
+        "handles its messages in their order, and to their end: give such work to a pool"};
+  }
+  return {options.timeout, may_be_job ? priority : 0, options.key.value_or("")};
+}
+
 }  // namespace
 
 Outbox::Outbox(const WorkContext& context)
@@ -62,9 +86,7 @@ void Outbox::add(const AnyRef& to, const MessageBlock& message, const DeliveryOp
   if (context_.committer.store() != nullptr && to && to.address().name.empty()) {
     throw std::invalid_argument{"deliver() needs a reference from find()"};
   }
-  if (options.backoff < base::Duration{0} || options.backoff > backoff_limit) {
-    throw std::invalid_argument{"the backoff of deliver() is from 0 to 365 days"};
-  }
+  DeliveryTerms terms = terms_of(options, traits);
   if (size() >= messages_limit) {
     throw std::length_error{
         std::to_string(messages_limit) +
@@ -90,8 +112,9 @@ void Outbox::add(const AnyRef& to, const MessageBlock& message, const DeliveryOp
        .added_ms = owner.clock().wall_now().time_since_epoch() / std::chrono::milliseconds{1},
        .backoff = options.backoff,
        .is_job =
-           traits.lacks_state || (traits.is_idempotent && jobs_ && jobs_->has_receiver(receiver))});
-  item.trace = TraceScope::current();
+           traits.lacks_state || (traits.is_idempotent && jobs_ && jobs_->has_receiver(receiver)),
+       .terms = std::move(terms),
+       .trace = TraceScope::current()});
   // No receiver gets a message that the death of this node could take back (G15).
   context_.committer.call_when_stored([this, key = item.key()] { release(key); });
 }
@@ -102,8 +125,26 @@ void Outbox::release(const OutboxItem::Key& key) {
     return;  // its handler was rolled back
   }
   OutboxItem& item = at->second;
-  item.is_stored = true;
-  item.entry.is_job ? jobs_->resume(item) : deliveries_.on_stored(receiver_key(item.entry.to));
+  if (--item.unstored_changes > 0) {
+    return;
+  }
+  item.entry.is_job || item.entry.content.is_recalled
+      ? on_changed(item)
+      : deliveries_.on_stored(receiver_key(item.entry.to));
+}
+
+void Outbox::on_changed(const OutboxItem& item) {
+  item.entry.is_job ? jobs_->resume(item) : deliveries_.on_changed(item);
+}
+
+/// No job begins from now on. But nobody learns of an order that the death of this node could take
+/// back, together with the handler that gave it (G15).
+void Outbox::on_cancelled(OutboxItem& item) {
+  ++item.unstored_changes;
+  if (item.entry.is_job) {
+    jobs_->hold(item);
+  }
+  context_.committer.call_when_stored([this, key = item.key()] { release(key); });
 }
 
 void Outbox::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
@@ -111,7 +152,8 @@ void Outbox::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
       save.entries, [this](OutboxItem& item) { hand_over(item); },
       [this](const OutboxItem& item) {
         item.entry.is_job ? jobs_->on_ended(item) : deliveries_.on_ended(item);
-      });
+      },
+      [this](OutboxItem& item) { on_cancelled(item); });
   report_size();
 }
 
@@ -126,7 +168,7 @@ bool Outbox::roll_back(const std::string& reason, Savepoint /*savepoint*/) {
 WorkNeeds Outbox::needs() const {
   return {.due = size() > 0 ? base::StateStore::due_at_once : base::StateStore::never_due,
           .is_changed = entries_.is_changed(),
-          .is_irreversible = entries_.has_added(),
+          .is_irreversible = entries_.has_orders(),
           .has_entries = size() > 0,
           .pins_actor = !deliveries_.is_idle(),  // a job goes on while its sender moves
           .is_backed_up = deliveries_.is_full() || (jobs_ && jobs_->size() >= Jobs::jobs_max)};
@@ -175,14 +217,43 @@ void Outbox::describe(WaitingWork& work) const {
   }
 }
 
+void Outbox::visit(const Visitor& visitor) const {
+  for (const auto& [key, item] : entries_.items()) {
+    visitor(item, item.entry.is_job ? jobs_->offer_failure(item) : std::string_view{});
+  }
+}
+
+bool Outbox::cancel(const OutboxItem::Key& key) {
+  const auto at = entries_.items().find(key);
+  if (at == entries_.items().end()) {
+    return false;
+  }
+  entries_.recall(at->second);
+  if (at->second.is_stored()) {
+    on_changed(at->second);
+  }
+  return true;
+}
+
+bool Outbox::retry(const OutboxItem::Key& key) {
+  const auto at = entries_.items().find(key);
+  if (at == entries_.items().end() || !at->second.is_stored()) {
+    return false;
+  }
+  const bool has_paused = entries_.end_pause(at->second);
+  if (has_paused) {
+    on_changed(at->second);
+  }
+  return (at->second.entry.is_job && jobs_->offer_again(at->second)) || has_paused;
+}
+
 std::optional<OutboxStatus> Outbox::recall(const std::string& to) {
   OutboxItem* item = deliveries_.first_for(to);
   item = item == nullptr && jobs_ ? jobs_->worst_for(to) : item;
   if (item == nullptr) {
     return std::nullopt;
   }
-  entries_.recall(*item);
-  item->entry.is_job ? jobs_->resume(*item) : deliveries_.on_recalled(to);
+  cancel(item->key());
   const base::WallTime now = context_.owner.clock().wall_now();
   WaitingWork recalled{now};
   recalled.add(to, item->entry);

@@ -22,6 +22,7 @@ class Outbox final : public WorkTable {
   static constexpr std::size_t table_number = 0;
   /// The handler that fills the outbox goes on, up to this.
   static constexpr std::size_t messages_limit = 1'000'000;
+  static constexpr std::size_t key_bytes_max = 1'024;
 
   explicit Outbox(const WorkContext& context);
   ~Outbox() override;
@@ -33,13 +34,26 @@ class Outbox final : public WorkTable {
   }
 
   /// Stores a message with what the running handler changes, and sends it afterwards. Throws
-  /// std::length_error if it is too large or one too many, and std::invalid_argument if nobody
-  /// could find the receiver after a restart.
+  /// std::length_error if it is too large or one too many, and std::invalid_argument for a bad
+  /// option, or if nobody could find the receiver after a restart.
   void add(const AnyRef& to, const MessageBlock& message, const DeliveryOptions& options,
            const DeliveryTraits& traits);
+  /// See Actor::cancel().
+  void cancel(std::uint32_t type_id, const std::string& key) { entries_.cancel(type_id, key); }
+
+  // For operators, between handlers. Committer::save_entries() has to follow.
   /// Takes back the first message to this receiver, or else the job that has failed most often. It
   /// returns as Undelivered, unless the receiver has handled it. Empty if no message waits.
   std::optional<OutboxStatus> recall(const std::string& to);
+  /// The same for the item with this key. False if it has ended.
+  bool cancel(const OutboxItem::Key& key);
+  /// Ends the pause of an item, or of all offers to its receiver. False if there was none.
+  bool retry(const OutboxItem::Key& key);
+  /// `offer_failure` says why the offers to a job's receiver fail, which no entry records.
+  using Visitor = std::function<void(const OutboxItem& item, std::string_view offer_failure)>;
+  /// In the order of their keys.
+  void visit(const Visitor& visitor) const;
+
   /// See Jobs::permit().
   void permit(const RunStep& step, ReplyRight worker) { jobs().permit(step, std::move(worker)); }
 
@@ -64,6 +78,8 @@ class Outbox final : public WorkTable {
   [[nodiscard]] Jobs& jobs();
   void hand_over(OutboxItem& item);
   void release(const OutboxItem::Key& key);
+  void on_cancelled(OutboxItem& item);
+  void on_changed(const OutboxItem& item);
   void report_size();
 
   const WorkContext& context_;

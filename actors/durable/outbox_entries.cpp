@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/message/trace_scope.hpp"
 #include "base/log.hpp"
 
 namespace troupe::actors {
@@ -12,8 +13,33 @@ using Notice = FailingNotice::Kind;
 
 /// So many failures of a delivery are worth a line in the log.
 constexpr std::uint32_t failures_to_log = 5;
+/// Notices that deliver the next message for ever must not make one endless trace.
+constexpr std::uint64_t notice_depth_max = 64;
+
+base::TraceContext trace_of_notice(base::TraceContext trace) {
+  return ++trace.depth < notice_depth_max ? trace : base::TraceContext{};
+}
 
 }  // namespace
+
+DeliveryEnd cancelled_end(const OutboxEntry& entry) {
+  return {.why = entry.is_cancelled_by_sender ? "its sender has cancelled it" : recalled_text,
+          .reason = Undelivered::Reason::cancelled};
+}
+
+OutboxItem& OutboxEntries::insert(OutboxItem item) {
+  const OutboxItem::Key key = item.key();
+  OutboxItem& placed = items_.emplace_hint(items_.end(), key, std::move(item))->second;
+  if (!placed.entry.terms.key.empty()) {
+    keyed_.emplace(placed.entry.terms.key, key);
+  }
+  return placed;
+}
+
+void OutboxEntries::erase(const OutboxItem& item) {
+  keyed_.erase({item.entry.terms.key, item.key()});
+  items_.erase(item.key());
+}
 
 base::Result<void> OutboxEntries::load(const base::Bytes& bytes) {
   auto read = base::from_wire<OutboxEntry>(bytes, owner_.decode_context());
@@ -21,7 +47,7 @@ base::Result<void> OutboxEntries::load(const base::Bytes& bytes) {
     return base::Error{read.error().code,
                        "a stored message cannot be read: " + read.error().context};
   }
-  OutboxItem item{.entry = std::move(read).value(), .is_stored = true};
+  OutboxItem item{.entry = std::move(read).value()};
   OutboxEntry& entry = item.entry;
   const base::WallTime now = owner_.clock().wall_now();
   entry.may_have_arrived = true;
@@ -36,8 +62,7 @@ base::Result<void> OutboxEntries::load(const base::Bytes& bytes) {
     item.resume_at = owner_.clock().now() + (entry.retry.not_before - now);
   }
   next_place_ = std::max(next_place_, entry.place + 1);
-  const OutboxItem::Key key = item.key();
-  items_.emplace(key, std::move(item));
+  insert(std::move(item));
   return {};
 }
 
@@ -49,7 +74,9 @@ void OutboxEntries::fail(OutboxItem& item, FailureKind kind, const std::string& 
     note_change(item);
   }
   const std::string receiver = receiver_key(entry.to);
-  owner_.note_failed_delivery(receiver, entry.type, reason);
+  if (kind == FailureKind::attempt || entry.retry.failures != 0) {  // else it is a RetryAfter
+    owner_.note_failed_delivery(receiver, entry.type, reason);
+  }
   if (!entry.is_job && entry.failure_count() == failures_to_log) {
     base::log(base::LogLevel::warn, "actors", "'{}' repeats a message to '{}': {}", owner_.label(),
               receiver, cut_reason(reason));
@@ -72,20 +99,43 @@ void OutboxEntries::recall(OutboxItem& item) {
   note_change(item);
 }
 
+bool OutboxEntries::end_pause(OutboxItem& item) {
+  if (pause_left(item) == base::Duration{}) {
+    return false;
+  }
+  item.entry.retry.not_before = {};
+  item.resume_at = {};
+  note_change(item);
+  return true;
+}
+
 void OutboxEntries::remove(const OutboxItem& item) {
   unsaved_[item.entry.key()] = {};
-  items_.erase(item.key());
+  erase(item);
 }
 
 OutboxItem& OutboxEntries::add(OutboxEntry entry) {
   entry.place = next_place_++;
-  const OutboxItem::Key key{entry.content.key.serial(), entry.place};
-  OutboxItem& item = items_.emplace_hint(items_.end(), key, OutboxItem{std::move(entry)})->second;
+  OutboxItem& item = insert({.entry = std::move(entry), .unstored_changes = 1});
   added_.push_back(&item);
   return item;
 }
 
-OutboxEntries::Told OutboxEntries::end(OutboxItem& item, const Ending& ending) {
+void OutboxEntries::cancel(std::uint32_t type_id, const std::string& key) {
+  const auto note = [&](const OutboxItem& item) {
+    if (item.entry.content.type_id == type_id && item.entry.terms.key == key) {
+      cancelled_.push_back(item.key());
+    }
+  };
+  if (key.empty()) {
+    std::ranges::for_each(items_, [&](const auto& each) { note(each.second); });
+  }
+  for (auto at = keyed_.lower_bound({key, {}}); at != keyed_.end() && at->first == key; ++at) {
+    note(items_.at(at->second));
+  }
+}
+
+OutboxEntries::Told OutboxEntries::end(OutboxItem& item, DeliveryEnd ending) {
   const OutboxEntry& entry = item.entry;
   if (entry.notice.recalled == Notice::undelivered) {
     const std::string why = "an operator has recalled its notice, because " + entry.notice.reason;
@@ -103,7 +153,8 @@ OutboxEntries::Told OutboxEntries::end(OutboxItem& item, const Ending& ending) {
     return Told::needs_object;
   }
   ended_ = &item;
-  std::string why = ending.why;
+  const TraceScope trace{trace_of_notice(entry.trace)};
+  std::string& why = ending.why;
   if (ending.is_reply && entry.notice.recalled == Notice::replied) {
     why = "it was handled, but an operator has recalled its reply";
   } else if (ending.is_reply) {
@@ -122,7 +173,9 @@ OutboxEntries::Told OutboxEntries::end(OutboxItem& item, const Ending& ending) {
     }
   }
   notice_ = Notice::undelivered;
-  owner_.tell_undelivered(entry, cut_reason(why));
+  why = cut_reason(why);
+  ending.reason = ending.is_reply ? Undelivered::Reason::reply_dropped : ending.reason;
+  owner_.tell_undelivered(entry, ending);
   return Told::yes;
 }
 
@@ -131,7 +184,8 @@ void OutboxEntries::fail_notice(OutboxItem& item, const std::string& reason) {
   fail(item, FailureKind::own_handler, reason);
 }
 
-void OutboxEntries::commit(WorkTable::Entries& save, const Visit& on_added, const Visit& on_ended) {
+void OutboxEntries::commit(WorkTable::Entries& save, const Visit& on_added, const Visit& on_ended,
+                           const Visit& on_cancelled) {
   if (OutboxItem* const ended = std::exchange(ended_, nullptr)) {
     on_ended(*ended);
     remove(*ended);
@@ -140,13 +194,24 @@ void OutboxEntries::commit(WorkTable::Entries& save, const Visit& on_added, cons
     note_change(*item);
     on_added(*item);
   }
+  for (const OutboxItem::Key& key : std::exchange(cancelled_, {})) {
+    const auto at = items_.find(key);
+    // One whose notice fails has ended. Only an operator may give that notice up.
+    if (at != items_.end() && !at->second.entry.content.is_recalled &&
+        at->second.entry.notice.kind == Notice::none) {
+      at->second.entry.is_cancelled_by_sender = true;
+      recall(at->second);
+      on_cancelled(at->second);
+    }
+  }
   save.merge(unsaved_);
 }
 
 OutboxItem* OutboxEntries::roll_back(const std::string& reason) {
   for (const OutboxItem* item : std::exchange(added_, {})) {
-    items_.erase(item->key());
+    erase(*item);
   }
+  cancelled_.clear();
   OutboxItem* const ended = std::exchange(ended_, nullptr);
   if (ended == nullptr || notice_ == Notice::none) {
     return ended;

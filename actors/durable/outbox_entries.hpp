@@ -3,7 +3,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "actors/durable/retry.hpp"
@@ -20,11 +22,16 @@ struct OutboxItem {
   OutboxEntry entry;
   /// The end of its pause. Unlike the stored time, it does not follow the calendar.
   base::TimePoint resume_at{};
-  base::TraceContext trace{};
-  bool is_stored = false;  ///< so it may leave
+  /// Its addition and its cancellation, while they are on their way to the store.
+  std::uint8_t unstored_changes = 0;
 
+  /// Whether it may leave.
+  [[nodiscard]] bool is_stored() const { return unstored_changes == 0; }
   [[nodiscard]] Key key() const { return {entry.content.key.serial(), entry.place}; }
 };
+
+/// What its sender is told of an entry that was recalled or cancelled.
+[[nodiscard]] DeliveryEnd cancelled_end(const OutboxEntry& entry);
 
 /// The entries `to/` of one actor, and all that happens to them whoever the receiver is: they fail,
 /// pause, are recalled, and end with one notice. Deliveries and Jobs carry them to their receivers.
@@ -33,12 +40,6 @@ struct OutboxItem {
 class OutboxEntries {
  public:
   using Items = BlockMap<OutboxItem::Key, OutboxItem>;
-  /// How a receiver has answered.
-  struct Ending {
-    bool is_reply = false;
-    base::ByteView reply{};
-    std::string why{};  ///< if it is no reply
-  };
   enum class Told : std::uint8_t {
     yes,            ///< the commit removes the entry
     needs_object,   ///< it has one at the next call in its turn
@@ -59,34 +60,45 @@ class OutboxEntries {
   /// Ends its pause too. A notice that fails is given up: Replied for Undelivered, and Undelivered
   /// for a dead letter.
   void recall(OutboxItem& item);
+  /// Ends its pause. Returns false if it has none.
+  bool end_pause(OutboxItem& item);
   /// For an entry that ends without a notice.
   void remove(const OutboxItem& item);
 
   // The running handler.
   /// Sets the entry's place.
   OutboxItem& add(OutboxEntry entry);
+  /// Recalls the entries of this type and key at the commit, unless they have ended.
+  void cancel(std::uint32_t type_id, const std::string& key);
   /// Calls the handler of Replied or Undelivered, whose exception passes through. Once for each
   /// commit.
-  [[nodiscard]] Told end(OutboxItem& item, const Ending& ending);
-  [[nodiscard]] bool has_added() const { return !added_.empty(); }
+  [[nodiscard]] Told end(OutboxItem& item, DeliveryEnd ending);
+  /// Whether it has added or cancelled some.
+  [[nodiscard]] bool has_orders() const { return !added_.empty() || !cancelled_.empty(); }
   [[nodiscard]] bool has_ended() const { return ended_ != nullptr; }
-  [[nodiscard]] bool is_changed() const { return has_added() || has_ended() || !unsaved_.empty(); }
+  [[nodiscard]] bool is_changed() const { return has_orders() || has_ended() || !unsaved_.empty(); }
 
   using Visit = std::function<void(OutboxItem&)>;
   /// `on_ended` gets the item before it is removed.
-  void commit(WorkTable::Entries& save, const Visit& on_added, const Visit& on_ended);
+  void commit(WorkTable::Entries& save, const Visit& on_added, const Visit& on_ended,
+              const Visit& on_cancelled = {});
   /// Returns the item whose notice the handler had, or null. The item pauses now.
   [[nodiscard]] OutboxItem* roll_back(const std::string& reason);
 
  private:
+  OutboxItem& insert(OutboxItem item);
+  void erase(const OutboxItem& item);
   void fail_notice(OutboxItem& item, const std::string& reason);
 
   WorkOwner& owner_;
   Items items_;
+  /// Those with a key of DeliveryOptions, which the text points to.
+  std::set<std::pair<std::string_view, OutboxItem::Key>> keyed_;
   std::uint64_t next_place_ = 0;
   WorkTable::Entries unsaved_;
   // Of the running handler.
   BlockVector<OutboxItem*> added_;
+  BlockVector<OutboxItem::Key> cancelled_;
   OutboxItem* ended_ = nullptr;
   FailingNotice::Kind notice_ = FailingNotice::Kind::none;
 };

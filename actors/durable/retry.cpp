@@ -2,6 +2,8 @@
 
 #include <bit>
 
+#include "actors/state/job_context.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -20,6 +22,17 @@ bool is_final(const AskError& error, const AnyRef& to) {
 void set_pause(RetryState& retry, base::WallTime now, base::Duration pause) {
   retry.pause = pause;
   retry.not_before = now + pause;
+}
+
+/// Returns false unless the handler has thrown RetryAfter.
+bool postpone(RetryState& retry, const FailedTry& failure) {
+  const std::optional<base::Duration> delay = RetryAfter::delay_in(failure.reason);
+  if (delay) {
+    retry.failures = 0;
+    retry.reason = cut_reason(failure.reason);
+    set_pause(retry, failure.time, *delay);
+  }
+  return delay.has_value();
 }
 
 }  // namespace
@@ -41,6 +54,9 @@ AfterFailure after_failure(const AskError& error, const OutboxEntry& entry, bool
 }
 
 FailureKind failure_kind(const AskError& error, const OutboxEntry& entry) {
+  if (RetryAfter::delay_in(error.reason)) {
+    return FailureKind::not_begun;
+  }
   if (error.is_exception()) {
     return FailureKind::attempt;
   }
@@ -65,6 +81,9 @@ base::Backoff backoff_after(FailureKind kind, base::Duration policy) {
 }
 
 void note_failure(OutboxEntry& entry, const FailedTry& failure, base::Random& random) {
+  if (postpone(entry.retry, failure)) {
+    return;
+  }
   // Only attempts lengthen the pause that the sender has chosen. Waiting does not count (G19).
   const bool is_attempt = failure.kind == FailureKind::attempt;
   entry.retry.failures = is_attempt ? 0 : entry.retry.failures + 1;
@@ -76,6 +95,9 @@ void note_failure(OutboxEntry& entry, const FailedTry& failure, base::Random& ra
 }
 
 void note_failure(ReminderEntry& entry, const FailedTry& failure, base::Random& random) {
+  if (postpone(entry.retry, failure)) {
+    return;
+  }
   entry.retry.reason = cut_reason(failure.reason);
   set_pause(entry.retry, failure.time,
             backoff_after(failure.kind).delay(++entry.retry.failures, random));

@@ -18,7 +18,7 @@ enum class FailureKind : std::uint8_t {
   lost_process,  ///< with a delivery whose attempts are counted, which may have ended it
   no_room,
   unavailable,
-  not_begun,  ///< no worker has begun a job
+  not_begun,  ///< no worker has begun a job, or a handler has thrown RetryAfter
 };
 
 /// What follows a delivery that has neither a reply nor a refusal.
@@ -42,7 +42,8 @@ struct FailedTry {
   std::string_view reason{};
   base::WallTime time{};
 };
-/// Counts the failure, and sets the pause after it. An attempt is in `entry.runs` already.
+/// Counts the failure, and sets the pause after it. An attempt is in `entry.runs` already. A
+/// RetryAfter is no failure, and names its pause.
 void note_failure(OutboxEntry& entry, const FailedTry& failure, base::Random& random);
 void note_failure(ReminderEntry& entry, const FailedTry& failure, base::Random& random);
 /// Whether the entry should be saved after that failure. A receiver that is away or full fails

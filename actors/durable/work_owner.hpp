@@ -88,6 +88,9 @@ class WorkOwner {
   /// Sends a request at once. Calls `on_reply` once, maybe before it returns.
   virtual void request(const AnyRef& to, Envelope message, base::Duration timeout,
                        OnReply on_reply) = 0;
+  /// No node has this name. Calls the function once, while the actor runs, when it is this actor's
+  /// turn to try again.
+  virtual void await_receiver(const std::string& name, std::function<void()> function) = 0;
   /// A number above `last`, and above those of all earlier actors of this process.
   [[nodiscard]] virtual std::uint64_t next_delivery_number(std::uint64_t last) = 0;
   /// See Names::hosts_message().
@@ -103,7 +106,7 @@ class WorkOwner {
   /// another code if it is for another version of the program.
   [[nodiscard]] virtual base::Result<void> tell_replied(const OutboxEntry& entry,
                                                         base::ByteView reply) = 0;
-  virtual void tell_undelivered(const OutboxEntry& entry, const std::string& why) = 0;
+  virtual void tell_undelivered(const OutboxEntry& entry, const DeliveryEnd& end) = 0;
 
   // For operators.
   /// Outlives the actor.

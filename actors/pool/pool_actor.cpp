@@ -7,6 +7,8 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/job_run.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "base/mutex.hpp"
 
@@ -16,6 +18,7 @@ namespace {
 
 /// While a retired worker waits in a coroutine, it is looked at so often.
 constexpr base::Duration retired_interval = std::chrono::milliseconds{10};
+constexpr base::Duration offers_overdue_time = std::chrono::minutes{1};
 
 /// Whether the error says that the worker is gone, and not what it thinks of the message.
 bool is_end(base::Outcome outcome) {
@@ -80,6 +83,13 @@ void PoolActor::on(const Resize& m) {
 }
 
 void PoolActor::on_unhandled(Envelope&& message) {
+  if (message->type_id == message_type<JobOffer>.id) {
+    const base::TimePoint time = system().clock().coarse_now();
+    offer_given_at_ = offers_.is_empty() ? time : offer_given_at_;
+    offers_.push(std::move(message), cell().decode_context(), time);
+    go_on();
+    return;
+  }
   const auto job = std::make_shared<PoolJob>();
   job->asker = ReplyRight{message->take_reply(), message->by_name, message->deadline};
   job->message = std::move(message);
@@ -93,18 +103,26 @@ void PoolActor::on_unhandled(Envelope&& message) {
 
 void PoolActor::job_failed(const Job& job, Envelope reply) {
   leave_key(*job);
-  const bool is_broadcast = setup_->routing == Routing::broadcast;
+  const bool is_broadcast = setup_->routing == Routing::broadcast && !job->is_offer;
   if (reply->kind == BlockKind::message) {
     job->message = std::move(reply);
     if (is_broadcast) {
       job->refuse(system().core(), base::Outcome::stopped, "the worker has ended");
     } else {
-      returned_.push_back(job);
+      wait_again(job);
     }
     go_on();
     return;
   }
   const AskError error = error_of(reply);
+  if (job->is_offer && !job->worker->is_pool && is_worker_left(error)) {
+    // It ends when its handler returns. Nothing waits for that, and go_on() starts another one.
+    SystemCore::stop(job->worker->ref);
+    remove_worker(job->worker->ref);
+    job->answer(Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
+    go_on();
+    return;
+  }
   const bool has_run = error.kind == AskError::Kind::may_have_run;
   job->may_have_run = job->may_have_run || has_run;
   if (!has_run && job->worker->is_pool && is_end(error.outcome)) {
@@ -113,7 +131,7 @@ void PoolActor::job_failed(const Job& job, Envelope reply) {
   const bool may_repeat = has_run ? job->is_idempotent && ++job->attempts < attempts_max
                                   : job->is_idempotent || !job->may_have_run;
   if (job->message && is_end(error.outcome) && may_repeat && !is_broadcast) {
-    returned_.push_back(job);
+    wait_again(job);
   } else if (has_run && job->attempts >= attempts_max) {
     // With this outcome, no other pool and no asker's node begins it again.
     job->answer(failure_envelope({AskError::Kind::may_have_run, base::Outcome::refused,
@@ -154,6 +172,7 @@ void PoolActor::go_on() {
     }
   }
   let_retired_end();
+  watch_offers();
   if (!is_full()) {
     if (holding_) {
       std::exchange(holding_, {}).resume();
@@ -175,15 +194,131 @@ bool PoolActor::give_what_waits() {
       }
     }
   }
-  for (auto* queue : {&returned_, &waiting_}) {
-    while (!queue->empty()) {
-      if (!route(queue->front())) {
-        return false;
-      }
-      queue->pop_front();
+  if (is_ending_) {
+    offers_.refuse_all("the pool is ending");
+  }
+  while (is_turn_of_offers() ? give_offer() || give_message() : give_message() || give_offer()) {
+  }
+  return waiting() == 0 && offers_.is_empty();
+}
+
+/// False: none waits, or no worker has room.
+bool PoolActor::give_message() {
+  std::deque<Job>& queue = returned_.empty() ? waiting_ : returned_;
+  if (queue.empty() || !route(queue.front())) {
+    return false;
+  }
+  queue.pop_front();
+  was_offer_last_ = false;
+  return true;
+}
+
+// The jobs of deliver().
+
+/// Asks have deadlines, so a backlog of jobs must not starve them. Nor may they starve the jobs.
+bool PoolActor::is_turn_of_offers() const {
+  if (offers_.is_empty() || !returned_.empty()) {
+    return false;
+  }
+  if (setup_->is_by_priority && !waiting_.empty()) {
+    const auto priority_of = setup_->worker_type->priority_of;
+    const int other = priority_of != nullptr ? priority_of(waiting_.front()->message->type_id) : 0;
+    if (other != offers_.first_priority()) {
+      return other < offers_.first_priority();
     }
   }
-  return bound_ == 0;
+  return !was_offer_last_;
+}
+
+/// With any routing, a worker gets one job at a time. So none waits behind a job that hangs, and an
+/// urgent one finds no queue at the workers.
+bool PoolActor::has_room_for_offer(const PoolWorker& worker) const {
+  return worker.has_room() &&
+         worker.offers.load(std::memory_order_seq_cst) < worker.room / room_of_worker();
+}
+
+bool PoolActor::may_begin_job() {
+  if (!limits_.has_room(earlier_jobs_ + desk_->offers.load(std::memory_order_seq_cst))) {
+    return false;
+  }
+  if (limits_.next_start() == base::TimePoint{}) {
+    return true;
+  }
+  for (std::uint32_t unused = desk_->unused_starts.exchange(0); unused > 0; --unused) {
+    limits_.take_start_back();
+  }
+  const base::Duration wait = limits_.next_start() - now();
+  if (wait > base::Duration{} && !std::exchange(awaits_start_, true)) {
+    (void)cell().call_later(wait, [desk = desk_] {
+      if (desk->actor != nullptr) {
+        desk->actor->awaits_start_ = false;
+        desk->actor->go_on();
+      }
+    });
+  }
+  return wait <= base::Duration{};
+}
+
+/// False: none waits, or none may begin now.
+bool PoolActor::give_offer() {
+  // Those that wait for the worker of their key must not fill the pool.
+  if (offers_.is_empty() || 2 * bound_ >= setup_->waiting_max ||
+      std::ranges::none_of(workers_, [this](const auto& one) { return has_room_for_offer(*one); }) ||
+      !may_begin_job()) {
+    return false;
+  }
+  offer_given_at_ = now();
+  Envelope offer = offers_.pop(offer_given_at_);
+  if (!offer) {
+    return false;
+  }
+  const auto job = std::make_shared<PoolJob>();
+  job->asker = ReplyRight{offer->take_reply(), offer->by_name, offer->deadline};
+  job->message = std::move(offer);
+  job->is_offer = true;
+  job->counted_at = desk_;
+  desk_->offers.fetch_add(1, std::memory_order_seq_cst);
+  limits_.note_start(offer_given_at_);
+  was_offer_last_ = true;
+  if (!route(job)) {
+    wait_again(job);
+    return false;
+  }
+  return true;
+}
+
+/// For a message that no worker has begun, or that may begin again.
+void PoolActor::wait_again(const Job& job) {
+  if (!job->is_offer) {
+    returned_.push_back(job);
+    return;
+  }
+  job->end_count(false);
+  job->message = make_answerable(std::move(job->message));
+  job->asker.move_into(*job->message);
+  offers_.push(std::move(job->message), cell().decode_context(), now());
+}
+
+/// One timer for all senders.
+void PoolActor::watch_offers() {
+  if (offers_.is_empty() || setup_->is_crew || std::exchange(watches_offers_, true)) {
+    return;
+  }
+  (void)cell().call_later(offers_overdue_time, [desk = desk_] {
+    PoolActor* const pool = desk->actor;
+    if (pool == nullptr) {
+      return;
+    }
+    if (!pool->offers_.is_empty() && pool->now() - pool->offer_given_at_ >= offers_overdue_time &&
+        pool->limits_.next_start() <= pool->now()) {
+      desk->system->observer().note(
+          pool->cell(), {.what = "delivery",
+                         .text = "no worker has begun a job for a minute; `troupe why` of the "
+                                 "pool shows what they run"});
+    }
+    pool->watches_offers_ = false;
+    pool->watch_offers();
+  });
 }
 
 struct PoolActor::Hold {
@@ -257,19 +392,19 @@ bool PoolActor::route_now(const Job& job) {
         failure_envelope({AskError::Kind::not_run, base::Outcome::stopped, "the pool is ending"}));
     return true;
   }
-  if (setup_->routing == Routing::broadcast) {
+  if (setup_->routing == Routing::broadcast && !job->is_offer) {
     return give_to_all(job);
   }
   job->is_idempotent = traits.is_idempotent;
   if (setup_->routing == Routing::by_key && traits.has_key) {
     return route_by_key(job, traits.key);
   }
-  const std::shared_ptr<PoolWorker> worker = choose();
+  const std::shared_ptr<PoolWorker> worker = choose(job->is_offer);
   return worker != nullptr && give(worker, job);
 }
 
 /// A worker that has room, or null.
-std::shared_ptr<PoolWorker> PoolActor::choose() {
+std::shared_ptr<PoolWorker> PoolActor::choose(bool is_offer) {
   const std::size_t count = workers_.size();
   const std::size_t first =
       setup_->routing == Routing::random && count > 0 ? random().below(count) : next_;
@@ -278,7 +413,7 @@ std::shared_ptr<PoolWorker> PoolActor::choose() {
   std::size_t best = count;
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t at = (first + i) % count;
-    if (!workers_[at]->has_room()) {
+    if (is_offer ? !has_room_for_offer(*workers_[at]) : !workers_[at]->has_room()) {
       continue;
     }
     if (best == count || workers_[at]->jobs < workers_[best]->jobs) {
@@ -402,22 +537,27 @@ std::shared_ptr<PoolWorker> PoolActor::start_worker() {
 
 /// A worker ends only when it is stopped. A failure restarts it.
 void PoolActor::on(const Terminated& notice) {
+  remove_worker(notice.actor);
+  go_on();
+}
+
+void PoolActor::remove_worker(const AnyRef& gone) {
   for (auto* group : {&retired_, &workers_}) {
     const auto ended = std::find_if(group->begin(), group->end(), [&](const auto& worker) {
-      return worker->ref == notice.actor;
+      return worker->ref == gone;
     });
     if (ended != group->end()) {
       (*ended)->is_alive = false;
       bound_ -= (*ended)->bound.size();
       for (const Job& job : std::exchange((*ended)->bound, {})) {
         leave_key(*job);
-        returned_.push_back(job);
+        wait_again(job);
       }
+      std::erase_if(keys_, [&](const auto& key) { return key.second && key.second->worker == *ended; });
       group->erase(ended);
-      break;
+      return;
     }
   }
-  go_on();
 }
 
 void PoolActor::let_retired_end() {
@@ -467,7 +607,9 @@ PoolSetup pool_setup(const ActorType& worker, MakerPtr maker, SpawnOptions& opti
   PoolSetup setup{.worker_type = &worker,
                   .maker = std::move(maker),
                   .workers = std::exchange(options.workers, 0),
-                  .routing = options.routing};
+                  .routing = options.routing,
+                  .limits = {options.running_jobs_max, options.jobs_per_second},
+                  .is_by_priority = options.mailbox_by_priority};
   setup.worker.own_thread = std::exchange(options.own_thread, false);
   setup.worker.scheduler = options.scheduler;
   setup.worker.tasks_max = options.tasks_max;

@@ -8,7 +8,9 @@
 
 #include "actors/actor.hpp"
 #include "actors/cell/maker.hpp"
+#include "actors/cell/offer_queue.hpp"
 #include "actors/coroutine/suspension.hpp"
+#include "actors/pool/job_limits.hpp"
 #include "actors/pool/pool.hpp"
 #include "actors/pool/pool_job.hpp"
 
@@ -26,6 +28,8 @@ struct PoolSetup {
   /// Its asker is another pool, whose jobs it finishes also after that pool has ended.
   bool is_crew = false;
   std::shared_ptr<PoolDesk> desk = std::make_shared<PoolDesk>();
+  JobLimits limits{};
+  bool is_by_priority = false;  ///< its mailbox
 };
 
 /// `options` are those of each worker, and change into those of the pool.
@@ -57,6 +61,8 @@ class PoolActor : public Actor {
   void end_when_done();
   /// The messages that retired workers have not finished.
   [[nodiscard]] std::uint32_t unfinished_jobs() const;
+  /// The messages that wait outside of the mailbox, without the jobs of deliver().
+  [[nodiscard]] std::size_t waiting() const;
 
  protected:
   using Workers = std::vector<std::shared_ptr<PoolWorker>>;
@@ -80,7 +86,8 @@ class PoolActor : public Actor {
   [[nodiscard]] virtual std::shared_ptr<PoolWorker> choose_for(std::uint64_t /*key*/) {
     return choose();
   }
-  [[nodiscard]] std::size_t waiting() const;
+  /// So many jobs run that an earlier actor of this name has given out.
+  void set_earlier_jobs(std::uint64_t count) { earlier_jobs_ = count; }
 
  private:
   using Job = std::shared_ptr<PoolJob>;
@@ -89,6 +96,13 @@ class PoolActor : public Actor {
   Task<Envelope> hold_mailbox();
   [[nodiscard]] bool is_full() const { return waiting() >= setup_->waiting_max; }
   bool give_what_waits();
+  bool give_message();
+  bool give_offer();
+  [[nodiscard]] bool is_turn_of_offers() const;
+  [[nodiscard]] bool has_room_for_offer(const PoolWorker& worker) const;
+  [[nodiscard]] bool may_begin_job();
+  void wait_again(const Job& job);
+  void watch_offers();
 
   template <class Function>
   bool guarded(const Job& job, Function function);
@@ -98,11 +112,12 @@ class PoolActor : public Actor {
   bool route_now(const Job& job);
   bool give(const std::shared_ptr<PoolWorker>& worker, const Job& job);
   void give_or_bind(const std::shared_ptr<PoolWorker>& worker, const Job& job);
-  [[nodiscard]] std::shared_ptr<PoolWorker> choose();
+  [[nodiscard]] std::shared_ptr<PoolWorker> choose(bool is_offer = false);
   bool route_by_key(const Job& job, std::uint64_t key);
   bool give_to_all(const Job& job);
 
   [[nodiscard]] std::shared_ptr<PoolWorker> start_worker();
+  void remove_worker(const AnyRef& gone);
   void let_retired_end();
 
   const std::shared_ptr<const PoolSetup> setup_;
@@ -113,6 +128,13 @@ class PoolActor : public Actor {
   Workers retired_;
   std::deque<Job> returned_;  ///< to be begun again, before those that wait
   std::deque<Job> waiting_;
+  OfferQueue offers_;
+  JobLimits limits_ = setup_->limits;
+  std::uint64_t earlier_jobs_ = 0;
+  base::TimePoint offer_given_at_{};  ///< or when the first one came
+  bool was_offer_last_ = false;
+  bool awaits_start_ = false;  ///< a timer is set for the rate
+  bool watches_offers_ = false;
   std::size_t bound_ = 0;  ///< how many wait for one worker; see PoolWorker::bound
   std::unordered_map<std::uint64_t, std::shared_ptr<PoolKey>> keys_;
   std::size_t keys_max_ = 64;  ///< then those without jobs are forgotten

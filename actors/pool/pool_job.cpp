@@ -44,6 +44,9 @@ void end_job(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJo
       job->key->jobs.fetch_sub(1, std::memory_order_seq_cst);
     }
   }
+  if (job->is_offer) {
+    worker.offers.fetch_sub(1, std::memory_order_seq_cst);
+  }
   const bool is_last = worker.jobs.fetch_sub(1, std::memory_order_seq_cst) == 1;
   if (!is_answered) {
     const auto ended = std::make_shared<Return>(job, *desk->system, std::move(reply));
@@ -89,7 +92,18 @@ void PoolBroadcast::end(Envelope reply) {
   }
 }
 
+void PoolJob::end_count(bool has_begun) {
+  if (const std::shared_ptr<PoolDesk> desk = std::move(counted_at)) {
+    desk->unused_starts.fetch_add(has_begun ? 0 : 1, std::memory_order_seq_cst);
+    desk->offers.fetch_sub(1, std::memory_order_seq_cst);
+  }
+}
+
 void PoolJob::answer(Envelope reply) {
+  if (counted_at) {
+    end_count(reply->kind == BlockKind::reply ||
+              error_of(reply).kind == AskError::Kind::may_have_run);
+  }
   if (broadcast) {
     broadcast->end(std::move(reply));
     return;
@@ -125,7 +139,7 @@ Envelope copy_of(const MessageBlock& message) {
 base::Outcome begin_job(const std::shared_ptr<PoolDesk>& desk,
                         const std::shared_ptr<PoolJob>& job) {
   PendingRequests& requests = desk->system->requests();
-  const bool is_kept = job->is_idempotent || job->worker->is_pool;
+  const bool is_kept = job->is_idempotent || job->is_offer || job->worker->is_pool;
   Envelope message = is_kept ? copy_of(*job->message) : make_answerable(std::move(job->message));
   const base::ActorId request = requests.open(base::time_never);
   base::Outcome outcome = base::Outcome::mailbox_full;  // too many asks are open
@@ -140,6 +154,9 @@ base::Outcome begin_job(const std::shared_ptr<PoolDesk>& desk,
     message->set_reply({&requests, request});
     message->is_job = true;
     job->worker->jobs.fetch_add(1, std::memory_order_seq_cst);
+    if (job->is_offer) {
+      job->worker->offers.fetch_add(1, std::memory_order_seq_cst);
+    }
     outcome = job->worker->ref.deliver(std::move(message));
   }
   if (outcome != base::Outcome::accepted) {
@@ -147,6 +164,7 @@ base::Outcome begin_job(const std::shared_ptr<PoolDesk>& desk,
       if (!job->take(job->requests)) {
         return base::Outcome::accepted;  // its end is on the way to the pool
       }
+      job->worker->offers.fetch_sub(job->is_offer ? 1 : 0, std::memory_order_seq_cst);
       job->worker->jobs.fetch_sub(1, std::memory_order_seq_cst);
       requests.close(request);
     }

@@ -31,6 +31,10 @@ struct PoolDesk : std::enable_shared_from_this<PoolDesk> {
   PoolActor* actor = nullptr;
   /// Messages wait for room. The thread that resets this wakes the pool.
   std::atomic<bool> wants_room{false};
+  /// The offers that have left the pool's queue, and have no answer yet.
+  std::atomic<std::uint32_t> offers{0};
+  /// Those whose jobs did not begin, since the pool last looked.
+  std::atomic<std::uint32_t> unused_starts{0};
 };
 
 /// A worker, as its pool sees it.
@@ -40,6 +44,7 @@ struct PoolWorker {
   /// It is a pool itself, perhaps on another node. So its jobs keep their messages.
   bool is_pool = false;
   std::atomic<std::uint32_t> jobs{0};
+  std::atomic<std::uint32_t> offers{0};  ///< those of its jobs that are a JobOffer
   /// It gets no more, and ends when it has no jobs.
   std::atomic<bool> is_retired{false};
   bool is_alive = true;
@@ -82,6 +87,7 @@ struct PoolJob {
   std::shared_ptr<PoolBroadcast> broadcast;
   std::shared_ptr<PoolWorker> worker;
   std::shared_ptr<PoolKey> key;
+  bool is_offer = false;
   bool is_idempotent = false;
   bool may_have_run = false;
   std::uint32_t attempts = 0;
@@ -93,6 +99,10 @@ struct PoolJob {
   [[nodiscard]] bool take(std::uint32_t request) {
     return open.compare_exchange_strong(request, 0);
   }
+
+  /// The desk that counts it among its offers, until it is answered or waits again.
+  std::shared_ptr<PoolDesk> counted_at;
+  void end_count(bool has_begun);
 
   /// Answers the asker. If an earlier attempt may have run, the error says so.
   void answer(Envelope reply);

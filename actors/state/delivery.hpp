@@ -2,6 +2,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -21,7 +22,27 @@ struct DeliveryOptions {
   std::uint32_t attempts = 0;
   /// The pause after the first failure. It doubles with each one, up to ten times as much.
   base::Duration backoff = std::chrono::seconds{1};
+  /// For a job: how long each attempt may run. Then it counts as failed; see JobContext. 0: no limit.
+  base::Duration timeout{};
+  /// For a job: from -128 to 127, and higher ones begin first. Without it, the `priority` of the
+  /// message's type counts.
+  std::optional<int> priority{};
+  /// For Actor::cancel() and `troupe work`. Many messages may have the same one. Up to 1,024 bytes.
+  std::optional<std::string> key{};
 };
+
+/// What is stored of the later DeliveryOptions, and what a worker learns of them.
+struct DeliveryTerms {
+  base::Duration timeout{};
+  int priority = 0;
+  std::string key{};
+
+  bool operator==(const DeliveryTerms&) const = default;
+  TROUPE_MESSAGE(DeliveryTerms, timeout, priority, key)
+};
+
+/// Why a receiver refuses a delivery with `is_recalled`.
+inline constexpr const char* recalled_text = "an operator has recalled it";
 
 [[nodiscard]] inline std::string attempts_used_text(std::uint32_t attempts) {
   return attempts == 1 ? "its only attempt has failed"
@@ -90,6 +111,7 @@ struct DeliveryTraits {
   bool is_idempotent = false;
   bool knows_class = false;  ///< of the receiver, and not only a Protocol
   bool lacks_state = false;  ///< that class
+  int priority = 0;          ///< of the message
 };
 
 /// With not_run: the receiver has no state, and takes the delivery as a job.
@@ -103,15 +125,36 @@ struct UrgentDelivery {
 };
 
 /// The notice that a message of Actor::deliver() was refused or given up:
-/// `void on(const Undelivered&)`. A receiver with state is as it was before.
+/// `void on(const Undelivered&)`. A receiver with state is as it was before, unless the reason is
+/// reply_dropped. A job may have run, in part or whole.
 class Undelivered {
  public:
-  Undelivered(AnyRef receiver, std::string reason, const StoredDelivery& delivery,
-              const void* context)
-      : to(receiver), why(std::move(reason)), delivery_(delivery), context_(context) {}
+  enum class Reason : std::uint8_t {
+    refused,        ///< see `code`
+    attempts_used,  ///< the last one has thrown, or has lost its process
+    timed_out,      ///< the last attempt has
+    cancelled,      ///< by its sender or an operator
+    too_large,      ///< the reply of a job cannot travel
+    no_receiver,
+    reply_dropped,  ///< it was handled, but its reply is unreadable, or an operator has dropped it
+  };
+
+  Undelivered(AnyRef receiver, std::string text, const StoredDelivery& delivery,
+              const void* context, Reason its_reason = Reason::refused,
+              base::Errc its_code = base::Errc::refused, std::string its_key = {})
+      : to(receiver),
+        why(std::move(text)),
+        reason(its_reason),
+        code(its_code),
+        key(std::move(its_key)),
+        delivery_(delivery),
+        context_(context) {}
 
   const AnyRef to;
   const std::string why;  ///< to read, not to parse
+  const Reason reason;
+  const base::Errc code;  ///< of the Refusal
+  const std::string key;  ///< see DeliveryOptions
 
   /// The message. Fails if it is no M, so ask for each type that the actor delivers. Throws if one
   /// of its fields seems to be renamed, so that the notice waits; see FormerField.
@@ -131,6 +174,23 @@ class Undelivered {
  private:
   const StoredDelivery& delivery_;
   const void* context_;
+};
+
+/// The name of the enumerator.
+[[nodiscard]] constexpr std::string_view to_string(Undelivered::Reason reason) {
+  constexpr std::string_view names[] = {"refused",   "attempts_used", "timed_out",    "cancelled",
+                                        "too_large", "no_receiver",   "reply_dropped"};
+  return names[static_cast<std::size_t>(reason)];
+}
+
+/// How a message of Actor::deliver() has ended.
+struct DeliveryEnd {
+  bool is_reply = false;
+  base::ByteView reply{};
+  // If it is no reply.
+  std::string why{};
+  Undelivered::Reason reason = Undelivered::Reason::refused;
+  base::Errc code = base::Errc::refused;
 };
 
 }  // namespace troupe::actors

@@ -4,18 +4,22 @@
 #include <string>
 
 #include "actors/state/delivery.hpp"
+#include "base/text/time_text.hpp"
 
 // A job is a message of Actor::deliver() to a receiver without state, such as a pool. Its sender
 // decides whether it runs. See docs/decisions/a-job-belongs-to-its-sender.md.
 
 namespace troupe::actors {
 
-/// Waits for a worker like any request. Its answer only frees its place. A second offer of the
-/// same job does no harm.
+/// Passes its receiver's mailbox, and waits for a worker in an OfferQueue. Its answer only frees its
+/// place, and is a refusal if the job did not begin. A second offer of the same job does no harm.
 struct JobOffer {
   StoredDelivery job;
   AnyRef sender;
-  TROUPE_MESSAGE(JobOffer, job, sender)
+  DeliveryTerms terms{};
+  std::uint32_t attempt = 1;
+  std::string receiver{};
+  TROUPE_MESSAGE(JobOffer, job, sender, terms, attempt, receiver)
 };
 
 /// A runner answers RunStep::Verb::await after this time at the latest, as a sign of life.
@@ -23,12 +27,23 @@ inline constexpr base::Duration run_await_time = std::chrono::seconds{5};
 
 /// What is known of one run of a job.
 struct RunReport {
-  enum class State : std::uint8_t { running, replied, refused, failed, not_begun, unknown };
+  enum class State : std::uint8_t {
+    running,
+    replied,
+    refused,
+    failed,
+    not_begun,  ///< also if `why` is the text of a RetryAfter
+    unknown,
+    timed_out,
+    cancelled,
+    too_large,  ///< its reply
+  };
 
   State state = State::running;
   std::string why{};
   base::Bytes reply{};
-  TROUPE_MESSAGE(RunReport, state, why, reply)
+  base::Errc code = base::Errc::refused;  ///< of a refusal
+  TROUPE_MESSAGE(RunReport, state, why, reply, code)
 };
 
 /// A request that passes its receiver's mailbox.
@@ -45,7 +60,13 @@ struct RunStep {
   DeliverySerial job{};
   AnyRef runner{};
   RunReport report{};
-  TROUPE_MESSAGE(RunStep, verb, run, job, runner, report)
+  bool is_cancelled = false;  ///< with await: the runner stops the run, unless it has ended
+  TROUPE_MESSAGE(RunStep, verb, run, job, runner, report, is_cancelled)
 };
+
+/// Why an attempt has failed whose time was over.
+[[nodiscard]] inline std::string timed_out_text(base::Duration timeout) {
+  return "it ran longer than its time limit of " + base::exact_text(timeout);
+}
 
 }  // namespace troupe::actors

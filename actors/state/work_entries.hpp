@@ -70,15 +70,23 @@ struct BasicOutboxEntry {
   std::uint64_t run = 0;  ///< 0 unless the job runs
   RetryState retry{};
   FailingNotice notice{};
+  DeliveryTerms terms{};
+  bool is_cancelled_by_sender = false;  ///< with content.is_recalled
+  base::TraceContext trace{};           ///< of the handler that has added it
   TROUPE_MESSAGE(OutboxEntry, to, content, place, may_have_arrived, type, added_ms, backoff, is_job,
                  runs, runner, run, retry.not_before, retry.reason, retry.failures, retry.pause,
-                 notice)
+                 notice, terms, is_cancelled_by_sender, trace.span, trace.trace_high,
+                 trace.trace_low, trace.depth)
 
   [[nodiscard]] std::string key() const { return std::string{prefix} + std::to_string(place); }
   [[nodiscard]] base::Bytes bytes() const {
     const bool is_plain = retry.failures == 0 && retry.pause == base::Duration{} &&
                           notice.kind == FailingNotice::Kind::none;
-    return first_fields_to_wire(*this, is_plain ? 13 : troupe_field_names().size());
+    const bool has_terms = terms != DeliveryTerms{} || is_cancelled_by_sender;
+    return first_fields_to_wire(*this, trace       ? troupe_field_names().size()
+                                       : has_terms ? 18
+                                       : is_plain  ? 13
+                                                   : 16);
   }
   [[nodiscard]] std::uint32_t failure_count() const {
     return runs - (run != 0 && runs != 0 ? 1 : 0) + retry.failures;

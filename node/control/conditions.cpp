@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "actors/cell/run_book.hpp"
 #include "base/log.hpp"
 
 namespace troupe::node {
@@ -13,9 +14,9 @@ namespace troupe::node {
 namespace {
 
 /// In the order of Conditions::Code.
-constexpr std::array<std::string_view, 9> condition_codes{
+constexpr std::array<std::string_view, 10> condition_codes{
     "hanging",       "leaving",       "joining",    "paused", "store_failing",
-    "workers_stuck", "store_damaged", "store_slow", "pinned"};
+    "workers_stuck", "store_damaged", "store_slow", "pinned", "jobs_stuck"};
 
 std::string_view code_text(Conditions::Code code) {
   return condition_codes.at(static_cast<std::size_t>(code));
@@ -31,6 +32,7 @@ base::LogLevel level_of(Conditions::Code code) {
     case Conditions::Code::leaving: return base::LogLevel::info;
     case Conditions::Code::workers_stuck:
     case Conditions::Code::store_slow:
+    case Conditions::Code::jobs_stuck:
     case Conditions::Code::pinned: return base::LogLevel::warn;
     default: return base::LogLevel::error;
   }
@@ -51,6 +53,7 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
   add(Code::paused, {std::min(now, symptoms.paused_since), symptoms.pause, true});
   add_store(symptoms.store);
   add_workers(symptoms);
+  add_left_threads(symptoms.left_threads);
   add(Code::pinned, {now, symptoms.pins});
   for (auto& [code, condition] : present_) {
     if (const Condition* known = before.find(code)) {
@@ -84,6 +87,20 @@ void Conditions::add_store(const base::StateStore::Health& store) {
                                              store.slow_commit / std::chrono::milliseconds{1})});
   }
   add(Code::store_damaged, {now_, store.damage});
+}
+
+void Conditions::add_left_threads(std::size_t count) {
+  constexpr std::size_t count_max = actors::RunBook::left_threads_max;
+  if (count > 0) {
+    add(Code::jobs_stuck,
+        {now_, fmt::format("handlers of stopped jobs ignore their stop token, and keep {} of at most "
+                           "{} threads; `troupe why` of their pool shows them",
+                           count, count_max)});
+  }
+  if (count >= count_max) {
+    add(Code::hanging,
+        {now_, "too many handlers of stopped jobs do not return; restart the node", true});
+  }
 }
 
 void Conditions::add_workers(const Symptoms& symptoms) {

@@ -26,6 +26,7 @@ struct Symptoms {
   std::string pins{};
   /// The cluster thread sets it each second. time_never: that thread is not meant to run.
   base::TimePoint heartbeat = base::time_never;
+  std::size_t left_threads = 0;  ///< see RunBook::leave_thread()
 };
 
 /// What keeps a node from doing all its work, at one moment. Commands, probes, metrics and the log
@@ -42,6 +43,7 @@ class Conditions {
     store_damaged,
     store_slow,
     pinned,
+    jobs_stuck,
   };
   struct Condition {
     base::TimePoint since{};
@@ -74,6 +76,7 @@ class Conditions {
  private:
   void add(Code code, Condition condition);
   void add_store(const base::StateStore::Health& store);
+  void add_left_threads(std::size_t count);
   void add_workers(const Symptoms& symptoms);
 
   base::TimePoint now_{};

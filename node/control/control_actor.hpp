@@ -35,6 +35,7 @@ class ControlActor final : public actors::Actor {
                        control::Top, control::Events, control::History, control::Spans,
                        control::Listen, control::Publish,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
+                       CountJobs,
                        AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames>;
   /// It answers other requests while it waits for other nodes.
   static constexpr bool reentrant = true;
@@ -68,6 +69,7 @@ class ControlActor final : public actors::Actor {
   void on(const HoldMessages& message, actors::ReplyTo<bool> reply);
   void on(const EndActivation& message, actors::ReplyTo<bool> reply);
   base::Result<Crew> on(const FindCrew& message);
+  JobCount on(const CountJobs& message) { return count_jobs(system(), message); }
   void on(const AskNames& message, actors::ReplyTo<registry::StoreAnswer> reply);
   void on(const SyncNames& message, actors::ReplyTo<std::uint64_t> reply);
   void on(const control::Listen& message, actors::ReplyTo<control::ListenReply> reply);

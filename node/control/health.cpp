@@ -41,7 +41,8 @@ void NodeCore::note_conditions() {
   Symptoms symptoms{.pause = pause(),
                     .paused_since = std::max(cluster_->acts_until(), started_at_),
                     .pins = hosting_.pins(),
-                    .heartbeat = ending_ ? base::time_never : clock_.now()};
+                    .heartbeat = ending_ ? base::time_never : clock_.now(),
+                    .left_threads = system_.core().runs().left_threads()};
   if (watchdog_ != nullptr) {
     symptoms.busy = watchdog_->busy();
     symptoms.workers = watchdog_->workers();

@@ -40,6 +40,17 @@ std::vector<base::NodeId> HostedKinds::hosts_of(const std::string& kind) const {
   return nodes;
 }
 
+std::vector<base::NodeId> HostedKinds::members_with(const std::string& kind) const {
+  std::vector<base::NodeId> nodes;
+  base::MutexLock lock{mutex_};
+  for (const registry::Member& member : members_) {
+    if (registry::does_host(member, kind)) {
+      nodes.push_back(member.id);
+    }
+  }
+  return nodes;
+}
+
 bool HostedKinds::contains(const std::string& kind) const {
   base::MutexLock lock{mutex_};
   return kinds_.contains(kind);

@@ -30,6 +30,8 @@ class HostedKinds {
   [[nodiscard]] std::string host_of(const std::string& name) const;
   /// The nodes that host the kind now and are not leaving, as of the last add().
   [[nodiscard]] std::vector<base::NodeId> hosts_of(const std::string& kind) const;
+  /// The same with those that are leaving, cordoned or suspect.
+  [[nodiscard]] std::vector<base::NodeId> members_with(const std::string& kind) const;
 
  private:
   mutable base::Mutex mutex_;

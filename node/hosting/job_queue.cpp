@@ -162,7 +162,7 @@ void JobQueue::begin_run(control::Job job, actors::Permit permit) {
     return;
   }
   runs_.erase(run);
-  permit == actors::Permit::denied ? system().core().runs().forget(job.number)
+  permit == actors::Permit::denied ? system().core().runs().drop(job.number)
                                    : note_run(job.number, {RunReport::State::not_begun});
   answer->send({});
 }
@@ -178,7 +178,7 @@ void JobQueue::lose_runs(const actors::AnyRef& worker) {
     if (is_lost && entry.second.answer) {
       note_run(entry.first, {RunReport::State::not_begun});
     } else if (is_lost) {
-      system().core().runs().forget(entry.first);
+      system().core().runs().drop(entry.first);
     }
     return is_lost;
   });

@@ -17,6 +17,14 @@ namespace {
 
 constexpr base::Duration crew_wait_max = std::chrono::seconds{2};
 
+std::uint64_t sum_of(const std::map<base::NodeId, std::uint32_t>& counts) {
+  std::uint64_t sum = 0;
+  for (const auto& [node, count] : counts) {
+    sum += count;
+  }
+  return sum;
+}
+
 }  // namespace
 
 // The crews of a node.
@@ -77,6 +85,7 @@ base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {
       options));
   setup->workers = entry.crew.workers;
   setup->is_crew = true;
+  setup->limits = {};  // the pool's actor keeps them, for all nodes
   entry.desk = setup->desk;
   const auto crew = system_.spawn_any(
       actors::detail::pool_type(*kind->type),
@@ -144,7 +153,53 @@ bool Crews::is_busy() const {
 // The pool's actor.
 
 void PoolOfCrews::on_start() {
+  // The crews have gone on with their jobs. Until a node has answered, it may run all that are allowed.
+  if (setup().limits.running_max() != 0) {
+    for (const base::NodeId& node : hosted_.members_with(kind_)) {
+      earlier_jobs_at_[node] = setup().limits.running_max();
+    }
+  }
   look();
+}
+
+JobCount count_jobs(actors::ActorSystem& system, const CountJobs& wanted) {
+  const auto count = std::ranges::count_if(system.core().runs().running(), [&](const auto& job) {
+    return job.receiver == wanted.name && job.age >= wanted.age && !job.is_stopped;
+  });
+  return {static_cast<std::uint32_t>(count)};
+}
+
+void PoolOfCrews::count_earlier_jobs() {
+  const std::vector<base::NodeId> members = hosted_.members_with(kind_);
+  std::erase_if(earlier_jobs_at_, [&](const auto& node) {
+    return std::ranges::find(members, node.first) == members.end();
+  });
+  set_earlier_jobs(sum_of(earlier_jobs_at_));
+  for (const auto& [node, count] : earlier_jobs_at_) {
+    const actors::ActorRef<actors::Protocol<CountJobs>> control{
+        actors::AnyRef{*router_.sink_for({node, control_actor_id, {}}), control_actor_id}};
+    control.ask(CountJobs{name(), now() - started_at_}, crew_wait_max)
+        .then([desk = desk(), from = node](const actors::AskResult<JobCount>& answer) {
+          desk->call([from, answer](PoolActor& pool) {
+            static_cast<PoolOfCrews&>(pool).take_count(from, answer);
+          });
+        });
+  }
+}
+
+void PoolOfCrews::take_count(const base::NodeId& node, const actors::AskResult<JobCount>& count) {
+  const auto known = earlier_jobs_at_.find(node);
+  // A node of an earlier release refuses the question.
+  if (known == earlier_jobs_at_.end() ||
+      (!count.ok() && count.error().outcome != base::Outcome::refused)) {
+    return;
+  }
+  known->second = std::min(known->second, count.value_or({}).jobs);
+  if (known->second == 0) {
+    earlier_jobs_at_.erase(known);
+  }
+  set_earlier_jobs(sum_of(earlier_jobs_at_));
+  go_on();
 }
 
 base::Result<actors::AnyRef> spawn_pool(actors::ActorSystem& system, const Kind& kind,
@@ -196,6 +251,9 @@ void PoolOfCrews::look() {
     if (place.crew == nullptr || !place.crew->is_alive || place.ask_at <= now()) {
       ask(node, place);
     }
+  }
+  if (!earlier_jobs_at_.empty()) {
+    count_earlier_jobs();
   }
   go_on();  // a link may have room again
   (void)cell().call_later(look_interval, [desk = desk()] {

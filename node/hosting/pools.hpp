@@ -39,6 +39,20 @@ struct FindCrew {
   TROUPE_MESSAGE(FindCrew, kind, name, workers, revision)
 };
 
+struct JobCount {
+  std::uint32_t jobs = 0;
+  TROUPE_MESSAGE(JobCount, jobs)
+};
+/// From a pool's new actor to the control service of each node: how many of its jobs have run there
+/// for at least `age`. They count against SpawnOptions::running_jobs_max.
+struct CountJobs {
+  using Reply = JobCount;
+  std::string name;
+  base::Duration age{};
+  TROUPE_MESSAGE(CountJobs, name, age)
+};
+[[nodiscard]] JobCount count_jobs(actors::ActorSystem& system, const CountJobs& wanted);
+
 /// The crews of this node. Belongs to the cluster thread.
 class Crews {
  public:
@@ -99,6 +113,8 @@ class PoolOfCrews final : public actors::detail::PoolActor {
   /// look() sees to it.
   void apply_size() override {}
   void look();
+  void count_earlier_jobs();
+  void take_count(const base::NodeId& node, const actors::AskResult<JobCount>& count);
   void ask_all();
   void retire(const std::shared_ptr<actors::detail::PoolWorker>& crew);
   void ask(const base::NodeId& node, Place& place);
@@ -108,6 +124,9 @@ class PoolOfCrews final : public actors::detail::PoolActor {
   const HostedKinds& hosted_;
   Router& router_;
   std::map<base::NodeId, Place> places_;
+  const base::TimePoint started_at_ = now();
+  /// The nodes that may still run jobs of an earlier actor of this name, and how many.
+  std::map<base::NodeId, std::uint32_t> earlier_jobs_at_;
   /// Of the last Resize that this pool knows.
   std::uint64_t revision_ = 0;
   bool has_resized_ = false;

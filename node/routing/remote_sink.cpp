@@ -260,7 +260,9 @@ std::uint64_t RemoteSink::open_request(actors::MessageBlock& message) {
           actors::ReplyRight{to, by_name, base::time_never}.send(std::move(reply));
         });
   }
-  if (!asks_.add(request, message.reply())) {
+  // Nobody gives up the offer of a job. Many may wait for hours, and must not be looked at meanwhile.
+  const bool is_offer = message.type_id == actors::message_type<actors::JobOffer>.id;
+  if (!asks_.add(request, is_offer ? actors::ReplyAddress{} : message.reply())) {
     if (message.reply().sink != &system().requests()) {
       system().requests().close(request);
     }

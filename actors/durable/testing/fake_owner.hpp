@@ -194,6 +194,9 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
                OnReply on_reply) override {
     requests.push_back({to.address().name, std::move(message), std::move(on_reply)});
   }
+  void await_receiver(const std::string& /*name*/, std::function<void()> function) override {
+    set_timer(std::chrono::seconds{1}, InTurn::while_running, std::move(function));
+  }
   [[nodiscard]] std::uint64_t next_delivery_number(std::uint64_t /*last*/) override {
     return ++last_delivery_;
   }
@@ -209,8 +212,9 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
     tell("Replied");
     return {};
   }
-  void tell_undelivered(const OutboxEntry&, const std::string& why) override {
-    tell("Undelivered: " + why);
+  void tell_undelivered(const OutboxEntry&, const DeliveryEnd& end) override {
+    reasons.push_back(end.reason);
+    tell("Undelivered: " + end.why);
   }
   [[nodiscard]] WorkBook& work_book() override { return book; }
   void note_event(Incident incident) override { events.push_back(std::move(incident.text)); }
@@ -244,6 +248,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   mutable FakeStore disk;
   std::deque<Request> requests;
   std::vector<std::string> notices;  ///< whose handlers have begun
+  std::vector<Undelivered::Reason> reasons;
   std::vector<std::string> events;
   std::vector<std::string> dead_letters;
   std::vector<std::pair<std::string, std::function<void()>>> orders;

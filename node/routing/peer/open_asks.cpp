@@ -14,6 +14,7 @@ bool OpenAsks::add(base::ActorId request, actors::ReplyAddress asker) {
   }
   Open& open = asks_[request.value];
   open.number = ++sent_;
+  watched_ += (asker ? 1 : 0) - (open.asker ? 1 : 0);
   open.asker = asker;
   return true;
 }
@@ -22,14 +23,21 @@ std::vector<base::ActorId> OpenAsks::take_given_up() {
   std::vector<std::pair<std::uint64_t, actors::ReplyAddress>> askers;
   {
     base::MutexLock lock{mutex_};
-    asks_.for_each([&](std::uint64_t request, Open& open) { askers.emplace_back(request, open.asker); });
+    if (watched_ == 0) {
+      return {};
+    }
+    asks_.for_each([&](std::uint64_t request, Open& open) {
+      if (open.asker) {
+        askers.emplace_back(request, open.asker);
+      }
+    });
   }
   std::erase_if(askers, [](const auto& each) { return !actors::is_given_up(each.second); });
   std::vector<base::ActorId> given_up;
   base::MutexLock lock{mutex_};
   for (const auto& [request, asker] : askers) {
     if (Open* const found = asks_.find(request)) {
-      found->asker = {};
+      watched_ -= std::exchange(found->asker, {}) ? 1 : 0;
       given_up.push_back({request});
     }
   }
@@ -69,6 +77,7 @@ OpenAsks::Ask OpenAsks::end(base::ActorId request) {
   Open open = std::move(*found);
   asks_.erase(request.value);
   bytes_ -= open.bytes;
+  watched_ -= open.asker ? 1 : 0;
   return {request, std::move(open.name), std::move(open.message)};
 }
 
@@ -79,6 +88,7 @@ std::vector<OpenAsks::Ask> OpenAsks::end_all() {
     has_ended_ = true;
     std::swap(asks, asks_);
     bytes_ = 0;
+    watched_ = 0;
   }
   std::vector<std::pair<std::uint64_t, Ask>> sent;
   sent.reserve(asks.size());

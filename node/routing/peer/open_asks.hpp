@@ -54,6 +54,7 @@ class OpenAsks {
   base::NumberMap<Open> asks_ TROUPE_GUARDED_BY(mutex_);
   std::uint64_t sent_ TROUPE_GUARDED_BY(mutex_) = 0;
   std::size_t bytes_ TROUPE_GUARDED_BY(mutex_) = 0;
+  std::int64_t watched_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< those with an asker
   bool has_ended_ TROUPE_GUARDED_BY(mutex_) = false;
 };
 

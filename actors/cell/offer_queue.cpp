@@ -1,0 +1,122 @@
+#include "actors/cell/offer_queue.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include "actors/durable/runtime_messages.hpp"
+#include "actors/reply_right.hpp"
+#include "actors/state/job_messages.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+/// What an offer takes besides its body, roughly.
+constexpr std::size_t offer_bytes = 512;
+constexpr base::Duration expired_offers_interval = std::chrono::minutes{1};
+
+void refuse_offer(const Envelope& offer, base::Outcome outcome, std::string why) {
+  ReplyRight{offer->reply(), offer->by_name, offer->deadline}.fail(
+      {AskError::Kind::not_run, outcome, std::move(why)});
+}
+
+bool has_offer_expired(const Envelope& offer, base::TimePoint now) {
+  if (offer->deadline < now) {
+    refuse_offer(offer, base::Outcome::expired, "no worker took it in time");
+  }
+  return offer->deadline < now;
+}
+
+}  // namespace
+
+OfferQueue::~OfferQueue() {
+  refuse_all("the actor has ended");
+}
+
+void OfferQueue::push(Envelope offer, const void* context, base::TimePoint now) {
+  base::Result<JobOffer> decoded{JobOffer{}};
+  const bool is_typed = offer->type == &message_type<JobOffer>;
+  if (!is_typed && !(decoded = value_in<JobOffer>(*offer, context)).ok()) {
+    refuse_offer(offer, base::Outcome::undecodable, decoded.error().context);
+    return;
+  }
+  const JobOffer& content = is_typed ? offer->as<JobOffer>() : decoded.value();
+  const std::size_t bytes = offer_bytes + content.job.body.size() + content.terms.key.size();
+  const std::string& sender = content.job.key.text;
+  // Without a free worker, nothing else would drop the offers that senders have renewed.
+  if (now >= sweep_at_) {
+    drop_expired(now);
+  }
+  if (bytes_ + bytes > bytes_max_ / 2) {
+    const auto known = levels_.find(content.terms.priority);
+    if (bytes_ + bytes > bytes_max_ ||
+        (known != levels_.end() && known->second.lanes.contains(sender))) {
+      refuse_offer(offer, base::Outcome::mailbox_full, "too many jobs wait at the receiver");
+      return;
+    }
+  }
+  Level& level = levels_[content.terms.priority];
+  auto lane = level.lanes.find(sender);
+  if (lane == level.lanes.end()) {
+    const auto added = level.turns.insert(level.turns.end(), Lane{sender});
+    lane = level.lanes.emplace(added->sender, added).first;
+  }
+  lane->second->offers.push_back({std::move(offer), bytes});
+  ++size_;
+  bytes_ += bytes;
+}
+
+Envelope OfferQueue::take_first() {
+  Level& level = levels_.begin()->second;
+  Lane& lane = level.turns.front();
+  Offer first = std::move(lane.offers.front());
+  lane.offers.pop_front();
+  if (!lane.offers.empty()) {
+    level.turns.splice(level.turns.end(), level.turns, level.turns.begin());
+  } else if (level.turns.size() > 1) {
+    level.lanes.erase(lane.sender);
+    level.turns.pop_front();
+  } else {
+    levels_.erase(levels_.begin());
+  }
+  --size_;
+  bytes_ -= first.bytes;
+  return std::move(first.message);
+}
+
+Envelope OfferQueue::pop(base::TimePoint now) {
+  while (!is_empty()) {
+    if (Envelope first = take_first(); !has_offer_expired(first, now)) {
+      return first;
+    }
+  }
+  return {};
+}
+
+void OfferQueue::refuse_all(const std::string& why) {
+  while (!is_empty()) {
+    refuse_offer(take_first(), base::Outcome::stopped, why);
+  }
+}
+
+void OfferQueue::drop_expired(base::TimePoint now) {
+  sweep_at_ = now + expired_offers_interval;
+  const auto is_expired = [&](const Offer& offer) {
+    if (!has_offer_expired(offer.message, now)) {
+      return false;
+    }
+    --size_;
+    bytes_ -= offer.bytes;
+    return true;
+  };
+  for (auto at = levels_.begin(); at != levels_.end();) {
+    Level& level = at->second;
+    level.turns.remove_if([&](Lane& lane) {
+      lane.offers.remove_if(is_expired);
+      return lane.offers.empty() && level.lanes.erase(lane.sender) != 0;
+    });
+    at = level.turns.empty() ? levels_.erase(at) : std::next(at);
+  }
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,70 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <list>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+
+#include "actors/message/envelope.hpp"
+#include "actors/request/ask_error.hpp"
+#include "base/clock.hpp"
+
+namespace troupe::actors {
+
+/// The offers of jobs that wait for a worker. Higher priorities come first. Within one priority the
+/// senders take turns, and each keeps its order. Waiting costs no processor time.
+///
+/// Not thread-safe. Owns each JobOffer, and answers those that it refuses or drops, also when it is
+/// destroyed. Their senders offer them again.
+class OfferQueue {
+ public:
+  /// From half of this on, only a sender's first offer of a priority is taken. So a full queue still
+  /// has room for an urgent job, and for another sender.
+  static constexpr std::size_t bytes_max_default = std::size_t{512} << 20U;
+
+  explicit OfferQueue(std::size_t bytes_max = bytes_max_default) : bytes_max_(bytes_max) {}
+  ~OfferQueue();
+  OfferQueue(const OfferQueue&) = delete;
+  OfferQueue& operator=(const OfferQueue&) = delete;
+
+  /// `context` resolves the references in the offer.
+  void push(Envelope offer, const void* context, base::TimePoint now);
+  /// The next offer whose sender still waits for its answer. Empty if there is none.
+  [[nodiscard]] Envelope pop(base::TimePoint now);
+  void refuse_all(const std::string& why);
+
+  /// That of the next offer. Requires one.
+  [[nodiscard]] int first_priority() const { return levels_.begin()->first; }
+  [[nodiscard]] bool is_empty() const { return size_ == 0; }
+  [[nodiscard]] std::size_t size() const { return size_; }
+
+ private:
+  struct Offer {
+    Envelope message;
+    std::size_t bytes = 0;
+  };
+  struct Lane {
+    std::string sender;
+    std::list<Offer> offers{};
+  };
+  struct Level {
+    std::list<Lane> turns;
+    /// The texts are those of the lanes.
+    std::unordered_map<std::string_view, std::list<Lane>::iterator> lanes;
+  };
+
+  [[nodiscard]] Envelope take_first();
+  void drop_expired(base::TimePoint now);
+
+  std::size_t bytes_max_;
+  std::map<int, Level, std::greater<>> levels_;
+  std::size_t size_ = 0;
+  std::size_t bytes_ = 0;
+  base::TimePoint sweep_at_{};
+};
+
+}  // namespace troupe::actors

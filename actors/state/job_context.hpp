@@ -1,0 +1,75 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/clock.hpp"
+
+namespace troupe::actors {
+
+namespace detail {
+
+/// What a job's handler shares with the node that watches its run.
+struct JobState {
+  std::stop_source stop{};
+  std::atomic<std::uint64_t> done{0};
+  std::atomic<std::uint64_t> total{0};
+  std::uint32_t attempt = 1;
+  std::string key{};
+};
+
+}  // namespace detail
+
+/// The optional second parameter of a handler that runs jobs of Actor::deliver():
+///
+///   Picture on(const Render& m, troupe::JobContext job);
+///
+/// Thread-safe, and cheap to copy. For a message that is no job, no stop is ever requested.
+class JobContext {
+ public:
+  JobContext() = default;
+  explicit JobContext(std::shared_ptr<detail::JobState> state) : state_(std::move(state)) {}
+
+  /// Whether the job was cancelled, or its time limit is over. Its result will be dropped.
+  [[nodiscard]] bool stop_requested() const { return state_ && state_->stop.stop_requested(); }
+  /// The same for code that waits. A std::stop_callback runs on a thread of the node, and must not
+  /// block.
+  [[nodiscard]] std::stop_token stop_token() const {
+    return state_ ? state_->stop.get_token() : std::stop_token{};
+  }
+  /// For `troupe work` and the dashboard. It takes no lock, and sends nothing.
+  void progress(std::uint64_t done, std::uint64_t total) const {
+    if (state_) {
+      state_->total.store(total, std::memory_order_relaxed);
+      state_->done.store(done, std::memory_order_relaxed);
+    }
+  }
+  /// From 1.
+  [[nodiscard]] std::uint32_t attempt() const { return state_ ? state_->attempt : 1; }
+  /// See DeliveryOptions::key.
+  [[nodiscard]] std::string key() const { return state_ ? state_->key : std::string{}; }
+
+ private:
+  std::shared_ptr<detail::JobState> state_;
+};
+
+/// Thrown by the handler of a job, a delivery or a reminder that cannot do its work now. The message
+/// comes again after the delay, which is cut to a year. The actor goes on, its stored fields are
+/// rolled back, and no attempt is used. An ask fails with this text.
+class RetryAfter : public std::runtime_error {
+ public:
+  explicit RetryAfter(base::Duration delay, std::string_view why = {});
+
+  /// The delay, if the reason of a failure is the text of such an exception. It travels as a text,
+  /// so that errors keep the fields that clients and stores know.
+  [[nodiscard]] static std::optional<base::Duration> delay_in(std::string_view reason);
+};
+
+}  // namespace troupe::actors
