@@ -130,7 +130,7 @@ if(TROUPE_TESTS)
       durable/deliveries.test.cpp durable/entry_reader.test.cpp durable/jobs.test.cpp
       durable/once_answers.test.cpp durable/open_requests.test.cpp durable/outbox.test.cpp
       durable/outbox_entries.test.cpp durable/reminders.test.cpp durable/retry.test.cpp
-      durable/senders.test.cpp durable/work_tables.test.cpp
+      durable/senders.test.cpp durable/work_tables.test.cpp calendar/cron_schedule.test.cpp
     LINKS troupe::actors)
   troupe_tests(state-tests
     SOURCES state/remind.test.cpp state/stored_values.test.cpp

@@ -143,7 +143,7 @@ class CronReader {
       return number;
     }
     const std::string example =
-        field.words.empty() ? "" : ", or a name such as " + std::string{field.words.substr(3, 3)};
+        field.words.empty() ? "" : ", or a name such as " + std::string{field.words.substr(0, 3)};
     return fail(start, "expected " + std::string{field.name} + " from " +
                            std::to_string(field.min) + " to " + std::to_string(field.max) +
                            example);

@@ -3,6 +3,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "actors/cell/observer.hpp"
 #include "actors/testing/memory_store.hpp"
 #include "actors/testing/test_system.hpp"
 
@@ -28,6 +29,7 @@ struct Bell;
 struct Script {
   std::function<void(Bell&)> act;
   std::function<void(Bell&)> on_ring = [](Bell&) {};
+  std::function<void(Bell&)> on_start = [](Bell&) {};
   int starts = 0;
   int rings = 0;
 };
@@ -37,6 +39,7 @@ struct Bell : Actor {
   using Actor::cancel_reminder, Actor::erase_state, Actor::remind, Actor::stash, Actor::stop,
       Actor::unstash_all, Actor::wall_now;
   explicit Bell(Script* given) : script(*given) { ++script.starts; }
+  void on_start() override { script.on_start(*this); }
   std::string on(const Act&) {
     script.act(*this);
     return heard + (marks.empty() ? "" : marks.at(1));
@@ -192,6 +195,67 @@ TEST_F(Remind, RefusesWhatItCannotKeep) {
   });
   system_.advance(1h);
   EXPECT_EQ(script_.rings, 0);
+}
+
+TEST_F(Remind, AScheduleFromOnStartWakesItsActorUntilItIsCancelled) {
+  script_.on_start = [](Bell& bell) {
+    bell.remind(CronSchedule{"0 3 * * *", "Europe/Berlin"}, Ring{"a"});
+  };
+  act();
+  system_.advance(2h - 1ms);
+  EXPECT_EQ(script_.rings, 0);
+  system_.advance(1ms);
+  EXPECT_EQ(script_.rings, 1);
+  system_.advance(48h);
+  EXPECT_EQ(script_.rings, 3);
+  script_.on_start = [](Bell&) {};
+  act([](Bell& bell) { bell.cancel_reminder<Ring>(); });
+  EXPECT_EQ(heard_after(48h), "aaa");
+}
+
+TEST_F(Remind, AScheduleOutlivesRefusalsAndExceptionsButNotItsState) {
+  script_.on_ring = [this](Bell& bell) {
+    if (script_.rings == 1) {
+      throw Refusal{"not today"};
+    }
+    if (script_.rings == 2) {
+      throw std::runtime_error{"a bug"};
+    }
+    if (script_.rings == 4) {
+      bell.erase_state();
+    }
+  };
+  act([](Bell& bell) {
+    bell.remind(CronSchedule{"@hourly"}, Ring{"a"});
+    bell.remind(CronSchedule{"@hourly"}, SlowRing{true});
+  });
+  EXPECT_EQ(heard_after(90min), "");
+  EXPECT_EQ(script_.rings, 1);
+  EXPECT_EQ(heard_after(1h), "a");
+  system_.advance(5h);
+  EXPECT_EQ(script_.rings, 4);
+  EXPECT_FALSE(has_row());
+}
+
+TEST_F(Remind, ABadScheduleRefusesTheRequest) {
+  script_.act = [](Bell& bell) { bell.remind(CronSchedule{"0 25 * * *"}, Ring{}); };
+  const AskError error = system_.ask(system_.find<Bell>("bell/1"), Act{}).error();
+  EXPECT_EQ(error.kind, AskError::Kind::refusal);
+  EXPECT_NE(error.reason.find("position 3"), std::string::npos);
+  EXPECT_EQ(script_.starts, 1);
+}
+
+TEST_F(Remind, ItsHandlerIsASpanOfTheTraceAlsoAfterSleep) {
+  const base::TraceContext trace{1, 2, 3};
+  act([&](Bell& bell) {
+    const TraceScope scope{trace};
+    bell.remind(1h, Ring{"a"});
+  });
+  EXPECT_EQ(heard_after(2h), "a");
+  const std::vector<Span> spans = system_.system().core().observer().spans().of_trace(trace);
+  ASSERT_EQ(spans.size(), 1U);
+  EXPECT_EQ(spans[0].message, "Ring");
+  EXPECT_EQ(spans[0].parent, 3U);
 }
 
 struct OlderBell : Actor {
