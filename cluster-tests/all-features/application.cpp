@@ -4,6 +4,7 @@
 #include <functional>
 #include <stdexcept>
 
+#include "cluster-tests/all-features/chimes.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
 #include "cluster-tests/all-features/tabs.hpp"
@@ -164,6 +165,7 @@ void host_application(node::Node& node, History& history) {
   host_orders(node, history, account);
   host_mishaps(node, history, account);
   host_tabs(node, history, account);
+  host_chimes(node, history, account);
   node.host<Firm>("firm", {.strategy = actors::Strategy::one_for_all});
   node.host<Lamp>("lamp/*", {}, std::ref(history));
   node.host<Alarm>("alarm/*", {.idle = 200ms}, std::ref(history));

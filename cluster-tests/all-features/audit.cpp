@@ -37,6 +37,7 @@ class Audit {
     check_orders();
     check_errands();
     check_tabs();
+    check_chimes();
     check_notes();
     check_handlers();
     check_started_names();
@@ -120,6 +121,32 @@ class Audit {
       } else if (always_fails && engaged > 0) {
         check_pauses(*errand);
       }
+    }
+  }
+
+  void check_chimes() {
+    for (const Event* chime : all("chime")) {
+      const Event* wound = first("wound", chime->id);
+      const Events& strikes = of("struck", chime->id);
+      check_outcome(*chime, count("wound", chime->id));
+      expect(chime->text != "once" || strikes.size() <= 1, "a cancelled schedule ends", *chime);
+      if (wound == nullptr || options_.had_wrong_calendar) {
+        continue;
+      }
+      Id minute = std::stoll(wound->text) / 60;
+      for (const Event* strike : strikes) {
+        expect(std::stoll(strike->text) / 60 >= ++minute,
+               "an occurrence is never early, and takes effect once", *strike);
+      }
+      // The last minute that began before the calm has been struck by its end. A chime that was
+      // wound in the last second of a minute may have set its schedule in the next.
+      const Id due_minute = all("calm").front()->id / 60;
+      const bool is_struck = std::ranges::any_of(strikes, [&](const Event* strike) {
+        const Id time = std::stoll(strike->text);
+        return (chime->text == "once" || time / 60 >= due_minute) && time <= all("calm").back()->id;
+      });
+      expect(is_struck || due_minute <= (std::stoll(wound->text) + 1) / 60,
+             "a schedule goes on with nobody asking", *chime);
     }
   }
 

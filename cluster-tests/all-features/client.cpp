@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster-tests/all-features/application.hpp"
+#include "cluster-tests/all-features/chimes.hpp"
 #include "cluster-tests/all-features/lookout.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
@@ -67,6 +68,7 @@ class Client final : public actors::Actor {
         co_await show<ShowErrands>("broker/1");
         co_await show<ShowErrands>("principal/1");
         co_await show<ShowTabs>("barkeeper/1");
+        co_await show_chimes();
       }
       co_await read(receivers, is_auditor());
     } else if (is_new && phase == Phase::read_senders) {
@@ -84,6 +86,9 @@ class Client final : public actors::Actor {
     }
     if (random().chance(0.03)) {
       run_tab();
+    }
+    if (random().chance(0.03)) {
+      wind_chime();
     }
     const std::uint64_t choice = random().below(100);
     if (options_.has_bursts && random().chance(0.01)) {
@@ -141,6 +146,23 @@ class Client final : public actors::Actor {
     const Id id = begin("tab", 1, "-", is_charge_refused ? "refused" : "-").id;
     const RunTab plan{id, random().chance(0.5), is_charge_refused, random().chance(0.3)};
     follow(id, find<actors::Protocol<RunTab>>("barkeeper/1").ask(plan, timeout));
+  }
+
+  void wind_chime() {
+    const actors::TraceScope scope{some_trace()};
+    const bool strikes_once = random().chance(0.3);
+    const Id id = begin("chime", 1, "-", strikes_once ? "once" : "-").id;
+    follow(id, find<actors::Protocol<WindChime>>("chime", id).ask(WindChime{strikes_once}, timeout));
+  }
+
+  Task<> show_chimes() {
+    const std::vector<Event> events = history_.events();
+    for (const Event& event : events) {
+      if (event.what == "chime") {
+        const std::string name = "chime/" + std::to_string(event.id);
+        co_await show<ShowChime>(name.c_str());
+      }
+    }
   }
 
   void burst() {

@@ -8,6 +8,7 @@
 #include "base/check.hpp"
 #include "cluster-tests/all-features/application.hpp"
 #include "cluster-tests/all-features/audit.hpp"
+#include "cluster-tests/all-features/chimes.hpp"
 
 namespace troupe::all_features {
 
@@ -85,9 +86,9 @@ std::vector<std::string> Scenario::run_power_cuts(int count) {
 
 void Scenario::calm_down(base::Duration time) {
   pass(time - calm_time);
-  history_.add({"calm"});
+  history_.add({"calm", seconds_of(history_.true_time())});
   pass(calm_time);
-  history_.add({"calm"});
+  history_.add({"calm", seconds_of(history_.true_time())});
 }
 
 std::vector<std::string> Scenario::read_and_audit(int late_handlers_max) {

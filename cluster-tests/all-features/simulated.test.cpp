@@ -76,7 +76,9 @@ class SimulatedMachines final : public Machines, public Disk, public Calendars {
   static harness::WorldOptions options_of(std::uint64_t seed) {
     harness::WorldOptions options{.seeds = {"n1", "n2", "n3", "n4"}, .demo = false};
     options.shares_store = true;
-    options.calendar = base::WallTime{std::chrono::hours{60 * 365 * 24}};
+    // A minute begins during the faults, so that they hit the schedules.
+    options.calendar = base::WallTime{std::chrono::hours{60 * 365 * 24}} -
+                       std::chrono::seconds{static_cast<int>(5 + seed % 17)};
     if (seed % 5 == 0) {
       options.network.delay_max = std::chrono::milliseconds{20};
     }
