@@ -1,5 +1,6 @@
 // What was accepted waits through a drain, a planned move and an outage of the store, in order.
 
+#include "actors/patterns/reply_stream.hpp"
 #include "cluster-tests/harness/clerk_test.hpp"
 #include "registry/slots.hpp"
 
@@ -144,6 +145,258 @@ TEST_F(Draining, WaitsForRoomInAFullLink) {
   EXPECT_EQ(drain(home).lost, 0U);
   world.run_for(1s);
   EXPECT_EQ(diaries["job/1"].notes["test"], sent);
+}
+
+TEST_F(Draining, WaitsForNoReplyToWhoseAskerHasGone) {
+  for (const bool is_killed : {false, true}) {
+    const std::string home = wake("job/1");
+    const auto asked = world.follow(at("guest", "job/1").ask(Later{90'000}, is_killed ? 60s : 1s));
+    world.run_for(500ms);
+    if (is_killed) {
+      world.crash("guest");
+      world.run_for(15s);
+    }
+    const base::TimePoint began = world.now();
+    EXPECT_EQ(drain(home).lost, 0U);
+    EXPECT_LT(world.now() - began, 3s);
+  }
+}
+
+TEST_F(Draining, FinishesACoroutineWithEffectsAlthoughItsAskerHasGone) {
+  const std::string home = wake("job/1");
+  const auto asked = world.follow(at("guest", "job/1").ask(Await{8'000}, 1s));
+  world.run_for(50ms);
+  EXPECT_EQ(drain(home).lost, 0U);
+  EXPECT_EQ(diaries["job/1"].finished, 1);
+}
+
+struct Poll {
+  static constexpr bool idempotent = true;
+  std::int64_t ms = 10'000;
+  TROUPE_MESSAGE(Poll, ms)
+};
+struct PollWithReplyTo {
+  static constexpr bool idempotent = true;
+  bool answers_first = false;
+  TROUPE_MESSAGE(PollWithReplyTo, answers_first)
+};
+struct Follow {
+  using Reply = actors::Stream<std::int64_t>;
+  std::int64_t items = 0;
+  TROUPE_MESSAGE(Follow, items)
+};
+struct ReadFeed {
+  using Reply = std::string;
+  std::int64_t items = 0;
+  TROUPE_MESSAGE(ReadFeed, items)
+};
+struct Render {
+  static constexpr bool idempotent = true;
+  std::int64_t ms = 0;
+  TROUPE_MESSAGE(Render, ms)
+};
+struct Submit {
+  std::int64_t ms = 0;
+  TROUPE_MESSAGE(Submit, ms)
+};
+
+/// Has handlers that wait long. Counts those that end in `finished` of the diary "studio".
+class Studio final : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Poll, PollWithReplyTo, Follow, ReadFeed, Submit>;
+  static constexpr bool reentrant = true;
+  explicit Studio(Diaries* diaries) : diary_((*diaries)["studio"]) {}
+
+  actors::Task<> on(Poll m) {
+    co_await delay(m.ms * 1ms);
+    ++diary_.finished;
+  }
+  actors::Task<> on(PollWithReplyTo m, actors::ReplyTo<void> reply) {
+    if (m.answers_first) {
+      reply.send({});
+    }
+    co_await delay(10s);
+    ++diary_.finished;
+  }
+  actors::Task<> on(Follow m, actors::StreamWriter<std::int64_t> to) {
+    for (std::int64_t i = 0; i < m.items; ++i) {
+      co_await delay(100ms);
+      (void)to.try_write(i);
+    }
+    to.finish();
+  }
+  actors::Task<std::string> on(ReadFeed m) {
+    auto opening = find<Studio>("studio/1").ask(Follow{m.items});
+    const auto opened = co_await std::move(opening);
+    actors::StreamReader<std::int64_t> items{opened.value()};
+    while (true) {
+      const auto item = co_await items.next();
+      if (!item.ok() || !item.value()) {
+        co_return item.ok() ? "complete" : "broken";
+      }
+    }
+  }
+  void on(const Submit& m) { deliver(find<actors::Protocol<Render>>("gpu"), Render{m.ms}); }
+  void on(const actors::Replied<Render>& /*unused*/) { ++diary_.finished; }
+  void on(const actors::Undelivered& /*unused*/) {}
+
+ private:
+  Diary& diary_;
+  TROUPE_STATE()
+};
+
+class Renderer final : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Render>;
+  explicit Renderer(Diaries* diaries) : diary_((*diaries)["gpu"]) {}
+  actors::Task<> on(Render m) {
+    ++diary_.starts;
+    co_await delay(m.ms * 1ms);
+  }
+
+ private:
+  Diary& diary_;
+};
+
+/// Each host that a test starts has "studio/*". The node "special" alone has the pool "gpu", and maybe
+/// "model" and "tuners".
+class DrainingStudios : public Draining {
+ protected:
+  void SetUp() override {
+    Draining::SetUp();
+    world.prepare = [this, clerks = world.prepare](node::Node& node) {
+      clerks(node);
+      node.host<Studio>("studio/*", {}, &diaries);
+      if (node.id().name == "special") {
+        node.host<Renderer>("gpu", {.workers = 1}, &diaries);
+        if (has_model) {
+          node.host<Clerk>("model", {}, &diaries);
+          node.host<Clerk>("tuners", {.workers = 1}, &diaries);
+        }
+      }
+    };
+  }
+  template <class M>
+  auto ask_studio(M message, base::Duration timeout) {
+    auto asked = world.follow(world.node("guest").find<Studio>("studio/1").ask(message, timeout));
+    world.run_for(500ms);
+    return asked;
+  }
+  base::Duration time_to_drain(const std::string& node) {
+    const base::TimePoint began = world.now();
+    EXPECT_EQ(drain(node).lost, 0U);
+    return world.now() - began;
+  }
+  /// Starts "special", and returns some clerks that run on it.
+  std::vector<std::string> join_special() {
+    join("a");
+    join("special");
+    std::vector<std::string> names;
+    for (int i = 0; names.size() < 3; ++i) {
+      if (const std::string name = "job/" + std::to_string(i); wake(name) == "special") {
+        names.push_back(name);
+      }
+    }
+    return names;
+  }
+  void expect_answers(const std::vector<std::string>& names) {
+    for (const std::string& name : names) {
+      EXPECT_TRUE(world.finish(at("guest", name).ask(Count{}, 1s)).ok()) << name;
+    }
+  }
+  /// A job runs on "special", and more wait, while that node leaves.
+  void leave_during_a_job(const std::function<void()>& meanwhile) {
+    for (int i = 0; i < 20; ++i) {
+      (void)ask_studio(Submit{i == 0 ? 25'000 : 1}, 5s);
+    }
+    std::optional<node::control::DrainReply> left;
+    world.node("special").core().leave([&](const auto& reply) { left = reply; });
+    world.leave("special");
+    world.run_for(1s);
+    meanwhile();
+    EXPECT_EQ(diaries["studio"].finished, 0);
+    ASSERT_TRUE(world.run_until([&] { return !world.is_running("special"); }, 30s));
+    EXPECT_EQ(left.value().lost, 0U);
+    world.run_for(5s);
+    EXPECT_GT(diaries["studio"].finished, 0);
+    EXPECT_EQ(diaries["studio"].finished, diaries["gpu"].starts) << "no result is lost";
+  }
+
+  bool has_model = false;
+};
+
+TEST_F(DrainingStudios, WaitsForAnIdempotentCoroutineOnlyWhileItsAskerDoes) {
+  for (const base::Duration timeout : {1s, 60s}) {
+    join("a");
+    const auto plain = ask_studio(Poll{}, timeout);
+    const auto with_reply_to = ask_studio(PollWithReplyTo{}, timeout);
+    EXPECT_EQ(time_to_drain("a") < 3s, timeout == 1s);
+    EXPECT_EQ(diaries["studio"].finished, timeout == 1s ? 0 : 2);
+  }
+}
+
+TEST_F(DrainingStudios, WaitsForWhatACoroutineDoesAfterItsAnswer) {
+  join("a");
+  const auto asked = ask_studio(PollWithReplyTo{.answers_first = true}, 1s);
+  (void)time_to_drain("a");
+  EXPECT_EQ(diaries["studio"].finished, 1);
+}
+
+TEST_F(DrainingStudios, LetsAShortStreamFinishAndEndsALongOne) {
+  const auto reader = world.node("guest").system().spawn<Studio>({}, &diaries).value();
+  for (const std::int64_t items : {20, 100'000}) {
+    join("a");
+    const auto read = world.follow(reader.ask(ReadFeed{items}, 60s));
+    world.run_for(500ms);
+    EXPECT_LT(time_to_drain("a"), 5s);
+    ASSERT_TRUE(world.run_until([&] { return read->is_over(); }, 1s));
+    EXPECT_EQ(read->result.value().value(), items == 20 ? "complete" : "broken");
+  }
+}
+
+TEST_F(DrainingStudios, TheOnlyHostOfAPoolMovesItsOtherActorsWhileItFinishesAJob) {
+  const std::vector<std::string> names = join_special();
+  leave_during_a_job([&] {
+    expect_answers(names);
+    EXPECT_NE(holder(names[0]), "special");
+  });
+}
+
+TEST_F(DrainingStudios, TheOnlyHostOfANameLetsItsOtherActorsWorkOnWhileItFinishesAJob) {
+  has_model = true;
+  const std::vector<std::string> names = join_special();
+  leave_during_a_job([&] {
+    expect_answers(names);
+    EXPECT_EQ(diaries[names[0]].starts, 1);
+  });
+  expect_answers(names);
+}
+
+TEST_F(DrainingStudios, TheOnlyHostServesAnOpenHandlerAndHoldsUpNoOtherActor) {
+  has_model = true;
+  const std::vector<std::string> names = join_special();
+  const auto open = begin(names[0], Await{6'000, {"model", "tuners"}});
+  world.leave("special");
+  world.run_for(1s);
+  expect_answers({names[1], names[2]});
+  EXPECT_TRUE(result(open).value_or(false));
+  EXPECT_TRUE(world.run_until([&] { return !world.is_running("special"); }, 6s));
+}
+
+TEST_F(DrainingStudios, HandlersThatBeginLaterDoNotKeepTheOnlyHost) {
+  join("special");
+  std::vector polls{ask_studio(Poll{60'000}, 1s)};  // it keeps the studio from moving
+  join("a");
+  for (int i = 0; i < 16; ++i) {
+    polls.push_back(ask_studio(Poll{2'000}, 60s));
+    if (i == 1) {
+      ASSERT_EQ(holder("studio/1"), "special");
+      world.leave("special");
+    }
+  }
+  EXPECT_EQ(holder("studio/1"), "a");
+  world.run_for(3s);
+  EXPECT_EQ(diaries["studio"].finished, 16);
 }
 
 TEST_F(ClerkTest, AParentThatRanBeforeItsFirstChildShowsAsRunning) {
