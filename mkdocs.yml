@@ -37,6 +37,7 @@ nav:
       - actor-life.md
       - sending.md
       - durable-work.md
+      - workers.md
       - Guarantees: guarantees.md
       - Failure model: failure-model.md
       - Coming from other systems: coming-from.md

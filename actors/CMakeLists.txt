@@ -131,9 +131,11 @@ if(TROUPE_TESTS)
       durable/once_answers.test.cpp durable/open_requests.test.cpp durable/outbox.test.cpp
       durable/outbox_entries.test.cpp durable/reminders.test.cpp durable/retry.test.cpp
       durable/senders.test.cpp durable/work_tables.test.cpp calendar/cron_schedule.test.cpp
+      cell/absent_receivers.test.cpp cell/offer_queue.test.cpp cell/run_book.test.cpp
+      pool/job_limits.test.cpp state/job_context.test.cpp
     LINKS troupe::actors)
   troupe_tests(state-tests
-    SOURCES state/remind.test.cpp state/stored_values.test.cpp
+    SOURCES pool/blocked_workers.test.cpp state/remind.test.cpp state/stored_values.test.cpp
     LINKS troupe::actors troupe::test_kit)
 endif()
 

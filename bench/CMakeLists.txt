@@ -44,6 +44,10 @@ if(TARGET troupe_node)
   add_executable(bench-transfers transfers.cpp)
   target_link_libraries(bench-transfers PRIVATE troupe::troupe)
   troupe_warnings(bench-transfers)
+  add_executable(bench-steering steering.cpp)
+  target_link_libraries(bench-steering PRIVATE troupe::troupe)
+  add_dependencies(bench-steering troupe)
+  troupe_warnings(bench-steering)
 endif()
 
 # bench_peer(NAME SOURCES … LINKS …): a peer's program, bench-NAME.

@@ -1,7 +1,7 @@
 // A job queue with retries and results. Kill what you like: no job is lost.
 //   jobs --name j1 --listen tcp://127.0.0.1:7401 --seeds tcp://127.0.0.1:7401 --store state  # and more
 //   troupe -s 127.0.0.1:7401 ask job/7 Submit '{"file": "cat.svg"}'
-//   troupe -s 127.0.0.1:7401 ask job/7 Fetch
+//   troupe -s 127.0.0.1:7401 ask job/7 Fetch   # or Cancel
 // With the argument `python`, workers in Python render instead; see clients/python.
 #include <iostream>
 #include <troupe/troupe.hpp>
@@ -19,9 +19,12 @@ struct Render {
 class Renderer : public troupe::Actor {
  public:
   using Protocol = troupe::Protocol<Render>;
-  troupe::Task<std::string> on(Render m) {
+  troupe::Task<std::string> on(Render m, troupe::JobContext job) {
     std::clog << "rendering " + m.file + "\n";
-    co_await delay(m.time);  // stands for the work; if yours blocks, host it with .own_thread
+    for (int row = 1; row <= 10; ++row) {
+      co_await delay(m.time / 10);  // stands for the work; if yours blocks, host it with .own_thread
+      job.progress(row, 10);
+    }
     if (!m.file.ends_with(".svg")) {
       throw std::runtime_error{"no picture in " + m.file};
     }
@@ -41,23 +44,28 @@ struct Fetch {
   static constexpr bool idempotent = true;
   TROUPE_MESSAGE(Fetch)
 };
+struct Cancel {
+  TROUPE_MESSAGE(Cancel)
+};
 struct Forget {
   TROUPE_MESSAGE(Forget)
 };
 
 class Job : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Submit, Fetch, Forget>;
+  using Protocol = troupe::Protocol<Submit, Fetch, Cancel, Forget>;
 
   std::string on(const Submit& m) {
     if (step_ == "unknown") {
       step_ = "open";
-      deliver(find<Renderer>("renderers"), Render{m.file, m.time}, {.attempts = 3});
+      deliver(find<Renderer>("renderers"), Render{m.file, m.time},
+              {.attempts = 3, .timeout = 10min});
     }
     return step_;
   }
   void on(const troupe::Replied<Render>& r) { end("done", r.reply); }
   void on(const troupe::Undelivered& u) { end("failed", u.why); }
+  void on(const Cancel&) { cancel<Render>(""); }  // its one job needs no key
   void on(const Forget&) { erase_state(); }
   std::string on(const Fetch&) const { return result_.empty() ? step_ : step_ + ": " + result_; }
 

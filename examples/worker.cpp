@@ -44,7 +44,8 @@ class PrimeCounter : public troupe::Actor {
 
 int main(int argc, char** argv) {
   troupe::Node node{troupe::Config::from_command_line(argc, argv)};
-  node.host<PrimeCounter>("primes", {.workers = 4});
+  // Counting takes seconds. On threads of their own, the workers hold up no other actor.
+  node.host<PrimeCounter>("primes", {.own_thread = true, .workers = 4});
   const auto started = node.start();
   if (!started.ok()) {
     std::cerr << started.error().text() << '\n';

@@ -6,6 +6,7 @@
 #include "actors/ask.hpp"
 #include "actors/calendar/cron_times.hpp"
 #include "actors/durable/retry.hpp"
+#include "actors/state/job_context.hpp"
 #include "actors/message/trace_scope.hpp"
 #include "actors/state/unknown_fields.hpp"
 
@@ -382,7 +383,9 @@ void Reminders::fail(All::iterator at, const std::string& reason) {
   WorkOwner& owner = context_.owner;
   ReminderEntry entry = at->second.entry;
   note_failure(entry, {FailureKind::own_handler, reason, owner.clock().wall_now()}, owner.random());
-  owner.note_event({.what = "reminder", .message = entry.type, .text = reason});
+  if (!RetryAfter::delay_in(reason)) {
+    owner.note_event({.what = "reminder", .message = entry.type, .text = reason});
+  }
   note_unsaved(at->first);
   put(at->first, Reminder{std::move(entry)});
 }

@@ -96,6 +96,7 @@ void note_failure(OutboxEntry& entry, const FailedTry& failure, base::Random& ra
 
 void note_failure(ReminderEntry& entry, const FailedTry& failure, base::Random& random) {
   if (postpone(entry.retry, failure)) {
+    entry.retry.failures = 1;  // only then is the pause of a reminder stored and kept
     return;
   }
   entry.retry.reason = cut_reason(failure.reason);

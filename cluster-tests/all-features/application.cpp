@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include "cluster-tests/all-features/chimes.hpp"
+#include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
 #include "cluster-tests/all-features/tabs.hpp"
@@ -163,6 +164,7 @@ void host_application(node::Node& node, History& history) {
     node.host<Account>(names, account, std::ref(history));
   }
   host_orders(node, history, account);
+  host_films(node, history, account);
   host_mishaps(node, history, account);
   host_tabs(node, history, account);
   host_chimes(node, history, account);

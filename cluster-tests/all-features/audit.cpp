@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cluster-tests/all-features/application.hpp"
+#include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
 
@@ -38,6 +39,8 @@ class Audit {
     check_errands();
     check_tabs();
     check_chimes();
+    check_films();
+    check_limit_of_studio();
     check_notes();
     check_handlers();
     check_started_names();
@@ -192,6 +195,53 @@ class Audit {
              "a delivery that an erasure cuts off ends with one true notice", *tab);
       expect(count("charged", tab->id) == taken, "an erasure wipes no later delivery", *tab);
     }
+  }
+
+  void check_films() {
+    for (const Event* film : all("film")) {
+      const auto plot = static_cast<Plot>(std::stoi(film->text));
+      const std::size_t filmed = count("filmed", film->id);
+      const std::size_t shots = count("shot", film->id);
+      check_outcome(*film, filmed);
+      expect(count("take_ended", film->id) == filmed, "a steered job ends with one notice", *film);
+      expect(shots <= (plot == Plot::cut_at_once ? 0 : filmed * take_attempts),
+             "a job begins at most as often as its sender says, and not once it is cancelled", *film);
+      check_cut(*film);
+      const Event* end = first("take_ended", film->id);
+      if (end == nullptr) {
+        continue;
+      }
+      const std::string expected = plot == Plot::hangs                              ? "timed_out"
+                                   : plot == Plot::cut_at_once || plot == Plot::cut_later ? "cancelled"
+                                                                                          : "replied";
+      expect(end->text == expected || (end->text == "attempts_used" && !options_.is_gentle),
+             "a job's notice has its true reason, and a late result is dropped", *end);
+    }
+  }
+
+  /// A permit that was given before the cancel may be on its way: for a moment, or for as long as a
+  /// freeze or a cut lasts.
+  void check_cut(const Event& film) {
+    const Event* cut = first("cut", film.id);
+    if (cut != nullptr) {
+      const auto late = std::ranges::count_if(of("shot", film.id), [cut](const Event* shot) {
+        return std::stoll(shot->text) > std::stoll(cut->text) + 2'000;
+      });
+      expect(late <= (options_.is_gentle ? 0 : 1), "a cancelled job that waits never begins", film);
+    }
+  }
+
+  void check_limit_of_studio() {
+    Events steps = all("shot");
+    steps.insert(steps.end(), all("wrapped").begin(), all("wrapped").end());
+    std::ranges::sort(steps, std::less{});  // as in the history
+    std::uint32_t running = 0;
+    for (const Event* step : steps) {
+      step->what == "shot" ? ++running : --running;
+      expect(running <= studio_jobs_max || !options_.is_gentle,
+             "a pool's limit of running jobs holds in the whole cluster", *step);
+    }
+    expect(running == 0 || !options_.is_gentle, "no stopped job keeps its worker", {});
   }
 
   void check_outcome(const Event& request, std::size_t effects) {

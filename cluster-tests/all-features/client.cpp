@@ -8,6 +8,7 @@
 #include "cluster-tests/all-features/application.hpp"
 #include "cluster-tests/all-features/chimes.hpp"
 #include "cluster-tests/all-features/lookout.hpp"
+#include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
 #include "cluster-tests/all-features/tabs.hpp"
@@ -68,6 +69,8 @@ class Client final : public actors::Actor {
         co_await show<ShowErrands>("broker/1");
         co_await show<ShowErrands>("principal/1");
         co_await show<ShowTabs>("barkeeper/1");
+        co_await show<ShowFilms>("director/1");
+        co_await show<ShowFilms>("director/2");
         co_await show_chimes();
       }
       co_await read(receivers, is_auditor());
@@ -89,6 +92,9 @@ class Client final : public actors::Actor {
     }
     if (random().chance(0.03)) {
       wind_chime();
+    }
+    if (random().chance(0.08)) {
+      make_film();
     }
     const std::uint64_t choice = random().below(100);
     if (options_.has_bursts && random().chance(0.01)) {
@@ -146,6 +152,13 @@ class Client final : public actors::Actor {
     const Id id = begin("tab", 1, "-", is_charge_refused ? "refused" : "-").id;
     const RunTab plan{id, random().chance(0.5), is_charge_refused, random().chance(0.3)};
     follow(id, find<actors::Protocol<RunTab>>("barkeeper/1").ask(plan, timeout));
+  }
+
+  void make_film() {
+    const actors::TraceScope scope{some_trace()};
+    const auto plot = static_cast<Plot>(random().below(plot_count));
+    const Id id = begin("film", 1, "-", std::to_string(static_cast<int>(plot))).id;
+    follow(id, find<actors::Protocol<Film>>("director", up_to(2)).ask(Film{id, plot}, timeout));
   }
 
   void wind_chime() {

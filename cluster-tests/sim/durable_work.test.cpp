@@ -291,7 +291,7 @@ TEST_F(DurableWork, TheLastNodeStoresTheResultsOfRunningJobsBeforeItLeaves) {
   ask("desk/1", Submit{"pool", {0, 2s}, 20, 1});
   world.run_for(1s);
   world.node("n1").leave([](const control::DrainReply& reply) {
-    EXPECT_EQ(reply.names_left, std::vector<std::string>{"pool"});  // as any actor without state
+    EXPECT_EQ(reply.names_left, std::vector<std::string>{});  // the pool's jobs are stored
   });
   world.leave("n1");
   world.run_for(8s);

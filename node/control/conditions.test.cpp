@@ -17,6 +17,8 @@ TEST(Conditions, FollowFromTheSymptoms) {
   const std::vector<std::pair<Symptoms, std::string>> cases{
       {{}, "live ready"},
       {{.joining = "not joined yet"}, "live joining"},
+      {{.left_threads = 31}, "live ready jobs_stuck"},
+      {{.left_threads = 32}, " hanging jobs_stuck"},
       {{.is_leaving = true, .pause = "away"}, "live leaving paused"},
       {{.store = {.oldest_since = judged_at - 900ms}}, "live ready"},
       {{.store = {.oldest_since = judged_at - 3s}}, "live ready store_slow"},

@@ -1,0 +1,80 @@
+#include "actors/cell/offer_queue.hpp"
+
+#include <gtest/gtest.h>
+
+#include "actors/durable/testing/fake_owner.hpp"
+#include "actors/state/job_messages.hpp"
+
+namespace troupe::actors {
+namespace {
+
+using namespace std::chrono_literals;
+
+class OfferQueueTest : public ::testing::Test {
+ protected:
+  /// The first letter of the key is the sender.
+  void push(OfferQueue& queue, const std::string& key, int priority = 0) {
+    Envelope offer = request_of(JobOffer{.job = {.key = {key.substr(0, 1)}},
+                                         .sender = {},
+                                         .terms = {.priority = priority, .key = key}});
+    offer->set_reply({&senders, {1}});
+    offer->deadline = now + 1h;
+    queue.push(std::move(offer), nullptr, now);
+  }
+  std::string pop_all(OfferQueue& queue) const {
+    std::string keys;
+    while (Envelope offer = queue.pop(now)) {
+      keys += offer->as<JobOffer>().terms.key + " ";
+    }
+    return keys;
+  }
+
+  testing::FakeSink senders{"senders"};
+  base::TimePoint now{1s};
+};
+
+TEST_F(OfferQueueTest, GivesHigherPrioritiesFirstAndLetsSendersTakeTurns) {
+  OfferQueue queue;
+  push(queue, "c0", -1);
+  for (const char* key : {"a1", "a2", "a3", "b1", "b2", "c1"}) {
+    push(queue, key);
+  }
+  push(queue, "a9", 9);
+  EXPECT_EQ(queue.first_priority(), 9);
+  EXPECT_EQ(pop_all(queue), "a9 a1 b1 c1 a2 b2 a3 c0 ");
+  EXPECT_TRUE(queue.is_empty());
+}
+
+TEST_F(OfferQueueTest, KeepsRoomForAnotherSenderAndAnUrgentJobWhenItIsFull) {
+  OfferQueue queue{2'500};
+  for (const char* key : {"a1", "a2", "a3", "b1"}) {
+    push(queue, key);
+  }
+  push(queue, "a9", 9);
+  push(queue, "c1");
+  EXPECT_EQ(pop_all(queue), "a9 a1 b1 a2 ");
+  EXPECT_EQ(senders.got.size(), 2U);
+}
+
+TEST_F(OfferQueueTest, DropsExpiredOffersAlthoughNoWorkerTakesAny) {
+  OfferQueue queue;
+  push(queue, "a1");
+  push(queue, "b1", 1);
+  now += 2h;
+  push(queue, "a2");
+  EXPECT_EQ(queue.size(), 1U);
+  EXPECT_EQ(senders.got.size(), 2U);
+  now += 2h;
+  EXPECT_EQ(pop_all(queue), "");
+}
+
+TEST_F(OfferQueueTest, AnswersItsOffersWhenItEnds) {
+  {
+    OfferQueue queue;
+    push(queue, "a1");
+  }
+  EXPECT_EQ(senders.got.at(0)->as<AskError>().kind, AskError::Kind::not_run);
+}
+
+}  // namespace
+}  // namespace troupe::actors

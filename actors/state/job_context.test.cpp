@@ -1,0 +1,35 @@
+#include "actors/state/job_context.hpp"
+
+#include <gtest/gtest.h>
+
+#include "actors/state/delivery.hpp"
+
+namespace troupe::actors {
+namespace {
+
+using namespace std::chrono_literals;
+
+TEST(RetryAfter, TravelsAsItsText) {
+  EXPECT_STREQ((RetryAfter{30s, "429: slow down"}.what()),
+               "it asks for a retry after 30s: 429: slow down");
+  EXPECT_EQ(RetryAfter::delay_in(RetryAfter{1500ms, "a: b"}.what()), 1500ms);
+  EXPECT_EQ(RetryAfter::delay_in(RetryAfter{-1s}.what()), 1ms);
+  EXPECT_EQ(RetryAfter::delay_in(RetryAfter{base::Duration::max()}.what()), 365 * 24h);
+  EXPECT_EQ(RetryAfter::delay_in("the actor crashed: it asks for a retry after 1s"), std::nullopt);
+}
+
+TEST(JobContext, OfAMessageThatIsNoJobIsNeverStopped) {
+  const JobContext job;
+  job.progress(1, 2);
+  EXPECT_FALSE(job.stop_requested());
+  EXPECT_FALSE(job.stop_token().stop_possible());
+  EXPECT_EQ(job.attempt(), 1U);
+}
+
+TEST(DeliveryOptions, MayStillBeAConstant) {
+  static constexpr DeliveryOptions options{.attempts = 3};
+  EXPECT_EQ(options.attempts, 3U);
+}
+
+}  // namespace
+}  // namespace troupe::actors

@@ -1,0 +1,424 @@
+// Time limits, cancelling, order and limits of jobs, on three nodes.
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cluster-tests/harness/fixture.hpp"
+#include "node/watch_protocol.hpp"
+
+namespace troupe::harness::steered {
+namespace {
+
+using namespace std::chrono_literals;
+using Reason = actors::Undelivered::Reason;
+using Names = std::vector<std::string>;
+
+struct Shot {
+  using Reply = base::Bytes;
+  static constexpr bool idempotent = true;
+  std::string name;
+  base::Duration time{};
+  std::string end{};  ///< of its first two runs: "throw", "refuse", "later" or "large"
+  TROUPE_MESSAGE(Shot, name, time, end)
+};
+struct Retake {
+  static constexpr bool idempotent = true;
+  static constexpr int priority = 5;
+  TROUPE_MESSAGE(Retake)
+};
+/// Calls a function of the test in a handler of its receiver.
+struct Direct {
+  TROUPE_MESSAGE(Direct)
+};
+struct Remember {
+  TROUPE_MESSAGE(Remember)
+};
+
+class Director;
+struct Set {
+  std::function<void(Director&)> direction;
+  Names begun;
+  Names attempts;
+  std::vector<base::TimePoint> times;
+  std::map<std::string, std::string> ends;  ///< by the name of the shot
+  std::map<std::string, std::string> nodes;
+  std::vector<actors::JobContext> contexts;
+  int running = 0;
+  int running_max = 0;
+  int crews = 0;  ///< objects
+};
+
+class Camera : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Shot, Retake>;
+  explicit Camera(Set& set) : set_(set) { ++set.crews; }
+  void on(const Retake& /*unused*/) { set_.begun.emplace_back("retake"); }
+  actors::Task<base::Bytes> on(Shot m, actors::JobContext job) {
+    set_.begun.push_back(m.name);
+    set_.attempts.push_back(job.key() + std::to_string(job.attempt()));
+    set_.times.push_back(now());
+    set_.nodes[m.name] = system().node().name;
+    set_.contexts.push_back(job);
+    set_.running_max = std::max(set_.running_max, ++set_.running);
+    const std::shared_ptr<void> counted{nullptr, [&set = set_](void*) { --set.running; }};
+    co_await film(m.time);
+    const std::string end = std::ranges::count(set_.begun, m.name) <= 2 ? m.end : "";
+    if (end == "throw") {
+      throw std::runtime_error{"a bug"};
+    }
+    if (end == "refuse") {
+      throw actors::Refusal{"no such scene", base::Errc::not_found};
+    }
+    if (end == "later") {
+      throw actors::RetryAfter{30s};
+    }
+    co_return base::Bytes(end == "large" ? std::size_t{17} << 20U : 1);
+  }
+
+ protected:
+  static actors::Task<> film(base::Duration time) { co_await delay(time); }
+
+  Set& set_;
+};
+
+class CameraRig : public Camera {
+ public:
+  using Camera::Camera;
+  static constexpr bool reentrant = true;
+};
+
+class Archive : public Camera {
+ public:
+  using Camera::Camera;
+  TROUPE_STATE()
+};
+
+class Director : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Direct, Remember>;
+  using Actor::cancel;
+  using Actor::deliver;
+  using Actor::find;
+  using Actor::remind;
+
+  explicit Director(Set& set) : set_(set) {}
+  void shoot(const std::string& to, Shot shot, const actors::DeliveryOptions& options = {}) {
+    to == "archive" ? deliver(find<Archive>(to), std::move(shot), options)
+                    : deliver(find<Camera>(to), std::move(shot), options);
+  }
+  void on(const Direct& /*unused*/) { set_.direction(*this); }
+  void on(const Remember& /*unused*/) {
+    set_.times.push_back(now());
+    if (set_.times.size() == 1) {
+      throw actors::RetryAfter{1min};
+    }
+  }
+  void on(const actors::Replied<Shot>& r) { set_.ends[r.message.name] += "replied"; }
+  void on(const actors::Undelivered& u) {
+    std::string& end = set_.ends[u.message<Shot>().value().name];
+    end += to_string(u.reason);
+    end += u.reason == Reason::refused ? " " + std::string{to_string(u.code)} : u.key;
+  }
+
+ private:
+  Set& set_;
+  TROUPE_STATE()
+};
+
+class SteeredJobs : public WorldTest {
+ protected:
+  SteeredJobs() : WorldTest({.demo = false, .shares_store = true}) {}
+  void SetUp() override {
+    world.prepare = [this](node::Node& node) {
+      const auto set = std::ref(set_);
+      const std::string name = node.id().name;
+      node.host<Director>("director/*", {}, set);
+      node.host<Director>(name + "/*", {}, set);
+      node.host<Archive>("archive", {}, set);
+      node.host<Camera>("plain", {}, set);
+      node.host<CameraRig>("rig", {}, set);
+      node.host<Camera>("limited", {.workers = 4, .running_jobs_max = 3}, set);
+      node.host<Camera>("paced", {.workers = 4, .jobs_per_second = 2}, set);
+      if (name == "n2") {
+        node.host<Camera>("pool", {.workers = 1}, set);
+        node.host<Camera>("rotating", {.workers = 1, .routing = actors::Routing::round_robin}, set);
+        node.host<Camera>("ranked", {.mailbox_by_priority = true, .workers = 1}, set);
+      }
+      if (name == "n4") {
+        node.host<Camera>("late", {.workers = 2}, set);
+      }
+    };
+    ASSERT_TRUE(world.start_all()) << world.differences();
+  }
+  template <class M>
+  auto ask(const std::string& name, const M& message) {
+    const actors::ActorRef<actors::Protocol<M>> to{
+        world.node(world.running().front()).find_any(name)};
+    return world.finish(to.ask(message, 20s));
+  }
+  bool direct(std::function<void(Director&)> direction, const std::string& name = "director/1") {
+    set_.direction = std::move(direction);
+    return ask(name, Direct{}).ok();
+  }
+  void shoot(const std::string& to, const Shot& shot, const actors::DeliveryOptions& options = {}) {
+    ASSERT_TRUE(direct([&](Director& own) { own.shoot(to, shot, options); }));
+  }
+  void shoot_many(const std::string& to, int count, base::Duration time, const char* key = "") {
+    ASSERT_TRUE(direct([&](Director& own) {
+      for (int i = 0; i < count; ++i) {
+        own.shoot(to, {key + std::to_string(i), time}, {.key = key});
+      }
+    }));
+  }
+  void cancel(const char* key) {
+    ASSERT_TRUE(direct([key](Director& own) { own.cancel<Shot>(key); }));
+  }
+  std::string holder_of(const std::string& name) {
+    return ask(node::control::actor_name, node::control::Describe{name}).value().where.node;
+  }
+  std::string end_after(base::Duration time, const std::string& name) {
+    world.run_for(time);
+    return set_.ends[name];
+  }
+  std::string events_of(const std::string& name) {
+    std::string texts;
+    const auto reply = ask(node::control::actor_name, node::control::Events{.actor = name});
+    for (const auto& event : reply.value().events) {
+      texts += event.text + "\n";
+    }
+    return texts;
+  }
+
+  Set set_;
+};
+
+class AtAnyWorker : public SteeredJobs, public ::testing::WithParamInterface<const char*> {};
+INSTANTIATE_TEST_SUITE_P(SteeredJobs, AtAnyWorker,
+                         ::testing::Values("pool", "rotating", "ranked", "plain"),
+                         [](const auto& each) { return std::string{each.param}; });
+
+TEST_P(AtAnyWorker, ATimeLimitEndsEachAttemptAndFreesTheWorker) {
+  shoot(GetParam(), {"hangs", 1000h}, {.attempts = 2, .timeout = 10s, .key = "k"});
+  shoot(GetParam(), {"next", 1s}, {.timeout = 5s});
+  EXPECT_EQ(end_after(9s, "next"), "");
+  const int crews = set_.crews;
+  EXPECT_EQ(end_after(3s, "next"), "replied") << "waiting does not count against its limit";
+  EXPECT_EQ(end_after(12s, "hangs"), "timed_outk");
+  EXPECT_EQ(set_.attempts, (Names{"k1", "1", "k2"}));
+  EXPECT_TRUE(set_.contexts.at(0).stop_requested());
+  EXPECT_FALSE(set_.contexts.at(1).stop_requested());
+  EXPECT_EQ(set_.running, 0);
+  EXPECT_EQ(set_.crews, crews) << "no worker has restarted";
+}
+
+TEST_P(AtAnyWorker, CancelEndsWhatRunsAndWhatWaits) {
+  shoot_many(GetParam(), 600, 1000h, "a");
+  shoot(GetParam(), {"other", 1s}, {.key = "b"});
+  world.run_for(1s);
+  cancel("a");
+  EXPECT_EQ(end_after(8s, "other"), "replied");
+  EXPECT_EQ(set_.begun, (Names{"a0", "other"}));
+  EXPECT_TRUE(set_.contexts.at(0).stop_requested());
+  EXPECT_EQ(std::ranges::count_if(set_.ends, [](auto& end) { return end.second == "cancelleda"; }),
+            600);
+}
+
+TEST_P(AtAnyWorker, UrgentJobsAndOtherSendersPassALongQueue) {
+  shoot_many(GetParam(), 1'500, 1s);
+  world.run_for(2500ms);
+  const auto before = static_cast<std::ptrdiff_t>(set_.begun.size());
+  direct([&](Director& own) { own.deliver(own.find<Camera>(GetParam()), Retake{}); });
+  shoot(GetParam(), {"urgent"}, {.priority = 9});
+  direct([&](Director& own) { own.shoot(GetParam(), {"other"}); }, "director/2");
+  world.run_for(4s);
+  const Names after{set_.begun.begin() + before, set_.begun.end()};
+  ASSERT_GE(after.size(), 4U);
+  EXPECT_EQ(after[0] + " " + after[1] + " " + after[3], "urgent retake other");
+}
+
+TEST_P(AtAnyWorker, AnAskPassesALongQueueOfJobs) {
+  shoot_many(GetParam(), 100, 1s);
+  world.run_for(1s);
+  EXPECT_TRUE(ask(GetParam(), Shot{"asked"}).ok());
+  EXPECT_LE(set_.begun.size(), 5U);
+}
+
+TEST_F(SteeredJobs, AnEventTellsOfJobsThatNoWorkerBegins) {
+  shoot_many("paced", 150, 0s);
+  shoot_many("pool", 3, 70s);
+  world.run_for(65s);
+  EXPECT_NE(events_of("pool").find("no worker has begun a job for a minute"), std::string::npos);
+  EXPECT_EQ(events_of("paced"), "");
+}
+
+TEST_F(SteeredJobs, ATimeLimitEndsOnlyItsOwnCoroutine) {
+  shoot("rig", {"slow", 20s});
+  shoot("rig", {"hangs", 1000h}, {.attempts = 1, .timeout = 5s});
+  shoot("rig", {"slower", 25s});
+  EXPECT_EQ(end_after(30s, "hangs"), "timed_out");
+  EXPECT_EQ(set_.ends["slow"] + set_.ends["slower"], "repliedreplied");
+  EXPECT_EQ(set_.begun.size(), 3U);
+}
+
+TEST_F(SteeredJobs, ATimeLimitHoldsWhileTheSenderIsAway) {
+  direct([](Director& own) { own.shoot("pool", {"late", 15s}, {.attempts = 1, .timeout = 5s}); },
+         "n3/a");
+  world.run_for(1s);
+  world.crash("n3");
+  world.run_for(10s);
+  EXPECT_EQ(set_.running, 0);
+  world.start("n3");
+  EXPECT_EQ(end_after(30s, "late"), "timed_out");
+}
+
+TEST_F(SteeredJobs, ACancelOutlivesTheDeathOfItsSender) {
+  direct([](Director& own) {
+    own.shoot("pool", {"runs", 1000h}, {.key = "k"});
+    own.shoot("pool", {"waits"}, {.key = "k"});
+  }, "n3/a");
+  world.run_for(1s);
+  world.network().partition(world.address("n3"), world.address("n2"), transport::Direction::one_way);
+  direct([](Director& own) { own.cancel<Shot>("k"); }, "n3/a");
+  world.crash("n3");
+  world.network().heal();
+  world.start("n3");
+  EXPECT_EQ(end_after(30s, "runs"), "cancelledk");
+  EXPECT_EQ(set_.begun, Names{"runs"});
+  EXPECT_EQ(set_.running, 0);
+}
+
+TEST_F(SteeredJobs, ACancelOfAHandlerThatThrowsHasNoEffect) {
+  shoot("pool", {"job", 5s}, {.key = "k"});
+  EXPECT_FALSE(direct([](Director& own) {
+    own.cancel<Shot>("k");
+    throw std::runtime_error{"a bug"};
+  }));
+  direct([](Director& own) { own.cancel<Retake>("k"); });
+  EXPECT_EQ(end_after(10s, "job"), "replied");
+}
+
+TEST_F(SteeredJobs, ACancelSparesWhatItsHandlerDeliversAfterwards) {
+  for (const std::string to : {"pool", "archive"}) {
+    direct([&](Director& own) {
+      own.shoot(to, {to + " old"}, {.key = "k"});
+      own.cancel<Shot>("k");
+      own.shoot(to, {to + " new"}, {.key = "k"});
+    });
+    EXPECT_EQ(end_after(2s, to + " old"), "cancelledk");
+    EXPECT_EQ(set_.ends[to + " new"], "replied");
+  }
+  EXPECT_EQ(set_.begun, (Names{"pool new", "archive new"}));
+}
+
+TEST_F(SteeredJobs, ACancelEndsThePauseOfADeliveryThatFails) {
+  shoot("archive", {"fails", 0s, "throw"}, {.backoff = 1h, .key = "k"});
+  shoot("archive", {"behind"}, {.key = "j"});
+  shoot("archive", {"last"});
+  world.run_for(2s);
+  cancel("j");
+  cancel("k");
+  EXPECT_EQ(end_after(2s, "last"), "replied");
+  EXPECT_EQ(set_.ends["fails"] + " " + set_.ends["behind"], "cancelledk cancelledj");
+}
+
+TEST_F(SteeredJobs, UndeliveredHasAReasonThatAProgramCanTest) {
+  for (const std::string to : {"pool", "archive"}) {
+    shoot(to, {to + " refuses", 0s, "refuse"});
+    shoot(to, {to + " throws", 0s, "throw"}, {.attempts = 2});
+    EXPECT_EQ(end_after(5s, to + " refuses"), "refused not_found");
+    EXPECT_EQ(set_.ends[to + " throws"], "attempts_used");
+  }
+  direct([](Director& own) {
+    own.deliver(own.find<Camera::Protocol>("nobody"), Shot{"lost"});
+    own.shoot("pool", {"large", 0s, "large"});
+  }, "n1/a");
+  EXPECT_EQ(end_after(20s, "lost"), "no_receiver");
+  EXPECT_EQ(set_.ends["large"], "too_large");
+  EXPECT_EQ(std::ranges::count(set_.begun, "large"), 1);
+}
+
+TEST_F(SteeredJobs, RetryAfterUsesNoAttemptAndRestartsNobody) {
+  for (const std::string to : {"pool", "archive"}) {
+    set_.times.clear();
+    shoot(to, {to, 0s, "later"}, {.attempts = 1});
+    world.run_for(1s);
+    const int crews = set_.crews;
+    EXPECT_EQ(end_after(61s, to), "replied");
+    EXPECT_GE(set_.times.at(1) - set_.times.at(0), 30s);
+    EXPECT_EQ(set_.crews, crews);
+  }
+  set_.times.clear();
+  direct([](Director& own) { own.remind(1s, Remember{}); });
+  world.run_for(63s);
+  EXPECT_GE(set_.times.at(1) - set_.times.at(0), 1min);
+  EXPECT_EQ(ask("pool", Shot{"asked", 0s, "later"}).error().reason, "it asks for a retry after 30s");
+}
+
+TEST_F(SteeredJobs, BadOptionsAreRefusedWithTheirReason) {
+  const auto error_of = [&](const char* to, const actors::DeliveryOptions& options) {
+    std::string text;
+    direct([&](Director& own) {
+      try {
+        own.shoot(to, {}, options);
+      } catch (const std::logic_error& error) {
+        text = error.what();
+      }
+    });
+    return text.substr(0, 34);
+  };
+  EXPECT_EQ(error_of("pool", {.timeout = -1s}), "the timeout of deliver() is from 0");
+  EXPECT_EQ(error_of("pool", {.priority = 128}), "the priority of deliver() is from ");
+  EXPECT_EQ(error_of("pool", {.key = std::string(1'025, 'k')}), "the key of deliver() may take 1024");
+  EXPECT_EQ(error_of("archive", {.timeout = 1s}), "the timeout and the priority of de");
+}
+
+TEST_F(SteeredJobs, TheLimitOfRunningJobsHoldsWhileThePoolMoves) {
+  shoot_many("limited", 12, 8s);
+  world.run_for(1s);
+  const std::string holder = holder_of("limited");
+  world.leave(holder);
+  ASSERT_TRUE(world.run_until([&] { return set_.ends.size() == 12; }, 45s));
+  EXPECT_NE(holder_of("limited"), holder);
+  EXPECT_EQ(set_.running_max, 3);
+}
+
+TEST_F(SteeredJobs, TheRateHoldsAndCancelledJobsUseNoneOfIt) {
+  shoot_many("paced", 200, 0s, "a");
+  shoot_many("paced", 10, 0s, "b");
+  world.run_for(2s);
+  cancel("a");
+  EXPECT_EQ(end_after(8s, "b9"), "replied");
+  for (std::size_t i = 1; i < set_.times.size(); ++i) {
+    EXPECT_GE(set_.times[i] - set_.times[i - 1], 450ms) << i;
+  }
+}
+
+TEST_F(SteeredJobs, JobsWaitForThePoolsFirstNodeAndAnEventSaysSo) {
+  for (int i = 0; i < 20; ++i) {
+    direct([i](Director& own) { own.shoot("late", {std::to_string(i)}, {.attempts = 1}); },
+           "director/" + std::to_string(i));
+  }
+  world.run_for(3min);
+  EXPECT_TRUE(set_.ends.empty());
+  EXPECT_NE(events_of("late").find("no node hosts this name"), std::string::npos);
+  world.start("n4");
+  EXPECT_TRUE(world.run_until([&] { return set_.ends.size() == 20; }, 15s));
+  EXPECT_EQ(set_.begun.size(), 20U);
+}
+
+TEST_F(SteeredJobs, TheirOrderHoldsAfterTheirOffersHaveExpired) {
+  shoot("pool", {"long", 70min});
+  world.run_for(1s);
+  shoot("pool", {"low"}, {.priority = -1});
+  shoot("pool", {"high"}, {.priority = 1});
+  EXPECT_EQ(end_after(71min, "low"), "replied");
+  EXPECT_EQ(set_.begun, (Names{"long", "high", "low"}));
+  EXPECT_EQ(events_of("director/1"), "");
+}
+
+}  // namespace
+}  // namespace troupe::harness::steered
