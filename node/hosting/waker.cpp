@@ -11,12 +11,15 @@ namespace {
 /// Slots come in bursts, and one query serves many.
 constexpr base::Duration query_delay = std::chrono::milliseconds{20};
 constexpr base::Duration failed_query_delay = std::chrono::milliseconds{500};
+/// Reading one again takes a few microseconds, so this keeps their cost below a percent of a core.
+constexpr base::Duration rest_for_each_sender = std::chrono::milliseconds{2};
 constexpr std::uint64_t ticks_a_clearing = 36;
 constexpr base::WallTime unsaved_due = base::StateStore::unsaved_due;
 
 }  // namespace
 
 void Waker::start() {
+  has_new_slots_ = true;
   std::exchange(is_ticking_, true) ? want_all() : tick();
 }
 
@@ -60,6 +63,7 @@ void Waker::on_settled(const registry::Record& record) {
              is_stored(record.kind) &&
              std::exchange(epochs_[record.name], record.epoch) != record.epoch) {
     wanted_.set(registry::slot_number(record.name));
+    has_new_slots_ = true;
     query_after(query_delay);
   }
 }
@@ -67,8 +71,12 @@ void Waker::on_settled(const registry::Record& record) {
 void Waker::query_after(base::Duration delay) {
   if (wanted_.any() && !std::exchange(is_querying_, true)) {
     run_after(system_, delay, [this] {
+      const base::TimePoint now = system_.clock().now();
+      const bool reads_senders = std::exchange(has_new_slots_, false) || now >= senders_read_at_;
+      senders_read_at_ = reads_senders ? now : senders_read_at_;
       ask({.slots = std::exchange(wanted_, {}),
            .until = system_.clock().wall_now() + 2 * interval,
+           .after = {.name = reads_senders ? "" : "\xFF"},
            .count_max = page_size});
     });
   }
@@ -97,7 +105,9 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
     if (due.time == unsaved_due && claims_.place_of(due.name).is_single) {
       continue;  // its object would start
     }
-    if (due.time <= now || due.time == unsaved_due) {
+    if (due.time == base::StateStore::due_at_once && catalog_.activations().contains(due.name)) {
+      senders_read_at_ += rest_for_each_sender;
+    } else if (due.time <= now || due.time == unsaved_due) {
       wake(due.name);
     } else if (planned_.insert(due).second) {
       run_after(system_, due.time - now, [this, due] {

@@ -30,6 +30,19 @@ TEST_F(WakerTest, StartsMoreThanAPageAlsoInSlotsWithoutAHolder) {
   EXPECT_EQ(starts.size(), 3 * Waker::page_size + 1);
 }
 
+TEST_F(WakerTest, IsInTimeForRemindersWhileItSkipsSendersThatAreAwake) {
+  for (int i = 0; i < 6'000; ++i) {
+    store_due("job/" + std::to_string(i), base::StateStore::due_at_once);
+  }
+  run_for(3 * Waker::interval);
+  store_due("job/reminded", clock.wall_now() + 6s);
+  store_due("job/late commit", base::StateStore::due_at_once);
+  run_for(6'100ms);
+  EXPECT_TRUE(runs("job/reminded"));
+  run_for(15s);
+  EXPECT_TRUE(runs("job/late commit"));
+}
+
 TEST_F(WakerTest, StartsAnActorWhenItsTimeHasCome) {
   store_due("job/1", clock.wall_now() + 17s);
   run_for(16'990ms);
