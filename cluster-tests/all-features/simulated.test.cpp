@@ -78,7 +78,7 @@ class SimulatedMachines final : public Machines, public Disk, public Calendars {
     options.shares_store = true;
     // A minute begins during the faults, so that they hit the schedules.
     options.calendar = base::WallTime{std::chrono::hours{60 * 365 * 24}} -
-                       std::chrono::seconds{static_cast<int>(5 + seed % 17)};
+                       std::chrono::seconds{static_cast<int>(10 + seed % 17)};
     if (seed % 5 == 0) {
       options.network.delay_max = std::chrono::milliseconds{20};
     }
