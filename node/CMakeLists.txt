@@ -28,6 +28,9 @@ troupe_module(node
     watch/busy_sampler.hpp watch/load_book.hpp watch/merging.hpp
     watch/node_watch.hpp watch/queues.hpp watch/topic_clients.hpp
     watch/topic_listener.hpp watch/topic_ring.hpp watch/watch_actor.hpp
+    work_protocol.hpp control/pool_why.hpp watch/job_watch.hpp
+    work/awake_senders.hpp work/stored_senders.hpp work/work_actor.hpp work/work_findings.hpp
+    work/work_id.hpp work/work_scan.hpp work/work_selection.hpp
   SOURCES
     cluster_loop.cpp cluster_thread.cpp demo_actors.cpp leaving.cpp node.cpp node_core.cpp
     rejoining.cpp
@@ -56,6 +59,9 @@ troupe_module(node
     watch/node_watch.cpp watch/queues.cpp watch/topic_clients.cpp
     watch/topic_listener.cpp watch/topic_ring.cpp watch/watch_actor.cpp watch/span_exporter.cpp
     config/shared_flags.cpp
+    control/pool_why.cpp watch/job_watch.cpp
+    work/awake_senders.cpp work/stored_senders.cpp work/work_actor.cpp work/work_findings.cpp
+    work/work_id.cpp work/work_selection.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp

@@ -187,6 +187,11 @@ base::Result<base::StateStore*> NodeCore::states() {
   return states_.get();
 }
 
+std::weak_ptr<base::StateStore> NodeCore::open_states() const {
+  const base::MutexLock lock{mutex_};
+  return states_;
+}
+
 void NodeCore::set_seeds(std::vector<std::string> seeds) {
   loop_.post([this, seeds = std::move(seeds)] { take_seeds(seeds); });
 }

@@ -114,6 +114,8 @@ class NodeCore final : public RouterListener {
   /// The store of actors with TROUPE_STATE, which is opened now if it was not yet. Null if this
   /// node has none.
   [[nodiscard]] base::Result<base::StateStore*> states();
+  /// That store, for other threads. Empty unless states() has opened it.
+  [[nodiscard]] std::weak_ptr<base::StateStore> open_states() const;
   /// Whether this node is a member of a cluster.
   [[nodiscard]] bool has_joined() const { return has_joined_; }
   /// Whether this node has joined and knows the names of the cluster.

@@ -46,7 +46,7 @@ void ActorCell::fail(ExitReason reason, std::string text) {
     end_object(reason);
     give_up_object("the actor restarts");
   } else {
-    base::log(base::LogLevel::warn, "actors", "actor '{}' {}: {}", label(), to_string(reason),
+    base::log(base::LogLevel::warn, "actors", "actor '{}' {}: {}", system().observer().label_of(*this), to_string(reason),
               text);
     system().observer().note_failure(*this, std::exchange(parts().use_rare().crashed_type, 0), text);
     if (system().tells_events()) {

@@ -45,9 +45,14 @@ std::string receiver_behind(MessageSink& sink) {
   return address.node.name.empty() ? std::move(address.name) : "(on " + address.node.name + ")";
 }
 
+std::string_view shown_kind(std::string_view kind, std::string_view actor) {
+  const KindId hosted = kind == "Pool" ? kind_of_name(actor) : other_kind;
+  return hosted != other_kind ? kind_name(hosted) : kind;
+}
+
 void Observer::note(const ActorCell& cell, Incident incident) {
-  incident.actor = cell.label();
-  incident.kind = kind_name(cell.kind());
+  incident.actor = label_of(cell);
+  incident.kind = shown_kind(kind_name(cell.kind()), incident.actor);
   events_.add(std::move(incident));
 }
 
@@ -68,7 +73,7 @@ void Observer::note_dead_letter(DeadLetter& letter) {
   }
   events_.add({.what = "dead_letter",
                .actor = letter.receiver,
-               .kind = kind_name(kind),
+               .kind = shown_kind(kind_name(kind), letter.receiver),
                .message = letter.message,
                .sender = label_of(letter.sender),
                .reason = std::string{base::to_string(letter.reason)},
@@ -142,7 +147,8 @@ KindId Observer::kind_of(base::ActorId actor) const {
 
 std::string Observer::name_of(base::ActorId actor) const {
   const ActorCell* cell = cell_of(actor);
-  const std::string name = cell != nullptr ? cell->cluster_name(actor) : "";
+  std::string name = cell != nullptr ? cell->cluster_name(actor) : "";
+  name = name.empty() ? pool_of(actor) : name;
   return !name.empty() ? name
                        : std::string{kind_name(kind_of(actor))} + "#" + std::to_string(actor.value);
 }
@@ -153,10 +159,37 @@ std::string Observer::label_of(base::ActorId actor) const {
     const bool is_remote = (actor.value >> 63U) != 0;
     return is_remote ? "(on another node)" : "";
   }
-  const std::string name = cell == ActorCell::current() && cell->id() == actor
-                               ? std::string{cell->label()}
-                               : cell->cluster_name(actor);
+  std::string name = cell == ActorCell::current() && cell->id() == actor
+                         ? label_of(*cell)
+                         : cell->cluster_name(actor);
+  name = name.empty() ? pool_of(actor) : name;
   return name.empty() ? std::string{kind_name(cell->kind())} : name;
+}
+
+std::string Observer::label_of(const ActorCell& cell) const {
+  std::string pool = cell.epoch() == 0 ? pool_of(cell.last_id()) : "";
+  return pool.empty() ? std::string{cell.label()} : pool;
+}
+
+void Observer::add_crew(const ActorCell& crew, KindId worker_kind) {
+  is_worker_kind_.at(worker_kind) = worker_kind != other_kind;
+  const std::string_view label = crew.label();
+  const base::MutexLock lock{crews_mutex_};
+  crews_[crew.id()] = label.substr(0, label.rfind(crew_suffix));
+}
+
+void Observer::remove_crew(base::ActorId crew) {
+  const base::MutexLock lock{crews_mutex_};
+  crews_.erase(crew);
+}
+
+std::string Observer::pool_of(base::ActorId actor) const {
+  if (const KindId kind = kind_of(actor); is_worker_kind_.at(kind)) {
+    return std::string{kind_name(kind)};
+  }
+  const base::MutexLock lock{crews_mutex_};
+  const auto crew = crews_.find(actor);
+  return crew != crews_.end() ? crew->second : std::string{};
 }
 
 }  // namespace troupe::actors

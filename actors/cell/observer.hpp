@@ -1,6 +1,9 @@
 #pragma once
 
+#include <array>
+#include <atomic>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -24,6 +27,9 @@ class SystemCore;
 [[nodiscard]] std::string content_name(const MessageBlock& message);
 /// The `receiver` for a dead letter that was sent to this sink; see SystemCore::reject().
 [[nodiscard]] std::string receiver_behind(MessageSink& sink);
+
+/// The kind that views show for an actor. The actor of a pool's name has the kind of its workers.
+[[nodiscard]] std::string_view shown_kind(std::string_view kind, std::string_view actor);
 
 /// What a system records for its operators: events, figures by kind, and spans.
 ///
@@ -58,8 +64,16 @@ class Observer {
 
   /// other_kind unless it is an actor of this system, or was the last one of its cell.
   [[nodiscard]] KindId kind_of(base::ActorId actor) const;
-  /// Its name in the cluster. Without one, its kind, "#" and its number.
+  /// Its name in the cluster, or that of its pool. Without one, its kind, "#" and its number.
   [[nodiscard]] std::string name_of(base::ActorId actor) const;
+
+  // The crews and workers of a hosted pool are shown under the pool's name.
+  void add_crew(const ActorCell& crew, KindId worker_kind);
+  void remove_crew(base::ActorId crew);
+  /// Empty for any other actor.
+  [[nodiscard]] std::string pool_of(base::ActorId actor) const;
+  /// In the cell's turn: the name of its pool, or else its label.
+  [[nodiscard]] std::string label_of(const ActorCell& cell) const;
 
  private:
   [[nodiscard]] const ActorCell* cell_of(base::ActorId actor) const;
@@ -71,6 +85,9 @@ class Observer {
   SpanBook spans_;
   OwnMetrics own_metrics_;
   WorkBook work_;
+  std::array<std::atomic<bool>, kinds_max> is_worker_kind_{};
+  mutable base::Mutex crews_mutex_;
+  std::map<base::ActorId, std::string> crews_ TROUPE_GUARDED_BY(crews_mutex_);
   mutable base::Mutex mutex_;
   FiguresByKind figures_ TROUPE_GUARDED_BY(mutex_);
 };

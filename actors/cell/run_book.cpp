@@ -56,11 +56,11 @@ std::shared_ptr<detail::JobState> RunBook::begin(std::uint64_t run, const JobOff
     return nullptr;
   }
   (void)end_handler(run);
-  Handler& handler = handlers_[run] = {
-      {run, offer.receiver, offer.job.key.text, offer.job.type_id},
-      clock_.now(),
-      state,
-      std::move(on_stop)};
+  Handler& handler = handlers_[run] = {{run, offer.receiver, offer.job.key.text, offer.job.type_id},
+                                       clock_.now(),
+                                       state,
+                                       std::move(on_stop)};
+  handler.job.serial = offer.job.key.serial();
   if (const base::Duration limit = offer.terms.timeout; limit > base::Duration{}) {
     handler.timer = timers_.add(base::later(handler.began, limit), [this, run, limit] {
       stop(run, {RunReport::State::timed_out, timed_out_text(limit)});
@@ -138,6 +138,17 @@ std::size_t RunBook::left_threads() const {
   return left_threads_;
 }
 
+void RunBook::sample_progress() {
+  const base::TimePoint now = clock_.now();
+  const base::MutexLock lock{mutex_};
+  for (auto& [run, handler] : handlers_) {
+    const std::uint64_t done = handler.state->done.load(std::memory_order_relaxed);
+    if (std::exchange(handler.job.done, done) != done) {
+      handler.progressed_at = now;
+    }
+  }
+}
+
 std::vector<RunningJob> RunBook::running() const {
   std::vector<RunningJob> jobs;
   const base::TimePoint now = clock_.now();
@@ -148,7 +159,11 @@ std::vector<RunningJob> RunBook::running() const {
     job.attempt = handler.state->attempt;
     job.age = std::max(now - handler.began, base::Duration{});
     job.total = handler.state->total.load(std::memory_order_relaxed);
-    job.done = std::min(handler.state->done.load(std::memory_order_relaxed), job.total);
+    const std::uint64_t done = handler.state->done.load(std::memory_order_relaxed);
+    if (done == job.done) {
+      job.quiet = std::max(now - handler.progressed_at, base::Duration{});
+    }
+    job.done = std::min(done, job.total);
   }
   return jobs;
 }

@@ -29,6 +29,8 @@ struct RunningJob {
   std::uint64_t total = 0;  ///< 0: it has told no progress
   /// It was cancelled or has timed out, and its handler has not returned.
   bool is_stopped = false;
+  DeliverySerial serial{};
+  base::Duration quiet{};  ///< at least so long its progress has not changed
 };
 
 /// The runs of jobs on this node, each until its sender has stored how it ended. So a result waits
@@ -53,8 +55,8 @@ class RunBook {
   /// returned. An `owner` takes its runs along when it moves.
   void note(std::uint64_t run, RunReport report, base::ActorId owner = {});
   /// The sender has agreed to a noted run, and its time begins. Returns null if the run was
-  /// cancelled meanwhile, and must not begin. `on_stop` is called at most once, on any thread, after
-  /// the stop token is set.
+  /// cancelled meanwhile, and must not begin. `on_stop` is called at most once, on any thread,
+  /// after the stop token is set.
   [[nodiscard]] std::shared_ptr<detail::JobState> begin(std::uint64_t run, const JobOffer& offer,
                                                         std::function<void()> on_stop);
   /// The run has lost its worker, or was not permitted. Nothing of it stays.
@@ -73,6 +75,8 @@ class RunBook {
   [[nodiscard]] std::map<std::uint64_t, RunReport> take_all(base::ActorId owner);
   /// Whether a run has just ended, and its sender has not stored that.
   [[nodiscard]] bool has_fresh_report() const;
+  /// Notes whose progress has changed since the last call, so that handlers need no clock.
+  void sample_progress();
   [[nodiscard]] std::vector<RunningJob> running() const;
   [[nodiscard]] std::size_t left_threads() const;
   /// The system ends.
@@ -92,6 +96,7 @@ class RunBook {
     std::function<void()> on_stop;
     Timers::Id timer = 0;
     bool is_left = false;
+    base::TimePoint progressed_at = began;  ///< to `job.done`
   };
 
   void stop(std::uint64_t run, RunReport report);

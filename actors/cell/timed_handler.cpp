@@ -55,7 +55,7 @@ void TimedHandler::open_span(const base::TraceContext& parent, base::TimePoint a
   open_->span = {.context = {parent.trace_high, parent.trace_low,
                              system.observer().spans().new_span_id(), parent.depth + 1},
                  .parent = parent.span == base::TraceContext::no_parent ? 0 : parent.span,
-                 .actor = std::string{cell_.label()},
+                 .actor = system.observer().label_of(cell_),
                  .kind = kind_name(cell_.kind()),
                  .message = message_name(type_),
                  .arrived = system.clock().wall_now() - (system.clock().now() - arrived),

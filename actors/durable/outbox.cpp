@@ -43,6 +43,7 @@ Outbox::Outbox(const WorkContext& context)
       entries_(context),
       deliveries_(context, entries_, [this](OutboxItem& item) {
         jobs().add(item);
+        entries_.count(item);
         jobs_->resume(item);
       }) {}
 

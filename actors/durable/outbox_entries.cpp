@@ -20,6 +20,19 @@ base::TraceContext trace_of_notice(base::TraceContext trace) {
   return ++trace.depth < notice_depth_max ? trace : base::TraceContext{};
 }
 
+constexpr WorkOutcome outcome_of(Undelivered::Reason reason) {
+  switch (reason) {
+    case Undelivered::Reason::refused: return WorkOutcome::refused;
+    case Undelivered::Reason::attempts_used: return WorkOutcome::attempts_used;
+    case Undelivered::Reason::timed_out: return WorkOutcome::timed_out;
+    case Undelivered::Reason::cancelled: return WorkOutcome::cancelled;
+    case Undelivered::Reason::too_large: return WorkOutcome::too_large;
+    case Undelivered::Reason::no_receiver: return WorkOutcome::no_receiver;
+    case Undelivered::Reason::reply_dropped: break;
+  }
+  return WorkOutcome::reply_dropped;
+}
+
 }  // namespace
 
 DeliveryEnd cancelled_end(const OutboxEntry& entry) {
@@ -62,8 +75,27 @@ base::Result<void> OutboxEntries::load(const base::Bytes& bytes) {
     item.resume_at = owner_.clock().now() + (entry.retry.not_before - now);
   }
   next_place_ = std::max(next_place_, entry.place + 1);
+  count(item);
+  item.running_since = base::time_never;
   insert(std::move(item));
   return {};
+}
+
+void OutboxEntries::note_change(OutboxItem& item) {
+  unsaved_[item.entry.key()] = item.entry.bytes();
+  count(item);
+}
+
+void OutboxEntries::count(OutboxItem& item) {
+  const OutboxEntry& entry = item.entry;
+  if (!item.ticket || item.ticket.is_job() != entry.is_job) {
+    item.ticket = owner_.work_book().open(entry.to.address().name, entry.is_job, entry.added_ms);
+  }
+  const WorkState state = work_state_of(entry);
+  if (state == WorkState::running && item.ticket.state() != state) {
+    item.running_since = owner_.clock().coarse_now();
+  }
+  item.ticket.set(state);
 }
 
 void OutboxEntries::fail(OutboxItem& item, FailureKind kind, const std::string& reason) {
@@ -72,6 +104,10 @@ void OutboxEntries::fail(OutboxItem& item, FailureKind kind, const std::string& 
   item.resume_at = owner_.clock().now() + entry.retry.pause;
   if (is_worth_saving(entry.retry, kind)) {
     note_change(item);
+  }
+  count(item);
+  if (kind == FailureKind::attempt) {
+    item.ticket.note_failed_attempt();
   }
   const std::string receiver = receiver_key(entry.to);
   if (kind == FailureKind::attempt || entry.retry.failures != 0) {  // else it is a RetryAfter
@@ -109,7 +145,13 @@ bool OutboxEntries::end_pause(OutboxItem& item) {
   return true;
 }
 
-void OutboxEntries::remove(const OutboxItem& item) {
+void OutboxEntries::remove(OutboxItem& item, WorkOutcome outcome) {
+  // The last attempt of a job ends it without fail().
+  if (item.entry.is_job &&
+      (outcome == WorkOutcome::attempts_used || outcome == WorkOutcome::timed_out)) {
+    item.ticket.note_failed_attempt();
+  }
+  item.ticket.end(outcome);
   unsaved_[item.entry.key()] = {};
   erase(item);
 }
@@ -137,6 +179,7 @@ void OutboxEntries::cancel(std::uint32_t type_id, const std::string& key) {
 
 OutboxEntries::Told OutboxEntries::end(OutboxItem& item, DeliveryEnd ending) {
   const OutboxEntry& entry = item.entry;
+  outcome_ = ending.is_reply ? WorkOutcome::reply_dropped : outcome_of(ending.reason);
   if (entry.notice.recalled == Notice::undelivered) {
     const std::string why = "an operator has recalled its notice, because " + entry.notice.reason;
     base::log(base::LogLevel::warn, "actors", "'{}' drops a message to '{}': {}", owner_.label(),
@@ -161,6 +204,7 @@ OutboxEntries::Told OutboxEntries::end(OutboxItem& item, DeliveryEnd ending) {
     notice_ = Notice::replied;
     const base::Result<void> told = owner_.tell_replied(entry, ending.reply);
     if (told.ok()) {
+      outcome_ = WorkOutcome::replied;
       return Told::yes;
     }
     why = told.error().context;
@@ -188,7 +232,7 @@ void OutboxEntries::commit(WorkTable::Entries& save, const Visit& on_added, cons
                            const Visit& on_cancelled) {
   if (OutboxItem* const ended = std::exchange(ended_, nullptr)) {
     on_ended(*ended);
-    remove(*ended);
+    remove(*ended, outcome_);
   }
   for (OutboxItem* item : std::exchange(added_, {})) {
     note_change(*item);

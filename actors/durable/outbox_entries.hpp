@@ -11,6 +11,7 @@
 #include "actors/durable/retry.hpp"
 #include "actors/durable/work_table.hpp"
 #include "actors/message/block_allocator.hpp"
+#include "actors/observe/work_book.hpp"
 
 namespace troupe::actors {
 
@@ -24,11 +25,22 @@ struct OutboxItem {
   base::TimePoint resume_at{};
   /// Its addition and its cancellation, while they are on their way to the store.
   std::uint8_t unstored_changes = 0;
+  WorkBook::Ticket ticket{};  ///< from its commit on
+  /// Unknown for a run that began before this actor.
+  base::TimePoint running_since = base::time_never;
 
   /// Whether it may leave.
   [[nodiscard]] bool is_stored() const { return unstored_changes == 0; }
   [[nodiscard]] Key key() const { return {entry.content.key.serial(), entry.place}; }
 };
+
+template <class Ref>
+[[nodiscard]] WorkState work_state_of(const BasicOutboxEntry<Ref>& entry) {
+  if (entry.run != 0 && entry.notice.kind == FailingNotice::Kind::none) {
+    return WorkState::running;
+  }
+  return entry.failure_count() > 0 ? WorkState::failing : WorkState::waiting;
+}
 
 /// What its sender is told of an entry that was recalled or cancelled.
 [[nodiscard]] DeliveryEnd cancelled_end(const OutboxEntry& entry);
@@ -53,7 +65,9 @@ class OutboxEntries {
   [[nodiscard]] const Items& items() const { return items_; }
 
   // Book-keeping, which no roll-back undoes.
-  void note_change(const OutboxItem& item) { unsaved_[item.entry.key()] = item.entry.bytes(); }
+  void note_change(OutboxItem& item);
+  /// Brings the node's WorkBook up to date. A change or a failure does so by itself.
+  void count(OutboxItem& item);
   /// Counts the failure, tells operators, and begins the pause.
   void fail(OutboxItem& item, FailureKind kind, const std::string& reason);
   [[nodiscard]] base::Duration pause_left(const OutboxItem& item) const;
@@ -63,7 +77,7 @@ class OutboxEntries {
   /// Ends its pause. Returns false if it has none.
   bool end_pause(OutboxItem& item);
   /// For an entry that ends without a notice.
-  void remove(const OutboxItem& item);
+  void remove(OutboxItem& item, WorkOutcome outcome = WorkOutcome::replied);
 
   // The running handler.
   /// Sets the entry's place.
@@ -100,6 +114,7 @@ class OutboxEntries {
   BlockVector<OutboxItem*> added_;
   BlockVector<OutboxItem::Key> cancelled_;
   OutboxItem* ended_ = nullptr;
+  WorkOutcome outcome_ = WorkOutcome::replied;
   FailingNotice::Kind notice_ = FailingNotice::Kind::none;
 };
 

@@ -4,9 +4,40 @@
 #include "actors/observe/event_ring.hpp"
 #include "actors/observe/own_metrics.hpp"
 #include "actors/observe/span_book.hpp"
+#include "actors/observe/work_book.hpp"
 
 namespace troupe::actors {
 namespace {
+
+TEST(WorkBook, CountsAnEntryWhileItsTicketLives) {
+  WorkBook book;
+  WorkBook::Ticket first = book.open("painters", true, 5'500);
+  {
+    WorkBook::Ticket second = book.open("painters", true, 9'100);
+    first.set(WorkState::running);
+    EXPECT_EQ(book.figures().at(0).by_state, (std::array<std::uint64_t, 3>{1, 1, 0}));
+    EXPECT_EQ(book.figures().at(0).oldest_ms(10'000), 4'500);
+    first.end(WorkOutcome::timed_out);
+    EXPECT_EQ(book.figures().at(0).oldest_ms(10'000), 900);
+  }
+  const WorkFigures figures = book.figures().at(0);
+  EXPECT_EQ(figures.by_state, (std::array<std::uint64_t, 3>{}));
+  EXPECT_EQ(figures.oldest_ms(10'000), 0);
+  EXPECT_EQ(figures.by_outcome, (decltype(figures.by_outcome){0, 0, 0, 1}));
+}
+
+TEST(WorkBook, HasNoReceiverForEachActor) {
+  WorkBook book;
+  for (int i = 0; i < 500; ++i) {
+    (void)book.open("nobody/" + std::to_string(i), i % 2 == 0, 1);
+  }
+  ASSERT_EQ(book.figures().size(), 1U);
+  EXPECT_EQ(book.figures()[0].receiver, "nobody/*");
+  for (int i = 0; i < 500; ++i) {
+    (void)book.open("typo" + std::to_string(i), true, 1);
+  }
+  EXPECT_EQ(book.figures().size(), WorkBook::strangers_max + 1);
+}
 
 TEST(EventRing, KeepsAFailureThroughAFloodOfDeadLetters) {
   base::ManualClock clock;

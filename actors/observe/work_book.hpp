@@ -18,6 +18,12 @@ namespace troupe::actors {
 
 /// `failing`: it has failed, and waits for its next attempt.
 enum class WorkState : std::uint8_t { waiting, running, failing };
+[[nodiscard]] constexpr std::string_view to_string(WorkState state) {
+  return state == WorkState::waiting   ? "waiting"
+         : state == WorkState::running ? "running"
+                                       : "failing";
+}
+/// Replied, and then each Undelivered::Reason.
 enum class WorkOutcome : std::uint8_t {
   replied,
   refused,
@@ -26,9 +32,11 @@ enum class WorkOutcome : std::uint8_t {
   cancelled,
   too_large,
   no_receiver,
+  reply_dropped,
 };
-inline constexpr std::array<std::string_view, 7> work_outcome_names{
-    "replied", "refused", "attempts_used", "timed_out", "cancelled", "too_large", "no_receiver"};
+inline constexpr std::array<std::string_view, 8> work_outcome_names{
+    "replied",   "refused",   "attempts_used", "timed_out",
+    "cancelled", "too_large", "no_receiver",   "reply_dropped"};
 
 /// The jobs and deliveries of one node for one receiver.
 struct WorkFigures {

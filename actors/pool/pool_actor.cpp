@@ -49,11 +49,17 @@ PoolActor::PoolActor(std::shared_ptr<const PoolSetup> setup)
     desk_->pool = self();
   }
   desk_->actor = this;
+  if (setup_->is_crew) {
+    system().core().observer().add_crew(cell(), setup_->worker_type->kind);
+  }
 }
 
 /// What waits goes where the mailbox goes, before it.
 PoolActor::~PoolActor() {
   desk_->actor = nullptr;
+  if (setup_->is_crew) {
+    system().core().observer().remove_crew(desk_->pool.id());
+  }
   for (auto* group : {&retired_, &workers_}) {
     for (const auto& worker : *group) {
       returned_.insert(returned_.end(), worker->bound.begin(), worker->bound.end());
@@ -160,6 +166,14 @@ std::uint32_t PoolActor::unfinished_jobs() const {
 
 std::size_t PoolActor::waiting() const {
   return returned_.size() + waiting_.size() + bound_;
+}
+
+std::size_t PoolActor::open_messages() const {
+  std::size_t count = waiting() + unfinished_jobs();
+  for (const auto& worker : workers_) {
+    count += worker->jobs.load(std::memory_order_seq_cst);
+  }
+  return count;
 }
 
 void PoolActor::go_on() {

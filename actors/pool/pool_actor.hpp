@@ -63,6 +63,8 @@ class PoolActor : public Actor {
   [[nodiscard]] std::uint32_t unfinished_jobs() const;
   /// The messages that wait outside of the mailbox, without the jobs of deliver().
   [[nodiscard]] std::size_t waiting() const;
+  /// Those, and all messages and jobs that workers have.
+  [[nodiscard]] std::size_t open_messages() const;
 
  protected:
   using Workers = std::vector<std::shared_ptr<PoolWorker>>;

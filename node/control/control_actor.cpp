@@ -5,8 +5,10 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/coroutine/channel.hpp"
+#include "actors/observe/work_book.hpp"
 #include "base/text/suggest.hpp"
 #include "node/control/outbox_control.hpp"
+#include "node/control/pool_why.hpp"
 #include "node/control/state_control.hpp"
 #include "node/control/stream_relay.hpp"
 #include "node/control/why.hpp"
@@ -415,7 +417,7 @@ Task<std::optional<control::WhyReply>> ControlActor::find_end(std::string name) 
 
 Task<control::WhyReply> ControlActor::on(control::Why message) {
   const bool is_alone = std::exchange(message.is_alone, true);
-  auto explaining = explain_one(message);
+  auto explaining = is_alone || message.is_gone ? explain_one(message) : explain_with_jobs(message);
   control::WhyReply reply = co_await std::move(explaining);
   std::set<std::string> seen{message.name};
   std::string next = is_alone ? "" : reply.waits_for;
@@ -436,6 +438,46 @@ Task<control::WhyReply> ControlActor::on(control::Why message) {
   co_return reply;
 }
 
+Task<control::WhyReply> ControlActor::explain_with_jobs(control::Why message) {
+  control::WhyReply reply;
+  std::optional<Refusal> no_actor;
+  try {
+    auto explaining = explain_one(message);
+    reply = co_await std::move(explaining);
+  } catch (const Refusal& refusal) {
+    if (refusal.error().code != Errc::not_found) {
+      throw;
+    }
+    no_actor.emplace(refusal);
+    reply.where.name = message.name;
+    reply.state = "unserved";
+    reply.verdict = "no node hosts this name, and no worker has asked for it";
+  }
+  const auto kind = core_->kinds().find(reply.where.kind);
+  const bool is_surely_pool = is_pool(reply) || (kind != nullptr && kind->options.workers > 0);
+  // Any actor without state can get jobs.
+  const bool may_get_jobs = message.name != control::actor_name &&
+                            actors::WorkBook::group_of(message.name, true) == message.name &&
+                            (kind == nullptr || kind->type->state == nullptr);
+  if (is_surely_pool || may_get_jobs) {
+    auto adding = add_pool_jobs(self(), std::move(reply), is_surely_pool);
+    reply = co_await std::move(adding);
+  }
+  if (no_actor && !reply.work) {
+    throw Refusal{*no_actor};
+  }
+  co_return reply;
+}
+
+Task<control::WhyReply> ControlActor::add_own_work(control::WhyReply reply) {
+  const auto kind = core_->kinds().find(reply.where.kind);
+  if (reply.where.actor == 0 && kind != nullptr && kind->type->state == nullptr) {
+    co_return reply;
+  }
+  auto adding = add_pending(system(), core_->states(), std::move(reply));
+  co_return co_await std::move(adding);
+}
+
 Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
   if (message.is_gone) {
     auto told = explain_end(*core_, message.name);
@@ -444,11 +486,10 @@ Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
     }
     co_return std::move(*told);
   }
-  if (auto banned = explain_ban(*core_, message.name)) {
-    co_return std::move(*banned);
-  }
-  if (auto rest = explain_rest(*core_, message.name)) {
-    co_return std::move(*rest);
+  auto stopped = explain_ban(*core_, message.name);
+  if (stopped = stopped ? stopped : explain_rest(*core_, message.name); stopped) {
+    auto completed = add_own_work(std::move(*stopped));
+    co_return co_await std::move(completed);
   }
   const bool is_passed_on = message.where.actor != 0;
   if (!is_passed_on && message.name != control::actor_name && core_->knows_names() &&
@@ -467,7 +508,9 @@ Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
   if (is_passed_on || is_known_here || holder == system().node().name) {
     auto explained = add_workers(explain(*core_, message.where));
     control::WhyReply reply = co_await std::move(explained);
-    auto completed = add_pending(system(), core_->states().value_or(nullptr), std::move(reply));
+    auto counted = add_pool_messages(system(), std::move(reply));
+    reply = co_await std::move(counted);
+    auto completed = add_own_work(std::move(reply));
     co_return co_await std::move(completed);
   }
   if (message.where.actor == 0) {
@@ -545,6 +588,32 @@ void ControlActor::on(const control::ReadStream& message,
 
 actors::ActorRef<WatchActor> ControlActor::watch_service() const {
   return actors::ActorRef<WatchActor>{core_->watch().service()};
+}
+
+actors::ActorRef<WorkActor> ControlActor::work_service() {
+  const auto store = core_->states();
+  WorkDesk::View view{.own_control = self(),
+                      .has_store = store.value_or(nullptr) != nullptr,
+                      .store = core_->open_states(),
+                      .store_failure = store.ok() ? "" : store.error().context};
+  for (const auto& member : live_members(*core_)) {
+    view.peers.push_back({member.id.name, core_->control_of(member.id)});
+  }
+  work_desk_->set(std::move(view));
+  if (!work_service_ || system().cell_of(work_service_.id()) == nullptr) {
+    work_service_ =
+        system()
+            .spawn<WorkActor>({.name = "system/work", .own_thread = true},
+                              std::shared_ptr<const WorkDesk>{work_desk_})
+            .value_or({});
+  }
+  return work_service_;
+}
+
+void ControlActor::wake(const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    core_->hosting().wake(name);
+  }
 }
 
 void ControlActor::on(const control::Listen& message, actors::ReplyTo<control::ListenReply> reply) {

@@ -17,6 +17,7 @@
 #include "node/names/names_access.hpp"
 #include "node/stream_protocol.hpp"
 #include "node/watch/watch_actor.hpp"
+#include "node/work/work_actor.hpp"
 
 namespace troupe::node {
 
@@ -34,6 +35,8 @@ class ControlActor final : public actors::Actor {
                        control::SetState, control::Recall, control::ReadStream,
                        control::Top, control::Events, control::History, control::Spans,
                        control::Listen, control::Publish,
+                       control::WorkLoad, control::RunningJobs, control::ListWork,
+                       control::ShowWork, control::RetryWork, control::CancelWork, ScanWork,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
                        CountJobs,
                        AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames>;
@@ -82,6 +85,20 @@ class ControlActor final : public actors::Actor {
     }
     actors::detail::relay(reply, watch_service(), message);
   }
+  template <class M>
+  requires(WorkActor::Protocol::contains<M>)
+  void on(const M& message, actors::ReplyTo<typename M::Reply> reply) {
+    try {
+      check_joined();
+    } catch (const actors::Refusal& refusal) {
+      reply.fail(refusal.error());
+      return;
+    }
+    if constexpr (std::is_same_v<M, ScanWork>) {
+      wake(message.senders);
+    }
+    actors::detail::relay(reply, work_service(), message);
+  }
 
  private:
   /// How long to wait for the figures of another node.
@@ -92,6 +109,13 @@ class ControlActor final : public actors::Actor {
   void check_joined() const;
   [[nodiscard]] control::NameRow find_name(const std::string& name) const;
   [[nodiscard]] actors::ActorRef<WatchActor> watch_service() const;
+  /// Starts it when it is first needed, and tells it the members and the store.
+  [[nodiscard]] actors::ActorRef<WorkActor> work_service();
+  void wake(const std::vector<std::string>& names);
+  /// The same as explain_one(), with the jobs of a pool. Also for a name that only jobs know.
+  actors::Task<control::WhyReply> explain_with_jobs(control::Why message);
+  /// Adds the deliveries and reminders of the explained name, if it can have any.
+  actors::Task<control::WhyReply> add_own_work(control::WhyReply reply);
   /// Answers a Why without its chain.
   actors::Task<control::WhyReply> explain_one(control::Why message);
   /// Asks all nodes how the last actor with this name ended. Empty if none knows.
@@ -129,6 +153,8 @@ class ControlActor final : public actors::Actor {
   [[nodiscard]] std::string other_holder(const std::string& name) const;
 
   NodeCore* core_;
+  const std::shared_ptr<WorkDesk> work_desk_ = std::make_shared<WorkDesk>();
+  actors::ActorRef<WorkActor> work_service_;
 };
 
 }  // namespace troupe::node

@@ -114,7 +114,12 @@ MetricsSnapshot NodeCore::metrics_snapshot() const {
   snapshot.kinds = system_.core().observer().figures();
   for (const auto& kind : kinds_.all()) {
     snapshot.kinds.try_emplace(kind->counted_type->kind);  // so that its first failure is a rise
+    if (kind->options.workers > 0) {
+      system_.core().observer().work().add_pool(kind->name);
+    }
   }
+  snapshot.work = system_.core().observer().work().figures();
+  snapshot.time = clock_.wall_now();
   snapshot.kinds.try_emplace(actors::other_kind);
   snapshot.deliveries_waiting = system_.core().ledger().waiting_deliveries();
   snapshot.own = system_.core().observer().own_metrics().all();

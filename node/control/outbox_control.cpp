@@ -10,6 +10,8 @@
 #include "actors/coroutine/channel.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
+#include "node/control/why.hpp"
+#include "node/work/work_selection.hpp"
 
 namespace troupe::node {
 
@@ -18,6 +20,8 @@ namespace {
 constexpr std::size_t rows_shown_max = 20;
 constexpr std::size_t entries_read_max = 10'000;
 constexpr base::Duration turn_wait_max = std::chrono::milliseconds{200};
+/// The asking node waits 800 ms for this one.
+constexpr base::Duration pending_wait_max = std::chrono::milliseconds{600};
 
 struct OutboxView {
   control::PendingWork pending;
@@ -47,7 +51,7 @@ control::PendingWork rows_of(const actors::WaitingWork& work, base::WallTime now
   for (const actors::ReminderEntry& entry : work.reminders()) {
     pending.reminders.push_back({entry.type, entry.key, entry.time,
                                  (entry.time - now) / std::chrono::milliseconds{1},
-                                 entry.retry.failures, entry.retry.reason});
+                                 entry.retry.failures, entry.retry.reason, schedule_text(entry)});
   }
   pending.has_more = std::max(pending.deliveries.size(), pending.reminders.size()) > rows_shown_max;
   pending.reminders.resize(std::min(pending.reminders.size(), rows_shown_max));
@@ -66,16 +70,40 @@ OutboxView own_view(base::WallTime now) {
     outbox->describe(work);
   }
   if (const auto* const reminders = tables->find<actors::Reminders>()) {
-    reminders->describe(work, rows_shown_max);
+    reminders->describe(work, rows_shown_max + 1);
   }
   return {.pending = rows_of(work, now),
           .size = outbox != nullptr ? outbox->size() : 0,
           .is_full = tables->needs().is_backed_up};
 }
 
+OutboxView view_of(const control::PendingWork& stored) {
+  OutboxView view{stored};
+  for (const control::DeliveryRow& row : stored.deliveries) {
+    view.size += row.count;
+  }
+  return view;
+}
+
+void explain_reminders(control::WhyReply& reply) {
+  const auto failing = std::ranges::find_if(
+      reply.reminders, [](const control::ReminderRow& row) { return row.failures > 0; });
+  if (failing == reply.reminders.end()) {
+    return;
+  }
+  const std::string text = "its reminder " + failing->message + " fails: " + failing->failure;
+  if (reply.state == "idle") {
+    reply.state = "failing";
+    reply.verdict = text;
+  } else {
+    reply.verdict += "; " + text;
+  }
+}
+
 void explain_outbox(const OutboxView& outbox, control::WhyReply& reply) {
   reply.deliveries = outbox.pending.deliveries;
   reply.reminders = outbox.pending.reminders;
+  reply.has_more = outbox.pending.has_more;
   const bool is_held_back = outbox.is_full && (reply.state == "busy" || reply.state == "full");
   if (!reply.deliveries.empty() && (reply.state == "idle" || is_held_back)) {
     reply.state = "delivering";
@@ -123,23 +151,48 @@ void read_pending(base::StateStore& store, const std::string& name, base::WallTi
   }
 }
 
-actors::Task<control::WhyReply> add_pending(actors::ActorSystem& system, base::StateStore* store,
+actors::Task<control::WhyReply> add_pending(actors::ActorSystem& system,
+                                            base::Result<base::StateStore*> store,
                                             control::WhyReply reply) {
   const base::ActorId actor{reply.where.actor};
-  const actors::Channel<OutboxView> told{1};
-  if (has_outbox(system, actor)) {
-    system.run_in_turn(
-        actor, [told, now = system.clock().wall_now()] { (void)told.try_send(own_view(now)); });
-  } else if (!actor && store != nullptr) {
-    read_pending(*store, reply.where.name, system.clock().wall_now(),
-                 [told](const auto& read) { (void)told.try_send({read.value_or({})}); });
-  } else {
+  const bool is_awake = has_outbox(system, actor);
+  if (!is_awake && (actor || (store.ok() && *store == nullptr))) {
     co_return reply;
   }
-  (void)system.timers().add(system.clock().now() + turn_wait_max, [told] { told.close(); });
+  const base::WallTime now = system.clock().wall_now();
+  const base::TimePoint began = system.clock().now();
+  const actors::Channel<base::Result<OutboxView>> told{2};
+  // An actor that blocks or loads cannot tell its work, but the store can.
+  const auto ask_store = [told, store, now, name = reply.where.name] {
+    if (!store.ok() || *store == nullptr) {
+      (void)told.try_send(store.ok() ? base::Error{base::Errc::timed_out, "it does not answer"}
+                                     : store.error());
+      return;
+    }
+    read_pending(**store, name, now, [told](const base::Result<control::PendingWork>& read) {
+      (void)told.try_send(read.ok() ? base::Result<OutboxView>{view_of(*read)} : read.error());
+    });
+  };
+  std::uint64_t fallback = 0;
+  if (is_awake) {
+    system.run_in_turn(actor, [told, now] {
+      if (own_state().status().is_loaded) {
+        (void)told.try_send(own_view(now));
+      }
+    });
+    fallback = system.timers().add(began + turn_wait_max, ask_store);
+  } else {
+    ask_store();
+  }
+  (void)system.timers().add(began + pending_wait_max, [told] { told.close(); });
   const auto outbox = co_await told.receive();
-  if (outbox) {
-    explain_outbox(*outbox, reply);
+  (void)system.timers().cancel(fallback);
+  if (outbox && outbox->ok()) {
+    explain_outbox(outbox->value(), reply);
+    explain_reminders(reply);
+  } else {
+    detail::note_unknown(reply, "its deliveries and reminders are unknown: " +
+                                    (outbox ? outbox->error().context : "the store is slow"));
   }
   co_return reply;
 }

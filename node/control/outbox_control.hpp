@@ -7,10 +7,10 @@
 
 namespace troupe::node {
 
-/// Adds them to the explanation of an actor of this node, or of one that sleeps. Leaves them out if
-/// neither the actor nor the store answers soon. The store may be null.
+/// Adds them to the explanation of an actor of this node, or of one that sleeps. They are unknown
+/// if neither the actor nor the store answers soon. The store may be null.
 [[nodiscard]] actors::Task<control::WhyReply> add_pending(actors::ActorSystem& system,
-                                                          base::StateStore* store,
+                                                          base::Result<base::StateStore*> store,
                                                           control::WhyReply reply);
 
 /// Calls `done` once, on a thread of the store.

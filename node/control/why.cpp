@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
+#include "actors/cell/observer.hpp"
 #include "node/node_core.hpp"
 #include "node/watch/queues.hpp"
 
@@ -32,8 +33,9 @@ void add_busy_actors(NodeCore& core, base::ActorId actor, control::WhyReply& rep
   for (const actors::BusyActor& busy : core.watchdog()->busy()) {
     const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(busy.duration).count();
     if (busy.kind == actors::BusyActor::Kind::stuck) {
-      reply.held_workers.push_back(
-          {busy.worker, busy.actor.value, core.name_of(busy.actor), busy.type, ms});
+      std::string name = core.name_of(busy.actor);
+      name = name.empty() ? core.system().core().observer().pool_of(busy.actor) : name;
+      reply.held_workers.push_back({busy.worker, busy.actor.value, name, busy.type, ms});
     }
     if (busy.actor == actor && busy.kind == actors::BusyActor::Kind::stuck) {
       reply.held_ms = ms;
@@ -135,6 +137,14 @@ void detail::conclude(control::WhyReply& reply, const JobQueue::Counts& counts) 
         connected + ", " + messages(static_cast<std::int64_t>(counts.begun)) + " in hand; " + wait;
   } else {
     reply.verdict = "no message waits; " + connected;
+  }
+}
+
+void detail::note_unknown(control::WhyReply& reply, std::string sentence) {
+  reply.unknown.push_back(std::move(sentence));
+  if (reply.state == "idle") {
+    reply.state = "unknown";
+    reply.verdict += ", but it may have other work";
   }
 }
 

@@ -25,6 +25,8 @@ namespace detail {
 void conclude(control::WhyReply& reply);
 /// The same for a name whose messages go to workers.
 void conclude(control::WhyReply& reply, const JobQueue::Counts& counts);
+/// Says what the reply lacks. An actor with unknown work is not idle.
+void note_unknown(control::WhyReply& reply, std::string sentence);
 
 }  // namespace detail
 

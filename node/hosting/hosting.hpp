@@ -84,6 +84,8 @@ class Hosting {
   void erase_state(const std::string& name, const Erased& done) { replace_state(name, {}, done); }
   /// The same, but with `fields` it replaces only those.
   void replace_state(const std::string& name, const base::Bytes& fields, const Erased& done);
+  /// See Waker::wake().
+  void wake(const std::string& name) { waker_.wake(name); }
   void rebalance_now() { rebalancer_.move_now(); }
   void plan_moves(std::function<void(std::vector<control::MoveRow>)> done) {
     rebalancer_.plan(std::move(done));

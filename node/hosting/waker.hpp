@@ -44,6 +44,8 @@ class Waker {
   void stop() { is_stopped_ = true; }
   /// The record of a slot is bound or free, on any node.
   void on_settled(const registry::Record& record);
+  /// Starts the actor of a stored name, if this node holds its slot or nobody does.
+  void wake(const std::string& name);
 
  private:
   using Query = base::StateStore::DueQuery;
@@ -54,7 +56,6 @@ class Waker {
   void query_after(base::Duration delay);
   void ask(const Query& query);
   void on_page(Query query, const base::Result<std::vector<Due>>& page);
-  void wake(const std::string& name);
   [[nodiscard]] bool is_stored(const std::string& kind) const;
   [[nodiscard]] bool is_active() const;
 

@@ -14,6 +14,7 @@
 
 #include "actors/message/readable_types.hpp"
 #include "base/outcome.hpp"
+#include "base/text/characters.hpp"
 
 namespace troupe::node {
 
@@ -160,6 +161,38 @@ void add_kinds(Families& to, const actors::FiguresByKind& kinds) {
   }
 }
 
+void add_work(Families& to, const MetricsSnapshot& from) {
+  using actors::WorkFigures;
+  using actors::WorkState;
+  const auto by_receiver = [&](auto figure_of) {
+    for (const WorkFigures& figures : from.work) {
+      to.value(std::invoke(figure_of, figures), {{"receiver", base::escaped(figures.receiver)}});
+    }
+  };
+  const auto in_state = [&](WorkState state) {
+    by_receiver([state](const WorkFigures& of) { return of.count(state); });
+  };
+  to.gauge("troupe_work_waiting", "Jobs and deliveries of this node's senders that wait.");
+  in_state(WorkState::waiting);
+  to.gauge("troupe_work_running", "Jobs of this node's senders that a worker has begun.");
+  in_state(WorkState::running);
+  to.gauge("troupe_work_failing", "Jobs and deliveries that have failed, and will be tried again.");
+  in_state(WorkState::failing);
+  to.gauge("troupe_work_oldest_seconds", "Age of the oldest job or delivery; 0 without one.");
+  const std::int64_t now_ms = from.time.time_since_epoch() / std::chrono::milliseconds{1};
+  by_receiver([&](const WorkFigures& of) { return static_cast<double>(of.oldest_ms(now_ms)) / 1e3; });
+  to.counter("troupe_work_failed_attempts_total", "Attempts of jobs and deliveries that failed.");
+  by_receiver(&WorkFigures::failed_attempts);
+  to.counter("troupe_work_ended_total", "Jobs and deliveries that have ended, by their outcome.");
+  for (const WorkFigures& figures : from.work) {
+    for (std::size_t i = 0; i < figures.by_outcome.size(); ++i) {
+      to.value(figures.by_outcome.at(i),
+               {{"receiver", base::escaped(figures.receiver)},
+                {"outcome", std::string{actors::work_outcome_names.at(i)}}});
+    }
+  }
+}
+
 void add_process(Families& to, const MetricsSnapshot& from) {
   to.gauge("troupe_process_resident_memory_bytes", "Memory of the process that is in RAM.");
   to.value(from.process.resident_bytes);
@@ -232,6 +265,7 @@ std::string metrics_text(const MetricsSnapshot& snapshot) {
   add_kinds(families, snapshot.kinds);
   add_process(families, snapshot);
   add_store(families, snapshot);
+  add_work(families, snapshot);
   add_transport(families, snapshot.transport);
   return families.text();
 }

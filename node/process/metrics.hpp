@@ -3,10 +3,12 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "actors/actor_system.hpp"
 #include "actors/observe/kind_figures.hpp"
 #include "actors/observe/own_metrics.hpp"
+#include "actors/observe/work_book.hpp"
 #include "base/clock.hpp"
 #include "transport/transport.hpp"
 
@@ -42,6 +44,8 @@ struct MetricsSnapshot {
   std::uint64_t spans_dropped = 0;
   ProcessUsage process{};
   actors::OwnMetrics::All own{};
+  std::vector<actors::WorkFigures> work{};
+  base::WallTime time{};
 };
 
 /// Writes the figures in Prometheus' text format. Uses base units, and counters end in `_total`. No

@@ -5,6 +5,7 @@
 #include "node/control_protocol.hpp"
 #include "node/stream_protocol.hpp"
 #include "node/watch_protocol.hpp"
+#include "node/work_protocol.hpp"
 
 namespace troupe::node {
 
@@ -92,6 +93,8 @@ const std::vector<Permission>& control_permissions() {
     std::vector<Permission> all;
     add<Status, NodeStats, Health, List, Tree, Types, Describe, Why, Ledger>(all, Role::observe);
     add<Top, Events, History, Spans>(all, Role::observe);
+    add<WorkLoad, RunningJobs, ListWork>(all, Role::observe);
+    add<ShowWork, RetryWork, CancelWork>(all, Role::operate);
     add<States, ReadState, ReadStream, Listen, Publish>(all, Role::operate);
     add<Spawn, Work, Start, Stop, EraseState, Recall, Drain, Cordon, Rebalance>(all, Role::admin);
     add<SetState>(all, Role::admin);

@@ -37,7 +37,7 @@ TEST(Permissions, CoverEveryMessageOfTheControlService) {
     const bool is_between_nodes =
         message == "FindCrew" || message == "AskNames" || message == "WorkElsewhere" ||
         message == "PassMessages" || message == "HoldMessages" || message == "EndActivation" ||
-        message == "NameMessage" || message == "SyncNames";
+        message == "NameMessage" || message == "SyncNames" || message == "ScanWork";
     EXPECT_EQ(table.contains(message), !is_between_nodes) << message;
   }
 }

@@ -40,13 +40,15 @@ bool is_selected(const actors::Incident& incident, std::string_view filter) {
 NodeWatch::NodeWatch(Parts parts)
     : parts_(std::move(parts)),
       observer_(parts_.system.core().observer()),
-      hidden_{actors::kind_id("ControlActor"), actors::actor_type<WatchActor>().kind},
+      hidden_{actors::kind_id("ControlActor"), actors::kind_id("WorkActor"),
+              actors::actor_type<WatchActor>().kind},
       sampler_(parts_.system, parts_.turns),
       topic_clients_(parts_.system, parts_.topics) {}
 
 void NodeWatch::begin_second() {
   parts_.system.core().ledger().begin_second();
   sampler_.begin_second();
+  parts_.system.core().runs().sample_progress();
   book_.add(read(), unix_ms(parts_.system.clock().wall_now()));
   topic_clients_.drop_unused();
   if (base::Log::enabled(base::LogLevel::info)) {
@@ -114,6 +116,7 @@ control::TopReply NodeWatch::load(std::vector<control::ActorLoad> queues) const 
   }
   for (control::ActorLoad& row : load.actors) {
     row.node = parts_.system.node().name;
+    row.kind = actors::shown_kind(row.kind, row.name);
   }
   return load;
 }

@@ -17,6 +17,7 @@ constexpr base::Duration node_answer_time = std::chrono::milliseconds{800};
 constexpr base::Duration walk_interval = std::chrono::seconds{1};
 constexpr base::Duration events_interval = std::chrono::milliseconds{500};
 constexpr std::uint32_t top_actors_default = 20;
+constexpr std::uint32_t running_jobs_default = 100;
 
 [[noreturn]] void refuse_argument(const std::string& text) {
   throw actors::Refusal{"invalid_argument: " + text, base::Errc::invalid_argument};
@@ -147,6 +148,34 @@ actors::Task<control::SpansReply> WatchActor::on(control::Spans request) {
     reply.has_more = reply.has_more || part.has_more;
   }
   std::ranges::stable_sort(reply.spans, {}, &control::SpanRow::arrived_unix_ns);
+  co_return reply;
+}
+
+actors::Task<control::WorkLoadReply> WatchActor::on(control::WorkLoad request) {
+  if (request.here) {
+    co_return own_work_load(system());
+  }
+  std::vector<std::string> unanswered;
+  auto asking = ask_nodes(request, unanswered);
+  const auto parts = co_await std::move(asking);
+  control::WorkLoadReply reply = merge_work_loads(parts);
+  reply.unanswered = std::move(unanswered);
+  co_return reply;
+}
+
+actors::Task<control::RunningJobsReply> WatchActor::on(control::RunningJobs request) {
+  request.limit =
+      request.limit == 0 ? running_jobs_default : std::min(request.limit, control::work_rows_max);
+  std::vector<control::RunningJobsReply> parts;
+  std::vector<std::string> unanswered;
+  if (request.here) {
+    parts.push_back(own_running_jobs(system(), request.receiver));
+  } else {
+    auto asking = ask_nodes(request, unanswered);
+    parts = co_await std::move(asking);
+  }
+  control::RunningJobsReply reply = merge_running_jobs(std::move(parts), request.limit);
+  reply.unanswered = std::move(unanswered);
   co_return reply;
 }
 

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "node/watch/job_watch.hpp"
 #include "node/watch/node_watch.hpp"
 #include "node/watch/topic_listener.hpp"
 
@@ -14,7 +15,7 @@ namespace troupe::node {
 class WatchActor final : public actors::Actor {
  public:
   using Protocol = actors::Protocol<control::Top, control::Events, control::History, control::Spans,
-                                    NameMessage>;
+                                    control::WorkLoad, control::RunningJobs, NameMessage>;
   static constexpr bool reentrant = true;
 
   explicit WatchActor(NodeWatch* watch) : watch_(*watch) {}
@@ -23,6 +24,8 @@ class WatchActor final : public actors::Actor {
   actors::Task<control::EventsReply> on(control::Events request);
   actors::Task<control::HistoryReply> on(control::History request);
   actors::Task<control::SpansReply> on(control::Spans request);
+  actors::Task<control::WorkLoadReply> on(control::WorkLoad request);
+  actors::Task<control::RunningJobsReply> on(control::RunningJobs request);
   actors::Task<std::string> on(NameMessage request);
 
  private:

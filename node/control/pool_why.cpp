@@ -1,0 +1,147 @@
+#include "node/control/pool_why.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "actors/coroutine/channel.hpp"
+#include "actors/observe/work_book.hpp"
+#include "actors/pool/pool_actor.hpp"
+#include "node/control/why.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr std::uint32_t running_jobs_shown = 20;
+constexpr base::Duration pool_turn_wait_max = std::chrono::milliseconds{200};
+constexpr base::Duration pool_figures_time = std::chrono::seconds{3};
+constexpr std::uint32_t pool_store_wait_ms = 500;
+
+using PoolQuestions = actors::Protocol<control::WorkLoad, control::RunningJobs, control::ListWork>;
+
+std::uint64_t open_jobs(const control::ReceiverLoad& load) {
+  return load.waiting + load.running + load.failing;
+}
+
+/// Empty if the counters have this name together with others.
+std::optional<control::ReceiverLoad> own_counters(const control::WorkLoadReply& load,
+                                                  const std::string& name) {
+  const auto named = [&](std::string_view wanted) {
+    const auto at = std::ranges::find(load.receivers, wanted, &control::ReceiverLoad::receiver);
+    return at != load.receivers.end() ? *at : control::ReceiverLoad{.receiver = name};
+  };
+  const control::ReceiverLoad own = named(name);
+  const control::ReceiverLoad rest = named(actors::kind_name(actors::other_kind));
+  const bool is_among_others = !own.is_pool && rest.is_pool && open_jobs(rest) > 0;
+  if (actors::WorkBook::group_of(name, true) != name || is_among_others) {
+    return std::nullopt;
+  }
+  return own;
+}
+
+control::ReceiverLoad load_of(const control::WorkPage& page, const std::string& name) {
+  control::ReceiverLoad load{.receiver = name, .is_pool = !page.receivers.empty()};
+  for (const control::WorkTotal& total : page.receivers) {
+    load.waiting += total.waiting;
+    load.running += total.running;
+    load.failing += total.failing;
+    load.oldest_ms = std::max(load.oldest_ms, total.oldest_ms);
+  }
+  return load;
+}
+
+}  // namespace
+
+bool is_pool(const control::WhyReply& reply) {
+  return reply.type == "Pool" || reply.where.kind == JobQueue::kind;
+}
+
+void detail::conclude_pool(control::WhyReply& reply) {
+  const control::ReceiverLoad work = reply.work.value_or(control::ReceiverLoad{});
+  if (open_jobs(work) == 0) {
+    return;
+  }
+  const std::string jobs =
+      fmt::format("jobs: {} waiting, {} running, {} failing; the oldest is {} s old", work.waiting,
+                  work.running, work.failing, work.oldest_ms / 1'000);
+  if (reply.state == "idle" || reply.state == "unknown" || reply.state == "working") {
+    reply.state = work.failing == open_jobs(work) ? "failing" : "working";
+    reply.verdict = jobs;
+  } else {
+    reply.verdict += "; " + jobs;
+  }
+}
+
+actors::Task<control::WhyReply> add_pool_messages(actors::ActorSystem& system,
+                                                  control::WhyReply reply) {
+  if (reply.type != "Pool" || reply.state != "idle") {
+    co_return reply;
+  }
+  const actors::Channel<std::size_t> told{1};
+  (void)system.call(system.ref_of({reply.where.actor}), [told] {
+    const auto* pool =
+        dynamic_cast<const actors::detail::PoolActor*>(&actors::ActorCell::current()->object());
+    (void)told.try_send(pool != nullptr ? pool->open_messages() : 0);
+  });
+  (void)system.timers().add(system.clock().now() + pool_turn_wait_max, [told] { told.close(); });
+  const auto count = co_await told.receive();
+  if (!count) {
+    detail::note_unknown(reply, "the pool has not told what its workers have");
+  } else if (*count > 0) {
+    reply.state = "working";
+    reply.verdict = fmt::format("messages that its workers have or that wait for one: {}", *count);
+  }
+  co_return reply;
+}
+
+actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service, control::WhyReply reply,
+                                              bool is_surely_pool) {
+  const actors::ActorRef<PoolQuestions> control{service};
+  const std::string name = reply.where.name;
+  auto asking_load = control.ask(control::WorkLoad{}, pool_figures_time);
+  const control::RunningJobs running{name, running_jobs_shown};
+  auto asking_runs = control.ask(running, pool_figures_time);
+  const auto load = co_await std::move(asking_load);
+  const auto runs = co_await std::move(asking_runs);
+  std::optional<control::ReceiverLoad> work = load.ok() ? own_counters(*load, name) : std::nullopt;
+  std::vector<std::string> unknown;
+  std::set<std::string> silent;
+  if (load.ok() && !work && is_surely_pool) {
+    control::ListWork request{.limit = 1, .with_totals = true, .wait_ms = pool_store_wait_ms};
+    request.filter.kind = "job";
+    request.filter.receiver = name;
+    auto asking = control.ask(request, pool_figures_time);
+    const auto page = co_await std::move(asking);
+    if (page.ok()) {
+      work = load_of(*page, name);
+      unknown = page->unknown;
+      silent.insert(page->unanswered.begin(), page->unanswered.end());
+    }
+  }
+  if (!is_surely_pool && !(work && work->is_pool && open_jobs(*work) > 0)) {
+    co_return reply;
+  }
+  if (!work || !runs.ok()) {
+    unknown.emplace_back("the nodes have not told its jobs in time");
+  } else {
+    silent.insert(load->unanswered.begin(), load->unanswered.end());
+    silent.insert(runs->unanswered.begin(), runs->unanswered.end());
+    reply.running_jobs = runs->jobs;
+  }
+  if (!silent.empty()) {
+    unknown.push_back(fmt::format("{} did not tell about jobs", fmt::join(silent, ", ")));
+  }
+  for (std::string& sentence : unknown) {
+    detail::note_unknown(reply, std::move(sentence));
+  }
+  reply.work = std::move(work);
+  detail::conclude_pool(reply);
+  co_return reply;
+}
+
+}  // namespace troupe::node

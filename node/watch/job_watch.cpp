@@ -1,0 +1,102 @@
+#include "node/watch/job_watch.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <map>
+#include <utility>
+
+#include "actors/cell/observer.hpp"
+#include "actors/message/readable_types.hpp"
+#include "node/work/work_selection.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+void add_receiver_load(control::ReceiverLoad& sum, const control::ReceiverLoad& row) {
+  sum.receiver = row.receiver;
+  sum.is_pool |= row.is_pool;
+  sum.waiting += row.waiting;
+  sum.running += row.running;
+  sum.failing += row.failing;
+  sum.oldest_ms = std::max(sum.oldest_ms, row.oldest_ms);
+  sum.failed_attempts += row.failed_attempts;
+  for (const control::ReasonCount& outcome : row.outcomes) {
+    const auto same =
+        std::ranges::find(sum.outcomes, outcome.reason, &control::ReasonCount::reason);
+    if (same == sum.outcomes.end()) {
+      sum.outcomes.push_back(outcome);
+    } else {
+      same->count += outcome.count;
+    }
+  }
+}
+
+}  // namespace
+
+control::WorkLoadReply own_work_load(actors::ActorSystem& system) {
+  using actors::WorkState;
+  const auto now_ms = system.clock().wall_now().time_since_epoch() / std::chrono::milliseconds{1};
+  control::WorkLoadReply reply;
+  for (const actors::WorkFigures& figures : system.core().observer().work().figures()) {
+    control::ReceiverLoad row{figures.receiver,
+                              figures.gets_jobs,
+                              figures.count(WorkState::waiting),
+                              figures.count(WorkState::running),
+                              figures.count(WorkState::failing),
+                              figures.oldest_ms(now_ms),
+                              figures.failed_attempts};
+    for (std::size_t i = 0; i < figures.by_outcome.size(); ++i) {
+      if (const std::uint64_t count = figures.by_outcome.at(i); count > 0) {
+        row.outcomes.push_back({std::string{actors::work_outcome_names.at(i)}, count});
+      }
+    }
+    reply.receivers.push_back(std::move(row));
+  }
+  return reply;
+}
+
+control::RunningJobsReply own_running_jobs(actors::ActorSystem& system,
+                                           const std::string& receiver) {
+  constexpr std::chrono::milliseconds ms{1};
+  control::RunningJobsReply reply;
+  for (const actors::RunningJob& job : system.core().runs().running()) {
+    if (is_wanted_receiver(receiver, job.receiver, true)) {
+      reply.jobs.push_back({WorkId{.sender = job.sender, .serial = job.serial}.text(), job.receiver,
+                            job.sender, actors::message_name(job.type_id), job.key,
+                            system.node().name, job.attempt, job.age / ms, job.done, job.total,
+                            job.quiet / ms, job.is_stopped});
+    }
+  }
+  reply.total = reply.jobs.size();
+  return reply;
+}
+
+control::WorkLoadReply merge_work_loads(const std::vector<control::WorkLoadReply>& parts) {
+  std::map<std::string, control::ReceiverLoad> sums;
+  for (const control::WorkLoadReply& part : parts) {
+    for (const control::ReceiverLoad& row : part.receivers) {
+      add_receiver_load(sums[row.receiver], row);
+    }
+  }
+  control::WorkLoadReply all;
+  for (auto& [receiver, sum] : sums) {
+    all.receivers.push_back(std::move(sum));
+  }
+  return all;
+}
+
+control::RunningJobsReply merge_running_jobs(std::vector<control::RunningJobsReply> parts,
+                                             std::size_t limit) {
+  control::RunningJobsReply all;
+  for (control::RunningJobsReply& part : parts) {
+    all.total += part.total;
+    std::ranges::move(part.jobs, std::back_inserter(all.jobs));
+  }
+  std::ranges::stable_sort(all.jobs, std::greater{}, &control::RunningJob::running_ms);
+  all.jobs.resize(std::min(all.jobs.size(), limit));
+  return all;
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,308 @@
+#include "node/work/awake_senders.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "actors/cell/cell_parts.hpp"
+#include "actors/coroutine/pause.hpp"
+#include "actors/durable/outbox.hpp"
+#include "actors/durable/reminders.hpp"
+#include "node/work/work_findings.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr std::size_t open_visits_max = 2'048;
+constexpr base::Duration visit_patience = std::chrono::seconds{1};
+constexpr base::Duration visit_check_interval = std::chrono::milliseconds{1};
+
+struct AwakeSender {
+  std::string name;
+  base::ActorId actor;
+  bool has_name = false;  ///< in the cluster, and so in the store
+};
+
+/// Sorted by name.
+std::vector<AwakeSender> list_senders(actors::ActorSystem& system, const WorkSelection& selection) {
+  std::vector<AwakeSender> senders;
+  system.core().cells().visit([&](const actors::ActorCell& cell) {
+    const base::ActorId actor = cell.id();
+    if (!actor || !cell.remembers()) {
+      return;
+    }
+    std::string name = cell.cluster_name(actor);
+    const bool has_name = !name.empty();
+    if (!has_name) {
+      name = actors::receiver_key(system.ref_of(actor));
+    }
+    if (selection.wants_sender(name)) {
+      senders.push_back({std::move(name), actor, has_name});
+    }
+  });
+  std::ranges::sort(senders, {}, &AwakeSender::name);
+  return senders;
+}
+
+/// What the turns of the senders share with the coroutine that waits for them. Thread-safe.
+class SenderScan {
+ public:
+  enum class Step : std::uint8_t { open, storing, done, lost };
+  struct Progress {
+    std::size_t ended = 0;
+    std::size_t storing = 0;
+  };
+
+  SenderScan(actors::ActorSystem& system, ScanWork request)
+      : selection(std::move(request), system.clock().wall_now()),
+        senders(list_senders(system, selection)),
+        findings_(selection),
+        steps_(senders.size(), Step::open) {}
+
+  /// Empty if the scan is over.
+  std::optional<WorkFindings> begin() {
+    const base::MutexLock lock{mutex_};
+    return is_over_ ? std::nullopt : std::optional{findings_.fork()};
+  }
+  void note_storing(std::size_t at) {
+    const base::MutexLock lock{mutex_};
+    steps_[at] = Step::storing;
+    ++progress_.storing;
+  }
+  void add(std::size_t at, WorkFindings&& part) {
+    const std::uint64_t hash = sender_hash(senders[at].name);
+    const base::MutexLock lock{mutex_};
+    if (!is_over_) {
+      findings_.add(std::move(part));
+      for (unsigned shift = 0; shift < 64; shift += 8) {
+        visited_.push_back(static_cast<std::byte>(hash >> shift));
+      }
+      step(at, Step::done);
+    }
+  }
+  /// The sender's turn has let go of the visit. Without add(), it has nothing to tell.
+  void leave(std::size_t at) {
+    const base::MutexLock lock{mutex_};
+    step(at, steps_[at] == Step::storing ? Step::lost : Step::done);
+    ++progress_.ended;
+  }
+
+  [[nodiscard]] bool wants(std::size_t at) const {
+    const base::MutexLock lock{mutex_};
+    return at < senders.size() && findings_.wants_sender(senders[at].name);
+  }
+  [[nodiscard]] Progress progress() const {
+    const base::MutexLock lock{mutex_};
+    return progress_;
+  }
+  [[nodiscard]] ScanResult finish(const std::string& node, bool has_store);
+
+  const WorkSelection selection;
+  const std::vector<AwakeSender> senders;
+
+ private:
+  void step(std::size_t at, Step next) TROUPE_REQUIRES(mutex_) {
+    progress_.storing -= std::exchange(steps_[at], next) == Step::storing ? 1 : 0;
+  }
+
+  mutable base::Mutex mutex_;
+  WorkFindings findings_ TROUPE_GUARDED_BY(mutex_);
+  std::vector<Step> steps_ TROUPE_GUARDED_BY(mutex_);
+  base::Bytes visited_ TROUPE_GUARDED_BY(mutex_);
+  Progress progress_ TROUPE_GUARDED_BY(mutex_);
+  bool is_over_ TROUPE_GUARDED_BY(mutex_) = false;
+};
+
+ScanResult SenderScan::finish(const std::string& node, bool has_store) {
+  const base::MutexLock lock{mutex_};
+  is_over_ = true;
+  std::size_t silent = 0;
+  const AwakeSender* example = nullptr;
+  for (std::size_t at = 0; at < senders.size() && findings_.wants_sender(senders[at].name); ++at) {
+    if (steps_[at] != Step::done && !(has_store && senders[at].has_name) && silent++ == 0) {
+      example = &senders[at];
+    }
+  }
+  ScanResult result = findings_.take_result();
+  result.visited = std::move(visited_);
+  if (example != nullptr) {
+    result.page.unknown.push_back(
+        fmt::format("senders on {} did not answer: {}, such as '{}'", node, silent, example->name));
+  }
+  if (progress_.storing > 0) {
+    result.page.unknown.push_back(
+        fmt::format("the store has not yet confirmed the changes of senders on {}: {}", node,
+                    progress_.storing));
+  }
+  return result;
+}
+
+/// One sender's part. Its functions run in that sender's turn, which may also drop them.
+class SenderVisit : public std::enable_shared_from_this<SenderVisit> {
+ public:
+  SenderVisit(std::shared_ptr<SenderScan> scan, std::size_t at) : scan_(std::move(scan)), at_(at) {}
+  ~SenderVisit() { scan_->leave(at_); }
+  SenderVisit(const SenderVisit&) = delete;
+  SenderVisit& operator=(const SenderVisit&) = delete;
+
+  void run();
+
+ private:
+  void select(const actors::Outbox& outbox, base::TimePoint now);
+  void select(const actors::Reminders& reminders);
+  [[nodiscard]] std::uint64_t change(actors::WorkTables& tables) const;
+
+  const std::shared_ptr<SenderScan> scan_;
+  const std::size_t at_;
+  std::optional<WorkFindings> part_;
+  std::vector<actors::OutboxItem::Key> item_keys_;
+  std::vector<std::string> reminder_keys_;
+};
+
+void SenderVisit::run() {
+  actors::ActorCell& cell = *actors::ActorCell::current();
+  if (!cell.remembers()) {
+    return;
+  }
+  actors::StateKeeper& state = cell.parts().stored->keeper();
+  const WorkSelection& selection = scan_->selection;
+  // Only the store knows the work of an actor that loads.
+  if (!state.status().is_loaded || (selection.changes() && !cell.is_alive())) {
+    return;
+  }
+  if (state.status().due == base::StateStore::never_due && selection.request().senders.empty()) {
+    return;
+  }
+  part_ = scan_->begin();
+  if (!part_) {
+    return;
+  }
+  if (const actors::WorkTables* const tables = state.used_tables()) {
+    if (const auto* outbox = tables->find<actors::Outbox>(); outbox && selection.wants_outbox()) {
+      select(*outbox, cell.system().clock().now());
+    }
+    if (const auto* reminders = tables->find<actors::Reminders>();
+        reminders && selection.wants_reminders_of(scan_->senders[at_].name)) {
+      select(*reminders);
+    }
+  }
+  if (!item_keys_.empty() || !reminder_keys_.empty()) {
+    scan_->note_storing(at_);
+    part_->set_changed(change(state.tables()));
+    state.call_when_stored(
+        [self = shared_from_this()] { self->scan_->add(self->at_, std::move(*self->part_)); });
+    state.save_entries();
+  } else {
+    scan_->add(at_, std::move(*part_));
+  }
+}
+
+void SenderVisit::select(const actors::Outbox& outbox, base::TimePoint now) {
+  const WorkSelection& selection = scan_->selection;
+  WorkId id{.sender = scan_->senders[at_].name};
+  const actors::AnyRef* last = nullptr;
+  std::string receiver;
+  outbox.visit([&](const actors::OutboxItem& item, std::string_view offer_failure) {
+    id.serial = item.entry.content.key.serial();
+    if (!part_->wants(id)) {
+      return;
+    }
+    if (last == nullptr || *last != item.entry.to) {
+      last = &item.entry.to;
+      receiver = actors::receiver_key(*last);
+    }
+    control::WorkRow row = selection.row_of(id, receiver, item.entry);
+    const auto pause = std::max(item.resume_at, now) - now;
+    row.next_ms = std::chrono::ceil<std::chrono::milliseconds>(pause).count();
+    if (!offer_failure.empty()) {
+      row.failure = offer_failure;
+    }
+    // The run may be newer than the list of runs, or on a node that has not answered.
+    if (row.state == "running" && row.running_ms < 0 && item.running_since != base::time_never) {
+      row.running_ms = (now - std::min(item.running_since, now)) / std::chrono::milliseconds{1};
+    }
+    const bool is_changed =
+        selection.changes() && (selection.would_change(row) || !offer_failure.empty());
+    if (!part_->offer(id, std::move(row))) {
+      return;
+    }
+    if (is_changed) {
+      item_keys_.push_back(item.key());
+    }
+    if (part_->wants_body()) {
+      part_->set_body(item.entry.content.body);
+    }
+  });
+}
+
+void SenderVisit::select(const actors::Reminders& reminders) {
+  const WorkSelection& selection = scan_->selection;
+  WorkId id{.sender = scan_->senders[at_].name, .part = WorkId::Part::reminder};
+  reminders.visit([&](const std::string& key, const actors::ReminderEntry& entry, bool is_running) {
+    id.reminder.assign(key, actors::ReminderEntry::prefix.size());
+    if (!part_->wants(id)) {
+      return;
+    }
+    control::WorkRow row = selection.row_of(id, entry);
+    if (is_running) {
+      row.state = "running";
+    }
+    const bool is_changed = selection.changes() && selection.would_change(row);
+    if (!part_->offer(id, std::move(row))) {
+      return;
+    }
+    if (is_changed) {
+      reminder_keys_.push_back(key);
+    }
+    if (part_->wants_body()) {
+      part_->set_body(entry.message_body());
+    }
+  });
+}
+
+std::uint64_t SenderVisit::change(actors::WorkTables& tables) const {
+  const bool cancels = scan_->selection.request().verb == WorkVerb::cancel;
+  std::uint64_t count = 0;
+  for (const actors::OutboxItem::Key& key : item_keys_) {
+    auto& outbox = tables.get<actors::Outbox>();
+    count += (cancels ? outbox.cancel(key) : outbox.retry(key)) ? 1 : 0;
+  }
+  for (const std::string& key : reminder_keys_) {
+    auto& reminders = tables.get<actors::Reminders>();
+    count += (cancels ? reminders.drop(key) : reminders.retry(key)) ? 1 : 0;
+  }
+  return count;
+}
+
+}  // namespace
+
+actors::Task<ScanResult> scan_awake_senders(actors::ActorSystem& system, ScanWork request,
+                                            bool has_store) {
+  const base::Clock& clock = system.clock();
+  const base::TimePoint deadline = clock.now() + std::chrono::milliseconds{request.wait_ms};
+  const auto scan = std::make_shared<SenderScan>(system, std::move(request));
+  std::size_t begun = 0;
+  std::size_t ended = 0;
+  base::TimePoint advanced_at = clock.now();
+  for (;;) {
+    const SenderScan::Progress progress = scan->progress();
+    if (std::exchange(ended, progress.ended) != progress.ended || progress.storing > 0) {
+      advanced_at = clock.now();
+    }
+    for (; begun - ended < open_visits_max && scan->wants(begun); ++begun) {
+      system.run_in_turn(scan->senders[begun].actor,
+                         [visit = std::make_shared<SenderVisit>(scan, begun)] { visit->run(); });
+    }
+    if (begun == ended || clock.now() >= std::min(deadline, advanced_at + visit_patience)) {
+      co_return scan->finish(system.node().name, has_store);
+    }
+    actors::detail::Pause pause{visit_check_interval};
+    co_await pause;
+  }
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,324 @@
+#include "node/work/work_actor.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <unordered_set>
+
+#include "base/json/json.hpp"
+#include "base/json/json_payload.hpp"
+#include "base/text/characters.hpp"
+#include "node/work/awake_senders.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr std::uint32_t work_rows_default = 100;
+constexpr std::uint32_t work_examples_max = 20;
+constexpr std::size_t failure_groups_shown = 50;
+constexpr std::uint32_t store_wait_default_ms = 3'000;
+constexpr std::uint32_t scan_wait_default_ms = 20'000;
+constexpr std::uint32_t work_wait_max_ms = 600'000;
+/// Beyond the time that a node may wait itself.
+constexpr base::Duration scan_answer_time = std::chrono::seconds{2};
+constexpr base::Duration listed_senders_kept = std::chrono::seconds{30};
+constexpr base::Duration waking_interval = milliseconds{50};
+constexpr std::size_t woken_at_once_max = 1'000;
+
+[[noreturn]] void refuse_work(base::Errc code, const std::string& text) {
+  throw actors::Refusal{base::Error{code, text}.text(), code};
+}
+
+void check_scan(const ScanWork& request) {
+  if (const std::string why = check_selection(request.filter, request.after); !why.empty()) {
+    refuse_work(base::Errc::invalid_argument, why);
+  }
+}
+
+std::uint32_t bounded_wait_ms(std::uint32_t given, std::uint32_t usual) {
+  return given == 0 ? usual : std::min(given, work_wait_max_ms);
+}
+
+template <class Request>
+ScanWork change_of(const Request& request, WorkVerb verb) {
+  return {.filter = request.filter,
+          .verb = verb,
+          .is_dry_run = request.is_dry_run,
+          .limit = work_examples_max,
+          .wait_ms = bounded_wait_ms(request.wait_ms, scan_wait_default_ms)};
+}
+
+}  // namespace
+
+/// One request on its way through the nodes and the store.
+struct WorkActor::Survey {
+  Survey(WorkDesk::View known, ScanWork request, base::WallTime now)
+      : view(std::move(known)), selection(std::move(request), now) {}
+
+  [[nodiscard]] bool is_list() const { return selection.request().verb == WorkVerb::list; }
+  [[nodiscard]] bool has_visited(const std::string& name) const {
+    return visited.contains(sender_hash(name));
+  }
+  void add(ScanResult part) {
+    for (std::size_t at = 0; at + 8 <= part.visited.size(); at += 8) {
+      std::uint64_t hash = 0;
+      for (unsigned i = 0; i < 8; ++i) {
+        hash |= static_cast<std::uint64_t>(part.visited[at + i]) << (8 * i);
+      }
+      visited.insert(hash);
+    }
+    std::ranges::move(part.page.unknown, std::back_inserter(unknown));
+    findings.add(std::move(part));
+  }
+
+  WorkDesk::View view;  ///< its peers are those that have answered so far
+  const WorkSelection selection;
+  WorkFindings findings{selection};
+  base::TimePoint deadline;
+  std::unordered_set<std::uint64_t> visited;
+  std::vector<std::string> to_wake;
+  std::vector<std::string> unanswered;
+  std::vector<std::string> unknown;
+};
+
+// The requests.
+
+actors::Task<control::WorkPage> WorkActor::on(control::ListWork request) {
+  ScanWork scan{.filter = std::move(request.filter),
+                .after = std::move(request.after),
+                .limit = request.limit == 0 ? work_rows_default
+                                            : std::min(request.limit, control::work_rows_max),
+                .with_totals = request.with_totals,
+                .wait_ms = bounded_wait_ms(request.wait_ms, store_wait_default_ms)};
+  auto surveying = survey(std::move(scan));
+  ScanResult result = co_await std::move(surveying);
+  result.page.failures.resize(std::min(result.page.failures.size(), failure_groups_shown));
+  co_return std::move(result.page);
+}
+
+actors::Task<control::WorkDetails> WorkActor::on(control::ShowWork request) {
+  ScanWork scan{.limit = 1, .wait_ms = store_wait_default_ms};
+  scan.filter.ids.push_back(request.id);
+  auto surveying = survey(std::move(scan));
+  ScanResult result = co_await std::move(surveying);
+  control::WorkPage& page = result.page;
+  if (page.rows.empty()) {
+    const std::string id = base::abridged(request.id);
+    for (const std::string& node : page.unanswered) {
+      page.unknown.push_back(node + " did not answer");
+    }
+    if (page.unknown.empty()) {
+      refuse_work(base::Errc::not_found, "no work has the id '" + id + "'; it may have ended");
+    }
+    refuse_work(base::Errc::unavailable,
+                fmt::format("'{}' is unknown: {}", id, fmt::join(page.unknown, "; ")));
+  }
+  const auto body = base::json::decode_value(result.body);
+  control::WorkDetails details{std::move(page.rows.front()),
+                               body.ok() ? base::json::to_json(*body) : ""};
+  co_return details;
+}
+
+actors::Task<control::WorkChanged> WorkActor::on(control::RetryWork request) {
+  auto changing = change(change_of(request, WorkVerb::retry), request.all);
+  co_return co_await std::move(changing);
+}
+
+actors::Task<control::WorkChanged> WorkActor::on(control::CancelWork request) {
+  auto changing = change(change_of(request, WorkVerb::cancel), request.all);
+  co_return co_await std::move(changing);
+}
+
+actors::Task<ScanResult> WorkActor::on(ScanWork request) {
+  check_scan(request);
+  auto scanning = scan_awake_senders(system(), std::move(request), desk_->view().has_store);
+  co_return co_await std::move(scanning);
+}
+
+actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allows_all) {
+  if (request.filter == control::WorkFilter{} && !allows_all) {
+    refuse_work(base::Errc::invalid_argument,
+                "the filter is empty; to change all work of the cluster, set 'all'");
+  }
+  auto surveying = survey(std::move(request));
+  ScanResult result = co_await std::move(surveying);
+  control::WorkChanged changed{result.matched, result.changed, std::move(result.page.rows),
+                               std::move(result.page.unanswered), std::move(result.page.unknown)};
+  co_return changed;
+}
+
+// Their steps.
+
+actors::Task<ScanResult> WorkActor::survey(ScanWork request) {
+  check_scan(request);
+  WorkDesk::View view = desk_->view();
+  const control::RunningJobs question{request.filter.receiver, control::work_rows_max};
+  auto asking = actors::ActorRef<actors::Protocol<control::RunningJobs>>{view.own_control}.ask(
+      question, scan_answer_time);
+  auto told = co_await std::move(asking);
+  control::RunningJobsReply running = told.value_or({});
+  request.runs = std::move(running.jobs);
+  // A node that is silent now would hold up the scan for much longer.
+  std::erase_if(view.peers, [&](const WorkDesk::Peer& peer) {
+    return std::ranges::count(running.unanswered, peer.node) > 0;
+  });
+
+  const auto all = std::make_unique<Survey>(std::move(view), request, wall_now());
+  all->unanswered = std::move(running.unanswered);
+  const milliseconds wait{request.wait_ms};
+  all->deadline = now() + wait;
+  if (all->is_list()) {
+    request.wait_ms = std::max(request.wait_ms, scan_wait_default_ms);
+    // Senders are spread evenly, so each node has about its share of a large page.
+    const auto nodes = static_cast<std::uint32_t>(std::max<std::size_t>(all->view.peers.size(), 1));
+    request.limit = std::min(request.limit, request.limit / nodes + 500);
+  }
+  auto scanning = ask_nodes(*all, std::move(request));
+  co_await std::move(scanning);
+  if (all->is_list()) {
+    all->deadline = now() + wait;
+  }
+  auto reading = read_other_senders(*all);
+  co_await std::move(reading);
+  auto changing = change_other_senders(*all);
+  co_await std::move(changing);
+
+  ScanResult result = all->findings.take_result();
+  if (result.untimed > 0) {
+    all->unknown.push_back(fmt::format(
+        "jobs run for a time that their workers' nodes did not tell: {}", result.untimed));
+  }
+  result.page.unanswered = std::move(all->unanswered);
+  result.page.unknown = std::move(all->unknown);
+  co_return result;
+}
+
+actors::Task<> WorkActor::ask_nodes(Survey& survey, ScanWork request) {
+  const std::vector<WorkDesk::Peer> peers = std::exchange(survey.view.peers, {});
+  std::vector<actors::Ask<ScanResult>> asks;
+  asks.reserve(peers.size());
+  for (const WorkDesk::Peer& peer : peers) {
+    asks.push_back(actors::ActorRef<Protocol>{peer.control}.ask(
+        request, milliseconds{request.wait_ms} + scan_answer_time));
+  }
+  for (std::size_t i = 0; i < peers.size(); ++i) {
+    auto told = co_await std::move(asks[i]);
+    if (told.ok()) {
+      survey.add(std::move(told).value());
+      survey.view.peers.push_back(peers[i]);
+    } else {
+      survey.unanswered.push_back(peers[i].node);
+    }
+  }
+}
+
+/// Those that may have selected work, and that no node has visited: they sleep, or are busy, or
+/// their node does not answer.
+actors::Task<WorkActor::Senders> WorkActor::list_other_senders(Survey& survey,
+                                                               const StoredSenders& store) {
+  const WorkSelection& selection = survey.selection;
+  const ScanWork& request = selection.request();
+  std::shared_ptr<const Senders> all = listed_.senders.lock();
+  if (!request.filter.ids.empty()) {
+    Senders named;
+    for (const std::string& id : request.filter.ids) {
+      named.push_back({WorkId::parse(id).value_or(WorkId{}).sender, true});
+    }
+    std::ranges::sort(named, {}, &StoredSenders::Sender::name);
+    named.erase(std::ranges::unique(named, {}, &StoredSenders::Sender::name).begin(), named.end());
+    all = std::make_shared<const Senders>(std::move(named));
+  } else if (!all || request.after.empty() || listed_.filter != request.filter) {
+    auto listing = store.list(selection.due_until());
+    auto listed = co_await std::move(listing);
+    if (!listed.ok()) {
+      survey.unknown.push_back("the store has not told the work of sleeping or busy senders: " +
+                               listed.error().context);
+      co_return Senders{};
+    }
+    all = std::make_shared<const Senders>(std::move(listed).value());
+    if (survey.is_list()) {
+      (void)system().timers().cancel(listed_.timer);
+      listed_ = {request.filter, all, system().timers().add(now() + listed_senders_kept, [all] {})};
+    }
+  }
+  Senders others;
+  for (const StoredSenders::Sender& sender : *all) {
+    if (!survey.findings.wants_sender(sender.name)) {
+      break;
+    }
+    if (selection.wants_sender(sender.name) && !survey.has_visited(sender.name) &&
+        ((sender.may_have_outbox && selection.wants_outbox()) ||
+         selection.wants_reminders_of(sender.name))) {
+      others.push_back(sender);
+    }
+  }
+  co_return others;
+}
+
+actors::Task<> WorkActor::read_other_senders(Survey& survey) {
+  if (!survey.view.store_failure.empty()) {
+    survey.unknown.push_back("the store cannot be opened: " + survey.view.store_failure);
+  }
+  if (!survey.view.has_store) {
+    co_return;
+  }
+  const StoredSenders store{system(), survey.view.store, survey.deadline};
+  auto listing = list_other_senders(survey, store);
+  const Senders others = co_await std::move(listing);
+  const auto take = [&survey](const StoredSenders::Sender& sender, WorkFindings&& found) {
+    // Only the actor may change its state. It counts its work then.
+    if (survey.selection.changes() && found.changed() > 0) {
+      survey.to_wake.push_back(sender.name);
+    } else {
+      survey.findings.add(std::move(found));
+    }
+  };
+  auto reading = store.read(others, survey.selection, survey.findings, take);
+  const StoredSenders::Outcome outcome = co_await std::move(reading);
+  if (outcome.failed > 0) {
+    survey.unknown.push_back(
+        fmt::format("states that cannot be read: {}, such as {}", outcome.failed, outcome.failure));
+  }
+  if (!outcome.is_late) {
+    co_return;
+  }
+  const bool goes_on = survey.is_list() && outcome.ended > 0;
+  if (goes_on) {
+    survey.findings.end_at({.sender = others[outcome.ended - 1].name, .part = WorkId::Part::end});
+  }
+  if (!goes_on || survey.selection.request().with_totals) {
+    survey.unknown.push_back(fmt::format(
+        "sleeping or busy senders that the store has not read in time: {}, from '{}' on",
+        others.size() - outcome.ended, others[outcome.ended].name));
+  }
+}
+
+actors::Task<> WorkActor::change_other_senders(Survey& survey) {
+  std::vector<std::string>& left = survey.to_wake;
+  while (!left.empty() && now() < survey.deadline) {
+    const auto batch_end =
+        left.begin() + std::min<std::ptrdiff_t>(std::ssize(left), woken_at_once_max);
+    ScanWork request = survey.selection.request();
+    request.senders.assign(left.begin(), batch_end);
+    std::ranges::sort(request.senders);
+    request.wait_ms = static_cast<std::uint32_t>((survey.deadline - now()) / milliseconds{1});
+    auto scanning = ask_nodes(survey, request);
+    co_await std::move(scanning);
+    const std::size_t done =
+        std::erase_if(left, [&](const std::string& name) { return survey.has_visited(name); });
+    if (done == 0) {
+      co_await delay(waking_interval);
+    }
+  }
+  if (!left.empty()) {
+    survey.unknown.push_back(fmt::format(
+        "senders that are busy or did not start, so their work may be unchanged: {}, such as '{}'",
+        left.size(), left.front()));
+  }
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,82 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/actor.hpp"
+#include "base/mutex.hpp"
+#include "node/work/stored_senders.hpp"
+#include "node/work/work_scan.hpp"
+
+namespace troupe::node {
+
+/// What the WorkActor needs of the cluster thread, which renews it with each request. Thread-safe.
+class WorkDesk {
+ public:
+  struct Peer {
+    std::string node;
+    actors::AnyRef control;
+  };
+  struct View {
+    std::vector<Peer> peers{};  ///< the living members, with this one
+    actors::AnyRef own_control{};
+    bool has_store = false;
+    std::weak_ptr<base::StateStore> store{};
+    std::string store_failure{};  ///< why it cannot be opened
+  };
+
+  void set(View view) {
+    const base::MutexLock lock{mutex_};
+    view_ = std::move(view);
+  }
+  [[nodiscard]] View view() const {
+    const base::MutexLock lock{mutex_};
+    return view_;
+  }
+
+ private:
+  mutable base::Mutex mutex_;
+  View view_ TROUPE_GUARDED_BY(mutex_);
+};
+
+/// Lists and changes the work of the whole cluster. The control service forwards these requests.
+///
+/// It has a thread of its own: sorting 100,000 rows must not delay heartbeats, and it has to answer
+/// while jobs block all workers.
+class WorkActor final : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<control::ListWork, control::ShowWork, control::RetryWork,
+                                    control::CancelWork, ScanWork>;
+  static constexpr bool reentrant = true;
+
+  explicit WorkActor(std::shared_ptr<const WorkDesk> desk) : desk_(std::move(desk)) {}
+
+  actors::Task<control::WorkPage> on(control::ListWork request);
+  actors::Task<control::WorkDetails> on(control::ShowWork request);
+  actors::Task<control::WorkChanged> on(control::RetryWork request);
+  actors::Task<control::WorkChanged> on(control::CancelWork request);
+  actors::Task<ScanResult> on(ScanWork request);
+
+ private:
+  struct Survey;
+  using Senders = std::vector<StoredSenders::Sender>;
+
+  actors::Task<control::WorkChanged> change(ScanWork request, bool allows_all);
+  actors::Task<ScanResult> survey(ScanWork request);
+  actors::Task<> ask_nodes(Survey& survey, ScanWork request);
+  actors::Task<Senders> list_other_senders(Survey& survey, const StoredSenders& store);
+  actors::Task<> read_other_senders(Survey& survey);
+  actors::Task<> change_other_senders(Survey& survey);
+
+  const std::shared_ptr<const WorkDesk> desk_;
+  /// The senders in the store, kept for the later pages of a list.
+  struct Listed {
+    control::WorkFilter filter;
+    std::weak_ptr<const Senders> senders;
+    std::uint64_t timer = 0;  ///< owns them, so that they do not stay for ever
+  } listed_;
+};
+
+}  // namespace troupe::node

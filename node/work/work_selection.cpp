@@ -1,0 +1,234 @@
+#include "node/work/work_selection.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include "actors/durable/outbox.hpp"
+#include "actors/observe/work_book.hpp"
+#include "base/text/characters.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+/// A reminder needs a moment to begin.
+constexpr std::int64_t overdue_after_ms = 1'000;
+constexpr std::size_t pattern_bytes_max = 200;
+
+std::int64_t whole_ms(base::Duration time) {
+  return time / std::chrono::milliseconds{1};
+}
+
+/// In milliseconds first, because the time of a reminder may be any.
+std::int64_t ms_between(base::WallTime from, base::WallTime to) {
+  return whole_ms(to.time_since_epoch()) - whole_ms(from.time_since_epoch());
+}
+
+}  // namespace
+
+std::string failure_pattern(std::string_view failure) {
+  const auto is_in_word = [](unsigned char c) { return c >= 0x80 || std::isalnum(c) != 0; };
+  std::string pattern;
+  while (!failure.empty() && pattern.size() < pattern_bytes_max) {
+    const auto length =
+        static_cast<std::size_t>(std::ranges::find_if_not(failure, is_in_word) - failure.begin());
+    const std::string_view word = failure.substr(0, std::max<std::size_t>(length, 1));
+    pattern += word.find_first_of("0123456789") == std::string_view::npos ? word : "#";
+    failure.remove_prefix(word.size());
+  }
+  return pattern;
+}
+
+std::string schedule_text(const actors::ReminderEntry& entry) {
+  return entry.schedule ? entry.schedule->text + " (" + entry.schedule->zone + ")" : "";
+}
+
+bool is_wanted_receiver(std::string_view wanted, std::string_view receiver, bool is_job) {
+  if (wanted.ends_with('*')) {
+    return receiver.starts_with(wanted.substr(0, wanted.size() - 1));
+  }
+  return wanted.empty() || wanted == receiver ||
+         (wanted == actors::kind_name(actors::other_kind) &&
+          actors::WorkBook::group_of(receiver, is_job) == wanted);
+}
+
+std::string check_selection(const control::WorkFilter& filter, const std::string& after) {
+  if (!filter.kind.empty() && filter.kind != "job" && filter.kind != "delivery" &&
+      filter.kind != "reminder") {
+    return "there is no kind '" + base::abridged(filter.kind) + "': use job, delivery or reminder";
+  }
+  if (std::min({filter.older_ms, filter.running_ms, filter.quiet_ms}) < 0) {
+    return "the times of a filter cannot be negative";
+  }
+  if (filter.ids.size() > control::work_rows_max) {
+    return "a filter has at most " + std::to_string(control::work_rows_max) + " ids";
+  }
+  const auto wrong =
+      std::ranges::find_if(filter.ids, [](const std::string& id) { return !WorkId::parse(id); });
+  if (wrong != filter.ids.end() || (!after.empty() && !WorkId::parse(after))) {
+    return "'" + base::abridged(wrong != filter.ids.end() ? *wrong : after) +
+           "' is no id such as film/7@3.18; 'troupe work ls' shows the ids";
+  }
+  return {};
+}
+
+WorkSelection::WorkSelection(ScanWork request, base::WallTime now)
+    : request_(std::move(request)), now_(now), after_(WorkId::parse(request_.after)) {
+  for (const std::string& id : request_.filter.ids) {
+    ids_.insert(WorkId::parse(id).value_or(WorkId{}));
+  }
+  // The longest comes first, and may be an earlier attempt that has not returned.
+  for (const control::RunningJob& run : request_.runs) {
+    runs_[WorkId::parse(run.id).value_or(WorkId{})] = &run;
+  }
+}
+
+bool WorkSelection::wants_sender(const std::string& sender) const {
+  if (!ids_.empty()) {
+    const auto first = ids_.lower_bound({.sender = sender});
+    if (first == ids_.end() || first->sender != sender) {
+      return false;
+    }
+  }
+  if (after_ &&
+      (after_->part == WorkId::Part::end ? sender <= after_->sender : sender < after_->sender)) {
+    return false;
+  }
+  return sender.starts_with(request_.filter.sender) &&
+         (request_.senders.empty() || std::ranges::binary_search(request_.senders, sender));
+}
+
+bool WorkSelection::wants_reminders() const {
+  const control::WorkFilter& filter = request_.filter;
+  return (filter.kind.empty() || filter.kind == "reminder") && filter.running_ms == 0 &&
+         filter.quiet_ms == 0;
+}
+
+bool WorkSelection::wants_reminders_of(const std::string& sender) const {
+  return wants_reminders() && is_wanted_receiver(request_.filter.receiver, sender, false);
+}
+
+bool WorkSelection::wants(const WorkId& id) const {
+  return (!after_ || id > *after_) && (ids_.empty() || ids_.contains(id));
+}
+
+base::WallTime WorkSelection::due_until() const {
+  const control::WorkFilter& filter = request_.filter;
+  if (!wants_reminders()) {
+    return base::StateStore::due_at_once;
+  }
+  const bool has_been_due = filter.running || filter.failing || filter.overdue ||
+                            filter.older_ms > 0 || !filter.failure.empty() ||
+                            request_.verb == WorkVerb::retry;
+  return has_been_due ? now_ : base::StateStore::unsaved_due - base::Duration{1};
+}
+
+template <class Entry>
+control::WorkRow WorkSelection::row_of(const WorkId& id, std::string receiver,
+                                       const Entry& entry) const {
+  const actors::WorkState state = actors::work_state_of(entry);
+  control::WorkRow row{
+      .kind = entry.is_job ? "job" : "delivery",
+      .state = std::string{actors::to_string(state)},
+      .sender = id.sender,
+      .receiver = std::move(receiver),
+      .message = entry.type,
+      .key = entry.terms.key,
+      .priority = entry.terms.priority,
+      .age_ms = entry.type.empty()  // format 1 has no time
+                    ? 0
+                    : std::max<std::int64_t>(whole_ms(now_.time_since_epoch()) - entry.added_ms, 0),
+      .attempts = entry.runs,
+      .attempts_max = entry.content.attempts,
+      .timeout_ms = whole_ms(entry.terms.timeout),
+      .failures = entry.failure_count(),
+      .failure = entry.notice.reason.empty() ? entry.retry.reason : entry.notice.reason,
+      .next_ms = std::max<std::int64_t>(ms_between(now_, entry.retry.not_before), 0),
+      .is_cancelled = entry.content.is_recalled};
+  const auto known = state == actors::WorkState::running ? runs_.find(id) : runs_.end();
+  if (known != runs_.end()) {
+    const control::RunningJob& run = *known->second;
+    row.node = run.node;
+    row.running_ms = run.running_ms;
+    row.done = run.done;
+    row.total = run.total;
+    row.quiet_ms = run.quiet_ms;
+    row.is_overdue = run.is_stopping;
+  }
+  return row;
+}
+
+template control::WorkRow WorkSelection::row_of(const WorkId&, std::string,
+                                                const actors::OutboxEntry&) const;
+template control::WorkRow WorkSelection::row_of(const WorkId&, std::string,
+                                                const actors::ForeignOutboxEntry&) const;
+
+control::WorkRow WorkSelection::row_of(const WorkId& id, const actors::ReminderEntry& entry) const {
+  const bool is_failing = entry.retry.failures > 0;
+  const std::int64_t late_ms = ms_between(entry.time, now_);
+  return {.kind = "reminder",
+          .state = is_failing ? "failing" : "waiting",
+          .sender = id.sender,
+          .receiver = id.sender,
+          .message = entry.type,
+          .key = entry.key,
+          .age_ms = std::max<std::int64_t>(late_ms, 0),
+          .attempts = entry.retry.failures,
+          .failures = entry.retry.failures,
+          .failure = entry.retry.reason,
+          .next_ms = is_failing
+                         ? std::max<std::int64_t>(ms_between(now_, entry.retry.not_before), 0)
+                         : -late_ms,
+          .is_overdue = late_ms >= overdue_after_ms,
+          .schedule = schedule_text(entry)};
+}
+
+bool WorkSelection::has_wanted_texts(const control::WorkRow& row) const {
+  const control::WorkFilter& filter = request_.filter;
+  const auto is_same = [](const std::string& wanted, const std::string& given) {
+    return wanted.empty() || wanted == given;
+  };
+  const auto has_failure = [&](const std::string& text) {
+    return text.find(filter.failure) != std::string::npos;
+  };
+  return is_same(filter.kind, row.kind) && is_same(filter.key, row.key) &&
+         is_same(filter.message, row.message) &&
+         is_wanted_receiver(filter.receiver, row.receiver, row.kind == "job") &&
+         (has_failure(row.failure) || has_failure(failure_pattern(row.failure)));
+}
+
+WorkSelection::Match WorkSelection::test(const control::WorkRow& row) const {
+  const control::WorkFilter& filter = request_.filter;
+  const bool is_running = row.state == "running";
+  const bool has_failed = row.state == "failing" || !row.failure.empty();
+  if ((filter.waiting && row.state != "waiting") || (filter.running && !is_running) ||
+      (filter.failing && !has_failed) || (filter.overdue && !row.is_overdue) ||
+      row.age_ms < filter.older_ms || !has_wanted_texts(row)) {
+    return Match::no;
+  }
+  if (filter.running_ms == 0 && filter.quiet_ms == 0) {
+    return Match::yes;
+  }
+  // A job has not been quiet for longer than it runs.
+  if (!is_running ||
+      (row.running_ms >= 0 && row.running_ms < std::max(filter.running_ms, filter.quiet_ms))) {
+    return Match::no;
+  }
+  if (row.running_ms < 0 || (filter.quiet_ms > 0 && row.quiet_ms < 0)) {
+    return Match::untimed;
+  }
+  return filter.quiet_ms == 0 || row.quiet_ms >= filter.quiet_ms ? Match::yes : Match::no;
+}
+
+bool WorkSelection::would_change(const control::WorkRow& row) const {
+  if (request_.verb == WorkVerb::cancel) {
+    return !row.is_cancelled || row.state == "failing";  // a notice that fails is given up
+  }
+  if (row.kind == "reminder") {
+    return row.next_ms > 0 && row.state == "failing";
+  }
+  return row.next_ms > 0 || (row.state == "waiting" && !row.failure.empty());  // its offers pause
+}
+
+}  // namespace troupe::node
