@@ -6,7 +6,7 @@ troupe_module(cli INTERNAL
     arguments.hpp completion.hpp context.hpp exit_code.hpp output.hpp problem.hpp run.hpp
     servers.hpp new/new_command.hpp new/project_files.hpp
     cluster/client_channel.hpp cluster/cluster.hpp cluster/record_cluster.hpp
-    commands/commands.hpp commands/control.hpp commands/pending_text.hpp
+    commands/commands.hpp commands/control.hpp commands/pending_text.hpp commands/work_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
     keys/keys_command.hpp keys/cluster_rotation.hpp
     payload/duration.hpp payload/json.hpp
@@ -26,7 +26,7 @@ troupe_module(cli INTERNAL
     store/progress_bar.cpp store/store_command.cpp
     commands/ordered_sender.cpp payload/payload_lines.cpp commands/traced_ask.cpp
     commands/events_command.cpp commands/top_command.cpp commands/topic_commands.cpp
-    new/new_command.cpp
+    new/new_command.cpp commands/work_command.cpp commands/work_text.cpp
   TESTS
     arguments.test.cpp completion.test.cpp output.test.cpp problem.test.cpp
     cluster/client_channel.test.cpp cluster/record_cluster.test.cpp

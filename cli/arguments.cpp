@@ -104,6 +104,7 @@ class Parser {
     topic_commands();
     watch_commands();
     actor_commands();
+    work_commands();
     cluster_commands();
     store_commands();
     keys_commands();
@@ -341,6 +342,59 @@ class Parser {
     add_state("rm", "Delete the state of an actor that does not run", What::remove);
   }
 
+  /// An empty value, as of a variable that is not set, must not select more than was meant.
+  void work_filters(CLI::App& sub) {
+    const auto text = [&](const char* name, std::string& value, const char* type,
+                          const char* about) {
+      sub.add_option(name, value, about)
+          ->check([](const std::string& given) { return given.empty() ? "it is empty" : ""; })
+          ->type_name(type);
+    };
+    place(sub, "ID", work_.ids, "Only the work with these ids");
+    text("--kind", work_.kind, "WORK", "Only job, delivery or reminder");
+    text("--receiver,--to", work_.receiver, "RECEIVER", "Only for this name, or a prefix and *");
+    text("--sender", work_.sender, "NAME", "Only of senders whose names begin so");
+    text("--key", work_.key, "TEXT", "Only with this key");
+    text("--message", work_.message, "TEXT", "Only messages of this type");
+    text("--failure", work_.failure, "TEXT", "Only if the last failure has this text");
+    sub.add_flag("--waiting", work_.waiting, "Only what has neither begun nor failed");
+    sub.add_flag("--running", work_.running, "Only what runs now");
+    sub.add_flag("--failing", work_.failing, "Only what has failed, also if it runs again");
+    sub.add_flag("--overdue", work_.overdue, "Only late reminders, and jobs that do not stop");
+    text("--older-than", work_.older_than, "TIME", "Only what was added so long ago: 10m, 2h");
+    text("--running-for", work_.runs_for, "TIME", "Only jobs whose attempt runs so long");
+    text("--quiet-for", work_.quiet_for, "TIME",
+         "Only jobs that run, and have made no progress for so long");
+  }
+
+  void work_commands() {
+    using What = WorkCommand::What;
+    CLI::App* work =
+        app_.add_subcommand("work", "Show, retry and cancel jobs, deliveries and reminders")
+            ->group("Commands");
+    work->require_subcommand(1);
+    auto& list = add_to(work, "ls", "Sum up and list the work of the cluster; no actor wakes",
+                        work_, What::list);
+    work_filters(list);
+    list.add_option("--limit", work_.limit, "List only so many (20 in a table, else all)")
+        ->check(CLI::Range(1, 1'000'000'000))
+        ->option_text("COUNT");
+    list.add_option("--after", work_.after, "Go on behind this id")->type_name("ID");
+    auto& show = add_to(work, "show", "Show one of them with its message", work_, What::show);
+    place(show, "ID", work_.ids, "An id that 'troupe work ls' shows")
+        ->required()
+        ->expected(1)
+        ->allow_extra_args(false);
+    for (CLI::App* changing :
+         {&add_to(work, "retry", "End the pauses of the selected work now", work_, What::retry),
+          &add_to(work, "cancel", "End the selected work as Undelivered, and remove reminders",
+                  work_, What::cancel)}) {
+      work_filters(*changing);
+      changing->add_flag("--all", work_.all, "Without an id or a filter: all work of the cluster");
+      changing->add_flag("--dry-run", work_.is_dry_run, "Only show what would change");
+    }
+  }
+
   void store_commands() {
     using What = StoreCommand::What;
     CLI::App* store =
@@ -509,11 +563,14 @@ class Parser {
         {"FORMAT", {"table", "wide", "json", "jsonl", "yaml", "name"}},
         {"ORDER", {"busy", "mailbox", "waiting", "failures"}},
         {"SHELL", {"bash", "zsh"}},
+        {"WORK", {"job", "delivery", "reminder"}},
         {"ROLE", {"observe", "operate", "admin", "work", "member"}},
         {"CONDITION", {"ready", "nodes=", "name="}}};
     static const std::map<std::string, Living> living{{"NAME", Living::actors},
                                                       {"NODE", Living::nodes},
                                                       {"KIND", Living::kinds},
+                                                      {"RECEIVER", Living::receivers},
+                                                      {"ID", Living::work},
                                                       {"TYPE", Living::messages}};
     if (const auto found = words.find(what); found != words.end()) {
       for (const auto& word : found->second) {
@@ -590,6 +647,7 @@ class Parser {
   StateCommand state_;
   StoreCommand store_;
   RecallCommand recall_;
+  WorkCommand work_;
   TypesCommand types_;
   TopCommand top_;
   EventsCommand events_;

@@ -77,6 +77,30 @@ struct RecallCommand {
   std::string sender;
   std::string receiver;
 };
+/// For `troupe work ls`, `show`, `retry` and `cancel`. See control::WorkFilter.
+struct WorkCommand {
+  enum class What { list, show, retry, cancel };
+  What what = What::list;
+  std::vector<std::string> ids{};
+  std::string kind{};
+  std::string receiver{};
+  std::string sender{};
+  std::string key{};
+  std::string message{};
+  std::string failure{};
+  bool waiting = false;
+  bool running = false;
+  bool failing = false;
+  bool overdue = false;
+  // Times, as they were written.
+  std::string older_than{};
+  std::string runs_for{};
+  std::string quiet_for{};
+  std::uint64_t limit = 0;  ///< 0: the user has not said
+  std::string after{};
+  bool all = false;
+  bool is_dry_run = false;
+};
 struct WhereCommand {
   std::string name;
 };
@@ -159,7 +183,7 @@ struct CompleteCommand {
     std::string about;  ///< may be empty
   };
   /// Choices that the cluster has to tell.
-  enum class Living { nothing, actors, nodes, kinds, messages };
+  enum class Living { nothing, actors, nodes, kinds, messages, receivers, work };
   std::string typed;  ///< the first letters of the last word
   std::vector<Choice> choices;
   Living living = Living::nothing;
@@ -173,7 +197,7 @@ using Command =
                  WaitCommand, NodeListCommand, DrainCommand, CordonCommand, RebalanceCommand,
                  LedgerCommand, DevCommand, KeysCommand, CompletionCommand, CompleteCommand,
                  VersionCommand, RecallCommand, StoreCommand, TopCommand, EventsCommand, SubCommand,
-                 PubCommand, NewCommand>;
+                 PubCommand, NewCommand, WorkCommand>;
 
 struct Arguments {
   Settings settings;

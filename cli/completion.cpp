@@ -13,6 +13,7 @@ using Choice = CompleteCommand::Choice;
 
 /// Short, because the user waits after every key.
 constexpr base::Duration completion_max = std::chrono::seconds{1};
+constexpr std::uint32_t completion_store_ms = 300;
 
 constexpr const char* bash_script =
     R"(# Completion of 'troupe' for bash: source <(troupe completion bash)
@@ -80,6 +81,20 @@ std::vector<Choice> living_choices(const CompleteCommand& command, const Asking&
         return Choice{row.kind, {}};
       });
       break;
+    case Living::receivers:
+      add(ask_control(asking, control::WorkLoad{}), &control::WorkLoadReply::receivers,
+          [](const auto& row) {
+            return Choice{row.receiver, std::to_string(row.waiting) + " waiting"};
+          });
+      break;
+    case Living::work: {
+      control::ListWork list{.wait_ms = completion_store_ms};
+      list.filter.sender = command.typed.substr(0, command.typed.find_first_of("@%"));
+      add(ask_control(asking, list), &control::WorkPage::rows, [](const auto& row) {
+        return Choice{row.id, name_text(row.message) + ", " + row.state};
+      });
+      break;
+    }
     case Living::messages:
       if (const auto actor = ask_control(asking, control::Describe{.name = command.actor});
           actor.ok()) {

@@ -5,6 +5,7 @@
 #include "base/text/suggest.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/pending_text.hpp"
+#include "cli/commands/work_text.hpp"
 #include "cli/payload/duration.hpp"
 #include "cli/payload/json.hpp"
 #include "cli/payload/payload_source.hpp"
@@ -52,11 +53,27 @@ Report why_report(const control::WhyReply& why) {
     add("and", fmt::format("{}{} is {}: {}", name_text(link.name),
                            link.node.empty() ? "" : " on " + link.node, link.state, link.verdict));
   }
+  if (const auto& work = why.work) {
+    add("jobs", fmt::format("{}{} waiting, {} running, {} failing",
+                            why.unknown.empty() ? "" : "at least ", work->waiting, work->running,
+                            work->failing));
+    if (work->waiting + work->running + work->failing > 0) {
+      add("oldest", uptime_text(work->oldest_ms));
+      report.remarks = {"'troupe work ls --receiver " + name_text(where.name) +
+                        "' lists the jobs, and groups their failures"};
+    }
+  }
+  for (const auto& job : why.running_jobs) {
+    add("running", running_job_text(job));
+  }
   for (const auto& delivery : why.deliveries) {
     add("delivery", delivery_text(delivery));
   }
   for (const auto& reminder : why.reminders) {
     add("reminder", reminder_text(reminder));
+  }
+  if (why.has_more) {
+    add("more", "'troupe work ls --sender " + name_text(where.name) + "' lists all its work");
   }
   for (const auto& held : why.held_workers) {
     add("worker",
@@ -219,7 +236,7 @@ Done run_command(const WhyCommand& command, Context& context) {
     return why.error();
   }
   context.output.report(why_report(*why));
-  return ExitCode::done;
+  return report_unknown(why->unknown, context.output);
 }
 
 Done run_command(const RecallCommand& command, Context& context) {

@@ -101,6 +101,16 @@ ExitCode report_unanswered(const std::vector<std::string>& nodes, Output& output
   return ExitCode::partly_done;
 }
 
+ExitCode report_unknown(const std::vector<std::string>& sentences, Output& output) {
+  if (sentences.empty()) {
+    return ExitCode::done;
+  }
+  output.problem({ExitCode::partly_done, "the result is not complete",
+                  fmt::format("{}", fmt::join(sentences, "; ")),
+                  "'troupe status' shows the nodes and their store; then run the command again"});
+  return ExitCode::partly_done;
+}
+
 Done run_command(const StatusCommand&, Context& context) {
   const auto status = ask_control(context.asking(), control::Status{});
   if (!status.ok()) {

@@ -13,6 +13,8 @@ using Done = Checked<ExitCode>;
 [[nodiscard]] std::vector<std::string> troubles_of(const control::StatusReply& status);
 /// Says that a result lacks the part of these nodes. Returns partly_done, or done if there are none.
 ExitCode report_unanswered(const std::vector<std::string>& nodes, Output& output);
+/// The same for the sentences of a reply that say what it lacks.
+ExitCode report_unknown(const std::vector<std::string>& sentences, Output& output);
 /// How many members are up, and have said that they are ready.
 [[nodiscard]] std::size_t count_up(const control::StatusReply& status);
 
@@ -24,6 +26,7 @@ ExitCode report_unanswered(const std::vector<std::string>& nodes, Output& output
 [[nodiscard]] Done run_command(const ListCommand& command, Context& context);
 [[nodiscard]] Done run_command(const StateCommand& command, Context& context);
 [[nodiscard]] Done run_command(const RecallCommand& command, Context& context);
+[[nodiscard]] Done run_command(const WorkCommand& command, Context& context);
 [[nodiscard]] Done run_command(const WhereCommand& command, Context& context);
 [[nodiscard]] Done run_command(const WhyCommand& command, Context& context);
 [[nodiscard]] Done run_command(const TypesCommand& command, Context& context);

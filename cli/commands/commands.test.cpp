@@ -21,6 +21,66 @@ Value parsed(const std::string& text) {
   return value.value_or(Value{});
 }
 
+/// A cluster with three jobs, which answers in pages of two.
+struct WorkSession : Session {
+  WorkSession() {
+    cluster.on_control = [this](const Request& request) {
+      if (request.type != base::fnv1a("ListWork")) {
+        changes.push_back(*base::from_wire<control::CancelWork>(request.body));
+        return testing::reply_with(control::WorkChanged{3, 2, {row("a@1.1")}, {}, unknown});
+      }
+      const auto list = *base::from_wire<control::ListWork>(request.body);
+      control::WorkPage page{{row("a@1.1"), row("a@1.2")}, "a@1.2", 3};
+      page.receivers = {{"renderers", "job", 0, 0, 3, 0, 61'000}};
+      page.failures = {{"renderers", "Render", "disk # is\033 full", "disk 3 is full", 3, "a@1.1"}};
+      return testing::reply_with(
+          list.after.empty() ? page : control::WorkPage{.rows = {row("b@1.1")}, .unknown = unknown});
+    };
+  }
+  static control::WorkRow row(const char* id) {
+    return {id, "job", "failing", "a", "renderers", "Render"};
+  }
+
+  std::vector<control::CancelWork> changes;
+  std::vector<std::string> unknown;
+};
+
+TEST(Work, ListsAllPagesAndSumsThemUp) {
+  WorkSession session;
+  EXPECT_EQ(session.run({"work", "ls"}), ExitCode::done);
+  EXPECT_TRUE(contains(session.out, "renderers  job         0        0        3")) << session.out;
+  EXPECT_TRUE(contains(session.out, "disk # is  full")) << session.out;
+  EXPECT_EQ(session.run({"work", "ls", "-o", "json"}), ExitCode::done);
+  EXPECT_EQ(parsed(session.out).find("rows")->list()->size(), 3U);
+  EXPECT_EQ(session.run({"work", "ls", "-o", "name", "--limit", "2"}), ExitCode::done);
+  EXPECT_EQ(session.out, "a@1.1\na@1.2\n");
+  EXPECT_TRUE(contains(session.err, "--after a@1.2"));
+}
+
+TEST(Work, SaysWhatIsUnknown) {
+  WorkSession session;
+  session.unknown = session.cluster.why.unknown = {"the store is slow"};
+  for (const std::vector<std::string>& words : std::vector<std::vector<std::string>>{
+           {"work", "ls", "-o", "jsonl", "-q"}, {"work", "retry", "--all"}, {"why", "hits"}}) {
+    EXPECT_EQ(session.run(words), ExitCode::partly_done);
+    EXPECT_TRUE(contains(session.err, "the store is slow")) << session.err;
+  }
+}
+
+TEST(Work, ChangesNothingWithoutASelection) {
+  WorkSession session;
+  EXPECT_EQ(session.run({"work", "cancel"}), ExitCode::usage);
+  EXPECT_EQ(session.run({"work", "retry", "--dry-run"}), ExitCode::usage);
+  EXPECT_EQ(session.run({"work", "cancel", "--kind", "job", "--key", ""}), ExitCode::usage);
+  EXPECT_EQ(session.run({"work", "cancel", "--kind", "job", "--older-than", "0s"}), ExitCode::usage);
+  EXPECT_TRUE(session.changes.empty());
+  EXPECT_EQ(session.run({"work", "cancel", "--quiet-for", "2m", "--dry-run"}),
+            ExitCode::done);
+  EXPECT_TRUE(session.out.starts_with("would cancel 2 of 3 that match")) << session.out;
+  EXPECT_EQ(session.changes.at(0).filter, control::WorkFilter{.quiet_ms = 120'000});
+  EXPECT_TRUE(session.changes.at(0).is_dry_run);
+}
+
 TEST(Status, IsATable) {
   Session session;
   EXPECT_EQ(session.run({"status"}), ExitCode::done);

@@ -72,6 +72,11 @@ template Checked<control::EventsReply> ask_control(const Asking&, const control:
 template Checked<control::ListenReply> ask_control(const Asking&, const control::Listen&);
 template Checked<control::SpansReply> ask_control(const Asking&, const control::Spans&);
 template Checked<control::Published> ask_control(const Asking&, const control::Publish&);
+template Checked<control::WorkLoadReply> ask_control(const Asking&, const control::WorkLoad&);
+template Checked<control::WorkPage> ask_control(const Asking&, const control::ListWork&);
+template Checked<control::WorkDetails> ask_control(const Asking&, const control::ShowWork&);
+template Checked<control::WorkChanged> ask_control(const Asking&, const control::RetryWork&);
+template Checked<control::WorkChanged> ask_control(const Asking&, const control::CancelWork&);
 
 template Value to_value(const control::TopReply&);
 template Value to_value(const control::EventsReply&);
@@ -92,5 +97,8 @@ template Value to_value(const control::StateSet&);
 template Value to_value(const control::DeliveryRow&);
 template Value to_value(const control::LedgerReply&);
 template Value to_value(const control::HealthReply&);
+template Value to_value(const control::WorkRow&);
+template Value to_value(const control::WorkPage&);
+template Value to_value(const control::WorkChanged&);
 
 }  // namespace troupe::cli

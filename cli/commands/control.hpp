@@ -5,6 +5,7 @@
 #include "cli/problem.hpp"
 #include "node/control_protocol.hpp"
 #include "node/watch_protocol.hpp"
+#include "node/work_protocol.hpp"
 
 namespace troupe::cli {
 

@@ -31,9 +31,10 @@ std::string delivery_text(const control::DeliveryRow& row) {
 
 std::string reminder_text(const control::ReminderRow& row) {
   const std::string span = uptime_text(std::abs(row.in_ms));
-  return fmt::format("{}{} at {}, {}{}", row.message, row.key.empty() ? "" : " '" + row.key + "'",
+  return fmt::format("{}{} at {}, {}{}{}", row.message, row.key.empty() ? "" : " '" + row.key + "'",
                      base::exact_text(std::chrono::floor<std::chrono::seconds>(row.time)),
                      row.in_ms < 0 ? span + " overdue" : "in " + span,
+                     row.schedule.empty() ? "" : ", on the schedule " + row.schedule,
                      last_failure_text(row.failures, row.failure));
 }
 

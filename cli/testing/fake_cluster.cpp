@@ -169,7 +169,7 @@ base::Result<Answer> FakeCluster::answer_control(const Request& request) {
     names.erase(row);
     return reply_with(stopped);
   }
-  return refusal(base::Errc::not_found, "no such request");
+  return on_control ? on_control(request) : refusal(base::Errc::not_found, "no such request");
 }
 
 }  // namespace troupe::cli::testing

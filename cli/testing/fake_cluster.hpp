@@ -33,6 +33,8 @@ class FakeCluster final : public Cluster {
 
   /// Answers messages to other actors. Default: an empty body.
   std::function<base::Result<Answer>(const Request&)> on_message;
+  /// Answers the control messages that have no field here.
+  std::function<Answer(const Request&)> on_control;
   /// The next requests fail with these before anything is sent.
   std::deque<base::Error> connection_errors;
   /// Called by pause(), after the clock has moved.

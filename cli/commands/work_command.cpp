@@ -1,0 +1,267 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/text/time_text.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/commands/work_text.hpp"
+
+namespace troupe::cli {
+
+namespace {
+
+using What = WorkCommand::What;
+
+constexpr std::uint64_t rows_in_table = 20;
+constexpr std::size_t failures_in_table = 10;
+constexpr std::size_t longest_in_table = 10;
+constexpr base::Duration work_timeout = std::chrono::seconds{30};
+
+Problem wrong_work_option(std::string_view option, std::string why, std::string todo) {
+  return {ExitCode::usage, fmt::format("wrong value for {}", option), std::move(why),
+          std::move(todo)};
+}
+
+Checked<control::WorkFilter> filter_of(const WorkCommand& command) {
+  control::WorkFilter filter{command.ids,     command.kind,    command.receiver, command.sender,
+                             command.key,     command.message, command.failure,  command.waiting,
+                             command.running, command.failing, command.overdue};
+  struct Time {
+    const char* option;
+    const std::string& text;
+    std::int64_t& ms;
+  };
+  for (const Time& time : {Time{"--older-than", command.older_than, filter.older_ms},
+                           Time{"--running-for", command.runs_for, filter.running_ms},
+                           Time{"--quiet-for", command.quiet_for, filter.quiet_ms}}) {
+    time.ms =
+        base::parse_duration(time.text).value_or(base::Duration{}) / std::chrono::milliseconds{1};
+    if (!time.text.empty() && time.ms <= 0) {
+      return wrong_work_option(time.option, "'" + time.text + "' is not a time of at least 1ms",
+                               "write it as 30s, 10m, 2h or 1d");
+    }
+  }
+  return filter;
+}
+
+/// The node has to give up before this program does, or a partial answer would be lost.
+struct WorkAsking {
+  explicit WorkAsking(const Context& context) : asking(context.asking()) {
+    if (context.settings.timeout_given) {
+      wait_ms = static_cast<std::uint32_t>(asking.timeout * 2 / 3 / std::chrono::milliseconds{1});
+    } else {
+      asking.timeout = work_timeout;
+    }
+  }
+
+  Asking asking;
+  std::uint32_t wait_ms = 0;
+};
+
+void append_new(std::vector<std::string>& all, const std::vector<std::string>& more) {
+  std::ranges::copy_if(more, std::back_inserter(all),
+                       [&](const std::string& one) { return std::ranges::count(all, one) == 0; });
+}
+
+ExitCode report_gaps(const std::vector<std::string>& unanswered,
+                     const std::vector<std::string>& unknown, Output& output) {
+  return std::max(report_unanswered(unanswered, output), report_unknown(unknown, output));
+}
+
+// ls.
+
+/// The totals of the first page, with the rows of all. Formats with a line for each row get them as
+/// the pages come, instead.
+Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t limit,
+                                      Context& context) {
+  const Format format = context.output.options().format;
+  const WorkAsking work{context};
+  request.wait_ms = work.wait_ms;
+  request.with_totals = format != Format::name && format != Format::jsonl;
+  control::WorkPage all;
+  for (bool is_first = true; is_first || (!all.next.empty() && limit > 0); is_first = false) {
+    request.limit =
+        static_cast<std::uint32_t>(std::min<std::uint64_t>(limit, control::work_rows_max));
+    auto page = ask_control(work.asking, request);
+    if (!page.ok()) {
+      return page.error();
+    }
+    std::vector<control::WorkRow> rows = std::exchange(page->rows, {});
+    if (is_first) {
+      all = *page;
+    }
+    append_new(all.unanswered, page->unanswered);
+    append_new(all.unknown, page->unknown);
+    request.after = all.next = page->next;
+    request.with_totals = false;
+    limit -= std::min<std::uint64_t>(limit, rows.size());
+    for (control::WorkRow& row : rows) {
+      if (format == Format::name) {
+        context.output.done({}, row.id, {});
+      } else if (format == Format::jsonl) {
+        context.output.reply(to_value(row));
+      } else {
+        all.rows.push_back(std::move(row));
+      }
+    }
+  }
+  return all;
+}
+
+/// Row by row, because all of them may be more than one message can hold.
+Value page_value(control::WorkPage page) {
+  Value::List rows;
+  rows.reserve(page.rows.size());
+  for (const control::WorkRow& row : std::exchange(page.rows, {})) {
+    rows.push_back(to_value(row));
+  }
+  Value::Object fields = *to_value(page).object();
+  std::ranges::find(fields, "rows", &Value::Field::name)->value = std::move(rows);
+  return fields;
+}
+
+void print_tables(control::WorkPage page, Output& output) {
+  const auto print = [&](Report report) {
+    output.text("\n");
+    output.report(report);
+  };
+  output.report(work_totals_report(page.receivers));
+  if (!page.failures.empty()) {
+    const std::size_t shown = output.options().format == Format::wide
+                                  ? page.failures.size()
+                                  : std::min(page.failures.size(), failures_in_table);
+    const bool has_more = shown < page.failures.size();
+    page.failures.resize(shown);
+    Report report = work_failures_report(page.failures);
+    report.headline = has_more ? "The most frequent last failures:" : "Last failures:";
+    print(std::move(report));
+  }
+  const bool is_cut = !page.next.empty();
+  if (is_cut && !page.longest.empty()) {
+    page.longest.resize(std::min(page.longest.size(), longest_in_table));
+    Report report = work_rows_report(page.longest);
+    report.headline = "Running longest:";
+    print(std::move(report));
+  }
+  Report report = work_rows_report(page.rows);
+  report.headline = is_cut ? fmt::format("The first {} of {}:", page.rows.size(), page.total) : "";
+  print(std::move(report));
+}
+
+Done list_work(const WorkCommand& command, control::WorkFilter filter, Context& context) {
+  Output& output = context.output;
+  const bool has_tables = output.options().has_tables();
+  const std::uint64_t limit = command.limit > 0 ? command.limit
+                              : has_tables      ? rows_in_table
+                                                : ~std::uint64_t{0};
+  const auto page = read_pages({std::move(filter), command.after}, limit, context);
+  if (!page.ok()) {
+    return page.error();
+  }
+  const bool is_complete = page->unanswered.empty() && page->unknown.empty();
+  if (has_tables && (page->total > 0 || !page->rows.empty())) {
+    print_tables(*page, output);
+  } else if (has_tables) {
+    output.note(is_complete ? "no job, delivery or reminder matches"
+                            : "no match is known, but there may be some");
+  } else if (output.options().format == Format::json || output.options().format == Format::yaml) {
+    output.report({.value = page_value(*page)});
+  }
+  output.flush();
+  if (!page->next.empty()) {
+    output.note("for the next page, add --after " + page->next);
+  }
+  return report_gaps(page->unanswered, page->unknown, output);
+}
+
+// show.
+
+Done show_work(const std::string& id, Context& context) {
+  const auto details = ask_control(WorkAsking{context}.asking, control::ShowWork{id});
+  if (!details.ok()) {
+    Problem problem = details.error();
+    if (problem.code == ExitCode::unknown) {
+      problem.todo = "'troupe work ls' shows the work that is left";
+    } else if (problem.why == "the node answered unavailable") {
+      problem.code = ExitCode::try_again;
+      problem.todo = "'troupe status' shows the nodes; then run the command again";
+    }
+    return problem;
+  }
+  Report report = work_details_report(*details);
+  Value::Object fields = *to_value(details->row).object();
+  fields.push_back({"body", parse_json(details->body).value_or({})});
+  report.value = std::move(fields);
+  context.output.report(report);
+  return ExitCode::done;
+}
+
+// retry and cancel.
+
+std::string change_sentence(const WorkCommand& command, const control::WorkChanged& result) {
+  const bool cancels = command.what == What::cancel;
+  const char* verb = command.is_dry_run ? (cancels ? "would cancel" : "would retry")
+                                        : (cancels ? "cancelled" : "retried");
+  std::string text = fmt::format("{} {} of {} that {}", verb, result.changed, result.matched,
+                                 result.matched == 1 ? "matches" : "match");
+  if (result.changed < result.matched) {
+    text += cancels ? "; the others were cancelled before"
+                    : "; the others do not pause: they run, or wait for their turn or time";
+  }
+  return text;
+}
+
+template <class Request>
+Done change_work(const WorkCommand& command, control::WorkFilter filter, Context& context) {
+  if (filter == control::WorkFilter{} && !command.all) {
+    return Problem{ExitCode::usage, "no work is selected", "there is neither an id nor a filter",
+                   "add a filter such as --failing, or --all for all work of the cluster"};
+  }
+  const WorkAsking work{context};
+  const auto result = ask_control(
+      work.asking, Request{std::move(filter), command.all, command.is_dry_run, work.wait_ms});
+  if (!result.ok()) {
+    return result.error();
+  }
+  Output& output = context.output;
+  if (!command.ids.empty() && result->matched == 0 && result->unanswered.empty() &&
+      result->unknown.empty()) {
+    return Problem{ExitCode::unknown, "no work with such an id matches", "it may have ended",
+                   "'troupe work ls' shows the work that is left"};
+  }
+  if (output.options().format == Format::name) {
+    output.note("-o name has no ids here; 'troupe work ls -o name' with the same filter has them");
+  } else {
+    output.done(change_sentence(command, *result), {}, to_value(*result));
+  }
+  if (command.is_dry_run && output.options().has_tables() && !result->examples.empty()) {
+    Report report = work_rows_report(result->examples);
+    if (result->changed > result->examples.size()) {
+      report.remarks = {fmt::format("and {} more", result->changed - result->examples.size())};
+    }
+    output.report(report);
+  }
+  return report_gaps(result->unanswered, result->unknown, output);
+}
+
+}  // namespace
+
+Done run_command(const WorkCommand& command, Context& context) {
+  if (command.what == What::show) {
+    return show_work(command.ids.at(0), context);
+  }
+  auto filter = filter_of(command);
+  if (!filter.ok()) {
+    return filter.error();
+  }
+  if (command.what == What::list) {
+    return list_work(command, std::move(*filter), context);
+  }
+  return command.what == What::retry
+             ? change_work<control::RetryWork>(command, std::move(*filter), context)
+             : change_work<control::CancelWork>(command, std::move(*filter), context);
+}
+
+}  // namespace troupe::cli
