@@ -19,19 +19,27 @@ namespace {
 /// Until a name has an actor, workers are told so often to ask again.
 constexpr base::Duration ask_again_interval = std::chrono::milliseconds{300};
 
-/// After an error, the worker tells again how its last job ended.
-void ask_again(const control::Work& work, const JobQueue::Answer& answer) {
-  if ((work.done & actors::RunBook::run_bit) != 0) {
+constexpr const char* name_moves_text = "the name is starting or moving";
+
+/// After an error, the worker tells again how its last job ended. One that has places also logs it.
+bool wants_error(const control::Work& work) {
+  return (work.done & actors::RunBook::run_bit) != 0 || work.place != 0;
+}
+
+void ask_again(bool as_error, const JobQueue::Answer& answer, const std::string& why) {
+  if (as_error) {
     actors::detail::right_of(*answer).fail(
-        {actors::AskError::Kind::not_run, base::Outcome::stopped, "the name is moving"});
+        {actors::AskError::Kind::not_run, base::Outcome::stopped, why});
   } else {
     answer->send({});
   }
 }
 
-void ask_again_later(NodeCore& core, const control::Work& work, const JobQueue::Answer& answer) {
-  (void)core.system().timers().add(core.clock().now() + ask_again_interval,
-                                   [work, answer] { ask_again(work, answer); });
+void ask_again_later(NodeCore& core, const control::Work& work, const JobQueue::Answer& answer,
+                     const std::string& why) {
+  (void)core.system().timers().add(
+      core.clock().now() + ask_again_interval,
+      [as_error = wants_error(work), answer, why] { ask_again(as_error, answer, why); });
 }
 
 /// Calls `function` in the turn of a JobQueue of this node. Does not wait for room in its mailbox.
@@ -50,7 +58,7 @@ void ControlActor::on(const control::Work& message, actors::ReplyTo<control::Job
       asker ? actors::AnyRef{*system().sink_of(asker), asker} : actors::AnyRef{};
   const auto answer = std::make_shared<actors::ReplyTo<control::Job>>(std::move(reply));
   if (!core_->knows_names()) {
-    ask_again_later(*core_, message, answer);
+    ask_again_later(*core_, message, answer, "the node has not joined its cluster");
     return;
   }
   const registry::Record* record = core_->cluster().find(message.name);
@@ -63,15 +71,16 @@ void ControlActor::on(const control::Work& message, actors::ReplyTo<control::Job
     core_->hosting().start_kind(JobQueue::kind, {.name = message.name, .placement = "any"},
                          [message, answer, core = core_](const auto& row) {
                            if (row.ok()) {
-                             ask_again(message, answer);
+                             ask_again(wants_error(message), answer, name_moves_text);
                            } else if (row.error().code == base::Errc::invalid_argument) {
                              answer->refuse(row.error().text(), row.error().code);
                            } else {
-                             ask_again_later(*core, message, answer);
+                             ask_again_later(*core, message, answer,
+                                             "the name cannot start: " + row.error().text());
                            }
                          });
   } else if (record->state != registry::NameState::bound) {
-    ask_again_later(*core_, message, answer);
+    ask_again_later(*core_, message, answer, name_moves_text);
   } else {
     actors::detail::relay(*answer, actors::ActorRef<ControlActor>{core_->control_of(record->holder)},
                           WorkElsewhere{message, worker});
@@ -84,7 +93,7 @@ void ControlActor::on(const WorkElsewhere& message, actors::ReplyTo<control::Job
       core_->knows_names() ? core_->cluster().find(message.work.name) : nullptr;
   if (record == nullptr || record->state != registry::NameState::bound ||
       record->holder != system().node() || record->kind != JobQueue::kind) {
-    ask_again_later(*core_, message.work, answer);  // the name has moved
+    ask_again_later(*core_, message.work, answer, name_moves_text);
     return;
   }
   call_queue(system(), record->actor, [message, answer](JobQueue& queue) {
@@ -104,6 +113,7 @@ actors::Task<control::WhyReply> ControlActor::add_workers(control::WhyReply repl
   const auto counts = co_await told.receive();
   if (counts) {
     detail::conclude(reply, *counts);
+    reply.verdict += counts->obstacle.empty() ? "" : "; " + counts->obstacle;
   }
   co_return reply;
 }

@@ -6,11 +6,15 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <vector>
+#include <string>
 
 #include "actors/actor.hpp"
 #include "actors/cell/job_run.hpp"
+#include "actors/cell/offer_queue.hpp"
+#include "actors/pool/job_limits.hpp"
 #include "node/control_protocol.hpp"
+#include "node/hosting/worker_roster.hpp"
+#include "node/hosting/worker_runs.hpp"
 
 namespace troupe::node {
 
@@ -26,13 +30,16 @@ struct WorkElsewhere {
 /// The actor of a name whose messages go to workers that are no actors; see control::Work.
 ///
 /// Takes one message at a time out of its mailbox. So the others keep what a mailbox gives: order,
-/// a limit, deadlines, and a successor when the node leaves.
+/// a limit, deadlines, and a successor when the node leaves. A message that all connected workers
+/// lack is refused.
 ///
 /// If a worker ends before it has answered, an idempotent message goes to the next one,
 /// `attempts_max` times in all. Any other ask ends as may_have_run. Its outcome is node_lost, after
 /// which the asker's node repeats it if it knows that it may.
 ///
-/// The sender of a JobOffer counts its attempts itself, and asks this name how the run has ended.
+/// The jobs of deliver() wait outside of the mailbox, until a worker has their function. They take
+/// turns with the messages. The sender of a job counts its attempts itself, and asks this name how
+/// the run has ended.
 class JobQueue : public actors::Actor {
  public:
   using Protocol = actors::Protocol<>;
@@ -41,8 +48,9 @@ class JobQueue : public actors::Actor {
   /// A message that ends its workers must not end all of them.
   static constexpr std::uint32_t attempts_max = 3;
   static constexpr bool troupe_passes_jobs_on = true;
-  using Answer = std::shared_ptr<actors::ReplyTo<control::Job>>;
+  using Answer = WorkRequest::Answer;
 
+  JobQueue();
   ~JobQueue() override;
   void on(const actors::Terminated& ended);
   void on_unhandled(actors::Envelope&& message);
@@ -51,13 +59,12 @@ class JobQueue : public actors::Actor {
 
   struct Counts {
     std::size_t workers = 0;  ///< that are connected
-    std::size_t waiting = 0;  ///< messages outside of the mailbox
+    std::size_t waiting = 0;  ///< messages and jobs outside of the mailbox
     std::size_t begun = 0;    ///< messages that workers handle
+    std::string obstacle{};   ///< why jobs wait although a worker may be free
   };
   /// For the actor's turn.
-  [[nodiscard]] Counts counts() const {
-    return {workers_.size(), waiting_.size(), begun_.size() + runs_.size()};
-  }
+  [[nodiscard]] Counts counts() const;
 
  private:
   struct Waiting {
@@ -72,32 +79,59 @@ class JobQueue : public actors::Actor {
     actors::Envelope message;  ///< empty if it must not be handled again
     std::uint32_t attempts;
   };
-  struct Run {
-    actors::AnyRef worker;
-    /// Until the sender has agreed. The offer, and the worker's request.
-    actors::ReplyRight offer{};
-    Answer answer{};
+  /// A job whose sender has not yet agreed that it begins.
+  struct Start {
+    WorkRequest request;
+    base::Duration silence_max;
+    actors::JobOffer offer;
+    actors::ReplyRight offer_right;
+    std::string traceparent;
   };
-  struct Idle {
-    actors::AnyRef worker;
-    Answer answer;
-  };
-  /// Returns false, and leaves the message, if its fields are not known here.
+
+  void give_work(WorkRequest request, base::Duration silence_max);
+  void go_on();
+
+  // Messages. wait() returns false, and leaves the message, if its fields are not known here.
   [[nodiscard]] bool wait(actors::Envelope& message, std::uint32_t attempts);
-  void begin(Waiting&& next, const actors::AnyRef& worker, const Answer& answer);
-  void end_job(const control::Work& work);
-  void ask_sender(actors::MessageBlock& message, const actors::AnyRef& worker, const Answer& answer);
-  void begin_run(control::Job job, actors::Permit permit);
-  void note_run(std::uint64_t number, actors::RunReport report);
-  void lose_runs(const actors::AnyRef& worker);
+  [[nodiscard]] bool give_message(const WorkRequest& request);
+  void drop_unwanted_messages();
+  void end_message(const control::Work& work);
   void lose(Begun&& job);
 
+  // Jobs.
+  void take_limits();
+  [[nodiscard]] bool may_begin_job() const;
+  [[nodiscard]] base::TimePoint next_start() const;
+  [[nodiscard]] actors::OfferQueue* next_offers(const actors::AnyRef& worker);
+  [[nodiscard]] bool give_job(const WorkRequest& request, base::Duration silence_max);
+  void ask_sender(Start start);
+  void begin_run(std::uint64_t number, actors::Permit permit);
+  void lose_starts(const std::function<bool(const WorkRequest&)>& is_lost);
+  void note_run(std::uint64_t number, actors::RunReport report);
+  [[nodiscard]] std::size_t waiting_jobs() const;
+  [[nodiscard]] std::string obstacle() const;
+  void set_timers();
+  void call_once(bool& is_set, base::Duration delay, std::function<void()> function);
+
+  WorkerRoster roster_;
+  WorkerRuns runs_;
   std::deque<Waiting> waiting_;
-  std::vector<Idle> idle_;
-  std::vector<actors::AnyRef> workers_;  ///< those that are watched
   std::map<std::uint64_t, Begun> begun_;
-  std::map<std::uint64_t, Run> runs_;
   std::uint64_t last_number_ = random().next() >> 2U;  ///< not one of an earlier life
+
+  actors::OfferQueue offers_;
+  /// By type: the offers that a worker has passed over, because it lacks their function.
+  std::map<std::uint32_t, actors::OfferQueue> passed_over_;
+  std::map<std::uint64_t, Start> starts_;
+  WorkerRoster::Limits wanted_limits_;
+  actors::detail::JobLimits limits_;
+  const base::TimePoint started_at_ = now();
+  base::TimePoint served_at_ = now();  ///< when a job last began, or none waited
+  bool was_job_last_ = false;
+  bool was_passed_over_last_ = false;
+  bool awaits_start_ = false;
+  bool watches_offers_ = false;
+  bool watches_silence_ = false;
 };
 
 }  // namespace troupe::node

@@ -1,0 +1,84 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "actors/cell/run_book.hpp"
+#include "node/control_protocol.hpp"
+
+namespace troupe::node {
+
+/// The reason with which a worker refuses a message that it does not know.
+inline constexpr std::string_view no_function_text = "the worker has no function for this message";
+
+/// What a node must know of a run. The worker keeps it, and shows it to the name's next holder.
+struct RunTicket {
+  std::string sender{};
+  std::uint32_t type_id = 0;
+  actors::DeliveryTerms terms{};
+  std::uint32_t attempt = 0;
+  bool wants_reply = true;
+  bool is_expected = true;
+  TROUPE_MESSAGE(RunTicket, sender, type_id, terms, attempt, wants_reply, is_expected)
+};
+
+/// The jobs of deliver() that the workers of one name have in hand. Turns what they say by
+/// control::Work into entries of the node's RunBook.
+///
+/// Not thread-safe. A lost run only leaves the book. Its sender waits a while before it gives the
+/// run up, because the worker may come back by another connection.
+class WorkerRuns {
+ public:
+  /// A connection that ends after so much silence was ended by its node, and its worker may live.
+  static constexpr base::Duration silence_of_cut = std::chrono::seconds{25};
+
+  WorkerRuns(actors::RunBook& book, const base::Clock& clock, base::ActorId owner)
+      : book_(book), clock_(clock), owner_(owner) {}
+
+  /// The sender has agreed to a run that the book has. Returns the job for the worker. Its number
+  /// is 0 if the run was cancelled meanwhile.
+  [[nodiscard]] control::Job begin(std::uint64_t number, const actors::JobOffer& offer,
+                                   const actors::AnyRef& worker, std::uint32_t place,
+                                   base::Duration silence_max);
+  /// Takes Work::running. Returns whether the worker should stop that job.
+  [[nodiscard]] bool note_sign(const actors::AnyRef& worker, const control::Work& work);
+  /// Takes Work::done. Returns the job's type if the worker lacks it, and the job waits for
+  /// another.
+  std::optional<std::uint32_t> end(const control::Work& work);
+
+  /// The place asks again without a word of its job.
+  void lose_place(const actors::AnyRef& worker, std::uint32_t place);
+  void lose_worker(const actors::AnyRef& worker);
+  /// Loses the runs whose Work::silence_max is over.
+  void lose_silent();
+
+  [[nodiscard]] bool has_silence_max() const;
+  [[nodiscard]] std::size_t size() const { return runs_.size(); }
+
+ private:
+  struct Run {
+    RunTicket ticket;
+    std::shared_ptr<actors::detail::JobState> state;  ///< null: it had ended when it came here
+    actors::AnyRef worker{};
+    std::uint32_t place = 0;
+    base::TimePoint heard_at{};
+    base::Duration silence_max{};
+  };
+
+  [[nodiscard]] Run adopt(const control::Work& work);
+  void hear(Run& run, const actors::AnyRef& worker, std::uint32_t place,
+            base::Duration silence_max) const;
+
+  actors::RunBook& book_;
+  const base::Clock& clock_;
+  base::ActorId owner_;
+  std::map<std::uint64_t, Run> runs_;
+};
+
+}  // namespace troupe::node
