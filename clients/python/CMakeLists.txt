@@ -1,3 +1,9 @@
+if(TARGET troupe_node)
+  add_executable(python-job-sender tests/sender.cpp)
+  target_link_libraries(python-job-sender PRIVATE troupe::troupe)
+  troupe_warnings(python-job-sender)
+endif()
+
 # Debian's own Python, for which its packages are.
 add_test(NAME python-client COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/tests)
 set_tests_properties(python-client PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 300

@@ -11,6 +11,7 @@ import unittest
 import unittest.mock
 
 import troupe
+from troupe.connection import Connection
 
 BIN = os.environ["TROUPE_BIN"]
 
@@ -24,11 +25,11 @@ def own_address():
 class Node:
     """A node with the demo's actors, which is ready."""
 
-    def __init__(self, folder, address, keys=None, name="n1", seeds=()):
+    def __init__(self, folder, address, keys=None, name="n1", seeds=(), program="trouped"):
         self._log = open(f"{folder}/log", "a", encoding="utf-8")
         with_keys = ["--keys", keys] if keys else []
         self._process = subprocess.Popen(
-            [f"{BIN}/trouped", "--name", name, "--listen", address,
+            [f"{BIN}/{program}", "--name", name, "--listen", address,
              "--seeds", ",".join(seeds or [address]),
              "--data", f"{folder}/data-{name}", "--store", f"{folder}/store"] + with_keys,
             stdout=self._log, stderr=self._log)
@@ -173,12 +174,12 @@ class WorkerTest(unittest.TestCase):
         self.addCleanup(worker.close)
         sign = threading.Event()
         own_thread = threading.current_thread()
-        put = worker._put
+        put = Connection.put
 
-        def watched_put(frame):
-            if threading.current_thread() is not own_thread:
+        def watched_put(connection, frame):
+            if threading.current_thread() is not own_thread and b"running" in frame:
                 sign.set()
-            return put(frame)
+            return put(connection, frame)
 
         def wait(_):
             sign.clear()
@@ -189,8 +190,7 @@ class WorkerTest(unittest.TestCase):
             self.wait_for_name("waiter")
             self.cluster.send("waiter", "Wait")
 
-        with unittest.mock.patch.object(worker, "_put", watched_put), \
-                unittest.mock.patch.object(troupe.client, "SIGN_OF_LIFE_S", 0.01), \
+        with unittest.mock.patch.object(Connection, "put", watched_put), \
                 concurrent.futures.ThreadPoolExecutor() as pool:
             sent = pool.submit(send)
             with self.assertRaises(KeyboardInterrupt):

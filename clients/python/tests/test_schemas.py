@@ -6,7 +6,8 @@ import unittest
 import warnings
 from pathlib import Path
 
-from troupe import Mistyped, UnknownFieldWarning, client, protocol, schemas
+from troupe import Mistyped, Refused, UnknownFieldWarning, protocol, schemas
+from troupe.work_plan import Handler, Run
 
 ORDER = {"lines": "list<Line>", "note": "optional<string>", "tags": "map<bool>", "own": "picture"}
 LINE = {"count": "uint8", "price": "float", "within": "duration"}
@@ -87,7 +88,8 @@ class PackageTest(unittest.TestCase):
         name = protocol.read(b"\xa2a\xff")
 
         def refuse(_):
-            raise client.Refused("not_found", name)
+            raise Refused("not_found", name)
 
-        result = client.run({1: refuse}, {"type": 1, "body": b"\x80"})
+        run = Run({"number": 1, "body": b"\x80"}, Handler("Open", refuse))
+        result = run.result(run.call)
         self.assertEqual(protocol.read(protocol.body(result))["reason"], "a\\udcff")

@@ -10,7 +10,9 @@ from troupe.async_client import AsyncClient
 from troupe.client import Client
 from troupe.errors import (MayHaveRun, Mistyped, NotConnected, NotRun, Refused, TroupeError,
                            UnknownFieldWarning)
+from troupe.jobs import JobContext, RetryAfter
 from troupe.topics import Missed, Published
 
-__all__ = ["AsyncClient", "Client", "MayHaveRun", "Missed", "Mistyped", "NotConnected", "NotRun",
-           "Published", "Refused", "TroupeError", "UnknownFieldWarning"]
+__all__ = ["AsyncClient", "Client", "JobContext", "MayHaveRun", "Missed", "Mistyped",
+           "NotConnected", "NotRun", "Published", "Refused", "RetryAfter", "TroupeError",
+           "UnknownFieldWarning"]

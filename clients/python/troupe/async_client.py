@@ -10,7 +10,7 @@ from typing import Any
 
 from troupe import protocol
 from troupe.arguments import check_message, deadline_after
-from troupe.client import read_keys
+from troupe.async_worker import AsyncWorker
 from troupe.errors import (
     MayHaveRun,
     Mistyped,
@@ -23,6 +23,7 @@ from troupe.exchange import Exchange, Request
 from troupe.schemas import Schemas
 from troupe.servers import Servers
 from troupe.topics import Subscription
+from troupe.work_plan import WorkPlan
 
 ENTER_S = 30  # longer than dialing takes, whose error names each server
 
@@ -41,7 +42,7 @@ class AsyncClient:
         keys: str | None = None,
         check: bool = True,
     ) -> None:
-        self._servers = Servers(servers, cluster, read_keys(keys) if keys else None)
+        self._servers = Servers(servers, cluster, keys)
         self._check = check
         self._schemas = Schemas()
         self._numbers = itertools.count(1)
@@ -50,9 +51,14 @@ class AsyncClient:
         # serves all names of a pattern, and other kinds do not wait for it.
         self._held: dict[str, deque[tuple[Request, str, str, Any, asyncio.Handle]]] = {}
         self._checks: set[asyncio.Task[None]] = set()
+        self._is_work_finished = False
 
     async def __aenter__(self) -> AsyncClient:
-        await self._control("Health", None, ENTER_S)
+        try:
+            await self._control("Health", None, ENTER_S)
+        except NotRun as error:
+            if error.outcome != "refused":  # as to a key with the role work: the node is there
+                raise
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -80,6 +86,18 @@ class AsyncClient:
     ) -> None:
         """Sends a message to the subscribers of a topic. Its fields are not checked."""
         await self._control("Publish", protocol.publication(topic, message, fields), timeout)
+
+    async def work(self, name: str, **handlers: Any) -> None:
+        """Like `Client.work`. Handlers that are not `async` run in threads.
+
+        Cancelling this call cancels the handlers, and their jobs count as lost.
+        """
+        plan = WorkPlan(name, handlers, lambda: self._is_work_finished)
+        await AsyncWorker(self._servers, plan).run()
+
+    def finish_work(self) -> None:
+        """See `Client.finish_work`."""
+        self._is_work_finished = True
 
     async def close(self) -> None:
         """Ends the connection and fails the open asks. The next call opens another one."""

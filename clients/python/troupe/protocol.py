@@ -133,11 +133,15 @@ def read(body):
     return msgpack.unpackb(body, strict_map_key=False, unicode_errors="surrogateescape")
 
 
+class ReplyTooLarge(ValueError):
+    """No request can carry the reply."""
+
+
 def body(reply):
-    """The body of a reply; empty for None. Raises ValueError if it is too large."""
+    """The body of a reply; empty for None. Raises ReplyTooLarge."""
     packed = b"" if reply is None else msgpack.packb(reply, default=time_text)
     if len(packed) > REPLY_BYTES_MAX:
-        raise ValueError(f"a reply has at most {REPLY_BYTES_MAX} bytes, this one {len(packed)}")
+        raise ReplyTooLarge(f"a reply has at most {REPLY_BYTES_MAX} bytes, this one {len(packed)}")
     return packed
 
 

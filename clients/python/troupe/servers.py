@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import copy
 import time
 from collections.abc import Generator, Sequence
 
 from troupe.arguments import addresses_of
 from troupe.connection import Connection
 from troupe.errors import NotConnected
+from troupe.keys import Keys
 
 CONNECT_S = 3  # for each server
 HEAD_START_S = 0.3  # of a server, before the next one is tried as well
@@ -18,21 +20,25 @@ class Servers:
     """The addresses of a client, the most promising first."""
 
     def __init__(
-        self, addresses: Sequence[str | list[str]], cluster: str, keys: list[bytes] | None
+        self, addresses: Sequence[str | list[str]], cluster: str, keys: str | None
     ) -> None:
         self._addresses = list(dict.fromkeys(addresses_of(addresses))) or ["tcp://127.0.0.1:7400"]
         self._cluster = cluster
-        # While the cluster's key is replaced, a node may listen with either.
-        self._keys: Sequence[list[bytes] | None] = (
-            [[public, keys[1]] for public in [keys[0], *keys[2:]]] if keys else [None]
-        )
+        self._keys = Keys(keys) if keys else None
+
+    def copy(self) -> Servers:
+        """For another thread."""
+        other = copy.copy(self)
+        other._addresses = list(self._addresses)
+        return other
 
     def dial(self) -> Generator[Connection | None, None, None]:
         """Yields None while the caller should wait DIAL_STEP_S, then the first welcome connection.
 
         Closing the generator closes all others. Raises NotConnected.
         """
-        untried = [(address, keys) for address in self._addresses for keys in self._keys]
+        pairs: list[list[bytes] | None] = [*self._keys.pairs()] if self._keys else [None]
+        untried = [(address, keys) for address in self._addresses for keys in pairs]
         tried: list[Connection] = []
         last_try = 0.0
         try:

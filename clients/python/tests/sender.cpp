@@ -1,0 +1,75 @@
+// A node whose actors "sender/*" give jobs to workers in Python, and remember how these have ended.
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <troupe/troupe.hpp>
+
+namespace {
+
+struct Render {
+  using Reply = std::string;
+  static constexpr bool idempotent = true;
+  std::string text;
+  TROUPE_MESSAGE(Render, text)
+};
+
+/// Only its class is used: jobs wait for a receiver whose class their sender knows.
+class Renderer : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Render>;
+  static std::string on(const Render& m) { return m.text; }
+};
+
+/// `count` jobs with this text, which is also their key.
+struct Order {
+  std::string to;
+  std::string text;
+  std::uint32_t count = 1;
+  std::uint32_t attempts = 1;
+  std::chrono::milliseconds timeout{};
+  int rank = 0;
+  TROUPE_MESSAGE(Order, to, text, count, attempts, timeout, rank)
+};
+struct Cancel {
+  std::string text;
+  TROUPE_MESSAGE(Cancel, text)
+};
+/// By text: the last reply, or the reason of Undelivered.
+struct Ends {
+  using Reply = std::map<std::string, std::string>;
+  static constexpr bool idempotent = true;
+  TROUPE_MESSAGE(Ends)
+};
+
+class Sender : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Order, Cancel, Ends>;
+
+  void on(const Order& m) {
+    for (std::uint32_t i = 0; i < m.count; ++i) {
+      deliver(find<Renderer>(m.to), Render{m.text},
+              {.attempts = m.attempts,
+               .backoff = std::chrono::milliseconds{10},
+               .timeout = m.timeout,
+               .priority = m.rank,
+               .key = m.text});
+    }
+  }
+  void on(const Cancel& m) { cancel<Render>(m.text); }
+  void on(const troupe::Replied<Render>& r) { ends_[r.message.text] = r.reply; }
+  void on(const troupe::Undelivered& u) { ends_[u.key] = to_string(u.reason); }
+  [[nodiscard]] Ends::Reply on(const Ends& /*unused*/) const { return ends_; }
+
+ private:
+  Ends::Reply ends_;
+  TROUPE_STATE(ends_)
+};
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  troupe::Node node{troupe::Config::from_command_line(argc, argv)};
+  node.host<Sender>("sender/*");
+  return node.run();
+}

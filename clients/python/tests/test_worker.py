@@ -1,0 +1,367 @@
+"""Workers with the jobs of a real node: their context, their end, and their keys."""
+
+import asyncio
+import functools
+import multiprocessing
+import os
+import queue
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from unittest.mock import patch
+
+import troupe
+from test_client import BIN, Node, own_address
+from troupe import protocol, work_plan
+
+LONG_S = 60
+RELEASED = Path(__file__).resolve().parents[3] / "cluster-tests/releases/887ebdd-clients"
+
+
+def eventually(condition):
+    end = time.monotonic() + LONG_S
+    while not (value := condition()):
+        if time.monotonic() > end:
+            raise AssertionError("the condition never held")
+        time.sleep(0.02)
+    return value
+
+
+class WithSender(unittest.TestCase):
+    """Each test has a name to work for, and a sender of jobs."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.address = own_address().replace("17400", "17430")
+        cls.node = Node(cls.folder, cls.address, program="python-job-sender")
+        cls.addClassCleanup(cls.node.kill)
+
+    def setUp(self):
+        self.name = self._testMethodName
+        self.cluster = self.enterContext(troupe.Client(self.address))
+        self.pool = self.enterContext(ThreadPoolExecutor(8))
+        for module in (work_plan, troupe.worker, troupe.async_worker):
+            self.enterContext(patch.multiple(module, SIGN_S=0.05, HANDOVER_S=0.05))
+
+    def work(self, **handlers):
+        worker = troupe.Client(self.address)
+        ended = self.pool.submit(worker.work, self.name, **handlers)
+        self.addCleanup(ended.result, LONG_S)
+        self.addCleanup(worker.finish_work)
+        return worker
+
+    def start(self, program, **options):
+        start = f"import troupe\ncluster = troupe.Client('{self.address}')\nname = '{self.name}'\n"
+        line = [sys.executable, "-u", "-c", start + program]
+        process = self.enterContext(
+            subprocess.Popen(line, stdout=subprocess.PIPE, text=True, **options)
+        )
+        self.addCleanup(process.kill)
+        return process
+
+    def gate(self):
+        """An event that is set at the end of the test, before its workers finish."""
+        gate = threading.Event()
+        self.addCleanup(gate.set)
+        return gate
+
+    def order(self, text, sender="", **options):
+        fields = {"to": self.name, "text": text, **options}
+        self.cluster.ask(f"sender/{self.name}{sender}", "Order", fields, LONG_S)
+
+    def cancel(self, text):
+        self.cluster.ask(f"sender/{self.name}", "Cancel", {"text": text}, LONG_S)
+
+    def end_of(self, text):
+        ask = functools.partial(self.cluster.ask, f"sender/{self.name}", "Ends", timeout=LONG_S)
+        return eventually(lambda: ask().get(text))
+
+    def await_why(self, text):
+        def says_it():
+            try:
+                return (
+                    text
+                    in self.cluster.ask(protocol.CONTROL, "Why", {"name": self.name})["verdict"]
+                )
+            except troupe.TroupeError:
+                return False
+
+        eventually(says_it)
+
+
+class ContextTest(WithSender):
+    def test_knows_attempt_and_key_and_puts_a_job_off_without_using_an_attempt(self):
+        seen = []
+
+        def render(message, job):
+            seen.append((job.attempt, job.key))
+            if len(seen) in (1, 3):
+                raise troupe.RetryAfter(0.01)
+            if len(seen) == 2:
+                raise ValueError("the first attempt fails")
+            return "done"
+
+        self.work(Render=render)
+        self.order("cat", attempts=2)
+        self.assertEqual(self.end_of("cat"), "done")
+        self.assertEqual(seen, [(1, "cat"), (1, "cat"), (2, "cat"), (2, "cat")])
+
+    def test_stops_at_the_time_limit_and_at_a_cancel(self):
+        begun, stopped = queue.Queue(), queue.Queue()
+
+        def render(message, job):
+            begun.put(job.key)
+            stopped.put(job.wait(LONG_S) and job.stop_requested)
+            return "half"
+
+        self.work(Render=render)
+        self.order("late", timeout="50ms")
+        self.assertEqual(self.end_of("late"), "timed_out")
+        self.order("unwanted")
+        self.assertEqual([begun.get(timeout=LONG_S) for _ in range(2)], ["late", "unwanted"])
+        self.cancel("unwanted")
+        self.assertEqual(self.end_of("unwanted"), "cancelled")
+        self.assertEqual([stopped.get(timeout=LONG_S) for _ in range(2)], [True, True])
+
+    def test_replaces_handlers_that_ignore_a_stop_up_to_a_bound(self):
+        for kind, more in (("blocking", {}), ("asyncio", {"Other": asyncio.sleep})):
+            self.name += kind
+            threads = []
+
+            def render(message, threads=threads):
+                threads.append(threading.current_thread())
+                return "done" if message["text"] != "hang" else self.go.wait(LONG_S) and "late"
+
+            with (
+                patch.object(work_plan, "STOP_GRACE_S", 0),
+                self.assertLogs("troupe", "ERROR") as logs,
+            ):
+                self.work(Render=render, **more)
+                self.go = self.gate()
+                self.order("hang", timeout="20ms", attempts=work_plan.LEFT_MAX)
+                self.assertEqual(self.end_of("hang"), "timed_out")
+                eventually(lambda: logs.output)
+            self.order("good")
+            self.await_why("1 message waits")
+            self.assertEqual(len(set(threads)), work_plan.LEFT_MAX)
+            self.go.set()
+            self.assertEqual(self.end_of("good"), "done")
+
+    def test_ends_a_job_whose_reply_is_too_large(self):
+        runs = []
+        self.work(Render=lambda message: runs.append(1) or "x" * 17_000_000)
+        self.order("large", attempts=0)
+        self.assertEqual((self.end_of("large"), runs), ("too_large", [1]))
+
+    def test_carries_the_largest_reply_and_cuts_a_long_error(self):
+        def fail(message):
+            raise troupe.Refused("not_found", "x" * 20_000_000)
+
+        self.work(Fetch=lambda message: bytes(protocol.REPLY_BYTES_MAX - 5), Fail=fail)
+        self.await_why("1 worker")
+        reply = self.cluster.ask(self.name, "Fetch", timeout=LONG_S)
+        self.assertEqual(len(reply), protocol.REPLY_BYTES_MAX - 5)
+        with self.assertRaisesRegex(troupe.Refused, "^x{100}"):
+            self.cluster.ask(self.name, "Fail", timeout=LONG_S)
+
+    def test_runs_several_tasks_at_once_and_cancels_one(self):
+        running, cancelled = set(), []
+
+        async def render(message):
+            running.add(message["text"])
+            try:
+                while len(running) < 3 or message["text"] == "c":
+                    await asyncio.sleep(0.01)
+            except asyncio.CancelledError:
+                cancelled.append(message["text"])
+                raise
+            return "done"
+
+        self.work(Render=render, concurrency=3)
+        for text in "abc":
+            self.order(text)
+        self.assertEqual([self.end_of("a"), self.end_of("b")], ["done", "done"])
+        self.cancel("c")
+        self.assertEqual(eventually(lambda: cancelled), ["c"])
+
+
+class OrderTest(WithSender):
+    def test_begins_urgent_jobs_first_and_lets_senders_take_turns(self):
+        self.cluster.ask(protocol.CONTROL, "Work", {"name": self.name})  # starts the name
+        self.await_why("no message waits")
+        self.order("many", count=3)
+        self.order("other", sender="2")
+        self.order("urgent", rank=9)
+        self.await_why("5 messages wait")
+        begun = []
+        self.work(Render=lambda message: begun.append(message["text"]) or "done")
+        eventually(lambda: len(begun) == 5)
+        self.assertEqual(begun, ["urgent", "many", "other", "many", "many"])
+
+    def test_keeps_jobs_for_a_worker_that_has_their_function(self):
+        self.work(Resize=print)
+        self.order("cat")
+        self.await_why("no connected worker has a function for Render")
+        self.work(Render=lambda message: "done")
+        self.assertEqual(self.end_of("cat"), "done")
+        for _ in range(20):
+            self.assertEqual(self.cluster.ask(self.name, "Render", timeout=LONG_S), "done")
+
+    def test_uses_no_attempt_for_a_released_worker_that_lacks_the_function(self):
+        self.start("cluster.work(name, Resize=print)", cwd=RELEASED)
+        self.order("cat")
+        self.await_why("no connected worker has a function for Render")
+        self.start("cluster.work(name, Render=lambda message: 'done')", cwd=RELEASED)
+        self.assertEqual(self.end_of("cat"), "done")
+
+    def test_limits_the_jobs_of_all_workers_together(self):
+        self.work(Render=lambda message: go.wait(LONG_S) and "done", concurrency=3)
+        self.work(Resize=print, running_jobs_max=2)
+        go = self.gate()
+        self.await_why("4 workers")
+        for text in "abc":
+            self.order(text)
+        self.await_why("2 messages in hand; 1 message waits; running_jobs_max is 2")
+        go.set()
+        self.assertEqual([self.end_of(text) for text in "abc"], ["done"] * 3)
+
+    def test_limits_how_many_jobs_begin_in_a_second(self):
+        self.work(Render=lambda message: "done", jobs_per_second=0.001)
+        self.order("cat", count=2)
+        self.assertEqual(self.end_of("cat"), "done")
+        self.await_why("1 message waits; jobs_per_second is 0.001")
+
+
+class SigtermTest(WithSender):
+    def test_finishes_the_job_in_hand_and_returns(self):
+        for kind in ("def", "async def"):
+            self.name += kind[0]
+            program = f"{kind} render(message): print('begun'); return input()\n"
+            program += "cluster.work(name, Render=render); print('returned'); cluster.work(name)"
+            worker = self.start(program, stdin=subprocess.PIPE)
+            self.order("first")
+            self.assertEqual(worker.stdout.readline(), "begun\n")
+            self.order("second")
+            worker.terminate()
+            self.assertEqual(worker.communicate("done\n", LONG_S)[0], "returned\n")
+            self.assertEqual((worker.returncode, self.end_of("first")), (0, "done"))
+            self.await_why("1 message waits, and no worker")
+
+    def test_leaves_the_signal_to_a_program_that_handles_it(self):
+        program = "import signal\n"
+        program += (
+            "signal.signal(signal.SIGTERM, lambda *_: print('own') or cluster.finish_work())\n"
+        )
+        worker = self.start(program + "cluster.work(name); print('returned')")
+        self.await_why("1 worker")
+        worker.terminate()
+        self.assertEqual(worker.communicate(timeout=LONG_S)[0], "own\nreturned\n")
+
+    def test_returns_although_a_left_handler_keeps_the_main_thread(self):
+        program = "import time; troupe.work_plan.STOP_GRACE_S = 0\n"
+        program += "cluster.work(name, Render=lambda message: time.sleep(600)); print('returned')"
+        worker = self.start(program, stderr=subprocess.PIPE)
+        self.order("hang", timeout="20ms")
+        self.assertIn("was asked to stop, and goes on", worker.stderr.readline())
+        worker.terminate()
+        self.assertEqual(worker.communicate(timeout=LONG_S)[0], "returned\n")
+
+    def test_does_not_keep_the_signal_from_child_processes(self):
+        context = multiprocessing.get_context("fork")
+        has_begun = context.Event()
+        child = context.Process(target=lambda: has_begun.set() or time.sleep(LONG_S))
+        with troupe.termination.handled():
+            child.start()
+        has_begun.wait(LONG_S)
+        child.terminate()
+        child.join()
+        self.assertEqual(child.exitcode, -signal.SIGTERM)
+        self.assertIs(signal.getsignal(signal.SIGTERM), signal.SIG_DFL)
+
+
+class RoleTest(unittest.TestCase):
+    def keys(self, *words):
+        line = [f"{BIN}/troupe", "keys", *words, "--keys", self.folder / "keys"]
+        subprocess.run(line, check=True, capture_output=True)
+
+    def test_works_only_for_its_names_and_says_why_it_gets_no_work(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        address, key = own_address().replace("17400", "17431"), f"{self.folder}/keys/gpu.key"
+        self.keys("init")
+        self.keys("add", "gpu", "work", "resize/*")
+        self.assertRegex((self.folder / "keys/allow").read_text(), r"\n#\+ \S{40} work gpu ")
+        self.addCleanup(Node(self.folder, address, f"{self.folder}/keys").kill)
+        admin = self.enterContext(troupe.Client(address, keys=f"{self.folder}/keys"))
+        worker = self.enterContext(troupe.Client(address, keys=key))
+        with self.assertRaisesRegex(troupe.NotRun, "cannot work for 'crop'.*only work for resize/"):
+            worker.work("crop")
+        for name, message in (("echo", "Say"), (protocol.CONTROL, "Status")):
+            with self.assertRaisesRegex(troupe.NotRun, "role work"):
+                worker.ask(name, message)
+
+        async def work():
+            async with troupe.AsyncClient(address, keys=key) as cluster:
+                self.addCleanup(cluster.finish_work)
+                await cluster.work("resize/small", Resize=lambda message: os.getpid())
+
+        def is_served():
+            try:
+                return admin.ask("resize/small", "Resize") == os.getpid()
+            except troupe.TroupeError:
+                return False
+
+        self.enterContext(ThreadPoolExecutor()).submit(asyncio.run, work())
+        eventually(is_served)
+        with patch.object(work_plan, "QUIET_S", 0), self.assertLogs("troupe") as logs:
+            self.keys("revoke", "gpu")
+            eventually(lambda: any("does not allow this key" in line for line in logs.output))
+            self.keys("add", "gpu", "work", "resize/*")
+            eventually(is_served)
+        self.assertIn("is connected again", logs.output[-1])
+
+
+class PlanTest(unittest.TestCase):
+    def test_passes_the_context_only_to_a_parameter_that_nothing_else_fills(self):
+        def passing(function):
+            return functools.wraps(function)(lambda *arguments: function(*arguments))
+
+        def annotated(message, context: "troupe.JobContext | None" = None):
+            pass
+
+        for function, wants in (
+            (lambda message: 0, False),
+            (lambda message, context: 0, True),
+            (lambda message, quality=80: 0, False),
+            (annotated, True),
+            (passing(lambda message, job: 0), True),
+            (passing(lambda message, database: 0), False),
+            (functools.partial(lambda database, message: 0, None), False),
+            (print, False),
+            (dict, False),
+        ):
+            self.assertEqual(work_plan.wants_context(function), wants, function)
+
+    def test_explains_wrong_options(self):
+        for keywords, text in (
+            ({"concurency": 2}, "no option of work"),
+            ({"concurrency": 0}, "from 1 to 1024"),
+            ({"running_jobs_max": 1.5}, "whole number"),
+            ({"jobs_per_second": 0}, "above 0"),
+            ({"silence_max": "1m"}, "number of seconds"),
+        ):
+            with self.assertRaisesRegex((TypeError, ValueError), text):
+                work_plan.WorkPlan("name", keywords, bool)
+
+    def test_tells_progress_and_never_the_reply_of_a_stopped_run(self):
+        run = work_plan.Run({"number": 7}, None)
+        run.context.progress(3, 10)
+        self.assertEqual([run.sign()[f"progress_{part}"] for part in ("done", "total")], [3, 10])
+        self.assertTrue(run.take_answer({"is_stop_requested": True}))
+        self.assertNotIn("reply", run.result(lambda: "half"))
