@@ -37,7 +37,8 @@ TEST(Permissions, CoverEveryMessageOfTheControlService) {
     const bool is_between_nodes =
         message == "FindCrew" || message == "AskNames" || message == "WorkElsewhere" ||
         message == "PassMessages" || message == "HoldMessages" || message == "EndActivation" ||
-        message == "NameMessage" || message == "SyncNames" || message == "ScanWork";
+        message == "NameMessage" || message == "SyncNames" || message == "ScanWork" ||
+        message == "CountJobs";
     EXPECT_EQ(table.contains(message), !is_between_nodes) << message;
   }
 }
