@@ -4,6 +4,7 @@ install(FILES systemd/trouped.service DESTINATION lib/systemd/system COMPONENT p
 install(FILES systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME troupe.conf COMPONENT programs)
 install(FILES systemd/trouped.toml DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe COMPONENT programs)
 install(DIRECTORY helm/troupe/ DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe/chart COMPONENT programs)
+install(FILES helm/prometheus-adapter.yaml DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe COMPONENT programs)
 
 if(TROUPE_TESTS AND TARGET trouped AND TARGET troupe)
   add_test(NAME deploy.systemd COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check systemd Configuration)

@@ -19,6 +19,7 @@ from servers import Server
 CHART = Path(__file__).resolve().parent / "troupe"
 TOOLS = ["helm", "kubectl", "kube-apiserver", "etcd", "openssl"]
 VALUES = {"image": "shop:1", "store": "postgresql://shop@db/shop", "keysSecret": "shop-keys"}
+AUTOSCALER = {"pool": "renderers", "jobsPerPod": 20, "replicasMax": 30}
 PASSWORD = "it's $ecret"
 
 
@@ -195,8 +196,31 @@ class Chart(StoreTest):
         self.mount_keys(spec)
         self.run_nodes(spec["containers"][0])
 
+    def test_an_upgrade_keeps_the_pods_that_the_autoscaler_has_added(self) -> None:
+        def pods_after_upgrade(*flags: str, **values: object) -> int:
+            done = helm("upgrade", "--install", "shop", *flags, **values)
+            self.assertEqual((done.returncode, done.stderr), (0, ""))
+            return int(read_object("statefulset", "shop")["spec"]["replicas"])
+
+        self.start_api_server()
+        self.assertEqual(pods_after_upgrade(autoscaler=AUTOSCALER, drainSeconds=3600), 3)
+        spec = read_object("hpa", "shop")["spec"]
+        self.assertEqual((spec["minReplicas"], spec["maxReplicas"]), (3, 30))
+        metric = spec["metrics"][0]["external"]
+        self.assertEqual(metric["metric"]["selector"]["matchLabels"], {"receiver": "renderers"})
+        self.assertEqual(metric["target"], {"type": "AverageValue", "averageValue": "20"})
+        adapter = (CHART.parent / "prometheus-adapter.yaml").read_text()
+        self.assertIn(f"{{as: {metric['metric']['name']}}}", adapter)
+
+        target = spec["scaleTargetRef"]
+        output("kubectl", "scale", target["kind"], target["name"], "--replicas=7")
+        self.assertEqual(pods_after_upgrade(autoscaler=AUTOSCALER, image="shop:2"), 7)
+        stopped = {"autoscaler": AUTOSCALER, "replicas": 0}
+        self.assertEqual(pods_after_upgrade("--force-conflicts", **stopped), 0)
+        self.assertEqual(output("kubectl", "get", "hpa", "-oname"), "")
+
     def test_the_linter_finds_nothing(self):
-        linted = helm("lint", "--strict")
+        linted = helm("lint", "--strict", autoscaler=AUTOSCALER)
         self.assertEqual(linted.returncode, 0, linted.stdout)
 
     def test_wrong_values_are_named(self):
@@ -208,6 +232,9 @@ class Chart(StoreTest):
             ("drainSeconds", "20s"),
             ("cluster", "my shop"),
             ("replica", 5),
+            ("autoscaler", {"pool": "renderers"}),
+            ("autoscaler", AUTOSCALER | {"pool": "render/*"}),
+            ("autoscaler", AUTOSCALER | {"replicasMax": 2}),
         ):
             with self.subTest(key=key, value=value):
                 rendered = helm("template", "shop", **{key: value})

@@ -8,6 +8,9 @@ keysSecret: ""
 passwordSecret: ""
 
 replicas: 3
+# Adds pods to `replicas` for the jobs of a pool: {pool: renderers, jobsPerPod: 20, replicasMax: 30}.
+# It needs prometheus-adapter with the values of prometheus-adapter.yaml.
+autoscaler: {}
 # The cluster's name, which is also its schema in the database. Empty: the name of the release.
 cluster: ""
 # Serve the gateway and the dashboard. Probes and metrics are always served.

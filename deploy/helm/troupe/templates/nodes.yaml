@@ -1,6 +1,12 @@
 {{- if gt (len .Release.Name) 52 }}
 {{- fail "the name of the release has at most 52 letters, because the labels of its pods add 11" }}
 {{- end }}
+{{- /* An upgrade keeps the number of pods that the autoscaler has chosen. */}}
+{{- $replicas := int .Values.replicas }}
+{{- if and .Values.autoscaler $replicas }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- $replicas = max $replicas (dig "spec" "replicas" 0 $installed) }}
+{{- end }}
 # A StatefulSet replaces one pod at a time, and a node keeps its name. The state is in the database.
 apiVersion: apps/v1
 kind: StatefulSet
@@ -9,7 +15,7 @@ metadata:
   labels: {{ include "troupe.labels" . }}
 spec:
   serviceName: {{ .Release.Name }}-nodes
-  replicas: {{ int .Values.replicas }}
+  replicas: {{ $replicas }}
   podManagementPolicy: Parallel
   minReadySeconds: 10
   selector:
