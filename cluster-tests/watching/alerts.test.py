@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import sys
 import unittest
+import urllib.parse
 from pathlib import Path
 
 from nodes import StoreTest, eventually
@@ -14,6 +15,7 @@ from shop import SLOW_COMMITS, Shop, fetch, free_address
 
 HERE = Path(__file__).resolve().parent
 RULES = HERE.parents[1] / "node/watch/alerts.yml"
+ADAPTER = HERE.parents[1] / "deploy/helm/prometheus-adapter.yaml"
 
 
 class Alerts(StoreTest):
@@ -51,10 +53,19 @@ class Alerts(StoreTest):
             wanted = {"alertname": name, **labels}.items()
             return any(a["state"] == "firing" and wanted <= a["labels"].items() for a in alerts)
 
+        def jobs_for_the_autoscaler() -> list[str]:
+            query = ADAPTER.read_text().partition("metricsQuery:")[2]
+            query = query.replace("<<.LabelMatchers>>", 'receiver="printer"')
+            reply = fetch(prometheus, "/api/v1/query?" + urllib.parse.urlencode({"query": query}))
+            return [series["value"][1] for series in json.loads(reply)["data"]["result"]]
+
         shop.run("ask", "hop/1", "Pass")
+        for _ in range(3):  # one hangs, and two wait
+            shop.run("ask", "hop/2", "Pass", '{"route": ["hop/3"], "by": "job", "end": "wait"}')
         shop.cause("crash", 777)
         eventually(lambda: fires("TroupeCrashLoop", kind="cart/*"), "a crash loop")
         self.assertFalse(fires("TroupeDeadLetters", kind="other"))
+        eventually(lambda: jobs_for_the_autoscaler() == ["3"], "jobs that wait or run")
         shop.cause("lost")
         server.sql(SLOW_COMMITS)
         eventually(lambda: fires("TroupeDeadLetters", kind="other"), "dead letters")

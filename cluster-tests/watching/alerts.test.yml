@@ -41,3 +41,62 @@ tests:
           - { labels: '{alertname="TroupeDeadLetters"}', value: 1 }
           - { labels: '{alertname="TroupeAsksFail"}', value: 1 }
           - { labels: '{alertname="TroupeDeliveriesPileUp"}', value: 1 }
+  - name: healthy work raises no alert
+    interval: 1m
+    input_series:
+      # One node has the waiting jobs, and another one the running job.
+      - { series: 'troupe_work_waiting{receiver="long",instance="a",pod="a"}', values: 900x25 }
+      - { series: 'troupe_work_failing{receiver="long",instance="a",pod="a"}', values: 0x25 }
+      - { series: 'troupe_work_running{receiver="long",instance="a",pod="a"}', values: 0x25 }
+      - { series: 'troupe_work_running{receiver="long",instance="b",pod="b"}', values: 1x25 }
+      - { series: 'troupe_work_oldest_seconds{receiver="long"}', values: 0+60x25 }
+      # No job is seen running, and one attempt in fifty fails.
+      - { series: 'troupe_work_waiting{receiver="quick"}', values: 5x25 }
+      - { series: 'troupe_work_failing{receiver="quick"}', values: 2x25 }
+      - { series: 'troupe_work_running{receiver="quick"}', values: 0x25 }
+      - { series: 'troupe_work_ended_total{receiver="quick",outcome="replied"}', values: 0+1000x25 }
+      - { series: 'troupe_work_failed_attempts_total{receiver="quick"}', values: 0+20x25 }
+      # Its workers start within three minutes, and fail once.
+      - { series: 'troupe_work_waiting{receiver="late"}', values: 0 9 9 9 0x21 }
+      - { series: 'troupe_work_failing{receiver="late"}', values: 0x25 }
+      - { series: 'troupe_work_failed_attempts_total{receiver="late"}', values: 0x4 500x20 }
+      - { series: 'troupe_condition{code="jobs_stuck"}', values: 0x25 }
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[25m])
+        eval_time: 25m
+        exp_samples: []
+  - name: troubled work raises one alert for each cause
+    interval: 1m
+    input_series:
+      - { series: 'troupe_condition{code="jobs_stuck",instance="a"}', values: 1x25 }
+      - { series: 'troupe_work_oldest_seconds{receiver="old",instance="a"}', values: 7200x25 }
+      - { series: 'troupe_work_oldest_seconds{receiver="old",instance="b"}', values: 3600x25 }
+      - { series: 'troupe_work_waiting{receiver="absent",instance="a"}', values: 9x25 }
+      - { series: 'troupe_work_failing{receiver="absent",instance="a"}', values: 0x25 }
+      - { series: 'troupe_work_running{receiver="absent",instance="a"}', values: 0x25 }
+      - { series: 'troupe_work_running{receiver="absent",namespace="other"}', values: 4x25 }
+      # No job has ever replied.
+      - { series: 'troupe_work_waiting{receiver="broken"}', values: 0x25 }
+      - { series: 'troupe_work_failing{receiver="broken"}', values: 9x25 }
+      - { series: 'troupe_work_failed_attempts_total{receiver="broken"}', values: 0+9x25 }
+      - { series: 'troupe_work_failed_attempts_total{receiver="flaky"}', values: 0+50x25 }
+      - { series: 'troupe_work_ended_total{receiver="flaky",outcome="replied"}', values: 0+100x25 }
+    promql_expr_test:
+      - expr: count by (alertname, receiver) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="TroupeJobsStuck"}', value: 1 }
+          - { labels: '{alertname="TroupeWorkOld",receiver="old"}', value: 1 }
+          - { labels: '{alertname="TroupeWorkStalled",receiver="absent"}', value: 1 }
+          - { labels: '{alertname="TroupeWorkFailing",receiver="broken"}', value: 1 }
+          - { labels: '{alertname="TroupeWorkFailing",receiver="flaky"}', value: 1 }
+    alert_rule_test:
+      - alertname: TroupeWorkOld
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { receiver: old, severity: warning }
+            exp_annotations:
+              summary: Work for old is unfinished after 2h 0m 0s
+              description: >-
+                'troupe work ls --older 30m' lists it. Cancel jobs that hang, and give them a timeout.
+                If they only wait, add workers.

@@ -65,3 +65,53 @@ groups:
         annotations:
           summary: "{{ $value }} messages of deliver() wait on {{ $labels.instance }}"
           description: "'troupe events' shows those that fail."
+      - alert: TroupeJobsStuck
+        expr: troupe_condition{code="jobs_stuck"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Too many jobs on {{ $labels.instance }} go on after they were asked to stop"
+          description: >-
+            Their threads ignore the stop token, and /livez fails. 'troupe status' shows the reason.
+            Restart the node, and make the handler check JobContext::stop_requested().
+      # The node of a sender counts its work, so these rules add up the nodes of a cluster. They name
+      # the labels to keep, because Kubernetes gives each pod several of its own.
+      - alert: TroupeWorkOld
+        expr: max by (cluster, namespace, job, receiver) (troupe_work_oldest_seconds) > 1800
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Work for {{ $labels.receiver }} is unfinished after {{ $value | humanizeDuration }}"
+          description: >-
+            'troupe work ls --older 30m' lists it. Cancel jobs that hang, and give them a timeout.
+            If they only wait, add workers.
+      - alert: TroupeWorkFailing
+        # More than ten attempts, and more than one for each ten replies.
+        expr: >-
+          sum by (cluster, namespace, job, receiver) (increase(troupe_work_failed_attempts_total[5m])) > 10
+          unless
+          sum by (cluster, namespace, job, receiver) (increase(troupe_work_failed_attempts_total[5m])) * 10
+          <= sum by (cluster, namespace, job, receiver) (increase(troupe_work_ended_total{outcome="replied"}[5m]))
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Work for {{ $labels.receiver }} keeps failing"
+          description: >-
+            'troupe work ls --failing' shows the errors. When the cause is mended,
+            'troupe work retry --failing' ends the pauses.
+      - alert: TroupeWorkStalled
+        # Quick jobs and deliveries are seldom seen running, so an end or a failure counts as a run.
+        expr: >-
+          sum by (cluster, namespace, job, receiver) (troupe_work_waiting + troupe_work_failing) > 0
+          unless on (cluster, namespace, job, receiver) (
+            troupe_work_running > 0
+            or increase(troupe_work_ended_total[5m]) > 0
+            or increase(troupe_work_failed_attempts_total[5m]) > 0
+          )
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Work waits for {{ $labels.receiver }}, and none of it runs"
+          description: >-
+            'troupe why' with this name says whether any node has a worker for it. If none has,
+            start one, or cancel the work with 'troupe work cancel --to' and the name.
