@@ -6,6 +6,7 @@ import axe from "axe-core";
 import { chromium } from "playwright-core";
 
 const WAIT_MS = 60_000;
+export const MARKUP = `<img/src=x/onerror=alert(1)><b>"'&amp;$(echo)?a=%41#/../b`;
 export const given = JSON.parse(process.env.TROUPE_GIVEN);
 
 function findChromium() {
@@ -58,6 +59,17 @@ export const card = (page, name) => page.getByRole("region", { name, exact: true
 
 /** Waits until a part of the page has this text. */
 export const shows = (part, hasText) => part.filter({ hasText }).first().waitFor();
+
+export async function tabTo(page, target) {
+  for (let presses = 0; !(await target.evaluate((one) => one === document.activeElement)); ++presses) {
+    assert(presses < 30, "the Tab key does not reach it");
+    await page.keyboard.press("Tab");
+  }
+}
+
+export async function refreshed(page) {
+  for (let round = 0; round < 2; ++round) await page.waitForRequest(/Status/);
+}
 
 /** Checks what is on the screen with axe-core, in light and dark, and that it fits a phone. */
 export async function review(page, name) {

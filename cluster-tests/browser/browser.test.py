@@ -45,6 +45,10 @@ class Browser(StoreTest):
         slow_down = [str(TOOLS / "psql"), "-Xqc", SLOW_COMMITS, server.url()]
         browse("incidents.test.js", shop.nodes[0], actors=ACTORS, slowDown=slow_down)
 
+    def test_work(self) -> None:
+        node = Shop(self, count=1).nodes[0]
+        browse("work.test.js", node, troupe=str(PROGRAMS / "troupe"), address=node.address())
+
     def test_auction(self):
         def start(name, *flags):
             return Node(self, name, "--store", "store", *flags, program="examples/auction").ready()

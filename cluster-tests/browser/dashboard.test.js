@@ -1,26 +1,15 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { ask, card, given, inBrowser, review, shows } from "./browser.js";
+import { ask, card, given, inBrowser, MARKUP, refreshed, review, shows, tabTo } from "./browser.js";
 
-const MARKUP = `<img/src=x/onerror=alert(1)><b>"'&amp;$(echo)?a=%41#/../b`;
 const actorPage = (name) => `/#actor?${new URLSearchParams({ name })}`;
-
-async function tabTo(page, target) {
-  for (let presses = 0; !(await target.evaluate((one) => one === document.activeElement)); ++presses) {
-    assert(presses < 30, "the Tab key does not reach it");
-    await page.keyboard.press("Tab");
-  }
-}
-
-async function refreshed(page) {
-  for (let round = 0; round < 2; ++round) await page.waitForRequest(/Status/);
-}
 
 inBrowser("The dashboard", {
   async "shows an empty cluster, with a key for each screen"(page) {
     await page.goto("/");
     await shows(card(page, "Nodes"), /n1\s*up/);
-    for (const [key, title] of [["2", "Kinds"], ["3", "Events"], ["4", "Names"], ["1", "Nodes"]]) {
+    const screens = [["2", "Kinds"], ["3", "Events"], ["4", "Names"], ["5", "Failures"], ["1", "Nodes"]];
+    for (const [key, title] of screens) {
       await page.keyboard.press(key);
       await card(page, title).waitFor();
       await review(page, `empty-${key}`);

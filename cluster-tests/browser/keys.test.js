@@ -18,6 +18,10 @@ inBrowser("With keys, the dashboard", {
     await shows(card(page, "Stored state"), "operate");
     await page.getByRole("button", { name: "Ask" }).click();
     await shows(page.locator("output"), /not run.*operate/);
+    await page.goto("/#work");
+    await shows(card(page, "List"), "No job, delivery or reminder fits.");
+    await page.goto("/#actor?name=counter/1");
+    await card(page, "Now").waitFor();
     await page.getByRole("button", { name: "Sign out" }).click();
     await page.getByLabel("Token").waitFor();
     assert.equal(await card(page, "Now").count(), 0);

@@ -1,11 +1,14 @@
 // The screen of one actor, and the search for it.
 import { askForm } from "./ask_form.js";
+import { backlogOf } from "./backlog.js";
+import { backlogCard, incomplete } from "./backlog_parts.js";
 import { h } from "./dom.js";
 import { command, count, duration, indented, words } from "./format.js";
 import { ask, control, Failure, orFailure } from "./gateway.js";
 import { actorLink, address, badge, banner, card, kindLink, note, table } from "./parts.js";
 import { eventTable } from "./problems.js";
 import { ancestors, chainOfWaits, supervisionTree } from "./tree.js";
+import { runningCard } from "./work.js";
 /** @import { Child } from "./dom.js" */
 /** @import { Replies, WhyReply } from "./protocol.js" */
 
@@ -30,21 +33,33 @@ function verdict(why) {
       value && h("div", {}, h("dt", {}, name), h("dd", {}, value)))));
 }
 
-/** @param {WhyReply} why */
-function pendingWork({ deliveries, reminders }) {
+/** The work that others have for this actor. @param {WhyReply} why @param {string} name */
+function receivedWork({ work, running_jobs: jobs, unknown }, name) {
+  const total = Math.max(work?.running ?? 0, jobs.length);
+  return [
+    incomplete(unknown),
+    work && backlogCard(backlogOf(work, jobs, unknown.length > 0)),
+    jobs.length > 0 && runningCard({ jobs, total, unanswered: [] }, name),
+  ];
+}
+
+/** @param {WhyReply} why @param {string} sender */
+function pendingWork({ deliveries, reminders }, sender) {
+  const link = () => h("a", { href: address("work", { sender }) }, "Show the work");
   return [
     deliveries.length > 0 && card("Deliveries", table(deliveries, (row) => row.to, [
       ["To", (row) => actorLink(row.to)],
       ["Waiting", (row) => count(row.count), "number"],
       ["Oldest", (row) => `${row.message}, ${duration(row.age_ms)}`],
       ["Last failure", (row) => row.failure, "prose"],
-    ])),
+    ]), link()),
     reminders.length > 0 && card("Reminders", table(reminders, (row) => row.message + row.key, [
       ["Message", (row) => row.message],
       ["Key", (row) => row.key],
       ["Due", (row) => row.time],
+      ["Schedule", (row) => row.schedule],
       ["Last failure", (row) => row.failure, "prose"],
-    ])),
+    ]), link()),
   ];
 }
 
@@ -110,6 +125,7 @@ export function actorScreen({ name = "", after = "" }) {
         return [banner("warn", why.message), events.length > 0 && eventCard, await search()];
       }
       return [
+        ...(isExplained ? receivedWork(why, name) : []),
         h("div", { class: "columns" },
           h("div", { class: "stack" },
             card("Now", isExplained ? verdict(why) : note(why.message)),
@@ -117,7 +133,7 @@ export function actorScreen({ name = "", after = "" }) {
             tree,
             card("Stored state", state)),
           card("Ask", askForm(name), h("span", { class: "quiet" }, "An empty field has its default."))),
-        ...(isExplained ? pendingWork(why) : []),
+        ...(isExplained ? pendingWork(why, name) : []),
         eventCard,
       ];
     },

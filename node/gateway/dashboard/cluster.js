@@ -1,9 +1,11 @@
-// The screen of the nodes and their history.
+// The screen of the nodes, their history and their backlog.
+import { loadBacklogs } from "./backlog.js";
+import { backlogTable } from "./backlog_parts.js";
 import { h } from "./dom.js";
 import { command, count, duration } from "./format.js";
 import { control, Failure, orFailure } from "./gateway.js";
 import { historyChart } from "./history_chart.js";
-import { badge, card, note, table } from "./parts.js";
+import { address, badge, card, note, table } from "./parts.js";
 import { supervisionTree } from "./tree.js";
 /** @import { HistoryPoint, MemberRow, Replies } from "./protocol.js" */
 
@@ -30,6 +32,15 @@ function nodes(members) {
   ], "This node has not joined a cluster yet.");
 }
 
+/** @param {Awaited<ReturnType<typeof loadBacklogs>> | Failure} work */
+function backlog(work) {
+  if (work instanceof Failure) return note(`Unknown: ${work.message}`);
+  const shown = work.backlogs.filter((one) => one.load.is_pool || one.state !== "idle");
+  if (work.unknown.length === 0) return backlogTable(shown, "No job or delivery waits.");
+  return [...(shown.length > 0 ? backlogTable(shown) : []),
+    h("p", { class: "padded warn" }, `There may be more work than is shown. ${work.unknown.join(" ")}`)];
+}
+
 /** @param {Replies["Tree"] | Failure} reply */
 function trees(reply) {
   const none = note("No named actor has started another one.");
@@ -43,11 +54,12 @@ export function clusterScreen() {
     title: "Cluster",
     command: command("status"),
     async load(status) {
-      const [{ members }, history, tree] = await Promise.all([
-        status, orFailure(control("History")), orFailure(control("Tree")),
+      const [{ members }, history, tree, work] = await Promise.all([
+        status, orFailure(control("History")), orFailure(control("Tree")), orFailure(loadBacklogs()),
       ]);
       return [
         history instanceof Failure ? card("History", note(history.message)) : charts(history.points),
+        card("Backlog", backlog(work), h("a", { href: address("work") }, "Show the work")),
         card("Nodes", nodes(members)),
         card("Supervision trees", trees(tree)),
       ];

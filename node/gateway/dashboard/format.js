@@ -11,6 +11,9 @@ export function count(value) {
   return value.toLocaleString("en", { maximumFractionDigits: value < 10 ? 1 : 0 });
 }
 
+/** "1 job", "2 deliveries". @param {number} value @param {string} noun */
+export const plural = (value, noun) => `${count(value)} ${value === 1 ? noun : `${noun.replace(/y$/, "ie")}s`}`;
+
 /** @param {number} ms */
 export function duration(ms) {
   if (ms <= 0) return ms < 0 ? UNKNOWN : "0 ms";

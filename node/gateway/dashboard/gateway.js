@@ -46,8 +46,8 @@ export async function ask(name, message, body, seconds = TIMEOUT_S) {
  * @template {keyof Replies} Message
  * @param {Message} message @param {object} fields @returns {Promise<Replies[Message]>}
  */
-export async function control(message, fields = {}) {
-  return JSON.parse(await ask("system/control", message, JSON.stringify(fields)));
+export async function control(message, fields = {}, seconds = TIMEOUT_S) {
+  return JSON.parse(await ask("system/control", message, JSON.stringify(fields), seconds));
 }
 
 /**

@@ -1,8 +1,15 @@
-// One figure of the history: its latest value, and a chart.
+// Charts of figures over time.
 import { h } from "./dom.js";
 import { clock, count, duration } from "./format.js";
 /** @import { Chart, ChartOptions } from "chart.js" */
 /** @import { HistoryPoint } from "./protocol.js" */
+
+/**
+ * @typedef {object} Line
+ * @property {string} label empty if the chart has no other line
+ * @property {string} tone
+ * @property {[unixMs: number, value: number][]} points a negative value is unknown, and leaves a gap
+ */
 
 const MINUTE_MS = 60_000;
 /** @type {typeof Chart | undefined} */
@@ -12,7 +19,7 @@ const Library = Reflect.get(window, "Chart");
 const formatOf = (figure) => (figure.endsWith("_ms") ? duration : count);
 
 class HistoryChart extends HTMLElement {
-  static observedAttributes = ["data-points"];
+  static observedAttributes = ["data-lines"];
   /** @type {Chart<"line"> | undefined} */
   #chart;
 
@@ -35,23 +42,33 @@ class HistoryChart extends HTMLElement {
 
   #draw = () => {
     if (!this.#chart) return;
-    /** @type {[number, number][]} */
-    const points = JSON.parse(this.dataset.points ?? "[]");
-    const { color } = getComputedStyle(this);
+    /** @type {Line[]} */
+    const lines = JSON.parse(this.dataset.lines ?? "[]");
+    this.#chart.data.datasets = lines.map((line) => this.#dataset(line));
+    const points = lines[0]?.points ?? [];
+    const max = points.at(-1)?.[0] ?? Date.now();
+    const min = Math.min(points[0]?.[0] ?? max, max - 2 * MINUTE_MS);
+    this.#chart.options = this.#options(min, max, getComputedStyle(this.#chart.canvas));
+    this.#chart.update();
+  };
+
+  /** @param {Line} line */
+  #dataset({ label, tone, points }) {
+    // Only an element resolves a colour that depends on the theme.
+    const sample = this.appendChild(h("span", { class: tone }));
+    const { color } = getComputedStyle(sample);
+    sample.remove();
     const isKnown = (/** @type {number} */ place) => points[place]?.[1] >= 0;
-    this.#chart.data.datasets = [{
+    return {
+      label,
       data: points.map(([x, y]) => ({ x, y: y < 0 ? NaN : y })),
       borderColor: color,
       backgroundColor: color.replace("rgb(", "rgba(").replace(")", ", 0.12)"),
       borderWidth: 2,
       pointRadius: points.map((_, place) => (isKnown(place - 1) || isKnown(place + 1) ? 0 : 2)),
       fill: true,
-    }];
-    const max = points.at(-1)?.[0] ?? Date.now();
-    const min = Math.min(points[0]?.[0] ?? max, max - 2 * MINUTE_MS);
-    this.#chart.options = this.#options(min, max, getComputedStyle(this.#chart.canvas));
-    this.#chart.update();
-  };
+    };
+  }
 
   /**
    * @param {number} min @param {number} max @param {CSSStyleDeclaration} style
@@ -70,7 +87,7 @@ class HistoryChart extends HTMLElement {
           displayColors: false,
           callbacks: {
             title: ([item]) => (item ? clock(item.parsed.x) : ""),
-            label: (item) => format(item.parsed.y),
+            label: (item) => `${format(item.parsed.y)} ${item.dataset.label}`,
           },
         },
       },
@@ -91,7 +108,15 @@ class HistoryChart extends HTMLElement {
 }
 customElements.define("history-chart", HistoryChart);
 
+/** @param {Line[]} lines @param {string} description for those who cannot see it */
+export function lineChart(lines, description, figure = "") {
+  return h("history-chart", {
+    role: "img", "aria-label": description, "data-figure": figure, "data-lines": JSON.stringify(lines),
+  });
+}
+
 /**
+ * One figure of the history: its latest value, and its chart.
  * @param {string} title @param {HistoryPoint[]} points @param {keyof HistoryPoint} figure
  * @param {string} tone
  */
@@ -101,11 +126,6 @@ export function historyChart(title, points, figure, tone) {
   return h("section", { class: "card padded", "aria-label": title },
     h("h2", {}, title),
     h("p", { class: "figure" }, format(values.at(-1) ?? -1)),
-    h("history-chart", {
-      class: tone,
-      role: "img",
-      "aria-label": `The highest value in ten minutes was ${format(Math.max(0, ...values))}`,
-      "data-figure": figure,
-      "data-points": JSON.stringify(points.map((point) => [point.unix_ms, point[figure]])),
-    }));
+    lineChart([{ label: "", tone, points: points.map((point) => [point.unix_ms, point[figure]]) }],
+      `The highest value in ten minutes was ${format(Math.max(0, ...values))}`, figure));
 }

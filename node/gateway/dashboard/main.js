@@ -7,6 +7,7 @@ import { control, Failure } from "./gateway.js";
 import { address, banner, tab, toneOf } from "./parts.js";
 import { problemsScreen } from "./problems.js";
 import { topScreen } from "./top.js";
+import { workScreen } from "./work.js";
 /** @import { EventRow, StatusReply } from "./protocol.js" */
 
 const REFRESH_MS = 1000;
@@ -16,6 +17,7 @@ const SCREENS = [
   { path: "top", label: "Top", open: topScreen },
   { path: "problems", label: "Problems", open: problemsScreen },
   { path: "actor", label: "Actor", open: actorScreen },
+  { path: "work", label: "Work", open: workScreen },
 ];
 
 /** @param {string} id */
@@ -151,7 +153,8 @@ part("dark").addEventListener("click", () => {
   applyTheme();
 });
 addEventListener("keydown", (event) => {
-  const isTyping = event.target instanceof Element && event.target.matches("input, select, textarea");
+  const isTyping = event.target instanceof Element &&
+    event.target.matches("input:not([type=checkbox]), select, textarea, dialog, dialog *");
   if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
   const chosen = SCREENS[Number(event.key) - 1];
   if (chosen) location.assign(address(chosen.path));

@@ -13,15 +13,17 @@ import { count, words } from "./format.js";
 
 const TONES = Object.entries({
   good: ["up", "running", "idle", "busy"],
-  quiet: ["asleep", "stopped", "node"],
-  bad: ["failure", "given up", "stuck", "gone", "ended", "suspect", "paused", "store failing"],
+  quiet: ["asleep", "stopped", "node", "waiting"],
+  accent: ["working"],
+  bad: ["failure", "given up", "stuck", "gone", "ended", "suspect", "paused", "store failing",
+    "stalled", "failing", "overdue", "jobs stuck"],
 });
 
 /** @param {string} state */
 export const toneOf = (state) => TONES.find(([, all]) => all.includes(words(state)))?.[0] ?? "warn";
 
 /** @param {string} state */
-export const badge = (state) => h("span", { class: `badge ${toneOf(state)}` }, words(state));
+export const badge = (state, tone = toneOf(state)) => h("span", { class: `badge ${tone}` }, words(state));
 
 /** @param {...Child} text */
 export const note = (...text) => h("p", { class: "padded quiet" }, text);
@@ -56,10 +58,12 @@ export function card(title, content, aside) {
     h("div", { class: "card-head" }, h("h2", {}, title), aside), content);
 }
 
+/** @typedef {"number" | "prose" | "text" | "select"} ColumnStyle `text` takes all the room that is left */
+
 /**
  * @template Row
  * @param {Row[]} rows @param {(row: Row) => string} key
- * @param {[title: string, cell: (row: Row) => Child | Child[], style?: "number" | "prose"][]} columns
+ * @param {[title: string, cell: (row: Row) => Child | Child[], style?: ColumnStyle][]} columns
  * @param {string} empty stands in the place of a table without rows
  */
 export function table(rows, key, columns, empty = "") {

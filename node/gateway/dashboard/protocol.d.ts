@@ -1,4 +1,4 @@
-// The fields of node/control_protocol.hpp and node/watch_protocol.hpp that the page shows.
+// The fields of node/control_protocol.hpp, watch_protocol.hpp and work_protocol.hpp that the page shows.
 
 export interface Condition { code: string; since_ms: number; text: string }
 export interface MemberRow {
@@ -28,13 +28,38 @@ export interface HistoryPoint {
   unix_ms: number; messages_per_second: number; failures_per_second: number;
   lost_per_second: number; commit_ms: number;
 }
+export interface ReceiverLoad {
+  receiver: string; is_pool: boolean; waiting: number; running: number; failing: number;
+  oldest_ms: number; failed_attempts: number; outcomes: { reason: string; count: number }[];
+}
+interface WorkFacts {
+  id: string; receiver: string; sender: string; message: string; key: string;
+  node: string; running_ms: number; done: number; total: number; quiet_ms: number;
+}
+export interface RunningJob extends WorkFacts { attempt: number; is_stopping: boolean }
+export interface WorkRow extends WorkFacts {
+  kind: string; state: string; priority: number; age_ms: number; attempts: number;
+  attempts_max: number; timeout_ms: number; failure: string; next_ms: number; schedule: string;
+  is_overdue: boolean; is_cancelled: boolean;
+}
+export interface FailureGroup {
+  receiver: string; message: string; text: string; example: string; count: number;
+}
+export interface WorkFilter {
+  ids?: string[]; kind?: string; receiver?: string; sender?: string; key?: string; message?: string;
+  failure?: string; waiting?: boolean; running?: boolean; failing?: boolean; overdue?: boolean;
+  older_ms?: number; quiet_ms?: number;
+}
+interface Gaps { unanswered: string[]; unknown: string[] }
+interface WorkChange extends Gaps { matched: number; changed: number; examples: WorkRow[] }
 export interface WhyReply {
   where: NameRow; state: string; verdict: string; type: string; store_problem: string;
   mailbox_messages: number; mailbox_messages_max: number;
   last_end: { reason: string; text: string; ago_ms: number } | null;
   chain: { name: string; node: string; state: string; verdict: string }[];
   deliveries: { to: string; count: number; message: string; age_ms: number; failure: string }[];
-  reminders: { message: string; key: string; time: string; failure: string }[];
+  reminders: { message: string; key: string; time: string; schedule: string; failure: string }[];
+  work: ReceiverLoad | null; running_jobs: RunningJob[]; unknown: string[];
 }
 export interface StatusReply {
   cluster: string; node: string; members: MemberRow[]; unanswered: string[];
@@ -49,4 +74,13 @@ export interface Replies {
   List: { names: NameRow[]; next: string };
   Why: WhyReply;
   Describe: { kind: KindRow };
+  WorkLoad: { receivers: ReceiverLoad[]; unanswered: string[] };
+  RunningJobs: { jobs: RunningJob[]; total: number; unanswered: string[] };
+  ListWork: Gaps & {
+    rows: WorkRow[]; next: string; total: number; receivers: { receiver: string; kind: string }[];
+    failures: FailureGroup[];
+  };
+  ShowWork: { body: string };
+  RetryWork: WorkChange;
+  CancelWork: WorkChange;
 }

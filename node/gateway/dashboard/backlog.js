@@ -1,0 +1,139 @@
+// The backlog of each receiver, what holds it up, and its history since the page was opened.
+import { count, duration, plural } from "./format.js";
+import { control, Failure, orFailure } from "./gateway.js";
+/** @import { ReceiverLoad, RunningJob } from "./protocol.js" */
+
+/** A job that reports no progress for so long may hang. */
+export const QUIET_MS = 60_000;
+/** Younger work has not had the time to begin. */
+const STALLED_MS = 10_000;
+const RUNNING_JOBS_MAX = 500;
+const HISTORY_MS = 600_000;
+const STEP_MS = 5000;
+const GAP_MS = 15_000;
+const RATE_MS = 30_000;
+/** The worst first. */
+const STATES = ["stalled", "failing", "no progress", "unknown", "working", "idle"];
+
+/**
+ * @typedef {Record<"unixMs" | "waiting" | "running" | "failing" | "ended" | "failed", number>} Sample
+ *   `ended` and `failed` are counters. All figures are -1 while they are unknown.
+ * @typedef {{state: string, text: string, filter: Record<string, string>}} Cause
+ *   `filter` has the options of the screen Work that show the work in question.
+ * @typedef {object} Backlog
+ * @property {ReceiverLoad} load
+ * @property {boolean} isPartial a node did not answer, so the figures are lower bounds
+ * @property {Sample[]} history
+ * @property {number} endedPerSecond -1 if unknown
+ * @property {Cause[]} causes the worst first
+ * @property {string} state
+ */
+
+/** @type {Map<string, Sample[]>} */
+const histories = new Map();
+
+/** @param {number} unixMs @returns {Sample} */
+const gapAt = (unixMs) => ({ unixMs, waiting: -1, running: -1, failing: -1, ended: -1, failed: -1 });
+
+/** Keeps a sample of each 5 s, and the latest. @param {ReceiverLoad} load @param {boolean} isPartial */
+function record({ receiver, waiting, running, failing, outcomes, failed_attempts: failed }, isPartial) {
+  const unixMs = Date.now();
+  const history = (histories.get(receiver) ?? []).filter((one) => unixMs - one.unixMs < HISTORY_MS);
+  const [before, last] = [history.at(-2), history.at(-1)];
+  if (before && last && last.unixMs - before.unixMs < STEP_MS) history.pop();
+  if (last && unixMs - last.unixMs > GAP_MS) history.push(gapAt(last.unixMs + 1));
+  const ended = outcomes.reduce((sum, outcome) => sum + outcome.count, 0);
+  // A partial figure would draw a silent node as work that was done.
+  history.push(isPartial ? gapAt(unixMs) : { unixMs, waiting, running, failing, ended, failed });
+  histories.set(receiver, history);
+  return history;
+}
+
+/** Of the last 30 s; -1 if unknown. @param {Sample[]} history @param {"ended" | "failed"} counter */
+function perSecond(history, counter) {
+  const last = history[history.length - 1];
+  // A counter falls when a node leaves. Only what follows the last fall or gap can be compared.
+  const start = history.findLastIndex((one, place) => one[counter] < 0 ||
+    one[counter] > history[place + 1]?.[counter] || last.unixMs - one.unixMs > RATE_MS);
+  const first = history[start + 1];
+  if (!first || last.unixMs - first.unixMs < 1000) return -1;
+  return (last[counter] - first[counter]) * 1000 / (last.unixMs - first.unixMs);
+}
+
+/** @param {ReceiverLoad} load @param {RunningJob[]} jobs @returns {Cause | false} */
+function quietJobs(load, jobs) {
+  const quiet = jobs.filter((job) => job.quiet_ms >= QUIET_MS);
+  const all = Math.max(load.running, jobs.length);
+  const time = duration(Math.min(...quiet.map((job) => job.quiet_ms)));
+  const share = `${jobs.length < all ? "At least " : ""}${count(quiet.length)} of ${count(all)}`;
+  return quiet.length > 0 && {
+    state: quiet.length === all && load.waiting > 0 ? "stalled" : "no progress",
+    text: `${share} running jobs reported no progress for ${time}`,
+    filter: { state: "quiet" },
+  };
+}
+
+/** @param {ReceiverLoad} load @param {number} endedPerSecond @returns {Cause | false} */
+function standstill({ is_pool: isPool, waiting, running, oldest_ms: oldest }, endedPerSecond) {
+  if (waiting === 0 || running > 0 || endedPerSecond > 0) return false;
+  return oldest >= (isPool ? STALLED_MS : QUIET_MS) && {
+    state: "stalled",
+    text: isPool ? `No job runs, with ${count(waiting)} waiting` : `A delivery has waited for ${duration(oldest)}`,
+    filter: { state: "waiting" },
+  };
+}
+
+/** @param {ReceiverLoad} load @param {number} failedPerSecond @returns {Cause | false} */
+function failures({ is_pool: isPool, failing }, failedPerSecond) {
+  const text = failing > 0
+    ? `${plural(failing, isPool ? "job" : "delivery")} failed and will be tried again`
+    : `${count(failedPerSecond * 60)} attempts a minute fail`;
+  return (failing > 0 || failedPerSecond > 0) && { state: "failing", text, filter: { state: "failing" } };
+}
+
+/** @param {{state: string}} a @param {{state: string}} b */
+const worseFirst = (a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state);
+
+/**
+ * Adds the figures to the receiver's history, and judges them.
+ * @param {ReceiverLoad} load @param {RunningJob[] | undefined} jobs of this receiver, if known
+ * @param {boolean} isPartial @returns {Backlog}
+ */
+export function backlogOf(load, jobs, isPartial) {
+  const history = record(load, isPartial);
+  const endedPerSecond = perSecond(history, "ended");
+  const causes = [
+    quietJobs(load, jobs ?? []),
+    !isPartial && standstill(load, endedPerSecond),
+    failures(load, perSecond(history, "failed")),
+  ].filter((cause) => cause !== false).sort(worseFirst);
+  const isKnown = !isPartial && (jobs !== undefined || load.running === 0);
+  const calm = load.waiting + load.running > 0 || endedPerSecond > 0 ? "working" : "idle";
+  const state = causes[0]?.state ?? (isKnown ? calm : "unknown");
+  return { load, isPartial, history, endedPerSecond, causes, state };
+}
+
+/** Whether a name fits a filter: a whole name, or a prefix and `*`. @param {string} name @param {string} wanted */
+export function isReceiver(name, wanted) {
+  return wanted.endsWith("*") ? name.startsWith(wanted.slice(0, -1)) : !wanted || name === wanted;
+}
+
+/** @param {string[]} nodes */
+export const silentNodes = (nodes) =>
+  nodes.length > 0 ? [`No figures from ${[...new Set(nodes)].join(", ")}.`] : [];
+
+/**
+ * Asks only for counters and running jobs, so its cost does not grow with the backlog.
+ * `unknown` has sentences on what is missing.
+ * @param {string} receiver a filter
+ */
+export async function loadBacklogs(receiver = "") {
+  const [loads, running] = await Promise.all([
+    control("WorkLoad"), orFailure(control("RunningJobs", { receiver, limit: RUNNING_JOBS_MAX })),
+  ]);
+  const unanswered = [...loads.unanswered, ...(running instanceof Failure ? [] : running.unanswered)];
+  const jobs = running instanceof Failure ? undefined : Map.groupBy(running.jobs, (job) => job.receiver);
+  const backlogs = loads.receivers.filter((load) => isReceiver(load.receiver, receiver))
+    .map((load) => backlogOf(load, jobs && (jobs.get(load.receiver) ?? []), unanswered.length > 0));
+  return { backlogs: backlogs.sort(worseFirst), running, unknown: silentNodes(unanswered) };
+}

@@ -1,0 +1,177 @@
+// Retries and cancels work: the selection, the buttons, and the dialog that confirms them.
+//
+// A refresh keeps the elements that are shown, with their old listeners. So the buttons carry their
+// order in attributes, and the document listens. The selection is the checked boxes themselves.
+import { silentNodes } from "./backlog.js";
+import { h } from "./dom.js";
+import { count, plural } from "./format.js";
+import { control, Failure, orFailure } from "./gateway.js";
+import { banner } from "./parts.js";
+/** @import { Child } from "./dom.js" */
+/** @import { Replies, WorkFilter } from "./protocol.js" */
+
+const TIMEOUT_S = 30;
+const EXAMPLES_MAX = 5;
+const BOXES = "input[data-selects]";
+
+/** @typedef {{message: "RetryWork" | "CancelWork", verb: string, past: string, effect: string}} Action */
+/** By the key that starts it. @type {Record<string, Action>} */
+const ACTIONS = {
+  r: {
+    message: "RetryWork", verb: "Retry", past: "Retried",
+    effect: "The pause after the last failure ends now.",
+  },
+  c: {
+    message: "CancelWork", verb: "Cancel", past: "Cancelled",
+    effect: "This cannot be undone. The sender of a job or delivery gets Undelivered, " +
+      "a running job is asked to stop, and a reminder is removed.",
+  },
+};
+
+let changes = 0;
+/** Grows with each retry or cancel, after which a list is out of date. */
+export const changeCount = () => changes;
+
+/** @param {string} id @param {string} label */
+export const selectBox = (id, label) => h("input", { type: "checkbox", "data-selects": id, "aria-label": label });
+
+/**
+ * @param {string} object follows the verb @param {WorkFilter} [filter] without one, the selection of the card
+ * @param {string} [subject] tells a screen reader which of many such buttons this is
+ */
+export function actionButtons(object, filter, subject) {
+  return Object.entries(ACTIONS).map(([key, { verb }]) => h("button", {
+    "data-action": key,
+    "data-filter": filter && JSON.stringify(filter),
+    "aria-label": subject && `${verb}: ${subject}`,
+  }, `${verb} ${object}`.trim()));
+}
+
+export const selectionButtons = () =>
+  [h("button", { "data-action": "select" }, "Select shown"), ...actionButtons("selected")];
+
+/** @typedef {Replies["CancelWork"]} Result */
+
+/** @param {Action} action @param {WorkFilter} filter @param {boolean} isDryRun */
+const apply = ({ message }, filter, isDryRun) =>
+  orFailure(control(message, { filter, is_dry_run: isDryRun }, TIMEOUT_S));
+
+/** @param {Result} result @param {WorkFilter} filter */
+function amount({ changed, examples }, filter) {
+  const isOneKind = examples.length === changed && new Set(examples.map((row) => row.kind)).size === 1;
+  return plural(changed, filter.kind || (isOneKind ? examples[0].kind : "item"));
+}
+
+/** @param {Result} result */
+function exampleList({ changed, examples }) {
+  const shown = examples.slice(0, EXAMPLES_MAX);
+  return h("ul", { class: "examples" },
+    shown.map((row) => h("li", { class: "line" },
+      h("span", { class: "name" }, `${row.message} ${row.key}`.trim()),
+      ` from ${row.sender} to ${row.receiver}, ${row.state}`, row.failure && `: ${row.failure}`)),
+    changed > shown.length && h("li", { class: "quiet" }, `and ${count(changed - shown.length)} more`));
+}
+
+/** @param {Result} result */
+function unreached({ unanswered, unknown }) {
+  const text = [...silentNodes(unanswered), ...unknown].join(" ");
+  return text && banner("warn", h("strong", {}, "More work may match. "), text);
+}
+
+/** @param {Result} result @param {Action} action */
+function unchanged({ matched, changed }, action) {
+  const why = action === ACTIONS.r ? "Matching, but not in a pause" : "Matching, but cancelled or ending already";
+  return matched > changed && h("p", {}, `${why}: ${count(matched - changed)}.`);
+}
+
+/** A modal dialog for one action. It leaves the document when it is closed. */
+class Dialog {
+  #element = h("dialog", { class: "card padded", "aria-labelledby": "dialog-title" });
+
+  constructor() {
+    this.#element.addEventListener("close", () => this.#element.remove());
+  }
+
+  get isOpen() {
+    return this.#element.open;
+  }
+
+  /**
+   * Opens the dialog if it is closed. The focus goes to the button that changes nothing.
+   * @param {string} title @param {Child[]} content @param {HTMLElement} [confirm]
+   */
+  say(title, content = [], confirm = undefined) {
+    const close = h("button", { "aria-describedby": "dialog-title" }, confirm ? "Back" : "Close");
+    close.addEventListener("click", () => this.#element.close());
+    this.#element.replaceChildren(h("div", { class: "stack" },
+      h("h2", { id: "dialog-title" }, title), content, h("div", { class: "buttons" }, close, confirm)));
+    if (!this.isOpen) document.body.appendChild(this.#element).showModal();
+    close.focus();
+  }
+}
+
+/** @param {Dialog} dialog @param {Action} action @param {WorkFilter} filter */
+async function carryOut(dialog, action, filter) {
+  dialog.say("Working …", [h("p", {}, "This goes on if you close the dialog.")]);
+  const done = await apply(action, filter, false);
+  ++changes;
+  if (!(done instanceof Failure)) {
+    return dialog.say(`${action.past} ${amount(done, filter)}`, [unchanged(done, action), unreached(done)]);
+  }
+  const title = done.outcome === "not_run" ? "Nothing was changed" : "It is unknown how much was changed";
+  dialog.say(title, [banner("bad", done.message), h("p", {}, "You can repeat it.")]);
+}
+
+/** Counts with a dry run, and asks. @param {Action} action @param {WorkFilter} filter */
+async function confirmAction(action, filter) {
+  const dialog = new Dialog();
+  // An empty list of ids would not narrow the filter.
+  if (filter.ids?.length === 0) return dialog.say("Select rows first");
+  dialog.say("Counting …");
+  const plan = await apply(action, filter, true);
+  if (!dialog.isOpen) return;
+  if (plan instanceof Failure) return dialog.say("Nothing was changed", [banner("bad", plan.message)]);
+  if (plan.changed === 0) {
+    const title = `Found nothing to ${action.verb.toLowerCase()}`;
+    return dialog.say(title, [unchanged(plan, action), unreached(plan)]);
+  }
+  const order = `${action.verb} ${amount(plan, filter)}`;
+  const confirm = h("button", { class: action === ACTIONS.c ? "danger" : "primary" }, order);
+  confirm.addEventListener("click", () => carryOut(dialog, action, filter));
+  dialog.say(`${order}?`, [
+    exampleList(plan), unchanged(plan, action), unreached(plan),
+    h("p", {}, action.effect, !filter.ids && " Work that comes to match before you confirm is included."),
+  ], confirm);
+}
+
+/** @param {Element} inside a card */
+const boxesAround = (inside) =>
+  /** @type {HTMLInputElement[]} */ ([...inside.closest("section")?.querySelectorAll(BOXES) ?? []]);
+
+/** @param {Element} inside a card @returns {WorkFilter} */
+const selectionAround = (inside) =>
+  ({ ids: boxesAround(inside).filter((box) => box.checked).map((box) => box.dataset.selects ?? "") });
+
+document.addEventListener("click", ({ target }) => {
+  if (!(target instanceof HTMLButtonElement && target.dataset.action)) return;
+  const { action, filter } = target.dataset;
+  if (action === "select") {
+    const boxes = boxesAround(target);
+    const checked = boxes.some((box) => !box.checked);
+    for (const box of boxes) box.checked = checked;
+  } else {
+    confirmAction(ACTIONS[action], filter ? JSON.parse(filter) : selectionAround(target));
+  }
+});
+
+document.addEventListener("keydown", (event) => {
+  const { target, key } = event;
+  if (!(target instanceof HTMLInputElement && target.matches(BOXES))) return;
+  if (event.ctrlKey || event.metaKey || event.altKey) return;
+  if (Object.hasOwn(ACTIONS, key)) confirmAction(ACTIONS[key], selectionAround(target));
+  if (key === "ArrowDown" || key === "ArrowUp") {
+    event.preventDefault();
+    const boxes = boxesAround(target);
+    boxes[boxes.indexOf(target) + (key === "ArrowDown" ? 1 : -1)]?.focus();
+  }
+});
