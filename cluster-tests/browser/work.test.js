@@ -153,6 +153,14 @@ inBrowser("With stuck jobs, the dashboard", {
     await shows(dialog(page), "Cancelled 1 job");
   },
 
+  async "warns if the text of a group is a part of another one"(page) {
+    await alter(page, "ListWork", ({ failures }) =>
+      failures.push({ ...failures[0], text: `${failures[0].text} in tray #`, example: "tray 2" }));
+    await page.goto("/#work");
+    await press(card(page, "Failures").locator("tbody tr").first(), "Cancel");
+    await shows(dialog(page), /includes other groups.*tray 2/);
+  },
+
   async "cancels a group of failures, and leaves the job that hangs"(page) {
     await page.goto("/#work");
     await press(card(page, "Failures"), "Cancel");

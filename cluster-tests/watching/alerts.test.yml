@@ -60,7 +60,7 @@ tests:
       - { series: 'troupe_work_waiting{receiver="late"}', values: 0 9 9 9 0x21 }
       - { series: 'troupe_work_failing{receiver="late"}', values: 0x25 }
       - { series: 'troupe_work_failed_attempts_total{receiver="late"}', values: 0x4 500x20 }
-      - { series: 'troupe_condition{code="jobs_stuck"}', values: 0x25 }
+      - { series: 'troupe_condition{code="jobs_stuck"}', values: 0 1 1 0x22 }
     promql_expr_test:
       - expr: count_over_time(ALERTS{alertstate="firing"}[25m])
         eval_time: 25m
@@ -98,5 +98,5 @@ tests:
             exp_annotations:
               summary: Work for old is unfinished after 2h 0m 0s
               description: >-
-                'troupe work ls --older 30m' lists it. Cancel jobs that hang, and give them a timeout.
+                'troupe work ls --older-than 30m' lists it. Cancel jobs that hang, and give them a timeout.
                 If they only wait, add workers.

@@ -67,13 +67,14 @@ groups:
           description: "'troupe events' shows those that fail."
       - alert: TroupeJobsStuck
         expr: troupe_condition{code="jobs_stuck"} == 1
-        for: 1m
-        labels: { severity: critical }
+        for: 5m
+        labels: { severity: warning }
         annotations:
-          summary: "Too many jobs on {{ $labels.instance }} go on after they were asked to stop"
+          summary: "Jobs on {{ $labels.instance }} go on after they were asked to stop"
           description: >-
-            Their threads ignore the stop token, and /livez fails. 'troupe status' shows the reason.
-            Restart the node, and make the handler check JobContext::stop_requested().
+            Each keeps a thread, and /livez fails when these reach their limit. 'troupe status' says
+            how many there are, and 'troupe why' of their pool names them. Restart the node, and make
+            the handler check JobContext::stop_requested().
       # The node of a sender counts its work, so these rules add up the nodes of a cluster. They name
       # the labels to keep, because Kubernetes gives each pod several of its own.
       - alert: TroupeWorkOld
@@ -83,7 +84,7 @@ groups:
         annotations:
           summary: "Work for {{ $labels.receiver }} is unfinished after {{ $value | humanizeDuration }}"
           description: >-
-            'troupe work ls --older 30m' lists it. Cancel jobs that hang, and give them a timeout.
+            'troupe work ls --older-than 30m' lists it. Cancel jobs that hang, and give them a timeout.
             If they only wait, add workers.
       - alert: TroupeWorkFailing
         # More than ten attempts, and more than one for each ten replies.
@@ -114,4 +115,4 @@ groups:
           summary: "Work waits for {{ $labels.receiver }}, and none of it runs"
           description: >-
             'troupe why' with this name says whether any node has a worker for it. If none has,
-            start one, or cancel the work with 'troupe work cancel --to' and the name.
+            start one, or cancel the work with 'troupe work cancel --receiver' and the name.

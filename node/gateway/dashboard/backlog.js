@@ -73,6 +73,15 @@ function quietJobs(load, jobs) {
   };
 }
 
+/**
+ * Such a handler may have outlived its job, so no filter finds it.
+ * @param {RunningJob[]} jobs @returns {Cause | false}
+ */
+function unstoppedJobs(jobs) {
+  const left = jobs.filter((job) => job.is_stopping && job.quiet_ms >= STALLED_MS).length;
+  return left > 0 && { state: "no progress", text: `${plural(left, "job")} did not stop when asked`, filter: {} };
+}
+
 /** @param {ReceiverLoad} load @param {number} endedPerSecond @returns {Cause | false} */
 function standstill({ is_pool: isPool, waiting, running, oldest_ms: oldest }, endedPerSecond) {
   if (waiting === 0 || running > 0 || endedPerSecond > 0) return false;
@@ -103,7 +112,8 @@ export function backlogOf(load, jobs, isPartial) {
   const history = record(load, isPartial);
   const endedPerSecond = perSecond(history, "ended");
   const causes = [
-    quietJobs(load, jobs ?? []),
+    quietJobs(load, jobs?.filter((job) => !job.is_stopping) ?? []),
+    unstoppedJobs(jobs ?? []),
     !isPartial && standstill(load, endedPerSecond),
     failures(load, perSecond(history, "failed")),
   ].filter((cause) => cause !== false).sort(worseFirst);

@@ -16,7 +16,8 @@ const RECENT_MS = 10_000; // as in node/watch/merging.hpp
  */
 function causeOf({ what, kind, actor, message, text, node, id }) {
   if (what === "node" || what === "condition") return `${node} ${id}`;
-  return JSON.stringify([what, kind || actor, message, text.replace(/\d+/g, "#")]);
+  const pattern = text.replace(/\w+/g, (word) => (/\d/.test(word) ? "#" : word));
+  return JSON.stringify([what, kind || actor, message, pattern]);
 }
 
 /**

@@ -37,12 +37,14 @@ export const selectBox = (id, label) => h("input", { type: "checkbox", "data-sel
 
 /**
  * @param {string} object follows the verb @param {WorkFilter} [filter] without one, the selection of the card
- * @param {string} [subject] tells a screen reader which of many such buttons this is
+ * @param {{subject?: string, warning?: string}} texts `subject` tells a screen reader which of many such
+ *   buttons this is. The dialog shows `warning`
  */
-export function actionButtons(object, filter, subject) {
+export function actionButtons(object, filter, { subject, warning } = {}) {
   return Object.entries(ACTIONS).map(([key, { verb }]) => h("button", {
     "data-action": key,
     "data-filter": filter && JSON.stringify(filter),
+    "data-warning": warning,
     "aria-label": subject && `${verb}: ${subject}`,
   }, `${verb} ${object}`.trim()));
 }
@@ -123,7 +125,7 @@ async function carryOut(dialog, action, filter) {
 }
 
 /** Counts with a dry run, and asks. @param {Action} action @param {WorkFilter} filter */
-async function confirmAction(action, filter) {
+async function confirmAction(action, filter, warning = "") {
   const dialog = new Dialog();
   // An empty list of ids would not narrow the filter.
   if (filter.ids?.length === 0) return dialog.say("Select rows first");
@@ -139,7 +141,7 @@ async function confirmAction(action, filter) {
   const confirm = h("button", { class: action === ACTIONS.c ? "danger" : "primary" }, order);
   confirm.addEventListener("click", () => carryOut(dialog, action, filter));
   dialog.say(`${order}?`, [
-    exampleList(plan), unchanged(plan, action), unreached(plan),
+    warning && banner("warn", warning), exampleList(plan), unchanged(plan, action), unreached(plan),
     h("p", {}, action.effect, !filter.ids && " Work that comes to match before you confirm is included."),
   ], confirm);
 }
@@ -154,13 +156,13 @@ const selectionAround = (inside) =>
 
 document.addEventListener("click", ({ target }) => {
   if (!(target instanceof HTMLButtonElement && target.dataset.action)) return;
-  const { action, filter } = target.dataset;
+  const { action, filter, warning } = target.dataset;
   if (action === "select") {
     const boxes = boxesAround(target);
     const checked = boxes.some((box) => !box.checked);
     for (const box of boxes) box.checked = checked;
   } else {
-    confirmAction(ACTIONS[action], filter ? JSON.parse(filter) : selectionAround(target));
+    confirmAction(ACTIONS[action], filter ? JSON.parse(filter) : selectionAround(target), warning);
   }
 });
 

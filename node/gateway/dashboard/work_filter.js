@@ -9,7 +9,7 @@ import { address } from "./parts.js";
 
 /** The fields of text: option, label and flag. */
 const TEXTS = [
-  ["receiver", "Receiver", "--to"], ["sender", "Sender prefix", "--from"], ["key", "Key", "--key"],
+  ["receiver", "Receiver", "--receiver"], ["sender", "Sender prefix", "--sender"], ["key", "Key", "--key"],
   ["message", "Message", "--message"], ["failure", "Failure has", "--failure"],
 ];
 
@@ -19,13 +19,15 @@ const stateChoice = (state) => [state, { label: state, filter: { [state]: true }
 const kindChoice = (kind) => [kind, { label: kind, filter: { kind }, flags: ["--kind", kind] }];
 /** @param {[string, number]} age in minutes @returns {[string, Choice]} */
 const ageChoice = ([text, minutes]) =>
-  [text, { label: text, filter: { older_ms: minutes * 60_000 }, flags: ["--older", text] }];
+  [text, { label: text, filter: { older_ms: minutes * 60_000 }, flags: ["--older-than", text] }];
 
 /** The fields with a choice: option, label and choices. @type {[string, string, Map<string, Choice>][]} */
 const CHOICES = [
   ["state", "State", new Map([
     ...["waiting", "running", "failing", "overdue"].map(stateChoice),
-    ["quiet", { label: "no progress", filter: { quiet_ms: QUIET_MS }, flags: ["--quiet-for", `${QUIET_MS / 1000}s`] }],
+    ["quiet", {
+      label: "no progress", filter: { quiet_ms: QUIET_MS }, flags: ["--quiet-longer-than", `${QUIET_MS / 1000}s`],
+    }],
   ])],
   ["kind", "Kind", new Map(["job", "delivery", "reminder"].map(kindChoice))],
   ["older", "Older than", new Map(Object.entries({ "1m": 1, "10m": 10, "1h": 60, "24h": 1440 }).map(ageChoice))],

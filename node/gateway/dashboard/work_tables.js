@@ -88,14 +88,21 @@ export function failureTable(groups, empty, options, filterOf) {
     // A group names the pattern of its receivers, which is wider than a name in the filter.
     receiver: options.receiver?.startsWith(receiver.replace(/\*.*/s, "")) ? options.receiver : receiver,
   });
+  /** A filter asks for a part of the text, so it may reach beyond its group. @param {FailureGroup} group */
+  const warning = (group) => {
+    const other = groups.find((one) => one !== group && one.receiver === group.receiver &&
+      one.message === group.message && (one.text.includes(group.text) || one.example.includes(group.text)));
+    return other && `This includes other groups whose text contains that of this one, such as: ${other.example}`;
+  };
   return table(groups, (group) => JSON.stringify([group.receiver, group.message, group.text]), [
     ["Count", (group) => h("strong", { class: "bad" }, count(group.count)), "number"],
     ["Failure", (group) => [
       h("a", { class: "plain", href: address("work", optionsOf(group)) }, group.example),
-      group.count > 1 && group.text !== group.example && h("span", { class: "quiet" }, " (with any numbers)"),
+      group.text !== group.example && h("span", { class: "quiet" }, " (numbers differ)"),
     ], "text"],
     ["Receiver", (group) => h("span", { class: "name" }, group.receiver)],
     ["Message", (group) => h("span", { class: "name" }, group.message)],
-    ["Whole group", (group) => actionButtons("", filterOf(optionsOf(group)), group.example), "number"],
+    ["Whole group", (group) =>
+      actionButtons("", filterOf(optionsOf(group)), { subject: group.example, warning: warning(group) }), "number"],
   ], empty);
 }
