@@ -12,7 +12,7 @@ const total = async (filter) =>
 
 /** Changes the node's replies, for what would take minutes or another release. */
 function alter(page, message, change) {
-  return page.route(new RegExp(`/control/${message}\\?`), async (route) => {
+  return page.route(new RegExp(`control/${message}\\?`), async (route) => {
     try {
       const json = await (await route.fetch()).json();
       change(json);
@@ -29,7 +29,7 @@ const press = (part, name) => part.getByRole("button", { name }).click();
 /** Runs the command that the page shows, which must succeed. */
 async function runCommand(page) {
   const script = `troupe() { "$0" -s ${given.address} "$@"; }; ${await page.textContent("#command")}`;
-  return execFileSync("sh", ["-c", script, given.troupe], { encoding: "utf8" });
+  return execFileSync("sh", ["-c", script, given.troupe], { encoding: "utf8", stdio: "pipe" });
 }
 
 async function filterBy(page, label, text) {
@@ -58,7 +58,7 @@ inBrowser("With stuck jobs, the dashboard", {
     assert.equal(await rows.count(), 1);
   },
 
-  async "pages, filters, and shows one job"(page) {
+  async "pages, filters, shows one job, and has the command for each filter"(page) {
     await page.goto("/#work");
     await shows(card(page, "List"), `50 of ${FAILING}`);
     await page.getByRole("link", { name: "Next page" }).click();
@@ -71,13 +71,11 @@ inBrowser("With stuck jobs, the dashboard", {
     await page.goBack();
     await card(page, "List").getByRole("link", { name: "Mail" }).first().click();
     await shows(card(page, "Message"), '"waits": false');
-  },
 
-  async "shows the command for its filter"(page) {
     const filter = { receiver: "printer", sender: "hop/f59", message: "Mail", failure: "no paper" };
     await page.goto(`/#work?${new URLSearchParams({ ...filter, state: "failing", kind: "job" })}`);
     await shows(card(page, "List"), "1 of 1");
-    assert.deepEqual((await runCommand(page)).match(/hop\/f\d+/g).filter((name) => name !== "hop/f59"), []);
+    assert.deepEqual(new Set((await runCommand(page)).match(/hop\/f\d+/g)), new Set(["hop/f59"]));
     for (const query of ["state=waiting", "state=running", "state=overdue", "state=quiet&older=1h&key=k"]) {
       await page.goto(`/#work?${query}`);
       await shows(page.locator("#command"), query.includes("quiet") ? "--older" : query.slice(6));
@@ -85,10 +83,12 @@ inBrowser("With stuck jobs, the dashboard", {
     }
   },
 
-  async "retries a group of failures after it has said how many"(page) {
+  async "retries a group of failures after it has said how many, and which other groups"(page) {
+    await alter(page, "ListWork", ({ failures }) =>
+      failures.push({ ...failures[0], text: `${failures[0].text} in tray #`, example: "tray 2" }));
     await page.goto("/#work");
-    await press(card(page, "Failures"), "Retry");
-    await shows(dialog(page), /Retry \d+ jobs?\?/);
+    await press(card(page, "Failures").locator("tbody tr").first(), "Retry");
+    await shows(dialog(page), /Retry \d+ jobs?\?.*includes other groups.*tray 2/);
     await press(dialog(page), /^Retry/);
     await shows(dialog(page), /Retried \d+ jobs?/);
   },
@@ -151,14 +151,6 @@ inBrowser("With stuck jobs, the dashboard", {
     assert.equal(await page.locator(":is(main, dialog) :is(img, b)").count(), 0);
     await press(dialog(page), "Cancel 1 job");
     await shows(dialog(page), "Cancelled 1 job");
-  },
-
-  async "warns if the text of a group is a part of another one"(page) {
-    await alter(page, "ListWork", ({ failures }) =>
-      failures.push({ ...failures[0], text: `${failures[0].text} in tray #`, example: "tray 2" }));
-    await page.goto("/#work");
-    await press(card(page, "Failures").locator("tbody tr").first(), "Cancel");
-    await shows(dialog(page), /includes other groups.*tray 2/);
   },
 
   async "cancels a group of failures, and leaves the job that hangs"(page) {

@@ -1,6 +1,6 @@
 // The screen of one actor, and the search for it.
 import { askForm } from "./ask_form.js";
-import { backlogOf } from "./backlog.js";
+import { backlogOf, gapsOf } from "./backlog.js";
 import { backlogCard, incomplete } from "./backlog_parts.js";
 import { h } from "./dom.js";
 import { command, count, duration, indented, words } from "./format.js";
@@ -37,7 +37,7 @@ function verdict(why) {
 function receivedWork({ work, running_jobs: jobs, unknown }, name) {
   const total = Math.max(work?.running ?? 0, jobs.length);
   return [
-    incomplete(unknown),
+    incomplete(gapsOf({ unknown })),
     work && backlogCard(backlogOf(work, jobs, unknown.length > 0)),
     jobs.length > 0 && runningCard({ jobs, total, unanswered: [] }, name),
   ];

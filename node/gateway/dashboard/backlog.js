@@ -60,14 +60,18 @@ function perSecond(history, counter) {
   return (last[counter] - first[counter]) * 1000 / (last.unixMs - first.unixMs);
 }
 
-/** @param {ReceiverLoad} load @param {RunningJob[]} jobs @returns {Cause | false} */
-function quietJobs(load, jobs) {
+/**
+ * @param {ReceiverLoad} load @param {RunningJob[]} jobs @param {number} endedPerSecond
+ * @returns {Cause | false}
+ */
+function quietJobs(load, jobs, endedPerSecond) {
   const quiet = jobs.filter((job) => job.quiet_ms >= QUIET_MS);
   const all = Math.max(load.running, jobs.length);
   const time = duration(Math.min(...quiet.map((job) => job.quiet_ms)));
   const share = `${jobs.length < all ? "At least " : ""}${count(quiet.length)} of ${count(all)}`;
+  const holdUpOthers = load.waiting > 0 && 2 * quiet.length >= jobs.length && endedPerSecond <= 0;
   return quiet.length > 0 && {
-    state: quiet.length === all && load.waiting > 0 ? "stalled" : "no progress",
+    state: holdUpOthers ? "stalled" : "no progress",
     text: `${share} running jobs reported no progress for ${time}`,
     filter: { state: "quiet" },
   };
@@ -112,7 +116,7 @@ export function backlogOf(load, jobs, isPartial) {
   const history = record(load, isPartial);
   const endedPerSecond = perSecond(history, "ended");
   const causes = [
-    quietJobs(load, jobs?.filter((job) => !job.is_stopping) ?? []),
+    quietJobs(load, jobs?.filter((job) => !job.is_stopping) ?? [], endedPerSecond),
     unstoppedJobs(jobs ?? []),
     !isPartial && standstill(load, endedPerSecond),
     failures(load, perSecond(history, "failed")),
@@ -128,9 +132,12 @@ export function isReceiver(name, wanted) {
   return wanted.endsWith("*") ? name.startsWith(wanted.slice(0, -1)) : !wanted || name === wanted;
 }
 
-/** @param {string[]} nodes */
-export const silentNodes = (nodes) =>
-  nodes.length > 0 ? [`No figures from ${[...new Set(nodes)].join(", ")}.`] : [];
+/** What a reply lacks, as sentences. @param {{unanswered?: string[], unknown?: string[]}} reply */
+export function gapsOf({ unanswered = [], unknown = [] }) {
+  const silent = unanswered.length > 0 ? [`No figures from ${[...new Set(unanswered)].join(", ")}`] : [];
+  // Another first word may be a name, whose case matters.
+  return [...silent, ...unknown].map((text) => `${text.replace(/^the /, "The ")}.`);
+}
 
 /**
  * Asks only for counters and running jobs, so its cost does not grow with the backlog.
@@ -145,5 +152,8 @@ export async function loadBacklogs(receiver = "") {
   const jobs = running instanceof Failure ? undefined : Map.groupBy(running.jobs, (job) => job.receiver);
   const backlogs = loads.receivers.filter((load) => isReceiver(load.receiver, receiver))
     .map((load) => backlogOf(load, jobs && (jobs.get(load.receiver) ?? []), unanswered.length > 0));
-  return { backlogs: backlogs.sort(worseFirst), running, unknown: silentNodes(unanswered) };
+  // By the number of digits, so that receivers of a similar size do not keep changing places.
+  const size = (/** @type {Backlog} */ { load }) => String(load.waiting + load.failing).length;
+  backlogs.sort((a, b) => worseFirst(a, b) || size(b) - size(a));
+  return { backlogs, running, unknown: gapsOf({ unanswered }) };
 }

@@ -54,7 +54,7 @@ export function backlogTable(backlogs, empty = "") {
 /** @param {Backlog} backlog @param {FailureGroup[]} groups */
 function causeList(backlog, groups) {
   const texts = groups.slice(0, FAILURES_MAX).map((group) =>
-    h("li", { class: "line" }, h("strong", {}, `${count(group.count)} × `), group.example));
+    h("li", { class: "line" }, h("strong", {}, `${count(group.count)} × `), group.text));
   const { causes } = backlog;
   const explained = causes.find((cause) => cause.state === "failing") ?? causes.at(-1);
   return causes.length > 0 && h("ul", { class: "causes" }, causes.map((cause) =>

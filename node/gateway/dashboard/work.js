@@ -1,5 +1,5 @@
 // The screen of jobs, deliveries and reminders.
-import { loadBacklogs, QUIET_MS, silentNodes } from "./backlog.js";
+import { gapsOf, loadBacklogs, QUIET_MS } from "./backlog.js";
 import { atLeast, backlogCard, backlogTable, incomplete } from "./backlog_parts.js";
 import { h } from "./dom.js";
 import { clock, command, count, duration, indented } from "./format.js";
@@ -57,9 +57,6 @@ class Listing {
   }
 }
 
-/** @param {List} list */
-const unknownOf = (list) => [...silentNodes(list.unanswered), ...list.unknown];
-
 /** @param {...(Child | Child[])} children */
 const buttons = (...children) => h("div", { class: "buttons" }, ...children);
 
@@ -96,7 +93,7 @@ function kindOf({ receivers: rows }, receiver = "") {
 
 /** @param {List} list @param {Record<string, string>} options @param {Child} time */
 function failureCard(list, options, time) {
-  const empty = unknownOf(list).length > 0 ? "Unknown: the list is incomplete." : "Nothing has failed.";
+  const empty = gapsOf(list).length > 0 ? "Unknown: the list is incomplete." : "Nothing has failed.";
   /** @param {Record<string, string>} group */
   const filter = (group) => ({ ...kindOf(list, group.receiver), ...filterOf(group) });
   return card("Failures", failureTable(list.failures, empty, options, filter), time);
@@ -105,7 +102,7 @@ function failureCard(list, options, time) {
 /** @param {List} list @param {Record<string, string>} options @param {string} after */
 function listCard(list, options, after) {
   const filter = filterOf(options);
-  const isPartial = unknownOf(list).length > 0;
+  const isPartial = gapsOf(list).length > 0;
   const isFiltered = Object.keys(filter).length > 0;
   const none = list.next || after ? "This page is empty." : "No job, delivery or reminder fits.";
   return card("List", [
@@ -133,7 +130,7 @@ function itemScreen(id) {
       if (!list) return [note("Looking for it …")];
       if (list instanceof Failure) throw list;
       const [row] = list.rows;
-      if (!row) return [incomplete(unknownOf(list)) || banner("quiet", "This work has ended.")];
+      if (!row) return [incomplete(gapsOf(list)) || banner("quiet", "This work has ended.")];
       if (!shown || shown instanceof Failure) shown = await orFailure(control("ShowWork", { id }));
       const limit = row.timeout_ms > 0 && note(`An attempt may take ${duration(row.timeout_ms)}.`);
       const body = shown instanceof Failure ? note(shown.message)
@@ -168,7 +165,7 @@ export function workScreen({ id = "", after = "", ...options }) {
       const cards = now && receivers(now.backlogs, list, receiver !== "" && now.backlogs.length === 1);
       return [
         filterForm(options),
-        incomplete([...new Set([...(now ? now.unknown : []), ...(list ? unknownOf(list) : [])])]),
+        incomplete([...new Set([...(now ? now.unknown : []), ...(list ? gapsOf(list) : [])])]),
         cards && cards.charts,
         !after && (list ? failureCard(list, options, time) : card("Failures", note(pending))),
         now && runningCard(now.running, receiver),

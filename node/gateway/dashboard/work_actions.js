@@ -2,7 +2,7 @@
 //
 // A refresh keeps the elements that are shown, with their old listeners. So the buttons carry their
 // order in attributes, and the document listens. The selection is the checked boxes themselves.
-import { silentNodes } from "./backlog.js";
+import { gapsOf } from "./backlog.js";
 import { h } from "./dom.js";
 import { count, plural } from "./format.js";
 import { control, Failure, orFailure } from "./gateway.js";
@@ -10,7 +10,9 @@ import { banner } from "./parts.js";
 /** @import { Child } from "./dom.js" */
 /** @import { Replies, WorkFilter } from "./protocol.js" */
 
-const TIMEOUT_S = 30;
+const TIMEOUT_S = 120;
+/** Shorter than the timeout, so that a partial answer arrives. */
+const WAIT_MS = 100_000;
 const EXAMPLES_MAX = 5;
 const BOXES = "input[data-selects]";
 
@@ -56,7 +58,7 @@ export const selectionButtons = () =>
 
 /** @param {Action} action @param {WorkFilter} filter @param {boolean} isDryRun */
 const apply = ({ message }, filter, isDryRun) =>
-  orFailure(control(message, { filter, is_dry_run: isDryRun }, TIMEOUT_S));
+  orFailure(control(message, { filter, is_dry_run: isDryRun, wait_ms: WAIT_MS }, TIMEOUT_S));
 
 /** @param {Result} result @param {WorkFilter} filter */
 function amount({ changed, examples }, filter) {
@@ -75,8 +77,8 @@ function exampleList({ changed, examples }) {
 }
 
 /** @param {Result} result */
-function unreached({ unanswered, unknown }) {
-  const text = [...silentNodes(unanswered), ...unknown].join(" ");
+function unreached(result) {
+  const text = gapsOf(result).join(" ");
   return text && banner("warn", h("strong", {}, "More work may match. "), text);
 }
 
@@ -118,7 +120,8 @@ async function carryOut(dialog, action, filter) {
   const done = await apply(action, filter, false);
   ++changes;
   if (!(done instanceof Failure)) {
-    return dialog.say(`${action.past} ${amount(done, filter)}`, [unchanged(done, action), unreached(done)]);
+    const bound = gapsOf(done).length > 0 ? "at least " : "";
+    return dialog.say(`${action.past} ${bound}${amount(done, filter)}`, [unchanged(done, action), unreached(done)]);
   }
   const title = done.outcome === "not_run" ? "Nothing was changed" : "It is unknown how much was changed";
   dialog.say(title, [banner("bad", done.message), h("p", {}, "You can repeat it.")]);

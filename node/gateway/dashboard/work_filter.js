@@ -26,7 +26,7 @@ const CHOICES = [
   ["state", "State", new Map([
     ...["waiting", "running", "failing", "overdue"].map(stateChoice),
     ["quiet", {
-      label: "no progress", filter: { quiet_ms: QUIET_MS }, flags: ["--quiet-longer-than", `${QUIET_MS / 1000}s`],
+      label: "no progress", filter: { quiet_ms: QUIET_MS }, flags: ["--quiet-for", `${QUIET_MS / 1000}s`],
     }],
   ])],
   ["kind", "Kind", new Map(["job", "delivery", "reminder"].map(kindChoice))],
