@@ -74,7 +74,10 @@ TEST_F(JobsTest, ARetryEndsThePause) {
   ASSERT_TRUE(begin_job());
   report(RunReport::State::failed);
   OutboxItem::Key key;
-  outbox().visit([&](const OutboxItem& item, std::string_view) { key = item.key(); });
+  outbox().visit([&](const OutboxItem& item, std::string_view) {
+    key = item.key();
+    return true;
+  });
   owner.handle([&] { EXPECT_TRUE(outbox().retry(key)); });
   EXPECT_TRUE(begin_job());
   owner.handle([&] { EXPECT_FALSE(outbox().retry(key)); });

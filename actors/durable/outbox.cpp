@@ -218,9 +218,12 @@ void Outbox::describe(WaitingWork& work) const {
   }
 }
 
-void Outbox::visit(const Visitor& visitor) const {
-  for (const auto& [key, item] : entries_.items()) {
-    visitor(item, item.entry.is_job ? jobs_->offer_failure(item) : std::string_view{});
+void Outbox::visit(const Visitor& visitor, DeliverySerial from) const {
+  for (auto at = entries_.items().lower_bound({from, 0}); at != entries_.items().end(); ++at) {
+    const OutboxItem& item = at->second;
+    if (!visitor(item, item.entry.is_job ? jobs_->offer_failure(item) : std::string_view{})) {
+      return;
+    }
   }
 }
 

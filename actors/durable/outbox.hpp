@@ -50,9 +50,9 @@ class Outbox final : public WorkTable {
   /// Ends the pause of an item, or of all offers to its receiver. False if there was none.
   bool retry(const OutboxItem::Key& key);
   /// `offer_failure` says why the offers to a job's receiver fail, which no entry records.
-  using Visitor = std::function<void(const OutboxItem& item, std::string_view offer_failure)>;
-  /// In the order of their keys.
-  void visit(const Visitor& visitor) const;
+  using Visitor = std::function<bool(const OutboxItem& item, std::string_view offer_failure)>;
+  /// In the order of their keys, until the visitor returns false.
+  void visit(const Visitor& visitor, DeliverySerial from = {}) const;
 
   /// See Jobs::permit().
   void permit(const RunStep& step, ReplyRight worker) { jobs().permit(step, std::move(worker)); }

@@ -97,7 +97,6 @@ template Value to_value(const control::StateSet&);
 template Value to_value(const control::DeliveryRow&);
 template Value to_value(const control::LedgerReply&);
 template Value to_value(const control::HealthReply&);
-template Value to_value(const control::WorkRow&);
 template Value to_value(const control::WorkPage&);
 template Value to_value(const control::WorkChanged&);
 

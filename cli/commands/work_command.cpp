@@ -70,6 +70,19 @@ ExitCode report_gaps(const std::vector<std::string>& unanswered,
   return std::max(report_unanswered(unanswered, output), report_unknown(unknown, output));
 }
 
+/// Much faster than to_value(), which encodes and decodes.
+Value::Object fields_of(const control::WorkRow& row) {
+  const auto names = control::WorkRow::troupe_field_names();
+  Value::Object fields;
+  fields.reserve(names.size());
+  const auto add = [&]<class Field>(const Field& field) {
+    using Wide = std::conditional_t<std::is_same_v<Field, std::uint32_t>, std::int64_t, Field>;
+    fields.push_back({std::string{names[fields.size()]}, Wide{field}});
+  };
+  row.troupe_fields()([&](const auto&... all) { (add(all), ...); });
+  return fields;
+}
+
 // ls.
 
 /// The totals of the first page, with the rows of all. Formats with a line for each row get them as
@@ -101,7 +114,7 @@ Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t l
       if (format == Format::name) {
         context.output.done({}, row.id, {});
       } else if (format == Format::jsonl) {
-        context.output.reply(to_value(row));
+        context.output.reply(fields_of(row));
       } else {
         all.rows.push_back(std::move(row));
       }
@@ -115,7 +128,7 @@ Value page_value(control::WorkPage page) {
   Value::List rows;
   rows.reserve(page.rows.size());
   for (const control::WorkRow& row : std::exchange(page.rows, {})) {
-    rows.push_back(to_value(row));
+    rows.emplace_back(fields_of(row));
   }
   Value::Object fields = *to_value(page).object();
   std::ranges::find(fields, "rows", &Value::Field::name)->value = std::move(rows);
@@ -123,7 +136,7 @@ Value page_value(control::WorkPage page) {
 }
 
 void print_tables(control::WorkPage page, Output& output) {
-  const auto print = [&](Report report) {
+  const auto print = [&](const Report& report) {
     output.text("\n");
     output.report(report);
   };
@@ -136,18 +149,18 @@ void print_tables(control::WorkPage page, Output& output) {
     page.failures.resize(shown);
     Report report = work_failures_report(page.failures);
     report.headline = has_more ? "The most frequent last failures:" : "Last failures:";
-    print(std::move(report));
+    print(report);
   }
   const bool is_cut = !page.next.empty();
   if (is_cut && !page.longest.empty()) {
     page.longest.resize(std::min(page.longest.size(), longest_in_table));
     Report report = work_rows_report(page.longest);
     report.headline = "Running longest:";
-    print(std::move(report));
+    print(report);
   }
   Report report = work_rows_report(page.rows);
   report.headline = is_cut ? fmt::format("The first {} of {}:", page.rows.size(), page.total) : "";
-  print(std::move(report));
+  print(report);
 }
 
 Done list_work(const WorkCommand& command, control::WorkFilter filter, Context& context) {
@@ -191,7 +204,7 @@ Done show_work(const std::string& id, Context& context) {
     return problem;
   }
   Report report = work_details_report(*details);
-  Value::Object fields = *to_value(details->row).object();
+  Value::Object fields = fields_of(details->row);
   fields.push_back({"body", parse_json(details->body).value_or({})});
   report.value = std::move(fields);
   context.output.report(report);

@@ -184,9 +184,9 @@ TEST_F(WatchingWork, APoolWithWorkIsNotIdleAndHasOneName) {
   EXPECT_EQ(why("renderers").state, "working");
   have_a_bad_day();
   const control::WhyReply pool = why("renderers");
-  ASSERT_TRUE(pool.work);
-  EXPECT_EQ(std::tie(pool.work->running, pool.work->failing), std::tuple(3U, 5U));
-  EXPECT_GE(pool.work->oldest_ms, 21'000);
+  const control::ReceiverLoad jobs = pool.work.value_or(control::ReceiverLoad{});
+  EXPECT_EQ(std::tie(jobs.running, jobs.failing), std::tuple(3U, 5U));
+  EXPECT_GE(jobs.oldest_ms, 21'000);
   EXPECT_EQ(look(control::ShowWork{pool.running_jobs.at(0).id}).row.state, "running");
   look(control::RetryWork{.all = true});
   world.run_for(1s);
@@ -201,7 +201,8 @@ TEST_F(WatchingWork, JobsForAMistypedNameAreSeen) {
   give("film/1", Shoot{"", 3, "rendrers"});
   world.run_for(2s);
   const control::WhyReply absent = why("rendrers");
-  EXPECT_EQ(std::tie(absent.state, absent.work.value().waiting), std::tuple("unserved", 3U));
+  EXPECT_EQ(absent.state, "unserved");
+  EXPECT_EQ(absent.work.value_or(control::ReceiverLoad{}).waiting, 3U);
   EXPECT_TRUE(list().failures.at(0).text.starts_with("no node hosts"));
   EXPECT_EQ(ask(control::actor_name, control::Why{.name = "nobody"}).error().code, Errc::not_found);
 }

@@ -35,7 +35,7 @@ std::optional<control::ReceiverLoad> own_counters(const control::WorkLoadReply& 
     const auto at = std::ranges::find(load.receivers, wanted, &control::ReceiverLoad::receiver);
     return at != load.receivers.end() ? *at : control::ReceiverLoad{.receiver = name};
   };
-  const control::ReceiverLoad own = named(name);
+  control::ReceiverLoad own = named(name);
   const control::ReceiverLoad rest = named(actors::kind_name(actors::other_kind));
   const bool is_among_others = !own.is_pool && rest.is_pool && open_jobs(rest) > 0;
   if (actors::WorkBook::group_of(name, true) != name || is_among_others) {
@@ -67,7 +67,7 @@ void detail::conclude_pool(control::WhyReply& reply) {
     return;
   }
   const std::string jobs =
-      fmt::format("jobs: {} waiting, {} running, {} failing; the oldest is {} s old", work.waiting,
+      fmt::format("of its jobs, {} wait, {} run and {} fail; the oldest is {} s old", work.waiting,
                   work.running, work.failing, work.oldest_ms / 1'000);
   if (reply.state == "idle" || reply.state == "unknown" || reply.state == "working") {
     reply.state = work.failing == open_jobs(work) ? "failing" : "working";

@@ -51,10 +51,10 @@ std::vector<AwakeSender> list_senders(actors::ActorSystem& system, const WorkSel
 /// What the turns of the senders share with the coroutine that waits for them. Thread-safe.
 class SenderScan {
  public:
-  enum class Step : std::uint8_t { open, storing, done, lost };
+  enum class Step : std::uint8_t { open, visiting, storing, done, lost };
   struct Progress {
     std::size_t ended = 0;
-    std::size_t storing = 0;
+    std::size_t begun = 0;  ///< visiting or storing
   };
 
   SenderScan(actors::ActorSystem& system, ScanWork request)
@@ -64,14 +64,19 @@ class SenderScan {
         steps_(senders.size(), Step::open) {}
 
   /// Empty if the scan is over.
-  std::optional<WorkFindings> begin() {
+  std::optional<WorkFindings> begin(std::size_t at) {
     const base::MutexLock lock{mutex_};
-    return is_over_ ? std::nullopt : std::optional{findings_.fork()};
+    if (is_over_) {
+      return std::nullopt;
+    }
+    step(at, Step::visiting);
+    return findings_.fork();
   }
-  void note_storing(std::size_t at) {
+  /// False if the scan is over: its reply has told that this sender is unchanged.
+  [[nodiscard]] bool begin_change(std::size_t at) {
     const base::MutexLock lock{mutex_};
-    steps_[at] = Step::storing;
-    ++progress_.storing;
+    step(at, Step::storing);
+    return !is_over_;
   }
   void add(std::size_t at, WorkFindings&& part) {
     const std::uint64_t hash = sender_hash(senders[at].name);
@@ -106,7 +111,9 @@ class SenderScan {
 
  private:
   void step(std::size_t at, Step next) TROUPE_REQUIRES(mutex_) {
-    progress_.storing -= std::exchange(steps_[at], next) == Step::storing ? 1 : 0;
+    const auto has_begun = [](Step one) { return one == Step::visiting || one == Step::storing; };
+    progress_.begun += has_begun(next) ? 1 : 0;
+    progress_.begun -= has_begun(std::exchange(steps_[at], next)) ? 1 : 0;
   }
 
   mutable base::Mutex mutex_;
@@ -133,10 +140,9 @@ ScanResult SenderScan::finish(const std::string& node, bool has_store) {
     result.page.unknown.push_back(
         fmt::format("senders on {} did not answer: {}, such as '{}'", node, silent, example->name));
   }
-  if (progress_.storing > 0) {
-    result.page.unknown.push_back(
-        fmt::format("the store has not yet confirmed the changes of senders on {}: {}", node,
-                    progress_.storing));
+  if (const auto storing = std::ranges::count(steps_, Step::storing); storing > 0) {
+    result.page.unknown.push_back(fmt::format(
+        "the store has not yet confirmed the changes of senders on {}: {}", node, storing));
   }
   return result;
 }
@@ -158,7 +164,7 @@ class SenderVisit : public std::enable_shared_from_this<SenderVisit> {
 
   const std::shared_ptr<SenderScan> scan_;
   const std::size_t at_;
-  std::optional<WorkFindings> part_;
+  WorkFindings part_{scan_->selection};
   std::vector<actors::OutboxItem::Key> item_keys_;
   std::vector<std::string> reminder_keys_;
 };
@@ -177,10 +183,11 @@ void SenderVisit::run() {
   if (state.status().due == base::StateStore::never_due && selection.request().senders.empty()) {
     return;
   }
-  part_ = scan_->begin();
-  if (!part_) {
+  std::optional<WorkFindings> empty = scan_->begin(at_);
+  if (!empty) {
     return;
   }
+  part_ = std::move(*empty);
   if (const actors::WorkTables* const tables = state.used_tables()) {
     if (const auto* outbox = tables->find<actors::Outbox>(); outbox && selection.wants_outbox()) {
       select(*outbox, cell.system().clock().now());
@@ -190,14 +197,13 @@ void SenderVisit::run() {
       select(*reminders);
     }
   }
-  if (!item_keys_.empty() || !reminder_keys_.empty()) {
-    scan_->note_storing(at_);
-    part_->set_changed(change(state.tables()));
+  if (item_keys_.empty() && reminder_keys_.empty()) {
+    scan_->add(at_, std::move(part_));
+  } else if (scan_->begin_change(at_)) {
+    part_.set_changed(change(state.tables()));
     state.call_when_stored(
-        [self = shared_from_this()] { self->scan_->add(self->at_, std::move(*self->part_)); });
+        [self = shared_from_this()] { self->scan_->add(self->at_, std::move(self->part_)); });
     state.save_entries();
-  } else {
-    scan_->add(at_, std::move(*part_));
   }
 }
 
@@ -206,10 +212,10 @@ void SenderVisit::select(const actors::Outbox& outbox, base::TimePoint now) {
   WorkId id{.sender = scan_->senders[at_].name};
   const actors::AnyRef* last = nullptr;
   std::string receiver;
-  outbox.visit([&](const actors::OutboxItem& item, std::string_view offer_failure) {
+  const auto take = [&](const actors::OutboxItem& item, std::string_view offer_failure) {
     id.serial = item.entry.content.key.serial();
-    if (!part_->wants(id)) {
-      return;
+    if (!part_.wants(id)) {
+      return !part_.is_behind(id);
     }
     if (last == nullptr || *last != item.entry.to) {
       last = &item.entry.to;
@@ -227,16 +233,18 @@ void SenderVisit::select(const actors::Outbox& outbox, base::TimePoint now) {
     }
     const bool is_changed =
         selection.changes() && (selection.would_change(row) || !offer_failure.empty());
-    if (!part_->offer(id, std::move(row))) {
-      return;
+    if (!part_.offer(id, std::move(row))) {
+      return true;
     }
     if (is_changed) {
       item_keys_.push_back(item.key());
     }
-    if (part_->wants_body()) {
-      part_->set_body(item.entry.content.body);
+    if (part_.wants_body()) {
+      part_.set_body(item.entry.content.body);
     }
-  });
+    return true;
+  };
+  outbox.visit(take, selection.first_serial_of(id.sender));
 }
 
 void SenderVisit::select(const actors::Reminders& reminders) {
@@ -244,7 +252,7 @@ void SenderVisit::select(const actors::Reminders& reminders) {
   WorkId id{.sender = scan_->senders[at_].name, .part = WorkId::Part::reminder};
   reminders.visit([&](const std::string& key, const actors::ReminderEntry& entry, bool is_running) {
     id.reminder.assign(key, actors::ReminderEntry::prefix.size());
-    if (!part_->wants(id)) {
+    if (!part_.wants(id)) {
       return;
     }
     control::WorkRow row = selection.row_of(id, entry);
@@ -252,14 +260,14 @@ void SenderVisit::select(const actors::Reminders& reminders) {
       row.state = "running";
     }
     const bool is_changed = selection.changes() && selection.would_change(row);
-    if (!part_->offer(id, std::move(row))) {
+    if (!part_.offer(id, std::move(row))) {
       return;
     }
     if (is_changed) {
       reminder_keys_.push_back(key);
     }
-    if (part_->wants_body()) {
-      part_->set_body(entry.message_body());
+    if (part_.wants_body()) {
+      part_.set_body(entry.message_body());
     }
   });
 }
@@ -290,7 +298,8 @@ actors::Task<ScanResult> scan_awake_senders(actors::ActorSystem& system, ScanWor
   base::TimePoint advanced_at = clock.now();
   for (;;) {
     const SenderScan::Progress progress = scan->progress();
-    if (std::exchange(ended, progress.ended) != progress.ended || progress.storing > 0) {
+    // A sender with a million jobs, or with a slow store, is not silent.
+    if (std::exchange(ended, progress.ended) != progress.ended || progress.begun > 0) {
       advanced_at = clock.now();
     }
     for (; begun - ended < open_visits_max && scan->wants(begun); ++begun) {

@@ -27,8 +27,12 @@ bool WorkFindings::needs_all() const {
   return selection_->request().with_totals || selection_->request().verb != WorkVerb::list;
 }
 
+bool WorkFindings::is_behind(const WorkId& id) const {
+  return !needs_all() && end_ && id > *end_;
+}
+
 bool WorkFindings::wants(const WorkId& id) const {
-  return (needs_all() || !end_ || id <= *end_) && selection_->wants(id);
+  return !is_behind(id) && selection_->wants(id);
 }
 
 bool WorkFindings::wants_sender(const std::string& sender) const {

@@ -29,7 +29,8 @@ class WorkFindings {
   /// Empty findings that skip what these would skip.
   [[nodiscard]] WorkFindings fork() const;
 
-  /// False if the work can change nothing any more, because the page is full.
+  /// Whether neither this nor later work matters any more, because the page is full.
+  [[nodiscard]] bool is_behind(const WorkId& id) const;
   [[nodiscard]] bool wants(const WorkId& id) const;
   [[nodiscard]] bool wants_sender(const std::string& sender) const;
 

@@ -113,6 +113,10 @@ bool WorkSelection::wants(const WorkId& id) const {
   return (!after_ || id > *after_) && (ids_.empty() || ids_.contains(id));
 }
 
+actors::DeliverySerial WorkSelection::first_serial_of(const std::string& sender) const {
+  return after_ && after_->sender == sender ? after_->serial : actors::DeliverySerial{};
+}
+
 base::WallTime WorkSelection::due_until() const {
   const control::WorkFilter& filter = request_.filter;
   if (!wants_reminders()) {
@@ -125,14 +129,14 @@ base::WallTime WorkSelection::due_until() const {
 }
 
 template <class Entry>
-control::WorkRow WorkSelection::row_of(const WorkId& id, std::string receiver,
+control::WorkRow WorkSelection::row_of(const WorkId& id, const std::string& receiver,
                                        const Entry& entry) const {
   const actors::WorkState state = actors::work_state_of(entry);
   control::WorkRow row{
       .kind = entry.is_job ? "job" : "delivery",
       .state = std::string{actors::to_string(state)},
       .sender = id.sender,
-      .receiver = std::move(receiver),
+      .receiver = receiver,
       .message = entry.type,
       .key = entry.terms.key,
       .priority = entry.terms.priority,
@@ -159,9 +163,9 @@ control::WorkRow WorkSelection::row_of(const WorkId& id, std::string receiver,
   return row;
 }
 
-template control::WorkRow WorkSelection::row_of(const WorkId&, std::string,
+template control::WorkRow WorkSelection::row_of(const WorkId&, const std::string&,
                                                 const actors::OutboxEntry&) const;
-template control::WorkRow WorkSelection::row_of(const WorkId&, std::string,
+template control::WorkRow WorkSelection::row_of(const WorkId&, const std::string&,
                                                 const actors::ForeignOutboxEntry&) const;
 
 control::WorkRow WorkSelection::row_of(const WorkId& id, const actors::ReminderEntry& entry) const {

@@ -50,12 +50,14 @@ class WorkSelection {
   [[nodiscard]] bool wants_reminders() const;
   [[nodiscard]] bool wants_reminders_of(const std::string& sender) const;
   [[nodiscard]] bool wants(const WorkId& id) const;
+  /// Earlier items of its outbox were on earlier pages.
+  [[nodiscard]] actors::DeliverySerial first_serial_of(const std::string& sender) const;
   /// No state that is due later has wanted work.
   [[nodiscard]] base::WallTime due_until() const;
 
   /// The rows have no id yet. For an OutboxEntry or a ForeignOutboxEntry.
   template <class Entry>
-  [[nodiscard]] control::WorkRow row_of(const WorkId& id, std::string receiver,
+  [[nodiscard]] control::WorkRow row_of(const WorkId& id, const std::string& receiver,
                                         const Entry& entry) const;
   [[nodiscard]] control::WorkRow row_of(const WorkId& id, const actors::ReminderEntry& entry) const;
   [[nodiscard]] Match test(const control::WorkRow& row) const;
