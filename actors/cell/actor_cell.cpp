@@ -458,7 +458,9 @@ void ActorCell::end_task(base::ActorId request) {
     return each.asker.to.request == request && each.asker.to.sink != this;
   });
   if (task != tasks.end()) {
-    parts_->suspended->end_task(request);
+    if (parts_->suspended) {  // else it awaits something of the program's own
+      parts_->suspended->end_task(request);
+    }
     const RunningTask ended = std::move(*task);
     tasks.erase(task);
   }

@@ -14,6 +14,7 @@ namespace {
 constexpr base::Duration offer_time = std::chrono::hours{1};
 /// About a minute, for a name that was there before to come back.
 constexpr std::uint32_t absences_max = 15;
+constexpr std::uint32_t own_pauses_max = 4;
 /// A run is lost if so many awaits do not find it, a second apart. A link may be new, and a process
 /// that the job has ended gets time to return. A client needs longer to find another node.
 constexpr std::uint32_t misses_max = 5;
@@ -209,7 +210,8 @@ void Jobs::on_offer_ended(Job& job, Envelope& reply) {
                       : std::string{to_string(error.outcome)} + ": " + error.reason;
   if (queue.pause == 0) {
     context_.owner.note_failed_delivery(queue.to, entry.type, queue.failure);
-    pause_offers(queue, is_absent && entry.content.is_expected);
+    // Whatever keeps a receiver away for long, its senders must not all poll it.
+    pause_offers(queue, is_absent ? entry.content.is_expected : queue.failures >= own_pauses_max);
   }
 }
 

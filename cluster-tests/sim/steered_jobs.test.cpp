@@ -22,7 +22,7 @@ struct Shot {
   static constexpr bool idempotent = true;
   std::string name;
   base::Duration time{};
-  std::string end{};  ///< of its first two runs: "throw", "refuse", "later" or "large"
+  std::string end{};  ///< of its first two runs: "throw", "refuse", "later", "large" or "never"
   TROUPE_MESSAGE(Shot, name, time, end)
 };
 struct Retake {
@@ -65,6 +65,9 @@ class Camera : public actors::Actor {
     set_.contexts.push_back(job);
     set_.running_max = std::max(set_.running_max, ++set_.running);
     const std::shared_ptr<void> counted{nullptr, [&set = set_](void*) { --set.running; }};
+    if (m.end == "never") {
+      co_await std::suspend_always{};
+    }
     co_await film(m.time);
     const std::string end = std::ranges::count(set_.begun, m.name) <= 2 ? m.end : "";
     if (end == "throw") {
@@ -264,6 +267,12 @@ TEST_F(SteeredJobs, ATimeLimitEndsOnlyItsOwnCoroutine) {
   EXPECT_EQ(set_.begun.size(), 3U);
 }
 
+TEST_F(SteeredJobs, ATimeLimitEndsACoroutineWhateverItAwaits) {
+  shoot("pool", {"hangs", 0s, "never"}, {.attempts = 1, .timeout = 1s});
+  EXPECT_EQ(end_after(2s, "hangs"), "timed_out");
+  EXPECT_EQ(set_.running, 0);
+}
+
 TEST_F(SteeredJobs, ATimeLimitHoldsWhileTheSenderIsAway) {
   direct([](Director& own) { own.shoot("pool", {"late", 15s}, {.attempts = 1, .timeout = 5s}); },
          "n3/a");
@@ -408,6 +417,14 @@ TEST_F(SteeredJobs, JobsWaitForThePoolsFirstNodeAndAnEventSaysSo) {
   world.start("n4");
   EXPECT_TRUE(world.run_until([&] { return set_.ends.size() == 20; }, 15s));
   EXPECT_EQ(set_.begun.size(), 20U);
+
+  world.leave("n4");
+  world.run_for(10s);
+  shoot("late", {"after its last node"}, {.attempts = 1});
+  EXPECT_EQ(end_after(3min, "after its last node"), "");
+  std::cout << events_of("late");
+  world.start("n4");
+  EXPECT_EQ(end_after(15s, "after its last node"), "replied");
 }
 
 TEST_F(SteeredJobs, TheirOrderHoldsAfterTheirOffersHaveExpired) {
