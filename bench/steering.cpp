@@ -164,8 +164,8 @@ class Works {
     give("hog", {static_cast<int>(nodes * workers), 1000h});
     give_to_many({});
     print_idle_time("waiting");
-    run_command("listing", "work ls --to pool --limit 0 -o json", "s (gate: 2)");
-    run_command("cancelling", "work cancel --from many/", "s (gate: 10)");
+    run_command("listing", "work ls --to pool -o json", "s (gate: 2)");
+    run_command("cancelling", "work cancel --sender sender/many/", "s (gate: 10)");
     const Stopwatch watch;
     for (int i = 0; i < count_; ++i) {
       require(await("many/" + std::to_string(i), 1).undelivered == 1, "a cancelled job has run");
