@@ -58,7 +58,10 @@ struct ConstantPriority;
 
 template <class M>
 constexpr int priority() {
-  if constexpr (requires { typename ConstantPriority<int{M::priority}>; }) {
+  // GCC 12 would take a field of this name for an error in the next condition.
+  if constexpr (requires { requires std::is_member_pointer_v<decltype(&M::priority)>; }) {
+    return 0;
+  } else if constexpr (requires { typename ConstantPriority<int{M::priority}>; }) {
     static_assert(M::priority >= -128 && M::priority <= 127, "a priority is from -128 to 127");
     return M::priority;
   } else {

@@ -159,20 +159,29 @@ class Works {
     print_figure("other-sender", passed("other", 0), "jobs of each worker (gate: 2)");
   }
 
-  /// Behind jobs that hang, and then for a pool that no node has.
+  /// Behind jobs that hang.
   void waiting() {
     give("hog", {static_cast<int>(nodes * workers), 1000h});
     give_to_many({});
     print_idle_time("waiting");
-    run_command("listing", "work ls --to pool -o json", "s (gate: 2)");
+  }
+  void waiting_for_a_node() {
+    give_to_many({.to = "absent"});
+    print_idle_time("waiting-for-a-node");
+  }
+
+  void commands() {
+    give("hog", {static_cast<int>(nodes * workers), 1000h});
+    give_to_many({});
+    poll(nullptr, 0, 15'000);
+    run_command("summing-up", "work ls --to pool", "s (gate: 2)");
+    run_command("listing", "work ls --to pool -o jsonl", "s (gate: 2)");
     run_command("cancelling", "work cancel --sender sender/many/", "s (gate: 10)");
     const Stopwatch watch;
     for (int i = 0; i < count_; ++i) {
       require(await("many/" + std::to_string(i), 1).undelivered == 1, "a cancelled job has run");
     }
     print_figure("reading-the-notices", watch.seconds(), "s");
-    give_to_many({.to = "absent"});
-    print_idle_time("waiting-for-a-node");
   }
 
  private:
@@ -226,7 +235,7 @@ class Works {
     poll(nullptr, 0, 15'000);
     const std::vector<double> before = times();
     const Stopwatch watch;
-    poll(nullptr, 0, 60'000);
+    poll(nullptr, 0, 300'000);  // longer than the period of any work that they cause
     std::vector<double> used = times();
     std::ranges::transform(used, before, used.begin(), std::minus{});
     print_figure(work, 100 * std::ranges::max(used) / watch.seconds(),
@@ -246,15 +255,15 @@ class Works {
   int senders_ = 0;
 };
 
-std::string address(int number) {
-  return "tcp://127.0.0.1:" + std::to_string(7484 + number);
+std::string address(int number, int first_port) {
+  return "tcp://127.0.0.1:" + std::to_string(first_port + number);
 }
 
-Config config_of(int number, const std::string& store) {
+Config config_of(int number, const std::string& store, int first_port) {
   Config config;
   config.name = "n" + std::to_string(number);
-  config.listen = address(number);
-  config.seeds = {address(0), address(1), address(2)};
+  config.listen = address(number, first_port);
+  config.seeds = {address(0, first_port), address(1, first_port), address(2, first_port)};
   config.store = store;
   config.log_level = base::LogLevel::error;
   return config;
@@ -269,17 +278,22 @@ int main(int argc, char** argv) {
   const std::map<std::string, void (Works::*)()> works{{"plain", &Works::plain},
                                                        {"throwing", &Works::throwing},
                                                        {"urgent", &Works::urgent},
-                                                       {"waiting", &Works::waiting}};
+                                                       {"waiting", &Works::waiting},
+{"absent", &Works::waiting_for_a_node},
+{"commands", &Works::commands}};
   const int count = argc == 4 ? static_cast<int>(std::strtol(argv[3], nullptr, 10)) : 0;
   if (count <= 0 || !works.contains(argv[1])) {
-    std::fprintf(stderr, "usage: bench-steering plain|throwing|urgent|waiting NEW_STORE JOBS\n");
+    std::fprintf(stderr, "usage: bench-steering plain|throwing|urgent|waiting|absent|commands "
+"NEW_STORE JOBS\n");
     return 64;
   }
+  // Different works can run at once.
+  const auto first_port = static_cast<int>(7500 + nodes * std::distance(works.begin(), works.find(argv[1])));
   const std::string program = argv[0];
   const std::string command =
-      program.substr(0, program.rfind('/') + 1) + "troupe --timeout 1m -s " + address(0);
+      program.substr(0, program.rfind('/') + 1) + "troupe --timeout 1m -s " + address(0, first_port);
   const Steps steps{nodes, [&](int number, int parent) {
-                      troupe::Node node{config_of(number, argv[2])};
+                      troupe::Node node{config_of(number, argv[2], first_port)};
                       node.host<Sender>("sender/*");
                       node.host<Worker>("pool", {.workers = workers});
                       node.host<Meter>("meter" + std::to_string(number));

@@ -60,7 +60,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
   ~ActorRun() { end({RunReport::State::not_begun, "its worker ended before it began"}); }
 
   void ask_sender() {
-    cell_.system().runs().note(number_, {});
+    cell_.system().runs().note_offer(number_, offer_.receiver);
     ask_to_begin(offer_, number_, cell_.system().root().ref(),
                  [run = shared_from_this(), release = cell_.hold_messages()](Permit permit) {
                    if (permit == Permit::given) {

@@ -46,6 +46,21 @@ void RunBook::note(std::uint64_t run, RunReport report, base::ActorId owner) {
   send_report(std::move(asker), std::move(report));
 }
 
+void RunBook::note_offer(std::uint64_t run, std::string receiver) {
+  const base::MutexLock lock{mutex_};
+  runs_[run] = {{}, {}, clock_.now(), {}, std::move(receiver)};
+  look_later();
+}
+
+std::size_t RunBook::count_open(const std::string& receiver, base::Duration age) const {
+  const base::MutexLock lock{mutex_};
+  const base::TimePoint until = clock_.now() - age;
+  return static_cast<std::size_t>(std::ranges::count_if(runs_, [&](const auto& entry) {
+    const Run& run = entry.second;
+    return !has_ended(run.report) && run.receiver == receiver && run.noted_at <= until;
+  }));
+}
+
 std::shared_ptr<detail::JobState> RunBook::begin(std::uint64_t run, const JobOffer& offer,
                                                  std::function<void()> on_stop) {
   auto state = std::make_shared<detail::JobState>();

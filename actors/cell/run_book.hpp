@@ -54,6 +54,8 @@ class RunBook {
   /// Without effect if the run has ended. A report of its end also says that its handler has
   /// returned. An `owner` takes its runs along when it moves.
   void note(std::uint64_t run, RunReport report, base::ActorId owner = {});
+  /// A worker has taken an offer for this receiver, and asks its sender.
+  void note_offer(std::uint64_t run, std::string receiver);
   /// The sender has agreed to a noted run, and its time begins. Returns null if the run was
   /// cancelled meanwhile, and must not begin. `on_stop` is called at most once, on any thread,
   /// after the stop token is set.
@@ -78,6 +80,8 @@ class RunBook {
   /// Notes whose progress has changed since the last call, so that handlers need no clock.
   void sample_progress();
   [[nodiscard]] std::vector<RunningJob> running() const;
+  /// The runs of note_offer() that have not ended, and are at least so old. They may not have begun.
+  [[nodiscard]] std::size_t count_open(const std::string& receiver, base::Duration age) const;
   [[nodiscard]] std::size_t left_threads() const;
   /// The system ends.
   void clear();
@@ -88,6 +92,7 @@ class RunBook {
     base::ActorId owner;
     base::TimePoint noted_at;
     ReplyRight asker;
+    std::string receiver;
   };
   struct Handler {
     RunningJob job;

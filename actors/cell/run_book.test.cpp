@@ -81,6 +81,17 @@ TEST_F(RunBookTest, ListsHandlersUntilTheyReturn) {
   EXPECT_TRUE(book.running().empty());
 }
 
+TEST_F(RunBookTest, CountsARunFromItsOfferOn) {
+  book.note_offer(1, "pool");
+  book.note_offer(2, "other");
+  advance(1s);
+  book.note_offer(3, "pool");
+  EXPECT_EQ(book.count_open("pool", 0s), 2U);
+  EXPECT_EQ(book.count_open("pool", 1s), 1U);
+  book.cancel(1);
+  EXPECT_EQ(book.count_open("pool", 1s), 0U);
+}
+
 TEST_F(RunBookTest, BoundsTheThreadsThatAreLeft) {
   for (std::uint64_t run = 0; run <= RunBook::left_threads_max; ++run) {
     (void)begin(run);

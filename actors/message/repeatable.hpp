@@ -12,7 +12,9 @@ namespace troupe::actors {
 /// which it may have been handled.
 template <class M>
 inline constexpr bool is_idempotent = [] {
-  if constexpr (requires { M::idempotent; }) {
+  if constexpr (requires { requires std::is_member_pointer_v<decltype(&M::idempotent)>; }) {
+    return false;  // a field like any other
+  } else if constexpr (requires { M::idempotent; }) {
     return static_cast<bool>(M::idempotent);
   } else {
     return false;

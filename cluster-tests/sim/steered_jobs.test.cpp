@@ -32,7 +32,9 @@ struct Retake {
 };
 /// Calls a function of the test in a handler of its receiver.
 struct Direct {
-  TROUPE_MESSAGE(Direct)
+  int priority = 0;  ///< such fields are no declarations, and must compile
+  bool idempotent = false;
+  TROUPE_MESSAGE(Direct, priority, idempotent)
 };
 struct Remember {
   TROUPE_MESSAGE(Remember)
@@ -422,7 +424,6 @@ TEST_F(SteeredJobs, JobsWaitForThePoolsFirstNodeAndAnEventSaysSo) {
   world.run_for(10s);
   shoot("late", {"after its last node"}, {.attempts = 1});
   EXPECT_EQ(end_after(3min, "after its last node"), "");
-  std::cout << events_of("late");
   world.start("n4");
   EXPECT_EQ(end_after(15s, "after its last node"), "replied");
 }

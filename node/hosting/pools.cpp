@@ -163,10 +163,7 @@ void PoolOfCrews::on_start() {
 }
 
 JobCount count_jobs(actors::ActorSystem& system, const CountJobs& wanted) {
-  const auto count = std::ranges::count_if(system.core().runs().running(), [&](const auto& job) {
-    return job.receiver == wanted.name && job.age >= wanted.age && !job.is_stopped;
-  });
-  return {static_cast<std::uint32_t>(count)};
+  return {static_cast<std::uint32_t>(system.core().runs().count_open(wanted.name, wanted.age))};
 }
 
 void PoolOfCrews::count_earlier_jobs() {
@@ -178,7 +175,7 @@ void PoolOfCrews::count_earlier_jobs() {
   for (const auto& [node, count] : earlier_jobs_at_) {
     const actors::ActorRef<actors::Protocol<CountJobs>> control{
         actors::AnyRef{*router_.sink_for({node, control_actor_id, {}}), control_actor_id}};
-    control.ask(CountJobs{name(), now() - started_at_}, crew_wait_max)
+    control.ask(CountJobs{name(), now() - gives_from_}, crew_wait_max)
         .then([desk = desk(), from = node](const actors::AskResult<JobCount>& answer) {
           desk->call([from, answer](PoolActor& pool) {
             static_cast<PoolOfCrews&>(pool).take_count(from, answer);
@@ -193,6 +190,9 @@ void PoolOfCrews::take_count(const base::NodeId& node, const actors::AskResult<J
   if (known == earlier_jobs_at_.end() ||
       (!count.ok() && count.error().outcome != base::Outcome::refused)) {
     return;
+  }
+  if (known->second >= setup().limits.running_max() && desk()->offers == 0) {
+    gives_from_ = now();  // no job of this actor is older
   }
   known->second = std::min(known->second, count.value_or({}).jobs);
   if (known->second == 0) {

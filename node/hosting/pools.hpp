@@ -124,7 +124,7 @@ class PoolOfCrews final : public actors::detail::PoolActor {
   const HostedKinds& hosted_;
   Router& router_;
   std::map<base::NodeId, Place> places_;
-  const base::TimePoint started_at_ = now();
+  base::TimePoint gives_from_ = now();
   /// The nodes that may still run jobs of an earlier actor of this name, and how many.
   std::map<base::NodeId, std::uint32_t> earlier_jobs_at_;
   /// Of the last Resize that this pool knows.

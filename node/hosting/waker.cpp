@@ -11,15 +11,15 @@ namespace {
 /// Slots come in bursts, and one query serves many.
 constexpr base::Duration query_delay = std::chrono::milliseconds{20};
 constexpr base::Duration failed_query_delay = std::chrono::milliseconds{500};
-/// Reading one again takes a few microseconds, so this keeps their cost below a percent of a core.
-constexpr base::Duration rest_for_each_sender = std::chrono::milliseconds{2};
+/// Reading one again takes about 30 microseconds. So they cost less than half a percent of a core.
+constexpr base::Duration rest_for_each_sender = std::chrono::milliseconds{8};
 constexpr std::uint64_t ticks_a_clearing = 36;
 constexpr base::WallTime unsaved_due = base::StateStore::unsaved_due;
 
 }  // namespace
 
 void Waker::start() {
-  has_new_slots_ = true;
+  reads_senders_next_ = true;
   std::exchange(is_ticking_, true) ? want_all() : tick();
 }
 
@@ -59,11 +59,13 @@ void Waker::on_settled(const registry::Record& record) {
   const bool is_free = record.state == registry::NameState::released;
   if (is_free && is_stored(record.name)) {
     freed_[record.name] = system_.clock().now();
+    // No Catalog starts it again after its pause, so the next query has to find it.
+    run_after(system_, actors::AfterExit::pause_max, [this] { reads_senders_next_ = true; });
   } else if (!is_free && record.holder == system_.node() && !is_single(record.name) &&
              is_stored(record.kind) &&
              std::exchange(epochs_[record.name], record.epoch) != record.epoch) {
     wanted_.set(registry::slot_number(record.name));
-    has_new_slots_ = true;
+    reads_senders_next_ = true;
     query_after(query_delay);
   }
 }
@@ -72,7 +74,7 @@ void Waker::query_after(base::Duration delay) {
   if (wanted_.any() && !std::exchange(is_querying_, true)) {
     run_after(system_, delay, [this] {
       const base::TimePoint now = system_.clock().now();
-      const bool reads_senders = std::exchange(has_new_slots_, false) || now >= senders_read_at_;
+      const bool reads_senders = std::exchange(reads_senders_next_, false) || now >= senders_read_at_;
       senders_read_at_ = reads_senders ? now : senders_read_at_;
       ask({.slots = std::exchange(wanted_, {}),
            .until = system_.clock().wall_now() + 2 * interval,

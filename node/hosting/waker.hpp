@@ -19,7 +19,7 @@ namespace troupe::node {
 /// thread. One query runs at a time, page by page, and is repeated while the store fails.
 ///
 /// A sender whose jobs wait is always due. The more of these are awake, the less often they are
-/// read again: 30,000 once a minute. A new slot is read whole.
+/// read again: 30,000 every four minutes. A new slot is read whole.
 ///
 /// Now and then it also wakes the names whose actors have ended without any save. They get no
 /// object, and remove their rows.
@@ -71,7 +71,7 @@ class Waker {
   std::map<std::string, base::TimePoint> freed_;  ///< when each hosted name without "*" last ended
   std::set<Due> planned_;                         ///< with a timer
   base::TimePoint senders_read_at_;               ///< when those that are due at once are read next
-  bool has_new_slots_ = false;
+  bool reads_senders_next_ = false;
   std::uint64_t ticks_ = 0;
   bool is_querying_ = false;
   bool is_ticking_ = false;

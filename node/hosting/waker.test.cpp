@@ -31,7 +31,7 @@ TEST_F(WakerTest, StartsMoreThanAPageAlsoInSlotsWithoutAHolder) {
 }
 
 TEST_F(WakerTest, IsInTimeForRemindersWhileItSkipsSendersThatAreAwake) {
-  for (int i = 0; i < 6'000; ++i) {
+  for (int i = 0; i < 1'500; ++i) {
     store_due("job/" + std::to_string(i), base::StateStore::due_at_once);
   }
   run_for(3 * Waker::interval);

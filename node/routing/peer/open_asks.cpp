@@ -12,9 +12,8 @@ bool OpenAsks::add(base::ActorId request, actors::ReplyAddress asker) {
   if (has_ended_) {
     return false;
   }
-  Open& open = asks_[request.value];
+  Open& open = (asker ? asks_ : unwatched_)[request.value];
   open.number = ++sent_;
-  watched_ += (asker ? 1 : 0) - (open.asker ? 1 : 0);
   open.asker = asker;
   return true;
 }
@@ -23,21 +22,14 @@ std::vector<base::ActorId> OpenAsks::take_given_up() {
   std::vector<std::pair<std::uint64_t, actors::ReplyAddress>> askers;
   {
     base::MutexLock lock{mutex_};
-    if (watched_ == 0) {
-      return {};
-    }
-    asks_.for_each([&](std::uint64_t request, Open& open) {
-      if (open.asker) {
-        askers.emplace_back(request, open.asker);
-      }
-    });
+    asks_.for_each([&](std::uint64_t request, Open& open) { askers.emplace_back(request, open.asker); });
   }
   std::erase_if(askers, [](const auto& each) { return !actors::is_given_up(each.second); });
   std::vector<base::ActorId> given_up;
   base::MutexLock lock{mutex_};
   for (const auto& [request, asker] : askers) {
     if (Open* const found = asks_.find(request)) {
-      watched_ -= std::exchange(found->asker, {}) ? 1 : 0;
+      found->asker = {};
       given_up.push_back({request});
     }
   }
@@ -51,7 +43,7 @@ void OpenAsks::keep(Ask sent) {
   }
   const std::size_t bytes = type->bytes(sent.message->value());
   base::MutexLock lock{mutex_};
-  Open* const found = asks_.find(sent.request.value);
+  Open* const found = table_of(sent.request).find(sent.request.value);
   if (found == nullptr || bytes_ + bytes > bytes_max) {
     return;
   }
@@ -63,21 +55,21 @@ void OpenAsks::keep(Ask sent) {
 
 void OpenAsks::note_never_sent(base::ActorId request) {
   base::MutexLock lock{mutex_};
-  if (Open* const found = asks_.find(request.value)) {
+  if (Open* const found = table_of(request).find(request.value)) {
     found->was_sent = false;
   }
 }
 
 OpenAsks::Ask OpenAsks::end(base::ActorId request) {
   base::MutexLock lock{mutex_};
-  Open* const found = asks_.find(request.value);
+  base::NumberMap<Open>& table = table_of(request);
+  Open* const found = table.find(request.value);
   if (found == nullptr) {
     return {request};
   }
   Open open = std::move(*found);
-  asks_.erase(request.value);
+  table.erase(request.value);
   bytes_ -= open.bytes;
-  watched_ -= open.asker ? 1 : 0;
   return {request, std::move(open.name), std::move(open.message)};
 }
 
@@ -88,7 +80,8 @@ std::vector<OpenAsks::Ask> OpenAsks::end_all() {
     has_ended_ = true;
     std::swap(asks, asks_);
     bytes_ = 0;
-    watched_ = 0;
+    unwatched_.for_each([&](std::uint64_t request, Open& open) { asks[request] = std::move(open); });
+    unwatched_ = {};
   }
   std::vector<std::pair<std::uint64_t, Ask>> sent;
   sent.reserve(asks.size());
@@ -108,7 +101,7 @@ std::vector<OpenAsks::Ask> OpenAsks::end_all() {
 
 std::size_t OpenAsks::size() const {
   base::MutexLock lock{mutex_};
-  return asks_.size();
+  return asks_.size() + unwatched_.size();
 }
 
 }  // namespace troupe::node

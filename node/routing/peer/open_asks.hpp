@@ -50,11 +50,16 @@ class OpenAsks {
     bool was_sent = true;
     actors::ReplyAddress asker{};  ///< empty after take_given_up()
   };
+  [[nodiscard]] base::NumberMap<Open>& table_of(base::ActorId request) TROUPE_REQUIRES(mutex_) {
+    return unwatched_.size() != 0 && unwatched_.find(request.value) != nullptr ? unwatched_ : asks_;
+  }
+
   mutable base::Mutex mutex_;
   base::NumberMap<Open> asks_ TROUPE_GUARDED_BY(mutex_);
+  /// Those without an asker lie apart, so that take_given_up() costs nothing for them.
+  base::NumberMap<Open> unwatched_ TROUPE_GUARDED_BY(mutex_);
   std::uint64_t sent_ TROUPE_GUARDED_BY(mutex_) = 0;
   std::size_t bytes_ TROUPE_GUARDED_BY(mutex_) = 0;
-  std::int64_t watched_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< those with an asker
   bool has_ended_ TROUPE_GUARDED_BY(mutex_) = false;
 };
 
