@@ -279,19 +279,21 @@ int main(int argc, char** argv) {
                                                        {"throwing", &Works::throwing},
                                                        {"urgent", &Works::urgent},
                                                        {"waiting", &Works::waiting},
-{"absent", &Works::waiting_for_a_node},
-{"commands", &Works::commands}};
+                                                       {"absent", &Works::waiting_for_a_node},
+                                                       {"commands", &Works::commands}};
   const int count = argc == 4 ? static_cast<int>(std::strtol(argv[3], nullptr, 10)) : 0;
   if (count <= 0 || !works.contains(argv[1])) {
-    std::fprintf(stderr, "usage: bench-steering plain|throwing|urgent|waiting|absent|commands "
-"NEW_STORE JOBS\n");
+    std::fprintf(stderr,
+                 "usage: bench-steering plain|throwing|urgent|waiting|absent|commands "
+                 "NEW_STORE JOBS\n");
     return 64;
   }
   // Different works can run at once.
-  const auto first_port = static_cast<int>(7500 + nodes * std::distance(works.begin(), works.find(argv[1])));
+  const auto first_port =
+      static_cast<int>(7500 + nodes * std::distance(works.begin(), works.find(argv[1])));
   const std::string program = argv[0];
-  const std::string command =
-      program.substr(0, program.rfind('/') + 1) + "troupe --timeout 1m -s " + address(0, first_port);
+  const std::string command = program.substr(0, program.rfind('/') + 1) +
+                              "troupe --timeout 1m -s " + address(0, first_port);
   const Steps steps{nodes, [&](int number, int parent) {
                       troupe::Node node{config_of(number, argv[2], first_port)};
                       node.host<Sender>("sender/*");

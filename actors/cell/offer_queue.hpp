@@ -22,8 +22,8 @@ namespace troupe::actors {
 /// destroyed. Their senders offer them again.
 class OfferQueue {
  public:
-  /// From half of this on, only a sender's first offer of a priority is taken. So a full queue still
-  /// has room for an urgent job, and for another sender.
+  /// From half of this on, only a sender's first offer of a priority is taken. So a full queue
+  /// still has room for an urgent job, and for another sender.
   static constexpr std::size_t bytes_max_default = std::size_t{512} << 20U;
 
   explicit OfferQueue(std::size_t bytes_max = bytes_max_default) : bytes_max_(bytes_max) {}

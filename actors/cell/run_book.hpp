@@ -80,7 +80,8 @@ class RunBook {
   /// Notes whose progress has changed since the last call, so that handlers need no clock.
   void sample_progress();
   [[nodiscard]] std::vector<RunningJob> running() const;
-  /// The runs of note_offer() that have not ended, and are at least so old. They may not have begun.
+  /// The runs of note_offer() that have not ended, and are at least so old. They may not have
+  /// begun.
   [[nodiscard]] std::size_t count_open(const std::string& receiver, base::Duration age) const;
   [[nodiscard]] std::size_t left_threads() const;
   /// The system ends.

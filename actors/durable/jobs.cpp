@@ -363,9 +363,10 @@ void Jobs::finish(Job& job, const DeliveryEnd& end) {
   }
   switch (entries_.end(item, end)) {
     case OutboxEntries::Told::needs_object:
-      after({}, job, [this, end, reply = base::Bytes{end.reply.begin(), end.reply.end()}](Job& same) {
-        finish(same, {end.is_reply, reply, end.why, end.reason, end.code});
-      });
+      after({}, job,
+            [this, end, reply = base::Bytes{end.reply.begin(), end.reply.end()}](Job& same) {
+              finish(same, {end.is_reply, reply, end.why, end.reason, end.code});
+            });
       return;
     case OutboxEntries::Told::needs_program: resume(job); return;
     case OutboxEntries::Told::yes: return;

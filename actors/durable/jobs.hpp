@@ -60,13 +60,13 @@ class Jobs {
   struct Queue {
     std::string to;
     std::size_t window = window_max;
-    std::set<std::pair<int, Key>> waiting;  ///< by the negated priority
+    std::set<std::pair<int, Key>> waiting;               ///< by the negated priority
     std::map<int, std::size_t, std::greater<>> offered;  ///< how many, by priority
     std::size_t count = 0;
     std::uint32_t failures = 0;  ///< of offers, in a row
     std::string failure;
     base::TimePoint tried_at;  ///< the end of the last pause
-    std::uint64_t pause = 0;  ///< its number; 0 unless the offers pause
+    std::uint64_t pause = 0;   ///< its number; 0 unless the offers pause
   };
   enum class Phase : std::uint8_t { waiting, offered, running, pausing };
   struct Job {

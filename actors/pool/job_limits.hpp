@@ -16,8 +16,9 @@ class JobLimits {
   JobLimits() = default;
   JobLimits(std::uint32_t running_max, double per_second)
       : running_max_(running_max),
-        interval_(per_second > 0 ? static_cast<base::Duration::rep>(std::min(1e9 / per_second, 1e17))
-                                 : 0) {}
+        interval_(per_second > 0
+                      ? static_cast<base::Duration::rep>(std::min(1e9 / per_second, 1e17))
+                      : 0) {}
 
   /// 0: no limit.
   [[nodiscard]] std::uint32_t running_max() const { return running_max_; }

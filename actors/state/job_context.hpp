@@ -60,9 +60,9 @@ class JobContext {
   std::shared_ptr<detail::JobState> state_;
 };
 
-/// Thrown by the handler of a job, a delivery or a reminder that cannot do its work now. The message
-/// comes again after the delay, which is cut to a year. The actor goes on, its stored fields are
-/// rolled back, and no attempt is used. An ask fails with this text.
+/// Thrown by the handler of a job, a delivery or a reminder that cannot do its work now. The
+/// message comes again after the delay, which is cut to a year. The actor goes on, its stored
+/// fields are rolled back, and no attempt is used. An ask fails with this text.
 class RetryAfter : public std::runtime_error {
  public:
   explicit RetryAfter(base::Duration delay, std::string_view why = {});

@@ -11,8 +11,9 @@
 
 namespace troupe::actors {
 
-/// Passes its receiver's mailbox, and waits for a worker in an OfferQueue. Its answer only frees its
-/// place, and is a refusal if the job did not begin. A second offer of the same job does no harm.
+/// Passes its receiver's mailbox, and waits for a worker in an OfferQueue. Its answer only frees
+/// its place, and is a refusal if the job did not begin. A second offer of the same job does no
+/// harm.
 struct JobOffer {
   StoredDelivery job;
   AnyRef sender;

@@ -121,8 +121,8 @@ struct ReminderEntry {
   std::optional<CronSchedule> schedule{};  ///< `time` is then its next occurrence
   base::TraceContext trace{};              ///< of the handler that has set it
   TROUPE_MESSAGE(ReminderEntry, time, type, key, body, retry.not_before, retry.reason,
-                 retry.failures, retry.pause, schedule, trace.trace_high, trace.trace_low, trace.span,
-                 trace.depth)
+                 retry.failures, retry.pause, schedule, trace.trace_high, trace.trace_low,
+                 trace.span, trace.depth)
 
   [[nodiscard]] base::Bytes bytes() const;
   /// The encoded message, without the wrapping.

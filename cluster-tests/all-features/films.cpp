@@ -87,7 +87,8 @@ class Director final : public actors::Actor {
     if (m.plot == Plot::cut_at_once) {
       cut(m.id);
     } else if (m.plot == Plot::cut_later) {
-      // Another job sets the time, because the first one keeps its worker whatever the calendar does.
+      // Another job sets the time, because the first one keeps its worker whatever the calendar
+      // does.
       deliver(find<Critic>("critics"), Review{m.id, 1ms * random().below(1'000)});
     }
     facts_[m.id].emplace_back("filmed");

@@ -287,12 +287,15 @@ TEST_F(SteeredJobs, ATimeLimitHoldsWhileTheSenderIsAway) {
 }
 
 TEST_F(SteeredJobs, ACancelOutlivesTheDeathOfItsSender) {
-  direct([](Director& own) {
-    own.shoot("pool", {"runs", 1000h}, {.key = "k"});
-    own.shoot("pool", {"waits"}, {.key = "k"});
-  }, "n3/a");
+  direct(
+      [](Director& own) {
+        own.shoot("pool", {"runs", 1000h}, {.key = "k"});
+        own.shoot("pool", {"waits"}, {.key = "k"});
+      },
+      "n3/a");
   world.run_for(1s);
-  world.network().partition(world.address("n3"), world.address("n2"), transport::Direction::one_way);
+  world.network().partition(world.address("n3"), world.address("n2"),
+                            transport::Direction::one_way);
   direct([](Director& own) { own.cancel<Shot>("k"); }, "n3/a");
   world.crash("n3");
   world.network().heal();
@@ -343,10 +346,12 @@ TEST_F(SteeredJobs, UndeliveredHasAReasonThatAProgramCanTest) {
     EXPECT_EQ(end_after(5s, to + " refuses"), "refused not_found");
     EXPECT_EQ(set_.ends[to + " throws"], "attempts_used");
   }
-  direct([](Director& own) {
-    own.deliver(own.find<Camera::Protocol>("nobody"), Shot{"lost"});
-    own.shoot("pool", {"large", 0s, "large"});
-  }, "n1/a");
+  direct(
+      [](Director& own) {
+        own.deliver(own.find<Camera::Protocol>("nobody"), Shot{"lost"});
+        own.shoot("pool", {"large", 0s, "large"});
+      },
+      "n1/a");
   EXPECT_EQ(end_after(20s, "lost"), "no_receiver");
   EXPECT_EQ(set_.ends["large"], "too_large");
   EXPECT_EQ(std::ranges::count(set_.begun, "large"), 1);
@@ -366,7 +371,8 @@ TEST_F(SteeredJobs, RetryAfterUsesNoAttemptAndRestartsNobody) {
   direct([](Director& own) { own.remind(1s, Remember{}); });
   world.run_for(63s);
   EXPECT_GE(set_.times.at(1) - set_.times.at(0), 1min);
-  EXPECT_EQ(ask("pool", Shot{"asked", 0s, "later"}).error().reason, "it asks for a retry after 30s");
+  EXPECT_EQ(ask("pool", Shot{"asked", 0s, "later"}).error().reason,
+            "it asks for a retry after 30s");
 }
 
 TEST_F(SteeredJobs, BadOptionsAreRefusedWithTheirReason) {
@@ -383,7 +389,8 @@ TEST_F(SteeredJobs, BadOptionsAreRefusedWithTheirReason) {
   };
   EXPECT_EQ(error_of("pool", {.timeout = -1s}), "the timeout of deliver() is from 0");
   EXPECT_EQ(error_of("pool", {.priority = 128}), "the priority of deliver() is from ");
-  EXPECT_EQ(error_of("pool", {.key = std::string(1'025, 'k')}), "the key of deliver() may take 1024");
+  EXPECT_EQ(error_of("pool", {.key = std::string(1'025, 'k')}),
+            "the key of deliver() may take 1024");
   EXPECT_EQ(error_of("archive", {.timeout = 1s}), "the timeout and the priority of de");
 }
 

@@ -93,9 +93,10 @@ void Conditions::add_left_threads(std::size_t count) {
   constexpr std::size_t count_max = actors::RunBook::left_threads_max;
   if (count > 0) {
     add(Code::jobs_stuck,
-        {now_, fmt::format("handlers of stopped jobs ignore their stop token, and keep {} of at most "
-                           "{} threads; `troupe why` of their pool shows them",
-                           count, count_max)});
+        {now_,
+         fmt::format("handlers of stopped jobs ignore their stop token, and keep {} of at most "
+                     "{} threads; `troupe why` of their pool shows them",
+                     count, count_max)});
   }
   if (count >= count_max) {
     add(Code::hanging,

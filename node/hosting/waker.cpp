@@ -74,7 +74,8 @@ void Waker::query_after(base::Duration delay) {
   if (wanted_.any() && !std::exchange(is_querying_, true)) {
     run_after(system_, delay, [this] {
       const base::TimePoint now = system_.clock().now();
-      const bool reads_senders = std::exchange(reads_senders_next_, false) || now >= senders_read_at_;
+      const bool reads_senders =
+          std::exchange(reads_senders_next_, false) || now >= senders_read_at_;
       senders_read_at_ = reads_senders ? now : senders_read_at_;
       ask({.slots = std::exchange(wanted_, {}),
            .until = system_.clock().wall_now() + 2 * interval,
