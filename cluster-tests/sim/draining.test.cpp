@@ -258,8 +258,8 @@ class Renderer final : public actors::Actor {
   Diary& diary_;
 };
 
-/// Each host that a test starts has "studio/*". The node "special" alone has the pool "gpu", and maybe
-/// "model" and "tuners".
+/// Each host that a test starts has "studio/*". The node "special" alone has the pool "gpu", and
+/// maybe "model" and "tuners".
 class DrainingStudios : public Draining {
  protected:
   void SetUp() override {
@@ -309,14 +309,15 @@ class DrainingStudios : public Draining {
     for (int i = 0; i < 20; ++i) {
       (void)ask_studio(Submit{i == 0 ? 25'000 : 1}, 5s);
     }
-    std::optional<node::control::DrainReply> left;
+    node::control::DrainReply left;
     world.node("special").core().leave([&](const auto& reply) { left = reply; });
     world.leave("special");
     world.run_for(1s);
     meanwhile();
     EXPECT_EQ(diaries["studio"].finished, 0);
     ASSERT_TRUE(world.run_until([&] { return !world.is_running("special"); }, 30s));
-    EXPECT_EQ(left.value().lost, 0U);
+    EXPECT_EQ(left.node, "special");
+    EXPECT_EQ(left.lost, 0U);
     world.run_for(5s);
     EXPECT_GT(diaries["studio"].finished, 0);
     EXPECT_EQ(diaries["studio"].finished, diaries["gpu"].starts) << "no result is lost";
@@ -350,7 +351,8 @@ TEST_F(DrainingStudios, LetsAShortStreamFinishAndEndsALongOne) {
     world.run_for(500ms);
     EXPECT_LT(time_to_drain("a"), 5s);
     ASSERT_TRUE(world.run_until([&] { return read->is_over(); }, 1s));
-    EXPECT_EQ(read->result.value().value(), items == 20 ? "complete" : "broken");
+    EXPECT_EQ(read->result.value_or(actors::AskError{}).value(),
+              items == 20 ? "complete" : "broken");
   }
 }
 
@@ -381,6 +383,40 @@ TEST_F(DrainingStudios, TheOnlyHostServesAnOpenHandlerAndHoldsUpNoOtherActor) {
   expect_answers({names[1], names[2]});
   EXPECT_TRUE(result(open).value_or(false));
   EXPECT_TRUE(world.run_until([&] { return !world.is_running("special"); }, 6s));
+}
+
+TEST_F(DrainingStudios, TheOnlyHostLosesOnlyTheJobThatItCutsOff) {
+  has_model = true;
+  const std::vector<std::string> names = join_special();
+  (void)ask_studio(Submit{60'000}, 5s);
+  node::control::DrainReply left;
+  world.node("special").core().leave([&](const auto& reply) { left = reply; });
+  world.run_for(17'500ms);
+  const auto late = begin(names[0], Await{900});  // it would not end here in time
+  ASSERT_TRUE(world.run_until([&] { return !left.node.empty(); }, 5s));
+  EXPECT_EQ(left.names_left, std::vector<std::string>{"gpu (workers)"});
+  EXPECT_TRUE(result(late).ok());
+}
+
+TEST_F(DrainingStudios, TheOnlyHostMovesManyActorsInTurnsAfterItsJob) {
+  has_model = true;
+  join("special");
+  for (std::size_t i = 0; i < node::DrainPacer::at_once_max + 200; ++i) {
+    (void)world.node("special").find<Studio>("studio", i).tell(Poll{0});
+  }
+  (void)ask_studio(Poll{0}, 5s);
+  (void)ask_studio(Submit{3'000}, 5s);
+  const auto awake = [this] { return world.node("special").system().actor_count(); };
+  join("a");
+  node::control::DrainReply left;
+  world.node("special").core().leave([&](const auto& reply) { left = reply; });
+  while (left.node.empty()) {
+    const std::size_t before = awake();
+    world.run_for(1ms);
+    ASSERT_LT(before, awake() + 300);
+  }
+  EXPECT_EQ(left.lost, 0U);
+  EXPECT_GT(left.moved, node::DrainPacer::at_once_max);
 }
 
 TEST_F(DrainingStudios, HandlersThatBeginLaterDoNotKeepTheOnlyHost) {
