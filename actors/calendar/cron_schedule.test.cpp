@@ -45,7 +45,9 @@ TEST(CronSchedule, ReadsListsRangesStepsNamesAndShorthands) {
   const std::string thursday = "2026-01-01 00:00";
   expect_times({
       {{"* * * * *"}, thursday, {"2026-01-01 00:01", "2026-01-01 00:02"}},
-      {{" 5,50\t3  * * * "}, thursday, {"2026-01-01 03:05", "2026-01-01 03:50", "2026-01-02 03:05"}},
+      {{" 5,50\t3  * * * "},
+       thursday,
+       {"2026-01-01 03:05", "2026-01-01 03:50", "2026-01-02 03:05"}},
       {{"*/25 * * * *"}, thursday, {"2026-01-01 00:25", "2026-01-01 00:50", "2026-01-01 01:00"}},
       {{"50/5 0 * * *"}, thursday, {"2026-01-01 00:50", "2026-01-01 00:55", "2026-01-02 00:50"}},
       {{"0 9-17/8 * * *"}, thursday, {"2026-01-01 09:00", "2026-01-01 17:00", "2026-01-02 09:00"}},
@@ -115,7 +117,8 @@ TEST(CronSchedule, AYearHasEachDayAndEachHourOnceInAnyZone) {
 }
 
 TEST(CronSchedule, EndsWithTheCalendar) {
-  EXPECT_EQ(CronSchedule{"@yearly"}.next_after(base::WallTime::max()).value(), base::WallTime::max());
+  EXPECT_EQ(CronSchedule{"@yearly"}.next_after(base::WallTime::max()).value(),
+            base::WallTime::max());
 }
 
 TEST(CronSchedule, RefusesABadTextWithItsPosition) {

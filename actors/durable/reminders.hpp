@@ -43,8 +43,8 @@ class Reminders final : public WorkTable {
   void cancel(std::string_view type, std::string_view key);
 
   // For operators, between handlers. Save the entries after a change.
-  using Visitor =
-      std::function<void(const std::string& entry_key, const ReminderEntry& entry, bool is_running)>;
+  using Visitor = std::function<void(const std::string& entry_key, const ReminderEntry& entry,
+                                     bool is_running)>;
   /// In the order of the keys. The visitor must not change the table.
   void visit(const Visitor& visitor) const;
   /// Ends the pause after a failure. Returns false unless the reminder pauses.

@@ -205,15 +205,17 @@ class Audit {
       check_outcome(*film, filmed);
       expect(count("take_ended", film->id) == filmed, "a steered job ends with one notice", *film);
       expect(shots <= (plot == Plot::cut_at_once ? 0 : filmed * take_attempts),
-             "a job begins at most as often as its sender says, and not once it is cancelled", *film);
+             "a job begins at most as often as its sender says, and not once it is cancelled",
+             *film);
       check_cut(*film);
       const Event* end = first("take_ended", film->id);
       if (end == nullptr) {
         continue;
       }
-      const std::string expected = plot == Plot::hangs                              ? "timed_out"
-                                   : plot == Plot::cut_at_once || plot == Plot::cut_later ? "cancelled"
-                                                                                          : "replied";
+      const std::string expected = plot == Plot::hangs ? "timed_out"
+                                   : plot == Plot::cut_at_once || plot == Plot::cut_later
+                                       ? "cancelled"
+                                       : "replied";
       expect(end->text == expected || (end->text == "attempts_used" && !options_.is_gentle),
              "a job's notice has its true reason, and a late result is dropped", *end);
     }

@@ -7,8 +7,8 @@
 
 #include "cluster-tests/all-features/application.hpp"
 #include "cluster-tests/all-features/chimes.hpp"
-#include "cluster-tests/all-features/lookout.hpp"
 #include "cluster-tests/all-features/films.hpp"
+#include "cluster-tests/all-features/lookout.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
 #include "cluster-tests/all-features/tabs.hpp"
@@ -165,7 +165,8 @@ class Client final : public actors::Actor {
     const actors::TraceScope scope{some_trace()};
     const bool strikes_once = random().chance(0.3);
     const Id id = begin("chime", 1, "-", strikes_once ? "once" : "-").id;
-    follow(id, find<actors::Protocol<WindChime>>("chime", id).ask(WindChime{strikes_once}, timeout));
+    follow(id,
+           find<actors::Protocol<WindChime>>("chime", id).ask(WindChime{strikes_once}, timeout));
   }
 
   Task<> show_chimes() {

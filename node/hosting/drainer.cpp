@@ -140,7 +140,8 @@ void Drainer::watch_earlier_handlers() {
   }
 }
 
-void Drainer::ask_for_earlier_handlers(const std::string& name, base::ActorId actor, bool is_first) {
+void Drainer::ask_for_earlier_handlers(const std::string& name, base::ActorId actor,
+                                       bool is_first) {
   earlier_[name] = {.actor = actor, .is_asked = true};
   system_.run_in_turn(actor, [this, name, is_first, streams = streams()] {
     actors::ActorCell& cell = *actors::ActorCell::current();
@@ -248,7 +249,8 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
   progress.is_asked = true;
   // Its next holder would come too late for the results that this node keeps.
   const bool is_last_host = leave_ != nullptr;
-  system_.run_in_turn(progress.actor, [this, name, round, is_new, is_last_host, streams = streams()] {
+  system_.run_in_turn(progress.actor, [this, name, round, is_new, is_last_host,
+                                       streams = streams()] {
     actors::ActorCell& cell = *actors::ActorCell::current();
     cell.defer_messages();
     const auto before = cell.open_handlers(actors::ActorCell::Streams::counted);

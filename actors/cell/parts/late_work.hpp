@@ -8,8 +8,8 @@
 
 namespace troupe::actors {
 
-/// The work of an actor that outlasts its handlers: each ReplyTo that has not answered, and each run
-/// of a job.
+/// The work of an actor that outlasts its handlers: each ReplyTo that has not answered, and each
+/// run of a job.
 ///
 /// Belongs to the actor's turn. A piece ends when its holder lets go of it, on any thread.
 class LateWork {
