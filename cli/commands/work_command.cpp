@@ -219,6 +219,9 @@ std::string change_sentence(const WorkCommand& command, const control::WorkChang
                                         : (cancels ? "cancelled" : "retried");
   std::string text = fmt::format("{} {} of {} that {}", verb, result.changed, result.matched,
                                  result.matched == 1 ? "matches" : "match");
+  if (!result.unanswered.empty() || !result.unknown.empty()) {
+    text += ", and maybe more";
+  }
   if (result.changed < result.matched) {
     text += cancels ? "; the others were cancelled before"
                     : "; the others do not pause: they run, or wait for their turn or time";
