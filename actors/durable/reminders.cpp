@@ -6,8 +6,8 @@
 #include "actors/ask.hpp"
 #include "actors/calendar/cron_times.hpp"
 #include "actors/durable/retry.hpp"
-#include "actors/state/job_context.hpp"
 #include "actors/message/trace_scope.hpp"
+#include "actors/state/job_context.hpp"
 #include "actors/state/unknown_fields.hpp"
 
 namespace troupe::actors {
@@ -100,7 +100,8 @@ void Reminders::set(base::WallTime time, const MessageBlock& message, std::strin
   noted_.insert_or_assign(std::move(entry_key), std::move(entry));
 }
 
-void Reminders::set(const CronSchedule& schedule, const MessageBlock& message, std::string_view key) {
+void Reminders::set(const CronSchedule& schedule, const MessageBlock& message,
+                    std::string_view key) {
   std::string entry_key = checked_key(message, key);
   base::Bytes body = base::to_wire(body_to_store(message, "remind()"));
   const auto at = all_.find(entry_key);
@@ -111,7 +112,9 @@ void Reminders::set(const CronSchedule& schedule, const MessageBlock& message, s
   if (at != all_.end() && at->second.entry.schedule == schedule && !is_cancelled) {
     noted_.erase(entry_key);
     if (at->second.entry.body != body) {
-      noted_.emplace(std::move(entry_key), at->second.entry).first->second->body = std::move(body);
+      ReminderEntry entry = at->second.entry;
+      entry.body = std::move(body);
+      noted_.emplace(std::move(entry_key), std::move(entry));
     }
     return;
   }
