@@ -27,6 +27,24 @@ namespace {
 constexpr const char* receiver_lacks_state =
     "only actors with TROUPE_STATE get messages of deliver() that are not idempotent";
 
+/// Looks each minute whether an actor without a pool begins the jobs that wait. Ends with the queue.
+void watch_own_offers(ActorCell& cell) {
+  const auto look = [&cell, last = cell.parts().rare().job_request] {
+    ActorCell::Parts::Rare& rare = cell.parts().use_rare();
+    if (!rare.offers || rare.offers->is_empty()) {
+      rare.offers.reset();
+      return;
+    }
+    if (rare.job_request == last) {
+      cell.system().observer().note(
+          cell, {.what = "delivery", .text = "no worker has begun a job for a minute"});
+    }
+    watch_own_offers(cell);
+  };
+  (void)cell.system().timers().add(cell.system().clock().now() + std::chrono::minutes{1},
+                                   cell.in_turn(look));
+}
+
 }  // namespace
 
 /// Marks this thread as running a cell, or none, until it goes out of scope.
@@ -428,6 +446,9 @@ void ActorCell::take_offer(Envelope offer) {
     std::unique_ptr<OfferQueue>& offers = parts_->use_rare().offers;
     if (!offers) {
       offers = std::make_unique<OfferQueue>();
+      if (!offer->is_job) {  // else its pool watches
+        watch_own_offers(*this);
+      }
     }
     offers->push(std::move(offer), decode_context(), system().clock().coarse_now());
   }

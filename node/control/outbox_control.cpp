@@ -202,7 +202,8 @@ void recall_delivery(actors::ActorSystem& system, base::ActorId sender,
   if (!has_outbox(system, sender)) {
     reply.refuse("'" + recall.sender +
                      "' does not run, so it has no delivery; only after a stop or a "
-                     "failure, one with deliveries pauses for up to 15 s",
+                     "failure, one with deliveries pauses for up to 15 s. For the work of many "
+                     "senders, use `troupe work cancel --sender PREFIX`",
                  base::Errc::not_found);
     return;
   }
