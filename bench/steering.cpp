@@ -38,9 +38,9 @@ struct Give {
   Duration time{};
   bool each_tenth_throws = false;
   std::uint32_t attempts = 0;
-  int priority = 0;
+  int rank = 0;  ///< the priority
   std::string to = "pool";
-  TROUPE_MESSAGE(Give, count, time, each_tenth_throws, attempts, priority, to)
+  TROUPE_MESSAGE(Give, count, time, each_tenth_throws, attempts, rank, to)
 };
 struct Ends {
   int replied = 0;
@@ -78,7 +78,7 @@ class Sender : public Actor {
   void on(const Give& m) {
     DeliveryOptions options;
 #ifndef PLAIN_JOBS_ONLY
-    options.priority = m.priority;
+    options.priority = m.rank;
 #endif
     options.attempts = m.attempts;
     for (int i = 1; i <= m.count; ++i) {
@@ -147,7 +147,7 @@ class Works {
       for (int round = 0; round < rounds; ++round) {
         const int before = ends("queue").replied;
         const int quick = ends(sender).quick;
-        give(sender, {.count = 1, .priority = priority});
+        give(sender, {.count = 1, .rank = priority});
         for (const Stopwatch watch; ends(sender).quick == quick; poll(nullptr, 0, 1)) {
           require(watch.seconds() < 600, "the job has not ended");
         }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/log.hpp"
+#include "base/name_hash.hpp"
 #include "store/format/entry_merger.hpp"
 #include "store/local_folder.hpp"
 #include "store/process_lock.hpp"
@@ -376,12 +377,19 @@ Result<StateStore::Page> SqliteTable::list_page(const StateStore::PageQuery& que
 
 Result<std::vector<StateStore::Due>> SqliteTable::list_due(const StateStore::DueQuery& query) {
   std::set<StateStore::Due> page;
+  // Only a file that has had the slot can have a newer copy. That spares most rows four look-ups.
+  const auto is_shared = [this](const StateFile* file, const std::string& name) {
+    const std::size_t slot = base::slot_of_name(name);
+    return std::ranges::any_of(folder_.files(), [&](StateFile* other) {
+      return other != file && other->claims().slots()[slot % other->claims().slots().size()];
+    });
+  };
   const auto add_from = [&](StateFile* file) {
     file->visit_due(query, [&](StateStore::Due due) {
       if (page.size() == query.count_max && (page.empty() || *page.rbegin() < due)) {
         return false;
       }
-      if (!is_outdated(*file, due.name)) {
+      if (!is_shared(file, due.name) || !is_outdated(*file, due.name)) {
         page.insert(std::move(due));
       }
       if (page.size() > query.count_max) {
@@ -392,6 +400,9 @@ Result<std::vector<StateStore::Due>> SqliteTable::list_due(const StateStore::Due
   };
   using Dues = std::vector<StateStore::Due>;
   return viewed<Dues>(Dues{}, [&](Result<Dues>& all) {
+    for (StateFile* const file : folder_.files()) {
+      file->claims().refresh();
+    }
     std::ranges::for_each(folder_.files(), add_from);
     all->assign(page.begin(), page.end());
   });
