@@ -34,13 +34,19 @@ OfferQueue::~OfferQueue() {
 }
 
 void OfferQueue::push(Envelope offer, const void* context, base::TimePoint now) {
-  base::Result<JobOffer> decoded{JobOffer{}};
-  const bool is_typed = offer->type == &message_type<JobOffer>;
-  if (!is_typed && !(decoded = value_in<JobOffer>(*offer, context)).ok()) {
-    refuse_offer(offer, base::Outcome::undecodable, decoded.error().context);
-    return;
+  // Once, although it passes the queues of a pool, a crew and a worker.
+  if (offer->type != &message_type<JobOffer>) {
+    auto decoded = value_in<JobOffer>(*offer, context);
+    if (!decoded.ok()) {
+      refuse_offer(offer, base::Outcome::undecodable, decoded.error().context);
+      return;
+    }
+    Envelope typed = request_of(std::move(decoded).value(), offer->sender);
+    copy_trace(*offer, typed);
+    ReplyRight{offer->reply(), offer->by_name, offer->deadline}.move_into(*typed);
+    offer = std::move(typed);
   }
-  const JobOffer& content = is_typed ? offer->as<JobOffer>() : decoded.value();
+  const JobOffer& content = offer->as<JobOffer>();
   const std::size_t bytes = offer_bytes + content.job.body.size() + content.terms.key.size();
   const std::string& sender = content.job.key.text;
   // Without a free worker, nothing else would drop the offers that senders have renewed.

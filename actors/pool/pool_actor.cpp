@@ -202,6 +202,7 @@ bool PoolActor::give_what_waits() {
   for (auto* group : {&retired_, &workers_}) {
     for (const auto& worker : *group) {
       while (!worker->bound.empty() && worker->is_alive && worker->jobs < worker->room &&
+             (!worker->bound.front()->is_offer || worker->offers < worker->room / room_of_worker()) &&
              give(worker, worker->bound.front())) {
         worker->bound.pop_front();
         --bound_;
@@ -457,7 +458,7 @@ bool PoolActor::give(const std::shared_ptr<PoolWorker>& worker, const Job& job) 
 
 /// The job waits for this very worker if the worker has no room.
 void PoolActor::give_or_bind(const std::shared_ptr<PoolWorker>& worker, const Job& job) {
-  if (!worker->has_room() || !give(worker, job)) {
+  if (!(job->is_offer ? has_room_for_offer(*worker) : worker->has_room()) || !give(worker, job)) {
     worker->bound.push_back(job);
     ++bound_;
   }

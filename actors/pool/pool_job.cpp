@@ -139,7 +139,7 @@ Envelope copy_of(const MessageBlock& message) {
 base::Outcome begin_job(const std::shared_ptr<PoolDesk>& desk,
                         const std::shared_ptr<PoolJob>& job) {
   PendingRequests& requests = desk->system->requests();
-  const bool is_kept = job->is_idempotent || job->is_offer || job->worker->is_pool;
+  const bool is_kept = job->is_idempotent || job->worker->is_pool;
   Envelope message = is_kept ? copy_of(*job->message) : make_answerable(std::move(job->message));
   const base::ActorId request = requests.open(base::time_never);
   base::Outcome outcome = base::Outcome::mailbox_full;  // too many asks are open

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <thread>
 #include <utility>
 
 #include "base/text/time_text.hpp"
@@ -85,6 +86,13 @@ Value::Object fields_of(const control::WorkRow& row) {
 
 // ls.
 
+void print_rows(const std::vector<control::WorkRow>& rows, Output& output) {
+  for (const control::WorkRow& row : rows) {
+    output.options().format == Format::name ? output.done({}, row.id, {})
+                                            : output.reply(fields_of(row));
+  }
+}
+
 /// The totals of the first page, with the rows of all. Formats with a line for each row get them as
 /// the pages come, instead.
 Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t limit,
@@ -92,8 +100,10 @@ Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t l
   const Format format = context.output.options().format;
   const WorkAsking work{context};
   request.wait_ms = work.wait_ms;
-  request.with_totals = format != Format::name && format != Format::jsonl;
+  const bool is_streamed = format == Format::name || format == Format::jsonl;
+  request.with_totals = !is_streamed;
   control::WorkPage all;
+  std::jthread printer;  // printing a page takes as long as fetching the next one
   for (bool is_first = true; is_first || (!all.next.empty() && limit > 0); is_first = false) {
     request.limit =
         static_cast<std::uint32_t>(std::min<std::uint64_t>(limit, control::work_rows_max));
@@ -110,14 +120,12 @@ Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t l
     request.after = all.next = page->next;
     request.with_totals = false;
     limit -= std::min<std::uint64_t>(limit, rows.size());
-    for (control::WorkRow& row : rows) {
-      if (format == Format::name) {
-        context.output.done({}, row.id, {});
-      } else if (format == Format::jsonl) {
-        context.output.reply(fields_of(row));
-      } else {
-        all.rows.push_back(std::move(row));
-      }
+    if (!is_streamed) {
+      std::ranges::move(rows, std::back_inserter(all.rows));
+    } else {
+      printer = {};  // waits for the page before
+      printer = std::jthread{
+          [&context, page_rows = std::move(rows)] { print_rows(page_rows, context.output); }};
     }
   }
   return all;
