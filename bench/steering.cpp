@@ -161,7 +161,7 @@ class Works {
 
   /// Behind jobs that hang.
   void waiting() {
-    give("hog", {static_cast<int>(nodes * workers), 1000h});
+    occupy_workers();
     give_to_many({});
     print_idle_time("waiting");
   }
@@ -171,7 +171,7 @@ class Works {
   }
 
   void commands() {
-    give("hog", {static_cast<int>(nodes * workers), 1000h});
+    occupy_workers();
     give_to_many({});
     poll(nullptr, 0, 15'000);
     run_command("summing-up", "work ls --to pool", "s (gate: 2)");
@@ -188,6 +188,10 @@ class Works {
   ActorRef<Sender> sender(const std::string& name) { return node_.find<Sender>("sender", name); }
   void give(const std::string& name, const Give& jobs) {
     require(sender(name).ask(jobs, 1min).get().ok(), "the jobs were not stored");
+  }
+  void occupy_workers() {
+    give("hog", {static_cast<int>(nodes * workers), 1000h});
+    poll(nullptr, 0, 3'000);  // else other senders would take their turns first
   }
   void give_to_many(const Give& job) {
     for (int first = 0; first < count_; first += 1'000) {
