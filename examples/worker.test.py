@@ -36,8 +36,8 @@ def main():
         run("wait", "--for", "nodes=2")
         counted = run("ask", "primes", "CountPrimes", '{"from": 0, "to": 100}')
         assert counted == "25", counted
-        # The second hands the pool to the first, which has nobody to hand it to.
-        for process, expected in ((processes[1], 0), (processes[0], 2)):
+        # The first has nobody to hand the pool to. A pool has no state, so nothing is lost.
+        for process, expected in ((processes[1], 0), (processes[0], 0)):
             process.send_signal(signal.SIGTERM)
             code = process.wait(timeout=WAIT_SECONDS)
             assert code == expected, f"a worker left with exit code {code}, not {expected}"
