@@ -243,12 +243,12 @@ class Works {
     std::vector<double> used = times();
     std::ranges::transform(used, before, used.begin(), std::minus{});
     print_figure(work, 100 * std::ranges::max(used) / watch.seconds(),
-                 "% of a core on the busiest node (gate: 2)");
+                 "% of a core on the busiest node (gate: 2 more than with one job)");
   }
   void run_command(const char* work, const std::string& words, const char* unit) {
     const Stopwatch watch;
     const std::string line = command_ + " " + words + " >/dev/null";
-    // NOLINTNEXTLINE(cert-env33-c,concurrency-mt-unsafe): the line is this program's own
+    // NOLINTNEXTLINE(bugprone-command-processor): the line is this program's own
     require(std::system(line.c_str()) == 0, "troupe has failed");
     print_figure(work, watch.seconds(), unit);
   }

@@ -44,7 +44,7 @@ class Grinder : public Actor {
 class Miller : public Actor {
  public:
   using Protocol = actors::Protocol<Grind>;
-  Miller(Mill* mill, ActorRef<Grinder> pool) : mill_(*mill), pool_(pool) {}
+  Miller(Mill* mill, ActorRef<Grinder> pool) : mill_(*mill), pool_(std::move(pool)) {}
   void on(const Grind& m) { deliver(pool_, m, {.attempts = 1, .timeout = m.hangs ? 1s : 0s}); }
   void on(const Replied<Grind>& /*unused*/) { ++mill_.replied; }
   void on(const Undelivered& u) {

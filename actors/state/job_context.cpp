@@ -29,8 +29,7 @@ std::optional<base::Duration> RetryAfter::delay_in(std::string_view reason) {
     return std::nullopt;
   }
   reason.remove_prefix(retry_after_prefix.size());
-  const auto delay = base::parse_duration(reason.substr(0, reason.find(':')));
-  return delay ? std::optional<base::Duration>{*delay} : std::nullopt;
+  return base::parse_duration(reason.substr(0, reason.find(':')));
 }
 
 }  // namespace troupe::actors
