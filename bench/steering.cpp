@@ -248,7 +248,7 @@ class Works {
   void run_command(const char* work, const std::string& words, const char* unit) {
     const Stopwatch watch;
     const std::string line = command_ + " " + words + " >/dev/null";
-    // NOLINTNEXTLINE(bugprone-command-processor): the line is this program's own
+    // NOLINTNEXTLINE(bugprone-command-processor,concurrency-mt-unsafe): its own line, one caller
     require(std::system(line.c_str()) == 0, "troupe has failed");
     print_figure(work, watch.seconds(), unit);
   }
