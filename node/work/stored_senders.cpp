@@ -148,7 +148,8 @@ actors::Task<base::Result<std::vector<StoredSenders::Sender>>> StoredSenders::li
   }
   // A name that is saved between two pages may come twice.
   std::ranges::stable_sort(senders, {}, &Sender::name);
-  senders.erase(std::ranges::unique(senders, {}, &Sender::name).begin(), senders.end());
+  const auto is_same = [](const Sender& a, const Sender& b) { return a.name == b.name; };
+  senders.erase(std::unique(senders.begin(), senders.end(), is_same), senders.end());
   co_return senders;
 }
 

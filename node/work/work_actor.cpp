@@ -229,7 +229,8 @@ actors::Task<WorkActor::Senders> WorkActor::list_other_senders(Survey& survey,
       named.push_back({WorkId::parse(id).value_or(WorkId{}).sender, true});
     }
     std::ranges::sort(named, {}, &StoredSenders::Sender::name);
-    named.erase(std::ranges::unique(named, {}, &StoredSenders::Sender::name).begin(), named.end());
+    const auto is_same = [](const auto& a, const auto& b) { return a.name == b.name; };
+    named.erase(std::unique(named.begin(), named.end(), is_same), named.end());
     all = std::make_shared<const Senders>(std::move(named));
   } else if (!all || request.after.empty() || listed_.filter != request.filter) {
     auto listing = store.list(selection.due_until());

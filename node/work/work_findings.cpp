@@ -95,7 +95,8 @@ void WorkFindings::cut_rows() {
     rows_ = std::move(sorted);
   }
   // A sender that moves may be seen twice.
-  rows_.erase(std::ranges::unique(rows_, {}, &Found::first).begin(), rows_.end());
+  const auto is_same = [](const Found& a, const Found& b) { return a.first == b.first; };
+  rows_.erase(std::unique(rows_.begin(), rows_.end(), is_same), rows_.end());
   if (const std::size_t limit = std::max(selection_->request().limit, 1U); rows_.size() > limit) {
     rows_.resize(limit);
     end_at(rows_.back().first);
