@@ -26,7 +26,9 @@ struct BlockAllocator {
     static_assert(alignof(T) <= __STDCPP_DEFAULT_NEW_ALIGNMENT__);
     return static_cast<T*>(allocate_block(count * sizeof(T[1])));
   }
-  void deallocate(T* memory, std::size_t count) { free_block(memory, count * sizeof(T[1])); }
+  void deallocate(T* memory, std::size_t count) {
+    free_block(static_cast<void*>(memory), count * sizeof(T[1]));
+  }
   bool operator==(const BlockAllocator&) const = default;
 };
 
