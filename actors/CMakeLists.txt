@@ -52,6 +52,7 @@ troupe_module(actors
     durable/retry.hpp durable/runtime_messages.hpp durable/sender_reader.hpp durable/senders.hpp
     durable/state_keeper.hpp durable/stored_answer.hpp durable/sweeper.hpp durable/work_owner.hpp
     durable/work_table.hpp durable/work_tables.hpp
+    cell/run_permit.hpp durable/body_reader.hpp durable/deferred_values.hpp state/large_body.hpp
   SOURCES
     actor.cpp actor_ref.cpp actor_system.cpp ask.cpp reply_right.cpp send.cpp
     cell/actor_cell.cpp cell/cell_parts.cpp cell/cell_table.cpp cell/errands.cpp cell/failures.cpp
@@ -88,6 +89,7 @@ troupe_module(actors
     durable/senders.cpp durable/state_keeper.cpp durable/sweeper.cpp durable/work_tables.cpp
     calendar/cron_pattern.cpp calendar/cron_schedule.cpp calendar/cron_times.cpp
     calendar/time_zone.cpp
+    cell/run_permit.cpp durable/body_reader.cpp durable/deferred_values.cpp state/large_body.cpp
   TESTS
     actor.test.cpp actor_ref.test.cpp actor_system.test.cpp ask.test.cpp
     cell/dispatch.test.cpp cell/failures.test.cpp cell/lease.test.cpp cell/lifecycle.test.cpp

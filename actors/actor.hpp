@@ -290,7 +290,8 @@ class Actor {
   /// - A Refusal undoes what the receiver's handler has changed and sent. So does any other error
   ///   with which it answers, and that counts as a failed attempt.
   /// - While 10,000 messages or 200,000 jobs of this actor wait, so does its mailbox.
-  /// - A message may take 64 KiB. A larger one throws std::length_error.
+  /// - A message may take nearly 16 MiB, like an ask. A larger one throws std::length_error. Above
+  ///   64 KiB it waits in the store, and not in memory.
   template <class T, base::Message M>
   void deliver(const ActorRef<T>& to, M message, const DeliveryOptions& options = {}) {
     if constexpr (!ProtocolOf<T>::template contains<M>) {

@@ -36,6 +36,8 @@ class StateStore {
   static constexpr std::size_t senders_opened_max = 1'000;
   /// Entries whose keys begin with this, or sort behind it, stay in the store until they are needed.
   static constexpr const char* deferred_prefix = "~";
+  /// An entry with this prefix is written once, and has no meaning before the save that brings it.
+  static constexpr const char* value_prefix = "~value/";
 
   /// What an actor remembers.
   struct State {

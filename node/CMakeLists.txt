@@ -31,6 +31,7 @@ troupe_module(node
     watch/topic_listener.hpp watch/topic_ring.hpp watch/watch_actor.hpp
     work_protocol.hpp control/pool_why.hpp watch/job_watch.hpp
     work/awake_senders.hpp work/stored_senders.hpp work/work_actor.hpp work/work_findings.hpp
+    batch_protocol.hpp batch/batch_actor.hpp batch/paged_log.hpp batch/submission.hpp
     work/work_id.hpp work/work_scan.hpp work/work_selection.hpp
   SOURCES
     cluster_loop.cpp cluster_thread.cpp demo_actors.cpp leaving.cpp node.cpp node_core.cpp
@@ -64,6 +65,7 @@ troupe_module(node
     control/pool_why.cpp watch/job_watch.cpp
     work/awake_senders.cpp work/stored_senders.cpp work/work_actor.cpp work/work_findings.cpp
     work/work_id.cpp work/work_selection.cpp
+    batch/batch_actor.cpp batch/paged_log.cpp batch/submission.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp

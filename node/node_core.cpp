@@ -7,6 +7,7 @@
 #include "actors/message/readable_types.hpp"
 #include "actors/patterns/topic_relay.hpp"
 #include "base/log.hpp"
+#include "node/batch/batch_actor.hpp"
 #include "base/text/time_text.hpp"
 #include "node/control/control_actor.hpp"
 #include "node/hosting/job_queue.hpp"
@@ -83,6 +84,7 @@ NodeCore::NodeCore(Config config, NodeParts parts)
       .host<actors::TopicActor>(topic_pattern, {.restart = {.restart = actors::Restart::temporary}})
       .value();
   kinds_.host<JobQueue>(JobQueue::kind, {}).value();
+  kinds_.host<BatchActor>(control::batch_pattern, {}).value();
 }
 
 NodeCore::~NodeCore() {
@@ -149,7 +151,7 @@ base::Result<void> NodeCore::start() {
 }
 
 registry::Self NodeCore::self() const {
-  std::vector<std::string> hosts{topic_pattern, JobQueue::kind};
+  std::vector<std::string> hosts{topic_pattern, JobQueue::kind, control::batch_pattern};
   for (const auto& kind : kinds_.all()) {
     hosts.push_back(kind->name);
   }

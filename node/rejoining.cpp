@@ -67,6 +67,8 @@ void NodeCore::join_again() {
     return;
   }
   hosting_.reset();
+  // Their senders begin these jobs again elsewhere, and no cancel would ever reach them here (G20).
+  system_.core().runs().stop_all();
   names_.expect_all();  // again, because actors have stopped since
   names_access_.leave();
   departed_.clear();

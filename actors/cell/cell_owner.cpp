@@ -127,6 +127,11 @@ bool CellOwner::has_replied_handler(std::uint32_t type_id) const {
 }
 
 base::Result<void> CellOwner::tell_replied(const OutboxEntry& entry, base::ByteView reply) {
+  if (entry.terms.tag != 0) {
+    dynamic_cast<TaggingSender&>(cell_.object())
+        .on_ended(entry.terms.tag, {}, {.is_reply = true, .reply = reply});
+    return {};
+  }
   const auto handler = cell_.type().replied(entry.content.type_id);
   if (handler == nullptr) {
     return base::Error{
@@ -143,6 +148,10 @@ base::Result<void> CellOwner::tell_replied(const OutboxEntry& entry, base::ByteV
 }
 
 void CellOwner::tell_undelivered(const OutboxEntry& entry, const DeliveryEnd& end) {
+  if (entry.terms.tag != 0) {
+    dynamic_cast<TaggingSender&>(cell_.object()).on_ended(entry.terms.tag, entry.content.body, end);
+    return;
+  }
   if (cell_.type().undelivered == nullptr) {  // another version of the class has delivered it
     throw std::logic_error{"the class has no handler of Undelivered"};
   }

@@ -13,8 +13,6 @@ namespace troupe::actors {
 
 namespace {
 
-/// The sender may have to store the attempt first.
-constexpr base::Duration permit_time = std::chrono::seconds{30};
 /// So long a blocking handler has to notice its stop token, before it loses its place.
 constexpr base::Duration stop_grace = std::chrono::seconds{1};
 constexpr const char* worker_left_text = "its handler ignores the stop token";
@@ -60,17 +58,25 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
   ~ActorRun() { end({RunReport::State::not_begun, "its worker ended before it began"}); }
 
   void ask_sender() {
+    OnPermit then = [run = shared_from_this(), release = cell_.hold_messages()](
+                        Permit permit, base::Bytes large_body) {
+      if (permit == Permit::given) {
+        if (!large_body.empty()) {
+          run->offer_.job.body = std::move(large_body);
+        }
+        run->in_turn([run] { run->begin(); });
+      } else {
+        run->end(
+            {permit == Permit::denied ? RunReport::State::unknown : RunReport::State::not_begun});
+      }
+      release();
+    };
+    if (const std::shared_ptr<EarlyRun> early = std::move(offer_.early_run)) {
+      early->take(std::move(then));
+      return;
+    }
     cell_.system().runs().note_offer(number_, offer_.receiver);
-    ask_to_begin(offer_, number_, cell_.system().root().ref(),
-                 [run = shared_from_this(), release = cell_.hold_messages()](Permit permit) {
-                   if (permit == Permit::given) {
-                     run->in_turn([run] { run->begin(); });
-                   } else {
-                     run->end({permit == Permit::denied ? RunReport::State::unknown
-                                                        : RunReport::State::not_begun});
-                   }
-                   release();
-                 });
+    ask_to_begin(offer_, number_, cell_.system().root().ref(), std::move(then));
   }
 
  private:
@@ -80,8 +86,22 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
     }
   }
 
+  /// For a message that no compiler has checked.
+  [[nodiscard]] bool may_run_again(const MessageBlock& content) const {
+    const JobTraits traits = cell_.type().job_traits(content, cell_.decode_context());
+    return !traits.is_known || traits.is_idempotent;
+  }
+
   void begin() {
     SystemCore& system = cell_.system();
+    Envelope content = stored_message(offer_.job.type_id, offer_.job.shape, offer_.job.body);
+    offer_.job.body = base::Bytes{};
+    if (offer_.terms.tag != 0 && !offer_.job.is_expected && !may_run_again(*content)) {
+      end({.state = RunReport::State::refused,
+           .why = "a job may run again, so its message needs `static constexpr bool idempotent = true`",
+           .code = base::Errc::invalid_argument});
+      return;
+    }
     auto state = system.runs().begin(number_, offer_, [weak = weak_from_this()] {
       if (const std::shared_ptr<ActorRun> run = weak.lock()) {
         run->stop();
@@ -99,7 +119,6 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
       }
       run->end(std::move(report), true);
     });
-    Envelope content = stored_message(offer_.job.type_id, offer_.job.shape, offer_.job.body);
     if (trace_) {
       add_trace(content, trace_, system.clock());
     }
@@ -158,8 +177,9 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
 
   ActorCell& cell_;
   const base::ActorId worker_ = cell_.id();
-  const std::uint64_t number_ = new_run_number(cell_);
-  const JobOffer offer_;
+  JobOffer offer_;
+  const std::uint64_t number_ =
+      offer_.early_run ? offer_.early_run->number() : new_run_number(cell_);
   const base::TraceContext trace_;
   base::ActorId request_;
   // These two belong to the thread that sets is_place_free_.
@@ -178,26 +198,6 @@ bool ask_for_job(const StoredDelivery& delivery, MessageBlock& message) {
          takes_jobs_code});
   }
   return delivery.is_idempotent;
-}
-
-std::uint64_t new_run_number(ActorCell& cell) {
-  // Processes may have the same seed.
-  const auto time = cell.system().clock().wall_now().time_since_epoch().count();
-  return (cell.random().next() ^ static_cast<std::uint64_t>(time)) | RunBook::run_bit;
-}
-
-void ask_to_begin(const JobOffer& offer, std::uint64_t run, const AnyRef& runner,
-                  std::function<void(Permit)> then) {
-  send_request(
-      offer.sender, request_of(RunStep{RunStep::Verb::begin, run, offer.job.key.serial(), runner}),
-      permit_time, [then = std::move(then)](Envelope&& reply) {
-        if (reply->kind == BlockKind::reply) {
-          then(Permit::given);
-        } else {
-          const bool is_open = detail::error_of(reply).kind == AskError::Kind::may_have_run;
-          then(is_open ? Permit::unheard : Permit::denied);
-        }
-      });
 }
 
 Envelope not_begun_answer() {

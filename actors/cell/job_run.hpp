@@ -1,8 +1,6 @@
 #pragma once
 
-#include <cstdint>
-#include <functional>
-
+#include "actors/cell/run_permit.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/state/job_messages.hpp"
 
@@ -10,22 +8,9 @@
 
 namespace troupe::actors {
 
-/// What the sender of a job has said to a run.
-enum class Permit : std::uint8_t {
-  given,
-  denied,
-  unheard,  ///< it may have counted the run, and has to learn that it did not begin
-};
-
 /// For a receiver without state: tells the sender of the message to offer it as a job. Returns
 /// false if it cannot become one.
 [[nodiscard]] bool ask_for_job(const StoredDelivery& delivery, MessageBlock& message);
-
-/// In the cell's turn: a number that no other run has.
-[[nodiscard]] std::uint64_t new_run_number(ActorCell& cell);
-/// Asks the sender whether the job may begin. Calls `then` once, on any thread.
-void ask_to_begin(const JobOffer& offer, std::uint64_t run, const AnyRef& runner,
-                  std::function<void(Permit)> then);
 
 /// The answer to an offer whose job did not begin. It uses up no start of a pool's rate.
 [[nodiscard]] Envelope not_begun_answer();

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <utility>
+#include <vector>
 
 #include "actors/durable/runtime_messages.hpp"
 #include "actors/reply_right.hpp"
@@ -33,32 +34,34 @@ OfferQueue::~OfferQueue() {
   refuse_all("the actor has ended");
 }
 
-void OfferQueue::push(Envelope offer, const void* context, base::TimePoint now) {
+JobOffer* OfferQueue::push(Envelope offer, const void* context, base::TimePoint now,
+                           bool is_first) {
   // Once, although it passes the queues of a pool, a crew and a worker.
   if (offer->type != &message_type<JobOffer>) {
     auto decoded = value_in<JobOffer>(*offer, context);
     if (!decoded.ok()) {
       refuse_offer(offer, base::Outcome::undecodable, decoded.error().context);
-      return;
+      return nullptr;
     }
     Envelope typed = request_of(std::move(decoded).value(), offer->sender);
     copy_trace(*offer, typed);
     ReplyRight{offer->reply(), offer->by_name, offer->deadline}.move_into(*typed);
     offer = std::move(typed);
   }
-  const JobOffer& content = offer->as<JobOffer>();
+  auto& content = offer->as<JobOffer>();
   const std::size_t bytes = offer_bytes + content.job.body.size() + content.terms.key.size();
   const std::string& sender = content.job.key.text;
   // Without a free worker, nothing else would drop the offers that senders have renewed.
   if (now >= sweep_at_) {
-    drop_expired(now);
+    sweep_at_ = now + expired_offers_interval;
+    drop_if([now](const Offer& each) { return has_offer_expired(each.message, now); });
   }
   if (bytes_ + bytes > bytes_max_ / 2) {
     const auto known = levels_.find(content.terms.priority);
     if (bytes_ + bytes > bytes_max_ ||
         (known != levels_.end() && known->second.lanes.contains(sender))) {
       refuse_offer(offer, base::Outcome::mailbox_full, "too many jobs wait at the receiver");
-      return;
+      return nullptr;
     }
   }
   Level& level = levels_[content.terms.priority];
@@ -67,9 +70,18 @@ void OfferQueue::push(Envelope offer, const void* context, base::TimePoint now) 
     const auto added = level.turns.insert(level.turns.end(), Lane{sender});
     lane = level.lanes.emplace(added->sender, added).first;
   }
-  lane->second->offers.push_back({std::move(offer), bytes});
+  std::list<Offer>& offers = lane->second->offers;
+  offers.insert(is_first ? offers.begin() : offers.end(), {std::move(offer), bytes, now});
+  if (is_first) {
+    level.turns.splice(level.turns.begin(), level.turns, lane->second);
+  }
   ++size_;
   bytes_ += bytes;
+  return &content;
+}
+
+const JobOffer& OfferQueue::first() const {
+  return levels_.begin()->second.turns.front().offers.front().message->as<JobOffer>();
 }
 
 Envelope OfferQueue::take_first() {
@@ -105,10 +117,25 @@ void OfferQueue::refuse_all(const std::string& why) {
   }
 }
 
-void OfferQueue::drop_expired(base::TimePoint now) {
-  sweep_at_ = now + expired_offers_interval;
-  const auto is_expired = [&](const Offer& offer) {
-    if (!has_offer_expired(offer.message, now)) {
+void OfferQueue::refuse_early(base::TimePoint until, const std::string& why) {
+  // The last first, because their pool puts each one back at the head of its queue.
+  std::vector<Envelope> refused;
+  drop_if([&](Offer& offer) {
+    const bool is_overdue = offer.since <= until && offer.message->as<JobOffer>().early_run;
+    if (is_overdue) {
+      refused.push_back(std::move(offer.message));
+    }
+    return is_overdue;
+  });
+  for (; !refused.empty(); refused.pop_back()) {
+    refused.back()->as<JobOffer>().early_run = nullptr;  // so the sender hears of it first
+    refuse_offer(refused.back(), base::Outcome::mailbox_full, why);
+  }
+}
+
+void OfferQueue::drop_if(const std::function<bool(Offer&)>& is_dropped) {
+  const auto is_gone = [&](Offer& offer) {
+    if (!is_dropped(offer)) {
       return false;
     }
     --size_;
@@ -118,7 +145,7 @@ void OfferQueue::drop_expired(base::TimePoint now) {
   for (auto at = levels_.begin(); at != levels_.end();) {
     Level& level = at->second;
     level.turns.remove_if([&](Lane& lane) {
-      lane.offers.remove_if(is_expired);
+      lane.offers.remove_if(is_gone);
       return lane.offers.empty() && level.lanes.erase(lane.sender) != 0;
     });
     at = level.turns.empty() ? levels_.erase(at) : std::next(at);

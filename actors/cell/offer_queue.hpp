@@ -15,6 +15,8 @@
 
 namespace troupe::actors {
 
+struct JobOffer;
+
 /// The offers of jobs that wait for a worker. Higher priorities come first. Within one priority the
 /// senders take turns, and each keeps its order. Waiting costs no processor time.
 ///
@@ -32,11 +34,16 @@ class OfferQueue {
   OfferQueue& operator=(const OfferQueue&) = delete;
 
   /// `context` resolves the references in the offer.
-  void push(Envelope offer, const void* context, base::TimePoint now);
+  /// Returns what it keeps, or null. With `is_first` it comes before the others of its priority.
+  JobOffer* push(Envelope offer, const void* context, base::TimePoint now, bool is_first = false);
   /// The next offer whose sender still waits for its answer. Empty if there is none.
   [[nodiscard]] Envelope pop(base::TimePoint now);
   void refuse_all(const std::string& why);
+  /// Refuses the offers with an EarlyRun that came until this time.
+  void refuse_early(base::TimePoint until, const std::string& why);
 
+  /// Requires one.
+  [[nodiscard]] const JobOffer& first() const;
   /// That of the next offer. Requires one.
   [[nodiscard]] int first_priority() const { return levels_.begin()->first; }
   [[nodiscard]] bool is_empty() const { return size_ == 0; }
@@ -46,6 +53,7 @@ class OfferQueue {
   struct Offer {
     Envelope message;
     std::size_t bytes = 0;
+    base::TimePoint since{};
   };
   struct Lane {
     std::string sender;
@@ -58,7 +66,7 @@ class OfferQueue {
   };
 
   [[nodiscard]] Envelope take_first();
-  void drop_expired(base::TimePoint now);
+  void drop_if(const std::function<bool(Offer&)>& is_dropped);
 
   std::size_t bytes_max_;
   std::map<int, Level, std::greater<>> levels_;

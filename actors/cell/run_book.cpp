@@ -242,6 +242,21 @@ bool RunBook::has_fresh_report() const {
   });
 }
 
+void RunBook::stop_all() {
+  std::vector<std::uint64_t> open;
+  {
+    const base::MutexLock lock{mutex_};
+    for (const auto& [number, run] : runs_) {
+      if (!has_ended(run.report) && !run.owner) {
+        open.push_back(number);
+      }
+    }
+  }
+  for (const std::uint64_t run : open) {
+    stop(run, {RunReport::State::failed, "its node was declared down"});
+  }
+}
+
 void RunBook::clear() {
   std::map<std::uint64_t, Run> dropped;
   const base::MutexLock lock{mutex_};

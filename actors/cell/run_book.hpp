@@ -84,6 +84,8 @@ class RunBook {
   /// begun.
   [[nodiscard]] std::size_t count_open(const std::string& receiver, base::Duration age) const;
   [[nodiscard]] std::size_t left_threads() const;
+  /// The node was declared down, so no sender can reach its runs any more. Stops their handlers.
+  void stop_all();
   /// The system ends.
   void clear();
 

@@ -83,7 +83,7 @@ void Deliveries::begin_round(const std::string& to, Queue& queue) {
   }
   queue.round = ++last_round_;
   queue.sent = queue.open = 0;
-  queue.has_failed = false;
+  queue.has_failed = queue.reads_next = queue.reads_first = false;
   // Neither a restart nor a full outbox shortens a backoff, which would use up the attempts.
   const base::Duration pause =
       queue.messages.empty() ? base::Duration{} : entries_.pause_left(*queue.messages.front().item);
@@ -99,21 +99,47 @@ void Deliveries::begin_round(const std::string& to, Queue& queue) {
   send_window(to, queue);
 }
 
-void Deliveries::send_window(const std::string& to, Queue& queue) {
-  while (!queue.is_held && !queue.has_failed && !queue.is_pausing &&
+bool Deliveries::may_send_next(const Queue& queue) {
+  return !queue.is_held && !queue.has_failed && !queue.is_pausing && !queue.reads_next &&
          queue.sent < std::min(queue.window, queue.messages.size()) &&
-         queue.messages[queue.sent].item->is_stored()) {
-    send_next(to, queue);
+         queue.messages[queue.sent].item->is_stored();
+}
+
+void Deliveries::send_window(const std::string& to, Queue& queue) {
+  while (may_send_next(queue)) {
+    queue.messages[queue.sent].item->is_large() ? read_next(to, queue) : send_next(to, queue);
   }
 }
 
-void Deliveries::send_next(const std::string& to, Queue& queue) {
+/// The later messages wait, because they keep their order (G15).
+void Deliveries::read_next(const std::string& to, Queue& queue) {
+  queue.reads_next = true;
+  entries_.large_bodies().read(
+      {.place = queue.messages[queue.sent].item->entry.place,
+       .is_wanted = [this, to, round = queue.round] { return find(to, round) != nullptr; },
+       .take = [this, to](base::Bytes body) {
+         Queue& same = queues_.at(to);
+         same.reads_next = false;
+         if (may_send_next(same)) {
+           send_next(to, same, std::move(body));
+           send_window(to, same);
+         }
+         context_.committer.skip_comparison();
+       }});
+}
+
+void Deliveries::send_next(const std::string& to, Queue& queue, base::Bytes large_body) {
   WorkOwner& owner = context_.owner;
   const std::size_t at = queue.sent++;
   Message& message = queue.messages[at];
   message.sent_at = owner.clock().coarse_now();
   message.was_first = at == 0;
   StoredDelivery content = message.item->entry.content;
+  std::function<void()> has_arrived;
+  if (!large_body.empty()) {
+    has_arrived = entries_.large_bodies().note_travelling(large_body.size());
+    content.body = std::move(large_body);
+  }
   if (at > 0) {
     content.previous = queue.messages[at - 1].item->entry.content.key.serial();
   }
@@ -129,7 +155,11 @@ void Deliveries::send_next(const std::string& to, Queue& queue) {
     add_trace(request, message.item->entry.trace, owner.clock());
   }
   owner.request(message.item->entry.to, std::move(request), attempt_time,
-                [wants_reply, on_answer = expect_answer(to, queue, at)](Envelope&& reply) {
+                [wants_reply, has_arrived = std::move(has_arrived),
+                 on_answer = expect_answer(to, queue, at)](Envelope&& reply) {
+                  if (has_arrived) {
+                    has_arrived();
+                  }
                   const bool is_done = reply->kind == BlockKind::reply;
                   base::Bytes body;
                   if (is_done && wants_reply) {
@@ -176,7 +206,7 @@ void Deliveries::on_answer(Queue& queue, Message& message, const std::optional<A
 /// Acts on the answers, in the order of the messages.
 void Deliveries::advance(const std::string& to) {
   const auto at = queues_.find(to);
-  if (at == queues_.end() || at->second.is_held) {
+  if (at == queues_.end() || at->second.is_held || at->second.reads_first) {
     return;
   }
   Queue& queue = at->second;
@@ -241,11 +271,23 @@ void Deliveries::make_jobs(const std::string& to, Queue& queue) {
 
 /// Gives the actor the end of the first message. If its handler throws, the message stays, and the
 /// receiver repeats its answer after a pause.
-void Deliveries::tell_sender(const std::string& to, Queue& queue) {
+void Deliveries::tell_sender(const std::string& to, Queue& queue, std::optional<base::Bytes> body) {
   const Message& first = queue.messages.front();
   const DeliveryEnd ending = first.error ? why_it_came_back(*first.error, first.item->entry)
                                          : DeliveryEnd{.is_reply = true, .reply = first.reply};
-  switch (entries_.end(*first.item, ending)) {
+  if (!body && OutboxEntries::needs_body(*first.item, ending)) {
+    queue.reads_first = true;
+    entries_.large_bodies().read(
+        {.place = first.item->entry.place,
+         .is_wanted = [this, to, round = queue.round] { return find(to, round) != nullptr; },
+         .take = [this, to](base::Bytes read) {
+           Queue& same = queues_.at(to);
+           same.reads_first = false;
+           tell_sender(to, same, std::move(read));
+         }});
+    return;
+  }
+  switch (entries_.end(*first.item, ending, std::move(body).value_or(base::Bytes{}))) {
     case OutboxEntries::Told::needs_object: advance_later(to); return;
     case OutboxEntries::Told::needs_program: begin_round(to, queue); return;
     case OutboxEntries::Told::yes: return;

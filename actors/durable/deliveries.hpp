@@ -74,6 +74,8 @@ class Deliveries {
     /// The actor has had their replies. The receiver must keep them until that is stored.
     std::set<DeliverySerial> unstored;
     bool is_urgent = false;
+    bool reads_next = false;   ///< the large body of the next message to send, in this round
+    bool reads_first = false;  ///< that of the first one, for its notice
     bool has_advanced = true;  ///< since find_stuck_queues()
   };
   /// Brings the answer to a message into the actor's turn. For any thread.
@@ -90,7 +92,9 @@ class Deliveries {
   [[nodiscard]] Queue* find(const std::string& to, std::uint64_t round);
   void begin_round(const std::string& to, Queue& queue);
   void send_window(const std::string& to, Queue& queue);
-  void send_next(const std::string& to, Queue& queue);
+  [[nodiscard]] static bool may_send_next(const Queue& queue);
+  void read_next(const std::string& to, Queue& queue);
+  void send_next(const std::string& to, Queue& queue, base::Bytes large_body = {});
   [[nodiscard]] OnAnswer expect_answer(const std::string& to, Queue& queue, std::size_t at);
   void on_answer(Queue& queue, Message& message, const std::optional<AskError>& error,
                  const base::Bytes& reply);
@@ -98,7 +102,7 @@ class Deliveries {
   void advance_later(const std::string& to);
   void on_failed_round(const std::string& to, Queue& queue);
   void make_jobs(const std::string& to, Queue& queue);
-  void tell_sender(const std::string& to, Queue& queue);
+  void tell_sender(const std::string& to, Queue& queue, std::optional<base::Bytes> body = {});
   void check_receiver(const std::string& to, Queue& queue, const AskError& error);
   OutboxItem& pop_first(Queue& queue);
   void watch_full_outbox();

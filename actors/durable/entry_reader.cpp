@@ -12,7 +12,7 @@ constexpr base::Duration failed_read_pause = std::chrono::milliseconds{200};
 
 void EntryReader::read_page(const std::shared_ptr<const Read>& read, const std::string& from) {
   base::StateStore::EntryQuery query{std::string{context_.owner.label()}, read->prefix, from};
-  query.count_max = read->is_one_key ? 1 : query.count_max;
+  query.count_max = read->is_one_key ? 1 : read->page_size;
   context_.committer.store()->read_entries(
       std::move(query),
       [this, read, from, round = round_, port = context_.owner.port()](Page page) {
@@ -49,7 +49,7 @@ void EntryReader::on_page(const std::shared_ptr<const Read>& read, const std::st
       return;
     }
   }
-  if (!read->is_one_key && !page->next.empty()) {
+  if (!read->is_one_key && !page->next.empty() && !(read->is_enough && read->is_enough())) {
     read_page(read, page->next);
   } else if (const base::Result<void> ended = read->then(); ended.ok()) {
     context_.committer.go_on();

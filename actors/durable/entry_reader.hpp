@@ -24,11 +24,18 @@ class EntryReader {
     /// Follows the last one.
     std::function<base::Result<void>()> then;
     bool is_one_key = false;  ///< `prefix` is a whole key
+    std::string from{};       ///< the lowest key
+    std::size_t page_size = base::StateStore::EntryQuery{}.count_max;
+    /// Whether to read no further page.
+    std::function<bool()> is_enough{};
   };
 
   explicit EntryReader(const WorkContext& context) : context_(context) {}
 
-  void read(Read read) { read_page(std::make_shared<const Read>(std::move(read)), {}); }
+  void read(Read read) {
+    const auto shared = std::make_shared<const Read>(std::move(read));
+    read_page(shared, shared->from);
+  }
   /// Nothing is called any more for the reads so far.
   void cancel() { ++round_; }
 

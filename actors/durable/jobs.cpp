@@ -41,8 +41,9 @@ void Jobs::add(OutboxItem& item) {
 
 void Jobs::on_ended(const OutboxItem& item) {
   forget_run_when_stored(item.entry);
-  ++unstored_ends_;
-  context_.committer.call_when_stored([this] { --unstored_ends_; });
+  const std::size_t weight = 1 + std::exchange(reply_bytes_, 0) / LargeBody::inline_bytes_max;
+  unstored_ends_ += weight;
+  context_.committer.call_when_stored([this, weight] { unstored_ends_ -= weight; });
   Queue& queue = *jobs_.extract(item.key()).mapped().queue;
   if (--queue.count == 0) {
     queues_.erase(std::string{queue.to});
@@ -188,7 +189,8 @@ void Jobs::on_offer_ended(Job& job, Envelope& reply) {
   Queue& queue = *job.queue;
   const bool is_absent = error.outcome == base::Outcome::no_such_actor;
   // A sender that knows the receiver's class waits for its first node, however long that takes.
-  if (is_absent && !entry.content.is_expected &&
+  const bool waits_for_name = entry.content.is_expected || entry.terms.tag != 0;
+  if (is_absent && !waits_for_name &&
       (!entry.may_have_arrived || queue.failures >= absences_max)) {
     finish(job, {.why = "no actor has this name", .reason = Reason::no_receiver});
     return;
@@ -211,7 +213,7 @@ void Jobs::on_offer_ended(Job& job, Envelope& reply) {
   if (queue.pause == 0) {
     context_.owner.note_failed_delivery(queue.to, entry.type, queue.failure);
     // Whatever keeps a receiver away for long, its senders must not all poll it.
-    pause_offers(queue, is_absent ? entry.content.is_expected : queue.failures >= own_pauses_max);
+    pause_offers(queue, is_absent ? waits_for_name : queue.failures >= own_pauses_max);
   }
 }
 
@@ -252,6 +254,12 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   }
   Job& job = at->second;
   OutboxEntry& entry = job.item->entry;
+  const bool is_large = job.item->is_large();
+  if (is_large && !step.takes_body) {
+    worker.fail({AskError::Kind::not_run, base::Outcome::cancelled,
+                 "a message above 64 KiB needs a worker on a node of a later release"});
+    return;
+  }
   job.queue->window = std::min(job.queue->window + 1, window_max);
   job.queue->failures = 0;
   job.since = context_.owner.clock().coarse_now();
@@ -262,14 +270,39 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   entry.run = step.run;
   ++entry.runs;
   entries_.note_change(*job.item);
-  const auto agree = [held = std::make_shared<ReplyRight>(std::move(worker))] {
-    held->send(Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
+  const auto agree = [this, is_large, key = at->first,
+                      held = std::make_shared<ReplyRight>(std::move(worker))] {
+    is_large ? send_body(key, held)
+             : held->send(Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
   };
-  // Without a limit, an attempt that a death forgets breaks no promise.
-  entry.content.attempts > 0 ? context_.committer.call_when_stored(agree)
-                             : context_.owner.call_outside(agree);
+  // Without a limit, an attempt that a death forgets breaks no promise. But no further results may
+  // pile up before a slow store.
+  entry.content.attempts > 0 || unstored_ends_ >= window_max
+      ? context_.committer.call_when_stored(agree)
+      : context_.owner.call_outside(agree);
   await(job);
   context_.committer.save_entries();
+}
+
+/// A worker that gets no answer reports that the job has not begun.
+void Jobs::send_body(const Key& key, const std::shared_ptr<ReplyRight>& worker) {
+  const auto is_wanted = [this, key] {
+    const auto at = jobs_.find(key);
+    return at != jobs_.end() && !at->second.item->entry.content.is_recalled;
+  };
+  const auto send = [this, key, worker](base::Bytes body) {
+    if (const Job& job = jobs_.at(key); body.empty()) {
+      context_.owner.note_failed_delivery(job.queue->to, job.item->entry.type,
+                                          "the store has lost its message; cancel the job");
+    } else {
+      context_.owner.call_outside([&] {
+        worker->send(
+            Envelope::of(BlockKind::reply, message_type<JobBody>, JobBody{std::move(body)}));
+      });
+    }
+    context_.committer.skip_comparison();
+  };
+  entries_.large_bodies().read({key.second, is_wanted, send});
 }
 
 // During a run, and after it.
@@ -310,6 +343,12 @@ void Jobs::on_report(Job& job, Envelope& reply) {
   } else if (report.state == State::running && limit > base::Duration{} &&
              context_.owner.clock().now() - job.since > limit + run_await_time) {
     report = {State::timed_out, timed_out_text(limit)};
+  }
+  // No link has refused it if the worker runs on this node. A batch could not hand it out.
+  if (entry.terms.tag != 0 && report.reply.size() > LargeBody::bytes_max) {
+    report = {State::too_large, "a reply may take " + std::to_string(LargeBody::bytes_max) +
+                                    " bytes: keep the data in a file or an object store, and reply "
+                                    "with its path or URL"};
   }
   const bool has_client = !entry.runner.address().name.empty();
   switch (report.state) {
@@ -353,7 +392,7 @@ void Jobs::try_again(Job& job, const RunReport& report) {
 }
 
 /// Tells the actor. If its handler throws, the job stays, and its report is asked for again.
-void Jobs::finish(Job& job, const DeliveryEnd& end) {
+void Jobs::finish(Job& job, const DeliveryEnd& end, std::optional<base::Bytes> body) {
   OutboxItem& item = *job.item;
   enter(job, Phase::pausing);
   if (end.is_reply && !item.entry.content.wants_reply) {
@@ -361,24 +400,39 @@ void Jobs::finish(Job& job, const DeliveryEnd& end) {
     entries_.remove(item);
     return;
   }
-  switch (entries_.end(item, end)) {
-    case OutboxEntries::Told::needs_object:
-      after({}, job,
-            [this, end, reply = base::Bytes{end.reply.begin(), end.reply.end()}](Job& same) {
-              finish(same, {end.is_reply, reply, end.why, end.reason, end.code});
-            });
-      return;
+  const auto later = [this, &end] {
+    return [this, end, reply = base::Bytes{end.reply.begin(), end.reply.end()}](
+               Job& same, std::optional<base::Bytes> read = {}) {
+      finish(same, {end.is_reply, reply, end.why, end.reason, end.code}, std::move(read));
+    };
+  };
+  if (!body && OutboxEntries::needs_body(item, end)) {
+    entries_.large_bodies().read(
+        {.place = item.entry.place,
+         .is_wanted =
+             [this, key = item.key(), step = job.step] {
+               const auto at = jobs_.find(key);
+               return at != jobs_.end() && at->second.step == step;
+             },
+         .take = [this, key = item.key(),
+                  go_on = later()](base::Bytes read) { go_on(jobs_.at(key), std::move(read)); }});
+    return;
+  }
+  reply_bytes_ = end.reply.size();
+  switch (entries_.end(item, end, std::move(body).value_or(base::Bytes{}))) {
+    case OutboxEntries::Told::needs_object: after({}, job, later()); return;
     case OutboxEntries::Told::needs_program: resume(job); return;
     case OutboxEntries::Told::yes: return;
   }
 }
 
-/// The runner keeps its report until then, for a sender that dies first (G19).
+/// The runner keeps its report until then, for a sender that dies first (G19). The request outlasts
+/// a broken link, because it also stops a run that the sender has given up.
 void Jobs::forget_run_when_stored(const OutboxEntry& entry) {
   if (entry.run != 0) {
     context_.committer.call_when_stored([this, runner = entry.runner, run = entry.run] {
       context_.owner.request(runner, request_of(RunStep{RunStep::Verb::forget, run}),
-                             run_await_time, [](Envelope&&) {});
+                             offer_timeout(context_.owner.clock().coarse_now()), [](Envelope&&) {});
     });
   }
 }

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -47,6 +49,7 @@ class Jobs {
   bool offer_again(const OutboxItem& item);
   void describe_offers(WaitingWork& work) const;
   [[nodiscard]] std::size_t size() const { return jobs_.size(); }
+  [[nodiscard]] std::size_t running() const { return running_.size(); }
   /// Whether this node keeps the run of one of them.
   [[nodiscard]] bool has_run_here() const;
   [[nodiscard]] bool has_receiver(const std::string& to) const { return queues_.contains(to); }
@@ -89,10 +92,11 @@ class Jobs {
   void pause_offers(Queue& queue, bool is_absent);
   void end_pause(Queue& queue);
   [[nodiscard]] std::string_view offer_failure(const Queue& queue) const;
+  void send_body(const Key& key, const std::shared_ptr<ReplyRight>& worker);
   void await(Job& job);
   void on_report(Job& job, Envelope& reply);
   void try_again(Job& job, const RunReport& report);
-  void finish(Job& job, const DeliveryEnd& end);
+  void finish(Job& job, const DeliveryEnd& end, std::optional<base::Bytes> body = {});
   void forget_run_when_stored(const OutboxEntry& entry);
 
   const WorkContext& context_;
@@ -101,7 +105,8 @@ class Jobs {
   std::map<std::string, Queue> queues_;   ///< by receiver_key()
   std::set<std::string> changed_queues_;  ///< since go_on()
   std::set<Key> running_;
-  std::size_t unstored_ends_ = 0;
+  std::size_t unstored_ends_ = 0;  ///< a large reply counts as several
+  std::size_t reply_bytes_ = 0;    ///< of the job whose notice is being handled
   std::uint64_t last_pause_ = 0;
 };
 

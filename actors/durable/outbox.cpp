@@ -11,8 +11,12 @@ namespace troupe::actors {
 namespace {
 
 constexpr base::Duration backoff_limit = std::chrono::days{365};
+/// From so many bytes of large bodies on their way to the store, the actor's mailbox waits.
+constexpr std::size_t unstored_bytes_max = std::size_t{32} << 20U;
 
-DeliveryTerms terms_of(const DeliveryOptions& options, const DeliveryTraits& traits) {
+}  // namespace
+
+DeliveryTerms Outbox::terms_of(const DeliveryOptions& options, const DeliveryTraits& traits) {
   if (options.backoff < base::Duration{0} || options.backoff > backoff_limit) {
     throw std::invalid_argument{"the backoff of deliver() is from 0 to 365 days"};
   }
@@ -33,10 +37,8 @@ DeliveryTerms terms_of(const DeliveryOptions& options, const DeliveryTraits& tra
         "the timeout and the priority of deliver() are for jobs. A receiver with TROUPE_STATE "
         "handles its messages in their order, and to their end: give such work to a pool"};
   }
-  return {options.timeout, may_be_job ? priority : 0, options.key.value_or("")};
+  return {options.timeout, may_be_job ? priority : 0, options.key.value_or(""), traits.tag};
 }
-
-}  // namespace
 
 Outbox::Outbox(const WorkContext& context)
     : context_(context),
@@ -83,6 +85,13 @@ base::Result<void> Outbox::on_loaded(const base::StateStore::State& /*opened*/) 
 
 void Outbox::add(const AnyRef& to, const MessageBlock& message, const DeliveryOptions& options,
                  const DeliveryTraits& traits) {
+  Encoded encoded{std::string{message.type->name}, message.type_id, message.shape()};
+  encode_body(message, encoded.body, true);
+  add(to, std::move(encoded), options, traits);
+}
+
+void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& options,
+                 const DeliveryTraits& traits) {
   WorkOwner& owner = context_.owner;
   if (context_.committer.store() != nullptr && to && to.address().name.empty()) {
     throw std::invalid_argument{"deliver() needs a reference from find()"};
@@ -93,29 +102,41 @@ void Outbox::add(const AnyRef& to, const MessageBlock& message, const DeliveryOp
         std::to_string(messages_limit) +
         " messages of deliver() wait already: spread them over several handlers"};
   }
+  check_body(message.body, LargeBody::bytes_max, "deliver()");
+  const std::size_t bytes = message.body.size();
   last_number_ = owner.next_delivery_number(last_number_);
   const std::string receiver = receiver_key(to);
   const std::uint64_t epoch = owner.epoch();
+  // Whether this program hosts the receiver says nothing of a body that a client has encoded.
+  const bool is_expected =
+      traits.tag != 0
+          ? traits.knows_class
+          : !to.id() && owner.hosts_message(receiver, message.type_id).value_or(traits.knows_class);
   OutboxItem& item = entries_.add(
       {.to = to,
        .content = {.key = {epoch != 0 ? std::string{owner.label()} : receiver_key(owner.ref()),
                            epoch, last_number_},
                    .type_id = message.type_id,
-                   .shape = message.shape(),
-                   .body = body_to_store(message, "deliver()"),
+                   .shape = message.shape,
+                   .body = std::move(message.body),
                    .attempts = options.attempts,
-                   .wants_reply = owner.has_replied_handler(message.type_id),
+                   .wants_reply = traits.tag != 0 || owner.has_replied_handler(message.type_id),
                    .is_idempotent = traits.is_idempotent,
-                   .is_expected =
-                       !to.id() &&
-                       owner.hosts_message(receiver, message.type_id).value_or(traits.knows_class)},
-       .type = std::string{message.type->name},
+                   .is_expected = is_expected},
+       .type = std::move(message.type),
        .added_ms = owner.clock().wall_now().time_since_epoch() / std::chrono::milliseconds{1},
        .backoff = options.backoff,
        .is_job =
            traits.lacks_state || (traits.is_idempotent && jobs_ && jobs_->has_receiver(receiver)),
        .terms = std::move(terms),
        .trace = TraceScope::current()});
+  if (item.is_large()) {
+    added_large_bytes_ += bytes;
+    context_.committer.call_when_stored([this, bytes, key = item.key()] {
+      // Else its handler was rolled back, and it was never counted.
+      unstored_large_bytes_ -= entries_.items().contains(key) ? bytes : 0;
+    });
+  }
   // No receiver gets a message that the death of this node could take back (G15).
   context_.committer.call_when_stored([this, key = item.key()] { release(key); });
 }
@@ -155,10 +176,12 @@ void Outbox::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
         item.entry.is_job ? jobs_->on_ended(item) : deliveries_.on_ended(item);
       },
       [this](OutboxItem& item) { on_cancelled(item); });
+  unstored_large_bytes_ += std::exchange(added_large_bytes_, 0);
   report_size();
 }
 
 bool Outbox::roll_back(const std::string& reason, Savepoint /*savepoint*/) {
+  added_large_bytes_ = 0;
   const OutboxItem* const item = entries_.roll_back(reason);
   if (item != nullptr) {
     item->entry.is_job ? jobs_->resume(*item) : deliveries_.try_again(receiver_key(item->entry.to));
@@ -172,6 +195,7 @@ WorkNeeds Outbox::needs() const {
           .is_irreversible = entries_.has_orders(),
           .has_entries = size() > 0,
           .pins_actor = !deliveries_.is_idle(),  // a job goes on while its sender moves
+          .holds_mailbox = unstored_large_bytes_ >= unstored_bytes_max,
           .is_backed_up = deliveries_.is_full() || (jobs_ && jobs_->size() >= Jobs::jobs_max)};
 }
 

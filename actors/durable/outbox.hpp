@@ -38,6 +38,18 @@ class Outbox final : public WorkTable {
   /// option, or if nobody could find the receiver after a restart.
   void add(const AnyRef& to, const MessageBlock& message, const DeliveryOptions& options,
            const DeliveryTraits& traits);
+  /// The same for a message that is encoded by field name.
+  struct Encoded {
+    std::string type;
+    std::uint32_t type_id = 0;
+    std::uint32_t shape = 0;
+    base::Bytes body{};
+  };
+  void add(const AnyRef& to, Encoded message, const DeliveryOptions& options,
+           const DeliveryTraits& traits);
+  /// Throws what add() throws for bad options.
+  [[nodiscard]] static DeliveryTerms terms_of(const DeliveryOptions& options,
+                                              const DeliveryTraits& traits);
   /// See Actor::cancel().
   void cancel(std::uint32_t type_id, const std::string& key) { entries_.cancel(type_id, key); }
 
@@ -59,6 +71,9 @@ class Outbox final : public WorkTable {
 
   void describe(WaitingWork& work) const;
   [[nodiscard]] std::size_t size() const { return entries_.items().size(); }
+  /// Of the messages in memory.
+  [[nodiscard]] std::size_t body_bytes() const { return entries_.body_bytes(); }
+  [[nodiscard]] std::size_t running_jobs() const { return jobs_ ? jobs_->running() : 0; }
   /// See Deliveries::yields_to().
   [[nodiscard]] bool yields_to(std::uint64_t outbox) const { return deliveries_.yields_to(outbox); }
   /// See Jobs::has_run_here().
@@ -88,6 +103,8 @@ class Outbox final : public WorkTable {
   std::unique_ptr<Jobs> jobs_;
   std::uint64_t last_number_ = 0;
   std::int64_t reported_size_ = 0;
+  std::size_t added_large_bytes_ = 0;     ///< by the running handler
+  std::size_t unstored_large_bytes_ = 0;
   bool has_ended_ = false;
 };
 

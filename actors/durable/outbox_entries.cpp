@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/durable/deferred_values.hpp"
 #include "actors/message/trace_scope.hpp"
 #include "base/log.hpp"
 
@@ -40,7 +41,15 @@ DeliveryEnd cancelled_end(const OutboxEntry& entry) {
           .reason = Undelivered::Reason::cancelled};
 }
 
+BodyReader& OutboxEntries::large_bodies() {
+  if (!large_bodies_) {
+    large_bodies_ = std::make_unique<BodyReader>(context_);
+  }
+  return *large_bodies_;
+}
+
 OutboxItem& OutboxEntries::insert(OutboxItem item) {
+  body_bytes_ += item.entry.content.body.size();
   const OutboxItem::Key key = item.key();
   OutboxItem& placed = items_.emplace_hint(items_.end(), key, std::move(item))->second;
   if (!placed.entry.terms.key.empty()) {
@@ -50,6 +59,7 @@ OutboxItem& OutboxEntries::insert(OutboxItem item) {
 }
 
 void OutboxEntries::erase(const OutboxItem& item) {
+  body_bytes_ -= item.entry.content.body.size();
   keyed_.erase({item.entry.terms.key, item.key()});
   items_.erase(item.key());
 }
@@ -64,6 +74,9 @@ base::Result<void> OutboxEntries::load(const base::Bytes& bytes) {
   OutboxEntry& entry = item.entry;
   const base::WallTime now = owner_.clock().wall_now();
   entry.may_have_arrived = true;
+  if (item.is_large()) {
+    entry.content.is_expected = LargeBody::in(entry.content.body).is_expected;
+  }
   if (entry.type.empty()) {  // format 1 has neither
     entry.added_ms = now.time_since_epoch() / std::chrono::milliseconds{1};
   }
@@ -82,7 +95,11 @@ base::Result<void> OutboxEntries::load(const base::Bytes& bytes) {
 }
 
 void OutboxEntries::note_change(OutboxItem& item) {
+  // An earlier release cannot decode a large body. It must wait, and not give the message up.
+  bool& is_expected = item.entry.content.is_expected;
+  const bool was_expected = std::exchange(is_expected, is_expected || item.is_large());
   unsaved_[item.entry.key()] = item.entry.bytes();
+  is_expected = was_expected;
   count(item);
 }
 
@@ -153,11 +170,21 @@ void OutboxEntries::remove(OutboxItem& item, WorkOutcome outcome) {
   }
   item.ticket.end(outcome);
   unsaved_[item.entry.key()] = {};
+  if (item.is_large()) {
+    DeferredValues::remove(unsaved_, BodyReader::key_of(item.entry.place),
+                           LargeBody::in(item.entry.content.body).bytes);
+  }
   erase(item);
 }
 
 OutboxItem& OutboxEntries::add(OutboxEntry entry) {
   entry.place = next_place_++;
+  const base::StateStore* const store = context_.committer.store();
+  if (base::Bytes& body = entry.content.body;
+      body.size() > LargeBody::inline_bytes_max && store != nullptr && store->defers_entries()) {
+    DeferredValues::put(added_bodies_, BodyReader::key_of(entry.place), body);
+    body = LargeBody::of(body, entry.content.is_expected).wrapped();
+  }
   OutboxItem& item = insert({.entry = std::move(entry), .unstored_changes = 1});
   added_.push_back(&item);
   return item;
@@ -177,8 +204,18 @@ void OutboxEntries::cancel(std::uint32_t type_id, const std::string& key) {
   }
 }
 
-OutboxEntries::Told OutboxEntries::end(OutboxItem& item, DeliveryEnd ending) {
-  const OutboxEntry& entry = item.entry;
+OutboxEntries::Told OutboxEntries::end(OutboxItem& item, DeliveryEnd ending, base::Bytes body) {
+  if (!item.is_large()) {
+    return tell(item, item.entry, std::move(ending));
+  }
+  OutboxEntry whole = item.entry;
+  // A body that a damaged store has lost must not keep the one notice from coming (G19).
+  whole.content.body = body.empty() ? LargeBody::in(whole.content.body).head : std::move(body);
+  return tell(item, whole, std::move(ending));
+}
+
+OutboxEntries::Told OutboxEntries::tell(OutboxItem& item, const OutboxEntry& entry,
+                                        DeliveryEnd ending) {
   outcome_ = ending.is_reply ? WorkOutcome::reply_dropped : outcome_of(ending.reason);
   if (entry.notice.recalled == Notice::undelivered) {
     const std::string why = "an operator has recalled its notice, because " + entry.notice.reason;
@@ -248,6 +285,7 @@ void OutboxEntries::commit(WorkTable::Entries& save, const Visit& on_added, cons
       on_cancelled(at->second);
     }
   }
+  save.merge(added_bodies_);
   save.merge(unsaved_);
 }
 
@@ -255,6 +293,7 @@ OutboxItem* OutboxEntries::roll_back(const std::string& reason) {
   for (const OutboxItem* item : std::exchange(added_, {})) {
     erase(*item);
   }
+  added_bodies_.clear();
   cancelled_.clear();
   OutboxItem* const ended = std::exchange(ended_, nullptr);
   if (ended == nullptr || notice_ == Notice::none) {

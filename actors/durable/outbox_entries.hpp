@@ -3,15 +3,18 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "actors/durable/body_reader.hpp"
 #include "actors/durable/retry.hpp"
 #include "actors/durable/work_table.hpp"
 #include "actors/message/block_allocator.hpp"
 #include "actors/observe/work_book.hpp"
+#include "actors/state/large_body.hpp"
 
 namespace troupe::actors {
 
@@ -31,6 +34,8 @@ struct OutboxItem {
 
   /// Whether it may leave.
   [[nodiscard]] bool is_stored() const { return unstored_changes == 0; }
+  /// Whether its body stays in the store.
+  [[nodiscard]] bool is_large() const { return LargeBody::is_wrapped_in(entry.content.body); }
   [[nodiscard]] Key key() const { return {entry.content.key.serial(), entry.place}; }
 };
 
@@ -58,11 +63,14 @@ class OutboxEntries {
     needs_program,  ///< another version of it. The entry pauses
   };
 
-  explicit OutboxEntries(const WorkContext& context) : owner_(context.owner) {}
+  explicit OutboxEntries(const WorkContext& context) : context_(context), owner_(context.owner) {}
 
   [[nodiscard]] base::Result<void> load(const base::Bytes& bytes);
   [[nodiscard]] Items& items() { return items_; }
   [[nodiscard]] const Items& items() const { return items_; }
+  /// Of the bodies in memory.
+  [[nodiscard]] std::size_t body_bytes() const { return body_bytes_; }
+  [[nodiscard]] BodyReader& large_bodies();
 
   // Book-keeping, which no roll-back undoes.
   void note_change(OutboxItem& item);
@@ -80,13 +88,16 @@ class OutboxEntries {
   void remove(OutboxItem& item, WorkOutcome outcome = WorkOutcome::replied);
 
   // The running handler.
-  /// Sets the entry's place.
+  /// Sets the entry's place. A large body goes to the store, if that can keep it out of memory.
   OutboxItem& add(OutboxEntry entry);
   /// Recalls the entries of this type and key at the commit, unless they have ended.
   void cancel(std::uint32_t type_id, const std::string& key);
   /// Calls the handler of Replied or Undelivered, whose exception passes through. Once for each
-  /// commit.
-  [[nodiscard]] Told end(OutboxItem& item, DeliveryEnd ending);
+  /// commit. `body` is what BodyReader has read, if the notice needs that.
+  [[nodiscard]] Told end(OutboxItem& item, DeliveryEnd ending, base::Bytes body = {});
+  [[nodiscard]] static bool needs_body(const OutboxItem& item, const DeliveryEnd& ending) {
+    return item.is_large() && !(ending.is_reply && item.entry.terms.tag != 0);
+  }
   /// Whether it has added or cancelled some.
   [[nodiscard]] bool has_orders() const { return !added_.empty() || !cancelled_.empty(); }
   [[nodiscard]] bool has_ended() const { return ended_ != nullptr; }
@@ -102,16 +113,21 @@ class OutboxEntries {
  private:
   OutboxItem& insert(OutboxItem item);
   void erase(const OutboxItem& item);
+  [[nodiscard]] Told tell(OutboxItem& item, const OutboxEntry& entry, DeliveryEnd ending);
   void fail_notice(OutboxItem& item, const std::string& reason);
 
+  const WorkContext& context_;
   WorkOwner& owner_;
   Items items_;
+  std::size_t body_bytes_ = 0;
+  std::unique_ptr<BodyReader> large_bodies_;
   /// Those with a key of DeliveryOptions, which the text points to.
   std::set<std::pair<std::string_view, OutboxItem::Key>> keyed_;
   std::uint64_t next_place_ = 0;
   WorkTable::Entries unsaved_;
   // Of the running handler.
   BlockVector<OutboxItem*> added_;
+  WorkTable::Entries added_bodies_;
   BlockVector<OutboxItem::Key> cancelled_;
   OutboxItem* ended_ = nullptr;
   WorkOutcome outcome_ = WorkOutcome::replied;

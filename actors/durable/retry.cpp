@@ -119,8 +119,7 @@ bool bound_pause(RetryState& retry, base::WallTime now, base::Duration longest) 
   return true;
 }
 
-std::string cut_reason(std::string_view reason) {
-  constexpr std::size_t bytes_max = 1'024;
+std::string cut_reason(std::string_view reason, std::size_t bytes_max) {
   constexpr std::string_view mark = "...";
   if (reason.size() <= bytes_max) {
     return std::string{reason};

@@ -56,6 +56,6 @@ void note_failure(ReminderEntry& entry, const FailedTry& failure, base::Random& 
 bool bound_pause(RetryState& retry, base::WallTime now, base::Duration longest);
 
 /// A reason may be a user's text of any length. This cuts it, so that it can always be stored.
-[[nodiscard]] std::string cut_reason(std::string_view reason);
+[[nodiscard]] std::string cut_reason(std::string_view reason, std::size_t bytes_max = 1'024);
 
 }  // namespace troupe::actors

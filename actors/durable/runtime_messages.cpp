@@ -3,21 +3,28 @@
 #include <stdexcept>
 #include <string>
 
+#include "actors/state/large_body.hpp"
+
 namespace troupe::actors {
 
 base::Bytes body_to_store(const MessageBlock& message, const char* function) {
-  constexpr std::size_t bytes_max = std::size_t{64} << 10U;
   base::Bytes body;
   encode_body(message, body, true);
+  check_body(body, LargeBody::inline_bytes_max, function);
+  return body;
+}
+
+void check_body(base::ByteView body, std::size_t bytes_max, const char* function) {
   if (body.size() > bytes_max) {
     throw std::length_error{std::string{"a message of "} + function + " may take " +
-                            std::to_string(bytes_max) + " bytes"};
+                            std::to_string(bytes_max) + " bytes, and this one takes " +
+                            std::to_string(body.size()) +
+                            ": keep the data in a file or an object store, and pass its path or URL"};
   }
   if (base::WireReader in{body}; !in.skip()) {
     throw std::length_error{std::string{"a message of "} + function +
                             " could not be read back: " + in.error().context};
   }
-  return body;
 }
 
 Envelope stored_message(std::uint32_t type_id, std::uint32_t shape, base::ByteView body) {

@@ -34,9 +34,11 @@ template <class T>
   return base::from_wire<T>(encoded, context);
 }
 
-/// The body of a message that is to be stored. Throws std::length_error if it takes more than
-/// 64 KiB, or is nested too deeply to be read. `function` is for the error.
+/// The body of a reminder. Throws std::length_error if it takes more than 64 KiB, or is nested too
+/// deeply to be read. `function` is for the error.
 [[nodiscard]] base::Bytes body_to_store(const MessageBlock& message, const char* function);
+/// Throws the same for a body with another limit.
+void check_body(base::ByteView body, std::size_t bytes_max, const char* function);
 
 /// Such a body as a message again. Its handler does not run if a field seems to be renamed.
 [[nodiscard]] Envelope stored_message(std::uint32_t type_id, std::uint32_t shape,

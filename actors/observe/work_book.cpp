@@ -35,6 +35,7 @@ WorkBook::Ticket::~Ticket() {
 void WorkBook::Ticket::swap(Ticket& other) noexcept {
   std::swap(account_, other.account_);
   std::swap(added_ms_, other.added_ms_);
+  std::swap(count_, other.count_);
   std::swap(state_, other.state_);
   std::swap(is_job_, other.is_job_);
 }
@@ -42,8 +43,8 @@ void WorkBook::Ticket::swap(Ticket& other) noexcept {
 void WorkBook::Ticket::set(WorkState state) {
   if (account_ != nullptr && state != state_) {
     const base::MutexLock lock{account_->mutex};
-    --account_->figures.by_state[index_of(std::exchange(state_, state))];
-    ++account_->figures.by_state[index_of(state)];
+    account_->figures.by_state[index_of(std::exchange(state_, state))] -= count_;
+    account_->figures.by_state[index_of(state)] += count_;
   }
 }
 
@@ -64,7 +65,7 @@ void WorkBook::Ticket::leave(const WorkOutcome* outcome) {
     return;
   }
   const base::MutexLock lock{account->mutex};
-  --account->figures.by_state[index_of(state_)];
+  account->figures.by_state[index_of(state_)] -= count_;
   if (outcome != nullptr) {
     ++account->figures.by_outcome[index_of(*outcome)];
   }
@@ -114,7 +115,8 @@ WorkBook::Account& WorkBook::account_of(std::string_view receiver, bool is_job) 
   return *account;
 }
 
-WorkBook::Ticket WorkBook::open(std::string_view receiver, bool is_job, std::int64_t added_ms) {
+WorkBook::Ticket WorkBook::open(std::string_view receiver, bool is_job, std::int64_t added_ms,
+                                std::uint32_t count) {
   Account& account = account_of(receiver, is_job);
   const base::MutexLock lock{account.mutex};
   Account::Second& second =
@@ -123,11 +125,12 @@ WorkBook::Ticket WorkBook::open(std::string_view receiver, bool is_job, std::int
           ->second;
   ++second.count;
   second.first_ms = std::min(second.first_ms, added_ms);
-  ++account.figures.by_state[index_of(WorkState::waiting)];
+  account.figures.by_state[index_of(WorkState::waiting)] += count;
   account.figures.gets_jobs |= is_job;
   Ticket ticket;
   ticket.account_ = &account;
   ticket.added_ms_ = added_ms;
+  ticket.count_ = count;
   ticket.is_job_ = is_job;
   return ticket;
 }

@@ -94,6 +94,7 @@ class WorkBook {
 
     Account* account_ = nullptr;
     std::int64_t added_ms_ = 0;
+    std::uint32_t count_ = 1;
     WorkState state_ = WorkState::waiting;
     bool is_job_ = false;
   };
@@ -108,7 +109,9 @@ class WorkBook {
   [[nodiscard]] static std::string group_of(std::string_view receiver, bool is_job);
 
   /// The entry waits. `receiver` is empty if it has no name in the cluster.
-  [[nodiscard]] Ticket open(std::string_view receiver, bool is_job, std::int64_t added_ms);
+  /// One ticket may stand for `count` of them.
+  [[nodiscard]] Ticket open(std::string_view receiver, bool is_job, std::int64_t added_ms,
+                            std::uint32_t count = 1);
   /// Lists a pool before its first job.
   void add_pool(std::string_view name);
 

@@ -10,6 +10,7 @@
 #include "actors/cell/job_run.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
+#include "actors/state/large_body.hpp"
 #include "base/mutex.hpp"
 
 namespace troupe::actors::detail {
@@ -19,6 +20,9 @@ namespace {
 /// While a retired worker waits in a coroutine, it is looked at so often.
 constexpr base::Duration retired_interval = std::chrono::milliseconds{10};
 constexpr base::Duration offers_overdue_time = std::chrono::minutes{1};
+/// An early offer returns to the pool after one to two such times, so it waits behind no long job.
+constexpr base::Duration early_offer_time = std::chrono::milliseconds{125};
+constexpr const char* early_offer_returns = "all workers of the crew stay busy";
 
 /// Whether the error says that the worker is gone, and not what it thinks of the message.
 bool is_end(base::Outcome outcome) {
@@ -35,7 +39,9 @@ JobTraits traits_in_pool(const PoolSetup& setup, MessageBlock& message, const vo
   if (setup.routing == Routing::by_key) {
     const StoredDelivery job = value_in<JobOffer>(message, context).value_or({}).job;
     traits = setup.worker_type->job_traits(
-        *Envelope::encoded(BlockKind::message, job.type_id, job.shape, job.body), context);
+        *Envelope::encoded(BlockKind::message, job.type_id, job.shape,
+                           LargeBody::readable_part(job.body)),
+        context);
   }
   return {.is_known = true, .has_key = traits.has_key, .key = traits.key};
 }
@@ -90,10 +96,7 @@ void PoolActor::on(const Resize& m) {
 
 void PoolActor::on_unhandled(Envelope&& message) {
   if (message->type_id == message_type<JobOffer>.id) {
-    const base::TimePoint time = system().clock().coarse_now();
-    offer_given_at_ = offers_.is_empty() ? time : offer_given_at_;
-    offers_.push(std::move(message), cell().decode_context(), time);
-    go_on();
+    take_offer(std::move(message));
     return;
   }
   const auto job = std::make_shared<PoolJob>();
@@ -126,6 +129,11 @@ void PoolActor::job_failed(const Job& job, Envelope reply) {
     SystemCore::stop(job->worker->ref);
     remove_worker(job->worker->ref);
     job->answer(Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
+    go_on();
+    return;
+  }
+  if (job->is_offer && job->message && error.reason == early_offer_returns) {
+    wait_again(job);
     go_on();
     return;
   }
@@ -186,7 +194,7 @@ void PoolActor::go_on() {
     }
   }
   let_retired_end();
-  watch_offers();
+  setup_->is_crew ? watch_early_offers() : watch_offers();
   if (!is_full()) {
     if (holding_) {
       std::exchange(holding_, {}).resume();
@@ -230,6 +238,29 @@ bool PoolActor::give_message() {
 
 // The jobs of deliver().
 
+void PoolActor::take_offer(Envelope message) {
+  const base::TimePoint time = system().clock().coarse_now();
+  offer_given_at_ = offers_.is_empty() ? time : offer_given_at_;
+  JobOffer* const offer = offers_.push(std::move(message), cell().decode_context(), time);
+  if (offer != nullptr && offer->is_early && setup_->is_crew && !is_ending_) {
+    offer->early_run = EarlyRun::ask(cell(), *offer);
+  }
+  go_on();
+}
+
+void PoolActor::watch_early_offers() {
+  if (offers_.is_empty() || std::exchange(watches_early_offers_, true)) {
+    return;
+  }
+  (void)cell().call_later(early_offer_time, [desk = desk_, until = now()] {
+    if (PoolActor* const crew = desk->actor) {
+      crew->watches_early_offers_ = false;
+      crew->offers_.refuse_early(until, early_offer_returns);
+      crew->watch_early_offers();
+    }
+  });
+}
+
 /// Asks have deadlines, so a backlog of jobs must not starve them. Nor may they starve the jobs.
 bool PoolActor::is_turn_of_offers() const {
   if (offers_.is_empty() || !returned_.empty()) {
@@ -246,10 +277,30 @@ bool PoolActor::is_turn_of_offers() const {
 }
 
 /// With any routing, a worker gets one job at a time. So none waits behind a job that hangs, and an
-/// urgent one finds no queue at the workers.
-bool PoolActor::has_room_for_offer(const PoolWorker& worker) const {
-  return worker.has_room() &&
-         worker.offers.load(std::memory_order_seq_cst) < worker.room / room_of_worker();
+/// urgent one finds no queue at the workers. A crew with short jobs gets as many again early.
+bool PoolActor::has_room_for_offer(const PoolWorker& worker, bool is_early) const {
+  const std::uint64_t taken =
+      std::uint64_t{worker.earlier_offers} + worker.offers.load(std::memory_order_seq_cst);
+  const std::uint64_t places = worker.room / room_of_worker();
+  if (!is_early) {
+    return worker.has_room() && taken < places;
+  }
+  return worker.is_alive && worker.takes_early_offers && taken < 2 * places &&
+         worker.was_last_job_short.load(std::memory_order_relaxed);
+}
+
+bool PoolActor::has_room_for_offer(bool is_early) const {
+  return std::ranges::any_of(workers_,
+                             [&](const auto& one) { return has_room_for_offer(*one, is_early); });
+}
+
+/// For the first offer. The sender counts it as begun while it waits at the crew.
+bool PoolActor::may_offer_early() const {
+  const JobOffer& offer = offers_.first();
+  // The death of the crew's node must not end a job that has never run (G19). Asks keep their
+  // turns, keys their order, and limits their meaning.
+  return (offer.job.attempts == 0 || offer.attempt < offer.job.attempts) && waiting() == 0 &&
+         setup_->routing != Routing::by_key && !limits_.is_limited();
 }
 
 bool PoolActor::may_begin_job() {
@@ -277,17 +328,28 @@ bool PoolActor::may_begin_job() {
 /// False: none waits, or none may begin now.
 bool PoolActor::give_offer() {
   // Those that wait for the worker of their key must not fill the pool.
-  if (offers_.is_empty() || 2 * bound_ >= setup_->waiting_max ||
-      std::ranges::none_of(workers_, [this](const auto& one) { return has_room_for_offer(*one); }) ||
-      !may_begin_job()) {
+  if (offers_.is_empty() || 2 * bound_ >= setup_->waiting_max) {
     return false;
   }
+  const bool is_early = !has_room_for_offer(false);
+  if ((is_early && !(has_room_for_offer(true) && may_offer_early())) || !may_begin_job()) {
+    return false;
+  }
+  const JobOffer* const first = &offers_.first();
   offer_given_at_ = now();
   Envelope offer = offers_.pop(offer_given_at_);
   if (!offer) {
     return false;
   }
+  auto& content = offer->as<JobOffer>();
+  if (is_early && &content != first) {  // that one has expired, and this one was not checked
+    offers_.push(std::move(offer), cell().decode_context(), offer_given_at_, true);
+    return true;
+  }
+  content.is_early = is_early;
   const auto job = std::make_shared<PoolJob>();
+  job->is_early = is_early;
+  job->offered_at = offer_given_at_;
   job->asker = ReplyRight{offer->take_reply(), offer->by_name, offer->deadline};
   job->message = std::move(offer);
   job->is_offer = true;
@@ -311,12 +373,12 @@ void PoolActor::wait_again(const Job& job) {
   job->end_count(false);
   job->message = make_answerable(std::move(job->message));
   job->asker.move_into(*job->message);
-  offers_.push(std::move(job->message), cell().decode_context(), now());
+  offers_.push(std::move(job->message), cell().decode_context(), now(), true);
 }
 
 /// One timer for all senders.
 void PoolActor::watch_offers() {
-  if (offers_.is_empty() || setup_->is_crew || std::exchange(watches_offers_, true)) {
+  if (offers_.is_empty() || std::exchange(watches_offers_, true)) {
     return;
   }
   (void)cell().call_later(offers_overdue_time, [desk = desk_] {
@@ -414,12 +476,13 @@ bool PoolActor::route_now(const Job& job) {
   if (setup_->routing == Routing::by_key && traits.has_key) {
     return route_by_key(job, traits.key);
   }
-  const std::shared_ptr<PoolWorker> worker = choose(job->is_offer);
+  const std::shared_ptr<PoolWorker> worker = choose(job.get());
   return worker != nullptr && give(worker, job);
 }
 
 /// A worker that has room, or null.
-std::shared_ptr<PoolWorker> PoolActor::choose(bool is_offer) {
+std::shared_ptr<PoolWorker> PoolActor::choose(const PoolJob* job) {
+  const bool is_offer = job != nullptr && job->is_offer;
   const std::size_t count = workers_.size();
   const std::size_t first =
       setup_->routing == Routing::random && count > 0 ? random().below(count) : next_;
@@ -428,7 +491,7 @@ std::shared_ptr<PoolWorker> PoolActor::choose(bool is_offer) {
   std::size_t best = count;
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t at = (first + i) % count;
-    if (is_offer ? !has_room_for_offer(*workers_[at]) : !workers_[at]->has_room()) {
+    if (is_offer ? !has_room_for_offer(*workers_[at], job->is_early) : !workers_[at]->has_room()) {
       continue;
     }
     if (best == count || workers_[at]->jobs < workers_[best]->jobs) {

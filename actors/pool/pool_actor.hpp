@@ -101,7 +101,11 @@ class PoolActor : public Actor {
   bool give_message();
   bool give_offer();
   [[nodiscard]] bool is_turn_of_offers() const;
-  [[nodiscard]] bool has_room_for_offer(const PoolWorker& worker) const;
+  [[nodiscard]] bool has_room_for_offer(const PoolWorker& worker, bool is_early = false) const;
+  [[nodiscard]] bool has_room_for_offer(bool is_early) const;
+  [[nodiscard]] bool may_offer_early() const;
+  void take_offer(Envelope message);
+  void watch_early_offers();
   [[nodiscard]] bool may_begin_job();
   void wait_again(const Job& job);
   void watch_offers();
@@ -114,7 +118,7 @@ class PoolActor : public Actor {
   bool route_now(const Job& job);
   bool give(const std::shared_ptr<PoolWorker>& worker, const Job& job);
   void give_or_bind(const std::shared_ptr<PoolWorker>& worker, const Job& job);
-  [[nodiscard]] std::shared_ptr<PoolWorker> choose(bool is_offer = false);
+  [[nodiscard]] std::shared_ptr<PoolWorker> choose(const PoolJob* job = nullptr);
   bool route_by_key(const Job& job, std::uint64_t key);
   bool give_to_all(const Job& job);
 
@@ -137,6 +141,7 @@ class PoolActor : public Actor {
   bool was_offer_last_ = false;
   bool awaits_start_ = false;  ///< a timer is set for the rate
   bool watches_offers_ = false;
+  bool watches_early_offers_ = false;
   std::size_t bound_ = 0;  ///< how many wait for one worker; see PoolWorker::bound
   std::unordered_map<std::uint64_t, std::shared_ptr<PoolKey>> keys_;
   std::size_t keys_max_ = 64;  ///< then those without jobs are forgotten

@@ -10,6 +10,8 @@ namespace troupe::actors::detail {
 namespace {
 
 const char* const pool_has_ended = "the pool has ended";
+/// After a longer job, the time that its worker waits for the next one does not matter.
+constexpr base::Duration short_job_max = std::chrono::milliseconds{100};
 
 /// How a job ended, on its way to the pool. If the pool is gone, the asker gets it.
 struct Return {
@@ -38,6 +40,11 @@ void end_job(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJo
              Envelope&& reply) {
   const bool is_answered = reply->kind != BlockKind::message && is_answer(reply);
   PoolWorker& worker = *job->worker;
+  if (job->is_offer && worker.is_pool) {
+    worker.was_last_job_short.store(
+        is_answered && desk->system->clock().coarse_now() - job->offered_at < short_job_max,
+        std::memory_order_relaxed);
+  }
   if (is_answered) {
     job->answer(std::move(reply));
     if (job->key) {

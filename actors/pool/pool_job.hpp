@@ -45,6 +45,10 @@ struct PoolWorker {
   bool is_pool = false;
   std::atomic<std::uint32_t> jobs{0};
   std::atomic<std::uint32_t> offers{0};  ///< those of its jobs that are a JobOffer
+  /// Its workers have so many jobs of an earlier actor of the pool's name.
+  std::uint32_t earlier_offers = 0;
+  bool takes_early_offers = false;  ///< see JobOffer::is_early
+  std::atomic<bool> was_last_job_short{false};
   /// It gets no more, and ends when it has no jobs.
   std::atomic<bool> is_retired{false};
   bool is_alive = true;
@@ -88,6 +92,8 @@ struct PoolJob {
   std::shared_ptr<PoolWorker> worker;
   std::shared_ptr<PoolKey> key;
   bool is_offer = false;
+  bool is_early = false;  ///< see JobOffer
+  base::TimePoint offered_at{};
   bool is_idempotent = false;
   bool may_have_run = false;
   std::uint32_t attempts = 0;

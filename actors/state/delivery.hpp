@@ -36,9 +36,10 @@ struct DeliveryTerms {
   base::Duration timeout{};
   int priority = 0;
   std::string key{};
+  std::uint64_t tag = 0;  ///< see TaggingSender
 
   bool operator==(const DeliveryTerms&) const = default;
-  TROUPE_MESSAGE(DeliveryTerms, timeout, priority, key)
+  TROUPE_MESSAGE(DeliveryTerms, timeout, priority, key, tag)
 };
 
 /// Why a receiver refuses a delivery with `is_recalled`.
@@ -112,6 +113,7 @@ struct DeliveryTraits {
   bool knows_class = false;  ///< of the receiver, and not only a Protocol
   bool lacks_state = false;  ///< that class
   int priority = 0;          ///< of the message
+  std::uint64_t tag = 0;     ///< see TaggingSender
 };
 
 /// With not_run: the receiver has no state, and takes the delivery as a job.
@@ -191,6 +193,17 @@ struct DeliveryEnd {
   std::string why{};
   Undelivered::Reason reason = Undelivered::Reason::refused;
   base::Errc code = base::Errc::refused;
+};
+
+/// An actor that delivers messages whose types its program lacks. It gives each a tag other than 0,
+/// and gets this call instead of Replied and Undelivered.
+class TaggingSender {
+ public:
+  /// `message` is its body, unless it has a reply.
+  virtual void on_ended(std::uint64_t tag, base::ByteView message, const DeliveryEnd& end) = 0;
+
+ protected:
+  ~TaggingSender() = default;
 };
 
 }  // namespace troupe::actors

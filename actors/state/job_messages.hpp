@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "actors/state/delivery.hpp"
@@ -11,6 +12,8 @@
 
 namespace troupe::actors {
 
+class EarlyRun;
+
 /// Passes its receiver's mailbox, and waits for a worker in an OfferQueue. Its answer only frees
 /// its place, and is a refusal if the job did not begin. A second offer of the same job does no
 /// harm.
@@ -20,7 +23,16 @@ struct JobOffer {
   DeliveryTerms terms{};
   std::uint32_t attempt = 1;
   std::string receiver{};
-  TROUPE_MESSAGE(JobOffer, job, sender, terms, attempt, receiver)
+  /// To a crew whose workers are all busy: it asks the sender now, so that no worker waits for that.
+  bool is_early = false;
+  std::shared_ptr<EarlyRun> early_run{};  ///< from that crew to its worker
+  TROUPE_MESSAGE(JobOffer, job, sender, terms, attempt, receiver, is_early)
+};
+
+/// The sender's reply to RunStep::Verb::begin, if the offer had a LargeBody.
+struct JobBody {
+  base::Bytes body{};
+  TROUPE_MESSAGE(JobBody, body)
 };
 
 /// A runner answers RunStep::Verb::await after this time at the latest, as a sign of life.
@@ -62,7 +74,8 @@ struct RunStep {
   AnyRef runner{};
   RunReport report{};
   bool is_cancelled = false;  ///< with await: the runner stops the run, unless it has ended
-  TROUPE_MESSAGE(RunStep, verb, run, job, runner, report, is_cancelled)
+  bool takes_body = false;    ///< with begin: the runner knows JobBody
+  TROUPE_MESSAGE(RunStep, verb, run, job, runner, report, is_cancelled, takes_body)
 };
 
 /// Why an attempt has failed whose time was over.

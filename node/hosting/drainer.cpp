@@ -108,7 +108,8 @@ void Drainer::shut_slots() {
 /// themselves: their coroutines only hold a full mailbox.
 bool Drainer::only_passes_on(const std::string& kind) const {
   const auto hosted = kinds_.find(kind);
-  return kind.starts_with("system/") || (hosted != nullptr && hosted->options.workers > 0);
+  return (kind.starts_with("system/") && (hosted == nullptr || hosted->type->state == nullptr)) ||
+         (hosted != nullptr && hosted->options.workers > 0);
 }
 
 bool Drainer::stays_open(const std::string& kind) const {

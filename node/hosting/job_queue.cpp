@@ -330,20 +330,26 @@ void JobQueue::ask_sender(Start start) {
   note_run(number, {});
   const Start& kept = starts_.emplace(number, std::move(start)).first->second;
   actors::ask_to_begin(
-      kept.offer, number, find<JobQueue>(name()), [queue = self(), number](actors::Permit permit) {
-        const actors::Call call{[number, permit] {
-          static_cast<JobQueue&>(actors::ActorCell::current()->object()).begin_run(number, permit);
+      kept.offer, number, find<JobQueue>(name()),
+      [queue = self(), number](actors::Permit permit, base::Bytes large_body) {
+        actors::Call call{[number, permit, body = std::move(large_body)]() mutable {
+          static_cast<JobQueue&>(actors::ActorCell::current()->object())
+              .begin_run(number, permit, std::move(body));
         }};
-        (void)queue.deliver(actors::control_envelope(actors::Control::call, queue.id(), call));
+        (void)queue.deliver(
+            actors::control_envelope(actors::Control::call, queue.id(), std::move(call)));
       });
 }
 
-void JobQueue::begin_run(std::uint64_t number, actors::Permit permit) {
+void JobQueue::begin_run(std::uint64_t number, actors::Permit permit, base::Bytes large_body) {
   const auto taken = starts_.extract(number);
   if (!taken) {
     return;
   }
   Start& start = taken.mapped();
+  if (!large_body.empty()) {
+    start.offer.job.body = std::move(large_body);
+  }
   const bool is_awaited = start.request.answer->deadline() > now();
   control::Job job;
   if (permit == actors::Permit::given && is_awaited) {

@@ -105,7 +105,7 @@ class JobQueue : public actors::Actor {
   [[nodiscard]] actors::OfferQueue* next_offers(const actors::AnyRef& worker);
   [[nodiscard]] bool give_job(const WorkRequest& request, base::Duration silence_max);
   void ask_sender(Start start);
-  void begin_run(std::uint64_t number, actors::Permit permit);
+  void begin_run(std::uint64_t number, actors::Permit permit, base::Bytes large_body);
   void lose_starts(const std::function<bool(const WorkRequest&)>& is_lost);
   void note_run(std::uint64_t number, actors::RunReport report);
   [[nodiscard]] std::size_t waiting_jobs() const;

@@ -1,6 +1,7 @@
 #include "node/hosting/pools.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
@@ -16,6 +17,7 @@ using base::Error;
 namespace {
 
 constexpr base::Duration crew_wait_max = std::chrono::seconds{2};
+constexpr std::uint32_t unknown_count = std::numeric_limits<std::uint32_t>::max();
 
 std::uint64_t sum_of(const std::map<base::NodeId, std::uint32_t>& counts) {
   std::uint64_t sum = 0;
@@ -76,7 +78,10 @@ base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {
   if (wanted.revision > 0) {
     options.workers = wanted.workers;
   }
-  Entry entry{.crew = {.ref = {}, .workers = options.workers, .revision = wanted.revision},
+  Entry entry{.crew = {.ref = {},
+                       .workers = options.workers,
+                       .revision = wanted.revision,
+                       .takes_early_offers = true},
               .desk = nullptr,
               .asked = {}};
   auto setup = std::make_shared<actors::detail::PoolSetup>(actors::detail::pool_setup(
@@ -154,10 +159,8 @@ bool Crews::is_busy() const {
 
 void PoolOfCrews::on_start() {
   // The crews have gone on with their jobs. Until a node has answered, it may run all that are allowed.
-  if (setup().limits.running_max() != 0) {
-    for (const base::NodeId& node : hosted_.members_with(kind_)) {
-      earlier_jobs_at_[node] = setup().limits.running_max();
-    }
+  for (const base::NodeId& node : hosted_.members_with(kind_)) {
+    earlier_jobs_at_[node] = unknown_count;
   }
   look();
 }
@@ -166,12 +169,23 @@ JobCount count_jobs(actors::ActorSystem& system, const CountJobs& wanted) {
   return {static_cast<std::uint32_t>(system.core().runs().count_open(wanted.name, wanted.age))};
 }
 
+/// A crew gets no job for a worker that still has one, because that may run for hours.
+void PoolOfCrews::apply_earlier_jobs() {
+  set_earlier_jobs(sum_of(earlier_jobs_at_));
+  for (const auto& [node, place] : places_) {
+    if (place.crew != nullptr) {
+      const auto known = earlier_jobs_at_.find(node);
+      place.crew->earlier_offers = known != earlier_jobs_at_.end() ? known->second : 0;
+    }
+  }
+}
+
 void PoolOfCrews::count_earlier_jobs() {
   const std::vector<base::NodeId> members = hosted_.members_with(kind_);
   std::erase_if(earlier_jobs_at_, [&](const auto& node) {
     return std::ranges::find(members, node.first) == members.end();
   });
-  set_earlier_jobs(sum_of(earlier_jobs_at_));
+  apply_earlier_jobs();
   for (const auto& [node, count] : earlier_jobs_at_) {
     const actors::ActorRef<actors::Protocol<CountJobs>> control{
         actors::AnyRef{*router_.sink_for({node, control_actor_id, {}}), control_actor_id}};
@@ -191,14 +205,14 @@ void PoolOfCrews::take_count(const base::NodeId& node, const actors::AskResult<J
       (!count.ok() && count.error().outcome != base::Outcome::refused)) {
     return;
   }
-  if (known->second >= setup().limits.running_max() && desk()->offers == 0) {
+  if (known->second == unknown_count && desk()->offers == 0) {
     gives_from_ = now();  // no job of this actor is older
   }
   known->second = std::min(known->second, count.value_or({}).jobs);
   if (known->second == 0) {
     earlier_jobs_at_.erase(known);
   }
-  set_earlier_jobs(sum_of(earlier_jobs_at_));
+  apply_earlier_jobs();
   go_on();
 }
 
@@ -292,6 +306,8 @@ void PoolOfCrews::take(const base::NodeId& node, const actors::AskResult<Crew>& 
     add_worker(known);
   }
   known->room = crew.workers * room_of_worker();
+  known->takes_early_offers = crew.takes_early_offers;
+  apply_earlier_jobs();
   if (has_resized_ && crew.revision >= revision_ && crew.workers != workers_wanted()) {
     revision_ = crew.revision + 1;  // an earlier actor of this name had the same epoch
     ask_all();

@@ -26,7 +26,8 @@ struct Crew {
   actors::AnyRef ref;
   std::uint32_t workers = 0;
   std::uint64_t revision = 0;  ///< of the last Resize; 0 if there was none
-  TROUPE_MESSAGE(Crew, ref, workers, revision)
+  bool takes_early_offers = false;
+  TROUPE_MESSAGE(Crew, ref, workers, revision, takes_early_offers)
 };
 /// From the pool's actor to the control service of each node that hosts the name. Starts the crew,
 /// unless it runs. The higher revision decides how many workers it has.
@@ -44,7 +45,7 @@ struct JobCount {
   TROUPE_MESSAGE(JobCount, jobs)
 };
 /// From a pool's new actor to the control service of each node: how many of its jobs have run there
-/// for at least `age`. They count against SpawnOptions::running_jobs_max.
+/// for at least `age`. They keep their workers, and count against SpawnOptions::running_jobs_max.
 struct CountJobs {
   using Reply = JobCount;
   std::string name;
@@ -114,6 +115,7 @@ class PoolOfCrews final : public actors::detail::PoolActor {
   void apply_size() override {}
   void look();
   void count_earlier_jobs();
+  void apply_earlier_jobs();
   void take_count(const base::NodeId& node, const actors::AskResult<JobCount>& count);
   void ask_all();
   void retire(const std::shared_ptr<actors::detail::PoolWorker>& crew);

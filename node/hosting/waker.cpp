@@ -1,6 +1,7 @@
 #include "node/hosting/waker.hpp"
 
 #include "base/name_hash.hpp"
+#include "node/batch_protocol.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
 
@@ -40,8 +41,10 @@ void Waker::want_all() {
       wanted_.set(number);
     }
   };
-  for (const auto& kind : kinds_.all()) {
-    if (kind->type->state == nullptr) {
+  auto kinds = kinds_.all();
+  kinds.push_back(kinds_.find(control::batch_pattern));
+  for (const auto& kind : kinds) {
+    if (kind == nullptr || kind->type->state == nullptr) {
       continue;
     }
     if (!registry::is_pattern(kind->name)) {

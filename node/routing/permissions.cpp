@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/batch_protocol.hpp"
 #include "node/control_protocol.hpp"
 #include "node/stream_protocol.hpp"
 #include "node/watch_protocol.hpp"
@@ -18,7 +19,25 @@ void add(std::vector<Permission>& table, Role role) {
   (table.push_back({Messages::troupe_message_name(), role}), ...);
 }
 
+template <class... Messages>
+bool is_one_of(std::uint32_t type) {
+  return ((base::fnv1a(Messages::troupe_message_name()) == type) || ...);
+}
+
+/// The first fields of a message to a batch.
+struct BatchReceiver {
+  std::string to;
+  std::string message;
+  TROUPE_MESSAGE(BatchReceiver, to, message)
+};
+
 Role least_role(std::string_view name, std::uint32_t type) {
+  using namespace control;
+  if (name.starts_with(batch_prefix)) {
+    return is_one_of<SubmitBatch, ShowBatch, ReadBatch, CancelBatch, RetryBatch>(type)
+               ? Role::operate
+               : Role::member;
+  }
   if (name != control::actor_name) {
     return Role::operate;
   }
@@ -51,10 +70,21 @@ bool has_pattern_for_topic(const transport::PeerInfo& client, std::uint32_t type
   return message.ok() && has_pattern_for(client, message->topic, type);
 }
 
+/// The batch refuses a message that names another receiver than its own.
+bool has_pattern_for_batch(const transport::PeerInfo& client, std::uint32_t type,
+                           base::ByteView body) {
+  const BatchReceiver receiver = base::from_wire<BatchReceiver>(body).value_or({});
+  return is_one_of<control::ShowBatch>(type) ||
+         (!receiver.to.empty() && has_pattern_for(client, receiver.to, base::fnv1a(receiver.message)));
+}
+
 std::optional<std::string> refusal_by_patterns(const transport::PeerInfo& client,
                                                std::string_view name, std::uint32_t type,
                                                base::ByteView body) {
-  if (client.patterns.empty() || has_pattern_for(client, name, type) ||
+  // A pattern such as *:Read must not open the batches of all pools.
+  if (client.patterns.empty() ||
+      (name.starts_with(control::batch_prefix) ? has_pattern_for_batch(client, type, body)
+                                               : has_pattern_for(client, name, type)) ||
       (name == control::actor_name &&
        (has_pattern_for_topic<control::Listen>(client, type, body) ||
         has_pattern_for_topic<control::Publish>(client, type, body)))) {

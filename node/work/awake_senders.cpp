@@ -240,7 +240,7 @@ void SenderVisit::select(const actors::Outbox& outbox, base::TimePoint now) {
       item_keys_.push_back(item.key());
     }
     if (part_.wants_body()) {
-      part_.set_body(item.entry.content.body);
+      part_.set_body(actors::LargeBody::readable_part(item.entry.content.body));
     }
     return true;
   };

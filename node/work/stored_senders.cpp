@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/coroutine/channel.hpp"
+#include "actors/state/large_body.hpp"
 #include "actors/state/unknown_fields.hpp"
 
 namespace troupe::node {
@@ -99,7 +100,7 @@ base::Result<void> SenderReading::add_message(const base::Bytes& bytes) {
   const std::string receiver = entry->to.value_or(actors::StoredAddress{}).name;
   if (found.wants(id) && found.offer(id, selection_.row_of(id, receiver, *entry)) &&
       found.wants_body()) {
-    found.set_body(entry->content.body);
+    found.set_body(actors::LargeBody::readable_part(entry->content.body));
   }
   return {};
 }

@@ -1,0 +1,106 @@
+#include "actors/durable/deferred_values.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace troupe::actors {
+
+namespace {
+
+constexpr std::string_view value_prefix = base::StateStore::value_prefix;
+/// As "/01-03" for the second part of three.
+constexpr std::size_t part_suffix_bytes = 6;
+
+std::size_t parts_of(std::size_t bytes) {
+  return (bytes + DeferredValues::part_bytes - 1) / DeferredValues::part_bytes;
+}
+
+std::string part_key(std::string_view key, std::size_t part, std::size_t parts) {
+  return fmt::format("{}{}/{:02}-{:02}", value_prefix, key, part, parts);
+}
+
+/// Puts the parts together. A value that lacks one is left out.
+class ValueParts {
+ public:
+  void add(std::string_view entry_key, const base::Bytes& entry) {
+    if (entry_key.size() <= value_prefix.size() + part_suffix_bytes) {
+      return;
+    }
+    const std::string_view key = entry_key.substr(
+        value_prefix.size(), entry_key.size() - value_prefix.size() - part_suffix_bytes);
+    if (key != open_.key) {
+      open_ = {std::string{key}, {}};
+      parts_ = 0;
+    }
+    base::append(open_.bytes, entry);
+    ++parts_;
+    if (entry_key == part_key(key, parts_ - 1, parts_)) {
+      whole.push_back(std::exchange(open_, {}));
+    }
+  }
+
+  std::vector<DeferredValues::Value> whole;
+
+ private:
+  DeferredValues::Value open_;
+  std::size_t parts_ = 0;
+};
+
+}  // namespace
+
+void DeferredValues::put(Entries& save, std::string_view key, base::ByteView value) {
+  const std::size_t parts = parts_of(value.size());
+  for (std::size_t part = 0; part < parts; ++part) {
+    const base::ByteView rest = value.subspan(part * part_bytes);
+    const base::ByteView bytes = rest.first(std::min(rest.size(), part_bytes));
+    save[part_key(key, part, parts)].assign(bytes.begin(), bytes.end());
+  }
+}
+
+void DeferredValues::remove(Entries& save, std::string_view key, std::size_t bytes) {
+  const std::size_t parts = parts_of(bytes);
+  for (std::size_t part = 0; part < parts; ++part) {
+    save[part_key(key, part, parts)] = base::Bytes{};
+  }
+}
+
+void DeferredValues::read(EntryReader& reader, const TurnPort& port, const Query& query,
+                          Take take) {
+  const auto parts = std::make_shared<ValueParts>();
+  reader.read({.prefix = fmt::format("{}{}/", value_prefix, query.folder),
+               .take =
+                   [parts](const std::string& key, const base::Bytes& entry) {
+                     parts->add(key, entry);
+                     return base::Result<void>{};
+                   },
+               .then =
+                   [parts, port, take = std::move(take)] {
+                     port.post(InTurn::while_running,
+                               [parts, take] { take(std::move(parts->whole)); });
+                     return base::Result<void>{};
+                   },
+               .from = std::string{value_prefix} + query.from,
+               .page_size = query.parts,
+               .is_enough = [parts] { return !parts->whole.empty(); }});
+}
+
+void DeferredValues::read(Query query, Take take) {
+  context_.committer.call_when_stored([this, query = std::move(query), take = std::move(take)] {
+    read(reader_, context_.owner.port(), query, take);
+  });
+}
+
+void DeferredValues::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
+  save.entries.merge(changes_);
+  changes_.clear();
+}
+
+bool DeferredValues::roll_back(const std::string& /*reason*/, Savepoint /*savepoint*/) {
+  changes_.clear();
+  return false;
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,66 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/durable/entry_reader.hpp"
+#include "actors/durable/work_table.hpp"
+
+namespace troupe::actors {
+
+/// The table of values that stay in the store until they are read. A value may be large, and is
+/// written once, in parts. It has no meaning of its own: an entry or a field of the actor names it.
+///
+/// Belongs to the actor's turn. Needs a store that defers entries.
+class DeferredValues final : public WorkTable {
+ public:
+  static constexpr std::size_t table_number = 4;
+  static constexpr std::size_t part_bytes = std::size_t{512} << 10U;
+
+  struct Value {
+    std::string key;
+    base::Bytes bytes;
+  };
+  struct Query {
+    std::string folder;       ///< the keys begin with it and a slash, or are equal to it
+    std::string from{};       ///< the lowest key
+    std::size_t parts = 4;    ///< so many are read at a time
+  };
+  /// Gets the first values in the order of their keys: at least one if there is one, and otherwise
+  /// about 2 MiB at most. Runs like a handler.
+  using Take = std::function<void(std::vector<Value>)>;
+
+  explicit DeferredValues(const WorkContext& context) : context_(context), reader_(context) {}
+
+  // For a table that keeps such values together with its own entries.
+  static void put(Entries& save, std::string_view key, base::ByteView value);
+  static void remove(Entries& save, std::string_view key, std::size_t bytes);
+  /// Does not see what is not stored yet.
+  static void read(EntryReader& reader, const TurnPort& port, const Query& query, Take take);
+
+  // For the running handler.
+  void put(std::string_view key, base::ByteView value) { put(changes_, key, value); }
+  void remove(std::string_view key, std::size_t bytes) { remove(changes_, key, bytes); }
+  /// Reads when the handler's changes are stored.
+  void read(Query query, Take take);
+
+  [[nodiscard]] base::Result<void> load(std::string_view /*key*/,
+                                        const base::Bytes& /*entry*/) override {
+    return {};
+  }
+  void commit(base::StateStore::State& save, Savepoint savepoint) override;
+  bool roll_back(const std::string& reason, Savepoint savepoint) override;
+  [[nodiscard]] WorkNeeds needs() const override {
+    return {.is_changed = !changes_.empty(), .is_irreversible = !changes_.empty()};
+  }
+
+ private:
+  const WorkContext& context_;
+  EntryReader reader_;
+  Entries changes_;
+};
+
+}  // namespace troupe::actors

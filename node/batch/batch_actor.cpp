@@ -1,0 +1,359 @@
+#include "node/batch/batch_actor.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <stdexcept>
+#include <utility>
+
+#include "actors/actor_system.hpp"
+#include "actors/cell/cell_parts.hpp"
+#include "actors/cell/observer.hpp"
+#include "actors/durable/outbox.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr std::size_t input_page_bytes = std::size_t{64} << 10U;
+/// The last page is written again with each save, so it is small.
+constexpr std::size_t result_page_bytes = std::size_t{4} << 10U;
+constexpr std::size_t pages_a_feed = 4;
+constexpr std::size_t pages_an_answer = 128;
+constexpr std::uint32_t results_an_answer = 10'000;
+constexpr std::size_t bytes_an_answer = std::size_t{2} << 20U;
+constexpr std::size_t readers_max = 10'000;
+constexpr base::Duration reader_wait = std::chrono::seconds{1};
+constexpr std::size_t failure_text_bytes_max = 300;
+
+/// A job outside of the outbox.
+struct PagedJob {
+  std::uint64_t index = 0;
+  base::Bytes body{};
+  TROUPE_MESSAGE(PagedJob, index, body)
+};
+
+base::Bytes paged_job(std::uint64_t index, base::ByteView body) {
+  return base::to_wire(PagedJob{index, {body.begin(), body.end()}});
+}
+
+/// The records of a page, which must have this position.
+std::vector<base::ByteView> records_from(const PagedLog::Page& page, std::uint64_t position) {
+  std::vector<base::ByteView> records = page.records();
+  if (position >= page.end || page.end - position > records.size()) {
+    throw std::runtime_error{"the store lacks entries of this batch; cancel it, or restore a backup"};
+  }
+  records.erase(records.begin(), records.end() - static_cast<std::ptrdiff_t>(page.end - position));
+  return records;
+}
+
+}  // namespace
+
+actors::Outbox& BatchActor::outbox() const {
+  return cell().parts().stored->keeper().tables().get<actors::Outbox>();
+}
+
+actors::DeferredValues& BatchActor::values() const {
+  return cell().parts().stored->keeper().tables().get<actors::DeferredValues>();
+}
+
+/// The store may answer after a restart has replaced this object.
+PagedLog::Take BatchActor::in_this_life(PagedLog::Take take) const {
+  return [life = std::weak_ptr{life_}, take = std::move(take)](std::vector<PagedLog::Page> pages) {
+    if (!life.expired()) {
+      take(std::move(pages));
+    }
+  };
+}
+
+void BatchActor::require(const std::string& to, const std::string& message) const {
+  if (status_.id.empty()) {
+    throw actors::Refusal{"there is no batch '" + key() + "': it was never submitted, or has expired",
+                          base::Errc::not_found};
+  }
+  // The client's rights were checked for these two names (G13).
+  if ((!to.empty() || !message.empty()) && (to != status_.to || message != status_.message)) {
+    throw actors::Refusal{fmt::format("the batch '{}' gives {} to '{}': choose another id", key(),
+                                      status_.message, status_.to),
+                          base::Errc::already_exists};
+  }
+}
+
+control::BatchStatus BatchActor::status() const {
+  control::BatchStatus present = status_;
+  present.running = std::min<std::uint64_t>(outbox().running_jobs(), present.size - present.ended());
+  return present;
+}
+
+// Requests.
+
+void BatchActor::on_start() {
+  if (!status_.id.empty()) {
+    feed();
+  }
+}
+
+void BatchActor::create(const control::SubmitBatch& part) {
+  status_ = {.id = key(), .to = part.to, .message = part.message, .created = wall_now()};
+  terms_ = {.attempts = part.attempts,
+            .backoff = part.backoff,
+            .timeout = part.timeout,
+            .priority = part.priority,
+            .key = part.key.empty() ? key() : part.key,
+            .retention = part.retention,
+            .is_typed = part.is_typed};
+  // Pages of an expired batch with this id may still lie in the store.
+  const auto life = status_.created.time_since_epoch() / std::chrono::milliseconds{1};
+  inputs_ = {fmt::format("in-{:x}", life), input_page_bytes};
+  results_ = {fmt::format("out-{:x}", life), result_page_bytes};
+  failures_ = {fmt::format("failed-{:x}", life), result_page_bytes};
+}
+
+control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {
+  // A refusal undoes nothing, so all checks come before the first change.
+  const base::StateStore* const store = cell().parts().stored->keeper().store();
+  if (store == nullptr || !store->defers_entries()) {
+    throw actors::Refusal{"the store of this cluster cannot keep batches"};
+  }
+  if (status_.id.empty() || part.to.empty()) {
+    check_first_part(part);
+  } else {
+    require(part.to, part.message);
+  }
+  const Submission::Step step = submission_.follow(part, status_.is_closed);
+  if (status_.id.empty()) {
+    create(part);
+  }
+  for (std::size_t at = step.known; at < part.messages.size(); ++at) {
+    const std::uint64_t index = status_.size++;
+    if (paged_jobs() == 0 && has_room()) {
+      give(index, part.messages[at]);
+    } else {
+      inputs_.append(values(), paged_job(index, part.messages[at]));
+    }
+    submission_ = step.after;
+  }
+  inputs_.flush(values());
+  status_.is_closed = status_.is_closed || part.is_last;
+  go_on();
+  return {step.after.text(), status()};
+}
+
+control::BatchStatus BatchActor::on(const control::ShowBatch& /*unused*/) {
+  require({}, {});
+  return status();
+}
+
+control::BatchStatus BatchActor::on(const control::CancelBatch& m) {
+  require(m.to, m.message);
+  if (!status_.is_over()) {
+    status_.is_closed = status_.is_cancelled = true;
+    outbox().cancel(base::fnv1a(status_.message), terms_.key);
+    go_on();
+  }
+  return status();
+}
+
+control::BatchStatus BatchActor::on(const control::RetryBatch& m) {
+  require(m.to, m.message);
+  failures_.flush(values());
+  retried_failures_ = failures_.end;
+  retried_results_ = results_.end;
+  status_.failed = 0;
+  status_.failure.clear();
+  status_.is_cancelled = false;
+  go_on();
+  return status();
+}
+
+void BatchActor::on(const LookAtBatch& /*unused*/) {
+  if (status_.expires && *status_.expires <= wall_now()) {
+    erase_state();
+  } else if (status_.expires) {
+    remind(*status_.expires, LookAtBatch{});
+  } else if (!status_.id.empty()) {
+    go_on();
+  }
+}
+
+// Jobs.
+
+std::uint64_t BatchActor::paged_jobs() const {
+  return (inputs_.end - inputs_.begin) + (retried_failures_ - failures_.begin);
+}
+
+bool BatchActor::has_room() const {
+  return outbox().size() < window_jobs && outbox().body_bytes() < window_bytes;
+}
+
+void BatchActor::give(std::uint64_t index, base::ByteView body) {
+  outbox().add(find<actors::Protocol<>>(status_.to),
+               {status_.message, base::fnv1a(status_.message), 0, {body.begin(), body.end()}},
+               options_of(terms_),
+               {.is_idempotent = true,
+                .knows_class = terms_.is_typed,
+                .lacks_state = true,
+                .tag = index + 1});
+}
+
+/// Counts the jobs in pages as waiting, and reads the next ones if they can go on.
+void BatchActor::feed() {
+  if (const std::uint64_t count = paged_jobs(); std::exchange(counted_jobs_, count) != count) {
+    constexpr std::uint64_t count_max = std::numeric_limits<std::uint32_t>::max();
+    paged_ticket_ = count == 0
+                        ? actors::WorkBook::Ticket{}
+                        : system().core().observer().work().open(
+                              status_.to, true,
+                              status_.created.time_since_epoch() / std::chrono::milliseconds{1},
+                              static_cast<std::uint32_t>(std::min(count, count_max)));
+  }
+  if (is_feeding_ || counted_jobs_ == 0 || !(status_.is_cancelled || has_room())) {
+    return;
+  }
+  is_feeding_ = true;
+  const bool is_retry = failures_.begin < retried_failures_;
+  PagedLog& log = is_retry ? failures_ : inputs_;
+  log.read(values(), log.begin, pages_a_feed,
+           in_this_life([this, &log, until = is_retry ? retried_failures_ : inputs_.end](
+                            const std::vector<PagedLog::Page>& pages) {
+             is_feeding_ = false;
+             feed_from(log, until, pages);
+             go_on();
+           }));
+}
+
+void BatchActor::feed_from(PagedLog& log, std::uint64_t until,
+                           const std::vector<PagedLog::Page>& pages) {
+  if (pages.empty()) {
+    (void)records_from({}, log.begin);
+  }
+  for (auto page = pages.begin(); page != pages.end() && log.begin < until; ++page) {
+    for (const base::ByteView record : records_from(*page, log.begin)) {
+      const PagedJob job = base::from_wire<PagedJob>(record).value();
+      // A job that was cancelled while it waited never begins (G20).
+      if (status_.is_cancelled) {
+        add_result(job.index, job.body, {.reason = actors::Undelivered::Reason::cancelled});
+      } else {
+        give(job.index, job.body);
+      }
+    }
+    log.pop(values(), *page);
+  }
+}
+
+void BatchActor::on_ended(std::uint64_t tag, base::ByteView message,
+                          const actors::DeliveryEnd& end) {
+  add_result(tag - 1, message, end);
+  go_on();
+}
+
+void BatchActor::add_result(std::uint64_t index, base::ByteView message,
+                            const actors::DeliveryEnd& end) {
+  using Reason = actors::Undelivered::Reason;
+  control::BatchResult result{.position = results_.end, .index = index};
+  if (end.is_reply) {
+    result.reply.assign(end.reply.begin(), end.reply.end());
+    ++status_.replied;
+  } else {
+    result.reason = to_string(end.reason);
+    result.why = end.reason == Reason::cancelled ? "it was cancelled" : end.why;
+    result.code = end.code;
+    ++status_.failed;
+    if (end.reason != Reason::cancelled) {
+      status_.failure = actors::cut_reason(end.why, failure_text_bytes_max);
+    }
+    failures_.append(values(), paged_job(index, message));
+  }
+  results_.append(values(), base::to_wire(result));
+}
+
+/// After each change.
+void BatchActor::go_on() {
+  feed();
+  const std::uint64_t open = status_.size - status_.ended();
+  status_.expires.reset();
+  if (open == 0) {
+    status_.expires = wall_now() + terms_.retention;
+    remind(*status_.expires, LookAtBatch{});
+  } else if (open == paged_jobs()) {
+    // Only an outbox with jobs has the cluster start this actor again after a death (G19).
+    remind(reader_wait, LookAtBatch{});
+  }
+  answer_readers();
+}
+
+// Results.
+
+void BatchActor::on(const control::ReadBatch& m, actors::ReplyTo<control::BatchResults> reply) {
+  require(m.to, m.message);
+  if (m.from > results_.end) {
+    throw actors::Refusal{fmt::format("the batch has {} results so far, and none at position {}",
+                                      results_.end, m.from),
+                          base::Errc::invalid_argument};
+  }
+  if (!m.waits || m.from < results_.end || status_.is_over() || readers_.size() >= readers_max) {
+    answer({m, std::move(reply)});
+    return;
+  }
+  readers_.push_back({m, std::move(reply)});
+  if (!std::exchange(wakes_readers_, true)) {
+    (void)after(reader_wait, WakeBatchReaders{});
+  }
+}
+
+void BatchActor::on(const WakeBatchReaders& /*unused*/) {
+  wakes_readers_ = false;
+  answer_readers();
+}
+
+void BatchActor::answer_readers() {
+  for (Reader& reader : std::exchange(readers_, {})) {
+    answer(std::move(reader));
+  }
+}
+
+void BatchActor::answer(Reader reader) {
+  if (reader.request.from >= results_.paged) {
+    answer_from(reader, {});
+    return;
+  }
+  const auto held = std::make_shared<Reader>(std::move(reader));
+  results_.read(values(), held->request.from, pages_an_answer,
+                in_this_life([this, held](const std::vector<PagedLog::Page>& pages) {
+                  if (pages.empty()) {
+                    (void)records_from({}, held->request.from);
+                  }
+                  answer_from(*held, pages);
+                }));
+}
+
+/// The reply waits for the store like any other, so a reader sees no result that a death could undo.
+void BatchActor::answer_from(Reader& reader, const std::vector<PagedLog::Page>& pages) {
+  const std::uint32_t limit = reader.request.limit;
+  const std::size_t count_max = limit == 0 ? results_an_answer : std::min(limit, results_an_answer);
+  control::BatchResults reply{.next = reader.request.from, .status = status()};
+  std::size_t bytes = 0;
+  const auto take_all = [&](const PagedLog::Page& page) {
+    for (const base::ByteView record : records_from(page, reply.next)) {
+      if (reply.results.size() == count_max ||
+          (!reply.results.empty() && bytes + record.size() > bytes_an_answer)) {
+        return false;
+      }
+      auto result = base::from_wire<control::BatchResult>(record).value();
+      if (++reply.next > retried_results_ || result.reason.empty()) {
+        bytes += record.size();
+        reply.results.push_back(std::move(result));
+      }
+    }
+    return true;
+  };
+  if (std::ranges::all_of(pages, take_all) && reply.next >= results_.paged &&
+      reply.next < results_.end) {
+    (void)take_all({results_.end, results_.tail});
+  }
+  reply.is_over = status_.is_over() && reply.next == results_.end;
+  reader.reply.send(std::move(reply));
+}
+
+}  // namespace troupe::node

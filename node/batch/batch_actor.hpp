@@ -1,0 +1,98 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "actors/actor.hpp"
+#include "actors/observe/work_book.hpp"
+#include "node/batch/paged_log.hpp"
+#include "node/batch/submission.hpp"
+#include "node/batch_protocol.hpp"
+
+namespace troupe::actors {
+class Outbox;
+}
+
+namespace troupe::node {
+
+/// The reminder of a batch that has no job in its outbox: it goes on, or expires.
+struct LookAtBatch {
+  TROUPE_MESSAGE(LookAtBatch)
+};
+struct WakeBatchReaders {
+  TROUPE_MESSAGE(WakeBatchReaders)
+};
+
+/// The actor "system/batch/ID": it delivers the jobs of a client, and keeps their results.
+///
+/// Only a window of jobs is in its outbox. The others, the results, and the messages of failed jobs
+/// lie in the store, each in a PagedLog. A job moves from one place to the next in one save, so it
+/// has exactly one result.
+class BatchActor final : public actors::Actor, public actors::TaggingSender {
+ public:
+  using Protocol =
+      actors::Protocol<control::SubmitBatch, control::ShowBatch, control::ReadBatch,
+                       control::CancelBatch, control::RetryBatch, LookAtBatch, WakeBatchReaders>;
+  static constexpr bool restores_on_start = true;
+  /// The outbox gets more jobs while it has fewer, and fewer bytes.
+  static constexpr std::size_t window_jobs = 2'048;
+  static constexpr std::size_t window_bytes = std::size_t{16} << 20U;
+
+  void on_start() override;
+  control::BatchSubmitted on(const control::SubmitBatch& part);
+  control::BatchStatus on(const control::ShowBatch& /*unused*/);
+  void on(const control::ReadBatch& m, actors::ReplyTo<control::BatchResults> reply);
+  control::BatchStatus on(const control::CancelBatch& m);
+  control::BatchStatus on(const control::RetryBatch& m);
+  void on(const LookAtBatch& /*unused*/);
+  void on(const WakeBatchReaders& /*unused*/);
+  void on_ended(std::uint64_t tag, base::ByteView message, const actors::DeliveryEnd& end) override;
+
+ private:
+  struct Reader {
+    control::ReadBatch request;
+    actors::ReplyTo<control::BatchResults> reply;
+  };
+
+  [[nodiscard]] actors::Outbox& outbox() const;
+  [[nodiscard]] actors::DeferredValues& values() const;
+  [[nodiscard]] PagedLog::Take in_this_life(PagedLog::Take take) const;
+  void require(const std::string& to, const std::string& message) const;
+  [[nodiscard]] control::BatchStatus status() const;
+
+  void create(const control::SubmitBatch& part);
+  [[nodiscard]] std::uint64_t paged_jobs() const;
+  [[nodiscard]] bool has_room() const;
+  void give(std::uint64_t index, base::ByteView body);
+  void feed();
+  void feed_from(PagedLog& log, std::uint64_t until, const std::vector<PagedLog::Page>& pages);
+  void add_result(std::uint64_t index, base::ByteView message, const actors::DeliveryEnd& end);
+  void go_on();
+
+  void answer(Reader reader);
+  void answer_from(Reader& reader, const std::vector<PagedLog::Page>& pages);
+  void answer_readers();
+
+  control::BatchStatus status_;  ///< ListBatches reads this field
+  control::SubmitBatch terms_;   ///< the first part, without its messages
+  Submission submission_;
+  PagedLog inputs_;
+  PagedLog results_;
+  PagedLog failures_;  ///< the messages of failed jobs
+  std::uint64_t retried_failures_ = 0;  ///< those before this position wait to run again
+  std::uint64_t retried_results_ = 0;   ///< the failures before this position are not shown
+  TROUPE_STATE(status_, terms_, submission_, inputs_, results_, failures_, retried_failures_,
+               retried_results_)
+
+  std::vector<Reader> readers_;  ///< that wait for a result
+  actors::WorkBook::Ticket paged_ticket_;
+  std::uint64_t counted_jobs_ = 0;  ///< by that ticket
+  const std::shared_ptr<void> life_ = std::make_shared<int>();
+  bool is_feeding_ = false;
+  bool wakes_readers_ = false;
+};
+
+}  // namespace troupe::node

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "actors/durable/deferred_values.hpp"
+#include "base/wire/message.hpp"
+
+namespace troupe::node {
+
+/// A list of records that grows at its end and shrinks at its beginning, as a field of an actor's
+/// state. Only its last records lie in that field. The others are pages among the actor's
+/// DeferredValues, so its length costs no memory.
+///
+/// Belongs to the actor's turn. Each record is one MessagePack value.
+struct PagedLog {
+  /// Records that are stored together.
+  struct Page {
+    std::uint64_t end = 0;  ///< the position behind its last record
+    base::Bytes bytes{};
+
+    /// Views of `bytes`.
+    [[nodiscard]] std::vector<base::ByteView> records() const;
+  };
+  using Take = std::function<void(std::vector<Page>)>;
+
+  std::string name{};
+  std::size_t page_bytes = 0;
+  std::uint64_t begin = 0;
+  std::uint64_t paged = 0;  ///< the records before this position lie in pages
+  std::uint64_t end = 0;
+  base::Bytes tail{};
+  TROUPE_MESSAGE(PagedLog, name, page_bytes, begin, paged, end, tail)
+
+  static constexpr std::uint64_t page_records_max = 256;
+
+  void append(actors::DeferredValues& values, base::ByteView record);
+  /// Makes a page of the last records.
+  void flush(actors::DeferredValues& values);
+  /// Gives about `count` pages, beginning with the one that has the position `from`. That is below
+  /// `paged`. `take` runs like a handler.
+  void read(actors::DeferredValues& values, std::uint64_t from, std::size_t count, Take take) const;
+  /// Removes the first page.
+  void pop(actors::DeferredValues& values, const Page& page);
+
+ private:
+  [[nodiscard]] std::string key_of(std::uint64_t page_end) const;
+};
+
+}  // namespace troupe::node

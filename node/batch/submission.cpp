@@ -1,0 +1,121 @@
+#include "node/batch/submission.hpp"
+
+#include <fmt/format.h>
+
+#include <charconv>
+#include <stdexcept>
+
+#include "actors/durable/outbox.hpp"
+#include "base/wire/record.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+static_assert(control::batch_value_bytes_max == actors::LargeBody::bytes_max);
+
+[[noreturn]] void refuse_part(const std::string& why, base::Errc code = base::Errc::invalid_argument) {
+  throw actors::Refusal{why, code};
+}
+
+Submission submission_in(const std::string& text) {
+  Submission before;
+  if (text.empty()) {
+    return before;
+  }
+  const char* const end = text.data() + text.size();
+  const char* const dash = std::from_chars(text.data(), end, before.size).ptr;
+  if (dash != end) {
+    (void)std::from_chars(dash + 1, end, before.hash, 16);
+  }
+  if (before.text() != text) {
+    refuse_part("`after` is empty for the first part, and else `next` of the part before");
+  }
+  return before;
+}
+
+void check_message(base::ByteView body, std::uint64_t index) {
+  if (body.size() > control::batch_value_bytes_max) {
+    refuse_part(fmt::format("message {} takes {} bytes, and may take {}: keep the data in a file or "
+                            "an object store, and pass its path or URL",
+                            index, body.size(), control::batch_value_bytes_max),
+                base::Errc::limit_exceeded);
+  }
+  base::WireReader in{body};
+  if (in.peek() != base::WireReader::Kind::map || !in.skip() || !in.at_end()) {
+    refuse_part(fmt::format("message {} is not one map from the names of fields to values{}", index,
+                            in.failed() ? ": " + in.error().context : ""));
+  }
+}
+
+/// FNV-1a. A map ends by itself, so the borders between messages count too.
+std::uint64_t hash_with(std::uint64_t hash, base::ByteView body) {
+  for (const std::byte each : body) {
+    hash = (hash ^ static_cast<std::uint64_t>(each)) * 0x100000001B3U;
+  }
+  return hash;
+}
+
+}  // namespace
+
+std::string Submission::text() const {
+  return fmt::format("{}-{:x}", size, hash);
+}
+
+Submission::Step Submission::follow(const control::SubmitBatch& part, bool is_closed) const {
+  Step step{.after = submission_in(part.after)};
+  if (step.after.size > size) {
+    refuse_part(fmt::format("the batch has {} messages, and this part follows {}: it has expired "
+                            "meanwhile. Submit it again from the beginning",
+                            size, step.after.size),
+                base::Errc::not_found);
+  }
+  // Each submission that begins anew passes the present end, before it adds a job.
+  bool fits = step.after.size < size || step.after == *this;
+  for (const base::Bytes& body : part.messages) {
+    check_message(body, step.after.size);
+    step.known += step.after.size < size ? 1 : 0;
+    step.after = {step.after.size + 1, hash_with(step.after.hash, body)};
+    fits = fits && (step.after.size != size || step.after == *this);
+  }
+  if (!fits || (part.is_last && step.after.size < size)) {
+    refuse_part("a batch with this id has other messages: choose another id",
+                base::Errc::already_exists);
+  }
+  if (is_closed && step.after.size > size) {
+    refuse_part(fmt::format("a batch with this id was closed or cancelled with {} messages: choose "
+                            "another id",
+                            size),
+                base::Errc::already_exists);
+  }
+  return step;
+}
+
+actors::DeliveryOptions options_of(const control::SubmitBatch& part) {
+  return {part.attempts, part.backoff, part.timeout, part.priority, part.key};
+}
+
+void check_first_part(const control::SubmitBatch& part) {
+  // A batch sends with the rights of a node, so it must not reach the services of the cluster.
+  if (part.to.empty() || part.to.size() > base::record_name_bytes_max ||
+      part.to.starts_with("system/")) {
+    refuse_part("`to` names a pool: 1 to 255 bytes that do not begin with system/");
+  }
+  const std::uint32_t type = base::fnv1a(part.message);
+  using Reserved = actors::Protocol<actors::StoredDelivery, actors::UrgentDelivery,
+                                    actors::JobOffer, actors::RunStep>;
+  if (part.message.empty() || part.message.size() > base::record_name_bytes_max ||
+      actors::detail::has_message(type, std::type_identity<Reserved>{})) {
+    refuse_part("`message` is the name of a message of your program, such as Render");
+  }
+  if (part.retention < std::chrono::seconds{1} || part.retention > std::chrono::years{10}) {
+    refuse_part("the retention of a batch is from 1 s to 10 years");
+  }
+  try {
+    (void)actors::Outbox::terms_of(options_of(part), {.is_idempotent = true, .lacks_state = true});
+  } catch (const std::logic_error& wrong) {
+    refuse_part(wrong.what());
+  }
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "actors/state/delivery.hpp"
+#include "node/batch_protocol.hpp"
+
+namespace troupe::node {
+
+/// What a batch knows of the messages that were submitted: how many, and a hash of them. So it can
+/// tell a repeated part from a new one, and from that of another batch with its id.
+struct Submission {
+  std::uint64_t size = 0;
+  std::uint64_t hash = 0;
+  bool operator==(const Submission&) const = default;
+  TROUPE_MESSAGE(Submission, size, hash)
+
+  /// What a part means.
+  struct Step;
+  /// Throws Refusal if the part does not continue or repeat this submission, or has a bad message.
+  [[nodiscard]] Step follow(const control::SubmitBatch& part, bool is_closed) const;
+  /// For BatchSubmitted::next.
+  [[nodiscard]] std::string text() const;
+};
+
+struct Submission::Step {
+  std::size_t known = 0;  ///< the first so many messages of the part are stored already
+  Submission after{};     ///< up to the end of the part
+};
+
+/// Throws Refusal if the receiver, the type or an option of a batch's first part is not valid.
+void check_first_part(const control::SubmitBatch& part);
+[[nodiscard]] actors::DeliveryOptions options_of(const control::SubmitBatch& part);
+
+}  // namespace troupe::node
