@@ -135,6 +135,7 @@ if(TROUPE_TESTS)
       durable/senders.test.cpp durable/work_tables.test.cpp calendar/cron_schedule.test.cpp
       cell/absent_receivers.test.cpp cell/offer_queue.test.cpp cell/run_book.test.cpp
       pool/job_limits.test.cpp state/job_context.test.cpp
+      durable/body_reader.test.cpp durable/deferred_values.test.cpp state/large_body.test.cpp
     LINKS troupe::actors)
   troupe_tests(state-tests
     SOURCES pool/blocked_workers.test.cpp state/remind.test.cpp state/stored_values.test.cpp

@@ -81,6 +81,7 @@ troupe_module(node
     routing/peer/peer_replies.test.cpp routing/peer/peer_watches.test.cpp
     routing/permissions.test.cpp routing/remote_sink.test.cpp
     routing/peer/room_waits.test.cpp config/shared_flags.test.cpp
+    batch/paged_log.test.cpp batch/submission.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry
     troupe::store
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_beast> troupe_prometheus troupe_toml

@@ -4,6 +4,7 @@
 #include <functional>
 #include <stdexcept>
 
+#include "cluster-tests/all-features/albums.hpp"
 #include "cluster-tests/all-features/chimes.hpp"
 #include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
@@ -164,6 +165,7 @@ void host_application(node::Node& node, History& history) {
     node.host<Account>(names, account, std::ref(history));
   }
   host_orders(node, history, account);
+  host_albums(node, history, account);
   host_films(node, history, account);
   host_mishaps(node, history, account);
   host_tabs(node, history, account);

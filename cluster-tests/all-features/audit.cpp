@@ -6,6 +6,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "cluster-tests/all-features/albums.hpp"
 #include "cluster-tests/all-features/application.hpp"
 #include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
@@ -40,6 +41,8 @@ class Audit {
     check_tabs();
     check_chimes();
     check_films();
+    check_albums();
+    check_canvases();
     check_limit_of_studio();
     check_notes();
     check_handlers();
@@ -194,6 +197,47 @@ class Audit {
                  count("charge_returned", tab->id) == opened - taken,
              "a delivery that an erasure cuts off ends with one true notice", *tab);
       expect(count("charged", tab->id) == taken, "an erasure wipes no later delivery", *tab);
+    }
+  }
+
+  void check_albums() {
+    expect(all("albums_shown").size() == 1, "all batches are read", {});
+    for_each_id("album", [this](const Event& album, Id id) {
+      const std::size_t results = count("collected", id);
+      const std::size_t runs = count("printed", id);
+      expect(results == 1 || (results + runs + count("submitted", id) == 0),
+             "a job of a batch has exactly one result", album);
+      expect(runs <= (album.text == "retry" ? 2U : 1U) * print_attempts,
+             "a job of a batch begins at most as often as its attempts allow", album);
+      const Event* result = first("collected", id);
+      if (result == nullptr) {
+        return;
+      }
+      const Event* seen = first("seen", id);
+      expect(seen == nullptr || (album.text == "retry" && seen->text != "replied") ||
+                 (seen->actor == result->actor && seen->text == result->text),
+             "a result that a reader has seen keeps its position", album);
+      const bool is_true = result->text == "replied"     ? runs > 0 && !is_misprint(id)
+                           : result->text == "cancelled" ? album.text == "cancel"
+                                                         : result->text == "attempts_used" &&
+                                                               (is_misprint(id) || !options_.is_gentle);
+      expect(is_true, "a result of a batch has its true reason", *result);
+      expect(!options_.is_gentle || result->text != "replied" || runs == 1,
+             "a move repeats no job of a batch", *result);
+    });
+  }
+
+  void check_canvases() {
+    for (const Event* commission : all("commission")) {
+      expect(commission->text != "stored" || count("commissioned", commission->id) == 1,
+             "a request with `once` is handled once", *commission);
+    }
+    for (const char* fact : {"commissioned", "hung", "unveiled"}) {
+      for (const Event* each : all(fact)) {
+        const std::size_t sent = count("commissioned", each->id);
+        expect(count("hung", each->id) == sent && count("unveiled", each->id) == sent,
+               "a large message takes effect exactly once, and has one notice", *each);
+      }
     }
   }
 

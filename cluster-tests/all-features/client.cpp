@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "cluster-tests/all-features/albums.hpp"
 #include "cluster-tests/all-features/application.hpp"
 #include "cluster-tests/all-features/chimes.hpp"
 #include "cluster-tests/all-features/films.hpp"
@@ -388,6 +389,7 @@ void spawn_client(node::Node& node, History& history, ClientOptions options) {
   (void)node.system()
       .spawn<Client>({.mailbox_messages_max = 1'000'000}, &node, &history, options)
       .value();
+  spawn_collector(node, history, options);
   spawn_lookout(node, history);
 }
 

@@ -9,6 +9,7 @@
 
 #include "cluster-tests/harness/fixture.hpp"
 #include "node/watch_protocol.hpp"
+#include "node/work_protocol.hpp"
 
 namespace troupe::harness::steered {
 namespace {
@@ -147,6 +148,7 @@ class SteeredJobs : public WorldTest {
       node.host<Camera>("plain", {}, set);
       node.host<CameraRig>("rig", {}, set);
       node.host<Camera>("limited", {.workers = 4, .running_jobs_max = 3}, set);
+      node.host<Camera>("everywhere", {.workers = 1}, set);
       node.host<Camera>("paced", {.workers = 4, .jobs_per_second = 2}, set);
       if (name == "n2") {
         node.host<Camera>("pool", {.workers = 1}, set);
@@ -402,6 +404,56 @@ TEST_F(SteeredJobs, TheLimitOfRunningJobsHoldsWhileThePoolMoves) {
   ASSERT_TRUE(world.run_until([&] { return set_.ends.size() == 12; }, 45s));
   EXPECT_NE(holder_of("limited"), holder);
   EXPECT_EQ(set_.running_max, 3);
+}
+
+TEST_F(SteeredJobs, APoolThatHasMovedGivesNoJobToAWorkerThatStillHasOne) {
+  shoot_many("everywhere", 3, 1h, "long");
+  world.run_for(1s);
+  world.start("n4");
+  world.crash(holder_of("everywhere"));
+  world.run_for(20s);
+  world.start("n5");  // n4 has taken the job of the dead node
+  world.run_for(5s);
+  shoot_many("everywhere", 10, 0s, "short");
+  world.run_for(5s);
+  EXPECT_EQ(set_.ends.size(), 10U);
+}
+
+TEST_F(SteeredJobs, ANodeThatWasDeclaredDownStopsItsRuns) {
+  shoot("pool", {"film", 1h}, {.key = "film"});
+  world.run_for(1s);
+  world.freeze("n2");
+  world.run_for(20s);
+  cancel("film");
+  world.thaw("n2");
+  world.run_for(10s);
+  EXPECT_EQ(set_.running, 0);
+  shoot("pool", {"next"});
+  EXPECT_EQ(end_after(5s, "next"), "replied");
+}
+
+TEST_F(SteeredJobs, AJobThatWasPermittedEarlyWaitsBehindNoLongOneAndKeepsItsPlace) {
+  direct([](Director& own) {
+    for (const Shot& shot : {Shot{"short"}, {"long", 10s}, {"a"}, {"b"}, {"c"}}) {
+      own.shoot("pool", shot, {.attempts = 2, .key = shot.name});
+    }
+  });
+  world.run_for(2s);
+  const auto rows = ask(node::control::actor_name, node::control::ListWork{}).value().rows;
+  EXPECT_EQ(std::ranges::count(rows, "waiting", &node::control::WorkRow::state), 3);
+  world.run_for(10s);
+  EXPECT_EQ(set_.attempts, (Names{"short1", "long1", "a1", "b1", "c1"}));
+}
+
+TEST_F(SteeredJobs, AWorkerGoesFromOneShortJobToTheNextWithoutAPause) {
+  direct([](Director& own) {
+    for (int i = 0; i < 20; ++i) {
+      own.shoot("pool", {std::to_string(i), 40ms}, {.attempts = 2});
+    }
+  });
+  world.run_for(5s);
+  ASSERT_EQ(set_.times.size(), 20U);
+  EXPECT_LT(set_.times[19] - set_.times[4], 15 * 40ms + 2ms);
 }
 
 TEST_F(SteeredJobs, TheRateHoldsAndCancelledJobsUseNoneOfIt) {

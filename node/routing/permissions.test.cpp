@@ -6,6 +6,7 @@
 #include <map>
 #include <regex>
 
+#include "node/batch_protocol.hpp"
 #include "node/control/control_actor.hpp"
 
 namespace troupe::node {
@@ -72,6 +73,26 @@ TEST(Permissions, GrowWithTheRole) {
   EXPECT_FALSE(may(Role::admin, control, "AskNames"));
   EXPECT_FALSE(may(Role::admin, control, "Unknown"));
   EXPECT_FALSE(may(Role::member, "", "Increment")) << "by its number";
+}
+
+TEST(Permissions, OfABatchAreThoseOfAnAskToItsPool) {
+  PeerInfo client{.is_client = true};
+  const auto may = [&]<class M>(const M& message) {
+    return !refusal_for(client, "system/batch/7", base::fnv1a(M::troupe_message_name()),
+                        base::to_wire_by_name(message));
+  };
+  client.role = Role::observe;
+  EXPECT_FALSE(may(control::ReadBatch{}));
+  client.role = Role::operate;
+  EXPECT_TRUE(may(control::ReadBatch{}));
+  EXPECT_FALSE(may(control::Status{})) << "no message of a batch";
+  client.patterns = {"renderers:Render", "*:ReadBatch"};
+  EXPECT_TRUE(may(control::SubmitBatch{"renderers", "Render"}));
+  EXPECT_TRUE(may(control::ShowBatch{}));
+  EXPECT_TRUE(may(control::CancelBatch{"renderers", "Render"}));
+  EXPECT_FALSE(may(control::SubmitBatch{"renderers", "Erase"}));
+  EXPECT_FALSE(may(control::ReadBatch{"mailers", "Render"}));
+  EXPECT_FALSE(may(control::ReadBatch{}));
 }
 
 TEST(Permissions, LetTheRoleWorkOnlyWorkForItsNames) {

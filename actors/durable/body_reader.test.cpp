@@ -1,0 +1,87 @@
+#include "actors/durable/body_reader.hpp"
+
+#include <gtest/gtest.h>
+
+#include <stdexcept>
+
+#include "actors/durable/testing/outbox_test.hpp"
+
+namespace troupe::actors {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Reel {
+  base::Bytes frames;
+  TROUPE_MESSAGE(Reel, frames)
+};
+
+class BodyReaderTest : public testing::OutboxTest {
+ protected:
+  void add_reel(const std::string& to, std::size_t bytes, bool is_job = false) {
+    outbox().add(owner.find(to),
+                 *Envelope::of(BlockKind::message, message_type<Reel>, Reel{base::Bytes(bytes)}),
+                 {}, {true, true, is_job});
+  }
+  static std::size_t bytes_in(const testing::FakeOwner::Request& request) {
+    return request.message->as<StoredDelivery>().body.size();
+  }
+};
+
+TEST_F(BodyReaderTest, ALargeMessageKeepsItsOrderAndLeavesNothing) {
+  owner.disk.is_away = true;
+  owner.handle([this] {
+    add_reel("b", 1'000'000);
+    add();
+  });
+  EXPECT_LT(outbox().body_bytes(), 100U);
+  owner.restart();
+  EXPECT_TRUE(owner.requests.empty()) << "the small one waits for the large one";
+  owner.disk.is_away = false;
+  owner.run_for(1s);
+  ASSERT_EQ(owner.requests.size(), 2U);
+  EXPECT_GT(bytes_in(owner.requests[0]), 1'000'000U);
+  owner.take_request().reply();
+  owner.take_request().reply();
+  owner.run_for({});
+  EXPECT_TRUE(owner.disk.state.entries.empty());
+}
+
+TEST_F(BodyReaderTest, FewLargeMessagesTravelAtOnce) {
+  constexpr std::size_t bytes = BodyReader::travelling_bytes_max / 4;
+  for (int i = 0; i < 7; ++i) {
+    owner.handle([&] { add_reel("b" + std::to_string(i), bytes); });
+  }
+  EXPECT_EQ(owner.requests.size(), 4U);
+  owner.take_request().reply();
+  owner.run_for({});
+  EXPECT_GE(owner.requests.size(), 4U);
+  EXPECT_LE(owner.requests.size(), 5U);
+}
+
+TEST_F(BodyReaderTest, AWorkerOfAnEarlierReleaseGetsNoLargeJob) {
+  owner.handle([this] { add_reel("b", 100'000, true); });
+  EXPECT_LT(owner.requests.at(0).message->as<JobOffer>().job.body.size(), 100U);
+  EXPECT_FALSE(begin_job());
+}
+
+TEST_F(BodyReaderTest, AHandlerThatThrowsStoresNoBody) {
+  owner.handle([this] {
+    add_reel("b", 100'000);
+    throw std::runtime_error{"a bug"};
+  });
+  deliver();
+  EXPECT_EQ(owner.disk.state.entries.size(), 1U);
+}
+
+TEST_F(BodyReaderTest, AMessageBeyondTheLimitIsRefusedWithAdvice) {
+  try {
+    add_reel("b", LargeBody::bytes_max);
+    ADD_FAILURE();
+  } catch (const std::length_error& error) {
+    EXPECT_NE(std::string{error.what()}.find("path or URL"), std::string::npos);
+  }
+}
+
+}  // namespace
+}  // namespace troupe::actors

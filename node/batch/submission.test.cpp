@@ -1,0 +1,59 @@
+#include "node/batch/submission.hpp"
+
+#include <gtest/gtest.h>
+
+#include <map>
+
+#include "actors/request/ask_error.hpp"
+
+namespace troupe::node {
+namespace {
+
+control::SubmitBatch part_of(const std::vector<int>& numbers, const Submission& before = {},
+                             bool is_last = false) {
+  control::SubmitBatch part{.to = "pool", .message = "Job", .after = before.text(), .is_last = is_last};
+  for (const int number : numbers) {
+    part.messages.push_back(base::to_wire(std::map<std::string, int>{{"n", number}}));
+  }
+  return part;
+}
+
+TEST(SubmissionTest, TakesARepeatWithOtherCutsButNoOtherMessages) {
+  const Submission stored = Submission{}.follow(part_of({1, 2, 3}), false).after;
+  const Submission::Step first = stored.follow(part_of({1}), false);
+  EXPECT_EQ(first.known, 1U);
+  const Submission::Step second = stored.follow(part_of({2, 3, 4}, first.after), false);
+  EXPECT_EQ(second.known, 2U);
+  EXPECT_EQ(second.after.size, 4U);
+
+  const Submission other = stored.follow(part_of({9}), false).after;
+  EXPECT_THROW((void)stored.follow(part_of({2, 3, 4}, other), false), actors::Refusal);
+  EXPECT_THROW((void)stored.follow(part_of({1, 2}, {}, true), false), actors::Refusal) << "fewer";
+  EXPECT_THROW((void)stored.follow(part_of({4}, stored), true), actors::Refusal) << "closed";
+  EXPECT_THROW((void)Submission{}.follow(part_of({4}, stored), false), actors::Refusal) << "expired";
+}
+
+TEST(SubmissionTest, RefusesBadInput) {
+  const std::vector<std::function<void(control::SubmitBatch&)>> mistakes{
+      [](auto& part) { part.after = "7"; },
+      [](auto& part) { part.messages[0] = base::to_wire(1); },
+      [](auto& part) { part.messages[0].pop_back(); },
+      [](auto& part) { part.messages[0].resize(control::batch_value_bytes_max + 1); },
+      [](auto& part) { part.to = "system/control"; },
+      [](auto& part) { part.message = "StoredDelivery"; },
+      [](auto& part) { part.priority = 128; },
+      [](auto& part) { part.retention = {}; }};
+  const auto take = [](const control::SubmitBatch& part) {
+    check_first_part(part);
+    (void)Submission{}.follow(part, false);
+  };
+  EXPECT_NO_THROW(take(part_of({1})));
+  for (const auto& make_wrong : mistakes) {
+    control::SubmitBatch part = part_of({1});
+    make_wrong(part);
+    EXPECT_THROW(take(part), actors::Refusal) << &make_wrong - mistakes.data();
+  }
+}
+
+}  // namespace
+}  // namespace troupe::node
