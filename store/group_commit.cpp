@@ -18,26 +18,18 @@ constexpr base::Backoff between_attempts{.min = std::chrono::milliseconds{10},
 
 /// A database refuses a request of some GB, and so much may gather while it does not answer.
 constexpr std::size_t batch_bytes_max = std::size_t{16} << 20U;
-constexpr base::Duration large_pause_max = std::chrono::milliseconds{100};
 constexpr std::size_t saves_reserved_max = 512;
 constexpr std::size_t damages_max = 1'000;
 constexpr base::Duration slow_commit_min = std::chrono::milliseconds{250};
 constexpr std::uint32_t slow_commits_min = 3;
 constexpr base::Duration slow_commit_kept = std::chrono::seconds{2};
 
-std::size_t bytes_of(const State& state) {
-  std::size_t bytes = state.fields.size() + state.packed.size();
-  for (const auto& [key, value] : state.entries) {
-    bytes += key.size() + value.size();
+std::size_t bytes_left_of(const StateTable::Save& save) {
+  std::size_t bytes = save.state.fields.size() + save.state.packed.size();
+  for (const auto& [key, value] : save.state.entries) {
+    bytes += key.size() + (save.ahead.contains(key) ? 0 : value.size());
   }
   return bytes;
-}
-
-/// A burst of jobs or messages is as large, but is the work of many saves.
-bool is_large(const StateTable::Save& save) {
-  constexpr std::size_t bytes = std::size_t{128} << 10U;
-  return save.state.fields.size() >= bytes ||
-         std::ranges::any_of(save.state.entries, [](const auto& each) { return each.second.size() >= bytes; });
 }
 
 Error closed() {
@@ -55,11 +47,6 @@ Result<State> answer_to(StateTable::Open open) {
     return Error{Errc::malformed, std::move(open.damage)};
   }
   return std::move(open.state);
-}
-
-template <class T>
-void move_to_end(std::vector<T>& to, std::vector<T>&& from) {
-  to.insert(to.end(), std::move_iterator{from.begin()}, std::move_iterator{from.end()});
 }
 
 template <class T>
@@ -96,16 +83,16 @@ GroupCommit::GroupCommit(std::unique_ptr<StateTable> table, const base::Clock& c
       random_(random) {}
 
 GroupCommit::~GroupCommit() {
-  Requests left;
+  Requests left = large_.release_all();
   {
     base::MutexLock lock(mutex_);
-    std::swap(left, next_);
+    left.append(std::exchange(next_, {}));
   }
   for (const auto& done : left.save_callbacks) {
     done(closed());
   }
-  for (const Query& query : left.queries) {
-    query(nullptr)();
+  for (const Requests::Query& query : left.queries) {
+    query.run(nullptr)();
   }
   for (const auto& done : left.open_callbacks) {
     done(closed());
@@ -129,12 +116,12 @@ void GroupCommit::save(std::string name, std::uint64_t epoch, State state, Callb
 }
 
 void GroupCommit::read(std::string name, Callback<State> done) {
-  ask(std::move(done),
-      with_second_try([name = std::move(name)](StateTable& table) { return table.read(name); }));
+  auto call = with_second_try([name](StateTable& table) { return table.read(name); });
+  ask(std::move(name), std::move(done), std::move(call));
 }
 
 void GroupCommit::erase(std::string name, Callback<void> done) {
-  ask(std::move(done), [this, name = std::move(name)](StateTable& table) {
+  ask(name, std::move(done), [this, name](StateTable& table) {
     auto erased = table.erase(name);
     if (erased) {
       note_damage(name, "");
@@ -144,30 +131,30 @@ void GroupCommit::erase(std::string name, Callback<void> done) {
 }
 
 void GroupCommit::set_fields(std::string name, base::Bytes fields, Callback<void> done) {
-  ask(std::move(done),
-      [this, name = std::move(name), fields = std::move(fields)](StateTable& table) {
-        auto set = table.set_fields(name, fields);
-        if (set) {
-          note_damage(name, "");
-        }
-        return set;
-      });
+  ask(name, std::move(done), [this, name, fields = std::move(fields)](StateTable& table) {
+    auto set = table.set_fields(name, fields);
+    if (set) {
+      note_damage(name, "");
+    }
+    return set;
+  });
 }
 
 void GroupCommit::list(std::string prefix, Callback<std::vector<StateStore::Row>> done) {
-  ask_reader(std::move(done),
+  ask_reader("", std::move(done),
              [prefix = std::move(prefix)](StateTable& table) { return table.list(prefix); });
 }
 
 void GroupCommit::list_page(PageQuery query, Callback<Page> done) {
   query.count_max = std::max<std::size_t>(query.count_max, 1);
-  ask_reader(std::move(done),
+  ask_reader("", std::move(done),
              [query = std::move(query)](StateTable& table) { return table.list_page(query); });
 }
 
 void GroupCommit::read_entries(EntryQuery query, Callback<EntryPage> done) {
   query.count_max = std::max<std::size_t>(query.count_max, 1);
-  ask_reader(std::move(done),
+  std::string name = query.name;
+  ask_reader(std::move(name), std::move(done),
              [query = std::move(query)](StateTable& table) { return table.read_entries(query); });
 }
 
@@ -175,13 +162,13 @@ void GroupCommit::list_due(DueQuery query, Callback<std::vector<Due>> done) {
   if (query.after.time != unsaved_due) {
     query.until = std::min(query.until, unsaved_due - base::Duration{1});
   }
-  ask(std::move(done), [this, query = std::move(query)](StateTable& table) {
+  ask("", std::move(done), [this, query = std::move(query)](StateTable& table) {
     auto page = table.list_due(query);
     if (!page && page.error().code == Errc::malformed) {
       note_damage("", page.error().context);  // no start of an actor would report it
     }
     return page;
-  }, false);
+  });
 }
 
 StateStore::Health GroupCommit::health() const {
@@ -206,28 +193,24 @@ void GroupCommit::note_commit(base::TimePoint began) {
 }
 
 template <class T, class Call>
-void GroupCommit::ask(Callback<T> done, Call call, bool reads_states) {
-  add([&](Requests& next) {
-    next.reads_states |= reads_states;
-    next.queries.push_back([done = std::move(done), call = std::move(call)](StateTable* table) {
-      auto result = table != nullptr ? call(*table) : Result<T>{closed()};
-      return Answer{[done, result = std::move(result)]() mutable { done(std::move(result)); }};
-    });
-  });
+void GroupCommit::ask(std::string name, Callback<T> done, Call call) {
+  auto run = [done = std::move(done), call = std::move(call)](StateTable* table) {
+    auto result = table != nullptr ? call(*table) : Result<T>{closed()};
+    return Answer{[done, result = std::move(result)]() mutable { done(std::move(result)); }};
+  };
+  add([&](Requests& next) { next.queries.push_back({std::move(name), std::move(run)}); });
 }
 
 template <class T, class Call>
-void GroupCommit::ask_reader(Callback<T> done, Call call) {
+void GroupCommit::ask_reader(std::string name, Callback<T> done, Call call) {
   if (reader_ == nullptr) {
-    ask(std::move(done), with_second_try(std::move(call)));
+    ask(std::move(name), std::move(done), with_second_try(std::move(call)));
     return;
   }
-  add([&](Requests& next) {
-    next.reads_states = true;
-    next.queries.push_back([this, done = std::move(done), call = std::move(call)](StateTable*) {
-      return Answer{[this, done, call] { reader_->ask_reader(done, call); }};
-    });
-  });
+  auto run = [this, done = std::move(done), call = std::move(call)](StateTable*) {
+    return Answer{[this, done, call] { reader_->ask_reader("", done, call); }};
+  };
+  add([&](Requests& next) { next.queries.push_back({std::move(name), std::move(run)}); });
 }
 
 template <class Add>
@@ -255,20 +238,16 @@ base::Duration GroupCommit::commit() {
     next_.save_callbacks.reserve(next_.saves.capacity());
     next_.save_index.reserve(next_.saves.capacity());
     is_woken_ = false;
-    under_way_ = requests.size();
-    under_way_since_ = requests.since;
+    under_way_ += requests.size();
+    under_way_since_ = requests.since = std::min(under_way_since_, requests.since);
   }
   last_batch_ = requests.size();
-  Requests postponed = postpone_large(requests);
-  const bool has_large = std::ranges::any_of(requests.saves, is_large);
-  const base::TimePoint began = clock_.now();
-  const Result<void> done = carry_out(requests);
-  if (has_large) {
-    large_at_ = clock_.now() + std::min(4 * (clock_.now() - began), large_pause_max);
-  }
-  has_postponed_ = postponed.size() > 0;
+  const Result<void> chosen = choose(requests);
+  const Result<void> carried_out = carry_out(requests);
+  const Result<void> done = carried_out ? chosen : carried_out;
+  requests.append(large_.end_commit());
   const bool has_more = done && (requests.size() > 0 || next_turn() <= clock_.now());
-  requests.append(std::move(postponed));
+  const std::size_t held = large_.size();
   if (done) {
     requests.since = clock_.now();  // the table works; they only wait for their turn
   }
@@ -280,9 +259,10 @@ base::Duration GroupCommit::commit() {
   }
   {
     base::MutexLock lock(mutex_);
-    under_way_ = 0;
-    under_way_since_ = base::time_never;
-    is_woken_ = is_woken_ || (!done && requests.size() > 0);  // new requests do not shorten the pause
+    under_way_ = held;
+    under_way_since_ = held > 0 ? requests.since : base::time_never;
+    // New requests do not shorten the pause.
+    is_woken_ = is_woken_ || (!done && requests.size() + held > 0);
     problem_ = problem;
     failing_since_ = done ? base::time_never : std::min(failing_since_, clock_.now());
     if (requests.size() > 0) {  // to be repeated
@@ -302,37 +282,26 @@ void GroupCommit::answer() {
   }
 }
 
-/// Takes out the large saves whose turn has not come, unless another request has to see them.
-GroupCommit::Requests GroupCommit::postpone_large(Requests& requests) {
-  const base::TimePoint now = clock_.now();
-  const auto large = std::ranges::count_if(requests.saves, is_large);
-  if (large < std::ssize(requests.saves)) {
-    small_until_ = now + large_pause_max;
+/// Leaves the requests of this commit. Fails if values cannot be written ahead.
+Result<void> GroupCommit::choose(Requests& requests) {
+  if (!hurries_) {
+    large_.hold_back(requests);
+    return large_.take_turn(requests);
   }
-  Requests later;
-  if (large == 0 || requests.reads_states || hurries_ || now >= small_until_) {
-    return later;
-  }
-  auto turns = now >= large_at_ ? 1 + large / 8 : 0;  // so that none waits for long
-  auto saves = std::exchange(requests.saves, {});
-  auto callbacks = std::exchange(requests.save_callbacks, {});
-  requests.save_index = {};
-  for (std::size_t i = 0; i < saves.size(); ++i) {
-    const bool waits = is_large(saves[i]) && turns-- <= 0 &&
-                       std::ranges::count(requests.opens, saves[i].name, &StateTable::Open::name) == 0;
-    (waits ? later : requests).add(std::move(saves[i]), std::move(callbacks[i]));
-  }
-  return later;
+  Requests all = large_.release_all();
+  all.since = requests.since;
+  all.append(std::move(requests));
+  requests = std::move(all);
+  return {};
 }
 
 /// Leaves the requests that have to be repeated. Saves come first, so that whoever opens a name on
 /// this node finds what its holder before has saved.
 Result<void> GroupCommit::carry_out(Requests& requests) {
   const Result<void> saved = save_all(requests);
-  for (const Query& query : std::exchange(requests.queries, {})) {
-    answers_.push_back(query(table_.get()));
+  for (const Requests::Query& query : std::exchange(requests.queries, {})) {
+    answers_.push_back(query.run(table_.get()));
   }
-  requests.reads_states = false;
   return saved && !requests.opens.empty() ? open_some(requests) : saved;
 }
 
@@ -344,12 +313,14 @@ Result<void> GroupCommit::save_all(Requests& requests) {
     const std::size_t count_max = std::min(left.size(), saves_size_.count);
     std::size_t count = 0;
     for (std::size_t bytes = 0; count < count_max && bytes < batch_bytes_max; ++count) {
-      bytes += bytes_of(left[count].state);
+      bytes += bytes_left_of(left[count]);
     }
     const base::TimePoint began = clock_.now();
     result = table_->save(left.first(count));
     if (result) {
       note_commit(began);
+    } else {
+      std::ranges::for_each(left, [](StateTable::Save& each) { each.ahead.clear(); });
     }
     saves_size_.adapt(count, !result);
     saved += result ? count : 0;
@@ -406,45 +377,6 @@ void GroupCommit::BatchSize::adapt(std::size_t tried, bool has_failed) {
   } else if (++successes == 2) {
     *this = {.count = std::min(count * 2, max)};
   }
-}
-
-void GroupCommit::SaveCallbacks::operator()(const Result<void>& result) const {
-  first(result);
-  for (const auto& done : later) {
-    done(result);
-  }
-}
-
-std::size_t GroupCommit::Requests::index_of(const StateTable::Save& save, std::size_t fresh) {
-  std::uint64_t key = std::hash<std::string>{}(save.name);
-  for (; const std::size_t* at = save_index.find(key); ++key) {
-    if (saves[*at].epoch == save.epoch && saves[*at].name == save.name) {
-      return *at;
-    }
-  }
-  return save_index[key] = fresh;
-}
-
-void GroupCommit::Requests::add(StateTable::Save&& save, SaveCallbacks&& done) {
-  const std::size_t at = index_of(save, saves.size());
-  if (at == saves.size()) {
-    saves.push_back(std::move(save));
-    save_callbacks.push_back(std::move(done));
-  } else {
-    saves[at].state.apply(std::move(save.state));
-    save_callbacks[at].later.push_back(std::move(done.first));
-    move_to_end(save_callbacks[at].later, std::move(done.later));
-  }
-}
-
-void GroupCommit::Requests::append(Requests later) {
-  for (std::size_t i = 0; i < later.saves.size(); ++i) {
-    add(std::move(later.saves[i]), std::move(later.save_callbacks[i]));
-  }
-  move_to_end(opens, std::move(later.opens));
-  move_to_end(open_callbacks, std::move(later.open_callbacks));
-  reads_states |= later.reads_states;
-  move_to_end(queries, std::move(later.queries));
 }
 
 }  // namespace troupe::store

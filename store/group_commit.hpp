@@ -11,23 +11,24 @@
 #include "base/backoff.hpp"
 #include "base/clock.hpp"
 #include "base/mutex.hpp"
-#include "base/number_map.hpp"
 #include "base/random.hpp"
 #include "base/state_store.hpp"
+#include "store/commit_requests.hpp"
+#include "store/large_saves.hpp"
 #include "store/state_table.hpp"
 
 namespace troupe::store {
 
 /// The StateStore over any StateTable. Requests gather while the table works, and then go to it
 /// together: so the slower the disk, the larger the batch, up to 16 MiB. After a failure the
-/// batches are smaller, because their size may be the reason. While small saves come, large ones get
-/// a fifth of the table's time.
+/// batches are smaller, because their size may be the reason. Small saves pass large ones of other
+/// names; see LargeSaves.
 ///
 /// It has no thread. CommitThread, or a simulation, calls commit() and answer() in turn.
 class GroupCommit final : public StateStore {
  public:
   /// `wake` is called on the thread of a caller when there is something to do again. Lists and
-  /// read_entries() go to `reader`, if there is one, after the saves before them.
+  /// read_entries() go to `reader`, if there is one. A list waits for no large save.
   GroupCommit(std::unique_ptr<StateTable> table, const base::Clock& clock, base::Random random,
               std::function<void()> wake, GroupCommit* reader = nullptr);
   ~GroupCommit() override;
@@ -49,7 +50,7 @@ class GroupCommit final : public StateStore {
   /// 0 if nothing failed.
   base::Duration commit();
   /// When commit() has to be called although no request has come. time_never: it has not.
-  [[nodiscard]] base::TimePoint next_turn() const { return has_postponed_ ? large_at_ : base::time_never; }
+  [[nodiscard]] base::TimePoint next_turn() const { return large_.next_turn(); }
   /// How many requests the last commit() has found.
   [[nodiscard]] std::size_t last_batch() const { return last_batch_; }
   /// The next commit() postpones nothing.
@@ -60,35 +61,9 @@ class GroupCommit final : public StateStore {
   bool tidy() { return table_->tidy(); }
 
  private:
-  using Answer = std::function<void()>;
-  /// Carries out a request that is not repeated. Without a table it has to fail.
-  using Query = std::function<Answer(StateTable*)>;
+  using Requests = CommitRequests;
+  using Answer = Requests::Answer;
 
-  /// Of a save, and of those that have joined it.
-  struct SaveCallbacks {
-    void operator()(const base::Result<void>& result) const;
-
-    Callback<void> first;
-    std::vector<Callback<void>> later{};
-  };
-  /// Each part of `callbacks` belongs to the request with the same index.
-  struct Requests {
-    void add(StateTable::Save&& save, SaveCallbacks&& done);
-    /// The index of the save with this name and epoch. If there is none, it will be `fresh`.
-    std::size_t index_of(const StateTable::Save& save, std::size_t fresh);
-    /// Later requests join these.
-    void append(Requests later);
-    [[nodiscard]] std::size_t size() const { return saves.size() + opens.size() + queries.size(); }
-
-    std::vector<StateTable::Save> saves;
-    std::vector<SaveCallbacks> save_callbacks;
-    base::NumberMap<std::size_t> save_index;  ///< by a hash of the name
-    std::vector<StateTable::Open> opens;
-    std::vector<Callback<State>> open_callbacks;
-    std::vector<Query> queries;
-    bool reads_states = false;  ///< a query has to see all saves
-    base::TimePoint since = base::time_never;  ///< of the oldest
-  };
   /// How many requests go to the table at once.
   struct BatchSize {
     static constexpr std::size_t max = 8'192;
@@ -99,12 +74,12 @@ class GroupCommit final : public StateStore {
   };
 
   template <class T, class Call>
-  void ask(Callback<T> done, Call call, bool reads_states = true);
+  void ask(std::string name, Callback<T> done, Call call);
   template <class T, class Call>
-  void ask_reader(Callback<T> done, Call call);
+  void ask_reader(std::string name, Callback<T> done, Call call);
   template <class Add>
   void add(Add add_to);
-  [[nodiscard]] Requests postpone_large(Requests& requests);
+  base::Result<void> choose(Requests& requests);
   base::Result<void> carry_out(Requests& requests);
   base::Result<void> save_all(Requests& requests);
   base::Result<void> open_some(Requests& requests);
@@ -120,10 +95,8 @@ class GroupCommit final : public StateStore {
   base::Random random_;
   BatchSize saves_size_;
   BatchSize opens_size_;
-  base::TimePoint small_until_{};  ///< small saves are expected
-  base::TimePoint large_at_{};     ///< the next turn of large ones
+  LargeSaves large_{*table_, clock_};
   std::size_t last_batch_ = 0;
-  bool has_postponed_ = false;
   bool hurries_ = false;
   std::uint32_t failures_ = 0;
   std::vector<Answer> answers_;

@@ -13,6 +13,7 @@
 #include "store/testing/postgres_server.hpp"
 #include "store/testing/simulated_store.hpp"
 #include "store/testing/state_store_medium.hpp"
+#include "store/testing/table_calls.hpp"
 #include "store/testing/test_folder.hpp"
 
 namespace troupe::store {
@@ -598,6 +599,28 @@ TEST_P(StateStoreSuite, LeavesDeferredEntriesInTheStore) {
     EXPECT_FALSE(opened.entries.contains("~a/1"));
     EXPECT_EQ(b_->read_entries({.name = "old"})->state.entries, saved.entries);
   }
+}
+
+TEST_P(StateStoreSuite, KeepsLargeValuesForTheNextHolderAndNoneOfADeposedOne) {
+  constexpr std::size_t bytes = std::size_t{512} << 10U;
+  const State first = testing::state_with_values(1, 7, bytes);
+  ASSERT_TRUE(a_->open("big", 1).ok() && a_->save("big", 1, first).ok());
+  EXPECT_TRUE(b_->open("big", 2).value().entries.empty());
+  EXPECT_EQ(a_->save("big", 1, testing::state_with_values(2, 8, bytes)).error().code, Errc::refused);
+  EXPECT_TRUE(testing::all_entries(*b_, "big") == first.entries);
+  EXPECT_EQ(b_->read_entries({.name = "big"})->state.entries.size(), 4U);
+
+  State second = testing::state_with_values(3, 5, bytes);
+  StateStore::Entries expected = second.entries;
+  expected["~value/6"] = first.entries.at("~value/6");
+  second.entries["~value/5"] = {};
+  ASSERT_TRUE(b_->save("big", 2, second).ok());
+  ASSERT_TRUE(a_->set_fields("big", first.fields).ok());
+  EXPECT_TRUE(testing::all_entries(*a_, "big") == expected);
+
+  ASSERT_TRUE(a_->erase("big").ok());
+  ASSERT_TRUE(b_->open("big", 3).ok() && b_->save("big", 3, state(1, "new")).ok());
+  EXPECT_TRUE(testing::all_entries(*a_, "big").empty());
 }
 
 TEST_P(StateStoreSuite, ListsNamesThatWereNeverSavedOnlyOnRequest) {

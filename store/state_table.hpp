@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -28,18 +29,48 @@ class StateTable {
     bool is_refused = false;  ///< the other answer
     std::string damage{};     ///< not empty: why this one state cannot be read
   };
+  /// Says where a value was written ahead. Only the table understands it, and may keep a weak_ptr
+  /// to learn that the save was given up.
+  using Receipt = std::shared_ptr<const base::Bytes>;
+  using Receipts = std::map<std::string, Receipt>;  ///< by the key of the entry
   struct Save {
     std::string name;
     std::uint64_t epoch = 0;
     State state;
     bool is_refused = false;  ///< the answer
+    Receipts ahead{};         ///< `state` has these entries too
   };
+  /// An entry with StateStore::value_prefix. It points into its save.
+  struct Value {
+    Save* save = nullptr;
+    const std::string* key = nullptr;
+    base::ByteView bytes;
+  };
+
+  /// Appends the values that the save brings, unless they were written ahead.
+  static void add_values_left(Save& save, std::vector<Value>& values) {
+    for (const auto& [key, bytes] : save.state.entries) {
+      if (key.starts_with(StateStore::value_prefix) && !bytes.empty() && !save.state.is_gone &&
+          !save.ahead.contains(key)) {
+        values.push_back({&save, &key, bytes});
+      }
+    }
+  }
 
   virtual ~StateTable() = default;
   virtual base::Result<void> open(std::span<Open> batch) = 0;
   /// All of the batch is stored, or nothing. A refused save does not hinder the others.
   /// A save with `is_gone` that has failed may be repeated, although its state is gone by then.
+  /// After a failure, the receipts of the batch are void.
   virtual base::Result<void> save(std::span<Save> batch) = 0;
+  /// Writes values where no reader sees them, so that their save has little left to write. On
+  /// success their saves have receipts. The table removes the values whose save never succeeds.
+  virtual base::Result<void> write_ahead(std::span<const Value> values) {
+    for (const Value& each : values) {
+      each.save->ahead[*each.key] = nullptr;
+    }
+    return {};
+  }
   virtual base::Result<State> read(const std::string& name) = 0;
   virtual base::Result<void> erase(const std::string& name) = 0;
   virtual base::Result<std::vector<StateStore::Row>> list(const std::string& prefix) = 0;
@@ -63,6 +94,8 @@ class StateTable {
   /// Any thread may call this one.
   [[nodiscard]] virtual bool keeps_packed() const { return false; }
   [[nodiscard]] virtual bool defers_entries() const { return false; }
+  /// About so many bytes of values go into one commit.
+  [[nodiscard]] virtual std::size_t ahead_bytes() const { return std::size_t{1} << 20U; }
   /// A second connection, on which another thread calls list(), list_page() and read_entries().
   /// It connects at its first request. Null: this table does that work too.
   [[nodiscard]] virtual std::unique_ptr<StateTable> make_reader() { return nullptr; }

@@ -95,6 +95,7 @@ FolderExport::Probe& FolderExport::probe_of(const StateFile& file) {
 void FolderExport::check_pages(const StateFile& file) {
   try {
     if (StateFile* const probe = probe_of(file).file.get()) {
+      probe->values().accept_rows();
       if (auto rows = probe->connection().query("PRAGMA quick_check(1)");
           !rows.next() || rows.text(0) != "ok") {
         throw DamagedPage{damaged_file(file.path(), "has a damaged page").context};
@@ -155,8 +156,8 @@ void FolderExport::visit_all() {
 void FolderExport::visit_state(const std::string& name, const NewestCopy& found) {
   try {
     visitor_.on_state({name, found.head.epoch, found.file->read(name, found.head)});
-    found.file->visit_entries(name, found.head, "", [this](const auto& key, const auto& value) {
-      visitor_.on_entry(key, value);
+    found.file->visit_entries(name, found.head, "", [&](const auto& key, base::Bytes entry) {
+      visitor_.on_entry(key, states_.value_of(name, key, std::move(entry)));
       return true;
     });
   } catch (const DamagedState& error) {

@@ -123,6 +123,9 @@ Result<void> FolderBuilder::add_state(CopiedState state, std::uint64_t line) {
 Result<void> FolderBuilder::add_entry(std::string key, base::Bytes value, std::uint64_t line) {
   return guarded([&]() -> Result<void> {
     ++entries_;
+    if (key.starts_with(StateStore::value_prefix)) {
+      value = file_->values().add(last_.name, key, value).entry();
+    }
     return file_->add_entry(last_.name, key, value) ? Result<void>{}
                                                     : given_twice(last_.name, line, true);
   });

@@ -36,14 +36,18 @@ void EntryMerger::finish() {
 }
 
 EntryMerger::Visit page_filler(base::StateStore::EntryPage& page,
-                               const base::StateStore::EntryQuery& query) {
-  return [&page, &query, bytes = std::size_t{0}](std::string key, base::Bytes value) mutable {
+                               const base::StateStore::EntryQuery& query, LoadValue load) {
+  return [&page, &query, load = std::move(load), bytes = std::size_t{0}](
+             std::string key, base::Bytes value) mutable {
     if (!key.starts_with(query.prefix)) {
       return false;
     }
     if (page.state.entries.size() >= query.count_max || bytes >= base::StateStore::page_bytes_max) {
       page.next = std::move(key);
       return false;
+    }
+    if (load) {
+      value = load(key, std::move(value));
     }
     bytes += key.size() + value.size();
     page.state.entries.emplace(std::move(key), std::move(value));

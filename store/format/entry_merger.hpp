@@ -32,8 +32,13 @@ class EntryMerger {
   bool goes_on_ = true;
 };
 
-/// Fills the page with what the query asks for. `page` and `query` must outlive the result.
+/// Gives the value for which a stored entry stands.
+using LoadValue = std::function<base::Bytes(const std::string& key, base::Bytes entry)>;
+
+/// Fills the page with what the query asks for. `page` and `query` must outlive the result. `load`
+/// is called only for the entries of the page.
 [[nodiscard]] EntryMerger::Visit page_filler(base::StateStore::EntryPage& page,
-                                             const base::StateStore::EntryQuery& query);
+                                             const base::StateStore::EntryQuery& query,
+                                             LoadValue load = {});
 
 }  // namespace troupe::store

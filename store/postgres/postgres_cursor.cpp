@@ -47,7 +47,7 @@ std::string next_entries(bool is_of_one, bool has_end) {
          (is_of_one ? "name=$1::bytea AND key>=$2::bytea" : "(name, key)>=($1::bytea, $2::bytea)") +
          (has_end ? " AND key<$5::bytea" : " AND $5::bytea=''") +
          " ORDER BY name, key LIMIT 2000) page ORDER BY name, key LIMIT $3::bigint) counted"
-         " WHERE bytes-length(value)<$4::bigint ORDER BY name, key";
+         " WHERE bytes-length(value)<=$4::bigint ORDER BY name, key";
 }
 
 }  // namespace

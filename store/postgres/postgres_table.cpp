@@ -30,6 +30,35 @@ constexpr const char* add_writer =
 constexpr const char* open_rows = "SELECT troupe_state_open($1, $2, $3, $4)";
 constexpr const char* save_rows =
     "SELECT troupe_state_save($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)";
+// A value that is written ahead is an entry of the empty name, with its time in `generation`.
+constexpr const char* write_rows_ahead =
+    "WITH admitted AS MATERIALIZED (SELECT troupe_admit($1::bigint[]))"
+    " INSERT INTO troupe_entry(name, key, value, generation, checksum)"
+    " SELECT '', k, v, extract(epoch FROM now())::bigint, c"
+    " FROM admitted, unnest($2::bytea[], $3::bytea[], $4::bigint[]) AS e(k, v, c)"
+    " ON CONFLICT(name, key) DO UPDATE"
+    " SET value=excluded.value, generation=excluded.generation, checksum=excluded.checksum";
+// As save_rows, which deletes the keys of such values. Then their rows get name and key, and the
+// server leaves their bytes where they are. If one is missing, the cast fails, and so does all.
+constexpr const char* save_rows_with_ahead =
+    "WITH refused AS MATERIALIZED (SELECT troupe_state_save($1, $2::bytea[], $3, $4, $5, $6, $7,"
+    " $8, $9, $10, $11, $12, $13) AS number),"
+    " wanted AS MATERIALIZED (SELECT ($2::bytea[])[o] AS actor, k, c,"
+    " (SELECT ctid FROM troupe_entry WHERE name='' AND key=receipt) AS place"
+    " FROM unnest($14::bigint[], $15::bytea[], $16::bytea[], $17::bigint[]) AS a(o, receipt, k, c)"
+    " WHERE o<>ALL(ARRAY(SELECT number FROM refused))),"
+    " moved AS (UPDATE troupe_entry e SET name=actor, key=k, checksum=c,"
+    " generation=(SELECT s.generation FROM troupe_state s WHERE s.name=actor)"
+    " FROM wanted WHERE e.ctid=place RETURNING 1)"
+    " SELECT number FROM refused UNION ALL"
+    " SELECT ('values that were written ahead are missing; found '||count(*))::bigint FROM moved"
+    " HAVING count(*)<>(SELECT count(*) FROM wanted)";
+constexpr const char* remove_rows_left_ahead =
+    "DELETE FROM troupe_entry WHERE ctid=ANY(ARRAY(SELECT ctid FROM troupe_entry WHERE name=''"
+    " AND generation<extract(epoch FROM now())::bigint-3600 LIMIT 8 FOR UPDATE SKIP LOCKED))"
+    " RETURNING 1";
+/// About a minute.
+constexpr std::uint32_t tidy_calls_between = 60;
 constexpr const char* replace_row = "SELECT troupe_state_replace($1, $2, $3, $4, $5, $6, $7, $8)";
 // Not a part of open_rows, whose locks would last until this process has read the answer. Nothing
 // is sorted, so the server sends without a pause. The rows of entries have 1 in the last column,
@@ -70,6 +99,8 @@ class PostgresTable final : public StateTable {
 
   Result<void> open(std::span<Open> batch) override;
   Result<void> save(std::span<Save> batch) override;
+  Result<void> write_ahead(std::span<const Value> values) override;
+  bool tidy() override;
   Result<State> read(const std::string& name) override { return read_with(name, checked_state); }
   Result<void> erase(const std::string& name) override { return replace(name, nullptr); }
   Result<void> set_fields(const std::string& name, const base::Bytes& fields) override {
@@ -108,6 +139,7 @@ class PostgresTable final : public StateTable {
   std::uint64_t epochs_end_ = 0;  ///< above all that were opened
   std::uint64_t epoch_min_ = 0;   ///< lower ones may know states that the database has lost
   std::set<std::string> removing_;  ///< names whose removal has no answer yet
+  std::uint32_t tidy_calls_ = 0;    ///< since the last one that has asked the server
 };
 
 PostgresWriter::Position PostgresTable::position() {
@@ -232,8 +264,9 @@ std::array<std::string, 13> parameters_of(const std::vector<StateTable::Save*>& 
     for (const auto& [key, value] : saves[i]->state.entries) {
       owners.add(i + 1);
       keys.add(key);
-      values.add(base::as_text(value));
-      entry_sums.add(entry_checksum(saves[i]->name, key, value));
+      const auto sent = saves[i]->ahead.contains(key) ? base::ByteView{} : base::ByteView{value};
+      values.add(base::as_text(sent));
+      entry_sums.add(entry_checksum(saves[i]->name, key, sent));
     }
   }
   return {"",           names.data(),  epochs.data(),    versions.data(), fields.data(),
@@ -241,18 +274,80 @@ std::array<std::string, 13> parameters_of(const std::vector<StateTable::Save*>& 
           keys.data(),  values.data(), entry_sums.data()};
 }
 
+std::array<std::string, 17> parameters_with_ahead(const std::vector<StateTable::Save*>& saves,
+                                                  std::size_t count) {
+  PostgresArray owners{PostgresArray::bigint, count};
+  PostgresArray receipts{PostgresArray::bytea, count};
+  PostgresArray keys{PostgresArray::bytea, count};
+  PostgresArray sums{PostgresArray::bigint, count};
+  for (std::size_t i = 0; i < saves.size(); ++i) {
+    for (const auto& [key, receipt] : saves[i]->ahead) {
+      owners.add(i + 1);
+      receipts.add(base::as_text(*receipt));
+      keys.add(key);
+      sums.add(entry_checksum(saves[i]->name, key, saves[i]->state.entries.at(key)));
+    }
+  }
+  std::array<std::string, 13> first = parameters_of(saves);
+  std::array last{owners.data(), receipts.data(), keys.data(), sums.data()};
+  std::array<std::string, 17> all;
+  std::ranges::move(last, std::ranges::move(first, all.begin()).out);
+  return all;
+}
+
+Result<void> PostgresTable::write_ahead(std::span<const Value> values) {
+  return connection_.guarded([&]() -> Result<void> {
+    const Position from = position();
+    PostgresArray keys{PostgresArray::bytea, values.size()};
+    PostgresArray contents{PostgresArray::bytea, values.size()};
+    PostgresArray sums{PostgresArray::bigint, values.size()};
+    std::vector<Receipt> receipts;
+    for (const Value& each : values) {
+      // No other holder has this key, and a repeated save leaves no second copy.
+      const std::string key = to_bigint(from.id) + to_bigint(each.save->epoch) +
+                              to_bigint(each.save->name.size()) + each.save->name + *each.key;
+      const base::ByteView receipt = base::as_bytes(key);
+      receipts.push_back(std::make_shared<const base::Bytes>(receipt.begin(), receipt.end()));
+      keys.add(key);
+      contents.add(base::as_text(each.bytes));
+      sums.add(entry_checksum("", key, each.bytes));
+    }
+    write<4>(from, write_rows_ahead, {"", keys.data(), contents.data(), sums.data()});
+    for (std::size_t i = 0; i < values.size(); ++i) {
+      values[i].save->ahead[*values[i].key] = receipts[i];
+    }
+    return {};
+  });
+}
+
+/// Removes the values that have waited for their save for an hour, whoever wrote them.
+bool PostgresTable::tidy() {
+  if (!writer_ || ++tidy_calls_ < tidy_calls_between) {
+    return false;
+  }
+  const auto removed = connection_.guarded(
+      [this]() -> Result<int> { return connection_.run(remove_rows_left_ahead).size(); });
+  const bool has_more = removed.value_or(0) > 0;
+  tidy_calls_ = has_more ? tidy_calls_between : 0;
+  return has_more;
+}
+
 Result<void> PostgresTable::save(std::span<Save> batch) {
   auto done = connection_.guarded([&]() -> Result<void> {
     const Position from = position();
     std::vector<Save*> saves;
+    std::size_t ahead = 0;
     for (Save& each : batch) {
       each.is_refused = each.epoch < epoch_min_;
       if (!each.is_refused) {
         saves.push_back(&each);
+        ahead += each.ahead.size();
       }
     }
     std::ranges::sort(saves, {}, &Save::name);  // all nodes lock rows in this order
-    const PostgresRows refused = write(from, save_rows, parameters_of(saves));
+    const PostgresRows refused =
+        ahead == 0 ? write(from, save_rows, parameters_of(saves))
+                   : write(from, save_rows_with_ahead, parameters_with_ahead(saves, ahead));
     for (int i = 0; i < refused.size(); ++i) {
       saves.at(refused.number(i, 0) - 1)->is_refused = true;
     }

@@ -6,6 +6,10 @@
 #include <cstdlib>
 
 #include "base/packed_entries.hpp"
+#include "store/copy/folder_export.hpp"
+#include "store/copy/folder_import.hpp"
+#include "store/copy/postgres_export.hpp"
+#include "store/copy/postgres_import.hpp"
 #include "store/postgres/postgres_connection.hpp"
 #include "store/postgres/postgres_cursor.hpp"
 #include "store/postgres/postgres_log.hpp"
@@ -81,6 +85,72 @@ INSTANTIATE_TEST_SUITE_P(Engines, PostgresRequests,
                          ::testing::ValuesIn(secure_getenv("TROUPE_POSTGRES") != nullptr
                                                  ? std::vector<bool>{true}
                                                  : std::vector<bool>{}));
+
+TEST_P(PostgresRequests, SaveAllValuesThatWereWrittenAheadOrNothing) {
+  std::vector<StateTable::Save> batch{{"a", 1, testing::state_with_values(2, 3, 9'000)}};
+  ASSERT_TRUE(testing::write_all_ahead(*table_, batch[0]).ok());
+  EXPECT_EQ(testing::all_entries(*table_, "a").size(), 1U);
+  sql("DELETE FROM troupe_entry WHERE key=(SELECT key FROM troupe_entry WHERE name='' LIMIT 1)");
+  EXPECT_NE(table_->save(batch).error().context.find("are missing"), std::string::npos);
+  EXPECT_EQ(table_->read("a")->version, 1U);
+  for (int times = 0; times < 2; ++times) {  // as after an answer that was lost
+    batch[0].ahead.clear();
+    ASSERT_TRUE(testing::write_all_ahead(*table_, batch[0]).ok());
+    ASSERT_TRUE(table_->save(batch).ok() && !batch[0].is_refused);
+    StateStore::Entries entries = testing::all_entries(*table_, "a");
+    entries.erase("key");
+    EXPECT_TRUE(entries == batch[0].state.entries);
+    EXPECT_EQ(rows_left(), "5");
+  }
+}
+
+TEST_P(PostgresRequests, RemoveValuesWhoseSaveHasNotComeForAnHour) {
+  StateTable::Save save{"a", 1, testing::state_with_values(2, 20, 100)};
+  ASSERT_TRUE(testing::write_all_ahead(*table_, save).ok());
+  const auto tidy_long = [this] {
+    for (int second = 0; second < 70; ++second) {
+      table_->tidy();
+    }
+  };
+  tidy_long();
+  EXPECT_EQ(rows_left(), "22");
+  sql("UPDATE troupe_entry SET generation=generation-3700 WHERE name=''");
+  tidy_long();
+  EXPECT_EQ(rows_left(), "2");
+}
+
+class StoreCopier final : public StoreVisitor {
+ public:
+  explicit StoreCopier(std::unique_ptr<StoreBuilder> builder) : builder_(std::move(builder)) {}
+  void on_begin(std::uint64_t /*states*/) override {}
+  void on_state(const CopiedState& state) override { builder_->add_state(state, 0).value(); }
+  void on_entry(const std::string& key, base::ByteView value) override {
+    builder_->add_entry(key, {value.begin(), value.end()}, 0).value();
+  }
+  void on_damage(const std::string& damage) override { ADD_FAILURE() << damage; }
+  void finish() { builder_->finish(testing::Books{}.snapshot()).value(); }
+
+ private:
+  std::unique_ptr<StoreBuilder> builder_;
+};
+
+TEST_P(PostgresRequests, CarryValuesToAFolderAndBackWithoutThoseWrittenAhead) {
+  const State saved = testing::state_with_values(1, 9, std::size_t{512} << 10U);
+  ASSERT_TRUE(testing::put(*table_, "system/batch/b", 1, saved));
+  StateTable::Save unsaved{"a", 1, testing::state_with_values(2, 1, 100)};
+  ASSERT_TRUE(testing::write_all_ahead(*table_, unsaved).ok());
+  const testing::TestFolder folder{testing::fast_folder()};
+  testing::Books names;
+  StoreCopier to_folder{import_into_folder(folder.path() + "/shop", "shop").value()};
+  export_postgres(place_, names, to_folder).value();
+  to_folder.finish();
+  sql("DROP SCHEMA shop CASCADE");
+  StoreCopier back{import_into_postgres(place_).value()};
+  export_folder(folder.path() + "/shop", names, back).value();
+  back.finish();
+  EXPECT_TRUE(testing::all_entries(*make_postgres_table(place_), "system/batch/b") == saved.entries);
+  EXPECT_EQ(rows_left(), "12");
+}
 
 TEST_P(PostgresRequests, ChangeNothingIfTheyRunAfterALaterOne) {
   EXPECT_EQ(save_late(testing::state_with_entry()), "PostgreSQL: no answer within 3 s");

@@ -172,7 +172,10 @@ class FolderRandomly : public ::testing::TestWithParam<std::uint64_t> {
       state.entries["k" + std::to_string(random_.below(5))] =
           bytes_of_text(random_.chance(0.4) ? "" : text);
     }
-    state.entries["k2p"] = {};  // set_fields() may have given it a row
+    if (random_.chance(0.3)) {
+      state.entries["~value/" + std::to_string(random_.below(3))] =
+          bytes_of_text(random_.chance(0.3) ? "" : text);
+    }
     if (random_.chance(0.5)) {
       base::WireWriter packed;
       packed.binary(base::as_bytes("k2p"));

@@ -148,6 +148,10 @@ void SqliteConnection::use_write_ahead_log() {
   }
 }
 
+void SqliteConnection::checkpoint() {
+  sqlite3_wal_checkpoint_v2(database_, "main", SQLITE_CHECKPOINT_PASSIVE, nullptr, nullptr);
+}
+
 bool SqliteConnection::try_to_empty_log() {
   sqlite3_busy_timeout(database_, 0);
   const int code =

@@ -87,6 +87,8 @@ class SqliteConnection {
   /// Takes effect in a new file, or with the next VACUUM.
   void reserve_checksums();
   void use_write_ahead_log();
+  /// Copies as much of the log into the file as readers allow. After a failure, a later one does.
+  void checkpoint();
   /// These two wait for no other connection, and return whether they have succeeded.
   bool try_to_empty_log();
   bool try_to_begin_writing();

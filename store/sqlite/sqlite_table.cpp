@@ -25,6 +25,8 @@ using base::Result;
 namespace {
 
 constexpr int processes_max = 1'000;
+constexpr int entry_reads_max = 3;
+constexpr std::size_t value_rows_seen_by_a_write = 128;
 
 Error nothing(const std::string& name) {
   return {Errc::not_found, "no state of '" + name + "'"};
@@ -41,6 +43,7 @@ class SqliteTable final : public StateTable {
 
   Result<void> open(std::span<Open> batch) override;
   Result<void> save(std::span<Save> batch) override;
+  Result<void> write_ahead(std::span<const Value> values) override;
   Result<State> read(const std::string& name) override;
   Result<void> erase(const std::string& name) override;
   Result<void> set_fields(const std::string& name, const base::Bytes& fields) override;
@@ -87,6 +90,7 @@ class SqliteTable final : public StateTable {
   void open_all(std::span<Open> batch);
   void claim(StateFile& file, Open& open);
   void take_over(StateFile& file, Open& open);
+  void write_values(std::span<const Value> values);
   void save_all(std::span<Save> batch);
   bool has_successor(const StateFile& file, const Save& save, std::uint64_t generation);
   Result<void> overrule(const std::string& name, const base::Bytes* fields);
@@ -96,7 +100,10 @@ class SqliteTable final : public StateTable {
   const std::string file_;
   const std::optional<ProcessLock> lock_;
   StateFolder folder_{path_};
-  StateSweeper sweeper_{folder_, file_};
+  ValueSweeper values_{folder_, file_};
+  StateSweeper sweeper_{folder_, values_, file_};
+  std::size_t unswept_bytes_ = 0;  ///< of the values that were written since a write has swept
+  bool may_sweep_ = true;          ///< false after a sweep has failed, until tidy() succeeds
   std::string tidy_problem_;  ///< the last one that was logged
   bool is_own_durable_ = false;  ///< since the files were opened
 };
@@ -128,8 +135,48 @@ StateFile& SqliteTable::own() {
   return file;
 }
 
+/// After damage, the values are left to their save, which finds the name that it concerns.
+Result<void> SqliteTable::write_ahead(std::span<const Value> values) {
+  const Result<void> written = attempt([&] { write_values(values); });
+  return written || written.error().code != Errc::malformed ? written
+                                                            : StateTable::write_ahead(values);
+}
+
+/// Removes as many unused bytes as it writes, if it finds them. So the file does not grow while
+/// values come and go, and the new ones overwrite the freed pages in the same commit.
+void SqliteTable::write_values(std::span<const Value> values) {
+  for (const Value& each : values) {
+    unswept_bytes_ += each.bytes.size();
+  }
+  const std::size_t bytes = unswept_bytes_ >= ahead_bytes() ? std::exchange(unswept_bytes_, 0) : 0;
+  StateFile& file = own();
+  std::vector<ValueReference> references;
+  file.transact([&] {
+    if (bytes > 0 && std::exchange(may_sweep_, false)) {
+      values_.sweep(file, {.rows_seen = value_rows_seen_by_a_write, .bytes_removed = bytes});
+      may_sweep_ = true;
+    }
+    for (const Value& each : values) {
+      references.push_back(file.values().add(each.save->name, *each.key, each.bytes));
+    }
+  });
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    values[i].save->ahead[*values[i].key] = values_.receipt_for(references[i]);
+  }
+  if (bytes > 0) {
+    file.connection().checkpoint();  // else a later save would wait for that of 32 MiB
+  }
+}
+
 /// The holder of a damaged state is refused. The next open() tells of the damage.
 Result<void> SqliteTable::save(std::span<Save> batch) {
+  std::vector<Value> values;
+  for (Save& each : batch) {
+    add_values_left(each, values);
+  }
+  if (auto written = values.empty() ? Result<void>{} : write_ahead(values); !written) {
+    return written;
+  }
   return around_damage(batch, &SqliteTable::save_all, [](Save& each, const std::string& damage) {
     base::log(base::LogLevel::error, "store", "'{}' cannot be stored: {}", each.name, damage);
     each.is_refused = true;
@@ -150,12 +197,20 @@ bool write_save(StateFile& file, const StateTable::Save& save, StateHead head) {
     file.replace(save.name, head, {});
     file.note_untidy(save.name);
   } else {
-    file.update(save.name, head, save.state);
+    file.update(save.name, head, save.state, save.ahead);
   }
   return true;
 }
 
 void SqliteTable::save_all(std::span<Save> batch) {
+  std::vector<Value> values;  // that write_ahead() has left
+  for (Save& each : batch) {
+    std::erase_if(each.ahead, [](const auto& receipt) { return receipt.second == nullptr; });
+    add_values_left(each, values);
+  }
+  if (!values.empty()) {
+    write_values(values);
+  }
   StateFile& file = own();
   std::vector<std::uint64_t> generations(batch.size());
   file.transact([&] {
@@ -242,19 +297,12 @@ void SqliteTable::take_over(StateFile& file, Open& open) {
   }
   open.state = found.file->read_opened(open.name, found.head);
   const bool is_here = found.file == &file;
-  if (!is_here && open.state.entries.size() < found.head.entries) {
-    // This file takes over all entries, also those that the actor does not need yet.
-    open.state.entries = found.file->entries(open.name, found.head);
-    open.state.lacks_senders = false;
-  }
   StateHead head = is_here ? found.head : file.head(open.name);
   head.epoch = open.epoch;
   head.generation = found.head.generation + (found.head.is_erased ? 1 : 0);
   head.is_erased = false;
   if (!is_here) {
-    file.replace(open.name, head, open.state);
-    StateStore::Entries& entries = open.state.entries;
-    entries.erase(entries.lower_bound(StateStore::deferred_prefix), entries.end());
+    file.copy(open.name, head, open.state, *found.file, found.head);
   } else if (found.head.epoch != open.epoch || found.head.is_erased) {
     file.write_head(open.name, head);
   }
@@ -269,15 +317,22 @@ Result<State> SqliteTable::read(const std::string& name) {
 }
 
 Result<StateStore::EntryPage> SqliteTable::read_entries(const StateStore::EntryQuery& query) {
-  return viewed<StateStore::EntryPage>(nothing(query.name), [&](auto& page) {
+  const auto load = std::bind_front(&StateFolder::value_of, &folder_, query.name);
+  const auto fill = [&](Result<StateStore::EntryPage>& page) {
     const NewestCopy found = folder_.newest(query.name);
     if (!found.head.has_state()) {
       return;
     }
     page = StateStore::EntryPage{found.file->read(query.name, found.head)};
     found.file->visit_entries(query.name, found.head, std::max(query.prefix, query.from),
-                              page_filler(page.value(), query));
-  });
+                              page_filler(page.value(), query, load));
+  };
+  for (int reads = 1;; ++reads) {  // see StateFolder::value_of()
+    auto page = viewed<StateStore::EntryPage>(nothing(query.name), fill);
+    if (page || page.error().code != Errc::malformed || reads == entry_reads_max) {
+      return page;
+    }
+  }
 }
 
 Result<void> SqliteTable::erase(const std::string& name) {
@@ -289,7 +344,9 @@ Result<void> SqliteTable::erase(const std::string& name) {
 }
 
 Result<void> SqliteTable::set_fields(const std::string& name, const base::Bytes& fields) {
-  return overrule(name, &fields);
+  // The note keeps the values that this copy is about to refer to; see ValueSweeper.
+  const auto noted = attempt([&] { own().transact([&] { own().note_untidy(name); }); });
+  return noted ? overrule(name, &fields) : noted;
 }
 
 /// Writes a row that is newer than everything that present and earlier holders save. Without
@@ -303,7 +360,7 @@ Result<void> SqliteTable::overrule(const std::string& name, const base::Bytes* f
     if (fields != nullptr) {
       state = {.version = before.head.version + 1, .fields = *fields, .due = before.head.due};
       if (before.file != nullptr) {
-        state.entries = before.file->entries(name, before.head);
+        state.packed = before.file->packed(name, before.head);
       }
     } else if (!before.head.has_state()) {
       result = nothing(name);
@@ -314,7 +371,11 @@ Result<void> SqliteTable::overrule(const std::string& name, const base::Bytes* f
                          .epoch = before.holder,
                          .generation = before.head.generation + 1,
                          .is_erased = true};
-    own().replace(name, head, state);
+    if (fields != nullptr && before.file != nullptr) {
+      own().copy(name, head, state, *before.file, before.head);
+    } else {
+      own().replace(name, head, state);
+    }
     own().note_untidy(name);
   };
   const auto done = attempt([&] {
@@ -426,6 +487,7 @@ bool SqliteTable::tidy() {
     base::log(base::LogLevel::warn, "store", "older copies of states cannot be removed: {}",
               tidy_problem_);
   }
+  may_sweep_ = done.ok();
   return has_more;
 }
 

@@ -152,8 +152,11 @@ void StateFile::write_row(const std::string& name, const StateHead& head, const 
 }
 
 /// Brings `head` up to date with the state, for the row that the caller writes.
-void StateFile::write_entries(const std::string& name, StateHead& head, const State& state) {
-  for (const auto& [key, value] : state.entries) {
+void StateFile::write_entries(const std::string& name, StateHead& head, const State& state,
+                              const StateTable::Receipts& ahead) {
+  for (const auto& [key, given] : state.entries) {
+    const auto receipt = ahead.find(key);
+    const base::Bytes& value = receipt == ahead.end() ? given : *receipt->second;
     const base::ByteView blob = base::as_bytes(key);
     if (value.empty()) {
       if (connection_.run("DELETE FROM entry WHERE name=?1 AND key=?2", name, blob) != 0) {
@@ -173,17 +176,19 @@ void StateFile::write_entries(const std::string& name, StateHead& head, const St
   head.checksum = fields_checksum(state.fields);
 }
 
-void StateFile::write(const std::string& name, StateHead head, const State& state) {
-  write_entries(name, head, state);
+void StateFile::write(const std::string& name, StateHead head, const State& state,
+                      const StateTable::Receipts& ahead) {
+  write_entries(name, head, state, ahead);
   write_row(name, head, state);
 }
 
-void StateFile::update(const std::string& name, StateHead head, const State& state) {
+void StateFile::update(const std::string& name, StateHead head, const State& state,
+                       const StateTable::Receipts& ahead) {
   if (state.due != head.due || head.version == 0) {
-    write(name, head, state);
+    write(name, head, state, ahead);
     return;
   }
-  write_entries(name, head, state);
+  write_entries(name, head, state, ahead);
   to_packed_column(name, state.packed, column_);
   // SQLite rewrites the index if a statement names `due`, even with the same value.
   connection_.run(
@@ -199,6 +204,23 @@ void StateFile::replace(const std::string& name, StateHead head, const State& st
   write(name, head, state);
 }
 
+void StateFile::copy(const std::string& name, StateHead head, const State& state, StateFile& from,
+                     const StateHead& from_head) {
+  // Damage has to show before the first change, because the transaction goes on for other names.
+  from.visit_rows(name, from_head, "", [](const auto&, const auto&) { return true; });
+  if (&from != this) {
+    connection_.run("DELETE FROM entry WHERE name=?1", name);
+    from.visit_rows(name, from_head, "", [&](const std::string& key, const base::Bytes& value) {
+      return add_entry(name, key, value);
+    });
+  }
+  head.entries = from_head.entries;
+  head.version = state.version;
+  head.due = state.due;
+  head.checksum = fields_checksum(state.fields);
+  write_row(name, head, state);
+}
+
 bool StateFile::add_entry(const std::string& name, const std::string& key, base::ByteView value) {
   return connection_.run("INSERT OR IGNORE INTO entry VALUES(?1,?2,?3,?4)", name,
                          base::as_bytes(key), entry_checksum(name, key, value), value) != 0;
@@ -209,6 +231,15 @@ void StateFile::remove(const std::string& name) {
   connection_.run("DELETE FROM state WHERE name=?1", name);
   note_tidy(name);
   has_removed_ = true;
+}
+
+void StateFile::remove_value(std::uint64_t id) {
+  values_.remove(id);
+  has_removed_ = true;
+}
+
+bool StateFile::is_untidy(const std::string& name) {
+  return connection_.query("SELECT 1 FROM untidy WHERE name=?1", name).next();
 }
 
 void StateFile::note_untidy(const std::string& name) {
@@ -281,21 +312,24 @@ State StateFile::read(const std::string& name, const StateHead& head) {
   return state;
 }
 
-StateStore::Entries StateFile::entries(const std::string& name, const StateHead& head) {
-  StateStore::Entries all;
-  visit_entries(name, head, "", [&](std::string key, base::Bytes value) {
-    all.emplace_hint(all.end(), std::move(key), std::move(value));
-    return true;
-  });
-  return all;
+base::Bytes StateFile::entry_row(const std::string& name, const std::string& key) {
+  auto rows = connection_.query("SELECT value, checksum FROM entry WHERE name=?1 AND key=?2", name,
+                                base::as_bytes(key));
+  if (!rows.next()) {
+    return {};
+  }
+  base::Bytes value = rows.bytes(0);
+  require(entry_checksum(name, key, value) == rows.number(1), name);
+  return value;
 }
 
 State StateFile::read_opened(const std::string& name, const StateHead& head) {
   State state = read(name, head);
   state.packed = packed(name, head);
   std::size_t senders = 0;
+  const std::string deferred = StateStore::deferred_prefix;
   const VisitEntry add = [&](std::string key, base::Bytes value) {
-    if (std::string_view{key} >= StateStore::deferred_prefix) {
+    if (key >= deferred) {
       return false;
     }
     if (key.starts_with(StateStore::sender_prefix) && ++senders > StateStore::senders_opened_max) {

@@ -9,6 +9,7 @@
 #include "store/format/progress_mark.hpp"
 #include "store/sqlite/slot_claims.hpp"
 #include "store/sqlite/sqlite_connection.hpp"
+#include "store/sqlite/value_rows.hpp"
 #include "store/state_table.hpp"
 
 namespace troupe::store {
@@ -39,6 +40,7 @@ struct StateHead {
 };
 
 /// The tables of one SQLite file, with their checksums. It knows nothing of the other files.
+/// For an entry with StateStore::value_prefix, it takes and gives the ValueReference.
 ///
 /// Not thread-safe. Functions throw SqliteError, and those that read also DamagedState.
 class StateFile {
@@ -64,16 +66,24 @@ class StateFile {
   void note_failed_sync();
   /// Changes all of a row but its fields and packed entries. Adds the row if `head.row` is 0.
   void write_head(const std::string& name, const StateHead& head);
-  /// Stores a save. The entries that it does not name stay.
-  void write(const std::string& name, StateHead head, const State& state);
+  /// Stores a save. The entries that it does not name stay. A receipt is written in the place of
+  /// its value.
+  void write(const std::string& name, StateHead head, const State& state,
+             const StateTable::Receipts& ahead = {});
   /// A cheaper write() for a row that exists. `head` must be just as head() has returned it.
-  void update(const std::string& name, StateHead head, const State& state);
+  void update(const std::string& name, StateHead head, const State& state,
+              const StateTable::Receipts& ahead = {});
   /// Stores a whole state in place of what the file has.
   void replace(const std::string& name, StateHead head, const State& state);
+  /// The same with the rows of entries that `from` has, one at a time. `from` may be this file.
+  /// Changes nothing if one is damaged. The entries of `state` are ignored.
+  void copy(const std::string& name, StateHead head, const State& state, StateFile& from,
+            const StateHead& from_head);
   /// Returns false if the key exists. The caller counts the entry in its head.
   bool add_entry(const std::string& name, const std::string& key, base::ByteView value);
-  /// Removes all of a name.
+  /// Removes all of a name but its values.
   void remove(const std::string& name);
+  void remove_value(std::uint64_t id);
   /// See StateSweeper.
   void note_untidy(const std::string& name);
   void note_tidy(const std::string& name);
@@ -85,10 +95,13 @@ class StateFile {
   /// Whether all commits that this connection sees are on the disk for certain.
   [[nodiscard]] bool is_durable();
   [[nodiscard]] std::vector<std::string> untidy_names(const std::string& from, std::size_t count);
+  [[nodiscard]] bool is_untidy(const std::string& name);
+  /// Empty if the entry has no row.
+  [[nodiscard]] base::Bytes entry_row(const std::string& name, const std::string& key);
   [[nodiscard]] StateHead head(const std::string& name);
   /// Call these four in the transaction that has read `head`. read() leaves the entries out.
   [[nodiscard]] State read(const std::string& name, const StateHead& head);
-  [[nodiscard]] StateStore::Entries entries(const std::string& name, const StateHead& head);
+  [[nodiscard]] base::Bytes packed(const std::string& name, const StateHead& head);
   /// With the entries as StateStore::open() gives them.
   [[nodiscard]] State read_opened(const std::string& name, const StateHead& head);
   void visit_entries(const std::string& name, const StateHead& head, const std::string& from,
@@ -102,13 +115,14 @@ class StateFile {
                  const std::function<bool(StateStore::Due)>& visit);
 
   [[nodiscard]] SlotClaims& claims() { return claims_; }
+  [[nodiscard]] ValueRows& values() { return values_; }
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] SqliteConnection& connection() { return connection_; }
 
  private:
-  void write_entries(const std::string& name, StateHead& head, const State& state);
+  void write_entries(const std::string& name, StateHead& head, const State& state,
+                     const StateTable::Receipts& ahead);
   void write_row(const std::string& name, const StateHead& head, const State& state);
-  [[nodiscard]] base::Bytes packed(const std::string& name, const StateHead& head);
   /// The entries that are not packed.
   void visit_rows(const std::string& name, const StateHead& head, const std::string& from,
                   const VisitEntry& visit);
@@ -117,6 +131,7 @@ class StateFile {
   const std::string path_;
   SqliteConnection connection_;
   SlotClaims claims_{connection_};
+  ValueRows values_{connection_, path_};
   ProgressMark mark_;
   base::Bytes column_;  ///< of packed entries; kept for its memory
   int changes_at_begin_ = 0;

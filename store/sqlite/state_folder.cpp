@@ -185,6 +185,23 @@ NewestCopy StateFolder::newest(const std::string& name) {
   return found;
 }
 
+base::Bytes StateFolder::value_of(const std::string& name, const std::string& key,
+                                  base::Bytes entry) {
+  if (!key.starts_with(StateStore::value_prefix)) {
+    return entry;
+  }
+  const auto reference = ValueReference::in(entry);
+  for (StateFile* const each : files_) {
+    if (each->values().file() != reference.file) {
+      continue;
+    }
+    if (auto value = each->values().read(name, key, reference)) {
+      return std::move(*value);
+    }
+  }
+  throw DamagedState{damaged_state(folder_ + ", table value", name).context};
+}
+
 bool StateFolder::advance(HeadCursor& cursor) const {
   for (;;) {
     cursor.head = {};

@@ -46,10 +46,14 @@ class StateFolder {
   /// The same after a commit of saves. It reads the folder only if a file has come or gone, so a
   /// file that is not listed is noticed by the next view() or connect().
   void view_listed(const std::function<void()>& work, const StateFile& written);
-  /// Call these two within view().
+  /// Call these three within view().
   [[nodiscard]] NewestCopy newest(const std::string& name);
   /// In the order of the names, beginning with `from`.
   void visit_names(const std::string& from, const VisitName& visit);
+  /// The value of an entry, given what its file has. If the state has moved while the view began,
+  /// this may throw DamagedState although nothing is damaged.
+  [[nodiscard]] base::Bytes value_of(const std::string& name, const std::string& key,
+                                     base::Bytes entry);
 
   /// Since the last connect().
   [[nodiscard]] bool has_new_file() const;

@@ -13,11 +13,13 @@ namespace {
 
 /// Saves wait for a step.
 constexpr std::size_t names_in_a_step = 512;
+constexpr ValueSweeper::Limits values_in_a_step{.rows_seen = 1'024,
+                                                .bytes_removed = std::size_t{1} << 20U};
 
 }  // namespace
 
-StateSweeper::StateSweeper(StateFolder& folder, std::string own_file)
-    : folder_(folder), own_file_(std::move(own_file)) {}
+StateSweeper::StateSweeper(StateFolder& folder, ValueSweeper& values, std::string own_file)
+    : folder_(folder), values_(values), own_file_(std::move(own_file)) {}
 
 bool StateSweeper::step() {
   folder_.connect();
@@ -34,8 +36,27 @@ bool StateSweeper::step() {
   if (!names.empty() && sweep(names) && has_more) {
     return true;
   }
-  empty_logs();
-  return false;
+  empty_logs();  // first, so that a damaged page of values does not hinder it
+  return sweep_values();
+}
+
+/// Returns whether it has removed any.
+bool StateSweeper::sweep_values() {
+  const std::vector<StateFile*> files = folder_.files();
+  if (std::ranges::all_of(files, [](StateFile* file) { return file->values().is_empty(); })) {
+    return false;
+  }
+  bool has_removed = false;
+  for (StateFile* const file : files) {
+    if (file->is_durable() && file->values().is_empty()) {
+      continue;
+    }
+    if_writable(*file, [&] {
+      file->make_durable();
+      has_removed = file->transact([&] { values_.sweep(*file, values_in_a_step); }) || has_removed;
+    });
+  }
+  return has_removed;
 }
 
 void StateSweeper::sweep_now(const std::string& name) {
@@ -76,6 +97,7 @@ void StateSweeper::sweep_row(StateFile& file, const std::string& name) {
   try {
     const StateHead head = file.head(name);
     if (head.row == 0) {
+      file.note_tidy(name);  // a set_fields() has ended before its copy
       return;
     }
     const NewestCopy newest = folder_.newest(name);

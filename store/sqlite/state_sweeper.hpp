@@ -7,6 +7,7 @@
 #include <string>
 
 #include "store/sqlite/state_folder.hpp"
+#include "store/sqlite/value_sweeper.hpp"
 
 namespace troupe::store {
 
@@ -16,12 +17,12 @@ namespace troupe::store {
 /// A file that outdates a row of another one notes the name as untidy, in the same commit. The note
 /// stays until the other rows are gone, so a kill only delays the work.
 ///
-/// Not thread-safe. Throws as StateFolder does, which must outlive it.
+/// Not thread-safe. Throws as StateFolder does, which must outlive it, as must `values`.
 class StateSweeper {
  public:
-  StateSweeper(StateFolder& folder, std::string own_file);
+  StateSweeper(StateFolder& folder, ValueSweeper& values, std::string own_file);
 
-  /// Sweeps the next few untidy names. Returns whether it should go on soon.
+  /// Sweeps the next few untidy names and values. Returns whether it should go on soon.
   bool step();
   /// Sweeps this name at once.
   void sweep_now(const std::string& name);
@@ -29,10 +30,12 @@ class StateSweeper {
  private:
   bool sweep(const std::set<std::string>& names);
   void sweep_row(StateFile& file, const std::string& name);
+  bool sweep_values();
   void empty_logs();
   void if_writable(const StateFile& file, const std::function<void()>& work) const;
 
   StateFolder& folder_;
+  ValueSweeper& values_;
   const std::string own_file_;
   std::map<std::string, std::string> next_names_;    ///< by file: where step() goes on
   std::map<std::string, std::uint64_t> emptied_at_;  ///< by file: its removals at that time

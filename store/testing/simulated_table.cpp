@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/check.hpp"
 #include "base/name_hash.hpp"
 #include "store/format/entry_merger.hpp"
 
@@ -48,6 +49,7 @@ class SimulatedTable final : public StateTable {
           removed_.emplace(each.name, each.epoch);
         } else if (!each.is_refused) {
           row.state.apply(each.state);
+          take_values(each, row.state);
           for (const auto& [key, value] : each.state.entries) {
             if (value.empty()) {
               row.state.entries.erase(key);
@@ -61,6 +63,22 @@ class SimulatedTable final : public StateTable {
       removed_.erase({each.name, each.epoch});
     }
     return saved;
+  }
+
+  Result<void> write_ahead(std::span<const Value> values) override {
+    std::erase_if(ahead_, [](const auto& each) { return each.first.expired(); });
+    std::vector<Receipt> receipts;
+    const Result<void> written = transact([&] {
+      for (const Value& each : values) {
+        receipts.push_back(std::make_shared<const base::Bytes>());
+        ahead_[receipts.back()].assign(each.bytes.begin(), each.bytes.end());
+      }
+      return Result<void>{};
+    });
+    for (std::size_t i = 0; written && i < values.size(); ++i) {
+      values[i].save->ahead[*values[i].key] = receipts[i];
+    }
+    return written;
   }
 
   Result<State> read(const std::string& name) override {
@@ -170,8 +188,19 @@ class SimulatedTable final : public StateTable {
 
   [[nodiscard]] bool keeps_packed() const override { return true; }
   [[nodiscard]] bool defers_entries() const override { return true; }
+  /// Little, so that small tests write ahead.
+  [[nodiscard]] std::size_t ahead_bytes() const override { return std::size_t{128} << 10U; }
 
  private:
+  /// A receipt serves once.
+  void take_values(const Save& save, State& state) {
+    for (const auto& [key, receipt] : save.ahead) {
+      auto value = ahead_.extract(receipt);
+      TROUPE_CHECK(!value.empty(), "a save has a receipt that is void");
+      state.entries[key] = std::move(value.mapped());
+    }
+  }
+
   /// Much sooner than a real table, so that small tests meet it.
   static void leave_out_entries(State& state) {
     state.entries.erase(state.entries.lower_bound(StateStore::deferred_prefix), state.entries.end());
@@ -204,6 +233,7 @@ class SimulatedTable final : public StateTable {
 
   SimulatedDatabase& database_;
   std::set<std::pair<std::string, std::uint64_t>> removed_;  ///< without an answer; name and epoch
+  std::map<std::weak_ptr<const base::Bytes>, base::Bytes, std::owner_less<>> ahead_;  ///< by receipt
 };
 
 std::unique_ptr<StateTable> SimulatedDatabase::connect() {

@@ -13,6 +13,40 @@ inline State state_with_entry() {
   return {.version = 1, .fields = {std::byte{'6'}}, .entries = {{"key", {std::byte{'1'}}}}};
 }
 
+/// Has the values "~value/0" and so on, each with other bytes.
+inline State state_with_values(std::uint64_t version, std::size_t count, std::size_t bytes) {
+  State state{.version = version, .fields = {std::byte{'v'}}};
+  for (std::size_t i = 0; i < count; ++i) {
+    base::Bytes& value = state.entries[StateStore::value_prefix + std::to_string(i)];
+    value.assign(bytes, static_cast<std::byte>(version));
+    value.at(i % bytes) = std::byte{'!'};
+  }
+  return state;
+}
+
+/// Writes all values of the save ahead.
+inline base::Result<void> write_all_ahead(StateTable& table, StateTable::Save& save) {
+  std::vector<StateTable::Value> values;
+  StateTable::add_values_left(save, values);
+  return table.write_ahead(values);
+}
+
+/// Reads page after page from a StateTable or a StoreProcess. Empty if there is no state.
+template <class Table>
+StateStore::Entries all_entries(Table& table, const std::string& name) {
+  StateStore::Entries all;
+  StateStore::EntryQuery query{.name = name};
+  do {
+    auto page = table.read_entries(query);
+    if (!page && page.error().code == base::Errc::not_found) {
+      break;
+    }
+    all.merge(page.value().state.entries);
+    query.from = page->next;
+  } while (!query.from.empty());
+  return all;
+}
+
 /// Opens a name. Returns "VERSION:FIELDS KEY=VALUE ...", or why that failed.
 inline std::string opened(StateTable& table, const std::string& name, std::uint64_t epoch) {
   std::vector<StateTable::Open> batch{{name, epoch, {}}};
