@@ -20,11 +20,13 @@ namespace {
 
 constexpr base::Duration attempt_timeout = std::chrono::seconds{3};
 constexpr base::Duration heartbeat_interval = std::chrono::seconds{5};
+constexpr base::Duration give_up_interval = std::chrono::milliseconds{100};
 constexpr int goodbye_linger_ms = 200;
 
 class ZmqClient final : public Client {
  public:
-  ZmqClient(const ClientOptions& options, const base::Clock& clock) : clock_(clock) {
+  ZmqClient(const ClientOptions& options, const base::Clock& clock)
+      : clock_(clock), gives_up_(options.gives_up) {
     base::Random random{options.seed};
     hello_ = {.cluster = options.cluster,
               .node = options.name,
@@ -53,10 +55,19 @@ class ZmqClient final : public Client {
   [[nodiscard]] const std::string& cluster() const override { return cluster_; }
   base::Result<void> send(base::ByteView records, base::TimePoint deadline) override;
   base::Result<base::Bytes> receive(base::TimePoint deadline) override;
+  [[nodiscard]] bool has_room() const override { return data_lane().unwritten() == nullptr; }
+  [[nodiscard]] bool has_news() const override { return !received_.empty() || failure_; }
+  void wait(base::TimePoint deadline, int descriptor) override;
+  void probe() override;
+  [[nodiscard]] base::TimePoint heard_at() const override { return heard_at_; }
 
  private:
-  base::Result<void> send_frame_in_order(base::Bytes frame, base::TimePoint deadline);
-  void wait(base::TimePoint until, bool for_room);
+  [[nodiscard]] const Session& data_lane() const {
+    return sessions_[static_cast<std::size_t>(Lane::data)];
+  }
+  void queue_frame(base::Bytes frame);
+  void write_queued();
+  void poll(base::TimePoint until, bool for_room, int descriptor = -1);
   void look();
   void on_frame(base::ByteView frame);
   void on_batch(base::ByteView frame);
@@ -65,6 +76,7 @@ class ZmqClient final : public Client {
   void fail(base::Errc code, std::string reason);
 
   const base::Clock& clock_;
+  std::function<bool()> gives_up_;
   Hello hello_;
   std::optional<ConnectionKeys> keys_;
   base::NodeId id_;
@@ -81,6 +93,7 @@ class ZmqClient final : public Client {
   std::array<Chunks, lane_count> chunks_;
   std::deque<base::Bytes> received_;
   base::TimePoint heartbeat_at_ = base::time_never;
+  base::TimePoint heard_at_{};
 };
 
 ZmqClient::~ZmqClient() {
@@ -111,12 +124,12 @@ base::Result<void> ZmqClient::open(const std::string& endpoint, base::TimePoint 
     if (failure_ || is_welcomed_) {
       break;
     }
-    if (clock_.now() >= deadline) {
+    if (clock_.now() >= deadline || (gives_up_ && gives_up_())) {
       fail(base::Errc::unavailable,
            is_opened_ ? "connected, but no welcome came" : "no connection within the time limit");
       break;
     }
-    wait(deadline, is_opened_ && !is_greeted);
+    poll(std::min(deadline, clock_.now() + give_up_interval), is_opened_ && !is_greeted);
   }
   if (failure_) {
     return *failure_;
@@ -131,46 +144,68 @@ base::Result<void> ZmqClient::send(base::ByteView records, base::TimePoint deadl
                        "a message has at most " + std::to_string(body_bytes_max) +
                            " bytes, this one " + std::to_string(records.size())};
   }
-  std::vector<base::Bytes> frames;
-  if (records.size() > frame_bytes_max - batch_header_bytes) {
-    split_records(records, [&](base::Bytes frame) { frames.push_back(std::move(frame)); });
-  } else {
-    base::append(frames.emplace_back(batch_header_bytes), records);
-  }
-  for (base::Bytes& frame : frames) {
-    if (auto sent = send_frame_in_order(std::move(frame), deadline); !sent) {
-      if (&frame != &frames.front()) {
-        fail(base::Errc::unavailable, "a large message was sent in part");
-      }
-      return sent;
-    }
-  }
-  return {};
-}
-
-base::Result<void> ZmqClient::send_frame_in_order(base::Bytes frame, base::TimePoint deadline) {
   try {
-    Session& session = sessions_[static_cast<std::size_t>(Lane::data)];
-    write_batch_header(frame, {.lane = static_cast<std::uint8_t>(Lane::data),
-                               .sequence = session.next_sequence(),
-                               .acknowledgement = session.acknowledgement(),
-                               .sent = clock_.now()});
-    const auto shared = std::make_shared<const base::Bytes>(std::move(frame));
-    for (look(); !failure_; look()) {
-      if (write(shared)) {
-        session.keep(shared);
-        (void)session.mark_written(clock_.now());
-        return {};
-      }
+    for (look(); !failure_ && !has_room(); look()) {
       if (clock_.now() >= deadline) {
         return base::Error{base::Errc::timed_out, node_.address + " takes no more records"};
       }
-      wait(deadline, true);
+      poll(deadline, true);
     }
   } catch (const zmq::error_t& error) {
     fail(base::Errc::unavailable, error.what());
   }
-  return *failure_;
+  if (failure_) {
+    return *failure_;
+  }
+  if (records.size() > frame_bytes_max - batch_header_bytes) {
+    split_records(records, [&](base::Bytes frame) { queue_frame(std::move(frame)); });
+  } else {
+    base::Bytes frame(batch_header_bytes);
+    base::append(frame, records);
+    queue_frame(std::move(frame));
+  }
+  write_queued();
+  return {};
+}
+
+void ZmqClient::queue_frame(base::Bytes frame) {
+  Session& session = sessions_[static_cast<std::size_t>(Lane::data)];
+  write_batch_header(frame, {.lane = static_cast<std::uint8_t>(Lane::data),
+                             .sequence = session.next_sequence(),
+                             .acknowledgement = session.acknowledgement(),
+                             .sent = clock_.now()});
+  session.keep(std::make_shared<const base::Bytes>(std::move(frame)));
+}
+
+void ZmqClient::write_queued() {
+  Session& session = sessions_[static_cast<std::size_t>(Lane::data)];
+  try {
+    while (session.unwritten() != nullptr && write(*session.unwritten())) {
+      (void)session.mark_written(clock_.now());
+    }
+  } catch (const zmq::error_t& error) {
+    fail(base::Errc::unavailable, error.what());
+  }
+}
+
+void ZmqClient::wait(base::TimePoint deadline, int descriptor) {
+  try {
+    if (!has_news() && deadline > clock_.now()) {
+      poll(deadline, !has_room(), descriptor);
+    }
+    look();
+  } catch (const zmq::error_t& error) {
+    fail(base::Errc::unavailable, error.what());
+  }
+}
+
+void ZmqClient::probe() {
+  try {
+    // If the socket is full, the node's acknowledgements are its signs of life.
+    (void)write(hello_frame(FrameKind::hello, hello_));
+  } catch (const zmq::error_t& error) {
+    fail(base::Errc::unavailable, error.what());
+  }
 }
 
 base::Result<base::Bytes> ZmqClient::receive(base::TimePoint deadline) {
@@ -190,7 +225,7 @@ base::Result<base::Bytes> ZmqClient::receive(base::TimePoint deadline) {
       if (clock_.now() >= deadline) {
         return base::Error{base::Errc::timed_out, "no record from " + node_.address};
       }
-      wait(deadline, false);
+      poll(deadline, !has_room());
     }
   } catch (const zmq::error_t& error) {
     fail(base::Errc::unavailable, error.what());
@@ -198,7 +233,7 @@ base::Result<base::Bytes> ZmqClient::receive(base::TimePoint deadline) {
   }
 }
 
-void ZmqClient::wait(base::TimePoint until, bool for_room) {
+void ZmqClient::poll(base::TimePoint until, bool for_room, int descriptor) {
   until = std::min(until, heartbeat_at_);
   for (const Session& session : sessions_) {
     until = std::min(until, session.acknowledgement_due());
@@ -206,10 +241,12 @@ void ZmqClient::wait(base::TimePoint until, bool for_room) {
   const base::Duration time =
       std::clamp<base::Duration>(until - clock_.now(), base::Duration{0}, heartbeat_interval);
   const auto events = static_cast<short>(for_room ? ZMQ_POLLIN | ZMQ_POLLOUT : ZMQ_POLLIN);
-  std::array<zmq::pollitem_t, 2> items{{{dealer_->socket().handle(), 0, events, 0},
-                                        {dealer_->monitor().handle(), 0, ZMQ_POLLIN, 0}}};
+  std::array<zmq::pollitem_t, 3> items{{{dealer_->socket().handle(), 0, events, 0},
+                                        {dealer_->monitor().handle(), 0, ZMQ_POLLIN, 0},
+                                        {nullptr, descriptor, ZMQ_POLLIN, 0}}};
   try {
-    zmq::poll(items.data(), items.size(), std::chrono::ceil<std::chrono::milliseconds>(time));
+    zmq::poll(items.data(), descriptor < 0 ? 2 : 3,
+              std::chrono::ceil<std::chrono::milliseconds>(time));
   } catch (const zmq::error_t& error) {
     if (error.num() != EINTR) {
       throw;
@@ -232,17 +269,22 @@ void ZmqClient::look() {
     }
   }
   if (is_welcomed_ && !failure_) {
+    write_queued();
     keep_alive();
   }
 }
 
 void ZmqClient::on_frame(base::ByteView frame) {
+  heard_at_ = clock_.now();
   const auto kind = parse_kind(frame);
+  if (kind && *kind == FrameKind::welcome && is_welcomed_) {
+    return;  // the answer to probe()
+  }
   if (kind && *kind == FrameKind::batch && is_welcomed_) {
     on_batch(frame);
     return;
   }
-  if (kind && *kind == FrameKind::welcome && !is_welcomed_) {
+  if (kind && *kind == FrameKind::welcome) {
     const auto welcome = parse_hello(frame);
     if (!welcome) {
       fail(base::Errc::malformed, "welcome: " + welcome.error().context);
