@@ -326,6 +326,10 @@ class Parser {
     list.add_option("--where", state_.where, "Only states with FIELD=VALUE, or FIELD!=VALUE")
         ->allow_extra_args(false)
         ->type_name("FILTER");
+    list.add_option("--fields", state_.shown, "Print these fields, with commas; * is all of them")
+        ->allow_extra_args(false)
+        ->delimiter(',')
+        ->type_name("FIELDS");
     list.add_option("--limit", state_.limit, "List only the first states")
         ->check(CLI::Range(1, 1'000'000'000))
         ->option_text("COUNT");

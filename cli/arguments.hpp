@@ -63,6 +63,7 @@ struct StateCommand {
   std::uint64_t limit = 0;  ///< 0: none
   bool is_exact = false;
   std::optional<std::string> fields{};  ///< JSON, @file, or - for standard input
+  std::vector<std::string> shown{};     ///< the fields that `ls` prints
 };
 /// For `troupe store export`, `import` and `check`.
 struct StoreCommand {

@@ -1,14 +1,32 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "cli/commands/commands.hpp"
 #include "cli/payload/exact_json.hpp"
+#include "cli/payload/json.hpp"
 
 namespace troupe::cli {
 
 namespace {
+
+/// The value of "address.city". Empty if there is none.
+base::ByteView field_at_path(base::ByteView value, std::string_view path) {
+  for (std::size_t begin = 0; begin <= path.size();) {
+    const std::size_t end = std::min(path.find('.', begin), path.size());
+    value = find_field(value, path.substr(begin, end - begin));
+    begin = end + 1;
+  }
+  return value;
+}
+
+/// As `state get` prints it. What is too deep for that becomes a text with its exact JSON.
+Value shown_value(base::ByteView field) {
+  auto value = decode_value(field);
+  return value.ok() ? std::move(*value) : Value{to_exact_json(field).value_or("")};
+}
 
 /// One --where.
 class FieldFilter {
@@ -30,11 +48,7 @@ class FieldFilter {
 
   /// A state without the field never does.
   bool matches(base::ByteView value) {
-    for (std::size_t begin = 0; begin <= path_.size();) {
-      const std::size_t end = std::min(path_.find('.', begin), path_.size());
-      value = find_field(value, std::string_view{path_}.substr(begin, end - begin));
-      begin = end + 1;
-    }
+    value = field_at_path(value, path_);
     if (value.empty()) {
       return false;
     }
@@ -62,11 +76,15 @@ class StateListing {
   StateListing(const StateCommand& command, std::vector<FieldFilter> filters, Output& output)
       : command_(command), filters_(std::move(filters)), output_(output) {
     table_.columns = {{"NAME"}, {"BYTES", true}, {"CHANGES", true}, {"EPOCH", true, true}};
+    for (const std::string& path : command.shown) {
+      table_.columns.push_back({path == "*" ? "FIELDS" : name_text(path)});
+    }
   }
 
   Done run(const Asking& asking) {
-    control::States request{
-        .prefix = command_.name, .count_max = 1'000, .with_fields = !filters_.empty()};
+    control::States request{.prefix = command_.name,
+                            .count_max = 1'000,
+                            .with_fields = !filters_.empty() || !command_.shown.empty()};
     for (bool is_last = false; !is_last && !is_cut_;) {
       const auto page = ask_control(asking, request);
       if (!page) {
@@ -74,7 +92,8 @@ class StateListing {
       }
       for (const control::StateRow& row : page->states) {
         if (request.with_fields && row.fields.empty() && row.damage.empty()) {
-          return Problem{ExitCode::version, "this node is too old for --where", {}, "upgrade it"};
+          const std::string flag = filters_.empty() ? "--fields" : "--where";
+          return Problem{ExitCode::version, "this node is too old for " + flag, {}, "upgrade it"};
         }
         take(row);
       }
@@ -108,9 +127,33 @@ class StateListing {
   }
 
   void show(const control::StateRow& row) {
+    std::vector<std::string> cells{row.name, std::to_string(row.bytes), std::to_string(row.changes),
+                                   std::to_string(row.epoch)};
+    Value::Object fields;
+    std::optional<Value> all_fields;
+    for (const std::string& path : command_.shown) {
+      const base::ByteView field = path == "*" ? row.fields : field_at_path(row.fields, path);
+      if (field.empty()) {
+        cells.emplace_back("-");
+        continue;
+      }
+      Value shown = shown_value(field);
+      cells.push_back(to_json(shown));
+      const bool is_new = std::ranges::count(fields, path, &Value::Field::name) == 0;
+      if (path == "*") {
+        all_fields = std::move(shown);
+      } else if (is_new) {
+        fields.push_back({path, std::move(shown)});
+      }
+      met_paths_.insert(path);
+    }
     const auto value = [&] {
-      return Value::Object{
+      Value::Object object{
           {"name", row.name}, {"epoch", row.epoch}, {"changes", row.changes}, {"bytes", row.bytes}};
+      if (!command_.shown.empty()) {
+        object.push_back({"fields", all_fields.value_or(Value{fields})});
+      }
+      return object;
     };
     switch (output_.options().format) {
       case Format::name: output_.done({}, row.name, {}); break;
@@ -118,10 +161,7 @@ class StateListing {
       case Format::json:
       case Format::yaml: values_.emplace_back(value()); break;
       case Format::table:
-      case Format::wide:
-        table_.rows.push_back({row.name, std::to_string(row.bytes), std::to_string(row.changes),
-                               std::to_string(row.epoch)});
-        break;
+      case Format::wide: table_.rows.push_back(std::move(cells)); break;
     }
   }
 
@@ -137,6 +177,12 @@ class StateListing {
                                  scanned_, filter.path()));
       }
     }
+    for (const std::string& path : command_.shown) {
+      if (shown_ > 0 && !met_paths_.contains(path)) {
+        output_.note(fmt::format("none of {} states has a field '{}'; a StoredMap is not shown",
+                                 shown_, name_text(path)));
+      }
+    }
   }
 
   const StateCommand& command_;
@@ -144,6 +190,7 @@ class StateListing {
   Output& output_;
   Report table_;
   Value::List values_;
+  std::set<std::string> met_paths_;  ///< of --fields
   std::uint64_t scanned_ = 0;
   std::uint64_t shown_ = 0;
   std::uint64_t damaged_ = 0;

@@ -320,6 +320,12 @@ class States(StoreTest):
                 done = node.command("state", "ls", "counter/", "-o", "name", *flags.split())
                 self.assertEqual(done.stdout.split(), [f"counter/{key:04}" for key in keys])
                 self.assertIn(note, done.stderr)
+            for asked, shown in [("at.city,none", {"at.city": "c7"}), ("*", fields[7])]:
+                done = node.command("state", "ls", "counter/0007", "--fields", asked, "-o", "jsonl")
+                self.assertEqual(json.loads(done.stdout)["fields"], shown)
+            done = node.command("state", "ls", "counter/0007", "--fields", "silent,none")
+            self.assertRegex(done.stdout, r"silent +none\ncounter/0007 .* false +-\n")
+            self.assertIn("has a field 'none'", done.stderr)
             self.assertEqual(node.command("state", "get", "counter/erased").returncode, 68)
             self.assertNotIn("counter/0", node.command("ls").stdout)
             with client_of(node) as client:
