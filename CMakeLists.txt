@@ -27,7 +27,7 @@ endif()
 # Folders that only tests need are left out without them. Under a sanitizer, unit tests,
 # simulations and the gateway's tests are run, and nothing else. ThreadSanitizer leaves out what has
 # one thread: the simulations, and the tests of the command line and of the registry.
-set(folders base actors transport registry store node)
+set(folders base actors transport registry store node clients/cpp)
 if(TROUPE_SANITIZE STREQUAL "thread")
   if(TROUPE_TESTS)
     list(APPEND folders cli cluster-tests/door)

@@ -38,6 +38,7 @@ nav:
       - sending.md
       - durable-work.md
       - workers.md
+      - C++ client: client.md
       - Guarantees: guarantees.md
       - Failure model: failure-model.md
       - Coming from other systems: coming-from.md

@@ -48,6 +48,9 @@ if(TARGET troupe_node)
   target_link_libraries(bench-steering PRIVATE troupe::troupe)
   add_dependencies(bench-steering troupe)
   troupe_warnings(bench-steering)
+  add_executable(bench-client client.cpp)
+  target_link_libraries(bench-client PRIVATE troupe::troupe troupe::client)
+  troupe_warnings(bench-client)
 endif()
 
 # bench_peer(NAME SOURCES … LINKS …): a peer's program, bench-NAME.

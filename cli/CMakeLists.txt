@@ -5,7 +5,7 @@ troupe_module(cli INTERNAL
   HEADERS
     arguments.hpp completion.hpp context.hpp exit_code.hpp output.hpp problem.hpp run.hpp
     servers.hpp new/new_command.hpp new/project_files.hpp
-    cluster/client_channel.hpp cluster/cluster.hpp cluster/record_cluster.hpp
+    cluster/client_channel.hpp cluster/cluster.hpp
     commands/commands.hpp commands/control.hpp commands/pending_text.hpp commands/work_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
     keys/keys_command.hpp keys/cluster_rotation.hpp
@@ -13,7 +13,7 @@ troupe_module(cli INTERNAL
     payload/payload_source.hpp payload/yaml.hpp
   SOURCES
     arguments.cpp completion.cpp output.cpp problem.cpp run.cpp servers.cpp
-    cluster/client_channel.cpp cluster/record_cluster.cpp
+    cluster/client_channel.cpp
     commands/actor_commands.cpp commands/cluster_commands.cpp commands/control.cpp
     commands/list_command.cpp
     commands/message_command.cpp commands/pending_text.cpp commands/state_command.cpp commands/wait_command.cpp
@@ -29,7 +29,7 @@ troupe_module(cli INTERNAL
     new/new_command.cpp commands/work_command.cpp commands/work_text.cpp
   TESTS
     arguments.test.cpp completion.test.cpp output.test.cpp problem.test.cpp
-    cluster/client_channel.test.cpp cluster/record_cluster.test.cpp
+    cluster/client_channel.test.cpp
     commands/commands.test.cpp commands/message_command.test.cpp
     dev/children.test.cpp dev/dev_command.test.cpp
     keys/keys_command.test.cpp
@@ -37,7 +37,7 @@ troupe_module(cli INTERNAL
     payload/exact_json.test.cpp testing/fake_cluster.cpp
     new/new_command.test.cpp
   LINKS troupe::base
-  PRIVATE_LINKS troupe::registry troupe::store troupe::transport
+  PRIVATE_LINKS troupe::client troupe::registry troupe::store troupe::transport
     nlohmann_json::nlohmann_json CLI11::CLI11 troupe_asio)
 include(new/sources.cmake)
 

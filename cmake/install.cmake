@@ -37,7 +37,8 @@ if(TARGET troupe_troupe)
     set(TROUPE_PC_CCTZ -lcctz)  # it has no file for pkg-config
   endif()
   configure_file(cmake/troupe.pc.in ${PROJECT_BINARY_DIR}/troupe.pc @ONLY)
-  install(FILES ${PROJECT_BINARY_DIR}/troupe.pc
+  configure_file(cmake/troupe-client.pc.in ${PROJECT_BINARY_DIR}/troupe-client.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/troupe.pc ${PROJECT_BINARY_DIR}/troupe-client.pc
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT library)
 endif()
 install(FILES node/gateway/dashboard/notices.txt

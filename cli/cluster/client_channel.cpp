@@ -1,71 +1,103 @@
 #include "cli/cluster/client_channel.hpp"
 
-#include <unistd.h>
+#include <poll.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
-#include "cli/cluster/record_cluster.hpp"
-#include "transport/client.hpp"
-#include "transport/keys/key_folder.hpp"
+#include "cli/payload/duration.hpp"
+#include "clients/cpp/connection.hpp"
 
 namespace troupe::cli {
 
 namespace {
 
-constexpr base::Duration send_max = std::chrono::seconds{5};
+/// The node reports at the deadline how a request ended. This allows that report to arrive.
+constexpr base::Duration report_grace = std::chrono::milliseconds{500};
 
-class ClientChannel final : public RecordChannel {
- public:
-  ClientChannel(std::unique_ptr<transport::Client> client, const base::Clock& clock)
-      : client_(std::move(client)), clock_(clock) {}
+clients::Request client_request_of(const Request& request) {
+  // The commands know from the actor's description what they may repeat.
+  return {.target = request.target,
+          .type = request.type,
+          .body = request.body,
+          .wants_receipt = request.wants_receipt,
+          .timeout = request.timeout,
+          .trace = request.trace,
+          .repeat = clients::Repeat::never};
+}
 
-  base::Result<void> send(base::ByteView records) override {
-    return client_->send(records, clock_.now() + send_max);
+base::Result<Answer> answer_for(const Request& request, clients::Answer&& answer) {
+  if (answer.unsent) {
+    return *answer.unsent;
   }
-  base::Result<base::Bytes> receive(base::TimePoint deadline) override {
-    return client_->receive(deadline);
+  if (answer.receipt) {
+    return Answer{*answer.receipt};
+  }
+  if (!answer.error) {
+    return Answer{std::move(answer.body)};
+  }
+  const actors::AskError& error = *answer.error;
+  return Answer{Failure{static_cast<FailureKind>(error.kind), error.outcome,
+                        error.reason == clients::no_answer_text
+                            ? "no answer came in " + duration_text(request.timeout)
+                            : error.reason,
+                        error.code}};
+}
+
+/// The C++ client, with the types of the commands.
+class ClientCluster final : public Cluster {
+ public:
+  ClientCluster(const Settings& settings, const base::Clock& clock)
+      : connection_({settings.servers, settings.cluster, settings.keys, "cli"}, report_grace, clock) {}
+
+  base::Result<Answer> request(const Request& request) override {
+    return answer_for(request, connection_.ask(client_request_of(request)));
+  }
+
+  base::Result<std::vector<Answer>> request_all(std::span<const Request> requests) override {
+    std::size_t bytes = 0;
+    for (const Request& request : requests) {
+      bytes += request.body.size();
+    }
+    if (bytes > together_bytes_max) {
+      return Cluster::request_all(requests);
+    }
+    std::vector<clients::Request> all;
+    std::ranges::transform(requests, std::back_inserter(all), client_request_of);
+    std::vector<Answer> answers;
+    std::optional<base::Error> unsent;
+    bool was_any_sent = requests.empty();
+    for (const auto& call : connection_.start_all(std::move(all))) {
+      (void)connection_.wait(*call);
+      auto answer = answer_for(requests[answers.size()], std::move(call->answer));
+      if (answer.ok()) {
+        was_any_sent = true;
+        answers.push_back(std::move(*answer));
+      } else {
+        unsent = answer.error();
+        answers.emplace_back(
+            Failure{FailureKind::not_run, base::Outcome::node_lost, answer.error().context});
+      }
+    }
+    return was_any_sent ? base::Result<std::vector<Answer>>{std::move(answers)} : *unsent;
+  }
+
+  void pause(base::Duration duration) override {
+    const auto time = std::chrono::ceil<std::chrono::milliseconds>(duration);
+    poll(nullptr, 0, static_cast<int>(std::max<std::int64_t>(time.count(), 0)));
   }
 
  private:
-  std::unique_ptr<transport::Client> client_;
-  const base::Clock& clock_;
-};
+  static constexpr std::size_t together_bytes_max = std::size_t{4} << 20U;
 
-/// A seed that differs between programs at the same time, and between the connections of one.
-std::uint64_t seed_of_now(const base::Clock& clock) {
-  const auto process = static_cast<std::uint64_t>(getpid());
-  return static_cast<std::uint64_t>(clock.now().time_since_epoch().count()) ^ (process << 40U);
-}
+  clients::Connection connection_;
+};
 
 }  // namespace
 
 std::unique_ptr<Cluster> connect_cluster(const Settings& settings, const base::Clock& clock) {
-  auto open = [servers = settings.servers, name = settings.cluster, path = settings.keys, &clock](
-                  base::Duration timeout) mutable -> base::Result<std::unique_ptr<RecordChannel>> {
-    std::optional<transport::ConnectionKeys> keys;
-    if (!path.empty()) {
-      auto read = transport::read_client_keys(path);
-      if (!read.ok()) {
-        return base::Error{base::Errc::not_found, read.error().context};
-      }
-      keys = std::move(*read);
-    }
-    const auto addresses = servers;
-    std::rotate(servers.begin(), servers.begin() + 1, servers.end());
-    auto client = transport::Client::connect({.addresses = addresses,
-                                              .cluster = name,
-                                              .name = "cli-" + std::to_string(getpid()),
-                                              .keys = std::move(keys),
-                                              .seed = seed_of_now(clock)},
-                                             clock, clock.now() + timeout);
-    if (!client.ok()) {
-      return client.error();
-    }
-    return std::unique_ptr<RecordChannel>{
-        std::make_unique<ClientChannel>(std::move(*client), clock)};
-  };
-  return std::make_unique<RecordCluster>(std::move(open), settings.servers.size(), clock);
+  return std::make_unique<ClientCluster>(settings, clock);
 }
 
 }  // namespace troupe::cli

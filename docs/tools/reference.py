@@ -30,6 +30,12 @@ HEADERS = (
         "TROUPE_PLUGIN actors::ActorSystem actors::Pipeline node::Kinds "
         "node::control::DrainReply base::LogLevel",
     ),
+    Header(
+        "client",
+        "clients/cpp/client.hpp",
+        "Client ClientOptions ClientRef ClientAsk ClientStream ClientSubscription ClientError "
+        "ClientBatch BatchOptions BatchResult node::control::BatchStatus StateScan ScannedState",
+    ),
     Header("asio", "node/asio.hpp"),
     Header(
         "testing",
@@ -45,6 +51,7 @@ INTERNAL = re.compile(
     r"|AnyRef::(?:AnyRef|post\w*|deliver|request|outcome_of_nobody|take|is_for_other_node)"
     r"|Node::(?:step|set_waker|give_order|key_of|hosts_message|Order|Expected|class_name)"
     r"|Ask::(?:OpenAsk|resume_when_ready|note_wait)|Task::(?:Task|start|done|take)"
+    r"|(Client(?:Ref|Ask|Stream|Subscription|Error|Batch)|StateScan)::(?:\1|Iterator)"
     r"|OldState::(?:OldState|Names|Find)|Undelivered::Undelivered"
     r"|SpawnOptions::(?:store|epoch|scheduler|is_successor|[wW]oken|has_plain\w+|mailbox_policy)"
     r"|ActorSystem::(?!(?:spawn|stop|stop_all|ledger|recent_dead_letters)$).*"
@@ -228,7 +235,7 @@ def page_of(title: str, header: str, declarations: list[Declaration]) -> str:
 
 def make(root: Path) -> tuple[str, dict[str, str]]:
     """Returns the tables of all names, and a page for each name by its path in the manual."""
-    sources = Sources(root, "base actors node")
+    sources = Sources(root, "base actors node clients/cpp")
     index, pages = "", dict[str, str]()
     for header in HEADERS:
         source = (root / header.source).read_text("utf-8")

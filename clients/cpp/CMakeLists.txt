@@ -1,0 +1,12 @@
+troupe_module(client
+  HEADERS
+    batch_link.hpp call.hpp callback_threads.hpp client.hpp client_ask.hpp client_batch.hpp
+    client_error.hpp client_options.hpp client_ref.hpp client_stream.hpp client_subscription.hpp
+    client_thread.hpp connection.hpp dialer.hpp exchange.hpp patient_ask.hpp pulling_iterator.hpp
+    state_pages.hpp state_scan.hpp stream_link.hpp topic_link.hpp
+  SOURCES
+    batch_link.cpp callback_threads.cpp client_options.cpp client_subscription.cpp client_thread.cpp
+    connection.cpp dialer.cpp exchange.cpp patient_ask.cpp state_pages.cpp stream_link.cpp
+    topic_link.cpp
+  TESTS exchange.test.cpp
+  LINKS troupe::actors troupe::transport)

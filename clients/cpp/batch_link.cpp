@@ -1,0 +1,154 @@
+#include "clients/cpp/batch_link.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "clients/cpp/connection.hpp"
+#include "clients/cpp/dialer.hpp"
+
+namespace troupe::clients {
+
+namespace {
+
+namespace control = node::control;
+
+std::string batch_failure(const std::string& id, std::string_view verb) {
+  return fmt::format("cannot {} the batch '{}'", verb, id);
+}
+
+template <class M>
+Request batch_request(const std::string& id, const M& message, Repeat repeat = Repeat::always) {
+  if (id.empty() || id.size() > control::batch_id_bytes_max) {
+    throw ClientError{batch_failure(id, "name"), base::Errc::invalid_argument,
+                      fmt::format("an id has 1 to {} bytes", control::batch_id_bytes_max)};
+  }
+  return request_of(control::batch_prefix + id, message, {}, repeat);
+}
+
+}  // namespace
+
+BatchLink::BatchLink(Session session, const BatchStatus& status, std::uint64_t position)
+    : session_(std::move(session)),
+      id_(status.id),
+      to_(status.to),
+      message_(status.message),
+      position_(position),
+      page_{.next = position} {}
+
+std::shared_ptr<BatchLink> BatchLink::find(const Session& session, const std::string& id,
+                                           std::string_view message, std::uint64_t position) {
+  const std::string failure = batch_failure(id, "follow");
+  const auto status =
+      PatientAsk{session, batch_request(id, control::ShowBatch{}), failure, false}.get<BatchStatus>();
+  if (status.message != message) {
+    throw ClientError{failure, base::Errc::invalid_argument,
+                      fmt::format("its messages are {}, not {}", status.message, message)};
+  }
+  return std::make_shared<BatchLink>(session, status, position);
+}
+
+std::optional<control::BatchResult> BatchLink::next(base::Duration timeout,
+                                                    const std::stop_token& stop) {
+  is_over_ = false;
+  if (taken_ == page_.results.size()) {
+    const base::TimePoint until = base::later(session_.connection->clock().now(), timeout);
+    do {
+      position_ = page_.next;
+      // A retry makes a last page an ordinary one.
+      if (std::exchange(page_.is_over, false) && retries_before_page_ == retries_) {
+        is_over_ = true;
+        return std::nullopt;
+      }
+      // It is dropped if it throws, so that the next call has its patience anew.
+      std::unique_ptr<PatientAsk> reading = std::move(reading_);
+      if (!reading) {
+        retries_before_page_ = retries_;
+        const control::ReadBatch read{.to = to_, .message = message_, .from = page_.next, .waits = true};
+        reading = std::make_unique<PatientAsk>(session_, batch_request(id_, read),
+                                               batch_failure(id_, "read"));
+      }
+      auto page = reading->wait<control::BatchResults>(until, stop);
+      if (!page) {
+        reading_ = std::move(reading);
+        return std::nullopt;
+      }
+      page_ = std::move(*page);
+      taken_ = 0;
+    } while (page_.results.empty());
+  }
+  position_ = page_.results[taken_].position + 1;
+  return std::move(page_.results[taken_++]);
+}
+
+BatchStatus BatchLink::progress() const {
+  return PatientAsk{session_, batch_request(id_, control::ShowBatch{}), batch_failure(id_, "read")}
+      .get<BatchStatus>();
+}
+
+BatchStatus BatchLink::cancel() const {
+  return PatientAsk{session_, batch_request(id_, control::CancelBatch{to_, message_}),
+                    batch_failure(id_, "cancel")}
+      .get<BatchStatus>();
+}
+
+BatchStatus BatchLink::retry() {
+  auto status =
+      PatientAsk{session_, batch_request(id_, control::RetryBatch{to_, message_}, Repeat::if_not_run),
+                 batch_failure(id_, "retry")}
+          .get<BatchStatus>();
+  ++retries_;
+  is_over_ = false;
+  return status;
+}
+
+BatchWriter::BatchWriter(Session session, control::SubmitBatch first, const BatchOptions& options)
+    : session_(std::move(session)), id_(options.id), part_(std::move(first)) {
+  if (id_.empty()) {
+    id_ = fmt::format("{:016x}", unique_number(session_.connection->clock()));
+  }
+  part_.attempts = options.attempts;
+  part_.backoff = options.backoff;
+  part_.timeout = options.timeout;
+  part_.priority = options.priority.value_or(part_.priority);
+  part_.key = options.key;
+  part_.retention = options.retention;
+  part_.is_typed = true;
+}
+
+std::string BatchWriter::failure() const {
+  return batch_failure(id_, "store") +
+         (stored_ == 0 ? "" : fmt::format(" beyond its first {} jobs", stored_));
+}
+
+void BatchWriter::add(base::Bytes message) {
+  if (message.size() > control::batch_value_bytes_max) {
+    throw ClientError{failure(), base::Errc::limit_exceeded,
+                      fmt::format("message {} takes {} bytes, and may take {}: keep the data in a "
+                                  "file or an object store, and pass its path or URL",
+                                  stored_ + part_.messages.size(), message.size(),
+                                  control::batch_value_bytes_max)};
+  }
+  if (!part_.messages.empty() && (part_.messages.size() == control::batch_part_messages ||
+                                  part_bytes_ + message.size() > control::batch_part_bytes)) {
+    store_part(false);
+  }
+  part_bytes_ += message.size();
+  part_.messages.push_back(std::move(message));
+}
+
+BatchStatus BatchWriter::store_part(bool is_last) {
+  part_.is_last = is_last;
+  PatientAsk storing{session_, batch_request(id_, part_), failure(), stored_ > 0};
+  stored_ += std::exchange(part_.messages, {}).size();
+  part_bytes_ = 0;
+  auto submitted = storing.get<control::BatchSubmitted>();
+  part_.after = std::move(submitted.next);
+  return std::move(submitted.status);
+}
+
+std::shared_ptr<BatchLink> BatchWriter::finish() {
+  return std::make_shared<BatchLink>(session_, store_part(true), 0);
+}
+
+}  // namespace troupe::clients

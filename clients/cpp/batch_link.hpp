@@ -1,0 +1,102 @@
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+
+#include "clients/cpp/client_options.hpp"
+#include "clients/cpp/patient_ask.hpp"
+#include "node/batch_protocol.hpp"
+
+namespace troupe {
+
+using node::control::BatchStatus;
+
+/// For Client::submit(). The options of a job are those of Actor::deliver().
+struct BatchOptions {
+  /// Names the batch in the cluster. A submit with the same id and the same messages adds no job.
+  /// Empty: a random one.
+  std::string id{};
+  /// How often each job may begin. 0: no limit.
+  std::uint32_t attempts = 0;
+  /// The pause after a job's first failure. It doubles with each one, up to ten times as much.
+  base::Duration backoff = std::chrono::seconds{1};
+  /// How long each attempt may run. 0: no limit.
+  base::Duration timeout{};
+  /// From -128 to 127, and higher ones begin first. Without it, the message's `priority` counts.
+  std::optional<int> priority{};
+  /// For `troupe work`. Empty: the id.
+  std::string key{};
+  /// How long the results stay after the last job has ended.
+  base::Duration retention = node::control::batch_retention_default;
+};
+
+namespace clients {
+
+/// Steers a stored batch, and reads its encoded results.
+///
+/// One thread at a time may call next(). All else is thread-safe. All throw ClientError.
+class BatchLink {
+ public:
+  BatchLink(Session session, const BatchStatus& status, std::uint64_t position);
+  /// Blocks. Refuses a batch whose messages have another name than `message`.
+  [[nodiscard]] static std::shared_ptr<BatchLink> find(const Session& session, const std::string& id,
+                                                       std::string_view message,
+                                                       std::uint64_t position);
+
+  /// Blocks. Empty if the batch is over, or after `timeout`.
+  [[nodiscard]] std::optional<node::control::BatchResult> next(base::Duration timeout,
+                                                               const std::stop_token& stop = {});
+  [[nodiscard]] BatchStatus progress() const;
+  BatchStatus cancel() const;
+  BatchStatus retry();
+
+  [[nodiscard]] const std::string& id() const { return id_; }
+  [[nodiscard]] std::uint64_t position() const { return position_; }
+  /// Whether the last next() has found the end.
+  [[nodiscard]] bool is_over() const { return is_over_; }
+
+ private:
+  const Session session_;
+  const std::string id_;
+  const std::string to_;
+  const std::string message_;
+  std::atomic<std::uint64_t> position_;
+  std::atomic<std::uint64_t> retries_{0};
+  std::atomic<bool> is_over_{false};
+  std::unique_ptr<PatientAsk> reading_;
+  std::uint64_t retries_before_page_ = 0;
+  node::control::BatchResults page_;
+  std::size_t taken_ = 0;
+};
+
+/// Cuts encoded messages into parts, and stores one part after the other.
+///
+/// Not thread-safe. It holds one part. Its functions block, and throw ClientError.
+class BatchWriter {
+ public:
+  /// `first` names the pool and the message, and has the message's own priority.
+  BatchWriter(Session session, node::control::SubmitBatch first, const BatchOptions& options);
+
+  void add(base::Bytes message);
+  [[nodiscard]] std::shared_ptr<BatchLink> finish();
+
+ private:
+  BatchStatus store_part(bool is_last);
+  [[nodiscard]] std::string failure() const;
+
+  Session session_;
+  std::string id_;
+  node::control::SubmitBatch part_;
+  std::size_t part_bytes_ = 0;
+  std::uint64_t stored_ = 0;
+};
+
+}  // namespace clients
+}  // namespace troupe

@@ -1,0 +1,165 @@
+#pragma once
+
+// For programs that call a cluster without joining it. Installed as <troupe/client.hpp>, for the
+// target troupe::client. It has the names of <troupe/actor.hpp>, which messages need.
+
+#include <concepts>
+#include <cstdint>
+#include <functional>
+#include <iterator>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "clients/cpp/client_batch.hpp"
+#include "clients/cpp/client_ref.hpp"
+#include "clients/cpp/state_scan.hpp"
+#include "clients/cpp/topic_link.hpp"
+#include "node/actor.hpp"
+
+namespace troupe {
+
+/// Calls the actors of a cluster, without being one of its nodes. See docs/client.md.
+///
+///   troupe::Client cluster{"a:7400,b:7400"};
+///   auto cents = cluster.find<Account>("account", "ada").ask(GetBalance{}).get();
+///
+/// Thread-safe: all threads share one connection to one server. It connects with the first request,
+/// and goes to the next server if that one dies or is silent. Move-only. The destructor ends open
+/// asks as cancelled, and waits for their callbacks. It does not outlive a fork().
+class Client {
+ public:
+  /// `servers` lists HOST or HOST:PORT with commas. Empty: TROUPE_SERVER, or else 127.0.0.1:7400.
+  /// Throws ClientError for a wrong value.
+  explicit Client(std::string_view servers, const ClientOptions& options = {})
+      : session_(clients::open_session(servers, options)) {}
+  Client() : Client(std::string_view{}) {}
+  ~Client() {
+    if (session_.connection) {
+      session_.connection->close();
+    }
+  }
+  Client(Client&&) noexcept = default;
+  Client& operator=(Client&& other) noexcept {
+    Client replaced{std::move(other)};
+    std::swap(session_, replaced.session_);
+    return *this;
+  }
+
+  /// The actor or pool with a name: `find<Account>("account", 7)` is account/7. Does not ask the
+  /// cluster.
+  template <class T, class... Key>
+  [[nodiscard]] ClientRef<T> find(std::string name, const Key&... key) const {
+    ((name += '/', name += text_of(key)), ...);
+    return {session_, std::move(name)};
+  }
+
+  /// Gives a message to the subscribers of a topic. Blocks until the topic has it. Throws
+  /// ClientError.
+  template <base::Message M>
+  void publish(const std::string& topic, const M& message) const {
+    static_assert(actors::detail::check_message<M, Client>());
+    clients::publish_to(session_, {topic, std::string{M::troupe_message_name()}},
+                        base::to_wire_by_name(message));
+  }
+
+  /// Calls back for each M that is published after this returns, in order, on a thread of its own.
+  /// It goes on at another node after a break. `on_missed` learns of gaps, also of possible ones.
+  /// Exceptions of the callbacks are logged. Throws ClientError if it cannot subscribe.
+  template <base::Message M>
+  ClientSubscription subscribe(const std::string& topic, std::function<void(M)> callback,
+                               std::function<void(Missed)> on_missed = {}) const {
+    auto take = [callback = std::move(callback)](base::ByteView body) -> Result<void> {
+      auto message = base::from_wire<M>(body);
+      if (!message.ok()) {
+        return message.error();
+      }
+      callback(std::move(*message));
+      return {};
+    };
+    auto miss = [topic, on_missed = std::move(on_missed)](std::uint64_t count) {
+      if (on_missed) {
+        on_missed({topic, count});
+      }
+    };
+    return clients::listen_to(session_, {topic, std::string{M::troupe_message_name()}},
+                              {std::move(take), std::move(miss)});
+  }
+
+  /// Stores a batch with one job for each message, for the workers of `pool`. The range is read
+  /// once, a megabyte at a time, and the first jobs begin meanwhile. When it returns, all are stored.
+  ///
+  /// Throws ClientError. The jobs that were stored until then run, and a second submit with the same
+  /// id adds the others.
+  template <class Worker, std::ranges::input_range Messages>
+  requires(!base::Message<std::remove_cvref_t<Messages>>)
+  auto submit(const std::string& pool, Messages&& messages, const BatchOptions& options = {}) const {
+    using M = std::ranges::range_value_t<Messages>;
+    clients::BatchWriter writer = writer_for<Worker, M>(pool, options);
+    for (auto&& message : messages) {
+      writer.add(base::to_wire_by_name<M>(message));
+    }
+    return ClientBatch<M>{writer.finish()};
+  }
+  /// The same for the messages `make(0)` to `make(count - 1)`.
+  template <class Worker, std::invocable<std::size_t> Make>
+  auto submit(const std::string& pool, std::size_t count, Make&& make,
+              const BatchOptions& options = {}) const {
+    using M = std::remove_cvref_t<std::invoke_result_t<Make&, std::size_t>>;
+    clients::BatchWriter writer = writer_for<Worker, M>(pool, options);
+    for (std::size_t index = 0; index < count; ++index) {
+      writer.add(base::to_wire_by_name<M>(make(index)));
+    }
+    return ClientBatch<M>{writer.finish()};
+  }
+  /// The same for one message.
+  template <class Worker, base::Message M>
+  ClientBatch<M> submit(const std::string& pool, const M& message,
+                        const BatchOptions& options = {}) const {
+    clients::BatchWriter writer = writer_for<Worker, M>(pool, options);
+    writer.add(base::to_wire_by_name(message));
+    return ClientBatch<M>{writer.finish()};
+  }
+
+  /// A batch that any program has submitted, with its results from `position` on. Blocks. Throws
+  /// ClientError, with not_found if there is no such batch.
+  template <base::Message M>
+  [[nodiscard]] ClientBatch<M> batch(const std::string& id, std::uint64_t position = 0) const {
+    return ClientBatch<M>{clients::BatchLink::find(session_, id, M::troupe_message_name(), position)};
+  }
+
+  /// The stored states of a pattern such as "account/*", behind the name `after`. No actor wakes.
+  ///
+  /// State is a TROUPE_MESSAGE struct with any of the stored fields. A field that is not stored
+  /// keeps its default, and so does one for a StoredMap, whose entries lie outside of the state.
+  template <base::Message State>
+  [[nodiscard]] StateScan<State> states(std::string_view pattern, std::string after = {}) const {
+    static_assert(actors::detail::check_message<State, Client>());
+    return StateScan<State>{{session_, pattern, std::move(after)}};
+  }
+
+ private:
+  static std::string_view text_of(std::string_view key) { return key; }
+  static std::string text_of(std::integral auto key) { return std::to_string(key); }
+
+  template <class Worker, class M>
+  [[nodiscard]] clients::BatchWriter writer_for(const std::string& pool,
+                                                const BatchOptions& options) const {
+    clients::check_receiver<Worker, M>();
+    static_assert(actors::is_idempotent<M>,
+                  "A job runs again if its worker dies. If that is harmless, put "
+                  "`static constexpr bool idempotent = true;` into the message.");
+    static_assert(!actors::detail::IsStream<actors::ReplyOf<M>>::value,
+                  "The result of a job is stored, so its Reply cannot be a Stream.");
+    return {session_,
+            {.to = pool,
+             .message = std::string{M::troupe_message_name()},
+             .priority = actors::detail::priority<M>()},
+            options};
+  }
+
+  clients::Session session_;
+};
+
+}  // namespace troupe

@@ -1,0 +1,120 @@
+#pragma once
+
+#include <exception>
+#include <functional>
+#include <future>
+#include <memory>
+#include <stdexcept>
+#include <type_traits>
+#include <utility>
+
+#include "actors/patterns/reply_stream.hpp"
+#include "clients/cpp/client_stream.hpp"
+#include "clients/cpp/connection.hpp"
+
+namespace troupe {
+
+namespace clients {
+
+/// What a client makes of a message's Reply.
+template <class Reply>
+struct ReplyReader {
+  using Value = Reply;
+  static actors::AskResult<Reply> read(const std::shared_ptr<Connection>& /*unused*/,
+                                       Answer&& answer) {
+    if constexpr (std::is_void_v<Reply>) {
+      if (const auto outcome = answer.receipt; outcome && outcome != base::Outcome::accepted) {
+        return actors::AskError{actors::AskError::Kind::not_run, *outcome,
+                                "the message was not accepted"};
+      }
+      return {};
+    } else {
+      return read_value<Reply>(answer.body);
+    }
+  }
+};
+template <class T>
+struct ReplyReader<actors::Stream<T>> {
+  using Value = ClientStream<T>;
+  static actors::AskResult<Value> read(const std::shared_ptr<Connection>& connection,
+                                       Answer&& answer) {
+    return Value{std::make_unique<StreamLink>(connection, std::move(answer.body))};
+  }
+};
+
+}  // namespace clients
+
+/// A request of a Client that is on its way. Take its result once: by get(), then() or to_future().
+/// A second time throws std::logic_error.
+///
+/// Move-only; not thread-safe. Destroying it does not take the request back.
+template <class Reply>
+class [[nodiscard]] ClientAsk {
+ public:
+  /// For a Stream<T> its value is a ClientStream<T>.
+  using Result = actors::AskResult<typename clients::ReplyReader<Reply>::Value>;
+
+  ClientAsk(std::shared_ptr<clients::Connection> connection, clients::Request&& request)
+      : connection_(std::move(connection)), call_(connection_->start(std::move(request))) {}
+  ClientAsk(ClientAsk&&) noexcept = default;
+  ClientAsk& operator=(ClientAsk&&) noexcept = default;
+
+  /// Blocks until the ask ends, at the latest 0.1 s after its timeout.
+  [[nodiscard]] Result get() {
+    const clients::SharedCall call = take_call();
+    connection_->wait(*call);
+    return result_of(connection_, std::move(call->answer));
+  }
+
+  /// Calls back on a thread of the client, exactly once. The callback may block and use the client;
+  /// other callbacks then go on after 0.1 s, on another thread. Exceptions are logged.
+  void then(std::function<void(Result)> callback) {
+    const clients::SharedCall call = take_call();
+    connection_->then(
+        call,
+        [connection = connection_, callback = std::move(callback)](clients::Answer&& answer) {
+          callback(result_of(connection, std::move(answer)));
+        },
+        /*runs_user_code=*/true);
+  }
+
+  [[nodiscard]] std::future<Result> to_future() {
+    const clients::SharedCall call = take_call();
+    const auto promise = std::make_shared<std::promise<Result>>();
+    std::future<Result> future = promise->get_future();
+    connection_->then(
+        call,
+        [connection = connection_, promise](clients::Answer&& answer) {
+          try {
+            promise->set_value(result_of(connection, std::move(answer)));
+          } catch (...) {
+            promise->set_exception(std::current_exception());  // of a user's WireCodec
+          }
+        },
+        /*runs_user_code=*/false);
+    return future;
+  }
+
+  /// Whether get() would return without blocking.
+  [[nodiscard]] bool is_ready() const { return !call_ || call_->is_done; }
+
+ private:
+  clients::SharedCall take_call() {
+    if (!call_) {
+      throw std::logic_error{"the result of this ask was taken already"};
+    }
+    return std::move(call_);
+  }
+  static Result result_of(const std::shared_ptr<clients::Connection>& connection,
+                          clients::Answer&& answer) {
+    if (answer.error) {
+      return std::move(*answer.error);
+    }
+    return clients::ReplyReader<Reply>::read(connection, std::move(answer));
+  }
+
+  std::shared_ptr<clients::Connection> connection_;
+  clients::SharedCall call_;
+};
+
+}  // namespace troupe

@@ -1,0 +1,134 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <iterator>
+#include <memory>
+#include <optional>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+#include "actors/message/protocol.hpp"
+#include "actors/state/delivery.hpp"
+#include "clients/cpp/batch_link.hpp"
+#include "clients/cpp/client_subscription.hpp"
+#include "clients/cpp/pulling_iterator.hpp"
+
+namespace troupe {
+
+/// How one job of a batch has ended.
+template <class Reply>
+struct BatchResult {
+  std::uint64_t index = 0;     ///< of its message
+  std::uint64_t position = 0;  ///< among the results, which come as their jobs end
+  actors::AskResult<Reply> reply;
+  std::optional<actors::Undelivered::Reason> reason{};  ///< empty if it has a reply
+};
+
+namespace clients {
+
+template <class Reply>
+[[nodiscard]] BatchResult<Reply> failure_of_job(const node::control::BatchResult& stored) {
+  using Reason = actors::Undelivered::Reason;
+  using Kind = actors::AskError::Kind;
+  const auto failed = [&](Reason reason, Kind kind, base::Outcome outcome) {
+    return BatchResult<Reply>{stored.index, stored.position,
+                              actors::AskError{kind, outcome, stored.why, stored.code}, reason};
+  };
+  for (const auto& [reason, outcome] : {std::pair{Reason::attempts_used, base::Outcome::stopped},
+                                        {Reason::timed_out, base::Outcome::expired},
+                                        {Reason::cancelled, base::Outcome::cancelled},
+                                        {Reason::too_large, base::Outcome::undecodable},
+                                        {Reason::no_receiver, base::Outcome::no_such_actor},
+                                        {Reason::reply_dropped, base::Outcome::undecodable}}) {
+    if (stored.reason == to_string(reason)) {
+      return failed(reason, Kind::may_have_run, outcome);
+    }
+  }
+  return failed(Reason::refused, Kind::refusal, base::Outcome::accepted);
+}
+
+template <class Reply>
+[[nodiscard]] BatchResult<Reply> result_of_job(const node::control::BatchResult& stored) {
+  if (!stored.reason.empty()) {
+    return failure_of_job<Reply>(stored);
+  }
+  if constexpr (std::is_void_v<Reply>) {
+    return {stored.index, stored.position, {}};
+  } else {
+    BatchResult<Reply> result{stored.index, stored.position, read_value<Reply>(stored.reply)};
+    if (!result.reply.ok()) {
+      result.reason = actors::Undelivered::Reason::reply_dropped;
+    }
+    return result;
+  }
+}
+
+}  // namespace clients
+
+/// A stored batch of jobs with the message M, and a position in its results.
+///
+/// It is an input range that gives each result once, and ends when the batch is over. A second loop
+/// goes on where the first one has stopped. Destroying it leaves the batch alone.
+///
+/// Move-only. One thread at a time may read results; all else is thread-safe. Functions that ask the
+/// cluster block, wait through breaks for ClientOptions::patience, and throw ClientError.
+template <class M>
+class ClientBatch {
+ public:
+  using Result = BatchResult<actors::ReplyOf<M>>;
+  using Iterator = clients::PullingIterator<ClientBatch, Result>;
+
+  explicit ClientBatch(std::shared_ptr<clients::BatchLink> link) : link_(std::move(link)) {}
+  ClientBatch(ClientBatch&&) noexcept = default;
+  ClientBatch& operator=(ClientBatch&&) noexcept = default;
+
+  [[nodiscard]] Iterator begin() { return Iterator{*this}; }
+  [[nodiscard]] std::default_sentinel_t end() const { return {}; }
+
+  /// The next result. Empty if none comes within `timeout`, or if is_over().
+  [[nodiscard]] std::optional<Result> poll(base::Duration timeout) {
+    const auto stored = link_->next(timeout);
+    if (!stored) {
+      return std::nullopt;
+    }
+    return clients::result_of_job<actors::ReplyOf<M>>(*stored);
+  }
+
+  /// Reads the remaining results on a thread of its own, and calls back for each. Exceptions of the
+  /// callback are logged.
+  ClientSubscription follow(std::function<void(Result)> callback) {
+    return ClientSubscription{
+        [link = link_, callback = std::move(callback)](const std::stop_token& stop) {
+          while (!stop.stop_requested()) {
+            const auto stored = link->next(base::Duration::max(), stop);
+            if (!stored) {
+              return;
+            }
+            clients::call_back([&] { callback(clients::result_of_job<actors::ReplyOf<M>>(*stored)); });
+          }
+        }};
+  }
+
+  /// Asks the cluster how many jobs have ended.
+  [[nodiscard]] BatchStatus progress() const { return link_->progress(); }
+  /// Cancels the jobs that have not ended. Their results follow.
+  BatchStatus cancel() const { return link_->cancel(); }
+  /// Gives the jobs that have failed or were cancelled new attempts, and so new results.
+  BatchStatus retry() const { return link_->retry(); }
+
+  [[nodiscard]] const std::string& id() const { return link_->id(); }
+  /// Behind the last result that was read. Client::batch() goes on from there.
+  [[nodiscard]] std::uint64_t position() const { return link_->position(); }
+  /// Whether reading has come to the end: all jobs have ended, and no result is left.
+  [[nodiscard]] bool is_over() const { return link_->is_over(); }
+
+ private:
+  friend Iterator;
+  std::optional<Result> pull() { return poll(base::Duration::max()); }
+
+  std::shared_ptr<clients::BatchLink> link_;  ///< shared with the thread of follow()
+};
+
+}  // namespace troupe

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/clock.hpp"
+
+namespace troupe {
+
+/// An option that is left empty takes the variable of the command line.
+struct ClientOptions {
+  /// The name that the cluster must have. TROUPE_CLUSTER, or else any.
+  std::string cluster{};
+  /// A folder of `troupe keys`, or one of its files NAME.key. TROUPE_KEYS, or else none.
+  std::string keys{};
+  /// For an ask or a send. TROUPE_TIMEOUT, or else 5 s.
+  base::Duration timeout{};
+  /// How long batches and scans wait for a cluster that has answered this client before.
+  base::Duration patience = std::chrono::minutes{10};
+};
+
+namespace clients {
+
+class Connection;
+
+/// What a Client shares with the references, asks and batches that it has made.
+struct Session {
+  std::shared_ptr<Connection> connection;
+  base::Duration timeout{};
+  base::Duration patience{};
+};
+
+/// Reads the environment. Throws ClientError for a wrong value. Does not connect.
+[[nodiscard]] Session open_session(std::string_view servers, const ClientOptions& options);
+
+}  // namespace clients
+}  // namespace troupe

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "actors/message/protocol.hpp"
+#include "clients/cpp/client_ask.hpp"
+#include "clients/cpp/client_options.hpp"
+
+namespace troupe {
+
+namespace clients {
+
+/// Fails to compile if M cannot travel, or if T is known and does not handle it.
+template <class T, class M>
+constexpr void check_receiver() {
+  static_assert(actors::detail::check_message<M, T>());
+  if constexpr (requires { sizeof(T); }) {
+    if constexpr (!actors::ProtocolOf<T>::template contains<M>) {
+      (void)mistake::ProtocolLacksMessage<M, actors::ProtocolOf<T>>{};
+    }
+  }
+}
+
+}  // namespace clients
+
+/// A name in a cluster, as a Client sees it. T is an actor class or a Protocol<…>, against which
+/// messages are checked, or a class that is only declared.
+///
+/// Thread-safe and copyable. After the end of its Client, its messages end as not_run (cancelled).
+template <class T>
+class ClientRef {
+ public:
+  ClientRef(clients::Session session, std::string name)
+      : session_(std::move(session)), name_(std::move(name)) {}
+
+  /// Sends a request, and does not block. If its node is lost, it is repeated until its timeout,
+  /// provided that it has not begun, is idempotent, or has `once`.
+  template <class M>
+  ClientAsk<actors::ReplyOf<M>> ask(const M& message,
+                                    std::optional<base::Duration> timeout = {}) const {
+    return {session_.connection, request_for(message, timeout)};
+  }
+
+  /// Like ask(), but the result comes as soon as the message is in the actor's mailbox. While that
+  /// is full, the message is offered again until the timeout.
+  template <class M>
+  ClientAsk<void> send(const M& message, std::optional<base::Duration> timeout = {}) const {
+    clients::Request request = request_for(message, timeout);
+    request.wants_receipt = true;
+    return {session_.connection, std::move(request)};
+  }
+
+  [[nodiscard]] const std::string& name() const { return name_; }
+
+ private:
+  template <class M>
+  [[nodiscard]] clients::Request request_for(const M& message,
+                                             std::optional<base::Duration> timeout) const {
+    clients::check_receiver<T, M>();
+    return clients::request_of(
+        name_, message, timeout.value_or(session_.timeout),
+        actors::may_repeat(message) ? clients::Repeat::always : clients::Repeat::if_not_run);
+  }
+
+  clients::Session session_;
+  std::string name_;
+};
+
+}  // namespace troupe

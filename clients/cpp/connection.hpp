@@ -1,0 +1,92 @@
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <vector>
+
+#include "base/mutex.hpp"
+#include "clients/cpp/callback_threads.hpp"
+#include "clients/cpp/client_thread.hpp"
+#include "clients/cpp/dialer.hpp"
+#include "clients/cpp/exchange.hpp"
+
+namespace troupe::clients {
+
+/// Carries the requests of many threads over one link to a node.
+///
+/// Thread-safe. One thread at a time drives the Exchange. A thread that waits for an answer does so
+/// itself, so that an ask wakes no further thread. The connection's own thread connects, and drives
+/// when nobody else has for a millisecond. Beyond its limits, a call ends as not_run (mailbox_full).
+class Connection {
+ public:
+  static constexpr std::size_t calls_max = 1'000'000;
+  static constexpr std::size_t bytes_max = std::size_t{1} << 30U;
+
+  /// Connects with the first request. ExchangeOptions explains `grace`. `clock` outlives it.
+  Connection(DialerOptions servers, base::Duration grace, const base::Clock& clock);
+  ~Connection();
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
+
+  /// Does not block. Requests leave in the order of their start.
+  [[nodiscard]] SharedCall start(Request&& request);
+  /// The same for requests that must not be parted by a break that comes before they leave.
+  [[nodiscard]] std::vector<SharedCall> start_all(std::vector<Request>&& requests);
+  /// Blocks, and returns whether the call is done. Only one thread may wait for a call.
+  bool wait(Call& call, base::TimePoint until = base::time_never);
+  /// The same, but a stop ends the call as cancelled.
+  bool wait(Call& call, base::TimePoint until, const std::stop_token& stop);
+  [[nodiscard]] Answer ask(Request&& request);
+  /// Instead of wait(). Unless it `runs_user_code`, `take` must neither block nor throw.
+  void then(const SharedCall& call, std::function<void(Answer&&)> take, bool runs_user_code);
+  /// Ends all calls as cancelled, also later ones, and waits for the callbacks.
+  void close();
+
+  [[nodiscard]] const base::Clock& clock() const { return clock_; }
+  [[nodiscard]] bool has_been_connected() const { return has_been_connected_; }
+  [[nodiscard]] bool is_closed() const { return is_closed_; }
+
+ private:
+  [[nodiscard]] SharedCall call_of(Request&& request) const;
+  void admit(const SharedCall& call) TROUPE_REQUIRES(mutex_);
+  void send_soon(bool was_idle) TROUPE_REQUIRES(mutex_);
+  void run();
+  /// These three release the mutex meanwhile.
+  void drive(base::TimePoint until, bool may_dial) TROUPE_REQUIRES(mutex_);
+  void follow(Call& call, base::TimePoint until) TROUPE_REQUIRES(mutex_);
+  void finish_ended() TROUPE_REQUIRES(mutex_);
+  void dial(base::TimePoint deadline);
+  void step(base::TimePoint until);
+  void interrupt_driver() TROUPE_REQUIRES(mutex_);
+  void hand_over() TROUPE_REQUIRES(mutex_);
+
+  const base::Clock& clock_;
+  const int wake_descriptor_;
+  const std::shared_ptr<CallbackThreads> callbacks_ = std::make_shared<CallbackThreads>();
+  Exchange exchange_;  ///< of the thread that has set `is_driven_`
+  Dialer dialer_;      ///< the same
+  std::atomic<bool> has_been_connected_{false};
+  std::atomic<bool> is_closed_{false};
+
+  base::Mutex mutex_;
+  std::condition_variable_any thread_needed_;
+  std::vector<SharedCall> incoming_ TROUPE_GUARDED_BY(mutex_);
+  std::vector<Call*> followers_ TROUPE_GUARDED_BY(mutex_);  ///< their threads wait for the driver
+  std::size_t open_calls_ TROUPE_GUARDED_BY(mutex_) = 0;
+  std::size_t open_bytes_ TROUPE_GUARDED_BY(mutex_) = 0;
+  std::size_t open_callbacks_ TROUPE_GUARDED_BY(mutex_) = 0;
+  std::uint64_t turns_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< how often an asker wanted to drive
+  bool is_driven_ TROUPE_GUARDED_BY(mutex_) = false;
+  bool is_interrupted_ TROUPE_GUARDED_BY(mutex_) = false;
+  bool has_link_ TROUPE_GUARDED_BY(mutex_) = false;
+  bool is_thread_asleep_ TROUPE_GUARDED_BY(mutex_) = false;
+  std::unique_ptr<ClientThread> thread_ TROUPE_GUARDED_BY(mutex_);
+};
+
+}  // namespace troupe::clients

@@ -1,0 +1,93 @@
+#include "clients/cpp/dialer.hpp"
+
+#include <sys/random.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "transport/address.hpp"
+#include "transport/client.hpp"
+#include "transport/keys/key_folder.hpp"
+
+namespace troupe::clients {
+
+namespace {
+
+/// For a server with others behind it.
+constexpr base::Duration greeting_max = std::chrono::seconds{2};
+
+base::Result<std::string> parse_server(std::string_view text) {
+  constexpr std::string_view scheme = "tcp://";
+  std::string full = (text.starts_with(scheme) ? "" : std::string{scheme}) + std::string{text};
+  const bool has_port = full.find(':', scheme.size()) != std::string::npos && !full.ends_with(']');
+  if (!has_port) {
+    full += ":7400";
+  }
+  const auto address = transport::parse_address(full);
+  if (!address.ok() || address->is_wildcard() || address->port == 0) {
+    return base::Error{base::Errc::invalid_argument,
+                       "'" + std::string{text} + "' is not HOST or HOST:PORT"};
+  }
+  return address->text();
+}
+
+}  // namespace
+
+base::Result<std::vector<std::string>> parse_servers(std::string_view list) {
+  std::vector<std::string> servers;
+  while (true) {
+    const auto comma = list.find(',');
+    const auto server = parse_server(list.substr(0, comma));
+    if (!server.ok()) {
+      return server.error();
+    }
+    servers.push_back(*server);
+    if (comma == std::string_view::npos) {
+      return servers;
+    }
+    list.remove_prefix(comma + 1);
+  }
+}
+
+std::uint64_t unique_number(const base::Clock& clock) {
+  // Containers that start together have the same process number, and nearly the same time.
+  std::uint64_t number = 0;
+  if (getrandom(&number, sizeof number, GRND_NONBLOCK) == sizeof number) {
+    return number;
+  }
+  const auto process = static_cast<std::uint64_t>(getpid());
+  return static_cast<std::uint64_t>(clock.wall_now().time_since_epoch().count()) ^ (process << 40U);
+}
+
+base::Result<std::unique_ptr<transport::Client>> Dialer::dial(
+    base::TimePoint deadline, const std::function<bool()>& gives_up) {
+  transport::ClientOptions options{.cluster = options_.cluster,
+                                   .name = options_.name + "-" + std::to_string(getpid()),
+                                   .seed = unique_number(*clock_),
+                                   .gives_up = gives_up};
+  if (!options_.keys.empty()) {
+    auto keys = transport::read_client_keys(options_.keys);
+    if (!keys.ok()) {
+      return base::Error{base::Errc::not_found, keys.error().context};
+    }
+    options.keys = std::move(*keys);
+  }
+  const std::size_t count = options_.servers.size();
+  const std::size_t first = next_++;
+  std::string tried;
+  for (std::size_t i = 0; i < count; ++i) {
+    options.addresses = {options_.servers[(first + i) % count]};
+    const base::TimePoint until =
+        i + 1 < count ? std::min(deadline, clock_->now() + greeting_max) : deadline;
+    auto link = transport::Client::connect(options, *clock_, until);
+    if (link.ok() || link.error().code != base::Errc::unavailable) {
+      next_ = first + i + 1;
+      return link;
+    }
+    tried += (tried.empty() ? "" : "; ") + link.error().context;
+  }
+  return base::Error{base::Errc::unavailable, tried};
+}
+
+}  // namespace troupe::clients

@@ -1,0 +1,98 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "base/wire/record.hpp"
+#include "clients/cpp/call.hpp"
+
+namespace troupe::transport {
+class Client;
+}  // namespace troupe::transport
+
+namespace troupe::clients {
+
+struct ExchangeOptions {
+  std::size_t servers = 1;
+  /// The node reports at a request's deadline whether it has begun. That report may take this long.
+  base::Duration grace = std::chrono::milliseconds{100};
+};
+
+/// The rules of a client of docs/wire-protocol.md: which request leaves when, which one is repeated,
+/// and when a node is given up.
+///
+/// Not thread-safe. It never blocks: its owner connects, waits for the link, and tells the time.
+/// Each call that it is given ends exactly once.
+class Exchange {
+ public:
+  using Ended = std::vector<std::pair<SharedCall, Answer>>;
+
+  /// A quiet node is asked for a sign of life after this time.
+  static constexpr base::Duration probe_after = std::chrono::milliseconds{500};
+  /// After this time, new requests wait for that sign, so that they can still go to another node.
+  static constexpr base::Duration fresh_max = std::chrono::seconds{1};
+  /// The sign may take this long.
+  static constexpr base::Duration silence_max = std::chrono::milliseconds{1'500};
+
+  explicit Exchange(ExchangeOptions options);
+  ~Exchange();
+  Exchange(const Exchange&) = delete;
+  Exchange& operator=(const Exchange&) = delete;
+
+  void add(SharedCall call);
+  /// Writes the requests that may leave, as few frames as possible.
+  void send(base::TimePoint now);
+  /// Takes what the link has received, and judges the node and the deadlines.
+  void receive(base::TimePoint now);
+  /// Ends the calls whose time is over.
+  void expire(base::TimePoint now);
+  /// The result of an attempt to connect.
+  void take_link(base::Result<std::unique_ptr<transport::Client>> link, base::TimePoint now);
+  /// Ends all calls, and the link.
+  void close();
+  [[nodiscard]] Ended take_ended() { return std::exchange(ended_, {}); }
+
+  /// Null while there is none.
+  [[nodiscard]] transport::Client* link() const { return link_.get(); }
+  /// If a link is wanted now: until when it is of use.
+  [[nodiscard]] std::optional<base::TimePoint> dial_deadline(base::TimePoint now) const;
+  /// When send() and receive() have work, unless the link has news before.
+  [[nodiscard]] base::TimePoint next_time(base::TimePoint now) const;
+
+ private:
+  bool write_frame(base::TimePoint now);
+  void prepare_move(base::TimePoint now);
+  void take_answer(SharedCall call, Answer&& answer, base::TimePoint now);
+  void watch_silence(base::TimePoint now);
+  void leave(const std::string& why, base::TimePoint now);
+  void requeue(SharedCall call);
+  void end(SharedCall call, Answer&& answer);
+  [[nodiscard]] bool can_repeat_all_sent() const;
+
+  ExchangeOptions options_;
+  std::unique_ptr<transport::Client> link_;
+  std::uint64_t connections_ = 0;
+  std::uint64_t last_order_ = 0;
+  std::uint64_t last_number_ = 0;
+  std::deque<SharedCall> waiting_;
+  bool is_waiting_sorted_ = true;
+  std::vector<SharedCall> paused_;
+  std::unordered_map<std::uint64_t, SharedCall> sent_;  ///< by the number of their last attempt
+  Ended ended_;
+  base::Bytes frame_;
+  base::TimePoint expire_at_ = base::time_never;
+  base::TimePoint dial_at_{};
+  std::optional<base::Error> dial_error_;
+  base::TimePoint looked_at_{};
+  std::optional<base::TimePoint> probed_at_;
+  std::optional<base::TimePoint> move_until_;  ///< a request wants another node
+};
+
+}  // namespace troupe::clients

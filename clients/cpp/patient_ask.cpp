@@ -1,0 +1,97 @@
+#include "clients/cpp/patient_ask.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include "base/log.hpp"
+#include "clients/cpp/connection.hpp"
+
+namespace troupe::clients {
+
+namespace {
+
+constexpr base::Duration attempt_pause = std::chrono::milliseconds{200};
+/// Enough to store a large part of a batch, and for the longest wait of a subscription.
+constexpr base::Duration attempt_time = std::chrono::seconds{20};
+
+}  // namespace
+
+PatientAsk::PatientAsk(Session session, Request request, std::string failure, bool is_served)
+    : session_(std::move(session)),
+      request_(std::move(request)),
+      failure_(std::move(failure)),
+      is_served_(is_served),
+      since_(session_.connection->clock().now()) {
+  attempt({});
+}
+
+void PatientAsk::attempt(base::Duration delay) {
+  Connection& connection = *session_.connection;
+  const base::Duration left = session_.patience - (connection.clock().now() - since_);
+  Request request = request_;
+  request.delay = delay;
+  request.timeout = connection.has_been_connected()
+                        ? std::max(std::min(attempt_time, left), session_.timeout)
+                        : session_.timeout;
+  call_ = connection.start(std::move(request));
+}
+
+/// How long a request that fails in this way is repeated.
+base::Duration PatientAsk::patience_after(const actors::AskError& error, bool was_sent) const {
+  using enum base::Outcome;
+  using Kind = actors::AskError::Kind;
+  if (session_.connection->is_closed() || !session_.connection->has_been_connected()) {
+    return {};
+  }
+  if (error.kind == Kind::refusal) {
+    const bool may_pass = error.code == base::Errc::unavailable ||
+                          error.code == base::Errc::timed_out || error.code == base::Errc::closed;
+    return may_pass ? session_.patience : base::Duration{};
+  }
+  if (error.kind == Kind::may_have_run && request_.repeat != Repeat::always) {
+    return {};
+  }
+  if (!was_sent) {
+    // A proxy in front of a node that restarts hangs up like a node that refuses the key.
+    const bool is_wrong =
+        error.code == base::Errc::invalid_argument || error.code == base::Errc::limit_exceeded;
+    return is_wrong ? base::Duration{} : session_.patience;
+  }
+  if (error.outcome == refused || error.outcome == undecodable) {
+    return {};
+  }
+  const bool is_doubtful = error.is_exception() || (error.outcome == no_such_actor && !is_served_);
+  return is_doubtful ? std::min(session_.timeout, session_.patience) : session_.patience;
+}
+
+std::optional<base::Bytes> PatientAsk::wait_for_body(base::TimePoint until,
+                                                     const std::stop_token& stop) {
+  Connection& connection = *session_.connection;
+  while (connection.wait(*call_, until, stop)) {
+    Answer& answer = call_->answer;
+    if (!answer.error) {
+      return std::move(answer.body);
+    }
+    actors::AskError error = *answer.error;
+    const base::TimePoint now = connection.clock().now();
+    const base::Duration patience = patience_after(error, !answer.unsent);
+    // A short patience counts from its own first error, which may follow a long break.
+    doubted_since_ = patience < session_.patience ? std::optional{doubted_since_.value_or(now)}
+                                                  : std::nullopt;
+    if (stop.stop_requested() || now - doubted_since_.value_or(since_) >= patience) {
+      if (error.outcome == base::Outcome::no_such_actor && !is_served_) {
+        error.code = base::Errc::version_mismatch;
+        error.reason = "no server knows batches: the cluster is too old, so upgrade its nodes";
+      }
+      throw ClientError{failure_, std::move(error)};
+    }
+    if (now - since_ >= session_.timeout && !std::exchange(has_warned_, true)) {
+      base::log(base::LogLevel::warn, "client", "{}; trying on",
+                ClientError{failure_, error}.what());
+    }
+    attempt(attempt_pause);
+  }
+  return std::nullopt;
+}
+
+}  // namespace troupe::clients

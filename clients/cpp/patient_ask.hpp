@@ -1,0 +1,63 @@
+#pragma once
+
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <utility>
+
+#include "clients/cpp/call.hpp"
+#include "clients/cpp/client_error.hpp"
+#include "clients/cpp/client_options.hpp"
+
+namespace troupe::clients {
+
+/// A request to a service of the cluster that is repeated through breaks and restarts, for the
+/// session's patience. A cluster that has never answered gets only the session's timeout, because
+/// its address may be wrong.
+///
+/// Not thread-safe.
+class PatientAsk {
+ public:
+  /// Sends the request. `failure` begins the text of an error: "the batch 'a' cannot be read".
+  /// `is_served`: the receiver has answered before, so the cluster is not too old for it.
+  PatientAsk(Session session, Request request, std::string failure, bool is_served = true);
+
+  /// Blocks. Returns the reply, or nothing at `until`. Throws ClientError for a final error, at the
+  /// end of the patience, and after a stop.
+  template <class Reply>
+  [[nodiscard]] std::optional<Reply> wait(base::TimePoint until, const std::stop_token& stop = {}) {
+    const std::optional<base::Bytes> body = wait_for_body(until, stop);
+    if (!body) {
+      return std::nullopt;
+    }
+    auto reply = read_value<Reply>(*body);
+    if (!reply.ok()) {
+      throw ClientError{failure_, reply.error()};
+    }
+    return std::move(*reply);
+  }
+  template <class Reply>
+  [[nodiscard]] Reply get() {
+    for (;;) {
+      if (std::optional<Reply> reply = wait<Reply>(base::time_never)) {
+        return std::move(*reply);
+      }
+    }
+  }
+
+ private:
+  std::optional<base::Bytes> wait_for_body(base::TimePoint until, const std::stop_token& stop);
+  void attempt(base::Duration delay);
+  [[nodiscard]] base::Duration patience_after(const actors::AskError& error, bool was_sent) const;
+
+  Session session_;
+  Request request_;
+  std::string failure_;
+  bool is_served_;
+  base::TimePoint since_;
+  std::optional<base::TimePoint> doubted_since_;
+  bool has_warned_ = false;
+  SharedCall call_;
+};
+
+}  // namespace troupe::clients

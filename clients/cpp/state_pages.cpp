@@ -1,0 +1,49 @@
+#include "clients/cpp/state_pages.hpp"
+
+#include <utility>
+
+#include "base/log.hpp"
+#include "clients/cpp/patient_ask.hpp"
+
+namespace troupe::clients {
+
+StatePages::StatePages(Session session, std::string_view pattern, std::string after)
+    : session_(std::move(session)),
+      failure_("cannot read the states of '" + std::string{pattern} + "'"),
+      prefix_(pattern.substr(0, pattern.find('*'))),
+      page_{.states = {}, .next = std::move(after)} {
+  if (prefix_.size() + 1 != pattern.size()) {
+    throw ClientError{failure_, base::Errc::invalid_argument,
+                      "a pattern ends in its only *, such as account/*"};
+  }
+}
+
+std::optional<node::control::StateRow> StatePages::next() {
+  while (taken_ == page_.states.size()) {
+    if (is_last_) {
+      return std::nullopt;
+    }
+    const node::control::States request{
+        .prefix = prefix_, .count_max = 1'000, .after = page_.next, .with_fields = true};
+    page_ = PatientAsk{session_, request_of(node::control::actor_name, request, {}, Repeat::always),
+                       failure_}
+                .get<node::control::StatesReply>();
+    taken_ = 0;
+    is_last_ = page_.next.empty();
+  }
+  node::control::StateRow& row = page_.states[taken_++];
+  if (row.fields.empty() && row.damage.empty()) {
+    throw ClientError{failure_, base::Errc::version_mismatch, "the node is too old; upgrade it"};
+  }
+  return std::move(row);
+}
+
+void StatePages::report(const std::string& name, const std::string& problem) {
+  if (!std::exchange(has_reported_, true)) {
+    base::log(base::LogLevel::warn, "client",
+              "the state of '{}' cannot be read: {}; see `problem` in each row of this scan", name,
+              problem);
+  }
+}
+
+}  // namespace troupe::clients

@@ -1,0 +1,74 @@
+#include "clients/cpp/topic_link.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/log.hpp"
+#include "clients/cpp/connection.hpp"
+#include "clients/cpp/patient_ask.hpp"
+#include "node/control_protocol.hpp"
+#include "node/watch_protocol.hpp"
+
+namespace troupe::clients {
+
+namespace {
+
+constexpr std::uint32_t listen_wait_ms = 10'000;
+
+void give_heard(const node::control::ListenReply& reply, const TopicAddress& to,
+                const TopicCallbacks& callbacks, const std::stop_token& stop) {
+  if (reply.missed != 0) {
+    const auto count = static_cast<std::uint64_t>(std::max<std::int64_t>(reply.missed, 0));
+    call_back([&] { callbacks.miss(count); });
+  }
+  // A node whose program lacks the type knows only its number.
+  const std::string number = "#" + std::to_string(base::fnv1a(to.message));
+  for (const node::control::HeardMessage& heard : reply.messages) {
+    if (stop.stop_requested() || (heard.message != to.message && heard.message != number)) {
+      continue;
+    }
+    call_back([&] {
+      if (const auto taken = callbacks.take(heard.body); !taken.ok()) {
+        base::log(base::LogLevel::warn, "client", "a {} of the topic '{}' cannot be read: {}",
+                  to.message, to.topic, taken.error().context);
+        callbacks.miss(1);
+      }
+    });
+  }
+}
+
+}  // namespace
+
+void publish_to(const Session& session, const TopicAddress& to, base::Bytes body) {
+  const Answer answer = session.connection->ask(
+      request_of(node::control::actor_name,
+                 node::control::Publish{to.topic, to.message, std::move(body)}, session.timeout,
+                 Repeat::if_not_run));
+  if (answer.error) {
+    throw ClientError{"cannot publish to '" + to.topic + "'", *answer.error};
+  }
+}
+
+ClientSubscription listen_to(Session session, const TopicAddress& to, TopicCallbacks callbacks) {
+  using node::control::ListenReply;
+  const auto listen = [to](const Session& with, const std::string& after) {
+    const node::control::Listen request{to.topic, after, listen_wait_ms};
+    return PatientAsk{with, request_of(node::control::actor_name, request, {}, Repeat::always),
+                      "cannot listen to '" + to.topic + "'"};
+  };
+  session.patience = session.timeout;
+  std::string first = listen(session, {}).get<ListenReply>().next;
+  // Nobody waits for a subscription, so an end after a long break would go unnoticed.
+  session.patience = base::Duration::max();
+  return ClientSubscription{[listen, session, to, callbacks = std::move(callbacks),
+                             after = std::move(first)](const std::stop_token& stop) mutable {
+    while (!stop.stop_requested()) {
+      if (const auto reply = listen(session, after).wait<ListenReply>(base::time_never, stop)) {
+        after = reply->next;
+        give_heard(*reply, to, callbacks, stop);
+      }
+    }
+  }};
+}
+
+}  // namespace troupe::clients
