@@ -6,9 +6,11 @@ import asyncio
 import itertools
 import time
 from collections import deque
+from collections.abc import AsyncIterable, AsyncIterator, Iterable
+from datetime import timedelta
 from typing import Any
 
-from troupe import protocol
+from troupe import batches, protocol
 from troupe.arguments import check_message, deadline_after
 from troupe.async_worker import AsyncWorker
 from troupe.errors import (
@@ -22,6 +24,9 @@ from troupe.errors import (
 from troupe.exchange import Exchange, Request
 from troupe.schemas import Schemas
 from troupe.servers import Servers
+from troupe.states import StateScan, StoredState
+from troupe.steps import REQUEST_S, Ask, AsyncRunner
+from troupe.submission import Submission, terms_of
 from troupe.topics import Subscription
 from troupe.work_plan import WorkPlan
 
@@ -47,6 +52,15 @@ class AsyncClient:
         self._schemas = Schemas()
         self._numbers = itertools.count(1)
         self._exchange: Exchange | None = None
+        # Batches and scans have a connection of their own. So their large parts delay no ask, and
+        # they can leave a node that is too old without failing one.
+        self._bulk_exchange: Exchange | None = None
+        self._closings = 0
+        self._runner = AsyncRunner(
+            self._take_step,
+            lambda: self._bulk_exchange_of_loop().next_server(),
+            lambda: self._closings,
+        )
         # Requests that wait for a description, by the first part of the name. So one description
         # serves all names of a pattern, and other kinds do not wait for it.
         self._held: dict[str, deque[tuple[Request, str, str, Any, asyncio.Handle]]] = {}
@@ -87,6 +101,46 @@ class AsyncClient:
         """Sends a message to the subscribers of a topic. Its fields are not checked."""
         await self._control("Publish", protocol.publication(topic, message, fields), timeout)
 
+    async def submit(
+        self,
+        pool: str,
+        message: str,
+        jobs: Iterable[dict[str, Any]] | AsyncIterable[dict[str, Any]] | dict[str, Any],
+        *,
+        id: str | None = None,
+        attempts: int = 0,
+        backoff: float | timedelta = 1,
+        timeout: float | timedelta = 0,
+        priority: int = 0,
+        key: str = "",
+        retention: float | timedelta = 24 * 3600,
+    ) -> batches.AsyncBatch:
+        """Like `Client.submit`. The jobs may also come from an asynchronous iterable."""
+        terms = terms_of(attempts, backoff, timeout, priority, key, retention)
+        submission = Submission(pool, message, id, terms, self._schemas if self._check else None)
+        await self._runner.run(submission.begin())
+        if isinstance(jobs, AsyncIterable):
+            async for fields in jobs:
+                if submission.add(fields):
+                    await self._runner.run(submission.send_part())
+        else:
+            for fields in [jobs] if isinstance(jobs, dict) else jobs:
+                if submission.add(fields):
+                    await self._runner.run(submission.send_part())
+        return batches.AsyncBatch(self._runner, await self._runner.run(submission.finish()))
+
+    async def batch(self, id: str, position: int = 0) -> batches.AsyncBatch:
+        """See `Client.batch`."""
+        status = await self._runner.run(batches.find(id, position))
+        return batches.AsyncBatch(self._runner, status, position)
+
+    async def states(self, pattern: str) -> AsyncIterator[StoredState]:
+        """Like `Client.states`, for `async for`."""
+        scan = StateScan(pattern)
+        while not scan.is_over:
+            for state in await self._runner.run(scan.read_page()):
+                yield state
+
     async def work(self, name: str, **handlers: Any) -> None:
         """Like `Client.work`. Handlers that are not `async` run in threads.
 
@@ -102,17 +156,34 @@ class AsyncClient:
     async def close(self) -> None:
         """Ends the connection and fails the open asks. The next call opens another one."""
         exchange, self._exchange = self._exchange_of_loop(), None
+        bulk_exchange, self._bulk_exchange = self._bulk_exchange_of_loop(), None
+        self._closings += 1
         for task in self._checks:
             task.cancel()
         for request, *_ in itertools.chain(*self._held.values()):
             request.fail(NotRun("the client was closed"))
         await exchange.close()
+        await bulk_exchange.close()
 
     def _exchange_of_loop(self) -> Exchange:
         if self._exchange is None or self._exchange.loop is not asyncio.get_running_loop():
             self._exchange = Exchange(self._servers)
             self._held, self._checks = {}, set()
         return self._exchange
+
+    def _bulk_exchange_of_loop(self) -> Exchange:
+        loop = asyncio.get_running_loop()
+        if self._bulk_exchange is None or self._bulk_exchange.loop is not loop:
+            self._bulk_exchange = Exchange(self._servers.copy())
+        return self._bulk_exchange
+
+    def _take_step(self, ask: Ask) -> asyncio.Future[Any]:
+        exchange = self._bulk_exchange_of_loop()
+        number, deadline = next(self._numbers), deadline_after(REQUEST_S)
+        records = protocol.request(number, *ask, int(deadline * 1e6))
+        request = Request(number, records, deadline, exchange.loop.create_future())
+        exchange.submit(request)
+        return request.answer
 
     def _control(self, message: str, fields: Any, timeout: float) -> asyncio.Future[Any]:
         return self._begin(protocol.REQUEST, protocol.CONTROL, message, fields, timeout, False)

@@ -78,6 +78,12 @@ class BlockingExchange:
                 if time.monotonic() >= deadline or gives_up():
                     raise MayHaveRun("no answer came in time")
 
+    def next_server(self) -> int:
+        """Leaves the present node. Returns the number of servers."""
+        count = self._servers.pass_over(self._connection)
+        self.close()
+        return count
+
     def close(self) -> None:
         self._notice_fork()
         if self._connection is not None:

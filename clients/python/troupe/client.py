@@ -1,14 +1,22 @@
 """A connection to a cluster."""
+from __future__ import annotations
+
 import asyncio
 import time
+from collections.abc import Iterable, Iterator
+from datetime import timedelta
+from typing import Any
 
-from troupe import protocol, topics
+from troupe import batches, protocol, topics
 from troupe.arguments import check_message, deadline_after
 from troupe.async_worker import AsyncWorker
 from troupe.blocking_exchange import BlockingExchange
 from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
 from troupe.schemas import Schemas
 from troupe.servers import Servers
+from troupe.states import StateScan, StoredState
+from troupe.steps import REQUEST_S, Ask, Runner
+from troupe.submission import Submission, terms_of
 from troupe.work_plan import WorkPlan
 from troupe.worker import Worker
 
@@ -28,6 +36,7 @@ class Client:
         self._servers = Servers(servers, cluster, keys)
         self._schemas = Schemas() if check else None
         self._exchange = BlockingExchange(self._servers)
+        self._runner = Runner(self._take_step, self._exchange.next_server)
         self._is_work_finished = False
         self._exchange.connect(float("inf"))
 
@@ -60,6 +69,50 @@ class Client:
     def publish(self, topic, message, fields=None, timeout=5):
         """Sends a message to the subscribers of a topic. Its fields are not checked."""
         self._control("Publish", protocol.publication(topic, message, fields), timeout)
+
+    def submit(
+        self,
+        pool: str,
+        message: str,
+        jobs: Iterable[dict[str, Any]] | dict[str, Any],
+        *,
+        id: str | None = None,
+        attempts: int = 0,
+        backoff: float | timedelta = 1,
+        timeout: float | timedelta = 0,
+        priority: int = 0,
+        key: str = "",
+        retention: float | timedelta = 24 * 3600,
+    ) -> batches.Batch:
+        """Gives a batch of jobs to a pool, and returns when all are stored.
+
+            for done in cluster.submit("squares", "Square", ({"number": n} for n in range(1000))):
+                print(done.index, done.reply if done.ok else done.why)
+
+        Each dictionary has the fields of one job. They are taken and sent in parts, and their jobs
+        begin at once. With an `id` the call can be repeated, also after a break in the middle.
+
+        The other options are those of `deliver`: `timeout` is for each attempt, and 0 means no
+        limit, as it does for `attempts`. The batch stays for `retention` after its last job. Times
+        are seconds or timedeltas.
+        """
+        terms = terms_of(attempts, backoff, timeout, priority, key, retention)
+        submission = Submission(pool, message, id, terms, self._schemas)
+        self._runner.run(submission.begin())
+        for fields in [jobs] if isinstance(jobs, dict) else jobs:
+            if submission.add(fields):
+                self._runner.run(submission.send_part())
+        return batches.Batch(self._runner, self._runner.run(submission.finish()))
+
+    def batch(self, id: str, position: int = 0) -> batches.Batch:
+        """A batch that any program has submitted. Raises Refused if there is none."""
+        return batches.Batch(self._runner, self._runner.run(batches.find(id, position)), position)
+
+    def states(self, pattern: str) -> Iterator[StoredState]:
+        """The stored states of a pattern such as "account/*", sorted by name. No actor wakes."""
+        scan = StateScan(pattern)
+        while not scan.is_over:
+            yield from self._runner.run(scan.read_page())
 
     def work(self, name, **handlers):
         """Handles the messages to a name, until SIGTERM or `finish_work`.
@@ -105,6 +158,9 @@ class Client:
 
     def _control(self, message, fields, timeout):
         return self._exchange.control(message, fields, timeout)
+
+    def _take_step(self, ask: Ask) -> Any:
+        return self._exchange.request(protocol.REQUEST, *ask, deadline_after(REQUEST_S))
 
     def _checked_request(self, kind, actor, message, fields, timeout):
         check_message(actor, message, fields)

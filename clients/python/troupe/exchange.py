@@ -47,6 +47,12 @@ class Exchange:
             self.loop.call_soon(self._advance)
         self._waiting.append(request)
 
+    def next_server(self) -> int:
+        """Leaves the present node, and fails written requests. Returns the number of servers."""
+        count = self._servers.pass_over(self._connection)
+        self._leave("the client went to another node")
+        return count
+
     async def close(self) -> None:
         self._leave("the client was closed")
         self._fail_waiting(NotRun, "the client was closed")

@@ -122,9 +122,9 @@ def split(records):
     receiver_bytes = 4 + int.from_bytes(records[1:4], "little")
     receiver, rest = records[:receiver_bytes], records[receiver_bytes:]
     frames = []
-    while rest:
-        part, rest = rest[:CHUNK_BYTES], rest[CHUNK_BYTES:]
-        frames.append(receiver + record(CHUNK, struct.pack("<I", len(rest)) + part))
+    for at in range(0, len(rest), CHUNK_BYTES):
+        part = rest[at:at + CHUNK_BYTES]
+        frames.append(receiver + record(CHUNK, struct.pack("<I", len(rest) - at - len(part)) + part))
     return frames
 
 
@@ -191,7 +191,7 @@ class Parts:
     """Puts large records together."""
 
     def __init__(self):
-        self._parts = b""
+        self._parts = []
 
     def take(self, records):
         """The whole records among those of a frame, and those that are complete with it."""
@@ -200,10 +200,10 @@ class Parts:
             if kind != CHUNK:
                 whole.append((kind, content))
                 continue
-            self._parts += content[4:]
+            self._parts.append(content[4:])
             if content[:4] == bytes(4):
-                whole += read_records(self._parts)
-                self._parts = b""
+                whole += read_records(b"".join(self._parts))
+                self._parts = []
         return whole
 
 

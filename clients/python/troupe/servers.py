@@ -78,5 +78,11 @@ class Servers:
             self._try_last(connection.server)
         return reason
 
+    def pass_over(self, connection: Connection | None) -> int:
+        """The next dial prefers the other servers. Returns the number of all."""
+        if connection:
+            self._try_last(connection.server)
+        return len(self._addresses)
+
     def _try_last(self, address: str) -> None:
         self._addresses.sort(key=address.__eq__)

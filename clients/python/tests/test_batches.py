@@ -1,0 +1,266 @@
+"""Batches and the scan of states, with real nodes."""
+
+import asyncio
+import hashlib
+import itertools
+import os
+import subprocess
+import tempfile
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from unittest.mock import patch
+
+import troupe
+from test_client import BIN, Node, own_address
+from test_worker import LONG_S, eventually
+from troupe import states, steps, submission
+
+
+def numbers(count):
+    return ({"number": number} for number in range(count))
+
+
+class WithNode(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.address = own_address().replace("17400", "17440")
+        cls.node = Node(cls.folder, cls.address)
+        cls.addClassCleanup(lambda: cls.node.kill())
+
+    def setUp(self):
+        self.name = self._testMethodName
+        self.cluster = self.enterContext(troupe.Client(self.address))
+        self.enterContext(patch.object(submission, "PART_MESSAGES", 40))
+
+    def work(self, **handlers):
+        worker = troupe.Client(self.address)
+        ended = self.enterContext(ThreadPoolExecutor(1)).submit(worker.work, self.name, **handlers)
+        self.addCleanup(ended.result, LONG_S)
+        self.addCleanup(worker.finish_work)
+
+        def is_there():
+            names = self.cluster.ask("system/control", "List", timeout=LONG_S)["names"]
+            return self.name in [row["name"] for row in names]
+
+        eventually(is_there)
+
+    def assert_squares(self, results, count):
+        self.assertEqual([done.position for done in results], list(range(count)))
+        replies = {done.index: done.reply for done in results}
+        self.assertEqual(replies, {number: number**2 for number in range(count)})
+
+
+class BatchTest(WithNode):
+    def test_another_client_goes_on_from_a_position(self):
+        batch = self.cluster.submit("squares", "Square", numbers(100), attempts=3)
+        first = list(itertools.islice(batch, 30))
+        with troupe.Client(self.address) as other:
+            self.assert_squares(first + list(other.batch(batch.id, batch.position)), 100)
+        self.assertEqual(batch.progress(), troupe.BatchProgress(100, 100, 0, 0, True, False, ""))
+        with self.assertRaisesRegex(troupe.Refused, "no batch 'never'"):
+            self.cluster.batch("never")
+
+    def test_takes_one_job_or_none(self):
+        self.assertEqual(list(self.cluster.submit("squares", "Square", [])), [])
+        (done,) = self.cluster.submit("squares", "Square", {"number": 2**40})
+        self.assertEqual((done.ok, done.reason, done.code), (False, "refused", "refused"))
+        self.assertIn("64 bits", done.why)
+
+    def test_a_broken_submission_is_repeated_by_its_id(self):
+        broken = itertools.chain(numbers(90), [{"number": "x"}])
+        with self.assertRaisesRegex(troupe.Mistyped, r"message 90: .* has the first \d+ messages"):
+            self.cluster.submit("squares", "Square", broken, id=self.name)
+        self.assertFalse(self.cluster.batch(self.name).progress().is_closed)
+        for _ in range(2):
+            batch = self.cluster.submit("squares", "Square", numbers(100), id=self.name)
+            self.assert_squares(list(batch), 100)
+        with self.assertRaisesRegex(troupe.Refused, "other messages"):
+            self.cluster.submit("squares", "Square", {"number": 5}, id=self.name)
+
+    def test_explains_bad_input_and_stores_nothing(self):
+        for *arguments, options, error, text in (
+            ("sqares", "Square", [], {}, troupe.NotRun, "start its workers"),
+            ("squares", "Sqare", [], {}, troupe.Mistyped, "did you mean 'Square'"),
+            ("squares", "Square", {"numbr": 1}, {}, troupe.Mistyped, "did you mean 'number'"),
+            ("counter/a", "Increment", [], {}, troupe.Mistyped, "not idempotent"),
+            ("squares", "Square", [1, 2], {}, TypeError, "a dictionary"),
+            ("echo", "Say", {"text": "x" * 2**24}, {}, ValueError, "path or URL"),
+            ("squares", "Square", [], {"priority": 128}, ValueError, "-128 to 127"),
+            ("squares", "Square", [], {"timeout": -1}, ValueError, "negative"),
+            ("squares", "Square", [], {"retention": 0}, troupe.Refused, "from 1 s"),
+            ("squares", "Square", [], {"id": "x" * 243}, ValueError, "242 bytes"),
+        ):
+            with self.subTest(text), self.assertRaisesRegex(error, text):
+                self.cluster.submit(*arguments, **{"id": self.name, **options})
+        self.assertRaises(troupe.Refused, self.cluster.batch, self.name)
+
+    def test_cancels_and_retries(self):
+        is_mended = threading.Event()
+
+        def step(fields, job):
+            if fields["number"] == 0 and not is_mended.is_set():
+                job.wait(LONG_S)
+            return [job.key, fields["number"]]
+
+        self.work(Step=step)
+        batch = self.cluster.submit(self.name, "Step", numbers(5), key="k")
+        eventually(lambda: batch.progress().running)
+        self.assertTrue(batch.cancel().is_cancelled)
+        eventually(lambda: batch.progress().is_over)
+        self.assertEqual(next(batch).reason, "cancelled")
+        is_mended.set()
+        batch.retry()
+        self.assertEqual(sorted(done.reply for done in batch), [["k", n] for n in range(5)])
+
+    def test_workers_take_and_answer_the_largest_values(self):
+        self.work(Echo=lambda fields: fields, Grow=lambda _: bytes(2**24))
+        job = {"data": os.urandom(submission.VALUE_BYTES_MAX - 11)}
+        (done,) = self.cluster.submit(self.name, "Echo", job, key="k" * 1024, attempts=1)
+        self.assertEqual((done.reason, done.why), ("", ""))
+        self.assertEqual(*(hashlib.sha256(one["data"]).digest() for one in (job, done.reply)))
+        with patch("traceback.print_exc"):
+            (done,) = self.cluster.submit(self.name, "Grow", {})
+        self.assertEqual(done.reason, "too_large")
+
+    def test_outlives_kills_of_the_cluster_while_it_submits_and_reads(self):
+        may_finish = threading.Event()
+
+        def square(fields):
+            if fields["number"] >= 150:
+                may_finish.wait(LONG_S)
+            return fields["number"] ** 2
+
+        def kill_and_start_later():
+            self.node.kill()
+            return starts.submit(
+                lambda: setattr(type(self), "node", Node(self.folder, self.address))
+            )
+
+        def jobs():
+            yield from numbers(100)
+            started = kill_and_start_later()
+            yield from itertools.islice(numbers(200), 100, None)
+            started.result()
+
+        self.work(Square=square)
+        self.addCleanup(may_finish.set)
+        with ThreadPoolExecutor(1) as starts:
+            batch = self.cluster.submit(self.name, "Square", jobs())
+            results = [next(batch)]
+            kill_and_start_later()
+            may_finish.set()
+            results += batch
+        self.assert_squares(results, 200)
+
+    def test_scans_states_in_pages_and_wakes_nobody(self):
+        for number in range(7):
+            self.cluster.ask(f"counter/scan{number}", "Increment", {"by": number + 1}, LONG_S)
+        self.cluster.ask("system/control", "Stop", {"name": "counter/scan0"}, LONG_S)
+        with patch.object(states, "PAGE_STATES", 3):
+            found = list(self.cluster.states("counter/scan*"))
+        wanted = [troupe.StoredState(f"counter/scan{n}", {"count": n + 1}) for n in range(7)]
+        self.assertEqual(found, wanted)
+        where = self.cluster.ask("system/control", "Describe", {"name": "counter/scan0"})["where"]
+        self.assertNotEqual(where["state"], "running")
+        with self.assertRaisesRegex(ValueError, r"account/\*"):
+            next(self.cluster.states("counter"))
+
+
+class AsyncBatchTest(WithNode):
+    def run_with_client(self, test):
+        async def main():
+            async with troupe.AsyncClient(self.address) as cluster:
+                await test(cluster)
+
+        asyncio.run(main())
+
+    def test_has_the_same_calls(self):
+        async def jobs():
+            for fields in numbers(100):
+                yield fields
+
+        async def test(cluster):
+            batch = await cluster.submit("squares", "Square", jobs(), id=self.name)
+            await cluster.submit("squares", "Square", numbers(100), id=self.name)
+            first = [await anext(batch) for _ in range(10)]
+            rest = await cluster.batch(self.name, batch.position)
+            self.assert_squares(first + [done async for done in rest], 100)
+            for order in (batch.progress, batch.cancel, batch.retry):
+                self.assertEqual((await order()).replied, 100)
+            await cluster.ask("counter/a", "Increment", timeout=LONG_S)
+            self.assertEqual([one.name async for one in cluster.states("counter/*")], ["counter/a"])
+
+        self.run_with_client(test)
+
+    def test_a_wait_ends_by_cancelling_and_closing_and_loses_nothing(self):
+        may_end = threading.Event()
+        self.work(Wait=lambda _: may_end.wait(LONG_S))
+        self.addCleanup(may_end.set)
+
+        async def test(cluster):
+            batch = await cluster.submit(self.name, "Wait", {})
+            with self.assertRaises(TimeoutError):
+                await asyncio.wait_for(anext(batch), 0.05)
+            waiting = asyncio.ensure_future(anext(batch))
+            await asyncio.sleep(0)
+            await cluster.close()
+            with self.assertRaisesRegex(troupe.TroupeError, "closed"):
+                await waiting
+            may_end.set()
+            self.assertEqual([done.reply async for done in batch], [True])
+
+        self.run_with_client(test)
+
+
+class KeysTest(unittest.TestCase):
+    def test_the_patterns_of_a_key_hold_for_batches(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        keys = f"{folder}/keys"
+        for words in (["init"], ["add", "shop", "operate", "squares:Square"]):
+            line = [f"{BIN}/troupe", "--keys", keys, "keys", *words]
+            subprocess.run(line, check=True, capture_output=True)
+        address = own_address().replace("17400", "17441")
+        self.addCleanup(Node(folder, address, keys).kill)
+        with troupe.Client(address, keys=keys) as admin:
+            admin.submit("echo", "Say", {"text": "secret"}, id="other")
+        with troupe.Client(address, keys=f"{keys}/shop.key") as shop:
+            shop.submit("squares", "Square", {"number": 3}, id="own")
+            self.assertEqual([done.reply for done in shop.batch("own")], [9])
+            with self.assertRaisesRegex(troupe.NotRun, "limited to"):
+                next(shop.batch("other"))
+
+
+class RepeatingTest(unittest.TestCase):
+    def outcome(self, answers, **options):
+        """The reply or the error, and how often the client went to the next of two servers."""
+        left = []
+
+        def ask(_):
+            if isinstance(answer := answers.pop(0), Exception):
+                raise answer
+            return answer
+
+        def next_server():
+            left.append(True)
+            return 2
+
+        with patch.object(steps, "RETRY_S", 0):
+            call = steps.repeated(steps.Ask("system/batch/a", "ShowBatch", {}), **options)
+            try:
+                return steps.Runner(ask, next_server).run(call), len(left)
+            except troupe.TroupeError as error:
+                return f"{type(error).__name__}: {error}", len(left)
+
+    def test_tries_each_server_before_it_calls_the_cluster_too_old(self):
+        old = troupe.NotRun("no such actor")
+        old.outcome = "no_such_actor"
+        self.assertEqual(self.outcome([old, "reply"]), ("reply", 1))
+        self.assertIn("too old", self.outcome([old, old, "reply"])[0])
+
+    def test_repeats_only_what_is_safe_and_while_it_has_patience(self):
+        lost, away = troupe.MayHaveRun("lost"), troupe.NotConnected("away")
+        self.assertEqual(self.outcome([lost, away, "reply"])[0], "reply")
+        self.assertEqual(self.outcome([away, lost, 1], may_run_twice=False)[0], "MayHaveRun: lost")
+        self.assertEqual(self.outcome([away, "reply"], patience=0)[0], "NotConnected: away")
