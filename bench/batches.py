@@ -1,0 +1,98 @@
+#!/usr/bin/python3 -B
+"""batches.py RAY [BIN] [COUNT]: a stored batch of Troupe, and tasks of Ray, in turn.
+
+RAY is a folder with Ray's Python:
+
+    micromamba create -y -p RAY --override-channels -c conda-forge ray-core
+
+A task squares a number, and has three attempts. A client in Python submits all, and then takes all
+results. Troupe syncs jobs and results to a folder, and has four workers. Ray stores nothing, and
+gets the number of workers with which it is fastest.
+"""
+
+import contextlib
+import importlib
+import os
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+from processes import await_port, free_port, running
+
+ROOT = Path(__file__).resolve().parents[1]
+sys.path.insert(0, f"{ROOT}/clients/python")
+troupe = importlib.import_module("troupe")
+
+WORKERS = 4
+ROUNDS = 3
+WORKER = """import sys, troupe
+troupe.Client(sys.argv[1]).work("python-squares", Square=lambda job: job["number"] ** 2)"""
+
+
+def ray_rate(folder: str, workers: int, count: int) -> float:
+    line = [f"{folder}/bin/python", f"{ROOT}/bench/peers/ray_tasks.py", str(workers), str(count)]
+    return float(subprocess.check_output(line, timeout=600).splitlines()[-1])
+
+
+def batch_rate(address: str, pool: str, count: int) -> float:
+    with troupe.Client(address) as cluster:
+        began = time.monotonic()
+        jobs = ({"number": number} for number in range(count))
+        results = list(cluster.submit(pool, "Square", jobs, attempts=3))
+        seconds = time.monotonic() - began
+    if sorted((done.index, done.reply) for done in results) != [(n, n * n) for n in range(count)]:
+        sys.exit("a result of Troupe is wrong")
+    return count / seconds
+
+
+def await_pool(address: str, pool: str) -> None:
+    with troupe.Client(address) as cluster:
+        for _ in range(600):
+            with contextlib.suppress(troupe.TroupeError):
+                cluster.ask(pool, "Square", {"number": 1})
+                return
+            time.sleep(0.05)
+    sys.exit(f"the pool {pool} does not answer")
+
+
+def troupe_rate(programs: str, pool: str, count: int) -> float:
+    port = free_port()
+    address = f"tcp://127.0.0.1:{port}"
+    with contextlib.ExitStack() as stack:
+        flags = ["--listen", address, "--store", stack.enter_context(tempfile.TemporaryDirectory())]
+        stack.enter_context(running(f"{programs}/trouped", *flags, "--log-level", "error"))
+        await_port(port)
+        for _ in range(WORKERS if pool == "python-squares" else 0):
+            stack.enter_context(running(sys.executable, "-c", WORKER, address))
+        await_pool(address, pool)
+        batch_rate(address, pool, count // 10)  # to warm up
+        rate = batch_rate(address, pool, count)
+    return rate
+
+
+def main(ray: str, programs: str = "build/release/bin", count: str = "20000") -> None:
+    os.environ["PYTHONPATH"] = f"{ROOT}/clients/python"
+    os.environ["PYTHONDONTWRITEBYTECODE"] = "1"
+    tasks = int(count)
+    choices = {1, 2, WORKERS, len(os.sched_getaffinity(0))}
+    best = max(choices, key=lambda workers: ray_rate(ray, workers, tasks // 2))
+    rounds = [
+        [
+            ray_rate(ray, best, tasks),
+            troupe_rate(programs, "squares", tasks),
+            troupe_rate(programs, "python-squares", tasks),
+        ]
+        for _ in range(ROUNDS)
+    ]
+    rates = [statistics.median(column) for column in zip(*rounds, strict=True)]
+    names = [f"Ray (workers: {best})", "C++ (gate: 10)", "Python (gate: 3)"]
+    for name, rate in zip(names, rates, strict=True):
+        print(f"{name:18}{rate:8.0f} tasks/s {rate / rates[0]:6.1f} times")
+
+
+if len(sys.argv) < 2:
+    sys.exit(__doc__)
+main(*sys.argv[1:])
