@@ -1,5 +1,5 @@
-// bench-client [ASKS]: the asks of a troupe::Client against those of a member, in turn. Both ask the
-// same actor in another process, from a plain thread. The member also asks from an actor.
+// bench-client [ASKS]: the asks of a troupe::Client against those of a member, in turn. Both ask
+// the same actor in another process, from a plain thread. The member also asks from an actor.
 
 #include <fmt/format.h>
 #include <sys/prctl.h>
@@ -109,10 +109,10 @@ void compare(troupe::Node& member, const troupe::Client& client, Load load) {
     std::ranges::sort(rates[way]);
     return rates[way][rounds / 2];
   };
-  fmt::print("{:4} open: client {:8.0f}/s, member's thread {:8.0f}/s ({:.2f}), its actor {:8.0f}/s "
-             "({:.2f})\n",
-             load.open_max, median(0), median(1), median(0) / median(1), median(2),
-             median(0) / median(2));
+  fmt::print(
+      "{:4} open: client {:8.0f}/s, member's thread {:8.0f}/s ({:.2f}), its actor {:8.0f}/s "
+      "({:.2f})\n",
+      load.open_max, median(0), median(1), median(0) / median(1), median(2), median(0) / median(2));
 }
 
 }  // namespace

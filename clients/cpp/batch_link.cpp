@@ -39,8 +39,8 @@ BatchLink::BatchLink(Session session, const BatchStatus& status, std::uint64_t p
 std::shared_ptr<BatchLink> BatchLink::find(const Session& session, const std::string& id,
                                            std::string_view message, std::uint64_t position) {
   const std::string failure = batch_failure(id, "follow");
-  const auto status =
-      PatientAsk{session, batch_request(id, control::ShowBatch{}), failure, false}.get<BatchStatus>();
+  const auto status = PatientAsk{session, batch_request(id, control::ShowBatch{}), failure, false}
+                          .get<BatchStatus>();
   if (status.message != message) {
     throw ClientError{failure, base::Errc::invalid_argument,
                       fmt::format("its messages are {}, not {}", status.message, message)};
@@ -64,7 +64,8 @@ std::optional<control::BatchResult> BatchLink::next(base::Duration timeout,
       std::unique_ptr<PatientAsk> reading = std::move(reading_);
       if (!reading) {
         retries_before_page_ = retries_;
-        const control::ReadBatch read{.to = to_, .message = message_, .from = page_.next, .waits = true};
+        const control::ReadBatch read{
+            .to = to_, .message = message_, .from = page_.next, .waits = true};
         reading = std::make_unique<PatientAsk>(session_, batch_request(id_, read),
                                                batch_failure(id_, "read"));
       }
@@ -94,7 +95,8 @@ BatchStatus BatchLink::cancel() const {
 
 BatchStatus BatchLink::retry() {
   auto status =
-      PatientAsk{session_, batch_request(id_, control::RetryBatch{to_, message_}, Repeat::if_not_run),
+      PatientAsk{session_,
+                 batch_request(id_, control::RetryBatch{to_, message_}, Repeat::if_not_run),
                  batch_failure(id_, "retry")}
           .get<BatchStatus>();
   ++retries_;

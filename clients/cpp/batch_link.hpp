@@ -46,7 +46,8 @@ class BatchLink {
  public:
   BatchLink(Session session, const BatchStatus& status, std::uint64_t position);
   /// Blocks. Refuses a batch whose messages have another name than `message`.
-  [[nodiscard]] static std::shared_ptr<BatchLink> find(const Session& session, const std::string& id,
+  [[nodiscard]] static std::shared_ptr<BatchLink> find(const Session& session,
+                                                       const std::string& id,
                                                        std::string_view message,
                                                        std::uint64_t position);
 

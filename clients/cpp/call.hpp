@@ -9,7 +9,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "actors/request/ask_error.hpp"
 #include "base/bytes.hpp"
@@ -35,10 +34,10 @@ struct Request {
 };
 
 template <base::Message M>
-[[nodiscard]] Request request_of(std::string target, const M& message, base::Duration timeout,
-                                 Repeat repeat) {
+[[nodiscard]] Request request_of(const std::string& target, const M& message,
+                                 base::Duration timeout, Repeat repeat) {
   constexpr std::uint32_t type = base::fnv1a(M::troupe_message_name());
-  return {.target = std::move(target),
+  return {.target = target,
           .type = type,
           .body = base::to_wire_by_name(message),
           .timeout = timeout,

@@ -14,7 +14,7 @@ void CallbackThreads::post(std::vector<std::function<void()>> callbacks) {
       std::ranges::move(callbacks, std::back_inserter(queue_));
       if (threads_.empty()) {
         start_thread();
-      } else if (running_ == 0 || watching_ == 0) {
+      } else if (!is_latest_running_ || watching_ == 0) {
         changed_.notify_one();
       }
       return;
@@ -34,7 +34,7 @@ void CallbackThreads::run() {
       changed_.wait(lock);
       continue;
     }
-    if (running_ > 0) {
+    if (is_latest_running_) {
       const std::uint64_t seen = begun_;
       ++watching_;
       const bool is_late = changed_.wait_for(lock, blocked_after) == std::cv_status::timeout;
@@ -44,7 +44,8 @@ void CallbackThreads::run() {
       }
     }
     // One thread stays free, to notice that the others block.
-    if (++running_ == threads_.size() && running_ < threads_max) {
+    ++running_;
+    if (running_ == threads_.size() && running_ < threads_max) {
       start_thread();
     } else if (watching_ == 0 && queue_.size() > 1) {
       changed_.notify_one();
@@ -54,10 +55,12 @@ void CallbackThreads::run() {
       std::function<void()> callback = std::move(queue_.front());
       queue_.pop_front();
       mine = ++begun_;
+      is_latest_running_ = true;
       --backlog_;
       lock.unlock();
       call_back(std::exchange(callback, nullptr));
       lock.lock();
+      is_latest_running_ = is_latest_running_ && mine != begun_;
     }
     --running_;
   }

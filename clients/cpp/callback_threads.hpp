@@ -40,8 +40,9 @@ class CallbackThreads : public std::enable_shared_from_this<CallbackThreads> {
   std::deque<std::function<void()>> queue_ TROUPE_GUARDED_BY(mutex_);
   std::list<ClientThread> threads_ TROUPE_GUARDED_BY(mutex_);
   std::size_t running_ TROUPE_GUARDED_BY(mutex_) = 0;
-  std::size_t watching_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< whether the running ones block
+  std::size_t watching_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< whether the latest callback blocks
   std::uint64_t begun_ TROUPE_GUARDED_BY(mutex_) = 0;
+  bool is_latest_running_ TROUPE_GUARDED_BY(mutex_) = false;
   bool is_closed_ TROUPE_GUARDED_BY(mutex_) = false;
   std::atomic<std::size_t> backlog_{0};
 };

@@ -88,13 +88,15 @@ class Client {
   }
 
   /// Stores a batch with one job for each message, for the workers of `pool`. The range is read
-  /// once, a megabyte at a time, and the first jobs begin meanwhile. When it returns, all are stored.
+  /// once, a megabyte at a time, and the first jobs begin meanwhile. When it returns, all are
+  /// stored.
   ///
-  /// Throws ClientError. The jobs that were stored until then run, and a second submit with the same
-  /// id adds the others.
+  /// Throws ClientError. The jobs that were stored until then run, and a second submit with the
+  /// same id adds the others.
   template <class Worker, std::ranges::input_range Messages>
-  requires(!base::Message<std::remove_cvref_t<Messages>>)
-  auto submit(const std::string& pool, Messages&& messages, const BatchOptions& options = {}) const {
+    requires(!base::Message<std::remove_cvref_t<Messages>>)
+  auto submit(const std::string& pool, Messages&& messages,
+              const BatchOptions& options = {}) const {
     using M = std::ranges::range_value_t<Messages>;
     clients::BatchWriter writer = writer_for<Worker, M>(pool, options);
     for (auto&& message : messages) {
@@ -126,7 +128,8 @@ class Client {
   /// ClientError, with not_found if there is no such batch.
   template <base::Message M>
   [[nodiscard]] ClientBatch<M> batch(const std::string& id, std::uint64_t position = 0) const {
-    return ClientBatch<M>{clients::BatchLink::find(session_, id, M::troupe_message_name(), position)};
+    return ClientBatch<M>{
+        clients::BatchLink::find(session_, id, M::troupe_message_name(), position)};
   }
 
   /// The stored states of a pattern such as "account/*", behind the name `after`. No actor wakes.

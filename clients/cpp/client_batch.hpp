@@ -72,8 +72,8 @@ template <class Reply>
 /// It is an input range that gives each result once, and ends when the batch is over. A second loop
 /// goes on where the first one has stopped. Destroying it leaves the batch alone.
 ///
-/// Move-only. One thread at a time may read results; all else is thread-safe. Functions that ask the
-/// cluster block, wait through breaks for ClientOptions::patience, and throw ClientError.
+/// Move-only. One thread at a time may read results; all else is thread-safe. Functions that ask
+/// the cluster block, wait through breaks for ClientOptions::patience, and throw ClientError.
 template <class M>
 class ClientBatch {
  public:
@@ -99,16 +99,16 @@ class ClientBatch {
   /// Reads the remaining results on a thread of its own, and calls back for each. Exceptions of the
   /// callback are logged.
   ClientSubscription follow(std::function<void(Result)> callback) {
-    return ClientSubscription{
-        [link = link_, callback = std::move(callback)](const std::stop_token& stop) {
-          while (!stop.stop_requested()) {
-            const auto stored = link->next(base::Duration::max(), stop);
-            if (!stored) {
-              return;
-            }
-            clients::call_back([&] { callback(clients::result_of_job<actors::ReplyOf<M>>(*stored)); });
-          }
-        }};
+    return ClientSubscription{[link = link_,
+                               callback = std::move(callback)](const std::stop_token& stop) {
+      while (!stop.stop_requested()) {
+        const auto stored = link->next(base::Duration::max(), stop);
+        if (!stored) {
+          return;
+        }
+        clients::call_back([&] { callback(clients::result_of_job<actors::ReplyOf<M>>(*stored)); });
+      }
+    }};
   }
 
   /// Asks the cluster how many jobs have ended.

@@ -13,9 +13,9 @@ namespace troupe {
 class ClientError : public std::runtime_error {
  public:
   ClientError(const std::string& what, actors::AskError cause)
-      : std::runtime_error(what + ": " +
-                           (cause.reason.empty() ? std::string{base::to_string(cause.outcome)}
-                                                 : cause.reason)),
+      : std::runtime_error(
+            what + ": " +
+            (cause.reason.empty() ? std::string{base::to_string(cause.outcome)} : cause.reason)),
         cause_(std::move(cause)) {}
   /// For what the client itself refuses.
   ClientError(const std::string& what, base::Errc code, std::string why)
@@ -43,7 +43,8 @@ template <class T>
   return actors::AskError{
       actors::AskError::Kind::may_have_run, base::Outcome::undecodable,
       "the reply cannot be read: " + why +
-          (has_reference ? "; a client cannot use an ActorRef, so reply with the actor's name" : "")};
+          (has_reference ? "; a client cannot use an ActorRef, so reply with the actor's name"
+                         : "")};
 }
 
 }  // namespace clients

@@ -7,8 +7,8 @@ namespace troupe::clients {
 
 /// A thread of a client. It takes none of the signals that are sent to the process.
 ///
-/// The destructor joins it. If the thread itself calls that, it is detached instead, so its function
-/// must own all that it uses.
+/// The destructor joins it. If the thread itself calls that, it is detached instead, so its
+/// function must own all that it uses.
 class ClientThread {
  public:
   explicit ClientThread(std::function<void()> run);

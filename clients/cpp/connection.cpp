@@ -159,17 +159,18 @@ bool Connection::wait(Call& call, base::TimePoint until) {
 
 bool Connection::wait(Call& call, base::TimePoint until, const std::stop_token& stop) {
   const std::stop_callback cancel{stop, [&] {
-    const base::MutexLock lock{mutex_};
-    if (!call.is_done) {
-      call.answer =
-          given_up(actors::AskError::Kind::may_have_run, base::Outcome::cancelled, "it was stopped");
-      call.is_done = true;
-      interrupt_driver();
-      if (call.waiter != nullptr) {
-        call.waiter->notify_one();
-      }
-    }
-  }};
+                                    const base::MutexLock lock{mutex_};
+                                    if (!call.is_done) {
+                                      call.answer =
+                                          given_up(actors::AskError::Kind::may_have_run,
+                                                   base::Outcome::cancelled, "it was stopped");
+                                      call.is_done = true;
+                                      interrupt_driver();
+                                      if (call.waiter != nullptr) {
+                                        call.waiter->notify_one();
+                                      }
+                                    }
+                                  }};
   return wait(call, until);
 }
 

@@ -22,7 +22,8 @@ namespace troupe::clients {
 ///
 /// Thread-safe. One thread at a time drives the Exchange. A thread that waits for an answer does so
 /// itself, so that an ask wakes no further thread. The connection's own thread connects, and drives
-/// when nobody else has for a millisecond. Beyond its limits, a call ends as not_run (mailbox_full).
+/// when nobody else has for a millisecond. Beyond its limits, a call ends as not_run
+/// (mailbox_full).
 class Connection {
  public:
   static constexpr std::size_t calls_max = 1'000'000;

@@ -42,7 +42,7 @@ class Dialer {
   /// Blocks, and asks `gives_up` ten times a second. Fails as transport::Client::connect(), or with
   /// not_found if the keys cannot be read.
   base::Result<std::unique_ptr<transport::Client>> dial(base::TimePoint deadline,
-                                                              const std::function<bool()>& gives_up);
+                                                        const std::function<bool()>& gives_up);
 
  private:
   DialerOptions options_;

@@ -91,7 +91,8 @@ std::optional<base::Duration> pause_after(const Call& call, const Answer& answer
   if (call.request.repeat == Repeat::never || (!answer.error && !answer.receipt)) {
     return std::nullopt;
   }
-  const AskError error = answer.error ? *answer.error : AskError{Fate::not_run, *answer.receipt, {}};
+  const AskError error =
+      answer.error ? *answer.error : AskError{Fate::not_run, *answer.receipt, {}};
   if (call.request.wants_receipt && error.outcome == Outcome::mailbox_full) {
     return now + room_pause < call.deadline ? std::optional{room_pause} : std::nullopt;
   }
@@ -139,7 +140,7 @@ void Exchange::requeue(SharedCall call) {
 
 void Exchange::end(SharedCall call, Answer&& answer) {
   // After an attempt that may have run, the ask never ends as not_run (G7).
-  if (call->may_have_run && answer.receipt.value_or(Outcome::accepted) != Outcome::accepted) {
+  if (call->may_have_run && answer.receipt && *answer.receipt != Outcome::accepted) {
     answer = failed(Fate::may_have_run, *answer.receipt, "an earlier attempt may have arrived");
   }
   if (call->may_have_run && answer.error && answer.error->kind == Fate::not_run) {
@@ -344,9 +345,9 @@ std::optional<base::TimePoint> Exchange::dial_deadline(base::TimePoint now) cons
   if (link_ || waiting_.empty() || now < dial_at_) {
     return std::nullopt;
   }
-  return (*std::ranges::max_element(waiting_, {}, [](const SharedCall& call) {
-           return call->deadline;
-         }))->deadline;
+  return (*std::ranges::max_element(waiting_, {},
+                                    [](const SharedCall& call) { return call->deadline; }))
+      ->deadline;
 }
 
 void Exchange::take_link(base::Result<std::unique_ptr<transport::Client>> link,

@@ -25,8 +25,8 @@ struct ExchangeOptions {
   base::Duration grace = std::chrono::milliseconds{100};
 };
 
-/// The rules of a client of docs/wire-protocol.md: which request leaves when, which one is repeated,
-/// and when a node is given up.
+/// The rules of a client of docs/wire-protocol.md: which request leaves when, which one is
+/// repeated, and when a node is given up.
 ///
 /// Not thread-safe. It never blocks: its owner connects, waits for the link, and tells the time.
 /// Each call that it is given ends exactly once.

@@ -312,10 +312,10 @@ class ConnectionTest : public ::testing::Test {
       } else if (record.take(request) && name != "mute") {
         const AskError unknown{Kind::not_run, Outcome::no_such_actor, ""};
         const base::Bytes body{record.content.begin(), record.content.end()};
-        (void)from->send(lane, name.starts_with("system/")
-                                   ? answer_record(RecordKind::failure, request.number,
-                                                   base::to_wire(unknown))
-                                   : answer_record(RecordKind::reply, request.number, body));
+        (void)from->send(
+            lane, name.starts_with("system/")
+                      ? answer_record(RecordKind::failure, request.number, base::to_wire(unknown))
+                      : answer_record(RecordKind::reply, request.number, body));
       }
     };
     EXPECT_TRUE(node->start({.cluster = "shop", .id = {"n1", 5}}, sink).ok());

@@ -76,8 +76,8 @@ std::optional<base::Bytes> PatientAsk::wait_for_body(base::TimePoint until,
     const base::TimePoint now = connection.clock().now();
     const base::Duration patience = patience_after(error, !answer.unsent);
     // A short patience counts from its own first error, which may follow a long break.
-    doubted_since_ = patience < session_.patience ? std::optional{doubted_since_.value_or(now)}
-                                                  : std::nullopt;
+    doubted_since_ =
+        patience < session_.patience ? std::optional{doubted_since_.value_or(now)} : std::nullopt;
     if (stop.stop_requested() || now - doubted_since_.value_or(since_) >= patience) {
       if (error.outcome == base::Outcome::no_such_actor && !is_served_) {
         error.code = base::Errc::version_mismatch;

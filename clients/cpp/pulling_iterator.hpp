@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <iterator>
 #include <optional>
+#include <stdexcept>
 
 namespace troupe::clients {
 
@@ -16,8 +17,13 @@ class PullingIterator {
   explicit PullingIterator(Source& source) : source_(&source), value_(source.pull()) {}
 
   /// The value may be moved from.
-  Value& operator*() const { return value_.value(); }
-  Value* operator->() const { return &value_.value(); }
+  Value& operator*() const {
+    if (!value_) {
+      throw std::out_of_range{"the range has no further element"};
+    }
+    return *value_;
+  }
+  Value* operator->() const { return &**this; }
   PullingIterator& operator++() {
     value_.reset();  // so that two large values are not held together
     value_ = source_->pull();

@@ -129,12 +129,12 @@ class CppClient : public ::testing::Test {
   void start(int number) {
     const std::string name = "n" + std::to_string(number);
     nodes[number] = nullptr;
-    nodes[number] = std::make_unique<Process>(Process::Start{
-        .words = {std::filesystem::read_symlink("/proc/self/exe"), "node", "--name", name,
-                  "--listen", address(number), "--seeds", address(1), "--data", name, "--store",
-                  "store"},
-        .files = folder + "/" + name,
-        .directory = folder});
+    nodes[number] = std::make_unique<Process>(
+        Process::Start{.words = {std::filesystem::read_symlink("/proc/self/exe"), "node", "--name",
+                                 name, "--listen", address(number), "--seeds", address(1), "--data",
+                                 name, "--store", "store"},
+                       .files = folder + "/" + name,
+                       .directory = folder});
     ASSERT_TRUE(
         nodes[number]->wait_for_text(troupe::cluster_tests::Stream::errors, "ready: ", 30s));
   }
@@ -277,7 +277,8 @@ TEST_F(CppClient, GetsEachResultOnceThroughRestartsOfTheCluster) {
     if (index == count / 2) {  // between two parts
       start(1);
     }
-    return Square{static_cast<std::int64_t>(index), index < count - 5 ? "" : folder + "/go", ballast};
+    return Square{static_cast<std::int64_t>(index), index < count - 5 ? "" : folder + "/go",
+                  ballast};
   };
   auto batch = cluster.submit<Squarer>("squarers", count, make);
   std::set<std::uint64_t> seen;
