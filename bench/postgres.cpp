@@ -158,7 +158,8 @@ class ValueStream {
 void measure_small_saves(Saver& saver, const std::string& work) {
   std::vector<double> seconds;
   for (const Stopwatch watch; watch.seconds() < 3;) {
-    seconds.push_back(saver.save({{"map/" + std::to_string(seconds.size() % 100), base::Bytes(20)}}));
+    seconds.push_back(
+        saver.save({{"map/" + std::to_string(seconds.size() % 100), base::Bytes(20)}}));
   }
   std::ranges::sort(seconds);
   print_figure((work + "-p50").c_str(), seconds[seconds.size() / 2] * 1e3, "ms");

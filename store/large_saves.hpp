@@ -54,11 +54,11 @@ class LargeSaves {
   Queues queues_;  ///< in the order of their turns
   std::map<std::string, Queue*> by_name_;
   CommitRequests behind_released_;
-  bool has_small_ = false;                        ///< in this commit
+  bool has_small_ = false;                         ///< in this commit
   base::TimePoint turn_began_ = base::time_never;  ///< in this commit
-  base::TimePoint turn_at_{};                     ///< even if small saves come
-  base::TimePoint values_free_at_{};              ///< unless a small save comes before
-  base::TimePoint fields_free_at_{};              ///< the same for saves that cannot be split
+  base::TimePoint turn_at_{};                      ///< even if small saves come
+  base::TimePoint values_free_at_{};               ///< unless a small save comes before
+  base::TimePoint fields_free_at_{};               ///< the same for saves that cannot be split
 };
 
 }  // namespace troupe::store

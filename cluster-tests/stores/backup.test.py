@@ -224,6 +224,31 @@ class Restore(StoreTest):
         done = subprocess.run(line, capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
+    def test_keeps_a_batch_with_large_messages_which_goes_on_unasked(self) -> None:
+        batch, about = "system/batch/film", {"to": "sums", "message": "Sum"}
+        inputs = [random.Random(i).randbytes(1_200_000 if i < 2 else 400) for i in range(300)]
+        first = Node(self, "n1", "--store", "s")
+        with client_of(first) as client:
+            messages = [msgpack.packb({"data": data}) for data in inputs]
+            client.ask(batch, "SubmitBatch", {**about, "messages": messages})
+        first.kill()
+        url = Server(self).url()
+        manual("|", STORE="s", NEW_STORE=url)
+        manual("|", STORE=url, NEW_STORE="back")
+        rows = rows_of("s")
+        self.assertTrue(any(row.get("entry", "").startswith("~value/to/") for row in rows))
+        stored = [[row for row in each if "record" not in row] for each in (rows, rows_of("back"))]
+        self.assertTrue(stored[0] == stored[1])
+
+        second = Node(self, "n1", "--store", "back").ready()
+        seen: set[bytes] = set()
+        with client_of(second) as worker, ThreadPoolExecutor() as pool:
+            pool.submit(worker.work, "sums", Sum=lambda job: seen.add(job["data"]))
+            try:
+                eventually(lambda: seen == set(inputs), "all jobs of the batch")
+            finally:
+                worker.finish_work()
+
     def test_finds_the_store_that_a_node_has_joined(self):
         first = Node(self, "n1", "--data", "d1").ready()
         Node(self, "n2", "--data", "d2", "--seeds", first.address()).add("a", 5)

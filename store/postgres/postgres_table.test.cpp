@@ -148,7 +148,8 @@ TEST_P(PostgresRequests, CarryValuesToAFolderAndBackWithoutThoseWrittenAhead) {
   StoreCopier back{import_into_postgres(place_).value()};
   export_folder(folder.path() + "/shop", names, back).value();
   back.finish();
-  EXPECT_TRUE(testing::all_entries(*make_postgres_table(place_), "system/batch/b") == saved.entries);
+  EXPECT_TRUE(testing::all_entries(*make_postgres_table(place_), "system/batch/b") ==
+              saved.entries);
   EXPECT_EQ(rows_left(), "12");
 }
 
