@@ -33,6 +33,7 @@ troupe_module(node
     work/awake_senders.hpp work/stored_senders.hpp work/work_actor.hpp work/work_findings.hpp
     batch_protocol.hpp batch/batch_actor.hpp batch/paged_log.hpp batch/submission.hpp
     work/work_id.hpp work/work_scan.hpp work/work_selection.hpp
+    work/store_answers.hpp work/stored_batches.hpp
   SOURCES
     cluster_loop.cpp cluster_thread.cpp demo_actors.cpp leaving.cpp node.cpp node_core.cpp
     rejoining.cpp
@@ -66,6 +67,7 @@ troupe_module(node
     work/awake_senders.cpp work/stored_senders.cpp work/work_actor.cpp work/work_findings.cpp
     work/work_id.cpp work/work_selection.cpp
     batch/batch_actor.cpp batch/paged_log.cpp batch/submission.cpp
+    work/stored_batches.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp

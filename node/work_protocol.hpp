@@ -118,7 +118,8 @@ struct WorkPage {
   /// By sender. Its jobs and deliveries come as they were added, and then its reminders.
   std::vector<WorkRow> rows{};
   std::string next{};  ///< `after` for the next page; empty: this is the last one
-  // With `with_totals`, about this page and all later ones.
+  // With `with_totals`, about this page and all later ones. They also count the jobs of batches that
+  // have no row yet.
   std::int64_t total = -1;
   std::vector<WorkTotal> receivers{};
   std::vector<FailureGroup> failures{};  ///< the 50 largest, the largest first
@@ -159,7 +160,9 @@ struct WorkChanged {
   std::vector<WorkRow> examples{};  ///< the first 20 of the changed ones, as they were
   std::vector<std::string> unanswered{};
   std::vector<std::string> unknown{};
-  TROUPE_MESSAGE(WorkChanged, matched, changed, examples, unanswered, unknown)
+  /// The ids of the batches that are cancelled as a whole. Their jobs count, but are no examples.
+  std::vector<std::string> batches{};
+  TROUPE_MESSAGE(WorkChanged, matched, changed, examples, unanswered, unknown, batches)
 };
 /// Ends the pauses of the selected work now. Wakes the senders that sleep, and answers when the
 /// changes are stored. Refused with invalid_argument, also for an empty filter without `all`.
@@ -171,7 +174,8 @@ struct RetryWork {
   std::uint32_t wait_ms = 0;  ///< for senders and the store. 0: 20 s. At most 10 minutes
   TROUPE_MESSAGE(RetryWork, filter, all, is_dry_run, wait_ms)
 };
-/// The same, but cancels jobs and deliveries, and removes reminders.
+/// The same, but cancels jobs and deliveries, and removes reminders. A filter that selects the
+/// waiting jobs of a batch cancels the whole batch.
 struct CancelWork {
   using Reply = WorkChanged;
   WorkFilter filter{};

@@ -44,7 +44,12 @@ template <class Ref>
   if (entry.run != 0 && entry.notice.kind == FailingNotice::Kind::none) {
     return WorkState::running;
   }
-  return entry.failure_count() > 0 ? WorkState::failing : WorkState::waiting;
+  // An operator has ended the job's pause, so it only waits for its turn.
+  const bool is_retried = entry.is_job && entry.retry.pause > base::Duration{} &&
+                          entry.retry.not_before == base::WallTime{} &&
+                          !entry.content.is_recalled &&
+                          entry.notice.kind == FailingNotice::Kind::none;
+  return entry.failure_count() > 0 && !is_retried ? WorkState::failing : WorkState::waiting;
 }
 
 /// What its sender is told of an entry that was recalled or cancelled.

@@ -38,7 +38,7 @@ class ControlActor final : public actors::Actor {
                        control::WorkLoad, control::RunningJobs, control::ListWork,
                        control::ShowWork, control::RetryWork, control::CancelWork, ScanWork,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
-                       CountJobs,
+                       CountJobs, control::ListBatches,
                        AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames>;
   /// It answers other requests while it waits for other nodes.
   static constexpr bool reentrant = true;

@@ -17,7 +17,10 @@ namespace troupe::node {
 
 namespace {
 
-constexpr std::uint32_t running_jobs_shown = 20;
+constexpr std::size_t running_jobs_shown = 20;
+constexpr std::uint32_t running_jobs_judged = 1'000;
+/// As on the dashboard.
+constexpr std::int64_t stalled_after_ms = 60'000;
 constexpr base::Duration pool_turn_wait_max = std::chrono::milliseconds{200};
 constexpr base::Duration pool_figures_time = std::chrono::seconds{3};
 constexpr std::uint32_t pool_store_wait_ms = 500;
@@ -26,6 +29,15 @@ using PoolQuestions = actors::Protocol<control::WorkLoad, control::RunningJobs, 
 
 std::uint64_t open_jobs(const control::ReceiverLoad& load) {
   return load.waiting + load.running + load.failing;
+}
+
+/// For how long none of the pool's runs has made progress. 0 if none runs, or not all are known.
+std::int64_t pool_quiet_ms(const control::ReceiverLoad& load,
+                           const std::vector<control::RunningJob>& runs) {
+  if (runs.empty() || runs.size() < std::min<std::uint64_t>(load.running, running_jobs_judged)) {
+    return 0;
+  }
+  return std::ranges::min_element(runs, {}, &control::RunningJob::quiet_ms)->quiet_ms;
 }
 
 /// Empty if the counters have this name together with others.
@@ -72,6 +84,10 @@ void detail::conclude_pool(control::WhyReply& reply) {
   if (reply.state == "idle" || reply.state == "unknown" || reply.state == "working") {
     reply.state = work.failing == open_jobs(work) ? "failing" : "working";
     reply.verdict = jobs;
+    if (const auto quiet_ms = pool_quiet_ms(work, reply.running_jobs); quiet_ms >= stalled_after_ms) {
+      reply.state = work.waiting > 0 ? "stalled" : reply.state;
+      reply.verdict += fmt::format("; no job has reported progress for {} s", quiet_ms / 1'000);
+    }
   } else {
     reply.verdict += "; " + jobs;
   }
@@ -104,7 +120,7 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service, control::W
   const actors::ActorRef<PoolQuestions> control{service};
   const std::string name = reply.where.name;
   auto asking_load = control.ask(control::WorkLoad{}, pool_figures_time);
-  const control::RunningJobs running{name, running_jobs_shown};
+  const control::RunningJobs running{name, running_jobs_judged};
   auto asking_runs = control.ask(running, pool_figures_time);
   const auto load = co_await std::move(asking_load);
   const auto runs = co_await std::move(asking_runs);
@@ -141,6 +157,7 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service, control::W
   }
   reply.work = std::move(work);
   detail::conclude_pool(reply);
+  reply.running_jobs.resize(std::min(reply.running_jobs.size(), running_jobs_shown));
   co_return reply;
 }
 

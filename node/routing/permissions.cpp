@@ -123,7 +123,7 @@ const std::vector<Permission>& control_permissions() {
     std::vector<Permission> all;
     add<Status, NodeStats, Health, List, Tree, Types, Describe, Why, Ledger>(all, Role::observe);
     add<Top, Events, History, Spans>(all, Role::observe);
-    add<WorkLoad, RunningJobs, ListWork>(all, Role::observe);
+    add<WorkLoad, RunningJobs, ListWork, ListBatches>(all, Role::observe);
     add<ShowWork, RetryWork, CancelWork>(all, Role::operate);
     add<States, ReadState, ReadStream, Listen, Publish>(all, Role::operate);
     add<Spawn, Work, Start, Stop, EraseState, Recall, Drain, Cordon, Rebalance>(all, Role::admin);

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -17,18 +19,17 @@ namespace troupe::node {
 
 namespace {
 
+constexpr std::size_t open_visits_min = 64;
 constexpr std::size_t open_visits_max = 2'048;
 constexpr base::Duration visit_patience = std::chrono::seconds{1};
 constexpr base::Duration visit_check_interval = std::chrono::milliseconds{1};
+constexpr base::Duration awake_senders_kept = std::chrono::seconds{30};
 
-struct AwakeSender {
-  std::string name;
-  base::ActorId actor;
-  bool has_name = false;  ///< in the cluster, and so in the store
-};
+using AwakeSender = AwakeSenders::Sender;
 
 /// Sorted by name.
-std::vector<AwakeSender> list_senders(actors::ActorSystem& system, const WorkSelection& selection) {
+std::vector<AwakeSender> list_senders(actors::ActorSystem& system,
+                                      const std::function<bool(const std::string&)>& is_wanted) {
   std::vector<AwakeSender> senders;
   system.core().cells().visit([&](const actors::ActorCell& cell) {
     const base::ActorId actor = cell.id();
@@ -40,12 +41,28 @@ std::vector<AwakeSender> list_senders(actors::ActorSystem& system, const WorkSel
     if (!has_name) {
       name = actors::receiver_key(system.ref_of(actor));
     }
-    if (selection.wants_sender(name)) {
+    if (is_wanted(name)) {
       senders.push_back({std::move(name), actor, has_name});
     }
   });
   std::ranges::sort(senders, {}, &AwakeSender::name);
   return senders;
+}
+
+std::span<const AwakeSender> senders_from_page(const AwakeSenders::List& all,
+                                               const WorkSelection& selection) {
+  const auto first = std::ranges::partition_point(
+      all, [&](const AwakeSender& sender) { return selection.is_before_page(sender.name); });
+  return std::span{all}.subspan(static_cast<std::size_t>(first - all.begin()));
+}
+
+/// A page is often full after as many senders as it has rows. So only few visits go beyond these,
+/// until the page turns out to need more.
+std::size_t visits_at_once(const ScanWork& request, std::size_t begun) {
+  if (request.verb != WorkVerb::list || request.with_totals || begun < request.limit) {
+    return open_visits_max;
+  }
+  return std::clamp(begun - request.limit, open_visits_min, open_visits_max);
 }
 
 /// What the turns of the senders share with the coroutine that waits for them. Thread-safe.
@@ -57,9 +74,10 @@ class SenderScan {
     std::size_t begun = 0;  ///< visiting or storing
   };
 
-  SenderScan(actors::ActorSystem& system, ScanWork request)
+  SenderScan(actors::ActorSystem& system, AwakeSenders& awake, ScanWork request)
       : selection(std::move(request), system.clock().wall_now()),
-        senders(list_senders(system, selection)),
+        listed(awake.list(system, selection)),
+        senders(senders_from_page(*listed, selection)),
         findings_(selection),
         steps_(senders.size(), Step::open) {}
 
@@ -107,7 +125,8 @@ class SenderScan {
   [[nodiscard]] ScanResult finish(const std::string& node, bool has_store);
 
   const WorkSelection selection;
-  const std::vector<AwakeSender> senders;
+  const std::shared_ptr<const AwakeSenders::List> listed;
+  const std::span<const AwakeSender> senders;
 
  private:
   void step(std::size_t at, Step next) TROUPE_REQUIRES(mutex_) {
@@ -288,11 +307,30 @@ std::uint64_t SenderVisit::change(actors::WorkTables& tables) const {
 
 }  // namespace
 
-actors::Task<ScanResult> scan_awake_senders(actors::ActorSystem& system, ScanWork request,
-                                            bool has_store) {
+std::shared_ptr<const AwakeSenders::List> AwakeSenders::list(actors::ActorSystem& system,
+                                                             const WorkSelection& selection) {
+  const ScanWork& request = selection.request();
+  if (request.verb != WorkVerb::list || !request.filter.ids.empty() || !request.senders.empty()) {
+    return std::make_shared<const List>(
+        list_senders(system, [&](const std::string& name) { return selection.wants_sender(name); }));
+  }
+  // A sender that has started or moved since the first page is read from the store.
+  std::shared_ptr<const List> all = kept_.lock();
+  if (!all || request.after.empty() || prefix_ != request.filter.sender) {
+    prefix_ = request.filter.sender;
+    kept_ = all = std::make_shared<const List>(
+        list_senders(system, [this](const std::string& name) { return name.starts_with(prefix_); }));
+    (void)system.timers().cancel(timer_);
+    timer_ = system.timers().add(system.clock().now() + awake_senders_kept, [all] {});
+  }
+  return all;
+}
+
+actors::Task<ScanResult> scan_awake_senders(actors::ActorSystem& system, AwakeSenders& awake,
+                                            ScanWork request, bool has_store) {
   const base::Clock& clock = system.clock();
   const base::TimePoint deadline = clock.now() + std::chrono::milliseconds{request.wait_ms};
-  const auto scan = std::make_shared<SenderScan>(system, std::move(request));
+  const auto scan = std::make_shared<SenderScan>(system, awake, std::move(request));
   std::size_t begun = 0;
   std::size_t ended = 0;
   base::TimePoint advanced_at = clock.now();
@@ -302,7 +340,8 @@ actors::Task<ScanResult> scan_awake_senders(actors::ActorSystem& system, ScanWor
     if (std::exchange(ended, progress.ended) != progress.ended || progress.begun > 0) {
       advanced_at = clock.now();
     }
-    for (; begun - ended < open_visits_max && scan->wants(begun); ++begun) {
+    for (; begun - ended < visits_at_once(scan->selection.request(), begun) && scan->wants(begun);
+         ++begun) {
       system.run_in_turn(scan->senders[begun].actor,
                          [visit = std::make_shared<SenderVisit>(scan, begun)] { visit->run(); });
     }

@@ -4,9 +4,9 @@
 #include <map>
 #include <utility>
 
-#include "actors/coroutine/channel.hpp"
 #include "actors/state/large_body.hpp"
 #include "actors/state/unknown_fields.hpp"
+#include "node/work/store_answers.hpp"
 
 namespace troupe::node {
 
@@ -16,29 +16,6 @@ using Store = base::StateStore;
 
 constexpr std::size_t names_a_page = 10'000;
 constexpr std::size_t entries_a_page = 5'000;
-constexpr std::size_t open_senders_max = 32;
-
-base::Error closed_store() {
-  return {base::Errc::closed, "it is closed"};
-}
-
-/// Brings the answers of the store to a coroutine, until the deadline.
-template <class Answer>
-class StoreAnswers {
- public:
-  StoreAnswers(actors::ActorSystem& system, base::TimePoint deadline)
-      : timers_(system.timers()),
-        timer_(timers_.add(deadline, [open = channel] { open.close(); })) {}
-  ~StoreAnswers() { (void)timers_.cancel(timer_); }
-  StoreAnswers(const StoreAnswers&) = delete;
-  StoreAnswers& operator=(const StoreAnswers&) = delete;
-
-  const actors::Channel<Answer> channel{open_senders_max};
-
- private:
-  actors::Timers& timers_;
-  const std::uint64_t timer_;
-};
 
 /// One sender, whose pages are read one after the other: first its outbox, then its reminders.
 class SenderReading {
@@ -136,7 +113,7 @@ actors::Task<base::Result<std::vector<StoredSenders::Sender>>> StoredSenders::li
     }
     auto page = co_await answers.channel.receive();
     if (!page) {
-      co_return base::Error{base::Errc::timed_out, "it did not answer in time"};
+      co_return late_store();
     }
     if (!page->ok()) {
       co_return page->error();
@@ -144,7 +121,7 @@ actors::Task<base::Result<std::vector<StoredSenders::Sender>>> StoredSenders::li
     has_more = page->value().size() == names_a_page;
     query.after = has_more ? page->value().back() : Store::Due{};
     for (Store::Due& due : page->value()) {
-      senders.push_back({std::move(due.name), due.time == Store::due_at_once});
+      senders.push_back({std::move(due.name), due.time == Store::due_at_once, due.time});
     }
   }
   // A name that is saved between two pages may come twice.
@@ -170,7 +147,7 @@ actors::Task<StoredSenders::Outcome> StoredSenders::read(const std::vector<Sende
   };
   Outcome outcome;
   for (std::size_t next = 0;;) {
-    for (; next < senders.size() && open.size() < open_senders_max &&
+    for (; next < senders.size() && open.size() < open_store_reads_max &&
            findings.wants_sender(senders[next].name);
          ++next) {
       open.try_emplace(next, senders[next], selection, findings.fork());

@@ -21,6 +21,7 @@ class StoredSenders {
   struct Sender {
     std::string name;
     bool may_have_outbox = false;
+    base::WallTime due{};
   };
   /// Gets all selected work of one sender.
   using Take = std::function<void(const Sender& sender, WorkFindings&& found)>;

@@ -9,7 +9,6 @@
 #include "base/json/json.hpp"
 #include "base/json/json_payload.hpp"
 #include "base/text/characters.hpp"
-#include "node/work/awake_senders.hpp"
 
 namespace troupe::node {
 
@@ -26,6 +25,7 @@ constexpr std::uint32_t work_wait_max_ms = 600'000;
 /// Beyond the time that a node may wait itself.
 constexpr base::Duration scan_answer_time = std::chrono::seconds{2};
 constexpr base::Duration listed_senders_kept = std::chrono::seconds{30};
+constexpr base::Duration paged_jobs_wait_min = milliseconds{250};
 constexpr base::Duration waking_interval = milliseconds{50};
 constexpr std::size_t woken_at_once_max = 1'000;
 
@@ -37,6 +37,10 @@ void check_scan(const ScanWork& request) {
   if (const std::string why = check_selection(request.filter, request.after); !why.empty()) {
     refuse_work(base::Errc::invalid_argument, why);
   }
+}
+
+std::string untold_batches(const base::Error& error) {
+  return "the store has not told the batches: " + error.context;
 }
 
 std::uint32_t bounded_wait_ms(std::uint32_t given, std::uint32_t usual) {
@@ -79,6 +83,7 @@ struct WorkActor::Survey {
   const WorkSelection selection;
   WorkFindings findings{selection};
   base::TimePoint deadline;
+  std::shared_ptr<const Senders> stored;  ///< null if the store has not told them
   std::unordered_set<std::uint64_t> visited;
   std::vector<std::string> to_wake;
   std::vector<std::string> unanswered;
@@ -133,9 +138,27 @@ actors::Task<control::WorkChanged> WorkActor::on(control::CancelWork request) {
   co_return co_await std::move(changing);
 }
 
+actors::Task<control::BatchList> WorkActor::on(control::ListBatches request) {
+  const WorkDesk::View view = desk_->view();
+  if (!view.store_failure.empty()) {
+    refuse_work(base::Errc::unavailable, "the store cannot be opened: " + view.store_failure);
+  }
+  if (!view.has_store) {
+    co_return control::BatchList{};
+  }
+  const StoredBatches store{system(), view.store, now() + milliseconds{store_wait_default_ms}};
+  auto listing = store.list(std::move(request));
+  auto list = co_await std::move(listing);
+  if (!list.ok()) {
+    refuse_work(base::Errc::unavailable, untold_batches(list.error()));
+  }
+  co_return std::move(list).value();
+}
+
 actors::Task<ScanResult> WorkActor::on(ScanWork request) {
   check_scan(request);
-  auto scanning = scan_awake_senders(system(), std::move(request), desk_->view().has_store);
+  auto scanning =
+      scan_awake_senders(system(), awake_, std::move(request), desk_->view().has_store);
   co_return co_await std::move(scanning);
 }
 
@@ -144,14 +167,77 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
     refuse_work(base::Errc::invalid_argument,
                 "the filter is empty; to change all work of the cluster, set 'all'");
   }
+  check_scan(request);
+  // Batches come first, or they would fill the places of cancelled jobs with further ones.
+  auto cancelling = cancel_batches(request);
+  control::WorkChanged changed = co_await std::move(cancelling);
   auto surveying = survey(std::move(request));
   ScanResult result = co_await std::move(surveying);
-  control::WorkChanged changed{result.matched, result.changed, std::move(result.page.rows),
-                               std::move(result.page.unanswered), std::move(result.page.unknown)};
+  changed.matched += result.matched;
+  changed.changed += result.changed;
+  changed.examples = std::move(result.page.rows);
+  changed.unanswered = std::move(result.page.unanswered);
+  std::ranges::move(result.page.unknown, std::back_inserter(changed.unknown));
   co_return changed;
 }
 
 // Their steps.
+
+/// Cancels the batches whose waiting jobs the request selects. Takes these batches out of the
+/// request, and the time that it has used, which is half at most.
+actors::Task<control::WorkChanged> WorkActor::cancel_batches(ScanWork& request) {
+  const WorkDesk::View view = desk_->view();
+  const WorkSelection selection{request, wall_now()};
+  control::WorkChanged result;
+  if (!selection.wants_paged_jobs() || !view.has_store) {
+    co_return result;
+  }
+  const base::TimePoint start = now();
+  const milliseconds share{request.wait_ms / 4};
+  const StoredSenders senders{system(), view.store, start + share};
+  const StoredBatches batches{system(), view.store, start + share};
+  auto listing = senders.list(selection.busy_batches_due());
+  const auto listed = co_await std::move(listing);
+  const Senders none;
+  auto selecting = batches.select(listed.ok() ? *listed : none, selection);
+  const auto selected = co_await std::move(selecting);
+  if (!listed.ok() || !selected.ok()) {
+    result.unknown.push_back(untold_batches(listed.ok() ? selected.error() : listed.error()));
+  }
+  std::vector<std::pair<const StoredBatches::Selected*, actors::Ask<control::BatchStatus>>> asks;
+  const auto note_change = [&result](const StoredBatches::Selected& batch) {
+    result.changed += batch.open;
+    result.batches.push_back(batch.name.substr(std::string_view{control::batch_prefix}.size()));
+  };
+  for (std::size_t at = 0; selected.ok() && at < selected->size(); ++at) {
+    const StoredBatches::Selected& batch = (*selected)[at];
+    request.skipped.push_back(batch.name);
+    result.matched += batch.open;
+    if (batch.row.is_cancelled) {
+      continue;
+    }
+    if (request.is_dry_run) {
+      note_change(batch);
+    } else {
+      const control::CancelBatch order{batch.row.receiver, batch.row.message};
+      asks.emplace_back(&batch,
+                        find<actors::Protocol<control::CancelBatch>>(batch.name).ask(order, share));
+    }
+  }
+  std::vector<std::string> silent;
+  for (auto& open : asks) {
+    const auto told = co_await std::move(open.second);
+    told.ok() ? note_change(*open.first) : silent.push_back(open.first->name);
+  }
+  if (!silent.empty()) {
+    result.unknown.push_back(
+        fmt::format("batches that did not answer, so they may go on: {}, such as '{}'",
+                    silent.size(), silent.front()));
+  }
+  request.wait_ms -= static_cast<std::uint32_t>(
+      std::min<base::Duration>(now() - start, 2 * share) / milliseconds{1});
+  co_return result;
+}
 
 actors::Task<ScanResult> WorkActor::survey(ScanWork request) {
   check_scan(request);
@@ -175,7 +261,7 @@ actors::Task<ScanResult> WorkActor::survey(ScanWork request) {
     request.wait_ms = std::max(request.wait_ms, scan_wait_default_ms);
     // Senders are spread evenly, so each node has about its share of a large page.
     const auto nodes = static_cast<std::uint32_t>(std::max<std::size_t>(all->view.peers.size(), 1));
-    request.limit = std::min(request.limit, request.limit / nodes + 500);
+    request.limit = std::min(request.limit, request.limit / nodes + 200);
   }
   auto scanning = ask_nodes(*all, std::move(request));
   co_await std::move(scanning);
@@ -184,6 +270,8 @@ actors::Task<ScanResult> WorkActor::survey(ScanWork request) {
   }
   auto reading = read_other_senders(*all);
   co_await std::move(reading);
+  auto counting = count_paged_jobs(*all);
+  co_await std::move(counting);
   auto changing = change_other_senders(*all);
   co_await std::move(changing);
 
@@ -246,11 +334,12 @@ actors::Task<WorkActor::Senders> WorkActor::list_other_senders(Survey& survey,
       listed_ = {request.filter, all, system().timers().add(now() + listed_senders_kept, [all] {})};
     }
   }
+  survey.stored = all;
   Senders others;
-  for (const StoredSenders::Sender& sender : *all) {
-    if (!survey.findings.wants_sender(sender.name)) {
-      break;
-    }
+  auto at = std::ranges::partition_point(
+      *all, [&](const auto& sender) { return selection.is_before_page(sender.name); });
+  for (; at != all->end() && survey.findings.wants_sender(at->name); ++at) {
+    const StoredSenders::Sender& sender = *at;
     if (selection.wants_sender(sender.name) && !survey.has_visited(sender.name) &&
         ((sender.may_have_outbox && selection.wants_outbox()) ||
          selection.wants_reminders_of(sender.name))) {
@@ -295,6 +384,27 @@ actors::Task<> WorkActor::read_other_senders(Survey& survey) {
     survey.unknown.push_back(fmt::format(
         "sleeping or busy senders that the store has not read in time: {}, from '{}' on",
         others.size() - outcome.ended, others[outcome.ended].name));
+  }
+}
+
+/// Only a window of a batch's jobs is in its outbox. The totals have the others too.
+actors::Task<> WorkActor::count_paged_jobs(Survey& survey) {
+  if (!survey.is_list() || !survey.stored || !survey.selection.wants_paged_jobs()) {
+    co_return;
+  }
+  // Sleeping senders may have used up the time.
+  const StoredBatches store{system(), survey.view.store,
+                            std::max(survey.deadline, now() + paged_jobs_wait_min)};
+  auto selecting = store.select(*survey.stored, survey.selection);
+  const auto selected = co_await std::move(selecting);
+  if (!selected.ok()) {
+    survey.unknown.push_back(untold_batches(selected.error()));
+    co_return;
+  }
+  for (const StoredBatches::Selected& batch : *selected) {
+    if (batch.paged > 0) {
+      survey.findings.count_waiting(batch.row, batch.paged);
+    }
   }
 }
 

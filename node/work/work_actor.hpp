@@ -7,6 +7,8 @@
 
 #include "actors/actor.hpp"
 #include "base/mutex.hpp"
+#include "node/work/awake_senders.hpp"
+#include "node/work/stored_batches.hpp"
 #include "node/work/stored_senders.hpp"
 #include "node/work/work_scan.hpp"
 
@@ -48,7 +50,7 @@ class WorkDesk {
 class WorkActor final : public actors::Actor {
  public:
   using Protocol = actors::Protocol<control::ListWork, control::ShowWork, control::RetryWork,
-                                    control::CancelWork, ScanWork>;
+                                    control::CancelWork, control::ListBatches, ScanWork>;
   static constexpr bool reentrant = true;
 
   explicit WorkActor(std::shared_ptr<const WorkDesk> desk) : desk_(std::move(desk)) {}
@@ -57,6 +59,7 @@ class WorkActor final : public actors::Actor {
   actors::Task<control::WorkDetails> on(control::ShowWork request);
   actors::Task<control::WorkChanged> on(control::RetryWork request);
   actors::Task<control::WorkChanged> on(control::CancelWork request);
+  actors::Task<control::BatchList> on(control::ListBatches request);
   actors::Task<ScanResult> on(ScanWork request);
 
  private:
@@ -64,13 +67,16 @@ class WorkActor final : public actors::Actor {
   using Senders = std::vector<StoredSenders::Sender>;
 
   actors::Task<control::WorkChanged> change(ScanWork request, bool allows_all);
+  actors::Task<control::WorkChanged> cancel_batches(ScanWork& request);
   actors::Task<ScanResult> survey(ScanWork request);
   actors::Task<> ask_nodes(Survey& survey, ScanWork request);
   actors::Task<Senders> list_other_senders(Survey& survey, const StoredSenders& store);
   actors::Task<> read_other_senders(Survey& survey);
+  actors::Task<> count_paged_jobs(Survey& survey);
   actors::Task<> change_other_senders(Survey& survey);
 
   const std::shared_ptr<const WorkDesk> desk_;
+  AwakeSenders awake_;
   /// The senders in the store, kept for the later pages of a list.
   struct Listed {
     control::WorkFilter filter;

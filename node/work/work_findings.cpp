@@ -120,6 +120,14 @@ void WorkFindings::count(const WorkId& id, const control::WorkRow& row) {
   }
 }
 
+void WorkFindings::count_waiting(const control::WorkRow& row, std::uint64_t count) {
+  counts_.matched += count;
+  add_total({.receiver = actors::WorkBook::group_of(row.receiver, true),
+             .kind = row.kind,
+             .waiting = count,
+             .oldest_ms = row.age_ms});
+}
+
 void WorkFindings::add_total(const control::WorkTotal& total) {
   std::pair key{total.receiver, total.kind};
   if (totals_.size() >= groups_max && !totals_.contains(key)) {

@@ -36,8 +36,9 @@ struct ScanWork {
   std::vector<control::RunningJob> runs{};  ///< of all nodes
   /// Not empty: only these, sorted. The node wakes those that it may hold.
   std::vector<std::string> senders{};
+  std::vector<std::string> skipped{};  ///< senders, sorted
   TROUPE_MESSAGE(ScanWork, filter, verb, is_dry_run, after, limit, with_totals, wait_ms, runs,
-                 senders)
+                 senders, skipped)
 };
 
 /// FNV-1a with 64 bits. A million names would not fit into a message.

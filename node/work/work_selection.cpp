@@ -7,6 +7,7 @@
 #include "actors/durable/outbox.hpp"
 #include "actors/observe/work_book.hpp"
 #include "base/text/characters.hpp"
+#include "node/batch_protocol.hpp"
 
 namespace troupe::node {
 
@@ -15,6 +16,8 @@ namespace {
 /// A reminder needs a moment to begin.
 constexpr std::int64_t overdue_after_ms = 1'000;
 constexpr std::size_t pattern_bytes_max = 200;
+/// A batch with jobs and an empty outbox has a reminder in a second, by the calendar of its node.
+constexpr base::Duration busy_batch_pause_max = std::chrono::seconds{5};
 
 std::int64_t whole_ms(base::Duration time) {
   return time / std::chrono::milliseconds{1};
@@ -51,6 +54,10 @@ bool is_wanted_receiver(std::string_view wanted, std::string_view receiver, bool
   return wanted.empty() || wanted == receiver ||
          (wanted == actors::kind_name(actors::other_kind) &&
           actors::WorkBook::group_of(receiver, is_job) == wanted);
+}
+
+bool is_batch_name(std::string_view name) {
+  return name.starts_with(control::batch_prefix);
 }
 
 std::string check_selection(const control::WorkFilter& filter, const std::string& after) {
@@ -91,12 +98,14 @@ bool WorkSelection::wants_sender(const std::string& sender) const {
       return false;
     }
   }
-  if (after_ &&
-      (after_->part == WorkId::Part::end ? sender <= after_->sender : sender < after_->sender)) {
-    return false;
-  }
-  return sender.starts_with(request_.filter.sender) &&
-         (request_.senders.empty() || std::ranges::binary_search(request_.senders, sender));
+  return !is_before_page(sender) && sender.starts_with(request_.filter.sender) &&
+         (request_.senders.empty() || std::ranges::binary_search(request_.senders, sender)) &&
+         !std::ranges::binary_search(request_.skipped, sender);
+}
+
+bool WorkSelection::is_before_page(const std::string& sender) const {
+  return after_ &&
+         (after_->part == WorkId::Part::end ? sender <= after_->sender : sender < after_->sender);
 }
 
 bool WorkSelection::wants_reminders() const {
@@ -106,7 +115,9 @@ bool WorkSelection::wants_reminders() const {
 }
 
 bool WorkSelection::wants_reminders_of(const std::string& sender) const {
-  return wants_reminders() && is_wanted_receiver(request_.filter.receiver, sender, false);
+  // Without its reminder, a batch would never expire.
+  return wants_reminders() && !is_batch_name(sender) &&
+         is_wanted_receiver(request_.filter.receiver, sender, false);
 }
 
 bool WorkSelection::wants(const WorkId& id) const {
@@ -119,13 +130,33 @@ actors::DeliverySerial WorkSelection::first_serial_of(const std::string& sender)
 
 base::WallTime WorkSelection::due_until() const {
   const control::WorkFilter& filter = request_.filter;
+  const base::WallTime least =
+      wants_paged_jobs() ? busy_batches_due() : base::StateStore::due_at_once;
   if (!wants_reminders()) {
-    return base::StateStore::due_at_once;
+    return least;
   }
   const bool has_been_due = filter.running || filter.failing || filter.overdue ||
                             filter.older_ms > 0 || !filter.failure.empty() ||
                             request_.verb == WorkVerb::retry;
-  return has_been_due ? now_ : base::StateStore::unsaved_due - base::Duration{1};
+  return has_been_due ? std::max(now_, least) : base::StateStore::unsaved_due - base::Duration{1};
+}
+
+bool WorkSelection::wants_paged_jobs() const {
+  const control::WorkFilter& filter = request_.filter;
+  const bool may_be_batch = is_batch_name(filter.sender) ||
+                            std::string_view{control::batch_prefix}.starts_with(filter.sender);
+  return (request_.with_totals || request_.verb == WorkVerb::cancel) && may_be_batch &&
+         filter.ids.empty() && (filter.kind.empty() || filter.kind == "job") && !filter.running &&
+         !filter.failing && !filter.overdue && filter.failure.empty() && filter.running_ms == 0 &&
+         filter.quiet_ms == 0;
+}
+
+base::WallTime WorkSelection::busy_batches_due() const {
+  return now_ + busy_batch_pause_max;
+}
+
+std::int64_t WorkSelection::age_ms(base::WallTime since) const {
+  return std::max<std::int64_t>(ms_between(since, now_), 0);
 }
 
 template <class Entry>

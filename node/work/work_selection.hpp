@@ -20,6 +20,7 @@ namespace troupe::node {
 /// See control::WorkFilter::receiver. Also true for the name of the receiver's group.
 [[nodiscard]] bool is_wanted_receiver(std::string_view wanted, std::string_view receiver,
                                       bool is_job);
+[[nodiscard]] bool is_batch_name(std::string_view name);
 /// Why a node refuses the filter or the cursor. Empty if it takes them.
 [[nodiscard]] std::string check_selection(const control::WorkFilter& filter,
                                           const std::string& after);
@@ -46,6 +47,8 @@ class WorkSelection {
 
   // What can be decided before anything is read.
   [[nodiscard]] bool wants_sender(const std::string& sender) const;
+  /// Whether all its work was on earlier pages.
+  [[nodiscard]] bool is_before_page(const std::string& sender) const;
   [[nodiscard]] bool wants_outbox() const { return request_.filter.kind != "reminder"; }
   [[nodiscard]] bool wants_reminders() const;
   [[nodiscard]] bool wants_reminders_of(const std::string& sender) const;
@@ -54,6 +57,11 @@ class WorkSelection {
   [[nodiscard]] actors::DeliverySerial first_serial_of(const std::string& sender) const;
   /// No state that is due later has wanted work.
   [[nodiscard]] base::WallTime due_until() const;
+  /// Whether the jobs matter that batches have not put into their outboxes yet.
+  [[nodiscard]] bool wants_paged_jobs() const;
+  /// No batch that is due later has jobs.
+  [[nodiscard]] base::WallTime busy_batches_due() const;
+  [[nodiscard]] std::int64_t age_ms(base::WallTime since) const;
 
   /// The rows have no id yet. For an OutboxEntry or a ForeignOutboxEntry.
   template <class Entry>

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/actor_system.hpp"
+#include "actors/coroutine/task.hpp"
+#include "node/batch_protocol.hpp"
+#include "node/work/stored_senders.hpp"
+
+namespace troupe::node {
+
+/// Reads batches from the store, and wakes none. Each function ends at the deadline, also if the
+/// store hangs.
+///
+/// Belongs to one coroutine. It does not keep the store alive.
+class StoredBatches {
+ public:
+  struct Selected {
+    std::string name;
+    std::uint64_t open = 0;   ///< its jobs that have not ended
+    std::uint64_t paged = 0;  ///< those of them that are not in its outbox yet
+    control::WorkRow row{};   ///< what each of the paged ones would show
+  };
+
+  StoredBatches(actors::ActorSystem& system, std::weak_ptr<base::StateStore> store,
+                base::TimePoint deadline)
+      : system_(system), store_(std::move(store)), deadline_(deadline) {}
+
+  [[nodiscard]] actors::Task<base::Result<control::BatchList>> list(
+      control::ListBatches request) const;
+  /// The batches among the senders whose waiting jobs the request selects, sorted. The arguments
+  /// outlive the coroutine.
+  [[nodiscard]] actors::Task<base::Result<std::vector<Selected>>> select(
+      const std::vector<StoredSenders::Sender>& senders, const WorkSelection& selection) const;
+
+ private:
+  actors::ActorSystem& system_;
+  const std::weak_ptr<base::StateStore> store_;
+  const base::TimePoint deadline_;
+};
+
+}  // namespace troupe::node
