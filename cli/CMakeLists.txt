@@ -27,6 +27,8 @@ troupe_module(cli INTERNAL
     commands/ordered_sender.cpp payload/payload_lines.cpp commands/traced_ask.cpp
     commands/events_command.cpp commands/top_command.cpp commands/topic_commands.cpp
     new/new_command.cpp commands/work_command.cpp commands/work_text.cpp
+    commands/batch_commands.cpp commands/batch_link.cpp commands/parting_note.cpp
+    commands/receiver.cpp commands/submit_command.cpp payload/wire_json.cpp
   TESTS
     arguments.test.cpp completion.test.cpp output.test.cpp problem.test.cpp
     cluster/client_channel.test.cpp

@@ -346,14 +346,56 @@ class Parser {
     add_state("rm", "Delete the state of an actor that does not run", What::remove);
   }
 
-  /// An empty value, as of a variable that is not set, must not select more than was meant.
+  /// An empty value, as of a variable that is not set, must not count as a missing option.
+  template <class Text>
+  static CLI::Option* text_option(CLI::App& sub, const char* name, Text& value, const char* about) {
+    return sub.add_option(name, value, about)->check([](const std::string& given) {
+      return given.empty() ? "it is empty" : "";
+    });
+  }
+
+  void batch_commands(CLI::App* work) {
+    auto& submit = add(
+        "submit", "Store a batch of jobs for a pool. It outlives this command and the nodes",
+        [this] { return submit_; }, work);
+    place(submit, "POOL", submit_.pool, "The name of the pool or of the workers")->required();
+    place(submit, "TYPE", submit_.message, "The message's type")->required();
+    place(submit, "JSON", submit_.payload, "The message's fields: JSON, @FILE or -");
+    submit.add_flag("--each-line", submit_.each_line, "One job for each line of the input");
+    submit.add_flag("--wait", submit_.waits, "Then print the results, as 'troupe work wait' does");
+    text_option(submit, "--id", submit_.id, "The batch's id (a new one). A repeat adds no job twice")
+        ->type_name("TEXT");
+    submit.add_option("--attempts", submit_.attempts, "How often each job may begin (no limit)")
+        ->check(CLI::Range(0, 1'000'000'000))
+        ->option_text("COUNT");
+    text_option(submit, "--backoff", submit_.backoff, "The pause after a job's first failure (1s)")
+        ->type_name("TIME");
+    text_option(submit, "--attempt-timeout", submit_.attempt_timeout,
+                "How long each attempt may run (no limit)")
+        ->type_name("TIME");
+    submit.add_option("--priority", submit_.priority, "From -128 to 127. Higher ones begin first (0)")
+        ->check(CLI::Range(-128, 127))
+        ->option_text("NUMBER");
+    text_option(submit, "--key", submit_.key, "The key of the jobs, for filters (the batch's id)")
+        ->type_name("TEXT");
+    text_option(submit, "--retention", submit_.retention,
+                "How long the results stay after the last job (24h)")
+        ->type_name("TIME");
+    submit.add_flag("--allow-unhosted", submit_.allows_unhosted,
+                    "Submit also if nothing has the name POOL yet. The jobs wait, unchecked");
+
+    auto& wait = add(
+        "wait", "Print the results of a batch as JSON lines, until all its jobs have ended",
+        [this] { return follow_; }, work);
+    place(wait, "BATCH", follow_.id, "The batch's id")->required();
+    wait.add_option("--from", follow_.from, "Begin with the result at this position (0)")
+        ->check(CLI::NonNegativeNumber)
+        ->option_text("POSITION");
+  }
+
   void work_filters(CLI::App& sub) {
     const auto text = [&](const char* name, std::string& value, const char* type,
-                          const char* about) {
-      sub.add_option(name, value, about)
-          ->check([](const std::string& given) { return given.empty() ? "it is empty" : ""; })
-          ->type_name(type);
-    };
+                          const char* about) { text_option(sub, name, value, about)->type_name(type); };
     place(sub, "ID", work_.ids, "Only the work with these ids");
     text("--kind", work_.kind, "WORK", "Only job, delivery or reminder");
     text("--receiver,--to", work_.receiver, "RECEIVER", "Only for this name, or a prefix and *");
@@ -374,9 +416,10 @@ class Parser {
   void work_commands() {
     using What = WorkCommand::What;
     CLI::App* work =
-        app_.add_subcommand("work", "Show, retry and cancel jobs, deliveries and reminders")
+        app_.add_subcommand("work", "Submit batches; show, retry and cancel jobs and other work")
             ->group("Commands");
     work->require_subcommand(1);
+    batch_commands(work);
     auto& list = add_to(work, "ls", "Sum up and list the work of the cluster; no actor wakes",
                         work_, What::list);
     work_filters(list);
@@ -384,16 +427,20 @@ class Parser {
         ->check(CLI::Range(1, 1'000'000'000))
         ->option_text("COUNT");
     list.add_option("--after", work_.after, "Go on behind this id")->type_name("ID");
-    auto& show = add_to(work, "show", "Show one of them with its message", work_, What::show);
+    auto& show = add_to(work, "show", "Show one of them with its message, or a batch", work_, What::show);
     place(show, "ID", work_.ids, "An id that 'troupe work ls' shows")
-        ->required()
         ->expected(1)
         ->allow_extra_args(false);
+    text_option(show, "--batch", work_.batch, "Show this batch instead")->type_name("BATCH");
     for (CLI::App* changing :
          {&add_to(work, "retry", "End the pauses of the selected work now", work_, What::retry),
           &add_to(work, "cancel", "End the selected work as Undelivered, and remove reminders",
                   work_, What::cancel)}) {
       work_filters(*changing);
+      text_option(*changing, "--batch", work_.batch,
+                  changing->check_name("retry") ? "Instead, run the failed jobs of this batch again"
+                                                : "Instead, cancel this whole batch")
+          ->type_name("BATCH");
       changing->add_flag("--all", work_.all, "Without an id or a filter: all work of the cluster");
       changing->add_flag("--dry-run", work_.is_dry_run, "Only show what would change");
     }
@@ -575,6 +622,8 @@ class Parser {
                                                       {"KIND", Living::kinds},
                                                       {"RECEIVER", Living::receivers},
                                                       {"ID", Living::work},
+                                                      {"POOL", Living::actors},
+                                                      {"BATCH", Living::batches},
                                                       {"TYPE", Living::messages}};
     if (const auto found = words.find(what); found != words.end()) {
       for (const auto& word : found->second) {
@@ -652,6 +701,8 @@ class Parser {
   StoreCommand store_;
   RecallCommand recall_;
   WorkCommand work_;
+  SubmitCommand submit_;
+  FollowBatchCommand follow_;
   TypesCommand types_;
   TopCommand top_;
   EventsCommand events_;

@@ -101,6 +101,29 @@ struct WorkCommand {
   std::string after{};
   bool all = false;
   bool is_dry_run = false;
+  std::string batch{};  ///< its id, instead of a filter
+};
+/// For `troupe work submit`. See control::SubmitBatch.
+struct SubmitCommand {
+  std::string pool;
+  std::string message;
+  std::optional<std::string> payload{};  ///< JSON, @file, or - for standard input
+  bool each_line = false;
+  std::optional<std::string> id{};
+  std::uint32_t attempts = 0;
+  int priority = 0;
+  std::string key{};
+  // Times, as they were written.
+  std::string backoff{};
+  std::string attempt_timeout{};
+  std::string retention{};
+  bool allows_unhosted = false;
+  bool waits = false;
+};
+/// For `troupe work wait`.
+struct FollowBatchCommand {
+  std::string id;
+  std::uint64_t from = 0;
 };
 struct WhereCommand {
   std::string name;
@@ -184,7 +207,7 @@ struct CompleteCommand {
     std::string about;  ///< may be empty
   };
   /// Choices that the cluster has to tell.
-  enum class Living { nothing, actors, nodes, kinds, messages, receivers, work };
+  enum class Living { nothing, actors, nodes, kinds, messages, receivers, work, batches };
   std::string typed;  ///< the first letters of the last word
   std::vector<Choice> choices;
   Living living = Living::nothing;
@@ -198,7 +221,7 @@ using Command =
                  WaitCommand, NodeListCommand, DrainCommand, CordonCommand, RebalanceCommand,
                  LedgerCommand, DevCommand, KeysCommand, CompletionCommand, CompleteCommand,
                  VersionCommand, RecallCommand, StoreCommand, TopCommand, EventsCommand, SubCommand,
-                 PubCommand, NewCommand, WorkCommand>;
+                 PubCommand, NewCommand, WorkCommand, SubmitCommand, FollowBatchCommand>;
 
 struct Arguments {
   Settings settings;

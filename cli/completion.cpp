@@ -95,6 +95,12 @@ std::vector<Choice> living_choices(const CompleteCommand& command, const Asking&
       });
       break;
     }
+    case Living::batches:
+      add(ask_control(asking, control::ListBatches{.prefix = command.typed}),
+          &control::BatchList::batches, [](const auto& row) {
+            return Choice{row.id, name_text(row.message + " for " + row.to)};
+          });
+      break;
     case Living::messages:
       if (const auto actor = ask_control(asking, control::Describe{.name = command.actor});
           actor.ok()) {

@@ -191,6 +191,10 @@ Output Output::for_notes() const {
   return {notes_, notes_, options};
 }
 
+std::ostream* Output::terminal() const {
+  return options_.notes_are_terminal && !options_.quiet ? &notes_ : nullptr;
+}
+
 bool Output::is_open() const {
   return !data_.fail();
 }

@@ -41,6 +41,7 @@ struct OutputOptions {
   bool has_colored_data = false;   ///< on a terminal, unless NO_COLOR is set
   bool has_colored_notes = false;  ///< the same for what is not data
   bool is_terminal = false;        ///< control characters are removed from replies
+  bool notes_are_terminal = false;
 
   [[nodiscard]] bool has_tables() const { return format == Format::table || format == Format::wide; }
 };
@@ -68,6 +69,8 @@ class Output {
   void flush();
   /// Writes results, too, to the stream of notes.
   [[nodiscard]] Output for_notes() const;
+  /// Where a progress bar goes. Null with -q, and without a terminal.
+  [[nodiscard]] std::ostream* terminal() const;
   /// False once a result could not be written.
   [[nodiscard]] bool is_open() const;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cli/payload/json.hpp"
+#include "cli/payload/wire_json.hpp"
 #include "cli/testing/session.hpp"
 #include "transport/frame.hpp"
 
@@ -25,6 +26,9 @@ Value parsed(const std::string& text) {
 struct WorkSession : Session {
   WorkSession() {
     cluster.on_control = [this](const Request& request) {
+      if (request.type == base::fnv1a("ListBatches")) {
+        return batches;
+      }
       if (request.type != base::fnv1a("ListWork")) {
         changes.push_back(*base::from_wire<control::CancelWork>(request.body));
         return testing::reply_with(control::WorkChanged{3, 2, {row("a@1.1")}, {}, unknown});
@@ -42,6 +46,7 @@ struct WorkSession : Session {
   }
 
   std::vector<control::CancelWork> changes;
+  Answer batches = testing::reply_with(control::BatchList{});
   std::vector<std::string> unknown;
 };
 
@@ -55,6 +60,70 @@ TEST(Work, ListsAllPagesAndSumsThemUp) {
   EXPECT_EQ(session.run({"work", "ls", "-o", "name", "--limit", "2"}), ExitCode::done);
   EXPECT_EQ(session.out, "a@1.1\na@1.2\n");
   EXPECT_TRUE(contains(session.err, "--after a@1.2"));
+}
+
+TEST(Work, ShowsBatchesAndNeverTakesARefusalForNone) {
+  WorkSession session;
+  session.batches = testing::reply_with(control::BatchList{
+      {{"old", "pool", "Go", 2, 2, 0, 0, true}, {"new\033", "pool", "Go", 9, 3, 1, 0, true}}});
+  EXPECT_EQ(session.run({"work", "ls"}), ExitCode::done);
+  EXPECT_TRUE(contains(session.out, "new\\x1b  pool  Go       working   4/9")) << session.out;
+  EXPECT_LT(session.out.find("new"), session.out.find("old"));
+  EXPECT_EQ(session.run({"work", "ls", "--to", "other", "-o", "json"}), ExitCode::done);
+  EXPECT_EQ(*parsed(session.out).find("batches"), Value{Value::List{}});
+  session.batches = Failure{FailureKind::not_run, base::Outcome::refused, ""};
+  EXPECT_EQ(session.run({"work", "ls", "-o", "json"}), ExitCode::partly_done);
+  EXPECT_TRUE(parsed(session.out).find("batches")->is_null());
+  EXPECT_TRUE(contains(session.err, "the batches are unknown")) << session.err;
+}
+
+TEST(Work, WritesJsonFromTheWireAsFromValues) {
+  for (const char* text :
+       {R"({"a":[1,-2,true,null,{}],"b\n":"x\"\\ \u007f\u0085é","c":[]})", "[1,2.50]",
+        "18446744073709551615", "-9223372036854775808"}) {
+    std::string out = ">";
+    EXPECT_TRUE(append_json(out, encode_untyped(parsed(text))).ok());
+    EXPECT_EQ(out, ">" + to_json(parsed(text)));
+  }
+  std::string out;
+  EXPECT_FALSE(append_json(out, base::as_bytes("\x92\x01")).ok());
+  EXPECT_EQ(out, "");
+  WorkSession session;
+  session.run({"work", "ls", "-o", "json"});
+  const Value all = parsed(session.out);
+  for (const Value& row : *all.find("rows")->list()) {
+    out += to_json(row) + "\n";
+  }
+  session.run({"work", "ls", "-o", "jsonl"});
+  EXPECT_EQ(session.out, out);
+}
+
+TEST(Work, RepeatsAPartWhoseAnswerIsLostButNoRetry) {
+  Session session;
+  const Answer lost = Failure{FailureKind::may_have_run, base::Outcome::node_lost, ""};
+  const auto& sent = session.cluster.messages;
+  session.cluster.on_message = [&](const Request& /*unused*/) {
+    return sent.size() < 3 ? lost : testing::reply_with(control::BatchSubmitted{});
+  };
+  EXPECT_EQ(session.run({"work", "submit", "later", "Go", "--allow-unhosted"}), ExitCode::done);
+  ASSERT_EQ(sent.size(), 3U);
+  EXPECT_EQ(std::tie(sent[0].target, sent[0].body), std::tie(sent[2].target, sent[2].body));
+  session.cluster.on_message = [&](const Request& request) {
+    return request.type == base::fnv1a("RetryBatch")
+               ? lost
+               : testing::reply_with(control::BatchStatus{.size = 1, .failed = 1});
+  };
+  EXPECT_EQ(session.run({"work", "retry", "--batch", "b"}), ExitCode::try_again);
+  EXPECT_EQ(sent.size(), 5U);
+}
+
+TEST(Work, SaysThatAClusterHasNoBatches) {
+  Session session;
+  session.cluster.on_message = [](const Request& /*unused*/) {
+    return Answer{Failure{FailureKind::not_run, base::Outcome::no_such_actor, ""}};
+  };
+  EXPECT_EQ(session.run({"work", "wait", "film-7"}), ExitCode::version);
+  EXPECT_TRUE(contains(session.err, "older release")) << session.err;
 }
 
 TEST(Work, SaysWhatIsUnknown) {

@@ -27,20 +27,16 @@ Checked<base::Bytes> reply_of(const Asking& asking, Request&& request) {
 }  // namespace
 
 template <class Message>
+Checked<base::Bytes> ask_control_body(const Asking& asking, const Message& message) {
+  return reply_of(asking, {.target = control::actor_name,
+                           .type = base::fnv1a(Message::troupe_message_name()),
+                           .body = base::to_wire_by_name(message),
+                           .timeout = asking.timeout});
+}
+
+template <class Message>
 Checked<typename Message::Reply> ask_control(const Asking& asking, const Message& message) {
-  auto body = reply_of(asking, {.target = control::actor_name,
-                                .type = base::fnv1a(Message::troupe_message_name()),
-                                .body = base::to_wire_by_name(message),
-                                .timeout = asking.timeout});
-  if (!body.ok()) {
-    return body.error();
-  }
-  auto reply = base::from_wire<typename Message::Reply>(*body);
-  if (!reply.ok()) {
-    return Problem{ExitCode::internal, "the control service's reply cannot be read",
-                   reply.error().context, "use the troupe program of the cluster's release"};
-  }
-  return std::move(*reply);
+  return reply_in<typename Message::Reply>(ask_control_body(asking, message));
 }
 
 template <class Message>
@@ -77,6 +73,8 @@ template Checked<control::WorkPage> ask_control(const Asking&, const control::Li
 template Checked<control::WorkDetails> ask_control(const Asking&, const control::ShowWork&);
 template Checked<control::WorkChanged> ask_control(const Asking&, const control::RetryWork&);
 template Checked<control::WorkChanged> ask_control(const Asking&, const control::CancelWork&);
+template Checked<control::BatchList> ask_control(const Asking&, const control::ListBatches&);
+template Checked<base::Bytes> ask_control_body(const Asking&, const control::ListWork&);
 
 template Value to_value(const control::TopReply&);
 template Value to_value(const control::EventsReply&);
@@ -99,5 +97,6 @@ template Value to_value(const control::LedgerReply&);
 template Value to_value(const control::HealthReply&);
 template Value to_value(const control::WorkPage&);
 template Value to_value(const control::WorkChanged&);
+template Value to_value(const control::BatchStatus&);
 
 }  // namespace troupe::cli

@@ -3,6 +3,7 @@
 #include "cli/cluster/cluster.hpp"
 #include "cli/payload/json.hpp"
 #include "cli/problem.hpp"
+#include "node/batch_protocol.hpp"
 #include "node/control_protocol.hpp"
 #include "node/watch_protocol.hpp"
 #include "node/work_protocol.hpp"
@@ -17,6 +18,24 @@ struct Asking {
   std::string servers;  ///< as -s says, for messages
   base::Duration timeout{};
 };
+
+/// Decodes the body of a reply of one of Troupe's own actors.
+template <class Reply>
+[[nodiscard]] Checked<Reply> reply_in(const Checked<base::Bytes>& body) {
+  if (!body.ok()) {
+    return body.error();
+  }
+  auto reply = base::from_wire<Reply>(*body);
+  if (!reply.ok()) {
+    return Problem{ExitCode::internal, "the node's reply cannot be read", reply.error().context,
+                   "use the troupe program of the cluster's release"};
+  }
+  return std::move(*reply);
+}
+
+/// As ask_control(), but does not decode the reply.
+template <class Message>
+[[nodiscard]] Checked<base::Bytes> ask_control_body(const Asking& asking, const Message& message);
 
 /// Asks the connected node's control service. Defined for the messages of node::control.
 template <class Message>

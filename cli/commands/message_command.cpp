@@ -5,11 +5,11 @@
 #include <map>
 #include <sstream>
 
-#include "base/text/suggest.hpp"
 #include "base/wire/message.hpp"
 #include "base/wire/record.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/ordered_sender.hpp"
+#include "cli/commands/receiver.hpp"
 #include "cli/payload/duration.hpp"
 #include "cli/payload/json.hpp"
 #include "cli/payload/payload_lines.hpp"
@@ -20,81 +20,9 @@ namespace troupe::cli {
 
 namespace {
 
-constexpr std::string_view system_prefix = "system/";
 constexpr std::size_t batch_bytes_max = std::size_t{1} << 20U;
 constexpr std::size_t receivers_max = 1024;
 constexpr std::size_t lines_in_flight_default = 1024;
-
-/// What the cluster tells about the receiver. It cannot describe hidden system actors, nor names
-/// whose messages go to workers that are no actors. Nor can it describe a kind that only one node
-/// knows if that node does not answer.
-struct Receiver {
-  bool is_described = false;
-  Structs structs;
-  control::MessageRow message{};
-  bool is_pattern = false;  ///< names with another key have the same kind
-  std::string fits = "write it as a JSON object";
-  bool may_be_pool = true;
-};
-
-/// Every pool takes Resize{workers} besides the messages of its workers.
-bool is_pool(const control::KindRow& kind) {
-  return !field_type(kind.structs, "Resize", "workers").empty();
-}
-
-Problem unknown_message(const MessageCommand& command, const control::KindRow& kind) {
-  std::vector<std::string> names;
-  std::string list;
-  for (const auto& message : kind.messages) {
-    names.push_back(message.name);
-    list += (list.empty() ? "" : ", ") + message.name;
-  }
-  const std::string hint = base::did_you_mean(command.message, names);
-  return {ExitCode::unknown,
-          "'" + command.actor + "' does not understand '" + command.message + "'",
-          "its kind, " + kind.kind + ", takes " + (list.empty() ? "nothing" : list),
-          hint.empty() ? "'troupe types " + kind.kind + "' shows the fields of each" : hint};
-}
-
-/// Suggests a similar name, unless the node did so.
-Problem unknown_actor(Problem problem, const std::string& actor, const Asking& asking) {
-  if (problem.code != ExitCode::unknown || problem.todo.starts_with("did you mean")) {
-    return problem;
-  }
-  const auto list = ask_control(asking, control::List{});
-  if (list.ok()) {
-    std::vector<std::string> names;
-    for (const auto& row : list->names) {
-      names.push_back(row.name);
-    }
-    const std::string hint = base::did_you_mean(actor, names);
-    problem.todo = hint.empty() ? problem.todo : hint;
-  }
-  return problem;
-}
-
-Checked<Receiver> find_receiver(const MessageCommand& command, const Context& context) {
-  auto described = ask_control(context.asking(), control::Describe{.name = command.actor});
-  if (!described.ok()) {
-    const bool is_system = command.actor.starts_with(system_prefix);
-    if (is_system && described.error().code == ExitCode::unknown) {
-      return Receiver{};
-    }
-    return unknown_actor(described.error(), command.actor, context.asking());
-  }
-  if (described->kind.messages.empty()) {
-    return Receiver{};
-  }
-  const auto& kind = described->kind;
-  const auto message = std::find_if(kind.messages.begin(), kind.messages.end(),
-                                    [&](const auto& one) { return one.name == command.message; });
-  if (message == kind.messages.end()) {
-    return unknown_message(command, kind);
-  }
-  return Receiver{true, kind.structs, *message, kind.kind.ends_with("/*"),
-                  command.message + " takes " + describe_struct(kind.structs, command.message),
-                  is_pool(kind)};
-}
 
 /// One payload, ready to be sent.
 struct Letter {
@@ -118,7 +46,8 @@ class LetterWriter {
         return &known->second;
       }
     }
-    auto found = find_receiver({.actor = actor, .message = command_.message}, context_);
+    const auto kind = find_kind(actor, context_);
+    auto found = kind.ok() ? receiver_in(*kind, actor, command_.message) : kind.error();
     if (!found.ok()) {
       return found.error();
     }
@@ -130,16 +59,9 @@ class LetterWriter {
 
   Checked<Letter> write(std::string_view text) {
     static const Receiver unknown;
-    auto payload = parse_payload(text, "the payload",
-                                 (receivers_.size() == 1 ? receivers_.begin()->second : unknown).fits);
-    if (!payload.ok() && command_.each_line) {
-      Problem problem = payload.error();
-      constexpr std::string_view only_line = "line 1, ";
-      if (const auto at = problem.what.find(only_line); at != std::string::npos) {
-        problem.what.erase(at, only_line.size());
-      }
-      return Problem{problem.code, problem.what, problem.why, "write one JSON object on each line"};
-    }
+    const std::string& fits = (receivers_.size() == 1 ? receivers_.begin()->second : unknown).fits;
+    auto payload = command_.each_line ? parse_payload_line(text, fits)
+                                      : parse_payload(text, "the payload", fits);
     const Checked<std::string> actor = payload.ok() ? name_in(*payload) : payload.error();
     const Checked<const Receiver*> found = actor.ok() ? receiver_of(*actor) : actor.error();
     if (!found.ok()) {

@@ -5,9 +5,12 @@
 #include <thread>
 #include <utility>
 
+#include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
+#include "cli/commands/batch_commands.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/work_text.hpp"
+#include "cli/payload/wire_json.hpp"
 
 namespace troupe::cli {
 
@@ -16,6 +19,8 @@ namespace {
 using What = WorkCommand::What;
 
 constexpr std::uint64_t rows_in_table = 20;
+constexpr std::size_t batches_in_table = 10;
+constexpr std::uint64_t batches_read_for_table = 20'000;
 constexpr std::size_t failures_in_table = 10;
 constexpr std::size_t longest_in_table = 10;
 constexpr base::Duration work_timeout = std::chrono::seconds{30};
@@ -86,32 +91,97 @@ Value::Object fields_of(const control::WorkRow& row) {
 
 // ls.
 
-void print_rows(const std::vector<control::WorkRow>& rows, Output& output) {
-  for (const control::WorkRow& row : rows) {
-    output.options().format == Format::name ? output.done({}, row.id, {})
-                                            : output.reply(fields_of(row));
+/// A WorkPage without its rows.
+struct WorkPageEnd {
+  std::string next{};
+  std::vector<std::string> unanswered{};
+  std::vector<std::string> unknown{};
+  TROUPE_MESSAGE(WorkPageEnd, next, unanswered, unknown)
+};
+
+/// Moves the reader to the first row of a WorkPage, and returns how many there are.
+std::uint32_t enter_work_rows(base::WireReader& in) {
+  std::uint32_t count = 0;
+  std::string_view name;
+  bool is_read = in.enter_map(count) && in.text(name);
+  while (is_read && name != "rows") {
+    is_read = in.skip() && in.text(name);
   }
+  return is_read && in.enter_array(count) ? count : 0;
 }
 
-/// The totals of the first page, with the rows of all. Formats with a line for each row get them as
-/// the pages come, instead.
+void print_json_rows(base::ByteView page, Output& output) {
+  base::WireReader in{page};
+  std::string lines;
+  for (std::uint32_t left = enter_work_rows(in); left > 0; --left) {
+    const base::ByteView rest = page.last(in.remaining_bytes());
+    if (in.skip() && append_json(lines, rest.first(rest.size() - in.remaining_bytes())).ok()) {
+      lines += '\n';
+    }
+  }
+  output.text(lines);
+}
+
+/// Takes the pages of a list: it keeps their rows, or prints them if the format has a line for each.
+class WorkPageTaker {
+ public:
+  explicit WorkPageTaker(Output& output) : output_(output) {}
+
+  /// The page without its rows.
+  Checked<control::WorkPage> take(Checked<base::Bytes> body) {
+    if (output_.options().format == Format::jsonl) {
+      return take_as_json(std::move(body));
+    }
+    auto page = reply_in<control::WorkPage>(body);
+    if (!page.ok()) {
+      return page;
+    }
+    count += page->rows.size();
+    for (control::WorkRow& row : std::exchange(page->rows, {})) {
+      output_.options().format == Format::name ? output_.done({}, row.id, {})
+                                               : rows.push_back(std::move(row));
+    }
+    return page;
+  }
+
+  std::vector<control::WorkRow> rows;
+  std::uint64_t count = 0;
+
+ private:
+  /// Another thread makes JSON straight from the bytes, while this one fetches the next page.
+  Checked<control::WorkPage> take_as_json(Checked<base::Bytes> body) {
+    auto end = reply_in<WorkPageEnd>(body);
+    if (!end.ok()) {
+      return end.error();
+    }
+    base::WireReader in{*body};
+    count += enter_work_rows(in);
+    printer_ = {};  // waits for the page before
+    printer_ = std::jthread{[this, page = std::move(*body)] { print_json_rows(page, output_); }};
+    return control::WorkPage{.next = end->next, .unanswered = end->unanswered, .unknown = end->unknown};
+  }
+
+  Output& output_;
+  std::jthread printer_;
+};
+
+/// The totals of the first page, with the rows of all that were not printed.
 Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t limit,
                                       Context& context) {
   const Format format = context.output.options().format;
   const WorkAsking work{context};
   request.wait_ms = work.wait_ms;
-  const bool is_streamed = format == Format::name || format == Format::jsonl;
-  request.with_totals = !is_streamed;
+  request.with_totals = format != Format::name && format != Format::jsonl;
   control::WorkPage all;
-  std::jthread printer;  // printing a page takes as long as fetching the next one
-  for (bool is_first = true; is_first || (!all.next.empty() && limit > 0); is_first = false) {
-    request.limit =
-        static_cast<std::uint32_t>(std::min<std::uint64_t>(limit, control::work_rows_max));
-    auto page = ask_control(work.asking, request);
+  WorkPageTaker taker{context.output};
+  for (bool is_first = true; is_first || (!all.next.empty() && taker.count < limit);
+       is_first = false) {
+    request.limit = static_cast<std::uint32_t>(
+        std::min<std::uint64_t>(limit - taker.count, control::work_rows_max));
+    const auto page = taker.take(ask_control_body(work.asking, request));
     if (!page.ok()) {
       return page.error();
     }
-    std::vector<control::WorkRow> rows = std::exchange(page->rows, {});
     if (is_first) {
       all = *page;
     }
@@ -119,20 +189,40 @@ Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t l
     append_new(all.unknown, page->unknown);
     request.after = all.next = page->next;
     request.with_totals = false;
-    limit -= std::min<std::uint64_t>(limit, rows.size());
-    if (!is_streamed) {
-      std::ranges::move(rows, std::back_inserter(all.rows));
-    } else {
-      printer = {};  // waits for the page before
-      printer = std::jthread{
-          [&context, page_rows = std::move(rows)] { print_rows(page_rows, context.output); }};
-    }
   }
+  all.rows = std::move(taker.rows);
   return all;
 }
 
+/// Empty if the format has no place for batches, or if the list is about single jobs.
+std::optional<ListedBatches> batches_of(const control::ListWork& request, const Context& context) {
+  const OutputOptions& options = context.output.options();
+  const control::WorkFilter& filter = request.filter;
+  const control::WorkFilter wide{.kind = filter.kind.empty() ? "" : "job",
+                                 .receiver = filter.receiver,
+                                 .sender = filter.sender,
+                                 .message = filter.message};
+  if (filter != wide || !request.after.empty() || options.format == Format::name ||
+      options.format == Format::jsonl) {
+    return std::nullopt;
+  }
+  return list_batches(filter, WorkAsking{context}.asking,
+                      options.has_tables() ? batches_read_for_table : ~std::uint64_t{0});
+}
+
+void print_batches(std::vector<control::BatchStatus> batches, const Context& context) {
+  const std::size_t count = batches.size();
+  const bool is_cut = count > batches_in_table && context.output.options().format != Format::wide;
+  batches.resize(is_cut ? batches_in_table : count);
+  Report report = batches_report(batches, context.clock.wall_now());
+  if (is_cut) {
+    report.remarks = {fmt::format("and {} more; -o wide shows them", count - batches.size())};
+  }
+  context.output.report(report);
+}
+
 /// Row by row, because all of them may be more than one message can hold.
-Value page_value(control::WorkPage page) {
+Value page_value(control::WorkPage page, const std::optional<ListedBatches>& listed) {
   Value::List rows;
   rows.reserve(page.rows.size());
   for (const control::WorkRow& row : std::exchange(page.rows, {})) {
@@ -140,6 +230,12 @@ Value page_value(control::WorkPage page) {
   }
   Value::Object fields = *to_value(page).object();
   std::ranges::find(fields, "rows", &Value::Field::name)->value = std::move(rows);
+  Value::List batches;
+  for (std::size_t at = 0; listed && at < listed->batches.size(); ++at) {
+    batches.push_back(to_value(listed->batches[at]));
+  }
+  const bool is_known = listed && listed->unknown.empty();
+  fields.push_back({"batches", is_known ? Value{std::move(batches)} : Value{}});
   return fields;
 }
 
@@ -177,18 +273,29 @@ Done list_work(const WorkCommand& command, control::WorkFilter filter, Context& 
   const std::uint64_t limit = command.limit > 0 ? command.limit
                               : has_tables      ? rows_in_table
                                                 : ~std::uint64_t{0};
-  const auto page = read_pages({std::move(filter), command.after}, limit, context);
+  const control::ListWork request{std::move(filter), command.after};
+  auto page = read_pages(request, limit, context);
   if (!page.ok()) {
     return page.error();
   }
+  const std::optional<ListedBatches> listed = batches_of(request, context);
+  if (listed && !listed->unknown.empty()) {
+    page->unknown.push_back(listed->unknown);
+  }
+  const bool has_work = page->total > 0 || !page->rows.empty();
+  if (has_tables && listed && !listed->batches.empty()) {
+    print_batches(listed->batches, context);
+    output.text(has_work ? "\n" : "");
+    output.flush();
+  }
   const bool is_complete = page->unanswered.empty() && page->unknown.empty();
-  if (has_tables && (page->total > 0 || !page->rows.empty())) {
+  if (has_tables && has_work) {
     print_tables(*page, output);
   } else if (has_tables) {
     output.note(is_complete ? "no job, delivery or reminder matches"
                             : "no match is known, but there may be some");
   } else if (output.options().format == Format::json || output.options().format == Format::yaml) {
-    output.report({.value = page_value(*page)});
+    output.report({.value = page_value(*page, listed)});
   }
   output.flush();
   if (!page->next.empty()) {
@@ -229,6 +336,10 @@ std::string change_sentence(const WorkCommand& command, const control::WorkChang
                                  result.matched == 1 ? "matches" : "match");
   if (!result.unanswered.empty() || !result.unknown.empty()) {
     text += ", and maybe more";
+  }
+  if (!result.batches.empty()) {
+    text += fmt::format("; this ends the whole {} {}", result.batches.size() == 1 ? "batch" : "batches",
+                        base::abridged(fmt::format("{}", fmt::join(result.batches, ", "))));
   }
   if (result.changed < result.matched) {
     text += cancels ? "; the others were cancelled before"
@@ -273,12 +384,23 @@ Done change_work(const WorkCommand& command, control::WorkFilter filter, Context
 }  // namespace
 
 Done run_command(const WorkCommand& command, Context& context) {
-  if (command.what == What::show) {
-    return show_work(command.ids.at(0), context);
-  }
   auto filter = filter_of(command);
   if (!filter.ok()) {
     return filter.error();
+  }
+  if (!command.batch.empty() && (*filter != control::WorkFilter{} || command.all)) {
+    return Problem{ExitCode::usage, "--batch takes no ids or filters", "it means the whole batch",
+                   "for some of its jobs, use --key or --sender system/batch/ID instead"};
+  }
+  if (!command.batch.empty()) {
+    return steer_batch(command, context);
+  }
+  if (command.what == What::show && command.ids.empty()) {
+    return Problem{ExitCode::usage, "troupe work show needs an ID, or --batch", {},
+                   "'troupe work ls' shows the ids"};
+  }
+  if (command.what == What::show) {
+    return show_work(command.ids.front(), context);
   }
   if (command.what == What::list) {
     return list_work(command, std::move(*filter), context);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <utility>
 
 #include "base/text/characters.hpp"
@@ -51,7 +52,91 @@ std::string work_note(const control::WorkRow& row) {
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 
+/// The calendars of this machine and of the batch's node may differ.
+std::string time_between_text(base::WallTime from, base::WallTime to) {
+  return uptime_text(std::max(to - from, base::Duration{}) / std::chrono::milliseconds{1});
+}
+
+const char* batch_state(const control::BatchStatus& batch) {
+  if (batch.to.empty()) {
+    return "damaged";
+  }
+  if (batch.is_cancelled) {
+    return batch.is_over() ? "cancelled" : "cancelling";
+  }
+  if (batch.is_over()) {
+    return batch.failed > 0 ? "failed" : "done";
+  }
+  return batch.is_closed ? "working" : "open";
+}
+
+std::string batch_age_text(const control::BatchStatus& batch, base::WallTime now) {
+  return batch.to.empty() ? "" : time_between_text(batch.created, now);
+}
+
+std::string batch_expiry_text(const control::BatchStatus& batch, base::WallTime now) {
+  return batch.expires ? "in " + time_between_text(now, *batch.expires) : "";
+}
+
 }  // namespace
+
+Report batches_report(const std::vector<control::BatchStatus>& batches, base::WallTime now) {
+  Report report;
+  report.columns = {{"BATCH"},        {"POOL"},      {"MESSAGE"}, {"STATE"},       {"DONE", true},
+                    {"FAILED", true}, {"AGE", true}, {"EXPIRES"}, {"LAST FAILURE"}};
+  for (const control::BatchStatus& batch : batches) {
+    report.rows.push_back({name_text(batch.id), name_text(batch.to), batch.message,
+                           batch_state(batch), fmt::format("{}/{}", batch.ended(), batch.size),
+                           std::to_string(batch.failed), batch_age_text(batch, now),
+                           batch_expiry_text(batch, now),
+                           base::abridged(batch.failure, note_bytes_max)});
+  }
+  return report;
+}
+
+Report batch_details_report(const control::BatchStatus& batch, base::WallTime now) {
+  Report report;
+  report.headline = fmt::format("the batch {}: {}", name_text(batch.id), batch_state(batch));
+  report.columns = {{"ABOUT"}, {"KNOWN"}};
+  report.rows = {{"pool", name_text(batch.to)},
+                 {"message", batch.message},
+                 {"jobs", std::to_string(batch.size)},
+                 {"replied", std::to_string(batch.replied)},
+                 {"failed", std::to_string(batch.failed)},
+                 {"running", std::to_string(batch.running)},
+                 {"waiting", std::to_string(batch.size - batch.ended() - batch.running)},
+                 {"age", batch_age_text(batch, now)},
+                 {"expires", batch_expiry_text(batch, now)},
+                 {"last failure", batch.failure}};
+  report.names = {batch.id};
+  return report;
+}
+
+std::string jobs_text(std::uint64_t count) {
+  return fmt::format("{} {}", count, count == 1 ? "job" : "jobs");
+}
+
+std::string shell_word(const std::string& text) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 || std::string_view{"-_./:@"}.find(static_cast<char>(c)) !=
+                                       std::string_view::npos;
+  };
+  if (std::ranges::all_of(text, is_plain)) {
+    return text;
+  }
+  // Only $'…' can spell control characters, which must not reach a terminal.
+  const bool is_printable = name_text(text) == text;
+  std::string word;
+  for (const char c : text) {
+    word += c == '\'' && is_printable ? "'\\'" : !is_printable && (c == '\'' || c == '\\') ? "\\" : "";
+    word += c;
+  }
+  return is_printable ? "'" + word + "'" : "$'" + name_text(word) + "'";
+}
+
+std::string shell_operand(const std::string& text) {
+  return (text.starts_with('-') ? "-- " : "") + shell_word(text);
+}
 
 Report work_totals_report(const std::vector<control::WorkTotal>& totals) {
   Report report;

@@ -5,7 +5,7 @@
 
 #include "cli/context.hpp"
 
-// Jobs, deliveries and reminders as tables for people.
+// Batches, jobs, deliveries and reminders as tables for people.
 
 namespace troupe::cli {
 
@@ -14,6 +14,15 @@ namespace troupe::cli {
 /// Has the columns of runs only if one of the rows runs.
 [[nodiscard]] Report work_rows_report(const std::vector<control::WorkRow>& rows);
 [[nodiscard]] Report work_details_report(const control::WorkDetails& details);
+[[nodiscard]] Report batches_report(const std::vector<control::BatchStatus>& batches,
+                                    base::WallTime now);
+[[nodiscard]] Report batch_details_report(const control::BatchStatus& batch, base::WallTime now);
+/// "1 job", "2 jobs"
+[[nodiscard]] std::string jobs_text(std::uint64_t count);
+/// Quoted, if a shell would misread it.
+[[nodiscard]] std::string shell_word(const std::string& text);
+/// The same for the last word of a command, behind "--" if it looks like an option.
+[[nodiscard]] std::string shell_operand(const std::string& text);
 /// "Render on n2 for 1m1s, at 12/100 since 58s (film/7@3.18)"
 [[nodiscard]] std::string running_job_text(const control::RunningJob& job);
 

@@ -43,7 +43,7 @@ std::optional<Checked<std::string>> PayloadLines::next(Wait wait) {
     }
     if (line.size() > payload_bytes_max) {
       return Problem{ExitCode::payload, "the line is too long", "a message has at most 16 MiB",
-                     "write one JSON object on each line"};
+                     "write one JSON object on each line; for more data, pass a path or URL"};
     }
     if (base::without_bom(line).find_first_not_of(" \t\r") != std::string::npos) {
       return line;

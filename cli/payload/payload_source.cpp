@@ -77,4 +77,18 @@ Checked<Value> parse_payload(std::string_view text, const std::string& name,
   return Problem{ExitCode::payload, value.error().context, fits, "nothing was sent"};
 }
 
+Checked<Value> parse_payload_line(std::string_view text, const std::string& fits) {
+  auto payload = parse_payload(text, "the payload", fits);
+  if (payload.ok()) {
+    return payload;
+  }
+  Problem problem = payload.error();
+  constexpr std::string_view only_line = "line 1, ";
+  if (const auto at = problem.what.find(only_line); at != std::string::npos) {
+    problem.what.erase(at, only_line.size());
+  }
+  problem.todo = "write one JSON object on each line";
+  return problem;
+}
+
 }  // namespace troupe::cli

@@ -25,5 +25,7 @@ inline constexpr std::size_t payload_bytes_max = std::size_t{16} << 20U;  ///< a
 /// form.
 [[nodiscard]] Checked<Value> parse_payload(std::string_view text, const std::string& name,
                                            const std::string& fits);
+/// The same for a line of --each-line.
+[[nodiscard]] Checked<Value> parse_payload_line(std::string_view text, const std::string& fits);
 
 }  // namespace troupe::cli

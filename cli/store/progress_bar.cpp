@@ -7,7 +7,7 @@
 
 namespace troupe::cli {
 
-void ProgressBar::show(std::uint64_t states) {
+void ProgressBar::show(std::uint64_t states, std::string_view unit) {
   if (terminal_ == nullptr || clock_.now() < next_) {
     return;
   }
@@ -17,7 +17,7 @@ void ProgressBar::show(std::uint64_t states) {
     const std::uint64_t percent = std::min(states, expected_) * 100 / expected_;
     bar = fmt::format("[{:<25}] {:>3}%  ", std::string(percent / 4, '#'), percent);
   }
-  *terminal_ << fmt::format("\r{}{} states", bar, states) << std::flush;
+  *terminal_ << fmt::format("\r{}{} {}\033[K", bar, states, unit) << std::flush;
 }
 
 void ProgressBar::clear() {

@@ -2,12 +2,13 @@
 
 #include <cstdint>
 #include <iosfwd>
+#include <string_view>
 
 #include "base/clock.hpp"
 
 namespace troupe::cli {
 
-/// A line on a terminal that tells how many states are done. Not thread-safe.
+/// A line on a terminal that tells how many states, or other things, are done. Not thread-safe.
 class ProgressBar {
  public:
   /// Without a terminal it shows nothing.
@@ -17,7 +18,7 @@ class ProgressBar {
   /// An estimate; 0: not known.
   void expect(std::uint64_t states) { expected_ = states; }
   /// Draws at most ten times a second.
-  void show(std::uint64_t states);
+  void show(std::uint64_t states, std::string_view unit = "states");
   /// Call it before other output.
   void clear();
 

@@ -32,6 +32,12 @@ async function runCommand(page) {
   return execFileSync("sh", ["-c", script, given.troupe], { encoding: "utf8", stdio: "pipe" });
 }
 
+/** @param {string} id @param {string} input a line for each job @param {...string} flags */
+function submit(id, input, ...flags) {
+  const words = ["-s", given.address, "work", "submit", "printer", "Mail", "--each-line", "--id", id, ...flags];
+  execFileSync(given.troupe, words, { input, stdio: "pipe" });
+}
+
 async function filterBy(page, label, text) {
   await page.getByLabel(label).fill(text);
   await page.keyboard.press("Enter");
@@ -186,5 +192,41 @@ inBrowser("With stuck jobs, the dashboard", {
     await refreshed(page);
     await shows(card(page, "List"), "Asking the senders");
     assert.equal(requests, 1);
+  },
+
+  async "shows the progress of a batch, and cancels and retries it"(page) {
+    submit(MARKUP, `${'{"waits": false}\n'.repeat(3)}{"waits": true}\n`, "--attempts", "1");
+    await page.goto("/#work");
+    const row = card(page, "Batches").locator("tbody tr").filter({ hasText: MARKUP });
+    await shows(row, /working\s*3 of 4\s*3.*no paper/);
+    assert.equal(await row.locator("progress").evaluate((bar) => bar.position), 0.75);
+    await press(page, "Pause");
+    await review(page, "batches");
+    await page.reload();
+    await press(row, "Cancel");
+    await shows(dialog(page), `Cancel 1 job of the batch ${MARKUP}?`);
+    assert.equal(await page.locator(":is(main, dialog) :is(img, b)").count(), 0);
+    await press(dialog(page), "Cancel 1 job");
+    await shows(dialog(page), "Cancelled the batch");
+    await press(dialog(page), "Close");
+    await shows(row, /cancelled\s*4 of 4/);
+    await press(row, "Retry");
+    await press(dialog(page), "Retry 4 jobs");
+    await shows(dialog(page), "Retried the batch");
+    await shows(row, /working\s*3 of 4/);
+  },
+
+  async "says that a filter cancels a whole batch, and counts the jobs that have no row"(page) {
+    submit("long", '{"waits": true}\n'.repeat(2500));
+    await page.goto("/#work?key=long");
+    await shows(card(page, "List"), "50 of 2,500");
+    await press(card(page, "List"), "Cancel all that fit");
+    await shows(dialog(page), /Cancel 2,500 jobs\?.*whole batches.*long/);
+  },
+
+  async "shows the batches as unknown if the node refuses to list them"(page) {
+    await page.route(/ListBatches/, (route) => route.fulfill({ status: 404 }));
+    await page.goto("/#work");
+    await shows(card(page, "Batches"), "Unknown");
   },
 });

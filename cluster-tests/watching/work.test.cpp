@@ -5,6 +5,7 @@
 
 #include "cluster-tests/harness/world.hpp"
 #include "cluster-tests/watching/studio.hpp"
+#include "node/batch_protocol.hpp"
 #include "node/watch_protocol.hpp"
 #include "node/work/work_findings.hpp"
 
@@ -55,6 +56,13 @@ class WatchingWork : public ::testing::Test {
       }
     }
   }
+  void submit(const std::string& id, const std::string& how, std::size_t count) {
+    const std::vector<base::Bytes> messages(count, base::to_wire_by_name(Render{how}));
+    give(control::batch_prefix + id, control::SubmitBatch{.to = "renderers",
+                                                          .message = "Render",
+                                                          .messages = messages,
+                                                          .retention = 1min});
+  }
   /// Five jobs have failed, two hang, and one makes progress.
   void have_a_bad_day() {
     give("film/1", Shoot{"fail", 5});
@@ -103,6 +111,46 @@ TEST_F(WatchingWork, CancelsAndRetriesOnlyWhatIsSelected) {
             Errc::not_found);
   EXPECT_EQ(metric(R"(troupe_work_ended_total{receiver="renderers",outcome="cancelled"})"), 2);
   EXPECT_EQ(metric(R"(troupe_work_failed_attempts_total{receiver="renderers"})"), 10);
+}
+
+TEST_F(WatchingWork, APoolWhoseWorkersHangIsStalledAndARetriedJobWaitsForThem) {
+  give("film/1", Shoot{"fail"});
+  world.run_for(1s);
+  give("film/2", Shoot{"hang", 6});
+  world.run_for(1s);
+  EXPECT_EQ(look(control::RetryWork{.all = true}).changed, 1U);
+  EXPECT_EQ(list({.failing = true}).rows.at(0).state, "waiting");
+  EXPECT_EQ(metric(R"(troupe_work_failing{receiver="renderers"})"), 0);
+  EXPECT_EQ(why("renderers").state, "working");
+  world.run_for(61s);
+  EXPECT_EQ(why("renderers").state, "stalled");
+}
+
+TEST_F(WatchingWork, CountsAndCancelsAlsoTheJobsOfABatchThatAreInNoOutbox) {
+  submit("quick", "", 2);
+  world.run_for(1s);
+  submit("long", "hang", 2'200);
+  submit("other", "hang", 1);
+  world.run_for(1s);
+  EXPECT_EQ(list().total, 2'201) << "and not the reminder of the batch that is over";
+  EXPECT_EQ(list({.key = "long", .waiting = true}).receivers.at(0).waiting, 2'194U);
+  const control::WorkChanged plan = look(control::CancelWork{{.key = "long"}, false, true});
+  EXPECT_EQ(std::tuple(plan.changed, plan.batches),
+            std::tuple(2'200U, std::vector<std::string>{"long"}));
+  EXPECT_TRUE(look(control::CancelWork{{.running = true}, false, true}).batches.empty());
+  EXPECT_EQ(look(control::CancelWork{{.key = "long"}}).changed, 2'200U);
+  world.run_for(5s);
+  EXPECT_EQ(list().total, 1);
+  const control::BatchList first = look(control::ListBatches{.limit = 1});
+  EXPECT_EQ(std::tuple(first.batches.at(0).id, first.batches.at(0).failed),
+            std::tuple("long", 2'200U));
+  EXPECT_EQ(look(control::ListBatches{.after = first.next}).batches.size(), 2U);
+  EXPECT_EQ(look(control::ListBatches{.prefix = "q"}).batches.at(0).replied, 2U);
+  EXPECT_EQ(look(control::CancelWork{.all = true}).changed, 1U);
+  world.run_for(80s);
+  EXPECT_TRUE(look(control::ListBatches{}).batches.empty()) << "all have expired";
+  world.states().is_away = true;
+  EXPECT_EQ(ask(control::actor_name, control::ListBatches{}).error().code, Errc::unavailable);
 }
 
 TEST_F(WatchingWork, PagesHaveEachRowOnce) {

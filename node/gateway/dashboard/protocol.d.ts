@@ -1,4 +1,5 @@
-// The fields of node/control_protocol.hpp, watch_protocol.hpp and work_protocol.hpp that the page shows.
+// The fields of node/control_protocol.hpp, watch_protocol.hpp, work_protocol.hpp and batch_protocol.hpp
+// that the page shows.
 
 export interface Condition { code: string; since_ms: number; text: string }
 export interface MemberRow {
@@ -50,8 +51,12 @@ export interface WorkFilter {
   failure?: string; waiting?: boolean; running?: boolean; failing?: boolean; overdue?: boolean;
   older_ms?: number; quiet_ms?: number;
 }
+export interface BatchStatus {
+  id: string; to: string; message: string; size: number; replied: number; failed: number;
+  is_closed: boolean; is_cancelled: boolean; failure: string; created: string; expires: string | null;
+}
 interface Gaps { unanswered: string[]; unknown: string[] }
-interface WorkChange extends Gaps { matched: number; changed: number; examples: WorkRow[] }
+interface WorkChange extends Gaps { matched: number; changed: number; examples: WorkRow[]; batches: string[] }
 export interface WhyReply {
   where: NameRow; state: string; verdict: string; type: string; store_problem: string;
   mailbox_messages: number; mailbox_messages_max: number;
@@ -80,6 +85,7 @@ export interface Replies {
     rows: WorkRow[]; next: string; total: number; receivers: { receiver: string; kind: string }[];
     failures: FailureGroup[];
   };
+  ListBatches: { batches: BatchStatus[]; next: string };
   ShowWork: { body: string };
   RetryWork: WorkChange;
   CancelWork: WorkChange;

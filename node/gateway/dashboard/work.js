@@ -6,6 +6,7 @@ import { clock, command, count, duration, indented } from "./format.js";
 import { control, Failure, orFailure } from "./gateway.js";
 import { address, banner, card, note } from "./parts.js";
 import { actionButtons, changeCount, selectionButtons } from "./work_actions.js";
+import { batchCard, loadBatches } from "./work_batches.js";
 import { commandOf, filterForm, filterOf } from "./work_filter.js";
 import { failureTable, runningTable, workTable } from "./work_tables.js";
 /** @import { Backlog } from "./backlog.js" */
@@ -19,24 +20,30 @@ const LIST_TIMEOUT_S = 30;
 const STORE_WAIT_MS = 20_000;
 const LIST_AWAITED_MS = 500;
 const LIST_PAUSE_MIN_MS = 5000;
+const BATCHES_PAUSE_MIN_MS = 500;
 /** The pause is so many times as long as the request, which bounds what an open page costs the nodes. */
 const LIST_PAUSE_FACTOR = 10;
 
 /** @typedef {Replies["ListWork"]} List */
 
-/** Asks for a list seldom and one at a time, because the nodes visit each sender for it. */
+/**
+ * Asks for a list seldom and one at a time, because the nodes visit each sender or read the store for it.
+ * @template Reply
+ */
 class Listing {
-  /** @type {List | Failure | undefined} */
+  /** @type {Reply | Failure | undefined} */
   reply;
   repliedAt = 0;
-  #request;
+  #load;
+  #pauseMinMs;
   #dueAt = 0;
   #changes = changeCount();
   #isAsking = false;
 
-  /** @param {object} request */
-  constructor(request) {
-    this.#request = { ...request, wait_ms: STORE_WAIT_MS };
+  /** @param {() => Promise<Reply>} load @param {number} pauseMinMs */
+  constructor(load, pauseMinMs) {
+    this.#load = load;
+    this.#pauseMinMs = pauseMinMs;
   }
 
   /** Does not wait for a slow reply, which a later refresh shows. */
@@ -49,13 +56,17 @@ class Listing {
     const began = Date.now();
     this.#isAsking = true;
     this.#changes = changeCount();
-    this.reply = await orFailure(control("ListWork", this.#request, LIST_TIMEOUT_S));
+    this.reply = await orFailure(this.#load());
     this.#isAsking = false;
     this.repliedAt = Date.now();
     const rest = this.reply instanceof Failure ? 0 : LIST_PAUSE_FACTOR * (this.repliedAt - began);
-    this.#dueAt = this.repliedAt + Math.max(LIST_PAUSE_MIN_MS, rest);
+    this.#dueAt = this.repliedAt + Math.max(this.#pauseMinMs, rest);
   }
 }
+
+/** @param {object} request */
+const workListing = (request) =>
+  new Listing(() => control("ListWork", { ...request, wait_ms: STORE_WAIT_MS }, LIST_TIMEOUT_S), LIST_PAUSE_MIN_MS);
 
 /** @param {...(Child | Child[])} children */
 const buttons = (...children) => h("div", { class: "buttons" }, ...children);
@@ -118,7 +129,7 @@ function listCard(list, options, after) {
 
 /** @param {string} id @returns {import("./parts.js").Screen} */
 function itemScreen(id) {
-  const listing = new Listing({ filter: { ids: [id] } });
+  const listing = workListing({ filter: { ids: [id] } });
   /** Asked for until it is known, because it never changes. @type {Replies["ShowWork"] | Failure} */
   let shown;
   return {
@@ -151,12 +162,14 @@ export function workScreen({ id = "", after = "", ...options }) {
   const { receiver = "", ...narrower } = filter;
   // The counters know only the receiver, so they would contradict a narrower list.
   const isOverview = Object.keys(narrower).length === 0 && !after;
-  const listing = new Listing({ filter, after, limit: ROWS_MAX, with_totals: !after });
+  const listing = workListing({ filter, after, limit: ROWS_MAX, with_totals: !after });
+  const batches = new Listing(() => loadBatches(receiver), BATCHES_PAUSE_MIN_MS);
   return {
     title: "Work",
     command: commandOf(options),
     async load() {
-      const [now] = await Promise.all([isOverview && loadBacklogs(receiver), listing.refresh()]);
+      const [now] = await Promise.all(
+        [isOverview && loadBacklogs(receiver), listing.refresh(), isOverview && batches.refresh()]);
       const { reply, repliedAt } = listing;
       if (reply instanceof Failure && (reply.status === 401 || reply.status === 0) && !now) throw reply;
       const list = reply instanceof Failure ? undefined : reply;
@@ -167,6 +180,7 @@ export function workScreen({ id = "", after = "", ...options }) {
         filterForm(options),
         incomplete([...new Set([...(now ? now.unknown : []), ...(list ? gapsOf(list) : [])])]),
         cards && cards.charts,
+        batches.reply && batchCard(batches.reply),
         !after && (list ? failureCard(list, options, time) : card("Failures", note(pending))),
         now && runningCard(now.running, receiver),
         cards && cards.others,

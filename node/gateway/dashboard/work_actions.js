@@ -3,6 +3,7 @@
 // A refresh keeps the elements that are shown, with their old listeners. So the buttons carry their
 // order in attributes, and the document listens. The selection is the checked boxes themselves.
 import { gapsOf } from "./backlog.js";
+import { Dialog } from "./dialog.js";
 import { h } from "./dom.js";
 import { count, plural } from "./format.js";
 import { control, Failure, orFailure } from "./gateway.js";
@@ -33,6 +34,7 @@ const ACTIONS = {
 let changes = 0;
 /** Grows with each retry or cancel, after which a list is out of date. */
 export const changeCount = () => changes;
+export const noteChange = () => ++changes;
 
 /** @param {string} id @param {string} label */
 export const selectBox = (id, label) => h("input", { type: "checkbox", "data-selects": id, "aria-label": label });
@@ -61,7 +63,8 @@ const apply = ({ message }, filter, isDryRun) =>
   orFailure(control(message, { filter, is_dry_run: isDryRun, wait_ms: WAIT_MS }, TIMEOUT_S));
 
 /** @param {Result} result @param {WorkFilter} filter */
-function amount({ changed, examples }, filter) {
+function amount({ changed, examples, batches }, filter) {
+  if (examples.length === 0 && batches.length > 0) return plural(changed, "job");
   const isOneKind = examples.length === changed && new Set(examples.map((row) => row.kind)).size === 1;
   return plural(changed, filter.kind || (isOneKind ? examples[0].kind : "item"));
 }
@@ -73,7 +76,14 @@ function exampleList({ changed, examples }) {
     shown.map((row) => h("li", { class: "line" },
       h("span", { class: "name" }, `${row.message} ${row.key}`.trim()),
       ` from ${row.sender} to ${row.receiver}, ${row.state}`, row.failure && `: ${row.failure}`)),
-    changed > shown.length && h("li", { class: "quiet" }, `and ${count(changed - shown.length)} more`));
+    changed > shown.length && shown.length > 0 && h("li", { class: "quiet" }, `and ${count(changed - shown.length)} more`));
+}
+
+/** @param {Result} result */
+function wholeBatches({ batches }) {
+  const more = batches.length > EXAMPLES_MAX ? `, and ${count(batches.length - EXAMPLES_MAX)} more` : "";
+  return batches.length > 0 && banner("warn", "This ends whole batches, with their running jobs: ",
+    h("span", { class: "name" }, batches.slice(0, EXAMPLES_MAX).join(", ")), more);
 }
 
 /** @param {Result} result */
@@ -88,37 +98,11 @@ function unchanged({ matched, changed }, action) {
   return matched > changed && h("p", {}, `${why}: ${count(matched - changed)}.`);
 }
 
-/** A modal dialog for one action. It leaves the document when it is closed. */
-class Dialog {
-  #element = h("dialog", { class: "card padded", "aria-labelledby": "dialog-title" });
-
-  constructor() {
-    this.#element.addEventListener("close", () => this.#element.remove());
-  }
-
-  get isOpen() {
-    return this.#element.open;
-  }
-
-  /**
-   * Opens the dialog if it is closed. The focus goes to the button that changes nothing.
-   * @param {string} title @param {Child[]} content @param {HTMLElement} [confirm]
-   */
-  say(title, content = [], confirm = undefined) {
-    const close = h("button", { "aria-describedby": "dialog-title" }, confirm ? "Back" : "Close");
-    close.addEventListener("click", () => this.#element.close());
-    this.#element.replaceChildren(h("div", { class: "stack" },
-      h("h2", { id: "dialog-title" }, title), content, h("div", { class: "buttons" }, close, confirm)));
-    if (!this.isOpen) document.body.appendChild(this.#element).showModal();
-    close.focus();
-  }
-}
-
 /** @param {Dialog} dialog @param {Action} action @param {WorkFilter} filter */
 async function carryOut(dialog, action, filter) {
   dialog.say("Working …", [h("p", {}, "This goes on if you close the dialog.")]);
   const done = await apply(action, filter, false);
-  ++changes;
+  noteChange();
   if (!(done instanceof Failure)) {
     const bound = gapsOf(done).length > 0 ? "at least " : "";
     return dialog.say(`${action.past} ${bound}${amount(done, filter)}`, [unchanged(done, action), unreached(done)]);
@@ -144,7 +128,7 @@ async function confirmAction(action, filter, warning = "") {
   const confirm = h("button", { class: action === ACTIONS.c ? "danger" : "primary" }, order);
   confirm.addEventListener("click", () => carryOut(dialog, action, filter));
   dialog.say(`${order}?`, [
-    warning && banner("warn", warning), exampleList(plan), unchanged(plan, action), unreached(plan),
+    warning && banner("warn", warning), wholeBatches(plan), exampleList(plan), unchanged(plan, action), unreached(plan),
     h("p", {}, action.effect, !filter.ids && " Work that comes to match before you confirm is included."),
   ], confirm);
 }

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cli/commands/batch_link.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/commands/parting_note.hpp"
+
+// What the commands of `troupe work` do with a batch that exists.
+
+namespace troupe::cli {
+
+/// Prints the results from this position on, until every job has ended.
+[[nodiscard]] Done follow_batch(BatchLink& batch, control::BatchStatus status, std::uint64_t from,
+                                const PartingNote& parting, Context& context);
+/// `show`, `retry` or `cancel` with --batch.
+[[nodiscard]] Done steer_batch(const WorkCommand& command, Context& context);
+
+struct ListedBatches {
+  /// Those that are not over come first, and then the newest.
+  std::vector<control::BatchStatus> batches;
+  std::string unknown;  ///< why some may be missing
+};
+/// Those that fit the filter's receiver, message and sender. Reads at most `count_max` batches.
+[[nodiscard]] ListedBatches list_batches(const control::WorkFilter& filter, const Asking& asking,
+                                         std::uint64_t count_max);
+
+}  // namespace troupe::cli

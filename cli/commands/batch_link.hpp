@@ -1,0 +1,44 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "cli/context.hpp"
+
+namespace troupe::cli {
+
+/// Asks one batch. Once the cluster has answered, it repeats a request until an answer comes, or
+/// until a given --timeout has passed. Not thread-safe.
+class BatchLink {
+ public:
+  /// `is_reached`: the cluster has answered this command before.
+  BatchLink(std::string id, const Context& context, bool is_reached = false)
+      : id_(std::move(id)), context_(context), is_reached_(is_reached) {}
+
+  /// Empty if a batch can have this id.
+  [[nodiscard]] static std::optional<Problem> problem_of_id(const std::string& id);
+
+  template <class Message>
+  [[nodiscard]] Checked<typename Message::Reply> ask(const Message& message) {
+    return reply_in<typename Message::Reply>(
+        request({.target = control::batch_prefix + id_,
+                 .type = base::fnv1a(Message::troupe_message_name()),
+                 .body = base::to_wire_by_name(message)},
+                requires { Message::idempotent; }));
+  }
+
+  [[nodiscard]] const std::string& id() const { return id_; }
+
+ private:
+  [[nodiscard]] Checked<base::Bytes> request(Request request, bool is_idempotent);
+  [[nodiscard]] bool may_repeat(const base::Result<Answer>& answer, bool is_idempotent) const;
+  [[nodiscard]] Problem problem_of(const base::Result<Answer>& answer) const;
+
+  const std::string id_;
+  const Context& context_;
+  bool is_reached_;
+  bool has_answered_ = false;  ///< the batch itself, so the cluster is new enough
+};
+
+}  // namespace troupe::cli

@@ -1,0 +1,79 @@
+#include "cli/commands/parting_note.hpp"
+
+#include <unistd.h>
+
+#include <atomic>
+
+namespace troupe::cli {
+
+namespace {
+
+constexpr std::array<int, 2> parting_signals{SIGINT, SIGTERM};
+
+/// A handler of signals has no arguments of ours, and may run on any thread.
+struct Parting {
+  static constexpr int is_idle = 0;
+  static constexpr int is_renewing = -1;
+
+  /// Else the number of the signal that has come. Only the thread that leaves is_idle uses the text.
+  std::atomic<int> state{is_idle};
+  std::array<char, 4'096> text{};
+  std::size_t size = 0;
+};
+Parting parting;  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
+
+void end_by_signal(int signal) {
+  (void)std::signal(signal, SIG_DFL);
+  (void)std::raise(signal);
+}
+
+void part_by_signal(int signal) {
+  [[maybe_unused]] const auto written = write(STDERR_FILENO, parting.text.data(), parting.size);
+  end_by_signal(signal);
+}
+
+void on_parting_signal(int signal) {
+  const int before = parting.state.exchange(signal);
+  if (before == Parting::is_idle) {
+    part_by_signal(signal);
+  } else if (before != Parting::is_renewing) {
+    end_by_signal(signal);
+  }
+}
+
+}  // namespace
+
+PartingNote::PartingNote() {
+  parting.size = 0;
+  struct sigaction action {};
+  action.sa_handler = on_parting_signal;
+  action.sa_flags = SA_RESTART;
+  for (std::size_t at = 0; at < parting_signals.size(); ++at) {
+    sigaction(parting_signals.at(at), nullptr, &former_.at(at));
+    if (former_.at(at).sa_handler != SIG_IGN) {  // as for a job in the background
+      sigaction(parting_signals.at(at), &action, nullptr);
+    }
+  }
+}
+
+PartingNote::~PartingNote() {
+  for (std::size_t at = 0; at < parting_signals.size(); ++at) {
+    sigaction(parting_signals.at(at), &former_.at(at), nullptr);
+  }
+}
+
+// NOLINTNEXTLINE(readability-convert-member-functions-to-static): it needs the handlers
+void PartingNote::renew(const std::function<std::string()>& step) const {
+  int state = Parting::is_idle;
+  while (!parting.state.compare_exchange_strong(state, Parting::is_renewing)) {
+    pause();  // another thread is ending the program
+    state = Parting::is_idle;
+  }
+  parting.size = step().copy(parting.text.data(), parting.text.size());
+  state = Parting::is_renewing;
+  if (!parting.state.compare_exchange_strong(state, Parting::is_idle)) {
+    part_by_signal(state);
+  }
+}
+
+}  // namespace troupe::cli

@@ -1,0 +1,80 @@
+#include "cli/commands/receiver.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/text/suggest.hpp"
+
+namespace troupe::cli {
+
+namespace {
+
+/// Every pool takes Resize{workers} besides the messages of its workers.
+bool is_pool(const control::KindRow& kind) {
+  return !field_type(kind.structs, "Resize", "workers").empty();
+}
+
+Problem unknown_message(const control::KindRow& kind, const std::string& actor,
+                        const std::string& wanted) {
+  std::vector<std::string> names;
+  std::string list;
+  for (const auto& message : kind.messages) {
+    names.push_back(message.name);
+    list += (list.empty() ? "" : ", ") + message.name;
+  }
+  const std::string hint = base::did_you_mean(wanted, names);
+  return {ExitCode::unknown,
+          "'" + actor + "' does not understand '" + wanted + "'",
+          "its kind, " + kind.kind + ", takes " + (list.empty() ? "nothing" : list),
+          hint.empty() ? "'troupe types " + kind.kind + "' shows the fields of each" : hint};
+}
+
+/// Suggests a similar name, unless the node did so.
+Problem unknown_actor(Problem problem, const std::string& actor, const Asking& asking) {
+  if (problem.code != ExitCode::unknown || problem.todo.starts_with("did you mean")) {
+    return problem;
+  }
+  const auto list = ask_control(asking, control::List{});
+  if (list.ok()) {
+    std::vector<std::string> names;
+    for (const auto& row : list->names) {
+      names.push_back(row.name);
+    }
+    const std::string hint = base::did_you_mean(actor, names);
+    problem.todo = hint.empty() ? problem.todo : hint;
+  }
+  return problem;
+}
+
+}  // namespace
+
+Checked<control::KindRow> find_kind(const std::string& actor, const Context& context) {
+  auto described = ask_control(context.asking(), control::Describe{.name = actor});
+  if (described.ok()) {
+    return std::move(described->kind);
+  }
+  if (actor.starts_with("system/") && described.error().code == ExitCode::unknown) {
+    return control::KindRow{};
+  }
+  return unknown_actor(described.error(), actor, context.asking());
+}
+
+Checked<Receiver> receiver_in(const control::KindRow& kind, const std::string& actor,
+                              const std::string& message) {
+  if (kind.messages.empty()) {
+    return Receiver{};
+  }
+  const auto row = std::ranges::find(kind.messages, message, &control::MessageRow::name);
+  if (row == kind.messages.end()) {
+    return unknown_message(kind, actor, message);
+  }
+  return Receiver{true,
+                  kind.structs,
+                  *row,
+                  kind.kind.ends_with("/*"),
+                  message + " takes " + describe_struct(kind.structs, message),
+                  is_pool(kind)};
+}
+
+}  // namespace troupe::cli

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <string>
+
+#include "cli/context.hpp"
+
+namespace troupe::cli {
+
+/// What the cluster tells about the receiver. It cannot describe hidden system actors, nor names
+/// whose messages go to workers that are no actors. Nor can it describe a kind that only one node
+/// knows if that node does not answer.
+struct Receiver {
+  bool is_described = false;
+  Structs structs;
+  control::MessageRow message{};
+  bool is_pattern = false;  ///< names with another key have the same kind
+  std::string fits = "write it as a JSON object";
+  bool may_be_pool = true;
+};
+
+/// It has no messages if the cluster cannot describe it. Fails with unknown if nothing has the name.
+[[nodiscard]] Checked<control::KindRow> find_kind(const std::string& actor, const Context& context);
+/// Fails with unknown if the kind does not take the message.
+[[nodiscard]] Checked<Receiver> receiver_in(const control::KindRow& kind, const std::string& actor,
+                                            const std::string& message);
+
+}  // namespace troupe::cli

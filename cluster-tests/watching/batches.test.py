@@ -1,0 +1,120 @@
+"""The command line submits, follows and steers batches."""
+
+import json
+import signal
+import subprocess
+import unittest
+from pathlib import Path
+from typing import Any
+
+from nodes import PROGRAMS, Node, StoreTest, eventually
+from shop import Shop, free_address
+
+SQUARES = ("work", "submit", "squares", "Square", "--each-line")
+
+
+def numbers(first: int, end: int) -> str:
+    return "".join(f'{{"number": {number}}}\n' for number in range(first, end))
+
+
+def parsed(lines: str) -> list[Any]:
+    return [json.loads(line) for line in lines.splitlines()]
+
+
+class Batches(StoreTest):
+    def start(self, node: Node, *words: str) -> "subprocess.Popen[str]":
+        pipe = subprocess.PIPE
+        command = [str(PROGRAMS / "troupe"), "-s", node.address(), *words]
+        process = self.enterContext(
+            subprocess.Popen(
+                command,
+                stdin=pipe,
+                stdout=pipe,
+                stderr=pipe,
+                text=True,
+                preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),  # noqa: PLW1509
+            )
+        )
+        self.addCleanup(process.kill)
+        return process
+
+    def batches(self, node: Node) -> dict[str, Any]:
+        listed = json.loads(node.command("work", "ls", "-o", "json").stdout)["batches"]
+        return {batch["id"]: batch for batch in listed or []}
+
+    def test_a_file_is_checked_first_and_a_repeat_adds_no_job(self) -> None:
+        node = Node(self, "n1").ready()
+        Path("lines").write_text(numbers(0, 10_001) + '\n{"number": "x"}\n')
+        bad = node.command(*SQUARES, "@lines")
+        self.assertEqual((bad.returncode, self.batches(node)), (65, {}))
+        self.assertRegex(bad.stderr, r"(?s)line 10003: /number.*nothing was submitted")
+        Path("lines").write_text(numbers(0, 50))
+        self.assertEqual(node.command(*SQUARES, "@lines", "--id", "a", "-o", "name").stdout, "a\n")
+        done = node.command(*SQUARES, "@lines", "--id", "a", "--wait")
+        results = parsed(done.stdout)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(
+            sorted((one["index"], one["reply"]) for one in results), [(n, n * n) for n in range(50)]
+        )
+        self.assertEqual(parsed(node.command("work", "wait", "a", "--from=48").stdout), results[48:])
+        self.assertEqual(node.command(*SQUARES, numbers(1, 51), "--id", "a").returncode, 1)
+        self.assertEqual(node.command("work", "wait", "b").returncode, 68)
+        self.assertRegex(node.command("work", "ls").stdout, r"a +squares +Square +done +50/50")
+
+    def test_a_wrong_pool_or_message_submits_nothing(self) -> None:
+        node = Shop(self, count=1).nodes[0]
+        for words, code, text in [
+            (["printr", "Mail"], 68, r"did you mean 'printer'.*--allow-unhosted"),
+            (["printer", "Mial"], 68, r"did you mean 'Mail'"),
+            (["stock/1", "Reserve"], 65, r"not idempotent"),
+            (["later", "Go", "[1]", "--allow-unhosted"], 65, r"no JSON object"),
+            (["printer", "Mail", "--retention", "0s"], 64, r"from 1 s"),
+            (["printer", "Mail", "--id", ""], 64, r"empty"),
+        ]:
+            done = node.command("work", "submit", *words)
+            self.assertEqual(done.returncode, code, done.stderr)
+            self.assertRegex(done.stderr, text)
+        self.assertEqual(self.batches(node), {})
+
+    def test_failures_are_results_and_an_interrupt_says_how_to_go_on(self) -> None:
+        node = Shop(self, count=1).nodes[0]
+        lines = '{"waits": false}\n{"waits": true}'
+        words = ["printer", "Mail", lines, "--each-line", "--attempts=1", "--id=a b", "--wait"]
+        waiting = self.start(node, "work", "submit", *words)
+        assert waiting.stdout
+        failure = json.loads(waiting.stdout.readline())
+        self.assertEqual((failure["index"], failure["reason"]), (0, "attempts_used"))
+        self.assertIn("no paper", failure["why"])
+        waiting.send_signal(signal.SIGINT)
+        self.assertIn("troupe work wait --from 1 'a b'", waiting.communicate()[1])
+        self.assertEqual(waiting.returncode, -signal.SIGINT)
+        self.assertIn("cancelled 1 job", node.command("work", "cancel", "--batch=a b").stdout)
+        rest = node.command("work", "wait", "--from", "1", "a b")
+        self.assertEqual(rest.returncode, 2)
+        self.assertEqual([one["reason"] for one in parsed(rest.stdout)], ["cancelled"])
+        self.assertIn("retried 2 jobs", node.command("work", "retry", "--batch=a b").stdout)
+        self.assertIn("working", node.command("work", "show", "--batch=a b").stdout)
+
+    def test_a_pipe_is_submitted_and_followed_across_a_restart(self) -> None:
+        flags = ["--store", "store", "--listen", f"tcp://{free_address()}"]
+        node = Node(self, "n1", *flags).ready()
+        submitting = self.start(node, *SQUARES, "--id", "piped")
+        assert submitting.stdin
+        print(numbers(0, 20), file=submitting.stdin, flush=True)
+        eventually(lambda: self.batches(node), "the first part")
+        waiting = self.start(node, "work", "wait", "piped")
+        assert waiting.stdout
+        assert submitting.stderr
+        first = waiting.stdout.readline()
+        node.kill()
+        print(numbers(20, 40), file=submitting.stdin, flush=True)
+        self.assertIn("trying again", submitting.stderr.readline())
+        Node(self, "n1", *flags)
+        self.assertIn("has 40 jobs", submitting.communicate()[0])
+        results = parsed(first + waiting.stdout.read())
+        self.assertEqual(sorted(one["reply"] for one in results), [n * n for n in range(40)])
+        self.assertEqual(waiting.wait(), 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
