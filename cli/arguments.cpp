@@ -622,7 +622,7 @@ class Parser {
                                                       {"KIND", Living::kinds},
                                                       {"RECEIVER", Living::receivers},
                                                       {"ID", Living::work},
-                                                      {"POOL", Living::actors},
+                                                      {"POOL", Living::kinds},
                                                       {"BATCH", Living::batches},
                                                       {"TYPE", Living::messages}};
     if (const auto found = words.find(what); found != words.end()) {

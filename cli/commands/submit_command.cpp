@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/random.hpp"
+#include "base/text/suggest.hpp"
 #include "base/text/time_text.hpp"
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/receiver.hpp"
@@ -57,6 +58,17 @@ std::string new_batch_id(const base::Clock& clock) {
   return fmt::format("{:x}-{:012x}", wall / std::chrono::seconds{1}, random.next() >> 16U);
 }
 
+/// A pool that has not started yet is only among the kinds.
+std::string similar_kind(const std::string& pool, const Context& context) {
+  const auto types = ask_control(context.asking(), control::Types{}).value_or({});
+  std::vector<std::string> names;
+  names.reserve(types.kinds.size());
+  for (const control::KindRow& kind : types.kinds) {
+    names.push_back(kind.kind);
+  }
+  return base::did_you_mean(pool, names);
+}
+
 Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context) {
   const auto kind = find_kind(command.pool, context);
   if (!kind.ok()) {
@@ -67,10 +79,12 @@ Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context
     if (command.allows_unhosted) {
       return Receiver{};
     }
-    const std::string hint = problem.todo.starts_with("did you mean") ? problem.todo + " " : "";
+    const std::string hint =
+        problem.todo.starts_with("did you mean") ? problem.todo : similar_kind(command.pool, context);
     return Problem{ExitCode::unknown, "no node hosts '" + command.pool + "'",
                    "its jobs would wait until a node or a worker has this name",
-                   hint + "If its workers start later, add --allow-unhosted"};
+                   hint + (hint.empty() ? "if" : " If") +
+                       " its workers start later, add --allow-unhosted"};
   }
   auto pool = receiver_in(*kind, command.pool, command.message);
   if (pool.ok() && pool->is_described && !pool->message.is_idempotent) {

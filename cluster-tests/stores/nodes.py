@@ -46,7 +46,8 @@ class Node:
     def __init__(
         self, test: StoreTest, name: str, *flags: str, program: str = "trouped", **variables: str
     ) -> None:
-        own = ["--name", name, "--listen", "tcp://127.0.0.1:0", "--workers", "1"]
+        own = ["--name", name, "--workers", "1"]
+        own += [] if "--listen" in flags else ["--listen", "tcp://127.0.0.1:0"]
         with tempfile.NamedTemporaryFile(dir=test.folder, suffix=".log", delete=False) as log:
             self._log = Path(log.name)
             self.process = subprocess.Popen(
