@@ -389,7 +389,7 @@ class Parser {
         [this] { return follow_; }, work);
     place(wait, "BATCH", follow_.id, "The batch's id")->required();
     wait.add_option("--from", follow_.from, "Begin with the result at this position (0)")
-        ->check(CLI::NonNegativeNumber)
+        ->check(CLI::Range(std::int64_t{0}, std::int64_t{1'000'000'000'000}))
         ->option_text("POSITION");
   }
 

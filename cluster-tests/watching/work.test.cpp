@@ -117,7 +117,8 @@ TEST_F(WatchingWork, APoolWhoseWorkersHangIsStalledAndARetriedJobWaitsForThem) {
   give("film/1", Shoot{"fail"});
   world.run_for(1s);
   give("film/2", Shoot{"hang", 6});
-  world.run_for(1s);
+  world.run_for(15s);
+  ASSERT_EQ(look(control::RunningJobs{}).total, 6U) << "all workers";
   EXPECT_EQ(look(control::RetryWork{.all = true}).changed, 1U);
   EXPECT_EQ(list({.failing = true}).rows.at(0).state, "waiting");
   EXPECT_EQ(metric(R"(troupe_work_failing{receiver="renderers"})"), 0);

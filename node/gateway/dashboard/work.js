@@ -104,7 +104,7 @@ function kindOf({ receivers: rows }, receiver = "") {
 
 /** @param {List} list @param {Record<string, string>} options @param {Child} time */
 function failureCard(list, options, time) {
-  const empty = gapsOf(list).length > 0 ? "Unknown: the list is incomplete." : "Nothing has failed.";
+  const empty = gapsOf(list).length > 0 ? "Unknown: the list is incomplete." : "Nothing that waits or runs has failed.";
   /** @param {Record<string, string>} group */
   const filter = (group) => ({ ...kindOf(list, group.receiver), ...filterOf(group) });
   return card("Failures", failureTable(list.failures, empty, options, filter), time);
