@@ -118,8 +118,8 @@ struct WorkPage {
   /// By sender. Its jobs and deliveries come as they were added, and then its reminders.
   std::vector<WorkRow> rows{};
   std::string next{};  ///< `after` for the next page; empty: this is the last one
-  // With `with_totals`, about this page and all later ones. They also count the jobs of batches that
-  // have no row yet.
+  // With `with_totals`, about this page and all later ones. They also count the jobs of batches
+  // that have no row yet.
   std::int64_t total = -1;
   std::vector<WorkTotal> receivers{};
   std::vector<FailureGroup> failures{};  ///< the 50 largest, the largest first

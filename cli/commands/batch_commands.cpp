@@ -46,10 +46,10 @@ Done retry_batch(BatchLink& batch, const control::BatchStatus& before, bool is_d
   if (!after.ok()) {
     return after.error();
   }
-  context.output.done(fmt::format("{} {} of the batch {} that had failed or were cancelled",
-                                  is_dry_run ? "would retry" : "retried", jobs_text(before.failed),
-                                  batch.id()),
-                      batch.id(), to_value(*after));
+  context.output.done(
+      fmt::format("{} {} of the batch {} that had failed or were cancelled",
+                  is_dry_run ? "would retry" : "retried", jobs_text(before.failed), batch.id()),
+      batch.id(), to_value(*after));
   return ExitCode::done;
 }
 
@@ -60,11 +60,10 @@ Done cancel_batch(BatchLink& batch, const control::BatchStatus& before, bool is_
   if (!after.ok()) {
     return after.error();
   }
-  context.output.done(fmt::format("{} {} of the batch {}; {} had ended",
-                                  is_dry_run ? "would cancel" : "cancelled",
-                                  jobs_text(before.size - before.ended()), batch.id(),
-                                  before.ended()),
-                      batch.id(), to_value(*after));
+  context.output.done(
+      fmt::format("{} {} of the batch {}; {} had ended", is_dry_run ? "would cancel" : "cancelled",
+                  jobs_text(before.size - before.ended()), batch.id(), before.ended()),
+      batch.id(), to_value(*after));
   return ExitCode::done;
 }
 
@@ -81,7 +80,8 @@ Done follow_batch(BatchLink& batch, control::BatchStatus status, std::uint64_t f
                   const PartingNote& parting, Context& context) {
   Output& output = context.output;
   ProgressBar bar{output.terminal(), context.clock};
-  control::ReadBatch request{.to = status.to, .message = status.message, .from = from, .waits = true};
+  control::ReadBatch request{
+      .to = status.to, .message = status.message, .from = from, .waits = true};
   control::BatchResults page{.next = from};
   for (;;) {
     parting.renew([&] {
@@ -144,8 +144,9 @@ Done run_command(const FollowBatchCommand& command, Context& context) {
     return status.error();
   }
   if (!status->is_closed) {
-    context.output.note("the batch is open: it ends only when its last job has been submitted, or "
-                        "when it is cancelled");
+    context.output.note(
+        "the batch is open: it ends only when its last job has been submitted, or "
+        "when it is cancelled");
   }
   const PartingNote parting;
   return follow_batch(batch, std::move(*status), command.from, parting, context);

@@ -93,7 +93,9 @@ Problem BatchLink::problem_of(const base::Result<Answer>& answer) const {
   }
   const auto* failure = std::get_if<Failure>(&*answer);
   if (failure == nullptr) {
-    return {ExitCode::internal, "a receipt came instead of the batch's reply", {},
+    return {ExitCode::internal,
+            "a receipt came instead of the batch's reply",
+            {},
             "use the troupe program of the cluster's release"};
   }
   if (failure->kind == FailureKind::refusal && failure->code == base::Errc::unavailable) {

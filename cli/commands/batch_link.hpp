@@ -21,11 +21,11 @@ class BatchLink {
 
   template <class Message>
   [[nodiscard]] Checked<typename Message::Reply> ask(const Message& message) {
-    return reply_in<typename Message::Reply>(
-        request({.target = control::batch_prefix + id_,
-                 .type = base::fnv1a(Message::troupe_message_name()),
-                 .body = base::to_wire_by_name(message)},
-                requires { Message::idempotent; }));
+    return reply_in<typename Message::Reply>(request(
+        {.target = control::batch_prefix + id_,
+         .type = base::fnv1a(Message::troupe_message_name()),
+         .body = base::to_wire_by_name(message)},
+        requires { Message::idempotent; }));
   }
 
   [[nodiscard]] const std::string& id() const { return id_; }

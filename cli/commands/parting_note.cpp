@@ -15,7 +15,8 @@ struct Parting {
   static constexpr int is_idle = 0;
   static constexpr int is_renewing = -1;
 
-  /// Else the number of the signal that has come. Only the thread that leaves is_idle uses the text.
+  /// Else the number of the signal that has come. Only the thread that leaves is_idle uses the
+  /// text.
   std::atomic<int> state{is_idle};
   std::array<char, 4'096> text{};
   std::size_t size = 0;
@@ -45,7 +46,7 @@ void on_parting_signal(int signal) {
 
 PartingNote::PartingNote() {
   parting.size = 0;
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = on_parting_signal;
   action.sa_flags = SA_RESTART;
   for (std::size_t at = 0; at < parting_signals.size(); ++at) {

@@ -24,8 +24,7 @@ Problem unknown_message(const control::KindRow& kind, const std::string& actor,
     list += (list.empty() ? "" : ", ") + message.name;
   }
   const std::string hint = base::did_you_mean(wanted, names);
-  return {ExitCode::unknown,
-          "'" + actor + "' does not understand '" + wanted + "'",
+  return {ExitCode::unknown, "'" + actor + "' does not understand '" + wanted + "'",
           "its kind, " + kind.kind + ", takes " + (list.empty() ? "nothing" : list),
           hint.empty() ? "'troupe types " + kind.kind + "' shows the fields of each" : hint};
 }

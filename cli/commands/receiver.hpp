@@ -18,7 +18,8 @@ struct Receiver {
   bool may_be_pool = true;
 };
 
-/// It has no messages if the cluster cannot describe it. Fails with unknown if nothing has the name.
+/// It has no messages if the cluster cannot describe it. Fails with unknown if nothing has the
+/// name.
 [[nodiscard]] Checked<control::KindRow> find_kind(const std::string& actor, const Context& context);
 /// Fails with unknown if the kind does not take the message.
 [[nodiscard]] Checked<Receiver> receiver_in(const control::KindRow& kind, const std::string& actor,

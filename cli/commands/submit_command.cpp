@@ -2,10 +2,10 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
 #include <fstream>
 #include <functional>
 #include <sstream>
+#include <system_error>
 #include <utility>
 
 #include "base/random.hpp"
@@ -79,12 +79,13 @@ Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context
     if (command.allows_unhosted) {
       return Receiver{};
     }
-    const std::string hint =
-        problem.todo.starts_with("did you mean") ? problem.todo : similar_kind(command.pool, context);
-    return Problem{ExitCode::unknown, "no node hosts '" + command.pool + "'",
-                   "its jobs would wait until a node or a worker has this name",
-                   hint + (hint.empty() ? "if" : " If") +
-                       " its workers start later, add --allow-unhosted"};
+    const std::string hint = problem.todo.starts_with("did you mean")
+                                 ? problem.todo
+                                 : similar_kind(command.pool, context);
+    return Problem{
+        ExitCode::unknown, "no node hosts '" + command.pool + "'",
+        "its jobs would wait until a node or a worker has this name",
+        hint + (hint.empty() ? "if" : " If") + " its workers start later, add --allow-unhosted"};
   }
   auto pool = receiver_in(*kind, command.pool, command.message);
   if (pool.ok() && pool->is_described && !pool->message.is_idempotent) {
@@ -96,8 +97,8 @@ Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context
 }
 
 Checked<base::Bytes> encode_job(const Receiver& pool, std::string_view text, bool is_line) {
-  const auto payload = is_line ? parse_payload_line(text, pool.fits)
-                               : parse_payload(text, "the payload", pool.fits);
+  const auto payload =
+      is_line ? parse_payload_line(text, pool.fits) : parse_payload(text, "the payload", pool.fits);
   if (!payload.ok()) {
     return payload.error();
   }
@@ -122,7 +123,8 @@ Checked<base::Bytes> encode_job(const Receiver& pool, std::string_view text, boo
 /// Collects jobs, and sends them in parts. It holds one part in memory.
 class PartSender {
  public:
-  PartSender(BatchLink& batch, control::SubmitBatch terms) : batch_(batch), part_(std::move(terms)) {}
+  PartSender(BatchLink& batch, control::SubmitBatch terms)
+      : batch_(batch), part_(std::move(terms)) {}
 
   [[nodiscard]] Checked<void> add(base::Bytes body) {
     if (part_.messages.size() == control::batch_part_messages ||
@@ -191,7 +193,8 @@ Checked<void> read_jobs(std::istream& input, const Receiver& pool,
   }
   if (input.bad()) {
     return Problem{ExitCode::input_file, fmt::format("cannot read line {}", lines.number() + 1),
-                   std::strerror(errno), "give a file or a pipe with one JSON object on each line"};
+                   std::generic_category().message(errno),
+                   "give a file or a pipe with one JSON object on each line"};
   }
   return {};
 }
@@ -251,9 +254,10 @@ Checked<void> submit_payload(const SubmitCommand& command, const Receiver& pool,
 }
 
 std::string how_to_complete(const std::string& id) {
-  return fmt::format("submit all of it again with --id={0}, which adds only the missing jobs, or "
-                     "end it with: troupe work cancel --batch={0}",
-                     shell_word(id));
+  return fmt::format(
+      "submit all of it again with --id={0}, which adds only the missing jobs, or "
+      "end it with: troupe work cancel --batch={0}",
+      shell_word(id));
 }
 
 /// Adds what has become of the batch.

@@ -122,7 +122,8 @@ void print_json_rows(base::ByteView page, Output& output) {
   output.text(lines);
 }
 
-/// Takes the pages of a list: it keeps their rows, or prints them if the format has a line for each.
+/// Takes the pages of a list: it keeps their rows, or prints them if the format has a line for
+/// each.
 class WorkPageTaker {
  public:
   explicit WorkPageTaker(Output& output) : output_(output) {}
@@ -158,7 +159,8 @@ class WorkPageTaker {
     count += enter_work_rows(in);
     printer_ = {};  // waits for the page before
     printer_ = std::jthread{[this, page = std::move(*body)] { print_json_rows(page, output_); }};
-    return control::WorkPage{.next = end->next, .unanswered = end->unanswered, .unknown = end->unknown};
+    return control::WorkPage{
+        .next = end->next, .unanswered = end->unanswered, .unknown = end->unknown};
   }
 
   Output& output_;
@@ -338,8 +340,9 @@ std::string change_sentence(const WorkCommand& command, const control::WorkChang
     text += ", and maybe more";
   }
   if (!result.batches.empty()) {
-    text += fmt::format("; this ends the whole {} {}", result.batches.size() == 1 ? "batch" : "batches",
-                        base::abridged(fmt::format("{}", fmt::join(result.batches, ", "))));
+    text +=
+        fmt::format("; this ends the whole {} {}", result.batches.size() == 1 ? "batch" : "batches",
+                    base::abridged(fmt::format("{}", fmt::join(result.batches, ", "))));
   }
   if (result.changed < result.matched) {
     text += cancels ? "; the others were cancelled before"
@@ -396,7 +399,9 @@ Done run_command(const WorkCommand& command, Context& context) {
     return steer_batch(command, context);
   }
   if (command.what == What::show && command.ids.empty()) {
-    return Problem{ExitCode::usage, "troupe work show needs an ID, or --batch", {},
+    return Problem{ExitCode::usage,
+                   "troupe work show needs an ID, or --batch",
+                   {},
                    "'troupe work ls' shows the ids"};
   }
   if (command.what == What::show) {

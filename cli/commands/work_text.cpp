@@ -118,8 +118,8 @@ std::string jobs_text(std::uint64_t count) {
 
 std::string shell_word(const std::string& text) {
   const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || std::string_view{"-_./:@"}.find(static_cast<char>(c)) !=
-                                       std::string_view::npos;
+    return std::isalnum(c) != 0 ||
+           std::string_view{"-_./:@"}.find(static_cast<char>(c)) != std::string_view::npos;
   };
   if (std::ranges::all_of(text, is_plain)) {
     return text;
@@ -128,7 +128,11 @@ std::string shell_word(const std::string& text) {
   const bool is_printable = name_text(text) == text;
   std::string word;
   for (const char c : text) {
-    word += c == '\'' && is_printable ? "'\\'" : !is_printable && (c == '\'' || c == '\\') ? "\\" : "";
+    if (is_printable && c == '\'') {
+      word += R"('\')";
+    } else if (!is_printable && (c == '\'' || c == '\\')) {
+      word += '\\';
+    }
     word += c;
   }
   return is_printable ? "'" + word + "'" : "$'" + name_text(word) + "'";

@@ -56,7 +56,8 @@ class Batches(StoreTest):
         self.assertEqual(
             sorted((one["index"], one["reply"]) for one in results), [(n, n * n) for n in range(50)]
         )
-        self.assertEqual(parsed(node.command("work", "wait", "a", "--from=48").stdout), results[48:])
+        last = node.command("work", "wait", "a", "--from=48")
+        self.assertEqual(parsed(last.stdout), results[48:])
         self.assertEqual(node.command(*SQUARES, numbers(1, 51), "--id", "a").returncode, 1)
         self.assertEqual(node.command("work", "wait", "b").returncode, 68)
         self.assertRegex(node.command("work", "ls").stdout, r"a +squares +Square +done +50/50")

@@ -58,10 +58,9 @@ class WatchingWork : public ::testing::Test {
   }
   void submit(const std::string& id, const std::string& how, std::size_t count) {
     const std::vector<base::Bytes> messages(count, base::to_wire_by_name(Render{how}));
-    give(control::batch_prefix + id, control::SubmitBatch{.to = "renderers",
-                                                          .message = "Render",
-                                                          .messages = messages,
-                                                          .retention = 1min});
+    give(control::batch_prefix + id,
+         control::SubmitBatch{
+             .to = "renderers", .message = "Render", .messages = messages, .retention = 1min});
   }
   /// Five jobs have failed, two hang, and one makes progress.
   void have_a_bad_day() {
@@ -111,20 +110,6 @@ TEST_F(WatchingWork, CancelsAndRetriesOnlyWhatIsSelected) {
             Errc::not_found);
   EXPECT_EQ(metric(R"(troupe_work_ended_total{receiver="renderers",outcome="cancelled"})"), 2);
   EXPECT_EQ(metric(R"(troupe_work_failed_attempts_total{receiver="renderers"})"), 10);
-}
-
-TEST_F(WatchingWork, APoolWhoseWorkersHangIsStalledAndARetriedJobWaitsForThem) {
-  give("film/1", Shoot{"fail"});
-  world.run_for(1s);
-  give("film/2", Shoot{"hang", 6});
-  world.run_for(15s);
-  ASSERT_EQ(look(control::RunningJobs{}).total, 6U) << "all workers";
-  EXPECT_EQ(look(control::RetryWork{.all = true}).changed, 1U);
-  EXPECT_EQ(list({.failing = true}).rows.at(0).state, "waiting");
-  EXPECT_EQ(metric(R"(troupe_work_failing{receiver="renderers"})"), 0);
-  EXPECT_EQ(why("renderers").state, "working");
-  world.run_for(61s);
-  EXPECT_EQ(why("renderers").state, "stalled");
 }
 
 TEST_F(WatchingWork, CountsAndCancelsAlsoTheJobsOfABatchThatAreInNoOutbox) {

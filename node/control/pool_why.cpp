@@ -84,7 +84,8 @@ void detail::conclude_pool(control::WhyReply& reply) {
   if (reply.state == "idle" || reply.state == "unknown" || reply.state == "working") {
     reply.state = work.failing == open_jobs(work) ? "failing" : "working";
     reply.verdict = jobs;
-    if (const auto quiet_ms = pool_quiet_ms(work, reply.running_jobs); quiet_ms >= stalled_after_ms) {
+    if (const auto quiet_ms = pool_quiet_ms(work, reply.running_jobs);
+        quiet_ms >= stalled_after_ms) {
       reply.state = work.waiting > 0 ? "stalled" : reply.state;
       reply.verdict += fmt::format("; no job has reported progress for {} s", quiet_ms / 1'000);
     }

@@ -311,15 +311,15 @@ std::shared_ptr<const AwakeSenders::List> AwakeSenders::list(actors::ActorSystem
                                                              const WorkSelection& selection) {
   const ScanWork& request = selection.request();
   if (request.verb != WorkVerb::list || !request.filter.ids.empty() || !request.senders.empty()) {
-    return std::make_shared<const List>(
-        list_senders(system, [&](const std::string& name) { return selection.wants_sender(name); }));
+    return std::make_shared<const List>(list_senders(
+        system, [&](const std::string& name) { return selection.wants_sender(name); }));
   }
   // A sender that has started or moved since the first page is read from the store.
   std::shared_ptr<const List> all = kept_.lock();
   if (!all || request.after.empty() || prefix_ != request.filter.sender) {
     prefix_ = request.filter.sender;
-    kept_ = all = std::make_shared<const List>(
-        list_senders(system, [this](const std::string& name) { return name.starts_with(prefix_); }));
+    kept_ = all = std::make_shared<const List>(list_senders(
+        system, [this](const std::string& name) { return name.starts_with(prefix_); }));
     (void)system.timers().cancel(timer_);
     timer_ = system.timers().add(system.clock().now() + awake_senders_kept, [all] {});
   }

@@ -46,11 +46,10 @@ control::BatchStatus batch_status_in(const base::StateStore::Row& row) {
 std::optional<StoredBatches::Selected> selected_batch(const StoredBatchFields& batch,
                                                       const WorkSelection& selection) {
   const control::BatchStatus& status = batch.status;
-  StoredBatches::Selected selected{
-      .name = control::batch_prefix + status.id,
-      .open = status.size - status.ended(),
-      .paged = (batch.inputs.end - batch.inputs.begin) +
-               (batch.retried_failures - batch.failures.begin)};
+  StoredBatches::Selected selected{.name = control::batch_prefix + status.id,
+                                   .open = status.size - status.ended(),
+                                   .paged = (batch.inputs.end - batch.inputs.begin) +
+                                            (batch.retried_failures - batch.failures.begin)};
   selected.row = {.kind = "job",
                   .state = "waiting",
                   .sender = selected.name,
@@ -72,10 +71,10 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::list(
     control::ListBatches request) const {
   const StoreAnswers<base::Result<base::StateStore::Page>> answers{system_, deadline_};
   if (const auto store = store_.lock()) {
-    store->list_page({control::batch_prefix + request.prefix, request.after,
-                      request.limit == 0 ? batches_a_page : std::min(request.limit, batches_a_page),
-                      true},
-                     [to = answers.channel](auto page) { (void)to.try_send(std::move(page)); });
+    store->list_page(
+        {control::batch_prefix + request.prefix, request.after,
+         request.limit == 0 ? batches_a_page : std::min(request.limit, batches_a_page), true},
+        [to = answers.channel](auto page) { (void)to.try_send(std::move(page)); });
   } else {
     co_return closed_store();
   }

@@ -157,8 +157,7 @@ actors::Task<control::BatchList> WorkActor::on(control::ListBatches request) {
 
 actors::Task<ScanResult> WorkActor::on(ScanWork request) {
   check_scan(request);
-  auto scanning =
-      scan_awake_senders(system(), awake_, std::move(request), desk_->view().has_store);
+  auto scanning = scan_awake_senders(system(), awake_, std::move(request), desk_->view().has_store);
   co_return co_await std::move(scanning);
 }
 
@@ -234,8 +233,8 @@ actors::Task<control::WorkChanged> WorkActor::cancel_batches(ScanWork& request) 
         fmt::format("batches that did not answer, so they may go on: {}, such as '{}'",
                     silent.size(), silent.front()));
   }
-  request.wait_ms -= static_cast<std::uint32_t>(
-      std::min<base::Duration>(now() - start, 2 * share) / milliseconds{1});
+  request.wait_ms -= static_cast<std::uint32_t>(std::min<base::Duration>(now() - start, 2 * share) /
+                                                milliseconds{1});
   co_return result;
 }
 

@@ -263,7 +263,9 @@ bool WorkSelection::would_change(const control::WorkRow& row) const {
   if (row.kind == "reminder") {
     return row.next_ms > 0 && row.state == "failing";
   }
-  return row.next_ms > 0 || (row.state == "waiting" && !row.failure.empty());  // its offers pause
+  const bool has_paused_offers =
+      row.state == "waiting" && row.failures == 0 && !row.failure.empty();
+  return row.next_ms > 0 || has_paused_offers;
 }
 
 }  // namespace troupe::node
