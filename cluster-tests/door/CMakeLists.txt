@@ -6,7 +6,7 @@ add_executable(desk desk.cpp)
 target_link_libraries(desk PRIVATE troupe::troupe)
 troupe_warnings(desk)
 
-set(names gateway access event_streams)
+set(names gateway access event_streams batches)
 set(environment PYTHONPATH=${PROJECT_SOURCE_DIR}/cluster-tests/stores
   TROUPE_BIN=$<TARGET_FILE_DIR:trouped>)
 if(TROUPE_SANITIZE)

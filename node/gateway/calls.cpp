@@ -4,6 +4,7 @@
 
 #include "actors/actor_system.hpp"
 #include "base/mutex.hpp"
+#include "node/batch_protocol.hpp"
 #include "node/routing/lost_ask.hpp"
 #include "node/routing/name_directory.hpp"
 
@@ -144,7 +145,9 @@ void Calls::finish(std::uint64_t number, Answer answer) {
   if (open.may_have_run && error.kind == AskError::Kind::not_run) {
     error.kind = AskError::Kind::may_have_run;
   }
-  const Problem problem = problem_of(error, open.call.name == control::actor_name);
+  const std::string& name = open.call.name;
+  const Problem problem =
+      problem_of(error, name == control::actor_name || name.starts_with(control::batch_prefix));
   open_.extract(number).mapped().answered(problem);
 }
 

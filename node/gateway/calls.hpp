@@ -47,20 +47,27 @@ class Calls {
 
   void start(Call call, Answered answered);
 
+  /// Sets the type and the body of `call`.
+  template <class Message>
+  void ask(Call call, const Message& message,
+           std::function<void(const Checked<typename Message::Reply>&)> answered) {
+    call.type = base::fnv1a(Message::troupe_message_name());
+    call.body = base::to_wire_by_name(message);
+    start(std::move(call), [answered = std::move(answered)](const Checked<base::Bytes>& bytes) {
+      if (!bytes.ok()) {
+        answered(bytes.error());
+      } else if (auto reply = base::from_wire<typename Message::Reply>(*bytes); reply.ok()) {
+        answered(std::move(*reply));
+      } else {
+        answered(Problem{500, "undecodable", reply.error().context, "may_have_run"});
+      }
+    });
+  }
+
   template <class Message>
   void ask_control(const Message& message, base::Duration timeout,
                    std::function<void(const Checked<typename Message::Reply>&)> answered) {
-    start({control::actor_name, base::fnv1a(Message::troupe_message_name()),
-           base::to_wire_by_name(message), now() + timeout},
-          [answered = std::move(answered)](const Checked<base::Bytes>& bytes) {
-            if (!bytes.ok()) {
-              answered(bytes.error());
-            } else if (auto reply = base::from_wire<typename Message::Reply>(*bytes); reply.ok()) {
-              answered(std::move(*reply));
-            } else {
-              answered(Problem{500, "undecodable", reply.error().context, "may_have_run"});
-            }
-          });
+    ask({.name = control::actor_name, .deadline = now() + timeout}, message, std::move(answered));
   }
 
   [[nodiscard]] base::TimePoint now() const;

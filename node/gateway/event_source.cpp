@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "node/gateway/batch_json.hpp"
 #include "node/gateway/message_body.hpp"
 #include "node/gateway/route.hpp"
 #include "node/stream_protocol.hpp"
@@ -105,6 +106,54 @@ class StreamSource final : public EventSource {
   control::ReadStream request_;
 };
 
+class BatchSource final : public EventSource {
+ public:
+  BatchSource(Calls& calls, control::BatchStatus batch, std::uint64_t from)
+      : calls_(calls), batch_(std::move(batch)), request_{batch_.to, batch_.message, from} {}
+
+  void next(Got got) override {
+    calls_.ask({.name = control::batch_prefix + batch_.id,
+                .deadline = calls_.now() + poll_timeout,
+                .may_repeat = true},
+               request_, [this, got = std::move(got)](const auto& reply) {
+                 got(reply.ok() ? take(*reply) : fail(reply.error()));
+               });
+  }
+
+ private:
+  Checked<EventBatch> take(const control::BatchResults& page) {
+    if (page.status.created != batch_.created) {
+      return fail({404, "not_found", "the batch has expired, and another one has its id"});
+    }
+    request_.from = page.next;
+    request_.waits = true;
+    EventBatch batch{.is_last = page.is_over};
+    for (const control::BatchResult& result : page.results) {
+      batch.text +=
+          fmt::format("id: {}\n{}", result.position, event_text("result", batch_json(result)));
+    }
+    if (std::string status = batch_json(page.status); page.is_over || status != last_status_) {
+      batch.text += event_text(page.is_over ? "end" : "status", status);
+      last_status_ = std::move(status);
+    }
+    return batch;
+  }
+
+  /// The feed makes the first error its answer, and asks again after a later one.
+  [[nodiscard]] Checked<EventBatch> fail(const Problem& problem) const {
+    const bool may_pass = problem.status == 429 || problem.status > 500;
+    if (!request_.waits || may_pass) {
+      return problem;
+    }
+    return EventBatch{.text = error_event(problem), .is_last = true};
+  }
+
+  Calls& calls_;
+  control::BatchStatus batch_;
+  control::ReadBatch request_;
+  std::string last_status_;
+};
+
 }  // namespace
 
 std::unique_ptr<EventSource> topic_source(Calls& calls, std::string topic) {
@@ -117,6 +166,11 @@ std::unique_ptr<EventSource> problem_source(Calls& calls) {
 
 std::unique_ptr<EventSource> stream_source(Calls& calls, base::Bytes stream) {
   return std::make_unique<StreamSource>(calls, std::move(stream));
+}
+
+std::unique_ptr<EventSource> batch_source(Calls& calls, control::BatchStatus batch,
+                                          std::uint64_t from) {
+  return std::make_unique<BatchSource>(calls, std::move(batch), from);
 }
 
 std::string event_text(std::string_view type, std::string_view json) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "node/batch_protocol.hpp"
 #include "node/gateway/calls.hpp"
 
 namespace troupe::node::gateway {
@@ -36,6 +37,10 @@ class EventSource {
 [[nodiscard]] std::unique_ptr<EventSource> problem_source(Calls& calls);
 /// The items of a reply of the type troupe::Stream, then the event `end` or `error`.
 [[nodiscard]] std::unique_ptr<EventSource> stream_source(Calls& calls, base::Bytes stream);
+/// The event `result` for each from a position on, and `status` after each change. Then `end`, or
+/// `error` if the batch has expired.
+[[nodiscard]] std::unique_ptr<EventSource> batch_source(Calls& calls, control::BatchStatus batch,
+                                                        std::uint64_t from);
 
 /// One event. `json` has one line.
 [[nodiscard]] std::string event_text(std::string_view type, std::string_view json);

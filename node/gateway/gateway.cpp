@@ -18,12 +18,6 @@ namespace {
 
 using What = Route::What;
 
-MessageText text_of(const HttpExchange& http, const Route& route) {
-  constexpr std::string_view key = "Idempotency-Key";
-  return {route.message, http.body(),
-          http.has_header(key) ? std::optional{http.header(key)} : std::nullopt};
-}
-
 Checked<HttpResponse> json_response(const Checked<std::string>& text) {
   if (!text.ok()) {
     return text.error();
@@ -79,6 +73,13 @@ Problem unknown_or(const Problem& refusal, const control::KindRow& service, cons
               (hint.empty() ? "/openapi.json lists them" : hint)};
 }
 
+/// Differs between nodes, and between the lives of one.
+base::Random random_of_life(const Gateway::Parts& parts) {
+  const auto now = parts.system.clock().wall_now().time_since_epoch();
+  return base::Random{base::Random{base::fnv1a(parts.config.name)}.next() ^
+                      static_cast<std::uint64_t>(now.count())};
+}
+
 }  // namespace
 
 Gateway::Gateway(Parts parts)
@@ -86,7 +87,8 @@ Gateway::Gateway(Parts parts)
       server_(parts_.config.http, callbacks()),
       access_(parts_.allowed),
       calls_(parts_.system, parts_.names, server_),
-      schemas_(calls_, parts_.kind_of) {}
+      schemas_(calls_, parts_.kind_of),
+      batches_(server_, calls_, schemas_, random_of_life(parts_)) {}
 
 Gateway::~Gateway() {
   server_.stop();
@@ -98,8 +100,13 @@ HttpServer::Callbacks Gateway::callbacks() {
   all.request = [this](const std::shared_ptr<HttpExchange>& http) { handle(http); };
   all.refusal = [this](int status, const base::Error& why) {
     count(nullptr, status);
-    return response_of({status, base::to_string(why.code), why.context});
+    const char* const advice =
+        "; a key that may submit can give a job of 16 MiB to POST "
+        "/v1/batches. For more, pass a path or URL";
+    return response_of(
+        {status, base::to_string(why.code), why.context + (status == 413 ? advice : "")});
   };
+  all.body_limit = [this](const HttpExchange& http) { return body_limit(http); };
   all.is_public = config.gateway && (!config.keys.empty() || config.insecure);
   return all;
 }
@@ -141,7 +148,10 @@ void Gateway::handle(const std::shared_ptr<HttpExchange>& http) {
     case What::listen:
     case What::events: follow(request); break;
     case What::openapi: with_types(&Gateway::describe_routes); break;
-    case What::file: answer(request, serve_file(request.route.name, parts_.config.http_pages));
+    case What::file:
+      answer(request, serve_file(request.route.name, parts_.config.http_pages));
+      break;
+    default: use_batches(request);
   }
 }
 
@@ -161,7 +171,7 @@ Checked<void> Gateway::admit(Request& request) {
       return checked;
     }
   }
-  if (route.name != control::actor_name) {
+  if (route.name != control::actor_name || route.is_for_batches()) {
     return check_member();
   }
   if (is_for_connections(route.message)) {
@@ -179,13 +189,46 @@ Checked<void> Gateway::check_key(std::string_view authorization, const Route& ro
     return refusal_for(**client, control::actor_name, base::fnv1a(Message::troupe_message_name()),
                        base::to_wire(message));
   };
-  const auto refusal = route.what == What::publish  ? refusal_of(control::Publish{route.name})
-                       : route.what == What::listen ? refusal_of(control::Listen{route.name})
-                       : route.what == What::events ? refusal_of(control::Events{})
-                       : route.what == What::openapi
-                           ? refusal_of(control::Types{})
-                           : refusal_for(**client, route.name, base::fnv1a(route.message));
+  const std::optional<std::string> refusal = [&] {
+    switch (route.what) {
+      case What::publish: return refusal_of(control::Publish{route.name});
+      case What::listen: return refusal_of(control::Listen{route.name});
+      case What::events: return refusal_of(control::Events{});
+      case What::openapi: return refusal_of(control::Types{});
+      case What::list_batches: return refusal_of(control::ListBatches{});
+      default: break;
+    }
+    // For a batch only the role is checked here. check_batch_key() follows once its pool is known.
+    if (route.is_for_batches()) {
+      return refusal_for(**client, control::batch_prefix,
+                         base::fnv1a(control::ShowBatch::troupe_message_name()));
+    }
+    if (route.name.starts_with(control::batch_prefix)) {
+      return refusal_for({.is_client = true, .role = (*client)->role}, route.name,
+                         base::fnv1a(route.message));
+    }
+    return refusal_for(**client, route.name, base::fnv1a(route.message));
+  }();
   return refusal ? Problem{403, "refused", *refusal} : Checked<void>{};
+}
+
+Checked<void> Gateway::check_batch_key(std::string_view authorization, std::uint32_t type,
+                                       base::ByteView body) {
+  const auto client = access_.identify(authorization);
+  if (!client.ok()) {
+    return client.error();
+  }
+  const auto refusal = refusal_for(**client, control::batch_prefix, type, body);
+  return refusal ? Problem{403, "refused", *refusal} : Checked<void>{};
+}
+
+/// A stranger cannot make the node hold a large body.
+std::size_t Gateway::body_limit(const HttpExchange& http) {
+  const auto route = parse_route(http.method(), http.target());
+  const bool may_submit = route.ok() && route->what == What::submit_batch &&
+                          check_key(http.header("Authorization"), *route).ok() &&
+                          check_browser_rules(http).ok();
+  return may_submit ? batch_body_bytes_max : HttpServer::body_bytes_max;
 }
 
 Checked<void> Gateway::check_member() const {
@@ -199,7 +242,7 @@ void Gateway::send_message(Request request) {
   // A remembered schema refuses nothing, because a new version of the kind may run by now.
   request.schema = schemas_.recall(request.route.name);
   if (request.schema != nullptr) {
-    auto body = encode_message(*request.schema, text_of(*request.http, request.route));
+    auto body = encode_message(*request.schema, message_text(*request.http, request.route.message));
     if (body.ok()) {
       call(std::move(request), std::move(*body));
       return;
@@ -207,8 +250,9 @@ void Gateway::send_message(Request request) {
   }
   schemas_.describe(request.route.name, [this, request](const auto& schema) mutable {
     request.schema = schema.value_or(nullptr);
-    auto body = schema.ok() ? encode_message(**schema, text_of(*request.http, request.route))
-                            : schema.error();
+    auto body = schema.ok()
+                    ? encode_message(**schema, message_text(*request.http, request.route.message))
+                    : schema.error();
     if (body.ok()) {
       call(std::move(request), std::move(*body));
     } else {
@@ -218,6 +262,14 @@ void Gateway::send_message(Request request) {
 }
 
 void Gateway::call(Request request, MessageBody body) {
+  if (request.route.name.starts_with(control::batch_prefix)) {
+    const auto allowed = check_batch_key(request.http->header("Authorization"),
+                                         base::fnv1a(request.route.message), body.bytes);
+    if (!allowed.ok()) {
+      answer(request, allowed.error());
+      return;
+    }
+  }
   Call message{.name = request.route.name,
                .type = base::fnv1a(request.route.message),
                .body = std::move(body.bytes),
@@ -247,7 +299,7 @@ void Gateway::call(Request request, MessageBody body) {
 }
 
 void Gateway::publish(const Request& request, const control::TypesReply& types) {
-  const MessageText text = text_of(*request.http, request.route);
+  const MessageText text = message_text(*request.http, request.route.message);
   if (text.idempotency_key) {
     answer(request, Problem{400, "invalid_argument",
                             "Idempotency-Key: a topic would pass the message on twice"});
@@ -304,6 +356,18 @@ Feed::Reader Gateway::reader_of(const Request& request) {
   };
   return {request.http, std::move(check),
           [this, schema = request.schema](int status) { count(schema, status); }};
+}
+
+void Gateway::use_batches(const Request& request) {
+  auto check = [this, authorization = std::string{request.http->header("Authorization")}](
+                   const std::string& pool, const std::string& message) {
+    const Checked<void> allowed =
+        check_batch_key(authorization, base::fnv1a(control::ReadBatch::troupe_message_name()),
+                        base::to_wire(control::ReadBatch{pool, message}));
+    return allowed.ok() ? check_member() : allowed;
+  };
+  batches_.handle({request.http, request.route, std::move(check),
+                   [this](int status) { count(nullptr, status); }});
 }
 
 void Gateway::describe_routes(const Request& request, const control::TypesReply& types) {

@@ -7,6 +7,7 @@
 
 #include "node/config/config.hpp"
 #include "node/gateway/access.hpp"
+#include "node/gateway/batch_routes.hpp"
 #include "node/gateway/calls.hpp"
 #include "node/gateway/feed.hpp"
 #include "node/gateway/message_body.hpp"
@@ -53,12 +54,17 @@ class Gateway {
   void handle(const std::shared_ptr<HttpExchange>& http);
   [[nodiscard]] Checked<void> admit(Request& request);
   [[nodiscard]] Checked<void> check_key(std::string_view authorization, const Route& route);
+  /// For a message to a batch, whose body names the pool.
+  [[nodiscard]] Checked<void> check_batch_key(std::string_view authorization, std::uint32_t type,
+                                              base::ByteView body);
+  [[nodiscard]] std::size_t body_limit(const HttpExchange& http);
   [[nodiscard]] Checked<void> check_member() const;
 
   void send_message(Request request);
   void call(Request request, MessageBody body);
   void publish(const Request& request, const control::TypesReply& types);
   void follow(const Request& request);
+  void use_batches(const Request& request);
   void describe_routes(const Request& request, const control::TypesReply& types);
 
   [[nodiscard]] Feed::Reader reader_of(const Request& request);
@@ -70,6 +76,7 @@ class Gateway {
   Access access_;
   Calls calls_;
   Schemas schemas_;
+  BatchRoutes batches_;
   std::map<std::string, std::weak_ptr<Feed>> feeds_;  ///< by topic; "" for the cluster's events
 };
 

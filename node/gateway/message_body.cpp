@@ -61,9 +61,7 @@ base::Bytes with_body_hash(const base::Bytes& message, Value payload, std::strin
 /// Sets the field `once`. Returns why the key would be a false promise, or nothing.
 std::string fill_once(Value& payload, std::string_view key, const control::MessageRow& message,
                       const json::Structs& structs) {
-  if (key.size() >= 2 && key.front() == '"' && key.back() == '"') {
-    key = key.substr(1, key.size() - 2);
-  }
+  key = unquoted_key(key);
   if (key.empty() || key.size() > idempotency_key_bytes_max) {
     return fmt::format("it has 1 to {} bytes", idempotency_key_bytes_max);
   }
@@ -103,19 +101,63 @@ void unfold_states(Value& reply) {
 
 }  // namespace
 
-Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageText& text) {
-  const auto found = std::ranges::find(kind.messages, text.message, &control::MessageRow::name);
-  const bool is_described = found != kind.messages.end();
-  if (!is_described && !kind.messages.empty()) {
-    return unknown_message(kind, text.message);
-  }
-  auto payload = json::parse_json(text.json.empty() ? "{}" : text.json);
+MessageText message_text(const HttpExchange& http, std::string_view message) {
+  constexpr std::string_view key = "Idempotency-Key";
+  return {message, http.body(),
+          http.has_header(key) ? std::optional{http.header(key)} : std::nullopt};
+}
+
+std::string_view unquoted_key(std::string_view key) {
+  const bool has_quotes = key.size() >= 2 && key.front() == '"' && key.back() == '"';
+  return has_quotes ? key.substr(1, key.size() - 2) : key;
+}
+
+Checked<Value> parse_body(std::string_view text) {
+  auto payload = json::parse_json(text.empty() ? "{}" : text);
   if (!payload.ok()) {
     const base::Error& error = payload.error();
     return Problem{
         400, base::to_string(error.code),
         (error.code == base::Errc::malformed ? "the body is not JSON: " : "") + error.context};
   }
+  return std::move(*payload);
+}
+
+Checked<const control::MessageRow*> find_message(const control::KindRow& kind,
+                                                 std::string_view message) {
+  const auto found = std::ranges::find(kind.messages, message, &control::MessageRow::name);
+  if (found == kind.messages.end() && !kind.messages.empty()) {
+    return unknown_message(kind, message);
+  }
+  return found == kind.messages.end() ? nullptr : &*found;
+}
+
+bool may_be_job(const control::KindRow& kind, const control::MessageRow& message) {
+  return message.is_idempotent && !json::is_stream(kind.structs, message.reply);
+}
+
+Checked<base::Bytes> encode_fields(const control::KindRow& kind, std::string_view message,
+                                   const Value& fields) {
+  if (kind.messages.empty()) {
+    return json::encode_untyped(fields);
+  }
+  auto bytes = json::encode_payload(kind.structs, message, fields);
+  if (!bytes.ok()) {
+    return Problem{400, "invalid_argument",
+                   fmt::format("{} ({} takes {})", bytes.error().context, message,
+                               json::describe_struct(kind.structs, message))};
+  }
+  return std::move(*bytes);
+}
+
+Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageText& text) {
+  const auto row = find_message(kind, text.message);
+  auto payload = row.ok() ? parse_body(text.json) : row.error();
+  if (!payload.ok()) {
+    return payload.error();
+  }
+  const control::MessageRow* const found = *row;
+  const bool is_described = found != nullptr;
   if (payload->object() == nullptr) {
     return Problem{400, "invalid_argument", "the body must be an object with the message's fields"};
   }
@@ -127,14 +169,12 @@ Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageT
       return Problem{400, "invalid_argument", "Idempotency-Key: " + why};
     }
   }
-  if (!is_described) {
-    return MessageBody{.bytes = json::encode_untyped(*payload)};
-  }
-  auto bytes = json::encode_payload(kind.structs, text.message, *payload);
+  auto bytes = encode_fields(kind, text.message, *payload);
   if (!bytes.ok()) {
-    return Problem{400, "invalid_argument",
-                   fmt::format("{} ({} takes {})", bytes.error().context, text.message,
-                               json::describe_struct(kind.structs, text.message))};
+    return bytes.error();
+  }
+  if (!is_described) {
+    return MessageBody{.bytes = std::move(*bytes)};
   }
   const bool has_key = text.idempotency_key && !found->once.empty();
   return MessageBody{

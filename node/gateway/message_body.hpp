@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/bytes.hpp"
+#include "base/json/value.hpp"
 #include "node/control_protocol.hpp"
 #include "node/gateway/problem.hpp"
 
@@ -24,7 +25,20 @@ struct MessageText {
   std::optional<std::string_view> idempotency_key{};
 };
 
-/// A kind without messages takes any, as the names of workers in other languages do.
+/// The views end with the answer to the request.
+[[nodiscard]] MessageText message_text(const HttpExchange& http, std::string_view message);
+/// The header Idempotency-Key may have quotes.
+[[nodiscard]] std::string_view unquoted_key(std::string_view key);
+[[nodiscard]] Checked<base::json::Value> parse_body(std::string_view text);
+
+/// Null for a kind without messages. It takes any, as the names of workers in other languages do.
+[[nodiscard]] Checked<const control::MessageRow*> find_message(const control::KindRow& kind,
+                                                               std::string_view message);
+[[nodiscard]] bool may_be_job(const control::KindRow& kind, const control::MessageRow& message);
+/// For a message that find_message() has accepted.
+[[nodiscard]] Checked<base::Bytes> encode_fields(const control::KindRow& kind,
+                                                 std::string_view message,
+                                                 const base::json::Value& fields);
 [[nodiscard]] Checked<MessageBody> encode_message(const control::KindRow& kind,
                                                   const MessageText& text);
 

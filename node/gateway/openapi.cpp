@@ -9,6 +9,7 @@
 #include "base/json/json_payload.hpp"
 #include "base/json/type_text.hpp"
 #include "base/version.hpp"
+#include "node/gateway/message_body.hpp"
 #include "node/gateway/route.hpp"
 
 namespace troupe::node::gateway {
@@ -60,6 +61,109 @@ constexpr std::string_view fixed_parts = R"({
           "title": {"type": "string"}, "status": {"type": "integer"}, "detail": {"type": "string"},
           "outcome": {"type": "string", "enum": ["not_run", "may_have_run", "refusal"]},
           "code": {"type": "string"}}}}}}}}
+})";
+
+/// No struct has a dot in its name. add_batches() defines the two schemas that depend on the kinds.
+constexpr std::string_view batch_parts = R"({
+"paths": {
+  "/v1/batches": {
+    "post": {
+      "operationId": "submitBatch", "summary": "Give jobs to a pool", "tags": ["batches"],
+      "parameters": [{"$ref": "#/components/parameters/timeout"},
+                     {"name": "Idempotency-Key", "in": "header", "schema": {"type": "string"},
+                      "description": "The id of the batch"}],
+      "requestBody": {"required": true, "content": {"application/json": {"schema": {"allOf": [
+        {"$ref": "#/components/schemas/batch.Jobs"}, {"$ref": "#/components/schemas/batch.Options"}]}}}},
+      "responses": {
+        "202": {"description": "The jobs are stored",
+          "headers": {"Location": {"description": "The path of the batch", "schema": {"type": "string"}}},
+          "content": {"application/json": {"schema": {
+            "type": "object", "required": ["next", "status"], "properties": {
+              "next": {"type": "string", "description": "`after` for the next part"},
+              "status": {"$ref": "#/components/schemas/batch.Status"}}}}}},
+        "default": {"$ref": "#/components/responses/Problem"}}},
+    "get": {
+      "operationId": "listBatches", "summary": "A page of the batches, by id", "tags": ["batches"],
+      "parameters": [{"name": "prefix", "in": "query", "schema": {"type": "string"}},
+                     {"name": "after", "in": "query", "schema": {"type": "string"}},
+                     {"$ref": "#/components/parameters/limit"}, {"$ref": "#/components/parameters/timeout"}],
+      "responses": {
+        "200": {"description": "The page", "content": {"application/json": {"schema": {
+          "type": "object", "required": ["batches", "next"], "properties": {
+            "batches": {"type": "array", "items": {"$ref": "#/components/schemas/batch.Status"}},
+            "next": {"type": "string", "description": "`after` for the next page; empty at the end"}}}}}},
+        "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/batches/{id}": {"get": {
+    "operationId": "showBatch", "summary": "The progress of a batch", "tags": ["batches"],
+    "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/timeout"}],
+    "responses": {"200": {"$ref": "#/components/responses/Batch"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/batches/{id}/results": {"get": {
+    "operationId": "readBatch", "summary": "A page of results, as their jobs have ended", "tags": ["batches"],
+    "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/from"},
+                   {"$ref": "#/components/parameters/limit"}, {"$ref": "#/components/parameters/timeout"},
+                   {"name": "wait", "in": "query", "schema": {"type": "boolean"},
+                    "description": "Waits up to a second for a result"}],
+    "responses": {
+      "200": {"description": "The page", "content": {"application/json": {"schema": {
+        "type": "object", "required": ["results", "next", "is_over", "status"], "properties": {
+          "results": {"type": "array", "items": {"$ref": "#/components/schemas/batch.Result"}},
+          "next": {"type": "integer", "description": "`from` for the next page"},
+          "is_over": {"type": "boolean", "description": "No result follows"},
+          "status": {"$ref": "#/components/schemas/batch.Status"}}}}}},
+      "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/batches/{id}/events": {"get": {
+    "operationId": "followBatch", "summary": "The events result and status, and then end", "tags": ["batches"],
+    "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/from"},
+                   {"name": "Last-Event-ID", "in": "header", "schema": {"type": "integer"},
+                    "description": "The position of the last result that was read"}],
+    "responses": {"200": {"$ref": "#/components/responses/Events"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/batches/{id}/cancel": {"post": {
+    "operationId": "cancelBatch", "summary": "Cancel the jobs that have not ended", "tags": ["batches"],
+    "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/timeout"}],
+    "requestBody": {"required": true, "content": {"application/json": {"schema": {"type": "object"}}}},
+    "responses": {"200": {"$ref": "#/components/responses/Batch"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/batches/{id}/retry": {"post": {
+    "operationId": "retryBatch", "summary": "Give failed and cancelled jobs new attempts", "tags": ["batches"],
+    "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/timeout"}],
+    "requestBody": {"required": true, "content": {"application/json": {"schema": {"type": "object"}}}},
+    "responses": {"200": {"$ref": "#/components/responses/Batch"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}}},
+"parameters": {
+  "batch": {"name": "id", "in": "path", "required": true, "schema": {"type": "string"}},
+  "from": {"name": "from", "in": "query", "schema": {"type": "integer", "minimum": 0}},
+  "limit": {"name": "limit", "in": "query", "schema": {"type": "integer", "minimum": 0}}},
+"responses": {
+  "Batch": {"description": "The batch", "content": {"application/json": {
+    "schema": {"$ref": "#/components/schemas/batch.Status"}}}}},
+"schemas": {
+  "batch.Options": {"type": "object", "properties": {
+    "id": {"type": "string", "description": "With an id, the request may be repeated"},
+    "is_last": {"type": "boolean", "description": "False if another part follows"},
+    "after": {"type": "string", "description": "`next` of the part before"},
+    "attempts": {"type": "integer", "minimum": 0},
+    "backoff": {"type": "string", "examples": ["1s"]},
+    "timeout": {"type": "string", "examples": ["10m"], "description": "For each attempt"},
+    "priority": {"type": "integer", "minimum": -128, "maximum": 127},
+    "key": {"type": "string"},
+    "retention": {"type": "string", "examples": ["24h"]}}},
+  "batch.Status": {"type": "object",
+    "required": ["id", "pool", "message", "size", "replied", "failed", "running", "is_closed",
+                 "is_cancelled", "is_over", "failure", "created", "expires"],
+    "properties": {
+      "id": {"type": "string"}, "pool": {"type": "string"}, "message": {"type": "string"},
+      "size": {"type": "integer"}, "replied": {"type": "integer"}, "failed": {"type": "integer"},
+      "running": {"type": "integer"}, "is_closed": {"type": "boolean"},
+      "is_cancelled": {"type": "boolean"}, "is_over": {"type": "boolean"},
+      "failure": {"type": "string"}, "created": {"type": "string", "format": "date-time"},
+      "expires": {"type": ["string", "null"], "format": "date-time"}}},
+  "batch.Result": {"type": "object", "required": ["position", "index"], "properties": {
+    "position": {"type": "integer"}, "index": {"type": "integer"},
+    "reply": {"$ref": "#/components/schemas/batch.Reply"},
+    "reason": {"type": "string", "description": "Only a failure has it, and has no reply"},
+    "why": {"type": "string"}, "code": {"type": "string", "description": "Of a refusal"}}}}
 })";
 
 Value component(const std::string& path) {
@@ -215,6 +319,58 @@ void add_paths(const control::KindRow& kind, const control::MessageRow& message,
   }
 }
 
+Value schema_of_jobs(Value pool, Value message, Value fields) {
+  const Object messages{{"type", "array"}, {"items", std::move(fields)}};
+  return Object{
+      {"type", "object"},
+      {"required", List{"pool", "message", "messages"}},
+      {"properties",
+       Object{{"pool", std::move(pool)}, {"message", std::move(message)}, {"messages", messages}}}};
+}
+
+/// A description does not tell a pool from an actor, so each name with a fitting message counts.
+void add_batches(const std::vector<control::KindRow>& kinds, SchemaWriter& writer, Object& paths,
+                 Object& components) {
+  List jobs;
+  List replies;
+  for (const control::KindRow& kind : kinds) {
+    for (const control::MessageRow& message : kind.messages) {
+      if (kind.kind == control::actor_name || kind.kind.ends_with("/*") ||
+          !may_be_job(kind, message)) {
+        continue;
+      }
+      jobs.push_back(schema_of_jobs(Object{{"const", kind.kind}}, Object{{"const", message.name}},
+                                    writer.write(kind, message.name)));
+      Value reply = message.reply.empty() ? Value{Object{{"type", "null"}}}
+                                          : writer.write(kind, message.reply);
+      if (std::ranges::find(replies, reply) == replies.end()) {
+        replies.push_back(std::move(reply));
+      }
+    }
+  }
+  if (jobs.empty()) {  // workers in other languages take any message
+    const Object text{{"type", "string"}};
+    jobs.push_back(
+        schema_of_jobs(text, text, Object{{"type", "object"}, {"additionalProperties", true}}));
+    replies.emplace_back(Object{});
+  }
+  Object schemas = writer.take_structs();
+  schemas.push_back({"batch.Jobs", Object{{"oneOf", std::move(jobs)}}});
+  schemas.push_back({"batch.Reply", Object{{"anyOf", std::move(replies)}}});
+  components.push_back({"schemas", std::move(schemas)});
+
+  static const Value fixed = json::parse_json(batch_parts).value();
+  const auto extend = [](Object& fields, const std::string& name) {
+    if (const Value* more = fixed.find(name)) {
+      fields.insert(fields.end(), more->object()->begin(), more->object()->end());
+    }
+  };
+  extend(paths, "paths");
+  for (Value::Field& group : components) {
+    extend(std::get<Object>(group.value.data), group.name);
+  }
+}
+
 }  // namespace
 
 std::string openapi_document(const std::string& cluster, const std::vector<control::KindRow>& kinds,
@@ -229,7 +385,7 @@ std::string openapi_document(const std::string& cluster, const std::vector<contr
       add_paths(kind, message, writer, operations, paths);
     }
   }
-  components.push_back({"schemas", writer.take_structs()});
+  add_batches(kinds, writer, paths, components);
   const Object document{{"openapi", "3.1.0"},
                         {"info", Object{{"title", cluster}, {"version", base::version}}},
                         {"security", List(has_keys ? 1 : 0, Object{{"token", List{}}})},

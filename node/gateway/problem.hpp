@@ -21,7 +21,8 @@ struct Problem {
 template <class T>
 using Checked = base::Result<T, Problem>;
 
-/// The refusals of the control service have a status for each code. Those of other actors are 422.
+/// The refusals of the control service and of batches have a status for each code. Those of other
+/// actors are 422.
 [[nodiscard]] Problem problem_of(const actors::AskError& error, bool is_control);
 
 /// By RFC 9457.

@@ -6,12 +6,14 @@
 #include <array>
 #include <cctype>
 #include <charconv>
+#include <limits>
 #include <optional>
 #include <utility>
 
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/record.hpp"
+#include "node/batch_protocol.hpp"
 
 namespace troupe::node::gateway {
 
@@ -28,6 +30,40 @@ constexpr std::array<RouteForm, 6> route_forms{{{"POST", "/v1/ask/", Route::What
                                                 {"GET", "/v1/topics/", Route::What::listen},
                                                 {"GET", "/v1/events", Route::What::events},
                                                 {"GET", "/openapi.json", Route::What::openapi}}};
+
+constexpr std::string_view batches_path = "/v1/batches";
+struct BatchRouteForm {
+  std::string_view method;
+  std::string_view path;  ///< behind `batches_path`
+  Route::What what;
+  std::string_view parameters;  ///< each is followed by a blank
+};
+constexpr std::array<BatchRouteForm, 7> batch_route_forms{
+    {{"POST", "", Route::What::submit_batch, "timeout= "},
+     {"GET", "", Route::What::list_batches, "prefix= after= limit= timeout= "},
+     {"GET", "/ID", Route::What::show_batch, "timeout= "},
+     {"GET", "/ID/results", Route::What::read_batch, "from= limit= wait= timeout= "},
+     {"GET", "/ID/events", Route::What::follow_batch, "from= timeout= "},
+     {"POST", "/ID/cancel", Route::What::cancel_batch, "timeout= "},
+     {"POST", "/ID/retry", Route::What::retry_batch, "timeout= "}}};
+
+/// `allowed` has the methods that the path takes.
+Problem missing_route(const std::string& allowed) {
+  if (allowed.empty()) {
+    return {404, "not_found", "there is no such route; /openapi.json lists them"};
+  }
+  return {.status = 405,
+          .code = "invalid_argument",
+          .detail = "this path takes " + allowed,
+          .headers = "Allow: " + allowed + "\r\n"};
+}
+
+std::optional<base::Duration> timeout_in(std::string_view text) {
+  const auto timeout = base::parse_duration(text);
+  return timeout && *timeout >= std::chrono::milliseconds{1} && *timeout <= std::chrono::hours{1}
+             ? timeout
+             : std::nullopt;
+}
 
 std::optional<std::string> url_decoded(std::string_view text) {
   std::string out;
@@ -51,9 +87,8 @@ Checked<Route> with_query(Route route, std::string_view query) {
   if (query.empty()) {
     return route;
   }
-  const auto timeout =
-      query.starts_with(key) ? base::parse_duration(query.substr(key.size())) : std::nullopt;
-  if (!timeout || *timeout < std::chrono::milliseconds{1} || *timeout > std::chrono::hours{1}) {
+  const auto timeout = query.starts_with(key) ? timeout_in(query.substr(key.size())) : std::nullopt;
+  if (!timeout) {
     return Problem{400, "invalid_argument",
                    "the only parameter is a timeout from 1ms to 1h, such as ?timeout=2s; got '" +
                        base::abridged(query) + "'"};
@@ -81,6 +116,75 @@ Checked<Route> route_of(const RouteForm& form, std::string_view rest, std::strin
   return with_query(std::move(route), query);
 }
 
+/// Returns what the value should be, or nothing if it is set.
+std::string_view set_parameter(Route& route, std::string_view name, const std::string& value) {
+  if (name == "timeout") {
+    const auto timeout = timeout_in(value);
+    route.timeout = timeout.value_or(route.timeout);
+    return timeout ? "" : "from 1ms to 1h, such as 2s";
+  }
+  if (name == "wait") {
+    route.waits = value == "true";
+    return route.waits || value == "false" ? "" : "true or false";
+  }
+  if (name == "prefix" || name == "after") {
+    (name == "prefix" ? route.prefix : route.after) = value;
+    return "";
+  }
+  const auto count = parse_count(value);
+  if (count && name == "from") {
+    route.from = *count;
+  } else if (count) {
+    route.limit = static_cast<std::uint32_t>(
+        std::min<std::uint64_t>(*count, std::numeric_limits<std::uint32_t>::max()));
+  }
+  return count ? "" : "a whole number from 0 on";
+}
+
+Checked<Route> with_parameters(Route route, const BatchRouteForm& form, std::string_view query) {
+  while (!query.empty()) {
+    std::string pair{query.substr(0, query.find('&'))};
+    query.remove_prefix(std::min(pair.size() + 1, query.size()));
+    std::ranges::replace(pair, '+', ' ');
+    const std::string name = pair.substr(0, pair.find('='));
+    const auto value = url_decoded(pair.substr(std::min(name.size() + 1, pair.size())));
+    if (!value ||
+        (" " + std::string{form.parameters}).find(" " + name + "= ") == std::string::npos) {
+      return Problem{
+          400, "invalid_argument",
+          fmt::format("this route takes {}and no '{}'", form.parameters, base::abridged(pair))};
+    }
+    if (const std::string_view wanted = set_parameter(route, name, *value); !wanted.empty()) {
+      return Problem{400, "invalid_argument",
+                     fmt::format("{} is {}; got '{}'", name, wanted, base::abridged(*value))};
+    }
+  }
+  return route;
+}
+
+/// `rest` follows `batches_path`. It is still encoded, because an id may have slashes.
+Checked<Route> batch_route(std::string_view method, std::string_view rest, std::string_view query) {
+  const std::size_t id_end = std::min(rest.find('/', 1), rest.size());
+  const std::string path = rest.empty() ? "" : "/ID" + std::string{rest.substr(id_end)};
+  std::string allowed;
+  for (const BatchRouteForm& form : batch_route_forms) {
+    if (form.path == path && form.method == method) {
+      Route route{.what = form.what};
+      if (!rest.empty()) {
+        route.name = url_decoded(rest.substr(1, id_end - 1)).value_or("");
+        if (const auto checked = check_batch_id(route.name); !checked.ok()) {
+          return checked.error();
+        }
+      }
+      return with_parameters(std::move(route), form, query);
+    }
+    if (form.path == path) {
+      allowed.append(allowed.empty() ? "" : ", ").append(form.method);
+    }
+  }
+  return missing_route(allowed);
+}
+
 }  // namespace
 
 Checked<Route> parse_route(std::string_view method, std::string_view target) {
@@ -89,6 +193,10 @@ Checked<Route> parse_route(std::string_view method, std::string_view target) {
   if (!decoded || !decoded->starts_with('/')) {
     return Problem{400, "malformed", "a path begins with /, and has two hex digits after each %"};
   }
+  const std::string_view query = target.substr(std::min(mark + 1, target.size()));
+  if (target.substr(0, std::min(mark, target.find('/', batches_path.size()))) == batches_path) {
+    return batch_route(method, target.substr(0, mark).substr(batches_path.size()), query);
+  }
   const std::string_view path = *decoded;
   std::string allowed;
   for (const RouteForm& form : route_forms) {
@@ -96,21 +204,14 @@ Checked<Route> parse_route(std::string_view method, std::string_view target) {
       continue;
     }
     if (form.method == method) {
-      return route_of(form, path.substr(form.path.size()),
-                      target.substr(std::min(mark + 1, target.size())));
+      return route_of(form, path.substr(form.path.size()), query);
     }
     allowed.append(allowed.empty() ? "" : ", ").append(form.method);
   }
-  if (!allowed.empty()) {
-    return Problem{.status = 405,
-                   .code = "invalid_argument",
-                   .detail = "this path takes " + allowed,
-                   .headers = "Allow: " + allowed + "\r\n"};
-  }
   const auto has = [path](auto part) { return path.find(part) != std::string_view::npos; };
-  if ((method != "GET" && method != "HEAD") || path.starts_with("/v1") || has("/.") || has("//") ||
-      has('\0')) {
-    return Problem{404, "not_found", "there is no such route; /openapi.json lists them"};
+  if (!allowed.empty() || (method != "GET" && method != "HEAD") || path.starts_with("/v1") ||
+      has("/.") || has("//") || has('\0')) {
+    return missing_route(allowed);
   }
   return Route{.name = decoded->substr(1) + (path.ends_with('/') ? "index.html" : "")};
 }
@@ -124,6 +225,29 @@ std::string url_encoded(std::string_view name) {
     out += is_plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
   }
   return out;
+}
+
+std::string batch_path(std::string_view id) {
+  std::string path = std::string{batches_path} + "/";
+  for (const char c : url_encoded(id)) {
+    path += c == '/' ? "%2F" : std::string(1, c);
+  }
+  return path;
+}
+
+Checked<void> check_batch_id(std::string_view id) {
+  if (id.empty() || id.size() > control::batch_id_bytes_max || id.ends_with('/')) {
+    return Problem{400, "invalid_argument",
+                   fmt::format("the id of a batch has 1 to {} bytes, and does not end in a slash",
+                               control::batch_id_bytes_max)};
+  }
+  return {};
+}
+
+std::optional<std::uint64_t> parse_count(std::string_view text) {
+  std::uint64_t count = 0;
+  const auto [stop, failure] = std::from_chars(text.begin(), text.end(), count);
+  return failure == std::errc{} && stop == text.end() ? std::optional{count} : std::nullopt;
 }
 
 }  // namespace troupe::node::gateway

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -10,11 +12,34 @@ namespace troupe::node::gateway {
 
 /// What the method and the URL of a request ask for.
 struct Route {
-  enum class What { ask, send, publish, listen, events, openapi, file };
+  enum class What : std::uint8_t {
+    ask,
+    send,
+    publish,
+    listen,
+    events,
+    openapi,
+    file,
+    submit_batch,
+    list_batches,
+    show_batch,
+    read_batch,
+    follow_batch,
+    cancel_batch,
+    retry_batch,
+  };
   What what = What::file;
-  std::string name{};  ///< of an actor, a topic or a file
+  std::string name{};  ///< of an actor, a topic or a file; the id of a batch
   std::string message{};
   base::Duration timeout = std::chrono::seconds{5};
+  // As in control::ReadBatch and control::ListBatches.
+  std::uint64_t from = 0;
+  std::uint32_t limit = 0;
+  bool waits = false;
+  std::string prefix{};
+  std::string after{};
+
+  [[nodiscard]] bool is_for_batches() const { return what >= What::submit_batch; }
 };
 
 /// No part of a file's name begins with a dot, so it cannot leave its folder.
@@ -22,5 +47,12 @@ struct Route {
 
 /// A name as it stands in a URL. Slashes stay.
 [[nodiscard]] std::string url_encoded(std::string_view name);
+
+/// The path of a batch. The slashes of its id are encoded.
+[[nodiscard]] std::string batch_path(std::string_view id);
+[[nodiscard]] Checked<void> check_batch_id(std::string_view id);
+
+/// Empty unless the text has only digits, and fits.
+[[nodiscard]] std::optional<std::uint64_t> parse_count(std::string_view text);
 
 }  // namespace troupe::node::gateway

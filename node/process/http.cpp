@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 #include <exception>
+#include <limits>
 #include <list>
 #include <optional>
 #include <thread>
@@ -39,7 +40,8 @@ using Socket = asio::basic_stream_socket<tcp, asio::io_context::executor_type>;
 
 constexpr std::size_t header_bytes_max = 16'384;
 constexpr std::size_t read_bytes = 4096;
-/// Of all bodies above `header_bytes_max` that are being read or answered.
+/// Of all bodies above `header_bytes_max` that are being read or answered. Those above
+/// `body_bytes_max` are admitted only up to half of it, so they cannot keep the others out.
 constexpr std::size_t large_bodies_bytes_max = std::size_t{256} << 20U;
 /// So many connections stay free of long requests.
 constexpr std::size_t connections_for_probes = 32;
@@ -89,6 +91,10 @@ base::Errc code_of(const ErrorCode& failure) {
     return base::Errc::limit_exceeded;
   }
   return base::Errc::invalid_argument;
+}
+
+std::chrono::seconds time_to_send(std::size_t bytes) {
+  return HttpServer::request_time_max + std::chrono::seconds{bytes >> 20U};
 }
 
 std::string_view view_of(boost::beast::string_view text) {
@@ -203,7 +209,7 @@ class HttpServer::Connection final : public HttpExchange,
       text += response.body;
     }
     state_ = State::answering;
-    time_left_ = request_time_max;
+    time_left_ = time_to_send(text.size());
     enqueue(std::move(text));
     write();
   }
@@ -236,7 +242,7 @@ class HttpServer::Connection final : public HttpExchange,
   void end_events() override {
     if (state_ == State::streaming) {
       closes_ = true;
-      enter(State::answering, request_time_max);
+      enter(State::answering, time_to_send(unsent_bytes_));
       enqueue(is_old_http() ? "\n" : "0\r\n\r\n");
       write();
     }
@@ -259,12 +265,19 @@ class HttpServer::Connection final : public HttpExchange,
     enter(State::reading, time);
     parser_.emplace();
     parser_->header_limit(header_bytes_max);
-    parser_->body_limit(body_limit());
+    parser_->body_limit(std::numeric_limits<std::uint64_t>::max());  // until admit_body()
     parse();
   }
 
-  [[nodiscard]] std::size_t body_limit() const {
-    return server_.passes_requests_on ? body_bytes_max : 0;
+  /// Precondition: the headers have come.
+  [[nodiscard]] std::size_t choose_body_limit() const {
+    if (!server_.passes_requests_on) {
+      return 0;
+    }
+    const auto length = parser_->content_length();
+    const bool may_be_larger = !length || *length > body_bytes_max;
+    return may_be_larger && server_.callbacks.body_limit ? server_.callbacks.body_limit(*this)
+                                                         : body_bytes_max;
   }
 
   void read() {
@@ -298,7 +311,7 @@ class HttpServer::Connection final : public HttpExchange,
       }
     }
     if (error == http::error::body_limit) {
-      refuse(413, Errc::limit_exceeded, fmt::format("a body has at most {} bytes", body_limit()));
+      refuse_large_body();
     } else if (error == http::error::header_limit ||
                (error == http::error::need_more && input_.size() > header_bytes_max)) {
       refuse(431, Errc::limit_exceeded,
@@ -316,13 +329,20 @@ class HttpServer::Connection final : public HttpExchange,
   }
 
   bool admit_body() {
-    const std::size_t bytes = parser_->content_length().value_or(body_limit());
+    body_limit_ = choose_body_limit();
+    parser_->body_limit(body_limit_);
+    const std::size_t bytes = parser_->content_length().value_or(body_limit_);
+    if (bytes > body_limit_) {
+      refuse_large_body();
+      return false;
+    }
     if (bytes > header_bytes_max) {
-      if (server_.large_bodies_bytes + bytes > large_bodies_bytes_max) {
-        refuse(429, Errc::limit_exceeded,
-               fmt::format("all open requests have at most {} bytes", large_bodies_bytes_max));
+      const std::size_t room = large_bodies_bytes_max / (bytes > body_bytes_max ? 2 : 1);
+      if (server_.large_bodies_bytes + bytes > room) {
+        refuse(429, Errc::limit_exceeded, fmt::format("all open requests have at most {} bytes", room));
         return false;
       }
+      time_left_ += time_to_send(bytes) - request_time_max;
       large_body_bytes_ = bytes;
       server_.large_bodies_bytes += bytes;
     }
@@ -331,6 +351,10 @@ class HttpServer::Connection final : public HttpExchange,
       write();
     }
     return true;
+  }
+
+  void refuse_large_body() {
+    refuse(413, Errc::limit_exceeded, fmt::format("a body has at most {} bytes", body_limit_));
   }
 
   void refuse(int status, Errc code, std::string why) {
@@ -387,6 +411,7 @@ class HttpServer::Connection final : public HttpExchange,
   std::chrono::seconds time_left_{};
   boost::beast::flat_buffer input_;
   std::optional<http::request_parser<http::string_body>> parser_;
+  std::size_t body_limit_ = 0;
   std::size_t large_body_bytes_ = 0;
   std::vector<std::shared_ptr<const std::string>> queued_;
   std::vector<std::shared_ptr<const std::string>> writing_;

@@ -19,8 +19,8 @@ namespace troupe::node {
 /// Call start() and stop() from one thread. The callbacks run on the server's own thread, which
 /// start() creates and stop() joins. Has at most `connections_max` connections, or a quarter of the
 /// files that the process may open; one more closes the longest idle one. Closes slow ones after
-/// `request_time_max`. On loopback it answers only requests with a loopback Host, so that no web
-/// page can read them through a browser.
+/// `request_time_max`, and a second for each MiB. On loopback it answers only requests with a
+/// loopback Host, so that no web page can read them through a browser.
 class HttpServer {
  public:
   static constexpr std::size_t connections_max = 4096;
@@ -36,6 +36,8 @@ class HttpServer {
     std::function<HttpResponse(int status, const base::Error&)> refusal{};
     /// `request` also gets those of other machines, and those with any Host.
     bool is_public = false;
+    /// Replaces `body_bytes_max` for a request whose headers have come, and whose body may be larger.
+    std::function<std::size_t(const HttpExchange&)> body_limit{};
   };
 
   /// `address` is HOST:PORT with a numeric host or "localhost". Port 0 takes a free port.

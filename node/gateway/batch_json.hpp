@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <string>
+
+#include "base/json/value.hpp"
+#include "node/batch_protocol.hpp"
+#include "node/gateway/message_body.hpp"
+
+// The JSON of the routes /v1/batches. openapi.cpp describes the same forms.
+
+namespace troupe::node::gateway {
+
+/// Holds the largest message of a job, also in base64.
+inline constexpr std::size_t batch_body_bytes_max = std::size_t{24} << 20U;
+/// Bounds the memory of parsed JSON, in which a value of two bytes takes forty.
+inline constexpr std::size_t batch_body_values_max = std::size_t{1} << 20U;
+
+/// The body of POST /v1/batches, before its messages are checked.
+struct PostedBatch {
+  std::string id{};              ///< empty: the request has none
+  control::SubmitBatch terms{};  ///< without messages
+  base::json::Value::List messages{};
+};
+
+/// `text.message` does not count. The idempotency key is the id.
+[[nodiscard]] Checked<PostedBatch> parse_batch(const MessageText& text);
+
+/// At least one control::SubmitBatch. Each is encoded, because many small messages take far more
+/// memory in a vector. All have the `after` of the first.
+[[nodiscard]] Checked<std::deque<base::Bytes>> encode_batch(const control::KindRow& pool,
+                                                            const PostedBatch& batch);
+
+// Each of these is one line.
+[[nodiscard]] std::string batch_json(const control::BatchStatus& status);
+[[nodiscard]] std::string batch_json(const control::BatchSubmitted& submitted);
+[[nodiscard]] std::string batch_json(const control::BatchList& list);
+/// A reply that JSON cannot hold becomes a failure with the reason "undecodable".
+[[nodiscard]] std::string batch_json(const control::BatchResult& result);
+[[nodiscard]] std::string batch_json(const control::BatchResults& page);
+
+}  // namespace troupe::node::gateway

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/random.hpp"
+#include "node/gateway/batch_json.hpp"
+#include "node/gateway/calls.hpp"
+#include "node/gateway/route.hpp"
+#include "node/gateway/schemas.hpp"
+
+namespace troupe::node::gateway {
+
+/// Answers the routes /v1/batches. Owned by the HTTP thread.
+class BatchRoutes {
+ public:
+  /// One whose key has the role for its route.
+  struct Request {
+    std::shared_ptr<HttpExchange> http;
+    Route route;
+    /// Whether it may, now, use the batches that give this message to this pool.
+    std::function<Checked<void>(const std::string& pool, const std::string& message)> check;
+    /// Called with the status of the answer.
+    std::function<void(int)> answered;
+  };
+
+  /// `random` chooses the ids of batches that have none, so its seed differs for each process.
+  BatchRoutes(HttpServer& server, Calls& calls, Schemas& schemas, base::Random random)
+      : server_(server), calls_(calls), schemas_(schemas), random_(random) {}
+
+  void handle(const Request& request);
+
+ private:
+  /// The parts of one request that are not stored yet.
+  struct Upload {
+    Request request;
+    std::string id;
+    std::string after;
+    std::deque<base::Bytes> parts;
+    bool has_begun = false;
+  };
+
+  void submit(const Request& request, const Schemas::Schema& fresh_schema);
+  void send_part(const std::shared_ptr<Upload>& upload);
+  void use(const Request& request, const control::BatchStatus& status);
+  void follow(const Request& request, const control::BatchStatus& status);
+  /// The reply is the answer.
+  template <class Message>
+  void relay(const Request& request, Call call, const Message& message);
+  [[nodiscard]] Call call_to(const Request& request, const std::string& id, bool may_repeat) const;
+
+  HttpServer& server_;
+  Calls& calls_;
+  Schemas& schemas_;
+  base::Random random_;
+};
+
+}  // namespace troupe::node::gateway
