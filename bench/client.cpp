@@ -51,9 +51,10 @@ class Asker : public troupe::Actor {
       for (; sent < load.asks && open.size() < load.open_max; ++sent) {
         open.push_back(answerer.ask(Question{sent}, patience));
       }
-      const auto answer = co_await open.front();
-      require(answer.ok() && *answer == value_of(answered), "an answer is wrong");
+      troupe::Ask<std::uint64_t> oldest = std::move(open.front());
       open.pop_front();
+      const auto answer = co_await oldest;
+      require(answer.ok() && *answer == value_of(answered), "an answer is wrong");
     }
   }
 };
