@@ -1,6 +1,8 @@
 # docker-compose up --build               three nodes, one cluster
 # docker-compose up -d --scale node=5     five
 # docker-compose run --rm troupe status   the command line
+# seq 100000 | sed 's/.*/{"number": &}/' | docker-compose run --rm -T troupe work submit squares Square --each-line --wait
+#                                         a batch; --scale adds workers in the middle of it
 # docker-compose up -d dashboard          one more node, which serves http://127.0.0.1:8400/
 # docker-compose run --rm troupe keys token admin    what that page asks for
 x-troupe: &troupe

@@ -22,11 +22,10 @@ LLVM_VERSION = 22
 NPM_TOOLS = ("eslint", "tsc")
 TSC_FLAGS = "--noEmit --strict --allowJs --checkJs --target es2024 --module preserve".split()
 FINDING = re.compile(r"^(?=\S.*:\d+:\d+: (?:warning|error): )", re.MULTILINE)
-BATCH_SOURCES_MAX = 12
+BATCH_SOURCES_MAX = 16
 TEST_COPIES = BUILD / "test-copies"
-# clang-tidy finds unused using-declarations only in the file that it was given, and a program has
-# only one main().
-NEEDS_OWN_RUN = re.compile(r"^\s*using [\w:]*::\w+;|^int main\(", re.MULTILINE)
+USING = re.compile(r"^\s*using [\w:]*::(\w+);", re.MULTILINE)
+COMMENT_OR_TEXT = re.compile(r'//.*|"(?:[^"\\\n]|\\.)*"')
 
 
 class Check(NamedTuple):
@@ -115,35 +114,59 @@ def gathered(checks: list[Check]) -> list[Check]:
     return runs
 
 
+def is_program(text: str) -> bool:
+    return "\nint main(" in text
+
+
+def needs_own_run(text: str) -> bool:
+    """clang-tidy finds unused using-declarations only in the file that it was given."""
+    code = COMMENT_OR_TEXT.sub("", text)
+    for using in USING.finditer(code):
+        if not re.search(rf"(?<![:\w.>]){using[1]}\b", code[using.end() :]):
+            return True
+    # Such a program cannot be put into another namespace.
+    return is_program(text) and bool(re.search(r'^namespace troupe|^#include "', text, re.MULTILINE))
+
+
 def path_for_batch(name: str) -> Path:
-    """Test files share many names. A copy has the same lines, in a namespace of its own."""
-    if not name.endswith(".test.cpp"):
-        return ROOT / name
+    """Tests and programs share many names. A copy has the same lines, in a namespace of its own."""
     own = re.sub(r"\W", "_", name)
     text = (ROOT / name).read_text(errors="replace")
-    text = re.sub(r"^namespace \{$", f"namespace {{ namespace {own} {{", text, flags=re.MULTILINE)
+    if is_program(text):
+        head = [*re.finditer(r"^#include .*\n(?=\n)", text, re.MULTILINE)]
+        at = head[-1].end() if head else 0
+        text = f"{text[:at]}namespace {own} {{{text[at:]}}}\n"
+    elif name.endswith(".test.cpp"):
+        opening = f"namespace {{ namespace {own} {{"
+        text = re.sub(r"^namespace \{$", opening, text, flags=re.MULTILINE)
+        text = re.sub(r"^\}  // namespace$", "}}", text, flags=re.MULTILINE)
+    else:
+        return ROOT / name
     copy = TEST_COPIES / name
     copy.parent.mkdir(parents=True, exist_ok=True)
-    copy.write_text(re.sub(r"^\}  // namespace$", "}}", text, flags=re.MULTILINE))
+    copy.write_text(text)
     return copy
 
 
 def batched(checks: list[Check]) -> list[Check]:
-    """Gives clang-tidy the sources of a target in batches: most of its time goes into headers."""
+    """Gives clang-tidy the sources in batches: most of its time goes into headers."""
     commands = json.loads((BUILD / "compile_commands.json").read_text())
-    options = {row["file"]: re.sub(r"(?<=\.dir/).*", "", row["command"]) for row in commands}
+    # Tests and programs of one top folder are together if their options are the same.
+    options = {row["file"]: re.sub(r" -o (\S+?/).*", r"\1", row["command"]) for row in commands}
     runs: list[Check] = []
-    groups: dict[str, list[Check]] = {}
+    groups: dict[tuple[str, bool, bool], list[Check]] = {}
     for check in checks:
         path = ROOT / check.file
         is_source = check.tool == "clang-tidy" and str(path) in options
-        if is_source and not NEEDS_OWN_RUN.search(path.read_text(errors="replace")):
-            groups.setdefault(options[str(path)], []).append(check)
+        if is_source and not needs_own_run(text := path.read_text(errors="replace")):
+            group = (options[str(path)], check.file.endswith(".test.cpp"), is_program(text))
+            groups.setdefault(group, []).append(check)
         else:
             runs.append(check)
-    for group in groups.values():
-        for begin in range(0, len(group), BATCH_SOURCES_MAX):
-            first, *others = group[begin : begin + BATCH_SOURCES_MAX]
+    for same in groups.values():
+        count = -(-len(same) // BATCH_SOURCES_MAX)
+        for part in range(count):
+            first, *others = same[part * len(same) // count : (part + 1) * len(same) // count]
             runs.insert(0, first._replace(other_files=tuple(check.file for check in others)))
     return runs
 
@@ -153,6 +176,8 @@ def findings_of(check: Check, program: str, selected: list[str]) -> list[str]:
         others = [f"--extra-arg=-include{path_for_batch(name)}" for name in check.other_files]
         result = run(program, *check.flags, *others, check.file)
         if result.returncode != 0:  # an error, or two of the sources have a name in common
+            why = re.findall(r".*error: .*", result.stdout)[:1]
+            print(f"lint: the batch of {check.file} is checked file by file: {why}", file=sys.stderr)
             singles = [Check(check.tool, n, check.flags) for n in (check.file, *check.other_files)]
             return [text for single in singles for text in findings_of(single, program, selected)]
     elif check.tool == "mypy":  # without a cache, most of its time goes into the standard library

@@ -51,6 +51,9 @@ if(TARGET troupe_node)
   add_executable(bench-client client.cpp)
   target_link_libraries(bench-client PRIVATE troupe::troupe troupe::client)
   troupe_warnings(bench-client)
+  add_executable(bench-batches batches.cpp)
+  target_link_libraries(bench-batches PRIVATE troupe::troupe troupe::client)
+  troupe_warnings(bench-batches)
 endif()
 
 # bench_peer(NAME SOURCES … LINKS …): a peer's program, bench-NAME.

@@ -84,7 +84,6 @@ NodeCore::NodeCore(Config config, NodeParts parts)
       .host<actors::TopicActor>(topic_pattern, {.restart = {.restart = actors::Restart::temporary}})
       .value();
   kinds_.host<JobQueue>(JobQueue::kind, {}).value();
-  kinds_.host<BatchActor>(control::batch_pattern, {}).value();
 }
 
 NodeCore::~NodeCore() {
@@ -142,6 +141,11 @@ base::Result<void> NodeCore::start() {
   if (!started.ok()) {
     return started;
   }
+  // Without --store, a node on another machine reaches the names through others, but no state.
+  const auto address = transport::parse_address(transport_.address());
+  if (!keeps_store_ || !config_.store.empty() || (address.ok() && address->is_loopback())) {
+    (void)kinds_.host<BatchActor>(control::batch_pattern, {});
+  }
   cluster_.emplace(self(), cluster_options_, base::Random{system_.core().seed() ^ 0x5EED});
   loop_.post([this] {
     apply(cluster_->start(clock_.now()));
@@ -151,7 +155,10 @@ base::Result<void> NodeCore::start() {
 }
 
 registry::Self NodeCore::self() const {
-  std::vector<std::string> hosts{topic_pattern, JobQueue::kind, control::batch_pattern};
+  std::vector<std::string> hosts{topic_pattern, JobQueue::kind};
+  if (kinds_.find(control::batch_pattern) != nullptr) {
+    hosts.emplace_back(control::batch_pattern);
+  }
   for (const auto& kind : kinds_.all()) {
     hosts.push_back(kind->name);
   }

@@ -122,12 +122,10 @@ void Reminders::set(const CronSchedule& schedule, const MessageBlock& message,
   if (!next.ok()) {
     throw Refusal{next.error().context, next.error().code};
   }
-  ReminderEntry entry{.time = next.value(),
-                      .type = std::string{message.type->name},
-                      .key = std::string{key},
-                      .body = std::move(body),
-                      .schedule = schedule,
-                      .trace = trace_for(entry_key)};
+  ReminderEntry entry{next.value(), std::string{message.type->name}, std::string{key}};
+  entry.body = std::move(body);
+  entry.schedule = schedule;
+  entry.trace = trace_for(entry_key);
   noted_.insert_or_assign(std::move(entry_key), std::move(entry));
 }
 

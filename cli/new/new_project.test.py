@@ -38,6 +38,8 @@ def use(greeting):
     troupe = [TROUPE, "-s", address, "--timeout", "60s"]
     assert run(*troupe, "ask", "cart/ada", "Add", '{"item": "tea", "cents": 500}') == "1"
     assert run(*troupe, "ask", "cart/ada", "GetTotal") == "600"
+    said = run("./build/shop-client", address)
+    assert "costs 600 cents" in said and "1000 prices add up to 3003000 cents" in said, said
     assert run(*troupe, "node", "ls").count(" seven/") == 3
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with direct.open(f"{url}/openapi.json") as answer:

@@ -1,4 +1,4 @@
-"""The examples orders, fleet and jobs finish their work with nobody asking their actors.
+"""The examples finish their work with nobody asking their actors.
 
 Each meets a kill, a rolling restart and a restart of all nodes. TROUPE_FULL=1 takes 280 orders,
 100,000 devices and 600 jobs, and each on both stores.
@@ -6,6 +6,7 @@ Each meets a kill, a rolling restart and a restart of all nodes. TROUPE_FULL=1 t
 
 import json
 import os
+import sqlite3
 import subprocess
 import sys
 import time
@@ -13,7 +14,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import troupe
-from nodes import Node, StoreTest, eventually
+from nodes import PROGRAMS, Node, StoreTest, eventually
 from servers import Server
 
 IS_FULL = os.environ.get("TROUPE_FULL") == "1"
@@ -164,12 +165,112 @@ class PythonJobs(Application):
         self.assertEqual(output.read_text().count("rendering long"), 1)
 
 
+class Compute(Application):
+    """Its nodes come back at their addresses, so that the clients find them."""
+
+    def start(self, name):
+        flags = ["--label", "gpu=yes"] if name == "n3" else []
+        seeds = ",".join(self.places.values())
+        flags += ["--store", self.url, "--seeds", seeds, "--listen", self.places[name]]
+        self.nodes[name] = Node(self, name, *flags, program="examples/compute")
+
+    def run_client(self, pool, batch, tasks, priority):
+        """Goes on behind the lines that an earlier one has written."""
+        seen = len(self.results(batch))
+        words = ["run", ",".join(self.places.values()), pool, batch, tasks, 3, priority, seen]
+        with (self.folder / batch).open("a") as output:
+            line = [PROGRAMS / "examples/compute", *map(str, words)]
+            client = self.enterContext(subprocess.Popen(line, stdout=output))
+        self.addCleanup(client.kill)
+        return client
+
+    def results(self, batch):
+        path = self.folder / batch
+        lines = path.read_text().splitlines() if path.exists() else []
+        return sorted((int(line.split()[2][:-1]), line.split(": ", 1)[1]) for line in lines)
+
+    def test_each_result_arrives_once_and_is_right(self):
+        self.url, self.nodes = self.store(), {}
+        first_port = 24000 + os.getpid() % 200 * 4
+        self.places = {f"n{i + 1}": f"tcp://127.0.0.1:{first_port + i}" for i in range(4)}
+        for name in ("n1", "n2", "n3"):
+            self.start(name)
+        for node in self.nodes.values():
+            node.ready()
+        sizes = {"low": 24, "urgent": 4, "unwanted": 8}
+        clients = {"low": self.run_client("cpu", "low", sizes["low"], 0)}
+        eventually(lambda: self.results("low"), "a result")
+        clients["low"].kill()
+        clients["low"].wait()
+        clients["low"] = self.run_client("cpu", "low", sizes["low"], 0)
+        clients["urgent"] = self.run_client("gpu", "urgent", sizes["urgent"], 9)
+        clients["unwanted"] = self.run_client("cpu", "unwanted", sizes["unwanted"], -5)
+        self.start("n4")
+        self.nodes["n4"].ready()
+        self.nodes["n2"].kill()
+        self.start("n2")
+        self.nodes["n4"].stop()
+        self.assertEqual(self.nodes.pop("n4").process.returncode, 0)
+        self.assertTrue(any(client.poll() is None for client in clients.values()))
+        for node in self.nodes.values():
+            node.kill()
+        for name in list(self.nodes):
+            self.start(name)
+        eventually(lambda: self.results("unwanted"), "a result")
+        cancel = [PROGRAMS / "examples/compute", "cancel", self.places["n1"], "unwanted"]
+        subprocess.run(cancel, check=True)
+
+        for batch, client in clients.items():
+            self.assertEqual(client.wait(120), 0)
+            results = self.results(batch)
+            print(f"{self.id()}: {batch}: {results}")
+            self.assertEqual([index for index, _ in results], list(range(sizes[batch])))
+            self.assertRegex(results.pop(1)[1], "all 5 attempts have failed|cancelled")
+            ends = {"right", "it was cancelled"} if batch == "unwanted" else {"right"}
+            self.assertLessEqual({end for _, end in results}, ends)
+
+
+class Tiles(Application):
+    def test_the_picture_is_whole(self):
+        self.start_all("tiles")
+        line = [PROGRAMS / self.program, "paint", ",".join(self.addresses()), "out.ppm", "256"]
+        subprocess.run(line, check=True)
+        head, pixels = (self.folder / "out.ppm").read_bytes().split(b"\n", 1)
+        self.assertEqual((head, len(pixels)), (b"P6 256 256 255", 3 * 256 * 256))
+        rows = [pixels[3 * 256 * row : 3 * 256 * (row + 1)] for row in range(1, 256)]
+        self.assertEqual(rows, rows[::-1], "the set is symmetric")
+        self.assertTrue(all(any(row) for row in rows) and bytes(300) in rows[127])
+
+
+class SqlTable(Application):
+    def table(self, path):
+        try:
+            return dict(sqlite3.connect(path).execute("select account, cents from balance"))
+        except sqlite3.OperationalError:
+            return {}
+
+    def test_it_follows_the_accounts_and_can_be_filled_anew(self):
+        self.start_all("sql_table", "later/balances.db")
+        for _ in range(3):
+            self.ask_all("account/", 20, "Deposit", lambda key: {"cents": key})
+        expected = {str(key): 3 * key for key in range(20)}
+        (self.folder / "later").mkdir()  # until now the database was away
+        eventually(lambda: self.table("later/balances.db") == expected, "the table")
+        sqlite3.connect("later/balances.db").executescript("delete from balance")
+        subprocess.run([PROGRAMS / self.program, "fill", self.addresses()[0]], check=True)
+        self.assertEqual(self.table("later/balances.db"), expected)
+
+
 class OnPostgres:
     def store(self):
         return Server(self).url()
 
 
 class OrdersOnPostgres(OnPostgres, Orders):
+    pass
+
+
+class ComputeOnPostgres(OnPostgres, Compute):
     pass
 
 

@@ -6,6 +6,9 @@ find_package(troupe @VERSION@ REQUIRED)
 add_executable(@NAME@ main.cpp)
 target_link_libraries(@NAME@ PRIVATE troupe::troupe)
 
+add_executable(@NAME@-client client.cpp)
+target_link_libraries(@NAME@-client PRIVATE troupe::client)
+
 # To use GoogleTest, link GTest::gtest_main and remove TROUPE_NO_GOOGLETEST.
 enable_testing()
 add_executable(@NAME@-test actors.test.cpp)

@@ -1,0 +1,171 @@
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+#include <map>
+#include <string>
+#include <troupe/client.hpp>
+#include <troupe/troupe.hpp>
+#include <vector>
+
+#include "bench/figure.hpp"
+#include "bench/steps.hpp"
+
+// Batches of a client on three nodes: how busy they keep the workers, and how they grow.
+
+namespace troupe::bench {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr int nodes = 3;
+constexpr std::uint32_t workers = 4;
+constexpr int first_port = 7560;
+
+struct Chore {
+  using Reply = double;  ///< the seconds that its worker was busy
+  static constexpr bool idempotent = true;
+  int milliseconds = 0;
+  Bytes input{};
+  TROUPE_MESSAGE(Chore, milliseconds, input)
+};
+struct GetPeak {
+  using Reply = double;
+  TROUPE_MESSAGE(GetPeak)
+};
+
+double peak_megabytes() {
+  rusage usage{};
+  getrusage(RUSAGE_SELF, &usage);
+  return static_cast<double>(usage.ru_maxrss) * 1024 / 1e6;
+}
+
+class Hand : public Actor {
+ public:
+  using Protocol = troupe::Protocol<Chore, GetPeak>;
+  Task<double> on(Chore m) {
+    const Stopwatch watch;
+    if (m.milliseconds > 0) {
+      co_await delay(m.milliseconds * 1ms);
+    }
+    co_return watch.seconds();
+  }
+  double on(const GetPeak&) { return peak_megabytes(); }
+};
+
+std::string address(int number) {
+  return "tcp://127.0.0.1:" + std::to_string(first_port + number);
+}
+
+class Works {
+ public:
+  explicit Works(std::uint64_t count) : count_(count) {}
+
+  void busy() {
+    (void)run(500, {10});
+    for (const std::uint32_t attempts : {0U, 3U}) {
+      const Stopwatch watch;
+      const double worked = run(count_, {10}, attempts);
+      print_figure(attempts == 0 ? "busy" : "busy-with-attempts",
+                   100 * worked / (nodes * workers) / watch.seconds(), "% of the time (gate: 95)");
+    }
+  }
+
+  void growth() {
+    (void)run(2'000, {});
+    const auto seconds_of = [this](std::uint64_t count) {
+      const Stopwatch watch;
+      (void)run(count, {});
+      return watch.seconds();
+    };
+    const double tenth = seconds_of(count_ / 10);
+    const double all = seconds_of(count_);
+    print_figure("rate", static_cast<double>(count_) / all, "1/s");
+    print_figure("ten-times-the-jobs", all / tenth, "times as long (gate: 12)");
+    print_peaks();
+  }
+
+  /// They wait behind jobs that hang, and then run.
+  void large() {
+    auto hanging = cluster_.submit<Hand>("pool", std::vector(nodes * workers, Chore{1'000'000'000}));
+    const Stopwatch watch;
+    auto batch = cluster_.submit<Hand>(
+        "pool", count_, [](std::uint64_t) { return Chore{0, Bytes(4'000'000, std::byte{7})}; },
+        {.attempts = 3, .priority = -1});
+    print_figure("submitting", 4.0 * static_cast<double>(count_) / watch.seconds(), "MB/s");
+    print_peaks();
+    hanging.cancel();
+    for (const auto& done : batch) {
+      require(done.reply.ok(), "a job has failed");
+    }
+    print_peaks();
+  }
+
+ private:
+  /// Returns the seconds that workers were busy.
+  double run(std::uint64_t count, const Chore& chore, std::uint32_t attempts = 3) {
+    double worked = 0;
+    std::uint64_t ended = 0;
+    for (const auto& done : cluster_.submit<Hand>(
+             "pool", count, [&](std::uint64_t) { return chore; }, {.attempts = attempts})) {
+      worked += done.reply.value();
+      ++ended;
+    }
+    require(ended == count, "results are missing");
+    return worked;
+  }
+  void print_peaks() {
+    double most = 0;
+    for (int i = 0; i < nodes; ++i) {
+      most = std::max(most, cluster_.find<Hand>("meter" + std::to_string(i)).ask(GetPeak{}).get().value());
+    }
+    print_figure("largest-node", most, "MB at its peak so far (gate: 200)");
+    print_figure("client", peak_megabytes(), "MB at its peak so far (gate: 200)");
+  }
+
+  Client cluster_{address(0)};
+  const std::uint64_t count_;
+};
+
+[[noreturn]] void run_node(int number, const std::string& store, int parent) {
+  Config config;
+  config.name = "n" + std::to_string(number);
+  config.listen = address(number);
+  config.seeds = {address(0), address(1), address(2)};
+  config.store = store;
+  config.log_level = base::LogLevel::error;
+  Node node{config};
+  node.host<Hand>("pool", {.workers = workers});
+  node.host<Hand>("meter" + std::to_string(number));
+  require(node.wait_for_nodes(nodes, 30s), "the nodes form no cluster");
+  Steps::next_step(parent);
+  Steps::next_step(parent);
+  std::_Exit(0);
+}
+
+}  // namespace
+
+}  // namespace troupe::bench
+
+int main(int argc, char** argv) {
+  using namespace troupe::bench;
+  const std::map<std::string, void (Works::*)()> works{
+      {"busy", &Works::busy}, {"growth", &Works::growth}, {"large", &Works::large}};
+  const std::uint64_t count = argc == 4 ? std::strtoull(argv[3], nullptr, 10) : 0;
+  if (count == 0 || !works.contains(argv[1])) {
+    std::fprintf(stderr, "usage: bench-batches busy|growth|large NEW_STORE JOBS\n");
+    return 64;
+  }
+  const Steps steps{nodes, [&](int number, int parent) { run_node(number, argv[2], parent); }};
+  steps.wait_for_all();
+  steps.begin();
+  {
+    Works all{count};
+    (all.*works.at(argv[1]))();
+  }
+  steps.wait_for_all();
+  steps.begin();
+  return 0;
+}
