@@ -12,6 +12,9 @@ std::string broken_key_rule(std::string_view name) {
   if (name.ends_with('/')) {
     return "the key of '" + std::string{name} + "' is empty; a key has at least one byte";
   }
+  if (name.starts_with("system/batch/")) {
+    return "no node keeps batches: start the nodes with --store";
+  }
   return {};
 }
 
