@@ -92,7 +92,10 @@ int fill(const std::string& servers) {
   troupe::Client cluster{servers};
   std::vector<WriteRow> rows;
   for (const auto& row : cluster.states<AccountState>("account/*")) {  // wakes no account
-    rows.push_back({row.key, row.state.value().cents, row.state.value().changes});
+    if (!row.problem.empty()) {
+      throw std::runtime_error{row.name + ": " + row.problem};
+    }
+    rows.push_back({row.key, row.state.cents, row.state.changes});
   }
   std::size_t written = 0;
   for (const auto& done : cluster.submit<TableWriter>("sql", rows)) {
