@@ -12,6 +12,7 @@
 #include "node/control/control_actor.hpp"
 #include "node/hosting/job_queue.hpp"
 #include "node/names/store_identity.hpp"
+#include "transport/address.hpp"
 
 namespace troupe::node {
 
