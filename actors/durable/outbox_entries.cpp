@@ -4,6 +4,7 @@
 
 #include "actors/durable/deferred_values.hpp"
 #include "actors/message/trace_scope.hpp"
+#include "actors/state/job_context.hpp"
 #include "base/log.hpp"
 
 namespace troupe::actors {
@@ -35,6 +36,14 @@ constexpr WorkOutcome outcome_of(Undelivered::Reason reason) {
 }
 
 }  // namespace
+
+bool waits_only_for_turn(const RetryState& retry) {
+  if (retry.not_before == base::WallTime{}) {
+    return retry.pause > base::Duration{};
+  }
+  constexpr base::Duration shortest_delay = std::chrono::milliseconds{1};
+  return retry.pause <= shortest_delay && RetryAfter::delay_in(retry.reason).has_value();
+}
 
 DeliveryEnd cancelled_end(const OutboxEntry& entry) {
   return {.why = entry.is_cancelled_by_sender ? "its sender has cancelled it" : recalled_text,

@@ -39,16 +39,17 @@ struct OutboxItem {
   [[nodiscard]] Key key() const { return {entry.content.key.serial(), entry.place}; }
 };
 
+/// Whether an operator has ended the pause, or a busy crew has given the job back.
+[[nodiscard]] bool waits_only_for_turn(const RetryState& retry);
+
 template <class Ref>
 [[nodiscard]] WorkState work_state_of(const BasicOutboxEntry<Ref>& entry) {
   if (entry.run != 0 && entry.notice.kind == FailingNotice::Kind::none) {
     return WorkState::running;
   }
-  // An operator has ended the job's pause, so it only waits for its turn.
-  const bool is_retried = entry.is_job && entry.retry.pause > base::Duration{} &&
-                          entry.retry.not_before == base::WallTime{} &&
-                          !entry.content.is_recalled &&
-                          entry.notice.kind == FailingNotice::Kind::none;
+  const bool is_retried = entry.is_job && !entry.content.is_recalled &&
+                          entry.notice.kind == FailingNotice::Kind::none &&
+                          waits_only_for_turn(entry.retry);
   return entry.failure_count() > 0 && !is_retried ? WorkState::failing : WorkState::waiting;
 }
 

@@ -112,6 +112,22 @@ TEST_F(WatchingWork, CancelsAndRetriesOnlyWhatIsSelected) {
   EXPECT_EQ(metric(R"(troupe_work_failed_attempts_total{receiver="renderers"})"), 10);
 }
 
+TEST_F(WatchingWork, APoolWhoseWorkersHangIsStalledAndARetriedJobWaitsForThem) {
+  give("film/1", Shoot{"fail"});
+  world.run_for(1s);
+  give("film/2", Shoot{"hang", 6});
+  world.run_for(15s);
+  ASSERT_EQ(look(control::RunningJobs{}).total, 6U) << "all workers";
+  EXPECT_EQ(look(control::RetryWork{.all = true}).changed, 1U);
+  world.run_for(2s);  // a busy crew may take it early, and give it back
+  EXPECT_EQ(list({.failing = true}).rows.at(0).state, "waiting");
+  EXPECT_EQ(look(control::RetryWork{.all = true, .is_dry_run = true}).changed, 0U);
+  EXPECT_EQ(metric(R"(troupe_work_failing{receiver="renderers"})"), 0);
+  EXPECT_EQ(why("renderers").state, "working");
+  world.run_for(61s);
+  EXPECT_EQ(why("renderers").state, "stalled");
+}
+
 TEST_F(WatchingWork, CountsAndCancelsAlsoTheJobsOfABatchThatAreInNoOutbox) {
   submit("quick", "", 2);
   world.run_for(1s);
