@@ -118,14 +118,19 @@ void OfferQueue::refuse_all(const std::string& why) {
 }
 
 void OfferQueue::refuse_early(base::TimePoint until, const std::string& why) {
-  // The last first, because their pool puts each one back at the head of its queue.
+  bool is_overdue = false;
+  drop_if([&](Offer& offer) {
+    is_overdue |= offer.since <= until && offer.message->as<JobOffer>().early_run;
+    return false;
+  });
+  // All of them, and the last first, because their pool puts each back at the head of its queue.
   std::vector<Envelope> refused;
   drop_if([&](Offer& offer) {
-    const bool is_overdue = offer.since <= until && offer.message->as<JobOffer>().early_run;
-    if (is_overdue) {
+    const bool is_refused = is_overdue && offer.message->as<JobOffer>().early_run;
+    if (is_refused) {
       refused.push_back(std::move(offer.message));
     }
-    return is_overdue;
+    return is_refused;
   });
   for (; !refused.empty(); refused.pop_back()) {
     refused.back()->as<JobOffer>().early_run = nullptr;  // so the sender hears of it first

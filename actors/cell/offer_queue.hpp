@@ -39,7 +39,7 @@ class OfferQueue {
   /// The next offer whose sender still waits for its answer. Empty if there is none.
   [[nodiscard]] Envelope pop(base::TimePoint now);
   void refuse_all(const std::string& why);
-  /// Refuses the offers with an EarlyRun that came until this time.
+  /// Refuses all offers with an EarlyRun, if one of them came until this time.
   void refuse_early(base::TimePoint until, const std::string& why);
 
   /// Requires one.

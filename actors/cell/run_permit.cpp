@@ -57,11 +57,9 @@ EarlyRun::~EarlyRun() {
     return;
   }
   RunBook& book = crew_.system().runs();
-  // As after RetryAfter, the job neither counts as failing nor pauses.
   permit_ == Permit::denied
       ? book.drop(number_)
-      : book.note(number_, {RunReport::State::not_begun,
-                            RetryAfter{{}, "all workers of its node stayed busy"}.what()});
+      : book.note(number_, {RunReport::State::not_begun, crew_stays_busy_text});
 }
 
 void EarlyRun::take(OnPermit then) {

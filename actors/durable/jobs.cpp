@@ -387,7 +387,11 @@ void Jobs::try_again(Job& job, const RunReport& report) {
   entry.runs -= has_begun ? 0 : 1;
   entry.runner = {};
   entry.run = 0;
-  entries_.fail(*job.item, has_begun ? FailureKind::attempt : FailureKind::not_begun, report.why);
+  if (!has_begun && report.why == crew_stays_busy_text) {  // no failure, so the last real one stays
+    entries_.note_change(*job.item);
+  } else {
+    entries_.fail(*job.item, has_begun ? FailureKind::attempt : FailureKind::not_begun, report.why);
+  }
   resume(job);
 }
 

@@ -4,7 +4,6 @@
 
 #include "actors/durable/deferred_values.hpp"
 #include "actors/message/trace_scope.hpp"
-#include "actors/state/job_context.hpp"
 #include "base/log.hpp"
 
 namespace troupe::actors {
@@ -38,11 +37,7 @@ constexpr WorkOutcome outcome_of(Undelivered::Reason reason) {
 }  // namespace
 
 bool waits_only_for_turn(const RetryState& retry) {
-  if (retry.not_before == base::WallTime{}) {
-    return retry.pause > base::Duration{};
-  }
-  constexpr base::Duration shortest_delay = std::chrono::milliseconds{1};
-  return retry.pause <= shortest_delay && RetryAfter::delay_in(retry.reason).has_value();
+  return retry.not_before == base::WallTime{} && retry.pause > base::Duration{};
 }
 
 DeliveryEnd cancelled_end(const OutboxEntry& entry) {

@@ -39,7 +39,7 @@ struct OutboxItem {
   [[nodiscard]] Key key() const { return {entry.content.key.serial(), entry.place}; }
 };
 
-/// Whether an operator has ended the pause, or a busy crew has given the job back.
+/// Whether an operator has ended the pause.
 [[nodiscard]] bool waits_only_for_turn(const RetryState& retry);
 
 template <class Ref>

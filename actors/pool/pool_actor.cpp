@@ -22,7 +22,6 @@ constexpr base::Duration retired_interval = std::chrono::milliseconds{10};
 constexpr base::Duration offers_overdue_time = std::chrono::minutes{1};
 /// An early offer returns to the pool after one to two such times, so it waits behind no long job.
 constexpr base::Duration early_offer_time = std::chrono::milliseconds{125};
-constexpr const char* early_offer_returns = "all workers of the crew stay busy";
 
 /// Whether the error says that the worker is gone, and not what it thinks of the message.
 bool is_end(base::Outcome outcome) {
@@ -132,7 +131,7 @@ void PoolActor::job_failed(const Job& job, Envelope reply) {
     go_on();
     return;
   }
-  if (job->is_offer && job->message && error.reason == early_offer_returns) {
+  if (job->is_offer && job->message && error.reason == crew_stays_busy_text) {
     wait_again(job);
     go_on();
     return;
@@ -255,7 +254,7 @@ void PoolActor::watch_early_offers() {
   (void)cell().call_later(early_offer_time, [desk = desk_, until = now()] {
     if (PoolActor* const crew = desk->actor) {
       crew->watches_early_offers_ = false;
-      crew->offers_.refuse_early(until, early_offer_returns);
+      crew->offers_.refuse_early(until, crew_stays_busy_text);
       crew->watch_early_offers();
     }
   });
@@ -277,7 +276,7 @@ bool PoolActor::is_turn_of_offers() const {
 }
 
 /// With any routing, a worker gets one job at a time. So none waits behind a job that hangs, and an
-/// urgent one finds no queue at the workers. A crew with short jobs gets as many again early.
+/// urgent one finds no queue at the workers. A crew with short jobs gets some more early.
 bool PoolActor::has_room_for_offer(const PoolWorker& worker, bool is_early) const {
   const std::uint64_t taken =
       std::uint64_t{worker.earlier_offers} + worker.offers.load(std::memory_order_seq_cst);
@@ -285,8 +284,8 @@ bool PoolActor::has_room_for_offer(const PoolWorker& worker, bool is_early) cons
   if (!is_early) {
     return worker.has_room() && taken < places;
   }
-  return worker.is_alive && worker.takes_early_offers && taken < 2 * places &&
-         worker.was_last_job_short.load(std::memory_order_relaxed);
+  return worker.is_alive && worker.takes_early_offers &&
+         taken < places * worker.offers_a_worker.load(std::memory_order_relaxed);
 }
 
 bool PoolActor::has_room_for_offer(bool is_early) const {

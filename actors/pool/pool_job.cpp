@@ -10,8 +10,13 @@ namespace troupe::actors::detail {
 namespace {
 
 const char* const pool_has_ended = "the pool has ended";
-/// After a longer job, the time that its worker waits for the next one does not matter.
-constexpr base::Duration short_job_max = std::chrono::milliseconds{100};
+
+/// By the time from an offer to its end. After a long job it does not matter how long its worker
+/// waits for the next one. Many brief ones fit into the commit that permits them.
+std::uint8_t offers_a_worker_after(base::Duration time) {
+  using namespace std::chrono_literals;
+  return time < 10ms ? 8 : time < 100ms ? 2 : 1;
+}
 
 /// How a job ended, on its way to the pool. If the pool is gone, the asker gets it.
 struct Return {
@@ -41,8 +46,8 @@ void end_job(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJo
   const bool is_answered = reply->kind != BlockKind::message && is_answer(reply);
   PoolWorker& worker = *job->worker;
   if (job->is_offer && worker.is_pool) {
-    worker.was_last_job_short.store(
-        is_answered && desk->system->clock().coarse_now() - job->offered_at < short_job_max,
+    worker.offers_a_worker.store(
+        is_answered ? offers_a_worker_after(desk->system->clock().coarse_now() - job->offered_at) : 1,
         std::memory_order_relaxed);
   }
   if (is_answered) {

@@ -48,7 +48,8 @@ struct PoolWorker {
   /// Its workers have so many jobs of an earlier actor of the pool's name.
   std::uint32_t earlier_offers = 0;
   bool takes_early_offers = false;  ///< see JobOffer::is_early
-  std::atomic<bool> was_last_job_short{false};
+  /// How many offers it may have for each of its workers. The time of its last job decides.
+  std::atomic<std::uint8_t> offers_a_worker{1};
   /// It gets no more, and ends when it has no jobs.
   std::atomic<bool> is_retired{false};
   bool is_alive = true;

@@ -78,6 +78,9 @@ struct RunStep {
   TROUPE_MESSAGE(RunStep, verb, run, job, runner, report, is_cancelled, takes_body)
 };
 
+/// Why a run that was permitted early has not begun.
+inline constexpr const char* crew_stays_busy_text = "all workers of its node stayed busy";
+
 /// Why an attempt has failed whose time was over.
 [[nodiscard]] inline std::string timed_out_text(base::Duration timeout) {
   return "it ran longer than its time limit of " + base::exact_text(timeout);
