@@ -6,8 +6,9 @@ RAY is a folder with Ray's Python:
     micromamba create -y -p RAY --override-channels -c conda-forge ray-core
 
 A task squares a number, and has three attempts. A client in Python submits all, and then takes all
-results. Troupe syncs jobs and results to a folder, and has four workers. Ray stores nothing, and
-gets the number of workers with which it is fastest.
+results. Troupe syncs jobs and results to a folder. It has four workers in C++, or two processes in
+Python with 32 async tasks each, or four that block. Ray stores nothing, and gets the number of
+workers with which it is fastest.
 """
 
 import contextlib
@@ -28,8 +29,11 @@ troupe = importlib.import_module("troupe")
 
 WORKERS = 4
 ROUNDS = 3
-WORKER = """import sys, troupe
+BLOCKING = """import sys, troupe
 troupe.Client(sys.argv[1]).work("python-squares", Square=lambda job: job["number"] ** 2)"""
+ASYNC = """import asyncio, sys, troupe
+async def square(job): return job["number"] ** 2
+asyncio.run(troupe.AsyncClient(sys.argv[1]).work("python-squares", Square=square, concurrency=32))"""
 
 
 def ray_rate(folder: str, workers: int, count: int) -> float:
@@ -58,15 +62,17 @@ def await_pool(address: str, pool: str) -> None:
     sys.exit(f"the pool {pool} does not answer")
 
 
-def troupe_rate(programs: str, pool: str, count: int) -> float:
+def troupe_rate(programs: str, scripts: list[str], count: int) -> float:
+    """Each script is a worker. Without any, the node's own pool works."""
+    pool = "python-squares" if scripts else "squares"
     port = free_port()
     address = f"tcp://127.0.0.1:{port}"
     with contextlib.ExitStack() as stack:
         flags = ["--listen", address, "--store", stack.enter_context(tempfile.TemporaryDirectory())]
         stack.enter_context(running(f"{programs}/trouped", *flags, "--log-level", "error"))
         await_port(port)
-        for _ in range(WORKERS if pool == "python-squares" else 0):
-            stack.enter_context(running(sys.executable, "-c", WORKER, address))
+        for script in scripts:
+            stack.enter_context(running(sys.executable, "-c", script, address))
         await_pool(address, pool)
         batch_rate(address, pool, count // 10)  # to warm up
         rate = batch_rate(address, pool, count)
@@ -82,13 +88,14 @@ def main(ray: str, programs: str = "build/release/bin", count: str = "20000") ->
     rounds = [
         [
             ray_rate(ray, best, tasks),
-            troupe_rate(programs, "squares", tasks),
-            troupe_rate(programs, "python-squares", tasks),
+            troupe_rate(programs, [], tasks),
+            troupe_rate(programs, [ASYNC] * 2, tasks),
+            troupe_rate(programs, [BLOCKING] * WORKERS, tasks),
         ]
         for _ in range(ROUNDS)
     ]
     rates = [statistics.median(column) for column in zip(*rounds, strict=True)]
-    names = [f"Ray (workers: {best})", "C++ (gate: 10)", "Python (gate: 3)"]
+    names = [f"Ray (workers: {best})", "C++ (gate: 10)", "Python (gate: 3)", "Python, blocking"]
     for name, rate in zip(names, rates, strict=True):
         print(f"{name:18}{rate:8.0f} tasks/s {rate / rates[0]:6.1f} times")
 
