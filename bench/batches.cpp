@@ -89,7 +89,8 @@ class Works {
 
   /// They wait behind jobs that hang, and then run.
   void large() {
-    auto hanging = cluster_.submit<Hand>("pool", std::vector(nodes * workers, Chore{1'000'000'000}));
+    auto hanging =
+        cluster_.submit<Hand>("pool", std::vector(nodes * workers, Chore{1'000'000'000}));
     const Stopwatch watch;
     auto batch = cluster_.submit<Hand>(
         "pool", count_, [](std::uint64_t) { return Chore{0, Bytes(4'000'000, std::byte{7})}; },
@@ -119,7 +120,8 @@ class Works {
   void print_peaks() {
     double most = 0;
     for (int i = 0; i < nodes; ++i) {
-      most = std::max(most, cluster_.find<Hand>("meter" + std::to_string(i)).ask(GetPeak{}).get().value());
+      most = std::max(
+          most, cluster_.find<Hand>("meter" + std::to_string(i)).ask(GetPeak{}).get().value());
     }
     print_figure("largest-node", most, "MB at its peak so far (gate: 200)");
     print_figure("client", peak_megabytes(), "MB at its peak so far (gate: 200)");

@@ -49,9 +49,12 @@ int run(const std::vector<std::string>& words) {
   const auto task = [bytes](std::uint64_t index) {  // the second one hangs
     return Invert{troupe::Bytes(bytes, static_cast<std::byte>(index)), index == 1 ? 24h : 400ms};
   };
-  (void)cluster.submit<Worker>(
-      words.at(3), std::stoul(words.at(5)), task,
-      {.id = id, .attempts = 5, .backoff = 100ms, .timeout = 2s, .priority = std::stoi(words.at(7))});
+  (void)cluster.submit<Worker>(words.at(3), std::stoul(words.at(5)), task,
+                               {.id = id,
+                                .attempts = 5,
+                                .backoff = 100ms,
+                                .timeout = 2s,
+                                .priority = std::stoi(words.at(7))});
 
   auto batch = cluster.batch<Invert>(id, words.size() > 8 ? std::stoul(words[8]) : 0);
   for (const auto& done : batch) {

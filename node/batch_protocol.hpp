@@ -14,9 +14,9 @@
 
 // The messages of a batch, which is the stored actor "system/batch/ID".
 //
-// Those that begin with `to` and `message` need the rights of an ask to that pool with that message.
-// A key without patterns may leave both empty, except in SubmitBatch. Each is refused with not_found
-// if there is no such batch, and with already_exists if the two do not fit it.
+// Those that begin with `to` and `message` need the rights of an ask to that pool with that
+// message. A key without patterns may leave both empty, except in SubmitBatch. Each is refused with
+// not_found if there is no such batch, and with already_exists if the two do not fit it.
 
 namespace troupe::node::control {
 

@@ -98,7 +98,8 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
     offer_.job.body = base::Bytes{};
     if (offer_.terms.tag != 0 && !offer_.job.is_expected && !may_run_again(*content)) {
       end({.state = RunReport::State::refused,
-           .why = "a job may run again, so its message needs `static constexpr bool idempotent = true`",
+           .why = "a job may run again, so its message needs `static constexpr bool idempotent = "
+                  "true`",
            .code = base::Errc::invalid_argument});
       return;
     }

@@ -28,20 +28,22 @@ std::uint64_t new_run_number(ActorCell& cell) {
 }
 
 void ask_to_begin(const JobOffer& offer, std::uint64_t run, const AnyRef& runner, OnPermit then) {
-  const RunStep step{.run = run, .job = offer.job.key.serial(), .runner = runner, .takes_body = true};
-  send_request(
-      offer.sender, request_of(step), permit_time,
-      [then = std::move(then), is_large = LargeBody::is_wrapped_in(offer.job.body)](Envelope&& reply) {
-        if (reply->kind != BlockKind::reply) {
-          const bool is_open = detail::error_of(reply).kind == AskError::Kind::may_have_run;
-          then(is_open ? Permit::unheard : Permit::denied, {});
-          return;
-        }
-        // A sender on a node of an earlier release agrees without the body.
-        base::Bytes body = is_large ? large_body_in(*reply) : base::Bytes{};
-        const Permit permit = is_large && body.empty() ? Permit::unheard : Permit::given;
-        then(permit, std::move(body));
-      });
+  const RunStep step{
+      .run = run, .job = offer.job.key.serial(), .runner = runner, .takes_body = true};
+  send_request(offer.sender, request_of(step), permit_time,
+               [then = std::move(then),
+                is_large = LargeBody::is_wrapped_in(offer.job.body)](Envelope&& reply) {
+                 if (reply->kind != BlockKind::reply) {
+                   const bool is_open =
+                       detail::error_of(reply).kind == AskError::Kind::may_have_run;
+                   then(is_open ? Permit::unheard : Permit::denied, {});
+                   return;
+                 }
+                 // A sender on a node of an earlier release agrees without the body.
+                 base::Bytes body = is_large ? large_body_in(*reply) : base::Bytes{};
+                 const Permit permit = is_large && body.empty() ? Permit::unheard : Permit::given;
+                 then(permit, std::move(body));
+               });
 }
 
 std::shared_ptr<EarlyRun> EarlyRun::ask(ActorCell& crew, const JobOffer& offer) {

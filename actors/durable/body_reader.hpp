@@ -10,8 +10,8 @@
 
 namespace troupe::actors {
 
-/// Reads the large bodies of an outbox from the store, one at a time, and only while few of them are
-/// on their way. So a sender needs little memory, however many wait.
+/// Reads the large bodies of an outbox from the store, one at a time, and only while few of them
+/// are on their way. So a sender needs little memory, however many wait.
 ///
 /// Belongs to the actor's turn.
 class BodyReader {

@@ -25,9 +25,9 @@ class DeferredValues final : public WorkTable {
     base::Bytes bytes;
   };
   struct Query {
-    std::string folder;       ///< the keys begin with it and a slash, or are equal to it
-    std::string from{};       ///< the lowest key
-    std::size_t parts = 4;    ///< so many are read at a time
+    std::string folder;     ///< the keys begin with it and a slash, or are equal to it
+    std::string from{};     ///< the lowest key
+    std::size_t parts = 4;  ///< so many are read at a time
   };
   /// Gets the first values in the order of their keys: at least one if there is one, and otherwise
   /// about 2 MiB at most. Runs like a handler.

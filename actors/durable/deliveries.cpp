@@ -117,15 +117,16 @@ void Deliveries::read_next(const std::string& to, Queue& queue) {
   entries_.large_bodies().read(
       {.place = queue.messages[queue.sent].item->entry.place,
        .is_wanted = [this, to, round = queue.round] { return find(to, round) != nullptr; },
-       .take = [this, to](base::Bytes body) {
-         Queue& same = queues_.at(to);
-         same.reads_next = false;
-         if (may_send_next(same)) {
-           send_next(to, same, std::move(body));
-           send_window(to, same);
-         }
-         context_.committer.skip_comparison();
-       }});
+       .take =
+           [this, to](base::Bytes body) {
+             Queue& same = queues_.at(to);
+             same.reads_next = false;
+             if (may_send_next(same)) {
+               send_next(to, same, std::move(body));
+               send_window(to, same);
+             }
+             context_.committer.skip_comparison();
+           }});
 }
 
 void Deliveries::send_next(const std::string& to, Queue& queue, base::Bytes large_body) {
@@ -280,11 +281,12 @@ void Deliveries::tell_sender(const std::string& to, Queue& queue, std::optional<
     entries_.large_bodies().read(
         {.place = first.item->entry.place,
          .is_wanted = [this, to, round = queue.round] { return find(to, round) != nullptr; },
-         .take = [this, to](base::Bytes read) {
-           Queue& same = queues_.at(to);
-           same.reads_first = false;
-           tell_sender(to, same, std::move(read));
-         }});
+         .take =
+             [this, to](base::Bytes read) {
+               Queue& same = queues_.at(to);
+               same.reads_first = false;
+               tell_sender(to, same, std::move(read));
+             }});
     return;
   }
   switch (entries_.end(*first.item, ending, std::move(body).value_or(base::Bytes{}))) {

@@ -190,8 +190,7 @@ void Jobs::on_offer_ended(Job& job, Envelope& reply) {
   const bool is_absent = error.outcome == base::Outcome::no_such_actor;
   // A sender that knows the receiver's class waits for its first node, however long that takes.
   const bool waits_for_name = entry.content.is_expected || entry.terms.tag != 0;
-  if (is_absent && !waits_for_name &&
-      (!entry.may_have_arrived || queue.failures >= absences_max)) {
+  if (is_absent && !waits_for_name && (!entry.may_have_arrived || queue.failures >= absences_max)) {
     finish(job, {.why = "no actor has this name", .reason = Reason::no_receiver});
     return;
   }

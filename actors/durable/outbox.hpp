@@ -103,7 +103,7 @@ class Outbox final : public WorkTable {
   std::unique_ptr<Jobs> jobs_;
   std::uint64_t last_number_ = 0;
   std::int64_t reported_size_ = 0;
-  std::size_t added_large_bytes_ = 0;     ///< by the running handler
+  std::size_t added_large_bytes_ = 0;  ///< by the running handler
   std::size_t unstored_large_bytes_ = 0;
   bool has_ended_ = false;
 };

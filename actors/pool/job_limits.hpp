@@ -20,7 +20,9 @@ class JobLimits {
                       ? static_cast<base::Duration::rep>(std::min(1e9 / per_second, 1e17))
                       : 0) {}
 
-  [[nodiscard]] bool is_limited() const { return running_max_ != 0 || interval_ > base::Duration{}; }
+  [[nodiscard]] bool is_limited() const {
+    return running_max_ != 0 || interval_ > base::Duration{};
+  }
   [[nodiscard]] bool has_room(std::uint64_t running) const {
     return running_max_ == 0 || running < running_max_;
   }

@@ -23,7 +23,8 @@ struct JobOffer {
   DeliveryTerms terms{};
   std::uint32_t attempt = 1;
   std::string receiver{};
-  /// To a crew whose workers are all busy: it asks the sender now, so that no worker waits for that.
+  /// To a crew whose workers are all busy: it asks the sender now, so that no worker waits for
+  /// that.
   bool is_early = false;
   std::shared_ptr<EarlyRun> early_run{};  ///< from that crew to its worker
   TROUPE_MESSAGE(JobOffer, job, sender, terms, attempt, receiver, is_early)

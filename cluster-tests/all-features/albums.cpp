@@ -143,8 +143,8 @@ class Collector final : public actors::Actor {
 
   actors::Task<> make_album() {
     const bool is_burst = std::exchange(has_burst_, false);
-    const Id count = is_burst ? Id{node::BatchActor::window_jobs} + 300
-                              : 2 + static_cast<Id>(random().below(8));
+    const Id count =
+        is_burst ? Id{node::BatchActor::window_jobs} + 300 : 2 + static_cast<Id>(random().below(8));
     const Id album = std::exchange(next_id_, next_id_ + count);
     const std::string plan = random().chance(0.6) ? "-" : random().chance(0.5) ? "cancel" : "retry";
     history_.add({"album", album, count, "-", plan});
@@ -166,12 +166,14 @@ class Collector final : public actors::Actor {
       }
     }
     if (plan == "cancel") {
-      actors::Ask<node::control::BatchStatus> cancelling = batch_of(album).ask(node::control::CancelBatch{}, album_timeout);
+      actors::Ask<node::control::BatchStatus> cancelling =
+          batch_of(album).ask(node::control::CancelBatch{}, album_timeout);
       (void)co_await std::move(cancelling);
     }
     const bool is_over = co_await follow(album, "seen");
     if (is_over && plan == "retry" && history_.phase() == Phase::load) {
-      actors::Ask<node::control::BatchStatus> retrying = batch_of(album).ask(node::control::RetryBatch{}, album_timeout);
+      actors::Ask<node::control::BatchStatus> retrying =
+          batch_of(album).ask(node::control::RetryBatch{}, album_timeout);
       (void)co_await std::move(retrying);
     }
   }

@@ -217,10 +217,11 @@ class Audit {
       expect(seen == nullptr || (album.text == "retry" && seen->text != "replied") ||
                  (seen->actor == result->actor && seen->text == result->text),
              "a result that a reader has seen keeps its position", album);
-      const bool is_true = result->text == "replied"     ? runs > 0 && !is_misprint(id)
-                           : result->text == "cancelled" ? album.text == "cancel"
-                                                         : result->text == "attempts_used" &&
-                                                               (is_misprint(id) || !options_.is_gentle);
+      const bool is_true =
+          result->text == "replied" ? runs > 0 && !is_misprint(id)
+          : result->text == "cancelled"
+              ? album.text == "cancel"
+              : result->text == "attempts_used" && (is_misprint(id) || !options_.is_gentle);
       expect(is_true, "a result of a batch has its true reason", *result);
       expect(!options_.is_gentle || result->text != "replied" || runs == 1,
              "a move repeats no job of a batch", *result);

@@ -42,7 +42,8 @@ base::Bytes paged_job(std::uint64_t index, base::ByteView body) {
 std::vector<base::ByteView> records_from(const PagedLog::Page& page, std::uint64_t position) {
   std::vector<base::ByteView> records = page.records();
   if (position >= page.end || page.end - position > records.size()) {
-    throw std::runtime_error{"the store lacks entries of this batch; cancel it, or restore a backup"};
+    throw std::runtime_error{
+        "the store lacks entries of this batch; cancel it, or restore a backup"};
   }
   records.erase(records.begin(), records.end() - static_cast<std::ptrdiff_t>(page.end - position));
   return records;
@@ -69,8 +70,9 @@ PagedLog::Take BatchActor::in_this_life(PagedLog::Take take) const {
 
 void BatchActor::require(const std::string& to, const std::string& message) const {
   if (status_.id.empty()) {
-    throw actors::Refusal{"there is no batch '" + key() + "': it was never submitted, or has expired",
-                          base::Errc::not_found};
+    throw actors::Refusal{
+        "there is no batch '" + key() + "': it was never submitted, or has expired",
+        base::Errc::not_found};
   }
   // The client's rights were checked for these two names (G13).
   if ((!to.empty() || !message.empty()) && (to != status_.to || message != status_.message)) {
@@ -82,7 +84,8 @@ void BatchActor::require(const std::string& to, const std::string& message) cons
 
 control::BatchStatus BatchActor::status() const {
   control::BatchStatus present = status_;
-  present.running = std::min<std::uint64_t>(outbox().running_jobs(), present.size - present.ended());
+  present.running =
+      std::min<std::uint64_t>(outbox().running_jobs(), present.size - present.ended());
   return present;
 }
 
@@ -328,7 +331,8 @@ void BatchActor::answer(Reader reader) {
                 }));
 }
 
-/// The reply waits for the store like any other, so a reader sees no result that a death could undo.
+/// The reply waits for the store like any other, so a reader sees no result that a death could
+/// undo.
 void BatchActor::answer_from(Reader& reader, const std::vector<PagedLog::Page>& pages) {
   const std::uint32_t limit = reader.request.limit;
   const std::size_t count_max = limit == 0 ? results_an_answer : std::min(limit, results_an_answer);

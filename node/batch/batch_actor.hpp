@@ -81,7 +81,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   Submission submission_;
   PagedLog inputs_;
   PagedLog results_;
-  PagedLog failures_;  ///< the messages of failed jobs
+  PagedLog failures_;                   ///< the messages of failed jobs
   std::uint64_t retried_failures_ = 0;  ///< those before this position wait to run again
   std::uint64_t retried_results_ = 0;   ///< the failures before this position are not shown
   TROUPE_STATE(status_, terms_, submission_, inputs_, results_, failures_, retried_failures_,

@@ -14,7 +14,8 @@ namespace {
 
 static_assert(control::batch_value_bytes_max == actors::LargeBody::bytes_max);
 
-[[noreturn]] void refuse_part(const std::string& why, base::Errc code = base::Errc::invalid_argument) {
+[[noreturn]] void refuse_part(const std::string& why,
+                              base::Errc code = base::Errc::invalid_argument) {
   throw actors::Refusal{why, code};
 }
 
@@ -36,10 +37,11 @@ Submission submission_in(const std::string& text) {
 
 void check_message(base::ByteView body, std::uint64_t index) {
   if (body.size() > control::batch_value_bytes_max) {
-    refuse_part(fmt::format("message {} takes {} bytes, and may take {}: keep the data in a file or "
-                            "an object store, and pass its path or URL",
-                            index, body.size(), control::batch_value_bytes_max),
-                base::Errc::limit_exceeded);
+    refuse_part(
+        fmt::format("message {} takes {} bytes, and may take {}: keep the data in a file or "
+                    "an object store, and pass its path or URL",
+                    index, body.size(), control::batch_value_bytes_max),
+        base::Errc::limit_exceeded);
   }
   base::WireReader in{body};
   if (in.peek() != base::WireReader::Kind::map || !in.skip() || !in.at_end()) {

@@ -11,7 +11,8 @@ namespace {
 
 control::SubmitBatch part_of(const std::vector<int>& numbers, const Submission& before = {},
                              bool is_last = false) {
-  control::SubmitBatch part{.to = "pool", .message = "Job", .after = before.text(), .is_last = is_last};
+  control::SubmitBatch part{
+      .to = "pool", .message = "Job", .after = before.text(), .is_last = is_last};
   for (const int number : numbers) {
     part.messages.push_back(base::to_wire(std::map<std::string, int>{{"n", number}}));
   }
@@ -30,7 +31,8 @@ TEST(SubmissionTest, TakesARepeatWithOtherCutsButNoOtherMessages) {
   EXPECT_THROW((void)stored.follow(part_of({2, 3, 4}, other), false), actors::Refusal);
   EXPECT_THROW((void)stored.follow(part_of({1, 2}, {}, true), false), actors::Refusal) << "fewer";
   EXPECT_THROW((void)stored.follow(part_of({4}, stored), true), actors::Refusal) << "closed";
-  EXPECT_THROW((void)Submission{}.follow(part_of({4}, stored), false), actors::Refusal) << "expired";
+  EXPECT_THROW((void)Submission{}.follow(part_of({4}, stored), false), actors::Refusal)
+      << "expired";
 }
 
 TEST(SubmissionTest, RefusesBadInput) {
