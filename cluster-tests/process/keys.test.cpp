@@ -38,8 +38,8 @@ class Keys : public testing::Test {
 
 TEST_F(Keys, GiveEachClientItsRole) {
   cluster_.start_nodes(3);
-  change({"add", "watcher", "observe"});
   change({"add", "user", "operate"});
+  change({"add", "watcher", "observe"});  // last, because only this one is awaited below
   ASSERT_EQ(cluster_.troupe({"spawn", "counter", "--name", "hits"}).exit_code, 0);
   // The nodes may need a moment to read the list.
   Ran status = run_as("watcher", {"status"});

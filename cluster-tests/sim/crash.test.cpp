@@ -123,8 +123,11 @@ TEST_F(Crash, AsksDuringTheCrashEnd) {
   ASSERT_TRUE(world.start_actor("n1", "tally", tally_options("hits", "n2")).ok());
   world.run_for(seconds{1});
   const auto hits = world.node("n1").find<Tally>("hits");
-  world.crash("n2");
+  // If the reset came before the ask has left, the ask would rightly end as not_run.
+  world.freeze("n2");
   const auto asked = world.follow(hits.ask(Put{1, 1}));
+  world.run_for(std::chrono::milliseconds{10});
+  world.crash("n2");
   ASSERT_TRUE(world.run_until([&] { return asked->is_over(); }, seconds{6}));
   ASSERT_FALSE(asked->result->ok());
   EXPECT_EQ(asked->result->error().kind, AskError::Kind::may_have_run);
