@@ -125,7 +125,8 @@ def needs_own_run(text: str) -> bool:
         if not re.search(rf"(?<![:\w.>]){using[1]}\b", code[using.end() :]):
             return True
     # Such a program cannot be put into another namespace.
-    return is_program(text) and bool(re.search(r'^namespace troupe|^#include "', text, re.MULTILINE))
+    is_inside = re.search(r'^namespace troupe|^#include "', text, re.MULTILINE)
+    return is_program(text) and bool(is_inside)
 
 
 def path_for_batch(name: str) -> Path:
@@ -177,7 +178,7 @@ def findings_of(check: Check, program: str, selected: list[str]) -> list[str]:
         result = run(program, *check.flags, *others, check.file)
         if result.returncode != 0:  # an error, or two of the sources have a name in common
             why = re.findall(r".*error: .*", result.stdout)[:1]
-            print(f"lint: the batch of {check.file} is checked file by file: {why}", file=sys.stderr)
+            print(f"lint: the batch of {check.file} falls apart: {why}", file=sys.stderr)
             singles = [Check(check.tool, n, check.flags) for n in (check.file, *check.other_files)]
             return [text for single in singles for text in findings_of(single, program, selected)]
     elif check.tool == "mypy":  # without a cache, most of its time goes into the standard library

@@ -89,8 +89,8 @@ class Works {
 
   /// They wait behind jobs that hang, and then run.
   void large() {
-    auto hanging =
-        cluster_.submit<Hand>("pool", std::vector(nodes * workers, Chore{1'000'000'000}));
+    auto hanging = cluster_.submit<Hand>(
+        "pool", std::vector(std::size_t{nodes} * workers, Chore{1'000'000'000}));
     const Stopwatch watch;
     auto batch = cluster_.submit<Hand>(
         "pool", count_, [](std::uint64_t) { return Chore{0, Bytes(4'000'000, std::byte{7})}; },

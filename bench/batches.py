@@ -33,7 +33,8 @@ BLOCKING = """import sys, troupe
 troupe.Client(sys.argv[1]).work("python-squares", Square=lambda job: job["number"] ** 2)"""
 ASYNC = """import asyncio, sys, troupe
 async def square(job): return job["number"] ** 2
-asyncio.run(troupe.AsyncClient(sys.argv[1]).work("python-squares", Square=square, concurrency=32))"""
+cluster = troupe.AsyncClient(sys.argv[1])
+asyncio.run(cluster.work("python-squares", Square=square, concurrency=32))"""
 
 
 def ray_rate(folder: str, workers: int, count: int) -> float:

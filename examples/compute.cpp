@@ -62,7 +62,7 @@ int run(const std::vector<std::string>& words) {
     const std::string end = !done.reply.ok()                 ? done.reply.error().reason
                             : done.reply.value() == expected ? "right"
                                                              : "wrong";
-    std::cout << done.position << " task " << done.index << ": " << end << std::endl;
+    std::cout << done.position << " task " << done.index << ": " << end << '\n' << std::flush;
     const auto progress = batch.progress();
     std::clog << progress.ended() << " of " << progress.size << " have ended\n";
   }

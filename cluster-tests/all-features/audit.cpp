@@ -207,7 +207,7 @@ class Audit {
       const std::size_t runs = count("printed", id);
       expect(results == 1 || (results + runs + count("submitted", id) == 0),
              "a job of a batch has exactly one result", album);
-      expect(runs <= (album.text == "retry" ? 2U : 1U) * print_attempts,
+      expect(runs <= (album.text == "retry" ? 2U : 1U) * std::size_t{print_attempts},
              "a job of a batch begins at most as often as its attempts allow", album);
       const Event* result = first("collected", id);
       if (result == nullptr) {

@@ -104,10 +104,12 @@ void check_first_part(const control::SubmitBatch& part) {
     refuse_part("`to` names a pool: 1 to 255 bytes that do not begin with system/");
   }
   const std::uint32_t type = base::fnv1a(part.message);
-  using Reserved = actors::Protocol<actors::StoredDelivery, actors::UrgentDelivery,
-                                    actors::JobOffer, actors::RunStep>;
-  if (part.message.empty() || part.message.size() > base::record_name_bytes_max ||
-      actors::detail::has_message(type, std::type_identity<Reserved>{})) {
+  // A worker would take these as coming from the runtime.
+  const bool is_reserved = type == actors::message_type<actors::StoredDelivery>.id ||
+                           type == actors::message_type<actors::UrgentDelivery>.id ||
+                           type == actors::message_type<actors::JobOffer>.id ||
+                           type == actors::message_type<actors::RunStep>.id;
+  if (part.message.empty() || part.message.size() > base::record_name_bytes_max || is_reserved) {
     refuse_part("`message` is the name of a message of your program, such as Render");
   }
   if (part.retention < std::chrono::seconds{1} || part.retention > std::chrono::years{10}) {
