@@ -107,7 +107,7 @@ Problem BatchLink::problem_of(const base::Result<Answer>& answer) const {
   }
   if (failure->outcome == base::Outcome::no_such_actor && !has_answered_) {
     return {ExitCode::version, "the node at " + context_.asking().servers + " has no batches",
-            "it runs an older release, or has not joined its cluster yet",
+            "it runs an older release, has not joined its cluster yet, or no node has --store",
             "ask another node with -s HOST:PORT, or upgrade the cluster"};
   }
   return problem_of_failure(*failure, control::batch_prefix + id_);

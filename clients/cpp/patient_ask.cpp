@@ -81,7 +81,8 @@ std::optional<base::Bytes> PatientAsk::wait_for_body(base::TimePoint until,
     if (stop.stop_requested() || now - doubted_since_.value_or(since_) >= patience) {
       if (error.outcome == base::Outcome::no_such_actor && !is_served_) {
         error.code = base::Errc::version_mismatch;
-        error.reason = "no server knows batches: the cluster is too old, so upgrade its nodes";
+        error.reason =
+            "no node keeps batches: the nodes are too old, or were started without --store";
       }
       throw ClientError{failure_, std::move(error)};
     }

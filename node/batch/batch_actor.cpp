@@ -25,6 +25,7 @@ constexpr std::uint32_t results_an_answer = 10'000;
 constexpr std::size_t bytes_an_answer = std::size_t{2} << 20U;
 constexpr std::size_t readers_max = 10'000;
 constexpr base::Duration reader_wait = std::chrono::seconds{1};
+constexpr base::Duration feeding_check = std::chrono::seconds{1};
 constexpr std::size_t failure_text_bytes_max = 300;
 
 /// A job outside of the outbox.
@@ -38,12 +39,17 @@ base::Bytes paged_job(std::uint64_t index, base::ByteView body) {
   return base::to_wire(PagedJob{index, {body.begin(), body.end()}});
 }
 
+[[noreturn]] void throw_missing_page() {
+  throw std::runtime_error{
+      "the store lacks a page of this batch: restore a backup, or remove it with `troupe state "
+      "rm`"};
+}
+
 /// The records of a page, which must have this position.
 std::vector<base::ByteView> records_from(const PagedLog::Page& page, std::uint64_t position) {
   std::vector<base::ByteView> records = page.records();
   if (position >= page.end || page.end - position > records.size()) {
-    throw std::runtime_error{
-        "the store lacks entries of this batch; cancel it, or restore a backup"};
+    throw_missing_page();
   }
   records.erase(records.begin(), records.end() - static_cast<std::ptrdiff_t>(page.end - position));
   return records;
@@ -229,7 +235,7 @@ void BatchActor::feed() {
 void BatchActor::feed_from(PagedLog& log, std::uint64_t until,
                            const std::vector<PagedLog::Page>& pages) {
   if (pages.empty()) {
-    (void)records_from({}, log.begin);
+    throw_missing_page();
   }
   for (auto page = pages.begin(); page != pages.end() && log.begin < until; ++page) {
     for (const base::ByteView record : records_from(*page, log.begin)) {
@@ -281,7 +287,7 @@ void BatchActor::go_on() {
     remind(*status_.expires, LookAtBatch{});
   } else if (open == paged_jobs()) {
     // Only an outbox with jobs has the cluster start this actor again after a death (G19).
-    remind(reader_wait, LookAtBatch{});
+    remind(feeding_check, LookAtBatch{});
   }
   answer_readers();
 }
@@ -325,7 +331,7 @@ void BatchActor::answer(Reader reader) {
   results_.read(values(), held->request.from, pages_an_answer,
                 in_this_life([this, held](const std::vector<PagedLog::Page>& pages) {
                   if (pages.empty()) {
-                    (void)records_from({}, held->request.from);
+                    throw_missing_page();
                   }
                   answer_from(*held, pages);
                 }));

@@ -57,7 +57,7 @@ def repeated(ask: Ask, patience: float = PATIENCE_S, may_run_twice: bool = True)
                 old_nodes += 1
                 if old_nodes < (yield NextServer()):
                     continue
-                error.args = (f"the nodes are too old for batches; upgrade them ({error})",)
+                error.args = (f"the nodes are too old for batches, or lack --store ({error})",)
                 raise
             if is_lasting(error) or (may_have_run and not may_run_twice):
                 raise
