@@ -206,6 +206,27 @@ TEST_F(Batches, MoveInADrainWhileAReaderWaits) {
   EXPECT_TRUE(std::ranges::all_of(studio_.runs, [](const auto& run) { return run.second == 1; }));
 }
 
+TEST_F(Batches, ALargeMessageIsReadOnlyForAFreeWorker) {
+  constexpr std::size_t bytes = 70'000;
+  ASSERT_TRUE(ask(tiles("painters", 150, bytes, 40ms)).ok());
+  std::uint64_t running_max = 0;
+  for (control::BatchStatus status; !status.is_over(); world.run_for(10ms)) {
+    status = ask(control::ShowBatch{}).value();
+    running_max = std::max(running_max, status.running);
+  }
+  EXPECT_EQ(running_max, 24U) << "the workers";
+}
+
+TEST_F(Batches, TheOffersOfCancelledJobsDoNotPassForShortJobs) {
+  ASSERT_TRUE(ask(tiles("painters", 300, 1, 1h), "system/batch/cancelled").ok());
+  world.run_for(1s);
+  ASSERT_TRUE(ask(control::CancelBatch{}, "system/batch/cancelled").ok());
+  world.run_for(2s);
+  ASSERT_TRUE(ask(tiles("painters", 300, 1, 1h), "system/batch/long").ok());
+  world.run_for(100ms);
+  EXPECT_EQ(ask(control::ShowBatch{}, "system/batch/long").value().running, 24U) << "the workers";
+}
+
 TEST_F(Batches, LeaveNothingAfterTheirRetention) {
   control::SubmitBatch all = tiles("painters", 2, 100'000);
   all.retention = 20s;
