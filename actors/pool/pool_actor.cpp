@@ -297,9 +297,11 @@ bool PoolActor::has_room_for_offer(bool is_early) const {
 bool PoolActor::may_offer_early() const {
   const JobOffer& offer = offers_.first();
   // The death of the crew's node must not end a job that has never run (G19). Asks keep their
-  // turns, keys their order, and limits their meaning.
+  // turns, keys their order, and limits their meaning. A large body would be read in vain if the offer
+  // came back.
   return (offer.job.attempts == 0 || offer.attempt < offer.job.attempts) && waiting() == 0 &&
-         setup_->routing != Routing::by_key && !limits_.is_limited();
+         setup_->routing != Routing::by_key && !limits_.is_limited() &&
+         !LargeBody::is_wrapped_in(offer.job.body);
 }
 
 bool PoolActor::may_begin_job() {

@@ -45,7 +45,8 @@ void end_job(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJo
              Envelope&& reply) {
   const bool is_answered = reply->kind != BlockKind::message && is_answer(reply);
   PoolWorker& worker = *job->worker;
-  if (job->is_offer && worker.is_pool) {
+  // A stale offer is refused at once, which says nothing about the time of jobs.
+  if (job->is_offer && worker.is_pool && (!is_answered || reply->kind == BlockKind::reply)) {
     worker.offers_a_worker.store(
         is_answered ? offers_a_worker_after(desk->system->clock().coarse_now() - job->offered_at) : 1,
         std::memory_order_relaxed);
