@@ -20,4 +20,5 @@ USER troupe
 EXPOSE 7400
 # A node is told to leave by SIGTERM, and drains then.
 STOPSIGNAL SIGTERM
-ENTRYPOINT ["trouped"]
+# The witness reports a crash of the node at once, and does the work of process 1.
+ENTRYPOINT ["troupe", "run", "--", "trouped"]

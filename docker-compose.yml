@@ -25,6 +25,9 @@ services:
 
   node: &node
     <<: *troupe
+    # The witness tells the others at once if the node crashes. It is process 1.
+    entrypoint: [troupe, run, --, trouped]
+    init: false
     # The nodes find each other by the service's name, which resolves to all of them; each is named
     # after its container.
     command: [--seeds, "dns://node:7400", --data, /var/lib/troupe, --store, /var/lib/troupe-store]

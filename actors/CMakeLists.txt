@@ -53,6 +53,7 @@ troupe_module(actors
     durable/state_keeper.hpp durable/stored_answer.hpp durable/sweeper.hpp durable/work_owner.hpp
     durable/work_table.hpp durable/work_tables.hpp
     cell/run_permit.hpp durable/body_reader.hpp durable/deferred_values.hpp state/large_body.hpp
+    cell/load_shedder.hpp
   SOURCES
     actor.cpp actor_ref.cpp actor_system.cpp ask.cpp reply_right.cpp send.cpp
     cell/actor_cell.cpp cell/cell_parts.cpp cell/cell_table.cpp cell/errands.cpp cell/failures.cpp
@@ -90,6 +91,7 @@ troupe_module(actors
     calendar/cron_pattern.cpp calendar/cron_schedule.cpp calendar/cron_times.cpp
     calendar/time_zone.cpp
     cell/run_permit.cpp durable/body_reader.cpp durable/deferred_values.cpp state/large_body.cpp
+    cell/load_shedder.cpp
   TESTS
     actor.test.cpp actor_ref.test.cpp actor_system.test.cpp ask.test.cpp
     cell/dispatch.test.cpp cell/failures.test.cpp cell/lease.test.cpp cell/lifecycle.test.cpp
@@ -139,6 +141,7 @@ if(TROUPE_TESTS)
     LINKS troupe::actors)
   troupe_tests(state-tests
     SOURCES pool/blocked_workers.test.cpp state/remind.test.cpp state/stored_values.test.cpp
+      cell/load_shedder.test.cpp
     LINKS troupe::actors troupe::test_kit)
 endif()
 

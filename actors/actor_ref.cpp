@@ -111,6 +111,11 @@ base::ActorId AnyRef::request(Envelope&& message, base::Duration timeout) const 
   const base::ActorId request = system.requests().open(deadline, caller);
   if (request) {
     message->deadline = deadline;
+    if (timeout == ask_timeout_default) [[likely]] {  // the compiler works this one out
+      message->note_arrival(ask_timeout_default);
+    } else {
+      message->note_arrival(timeout);
+    }
     message->set_reply({&system.requests(), request});
     (void)pass_on(std::move(message));
   }

@@ -125,6 +125,13 @@ class StateStore {
     Histogram commits{};
     /// Of the last commit, if it has just ended, and several in a row were slow. Else 0.
     Duration slow_commit{};
+    /// Who has long kept the database from removing old versions of rows. Empty: nobody.
+    std::string old_snapshot{};
+  };
+  /// What a save that begins now has to expect.
+  struct Pace {
+    Duration commit{};   ///< of a recent commit
+    Duration backlog{};  ///< for the requests that wait. 0 unless the store is slow
   };
   template <class T>
   using Callback = std::function<void(Result<T>)>;
@@ -189,12 +196,22 @@ class StateStore {
     done(std::vector<Due>{});
   }
 
+  /// Leaves out the names that have no state, or one that is not due at once: their outboxes are
+  /// empty. The others keep their order. It yields to all other calls, and may miss saves that
+  /// have no answer yet. A store without this function leaves out none.
+  virtual void keep_due_at_once(std::vector<std::string> names,
+                                Callback<std::vector<std::string>> done) {
+    done(std::move(names));
+  }
+
   /// Whether a save may have State::packed.
   [[nodiscard]] virtual bool keeps_packed() const { return false; }
   /// Whether open() leaves out the entries with deferred_prefix, and read_entries() gives them.
   [[nodiscard]] virtual bool defers_entries() const { return false; }
 
   [[nodiscard]] virtual Health health() const = 0;
+  /// Cheap enough for each message. A store without this function never pushes back.
+  [[nodiscard]] virtual Pace pace_of_commits() const { return {}; }
 };
 
 }  // namespace troupe::base

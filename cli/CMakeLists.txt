@@ -29,6 +29,7 @@ troupe_module(cli INTERNAL
     new/new_command.cpp commands/work_command.cpp commands/work_text.cpp
     commands/batch_commands.cpp commands/batch_link.cpp commands/parting_note.cpp
     commands/receiver.cpp commands/submit_command.cpp payload/wire_json.cpp
+    witness/run_command.cpp witness/witness.cpp
   TESTS
     arguments.test.cpp completion.test.cpp output.test.cpp problem.test.cpp
     cluster/client_channel.test.cpp

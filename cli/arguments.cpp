@@ -144,7 +144,8 @@ class Parser {
 
   Checked<Arguments> parse(const std::vector<std::string>& words, const Environment& environment) {
     // The library would read the nodes' arguments too, and take "[a,b]" for a list.
-    const auto end = first_word(words) == "dev" ? std::ranges::find(words, "--") : words.end();
+    const bool starts_nodes = first_word(words) == "dev" || first_word(words) == "run";
+    const auto end = starts_nodes ? std::ranges::find(words, "--") : words.end();
     dev_.arguments.assign(end == words.end() ? end : end + 1, words.end());
     try {
       // The last word comes first.
@@ -360,7 +361,7 @@ class Parser {
         [this] { return submit_; }, work);
     place(submit, "POOL", submit_.pool, "The name of the pool or of the workers")->required();
     place(submit, "TYPE", submit_.message, "The message's type")->required();
-    place(submit, "JSON", submit_.payload, "The message's fields: JSON, @FILE or -");
+    place(submit, "JSON", submit_.payload, "The message's fields: JSON, @FILE or -. {} for none");
     submit.add_flag("--each-line", submit_.each_line, "One job for each line of the input");
     submit.add_flag("--wait", submit_.waits, "Then print the results, as 'troupe work wait' does");
     text_option(submit, "--id", submit_.id, "The batch's id (a new one). A repeat adds no job twice")
@@ -427,6 +428,9 @@ class Parser {
         ->check(CLI::Range(1, 1'000'000'000))
         ->option_text("COUNT");
     list.add_option("--after", work_.after, "Go on behind this id")->type_name("ID");
+    text_option(list, "--batch", work_.batch, "Only the batches whose ids begin so, and their jobs")
+        ->excludes("--sender")
+        ->type_name("BATCH");
     auto& show = add_to(work, "show", "Show one of them with its message, or a batch", work_, What::show);
     place(show, "ID", work_.ids, "An id that 'troupe work ls' shows")
         ->expected(1)
@@ -484,7 +488,7 @@ class Parser {
 
     add("ledger", "Count messages and dead letters", [] { return LedgerCommand{}; });
 
-    auto& rebalance = add("rebalance", "Move actors to nodes that have joined, without waiting",
+    auto& rebalance = add("rebalance", "Move actors to new nodes, and away from overloaded ones, now",
                           [this] { return rebalance_; });
     rebalance.add_flag("--dry-run", rebalance_.is_dry_run, "Only show what would move");
 
@@ -556,6 +560,11 @@ class Parser {
     dev.add_option("--port", dev_.port, "Port of the first node (7400, or free ones)")
         ->check(CLI::Range(1, 65535))
         ->option_text("PORT");
+    add("run", "Run the node after --, and tell its cluster at once if it dies",
+        [this] { return RunCommand{dev_.arguments}; })
+        .allow_extras()
+        ->footer("Example: troupe run -- trouped --config trouped.toml\n"
+                "Signals go on to the program, and its exit code is that of this command.");
     auto& completion =
         add("completion", "Print the completion script of a shell", [this] { return completion_; });
     place(completion, "SHELL", completion_.shell, "bash or zsh")

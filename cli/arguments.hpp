@@ -179,6 +179,9 @@ struct DevCommand {
   std::optional<std::string> program{};  ///< none: trouped
   std::vector<std::string> arguments{};  ///< for each node
 };
+struct RunCommand {
+  std::vector<std::string> words{};  ///< the program and its arguments
+};
 struct NewCommand {
   std::string folder;
 };
@@ -221,7 +224,7 @@ using Command =
                  WaitCommand, NodeListCommand, DrainCommand, CordonCommand, RebalanceCommand,
                  LedgerCommand, DevCommand, KeysCommand, CompletionCommand, CompleteCommand,
                  VersionCommand, RecallCommand, StoreCommand, TopCommand, EventsCommand, SubCommand,
-                 PubCommand, NewCommand, WorkCommand, SubmitCommand, FollowBatchCommand>;
+                 PubCommand, NewCommand, WorkCommand, SubmitCommand, FollowBatchCommand, RunCommand>;
 
 struct Arguments {
   Settings settings;

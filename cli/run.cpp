@@ -9,6 +9,7 @@
 #include "cli/keys/keys_command.hpp"
 #include "cli/new/new_command.hpp"
 #include "cli/store/store_command.hpp"
+#include "cli/witness/run_command.hpp"
 #include "transport/frame.hpp"
 
 namespace troupe::cli {
@@ -36,6 +37,9 @@ struct Runner {
     return ExitCode::done;
   }
   Done operator()(const DevCommand& command) const { return world.dev(command, settings, output); }
+  Done operator()(const RunCommand& command) const {
+    return run_witnessed(command, world.clock, output);
+  }
   Done operator()(const NewCommand& command) const { return run_new(command, output); }
   Done operator()(const KeysCommand& command) const { return run_keys(command, settings, output); }
   Done operator()(const StoreCommand& command) const {

@@ -31,6 +31,10 @@ if(TROUPE_SANITIZE)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     # Clang 14 cannot assemble coroutines with this check.
     add_compile_options(-fno-sanitize=function)
+    # The same checks in three quarters of the time of a build. See ASAN_OPTIONS in ./bootstrap.
+    if(TROUPE_SANITIZE MATCHES "address,undefined")
+      add_compile_options(-fsanitize-trap=undefined)
+    endif()
     # As GCC says it to the sources.
     foreach(kind address thread)
       if(TROUPE_SANITIZE MATCHES ${kind})

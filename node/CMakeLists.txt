@@ -34,6 +34,9 @@ troupe_module(node
     batch_protocol.hpp batch/batch_actor.hpp batch/paged_log.hpp batch/submission.hpp
     work/work_id.hpp work/work_scan.hpp work/work_selection.hpp
     work/store_answers.hpp work/stored_batches.hpp
+    memory_meter.hpp witness_protocol.hpp control/overload.hpp watch/worker_load.hpp
+    hosting/evictor.hpp hosting/load_balancer.hpp hosting/relief_plan.hpp hosting/wake_pacer.hpp
+    process/process_memory.hpp process/witness_link.hpp
   SOURCES
     cluster_loop.cpp cluster_thread.cpp demo_actors.cpp leaving.cpp node.cpp node_core.cpp
     rejoining.cpp
@@ -67,7 +70,9 @@ troupe_module(node
     work/awake_senders.cpp work/stored_senders.cpp work/work_actor.cpp work/work_findings.cpp
     work/work_id.cpp work/work_selection.cpp
     batch/batch_actor.cpp batch/paged_log.cpp batch/submission.cpp
-    work/stored_batches.cpp
+    work/stored_batches.cpp control/overload.cpp watch/worker_load.cpp
+    hosting/evictor.cpp hosting/load_balancer.cpp hosting/relief_plan.cpp hosting/wake_pacer.cpp
+    process/process_memory.cpp process/witness_link.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp
@@ -84,6 +89,8 @@ troupe_module(node
     routing/permissions.test.cpp routing/remote_sink.test.cpp
     routing/peer/room_waits.test.cpp config/shared_flags.test.cpp
     batch/paged_log.test.cpp batch/submission.test.cpp
+    control/overload.test.cpp hosting/relief_plan.test.cpp watch/worker_load.test.cpp
+    process/process_memory.test.cpp process/witness_link.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry
     troupe::store
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_beast> troupe_prometheus troupe_toml
@@ -129,6 +136,7 @@ if(TARGET node-tests)
       hosting/drainer.test.cpp hosting/handover.test.cpp hosting/hosting.test.cpp
       hosting/locator.test.cpp hosting/orders.test.cpp hosting/tree_supervisor.test.cpp
       hosting/waker.test.cpp hosting/worker_roster.test.cpp hosting/worker_runs.test.cpp
+      hosting/evictor.test.cpp hosting/wake_pacer.test.cpp
     LINKS troupe::cluster_test_kit)
   target_link_libraries(node-tests PRIVATE troupe::test_kit)
   add_library(greeter MODULE ${PROJECT_SOURCE_DIR}/examples/plugin.cpp)

@@ -40,7 +40,7 @@ struct BatchStatus {
   std::uint64_t running = 0;  ///< always 0 in a BatchList
   bool is_closed = false;     ///< no further job is submitted
   bool is_cancelled = false;
-  std::string failure{};  ///< the last one, for a person
+  std::string failure{};  ///< for a person: what holds up jobs now, or else the last one
   base::WallTime created{};
   std::optional<base::WallTime> expires{};  ///< empty while it has work
 
@@ -57,8 +57,8 @@ struct BatchSubmitted {
 };
 /// One part of a batch's jobs, which are stored when the reply comes, and begin at once. The parts
 /// may be sent again from the first one on, and may then be cut differently. If the messages differ
-/// from the stored ones, a part is refused with already_exists before any job is added. The options
-/// of the very first part count. Refused with invalid_argument or limit_exceeded for bad input.
+/// from the stored ones, a part is refused with already_exists before any job is added. So is a
+/// first part with other options. Refused with invalid_argument or limit_exceeded for bad input.
 struct SubmitBatch {
   using Reply = BatchSubmitted;
   static constexpr bool idempotent = true;

@@ -1,7 +1,7 @@
 #pragma once
 
+#include <deque>
 #include <functional>
-#include <vector>
 
 #include "actors/scheduler/scheduler.hpp"
 #include "base/mutex.hpp"
@@ -11,16 +11,19 @@ namespace troupe::node {
 /// The queue of the cluster thread: functions from other threads, and system actors. A thread or a
 /// simulation calls run().
 ///
-/// post(), schedule() and set_waker() are thread-safe; run() is called by one thread at a time.
+/// Thread-safe, but run() is called by one thread at a time.
 class ClusterLoop final : public actors::Scheduler {
  public:
   void post(std::function<void()> work);
+  /// For what keeps the node a member: events of links, pings, and answers of the store of names.
+  /// It runs before all that post() has queued.
+  void post_first(std::function<void()> work);
   void schedule(actors::Runnable& runnable) override;
   /// Calls `waker` when work arrives and the queue was empty. Holds no lock then.
   void set_waker(std::function<void()> waker);
 
-  /// Runs the queued work, up to a bound. Returns true if more is left.
-  /// Begins no further round once `is_time_over`.
+  /// Runs the queued work, up to a bound. Returns true if more is left. It asks `is_time_over` after
+  /// every few pieces, and post_first() then has its turn.
   bool run(const std::function<bool()>& is_time_over = nullptr);
   /// Drops all work. Call it before the objects that the work uses are destroyed.
   void clear();
@@ -30,10 +33,11 @@ class ClusterLoop final : public actors::Scheduler {
     actors::Runnable* runnable = nullptr;
     std::function<void()> function;
   };
-  void push(Work work);
+  void push(Work work, bool is_first);
 
   base::Mutex mutex_;
-  std::vector<Work> queue_ TROUPE_GUARDED_BY(mutex_);
+  std::deque<Work> first_ TROUPE_GUARDED_BY(mutex_);
+  std::deque<Work> queue_ TROUPE_GUARDED_BY(mutex_);
   std::function<void()> waker_ TROUPE_GUARDED_BY(mutex_);
 };
 

@@ -25,6 +25,19 @@ TEST(ClusterLoop, ReturnsWhenItsTimeIsOver) {
   EXPECT_EQ(runs, 3);
 }
 
+TEST(ClusterLoop, LetsAPingPassABurstOfOtherWork) {
+  ClusterLoop loop;
+  int runs = 0;
+  int runs_before_ping = 0;
+  loop.post([&] { loop.post_first([&] { runs_before_ping = runs; }); });
+  for (int i = 0; i < 10'000; ++i) {
+    loop.post([&] { ++runs; });
+  }
+  EXPECT_FALSE(loop.run());
+  EXPECT_EQ(runs, 10'000);
+  EXPECT_LT(runs_before_ping, 16);
+}
+
 TEST(ClusterThread, StepsAtOnceAndWhenWoken) {
   base::SteadyClock clock;
   std::promise<void> first;

@@ -48,8 +48,14 @@ struct MemberRow {
   std::string version{};  ///< of Troupe
   std::string build{};    ///< differs between two builds of the program or of its plugins
   std::vector<std::string> labels{};  ///< KEY=VALUE
+  /// The actors that run or wait for a worker, for 100 workers.
+  std::int64_t load_percent = -1;
+  std::uint32_t workers = 0;
+  std::uint32_t weight = 1;
+  bool takes_load = false;  ///< from an overloaded node
   TROUPE_MESSAGE(MemberRow, name, incarnation, state, address, actors, messages_per_second,
-                 mailbox_messages, uptime_ms, conditions, version, build, labels)
+                 mailbox_messages, uptime_ms, conditions, version, build, labels, load_percent,
+                 workers, weight, takes_load)
 };
 struct StatusReply {
   std::string cluster;
@@ -520,7 +526,8 @@ struct MoveRow {
   std::uint32_t actors = 0;     ///< that run in these slots
   std::uint32_t stay = 0;       ///< slots with an actor that would lose something
   std::string why;              ///< what one of these would lose, as a sentence
-  TROUPE_MESSAGE(MoveRow, names, from, to, slots, slots_all, actors, stay, why)
+  std::string reason{};         ///< of a move by load, as a sentence. Empty: it evens out the shares
+  TROUPE_MESSAGE(MoveRow, names, from, to, slots, slots_all, actors, stay, why, reason)
 };
 struct RebalanceReply {
   std::vector<MoveRow> moves;
@@ -528,7 +535,7 @@ struct RebalanceReply {
   TROUPE_MESSAGE(RebalanceReply, moves, unanswered)
 };
 /// Moves slots and names to the nodes that should hold them. The nodes do so by themselves after
-/// the same members have been up for 10 seconds.
+/// the same members have been up for 10 seconds, or when one has been overloaded for so long.
 struct Rebalance {
   using Reply = RebalanceReply;
   bool is_dry_run = false;  ///< only tells what would move

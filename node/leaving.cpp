@@ -26,6 +26,10 @@ constexpr base::Duration answers_wait_max = std::chrono::seconds{5};
 constexpr base::Duration answers_poll = std::chrono::milliseconds{5};
 constexpr std::size_t names_told_max = 100;
 
+std::string names_in_brackets(const std::vector<std::string>& names) {
+  return names.empty() ? "" : fmt::format(" ({})", fmt::join(names, ", "));
+}
+
 }  // namespace
 
 void NodeCore::leave(Left done) {
@@ -84,7 +88,14 @@ void NodeCore::await_answers() {
     return record == nullptr || registry::is_held(record->state);
   };
   const std::vector<std::string> awaited = names_.awaited_by([](const auto&) { return true; });
-  const bool has_work = crews_.is_busy() || (!is_last && system_.core().runs().has_fresh_report()) ||
+  // When all nodes leave, the senders of jobs keep their names until they have stored the results.
+  const auto may_be_sender = [this](const auto& entry) {
+    return entry.first != kept_ && registry::is_held(entry.second.state);
+  };
+  const bool has_awaited_result =
+      system_.core().runs().has_fresh_report() &&
+      (!is_last || std::ranges::any_of(cluster_->records(), may_be_sender));
+  const bool has_work = crews_.is_busy() || has_awaited_result ||
                         hosting_.is_handing_over() ||
                         names_.open_relays() > 0 || std::ranges::any_of(awaited, can_arrive);
   const bool may_have_work = router_.open_requests() > 0 || names_.parked() > 0;
@@ -101,18 +112,21 @@ void NodeCore::finish_leave() {
   }
   messages_left_ += names_.close();
   control::DrainReply reply = account();
+  const std::vector<std::string> actors_left = reply.names_left;
   const std::uint32_t cut_off_count = add_cut_off(reply);
+  const std::vector<std::string> cut_off(reply.names_left.begin() + std::ssize(actors_left),
+                                         reply.names_left.end());
   base::log(LogLevel::info, "node", "left the cluster; named actors moved: {}", reply.moved);
   if (reply.lost > 0) {
     base::log(
         LogLevel::warn, "node",
-        "not handed over: named actors: {}{}; messages that waited for a name: {}; cut off: {}",
-        reply.lost - messages_left_ - cut_off_count,
-        reply.names_left.empty() ? "" : fmt::format(" ({})", fmt::join(reply.names_left, ", ")),
-        messages_left_, cut_off_count);
+        "not handed over: named actors: {}{}; messages that waited for a name: {}; cut off: {}{}",
+        reply.lost - messages_left_ - cut_off_count, names_in_brackets(actors_left), messages_left_,
+        cut_off_count, names_in_brackets(cut_off));
   }
   apply(cluster_->depart(clock_.now()));
   has_left_ = true;
+  tell_witness();
   hosting_.close();
   {
     base::MutexLock lock{mutex_};
@@ -165,7 +179,7 @@ std::uint32_t NodeCore::add_cut_off(control::DrainReply& reply) {
     cut_off["the workers of a pool"] = 1;
   }
   if (system_.core().runs().has_fresh_report()) {
-    cut_off["results of jobs, which will run again"] = 1;
+    cut_off["results of jobs that their senders have not confirmed"] = 1;
   }
   if (const std::size_t relays = names_.open_relays()) {
     cut_off["replies to forwarded requests"] = static_cast<std::uint32_t>(relays);

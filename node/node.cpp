@@ -26,8 +26,10 @@
 #include "node/process/metrics.hpp"
 #include "node/process/node_keys.hpp"
 #include "node/process/plugin.hpp"
+#include "node/process/process_memory.hpp"
 #include "node/process/seed_watcher.hpp"
 #include "node/process/signals.hpp"
+#include "node/process/witness_link.hpp"
 #include "node/watch/span_exporter.hpp"
 #include "registry/slots.hpp"
 #include "transport/zmq/zmq_transport.hpp"
@@ -111,6 +113,20 @@ std::unique_ptr<DeathWatch> watch_deaths(NodeCore& core) {
   return std::make_unique<DeathWatch>(DeathWatch::Parts{core.system().core(), record, pardon});
 }
 
+void link_to_witness(NodeCore& core, const NodeKeys& keys, const DeathWatch& deaths) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): as for the settings
+  const char* const socket = std::getenv(control::witness_variable);
+  if (socket == nullptr || *socket == '\0') {
+    return;
+  }
+  core.set_witness([link = std::make_shared<WitnessLink>(socket), &keys,
+                    &deaths](control::WitnessNote note) {
+    note.key = keys.own_file();
+    note.death_file = deaths.note_path();
+    link->tell(note);
+  });
+}
+
 std::unique_ptr<gateway::Gateway> make_gateway(NodeCore& core, const NodeKeys& keys) {
   return std::make_unique<gateway::Gateway>(gateway::Gateway::Parts{
       .config = core.config(),
@@ -138,7 +154,8 @@ struct Node::Real {
                                                  .cluster_key = keys.cluster(),
                                                  .seed = seed},
                                                 clock)),
-        store({config.store, config.data, config.cluster, seed}, clock) {
+        store({config.store, config.data, config.cluster, seed}, clock),
+        memory(make_memory_meter(config.memory, MemoryLimits::of_this_process(), clock)) {
     workers.set_driver(*transport->driver());
   }
 
@@ -149,6 +166,7 @@ struct Node::Real {
   NodeKeys keys;
   std::unique_ptr<transport::Transport> transport;
   ClusterStore store;
+  std::unique_ptr<MemoryMeter> memory;
   base::Mutex signals_mutex;
   /// Created by run().
   std::unique_ptr<SignalWait> signals TROUPE_GUARDED_BY(signals_mutex);
@@ -258,6 +276,7 @@ Node::Node(Config config) {
   parts.own_store = store.own();
   parts.cluster.store_tie = store.tie();
   parts.keeps_store = true;
+  parts.memory = real_->memory.get();
   parts.open_names = [&store, &watch = real_->death_watch](const auto& of, const auto& life) {
     auto names = store.open_names(of, life);
     watch->set_folder(store.locks_of(of));
@@ -343,6 +362,10 @@ base::Result<void> Node::start_real() {
           .turn_max = turn_max,
           .name_of = [core = core_.get()](base::ActorId actor) { return core->name_of(actor); }});
   core_->set_watchdog(real.watchdog.get());
+  core_->set_workers({real.workers.workers(),
+                      [&real] { return real.watchdog->turns(); },
+                      [&real] { return real.workers.load(); }});
+  link_to_witness(*core_, real.keys, *real.death_watch);
   core_->set_build(build_id(core_->config().plugins));
   if (const Config& config = core_->config(); !config.otlp.empty()) {
     export_spans(system(), {config.cluster, [url = traces_url(config.otlp)](const std::string& json) {

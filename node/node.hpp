@@ -27,6 +27,7 @@ class Transport;
 
 namespace troupe::node {
 
+class MemoryMeter;
 class NodeCore;
 struct NameOptions;
 
@@ -52,6 +53,11 @@ struct NodeParts {
       open_states{};
   /// Whether a node that has used a lasting store refuses all others from then on.
   bool keeps_store = false;
+  /// Null: the memory has no bound.
+  MemoryMeter* memory = nullptr;
+  /// False: `scheduler` also runs the actors that ask for a thread, so nothing races with a
+  /// simulated clock.
+  bool own_threads = true;
 };
 
 /// One process of a cluster. It runs actors and connects them with other nodes.

@@ -1,6 +1,8 @@
 #include "node/node_core.hpp"
 
 #include <algorithm>
+#include <cstring>
+#include <tuple>
 #include <utility>
 
 #include "actors/cell/observer.hpp"
@@ -11,6 +13,7 @@
 #include "node/batch/batch_actor.hpp"
 #include "node/control/control_actor.hpp"
 #include "node/hosting/job_queue.hpp"
+#include "node/names/death_note.hpp"
 #include "node/names/store_identity.hpp"
 #include "transport/address.hpp"
 
@@ -31,6 +34,8 @@ constexpr base::Duration last_words_wait = std::chrono::milliseconds{100};
 constexpr base::Duration loop_time_max = std::chrono::milliseconds{2};
 constexpr base::Duration rate_interval = std::chrono::seconds{1};
 
+constexpr std::size_t witness_members_max = 3;
+
 /// More would not fit into a hello. The other types travel as maps by field name.
 constexpr std::size_t types_max = 16'384;
 
@@ -43,18 +48,21 @@ std::vector<std::uint64_t> types_for_hello() {
 }  // namespace
 
 actors::Member public_member(const registry::Member& member) {
-  return {member.id.name, std::string{registry::to_string(member.state)}, member.labels};
+  actors::Member shown{member.id.name, std::string{registry::to_string(member.state)}, member.labels};
+  shown.labels.erase(registry::weight_label);
+  return shown;
 }
 
 NodeCore::NodeCore(Config config, NodeParts parts)
     : config_(std::move(config)),
       clock_(parts.clock),
       transport_(parts.transport),
-      system_({{config_.name, parts.incarnation}, parts.seed}, parts.clock, parts.scheduler),
+      system_({{config_.name, parts.incarnation}, parts.seed, parts.own_threads}, parts.clock,
+              parts.scheduler),
       names_(system_.core()),
       router_(system_.core(), names_, *this),
       crews_(system_, kinds_),
-      hosting_(parts_of_hosting()),
+      hosting_(parts_of_hosting(parts.memory)),
       topics_(system_,
               [this](const std::string& topic) { return names_.ref(topic_prefix + topic); }),
       open_states_(std::move(parts.open_states)),
@@ -100,7 +108,13 @@ NodeCore::~NodeCore() {
   }
 }
 
-Hosting::Parts NodeCore::parts_of_hosting() {
+Hosting::Parts NodeCore::parts_of_hosting(MemoryMeter* memory) {
+  const LoadBalancer::Gauges gauges{
+      [this] { return own_load(); },
+      [this] {
+        const std::uint32_t overloaded = own_load().overloaded_seconds;
+        return watch_->sampler().kept_workers(overloaded > 0 ? overloaded : BusySampler::seconds_kept);
+      }};
   return {loop_,
           system_,
           kinds_,
@@ -111,13 +125,12 @@ Hosting::Parts NodeCore::parts_of_hosting() {
            [this](registry::Effects effects) { apply(std::move(effects)); },
            [this](auto done) { names_access_.when_synced(std::move(done)); }},
           [this] { return states(); },
-          [this] { loop_.post([this] { join_again_when_stopped(); }); }};
+          [this] { loop_.post([this] { join_again_when_stopped(); }); },
+          memory,
+          config_.rebalance_by_load ? gauges : LoadBalancer::Gauges{}};
 }
 
 std::unique_ptr<NodeWatch> NodeCore::make_watch() {
-  const auto turns = [this] {
-    return watchdog_ != nullptr ? watchdog_->turns() : std::vector<actors::CurrentTurn>{};
-  };
   const auto peers = [this] {
     std::vector<NodeWatch::Peer> all;
     for (const registry::Member& member : cluster_->members()) {
@@ -128,7 +141,7 @@ std::unique_ptr<NodeWatch> NodeCore::make_watch() {
     return all;
   };
   return std::make_unique<NodeWatch>(NodeWatch::Parts{
-      system_, loop_, topics_, turns, [this] { return store_health().commits; }, peers});
+      system_, loop_, topics_, workers_, [this] { return store_health().commits; }, peers});
 }
 
 void NodeCore::note_member(const registry::Member& member, const char* news, std::string why) {
@@ -148,7 +161,7 @@ base::Result<void> NodeCore::start() {
     (void)kinds_.host<BatchActor>(control::batch_pattern, {});
   }
   cluster_.emplace(self(), cluster_options_, base::Random{system_.core().seed() ^ 0x5EED});
-  loop_.post([this] {
+  loop_.post_first([this] {
     apply(cluster_->start(clock_.now()));
     sample_rate();
   });
@@ -163,7 +176,9 @@ registry::Self NodeCore::self() const {
   for (const auto& kind : kinds_.all()) {
     hosts.push_back(kind->name);
   }
-  return {id(), transport_.address(), config_.labels, std::move(hosts), own_store_};
+  std::map<std::string, std::string> labels = config_.labels;
+  labels[registry::weight_label] = std::to_string(config_.weight);
+  return {id(), transport_.address(), std::move(labels), std::move(hosts), own_store_};
 }
 
 base::TimePoint NodeCore::step() {
@@ -265,14 +280,20 @@ void NodeCore::keep(const std::string& kind, const std::string& name) {
   };
 }
 
-// Events of the transport.
+// Events of the transport. They go first, so that no work of actors delays a ping.
 
 void NodeCore::on_link_up(const base::NodeId& peer, const std::string& address) {
-  loop_.post([=, this] { apply(cluster_->on_link_up(peer, address, clock_.now())); });
+  loop_.post_first([=, this] {
+    apply(cluster_->on_link_up(peer, address, clock_.now()));
+    // Its records have not changed, so nothing else would ever mend the way to its names.
+    if (router_.has_returned(peer)) {
+      hosting_.on_returned(peer);
+    }
+  });
 }
 
 void NodeCore::on_link_lost(const base::NodeId& peer, bool refused) {
-  loop_.post([=, this] {
+  loop_.post_first([=, this] {
     if (departed_.contains(peer)) {
       (void)system_.timers().add(clock_.now() + last_words_wait,
                                  [this, peer] { cut_departed(peer); });
@@ -282,17 +303,17 @@ void NodeCore::on_link_lost(const base::NodeId& peer, bool refused) {
 }
 
 void NodeCore::on_link_down(const base::NodeId& peer) {
-  loop_.post([=, this] { apply(cluster_->on_link_down(peer, clock_.now())); });
+  loop_.post_first([=, this] { apply(cluster_->on_link_down(peer, clock_.now())); });
 }
 
 void NodeCore::on_cluster_message(const base::NodeId& from, base::Bytes body) {
-  loop_.post([this, from, body = std::move(body)] {
+  loop_.post_first([this, from, body = std::move(body)] {
     apply(cluster_->on_message(from, body, clock_.now()));
   });
 }
 
 void NodeCore::on_unreachable(const std::string& address, const Error& error) {
-  loop_.post([=, this] {
+  loop_.post_first([=, this] {
     if (error.code == Errc::stale_incarnation) {
       return;  // on_stale() follows
     }
@@ -311,14 +332,14 @@ void NodeCore::on_unreachable(const std::string& address, const Error& error) {
 
 /// A seed may name this node by its host's name. The registry knows it by its address only.
 void NodeCore::on_own_address(const std::string& address) {
-  loop_.post([=, this] {
+  loop_.post_first([=, this] {
     own_addresses_.insert(address);
     take_seeds(cluster_options_.seeds);
   });
 }
 
 void NodeCore::on_stale(const transport::StaleRefusal& refusal) {
-  loop_.post(
+  loop_.post_first(
       [=, this] { apply(cluster_->on_stale(refusal.address, refusal.incarnation, clock_.now())); });
 }
 
@@ -368,6 +389,7 @@ void NodeCore::become_ready() {
   base::log(LogLevel::info, "node", "ready: {} in cluster '{}'", id().text(), config_.cluster);
   note_member(cluster_->self(), "has joined");
   note_conditions();
+  tell_witness();
   hosting_.on_ready();
   if (const auto hook = std::exchange(ready_hook_, nullptr)) {
     hook();
@@ -473,9 +495,42 @@ void NodeCore::publish_view() {
   }
   transport_.set_roster(std::move(roster));
   hosting_.on_members(members);
+  tell_witness();
   base::MutexLock lock{mutex_};
   members_ = std::move(members);
   changed_.notify_all();
+}
+
+void NodeCore::tell_witness() {
+  if (!tell_witness_) {
+    return;
+  }
+  control::WitnessNote note{.cluster = config_.cluster, .life = id()};
+  // Only a life that the store has granted to this process may be reported (G10).
+  std::vector<registry::Member> members =
+      knows_names_ && !has_left_ ? cluster_->members() : std::vector<registry::Member>{};
+  std::erase_if(members, [this](const registry::Member& member) {
+    return member.id == id() || !registry::is_live(member) || registry::weight_of(member) == 0;
+  });
+  // The oldest member that is up finds new holders for the names.
+  std::ranges::sort(members, {}, [](const registry::Member& member) {
+    return std::tuple{member.state != registry::MemberState::up, member.id.incarnation, member.id.name};
+  });
+  members.resize(std::min(members.size(), witness_members_max));
+  for (const registry::Member& member : members) {
+    note.members.push_back(member.address);
+  }
+  tell_witness_(std::move(note));
+}
+
+void NodeCore::take_report(const control::ReportDeath& report) {
+  base::log(LogLevel::info, "node", "the witness of {} reports its death", report.life.text());
+  // The handler that has ended it is known before its actor starts elsewhere (G17).
+  if (DeathNote note; report.death_note.size() == sizeof note) {
+    std::memcpy(static_cast<void*>(&note), report.death_note.data(), sizeof note);
+    deaths_.record(note.death(), [] {});
+  }
+  apply(cluster_->note_witnessed(report.life, clock_.now()));
 }
 
 /// Cuts the link and ends all that waits for the peer, before its names get new holders.
@@ -550,6 +605,7 @@ void NodeCore::sample_rate() {
     base::MutexLock lock{mutex_};
     names_held_ = static_cast<std::uint32_t>(hosting_.names_held());
   }
+  tell_witness();
   note_conditions();
   const control::HealthReply present = health();
   for (const control::Condition& condition : present.conditions) {

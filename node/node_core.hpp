@@ -18,6 +18,7 @@
 #include "node/cluster_loop.hpp"
 #include "node/config/config.hpp"
 #include "node/control/conditions.hpp"
+#include "node/control/overload.hpp"
 #include "node/hosting/hosting.hpp"
 #include "node/hosting/kinds.hpp"
 #include "node/hosting/pools.hpp"
@@ -27,6 +28,8 @@
 #include "node/process/metrics.hpp"
 #include "node/routing/name_directory.hpp"
 #include "node/routing/router.hpp"
+#include "node/watch/busy_sampler.hpp"
+#include "node/witness_protocol.hpp"
 #include "registry/cluster.hpp"
 #include "transport/transport.hpp"
 
@@ -96,6 +99,11 @@ class NodeCore final : public RouterListener {
   /// The watchdog that finds handlers which keep workers. Set it before the first step(). It
   /// outlives the last one.
   void set_watchdog(const actors::Watchdog* watchdog) { watchdog_ = watchdog; }
+  /// Set it before the first step().
+  void set_workers(WorkerGauge workers) { workers_ = std::move(workers); }
+  /// Called on the cluster thread, at least each second, with cluster, life and members. Set it before
+  /// the first step().
+  void set_witness(std::function<void(control::WitnessNote)> tell) { tell_witness_ = std::move(tell); }
   /// See control::MemberRow. Set it before the first step().
   void set_build(std::string build) { build_ = std::move(build); }
   /// The current addresses of the seeds.
@@ -109,6 +117,7 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] Crews& crews() { return crews_; }
   [[nodiscard]] NamesAccess& names_access() { return names_access_; }
   [[nodiscard]] DeathBook& deaths() { return deaths_; }
+  void take_report(const control::ReportDeath& report);
   /// Whether this node gets no new names.
   void cordon(bool is_cordoned) { apply(cluster_->cordon(is_cordoned, clock_.now())); }
   /// The store of actors with TROUPE_STATE, which is opened now if it was not yet. Null if this
@@ -148,7 +157,7 @@ class NodeCore final : public RouterListener {
   void host_only_what_can_start();
   [[nodiscard]] std::vector<actors::AnyRef> other_controls();
   [[nodiscard]] registry::Self self() const;
-  [[nodiscard]] Hosting::Parts parts_of_hosting();
+  [[nodiscard]] Hosting::Parts parts_of_hosting(MemoryMeter* memory);
   [[nodiscard]] std::unique_ptr<NodeWatch> make_watch();
   /// Adds an event such as "n2 is down".
   void note_member(const registry::Member& member, const char* news, std::string why = {});
@@ -169,6 +178,9 @@ class NodeCore final : public RouterListener {
   }
   void cut(const base::NodeId& peer, const std::string& reason);
   void sample_rate();
+  void tell_witness();
+  [[nodiscard]] OwnLoad own_load() const;
+  [[nodiscard]] CapacityFigures note_capacity();
   /// Why the named actors of this node pause, as a sentence. Empty if they do not.
   [[nodiscard]] std::string pause() const;
 
@@ -212,7 +224,10 @@ class NodeCore final : public RouterListener {
   base::TimePoint started_at_;
 
   // Cluster thread.
+  WorkerGauge workers_;
   std::unique_ptr<NodeWatch> watch_;
+  Overload overload_;
+  std::function<void(control::WitnessNote)> tell_witness_;
   std::deque<registry::Effects> effects_;
   bool applying_ = false;
   base::Duration told_lease_ = config_.lease;  ///< the last that the log has named
@@ -245,6 +260,7 @@ class NodeCore final : public RouterListener {
   std::string not_ready_because_ TROUPE_GUARDED_BY(mutex_) = "not joined yet";
   std::uint32_t names_held_ TROUPE_GUARDED_BY(mutex_) = 0;
   Symptoms symptoms_ TROUPE_GUARDED_BY(mutex_);  ///< of the last note_conditions()
+  CapacityFigures capacity_ TROUPE_GUARDED_BY(mutex_);  ///< of the same
   Conditions logged_ TROUPE_GUARDED_BY(mutex_);
   std::shared_ptr<base::StateStore> states_ TROUPE_GUARDED_BY(mutex_);
   std::function<void(const std::string&)> end_request_ TROUPE_GUARDED_BY(mutex_);

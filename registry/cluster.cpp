@@ -130,7 +130,7 @@ struct Cluster::Parts {
       case MessageKind::news: return to_membership<News>(in, from, now, out);
       case MessageKind::nudge:
         return decode<Nudge>(in, [&](const Nudge& nudge) {
-          names.on(nudge);
+          names.on(nudge, now);
           copies.on(from, nudge);
         });
       case MessageKind::unseen:
@@ -240,6 +240,10 @@ Effects Cluster::raise_epochs(std::uint64_t epoch_min, Now now) {
   return parts_->step(now, [&](Outbox&) { parts_->names.raise_epochs(epoch_min); });
 }
 
+Effects Cluster::note_witnessed(const NodeId& life, Now now) {
+  return parts_->step(now, [&](Outbox&) { parts_->names.note_witnessed(life); });
+}
+
 Effects Cluster::refresh_all(Now now) {
   return parts_->step(now, [&](Outbox& out) {
     for (const Member& member : members()) {
@@ -331,9 +335,10 @@ Effects Cluster::stopped(const std::string& name, std::uint64_t epoch, Now now,
 }
 
 Effects Cluster::give_away(const std::string& name, std::uint64_t epoch, Now now,
-                           std::vector<std::string> resumed) {
-  return parts_->step(
-      now, [&](Outbox&) { parts_->names.stopped(name, epoch, true, std::move(resumed)); });
+                           std::vector<std::string> resumed, NodeId relief) {
+  return parts_->step(now, [&](Outbox&) {
+    parts_->names.stopped(name, epoch, true, std::move(resumed), std::move(relief));
+  });
 }
 
 // ---- Queries -----------------------------------------------------------------------------------

@@ -95,6 +95,9 @@ class Cluster {
   /// A state has a higher epoch than its name. Unless this life has ended meanwhile, the names went
   /// back: all lives end, and later epochs are above `epoch_min`.
   Effects raise_epochs(std::uint64_t epoch_min, Now now);
+  /// The process of this life has ended, and a witness has seen it. So the life ends without a wait
+  /// for its lease, as soon as this node finds that it does not answer.
+  Effects note_witnessed(const base::NodeId& life, Now now);
   /// Makes this node and all members ask the store soon.
   Effects refresh_all(Now now);
   /// The current addresses of dns:// and file:// seeds.
@@ -128,9 +131,9 @@ class Cluster {
   Effects stopped(const std::string& name, std::uint64_t epoch, Now now,
                   std::vector<std::string> resumed = {});
   /// The named actor, or all actors of a slot, have ended so that the name can move. It goes to the
-  /// member that should hold it.
+  /// member that should hold it, or to `relief`, which takes it for its load.
   Effects give_away(const std::string& name, std::uint64_t epoch, Now now,
-                    std::vector<std::string> resumed = {});
+                    std::vector<std::string> resumed = {}, base::NodeId relief = {});
 
   /// The end of this node's lease. Named actors may begin a turn before it, and never at it or
   /// after it: then another node may run them. Each answer of the store moves it.

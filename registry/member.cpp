@@ -1,6 +1,7 @@
 #include "registry/member.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <tuple>
 
 #include "registry/record.hpp"
@@ -29,6 +30,16 @@ std::string_view to_string(NameState state) {
     case NameState::noted: return "noted";
   }
   return "released";
+}
+
+std::uint32_t weight_of(const Member& member) {
+  const auto label = member.labels.find(weight_label);
+  if (label == member.labels.end()) {
+    return 0;
+  }
+  std::uint32_t weight = 1;
+  (void)std::from_chars(label->second.data(), label->second.data() + label->second.size(), weight);
+  return std::clamp(weight, 1U, weight_max);
 }
 
 bool is_live(const Member& member) {

@@ -41,6 +41,13 @@ struct Member {
   TROUPE_MESSAGE(Member, id, address, labels, hosts, state, leaving, cordoned, refutation)
 };
 
+/// The label with a node's weight. A user's label has no "/". Nodes of release 0.1 lack it, and
+/// pass on the labels of others, but no further field of a Member.
+inline constexpr const char* weight_label = "troupe/weight";
+inline constexpr std::uint32_t weight_max = 100;
+/// From 1 to weight_max. 0 for a node that knows neither weights nor moves by load.
+[[nodiscard]] std::uint32_t weight_of(const Member& member);
+
 /// Whether the node is a member: up, leaving or suspect.
 [[nodiscard]] bool is_live(const Member& member);
 /// Whether this incarnation never returns: left or down.

@@ -56,7 +56,7 @@ struct Record {
   ClaimId claim;
   std::uint32_t failures = 0;  ///< starts in a row that failed
   bool ran = false;            ///< it was bound before
-  std::string text;            ///< why it was released
+  std::string text;            ///< why it was released, or that it was moved for its load
   std::uint64_t revision = 0;  ///< of its last change; each change in the store has a higher one
   bool is_started = false;     ///< by start(), so it always runs; a slot lists such names in `args`
   /// Until it is bound: the node that gave it away, and may still have messages for it.
@@ -66,5 +66,14 @@ struct Record {
   TROUPE_MESSAGE(Record, name, epoch, holder, actor, state, kind, args, options, respawn, placement,
                  claim, failures, ran, text, revision, is_started, former, resumed)
 };
+
+/// Record::text of a name that was moved for its load. It names the life, so it no longer counts
+/// once any node has placed the name anew.
+[[nodiscard]] inline std::string moved_for_load_text(const base::NodeId& to) {
+  return "moved for its load to " + to.text();
+}
+[[nodiscard]] inline bool was_moved_for_load(const Record& record) {
+  return !record.text.empty() && record.text == moved_for_load_text(record.holder);
+}
 
 }  // namespace troupe::registry

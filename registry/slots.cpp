@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "base/name_hash.hpp"
@@ -15,6 +16,81 @@ namespace troupe::registry {
 namespace {
 
 constexpr std::string_view slot_mark = "/*#";
+
+/// A node has room for 1.05 times an equal share, and may get far less.
+std::vector<base::NodeId> deal_as_first_release(const std::string& pattern,
+                                                const std::vector<const Member*>& hosts) {
+  const std::size_t divisor = 100 * hosts.size();
+  const std::size_t room = (slots_of_a_pattern * 105 + divisor - 1) / divisor;
+  std::map<base::NodeId, std::size_t> loads;
+  std::vector<base::NodeId> deal;
+  for (std::size_t number = 0; number < slots_of_a_pattern; ++number) {
+    const std::string slot = slot_name(pattern, number);
+    std::optional<std::pair<std::uint64_t, base::NodeId>> best;
+    for (const Member* host : hosts) {
+      std::pair<std::uint64_t, base::NodeId> mine{weight(slot, host->id), host->id};
+      if (loads[host->id] < room && (!best || *best < mine)) {
+        best = std::move(mine);
+      }
+    }
+    deal.push_back(best.value_or(std::pair{std::uint64_t{0}, hosts.front()->id}).second);
+    ++loads[deal.back()];
+  }
+  return deal;
+}
+
+/// The closest pairs of a slot and a node come first. Only whole numbers, so that all machines agree.
+std::vector<base::NodeId> deal_by_shares(const std::string& pattern,
+                                         std::vector<const Member*> hosts) {
+  struct Share {
+    std::uint64_t weight = 0;
+    std::size_t room = 0;
+    bool may_round_up = false;
+  };
+  std::ranges::sort(hosts, {}, [](const Member* host) { return host->id; });
+  std::vector<Share> shares;
+  std::uint64_t all_weights = 0;
+  for (const Member* host : hosts) {
+    all_weights += shares.emplace_back(Share{weight_of(*host)}).weight;
+  }
+  std::size_t spare = slots_of_a_pattern;
+  for (Share& share : shares) {
+    share.room = slots_of_a_pattern * share.weight / all_weights;
+    share.may_round_up = slots_of_a_pattern * share.weight % all_weights != 0;
+    spare -= share.room;
+  }
+  // Each is one number: the distance, then the slot, then the host.
+  constexpr unsigned host_bits = 16;
+  constexpr unsigned distance_shift = host_bits + 8;
+  std::vector<std::uint64_t> pairs;
+  pairs.reserve(slots_of_a_pattern * hosts.size());
+  for (std::uint64_t number = 0; number < slots_of_a_pattern; ++number) {
+    const std::string slot = slot_name(pattern, number);
+    for (std::size_t host = 0; host < hosts.size(); ++host) {
+      const std::uint64_t distance =
+          (~weight(slot, hosts[host]->id) >> distance_shift) / shares[host].weight;
+      pairs.push_back(distance << distance_shift | number << host_bits | host);
+    }
+  }
+  std::sort(pairs.data(), pairs.data() + pairs.size());
+  std::vector<base::NodeId> deal(slots_of_a_pattern);
+  for (const std::uint64_t pair : pairs) {
+    base::NodeId& holder = deal[(pair >> host_bits) % slots_of_a_pattern];
+    const std::size_t host = pair % (1U << host_bits);
+    Share& share = shares[host];
+    if (!holder.name.empty()) {
+      continue;
+    }
+    if (share.room > 0) {
+      --share.room;
+      holder = hosts[host]->id;
+    } else if (spare > 0 && std::exchange(share.may_round_up, false)) {
+      --spare;
+      holder = hosts[host]->id;
+    }
+  }
+  return deal;
+}
 
 }  // namespace
 
@@ -104,34 +180,19 @@ void set_kept_names(Record& slot, const std::set<std::string>& names) {
 
 std::vector<base::NodeId> deal_slots(const std::string& pattern,
                                      const std::vector<Member>& members) {
-  std::vector<base::NodeId> nodes;
+  std::vector<const Member*> hosts;
+  bool do_all_agree = true;
   for (const Member& member : members) {
+    do_all_agree = do_all_agree && (!is_live(member) || weight_of(member) != 0);
     if (is_placeable(member) && does_host(member, pattern)) {
-      nodes.push_back(member.id);
+      hosts.push_back(&member);
     }
   }
-  if (nodes.empty()) {
+  if (hosts.empty()) {
     return {};
   }
-  const std::size_t divisor = 100 * nodes.size();
-  const std::size_t room = (slots_of_a_pattern * 105 + divisor - 1) / divisor;
-  std::map<base::NodeId, std::size_t> loads;
-  std::vector<base::NodeId> deal;
-  for (std::size_t number = 0; number < slots_of_a_pattern; ++number) {
-    const std::string slot = slot_name(pattern, number);
-    const base::NodeId* best = nullptr;
-    std::pair<std::uint64_t, base::NodeId> most;
-    for (const base::NodeId& node : nodes) {
-      std::pair<std::uint64_t, base::NodeId> mine{weight(slot, node), node};
-      if (loads[node] < room && (best == nullptr || most < mine)) {
-        best = &node;
-        most = std::move(mine);
-      }
-    }
-    ++loads[*best];
-    deal.push_back(*best);
-  }
-  return deal;
+  // Nodes with different deals would give slots back and forth.
+  return do_all_agree ? deal_by_shares(pattern, hosts) : deal_as_first_release(pattern, hosts);
 }
 
 }  // namespace troupe::registry

@@ -49,9 +49,9 @@ void set_kept_views(Record& slot, const std::vector<std::string_view>& names);
 
 /// The node for each slot of a pattern. Empty if no member hosts the pattern.
 ///
-/// Each slot goes to the node with the highest weight() that has room. A node has room for 1.05
-/// times its share. So loads are even, and few slots have another node after a member has come or
-/// gone.
+/// Each node gets the floor or the ceiling of its share, which follows from weight_of(). Slots go
+/// to the nodes with the highest weight() that have room, so few of them have another node after a
+/// member has come or gone. While a member of release 0.1 lives, this is the deal of that release.
 [[nodiscard]] std::vector<base::NodeId> deal_slots(const std::string& pattern,
                                                    const std::vector<Member>& members);
 

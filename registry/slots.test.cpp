@@ -67,6 +67,51 @@ TEST(Slots, AreDealtEvenlyAndMoveLittle) {
   }
 }
 
+std::vector<Member> weighted_nodes(std::size_t count, std::size_t weight_max) {
+  std::vector<Member> members = nodes(count);
+  for (std::size_t i = 0; i < count; ++i) {
+    members[i].labels[weight_label] = std::to_string(1 + i % weight_max);
+  }
+  return members;
+}
+
+TEST(Slots, GiveEachNodeTheFloorOrTheCeilingOfItsShare) {
+  for (const std::size_t count : {1U, 2U, 3U, 7U, 24U, 48U, 63U, 64U, 100U}) {
+    for (const std::size_t weight_max : {1U, 5U}) {
+      std::vector<Member> members = weighted_nodes(count, weight_max);
+      const auto deal = deal_slots("account/*", members);
+      double all = 0;
+      for (const Member& member : members) {
+        all += weight_of(member);
+      }
+      for (const Member& member : members) {
+        const auto slots = static_cast<double>(std::ranges::count(deal, member.id));
+        EXPECT_NEAR(slots, 256 * weight_of(member) / all, 0.9999) << count;
+      }
+      std::ranges::reverse(members);
+      EXPECT_EQ(deal_slots("account/*", members), deal);
+    }
+  }
+}
+
+TEST(Slots, MoveLittleBetweenNodesWithWeights) {
+  for (const std::size_t count : {3U, 10U, 30U, 63U}) {
+    const auto before = deal_slots("account/*", weighted_nodes(count, 1));
+    const auto after = deal_slots("account/*", weighted_nodes(count + 1, 1));
+    std::size_t moved = 0;
+    for (std::size_t i = 0; i < slots_of_a_pattern; ++i) {
+      moved += before[i] != after[i] ? 1 : 0;
+    }
+    EXPECT_LE(moved, slots_of_a_pattern / (count + 1) + 24) << count;
+  }
+}
+
+TEST(Slots, AreDealtAsByTheOlderReleaseWhileItHasAMember) {
+  std::vector<Member> members = weighted_nodes(5, 3);
+  members[2].labels.clear();
+  EXPECT_EQ(deal_slots("account/*", members), deal_slots("account/*", nodes(5)));
+}
+
 TEST(Slots, GoOnlyToNodesThatHostThePattern) {
   auto members = nodes(3);
   members[0].hosts = {"account", "other/*"};

@@ -73,8 +73,11 @@ struct StoreRequest {
   std::uint64_t epoch_min = 0;
   base::Duration lease = lease_default;         ///< see Life
   base::Duration lease_wanted = lease_default;  ///< see Life
+  /// It changes nothing and renews no lease, so the log does not get it. A member of release 0.1
+  /// that passes it on skips this field, and renews.
+  bool only_reads = false;
   TROUPE_MESSAGE(StoreRequest, number, seen, boot, puts, endings, silent, deaths, pardons,
-                 epoch_min, lease, lease_wanted)
+                 epoch_min, lease, lease_wanted, only_reads)
 };
 
 /// A life that has not ended.

@@ -44,7 +44,7 @@ CommitThread::~CommitThread() {
 
 void CommitThread::run(const base::Clock& clock) {
   base::Duration pause{};  // after a failure
-  base::TimePoint next_tidy = clock.now() + tidy_period;
+  base::TimePoint next_tidy = clock.now();  // so that the table connects before the first request
   for (bool is_last = false; !is_last;) {
     {
       base::MutexLock lock(mutex_);

@@ -18,11 +18,16 @@ constexpr base::Backoff between_attempts{.min = std::chrono::milliseconds{10},
 
 /// A database refuses a request of some GB, and so much may gather while it does not answer.
 constexpr std::size_t batch_bytes_max = std::size_t{16} << 20U;
+/// A slow commit of large states says little about the time of small ones.
+constexpr std::size_t bytes_like_a_request = std::size_t{16} << 10U;
+/// Saves that are stored do not wait longer for the further commits of a large batch.
+constexpr base::Duration answer_wait_max = std::chrono::milliseconds{100};
 constexpr std::size_t saves_reserved_max = 512;
 constexpr std::size_t damages_max = 1'000;
 constexpr base::Duration slow_commit_min = std::chrono::milliseconds{250};
 constexpr std::uint32_t slow_commits_min = 3;
 constexpr base::Duration slow_commit_kept = std::chrono::seconds{2};
+constexpr std::uint32_t skipped_tidies_max = 5;
 
 std::size_t bytes_left_of(const StateTable::Save& save) {
   std::size_t bytes = save.state.fields.size() + save.state.packed.size();
@@ -83,7 +88,8 @@ GroupCommit::GroupCommit(std::unique_ptr<StateTable> table, const base::Clock& c
       random_(random) {}
 
 GroupCommit::~GroupCommit() {
-  Requests left = large_.release_all();
+  Requests left = pipeline_.release_all();
+  left.append(large_.release_all());
   {
     base::MutexLock lock(mutex_);
     left.append(std::exchange(next_, {}));
@@ -171,6 +177,58 @@ void GroupCommit::list_due(DueQuery query, Callback<std::vector<Due>> done) {
   });
 }
 
+void GroupCommit::keep_due_at_once(std::vector<std::string> names,
+                                   Callback<std::vector<std::string>> done) {
+  if (reader_ != nullptr) {
+    reader_->keep_due_at_once(std::move(names), std::move(done));
+  } else if (due_lookups_.add(std::move(names), std::move(done))) {
+    look_up_dues();
+  }
+}
+
+/// One request in each turn, so that no other call waits for more than one.
+void GroupCommit::look_up_dues() {
+  auto run = [this](StateTable* table) {
+    bool has_more = false;
+    Answer answer = due_lookups_.look_up(table, has_more);
+    if (has_more) {
+      look_up_dues();
+    }
+    return answer;
+  };
+  add([&](Requests& next) { next.queries.push_back({"", std::move(run)}); });
+}
+
+base::TimePoint GroupCommit::next_turn() const {
+  return std::min({large_.next_turn(), pipeline_.receive_at(), pipeline_.send_at()});
+}
+
+bool GroupCommit::tidy() {
+  if (pipeline_.size() == 0) {
+    if (reader_ != nullptr) {  // a reader itself commits nothing
+      pipeline_.measure();
+    }
+    return tidy_table();
+  }
+  if (++skipped_tidies_ % skipped_tidies_max == 0) {  // a query empties the pipeline
+    const auto run = [this](StateTable* table) {
+      if (table != nullptr) {
+        tidy_table();
+      }
+      return Answer{[] {}};
+    };
+    add([&](Requests& next) { next.queries.push_back({"", run}); });
+  }
+  return false;
+}
+
+bool GroupCommit::tidy_table() {
+  const bool has_more = table_->tidy();
+  base::MutexLock lock(mutex_);
+  old_snapshot_ = table_->old_snapshot();
+  return has_more;
+}
+
 StateStore::Health GroupCommit::health() const {
   base::MutexLock lock(mutex_);
   return {.waiting = next_.size() + under_way_,
@@ -180,7 +238,8 @@ StateStore::Health GroupCommit::health() const {
           .damaged = damages_.size(),
           .damage = damages_.empty() ? "" : damages_.begin()->second,
           .commits = commits_,
-          .slow_commit = clock_.now() < slow_until_ ? last_commit_ : base::Duration{}};
+          .slow_commit = clock_.now() < slow_until_ ? last_commit_ : base::Duration{},
+          .old_snapshot = old_snapshot_};
 }
 
 void GroupCommit::note_commit(base::TimePoint began) {
@@ -190,6 +249,26 @@ void GroupCommit::note_commit(base::TimePoint began) {
   commits_.add(last_commit_);
   slow_commits_ = last_commit_ >= slow_commit_min ? slow_commits_ + 1 : 0;
   slow_until_ = slow_commits_ >= slow_commits_min ? now + slow_commit_kept : base::TimePoint{};
+}
+
+void GroupCommit::note_pace(const Requests& left) {
+  commit_time_.store(saves_pace_.commit_time(), std::memory_order_relaxed);
+  base::MutexLock lock(mutex_);
+  time_a_save_ = saves_pace_.time_a_request();
+  time_an_open_ = opens_pace_.time_a_request();
+  saves_under_way_ = left.saves.size();
+  opens_under_way_ = left.opens.size();
+  update_backlog();
+}
+
+void GroupCommit::update_backlog() {
+  const auto saves = static_cast<std::int64_t>(saves_under_way_ + next_.saves.size());
+  const auto opens = static_cast<std::int64_t>(opens_under_way_ + next_.opens.size());
+  const base::Duration backlog = saves * time_a_save_ + opens * time_an_open_;
+  // Each ask reads it, so a healthy store leaves it in their caches.
+  if (backlog != backlog_.load(std::memory_order_relaxed)) {
+    backlog_.store(backlog, std::memory_order_relaxed);
+  }
 }
 
 template <class T, class Call>
@@ -223,6 +302,7 @@ void GroupCommit::add(Add add_to) {
       next_.since = clock_.now();
     }
     add_to(next_);
+    update_backlog();
   }
   if (is_first) {
     wake_();
@@ -239,15 +319,15 @@ base::Duration GroupCommit::commit() {
     next_.save_index.reserve(next_.saves.capacity());
     is_woken_ = false;
     under_way_ += requests.size();
+    saves_under_way_ = requests.saves.size();
+    opens_under_way_ = requests.opens.size();
     under_way_since_ = requests.since = std::min(under_way_since_, requests.since);
   }
   last_batch_ = requests.size();
-  const Result<void> chosen = choose(requests);
-  const Result<void> carried_out = carry_out(requests);
-  const Result<void> done = carried_out ? chosen : carried_out;
-  requests.append(large_.end_commit());
-  const bool has_more = done && (requests.size() > 0 || next_turn() <= clock_.now());
-  const std::size_t held = large_.size();
+  const bool overlaps = !hurries_ && failures_ == 0 && large_.size() == 0 && pipeline_.fits(requests);
+  const Result<void> done = overlaps ? overlap(requests) : take_turn(requests);
+  const bool has_more = done && ((!overlaps && requests.size() > 0) || next_turn() <= clock_.now());
+  const std::size_t held = large_.size() + pipeline_.size();
   if (done) {
     requests.since = clock_.now();  // the table works; they only wait for their turn
   }
@@ -269,6 +349,8 @@ base::Duration GroupCommit::commit() {
       requests.append(std::move(next_));
       next_ = std::move(requests);
     }
+    saves_under_way_ = opens_under_way_ = 0;
+    update_backlog();
   }
   if (has_more) {
     wake_();
@@ -280,6 +362,46 @@ void GroupCommit::answer() {
   for (const Answer& answer : std::exchange(answers_, {})) {
     answer();
   }
+}
+
+/// Leaves the requests that have to wait, or to be repeated.
+Result<void> GroupCommit::overlap(Requests& requests) {
+  if (pipeline_.receive_at() <= clock_.now()) {
+    if (auto received = receive(requests); !received) {
+      return received;
+    }
+  }
+  pipeline_.send(requests);
+  return {};
+}
+
+Result<void> GroupCommit::receive(Requests& requests) {
+  auto batch = pipeline_.receive(requests);
+  if (!batch) {
+    return batch.error();
+  }
+  if (const std::size_t saves = batch->requests.saves.size(); saves > 0) {
+    note_commit(batch->sent_at);
+    saves_pace_.note(saves, clock_.now() - batch->sent_at, clock_.now());
+    confirm_saves(batch->requests, saves);
+  } else {
+    confirm_opens(batch->requests, batch->requests.opens.size(), batch->sent_at);
+  }
+  return {};
+}
+
+/// As overlap(), but the table has one request at a time.
+Result<void> GroupCommit::take_turn(Requests& requests) {
+  while (pipeline_.size() > 0) {
+    if (auto received = receive(requests); !received) {
+      return received;
+    }
+    answer();
+  }
+  const Result<void> chosen = choose(requests);
+  const Result<void> carried_out = carry_out(requests);
+  requests.append(large_.end_commit());
+  return carried_out ? chosen : carried_out;
 }
 
 /// Leaves the requests of this commit. Fails if values cannot be written ahead.
@@ -299,6 +421,9 @@ Result<void> GroupCommit::choose(Requests& requests) {
 /// this node finds what its holder before has saved.
 Result<void> GroupCommit::carry_out(Requests& requests) {
   const Result<void> saved = save_all(requests);
+  if (reader_ != nullptr && (!requests.queries.empty() || !requests.opens.empty())) {
+    answer();  // each of them takes another round trip
+  }
   for (const Requests::Query& query : std::exchange(requests.queries, {})) {
     answers_.push_back(query.run(table_.get()));
   }
@@ -308,28 +433,42 @@ Result<void> GroupCommit::carry_out(Requests& requests) {
 Result<void> GroupCommit::save_all(Requests& requests) {
   Result<void> result;
   std::size_t saved = 0;
+  base::TimePoint answered_at = clock_.now();
   while (result && saved < requests.saves.size()) {
+    const base::TimePoint began = clock_.now();
+    if (saved > 0 && began - answered_at >= answer_wait_max) {
+      confirm_saves(requests, std::exchange(saved, 0));
+      answer();
+      answered_at = began;
+    }
     const auto left = std::span{requests.saves}.subspan(saved);
-    const std::size_t count_max = std::min(left.size(), saves_size_.count);
+    const std::size_t count_max = std::min(left.size(), saves_pace_.batch_size());
     std::size_t count = 0;
-    for (std::size_t bytes = 0; count < count_max && bytes < batch_bytes_max; ++count) {
+    std::size_t bytes = 0;
+    for (; count < count_max && bytes < batch_bytes_max; ++count) {
       bytes += bytes_left_of(left[count]);
     }
-    const base::TimePoint began = clock_.now();
     result = table_->save(left.first(count));
     if (result) {
       note_commit(began);
+      const base::TimePoint now = clock_.now();
+      saves_pace_.note(count + bytes / bytes_like_a_request, now - began, now);
+      saved += count;
     } else {
       std::ranges::for_each(left, [](StateTable::Save& each) { each.ahead.clear(); });
+      saves_pace_.note_failure(count);
     }
-    saves_size_.adapt(count, !result);
-    saved += result ? count : 0;
   }
-  if (saved == 0) {
-    return result;
+  if (saved > 0) {
+    confirm_saves(requests, saved);
   }
-  answers_.push_back([saves = take_first(requests.saves, saved),
-                      callbacks = take_first(requests.save_callbacks, saved)] {
+  return result;
+}
+
+/// Takes the first saves, which are stored.
+void GroupCommit::confirm_saves(Requests& requests, std::size_t count) {
+  answers_.push_back([saves = take_first(requests.saves, count),
+                      callbacks = take_first(requests.save_callbacks, count)] {
     for (std::size_t i = 0; i < saves.size(); ++i) {
       callbacks[i](saves[i].is_refused ? Result<void>{refused(saves[i].name)} : Result<void>{});
     }
@@ -338,28 +477,37 @@ Result<void> GroupCommit::save_all(Requests& requests) {
   for (std::size_t i = 0; i < requests.saves.size(); ++i) {
     requests.index_of(requests.saves[i], i);
   }
-  return result;
+  note_pace(requests);
 }
 
 /// One batch only, so that running actors can save while many others start.
 Result<void> GroupCommit::open_some(Requests& requests) {
   const auto batch =
-      std::span{requests.opens}.first(std::min(requests.opens.size(), opens_size_.count));
+      std::span{requests.opens}.first(std::min(requests.opens.size(), opens_pace_.batch_size()));
+  const base::TimePoint began = clock_.now();
   const Result<void> result = table_->open(batch);
-  opens_size_.adapt(batch.size(), !result);
   if (!result) {
+    opens_pace_.note_failure(batch.size());
     return result;
   }
-  for (const StateTable::Open& each : batch) {
+  confirm_opens(requests, batch.size(), began);
+  return result;
+}
+
+/// Takes the first opens, which have their answers.
+void GroupCommit::confirm_opens(Requests& requests, std::size_t count, base::TimePoint began) {
+  const base::TimePoint now = clock_.now();
+  opens_pace_.note(count, now - began, now);
+  for (const StateTable::Open& each : std::span{requests.opens}.first(count)) {
     note_damage(each.name, each.damage);
   }
-  answers_.push_back([opens = take_first(requests.opens, batch.size()),
-                      callbacks = take_first(requests.open_callbacks, batch.size())]() mutable {
+  answers_.push_back([opens = take_first(requests.opens, count),
+                      callbacks = take_first(requests.open_callbacks, count)]() mutable {
     for (std::size_t i = 0; i < opens.size(); ++i) {
       callbacks[i](answer_to(std::move(opens[i])));
     }
   });
-  return result;
+  note_pace(requests);
 }
 
 void GroupCommit::note_damage(const std::string& name, const std::string& damage) {
@@ -368,14 +516,6 @@ void GroupCommit::note_damage(const std::string& name, const std::string& damage
     damages_.erase(name);
   } else if (damages_.size() < damages_max) {
     damages_[name] = damage;
-  }
-}
-
-void GroupCommit::BatchSize::adapt(std::size_t tried, bool has_failed) {
-  if (has_failed) {
-    *this = {.count = std::max<std::size_t>(tried / 2, 1)};
-  } else if (++successes == 2) {
-    *this = {.count = std::min(count * 2, max)};
   }
 }
 

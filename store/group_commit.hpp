@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -13,16 +14,19 @@
 #include "base/mutex.hpp"
 #include "base/random.hpp"
 #include "base/state_store.hpp"
+#include "store/commit_pace.hpp"
+#include "store/commit_pipeline.hpp"
 #include "store/commit_requests.hpp"
+#include "store/due_lookups.hpp"
 #include "store/large_saves.hpp"
 #include "store/state_table.hpp"
 
 namespace troupe::store {
 
 /// The StateStore over any StateTable. Requests gather while the table works, and then go to it
-/// together: so the slower the disk, the larger the batch, up to 16 MiB. After a failure the
-/// batches are smaller, because their size may be the reason. Small saves pass large ones of other
-/// names; see LargeSaves.
+/// together: so the slower the disk, the larger the batch, up to 16 MiB and the size that
+/// CommitPace allows. Small saves pass large ones of other
+/// names; see LargeSaves. Small batches for a distant database overlap; see CommitPipeline.
 ///
 /// It has no thread. CommitThread, or a simulation, calls commit() and answer() in turn.
 class GroupCommit final : public StateStore {
@@ -42,15 +46,20 @@ class GroupCommit final : public StateStore {
   void read_entries(EntryQuery query, Callback<EntryPage> done) override;
   void set_fields(std::string name, base::Bytes fields, Callback<void> done) override;
   void list_due(DueQuery query, Callback<std::vector<Due>> done) override;
+  void keep_due_at_once(std::vector<std::string> names,
+                        Callback<std::vector<std::string>> done) override;
   [[nodiscard]] bool keeps_packed() const override { return keeps_packed_; }
   [[nodiscard]] bool defers_entries() const override { return defers_entries_; }
   [[nodiscard]] StateStore::Health health() const override;
+  [[nodiscard]] Pace pace_of_commits() const override {
+    return {commit_time_.load(std::memory_order_relaxed), backlog_.load(std::memory_order_relaxed)};
+  }
 
   /// Carries out what has gathered; waits for the table. Returns after which time to try again, or
   /// 0 if nothing failed.
   base::Duration commit();
   /// When commit() has to be called although no request has come. time_never: it has not.
-  [[nodiscard]] base::TimePoint next_turn() const { return large_.next_turn(); }
+  [[nodiscard]] base::TimePoint next_turn() const;
   /// How many requests the last commit() has found.
   [[nodiscard]] std::size_t last_batch() const { return last_batch_; }
   /// The next commit() postpones nothing.
@@ -58,20 +67,11 @@ class GroupCommit final : public StateStore {
   /// Calls back for what commit() has done.
   void answer();
   /// See StateTable::tidy().
-  bool tidy() { return table_->tidy(); }
+  bool tidy();
 
  private:
   using Requests = CommitRequests;
   using Answer = Requests::Answer;
-
-  /// How many requests go to the table at once.
-  struct BatchSize {
-    static constexpr std::size_t max = 8'192;
-    void adapt(std::size_t tried, bool has_failed);
-
-    std::size_t count = max;
-    std::size_t successes = 0;  ///< since `count` has changed
-  };
 
   template <class T, class Call>
   void ask(std::string name, Callback<T> done, Call call);
@@ -79,11 +79,20 @@ class GroupCommit final : public StateStore {
   void ask_reader(std::string name, Callback<T> done, Call call);
   template <class Add>
   void add(Add add_to);
+  void look_up_dues();
+  bool tidy_table();
+  base::Result<void> overlap(Requests& requests);
+  base::Result<void> receive(Requests& requests);
+  base::Result<void> take_turn(Requests& requests);
   base::Result<void> choose(Requests& requests);
   base::Result<void> carry_out(Requests& requests);
   base::Result<void> save_all(Requests& requests);
   base::Result<void> open_some(Requests& requests);
+  void confirm_saves(Requests& requests, std::size_t count);
+  void confirm_opens(Requests& requests, std::size_t count, base::TimePoint began);
   void note_commit(base::TimePoint began);
+  void note_pace(const Requests& left);
+  void update_backlog() TROUPE_REQUIRES(mutex_);
   void note_damage(const std::string& name, const std::string& damage);
 
   const std::unique_ptr<StateTable> table_;
@@ -93,10 +102,15 @@ class GroupCommit final : public StateStore {
   const std::function<void()> wake_;
   GroupCommit* const reader_;
   base::Random random_;
-  BatchSize saves_size_;
-  BatchSize opens_size_;
+  CommitPace saves_pace_;
+  CommitPace opens_pace_;
+  std::atomic<base::Duration> commit_time_{};
+  std::atomic<base::Duration> backlog_{};
   LargeSaves large_{*table_, clock_};
+  CommitPipeline pipeline_{*table_, clock_};
+  DueLookups due_lookups_;
   std::size_t last_batch_ = 0;
+  std::uint32_t skipped_tidies_ = 0;
   bool hurries_ = false;
   std::uint32_t failures_ = 0;
   std::vector<Answer> answers_;
@@ -107,11 +121,16 @@ class GroupCommit final : public StateStore {
   std::size_t under_way_ TROUPE_GUARDED_BY(mutex_) = 0;
   base::TimePoint under_way_since_ TROUPE_GUARDED_BY(mutex_) = base::time_never;
   std::map<std::string, std::string> damages_ TROUPE_GUARDED_BY(mutex_);  ///< by name
+  base::Duration time_a_save_ TROUPE_GUARDED_BY(mutex_){};
+  base::Duration time_an_open_ TROUPE_GUARDED_BY(mutex_){};
+  std::size_t saves_under_way_ TROUPE_GUARDED_BY(mutex_) = 0;
+  std::size_t opens_under_way_ TROUPE_GUARDED_BY(mutex_) = 0;
   base::Histogram commits_ TROUPE_GUARDED_BY(mutex_);
   base::Duration last_commit_ TROUPE_GUARDED_BY(mutex_){};
   std::uint32_t slow_commits_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< in a row
   base::TimePoint slow_until_ TROUPE_GUARDED_BY(mutex_);
   std::string problem_ TROUPE_GUARDED_BY(mutex_);
+  std::string old_snapshot_ TROUPE_GUARDED_BY(mutex_);
   base::TimePoint failing_since_ TROUPE_GUARDED_BY(mutex_) = base::time_never;
 };
 

@@ -385,6 +385,17 @@ TEST_P(StateStoreSuite, TakesTheDueTimeOfTheNewestState) {
   EXPECT_EQ(due_names(*a_, query), "moved|stays||");
 }
 
+TEST_P(StateStoreSuite, KeepsTheNamesWhoseNewestStateIsDueAtOnce) {
+  for (const char* const name : {"owes", "done", "erased", "moved"}) {
+    save_due(*a_, name, 1, StateStore::due_at_once);
+  }
+  save_due(*b_, "done", 2, at_second(1));
+  ASSERT_TRUE(b_->erase("erased").ok());
+  ASSERT_TRUE(b_->open("moved", 2).ok());
+  EXPECT_EQ(a_->keep_due_at_once({"owes", "none", "done", "erased", "moved"}).value(),
+            (std::vector<std::string>{"owes", "moved"}));
+}
+
 TEST_P(StateStoreSuite, ListsNamesByPrefix) {
   std::uint64_t epoch = 0;
   for (const char* const name : {"cart/2", "cart/1", "cart_3", "caru", "ca'rt", "größe"}) {

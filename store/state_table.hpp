@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <span>
@@ -91,6 +92,24 @@ class StateTable {
     return base::Error{base::Errc::unavailable, "this table cannot set fields"};
   }
 
+  /// In any order.
+  virtual base::Result<std::vector<std::string>> keep_due_at_once(std::vector<std::string> names) {
+    return names;
+  }
+
+  /// A round trip without work. False if it fails, or if the next two functions gain nothing.
+  virtual bool ping() { return false; }
+  /// Waits for the answer. Call these in the order of their batches, and before any other function
+  /// that asks the database. If one fails, drop the later ones.
+  using Finish = std::function<base::Result<void>()>;
+  /// As open() and save(), but they only send the batch.
+  virtual Finish begin_open(std::span<Open> batch) {
+    return [this, batch] { return open(batch); };
+  }
+  virtual Finish begin_save(std::span<Save> batch) {
+    return [this, batch] { return save(batch); };
+  }
+
   /// Any thread may call this one.
   [[nodiscard]] virtual bool keeps_packed() const { return false; }
   [[nodiscard]] virtual bool defers_entries() const { return false; }
@@ -101,6 +120,8 @@ class StateTable {
   [[nodiscard]] virtual std::unique_ptr<StateTable> make_reader() { return nullptr; }
   /// Does a little of the work that no request waits for. Returns whether more is left.
   virtual bool tidy() { return false; }
+  /// See StateStore::Health. tidy() finds it out.
+  [[nodiscard]] virtual std::string old_snapshot() const { return {}; }
 };
 
 }  // namespace troupe::store

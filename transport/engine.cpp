@@ -357,10 +357,10 @@ void Engine::tick_peers(base::TimePoint now) {
       wake_at(peer->retry_at);
     }
     for (const Lane lane : lanes) {
-      if (!can_write(*peer, lane)) {
+      Session& session = peer->lanes[index_of(lane)];
+      if (session.acknowledgement_due() == base::time_never || !can_write(*peer, lane)) {
         continue;  // written when the connection becomes writable
       }
-      Session& session = peer->lanes[index_of(lane)];
       if (session.acknowledgement_due() <= now) {
         acknowledge(*peer, lane, now);
       } else {

@@ -143,6 +143,7 @@ class Engine {
     std::string dial_address;                      // empty for a client
     std::optional<Connection> connection;          // as last told to the sink
     bool was_reached = false;              // at its address; nothing is written to it before
+    bool was_connected = false;            // on all lanes
     bool has_shown_key = false;            // an allowed one, on a connection from it
     std::optional<base::Error> unreached;  // why a new node cannot be reached at its address
     std::string connection_reason;

@@ -60,7 +60,9 @@ void Engine::erase_all_dials() {
 /// How long the connection may take until it can carry a hello.
 base::Duration Engine::attempt_time(const Dial& dial) {
   const std::uint32_t doubled = std::min(attempts_of_a_peer(dial.failures) - 1, 6U);
-  return find(dial.peer) == nullptr
+  // Nodes that start together are all busy, so only a reconnection may be expected to be quick.
+  const Peer* const peer = find(dial.peer);
+  return peer == nullptr || !peer->was_connected
              ? options_.connect_timeout
              : std::min(options_.connect_timeout, options_.reconnect_timeout * (1U << doubled));
 }
@@ -319,6 +321,7 @@ void Engine::establish(Peer& peer, Place place, base::TimePoint now) {
   if (std::all_of(dial.lines.begin(), dial.lines.end(),
                   [](const Line& each) { return each.state == LineState::established; })) {
     dial.failures = 0;
+    peer.was_connected = true;
     set_connection(peer, Connection::connected, "");
   }
 }

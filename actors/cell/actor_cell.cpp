@@ -6,6 +6,7 @@
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/dispatch.hpp"
 #include "actors/cell/job_run.hpp"
+#include "actors/cell/load_shedder.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/turn_clock.hpp"
@@ -288,15 +289,30 @@ void ActorCell::wait_for_room(const std::shared_ptr<WaitingSend>& sender) {
 }
 
 void ActorCell::call_timed_handler(MessageInHand& message) {
-  TimedHandler timed{*this, *message, system().ledger().draw_weight(type().kind)};
-  const std::size_t tasks = parts_ ? parts_->tasks.size() : 0;
-  const TraceScope scope{timed.context()};
-  call_handler(message, nullptr);
-  timed.leave_worker();
-  if (parts_ && parts_->tasks.size() > tasks) {
-    parts_->tasks.back().timed = std::make_unique<TimedHandler>(std::move(timed));
-  } else {
-    timed.end(crashed_ ? parts_->rare().crash_text : "");
+  const std::uint32_t type_id = message->type_id;
+  const KindId its_kind = type().kind;
+  // Only these may be shed, and no sender can fill the shedder with further types.
+  const bool may_save = with_state_ != nullptr && type().understands(type_id);
+  const std::uint64_t version = may_save ? parts_->stored->keeper().version() : 0;
+  TurnClock& turn = TurnClock::current();
+  bool is_suspended = false;
+  {
+    TimedHandler timed{*this, *message, system().ledger().draw_weight(its_kind)};
+    const std::size_t tasks = parts_ ? parts_->tasks.size() : 0;
+    const TraceScope scope{timed.context()};
+    call_handler(message, nullptr);
+    turn.note_step(timed.leave_worker());
+    is_suspended = parts_ && parts_->tasks.size() > tasks;
+    if (is_suspended) {
+      parts_->tasks.back().timed = std::make_unique<TimedHandler>(std::move(timed));
+    } else {
+      timed.end(crashed_ ? parts_->rare().crash_text : "");
+    }
+  }
+  after_user_code();
+  if (may_save && state_ == State::running) {
+    system().shedder().note_save(its_kind, type_id,
+                                 is_suspended || parts_->stored->keeper().version() != version);
   }
 }
 
@@ -316,10 +332,13 @@ void ActorCell::blame(std::uint32_t message_type) {
     make_dead_letter(message, base::Outcome::stopped, "the actor has ended");
     return;
   }
-  if (block.deadline != base::time_never && system().clock().coarse_now() > block.deadline) {
-    make_dead_letter(message, base::Outcome::expired,
-                     "its deadline passed while it waited in the mailbox");
-    return;
+  if (block.deadline != base::time_never) {
+    const bool may_be_late =
+        block.deadline - system().clock().coarse_now() < block.time_at_arrival() ||
+        (with_state_ != nullptr && store_pace().backlog > base::Duration{});
+    if (may_be_late && shed(message)) [[unlikely]] {
+      return;
+    }
   }
   if (const ReplyAddress asker = block.reply();
       asker && asker.sink == &system().requests() && !system().requests().is_open(asker.request)) {
@@ -332,8 +351,56 @@ void ActorCell::blame(std::uint32_t message_type) {
     call_timed_handler(message);
   } else {
     call_handler(message, counters);
+    // As after_user_code(), which GCC does not inline here.
+    if (crashed_ || stop_requested_ || with_state_ != nullptr) [[unlikely]] {
+      act_on_user_code();
+    }
   }
-  after_user_code();
+}
+
+base::StateStore::Pace ActorCell::store_pace() const {
+  const base::StateStore* const store = remembers() ? parts_->stored->keeper().store() : nullptr;
+  return store != nullptr ? store->pace_of_commits() : base::StateStore::Pace{};
+}
+
+std::optional<AskError> ActorCell::verdict_on(const MessageBlock& message,
+                                              base::Duration further_wait) {
+  const base::Duration left = message.deadline - system().clock().coarse_now();
+  if (left < base::Duration{}) {
+    return AskError{AskError::Kind::not_run, base::Outcome::expired,
+                    "its deadline passed while it waited in the mailbox"};
+  }
+  // A request that this actor has opened for itself has begun. Operators must see an overload.
+  const ReplyAddress asker = message.reply();
+  if (!asker || asker.sink == this || label().starts_with("system/")) {
+    return std::nullopt;
+  }
+  return system().shedder().judge(message, {type().kind, left, further_wait, store_pace()});
+}
+
+bool ActorCell::shed(MessageInHand& message) {
+  std::optional<AskError> error = verdict_on(*message, {});
+  if (error) {
+    scheduler().note_overdue_work();
+    system().dead_letter(message.take(), std::move(*error));
+  }
+  return error.has_value();
+}
+
+void ActorCell::shed_overdue_work(base::Duration further_wait) {
+  while (state_ == State::running) {
+    const MessageBlock* const next = peek_message();
+    if (next == nullptr || next->deadline == base::time_never || !is_for_this_actor(*next) ||
+        next->deadline - system().clock().coarse_now() >= next->time_at_arrival()) {
+      return;
+    }
+    std::optional<AskError> error = verdict_on(*next, further_wait);
+    if (!error) {
+      return;
+    }
+    scheduler().note_overdue_work();
+    system().dead_letter(next_message().take(), std::move(*error));
+  }
 }
 
 /// Whether urgent deliveries, piped replies, unstashed messages or reminders come before the mailbox.

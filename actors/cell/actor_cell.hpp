@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -62,6 +63,7 @@ class ActorCell final : public Inbox {
 
   After run(Turn turn) override;
   void prefetch() const override;
+  void shed_overdue_work(base::Duration further_wait) override;
 
   /// The cell whose turn this thread runs, or null.
   [[nodiscard]] static ActorCell* current() { return current_; }
@@ -133,6 +135,9 @@ class ActorCell final : public Inbox {
   void pass_on(Envelope message);
   /// What the actor would lose if it moved to another node now.
   [[nodiscard]] Tie tie();
+  /// Lets the actor sleep before its time, if it may and has done no work after `idle_since`.
+  /// Otherwise it returns when the actor was last needed.
+  [[nodiscard]] std::optional<base::TimePoint> sleep_early(base::TimePoint idle_since);
   /// From now on the actor does not end because it is idle.
   void stay_awake();
   /// The actor is at work as long as somebody holds this. A drain waits for it, unless its asker
@@ -231,6 +236,11 @@ class ActorCell final : public Inbox {
   }
   [[nodiscard]] bool is_held_up() const;
   void handle_message(MessageInHand& message);
+  [[nodiscard]] base::StateStore::Pace store_pace() const;
+  /// The error for a message with a deadline that must not begin; see LoadShedder.
+  [[nodiscard, gnu::noinline]] std::optional<AskError> verdict_on(const MessageBlock& message,
+                                                                  base::Duration further_wait);
+  [[nodiscard, gnu::noinline]] bool shed(MessageInHand& message);
   void call_handler(MessageInHand& message, Ledger::KindCounters* counters);
   [[gnu::noinline]] void call_timed_handler(MessageInHand& message);
   [[gnu::cold]] void add_current_trace(Envelope& message) const;
@@ -263,6 +273,8 @@ class ActorCell final : public Inbox {
   void watch_idle_time();
   void look_again_after(base::Duration delay);
   void rest_if_idle();
+  [[nodiscard]] bool is_kept_awake();
+  void fall_asleep();
   void note_work();
   void move_if_free();
   [[nodiscard]] bool is_waiting();

@@ -23,6 +23,10 @@ constexpr bool passes_mailbox(std::uint32_t type_id) {
   constexpr std::uint32_t urgent = message_type<UrgentDelivery>.id;
   constexpr std::uint32_t run_step = message_type<RunStep>.id;
   constexpr std::uint32_t offer = message_type<JobOffer>.id;
+  constexpr std::uint32_t common_bits = ~(urgent ^ run_step) & ~(urgent ^ offer);
+  if ((type_id & common_bits) != (urgent & common_bits)) [[likely]] {  // one test for most messages
+    return false;
+  }
   return type_id == urgent || type_id == run_step || type_id == offer;
 }
 

@@ -130,6 +130,8 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
     }
     return intake_.load(std::memory_order_acquire) != nullptr ? next_by_policy() : MessageInHand{};
   }
+  /// The same if it lies in the plain mailbox, where it stays. Else null.
+  [[nodiscard]] const MessageBlock* peek_message() { return mailbox_.front(); }
   /// Whether the next message is from the actor itself. Ignores messages that a mailbox policy has
   /// put in order.
   [[nodiscard]] bool is_next_own();

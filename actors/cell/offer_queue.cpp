@@ -1,5 +1,6 @@
 #include "actors/cell/offer_queue.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
@@ -26,6 +27,11 @@ bool has_offer_expired(const Envelope& offer, base::TimePoint now) {
     refuse_offer(offer, base::Outcome::expired, "no worker took it in time");
   }
   return offer->deadline < now;
+}
+
+/// At a crew, an early offer has its EarlyRun.
+bool has_come_back(const JobOffer& offer) {
+  return offer.is_early && !offer.early_run;
 }
 
 }  // namespace
@@ -71,13 +77,36 @@ JobOffer* OfferQueue::push(Envelope offer, const void* context, base::TimePoint 
     lane = level.lanes.emplace(added->sender, added).first;
   }
   std::list<Offer>& offers = lane->second->offers;
-  offers.insert(is_first ? offers.begin() : offers.end(), {std::move(offer), bytes, now});
-  if (is_first) {
+  const DeliverySerial serial = content.job.key.serial();
+  const auto serial_of = [](const Offer& each) {
+    return each.message->as<JobOffer>().job.key.serial();
+  };
+  // When an early offer comes back, its sender renews it too. Only the renewal stays, in the place
+  // of the old one. Otherwise each could take the run from the other, and the job would lose its
+  // turn.
+  const auto searched =
+      is_first ? offers.end() : std::ranges::find_if_not(offers, [](const auto& each) {
+        return has_come_back(each.message->template as<JobOffer>());
+      });
+  const auto twin = std::ranges::find(offers.begin(), searched, serial, serial_of);
+  auto kept = twin;
+  if (twin == searched) {
+    kept = offers.insert(offers.end(), {std::move(offer), bytes, now});
+    ++size_;
+    bytes_ += bytes;
+  } else {
+    if (!is_first) {
+      std::swap(offer, twin->message);
+    }
+    twin->message->as<JobOffer>().is_early |= offer->as<JobOffer>().is_early;
+    refuse_offer(offer, base::Outcome::cancelled, "its sender has renewed the offer");
+  }
+  if (is_first) {  // offers come back in any order
+    const auto is_earlier = [&](const Offer& other) { return serial_of(other) < serial; };
+    offers.splice(std::ranges::find_if_not(offers, is_earlier), offers, kept);
     level.turns.splice(level.turns.begin(), level.turns, lane->second);
   }
-  ++size_;
-  bytes_ += bytes;
-  return &content;
+  return &kept->message->as<JobOffer>();
 }
 
 const JobOffer& OfferQueue::first() const {

@@ -13,13 +13,15 @@ using namespace std::chrono_literals;
 class OfferQueueTest : public ::testing::Test {
  protected:
   /// The first letter of the key is the sender.
-  void push(OfferQueue& queue, const std::string& key, int priority = 0) {
+  void push(OfferQueue& queue, const std::string& key, int priority = 0, bool is_first = false) {
     Envelope offer = request_of(JobOffer{.job = {.key = {key.substr(0, 1)}},
                                          .sender = {},
                                          .terms = {.priority = priority, .key = key}});
+    offer->as<JobOffer>().job.key.number = std::stoul(key.substr(1));
+    offer->as<JobOffer>().is_early = is_first;
     offer->set_reply({&senders, {1}});
     offer->deadline = now + 1h;
-    queue.push(std::move(offer), nullptr, now);
+    queue.push(std::move(offer), nullptr, now, is_first);
   }
   std::string pop_all(OfferQueue& queue) const {
     std::string keys;
@@ -43,6 +45,30 @@ TEST_F(OfferQueueTest, GivesHigherPrioritiesFirstAndLetsSendersTakeTurns) {
   EXPECT_EQ(queue.first_priority(), 9);
   EXPECT_EQ(pop_all(queue), "a9 a1 b1 c1 a2 b2 a3 c0 ");
   EXPECT_TRUE(queue.is_empty());
+}
+
+TEST_F(OfferQueueTest, PutsOffersThatComeBackIntoTheirSendersOrder) {
+  OfferQueue queue;
+  push(queue, "b1");
+  push(queue, "a4");
+  for (const char* key : {"a2", "a3", "a1"}) {
+    push(queue, key, 0, true);
+  }
+  EXPECT_EQ(pop_all(queue), "a1 b1 a2 a3 a4 ");
+}
+
+TEST_F(OfferQueueTest, KeepsTheRenewalOfAnEarlyOfferInItsPlace) {
+  OfferQueue queue;
+  push(queue, "a4");
+  push(queue, "a2 renewed");
+  for (const char* key : {"a3", "a2", "a1"}) {
+    push(queue, key, 0, true);
+  }
+  push(queue, "a1 renewed");
+  push(queue, "a3 renewed");
+  EXPECT_EQ(queue.size(), 4U);
+  EXPECT_EQ(pop_all(queue), "a1 renewed a2 renewed a3 renewed a4 ");
+  EXPECT_EQ(senders.got.size(), 3U);
 }
 
 TEST_F(OfferQueueTest, KeepsRoomForAnotherSenderAndAnUrgentJobWhenItIsFull) {

@@ -86,14 +86,34 @@ void ActorCell::rest_if_idle() {
     look_again_after(left);
   } else if (is_busy()) {
     look_again_after(idle_time());
-  } else if (tie() != Tie::none || mine.tie(false) != Tie::none ||
-             mine.stored->keeper().status().stays_awake) {
+  } else if (is_kept_awake()) {
     look_again_after(std::max(idle_time(), tied_look_min));
   } else {
-    mine.idle_timer = 0;
-    mine.sleeps = true;
-    begin_stop(ExitReason::stopped, {});
+    fall_asleep();
   }
+}
+
+bool ActorCell::is_kept_awake() {
+  return tie() != Tie::none || parts_->tie(false) != Tie::none ||
+         parts_->stored->keeper().status().stays_awake;
+}
+
+void ActorCell::fall_asleep() {
+  parts_->idle_timer = 0;
+  parts_->sleeps = true;
+  begin_stop(ExitReason::stopped, {});
+}
+
+std::optional<base::TimePoint> ActorCell::sleep_early(base::TimePoint idle_since) {
+  if (!parts_ || parts_->idle_timer == 0 || is_busy() || is_kept_awake()) {
+    return system().clock().coarse_now();
+  }
+  if (parts_->worked_at > idle_since) {
+    return parts_->worked_at;
+  }
+  (void)system().timers().cancel(parts_->idle_timer);
+  fall_asleep();
+  return std::nullopt;
 }
 
 /// User code has run.

@@ -40,6 +40,19 @@ bool detail::Saved::await_suspend(std::coroutine_handle<> waiting) {
 
 // Loading and saving.
 
+StoredActor::StoredActor(ActorCell& cell, const StateFields& fields, base::StateStore* store)
+    : owner_(cell), keeper_(owner_, fields, store), is_loading_(store != nullptr) {
+  if (is_loading_) {
+    cell.system().loading().fetch_add(1, std::memory_order_relaxed);
+  }
+}
+
+void StoredActor::end_loading() {
+  if (std::exchange(is_loading_, false)) {
+    cell().system().loading().fetch_sub(1, std::memory_order_relaxed);
+  }
+}
+
 void StoredActor::open() {
   keeper_.store()->open(
       cell().parts().label, cell().epoch(), [this, port = owner_.port()](auto found) {
@@ -50,6 +63,7 @@ void StoredActor::open() {
 
 void StoredActor::on_opened(base::Result<base::StateStore::State>& opened) {
   ActorCell& own = cell();
+  end_loading();
   // Otherwise it was stopped before it began.
   if (own.state_ != ActorCell::State::loading || !keeper_.load(opened)) {
     return;

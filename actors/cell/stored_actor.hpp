@@ -15,8 +15,10 @@ namespace troupe::actors {
 /// Belongs to the actor's turn, and lives as long as the actor.
 class StoredActor {
  public:
-  StoredActor(ActorCell& cell, const StateFields& fields, base::StateStore* store)
-      : owner_(cell), keeper_(owner_, fields, store) {}
+  StoredActor(ActorCell& cell, const StateFields& fields, base::StateStore* store);
+  ~StoredActor() { end_loading(); }
+  StoredActor(const StoredActor&) = delete;
+  StoredActor& operator=(const StoredActor&) = delete;
 
   [[nodiscard]] ActorCell& cell() const { return owner_.cell(); }
   [[nodiscard]] StateKeeper& keeper() { return keeper_; }
@@ -73,6 +75,7 @@ class StoredActor {
     WorkTables* const tables = keeper_.used_tables();
     return tables != nullptr && tables->needs().*need;
   }
+  void end_loading();
   void on_opened(base::Result<base::StateStore::State>& opened);
   [[nodiscard]] bool needs_object() const;
   [[nodiscard]] bool is_in_hand(base::ActorId request) const;
@@ -81,6 +84,7 @@ class StoredActor {
 
   CellOwner owner_;
   StateKeeper keeper_;
+  bool is_loading_;  ///< see SystemCore::loading()
 };
 
 }  // namespace troupe::actors

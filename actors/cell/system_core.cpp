@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/load_shedder.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/system_events.hpp"
 #include "base/log.hpp"
@@ -14,6 +15,7 @@ SystemCore::SystemCore(ActorSystem& handle, Options options, const base::Clock& 
     : handle_(handle),
       observer_(std::make_unique<Observer>(
           *this, clock, base::Random{options.seed ^ std::hash<base::NodeId>{}(options.node)})),
+      shedder_(std::make_unique<LoadShedder>()),
       clock_(clock),
       scheduler_(scheduler),
       options_(std::move(options)),

@@ -24,6 +24,7 @@
 
 namespace troupe::actors {
 
+class LoadShedder;
 class Names;
 class Observer;
 
@@ -54,6 +55,9 @@ class SystemCore {
   [[nodiscard]] Ledger& ledger() { return ledger_; }
   [[nodiscard]] const Ledger& ledger() const { return ledger_; }
   [[nodiscard]] Observer& observer() const { return *observer_; }
+  [[nodiscard]] LoadShedder& shedder() const { return *shedder_; }
+  /// The actors that have started, and do not have their state from the store yet.
+  [[nodiscard]] std::atomic<std::uint32_t>& loading() { return loading_; }
   [[nodiscard]] CellTable& cells() { return cells_; }
   [[nodiscard]] const CellTable& cells() const { return cells_; }
   [[nodiscard]] ActorCell& cell(std::uint32_t index) const { return cells_.at(index); }
@@ -147,6 +151,7 @@ class SystemCore {
 
   ActorSystem& handle_;
   std::unique_ptr<Observer> observer_;
+  std::unique_ptr<LoadShedder> shedder_;
   Ledger ledger_;
   CellTable cells_{*this};
   const base::Clock& clock_;
@@ -168,6 +173,7 @@ class SystemCore {
   RunBook runs_{clock_, timers_};
   AbsentReceivers absent_receivers_{clock_, timers_};
   std::atomic<std::uint64_t> last_delivery_number_{0};
+  std::atomic<std::uint32_t> loading_{0};
 };
 
 }  // namespace troupe::actors

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/load_shedder.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/message/readable_types.hpp"
 
@@ -67,7 +68,7 @@ base::TraceContext TimedHandler::context() const {
                                                         : base::TraceContext{};
 }
 
-void TimedHandler::leave_worker() {
+base::Duration TimedHandler::leave_worker() {
   const base::Duration time = cell_.system().clock().now() - began_;
   if (time >= slow_min && weight_ > 0 && !cell_.has_own_scheduler()) {
     const std::string ms = std::to_string(time / std::chrono::milliseconds{1});
@@ -75,12 +76,15 @@ void TimedHandler::leave_worker() {
                                            .message = message_name(type_),
                                            .text = "it kept a worker for " + ms + " ms"});
   }
+  return time;
 }
 
 void TimedHandler::end(const std::string& failure) {
   SystemCore& system = cell_.system();
   if (weight_ > 0) {
-    system.observer().note_handler(cell_.kind(), type_, system.clock().now() - began_, weight_);
+    const base::Duration time = system.clock().now() - began_;
+    system.observer().note_handler(cell_.kind(), type_, time, weight_);
+    system.shedder().note_time(cell_.kind(), type_, time);
   }
   const std::shared_ptr<OpenSpan> open = std::move(open_);
   if (!open) {

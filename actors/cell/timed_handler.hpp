@@ -27,8 +27,8 @@ class TimedHandler {
 
   /// For the messages that the handler sends. May be empty.
   [[nodiscard]] base::TraceContext context() const;
-  /// The handler has returned, or waits.
-  void leave_worker();
+  /// The handler has returned, or waits. Returns how long it has kept its thread.
+  base::Duration leave_worker();
   /// `failure` is empty unless the handler has thrown.
   void end(const std::string& failure);
 

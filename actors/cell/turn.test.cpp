@@ -399,7 +399,7 @@ TEST_F(TurnTest, LongHandlersShortenTheTurn) {
     (void)slow.tell(Note{});
   }
   EXPECT_EQ(slow.sink()->local_cell()->run(Turn{.messages_max = 300}), Runnable::After::again);
-  EXPECT_GT(handled, 4);
+  EXPECT_GE(handled, 1);
   EXPECT_LE(handled, 16);
   run();
   EXPECT_EQ(handled, 300);

@@ -36,6 +36,14 @@ class TurnClock {
     return is_late;
   }
 
+  /// For a step whose time is known. A long one ends the turn.
+  void note_step(base::Duration time) {
+    if (time >= time_max) {
+      end_ = {};
+      next_look_ = 0;
+    }
+  }
+
   /// Counts other work of the running turn, such as a spawn, as one message. Returns the count.
   static std::uint32_t charge() { return ++charge_; }
   /// The running message does not count. The time of the turn stays bounded.

@@ -28,6 +28,18 @@ base::Duration offer_timeout(base::TimePoint now) {
   return offer_time - now.time_since_epoch() % std::chrono::minutes{1};
 }
 
+/// A program that lacks a message knows only its number.
+std::string with_message_name(std::string text, const OutboxEntry& entry) {
+  if (text.empty()) {
+    return text;
+  }
+  const std::string number = "'#" + std::to_string(entry.content.type_id) + "'";
+  if (const std::size_t at = text.find(number); at != std::string::npos) {
+    text.replace(at, number.size(), "'" + entry.type + "'");
+  }
+  return text;
+}
+
 }  // namespace
 
 void Jobs::add(OutboxItem& item) {
@@ -209,6 +221,7 @@ void Jobs::on_offer_ended(Job& job, Envelope& reply) {
                   : error.outcome == base::Outcome::accepted
                       ? error.reason
                       : std::string{to_string(error.outcome)} + ": " + error.reason;
+  queue.failure = with_message_name(std::move(queue.failure), entry);
   if (queue.pause == 0) {
     context_.owner.note_failed_delivery(queue.to, entry.type, queue.failure);
     // Whatever keeps a receiver away for long, its senders must not all poll it.
@@ -335,6 +348,7 @@ void Jobs::on_report(Job& job, Envelope& reply) {
     report = {error.kind == AskError::Kind::may_have_run ? State::too_large : State::unknown,
               error.reason};
   }
+  report.why = with_message_name(std::move(report.why), entry);
   // The runner keeps the time limit. But one of an earlier release knows neither that nor a cancel.
   const base::Duration limit = entry.terms.timeout;
   if (report.state == State::running && entry.content.is_recalled) {

@@ -1,6 +1,8 @@
 #include "actors/durable/state_keeper.hpp"
 
 #include <algorithm>
+#include <atomic>
+#include <bit>
 #include <optional>
 #include <utility>
 
@@ -274,9 +276,13 @@ void StateKeeper::note_changes(Actor* actor, const Step& step) {
   if (has_changed_) {
     state_.add_version();
   }
-  if (bytes_before <= large_state_bytes && values_.bytes().size() > large_state_bytes) {
+  // Many actors of one class are alike, so ever fewer of them are named.
+  static std::atomic<std::uint64_t> large_states{0};
+  if (bytes_before <= large_state_bytes && values_.bytes().size() > large_state_bytes &&
+      std::has_single_bit(large_states.fetch_add(1, std::memory_order_relaxed) + 1)) {
     base::log(base::LogLevel::warn, "actors",
-              "'{}' remembers {} bytes, and compares all of them after each message",
+              "'{}' remembers {} bytes, and compares all of them after each message; a "
+              "troupe::StoredMap saves only what changes",
               owner_.label(), values_.bytes().size());
   }
 }

@@ -97,6 +97,8 @@ class StateKeeper final : public Committer {
   /// Whether this actor has erased its state, and has to end.
   [[nodiscard]] bool has_erased() const { return has_erased_; }
   [[nodiscard]] Status status() const;
+  /// Grows with each save.
+  [[nodiscard]] std::uint64_t version() const { return state_.version(); }
   [[nodiscard]] base::StateStore* store() const override { return state_.store; }
   [[nodiscard]] bool is_erased() const override {
     return state_.version() > 0 && values_.bytes().empty();

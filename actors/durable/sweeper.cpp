@@ -10,7 +10,10 @@ namespace {
 
 /// Between two rounds, so that each serves many senders.
 constexpr base::Duration sweep_interval = std::chrono::minutes{3};
-constexpr std::size_t outbox_reads_max = 16;
+/// Receivers begin at its multiples, so that they share their reads and their commits.
+constexpr base::Duration sweep_grid = std::chrono::milliseconds{250};
+constexpr std::size_t senders_a_look_max = 1'000;
+constexpr std::size_t outbox_reads_max = 2;
 
 /// Whether it is certain that the outbox holds nothing for the receiver up to this delivery.
 bool is_settled(const base::Result<base::StateStore::EntryPage>& outbox,
@@ -39,7 +42,11 @@ base::WallTime Sweeper::due() const {
   if (context_.committer.is_erased()) {
     return quiet != no_time ? not_before_ : answers_.kept_until();
   }
-  return quiet == no_time ? no_time : std::max(quiet + sweep_interval, not_before_);
+  if (quiet == no_time) {
+    return no_time;
+  }
+  const base::WallTime time = std::max(quiet + sweep_interval, not_before_);
+  return time + (sweep_grid - time.time_since_epoch() % sweep_grid) % sweep_grid;
 }
 
 void Sweeper::note_time(base::WallTime now) {
@@ -53,7 +60,42 @@ void Sweeper::begin() {
   round_ = std::make_unique<Round>(
       Round{senders_.quiet_at(context_.committer.is_erased() ? base::StateStore::never_due
                                                              : context_.owner.clock().wall_now())});
-  read_next();
+  look_at_next();
+}
+
+/// A sender that is not due at once has an empty outbox. Most are not.
+void Sweeper::look_at_next() {
+  std::vector<RequestKey>& unseen = round_->unseen;
+  if (unseen.empty()) {
+    read_next();
+    return;
+  }
+  const std::size_t first = unseen.size() - std::min(unseen.size(), senders_a_look_max);
+  std::vector<std::string> names;
+  names.reserve(unseen.size() - first);
+  for (std::size_t i = first; i < unseen.size(); ++i) {
+    names.push_back(unseen[i].text);
+  }
+  context_.committer.store()->keep_due_at_once(
+      std::move(names), [this, first, port = context_.owner.port()](const auto& due) {
+        port.post(InTurn::always, [this, first, due] { on_looked(first, due); });
+      });
+}
+
+/// `due` is in the order of the names.
+void Sweeper::on_looked(std::size_t first, const base::Result<std::vector<std::string>>& due) {
+  if (!round_) {
+    return;
+  }
+  round_->has_unsettled |= !due.ok();
+  for (std::size_t i = first, found = 0; due.ok() && i < round_->unseen.size(); ++i) {
+    RequestKey& last = round_->unseen[i];
+    const bool is_due = found < due->size() && due.value()[found] == last.text;
+    found += is_due ? 1 : 0;
+    (is_due ? round_->unread : round_->settled).push_back(std::move(last));
+  }
+  round_->unseen.resize(first);
+  look_at_next();
 }
 
 void Sweeper::read_next() {

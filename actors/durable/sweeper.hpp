@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "actors/durable/once_answers.hpp"
@@ -35,12 +36,15 @@ class Sweeper {
 
  private:
   struct Round {
-    std::vector<RequestKey> unread;  ///< the last delivery of each sender
+    std::vector<RequestKey> unseen;    ///< the last delivery of each sender
+    std::vector<RequestKey> unread{};  ///< of those whose outboxes have something
     std::vector<RequestKey> settled{};
     std::size_t reading = 0;
     bool has_unsettled = false;
   };
 
+  void look_at_next();
+  void on_looked(std::size_t first, const base::Result<std::vector<std::string>>& due);
   void read_next();
   void on_read(const RequestKey& last, bool is_free);
   void end();

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -59,7 +61,8 @@ struct alignas(16) MessageBlock {
   base::TimePoint deadline = base::time_never;
   std::uint32_t type_id = 0;
   BlockKind kind = BlockKind::message;
-  std::uint8_t control = 0;  ///< a Control; for a message, see stored_mark and ActorTimers::Source
+  /// A Control. For a message, see stored_mark, time_at_arrival() and ActorTimers::Source.
+  std::uint8_t control = 0;
   bool wants_receipt : 1 = false;  ///< the sender wants a receipt when the message arrives
   bool by_name : 1 = false;        ///< the reply is encoded as a map by field name
   bool is_answerable : 1 = false;  ///< a ReplyAddress lies before the header
@@ -80,6 +83,21 @@ struct alignas(16) MessageBlock {
     std::uint32_t bytes = 0;
   };
 
+  /// For an ask that comes into this process. Keeps an exponent and three bits in `control`.
+  void note_arrival(base::Duration time_left) {
+    const auto units = static_cast<std::uint32_t>(
+        std::clamp<std::int64_t>(time_left.count() >> arrival_unit_bits, 0, 0xFFFF'FFFF));
+    if (units >= 16) {
+      const auto shift = static_cast<unsigned>(std::bit_width(units)) - 4;
+      control = static_cast<std::uint8_t>(8 * shift + (units >> shift) - 8);
+    }
+  }
+  /// The time that an ask had left then, less up to an eighth. So what is missing from it now is
+  /// the least that the ask has waited. 0 if it is unknown, or was below 17 ms.
+  [[nodiscard]] base::Duration time_at_arrival() const {
+    const std::int64_t units = std::int64_t{8 + control % 8} << (control / 8);
+    return base::Duration{control >= 8 && control != stored_mark ? units << arrival_unit_bits : 0};
+  }
   [[nodiscard]] ReplyAddress reply() const {
     return is_answerable ? *std::launder(reinterpret_cast<const ReplyAddress*>(this) - 1)
                          : ReplyAddress{};
@@ -123,6 +141,8 @@ struct alignas(16) MessageBlock {
   }
 
  private:
+  static constexpr int arrival_unit_bits = 20;  ///< about a millisecond
+
   [[nodiscard]] const EncodedHead* encoded_head() const {
     return static_cast<const EncodedHead*>(value());
   }

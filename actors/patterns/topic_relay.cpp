@@ -27,22 +27,17 @@ void TopicRelay::subscribe(const std::string& name, const Subscription& order) {
     system().core().set_events(self());
   }
   Topic& topic = topics_[name];
-  const bool is_new = std::none_of(
-      topic.subscribers.begin(), topic.subscribers.end(), [&](const Subscriber& subscriber) {
-        return subscriber.actor == order.subscriber && subscriber.type == order.type;
-      });
-  if (is_new) {
+  const auto [places, is_first] = places_.try_emplace(order.subscriber.id());
+  if (places->second.try_emplace({name, order.type}, topic.subscribers.size()).second) {
     topic.subscribers.push_back(
         {order.subscriber, order.type, order.wants_missed, !static_cast<bool>(topic.actor)});
     if (order.has_gap && !is_here(name)) {
       topic.subscribers.back().is_count_known = false;
       look_again();
     }
-    std::vector<std::string>& topics = topics_of_[order.subscriber.id()];
-    if (topics.empty()) {
+    if (is_first) {
       watch(order.subscriber);
     }
-    topics.push_back(name);
   }
   if (is_here(name) || topic.actor) {
     order.ready();
@@ -55,27 +50,39 @@ void TopicRelay::subscribe(const std::string& name, const Subscription& order) {
 }
 
 void TopicRelay::forget(const AnyRef& subscriber) {
-  for (const std::string& name : topics_of_[subscriber.id()]) {
-    const auto topic = topics_.find(name);
-    if (topic == topics_.end()) {
-      continue;  // it had subscribed to several types
-    }
-    std::erase_if(topic->second.subscribers,
-                  [&](const Subscriber& one) { return one.actor == subscriber; });
-    if (topic->second.subscribers.empty()) {
-      if (topic->second.actor) {
-        unwatch(topic->second.actor);
-        (void)ActorRef<TopicActor>{topic->second.actor}.tell(
+  for (const auto& [subscription, place] : places_.at(subscriber.id())) {
+    const std::string& name = subscription.first;
+    Topic& topic = topics_.at(name);
+    // The last subscriber takes the place.
+    const Subscriber last = topic.subscribers.back();
+    topic.subscribers[place] = last;
+    places_.at(last.actor.id()).at({name, last.type}) = place;
+    topic.subscribers.pop_back();
+    if (topic.subscribers.empty()) {
+      if (topic.actor) {
+        unwatch(topic.actor);
+        (void)ActorRef<TopicActor>{topic.actor}.tell(
             TopicRelayHere{.relay = self(), .is_gone = true});
       }
-      by_series_.erase(topic->second.series);
-      topics_.erase(topic);
+      set_actor(name, topic, {});
+      by_series_.erase(topic.series);
+      topics_.erase(name);
     }
   }
-  topics_of_.erase(subscriber.id());
+  places_.erase(subscriber.id());
 }
 
 // The topic's actor.
+
+void TopicRelay::set_actor(const std::string& name, Topic& topic, const AnyRef& actor) {
+  if (topic.actor) {
+    topics_by_actor_.erase({topic.actor.sink(), topic.actor.id()});
+  }
+  topic.actor = actor;
+  if (actor) {
+    topics_by_actor_[{actor.sink(), actor.id()}] = name;
+  }
+}
 
 void TopicRelay::announce(const std::string& name, Topic& topic) {
   ++topic.attempts;
@@ -123,7 +130,7 @@ void TopicRelay::on(const TopicJoined& m) {
   if (topic.actor == m.actor) {
     return;  // it has answered twice
   }
-  topic.actor = m.actor;
+  set_actor(m.topic, topic, m.actor);
   topic.attempts = 0;
   if (topic.series != m.series) {
     begin_series(topic, m);
@@ -172,20 +179,20 @@ void TopicRelay::on(const TopicClosed& m) {
 
 void TopicRelay::on(const Terminated& notice) {
   // An actor of another node may have the number of a subscriber.
-  if (notice.actor.sink()->local_cell() != nullptr && topics_of_.contains(notice.actor.id())) {
+  if (notice.actor.sink()->local_cell() != nullptr && places_.contains(notice.actor.id())) {
     forget(notice.actor);
     return;
   }
-  for (auto& [name, topic] : topics_) {
-    if (topic.actor == notice.actor) {
-      topic.actor = {};
-      if (topic.is_closed || notice.reason == ExitReason::node_lost) {
-        announce(name, topic);
-      } else {  // the notice may have overtaken TopicClosed
-        look_again();
-      }
-      return;
-    }
+  const auto found = topics_by_actor_.find({notice.actor.sink(), notice.actor.id()});
+  if (found == topics_by_actor_.end()) {
+    return;
+  }
+  auto& [name, topic] = *topics_.find(found->second);
+  set_actor(name, topic, {});
+  if (topic.is_closed || notice.reason == ExitReason::node_lost) {
+    announce(name, topic);
+  } else {  // the notice may have overtaken TopicClosed
+    look_again();
   }
 }
 

@@ -69,6 +69,7 @@ class TopicRelay final : public Actor {
     bool is_closed = false;
     std::uint32_t attempts = 0;
   };
+  using ActorKey = std::pair<const MessageSink*, base::ActorId>;
   /// What topic_of() has found before.
   struct Known {
     std::pair<const std::string, Topic>* topic = nullptr;
@@ -83,6 +84,7 @@ class TopicRelay final : public Actor {
   /// Null unless the message is of the series that this relay knows.
   [[nodiscard]] Topic* topic_of(const TopicMessage& m);
   void forget(const AnyRef& subscriber);
+  void set_actor(const std::string& name, Topic& topic, const AnyRef& actor);
   void announce(const std::string& name, Topic& topic);
   void begin_series(Topic& topic, const TopicJoined& m);
   static void let_go(Topic& topic);
@@ -96,7 +98,9 @@ class TopicRelay final : public Actor {
   const Topics::Find find_;
   std::unordered_map<std::string, Topic> topics_;
   base::NumberMap<Known> by_series_;
-  std::map<base::ActorId, std::vector<std::string>> topics_of_;  ///< by subscriber
+  /// By subscriber, topic and type: the place among the topic's subscribers.
+  std::map<base::ActorId, std::map<std::pair<std::string, std::uint32_t>, std::size_t>> places_;
+  std::map<ActorKey, std::string> topics_by_actor_;
   TimerId again_ = 0;
 };
 

@@ -1,5 +1,6 @@
 #include "actors/pool/pool_job.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "actors/actor_system.hpp"
@@ -12,10 +13,16 @@ namespace {
 const char* const pool_has_ended = "the pool has ended";
 
 /// By the time from an offer to its end. After a long job it does not matter how long its worker
-/// waits for the next one. Many brief ones fit into the commit that permits them.
-std::uint8_t offers_a_worker_after(base::Duration time) {
+/// waits for the next one. Many brief ones fit into the commit that permits them, so their number
+/// grows until they begin to wait for each other.
+std::uint8_t offers_a_worker_after(base::Duration time, int before) {
   using namespace std::chrono_literals;
-  return time < 10ms ? 8 : time < 100ms ? 2 : 1;
+  constexpr int brief_min = 8;
+  constexpr int brief_max = 64;
+  if (time < 10ms || (time < 30ms && before > brief_min)) {
+    return static_cast<std::uint8_t>(std::clamp(before + (time < 10ms ? 1 : -1), brief_min, brief_max));
+  }
+  return time < 100ms ? 2 : 1;
 }
 
 /// How a job ended, on its way to the pool. If the pool is gone, the asker gets it.
@@ -47,9 +54,10 @@ void end_job(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJo
   PoolWorker& worker = *job->worker;
   // A stale offer is refused at once, which says nothing about the time of jobs.
   if (job->is_offer && worker.is_pool && (!is_answered || reply->kind == BlockKind::reply)) {
-    worker.offers_a_worker.store(
-        is_answered ? offers_a_worker_after(desk->system->clock().coarse_now() - job->offered_at) : 1,
-        std::memory_order_relaxed);
+    const base::Duration time = desk->system->clock().coarse_now() - job->offered_at;
+    const int before = worker.offers_a_worker.load(std::memory_order_relaxed);
+    worker.offers_a_worker.store(is_answered ? offers_a_worker_after(time, before) : 1,
+                                 std::memory_order_relaxed);
   }
   if (is_answered) {
     job->answer(std::move(reply));
@@ -144,6 +152,7 @@ Envelope copy_of(const MessageBlock& message) {
   Envelope copy = copy_message(message, Answerable::yes);
   copy->sender = message.sender;
   copy->deadline = message.deadline;
+  copy->note_arrival(message.time_at_arrival());
   copy->by_name = message.by_name;
   copy_trace(message, copy);
   return copy;

@@ -21,6 +21,9 @@ class Runnable {
   virtual After run(Turn turn) = 0;
   /// It is about to be queued. What its turn reads first can come into the cache while it waits.
   virtual void prefetch() const {}
+  /// It is queued, and stays so. It gives up the work that would be too late after this time. Like a
+  /// turn, but it runs no code of the program.
+  virtual void shed_overdue_work(base::Duration /*further_wait*/) {}
 
   /// The scheduler's list of queued runnables. For schedulers only.
   Runnable* next_runnable = nullptr;
@@ -66,6 +69,8 @@ class Scheduler {
   /// Queues a runnable that is neither queued nor running. If a worker calls it during a turn, the
   /// runnable runs next on that worker. After stop() it never runs.
   virtual void schedule(Runnable& runnable) = 0;
+  /// The running turn has found work that has waited for too long. So may the queued runnables.
+  virtual void note_overdue_work() {}
   /// Whether runnables run while the owner's thread waits.
   [[nodiscard]] virtual bool runs_by_itself() const { return true; }
   /// Waits for the turns that run now; no others follow. Must not be called during a turn. May be

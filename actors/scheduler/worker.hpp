@@ -19,7 +19,7 @@ namespace troupe::actors {
 /// atomics and steal runnables. Everything else belongs to the thread, unless its comment says
 /// otherwise.
 struct WorkerPool::Worker {
-  /// How many turns pass before the shared queue and the overflow are served first.
+  /// How many turns pass at most before the shared queue and the overflow are served first.
   static constexpr std::uint32_t shared_turn_interval = 16;
   /// How many turns are timed together.
   static constexpr std::uint32_t turns_a_measure = 256;
@@ -36,6 +36,10 @@ struct WorkerPool::Worker {
   std::atomic<std::uint64_t> long_turn{~std::uint64_t{0}};
   std::uint32_t run_next_in_a_row = 0;
   std::uint32_t turns_until_shared = shared_turn_interval;
+  base::TimePoint shared_at{};  ///< when it last took its share of the shared queue
+  /// Until this time it lets its queued runnables shed overdue work, the next time at `sheds_at`.
+  base::TimePoint sheds_until{};
+  base::TimePoint sheds_at{};
   /// How many runnables must wait here before another worker is woken. Written by the owner alone.
   std::atomic<std::uint32_t> backlog_needed{1};
   std::uint32_t turns_until_measured = turns_a_measure;

@@ -39,8 +39,13 @@ constexpr base::Duration turn_time_worth_stealing = std::chrono::microseconds{2}
 constexpr std::uint64_t stolen_turns_min = 8;
 /// With fewer turns in a patrol_interval, turns are long compared with waking a worker.
 constexpr std::uint64_t long_turns_max = 32;
-/// After this many patrols of an idle pool, patrols end.
-constexpr std::uint32_t quiet_patrols_max = 100;
+/// After this many patrols of an idle pool, patrols end. To resume them costs about as much as two.
+constexpr std::uint32_t quiet_patrols_max = 5;
+/// Of the shared queue, for a busy worker at each step of the coarse clock.
+constexpr std::uint32_t share_max = 1'024;
+constexpr base::Duration shedding_interval = std::chrono::milliseconds{25};
+/// After the last overdue work that a worker has found.
+constexpr base::Duration shedding_time = std::chrono::seconds{2};
 
 WorkerPoolOptions fit_to_machine(WorkerPoolOptions options) {
   const std::uint32_t cores = usable_cores();
@@ -116,6 +121,15 @@ CurrentTurn WorkerPool::current_turn(std::uint32_t worker) const {
           asked.running.load(std::memory_order_relaxed)};
 }
 
+double WorkerPool::load() const {
+  std::uint64_t runnables = shared_size_.load(std::memory_order_relaxed);
+  for (const auto& worker : all_) {
+    runnables += worker->queue.size() + (worker->run_next.has_any() ? 1 : 0) +
+                 (worker->running.load(std::memory_order_relaxed) != nullptr ? 1 : 0);
+  }
+  return static_cast<double>(runnables) / workers();
+}
+
 void WorkerPool::schedule(Runnable& runnable) {
   if (this_pool == this) {
     Worker& me = *static_cast<Worker*>(this_worker);
@@ -183,16 +197,64 @@ void WorkerPool::measure_turns(Worker& me) {
   me.turns_until_measured = Worker::turns_a_measure;
 }
 
-Runnable* WorkerPool::next_local(Worker& me) {
-  if (--me.turns_until_shared == 0) {
+// Serves the shared queue by time as well as by turns, so that long turns starve nobody (G4).
+Runnable* WorkerPool::next_of_others(Worker& me) {
+  const bool is_due = me.turns_until_shared == 0;
+  if (is_due) {
     me.turns_until_shared = Worker::shared_turn_interval;
-    if (shared_size_.load(std::memory_order_relaxed) != 0) {
+    if (me.sheds_until != base::TimePoint{}) {
+      shed_queued_work(me);
+    }
+  }
+  if (shared_size_.load(std::memory_order_relaxed) != 0) {
+    const base::TimePoint now = clock_.coarse_now();
+    const bool takes_share = std::exchange(me.shared_at, now) != now;
+    if (takes_share || is_due) {
       base::MutexLock lock(mutex_);
-      if (Runnable* runnable = take_shared(me, 1)) {
+      if (Runnable* runnable = take_shared(me, takes_share ? share_max : 1)) {
         return runnable;
       }
     }
-    if (Runnable* runnable = me.queue.pop_overflow()) {
+  }
+  return is_due ? me.queue.pop_overflow() : nullptr;
+}
+
+void WorkerPool::note_overdue_work() {
+  if (this_pool == this) {
+    Worker& me = *static_cast<Worker*>(this_worker);
+    me.sheds_until = clock_.coarse_now() + shedding_time;
+    me.turns_until_shared = 1;
+  }
+}
+
+// An asker learns before its deadline that its ask has not run, although its actor's turn comes
+// after that (G21).
+void WorkerPool::shed_queued_work(Worker& me) {
+  const base::TimePoint began = clock_.coarse_now();
+  if (began >= me.sheds_until) {
+    me.sheds_until = {};
+    return;
+  }
+  me.turns_until_shared = 1;
+  if (began < me.sheds_at) {
+    return;
+  }
+  for (std::uint32_t left = me.queue.size(); left > 0; --left) {
+    Runnable* const runnable = me.queue.pop();
+    if (runnable == nullptr) {
+      break;  // another worker has stolen the rest
+    }
+    runnable->shed_overdue_work(3 * shedding_interval);
+    me.queue.push_last(*runnable);
+  }
+  const base::TimePoint now = clock_.coarse_now();
+  me.sheds_at = now + std::max(shedding_interval, 10 * (now - began));
+}
+
+Runnable* WorkerPool::next_local(Worker& me) {
+  if (--me.turns_until_shared == 0 || shared_size_.load(std::memory_order_relaxed) != 0)
+      [[unlikely]] {
+    if (Runnable* runnable = next_of_others(me)) {
       return runnable;
     }
   }

@@ -67,12 +67,15 @@ class WorkerPool final : public Scheduler {
   void stop() override;
 
   void schedule(Runnable& runnable) override;
+  void note_overdue_work() override;
   /// True between start() and stop().
   [[nodiscard]] bool runs_by_itself() const override;
 
   [[nodiscard]] std::uint32_t workers() const { return static_cast<std::uint32_t>(all_.size()); }
 
   [[nodiscard]] CurrentTurn current_turn(std::uint32_t worker) const;
+  /// The runnables that run or wait, for each worker. Above 1, work waits for a worker.
+  [[nodiscard]] double load() const;
 
   /// The number of the worker that calls, from 0, in whichever pool. no_worker on other threads.
   [[nodiscard]] static std::uint32_t current_worker() { return this_index; }
@@ -83,6 +86,8 @@ class WorkerPool final : public Scheduler {
 
   void work(Worker& me);
   Runnable* next_local(Worker& me);
+  [[gnu::noinline]] Runnable* next_of_others(Worker& me);
+  void shed_queued_work(Worker& me);
   void measure_turns(Worker& me);
   void push_local(Worker& me, Runnable& runnable);
   void offer_backlog(Worker& me);

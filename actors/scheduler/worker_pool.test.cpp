@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <deque>
 #include <filesystem>
 #include <fstream>
 #include <functional>
@@ -137,6 +138,32 @@ TEST(WorkerPool, BusyPairDoesNotStarveOthers) {
   pool.schedule(first);
   pool.schedule(outside_one);
   done.wait();
+}
+
+TEST(WorkerPool, LongTurnsDoNotStarveTheWorkOfOtherThreads) {
+  WorkerPool pool{without_stealing(1)};
+  std::atomic<int> long_turns{0};
+  std::latch done{200};
+  Calls busy{[&] {
+    const base::SteadyClock clock;
+    for (const base::TimePoint end = clock.now() + 10ms; clock.now() < end;) {
+    }
+    ++long_turns;
+    return After::again;
+  }};
+  std::deque<Calls> others;
+  pool.schedule(busy);
+  pool.start();
+  while (long_turns == 0) {
+    std::this_thread::yield();
+  }
+  for (int i = 0; i < 200; ++i) {
+    pool.schedule(others.emplace_back([&] { return done.count_down(), After::idle; }));
+  }
+  const int before = long_turns;
+  done.wait();
+  EXPECT_LT(long_turns - before, 100);
+  pool.stop();
 }
 
 TEST(WorkerPool, TurnMayScheduleMoreThanARingHolds) {

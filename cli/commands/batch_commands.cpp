@@ -14,6 +14,8 @@ namespace troupe::cli {
 
 namespace {
 
+constexpr base::Duration failure_note_interval = std::chrono::seconds{10};
+
 void append_result_line(std::string& out, const control::BatchResult& result) {
   fmt::format_to(std::back_inserter(out), R"({{"index":{},"position":{},)", result.index,
                  result.position);
@@ -83,6 +85,8 @@ Done follow_batch(BatchLink& batch, control::BatchStatus status, std::uint64_t f
   control::ReadBatch request{
       .to = status.to, .message = status.message, .from = from, .waits = true};
   control::BatchResults page{.next = from};
+  std::string noted_failure;
+  base::TimePoint notes_from{};
   for (;;) {
     parting.renew([&] {
       if (!page.results.empty() && output.options().is_terminal) {
@@ -98,6 +102,13 @@ Done follow_batch(BatchLink& batch, control::BatchStatus status, std::uint64_t f
     });
     if (page.is_over || !output.is_open()) {
       break;
+    }
+    if (page.results.empty() && !status.is_over() && !status.failure.empty() &&
+        status.failure != noted_failure && context.clock.now() >= notes_from) {
+      noted_failure = status.failure;
+      notes_from = context.clock.now() + failure_note_interval;
+      bar.clear();
+      output.note("the last failure: " + status.failure);
     }
     bar.expect(status.size);
     bar.show(status.ended(), fmt::format("of {} ended, {} failed, {} running", status.size,

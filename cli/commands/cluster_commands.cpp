@@ -2,6 +2,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <utility>
 
@@ -35,9 +36,9 @@ Report member_report(const control::StatusReply& status, bool shows_versions) {
 
 /// Adds up what goes to the same node.
 std::vector<control::MoveRow> sum_of(const std::vector<control::MoveRow>& moves) {
-  std::map<std::pair<std::string, std::string>, control::MoveRow> sums;
+  std::map<std::array<std::string, 3>, control::MoveRow> sums;
   for (const control::MoveRow& move : moves) {
-    const auto [at, is_new] = sums.try_emplace({move.names, move.to}, move);
+    const auto [at, is_new] = sums.try_emplace({move.names, move.to, move.reason}, move);
     if (!is_new) {
       at->second.slots += move.slots;
       at->second.actors += move.actors;
@@ -190,6 +191,27 @@ Done run_command(const CordonCommand& command, Context& context) {
   return ExitCode::done;
 }
 
+namespace {
+
+std::string why_nothing_moves(Context& context) {
+  std::vector<std::string> overloaded;
+  const auto status = ask_control(context.asking(), control::Status{});
+  for (const control::MemberRow& member : status.value_or({}).members) {
+    if (std::ranges::count(member.conditions, "overloaded", &control::Condition::code) > 0) {
+      overloaded.push_back(member.name);
+    }
+  }
+  return overloaded.empty()
+             ? "every actor is where it should be"
+             : fmt::format(
+                   "nothing moves, although there is overload on {}. A move needs a node with at "
+                   "most half the load and room for a busy slot, and `--rebalance load` on both; "
+                   "`troupe status` has the cause",
+                   fmt::join(overloaded, ", "));
+}
+
+}  // namespace
+
 Done run_command(const RebalanceCommand& command, Context& context) {
   const auto plan =
       ask_control(context.asking(), control::Rebalance{.is_dry_run = command.is_dry_run});
@@ -198,12 +220,12 @@ Done run_command(const RebalanceCommand& command, Context& context) {
   }
   Report report;
   if (plan->moves.empty() && plan->unanswered.empty()) {
-    report.headline = "every actor is where it should be";
+    report.headline = why_nothing_moves(context);
   } else {
     report.columns = {{"WHAT MOVES"}};
   }
   for (const control::MoveRow& move : sum_of(plan->moves)) {
-    report.rows.push_back({describe(move)});
+    report.rows.push_back({describe(move) + (move.reason.empty() ? "" : "; " + move.reason)});
     report.names.push_back(move.names);
   }
   report.value = to_value(*plan);

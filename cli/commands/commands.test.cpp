@@ -105,7 +105,8 @@ TEST(Work, RepeatsAPartWhoseAnswerIsLostButNoRetry) {
   session.cluster.on_message = [&](const Request& /*unused*/) {
     return sent.size() < 3 ? lost : testing::reply_with(control::BatchSubmitted{});
   };
-  EXPECT_EQ(session.run({"work", "submit", "later", "Go", "--allow-unhosted"}), ExitCode::done);
+  EXPECT_EQ(session.run({"work", "submit", "later", "Go", "{}", "--allow-unhosted"}),
+            ExitCode::done);
   ASSERT_EQ(sent.size(), 3U);
   EXPECT_EQ(std::tie(sent[0].target, sent[0].body), std::tie(sent[2].target, sent[2].body));
   session.cluster.on_message = [&](const Request& request) {
@@ -412,6 +413,9 @@ TEST(Rebalance, AddsUpWhatGoesToEachNode) {
   Session session;
   EXPECT_EQ(session.run({"rebalance", "--dry-run"}), ExitCode::done);
   EXPECT_EQ(session.out, "every actor is where it should be\n");
+  session.cluster.status.members[0].conditions = {{"overloaded", 4'000, "by workers"}};
+  EXPECT_EQ(session.run({"rebalance", "--dry-run"}), ExitCode::done);
+  EXPECT_TRUE(session.out.starts_with("nothing moves, although there is overload on n1."));
   session.cluster.moves = {{"account/*", "n1", "n4", 30, 256, 1000, 0, ""},
                            {"account/*", "n2", "n4", 34, 256, 1113, 3, "'account/9' has a timer"},
                            {"bank", "n1", "n4", 1, 0, 1, 0, ""}};

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <fstream>
 #include <functional>
@@ -69,6 +70,13 @@ std::string similar_kind(const std::string& pool, const Context& context) {
   return base::did_you_mean(pool, names);
 }
 
+/// For a message that the pool lacks, so that the advice names none that could not be a job.
+control::KindRow with_only_jobs(const control::KindRow& kind) {
+  control::KindRow jobs = kind;
+  std::erase_if(jobs.messages, [](const auto& message) { return !message.is_idempotent; });
+  return jobs.messages.empty() ? kind : jobs;
+}
+
 Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context) {
   const auto kind = find_kind(command.pool, context);
   if (!kind.ok()) {
@@ -88,7 +96,10 @@ Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context
         hint + (hint.empty() ? "if" : " If") + " its workers start later, add --allow-unhosted"};
   }
   auto pool = receiver_in(*kind, command.pool, command.message);
-  if (pool.ok() && pool->is_described && !pool->message.is_idempotent) {
+  if (!pool.ok()) {
+    return receiver_in(with_only_jobs(*kind), command.pool, command.message);
+  }
+  if (pool->is_described && !pool->message.is_idempotent) {
     return Problem{ExitCode::payload, "'" + command.message + "' cannot be a job",
                    "a job may run again, and this message is not idempotent",
                    "give it 'static constexpr bool idempotent = true', or use 'troupe ask'"};
@@ -230,6 +241,13 @@ Checked<void> submit_lines(std::istream& input, const Receiver& pool, PartSender
   return read;
 }
 
+/// Whether a whole JSON value fills the first line, and more follows.
+bool has_json_lines(std::string_view text) {
+  const std::size_t end = text.find('\n', text.find('{'));
+  return text.find_first_not_of(" \t\r\n", end) != std::string_view::npos &&
+         parse_payload_line(text.substr(0, end), {}).ok();
+}
+
 Checked<void> submit_payload(const SubmitCommand& command, const Receiver& pool, PartSender& parts,
                              const Context& context) {
   const std::string source = command.payload.value_or("-");
@@ -250,6 +268,10 @@ Checked<void> submit_payload(const SubmitCommand& command, const Receiver& pool,
     return submit_lines(given, pool, parts, context);
   }
   auto body = encode_job(pool, *text, false);
+  if (!body.ok() && has_json_lines(*text)) {
+    return Problem{ExitCode::payload, "the payload has several lines of JSON",
+                   "without --each-line, it is one job", "add --each-line for one job a line"};
+  }
   return body.ok() ? parts.add(std::move(*body)) : body.error();
 }
 
@@ -278,6 +300,12 @@ Problem with_rest_of_batch(Problem problem, const std::string& id, const PartSen
 }  // namespace
 
 Done run_command(const SubmitCommand& command, Context& context) {
+  if (!command.payload && !command.each_line) {
+    return Problem{ExitCode::usage, "troupe work submit needs a payload, or --each-line",
+                   "it reads its input only when it is told to",
+                   "add --each-line for one job for each line of the input, - for one job from "
+                   "the input, or '{}' for one job with default fields"};
+  }
   const std::string id = command.id.value_or(new_batch_id(context.clock));
   if (auto problem = BatchLink::problem_of_id(id)) {
     return std::move(*problem);

@@ -384,12 +384,32 @@ Done change_work(const WorkCommand& command, control::WorkFilter filter, Context
   return report_gaps(result->unanswered, result->unknown, output);
 }
 
-}  // namespace
+/// Tells a user who has given the id of a batch in place of a job's.
+Problem with_batch_advice(Problem problem, const WorkCommand& command, const Context& context) {
+  if (command.ids.size() != 1 || !command.batch.empty() ||
+      (problem.code != ExitCode::usage && problem.code != ExitCode::unknown)) {
+    return problem;
+  }
+  const std::string& id = command.ids.front();
+  const auto found = ask_control(context.asking(), control::ListBatches{.prefix = id, .limit = 1});
+  if (!found.ok() || found->batches.empty() || found->batches.front().id != id) {
+    return problem;
+  }
+  return {ExitCode::usage, "'" + id + "' is the id of a batch",
+          "without --batch, an id names one job, delivery or reminder",
+          "write --batch=" + shell_word(id) + " instead"};
+}
 
-Done run_command(const WorkCommand& command, Context& context) {
+Done run_work_command(const WorkCommand& command, Context& context) {
   auto filter = filter_of(command);
   if (!filter.ok()) {
     return filter.error();
+  }
+  if (command.what == What::list) {
+    if (!command.batch.empty()) {
+      filter->sender = control::batch_prefix + command.batch;
+    }
+    return list_work(command, std::move(*filter), context);
   }
   if (!command.batch.empty() && (*filter != control::WorkFilter{} || command.all)) {
     return Problem{ExitCode::usage, "--batch takes no ids or filters", "it means the whole batch",
@@ -407,12 +427,19 @@ Done run_command(const WorkCommand& command, Context& context) {
   if (command.what == What::show) {
     return show_work(command.ids.front(), context);
   }
-  if (command.what == What::list) {
-    return list_work(command, std::move(*filter), context);
-  }
   return command.what == What::retry
              ? change_work<control::RetryWork>(command, std::move(*filter), context)
              : change_work<control::CancelWork>(command, std::move(*filter), context);
+}
+
+}  // namespace
+
+Done run_command(const WorkCommand& command, Context& context) {
+  Done done = run_work_command(command, context);
+  if (!done.ok()) {
+    return with_batch_advice(done.error(), command, context);
+  }
+  return done;
 }
 
 }  // namespace troupe::cli

@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <istream>
 #include <utility>
@@ -52,6 +53,11 @@ Checked<std::string> read_payload(const std::optional<std::string>& argument, st
     return read_all(input, "standard input");
   }
   if (!argument->starts_with('@')) {
+    if (std::error_code ignored;
+        std::filesystem::exists(*argument, ignored) && !parse_json(*argument).ok()) {
+      return Problem{ExitCode::payload, "'" + *argument + "' is not JSON",
+                     "it is the name of a file", "to read that file, write @" + *argument};
+    }
     return *argument;
   }
   const std::string path = argument->substr(1);

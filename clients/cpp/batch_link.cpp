@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "base/log.hpp"
 #include "clients/cpp/connection.hpp"
 #include "clients/cpp/dialer.hpp"
 
@@ -12,6 +14,8 @@ namespace troupe::clients {
 namespace {
 
 namespace control = node::control;
+
+constexpr base::Duration stuck_warning_interval = std::chrono::minutes{1};
 
 std::string batch_failure(const std::string& id, std::string_view verb) {
   return fmt::format("cannot {} the batch '{}'", verb, id);
@@ -34,7 +38,8 @@ BatchLink::BatchLink(Session session, const BatchStatus& status, std::uint64_t p
       to_(status.to),
       message_(status.message),
       position_(position),
-      page_{.next = position} {}
+      page_{.next = position},
+      warns_from_(base::later(session_.connection->clock().now(), session_.timeout)) {}
 
 std::shared_ptr<BatchLink> BatchLink::find(const Session& session, const std::string& id,
                                            std::string_view message, std::uint64_t position) {
@@ -76,10 +81,28 @@ std::optional<control::BatchResult> BatchLink::next(base::Duration timeout,
       }
       page_ = std::move(*page);
       taken_ = 0;
+      warn_if_stuck();
     } while (page_.results.empty());
   }
   position_ = page_.results[taken_].position + 1;
   return std::move(page_.results[taken_++]);
+}
+
+void BatchLink::warn_if_stuck() {
+  const base::TimePoint now = session_.connection->clock().now();
+  const BatchStatus& status = page_.status;
+  if (!page_.results.empty() || page_.is_over) {
+    warns_from_ = std::max(warns_from_, base::later(now, session_.timeout));
+    return;
+  }
+  const std::string why = !status.is_closed && status.ended() == status.size
+                              ? "it is open; if its submitter has ended, submit it again with its "
+                                "id, or cancel it"
+                              : status.failure;
+  if (now >= warns_from_ && !why.empty() && std::exchange(last_warning_, why) != why) {
+    warns_from_ = now + stuck_warning_interval;
+    base::log(base::LogLevel::warn, "client", "the batch '{}' has no new result: {}", id_, why);
+  }
 }
 
 BatchStatus BatchLink::progress() const {

@@ -64,6 +64,8 @@ class BatchLink {
   [[nodiscard]] bool is_over() const { return is_over_; }
 
  private:
+  void warn_if_stuck();
+
   const Session session_;
   const std::string id_;
   const std::string to_;
@@ -75,6 +77,8 @@ class BatchLink {
   std::uint64_t retries_before_page_ = 0;
   node::control::BatchResults page_;
   std::size_t taken_ = 0;
+  base::TimePoint warns_from_;
+  std::string last_warning_;
 };
 
 /// Cuts encoded messages into parts, and stores one part after the other.

@@ -24,8 +24,11 @@ struct ReplyReader {
                                        Answer&& answer) {
     if constexpr (std::is_void_v<Reply>) {
       if (const auto outcome = answer.receipt; outcome && outcome != base::Outcome::accepted) {
-        return actors::AskError{actors::AskError::Kind::not_run, *outcome,
-                                "the message was not accepted"};
+        return actors::AskError{
+            actors::AskError::Kind::not_run, *outcome,
+            outcome == base::Outcome::no_such_actor
+                ? "no actor has this name: check its spelling, and that a node hosts it"
+                : "the message was not accepted"};
       }
       return {};
     } else {

@@ -111,7 +111,7 @@ class ClientBatch {
     }};
   }
 
-  /// Asks the cluster how many jobs have ended.
+  /// Asks the cluster how many jobs have ended, and what holds up the others.
   [[nodiscard]] BatchStatus progress() const { return link_->progress(); }
   /// Cancels the jobs that have not ended. Their results follow.
   BatchStatus cancel() const { return link_->cancel(); }

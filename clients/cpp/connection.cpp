@@ -20,8 +20,9 @@ namespace {
 constexpr base::Duration turn_time = std::chrono::milliseconds{1};
 /// Between two looks at an idle link, which needs heartbeats.
 constexpr base::Duration idle_time = std::chrono::seconds{1};
-/// So many requests leave without waiting for more.
-constexpr std::size_t calls_a_frame = 256;
+/// So many requests leave without waiting for more, and the node works while the asker makes
+/// others.
+constexpr std::size_t calls_a_frame = 96;
 /// Stands for "no timeout", which a node would take for a minute.
 constexpr base::Duration timeout_max = std::chrono::hours{24 * 365};
 

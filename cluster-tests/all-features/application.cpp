@@ -101,6 +101,11 @@ class Account final : public Witness {
     throw std::runtime_error{"a bug"};
   }
   Book on(const Read&) const { return book_; }
+  actors::Task<> on(Work m) {
+    report_epoch();
+    report("began", m.id);
+    co_await delay(m.time_ms * 1ms);
+  }
 
  private:
   Book book_;
@@ -164,6 +169,7 @@ void host_application(node::Node& node, History& history) {
   for (const char* names : {"account/*", "treasury", "vault", "firm/till", "firm/branch/*"}) {
     node.host<Account>(names, account, std::ref(history));
   }
+  node.host<Account>("stall/*", {.idle = 1h}, std::ref(history));
   host_orders(node, history, account);
   host_albums(node, history, account);
   host_films(node, history, account);

@@ -20,6 +20,9 @@ inline constexpr std::array senders{"account/a", "account/b", "account/c", "acco
 inline constexpr std::array receivers{"account/x", "account/y", "account/z", "vault",
                                       "firm/branch/1"};
 
+/// Accounts stall/1 and so on. They stay awake, and get only Work.
+inline constexpr int stalls = 24;
+
 /// What the receiver of a payment does.
 enum class Twist : std::uint8_t { none, waits, refuses_odd_ids, throws_at_times };
 
@@ -82,7 +85,7 @@ struct Read {
   static constexpr bool idempotent = true;
   TROUPE_MESSAGE(Read)
 };
-/// For the pool and for clerks: a coroutine that waits.
+/// For the pool, clerks and accounts: a coroutine that waits.
 struct Work {
   Id id = 0;
   Id time_ms = 0;
@@ -96,7 +99,7 @@ struct Tick {
   TROUPE_MESSAGE(Tick)
 };
 
-using Accounts = actors::Protocol<Pay, Credit, Note, Spread, Switch, Stumble, Read>;
+using Accounts = actors::Protocol<Pay, Credit, Note, Spread, Switch, Stumble, Read, Work>;
 
 void host_application(node::Node& node, History& history);
 

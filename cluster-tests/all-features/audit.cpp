@@ -333,6 +333,10 @@ class Audit {
       expect(count("finished", work->id) == began || !options_.is_gentle,
              "a handler that waits is not cut off", *work);
     }
+    for (const Event* rush : all("rush")) {
+      expect(count("began", rush->id) <= 1, "an overload repeats no request", *rush);
+      check_outcome(*rush, count("began", rush->id));
+    }
     for (const Event* stumble : all("stumble")) {
       const std::size_t began = count("began", stumble->id);
       expect(began <= 1 || !options_.is_gentle, "an exception is no reason to repeat", *stumble);

@@ -97,6 +97,11 @@ class Client final : public actors::Actor {
     if (random().chance(0.08)) {
       make_film();
     }
+    if (random().chance(0.3)) {
+      rush("stall/" + std::to_string(up_to(stalls)), 1);
+    } else if (random().chance(0.01)) {
+      rush(any_account(), 60);
+    }
     const std::uint64_t choice = random().below(100);
     if (options_.has_bursts && random().chance(0.01)) {
       burst();
@@ -249,6 +254,14 @@ class Client final : public actors::Actor {
     const std::string to = random().chance(0.5) ? "workers" : "clerk/" + std::to_string(up_to(3));
     const Id id = begin("work", 1, to).id;
     follow(id, find<actors::Protocol<Work>>(to).ask(Work{id, up_to(900)}, timeout));
+  }
+
+  /// An account can answer 20 of these asks in time.
+  void rush(const std::string& to, int count) {
+    for (int i = 0; i < count; ++i) {
+      const Id id = begin("rush", 1, to).id;
+      follow(id, find<Accounts>(to).ask(Work{id, 25}, 500ms));
+    }
   }
 
   Task<> switch_lamp() {

@@ -43,6 +43,9 @@ std::vector<std::string> Scenario::run(int late_handlers_max) {
     if (has_wrong_calendars_ && machines_.calendars() != nullptr && random_.chance(0.3)) {
       step_calendars(*machines_.calendars());
     }
+    if (machines_.capacity() != nullptr && random_.chance(0.25)) {
+      overload(*machines_.capacity());
+    }
   }
   enter(Phase::quiet, 0s);
   if (!is_gentle_ && random_.chance(0.5)) {
@@ -107,6 +110,30 @@ std::vector<std::string> Scenario::read_and_audit(int late_handlers_max) {
     problems.emplace_back("broken: a drain of a healthy cluster loses nothing");
   }
   return problems;
+}
+
+void Scenario::overload(Capacity& capacity) {
+  const std::string node = nodes.at(random_.below(nodes.size()));
+  const std::uint64_t choice = random_.below(3);
+  if (choice == 0) {
+    report("store slow");
+    capacity.set_time_a_save(5ms + up_to(40ms));
+    mend_within(6s, [&capacity] { capacity.set_time_a_save({}); });
+  } else if (choice == 1) {
+    const std::uint64_t percent = random_.chance(0.5) ? 88 : 100;
+    report("memory at " + std::to_string(percent), node);
+    capacity.set_other_memory(node, percent);
+    mend_within(6s, [&capacity, node] { capacity.set_other_memory(node, 0); });
+  } else if (machines_.is_running(node)) {
+    report("hot stalls", node);
+    capacity.heat_stalls_of(node);
+    mends_.emplace(now_ + 3s, [this] {
+      if (const std::vector<std::string> sound = sound_nodes(); !sound.empty()) {
+        machines_.rebalance(sound.front());
+      }
+    });
+    mends_.emplace(now_ + 4s + up_to(10s), [&capacity] { capacity.heat_stalls_of(""); });
+  }
 }
 
 void Scenario::add_gentle_fault() {
@@ -226,11 +253,21 @@ void Scenario::cut_network() {
 }
 
 void Scenario::kill(const std::string& node) {
-  if (machines_.is_running(node)) {
-    report("kill", node);
-    frozen_.erase(node);
-    machines_.kill(node);
+  if (!machines_.is_running(node)) {
+    return;
   }
+  Witnesses* const witnesses = machines_.witnesses();
+  // It may die with its node, be late, or be cut off from some members or from all.
+  if (witnesses != nullptr && random_.chance(0.8)) {
+    mend_within(random_.chance(0.6) ? 5ms : 8s,
+                [this, node, tell = witnesses->witness_of(node), members = random_.below(4)] {
+                  report("witness tells " + std::to_string(members), node);
+                  tell(members);
+                });
+  }
+  report("kill", node);
+  frozen_.erase(node);
+  machines_.kill(node);
 }
 
 void Scenario::kill_all() {

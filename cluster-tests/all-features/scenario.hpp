@@ -31,6 +31,26 @@ class Calendars {
   virtual void set_calendar_error(const std::string& node, base::Duration ahead) = 0;
 };
 
+/// What makes a node's work too much for it.
+class Capacity {
+ public:
+  virtual ~Capacity() = default;
+  virtual void set_time_a_save(base::Duration time) = 0;
+  /// Of the node's bound, in percent, besides its actors. Does nothing unless it runs.
+  virtual void set_other_memory(const std::string& node, std::uint64_t percent) = 0;
+  /// The stalls that this node has now want all its workers, wherever they go. Empty: none do.
+  virtual void heat_stalls_of(const std::string& node) = 0;
+};
+
+class Witnesses {
+ public:
+  /// Tells so many of the members that the witness knows.
+  using Report = std::function<void(std::size_t members)>;
+  virtual ~Witnesses() = default;
+  /// Of a node that runs, for the time after its death.
+  [[nodiscard]] virtual Report witness_of(const std::string& node) = 0;
+};
+
 /// The machines of a run, simulated or real. Only pass() waits.
 class Machines {
  public:
@@ -54,6 +74,8 @@ class Machines {
   /// The faults that not all machines can have. Null if these cannot.
   [[nodiscard]] virtual Disk* disk() { return nullptr; }
   [[nodiscard]] virtual Calendars* calendars() { return nullptr; }
+  [[nodiscard]] virtual Capacity* capacity() { return nullptr; }
+  [[nodiscard]] virtual Witnesses* witnesses() { return nullptr; }
 };
 
 /// One run: load under overlapping faults, a quiet time, and the audit. The seed chooses the
@@ -73,6 +95,7 @@ class Scenario {
   void fail_syncs(Disk& disk, base::Duration time_max);
   void cut_power(Disk& disk);
   void step_calendars(Calendars& calendars);
+  void overload(Capacity& capacity);
   void add_gentle_fault();
   void add_harsh_fault();
   void cut_network();

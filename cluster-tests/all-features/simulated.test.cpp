@@ -7,22 +7,39 @@
 #include "cluster-tests/all-features/scenario.hpp"
 #include "cluster-tests/harness/seeds.hpp"
 #include "cluster-tests/harness/world.hpp"
+#include "node/node_core.hpp"
+#include "node/process/metrics.hpp"
 
 namespace troupe::all_features {
 namespace {
 
-class SimulatedMachines final : public Machines, public Disk, public Calendars {
+class SimulatedMachines final : public Machines,
+                                public Disk,
+                                public Calendars,
+                                public Capacity,
+                                public Witnesses {
  public:
   SimulatedMachines(std::uint64_t seed, MemoryHistory& history)
       : world(seed, options_of(seed)), history_(history) {
     history.calendar = [this] { return world.wall_now(); };
     world.prepare = [&history](node::Node& node) { host_application(node, history); };
+    world.names().proves_deaths = seed % 4 != 3;
     set_syncs_failing(false);
   }
 
-  void pass(base::Duration time) override { world.run_for(time); }
+  void pass(base::Duration time) override {
+    world.run_for(time);
+    for (const std::string& name : history_.phase() == Phase::load ? world.running() : Names{}) {
+      const node::CapacityFigures figures = world.node(name).core().metrics_snapshot().capacity;
+      for (const auto& [cause, asks] : figures.shed) {
+        met["asks shed for " + cause] += asks;
+      }
+      met["evictions"] += figures.evictions;
+      met["moves by load"] += figures.moves_by_load;
+    }
+  }
   void start(Node node, ClientOptions client) override {
-    spawn_client(world.start(node), history_, client);
+    spawn_client(world.start(node, {.megabytes = megabytes}), history_, client);
   }
   bool is_running(Node node) override { return world.is_running(node); }
   void kill(Node node) override { world.crash(node); }
@@ -57,6 +74,8 @@ class SimulatedMachines final : public Machines, public Disk, public Calendars {
   }
   Disk* disk() override { return this; }
   Calendars* calendars() override { return this; }
+  Capacity* capacity() override { return this; }
+  Witnesses* witnesses() override { return this; }
 
   void set_syncs_failing(bool is_failing) override {
     world.names().fails_syncs = is_failing;
@@ -69,10 +88,36 @@ class SimulatedMachines final : public Machines, public Disk, public Calendars {
   void set_calendar_error(Node node, base::Duration ahead) override {
     world.set_calendar_error(node, ahead);
   }
+  void set_time_a_save(base::Duration time) override { world.states().time_a_save = time; }
+  void set_other_memory(Node node, std::uint64_t percent) override {
+    if (world.is_running(node)) {
+      world.set_other_megabytes(node, megabytes * percent / 100);
+    }
+  }
+  void heat_stalls_of(Node node) override {
+    Names hot;
+    for (int key = 1; key <= stalls && !node.empty(); ++key) {
+      const std::string name = "stall/" + std::to_string(key);
+      if (world.node(node).core().names().holder_here(name)) {
+        hot.push_back(name);
+      }
+    }
+    world.set_hot_actors(std::move(hot));
+  }
+  Report witness_of(Node node) override {
+    return [this, note = world.witness_note(node)](std::size_t members) mutable {
+      note.members.resize(std::min(members, note.members.size()));
+      world.report_death(note);
+    };
+  }
 
   harness::World world;
+  std::map<std::string, std::uint64_t> met;  ///< above 0 if a node has had to do this
 
  private:
+  using Names = std::vector<std::string>;
+  static constexpr std::uint64_t megabytes = 2'000;
+
   static harness::WorldOptions options_of(std::uint64_t seed) {
     harness::WorldOptions options{.seeds = {"n1", "n2", "n3", "n4"}, .demo = false};
     options.shares_store = true;
@@ -107,12 +152,17 @@ void reach_all_dates(harness::World& world, const History& history) {
 
 TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
   const std::uint64_t offset = harness::from_environment("TROUPE_SEEDS_AFTER", 0);
-  for (const std::uint64_t number : harness::seeds(20 / harness::sanitizer_share)) {
+  const auto numbers = harness::seeds(20 / harness::sanitizer_share);
+  std::map<std::string, int> runs_with;
+  for (const std::uint64_t number : numbers) {
     const std::uint64_t seed = offset + number;
     MemoryHistory history;
     SimulatedMachines machines{seed, history};
     std::vector<std::string> problems = Scenario{seed, machines, history}.run(0);
     machines.world.check_ledgers();
+    for (const auto& [what, count] : machines.met) {
+      runs_with[what] += count > 0 ? 1 : 0;
+    }
     machines.world.states().failing = machines.world.states().losing_answers = 0;
     reach_all_dates(machines.world, history);
     for (const Event& event : history.events()) {
@@ -134,6 +184,10 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
         std::cout << event << '\n';
       }
     }
+  }
+  for (const auto& [what, runs] : runs_with) {
+    std::cout << runs << " runs had " << what << '\n';
+    EXPECT_TRUE(runs > 0 || numbers.size() < 20) << "no run had " << what;
   }
 }
 

@@ -73,13 +73,14 @@ void SimulatedNames::add(std::function<void()> event) {
 void SimulatedNames::ask(std::uint64_t store, const base::NodeId& life,
                          registry::StoreRequest request,
                          std::function<void(registry::StoreAnswer)> done) {
+  ++requests;
   add([=, this]() mutable {
     if (clock_.now() < down_until) {
       return;
     }
     std::erase_if(request.endings, [this](const Ending& ending) {
       const auto process = alive_.find(ending.life);
-      const bool is_dead = process != alive_.end() && !process->second;
+      const bool is_dead = proves_deaths && process != alive_.end() && !process->second;
       return ending.how == Ending::How::if_dead && !is_dead;
     });
     Store& own = stores_[store];

@@ -36,6 +36,9 @@ class SimulatedNames {
   base::TimePoint down_until;
   /// After a sync that has failed, a store answers nothing until this is false.
   bool fails_syncs = false;
+  /// As on one machine. Otherwise only a witness or the lease ends the life of a killed node.
+  bool proves_deaths = true;
+  std::uint64_t requests = 0;  ///< so far, of all nodes
 
  private:
   /// A store and its disk.

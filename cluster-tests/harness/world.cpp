@@ -7,6 +7,7 @@
 
 #include "base/check.hpp"
 #include "base/log.hpp"
+#include "node/memory_meter.hpp"
 #include "node/node_core.hpp"
 #include "registry/cluster.hpp"
 #include "registry/member.hpp"
@@ -19,6 +20,7 @@ namespace {
 constexpr std::size_t scheduler_steps_max = 100'000;
 constexpr std::size_t rounds_an_instant_max = 100'000;
 constexpr base::Duration end_time_max = std::chrono::seconds{10};
+constexpr std::uint32_t simulated_workers = 2;
 constexpr std::uint32_t linger_ms = 1000;
 
 bool is_logging() {
@@ -29,9 +31,12 @@ bool is_logging() {
 }  // namespace
 
 /// One incarnation of a node, from its start to its end or crash.
-struct World::Life {
+struct World::Life final : node::MemoryMeter {
   Life(base::Random random, std::string name_given, std::string address_given)
       : name(std::move(name_given)), address(std::move(address_given)), scheduler(random) {}
+
+  [[nodiscard]] std::uint64_t bound() const override { return megabytes << 20U; }
+  std::uint64_t used() override { return (other_megabytes + node->system().actor_count()) << 20U; }
 
   const std::string name;
   const std::string address;
@@ -48,6 +53,10 @@ struct World::Life {
   bool is_ending = false;
   base::TimePoint ending_since{};
   bool actors_stopped = false;
+  std::uint64_t megabytes = 0;
+  std::uint64_t other_megabytes = 0;
+  std::uint64_t looks = 0;  // at its workers
+  node::control::WitnessNote witness_note;
   std::map<std::string, std::uint64_t> epochs;  // of the watched names
 };
 
@@ -113,6 +122,9 @@ node::Node& World::start(const std::string& name, StartOptions options) {
   config.name = name;
   config.labels = options.labels;
   config.demo = options_.demo;
+  config.weight = options.weight;
+  config.rebalance_by_load = options.rebalance_by_load;
+  life.megabytes = options.megabytes;
   if (!options_.leases.empty()) {
     config.lease = options_.leases[random_.below(options_.leases.size())];
   }
@@ -120,6 +132,20 @@ node::Node& World::start(const std::string& name, StartOptions options) {
   life.node->set_waker([&life] { life.is_woken = true; });
   life.node->core().set_end_request(
       [&life](const std::string& reason) { life.end_reason = reason; });
+  life.node->core().set_witness(
+      [&life](node::control::WitnessNote note) { life.witness_note = std::move(note); });
+  const auto turns = [this, &life] {
+    std::vector<actors::CurrentTurn> hot = hot_turns(life);
+    if (!hot.empty()) {
+      const auto first = static_cast<std::ptrdiff_t>(++life.looks % hot.size());
+      std::rotate(hot.begin(), hot.begin() + first, hot.end());
+    }
+    hot.resize(simulated_workers);
+    return hot;
+  };
+  life.node->core().set_workers({simulated_workers, turns, [this, &life] {
+                                   return static_cast<double>(hot_turns(life).size()) / simulated_workers;
+                                 }});
   if (prepare) {
     prepare(*life.node);
   }
@@ -128,6 +154,34 @@ node::Node& World::start(const std::string& name, StartOptions options) {
     problem(name + " cannot start: " + started.error().text());
   }
   return *life.node;
+}
+
+std::vector<actors::CurrentTurn> World::hot_turns(Life& life) {
+  std::vector<actors::CurrentTurn> turns;
+  for (const std::string& name : hot_actors_) {
+    const base::ActorId actor = life.node->core().names().holder_here(name);
+    if (const actors::Runnable* cell = actor ? life.node->system().cell_of(actor) : nullptr) {
+      turns.push_back({0, cell});
+    }
+  }
+  return turns;
+}
+
+void World::set_other_megabytes(const std::string& name, std::uint64_t megabytes) {
+  life(name).other_megabytes = megabytes;
+}
+
+node::control::WitnessNote World::witness_note(const std::string& name) {
+  return life(name).witness_note;
+}
+
+void World::report_death(const node::control::WitnessNote& note) {
+  using Report = node::control::ReportDeath;
+  for (const auto& [name, life] : lives_) {
+    if (std::ranges::count(note.members, life->address) > 0) {
+      (void)actors::ActorRef<actors::Protocol<Report>>{life->node->control()}.tell(Report{note.life});
+    }
+  }
 }
 
 void World::allow(transport::AllowList allowed) {
@@ -147,6 +201,8 @@ node::NodeParts World::parts_of(const std::string& name, Life& life) {
                               return last_incarnation_ = std::max(last_incarnation_ + 1, least);
                             },
                         .seed = random_.next()};
+  parts.own_threads = false;
+  parts.memory = life.megabytes > 0 ? &life : nullptr;
   for (const std::string& seed_name : options_.seeds) {
     parts.cluster.seeds.push_back("tcp://" + seed_name + ":7400");
   }

@@ -16,6 +16,7 @@
 #include "cluster-tests/harness/simulated_names.hpp"
 #include "node/hosting/name_options.hpp"
 #include "node/node.hpp"
+#include "node/witness_protocol.hpp"
 #include "registry/record.hpp"
 #include "store/testing/simulated_table.hpp"
 #include "transport/memory/memory_network.hpp"
@@ -45,6 +46,10 @@ struct StartOptions {
   std::string cluster = "sim";
   std::string address;  ///< tcp://NAME:7400 if empty
   std::map<std::string, std::string> labels;
+  std::uint32_t weight = 1;
+  bool rebalance_by_load = true;
+  /// The bound of its memory, in which each actor takes a megabyte. 0: none.
+  std::uint64_t megabytes = 0;
 };
 
 /// An ask. Its asker may die before it ends.
@@ -78,6 +83,14 @@ class World {
   void allow(transport::AllowList allowed);
   /// Kills a node. Its connections are reset.
   void crash(const std::string& name);
+  /// What the witness of a running node knows.
+  [[nodiscard]] node::control::WitnessNote witness_note(const std::string& name);
+  /// A witness reports the death of its node to the members of the note that still run.
+  void report_death(const node::control::WitnessNote& note);
+  /// From now on, each of these actors seems to want a whole worker, of which a node has two.
+  void set_hot_actors(std::vector<std::string> names) { hot_actors_ = std::move(names); }
+  /// From now on, a running node uses so much memory besides its actors.
+  void set_other_megabytes(const std::string& name, std::uint64_t megabytes);
   /// Lets a node leave the cluster and end. is_running() tells when it has.
   void leave(const std::string& name);
   /// Stops a node until thaw().
@@ -176,6 +189,7 @@ class World {
     base::Duration ahead{};
   };
 
+  [[nodiscard]] std::vector<actors::CurrentTurn> hot_turns(Life& life);
   void settle();
   bool run_life(Life& life);
   void end_in_order(Life& life);
@@ -194,6 +208,7 @@ class World {
   store::testing::SimulatedDatabase states_;
   /// The store that each node remembers.
   std::map<std::string, registry::StoreId> last_stores_;
+  std::vector<std::string> hot_actors_;
   Journal journal_;
   std::uint64_t last_incarnation_ = 0;
   std::uint64_t trace_ = 0xCBF29CE484222325U;

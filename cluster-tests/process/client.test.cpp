@@ -250,7 +250,9 @@ TEST_F(CppClient, SubmitsFollowsAndSteersBatches) {
   }
   EXPECT_EQ(replies, (decltype(replies){{0, 4 + (2 << 20)}, {1, -1}, {2, 9}}));
   EXPECT_TRUE(batch.is_over());
-  EXPECT_EQ(cluster.submit<OnlyDeclared>("squarers", large, {.id = "mixed"}).progress().size, 3U);
+  const auto again =
+      cluster.submit<OnlyDeclared>("squarers", large, {.id = "mixed", .attempts = 1});
+  EXPECT_EQ(again.progress().size, 3U);
   EXPECT_EQ(cluster.batch<Square>("mixed", 2).begin()->position, 2U);
   EXPECT_THAT(failure_of([&] { cluster.submit<Squarer>("squarers", Square{}, {.id = "mixed"}); }),
               HasSubstr("choose another id"));

@@ -10,7 +10,7 @@ troupe_tests(sim-tests
   LINKS cluster_harness
   LONG *)
 troupe_tests(lifecycle-tests
-  SOURCES draining.test.cpp lifecycle.test.cpp operating.test.cpp waking.test.cpp
+  SOURCES draining.test.cpp lifecycle.test.cpp operating.test.cpp waking.test.cpp capacity.test.cpp
   LINKS cluster_harness)
 troupe_tests(durable-tests SOURCES durable_work.test.cpp steered_jobs.test.cpp batches.test.cpp
   LINKS cluster_harness)

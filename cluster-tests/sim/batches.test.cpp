@@ -1,5 +1,6 @@
 // Batches and large messages, on three nodes.
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -16,6 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 namespace control = node::control;
+using ::testing::ContainsRegex;
 
 struct Tile {
   using Reply = base::Bytes;
@@ -168,6 +170,12 @@ TEST_F(Batches, AreSubmittedOnceHoweverOftenThatIsRepeated) {
   EXPECT_EQ(ask(control::ReadBatch{"keyed", "Tile"}).error().code, base::Errc::already_exists);
   EXPECT_EQ(follow(), (Reasons{{"", 6}}));
   EXPECT_TRUE(std::ranges::all_of(studio_.runs, [](const auto& run) { return run.second == 1; }));
+  const auto expires = ask(control::ShowBatch{}).value().expires;
+  world.run_for(1s);
+  EXPECT_EQ(ask(tiles("painters", 6)).value().status.expires, expires);
+  control::SubmitBatch patient = tiles("painters", 6);
+  patient.attempts = 5;
+  EXPECT_THAT(ask(patient).error().reason, ContainsRegex("attempts 3, not 5"));
 }
 
 TEST_F(Batches, ACancelReachesTheJobsInTheStore) {
@@ -204,6 +212,45 @@ TEST_F(Batches, MoveInADrainWhileAReaderWaits) {
   EXPECT_TRUE(reading->result.has_value() && reading->result->ok());
   EXPECT_EQ(follow(), (Reasons{{"", 100}}));
   EXPECT_TRUE(std::ranges::all_of(studio_.runs, [](const auto& run) { return run.second == 1; }));
+}
+
+TEST_F(Batches, LoseNoAttemptWhenAllNodesStopTogether) {
+  control::SubmitBatch all = tiles("painters", 120, 1, 2s);
+  all.attempts = 1;
+  ASSERT_TRUE(ask(all).ok());
+  for (const base::Duration gap : {0ms, 100ms, 400ms}) {
+    world.run_for(500ms);
+    ASSERT_GT(ask(control::ShowBatch{}).value().running, 0U);
+    std::vector<std::string> names = world.running();
+    std::iter_swap(names.begin(), std::ranges::find(names, holder()));
+    for (const std::string& name : names) {
+      world.leave(name);
+      world.run_for(gap);
+    }
+    ASSERT_TRUE(world.run_until([this] { return world.running().empty(); }, 4s));
+    ASSERT_TRUE(world.start_all()) << world.differences();
+  }
+  EXPECT_EQ(follow(), (Reasons{{"", 120}}));
+}
+
+TEST_F(Batches, SayWhatHoldsUpTheirJobs) {
+  studio_.odd_tiles_fail = true;
+  const auto failure_of = [this](const std::string& to, const std::string& message) {
+    control::SubmitBatch all = tiles(to, 2);
+    all.message = message;
+    all.attempts = 0;
+    all.is_typed = true;
+    const std::string name = control::batch_prefix + to + message;
+    EXPECT_TRUE(ask(all, name).ok());
+    world.run_for(1s);
+    return ask(control::ShowBatch{}, name).value().failure;
+  };
+  EXPECT_THAT(failure_of("painters", "Tile"), ContainsRegex("job 1 is repeated after .*a bug"));
+  EXPECT_THAT(failure_of("panters", "Tile"), ContainsRegex("'panters': no node hosts this name"));
+  EXPECT_THAT(failure_of("painters", "Fresco"), ContainsRegex("has no message 'Fresco'"));
+  studio_.odd_tiles_fail = false;
+  world.run_for(1s);
+  EXPECT_EQ(ask(control::ShowBatch{}, "system/batch/paintersTile").value().failure, "");
 }
 
 TEST_F(Batches, ALargeMessageIsReadOnlyForAFreeWorker) {

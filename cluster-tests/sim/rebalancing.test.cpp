@@ -158,8 +158,9 @@ TEST_F(Rebalancing, KeepsTheLoadEvenAfterARollingRestart) {
     world.run_for(seconds{5});
   }
   ASSERT_TRUE(world.run_until([&] { return is_settled(); }, seconds{60}));
+  world.run_for(seconds{1});  // the last batch is on its way
   for (const auto& [node, load] : loads()) {
-    EXPECT_LE(load, 1.2 * 256 / 3) << node;
+    EXPECT_LE(load, 256 / 3 + 1) << node;
   }
 }
 

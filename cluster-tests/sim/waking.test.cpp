@@ -26,6 +26,17 @@ TEST_F(Waking, FollowsAKill) {
   EXPECT_TRUE(arrives(1, 4s));
 }
 
+TEST_F(Waking, FollowsAKillAndAStopBesideAnOldSnapshot) {
+  world.states().old_snapshot = "a report";
+  owe("job/1");
+  owe("job/2");
+  world.run_for(20s);
+  EXPECT_EQ(command(node::control::Health{})->conditions.at(0).code, "old_snapshot");
+  ASSERT_TRUE(command(node::control::Stop{.name = "job/2"}).ok());
+  world.crash(holder("job/1"));
+  EXPECT_TRUE(arrives(2, 17s));
+}
+
 TEST_F(Waking, FollowsADrainWhichDoesNotWaitForDeliveries) {
   owe("job/1");
   const auto left = drain(holder("job/1"));

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import time
 import unittest
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import TypeVar
 
@@ -44,14 +44,20 @@ class Node:
     """Starts at once, and ends with the test."""
 
     def __init__(
-        self, test: StoreTest, name: str, *flags: str, program: str = "trouped", **variables: str
+        self,
+        test: StoreTest,
+        name: str,
+        *flags: str,
+        program: str = "trouped",
+        parent: Sequence[str] = (),
+        **variables: str,
     ) -> None:
         own = ["--name", name, "--workers", "1"]
         own += [] if "--listen" in flags else ["--listen", "tcp://127.0.0.1:0"]
         with tempfile.NamedTemporaryFile(dir=test.folder, suffix=".log", delete=False) as log:
             self._log = Path(log.name)
             self.process = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "KILL", str(PROGRAMS / program), *own, *flags],
+                ["setpriv", "--pdeathsig", "KILL", *parent, str(PROGRAMS / program), *own, *flags],
                 stderr=log,
                 env={**os.environ, "TMPDIR": str(test.folder), **variables},
             )

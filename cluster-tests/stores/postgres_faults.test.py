@@ -75,12 +75,12 @@ class Faults(StoreTest):
         nodes[0].add("a", 1)
         server.sql(
             "CREATE TABLE s AS TABLE troupe.troupe_state;"
-            "CREATE TABLE w AS TABLE troupe.troupe_writer"
+            "CREATE TABLE w AS TABLE troupe.troupe_request"
         )
         nodes[0].add("a", 10)
         server.sql(
             "BEGIN; DELETE FROM troupe.troupe_state; INSERT INTO troupe.troupe_state TABLE s;"
-            "DELETE FROM troupe.troupe_writer; INSERT INTO troupe.troupe_writer TABLE w; COMMIT"
+            "DELETE FROM troupe.troupe_request; INSERT INTO troupe.troupe_request TABLE w; COMMIT"
         )
         self.expect_fresh_start(nodes, {"a": 1})
         self.assertEqual(nodes[1].add("a", 1), 2)

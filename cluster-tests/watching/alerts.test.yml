@@ -8,6 +8,7 @@ tests:
       - { series: 'troupe_condition{code="store_slow"}', values: 0 1 1 0x80 }
       - { series: 'troupe_condition{code="workers_stuck"}', values: 0 1 0x80 }
       - { series: troupe_ready, values: 0x8 1x80 }
+      - { series: 'troupe_overloaded{cause="store"}', values: 1x8 0x80 }
       - { series: 'troupe_failures_total{kind="a"}', values: 0x8 3x80 }
       - { series: 'troupe_kind_dead_letters_total{kind="a",reason="stopped"}', values: 0x8 500x80 }
       - { series: 'troupe_asks_failed_total{kind="a",reason="expired"}', values: 0x8 500x80 }
@@ -24,6 +25,7 @@ tests:
       - { series: 'troupe_condition{code="store_damaged"}', values: 1x80 }
       - { series: 'troupe_condition{code="hanging"}', values: 1x80 }
       - { series: troupe_ready, values: 0x80 }
+      - { series: 'troupe_overloaded{cause="store"}', values: 1x80 }
       - { series: 'troupe_failures_total{kind="a"}', values: 0+2x80 }
       - { series: 'troupe_kind_dead_letters_total{kind="a",reason="stopped"}', values: 0+9x80 }
       - { series: 'troupe_asks_failed_total{kind="a",reason="expired"}', values: 0+9x80 }
@@ -37,6 +39,7 @@ tests:
           - { labels: '{alertname="TroupeStoreDamaged"}', value: 1 }
           - { labels: '{alertname="TroupeWorkersStuck"}', value: 1 }
           - { labels: '{alertname="TroupeNodeNotReady"}', value: 1 }
+          - { labels: '{alertname="TroupeOverloaded"}', value: 1 }
           - { labels: '{alertname="TroupeCrashLoop"}', value: 1 }
           - { labels: '{alertname="TroupeDeadLetters"}', value: 1 }
           - { labels: '{alertname="TroupeAsksFail"}', value: 1 }

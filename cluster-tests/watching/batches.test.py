@@ -61,16 +61,32 @@ class Batches(StoreTest):
         self.assertEqual(node.command(*SQUARES, numbers(1, 51), "--id", "a").returncode, 1)
         self.assertEqual(node.command("work", "wait", "b").returncode, 68)
         self.assertRegex(node.command("work", "ls").stdout, r"a +squares +Square +done +50/50")
+        self.assertIn("50/50", node.command("work", "ls", "--batch", "a").stdout)
+        self.assertNotIn("50/50", node.command("work", "ls", "--batch", "b").stdout)
+        for verb in ("show", "cancel", "retry"):
+            self.assertIn("--batch=a", node.command("work", verb, "a").stderr)
+
+    def test_waiting_says_what_holds_up_the_jobs(self) -> None:
+        node = Node(self, "n1").ready()
+        words = ["late", "Go", "{}", "--allow-unhosted", "--wait"]
+        waiting = self.start(node, "work", "submit", *words)
+        assert waiting.stderr
+        self.assertIn("has 1 job", waiting.stderr.readline())
+        self.assertIn("no node hosts this name", waiting.stderr.readline())
 
     def test_a_wrong_pool_or_message_submits_nothing(self) -> None:
         node = Shop(self, count=1).nodes[0]
+        Path("lines").write_text("{}\n{}\n")
         for words, code, text in [
-            (["printr", "Mail"], 68, r"did you mean 'printer'.*--allow-unhosted"),
-            (["printer", "Mial"], 68, r"did you mean 'Mail'"),
-            (["stock/1", "Reserve"], 65, r"not idempotent"),
+            (["printr", "Mail", "{}"], 68, r"did you mean 'printer'.*--allow-unhosted"),
+            (["printer", "Mial", "{}"], 68, r"(?s)takes Mail\n.*did you mean 'Mail'"),
+            (["printer", "Mail"], 64, r"needs a payload, or --each-line"),
+            (["printer", "Mail", "@lines"], 65, r"add --each-line"),
+            (["printer", "Mail", "--each-line", "lines"], 65, r"write @lines"),
+            (["stock/1", "Reserve", "{}"], 65, r"not idempotent"),
             (["later", "Go", "[1]", "--allow-unhosted"], 65, r"no JSON object"),
-            (["printer", "Mail", "--retention", "0s"], 64, r"from 1 s"),
-            (["printer", "Mail", "--id", ""], 64, r"empty"),
+            (["printer", "Mail", "{}", "--retention", "0s"], 64, r"from 1 s"),
+            (["printer", "Mail", "{}", "--id", ""], 64, r"empty"),
         ]:
             done = node.command("work", "submit", *words)
             self.assertEqual(done.returncode, code, done.stderr)

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <set>
 
 #include "cluster-tests/harness/world.hpp"
@@ -174,6 +175,15 @@ TEST_F(WatchingWork, PagesHaveEachRowOnce) {
   EXPECT_EQ(ids.size(), 78U);
   EXPECT_EQ(std::set(ids.begin(), ids.end()).size(), 78U);
   EXPECT_EQ(look(control::ListWork{.limit = 1, .with_totals = true}).total, 78);
+}
+
+TEST_F(WatchingWork, StartsNoThreadThatCouldRaceWithTheSimulatedClock) {
+  const auto threads = [] {
+    return std::distance(std::filesystem::directory_iterator{"/proc/self/task"}, {});
+  };
+  const auto before = threads();
+  EXPECT_EQ(list().total, 0);
+  EXPECT_EQ(threads(), before);
 }
 
 TEST_F(WatchingWork, WakesASenderOnlyToChangeItsReminder) {

@@ -138,7 +138,10 @@ class Chart(StoreTest):
             .replace("dns://shop-nodes:", f"dns://{seed}:")
             for word in container["args"]
         ]
-        return self.launch(PROGRAMS / "trouped", *words, env=variables), variables
+        node = self.launch(*container["command"], *words, env=variables | {"PATH": str(PROGRAMS)})
+        self.addCleanup(node.wait)
+        self.addCleanup(node.terminate)  # a kill would end only the witness
+        return node, variables
 
     def run_nodes(self, container):
         hosts = [f"127.75.{os.getpid() % 256}.{number}" for number in (1, 2, 3)]
@@ -181,6 +184,7 @@ class Chart(StoreTest):
         installed = helm("install", "shop", **values)
         self.assertEqual((installed.returncode, installed.stderr), (0, ""))
         values |= {"image": "shop:2", "drainSeconds": 60, "args": ["--workers=1"]}
+        values["program"] = "trouped"
         upgraded = helm("upgrade", "shop", **values, env=[{"name": "TROUPE_DEMO", "value": "1"}])
         self.assertEqual((upgraded.returncode, upgraded.stderr), (0, ""))
 

@@ -33,9 +33,10 @@ class Configuration(StoreTest):
         settings = re.sub(r"(0\.0\.0\.0|127\.0\.0\.1):", f"{HOST}:1", settings)
         file.write_text(settings.replace('"/', f'"{self.folder}/'))
         self.troupe("keys", "init")
-        node = subprocess.Popen([PROGRAMS / SERVICE["ExecStart"], *flags], env={variable: file})
+        line = [*SERVICE["ExecStart"].split(), *flags]
+        node = subprocess.Popen(line, env={variable: file, "PATH": str(PROGRAMS)})
         self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
+        self.addCleanup(node.terminate)
         return node
 
     def test_a_node_runs_with_the_example_and_stops_with_success(self):

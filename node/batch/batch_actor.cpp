@@ -18,14 +18,16 @@ namespace {
 
 constexpr std::size_t input_page_bytes = std::size_t{64} << 10U;
 /// The last page is written again with each save, so it is small.
-constexpr std::size_t result_page_bytes = std::size_t{4} << 10U;
+constexpr std::size_t result_page_bytes = 512;
 constexpr std::size_t pages_a_feed = 4;
-constexpr std::size_t pages_an_answer = 128;
+constexpr std::size_t pages_an_answer = 1'000;
 constexpr std::uint32_t results_an_answer = 10'000;
 constexpr std::size_t bytes_an_answer = std::size_t{2} << 20U;
 constexpr std::size_t readers_max = 10'000;
 constexpr base::Duration reader_wait = std::chrono::seconds{1};
 constexpr base::Duration feeding_check = std::chrono::seconds{1};
+/// A look visits the whole outbox.
+constexpr base::Duration obstacle_look_interval = std::chrono::milliseconds{200};
 constexpr std::size_t failure_text_bytes_max = 300;
 
 /// A job outside of the outbox.
@@ -92,7 +94,33 @@ control::BatchStatus BatchActor::status() const {
   control::BatchStatus present = status_;
   present.running =
       std::min<std::uint64_t>(outbox().running_jobs(), present.size - present.ended());
+  if (!obstacle_.empty() && !present.is_cancelled && present.ended() < present.size) {
+    present.failure = obstacle_;
+  }
   return present;
+}
+
+/// Only before a handler gives jobs: the outbox cannot visit them until they are committed.
+void BatchActor::look_for_obstacle() {
+  if (now() < next_look_) {
+    return;
+  }
+  next_look_ = now() + obstacle_look_interval;
+  obstacle_.clear();
+  std::uint32_t failures_max = 0;
+  outbox().visit([&](const actors::OutboxItem& item, std::string_view offer_failure) {
+    const actors::OutboxEntry& entry = item.entry;
+    if (!offer_failure.empty()) {
+      obstacle_ = fmt::format("jobs wait for '{}': {}", status_.to, offer_failure);
+    } else if (entry.failure_count() > failures_max && !entry.retry.reason.empty()) {
+      failures_max = entry.failure_count();
+      obstacle_ =
+          fmt::format("job {} is repeated after {} {}: {}", entry.terms.tag - 1, failures_max,
+                      failures_max == 1 ? "failure" : "failures", entry.retry.reason);
+    }
+    return offer_failure.empty();
+  });
+  obstacle_ = actors::cut_reason(obstacle_, failure_text_bytes_max);
 }
 
 // Requests.
@@ -133,6 +161,9 @@ control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {
   const Submission::Step step = submission_.follow(part, status_.is_closed);
   if (status_.id.empty()) {
     create(part);
+  } else {
+    check_same_options(part, terms_, key());
+    look_for_obstacle();
   }
   for (std::size_t at = step.known; at < part.messages.size(); ++at) {
     const std::uint64_t index = status_.size++;
@@ -151,6 +182,7 @@ control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {
 
 control::BatchStatus BatchActor::on(const control::ShowBatch& /*unused*/) {
   require({}, {});
+  look_for_obstacle();
   return status();
 }
 
@@ -166,6 +198,7 @@ control::BatchStatus BatchActor::on(const control::CancelBatch& m) {
 
 control::BatchStatus BatchActor::on(const control::RetryBatch& m) {
   require(m.to, m.message);
+  look_for_obstacle();
   failures_.flush(values());
   retried_failures_ = failures_.end;
   retried_results_ = results_.end;
@@ -281,11 +314,13 @@ void BatchActor::add_result(std::uint64_t index, base::ByteView message,
 void BatchActor::go_on() {
   feed();
   const std::uint64_t open = status_.size - status_.ended();
-  status_.expires.reset();
-  if (open == 0) {
+  if (open > 0) {
+    status_.expires.reset();
+  } else if (!status_.expires) {
     status_.expires = wall_now() + terms_.retention;
     remind(*status_.expires, LookAtBatch{});
-  } else if (open == paged_jobs()) {
+  }
+  if (open > 0 && open == paged_jobs()) {
     // Only an outbox with jobs has the cluster start this actor again after a death (G19).
     remind(feeding_check, LookAtBatch{});
   }
@@ -301,6 +336,7 @@ void BatchActor::on(const control::ReadBatch& m, actors::ReplyTo<control::BatchR
                                       results_.end, m.from),
                           base::Errc::invalid_argument};
   }
+  look_for_obstacle();
   if (!m.waits || m.from < results_.end || status_.is_over() || readers_.size() >= readers_max) {
     answer({m, std::move(reply)});
     return;

@@ -62,6 +62,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   [[nodiscard]] PagedLog::Take in_this_life(PagedLog::Take take) const;
   void require(const std::string& to, const std::string& message) const;
   [[nodiscard]] control::BatchStatus status() const;
+  void look_for_obstacle();
 
   void create(const control::SubmitBatch& part);
   [[nodiscard]] std::uint64_t paged_jobs() const;
@@ -91,6 +92,8 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   actors::WorkBook::Ticket paged_ticket_;
   std::uint64_t counted_jobs_ = 0;  ///< by that ticket
   const std::shared_ptr<void> life_ = std::make_shared<int>();
+  std::string obstacle_;  ///< why jobs wait or are repeated
+  base::TimePoint next_look_{};
   bool is_feeding_ = false;
   bool wakes_readers_ = false;
 };

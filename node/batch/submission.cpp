@@ -6,6 +6,7 @@
 #include <stdexcept>
 
 #include "actors/durable/outbox.hpp"
+#include "base/text/time_text.hpp"
 #include "base/wire/record.hpp"
 
 namespace troupe::node {
@@ -50,12 +51,43 @@ void check_message(base::ByteView body, std::uint64_t index) {
   }
 }
 
-/// FNV-1a. A map ends by itself, so the borders between messages count too.
-std::uint64_t hash_with(std::uint64_t hash, base::ByteView body) {
-  for (const std::byte each : body) {
-    hash = (hash ^ static_cast<std::uint64_t>(each)) * 0x100000001B3U;
+/// The finalizer of SplitMix64, so that sums of hashes do not cancel out.
+std::uint64_t hash_of_pair(std::uint64_t first, std::uint64_t second) {
+  std::uint64_t hash = (first + 1) * 0x9E3779B97F4A7C15U + second;
+  hash = (hash ^ (hash >> 30U)) * 0xBF58476D1CE4E5B9U;
+  hash = (hash ^ (hash >> 27U)) * 0x94D049BB133111EBU;
+  return hash ^ (hash >> 31U);
+}
+
+/// Reads the next value of a checked `body`. The order within a map does not count. The reader
+/// bounds the depth.
+std::uint64_t hash_of_value(base::WireReader& in, base::ByteView body) {
+  const base::WireReader::Kind kind = in.peek();
+  auto hash = static_cast<std::uint64_t>(kind);
+  std::uint32_t count = 0;
+  if (kind == base::WireReader::Kind::map && in.enter_map(count)) {
+    for (; count > 0; --count) {
+      const std::uint64_t key = hash_of_value(in, body);
+      hash += hash_of_pair(key, hash_of_value(in, body));
+    }
+    in.leave();
+  } else if (kind == base::WireReader::Kind::array && in.enter_array(count)) {
+    for (; count > 0; --count) {
+      hash = hash_of_pair(hash, hash_of_value(in, body));
+    }
+    in.leave();
+  } else if (const base::ByteView rest = body.last(in.remaining_bytes()); in.skip()) {
+    hash = 0xCBF29CE484222325U;  // FNV-1a
+    for (const std::byte each : rest.first(rest.size() - in.remaining_bytes())) {
+      hash = (hash ^ static_cast<std::uint64_t>(each)) * 0x100000001B3U;
+    }
   }
   return hash;
+}
+
+std::uint64_t hash_with(std::uint64_t hash, base::ByteView body) {
+  base::WireReader in{body};
+  return hash_of_pair(hash, hash_of_value(in, body));
 }
 
 }  // namespace
@@ -81,8 +113,11 @@ Submission::Step Submission::follow(const control::SubmitBatch& part, bool is_cl
     fits = fits && (step.after.size != size || step.after == *this);
   }
   if (!fits || (part.is_last && step.after.size < size)) {
-    refuse_part("a batch with this id has other messages: choose another id",
-                base::Errc::already_exists);
+    refuse_part(
+        "a batch with this id has other messages; their order counts, and so does a field that "
+        "is left out. Follow that batch by its id, as `troupe work wait ID` does, or choose "
+        "another id",
+        base::Errc::already_exists);
   }
   if (is_closed && step.after.size > size) {
     refuse_part(fmt::format("a batch with this id was closed or cancelled with {} messages: choose "
@@ -91,6 +126,32 @@ Submission::Step Submission::follow(const control::SubmitBatch& part, bool is_cl
                 base::Errc::already_exists);
   }
   return step;
+}
+
+void check_same_options(const control::SubmitBatch& part, const control::SubmitBatch& stored,
+                        const std::string& id) {
+  if (!part.after.empty()) {
+    return;
+  }
+  std::string differences;
+  const auto compare = [&](const char* option, const std::string& has, const std::string& wanted) {
+    if (has != wanted) {
+      differences +=
+          fmt::format("{}{} {}, not {}", differences.empty() ? "" : "; ", option, has, wanted);
+    }
+  };
+  compare("attempts", std::to_string(stored.attempts), std::to_string(part.attempts));
+  compare("backoff", base::exact_text(stored.backoff), base::exact_text(part.backoff));
+  compare("attempt timeout", base::exact_text(stored.timeout), base::exact_text(part.timeout));
+  compare("priority", std::to_string(stored.priority), std::to_string(part.priority));
+  compare("key", "'" + stored.key + "'", "'" + (part.key.empty() ? id : part.key) + "'");
+  compare("retention", base::exact_text(stored.retention), base::exact_text(part.retention));
+  if (!differences.empty()) {
+    refuse_part(fmt::format("a batch with this id has other options ({}), which cannot change. "
+                            "Repeat its options, retry its failed jobs, or choose another id",
+                            differences),
+                base::Errc::already_exists);
+  }
 }
 
 actors::DeliveryOptions options_of(const control::SubmitBatch& part) {

@@ -32,6 +32,9 @@ struct Submission::Step {
 
 /// Throws Refusal if the receiver, the type or an option of a batch's first part is not valid.
 void check_first_part(const control::SubmitBatch& part);
+/// Throws Refusal if a submission begins anew with other options than the batch `id` has stored.
+void check_same_options(const control::SubmitBatch& part, const control::SubmitBatch& stored,
+                        const std::string& id);
 [[nodiscard]] actors::DeliveryOptions options_of(const control::SubmitBatch& part);
 
 }  // namespace troupe::node

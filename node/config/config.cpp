@@ -12,6 +12,7 @@
 #include "base/text/time_text.hpp"
 #include "node/config/config_sources.hpp"
 #include "node/config/shared_flags.hpp"
+#include "registry/member.hpp"
 #include "transport/address.hpp"
 
 namespace troupe::node {
@@ -157,6 +158,8 @@ base::Result<void> Config::complete() {
       check("listen", listen, detail::why_not_listen(listen)),
       check("advertise", advertise, advertise.empty() ? "" : detail::why_not_advertise(advertise)),
       check("lease", base::exact_text(lease), detail::why_not_lease(lease)),
+      check("weight", std::to_string(weight),
+            weight >= 1 && weight <= registry::weight_max ? "" : "a weight is from 1 to 100"),
       check("http", http, http.empty() ? "" : detail::why_not_http(http))};
   for (const auto& seed_address : seeds) {
     checks.push_back(check("seeds", seed_address, detail::why_not_seed(seed_address)));

@@ -68,6 +68,13 @@ struct Config {
   /// How long named actors go on without an answer of the store, and so how long the names of a lost
   /// machine wait. From 1 s to 1 min. The cluster uses the longest that a living node was given.
   base::Duration lease = std::chrono::seconds{3};
+  /// The bytes that the process may use. Near them the longest idle actors sleep. 0: 80 % of what its
+  /// cgroup or its rlimits allow. The highest number: no bound.
+  std::uint64_t memory = 0;
+  /// From 1 to 100. A node gets slots in proportion to its weight.
+  std::uint32_t weight = 1;
+  /// Whether this node gives busy slots away while it is overloaded, and takes those of others.
+  bool rebalance_by_load = true;
 
   /// The program that reads its command line: `trouped`, or one with its own flags.
   enum class Program { trouped, users };

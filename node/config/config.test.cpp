@@ -140,6 +140,16 @@ TEST(Config, ChecksTheLeaseOfAProgramToo) {
   EXPECT_EQ(config.complete().error().code, base::Errc::invalid_argument);
 }
 
+TEST(Config, TakesMemoryAsPeopleWriteIt) {
+  for (const char* size : {"1536M", "1.5G", "1.5 GiB", "1536mb", "1536Mi", "1610612736"}) {
+    EXPECT_EQ(good({"--memory", size}).memory, std::uint64_t{1536} << 20U) << size;
+  }
+  EXPECT_EQ(good({"--memory", "auto"}).memory, 0U);
+  EXPECT_EQ(good({}, {{"TROUPE_MEMORY", "off"}}).memory, ~std::uint64_t{0});
+  EXPECT_EQ(good({"--weight", "3"}).weight, 3U);
+  EXPECT_FALSE(good({"--rebalance", "slots"}).rebalance_by_load);
+}
+
 TEST(Config, TakesEverythingFromTheEnvironment) {
   const Config config = good({}, {{"TROUPE_NAME", "n1"},
                                   {"TROUPE_LISTEN", "tcp://0.0.0.0:7401"},
@@ -275,6 +285,11 @@ TEST(Config, RefusesBadFlagsAsUsage) {
            Case{{"--lease", "999ms"}, "from 1s to 1m"},
            Case{{"--lease", "61s"}, "from 1s to 1m"},
            Case{{"--lease", "long"}, "such as 1500ms"},
+           Case{{"--memory", "512"}, "at least 32M"},
+           Case{{"--memory", "80%"}, "such as 512M"},
+           Case{{"--memory", "nan"}, "such as 512M"},
+           Case{{"--weight", "0"}, "from 1 to 100"},
+           Case{{"--rebalance", "never"}, "load or slots"},
            Case{{"--drain-timeout", "soon"}, "such as 500ms"},
            Case{{"--drain-timeout", "61m"}, "up to an hour"},
            Case{{"--seed", "18446744073709551616"}, "64 bits"},

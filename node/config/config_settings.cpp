@@ -1,11 +1,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <charconv>
 #include <limits>
 
 #include "base/text/time_text.hpp"
 #include "node/config/config_sources.hpp"
+#include "registry/member.hpp"
 #include "registry/options.hpp"
 #include "transport/address.hpp"
 
@@ -15,6 +17,7 @@ namespace {
 
 constexpr std::uint32_t workers_max = 1024;
 constexpr base::Duration drain_timeout_max = std::chrono::hours{1};
+constexpr std::uint64_t memory_min = std::uint64_t{32} << 20U;
 constexpr std::size_t label_bytes_max = 255;
 
 using std::string_view_literals::operator""sv;
@@ -66,6 +69,7 @@ constexpr Word<base::LogLevel> log_levels[] = {{"debug", base::LogLevel::debug},
                                                {"off", base::LogLevel::off}};
 constexpr Word<base::LogFormat> log_formats[] = {{"text", base::LogFormat::text},
                                                  {"json", base::LogFormat::json}};
+constexpr Word<bool> rebalancings[] = {{"load", true}, {"slots", false}};
 constexpr Word<bool> booleans[] = {{"true", true},   {"1", true},  {"yes", true},
                                    {"false", false}, {"0", false}, {"no", false}};
 
@@ -109,6 +113,32 @@ Taken take_lease(base::Duration& to, const std::string& value) {
   return {};
 }
 
+/// "512M", "1.5 GiB", "2gb", or bytes. The units are powers of 1024, as for Docker and systemd.
+Taken take_memory(std::uint64_t& to, const std::string& value) {
+  constexpr Word<std::uint64_t> words[] = {{"auto", 0}, {"0", 0}, {"off", ~std::uint64_t{0}}};
+  if (!take_word(words, to, value)) {
+    return {};
+  }
+  double number = 0;
+  const auto read = std::from_chars(value.data(), value.data() + value.size(), number);
+  std::string unit{read.ptr, value.data() + value.size()};
+  std::erase(unit, ' ');
+  std::ranges::transform(unit, unit.begin(), [](unsigned char c) { return std::tolower(c); });
+  const std::size_t power = unit.empty() ? std::string::npos : "kmgt"sv.find(unit.front());
+  if (power != std::string::npos) {
+    number *= static_cast<double>(std::uint64_t{1} << (10 * (power + 1)));
+    unit.erase(0, unit.starts_with(std::string{unit.front()} + "i") ? 2 : 1);
+  }
+  if (read.ec != std::errc{} || !(unit.empty() || unit == "b") || !(number < 1e18)) {
+    return Refused{};
+  }
+  if (number < static_cast<double>(memory_min)) {
+    return Refused{"a node needs at least 32M; a number without a unit counts bytes"};
+  }
+  to = static_cast<std::uint64_t>(number);
+  return {};
+}
+
 Taken take(std::string_view key, const std::string& value, Config& config) {
   if (key == "name") return take_checked(why_not_name(value), config.name, value);
   if (key == "cluster") return take_checked(why_not_name(value), config.cluster, value);
@@ -130,6 +160,12 @@ Taken take(std::string_view key, const std::string& value, Config& config) {
   if (key == "otlp") return take_checked(why_not_collector(value), config.otlp, value);
   if (key == "trace-ratio") return take_ratio(config.trace_ratio, value);
   if (key == "lease") return take_lease(config.lease, value);
+  if (key == "memory") return take_memory(config.memory, value);
+  if (key == "rebalance") return take_word(rebalancings, config.rebalance_by_load, value);
+  if (key == "weight") {
+    const Taken taken = take_number(config.weight, value, registry::weight_max);
+    return config.weight == 0 ? Refused{} : taken;
+  }
   if (key == "seed") {
     return take_number(config.seed, value, std::numeric_limits<std::uint64_t>::max());
   }
@@ -237,6 +273,14 @@ const std::vector<Setting>& settings() {
       {"lease", Kind::text, "TIME", "a time from 1s to 1m, such as 1500ms or 10s", "10s",
        "how long a node may be out of reach and keep its names; the cluster uses the longest "
        "lease of its nodes [3s]"},
+      {"memory", Kind::text, "SIZE", "a size such as 512M or 2G, or auto, or off", "2G",
+       "near this memory the longest idle actors sleep; off for no bound [80 % of the limit of "
+       "the cgroup or the rlimit]"},
+      {"weight", Kind::number, "N", "a whole number from 1 to 100", "2",
+       "this node gets slots in proportion to its weight [1]"},
+      {"rebalance", Kind::text, "BY", "load or slots", "slots",
+       "load: an overloaded node also gives busy slots away; slots: only their number counts "
+       "[load]"},
       {"seed", Kind::number, "N", "a whole number of at most 64 bits (0: a new one each start)",
        "42", "seed of all random numbers, 0 for a new one each start [0]"},
   };

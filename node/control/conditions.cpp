@@ -14,9 +14,9 @@ namespace troupe::node {
 namespace {
 
 /// In the order of Conditions::Code.
-constexpr std::array<std::string_view, 10> condition_codes{
-    "hanging",       "leaving",       "joining",    "paused", "store_failing",
-    "workers_stuck", "store_damaged", "store_slow", "pinned", "jobs_stuck"};
+constexpr std::array<std::string_view, 12> condition_codes{
+    "hanging",       "leaving",    "joining", "paused",     "store_failing", "workers_stuck",
+    "store_damaged", "store_slow", "pinned",  "jobs_stuck", "overloaded",    "old_snapshot"};
 
 std::string_view code_text(Conditions::Code code) {
   return condition_codes.at(static_cast<std::size_t>(code));
@@ -33,6 +33,8 @@ base::LogLevel level_of(Conditions::Code code) {
     case Conditions::Code::workers_stuck:
     case Conditions::Code::store_slow:
     case Conditions::Code::jobs_stuck:
+    case Conditions::Code::overloaded:
+    case Conditions::Code::old_snapshot:
     case Conditions::Code::pinned: return base::LogLevel::warn;
     default: return base::LogLevel::error;
   }
@@ -55,6 +57,8 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
   add_workers(symptoms);
   add_left_threads(symptoms.left_threads);
   add(Code::pinned, {now, symptoms.pins});
+  // It stays ready: a balancer would only send the same requests by way of another node.
+  add(Code::overloaded, {now, symptoms.overload});
   for (auto& [code, condition] : present_) {
     if (const Condition* known = before.find(code)) {
       condition.since = std::min(condition.since, known->since);
@@ -87,6 +91,11 @@ void Conditions::add_store(const base::StateStore::Health& store) {
                                              store.slow_commit / std::chrono::milliseconds{1})});
   }
   add(Code::store_damaged, {now_, store.damage});
+  if (!store.old_snapshot.empty()) {
+    add(Code::old_snapshot,
+        {now_, store.old_snapshot + " keeps a transaction open, so the database grows, and busy "
+                                    "actors get slower; end it, unless it is a backup"});
+  }
 }
 
 void Conditions::add_left_threads(std::size_t count) {

@@ -27,6 +27,7 @@ struct Symptoms {
   /// The cluster thread sets it each second. time_never: that thread is not meant to run.
   base::TimePoint heartbeat = base::time_never;
   std::size_t left_threads = 0;  ///< see RunBook::leave_thread()
+  std::string overload{};        ///< see Overload::text()
 };
 
 /// What keeps a node from doing all its work, at one moment. Commands, probes, metrics and the log
@@ -44,6 +45,8 @@ class Conditions {
     store_slow,
     pinned,
     jobs_stuck,
+    overloaded,
+    old_snapshot,
   };
   struct Condition {
     base::TimePoint since{};

@@ -25,6 +25,7 @@ TEST(Conditions, FollowFromTheSymptoms) {
       {{.store = {.oldest_since = judged_at - 30min}}, "live store_failing"},
       {{.store = {.problem = "full", .failing_since = judged_at}}, "live ready store_failing"},
       {{.store = {.problem = "full", .failing_since = judged_at - 1s}}, "live store_failing"},
+      {{.store = {.old_snapshot = "a report"}}, "live ready old_snapshot"},
       {{.store = {.damaged = 1, .damage = "wrong checksum"}}, "live ready store_damaged"},
       {{.busy = {stuck_for(5min)}, .workers = 2}, "live ready workers_stuck"},
       {{.busy = {stuck_for(5min), stuck_for(10s)}, .workers = 2}, "live workers_stuck"},

@@ -163,7 +163,11 @@ std::vector<std::string> ControlActor::node_names() const {
 
 std::string ControlActor::other_holder(const std::string& name) const {
   const NameStatus status = core_->hosting().status(name);
-  return status.state == NameStatus::State::elsewhere ? status.row.node : std::string{};
+  // The holder may be an earlier life of this node. A request that is passed on by that name would
+  // come back here without end.
+  const bool is_other =
+      status.state == NameStatus::State::elsewhere && status.row.node != system().node().name;
+  return is_other ? status.row.node : std::string{};
 }
 
 Task<control::StatusReply> ControlActor::on(control::Status) {
@@ -395,6 +399,12 @@ Task<control::LedgerReply> ControlActor::on(control::Ledger message) {
                                   : control::LedgerRow{.node = members[i].id.name});
   }
   co_return reply;
+}
+
+bool ControlActor::on(const control::ReportDeath& message) {
+  check_joined();
+  core_->take_report(message);
+  return true;
 }
 
 control::HealthReply ControlActor::on(const control::Health&) {

@@ -17,6 +17,7 @@
 #include "node/names/names_access.hpp"
 #include "node/stream_protocol.hpp"
 #include "node/watch/watch_actor.hpp"
+#include "node/witness_protocol.hpp"
 #include "node/work/work_actor.hpp"
 
 namespace troupe::node {
@@ -38,7 +39,7 @@ class ControlActor final : public actors::Actor {
                        control::WorkLoad, control::RunningJobs, control::ListWork,
                        control::ShowWork, control::RetryWork, control::CancelWork, ScanWork,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
-                       CountJobs, control::ListBatches,
+                       CountJobs, control::ListBatches, control::ReportDeath,
                        AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames>;
   /// It answers other requests while it waits for other nodes.
   static constexpr bool reentrant = true;
@@ -58,6 +59,7 @@ class ControlActor final : public actors::Actor {
   void on(const control::Cordon& message, actors::ReplyTo<control::CordonReply> reply);
   actors::Task<control::RebalanceReply> on(control::Rebalance message);
   actors::Task<control::LedgerReply> on(control::Ledger message);
+  bool on(const control::ReportDeath& message);
   control::HealthReply on(const control::Health&);
   actors::Task<control::WhyReply> on(control::Why message);
   void on(const control::States& message, actors::ReplyTo<control::StatesReply> reply);

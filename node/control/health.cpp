@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <string>
 #include <utility>
 
@@ -37,12 +38,40 @@ std::string NodeCore::pause() const {
          " s, because the store of names does not answer" + (problem.empty() ? "" : ": " + problem);
 }
 
+OwnLoad NodeCore::own_load() const {
+  const WorkerLoad& load = watch_->worker_load();
+  return {workers_.count, load.recent(), load.overloaded_seconds()};
+}
+
+CapacityFigures NodeCore::note_capacity() {
+  const actors::LoadShedder& shedder = system_.core().shedder();
+  const OwnLoad own = own_load();
+  Overload::Signs signs{.shed_kind = std::string{actors::kind_name(shedder.last_kind())},
+                        .load = own.load,
+                        .overloaded_seconds = own.overloaded_seconds,
+                        .memory_refusal = hosting_.memory_refusal()};
+  CapacityFigures figures{.load = own.load,
+                          .memory_bound = hosting_.evictor().bound(),
+                          .memory_used = hosting_.evictor().used(),
+                          .evictions = hosting_.evictor().evictions(),
+                          .moves_by_load = hosting_.moves_by_load()};
+  for (std::size_t cause = 0; cause < signs.shed.size(); ++cause) {
+    signs.shed.at(cause) = shedder.shed(static_cast<actors::LoadShedder::Cause>(cause));
+    figures.shed[Overload::cause_names.at(cause)] = signs.shed.at(cause);
+  }
+  overload_.note(signs, clock_.now());
+  figures.overloads = overload_.by_cause();
+  return figures;
+}
+
 void NodeCore::note_conditions() {
+  CapacityFigures capacity = note_capacity();
   Symptoms symptoms{.pause = pause(),
                     .paused_since = std::max(cluster_->acts_until(), started_at_),
                     .pins = hosting_.pins(),
                     .heartbeat = ending_ ? base::time_never : clock_.now(),
-                    .left_threads = system_.core().runs().left_threads()};
+                    .left_threads = system_.core().runs().left_threads(),
+                    .overload = overload_.text()};
   if (watchdog_ != nullptr) {
     symptoms.busy = watchdog_->busy();
     symptoms.workers = watchdog_->workers();
@@ -58,6 +87,7 @@ void NodeCore::note_conditions() {
                            ", and joins again when it has; check the network between the two";
     }
     symptoms_ = std::move(symptoms);
+    capacity_ = std::move(capacity);
   }
   const Conditions now = conditions();
   Conditions before;
@@ -127,6 +157,7 @@ MetricsSnapshot NodeCore::metrics_snapshot() const {
   snapshot.process = process_usage();
   base::MutexLock lock{mutex_};
   snapshot.names_held = names_held_;
+  snapshot.capacity = capacity_;
   for (const registry::Member& member : members_) {
     ++snapshot.members[std::string{registry::to_string(member.state)}];
   }
@@ -152,6 +183,12 @@ control::MemberRow NodeCore::own_row() const {
   row.mailbox_messages = static_cast<std::int64_t>(system_.quick_ledger().in_flight);
   row.uptime_ms =
       std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - started_at_).count();
+  row.workers = workers_.count;
+  row.weight = config_.weight;
+  row.takes_load = config_.rebalance_by_load && present.obstacle().empty() &&
+                   present.find(Conditions::Code::overloaded) == nullptr;
+  const base::MutexLock lock{mutex_};
+  row.load_percent = std::llround(100 * capacity_.load);
   return row;
 }
 

@@ -90,7 +90,11 @@ void detail::conclude(control::WhyReply& reply) {
                    (end.text.empty() ? ")" : "): " + end.text));
   } else if (reply.where.state == "asleep") {
     const bool has_failed = reply.last_end && reply.last_end->reason == "crashed";
-    is("asleep", "no actor runs; the next message to the name starts one" +
+    const bool lacks_memory = std::ranges::any_of(reply.conditions, [](const auto& each) {
+      return each.code == "overloaded" && each.text.find("by memory") != std::string::npos;
+    });
+    is("asleep", (lacks_memory ? "no actor runs, and none starts while its node lacks memory"
+                               : "no actor runs; the next message to the name starts one") +
                      (has_failed ? ". An earlier one failed: " + reply.last_end->text : ""));
   } else if (reply.where.actor == 0) {
     is("starting", node.empty() ? "the name has no holder yet" : "it is being started on " + node);

@@ -180,7 +180,10 @@ Checked<std::deque<base::Bytes>> encode_batch(const control::KindRow& pool,
   control::SubmitBatch part = batch.terms;
   const auto row = find_message(pool, part.message);
   if (!row.ok()) {
-    return row.error();
+    // The answer lists only the messages that would do, if there are any.
+    control::KindRow jobs = pool;
+    std::erase_if(jobs.messages, [&](const auto& one) { return !may_be_job(pool, one); });
+    return jobs.messages.empty() ? row.error() : find_message(jobs, part.message).error();
   }
   if (*row != nullptr && !may_be_job(pool, **row)) {
     return bad_batch(part.message +

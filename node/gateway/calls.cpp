@@ -116,6 +116,7 @@ void Calls::send(std::uint64_t number) {
   message->by_name = true;
   message->wants_receipt = call.wants_receipt;
   message->deadline = call.deadline;
+  message->note_arrival(call.deadline - system_.clock().coarse_now());
   message->set_reply({&requests, request});
   if (const auto trace = base::parse_traceparent(call.traceparent)) {
     actors::add_trace(message, *trace, system_.clock());

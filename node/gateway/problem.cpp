@@ -58,7 +58,9 @@ Problem problem_of(const actors::AskError& error, bool is_control) {
   }
   const std::string_view code = error.is_exception() ? "internal" : base::to_string(error.outcome);
   if (error.kind == How::not_run) {
-    return {status_of_not_run(error.outcome), code, error.reason};
+    const bool is_shed =
+        error.outcome == base::Outcome::expired && error.code == base::Errc::limit_exceeded;
+    return {is_shed ? 429 : status_of_not_run(error.outcome), code, error.reason};
   }
   return {error.is_exception() ? 500 : 504, code, error.reason, "may_have_run"};
 }

@@ -45,6 +45,11 @@ base::Result<actors::AnyRef> Activator::activate(const Order& order) {
   return system_.spawn_any(*actor->type, std::move(actor->factory), std::move(options), nullptr);
 }
 
+bool Activator::is_stored(const std::string& kind) const {
+  const auto found = kinds_.find(kind);
+  return found != nullptr && found->type->state != nullptr;
+}
+
 base::Result<OwnActor> Activator::actor_of_kind(const Order& order) const {
   const auto kind = kinds_.find(order.kind);
   if (kind == nullptr) {

@@ -58,6 +58,9 @@ class Activator {
   /// Fails if this node lacks the kind, the arguments do not fit, or the store cannot be opened.
   [[nodiscard]] base::Result<actors::AnyRef> activate(const Order& order);
 
+  /// Whether the actors of this kind have TROUPE_STATE.
+  [[nodiscard]] bool is_stored(const std::string& kind) const;
+
  private:
   [[nodiscard]] base::Result<OwnActor> actor_of_kind(const Order& order) const;
   [[nodiscard]] actors::ExitHook exit_hook(const Order& order, actors::ExitHook users);

@@ -21,6 +21,7 @@ constexpr base::Duration release_wait_max = std::chrono::seconds{5};
 constexpr base::Duration failed_starts_kept = std::chrono::minutes{1};
 /// A state that is due later costs no memory meanwhile: Waker finds it in the store.
 constexpr base::Duration due_soon = std::chrono::minutes{1};
+constexpr base::Duration forget_interval = std::chrono::milliseconds{100};
 constexpr std::size_t resumed_bytes_max = registry::store_bytes_max / 2;
 
 void note_stop_by_name(actors::ActorSystem& system, base::ActorId actor) {
@@ -112,7 +113,8 @@ void Catalog::on_settled(const registry::Record& record) {
   }
 }
 
-void Catalog::begin_move(const std::string& slot) {
+void Catalog::begin_move(const std::string& slot, base::NodeId relief) {
+  slots_.at(slot).relief = std::move(relief);
   shut(slots_.at(slot), Slot::State::moving);
   for (const auto& [name, actor] : actors_in(slot)) {
     if (names_.check_start(name) != base::Outcome::accepted) {
@@ -212,7 +214,7 @@ void Catalog::finish_if_empty(const std::string& slot) {
     (bytes <= resumed_bytes_max ? resumed : not_resumed_).push_back(name);
   }
   if (closed.state == Slot::State::moving) {
-    claims_.give_away(slot, closed.epoch, std::move(resumed));
+    claims_.give_away(slot, closed.epoch, std::move(resumed), closed.relief);
   } else {
     claims_.report_stopped(slot, closed.epoch, std::move(resumed));
   }
@@ -240,6 +242,25 @@ void Catalog::activate(const std::string& name) {
   activate_in(claims_.place_of(name).slot, name, nullptr, true);
 }
 
+void Catalog::activate_if_started(const std::string& name) {
+  const std::string slot = claims_.place_of(name).slot;
+  if (const Slot* held = find_slot(slot); held != nullptr && held->kept.contains(name)) {
+    activate_in(slot, name);
+  }
+}
+
+/// A name that goes on after a move passes, because nothing else remembers it.
+bool Catalog::passes_gate(const std::string& slot, const std::string& name, bool is_on_demand) {
+  const Slot& held = slots_.at(slot);
+  if (gate_ == nullptr || held.is_single || held.kind.starts_with("system/")) {
+    return true;
+  }
+  const End::Origin origin = origin_of(held, name);
+  const bool is_started = origin == End::Origin::start;
+  return !(is_started || (origin == End::Origin::message && is_on_demand)) ||
+         gate_->admit(name, {is_started, activator_.is_stored(held.kind)});
+}
+
 void Catalog::activate_in(const std::string& slot, const std::string& name, const OwnActor* own,
                           bool is_on_demand) {
   const std::uint64_t epoch = epoch_of(slot);
@@ -250,7 +271,9 @@ void Catalog::activate_in(const std::string& slot, const std::string& name, cons
   }
   switch (supervision_.permit(name, epoch)) {
     case Supervision::Permit::now:
-      begin(slot, name, {.own = own, .is_on_demand = is_on_demand});
+      if (passes_gate(slot, name, is_on_demand)) {
+        begin(slot, name, {.own = own, .is_on_demand = is_on_demand});
+      }
       break;
     case Supervision::Permit::later: break;
     case Supervision::Permit::never: release_if_unused(name); break;
@@ -306,6 +329,9 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
     return;
   }
   set(slot, name, {.actor = actor->id()});
+  if (gate_ != nullptr && order.may_sleep && activator_.is_stored(held.kind)) {
+    gate_->on_awake(actor->id());
+  }
   if (start.prepare) {
     start.prepare(actor->id());
   }
@@ -578,9 +604,25 @@ void Catalog::remove(const std::string& name) {
   }
 }
 
+/// One timer serves all, because actors may fall asleep by the million.
 void Catalog::forget_later(base::ActorId actor) {
-  if (actor) {
-    run_after(system_, Router::moved_kept, [this, actor] { router_.forget_moved(actor); });
+  if (!actor) {
+    return;
+  }
+  ended_.emplace_back(system_.clock().now() + Router::moved_kept, actor);
+  if (ended_.size() == 1) {
+    run_after(system_, Router::moved_kept, [this] { forget_old_actors(); });
+  }
+}
+
+void Catalog::forget_old_actors() {
+  const base::TimePoint now = system_.clock().now();
+  for (; !ended_.empty() && ended_.front().first <= now; ended_.pop_front()) {
+    router_.forget_moved(ended_.front().second);
+  }
+  if (!ended_.empty()) {
+    run_after(system_, std::max(ended_.front().first - now, forget_interval),
+              [this] { forget_old_actors(); });
   }
 }
 

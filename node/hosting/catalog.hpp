@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <set>
@@ -60,10 +61,25 @@ class Catalog {
     std::set<std::string> continued{};  ///< they ran on the last holder, and not yet here
     std::set<std::string> stopped{};    ///< by name, during a drain: they are not resumed
     std::string why_closed{};
+    base::NodeId relief{};     ///< while it moves for its load: the node that gets it
     std::uint32_t actors = 0;  ///< how many of `names` have one
     // With one name.
     const actors::ActorType* own_type = nullptr;  ///< of an OwnActor
     base::ActorId last_actor{};                   ///< other nodes still send to it
+  };
+
+  /// Decides when an actor of a pattern starts that a message, a due time or start() wants.
+  class Gate {
+   public:
+    struct Wanted {
+      bool is_started = false;
+      bool is_stored = false;
+    };
+    virtual ~Gate() = default;
+    /// If it returns false, it calls activate() or activate_if_started() later, or frees the name.
+    [[nodiscard]] virtual bool admit(const std::string& name, Wanted wanted) = 0;
+    /// An actor has started that may sleep.
+    virtual void on_awake(base::ActorId actor) = 0;
   };
 
   /// `on_closed` is called after the end of each slot.
@@ -77,6 +93,9 @@ class Catalog {
         supervision_(supervision),
         on_closed_(std::move(on_closed)) {}
 
+  /// Without a gate, all actors start at once.
+  void set_gate(Gate& gate) { gate_ = &gate; }
+
   // The life of a slot.
   /// This node holds the slot from now on. Nothing starts in it before open().
   void receive(const registry::Record& record);
@@ -84,7 +103,8 @@ class Catalog {
   /// The record of a slot is bound or free, on any node.
   void on_settled(const registry::Record& record);
   /// Gives the slot away when its actors have ended, each as soon as it loses nothing by that.
-  void begin_move(const std::string& slot);
+  /// For `relief`, see registry::Cluster::give_away().
+  void begin_move(const std::string& slot, base::NodeId relief = {});
   void call_off_move(const std::string& slot);
   /// Ends the actors, and then the slot. During a drain, Drainer ends the actors.
   void close(const registry::StopHere& order);
@@ -102,7 +122,9 @@ class Catalog {
   // The life of an activation.
   /// Starts the actor, if this node holds its slot and nothing forbids it.
   void activate(const std::string& name);
-  /// The same in a slot that drains. `prepare` runs before any message can reach the actor.
+  void activate_if_started(const std::string& name);
+  /// The same as activate(), in a slot that drains. `prepare` runs before any message can reach the
+  /// actor.
   void activate_in_drain(const std::string& name,
                          const std::function<void(base::ActorId)>& prepare);
   /// For stop(name). Returns false if the name has no activation.
@@ -145,6 +167,8 @@ class Catalog {
 
   void activate_in(const std::string& slot, const std::string& name, const OwnActor* own = nullptr,
                    bool is_on_demand = false);
+  [[nodiscard]] bool passes_gate(const std::string& slot, const std::string& name,
+                                 bool is_on_demand);
   void begin(const std::string& slot, const std::string& name, const Start& start);
   void on_spawn_failed(const std::string& slot, const std::string& name, const base::Error& error);
   void on_exit(const std::string& name, const actors::ExitReport& exit,
@@ -164,6 +188,7 @@ class Catalog {
   void finish_if_empty(const std::string& slot);
   Slot take(const std::string& slot);
   void forget_later(base::ActorId actor);
+  void forget_old_actors();
   void proceed(const std::string& name, base::ActorId only = {});
   [[nodiscard]] End::Origin origin_of(const Slot& slot, const std::string& name) const;
   [[nodiscard]] std::uint32_t count_failed_starts(const std::string& name, bool has_failed);
@@ -175,6 +200,7 @@ class Catalog {
   Activator& activator_;
   Supervision& supervision_;
   const std::function<void()> on_closed_;
+  Gate* gate_ = nullptr;
   const Activator::OnExit on_exit_ = std::bind_front(&Catalog::on_exit, this);
   std::function<bool(const std::string&)> stays_open_;  ///< empty unless the node drains
   std::map<std::string, Slot> slots_;
@@ -183,6 +209,7 @@ class Catalog {
   std::map<std::string, LockedWork> wanted_locks_;  ///< for actors that are stopping
   /// Ended actors whose names are not free yet, with the functions that tell their watchers.
   std::multimap<std::string, std::pair<base::ActorId, std::function<void()>>> releasing_;
+  std::deque<std::pair<base::TimePoint, base::ActorId>> ended_;  ///< see Router::moved_kept
   std::vector<std::string> not_resumed_;
   std::size_t singles_ = 0;
   std::uint64_t last_timer_ = 0;

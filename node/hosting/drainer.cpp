@@ -4,7 +4,10 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/cell_parts.hpp"
+#include "actors/durable/outbox.hpp"
 #include "base/log.hpp"
+#include "node/batch_protocol.hpp"
 #include "node/hosting/run_after.hpp"
 
 namespace troupe::node {
@@ -18,6 +21,8 @@ constexpr base::Duration first_window = std::chrono::milliseconds{500};
 constexpr base::Duration window_length = std::chrono::milliseconds{100};
 /// Kinds that work on begin no handler in the last quarter of the time, at most for so long.
 constexpr base::Duration last_handlers_time = std::chrono::seconds{5};
+/// Nodes that are stopped together know of each other after this time.
+constexpr base::Duration joint_stop_time = std::chrono::milliseconds{250};
 
 /// Stands in the ledger for the message of a handler that was cut off.
 struct OpenHandler {
@@ -26,6 +31,44 @@ struct OpenHandler {
 
 bool is_open(const actors::ActorCell::OpenHandlers& open) {
   return open.coroutines > 0 || open.replies > 0 || open.has_more;
+}
+
+/// The nodes that run jobs of this actor. A worker that is a client outlives the nodes.
+std::set<base::NodeId> nodes_with_jobs_of(actors::ActorCell& cell) {
+  std::set<base::NodeId> nodes;
+  const auto& stored = cell.parts().stored;
+  const actors::WorkTables* const tables = stored ? stored->keeper().used_tables() : nullptr;
+  const auto* const outbox = tables != nullptr ? tables->find<actors::Outbox>() : nullptr;
+  std::size_t left = outbox != nullptr ? outbox->running_jobs() : 0;
+  if (left > 0) {
+    outbox->visit([&](const actors::OutboxItem& item, std::string_view /*unused*/) {
+      if (actors::work_state_of(item.entry) != actors::WorkState::running) {
+        return true;
+      }
+      if (const actors::ActorAddress runner = item.entry.runner.address(); runner.name.empty()) {
+        nodes.insert(runner.node);
+      }
+      return --left > 0;
+    });
+  }
+  return nodes;
+}
+
+/// The stored kinds whose slots may still come to this node, from others that leave.
+std::set<std::string> stored_kinds_of_leavers(const Kinds& kinds,
+                                              const std::vector<registry::Member>& members) {
+  auto hosted = kinds.all();
+  hosted.push_back(kinds.find(control::batch_pattern));
+  std::set<std::string> names;
+  for (const registry::Member& member : members) {
+    for (const auto& kind : hosted) {
+      if (kind != nullptr && kind->type->state != nullptr && member.leaving &&
+          registry::is_live(member) && registry::does_host(member, kind->name)) {
+        names.insert(kind->name);
+      }
+    }
+  }
+  return names;
 }
 
 }  // namespace
@@ -75,6 +118,9 @@ void Drainer::start(base::Duration time, std::function<void()> leave) {
   pacer_.choose([this](const std::string& kind) { return stays_open(kind); });
   pacer_.start(base::later(began_at_, time / 2), [this] {
     shut_slots();
+    // The others take this node for one that stays, and hand it senders whose jobs still run. So
+    // the slots that arrive from now on work until it leaves.
+    working_on_.merge(stored_kinds_of_leavers(kinds_, claims_.cluster().members()));
     run_round();
   });
 }
@@ -119,6 +165,24 @@ bool Drainer::stays_open(const std::string& kind) const {
 bool Drainer::has_other_host(const std::string& kind) const {
   return std::ranges::any_of(hosted_.hosts_of(kind),
                              [this](const base::NodeId& host) { return host != system_.node(); });
+}
+
+/// A node that leaves takes the results of its jobs along. So a sender that no other node could
+/// take over stays until it has them.
+bool Drainer::must_await_jobs(const std::string& name, const std::set<base::NodeId>& nodes) const {
+  if (nodes.empty()) {
+    return false;
+  }
+  if (system_.clock().now() < began_at_ + joint_stop_time) {
+    return true;
+  }
+  if (has_other_host(catalog_.find_slot(*catalog_.activations().at(name).slot)->kind)) {
+    return false;
+  }
+  return std::ranges::any_of(claims_.cluster().members(), [&](const registry::Member& member) {
+    return nodes.contains(member.id) && registry::is_live(member) &&
+           (member.leaving || member.id == system_.node());
+  });
 }
 
 actors::ActorCell::Streams Drainer::streams() const {
@@ -267,7 +331,8 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
     const auto open = cell.open_handlers(streams);
     const Progress seen{.actor = cell.id(),
                         .is_open = is_open(open) || (is_last_host && open.awaits_job),
-                        .handlers = std::max(open.coroutines, open.replies)};
+                        .handlers = std::max(open.coroutines, open.replies),
+                        .job_nodes = nodes_with_jobs_of(cell)};
     loop_.post([this, name, seen, children] { on_inspected(name, seen, children); });
   });
 }
@@ -283,6 +348,7 @@ void Drainer::on_inspected(const std::string& name, Progress progress,
     progress.children->inspect(children, streams());
     progress.is_open = progress.is_open || !progress.children->is_done();
   }
+  progress.is_open = progress.is_open || must_await_jobs(name, progress.job_nodes);
   if (progress.is_open && !is_overdue()) {
     progress_[name] = progress;
     return;

@@ -28,6 +28,9 @@ namespace troupe::node {
 /// If only this node hosts some kinds, it stays a full member while open handlers and jobs may need
 /// them. Meanwhile the kinds that other nodes host too work on as before.
 ///
+/// An actor with running jobs waits a moment for the news that other nodes leave too. If it has no
+/// node to move to, it waits for its jobs on the nodes that leave.
+///
 /// Owned by the cluster thread.
 class Drainer {
  public:
@@ -69,6 +72,7 @@ class Drainer {
     bool is_open = false;
     std::uint32_t handlers = 0;
     std::shared_ptr<ChildWork> children{};  ///< null if it has had none
+    std::set<base::NodeId> job_nodes{};     ///< where its jobs run
   };
   /// An actor that works on, and may still have a handler from before the drain.
   struct Earlier {
@@ -92,6 +96,8 @@ class Drainer {
   [[nodiscard]] bool only_passes_on(const std::string& kind) const;
   [[nodiscard]] bool stays_open(const std::string& kind) const;
   [[nodiscard]] bool has_other_host(const std::string& kind) const;
+  [[nodiscard]] bool must_await_jobs(const std::string& name,
+                                     const std::set<base::NodeId>& nodes) const;
   [[nodiscard]] actors::ActorCell::Streams streams() const;
   [[nodiscard]] bool is_overdue() const { return system_.clock().now() >= ends_at_; }
 

@@ -14,6 +14,9 @@ constexpr base::Duration hold_wait_max = std::chrono::seconds{2};
 /// Below NameSink::parked_time_max, because the messages of all other nodes wait meanwhile.
 constexpr base::Duration pass_wait_max = std::chrono::seconds{8};
 constexpr base::Duration handover_poll = std::chrono::milliseconds{1};
+constexpr base::Duration handover_poll_max = std::chrono::milliseconds{10};
+/// A member that hangs holds up the next round no longer.
+constexpr base::Duration round_wait_max = std::chrono::milliseconds{200};
 
 }  // namespace
 
@@ -34,7 +37,7 @@ void Handover::ask(const base::NodeId& node, const Request& request, base::TimeP
 /// Calls `then` when each item was done at some time, or at `end`.
 template <class Item>
 void Handover::await_each(std::vector<Item> items, const std::function<bool(const Item&)>& is_done,
-                          base::TimePoint end, const Then& then) {
+                          base::TimePoint end, const Then& then, base::Duration waited) {
   while (!items.empty() && is_done(items.back())) {
     items.pop_back();
   }
@@ -42,8 +45,10 @@ void Handover::await_each(std::vector<Item> items, const std::function<bool(cons
     then();
     return;
   }
-  run_after(system_, handover_poll, [=, this, left = std::move(items)]() mutable {
-    await_each(std::move(left), is_done, end, then);
+  // On a busy machine, looking often would delay what it looks for.
+  const base::Duration pause = std::clamp(waited / 4, handover_poll, handover_poll_max);
+  run_after(system_, pause, [=, this, left = std::move(items)]() mutable {
+    await_each(std::move(left), is_done, end, then, waited + pause);
   });
 }
 
@@ -76,15 +81,37 @@ void Handover::ask_for_batch(const base::NodeId& former) {
 }
 
 void Handover::on(const PassMessages& request, const Then& reply) {
+  passes_.push_back({request.slots, reply});
+  if (open_holds_ == 0) {
+    hold_for_passes();
+  } else if (passes_.size() == 1) {
+    run_after(system_, round_wait_max, [this] { hold_for_passes(); });
+  }
+}
+
+void Handover::hold_for_passes() {
+  if (passes_.empty()) {
+    return;
+  }
+  const auto passes = std::make_shared<std::vector<Pass>>(std::exchange(passes_, {}));
+  HoldMessages request;
+  for (const Pass& each : *passes) {
+    request.slots.insert(request.slots.end(), each.slots.begin(), each.slots.end());
+  }
   const std::vector<base::NodeId> members = reachable_members();
   const auto missing = std::make_shared<std::size_t>(members.size() + 1);
-  const Then count = [this, missing, slots = request.slots, reply] {
+  const Then count = [this, missing, passes] {
     if (--*missing == 0) {
-      pass_on(slots, reply);
+      for (const Pass& each : *passes) {
+        pass_on(each.slots, each.reply);
+      }
+      --open_holds_;
+      hold_for_passes();
     }
   };
+  ++open_holds_;
   for (const base::NodeId& member : members) {
-    ask(member, HoldMessages{request.slots}, now() + hold_wait_max, count);
+    ask(member, request, now() + hold_wait_max, count);
   }
   await_records(request.slots, count);
 }

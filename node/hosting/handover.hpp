@@ -34,7 +34,8 @@ struct HoldMessages {
 /// of each sender. All nodes hold their messages back while the slot's record is `starting`.
 ///
 /// 1. The new holder asks the former one to pass its messages on.
-/// 2. The former holder asks each member to confirm that it sends no more.
+/// 2. The former holder asks each member to confirm that it sends no more. New holders that ask
+///    meanwhile share the next round.
 /// 3. It passes on what it has, and replies.
 /// 4. The new holder opens the slot. Messages from other nodes go first there; see
 /// NameSink::Origin.
@@ -68,14 +69,19 @@ class Handover {
     std::vector<Then> opens;
   };
   using Slots = std::vector<MovedSlot>;
+  struct Pass {
+    Slots slots;
+    Then reply;
+  };
 
   void ask_for_batch(const base::NodeId& former);
+  void hold_for_passes();
   void pass_on(const Slots& slots, const Then& reply);
   template <class Request>
   void ask(const base::NodeId& node, const Request& request, base::TimePoint end, const Then& then);
   template <class Item>
   void await_each(std::vector<Item> items, const std::function<bool(const Item&)>& is_done,
-                  base::TimePoint end, const Then& then);
+                  base::TimePoint end, const Then& then, base::Duration waited = {});
   void await_records(const Slots& slots, const Then& then);
   /// Null unless the slot waits for this holder.
   [[nodiscard]] const registry::Record* find_starting(const MovedSlot& slot) const;
@@ -90,6 +96,8 @@ class Handover {
   Locator& locator_;
   std::map<base::NodeId, Batch> batches_;  ///< by former holder
   std::set<std::string> owed_;
+  std::vector<Pass> passes_;  ///< for which the members have not been asked yet
+  std::size_t open_holds_ = 0;
 };
 
 }  // namespace troupe::node

@@ -30,8 +30,13 @@ Hosting::Hosting(Parts parts)
                trees_),
       handover_(parts_.loop, parts_.system, parts_.names, parts_.router, claims_, locator_),
       orders_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, trees_),
-      waker_(parts_.loop, parts_.system, parts_.kinds, claims_, catalog_, locator_, parts_.states),
+      evictor_(parts_.loop, parts_.system, parts_.memory),
+      pacer_(parts_.loop, parts_.system, parts_.names, catalog_, evictor_, parts_.states),
+      waker_(parts_.loop, parts_.system, parts_.kinds, claims_, catalog_, locator_, pacer_,
+             parts_.states),
       rebalancer_(parts_.loop, parts_.system, claims_, catalog_, locator_, trees_),
+      balancer_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, rebalancer_,
+                parts_.gauges),
       drainer_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_, catalog_,
                parts_.crews) {
   parts_.names.set_starter(locator_);
@@ -226,6 +231,20 @@ void Hosting::set_fields(const std::string& name, base::Bytes fields,
       });
 }
 
+void Hosting::plan_moves(std::function<void(std::vector<control::MoveRow>)> done) {
+  rebalancer_.plan([this, done = std::move(done)](const std::vector<control::MoveRow>& by_share) {
+    balancer_.plan([done, by_share](std::vector<control::MoveRow> all) {
+      all.insert(all.begin(), by_share.begin(), by_share.end());
+      done(std::move(all));
+    });
+  });
+}
+
+void Hosting::rebalance_now() {
+  balancer_.move_planned();
+  rebalancer_.move_now();
+}
+
 // News of the registry.
 
 void Hosting::on_members(const std::vector<registry::Member>& members) {
@@ -233,11 +252,21 @@ void Hosting::on_members(const std::vector<registry::Member>& members) {
   parts_.loop.post([this] { orders_.resume(); });
 }
 
+void Hosting::on_returned(const base::NodeId& holder) {
+  for (const auto& [name, record] : claims_.cluster().records()) {
+    if (record.holder == holder && record.state == NameState::bound) {
+      locator_.follow(record);
+    }
+  }
+}
+
 void Hosting::on_ready() {
   orders_.resume();
   waker_.start();
   if (!std::exchange(was_ready_, true)) {
     rebalancer_.start();
+    balancer_.start();
+    evictor_.start();
   }
 }
 
@@ -293,6 +322,7 @@ void Hosting::on_record(const registry::Record& record) {
 void Hosting::drain(base::Duration time, std::function<void()> leave) {
   is_draining_ = true;
   rebalancer_.stop();
+  balancer_.stop();
   drainer_.start(time, [this, leave = std::move(leave)] {
     waker_.stop();  // until now, the reminders of the kinds that work on come here
     leave();
@@ -310,6 +340,8 @@ std::map<std::string, std::uint32_t> Hosting::cut_off() const {
 void Hosting::close() {
   waker_.stop();
   rebalancer_.stop();
+  balancer_.stop();
+  evictor_.stop();
   claims_.close();
   catalog_.proceed_all();
 }

@@ -10,6 +10,7 @@
 #include "actors/names.hpp"
 #include "node/hosting/drainer.hpp"
 #include "node/hosting/handover.hpp"
+#include "node/hosting/load_balancer.hpp"
 #include "node/hosting/name_options.hpp"
 #include "node/hosting/orders.hpp"
 #include "node/hosting/rebalancer.hpp"
@@ -47,6 +48,8 @@ class Hosting {
     Claims::Registry registry;
     OpenStates states;
     std::function<void()> on_slot_closed;
+    MemoryMeter* memory = nullptr;
+    LoadBalancer::Gauges gauges{};
   };
   using Done = Claims::Done;
 
@@ -69,6 +72,8 @@ class Hosting {
 
   // Cluster thread.
   void on_members(const std::vector<registry::Member>& members);
+  /// The names that this node holds lead to its new link.
+  void on_returned(const base::NodeId& holder);
   /// The node knows the names of its cluster.
   void on_ready();
   void on_event(const registry::Event& event);
@@ -86,10 +91,10 @@ class Hosting {
   void replace_state(const std::string& name, const base::Bytes& fields, const Erased& done);
   /// See Waker::wake().
   void wake(const std::string& name) { waker_.wake(name); }
-  void rebalance_now() { rebalancer_.move_now(); }
-  void plan_moves(std::function<void(std::vector<control::MoveRow>)> done) {
-    rebalancer_.plan(std::move(done));
-  }
+  /// Tells what would move: to even out the shares, and by load.
+  void plan_moves(std::function<void(std::vector<control::MoveRow>)> done);
+  /// Begins those moves.
+  void rebalance_now();
   /// See Drainer::start().
   void drain(base::Duration time, std::function<void()> leave);
   /// Whether a node that has given its slots away still has to pass on messages or orders.
@@ -131,6 +136,10 @@ class Hosting {
   [[nodiscard]] control::ListReply list_actors(const control::List& request) const;
   /// See Rebalancer::pins().
   [[nodiscard]] const std::string& pins() const { return rebalancer_.pins(); }
+  [[nodiscard]] std::uint64_t moves_by_load() const { return rebalancer_.moves_by_load(); }
+  [[nodiscard]] const Evictor& evictor() const { return evictor_; }
+  /// See WakePacer::refusal().
+  [[nodiscard]] std::string memory_refusal() const { return pacer_.refusal(); }
   /// The name of an actor of this node, or empty.
   [[nodiscard]] std::string name_of(base::ActorId actor) const;
   /// The messages of a named actor that this node's program has spawned.
@@ -162,8 +171,11 @@ class Hosting {
   Locator locator_;
   Handover handover_;
   Orders orders_;
+  Evictor evictor_;
+  WakePacer pacer_;
   Waker waker_;
   Rebalancer rebalancer_;
+  LoadBalancer balancer_;
   Drainer drainer_;
   bool was_ready_ = false;
   bool is_draining_ = false;

@@ -8,9 +8,11 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/load_shedder.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/message/readable_types.hpp"
+#include "actors/state/large_body.hpp"
 #include "base/log.hpp"
 
 namespace troupe::node {
@@ -27,6 +29,11 @@ namespace {
 constexpr base::Duration adoption_time = std::chrono::seconds{2};
 constexpr base::Duration silence_interval = std::chrono::seconds{1};
 constexpr base::Duration jobs_overdue_time = std::chrono::minutes{1};
+/// As many jobs are permitted early as have ended in this time.
+constexpr base::Duration early_span = std::chrono::milliseconds{20};
+constexpr std::size_t early_jobs_max = 64;
+/// An early job returns to its sender after one to two such times, so it waits behind no long job.
+constexpr base::Duration early_job_time = std::chrono::milliseconds{125};
 
 bool may_repeat(const actors::MessageBlock& message) {
   return message.type != nullptr && message.type->may_repeat != nullptr &&
@@ -98,6 +105,12 @@ void JobQueue::serve(const control::Work& work, const actors::AnyRef& worker, An
     end_message(work);
   } else if (const auto lacking = runs_.end(work)) {
     roster_.note_lack(worker, *lacking);
+  } else {
+    recent_ends_.push_back(now());
+  }
+  while (!recent_ends_.empty() &&
+         (recent_ends_.size() > early_jobs_max || recent_ends_.front() + early_span < now())) {
+    recent_ends_.pop_front();
   }
   WorkRequest request{worker, work.place, std::move(answer)};
   if (work.running == 0 || (work.place != 0 && !is_run(work.running))) {  // the place has no run
@@ -108,6 +121,7 @@ void JobQueue::serve(const control::Work& work, const actors::AnyRef& worker, An
   }
   if (work.running == 0) {
     give_work(std::move(request), work.silence_max);
+    ask_early(worker);
   } else {
     control::Job sign;
     sign.is_stop_requested = is_run(work.running) && runs_.note_sign(worker, work);
@@ -148,7 +162,7 @@ void JobQueue::go_on() {
   const bool may_begin = may_begin_job();
   roster_.wake(
       [&](const actors::AnyRef& worker) {
-        return (may_begin && next_offers(worker) != nullptr) ||
+        return (may_begin && (has_early_job_for(worker) || next_offers(worker) != nullptr)) ||
                std::ranges::any_of(waiting_, [&](const Waiting& next) {
                  return roster_.handles(worker, next.message->type_id);
                });
@@ -157,8 +171,8 @@ void JobQueue::go_on() {
 }
 
 JobQueue::Counts JobQueue::counts() const {
-  return {roster_.size(), waiting_.size() + waiting_jobs(),
-          begun_.size() + starts_.size() + runs_.size(), obstacle()};
+  return {roster_.size(), waiting_.size() + waiting_jobs() + early_.size(),
+          begun_.size() + starts_.size() - early_.size() + runs_.size(), obstacle()};
 }
 
 // Messages.
@@ -177,21 +191,28 @@ void JobQueue::drop_unwanted_messages() {
   for (auto at = waiting_.begin(); at != waiting_.end();) {
     const bool is_late = at->message->deadline < now();
     const bool is_given_up = actors::is_given_up(at->message->reply());
-    if (!is_late && !is_given_up && !roster_.all_lack(at->message->type_id)) {
+    const std::optional<AskError> shed =
+        is_late || is_given_up || !at->message->reply()
+            ? std::nullopt
+            : system().core().shedder().judge(
+                  *at->message, {cell().kind(), at->message->deadline - now(), {}, {}});
+    if (!is_late && !is_given_up && !shed && !roster_.all_lack(at->message->type_id)) {
       ++at;
       continue;
     }
     Waiting next = std::move(*at);
     at = waiting_.erase(at);
     next.release_mailbox();
-    if (!is_late && !is_given_up && next.message->reply()) {
+    if (!is_late && !is_given_up && !shed && next.message->reply()) {
       take_asker(*next.message)
           .fail({AskError::Kind::refusal, Outcome::accepted, std::string{no_function_text},
                  base::Errc::not_found});
       continue;
     }
     AskError error{AskError::Kind::not_run, Outcome::refused, std::string{no_function_text}};
-    if (is_late) {
+    if (shed) {
+      error = *shed;
+    } else if (is_late) {
       error = {error.kind, Outcome::expired, "no worker took it in time"};
     } else if (is_given_up) {
       error = {error.kind, Outcome::cancelled, "its asker gave it up while it waited for a worker"};
@@ -224,7 +245,8 @@ bool JobQueue::give_message(const WorkRequest& request) {
     begun_.emplace(
         job.number,
         Begun{request.worker, std::move(asker),
-              may_repeat(*next.message) ? std::move(next.message) : Envelope{}, job.attempt});
+              may_repeat(*next.message) ? std::move(next.message) : Envelope{}, job.attempt,
+              job.type, now()});
   }
   was_job_last_ = false;
   request.send(std::move(job));
@@ -237,6 +259,9 @@ void JobQueue::end_message(const control::Work& work) {
     return;  // nobody waits for an answer
   }
   actors::ReplyRight asker = std::move(job->second.asker);
+  if (!work.code) {  // else the worker may not even know the message
+    system().core().shedder().note_time(cell().kind(), job->second.type_id, now() - job->second.since);
+  }
   begun_.erase(job);
   if (work.code) {
     asker.fail({AskError::Kind::refusal, Outcome::accepted, work.reason,
@@ -303,6 +328,18 @@ bool JobQueue::give_job(const WorkRequest& request, base::Duration silence_max) 
     return false;
   }
   std::erase_if(passed_over_, [](const auto& entry) { return entry.second.is_empty(); });
+  if (has_early_job_for(request.worker)) {
+    const std::uint64_t number = early_.front();
+    early_.pop_front();
+    Start& start = starts_.at(number);
+    start.request = request;
+    start.silence_max = silence_max;
+    was_job_last_ = true;
+    if (start.permit) {
+      begin_run(number, *start.permit, {});
+    }
+    return true;
+  }
   while (actors::OfferQueue* const offers = next_offers(request.worker)) {
     Envelope message = offers->pop(now());
     if (!message) {
@@ -323,7 +360,56 @@ bool JobQueue::give_job(const WorkRequest& request, base::Duration silence_max) 
   return false;
 }
 
-void JobQueue::ask_sender(Start start) {
+/// A job of a higher priority goes first (G20).
+bool JobQueue::has_early_job_for(const actors::AnyRef& worker) const {
+  if (early_.empty()) {
+    return false;
+  }
+  const actors::JobOffer& offer = starts_.at(early_.front()).offer;
+  return roster_.handles(worker, offer.job.type_id) &&
+         (offers_.is_empty() || offers_.first_priority() <= offer.terms.priority);
+}
+
+void JobQueue::ask_early(const actors::AnyRef& worker) {
+  // The death of this node must not end a job that has never run (G19). Limits keep their meaning,
+  // and a large body would be read in vain if the job came back.
+  const auto may_be_early = [&](const actors::JobOffer& offer) {
+    return (offer.job.attempts == 0 || offer.attempt < offer.job.attempts) &&
+           !actors::LargeBody::is_wrapped_in(offer.job.body) &&
+           roster_.handles(worker, offer.job.type_id);
+  };
+  if (limits_.is_limited() || !passed_over_.empty() || !waiting_.empty()) {
+    return;
+  }
+  while (early_.size() + 1 < recent_ends_.size() && !offers_.is_empty() &&
+         may_be_early(offers_.first())) {
+    Envelope message = offers_.pop(now());
+    if (!message) {
+      return;
+    }
+    auto offer = actors::value_in<actors::JobOffer>(*message, cell().decode_context()).value_or({});
+    if (!may_be_early(offer)) {  // the first one had expired
+      offers_.push(std::move(message), cell().decode_context(), now(), true);
+      return;
+    }
+    early_.push_back(ask_sender(
+        {{}, {}, std::move(offer), take_asker(*message), traceparent_of(*message), now()}));
+  }
+}
+
+/// They have used no attempt.
+void JobQueue::return_early_jobs() {
+  for (; !early_.empty() && starts_.at(early_.front()).since + early_job_time <= now();
+       early_.pop_front()) {
+    Start start = std::move(starts_.extract(early_.front()).mapped());
+    start.permit == actors::Permit::denied
+        ? system().core().runs().drop(early_.front())
+        : note_run(early_.front(), {RunReport::State::not_begun, actors::crew_stays_busy_text});
+    start.offer_right.send(actors::not_begun_answer());
+  }
+}
+
+std::uint64_t JobQueue::ask_sender(Start start) {
   const std::uint64_t number = actors::new_run_number(cell());
   served_at_ = now();
   limits_.note_start(served_at_);
@@ -339,13 +425,19 @@ void JobQueue::ask_sender(Start start) {
         (void)queue.deliver(
             actors::control_envelope(actors::Control::call, queue.id(), std::move(call)));
       });
+  return number;
 }
 
 void JobQueue::begin_run(std::uint64_t number, actors::Permit permit, base::Bytes large_body) {
-  const auto taken = starts_.extract(number);
-  if (!taken) {
+  const auto found = starts_.find(number);
+  if (found == starts_.end()) {
     return;
   }
+  if (!found->second.request.answer) {
+    found->second.permit = permit;
+    return;
+  }
+  const auto taken = starts_.extract(found);
   Start& start = taken.mapped();
   if (!large_body.empty()) {
     start.offer.job.body = std::move(large_body);
@@ -414,6 +506,9 @@ std::string JobQueue::obstacle() const {
 void JobQueue::set_timers() {
   if (!watches_silence_ && runs_.has_silence_max()) {
     call_once(watches_silence_, silence_interval, [this] { runs_.lose_silent(); });
+  }
+  if (!early_.empty()) {
+    call_once(watches_early_, early_job_time, [this] { return_early_jobs(); });
   }
   if (waiting_jobs() == 0) {
     return;

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "actors/actor.hpp"
@@ -39,7 +40,8 @@ struct WorkElsewhere {
 ///
 /// The jobs of deliver() wait outside of the mailbox, until a worker has their function. They take
 /// turns with the messages. The sender of a job counts its attempts itself, and asks this name how
-/// the run has ended.
+/// the run has ended. While jobs end quickly, some are permitted before a worker asks for them, so
+/// that no worker waits for the sender's commit.
 class JobQueue : public actors::Actor {
  public:
   using Protocol = actors::Protocol<>;
@@ -78,14 +80,18 @@ class JobQueue : public actors::Actor {
     actors::ReplyRight asker;
     actors::Envelope message;  ///< empty if it must not be handled again
     std::uint32_t attempts;
+    std::uint32_t type_id;
+    base::TimePoint since;
   };
-  /// A job whose sender has not yet agreed that it begins.
+  /// A job whose sender has not yet agreed that it begins, or an early one that waits for a worker.
   struct Start {
-    WorkRequest request;
+    WorkRequest request;  ///< without an answer while it is early
     base::Duration silence_max;
     actors::JobOffer offer;
     actors::ReplyRight offer_right;
     std::string traceparent;
+    base::TimePoint since{};
+    std::optional<actors::Permit> permit{};
   };
 
   void give_work(WorkRequest request, base::Duration silence_max);
@@ -104,7 +110,10 @@ class JobQueue : public actors::Actor {
   [[nodiscard]] base::TimePoint next_start() const;
   [[nodiscard]] actors::OfferQueue* next_offers(const actors::AnyRef& worker);
   [[nodiscard]] bool give_job(const WorkRequest& request, base::Duration silence_max);
-  void ask_sender(Start start);
+  [[nodiscard]] bool has_early_job_for(const actors::AnyRef& worker) const;
+  void ask_early(const actors::AnyRef& worker);
+  void return_early_jobs();
+  std::uint64_t ask_sender(Start start);
   void begin_run(std::uint64_t number, actors::Permit permit, base::Bytes large_body);
   void lose_starts(const std::function<bool(const WorkRequest&)>& is_lost);
   void note_run(std::uint64_t number, actors::RunReport report);
@@ -123,6 +132,8 @@ class JobQueue : public actors::Actor {
   /// By type: the offers that a worker has passed over, because it lacks their function.
   std::map<std::uint32_t, actors::OfferQueue> passed_over_;
   std::map<std::uint64_t, Start> starts_;
+  std::deque<std::uint64_t> early_;          ///< those of starts_ without a worker, the oldest first
+  std::deque<base::TimePoint> recent_ends_;  ///< of runs: so many jobs may be early
   WorkerRoster::Limits wanted_limits_;
   actors::detail::JobLimits limits_;
   const base::TimePoint started_at_ = now();
@@ -132,6 +143,7 @@ class JobQueue : public actors::Actor {
   bool awaits_start_ = false;
   bool watches_offers_ = false;
   bool watches_silence_ = false;
+  bool watches_early_ = false;
 };
 
 }  // namespace troupe::node

@@ -23,7 +23,10 @@ constexpr base::Duration takeover_time_max = std::chrono::seconds{5};
 constexpr base::Duration move_back_off_min = std::chrono::seconds{10};
 constexpr base::Duration move_back_off_max = std::chrono::minutes{10};
 
-/// Between a slot that is pinned and the attempt to move the next one.
+/// Slots of a batch times members, each of which hears of each slot. Messages wait meanwhile.
+constexpr std::size_t batch_notices_max = 256;
+
+/// After a batch whose last slot is pinned.
 constexpr base::Duration after_pinned = std::chrono::milliseconds{20};
 
 std::string_view remedy_for(actors::Tie tie) {
@@ -60,7 +63,9 @@ void Rebalancer::start() {
 }
 
 void Rebalancer::reset() {
-  move_.reset();
+  moves_.clear();
+  reliefs_.clear();
+  guests_.clear();
   back_offs_.clear();
   pinned_.clear();
 }
@@ -71,21 +76,79 @@ void Rebalancer::move_now() {
   move_next();
 }
 
+void Rebalancer::move_for_load(const std::string& slot, const base::NodeId& to) {
+  if (reliefs_.empty()) {
+    loop_.post([this] { move_next(); });
+  }
+  reliefs_[slot] = to;
+}
+
+bool Rebalancer::has_come_within(const std::string& slot, base::Duration time) const {
+  const auto guest = guests_.find(slot);
+  return guest != guests_.end() && system_.clock().now() < guest->second.since + time;
+}
+
+void Rebalancer::note_busy(const std::string& slot) {
+  if (const auto guest = guests_.find(slot); guest != guests_.end()) {
+    guest->second.busy_at = system_.clock().now();
+  }
+}
+
+/// Without the guests that are still needed here, so that no move by load swings back.
+std::vector<registry::Misplaced> Rebalancer::misplaced(bool is_quiet) const {
+  const base::TimePoint now = system_.clock().now();
+  std::vector<registry::Misplaced> all = claims_.cluster().misplaced(now, is_quiet);
+  std::erase_if(all, [&](const registry::Misplaced& each) {
+    const auto guest = guests_.find(each.name);
+    return guest != guests_.end() && now < guest->second.busy_at + guest_idle_max;
+  });
+  return all;
+}
+
 void Rebalancer::move_next() {
-  if (is_stopped_ || move_) {
+  if (is_stopped_ || !moves_.empty()) {
     return;
   }
+  std::size_t actors = 0;
+  std::size_t slots_max = 0;
+  const auto add = [&](const std::string& slot, const base::NodeId& relief) {
+    const Catalog::Slot* held = catalog_.find_slot(slot);
+    actors += held != nullptr ? held->actors : 0;
+    if (moves_.empty()) {
+      const auto members = std::ranges::count_if(claims_.cluster().members(), registry::is_live);
+      slots_max = std::clamp<std::size_t>(batch_notices_max / std::max<std::size_t>(members, 1), 1,
+                                          batch_slots_max);
+    } else if (moves_.size() == slots_max || actors > batch_actors_max) {
+      return false;
+    }
+    moves_.try_emplace(slot, Move{slot, ++moves_begun_, relief});
+    return true;
+  };
+  while (!reliefs_.empty() && add(reliefs_.begin()->first, reliefs_.begin()->second)) {
+    reliefs_.erase(reliefs_.begin());
+  }
   const base::TimePoint now = system_.clock().now();
-  for (const registry::Misplaced& misplaced : claims_.cluster().misplaced(now, moves_now_)) {
-    const auto back_off = back_offs_.find(misplaced.name);
-    if (back_off == back_offs_.end() || back_off->second.until <= now) {
-      const Move move{misplaced.name, ++moves_begun_};
-      move_ = move;
-      survey(move.slot, [this, move](const Pins& pins) { begin(move, pins); });
-      return;
+  for (const registry::Misplaced& each : misplaced(moves_now_)) {
+    const auto back_off = back_offs_.find(each.name);
+    if ((back_off == back_offs_.end() || back_off->second.until <= now) && !add(each.name, {})) {
+      break;
     }
   }
-  moves_now_ = false;
+  moves_now_ = moves_now_ && !moves_.empty();
+  for (const auto& [slot, each] : moves_) {
+    survey(slot, [this, move = each](const Pins& pins) { begin(move, pins); });
+    // An actor whose handler hangs must not hold up the moves of all other slots.
+    run_after(system_, takeover_time_max, [this, move = each] { give_up(move); });
+  }
+}
+
+void Rebalancer::end_move(const std::string& slot, base::Duration pause) {
+  moves_.erase(slot);
+  if (!moves_.empty()) {
+    return;
+  }
+  const auto go_on = [this] { move_next(); };
+  pause > base::Duration{} ? run_after(system_, pause, go_on) : loop_.post(go_on);
 }
 
 /// Work pins no actor, because it comes to an end.
@@ -108,8 +171,7 @@ void Rebalancer::survey(const std::string& slot, std::function<void(const Pins&)
 }
 
 void Rebalancer::plan(std::function<void(std::vector<control::MoveRow>)> done) {
-  plan_next(std::make_shared<Plan>(
-      Plan{claims_.cluster().misplaced(system_.clock().now(), true), std::move(done)}));
+  plan_next(std::make_shared<Plan>(Plan{misplaced(true), std::move(done)}));
 }
 
 /// One slot after another, so that other work goes on in between.
@@ -159,7 +221,7 @@ void Rebalancer::describe_pins() {
   };
   std::map<std::pair<std::string, base::NodeId>, Owed> owed;  // by kind and node
   const std::map<std::string, Pins> before = std::exchange(pinned_, {});
-  for (const registry::Misplaced& each : claims_.cluster().misplaced(system_.clock().now(), true)) {
+  for (const registry::Misplaced& each : misplaced(true)) {
     if (is_single(each.name) || each.name.starts_with("system/")) {
       continue;
     }
@@ -202,15 +264,14 @@ void Rebalancer::begin(const Move& move, const Pins& pins) {
   }
   pinned_.erase(move.slot);
   if (is_stopped_ || catalog_.epoch_of(move.slot) == 0) {
-    move_.reset();  // it ends without us
+    end_move(move.slot, after_pinned);  // it ends without us
   } else if (pins.first.empty()) {
     run_after(system_, move_time_max, [this, move] { give_up(move); });
-    catalog_.begin_move(move.slot);
+    catalog_.begin_move(move.slot, move.relief);
   } else {
     base::log(base::LogLevel::debug, "node", "'{}' stays here: {}", move.slot, pins.first);
     pinned_[move.slot] = pins;
     give_up(move);
-    run_after(system_, after_pinned, [this] { move_next(); });
   }
 }
 
@@ -223,12 +284,12 @@ void Rebalancer::give_up(const Move& move) {
     // The other node takes over now. If that takes long, other slots need not wait for it.
     run_after(system_, takeover_time_max, [this, move] {
       if (is_current(move)) {
-        move_.reset();
+        end_move(move.slot, {});
       }
     });
     return;
   }
-  move_.reset();
+  end_move(move.slot, after_pinned);
   BackOff& back_off = back_offs_[move.slot];
   back_off.pause = std::clamp(2 * back_off.pause, move_back_off_min, move_back_off_max);
   back_off.until = system_.clock().now() + back_off.pause;
@@ -242,11 +303,19 @@ void Rebalancer::give_up(const Move& move) {
 void Rebalancer::on_changed(const registry::Record& record) {
   // A start or a stop changes the record of a slot that is still moving.
   const Catalog::Slot* held = catalog_.find_slot(record.name);
-  if (move_ && move_->slot == record.name && record.state != registry::NameState::starting &&
+  const auto move = moves_.find(record.name);
+  const bool is_here = registry::is_held(record.state) && record.holder == system_.node();
+  if (is_here && registry::was_moved_for_load(record)) {
+    const base::TimePoint now = system_.clock().now();
+    guests_.try_emplace(record.name, Guest{now, now});
+  } else {
+    guests_.erase(record.name);
+  }
+  if (move != moves_.end() && record.state != registry::NameState::starting &&
       (held == nullptr || held->state != Catalog::Slot::State::moving)) {
-    move_.reset();
+    moves_by_load_ += !is_here && !move->second.relief.name.empty() ? 1 : 0;
     back_offs_.erase(record.name);
-    loop_.post([this] { move_next(); });
+    end_move(record.name, {});
   }
 }
 

@@ -4,7 +4,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,12 +13,25 @@
 
 namespace troupe::node {
 
-/// Gives slots to the nodes that should hold them, after a node has joined.
+/// Gives slots to the nodes that should hold them: after a node has joined, or for their load.
 ///
-/// Owned by the cluster thread. One slot moves at a time, and only if none of its actors is pinned:
-/// each has to lose nothing by the move. A slot that cannot move is tried again after a back-off.
+/// Owned by the cluster thread. Slots move in batches, which share their commits. A slot moves only
+/// if none of its actors is pinned: each has to lose nothing by the move. A slot that cannot move
+/// is tried again after a back-off.
 class Rebalancer {
  public:
+  /// Of the actors of one slot.
+  struct Pins {
+    std::size_t actors = 0;
+    std::string first;  ///< why the first pinned actor stays, as a sentence; empty if none does
+    actors::Tie tie = actors::Tie::none;  ///< of that actor
+  };
+  /// A batch has at least one slot, and otherwise at most so many slots and awake actors.
+  static constexpr std::size_t batch_slots_max = 64;
+  static constexpr std::size_t batch_actors_max = 256;
+  /// A slot that has come for its load, a guest, goes home when it has not been busy for so long.
+  static constexpr base::Duration guest_idle_max = std::chrono::hours{1};
+
   Rebalancer(ClusterLoop& loop, actors::ActorSystem& system, const Claims& claims, Catalog& catalog,
              Locator& locator, TreeSupervisor& trees)
       : loop_(loop),
@@ -37,6 +49,14 @@ class Rebalancer {
   void move_now();
   /// Tells what would move.
   void plan(std::function<void(std::vector<control::MoveRow>)> done);
+  /// The slot moves with the next batch, unless it is pinned then.
+  void move_for_load(const std::string& slot, const base::NodeId& to);
+  /// Calls back on the cluster thread.
+  void survey(const std::string& slot, std::function<void(const Pins&)> done);
+  [[nodiscard]] bool has_guests() const { return !guests_.empty(); }
+  [[nodiscard]] bool has_come_within(const std::string& slot, base::Duration time) const;
+  void note_busy(const std::string& slot);
+  [[nodiscard]] std::uint64_t moves_by_load() const { return moves_by_load_; }
   /// A slot has another holder, or none.
   void on_changed(const registry::Record& record);
   /// Says which pinned actors keep another node below half of its share, and how to mend that.
@@ -47,28 +67,29 @@ class Rebalancer {
   struct Move {
     std::string slot;
     std::uint64_t number = 0;
+    base::NodeId relief{};  ///< empty unless it moves for its load
+  };
+  struct Guest {
+    base::TimePoint since{};
+    base::TimePoint busy_at{};
   };
   struct BackOff {
     base::TimePoint until{};
     base::Duration pause{0};
   };
-  /// Of the actors of one slot.
-  struct Pins {
-    std::size_t actors = 0;
-    std::string first;  ///< why the first pinned actor stays, as a sentence; empty if none does
-    actors::Tie tie = actors::Tie::none;  ///< of that actor
-  };
   struct Plan;
 
+  [[nodiscard]] std::vector<registry::Misplaced> misplaced(bool is_quiet) const;
   void move_next();
+  void end_move(const std::string& slot, base::Duration pause);
   void plan_next(const std::shared_ptr<Plan>& plan);
   void describe_pins();
   [[nodiscard]] bool has_half_its_share(const base::NodeId& node, const std::string& kind) const;
-  void survey(const std::string& slot, std::function<void(const Pins&)> done);
   void begin(const Move& move, const Pins& pins);
   void give_up(const Move& move);
   [[nodiscard]] bool is_current(const Move& move) const {
-    return move_ && move_->number == move.number;
+    const auto found = moves_.find(move.slot);
+    return found != moves_.end() && found->second.number == move.number;
   }
 
   ClusterLoop& loop_;
@@ -77,11 +98,14 @@ class Rebalancer {
   Catalog& catalog_;
   Locator& locator_;
   TreeSupervisor& trees_;
-  std::optional<Move> move_;
+  std::map<std::string, Move> moves_;            ///< of the present batch
+  std::map<std::string, base::NodeId> reliefs_;  ///< for the next one
+  std::map<std::string, Guest> guests_;
   std::map<std::string, BackOff> back_offs_;
   std::map<std::string, Pins> pinned_;  ///< by slot, as of its last attempt to move
   std::string pins_;
   std::uint64_t moves_begun_ = 0;
+  std::uint64_t moves_by_load_ = 0;
   bool moves_now_ = false;
   bool is_stopped_ = false;
 };

@@ -15,6 +15,8 @@ constexpr base::Duration failed_query_delay = std::chrono::milliseconds{500};
 /// Reading one again takes about 30 microseconds. So they cost less than half a percent of a core.
 constexpr base::Duration rest_for_each_sender = std::chrono::milliseconds{8};
 constexpr std::uint64_t ticks_a_clearing = 36;
+/// Beside an old snapshot. Only a late commit of an earlier holder needs such a query.
+constexpr base::Duration whole_query_interval = std::chrono::minutes{5};
 constexpr base::WallTime unsaved_due = base::StateStore::unsaved_due;
 
 }  // namespace
@@ -52,9 +54,12 @@ void Waker::want_all() {
       continue;
     }
     for (std::size_t number = 0; number < registry::slots_of_a_pattern; ++number) {
-      want(registry::slot_name(kind->name, number), number);
+      if (!wanted_[number]) {
+        want(registry::slot_name(kind->name, number), number);
+      }
     }
   }
+  wants_all_ = true;
   query_after(query_delay);
 }
 
@@ -77,18 +82,36 @@ void Waker::query_after(base::Duration delay) {
   if (wanted_.any() && !std::exchange(is_querying_, true)) {
     run_after(system_, delay, [this] {
       const base::TimePoint now = system_.clock().now();
-      const bool reads_senders =
-          std::exchange(reads_senders_next_, false) || now >= senders_read_at_;
-      senders_read_at_ = reads_senders ? now : senders_read_at_;
+      const base::WallTime wall_now = system_.clock().wall_now();
+      const base::WallTime mark = std::min(mark_, wall_now);
+      const bool is_new = std::exchange(reads_senders_next_, false);
+      const bool wants_all = std::exchange(wants_all_, false);
+      Due after{mark};
+      if (is_new || now >= whole_query_at_ || !has_old_snapshot()) {
+        const bool reads_senders = is_new || now >= senders_read_at_;
+        senders_read_at_ = reads_senders ? now : senders_read_at_;
+        whole_query_at_ = wants_all ? now + whole_query_interval : whole_query_at_;
+        after = {.name = reads_senders ? "" : "\xFF"};
+      }
+      mark_ = wants_all ? wall_now : mark;
       ask({.slots = std::exchange(wanted_, {}),
-           .until = system_.clock().wall_now() + 2 * interval,
-           .after = {.name = reads_senders ? "" : "\xFF"},
+           .until = wall_now + 2 * interval,
+           .after = after,
            .count_max = page_size});
     });
   }
 }
 
+bool Waker::has_old_snapshot() const {
+  const base::StateStore* const store = is_active() ? states_().value_or(nullptr) : nullptr;
+  return store != nullptr && !store->health().old_snapshot.empty();
+}
+
 void Waker::ask(const Query& query) {
+  if (pacer_.is_backed_up() && is_active() && query.after.time != base::StateStore::due_at_once) {
+    run_after(system_, query_delay, [this, query] { ask(query); });  // the last page still waits
+    return;
+  }
   base::StateStore* const store = is_active() ? states_().value_or(nullptr) : nullptr;
   if (store == nullptr) {
     is_querying_ = is_querying_ && query.until == unsaved_due;  // until the next tick
@@ -114,6 +137,9 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
     if (due.time == base::StateStore::due_at_once && catalog_.activations().contains(due.name)) {
       senders_read_at_ += rest_for_each_sender;
     } else if (due.time <= now || due.time == unsaved_due) {
+      if (!catalog_.activations().contains(due.name)) {  // it may fail to start
+        mark_ = std::min(mark_, due.time);
+      }
       wake(due.name);
     } else if (planned_.insert(due).second) {
       run_after(system_, due.time - now, [this, due] {

@@ -9,6 +9,7 @@
 
 #include "base/state_store.hpp"
 #include "node/hosting/locator.hpp"
+#include "node/hosting/wake_pacer.hpp"
 
 namespace troupe::node {
 
@@ -21,6 +22,9 @@ namespace troupe::node {
 /// A sender whose jobs wait is always due. The more of these are awake, the less often they are
 /// read again: 30,000 every four minutes. A new slot is read whole.
 ///
+/// Beside an old snapshot, a database walks through all due times that have passed since. So a
+/// query then goes on from a mark, and begins at the start only every five minutes.
+///
 /// Now and then it also wakes the names whose actors have ended without any save. They get no
 /// object, and remove their rows.
 class Waker {
@@ -30,13 +34,14 @@ class Waker {
   static constexpr std::size_t page_size = 500;
 
   Waker(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds, const Claims& claims,
-        const Catalog& catalog, Locator& locator, OpenStates states)
+        const Catalog& catalog, Locator& locator, const WakePacer& pacer, OpenStates states)
       : loop_(loop),
         system_(system),
         kinds_(kinds),
         claims_(claims),
         catalog_(catalog),
         locator_(locator),
+        pacer_(pacer),
         states_(std::move(states)) {}
 
   /// The node knows the names of its cluster.
@@ -58,6 +63,7 @@ class Waker {
   void on_page(Query query, const base::Result<std::vector<Due>>& page);
   [[nodiscard]] bool is_stored(const std::string& kind) const;
   [[nodiscard]] bool is_active() const;
+  [[nodiscard]] bool has_old_snapshot() const;
 
   ClusterLoop& loop_;
   actors::ActorSystem& system_;
@@ -65,12 +71,16 @@ class Waker {
   const Claims& claims_;
   const Catalog& catalog_;
   Locator& locator_;
+  const WakePacer& pacer_;
   const OpenStates states_;
   decltype(Query::slots) wanted_;                 ///< for the next query
   std::map<std::string, std::uint64_t> epochs_;   ///< with which each slot of a pattern last came
   std::map<std::string, base::TimePoint> freed_;  ///< when each hosted name without "*" last ended
   std::set<Due> planned_;                         ///< with a timer
   base::TimePoint senders_read_at_;               ///< when those that are due at once are read next
+  base::TimePoint whole_query_at_;
+  base::WallTime mark_;  ///< the actors of all states that were due before it are awake
+  bool wants_all_ = false;
   bool reads_senders_next_ = false;
   std::uint64_t ticks_ = 0;
   bool is_querying_ = false;

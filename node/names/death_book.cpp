@@ -31,6 +31,7 @@ void DeathBook::add_to(const base::NodeId& life, registry::StoreRequest& request
     sent_ = changes_.size();
   }
   for (const Change& change : std::span{changes_}.first(sent_)) {
+    request.only_reads = false;
     if (change.death) {
       request.deaths.push_back(*change.death);
     } else {

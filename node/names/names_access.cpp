@@ -35,7 +35,7 @@ void NamesAccess::ask(registry::StoreRequest request) {
     return;
   }
   own_->ask(life_, std::move(request), [this](registry::StoreAnswer answer) {
-    parts_.loop.post([this, answer = std::move(answer)] { on_answer(answer); });
+    parts_.loop.post_first([this, answer = std::move(answer)] { on_answer(answer); });
   });
 }
 
@@ -124,7 +124,7 @@ void NamesAccess::ask_member(const registry::StoreRequest& request, std::size_t 
   const actors::ActorRef<actors::Protocol<AskNames>> member{members[member_ % members.size()]};
   member.ask(AskNames{life_, request}, answer_wait_max)
       .then([this, life = life_, request, tries](actors::AskResult<registry::StoreAnswer> result) {
-        parts_.loop.post([=, this] {
+        parts_.loop.post_first([=, this] {
           if (life != life_) {
             return;
           }

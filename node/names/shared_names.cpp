@@ -220,6 +220,9 @@ base::Result<void> SharedNames::carry_out(std::vector<Request>& requests) {
   std::vector<base::NodeId> dead;
   std::map<std::string, base::ProcessDeath> notes;
   for (Request& each : requests) {
+    if (each.request.only_reads) {
+      continue;
+    }
     if (note_lease_ && each.request.lease > noted_lease_) {
       if (auto noted = note_lease_(each.request.lease); !noted) {
         return noted;

@@ -62,6 +62,7 @@ DeathWatch::~DeathWatch() {
 }
 
 void DeathWatch::set_folder(const std::string& folder) {
+  note_path_ = folder.empty() ? "" : folder + "/" + file_;
   const int before = folder_.exchange(::open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (before >= 0) {
     ::close(before);

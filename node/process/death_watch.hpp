@@ -33,6 +33,8 @@ class DeathWatch {
 
   /// Where the note is written. There is none before this call.
   void set_folder(const std::string& folder);
+  /// Empty without a folder. For the thread that sets it.
+  [[nodiscard]] const std::string& note_path() const { return note_path_; }
 
  private:
   enum class Stage : std::uint8_t { alive, dying, noted, logged, done };
@@ -48,6 +50,7 @@ class DeathWatch {
   const Parts parts_;
   const std::string process_;
   const std::string file_;
+  std::string note_path_;
   std::atomic<int> folder_{-1};
   std::atomic<Stage> stage_{Stage::alive};
   // Written in the stage `dying`.

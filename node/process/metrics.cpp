@@ -104,6 +104,27 @@ void add_actors(Families& to, const MetricsSnapshot& from) {
   }
 }
 
+void add_capacity(Families& to, const CapacityFigures& from) {
+  to.gauge("troupe_overloaded", "1 while the node is overloaded by this cause.");
+  for (const auto& [cause, is_present] : from.overloads) {
+    to.value(is_present ? 1.0 : 0.0, {{"cause", cause}});
+  }
+  to.counter("troupe_asks_shed_total", "Asks that were not run because of an overload, by cause.");
+  for (const auto& [cause, count] : from.shed) {
+    to.value(count, {{"cause", cause}});
+  }
+  to.gauge("troupe_load", "Actors that run or wait for a worker, for each worker; at most 8.");
+  to.value(from.load);
+  to.gauge("troupe_memory_bound_bytes", "The bound of the node's memory; 0 without one.");
+  to.value(from.memory_bound);
+  to.gauge("troupe_memory_used_bytes", "The memory that counts for the bound; 0 without one.");
+  to.value(from.memory_used);
+  to.counter("troupe_evictions_total", "Actors that slept early, because memory was short.");
+  to.value(from.evictions);
+  to.counter("troupe_moves_by_load_total", "Slots that this node gave away for their load.");
+  to.value(from.moves_by_load);
+}
+
 void add_store(Families& to, const MetricsSnapshot& from) {
   to.gauge("troupe_store_waiting", "States of actors that are not stored yet.");
   to.value(from.store_waiting);
@@ -265,6 +286,7 @@ std::string metrics_text(const MetricsSnapshot& snapshot) {
   add_kinds(families, snapshot.kinds);
   add_process(families, snapshot);
   add_store(families, snapshot);
+  add_capacity(families, snapshot.capacity);
   add_work(families, snapshot);
   add_transport(families, snapshot.transport);
   return families.text();

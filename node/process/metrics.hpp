@@ -20,6 +20,17 @@ struct ProcessUsage {
 };
 [[nodiscard]] ProcessUsage process_usage();
 
+/// How near a node is to its capacity.
+struct CapacityFigures {
+  std::map<std::string, bool> overloads{};      ///< by cause
+  std::map<std::string, std::uint64_t> shed{};  ///< asks, by cause
+  double load = 0;
+  std::uint64_t memory_bound = 0;
+  std::uint64_t memory_used = 0;
+  std::uint64_t evictions = 0;
+  std::uint64_t moves_by_load = 0;
+};
+
 /// The figures of a node at one moment.
 struct MetricsSnapshot {
   std::string version;
@@ -46,6 +57,7 @@ struct MetricsSnapshot {
   actors::OwnMetrics::All own{};
   std::vector<actors::WorkFigures> work{};
   base::WallTime time{};
+  CapacityFigures capacity{};
 };
 
 /// Writes the figures in Prometheus' text format. Uses base units, and counters end in `_total`. No

@@ -1,5 +1,6 @@
 #include "node/process/node_keys.hpp"
 
+#include <filesystem>
 #include <utility>
 
 #include "base/log.hpp"
@@ -50,6 +51,15 @@ void NodeKeys::tell_of_new_cluster_key(const transport::Keys& keys) {
   if (std::exchange(told_of_cluster_key_, text) != text && !text.empty()) {
     base::log(is_late ? base::LogLevel::error : base::LogLevel::warn, "node", "{}", text);
   }
+}
+
+std::string NodeKeys::own_file() const {
+  if (!cluster_) {
+    return {};
+  }
+  const std::string name = folder_.has_key(node_) ? node_ : std::string{transport::KeyFolder::cluster};
+  std::error_code ignored;  // the witness may have another working folder
+  return std::filesystem::absolute(folder_.path(), ignored) / (name + ".key");
 }
 
 void NodeKeys::use(transport::Keys keys) {

@@ -27,6 +27,8 @@ class NodeKeys {
   [[nodiscard]] const base::Result<void>& usable() const { return usable_; }
   /// The key pair that all nodes share.
   [[nodiscard]] const std::optional<transport::KeyPair>& cluster() const { return cluster_; }
+  /// The file of the key that the node shows. Empty if it has no keys.
+  [[nodiscard]] std::string own_file() const;
   /// The keys that may connect now. Null if the node has no keys. Thread-safe.
   [[nodiscard]] std::shared_ptr<const transport::AllowList> allowed() const;
 

@@ -245,6 +245,13 @@ void NameDirectory::refuse(const std::string& name, const std::string& why, bool
   }
 }
 
+std::size_t NameDirectory::fail_requests(
+    const std::string& name, const actors::AskError& error,
+    const std::function<bool(const actors::MessageBlock&)>& fits) {
+  const std::optional<User> sink = use(name);
+  return sink ? (*sink)->fail_requests(error, fits) : 0;
+}
+
 void NameDirectory::extend_waits() {
   waits_until_ = system_.clock().now() + NameSink::parked_time_max;
 }

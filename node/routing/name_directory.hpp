@@ -56,6 +56,8 @@ class NameDirectory {
   void expect(const std::string& name);
   void release(const std::string& name);
   void refuse(const std::string& name, const std::string& why, bool drops_messages);
+  std::size_t fail_requests(const std::string& name, const actors::AskError& error,
+                            const std::function<bool(const actors::MessageBlock&)>& fits);
   /// The other node that holds a slot of a pattern, or none. A first message to one of its names
   /// goes there at once. Call it before you tell the slot's known names, so that none is missed.
   void bind_slot(const std::string& slot, const actors::AnyRef& holder);

@@ -471,6 +471,20 @@ std::size_t NameSink::close() {
   return static_cast<std::size_t>(lost);
 }
 
+std::size_t NameSink::fail_requests(const AskError& error,
+                                    const std::function<bool(const actors::MessageBlock&)>& fits) {
+  std::vector<Parked> ended;
+  {
+    base::MutexLock lock{mutex()};
+    ended = take_waiting(
+        [&](const Parked& each) { return is_request(*each.message) && fits(*each.message); });
+  }
+  for (Parked& each : ended) {
+    system().dead_letter(name(), std::move(each.message), error);
+  }
+  return ended.size();
+}
+
 void NameSink::refuse(const std::string& why, bool drops_messages) {
   std::vector<Parked> ended;
   {

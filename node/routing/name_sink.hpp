@@ -81,6 +81,9 @@ class NameSink final : public actors::CountedSink {
   /// The actor could not start. Requests fail with the reason, also later ones, until one of the
   /// three above is called.
   void refuse(const std::string& why, bool drops_messages);
+  /// Fails the waiting requests that fit, and returns their number. `fits` runs with a lock.
+  std::size_t fail_requests(const actors::AskError& error,
+                            const std::function<bool(const actors::MessageBlock&)>& fits);
   /// Tries to send the waiting messages.
   void flush();
   /// The node ends. Waiting messages become dead letters (stopped). Returns their number.

@@ -6,6 +6,7 @@
 #include "node/control_protocol.hpp"
 #include "node/stream_protocol.hpp"
 #include "node/watch_protocol.hpp"
+#include "node/witness_protocol.hpp"
 #include "node/work_protocol.hpp"
 
 namespace troupe::node {
@@ -127,7 +128,7 @@ const std::vector<Permission>& control_permissions() {
     add<ShowWork, RetryWork, CancelWork>(all, Role::operate);
     add<States, ReadState, ReadStream, Listen, Publish>(all, Role::operate);
     add<Spawn, Work, Start, Stop, EraseState, Recall, Drain, Cordon, Rebalance>(all, Role::admin);
-    add<SetState>(all, Role::admin);
+    add<SetState, ReportDeath>(all, Role::admin);
     return all;
   }();
   return table;

@@ -104,6 +104,11 @@ void Router::add_own(const base::NodeId& earlier) {
   own_.push_back(earlier);
 }
 
+bool Router::has_returned(const base::NodeId& node) const {
+  base::MutexLock lock{mutex_};
+  return std::ranges::any_of(lost_remotes_, [&](const auto& sink) { return sink->peer() == node; });
+}
+
 actors::AnyRef Router::ref_for(const actors::ActorAddress& address) {
   return address.name.empty() ? RefResolver::ref_for(address) : names_.ref(address.name);
 }
@@ -153,8 +158,10 @@ void Router::on_connection(const transport::Link& link, transport::Connection st
   const bool connected = state == transport::Connection::connected;
   sink->set_connected(connected);
   if (connected) {
+    once_connected_.insert(link.peer().id);
     names_.flush();
-  } else {
+  } else if (state == transport::Connection::refused || once_connected_.contains(link.peer().id)) {
+    // A first connection that takes long makes no suspect: only the pings do.
     base::log(LogLevel::info, "node", "connection to {} broke: {}", link.peer().id.text(), reason);
     listener_.on_link_lost(link.peer().id, state == transport::Connection::refused);
   }
@@ -179,6 +186,7 @@ void Router::on_peer_down(const transport::Link& link, const std::string& reason
       remotes_.erase(known);
     }
   }
+  once_connected_.erase(peer);
   clear_inflows(peer);
   listener_.on_link_down(peer);
 }
@@ -377,6 +385,9 @@ bool Router::on_message(const Source& from, const Recipient& recipient, const ba
   envelope->sender =
       from.sink != nullptr ? from.sink->number_of_sender(envelope->sender) : base::ActorId{};
   envelope->set_reply(reply_address(from, recipient, number, envelope->deadline));
+  if (number != 0) {
+    envelope->note_arrival(envelope->deadline - system_.clock().coarse_now());
+  }
   if (envelope->reply() && !envelope->reply().request) {
     system_.reject(envelope, Outcome::mailbox_full, recipient.name);
     refuse(from, number, Outcome::mailbox_full, "too many asks are open in this node");
@@ -405,6 +416,9 @@ bool Router::on_message(const Source& from, const Recipient& recipient, const ba
                 : !rule.empty() ? rule
                 : recipient.name.empty()
                     ? "the message was not accepted"
+                : outcome == Outcome::no_such_actor
+                    ? "no actor has the name '" + std::string{recipient.name} +
+                          "': check its spelling, and that a node hosts it"
                     : "the message for '" + std::string{recipient.name} + "' was not accepted"});
   }
   return true;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -67,6 +68,8 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   [[nodiscard]] actors::AnyRef ref(const base::NodeId& node, base::ActorId actor);
   /// Treats references to an earlier incarnation of this process as local.
   void add_own(const base::NodeId& earlier);
+  /// Whether references to this life are lost, although it has a new link.
+  [[nodiscard]] bool has_returned(const base::NodeId& node) const;
   /// How long later messages for the number of a moved actor follow it.
   static constexpr base::Duration moved_kept = std::chrono::seconds{30};
   /// For an actor that moves to another node: the reference for its remaining messages, which
@@ -132,6 +135,7 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   // For the functions of FrameSink.
   Source last_;
   std::map<base::NodeId, std::shared_ptr<ClientAsks>> clients_;
+  std::set<base::NodeId> once_connected_;
   mutable base::Mutex mutex_;
   std::map<base::NodeId, std::shared_ptr<RemoteSink>> remotes_ TROUPE_GUARDED_BY(mutex_);
   /// Lost nodes to which references may exist.

@@ -37,6 +37,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready"
           description: "'troupe health' shows the reason."
+      - alert: TroupeOverloaded
+        expr: troupe_overloaded == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded by its {{ $labels.cause }}"
+          description: "'troupe status' says how, and 'troupe top' names the busiest actors."
       - alert: TroupeCrashLoop
         expr: sum without (instance) (increase(troupe_failures_total[2m])) > 5
         for: 3m

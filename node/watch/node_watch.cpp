@@ -42,7 +42,7 @@ NodeWatch::NodeWatch(Parts parts)
       observer_(parts_.system.core().observer()),
       hidden_{actors::kind_id("ControlActor"), actors::kind_id("WorkActor"),
               actors::actor_type<WatchActor>().kind},
-      sampler_(parts_.system, parts_.turns),
+      sampler_(parts_.system, parts_.workers),
       topic_clients_(parts_.system, parts_.topics) {}
 
 void NodeWatch::begin_second() {

@@ -26,7 +26,7 @@ class NodeWatch {
     actors::ActorSystem& system;
     actors::Scheduler& cluster_thread;
     actors::Topics& topics;
-    BusySampler::Turns turns;
+    const WorkerGauge& workers;
     std::function<base::Histogram()> commits;
     /// With this node.
     std::function<std::vector<Peer>()> peers;
@@ -38,6 +38,8 @@ class NodeWatch {
   void begin_second();
   /// The WatchActor, which starts when it is first needed. Empty if the node is ending.
   [[nodiscard]] actors::AnyRef service();
+  [[nodiscard]] const WorkerLoad& worker_load() const { return sampler_.worker_load(); }
+  [[nodiscard]] const BusySampler& sampler() const { return sampler_; }
   [[nodiscard]] TopicClients& topic_clients() { return topic_clients_; }
   [[nodiscard]] std::vector<Peer> peers() const { return parts_.peers(); }
 

@@ -221,7 +221,7 @@ std::set<base::NodeId> Membership::silent() const {
 
 void Membership::declare_down(const base::NodeId& id, Now now, Outbox& out) {
   if (Entry* entry = find(id)) {
-    bury(*entry, MemberState::down, "it does not answer, and its lease is over", now, out);
+    bury(*entry, MemberState::down, "it does not answer, and the store has ended its life", now, out);
   }
 }
 

@@ -114,6 +114,7 @@ class Membership {
     Member member;
     bool linked = false;
     base::TimePoint known_since;
+    base::TimePoint slow_at;  ///< when it was new, or has last refuted a suspicion
     base::TimePoint last_contact;
     base::TimePoint lost_at;  ///< when it was declared down, or a new node lost its link
     std::optional<Suspicion> suspicion;

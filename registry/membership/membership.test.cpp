@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <set>
 
 #include "registry/messages.hpp"
 #include "registry/testing/simulation.hpp"
@@ -217,6 +218,56 @@ TEST_F(FiveNodes, AgreeAfterACutWithANodeOnBothSides) {
   EXPECT_LT(cut({{"n1", "n2", "n3"}, {"n3", "n4", "n5"}}, seconds{20}).size(), 5U);
 }
 
+TEST(Membership, SuspectsNoSlowNodeWhileManyStart) {
+  Simulation simulation{1, three_seeds()};
+  for (int number = 1; number <= 24; ++number) {
+    simulation.start_node("n" + std::to_string(number));
+  }
+  const auto suspicions = [&] {
+    return std::ranges::count_if(simulation.events("n1"), [](const Event& event) {
+      return std::holds_alternative<MemberSuspect>(event);
+    });
+  };
+  simulation.run_for(seconds{2});
+  simulation.freeze("n7", seconds{2});
+  simulation.run_for(seconds{12});
+  EXPECT_EQ(suspicions(), 0);
+  for (const std::string name : {"n7", "n8", "n9"}) {  // each gets a ping in about a second
+    simulation.freeze(name, seconds{2});
+  }
+  simulation.run_for(seconds{3});
+  EXPECT_GT(suspicions(), 0);
+}
+
+TEST(Membership, GetsPatientAfterManyFalseSuspicions) {
+  Simulation simulation{1, three_seeds()};
+  for (int number = 1; number <= 24; ++number) {
+    simulation.start_node("n" + std::to_string(number));
+  }
+  const auto suspects = [&] {
+    std::set<std::string> names;
+    for (const Event& event : simulation.events("n1")) {
+      if (const auto* suspect = std::get_if<MemberSuspect>(&event)) {
+        names.insert(suspect->member.id.name);
+      }
+    }
+    return names;
+  };
+  simulation.run_for(seconds{15});
+  for (int number = 5; number <= 24; ++number) {
+    simulation.freeze("n" + std::to_string(number), milliseconds{1'500});
+    simulation.run_for(milliseconds{300});
+  }
+  simulation.run_for(seconds{2});
+  ASSERT_GE(suspects().size(), 6U);
+  for (const std::string name : {"n2", "n3", "n4"}) {
+    simulation.freeze(name, milliseconds{1'100});
+  }
+  const auto before = suspects();
+  simulation.run_for(seconds{3});
+  EXPECT_EQ(suspects(), before);
+}
+
 TEST(Membership, RemembersDeadNodesOnAMachineThatRunsForLong) {
   base::TimePoint now{std::chrono::hours{100}};
   Cluster n1({{"n1", 1}, "tcp://n1", {}}, {}, base::Random{1});
@@ -374,11 +425,13 @@ TEST_P(ClustersFormedApart, BecomeOne) {
   simulation.run_for(seconds{1});
   EXPECT_TRUE(simulation.had_islands());
   EXPECT_EQ(simulation.holders("same").size(), GetParam() ? 3U : 1U);
+  // In one store, the claim that came first has won.
+  const auto winner = GetParam() ? std::vector<std::string>{"n1"} : simulation.holders("same");
   simulation.heal();
   simulation.run_for(seconds{10});
   simulation.check_converged();
   EXPECT_EQ(simulation.problems(), std::vector<std::string>{});
-  EXPECT_EQ(simulation.holders("same"), std::vector<std::string>{"n1"});
+  EXPECT_EQ(simulation.holders("same"), winner);
   for (const char* const name : {"n1", "n2", "n3"}) {
     EXPECT_EQ(simulation.cluster(name).store().founded, 1U) << "the older store stays";
   }

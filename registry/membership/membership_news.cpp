@@ -154,6 +154,7 @@ void Membership::add(const Member& said, const base::NodeId& by, Now now, Outbox
   Entry& entry = entries_[said.id.name];
   entry.member = said;
   entry.known_since = now;
+  entry.slow_at = now;
   entry.last_contact = now;
   entry.lost_at = now;
   changed_ = true;
@@ -238,6 +239,7 @@ void Membership::apply(Entry& entry, const Member& said, const base::NodeId& by,
     known.state = known.leaving ? MemberState::leaving : MemberState::up;
     entry.suspicion.reset();
     if (was_suspect) {
+      entry.slow_at = now;
       out.event(MemberAlive{known});
     }
   }

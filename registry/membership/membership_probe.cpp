@@ -6,6 +6,20 @@
 
 namespace troupe::registry {
 
+namespace {
+
+/// For each so many slow members, a ping has its time once more.
+constexpr std::ptrdiff_t slow_members_a_timeout = 6;
+
+/// Nodes that start together are slow while they connect to each other. So are nodes that many have
+/// suspected by mistake. More suspicions would slow them further.
+std::ptrdiff_t patience(const auto& entries, base::TimePoint since) {
+  const auto is_slow = [&](const auto& at) { return at.second.slow_at > since; };
+  return 1 + std::count_if(entries.begin(), entries.end(), is_slow) / slow_members_a_timeout;
+}
+
+}  // namespace
+
 // ---- Probing -----------------------------------------------------------------------------------
 
 base::Duration Membership::stretched(base::Duration plain) const {
@@ -56,9 +70,11 @@ void Membership::probe_next(Now now, Outbox& out) {
       probe(*entry, false, now, out);
     }
   }
+  const base::Duration first_link_time =
+      options_.suspicion_max * patience(entries_, now - options_.newcomer_kept);
   const auto may_be_probed = [&](const Entry& entry) {
     return registry::is_live(entry.member) && !entry.suspicion &&
-           (entry.linked || now - entry.known_since > options_.suspicion_max);
+           (entry.linked || now - entry.known_since > first_link_time);
   };
   for (int round = 0; round < 2; ++round) {
     while (!order_.empty()) {
@@ -85,7 +101,8 @@ void Membership::probe(Entry& entry, bool after_reset, Now now, Outbox& out) {
   const std::uint64_t sequence = ++sequence_;
   Probe probe{.target = entry.member.id,
               .ask_others_at = now + stretched(options_.probe_timeout),
-              .ends_at = now + stretched(options_.probe_timeout * 5 / 2),
+              .ends_at = now + stretched(options_.probe_timeout * 5 / 2) *
+                                   patience(entries_, now - options_.newcomer_kept),
               .after_reset = after_reset};
   if (entry.linked) {
     out.send(entry.member.id, Ping{sequence, take_news(entry.member.id)});

@@ -4,15 +4,19 @@
 
 namespace troupe::registry {
 
-void Lives::on_view(const std::vector<Member>& members, std::set<base::NodeId> silent) {
-  members_.clear();
+bool Lives::on_view(const std::vector<Member>& members, std::set<base::NodeId> silent) {
+  const auto before = std::exchange(members_, {});
   for (const Member& member : members) {
     if (is_live(member)) {
       members_.emplace(member.id, member);
     }
   }
+  const auto has_same_id = [](const auto& a, const auto& b) { return a.first == b.first; };
+  const bool is_same = silent == silent_ && std::ranges::equal(before, members_, has_same_id);
   silent_ = std::move(silent);
-  judge();
+  regroup();
+  count_sides();
+  return !is_same;
 }
 
 bool Lives::on_answer(const std::vector<Life>& lives, Now now) {
@@ -20,15 +24,18 @@ bool Lives::on_answer(const std::vector<Life>& lives, Now now) {
   answered_at_ = now;
   lease_ = options_.lease;
   std::set<base::NodeId> living;
+  bool has_one_begun = false;
   for (const Life& life : lives) {
     living.insert(life.id);
     const auto [at, is_new] = lives_.try_emplace(life.id);
     Watched& watched = at->second;
+    has_one_begun = has_one_begun || is_new || watched.ended;
     watched.lease = life.lease;
     lease_ = std::max(lease_, life.lease_wanted);
     if (!answers(life.id) && !watched.last_renewals) {
       watched.last_renewals = life.renewals;
     }
+    watched.witnessed -= watched.witnessed > 0 && life.renewals != watched.renewals ? 1 : 0;
     watched.renewed = watched.renewed || (!is_new && life.renewals != watched.renewals);
     if (is_new || life.renewals != watched.renewals || was_away) {
       watched.renewals = life.renewals;
@@ -42,7 +49,10 @@ bool Lives::on_answer(const std::vector<Life>& lives, Now now) {
     at->second.ended = has_ended;
     at = has_ended && !members_.contains(at->first) ? lives_.erase(at) : std::next(at);
   }
-  judge();
+  if (has_one_begun || has_one_ended) {
+    regroup();
+  }
+  count_sides();
   return has_one_ended;
 }
 
@@ -55,10 +65,10 @@ bool Lives::is_silent(const base::NodeId& id) const {
   return id != self_ && (!members_.contains(id) || silent_.contains(id));
 }
 
-void Lives::judge() {
-  const bool was_warden = is_warden_;
-  const std::vector<Member> before = std::exchange(placeable_, {});
-  staying_.clear();
+void Lives::regroup() {
+  const std::vector<Member> placeable_before = std::exchange(placeable_, {});
+  const std::vector<Member> staying_before = std::exchange(staying_, {});
+  const std::set<base::NodeId> cordoned_before = std::exchange(cordoned_, {});
   is_one_missing_ = false;
   for (const auto& [id, member] : members_) {
     const auto life = lives_.find(id);
@@ -69,15 +79,18 @@ void Lives::judge() {
     if (is_placeable(member)) {
       placeable_.push_back(member);
     }
-    staying_.push_back(member);
-    staying_.back().cordoned = false;
+    Member& staying = staying_.emplace_back(member);
+    staying.state = member.leaving ? MemberState::leaving : MemberState::up;
+    if (std::exchange(staying.cordoned, false)) {
+      cordoned_.insert(id);
+    }
   }
-  count_sides();
-  changed_ = changed_ || is_warden_ != was_warden ||
-             !std::equal(before.begin(), before.end(), placeable_.begin(), placeable_.end(),
-                         [](const Member& a, const Member& b) {
-                           return a.id == b.id && a.hosts == b.hosts;
-                         });
+  const auto is_same = [](const Member& a, const Member& b) {
+    return a.id == b.id && a.hosts == b.hosts && a.leaving == b.leaving && a.labels == b.labels;
+  };
+  changed_ = changed_ || !std::ranges::equal(placeable_before, placeable_, is_same);
+  regrouped_ = regrouped_ || cordoned_before != cordoned_ ||
+               !std::ranges::equal(staying_before, staying_, is_same);
 }
 
 /// Of two sides of a cut network, the larger one counts, or that with the oldest life.
@@ -114,7 +127,9 @@ void Lives::count_sides() {
   } else if (!hears_most_since_) {
     hears_most_since_ = answered_at_;
   }
-  is_warden_ = warden != nullptr && *warden == self_ && is_minority(silent, is_silent(*oldest));
+  const bool is_warden =
+      warden != nullptr && *warden == self_ && is_minority(silent, is_silent(*oldest));
+  changed_ = std::exchange(is_warden_, is_warden) != is_warden || changed_;
 }
 
 bool Lives::awaits_long_lease() const {
@@ -135,9 +150,27 @@ bool Lives::is_certain(const base::NodeId& id) const {
   return at == lives_.end() || at->second.ended || at->second.renewed || answers(id);
 }
 
+void Lives::note_witnessed(const base::NodeId& id) {
+  if (const auto at = lives_.find(id); at != lives_.end()) {
+    at->second.witnessed = 3;
+  }
+}
+
+// The connections of a dead process break. So a report about a node that answers ends nothing.
+bool Lives::has_witnessed() const {
+  return std::ranges::any_of(lives_, [this](const auto& at) {
+    return at.second.witnessed > 0 && !at.second.ended && !answers(at.first);
+  });
+}
+
 std::vector<Ending> Lives::endings() const {
   std::vector<Ending> wanted;
   for (const auto& [id, life] : lives_) {
+    // A dead process renews no more. If its last renewal is not known here yet, the next try succeeds.
+    if (life.witnessed > 0 && !life.ended && !answers(id)) {
+      wanted.push_back({id, Ending::How::if_unrenewed, life.renewals});
+      continue;
+    }
     const bool is_own_earlier = id.name == self_.name && is_older(id, self_);
     if (life.ended || id == self_ || !(is_warden_ || is_own_earlier)) {
       continue;

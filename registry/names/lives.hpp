@@ -27,8 +27,9 @@ class Lives {
   Lives(base::NodeId self, NamesOptions options)
       : self_(std::move(self)), options_(options), lease_(options.lease) {}
 
-  /// `silent` are the suspects whose time to answer is over.
-  void on_view(const std::vector<Member>& members, std::set<base::NodeId> silent);
+  /// `silent` are the suspects whose time to answer is over. Returns true if those are others now,
+  /// or the members.
+  bool on_view(const std::vector<Member>& members, std::set<base::NodeId> silent);
   /// Returns true if a life has ended since the last answer.
   bool on_answer(const std::vector<Life>& lives, Now now);
 
@@ -48,13 +49,20 @@ class Lives {
   [[nodiscard]] const std::map<base::NodeId, Member>& members() const { return members_; }
   /// The members that may get names.
   [[nodiscard]] const std::vector<Member>& placeable() const { return placeable_; }
-  /// The same and the cordoned ones, as if they were not.
+  /// All members in the store, as if none were cordoned or a suspect. Neither moves any name.
   [[nodiscard]] const std::vector<Member>& staying() const { return staying_; }
   /// Returns true once after is_warden() or placeable() has changed.
   [[nodiscard]] bool take_changed() { return std::exchange(changed_, false); }
+  /// Returns true once after staying() has changed, or a member's cordon.
+  [[nodiscard]] bool take_regrouped() { return std::exchange(regrouped_, false); }
+  /// A witness has seen the end of this life's process.
+  void note_witnessed(const base::NodeId& id);
+  /// Whether such a life goes on in the store.
+  [[nodiscard]] bool has_witnessed() const;
   /// Whether a member has joined that is not in the store yet.
   [[nodiscard]] bool is_one_missing() const { return is_one_missing_; }
-  /// The lives to end: as the warden all that may be over, else only earlier ones of this node.
+  /// The lives to end: as the warden all that may be over, else only earlier ones of this node and
+  /// those that a witness has reported.
   [[nodiscard]] std::vector<Ending> endings() const;
   /// The lives that this node does not hear. Empty unless it has heard most for a while: it may be
   /// cut off itself.
@@ -71,6 +79,9 @@ class Lives {
     Now renewed_at;        ///< or when this node began to look
     bool renewed = false;  ///< while this node looked
     bool ended = false;
+    /// Not 0: a witness has reported its death. Each renewal that is seen afterwards counts down: one
+    /// may be old, one may have been on its way, and a third shows that the report was wrong.
+    std::uint8_t witnessed = 0;
     base::Duration lease = lease_default;  ///< of its last renewal
     std::optional<Now> silent_since;
     /// When this node looked first after the node stopped answering. If it is dead, it stays so.
@@ -79,7 +90,7 @@ class Lives {
 
   [[nodiscard]] bool answers(const base::NodeId& id) const;
   [[nodiscard]] bool is_silent(const base::NodeId& id) const;
-  void judge();
+  void regroup();
   void count_sides();
 
   base::NodeId self_;
@@ -95,6 +106,8 @@ class Lives {
   std::optional<Now> hears_most_since_;
   bool is_one_missing_ = false;
   bool changed_ = false;
+  bool regrouped_ = false;
+  std::set<base::NodeId> cordoned_;
 };
 
 }  // namespace troupe::registry

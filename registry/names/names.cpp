@@ -2,8 +2,25 @@
 
 #include <algorithm>
 #include "registry/names/tree_bytes.hpp"
+#include "registry/slots.hpp"
 
 namespace troupe::registry {
+
+namespace {
+
+/// Up to so many members hear of each change at once.
+constexpr std::size_t nudged_members_max = 8;
+constexpr base::Duration second_look_delay = std::chrono::milliseconds{100};
+/// All members of a larger cluster together read at most once in this time because of nudges.
+constexpr base::Duration nudged_read_interval = std::chrono::milliseconds{2};
+/// Each move costs all members something. So those beyond nudged_members_max begin theirs in turn.
+constexpr base::Duration turn_to_move = std::chrono::seconds{2};
+
+bool is_first_start(const Record& record) {
+  return is_slot(record.name) && record.state == NameState::starting && !record.ran;
+}
+
+}  // namespace
 
 // ---- The store ---------------------------------------------------------------------------------
 
@@ -16,15 +33,30 @@ void Names::start(Now now) {
 }
 
 void Names::on_view(const std::vector<Member>& members, std::set<base::NodeId> silent, Now now) {
-  lives_.on_view(members, std::move(silent));
-  deals_.clear();
-  staying_deals_.clear();
-  look_for_orphans(now);
-  is_due_ = true;
+  const bool has_other_members = lives_.on_view(members, std::move(silent));
+  follow_members(now);
+  // Only the warden acts on a suspicion. If many members asked the store for each one, a busy
+  // cluster would get busier, and suspect more.
+  is_due_ = is_due_ || has_other_members || lives_.members().size() <= nudged_members_max ||
+            !open_.empty() || lives_.is_warden() || lives_.has_witnessed();
+}
+
+void Names::on(const Nudge& nudge, Now now) {
+  if (nudge.revision <= revision_) {
+    return;
+  }
+  // Slots move between many nodes at once. A read for each move would crowd out the renewals.
+  const std::size_t members = lives_.members().size();
+  const Now earliest = sent_at_ + nudged_read_interval * static_cast<std::int64_t>(members);
+  if (members <= nudged_members_max || earliest <= now) {
+    is_due_ = true;
+  } else {
+    read_at_ = std::min(read_at_, earliest);
+  }
 }
 
 base::TimePoint Names::next_tick() const {
-  const Now next = request_ ? repeat_at_ : renew_at_;
+  const Now next = request_ ? repeat_at_ : std::min(renew_at_, read_at_);
   return pauses_.empty() ? next : std::min(next, pauses_.begin()->first);
 }
 
@@ -33,7 +65,7 @@ void Names::tick(Now now, Outbox& out) {
     repeat_at_ = now + options_.with_lease(request_->lease).repeat_interval;
     out.store(*request_);
   }
-  is_due_ = is_due_ || renew_at_ <= now;
+  is_due_ = is_due_ || std::min(renew_at_, read_at_) <= now;
   while (!pauses_.empty() && pauses_.begin()->first <= now) {
     const std::string name = pauses_.begin()->second;
     pauses_.erase(pauses_.begin());
@@ -58,6 +90,7 @@ void Names::flush(Now now, Outbox& out) {
 
 void Names::send(Now now, Outbox& out) {
   is_due_ = false;
+  read_at_ = base::time_never;
   request_ = StoreRequest{.number = ++number_,
                           .seen = revision_,
                           .boot = boot_,
@@ -81,8 +114,17 @@ void Names::send(Now now, Outbox& out) {
       at = open_.erase(at);
     }
   }
+  request_->only_reads = only_reads(*request_, now);
   repeat_at_ = now + options_.with_lease(request_->lease).repeat_interval;
   out.store(*request_);
+}
+
+/// Otherwise each change of a name would cost a commit for each member.
+bool Names::only_reads(const StoreRequest& request, Now now) const {
+  const bool delays_renewal = now + round_trip_ >= renew_at_;
+  return request.number != 1 && !delays_renewal && request.puts.empty() &&
+         request.endings.empty() && request.epoch_min == 0 && request.lease == told_lease_ &&
+         request.silent == told_silent_;
 }
 
 void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
@@ -92,17 +134,18 @@ void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
   const StoreRequest request = std::move(*request_);
   request_.reset();
   answered_ = answer.more ? answered_ : request.number;
-  const std::vector<Member> staying = lives_.staying();
+  round_trip_ = now - sent_at_;
   const bool has_one_ended = lives_.on_answer(answer.lives, now);
+  // The store has not seen a read, so it grants no lease (G10).
+  if (!request.only_reads) {
+    renewed_at_ = sent_at_;
+    told_lease_ = request.lease;
+    told_silent_ = request.silent;
+  }
   // The others wait for the lease that the store has last heard of. So a longer lease holds only
   // when its request is answered, and a shorter one before its request is sent.
-  const NamesOptions times = options_.with_lease(std::min(request.lease, lives_.lease()));
-  lease_ends_ = sent_at_ + times.lease;
-  // An answer changes only which members count, and most answers do not. Dealing is expensive.
-  if (!std::ranges::equal(staying, lives_.staying(), {}, &Member::id, &Member::id)) {
-    deals_.clear();
-    staying_deals_.clear();
-  }
+  const NamesOptions times = options_.with_lease(std::min(told_lease_, lives_.lease()));
+  lease_ends_ = renewed_at_ + times.lease;
   if (has_one_ended) {
     for (const auto& [name, record] : table_.records()) {
       if (is_held(record.state) && lives_.has_ended(record.holder)) {
@@ -111,25 +154,54 @@ void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
       }
     }
   }
-  look_for_orphans(now);
+  follow_members(now);
+  const std::optional<std::set<base::NodeId>> parties = parties_to(request);
   note_written(request, answer);
   read_changes(answer, out);
   forget_noted(request, answer, out);
 
-  renew_at_ = sent_at_ + (lives_.may_be_dead() ? times.watch_interval : times.renew_interval);
-  is_due_ = is_due_ || answer.more || request.lease != lives_.lease() ||
+  renew_at_ = renewed_at_ + (lives_.may_be_dead() ? times.watch_interval : times.renew_interval);
+  // An earlier process of this node may be dead. Its names would else wait for the next renewal.
+  is_due_ = is_due_ || (request.number == 1 && !lives_.endings().empty());
+  is_due_ = is_due_ || answer.more || lives_.has_witnessed() || request.lease != lives_.lease() ||
             std::any_of(open_.begin(), open_.end(),
                         [this](const std::string& name) { return next_write(name).has_value(); });
   const bool wrote =
       std::find(answer.written.begin(), answer.written.end(), true) != answer.written.end();
+  // Messages may wait here for a slot of whose start only its parties hear.
+  if (lives_.members().size() > nudged_members_max &&
+      std::ranges::any_of(answer.changed, is_first_start)) {
+    read_at_ = std::min(read_at_, now + second_look_delay);
+  }
   if (wrote || request.number == 1 || (has_one_ended && !request.endings.empty())) {
     const base::Bytes nudge = encode_message(Nudge{revision_});
     for (const auto& [id, member] : lives_.members()) {
-      if (id != self_) {
+      if (id != self_ && (!parties || parties->contains(id))) {
         out.put(id, nudge);
       }
     }
   }
+}
+
+/// The first holders of slots are most of a cluster's changes, and no other node has anything to
+/// correct for them. It learns of them with its next renewal, or when it claims the slot itself.
+std::optional<std::set<base::NodeId>> Names::parties_to(const StoreRequest& request) const {
+  if (lives_.members().size() <= nudged_members_max || request.number == 1 ||
+      !request.endings.empty()) {
+    return std::nullopt;
+  }
+  std::set<base::NodeId> parties;
+  for (const Put& put : request.puts) {
+    const Record* const row = table_.find(put.record.name);
+    const bool is_first = row == nullptr
+                              ? is_first_start(put.record)
+                              : is_first_start(*row) && put.record.state == NameState::bound;
+    if (!is_first || !put.record.args.empty()) {
+      return std::nullopt;
+    }
+    parties.insert({put.record.holder, put.record.claim.requester});
+  }
+  return parties;
 }
 
 bool Names::shows_namesake(const StoreAnswer& answer) const {
@@ -176,13 +248,23 @@ void Names::read_changes(const StoreAnswer& answer, Outbox& out) {
   }
 }
 
-/// The warden tries to place them again whenever it has other nodes to choose from.
-void Names::look_for_orphans(Now now) {
+/// Dealing is expensive, so a deal is kept as long as its members are the same.
+void Names::follow_members(Now now) {
+  if (lives_.take_regrouped()) {
+    const std::size_t rank = std::ranges::count_if(
+        lives_.staying(), [this](const Member& member) { return member.id < self_; });
+    const auto turn = static_cast<std::int64_t>(rank - std::min(rank, nudged_members_max));
+    moves_at_ = now + options_.quiet_before_moves + turn * turn_to_move;
+    deals_.clear();
+    staying_deals_.clear();
+    misplaced_.reset();
+  }
   if (!lives_.take_changed()) {
     return;
   }
-  changed_at_ = now;
-  if (lives_.is_warden()) {
+  deals_.clear();
+  misplaced_.reset();
+  if (lives_.is_warden()) {  // it has other nodes to choose from
     open_.insert(orphans_.begin(), orphans_.end());
   }
 }
@@ -206,6 +288,9 @@ void Names::look(const std::string& name, const Record* row, Outbox& out) {
   }
   const bool is_mine = row != nullptr && is_held(row->state) && row->holder == self_;
   auto hold = holds_.find(name);
+  if (is_mine || hold != holds_.end()) {
+    misplaced_.reset();
+  }
   if (hold != holds_.end() && (!is_mine || hold->second.epoch != row->epoch)) {
     holds_.erase(hold);  // only this node could write that, after its actor had stopped
     hold = holds_.end();
@@ -235,6 +320,7 @@ void Names::look(const std::string& name, const Record* row, Outbox& out) {
 
 void Names::stop(const std::string& name, Hold& hold, const std::string& why, Outbox& out) {
   hold.phase = Phase::stopping;
+  misplaced_.reset();
   out.event(StopHere{name, hold.epoch, hold.actor, why});
 }
 
@@ -276,7 +362,7 @@ void Names::failed(const std::string& name, std::uint64_t epoch, std::string tex
 }
 
 void Names::stopped(const std::string& name, std::uint64_t epoch, bool moves,
-                    std::vector<std::string> resumed) {
+                    std::vector<std::string> resumed, base::NodeId relief) {
   const auto hold = holds_.find(name);
   if (hold == holds_.end() || hold->second.epoch != epoch || hold->second.phase >= Phase::stopped) {
     return;
@@ -287,15 +373,20 @@ void Names::stopped(const std::string& name, std::uint64_t epoch, bool moves,
   hold->second.moves = moves;
   hold->second.was_started = row != nullptr && row->is_started;
   hold->second.resumed = std::move(resumed);
+  hold->second.relief = std::move(relief);
+  misplaced_.reset();
   open_.insert(name);
   is_due_ = true;
 }
 
 std::vector<Misplaced> Names::misplaced(Now now, bool is_quiet) const {
-  std::vector<Misplaced> all;
-  if (leaving_ || (!is_quiet && now < changed_at_ + options_.quiet_before_moves)) {
-    return all;
+  if (leaving_ || (!is_quiet && now < moves_at_)) {
+    return {};
   }
+  if (misplaced_) {
+    return *misplaced_;
+  }
+  std::vector<Misplaced> all;
   for (const auto& [name, hold] : holds_) {
     const Record* record = table_.find(name);
     const auto node =
@@ -304,6 +395,7 @@ std::vector<Misplaced> Names::misplaced(Now now, bool is_quiet) const {
       all.push_back({name, *node});
     }
   }
+  misplaced_ = all;
   return all;
 }
 
@@ -342,6 +434,7 @@ void Names::stop_all(const std::string& why, Outbox& out) {
     }
   }
   holds_.clear();
+  misplaced_.reset();
   waiting_.clear();
   new_events_.clear();
 }

@@ -41,11 +41,16 @@ class Names {
   /// Ends a step: sends a request if one is due.
   void flush(Now now, Outbox& out);
   [[nodiscard]] base::TimePoint next_tick() const;
-  void on(const Nudge& nudge) { is_due_ = is_due_ || nudge.revision > revision_; }
+  void on(const Nudge& nudge, Now now);
   /// Sends a request soon. Returns its number.
   std::uint64_t ask_anew() {
     is_due_ = true;
     return number_ + 1;
+  }
+  /// See Cluster::note_witnessed().
+  void note_witnessed(const base::NodeId& life) {
+    lives_.note_witnessed(life);
+    is_due_ = true;
   }
   /// See Cluster::raise_epochs().
   void raise_epochs(std::uint64_t epoch_min) {
@@ -72,9 +77,9 @@ class Names {
   void note(TreeEvent event);
   void bound(const std::string& name, std::uint64_t epoch, base::ActorId actor, Outbox& out);
   void failed(const std::string& name, std::uint64_t epoch, std::string text, Now now);
-  /// `moves`: it ended only so that the name can move.
+  /// `moves`: it ended only so that the name can move. For `relief`, see Cluster::give_away().
   void stopped(const std::string& name, std::uint64_t epoch, bool moves = false,
-               std::vector<std::string> resumed = {});
+               std::vector<std::string> resumed = {}, base::NodeId relief = {});
   void leave(Outbox& out);
   /// This node's life is over: stops what it holds, answers what waits.
   void stop_all(const std::string& why, Outbox& out);
@@ -108,6 +113,7 @@ class Names {
     bool was_granted = false;  ///< StartHere was sent, so messages may have come here
     bool was_started = false;  ///< Record::is_started when the actor ended
     std::vector<std::string> resumed{};
+    base::NodeId relief{};
   };
   /// An open claim, or the wish to end a name.
   struct Waiting {
@@ -124,10 +130,13 @@ class Names {
 
   // The store.
   void send(Now now, Outbox& out);
+  [[nodiscard]] bool only_reads(const StoreRequest& request, Now now) const;
+  /// The only members that must hear at once of what the request writes. Empty: all must.
+  [[nodiscard]] std::optional<std::set<base::NodeId>> parties_to(const StoreRequest& request) const;
   void note_written(const StoreRequest& request, const StoreAnswer& answer);
   void read_changes(const StoreAnswer& answer, Outbox& out);
   void look(const std::string& name, const Record* row, Outbox& out);
-  void look_for_orphans(Now now);
+  void follow_members(Now now);
 
   // Trees, in names_tree.cpp.
   /// An event that the store does not have yet.
@@ -150,6 +159,7 @@ class Names {
   [[nodiscard]] std::optional<Record> place_again(Record record, bool is_wanted,
                                                   const std::string& why) const;
   [[nodiscard]] base::Result<base::NodeId> place(const Record& record, bool again) const;
+  [[nodiscard]] bool may_get_names(const base::NodeId& id) const;
   [[nodiscard]] std::optional<base::NodeId> better_place(const Record& record) const;
   /// The nodes for the slots of each pattern. Empty until they are needed.
   using Deals = std::map<std::string, std::vector<base::NodeId>>;
@@ -181,16 +191,23 @@ class Names {
   std::map<std::string, std::vector<NewEvent>> new_events_;  ///< by the record of their tree
   std::set<std::string> unsettled_;  ///< names whose claims wait for more than a change of the name
   mutable Deals deals_;
-  mutable Deals staying_deals_;    ///< with the cordoned members
+  mutable Deals staying_deals_;    ///< of Lives::staying()
+  /// Empty after the members or this node's names have changed.
+  mutable std::optional<std::vector<Misplaced>> misplaced_;
   std::set<std::string> orphans_;  ///< names without a holder that lives
   std::set<std::string> open_;     ///< names about which something may have to be written
   std::set<std::pair<Now, std::string>> pauses_;  ///< when to start an actor again
   std::optional<StoreRequest> request_;           ///< under way
   Now sent_at_;
   Now repeat_at_;
+  base::Duration round_trip_{};       ///< of the last request
+  Now renewed_at_;                    ///< when the last renewal that was answered had been sent
+  base::Duration told_lease_{};       ///< by that renewal
+  std::vector<base::NodeId> told_silent_;  ///< by the same
   Now renew_at_ = base::time_never;
+  Now read_at_ = base::time_never;
   Now lease_ends_;
-  Now changed_at_;  ///< when other members could get names for the last time
+  Now moves_at_;  ///< when names may move, unless the members that stay change before
   std::uint64_t revision_ = 0;
   std::uint64_t boot_ = 0;      ///< of the store
   std::uint64_t number_ = 0;    ///< of the last request

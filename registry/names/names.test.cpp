@@ -318,6 +318,24 @@ TEST_F(OneNode, HoldsALeaseFromItsLastRenewal) {
   EXPECT_EQ(cluster_.acts_until(), sent + NamesOptions{}.lease);
 }
 
+TEST_F(OneNode, ReadsWithoutACommitAndGainsNoLeaseByIt) {
+  const base::TimePoint lease_end = cluster_.acts_until();
+  now_ += milliseconds{100};
+  Effects effects = cluster_.refresh_all(now_);
+  ASSERT_TRUE(effects.store);
+  EXPECT_TRUE(effects.store->only_reads);
+  run(std::move(effects));
+  EXPECT_EQ(cluster_.acts_until(), lease_end);
+}
+
+TEST_F(OneNode, AsksAtOnceToEndItsEarlierLife) {
+  Cluster again{{.id = {"n1", 2}, .address = "tcp://n1", .labels = {}, .hosts = {}}, {}, base::Random{1}};
+  const StoreRequest first = again.start(now_).store.value();
+  store_.apply(again.self().id, first);
+  const Effects next = again.on_store(store_.answer(again.self().id, first), now_);
+  EXPECT_EQ(next.store.value().endings.at(0).life, cluster_.self().id);
+}
+
 TEST_F(OneNode, ActsNoLongerThanTheStoreMayHaveHeard) {
   const base::NodeId other{"n2", 1};
   const auto answer = [&](const Effects& effects) {

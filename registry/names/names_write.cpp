@@ -68,7 +68,13 @@ std::optional<Record> Names::write_hold(const Record& row) const {
         next.resumed = hold->second.resumed;
       }
       if (hold->second.moves && !leaving_ && is_wanted) {
-        next.holder = better_place(row).value_or(self_);
+        const base::NodeId& relief = hold->second.relief;
+        next.holder = relief.name.empty()     ? better_place(row).value_or(self_)
+                      : may_get_names(relief) ? relief
+                                              : self_;
+        if (next.holder != self_) {
+          next.text = next.holder == relief ? moved_for_load_text(relief) : "";
+        }
         next.state = NameState::starting;
         next.actor = {};
         next.epoch = 0;
@@ -205,21 +211,22 @@ base::Result<base::NodeId> Names::place(const Record& record, bool again) const 
   return place_among(lives_.placeable(), deals_, record, again);
 }
 
-/// The member that should hold a name of this node, if that is another one. Cordoned members count,
-/// so that nothing moves because of them, but they get nothing.
+/// The member that should hold a name of this node, if that is another one. Cordoned members and
+/// suspects count, so that nothing moves because of them, but they get nothing.
 std::optional<base::NodeId> Names::better_place(const Record& record) const {
   const bool may_move = record.respawn && record.state == NameState::bound &&
                         (is_slot(record.name) || record.placement == "spread");
-  const auto is_placeable = [this](const base::NodeId& id) {
-    return std::ranges::any_of(lives_.placeable(),
-                               [&](const Member& member) { return member.id == id; });
-  };
-  if (!may_move || !is_placeable(self_)) {
+  if (!may_move || !may_get_names(self_)) {
     return std::nullopt;
   }
   const auto node = place_among(lives_.staying(), staying_deals_, record, true);
-  return node && node.value() != self_ && is_placeable(node.value()) ? std::optional{node.value()}
-                                                                     : std::nullopt;
+  return node && node.value() != self_ && may_get_names(node.value()) ? std::optional{node.value()}
+                                                                      : std::nullopt;
+}
+
+bool Names::may_get_names(const base::NodeId& id) const {
+  return std::ranges::any_of(lives_.placeable(),
+                             [&](const Member& member) { return member.id == id; });
 }
 
 base::Result<base::NodeId> Names::place_among(const std::vector<Member>& members, Deals& deals,

@@ -23,6 +23,9 @@ std::uint64_t StoreState::last_ended(const std::string& node) const {
 }
 
 void StoreState::apply(const base::NodeId& life, const StoreRequest& request) {
+  if (request.only_reads) {
+    return;
+  }
   auto at = lives_.find(life);
   if (at == lives_.end()) {
     // A life that is unknown in its second request was forgotten when the machine was started anew.
@@ -196,7 +199,9 @@ StoreAnswer StoreState::refusal(const base::NodeId& life, const StoreRequest& re
 
 StoreAnswer StoreState::answer(const base::NodeId& life, const StoreRequest& request) const {
   const auto own = lives_.find(life);
-  if (own == lives_.end() || own->second.is_cut_off) {
+  // apply() has not seen a read, so it has not cut off a life from before a reboot.
+  if (own == lives_.end() || own->second.is_cut_off ||
+      (request.only_reads && request.boot != boot_)) {
     return refusal(life, request);
   }
   StoreAnswer answer;

@@ -59,6 +59,25 @@ std::string error_field(const PGresult* result, int field) {
 
 }  // namespace
 
+std::string unfit_engine(const std::function<const char*(const char*)>& setting) {
+  struct Sign {
+    const char* setting;
+    const char* part;
+    const char* engine;
+  };
+  for (const Sign& sign : {Sign{"crdb_version", "", "CockroachDB"},
+                           Sign{"server_version", "-YB-", "YugabyteDB"},
+                           Sign{"padb_version", "", "Amazon Redshift"},
+                           Sign{"mz_version", "", "Materialize"},
+                           Sign{"crate_version", "", "CrateDB"}}) {
+    const char* const value = setting(sign.setting);
+    if (value != nullptr && std::string_view{value}.find(sign.part) != std::string_view::npos) {
+      return sign.engine;
+    }
+  }
+  return {};
+}
+
 void put_big_endian(std::string& to, std::uint64_t value, int bytes) {
   for (int i = bytes - 1; i >= 0; --i) {
     to.push_back(static_cast<char>(value >> (8 * i)));
@@ -83,6 +102,9 @@ void PostgresConnection::connect_if_needed() {
   if (is_abandoned_) {
     throw PostgresError{"the connection was closed"};
   }
+  if (!sent_.empty()) {
+    return;
+  }
   // A server that speaks unasked is closing the connection, for example because it was idle.
   pollfd socket{PQsocket(connection_.get()), POLLIN, 0};
   if (!connection_ || (is_prepared_ && !is_in_transaction() && ::poll(&socket, 1, 0) > 0)) {
@@ -102,6 +124,12 @@ void PostgresConnection::connect() {
   connection_.reset(PQconnectdbParams(keys.data(), values.data(), 1));
   require(PQstatus(connection_.get()) == CONNECTION_OK &&
           PQsetnonblocking(connection_.get(), 1) == 0);
+  const std::string engine =
+      unfit_engine([this](const char* name) { return PQparameterStatus(connection_.get(), name); });
+  if (!engine.empty()) {
+    throw PostgresError{"this server is " + engine +
+                        ", which cannot run Troupe's SQL; give --store the address of PostgreSQL"};
+  }
   // If its wait for the standby is cancelled, the server only warns, in the language of its locale.
   const auto on_notice = [](void* is_unconfirmed, const PGresult* notice) {
     if (error_field(notice, PG_DIAG_SOURCE_FUNCTION) == "SyncRepWaitForLSN") {
@@ -110,6 +138,9 @@ void PostgresConnection::connect() {
   };
   PQsetNoticeReceiver(connection_.get(), on_notice, &is_unconfirmed_);
   choose_schema();
+  // A pooler makes up a number of its own.
+  is_direct_ = std::cmp_equal(run("SELECT pg_backend_pid()").number(0, 0),
+                              PQbackendPID(connection_.get()));
   if (std::exchange(was_blocked_, false)) {
     run(end_stalled_requests);
   }
@@ -214,7 +245,9 @@ PostgresRows PostgresConnection::receive(std::string_view sql, Seconds silence_m
           code};
     }
   }
-  require(PQexitPipelineMode(connection_.get()));
+  if (sent_.empty()) {
+    require(PQexitPipelineMode(connection_.get()));
+  }
   if (std::exchange(is_unconfirmed_, false)) {
     throw PostgresError{"the synchronous standby has not confirmed a commit"};
   }
@@ -240,26 +273,39 @@ PostgresRows PostgresConnection::run_script(const std::string& sql) {
   return receive(sql, is_alone ? request_silence_max : transaction_silence_max);
 }
 
-/// The statements of a pipeline are one transaction and one round trip.
-PostgresRows PostgresConnection::run(const char* sql, int size, const char* const* values,
-                                     const int* lengths) {
+/// The statements up to a sync are one transaction and one round trip.
+std::uint64_t PostgresConnection::send(const char* sql, int size, const char* const* values,
+                                       const int* lengths) {
   connect_if_needed();
-  const bool is_alone = !is_in_transaction();
+  if (!sent_.empty() && !is_direct_) {
+    throw PostgresError{"the address leads to a pooler now"};
+  }
+  const bool is_alone = !sent_.empty() || !is_in_transaction();
   const std::vector<int> formats(static_cast<std::size_t>(size) + 1, 1);  // binary
-  const auto send = [&](const std::string& statement, int count) {
+  const auto add = [&](const std::string& statement, int count) {
     require(PQsendQueryParams(connection_.get(), statement.c_str(), count, nullptr, values, lengths,
                               formats.data(), 1));
   };
   require(PQenterPipelineMode(connection_.get()));
   if (is_alone) {
-    send(set_isolation, 0);
-    send(settings_, 0);
+    add(set_isolation, 0);
+    add(settings_, 0);
   }
-  send(std::string{is_alone ? request_tag : ""} + sql, size);
+  add(std::string{is_alone ? request_tag : ""} + sql, size);
   require(PQpipelineSync(connection_.get()));
   const Seconds extra{std::accumulate(lengths, lengths + size, std::size_t{0}) /
                       bytes_per_extra_second};
-  return receive(sql, is_alone ? request_silence_max + extra : transaction_silence_max);
+  sent_.push_back({++sends_, sql, is_alone ? request_silence_max + extra : transaction_silence_max});
+  return sends_;
+}
+
+PostgresRows PostgresConnection::take(std::uint64_t number) {
+  if (sent_.empty() || sent_.front().number != number) {
+    throw PostgresError{"the connection was closed before the answer came"};
+  }
+  const Sent sent = sent_.front();
+  sent_.pop_front();
+  return receive(sent.sql, sent.silence_max);
 }
 
 }  // namespace troupe::store

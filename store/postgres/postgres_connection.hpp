@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <stdexcept>
@@ -29,6 +30,10 @@ class PostgresError : public std::runtime_error {
 
   std::string code;  ///< the server's SQLSTATE, if it has sent one
 };
+
+/// The name of an engine that speaks PostgreSQL's protocol, but cannot run the SQL of a store. Empty
+/// for any other. `setting` gives what the server has told of itself, or null.
+[[nodiscard]] std::string unfit_engine(const std::function<const char*(const char*)>& setting);
 
 /// A parameter or a number in PostgreSQL's binary format.
 void put_big_endian(std::string& to, std::uint64_t value, int bytes);
@@ -112,7 +117,7 @@ class PostgresConnection {
     try {
       return work();
     } catch (const PostgresError& error) {
-      connection_.reset();
+      close();
       return base::Error{base::Errc::unavailable, std::string{"PostgreSQL: "} + error.what()};
     }
   }
@@ -120,21 +125,38 @@ class PostgresConnection {
   /// locks rows must return little: the server sends rows before it commits. Throws PostgresError.
   template <std::size_t size = 0>
   PostgresRows run(const char* sql, const std::array<std::string, size>& parameters = {}) {
+    if (!sent_.empty()) {
+      throw PostgresError{"an earlier request has no answer yet"};
+    }
+    return take(send(sql, parameters));
+  }
+  /// The first half of run(), whose `sql` must outlive the second. Unless is_direct(), call take()
+  /// before the next one.
+  template <std::size_t size = 0>
+  std::uint64_t send(const char* sql, const std::array<std::string, size>& parameters = {}) {
     std::array<const char*, size + 1> values{};
     std::array<int, size + 1> lengths{};
     for (std::size_t i = 0; i < size; ++i) {
       values[i] = parameters[i].data();
       lengths[i] = static_cast<int>(parameters[i].size());
     }
-    return run(sql, static_cast<int>(size), values.data(), lengths.data());
+    return send(sql, static_cast<int>(size), values.data(), lengths.data());
   }
+  /// The second half, in the same order, with what send() has returned.
+  PostgresRows take(std::uint64_t number);
+  /// Whether no pooler lies before the server. A pooler may give the server to another client after
+  /// one transaction, although a part of the next is on its way. Known once connected.
+  [[nodiscard]] bool is_direct() const { return is_direct_; }
   /// Carries out statements without parameters, and returns the rows of the last one as text.
   PostgresRows run_script(const std::string& sql);
   /// Begins a transaction of several requests, each of which may take ten minutes. The server ends
   /// it if this process sends nothing for a minute.
   void begin(const std::string& mode = "ISOLATION LEVEL READ COMMITTED");
   void commit() { run_script("COMMIT"); }
-  void close() { connection_.reset(); }
+  void close() {
+    connection_.reset();
+    sent_.clear();
+  }
   /// Lets the present request and all later ones fail soon.
   void abandon() { is_abandoned_ = true; }
 
@@ -145,7 +167,13 @@ class PostgresConnection {
  private:
   using Seconds = std::chrono::seconds;
 
-  PostgresRows run(const char* sql, int size, const char* const* values, const int* lengths);
+  struct Sent {
+    std::uint64_t number = 0;
+    const char* sql = nullptr;
+    Seconds silence_max{};
+  };
+
+  std::uint64_t send(const char* sql, int size, const char* const* values, const int* lengths);
   void connect_if_needed();
   void connect();
   void use_schema(std::string schema);
@@ -164,6 +192,9 @@ class PostgresConnection {
   std::string settings_;  ///< the statement that begins each transaction
   std::string slow_sql_;  ///< has timed out, and gets more time when it is repeated
   int slow_factor_ = 1;
+  std::deque<Sent> sent_;  ///< without an answer
+  std::uint64_t sends_ = 0;
+  bool is_direct_ = false;
   bool is_prepared_ = false;     ///< on_connect_ has succeeded
   bool is_unconfirmed_ = false;  ///< the server has stopped waiting for its standby
   bool was_blocked_ = false;     ///< a request has waited for a lock in vain

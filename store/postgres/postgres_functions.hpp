@@ -6,7 +6,8 @@ namespace troupe::store {
 /// between two steps. The server keeps their plans, also behind a pooler. Each statement
 /// finds its rows by their keys or places, whatever the server believes about their number.
 ///
-/// Stores keep these functions. To change a released one, add one with another name.
+/// Stores keep these functions, and nodes of earlier releases call them. So a released one keeps
+/// its arguments and its meaning.
 inline constexpr const char* create_postgres_functions = R"sql(
 CREATE OR REPLACE FUNCTION troupe_expect(wanted text) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
@@ -21,17 +22,25 @@ END $$;
 -- for the standby too. Returns the writer's last removals.
 CREATE OR REPLACE FUNCTION troupe_admit(ticket bigint[]) RETURNS bigint[] LANGUAGE plpgsql AS $$
 DECLARE
-  writer troupe_writer;
+  last_used date;
+  last troupe_request;
 BEGIN
-  SELECT * INTO writer FROM troupe_writer WHERE id=ticket[1] FOR UPDATE;
-  IF NOT FOUND OR writer.request<ticket[3] THEN
+  SELECT used INTO last_used FROM troupe_writer_head WHERE id=ticket[1] FOR UPDATE;
+  SELECT * INTO last FROM troupe_request WHERE writer=ticket[1] ORDER BY number DESC LIMIT 1;
+  IF last_used IS NULL OR coalesce(last.number, 0)<ticket[3] THEN
     RAISE 'the database has lost commits' USING ERRCODE='TR001';
-  ELSIF writer.request>=ticket[2] THEN
+  ELSIF last.number>=ticket[2] THEN
     RAISE 'a later request of this node came first';
   END IF;
-  UPDATE troupe_writer SET request=ticket[2], used=current_date,
-    removed=CASE ticket[4] WHEN 1 THEN removed ELSE '{}' END WHERE id=ticket[1];
-  RETURN writer.removed;
+  IF last.number/256<>ticket[2]/256 THEN  -- the bound spares it the rows that are deleted
+    DELETE FROM troupe_request WHERE writer=ticket[1] AND number>=last.number/256*256;
+  END IF;
+  INSERT INTO troupe_request
+    VALUES(ticket[1], ticket[2], coalesce(CASE ticket[4] WHEN 1 THEN last.removed END, '{}'));
+  IF last_used<current_date THEN
+    UPDATE troupe_writer_head SET used=current_date WHERE id=ticket[1];
+  END IF;
+  RETURN coalesce(last.removed, '{}');
 END $$;
 
 -- The due time of a new row is StateStore::unsaved_due.
@@ -64,7 +73,8 @@ BEGIN
   WITH changed AS (
     UPDATE troupe_state s SET version=a.version, fields=a.body, packed=a.pack, checksum=a.sum,
       due=nullif(a.due, 9223372036854775807)
-    FROM (SELECT *, (SELECT ctid FROM troupe_state WHERE name=u.name) AS place
+    FROM (SELECT *, (SELECT ctid FROM troupe_state WHERE name BETWEEN u.name AND u.name
+        ORDER BY name DESC LIMIT 1) AS place  -- backwards, where the newest version mostly is
       FROM unnest(names, epochs, versions, bodies, packs, dues, sums, removals) WITH ORDINALITY
       AS u(name, epoch, version, body, pack, due, sum, removal, number) WHERE removal=0 OFFSET 0) a
     WHERE s.ctid=a.place AND s.epoch=a.epoch AND NOT s.erased AND s.version<=a.version
@@ -95,8 +105,8 @@ BEGIN
     RETURN NEXT i;
   END LOOP;
   IF removed_now IS NOT NULL THEN
-    UPDATE troupe_writer SET removed=ARRAY(SELECT DISTINCT unnest(removed || removed_now))
-      WHERE id=ticket[1];
+    UPDATE troupe_request SET removed=ARRAY(SELECT DISTINCT unnest(removed || removed_now))
+      WHERE writer=ticket[1] AND number=ticket[2];
   END IF;
   IF cardinality(keys)>0 THEN
     INSERT INTO troupe_entry(name, key, value, generation, checksum)

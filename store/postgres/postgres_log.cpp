@@ -23,7 +23,7 @@ constexpr const char* begin_log =
     " INSERT INTO troupe_log_state SELECT log, last, $3::bytea FROM begun"
     " ON CONFLICT(log) DO UPDATE SET number=excluded.number, state=excluded.state";
 // The row of the log is locked until the entry is committed. So numbers are committed in their
-// order, and whoever reads misses none.
+// order, and whoever reads misses none. See also postgres_append_only.hpp.
 constexpr const char* append_entry =
     "WITH next AS (UPDATE troupe_log SET last_number=last_number+1 WHERE log=$1::bytea"
     " RETURNING log, last_number AS last)"

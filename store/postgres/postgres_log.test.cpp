@@ -54,7 +54,7 @@ class PostgresLog : public ::testing::TestWithParam<bool> {
     if (!server()) {
       GTEST_SKIP() << "PostgreSQL is not installed";
     }
-    server()->run("DROP TABLE IF EXISTS troupe_log, troupe_log_entry, troupe_log_state");
+    server()->run("DROP TABLE IF EXISTS troupe_log_head, troupe_log_entry, troupe_log_state CASCADE");
   }
   static std::unique_ptr<PostgresServer>& server() {
     static std::unique_ptr<PostgresServer> one = PostgresServer::start();
@@ -130,7 +130,7 @@ TEST_P(PostgresLog, BeginsAgainWithWhatAProcessKnowsIfItsTablesAreLost) {
   const auto b = start("b");
   EXPECT_TRUE(a->append_and_read());
   EXPECT_TRUE(b->append_and_read());
-  server()->run("DROP TABLE troupe_log, troupe_log_entry, troupe_log_state");
+  server()->run("DROP TABLE troupe_log_head, troupe_log_entry, troupe_log_state CASCADE");
   EXPECT_FALSE(b->log->read().ok());
   EXPECT_TRUE(b->append_and_read());
   EXPECT_TRUE(a->append_and_read());

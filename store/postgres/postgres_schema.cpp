@@ -8,6 +8,7 @@
 #include "base/log.hpp"
 #include "base/name_hash.hpp"
 #include "store/format/format.hpp"
+#include "store/postgres/postgres_append_only.hpp"
 #include "store/postgres/postgres_functions.hpp"
 
 namespace troupe::store {
@@ -66,7 +67,7 @@ constexpr const char* alter_old_states = R"(
     ADD checksum BIGINT NOT NULL DEFAULT 0;
   SET LOCAL enable_seqscan=off)";
 
-using Columns = std::set<std::string>;  ///< as "table.column", and "function()"
+using Columns = std::set<std::string>;  ///< as "table.column", "view!" and "function()"
 
 std::string place_of(const PostgresConnection& connection) {
   const std::string& schema = connection.schema();
@@ -80,7 +81,9 @@ Columns read_columns(PostgresConnection& connection) {
       " JOIN pg_namespace n ON n.oid=relnamespace"
       " WHERE nspname=current_schema() AND relname LIKE 'troupe%' AND attnum>0"
       " UNION ALL SELECT proname||'()' FROM pg_proc JOIN pg_namespace n ON n.oid=pronamespace"
-      " WHERE nspname=current_schema() AND proname LIKE 'troupe%'");
+      " WHERE nspname=current_schema() AND proname LIKE 'troupe%'"
+      " UNION ALL SELECT viewname||'!' FROM pg_views"
+      " WHERE schemaname=current_schema() AND viewname LIKE 'troupe%'");
   Columns columns;
   for (int i = 0; i < rows.size(); ++i) {
     columns.insert(rows.text(i, 0));
@@ -102,6 +105,26 @@ bool is_complete(const Columns& columns) {
       "troupe_log.last_number", "troupe_log_entry.mark", "troupe_log_state.state",
       "troupe_writer.id",       "troupe_state_save()",   "troupe_state.packed"};
   return std::ranges::all_of(wanted, [&](const char* each) { return columns.contains(each); });
+}
+
+/// What the store lacks of postgres_append_only.hpp, and the functions that rely on it.
+std::string append_only_script(const Columns& columns) {
+  return std::string{columns.contains("troupe_log!") ? "" : make_log_append_only} +
+         (columns.contains("troupe_writer!") ? "" : make_writer_append_only) +
+         copy_grants_to_views + create_postgres_functions + ";";
+}
+
+/// A store works without it. So no node waits for a long transaction, or needs to own the tables:
+/// the next connection tries again.
+void try_to_make_append_only(PostgresConnection& connection, const Columns& columns) {
+  connection.run_script(
+      "DO $try$ BEGIN SET LOCAL lock_timeout='100ms';"
+      " IF pg_try_advisory_xact_lock(1953656693, hashtext(current_setting('search_path')))"
+      " THEN IF to_regclass('troupe_request') IS NULL THEN " +
+      append_only_script(columns) +
+      " END IF; END IF; EXCEPTION WHEN lock_not_available OR deadlock_detected"
+      " OR insufficient_privilege OR read_only_sql_transaction OR dependent_objects_still_exist"
+      " OR wrong_object_type OR duplicate_table THEN NULL; END $try$");
 }
 
 /// A living node renews its lease in the log each second. Afterwards no old node can.
@@ -195,7 +218,7 @@ void complete(PostgresConnection& connection, const Columns& columns) {
     add_entry_checksums(connection);
   }
   connection.run_script(create_missing);
-  connection.run_script(create_postgres_functions);
+  connection.run_script("DO $all$ BEGIN " + append_only_script(columns) + " END $all$");
   connection.run(
       "INSERT INTO troupe_store VALUES('format', $1::text), ('cluster', $2::text),"
       " ('founded', (extract(epoch FROM now())*1e6)::bigint::text),"
@@ -237,7 +260,8 @@ bool begin_new_store(PostgresConnection& connection) {
 }
 
 PostgresIdentity prepare_schema(PostgresConnection& connection) {
-  const std::optional<PostgresIdentity> found = find_store(connection);
+  const Columns present = read_columns(connection);
+  const auto found = is_complete(present) ? std::optional{read_identity(connection)} : std::nullopt;
   if (const std::uint64_t wanted = connection.place().identity;
       wanted != 0 && (!found || found->number != wanted)) {
     throw PostgresError{
@@ -248,6 +272,9 @@ PostgresIdentity prepare_schema(PostgresConnection& connection) {
         other_store_code};
   }
   if (found) {
+    if (!present.contains("troupe_writer!")) {
+      try_to_make_append_only(connection, present);
+    }
     return *found;
   }
   connection.begin();

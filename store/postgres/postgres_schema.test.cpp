@@ -25,6 +25,15 @@ constexpr const char* states_of_format_1 = R"(
   INSERT INTO troupe_entry VALUES('sender','to/0',1,''), ('sender','to/1',1,'m'),
     ('again','to/0',1,'erased'), ('again','to/1',2,''), ('again','once',2,'a'))";
 
+TEST(UnfitEngine, IsNamedByWhatItTellsOfItself) {
+  const auto engine = [](std::string_view setting, const char* value) {
+    return unfit_engine([=](const char* name) { return name == setting ? value : nullptr; });
+  };
+  EXPECT_EQ(engine("server_version", "15.8 (Debian 15.8-0+deb12u1)"), "");
+  EXPECT_EQ(engine("server_version", "11.2-YB-2.20.1.0-b0"), "YugabyteDB");
+  EXPECT_EQ(engine("crdb_version", "CockroachDB CCL v25.2.0"), "CockroachDB");
+}
+
 /// All tests share one server. One test of ctest's runs them.
 class PostgresSchema : public ::testing::TestWithParam<bool> {
  protected:
@@ -120,6 +129,28 @@ TEST_P(PostgresSchema, IsUpgradedOnlyWithoutOldNodesAndKeepsThemAway) {
   expect_whole();
   EXPECT_THROW(sql("UPDATE troupe_log SET last=last+1"), PostgresError);
   EXPECT_THROW(sql("UPDATE troupe_state SET version=9 WHERE erased<epoch"), PostgresError);
+}
+
+TEST_P(PostgresSchema, BecomesAppendOnlyWhenNoTransactionIsInTheWayAndKeepsItsGrants) {
+  ASSERT_TRUE(table_->list("").ok());
+  sql("DROP TABLE troupe_log_head, troupe_request, troupe_writer_head CASCADE;"
+      "CREATE TABLE troupe_log(log BYTEA PRIMARY KEY, last_number BIGINT NOT NULL);"
+      "CREATE TABLE troupe_writer(id BIGINT PRIMARY KEY, request BIGINT, removed BIGINT[],"
+      " used DATE DEFAULT current_date);"
+      "INSERT INTO troupe_log VALUES('names', 41); INSERT INTO troupe_writer VALUES(7, 9, '{3}');"
+      "GRANT SELECT ON troupe_log, troupe_writer TO pg_monitor");
+  PostgresConnection backup{place_, [] {}};
+  backup.begin();
+  backup.run_script("TABLE troupe_writer");
+  EXPECT_TRUE(make_postgres_table(place_)->list("").ok());
+  EXPECT_EQ(sql("SELECT count(*) FROM pg_views WHERE schemaname='shop'"), "0");
+  backup.commit();
+  start_nodes_together();
+  EXPECT_EQ(sql("SELECT bool_and(has_table_privilege('pg_monitor',"
+                " oid, 'SELECT')) FROM pg_class WHERE relname ~ '^troupe_(log|writer|request)$'"),
+            "t");
+  EXPECT_EQ(sql("SELECT troupe_admit('{7,10,9,1}')"), "{3}");
+  EXPECT_EQ(sql("UPDATE troupe_log SET last_number=last_number+1 RETURNING last_number"), "42");
 }
 
 TEST_P(PostgresSchema, RefusesANewerFormatByName) {

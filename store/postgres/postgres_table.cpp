@@ -90,6 +90,18 @@ constexpr const char* list_due_rows =
     "SELECT due, name FROM troupe_state"
     " WHERE (due, name)>($1::bigint, $2::bytea) AND due<=$3::bigint"
     " AND get_byte($4::bytea, 255-slot)<>ascii('0') ORDER BY due, name LIMIT $5::bigint";
+constexpr const char* keep_due_rows =
+    "SELECT name FROM unnest($1::bytea[]) AS u(name)"
+    " WHERE (SELECT due FROM troupe_state s WHERE s.name=u.name)=$2::bigint";
+// Any role may see these columns. A transaction that has written holds back the snapshots of all
+// others too, so it comes first. Vacuum has no user, and holds back nothing.
+constexpr const char* find_old_snapshot =
+    "SELECT format('the server process %s (user %s, application %L)', pid, usename,"
+    " application_name) FROM pg_stat_activity"
+    " WHERE coalesce(datname, current_database())=current_database() AND usename IS NOT NULL"
+    " AND greatest(age(backend_xmin), age(backend_xid))>5000"
+    " ORDER BY coalesce(age(backend_xid)>5000, false) DESC, age(backend_xmin) DESC LIMIT 1";
+constexpr std::uint32_t tidy_calls_a_snapshot_look = 10;
 
 class PostgresTable final : public StateTable {
  public:
@@ -97,8 +109,13 @@ class PostgresTable final : public StateTable {
       : connection_(std::move(place), [this] { prepare_schema(connection_); }),
         writer_(std::move(writer)) {}
 
-  Result<void> open(std::span<Open> batch) override;
-  Result<void> save(std::span<Save> batch) override;
+  Result<void> open(std::span<Open> batch) override { return begin_open(batch)(); }
+  Result<void> save(std::span<Save> batch) override { return begin_save(batch)(); }
+  Finish begin_open(std::span<Open> batch) override;
+  Finish begin_save(std::span<Save> batch) override;
+  bool ping() override;
+  [[nodiscard]] std::string old_snapshot() const override { return old_snapshot_; }
+  Result<std::vector<std::string>> keep_due_at_once(std::vector<std::string> names) override;
   Result<void> write_ahead(std::span<const Value> values) override;
   bool tidy() override;
   Result<State> read(const std::string& name) override { return read_with(name, checked_state); }
@@ -126,11 +143,24 @@ class PostgresTable final : public StateTable {
  private:
   using Position = PostgresWriter::Position;
   using Decode = Result<State> (*)(const PostgresRows& rows, int row);
+  /// A request that is under way.
+  struct Write {
+    Position position;
+    std::uint64_t sent = 0;
+  };
 
   Position position();
   Result<State> read_with(const std::string& name, Decode decode);
   template <std::size_t size>
-  PostgresRows write(Position from, const char* sql, std::array<std::string, size> parameters);
+  Write send(Position from, const char* sql, std::array<std::string, size> parameters);
+  PostgresRows take(const Write& write);
+  template <std::size_t size>
+  PostgresRows write(Position from, const char* sql, std::array<std::string, size> parameters) {
+    return take(send(from, sql, std::move(parameters)));
+  }
+  /// `begin` sends, and returns what takes the answers. Both throw.
+  template <class Begin>
+  Finish in_halves(Begin begin);
   Result<void> replace(const std::string& name, const base::Bytes* fields);
 
   PostgresConnection connection_;
@@ -140,6 +170,8 @@ class PostgresTable final : public StateTable {
   std::uint64_t epoch_min_ = 0;   ///< lower ones may know states that the database has lost
   std::set<std::string> removing_;  ///< names whose removal has no answer yet
   std::uint32_t tidy_calls_ = 0;    ///< since the last one that has asked the server
+  std::uint32_t all_tidy_calls_ = 0;
+  std::string old_snapshot_;
 };
 
 PostgresWriter::Position PostgresTable::position() {
@@ -154,23 +186,47 @@ PostgresWriter::Position PostgresTable::position() {
 
 /// Fills in the first parameter: the ticket of troupe_admit().
 template <std::size_t size>
-PostgresRows PostgresTable::write(Position from, const char* sql,
-                                  std::array<std::string, size> parameters) {
+PostgresTable::Write PostgresTable::send(Position from, const char* sql,
+                                         std::array<std::string, size> parameters) {
   PostgresArray ticket{PostgresArray::bigint, 4};
   for (const auto part : {from.id, ++request_, from.confirmed, std::uint64_t{!removing_.empty()}}) {
     ticket.add(part);
   }
   parameters[0] = ticket.data();
+  return {{from.id, request_}, connection_.send(sql, parameters)};
+}
+
+PostgresRows PostgresTable::take(const Write& write) {
   try {
-    PostgresRows rows = connection_.run(sql, parameters);
-    writer_->confirm({from.id, request_});
+    PostgresRows rows = connection_.take(write.sent);
+    writer_->confirm(write.position);
     return rows;
   } catch (const PostgresError& error) {
     if (error.code == commits_lost) {
-      writer_->lose(from.id);
+      writer_->lose(write.position.id);
     }
     throw;
   }
+}
+
+template <class Begin>
+StateTable::Finish PostgresTable::in_halves(Begin begin) {
+  using End = std::function<void()>;
+  return [this, end = connection_.guarded([&] { return Result<End>{End{begin()}}; })] {
+    return connection_.guarded([&]() -> Result<void> {
+      if (!end) {
+        return end.error();
+      }
+      end.value()();
+      return {};
+    });
+  };
+}
+
+bool PostgresTable::ping() {
+  const auto answered =
+      connection_.guarded([this]() -> Result<int> { return connection_.run("SELECT").size(); });
+  return answered && connection_.is_direct();
 }
 
 /// Of each name, the request with the highest epoch.
@@ -200,8 +256,8 @@ void answer_opens(const NewestOpens& opens, const PostgresRows& rows) {
   }
 }
 
-Result<void> PostgresTable::open(std::span<Open> batch) {
-  return connection_.guarded([&]() -> Result<void> {
+StateTable::Finish PostgresTable::begin_open(std::span<Open> batch) {
+  return in_halves([&] {
     const Position from = position();
     NewestOpens newest;
     for (Open& each : batch) {
@@ -219,16 +275,22 @@ Result<void> PostgresTable::open(std::span<Open> batch) {
       epochs.add(open->epoch);
       slots.add(base::slot_of_name(name));
     }
-    write<4>(from, open_rows, {"", names.data(), epochs.data(), slots.data()});
-    answer_opens(newest, connection_.run(read_opened_rows, std::array{names.data(), epochs.data()}));
-    for (Open& each : batch) {
-      epochs_end_ = std::max(epochs_end_, each.epoch + 1);
-      const auto at = newest.find(each.name);
-      if (at != newest.end() && at->second != &each && at->second->epoch == each.epoch) {
-        each = *at->second;
+    const Write opening = send<4>(from, open_rows, {"", names.data(), epochs.data(), slots.data()});
+    const std::array wanted{names.data(), epochs.data()};
+    const std::uint64_t read =
+        connection_.is_direct() ? connection_.send(read_opened_rows, wanted) : 0;
+    return [this, batch, newest = std::move(newest), opening, wanted, read] {
+      take(opening);
+      answer_opens(newest,
+                   read != 0 ? connection_.take(read) : connection_.run(read_opened_rows, wanted));
+      for (Open& each : batch) {
+        epochs_end_ = std::max(epochs_end_, each.epoch + 1);
+        const auto at = newest.find(each.name);
+        if (at != newest.end() && at->second != &each && at->second->epoch == each.epoch) {
+          each = *at->second;
+        }
       }
-    }
-    return {};
+    };
   });
 }
 
@@ -322,6 +384,13 @@ Result<void> PostgresTable::write_ahead(std::span<const Value> values) {
 
 /// Removes the values that have waited for their save for an hour, whoever wrote them.
 bool PostgresTable::tidy() {
+  if (writer_ && ++all_tidy_calls_ % tidy_calls_a_snapshot_look == 0) {
+    const auto found = connection_.guarded([this]() -> Result<std::string> {
+      const PostgresRows rows = connection_.run(find_old_snapshot);
+      return rows.size() == 0 ? "" : rows.text(0, 0);
+    });
+    old_snapshot_ = found.value_or("");
+  }
   if (!writer_ || ++tidy_calls_ < tidy_calls_between) {
     return false;
   }
@@ -332,8 +401,8 @@ bool PostgresTable::tidy() {
   return has_more;
 }
 
-Result<void> PostgresTable::save(std::span<Save> batch) {
-  auto done = connection_.guarded([&]() -> Result<void> {
+StateTable::Finish PostgresTable::begin_save(std::span<Save> batch) {
+  Finish finish = in_halves([&] {
     const Position from = position();
     std::vector<Save*> saves;
     std::size_t ahead = 0;
@@ -345,22 +414,27 @@ Result<void> PostgresTable::save(std::span<Save> batch) {
       }
     }
     std::ranges::sort(saves, {}, &Save::name);  // all nodes lock rows in this order
-    const PostgresRows refused =
-        ahead == 0 ? write(from, save_rows, parameters_of(saves))
-                   : write(from, save_rows_with_ahead, parameters_with_ahead(saves, ahead));
-    for (int i = 0; i < refused.size(); ++i) {
-      saves.at(refused.number(i, 0) - 1)->is_refused = true;
-    }
-    return {};
+    const Write saving = ahead == 0
+                             ? send(from, save_rows, parameters_of(saves))
+                             : send(from, save_rows_with_ahead, parameters_with_ahead(saves, ahead));
+    return [this, saves = std::move(saves), saving] {
+      const PostgresRows refused = take(saving);
+      for (int i = 0; i < refused.size(); ++i) {
+        saves.at(refused.number(i, 0) - 1)->is_refused = true;
+      }
+    };
   });
-  for (const Save& each : batch) {
-    if (done) {
-      removing_.erase(each.name);
-    } else if (each.state.is_gone) {
-      removing_.insert(each.name);
+  return [this, batch, finish = std::move(finish)] {
+    const Result<void> done = finish();
+    for (const Save& each : batch) {
+      if (done) {
+        removing_.erase(each.name);
+      } else if (each.state.is_gone) {
+        removing_.insert(each.name);
+      }
     }
-  }
-  return done;
+    return done;
+  };
 }
 
 Result<State> PostgresTable::read_with(const std::string& name, Decode decode) {
@@ -419,6 +493,22 @@ Result<std::vector<StateStore::Due>> PostgresTable::list_due(const StateStore::D
       page.push_back({rows.time(i, 0), rows.text(i, 1)});
     }
     return page;
+  });
+}
+
+Result<std::vector<std::string>> PostgresTable::keep_due_at_once(std::vector<std::string> names) {
+  return connection_.guarded([&]() -> Result<std::vector<std::string>> {
+    PostgresArray all{PostgresArray::bytea, names.size()};
+    for (const std::string& name : names) {
+      all.add(name);
+    }
+    const PostgresRows rows = connection_.run(
+        keep_due_rows, std::array{all.data(), to_bigint(to_column(StateStore::due_at_once))});
+    names.clear();
+    for (int i = 0; i < rows.size(); ++i) {
+      names.push_back(rows.text(i, 0));
+    }
+    return std::move(names);
   });
 }
 

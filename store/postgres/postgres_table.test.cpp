@@ -232,6 +232,50 @@ TEST_P(PostgresRequests, EraseNothingAfterTheirDeadlineOrAfterAChange) {
   EXPECT_EQ(erase("3", "'(1,0,1)', 'infinity'"), "t");
 }
 
+TEST_P(PostgresRequests, OverlapAndFailTogether) {
+  ASSERT_TRUE(table_->ping());
+  for (const bool is_lost : {false, true}) {
+    sql(is_lost ? "UPDATE troupe_writer SET request=request-1" : "SELECT");
+    std::vector<StateTable::Save> saves{{"a", 1, {.version = 2, .fields = {}}}};
+    std::vector<StateTable::Open> opens{{"b", 1, {}}};
+    const auto saved = table_->begin_save(saves);
+    const auto opened = table_->begin_open(opens);
+    EXPECT_EQ(saved().ok(), !is_lost);
+    EXPECT_EQ(opened().ok(), !is_lost);
+  }
+  EXPECT_EQ(testing::opened(*table_, "a", 2), "2: key=1");
+}
+
+TEST_P(PostgresRequests, UpdateNoRowOfTheirOwnAndNameAnOldSnapshot) {
+  PostgresConnection report{{place_.url + " application_name=report", place_.schema}, [] {}};
+  report.begin("ISOLATION LEVEL REPEATABLE READ");
+  testing::Books books;
+  const auto log = make_postgres_log({.place = place_}, books);
+  const auto places = [&] {
+    EXPECT_TRUE(log->append(base::as_bytes("a 1")).ok());
+    return sql("SELECT (w.ctid, l.ctid) FROM troupe_writer_head w, troupe_log_head l");
+  };
+  const std::string before = places();
+  for (int i = 0; i < 300; ++i) {
+    ASSERT_EQ(save(1, testing::state_with_entry()), "saved");
+  }
+  EXPECT_EQ(places(), before);
+  EXPECT_LT(std::stoi(sql("SELECT count(*) FROM troupe_request")), 256);
+  const auto old_snapshot = [&] {
+    for (int i = 0; i < 10; ++i) {
+      table_->tidy();
+    }
+    return table_->old_snapshot();
+  };
+  EXPECT_EQ(old_snapshot(), "");
+  // Each block that may fail has a transaction number of its own.
+  sql("CREATE TABLE t(); DO 'BEGIN FOR i IN 1..5000 LOOP BEGIN INSERT INTO t DEFAULT VALUES;"
+      " EXCEPTION WHEN others THEN END; END LOOP; END'");
+  EXPECT_NE(old_snapshot().find("application 'report'"), std::string::npos);
+  report.commit();
+  EXPECT_EQ(old_snapshot(), "");
+}
+
 TEST_P(PostgresRequests, RefuseOldEpochsAfterALostCommit) {
   sql("UPDATE troupe_writer SET request=request-1");
   EXPECT_EQ(save(1, removal_), "PostgreSQL: the database has lost commits");

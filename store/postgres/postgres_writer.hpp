@@ -8,7 +8,7 @@ namespace troupe::store {
 
 /// What the database has confirmed to the table of states of one process.
 ///
-/// The table numbers its requests, and each stores its number in a row of `troupe_writer`. A
+/// The table numbers its requests, and each stores its number as that of its `troupe_writer`. A
 /// request that finds a higher number is late, and changes nothing. A number below the confirmed
 /// one proves that the database has lost commits. The log of the process looks for that too,
 /// because an actor that only answers from its memory makes no request. Thread-safe.

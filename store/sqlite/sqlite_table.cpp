@@ -51,6 +51,11 @@ class SqliteTable final : public StateTable {
   Result<StateStore::Page> list_page(const StateStore::PageQuery& query) override;
   Result<StateStore::EntryPage> read_entries(const StateStore::EntryQuery& query) override;
   Result<std::vector<StateStore::Due>> list_due(const StateStore::DueQuery& query) override;
+  Result<std::vector<std::string>> keep_due_at_once(std::vector<std::string> names) override {
+    return viewed<std::vector<std::string>>(std::move(names), [this](auto& kept) {
+      std::erase_if(kept.value(), [this](const std::string& name) { return !is_due_at_once(name); });
+    });
+  }
   std::unique_ptr<StateTable> make_reader() override {
     return lock_ ? std::make_unique<SqliteTable>(path_, "", std::nullopt) : nullptr;
   }
@@ -95,6 +100,7 @@ class SqliteTable final : public StateTable {
   bool has_successor(const StateFile& file, const Save& save, std::uint64_t generation);
   Result<void> overrule(const std::string& name, const base::Bytes* fields);
   bool is_outdated(StateFile& file, const std::string& name);
+  bool is_due_at_once(const std::string& name);
 
   const std::string path_;
   const std::string file_;
@@ -477,6 +483,18 @@ bool SqliteTable::is_outdated(StateFile& file, const std::string& name) {
     return false;
   } catch (const DamagedPage&) {
     return false;
+  }
+}
+
+/// A damaged state may be.
+bool SqliteTable::is_due_at_once(const std::string& name) {
+  try {
+    const StateHead head = folder_.newest(name).head;
+    return head.has_state() && head.due == StateStore::due_at_once;
+  } catch (const DamagedState&) {
+    return true;
+  } catch (const DamagedPage&) {
+    return true;
   }
 }
 

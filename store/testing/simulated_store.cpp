@@ -6,7 +6,10 @@ namespace troupe::store::testing {
 
 SimulatedStore::SimulatedStore(SimulatedDatabase& database, const base::Clock& clock,
                                base::Random random)
-    : clock_(clock), random_(random), commits_(database.connect(), clock, random_.split(), [this] {
+    : clock_(clock),
+      commit_clock_(clock, database),
+      random_(random),
+      commits_(database.connect(), commit_clock_, random_.split(), [this] {
         has_work_ = true;
         if (next_ == base::time_never) {
           next_ = clock_.now() + some_time();
@@ -22,8 +25,9 @@ void SimulatedStore::run_until(base::TimePoint now) {
       next_ = is_idle ? base::time_never : due + pause_ + some_time();
     } else {
       has_work_ = false;
+      commits_.tidy();
       pause_ = commits_.commit();
-      next_ = due + some_time();
+      next_ = due + std::exchange(commit_clock_.database.worked_, {}) + some_time();
     }
   }
 }

@@ -22,11 +22,22 @@ class SimulatedStore {
   void run_until(base::TimePoint now);
 
  private:
+  /// Runs ahead during a commit, by the time that the database has worked on it.
+  struct CommitClock final : base::Clock {
+    CommitClock(const base::Clock& its_clock, SimulatedDatabase& its_database)
+        : clock(its_clock), database(its_database) {}
+    [[nodiscard]] base::TimePoint now() const override { return clock.now() + database.worked_; }
+
+    const base::Clock& clock;
+    SimulatedDatabase& database;
+  };
+
   [[nodiscard]] base::Duration some_time() {
     return std::chrono::microseconds{100 + random_.below(5'000)};
   }
 
   const base::Clock& clock_;
+  CommitClock commit_clock_;
   base::Random random_;
   base::TimePoint next_ = base::time_never;
   bool has_committed_ = false;  ///< the next event calls back

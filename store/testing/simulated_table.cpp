@@ -35,6 +35,7 @@ class SimulatedTable final : public StateTable {
   }
 
   Result<void> save(std::span<Save> batch) override {
+    database_.worked_ += database_.time_a_save * std::ssize(batch);
     const Result<void> saved = transact([&] {
       for (Save& each : batch) {
         if (!database_.ignores_epochs && !database_.rows_.contains(each.name)) {
@@ -186,6 +187,17 @@ class SimulatedTable final : public StateTable {
     });
   }
 
+  Result<std::vector<std::string>> keep_due_at_once(std::vector<std::string> names) override {
+    return transact([&] {
+      std::erase_if(names, [this](const std::string& name) {
+        const auto at = database_.rows_.find(name);
+        return !has_state(at) || at->second.state.due != StateStore::due_at_once;
+      });
+      return Result<std::vector<std::string>>{std::move(names)};
+    });
+  }
+
+  [[nodiscard]] std::string old_snapshot() const override { return database_.old_snapshot; }
   [[nodiscard]] bool keeps_packed() const override { return true; }
   [[nodiscard]] bool defers_entries() const override { return true; }
   /// Little, so that small tests write ahead.

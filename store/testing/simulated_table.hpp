@@ -23,9 +23,12 @@ class SimulatedDatabase {
   bool is_away = false;         ///< every request fails
   double failing = 0;           ///< the part of the requests that fail and change nothing
   double losing_answers = 0;    ///< the part that is carried out and fails nevertheless
+  base::Duration time_a_save{};  ///< for each state in a commit; see SimulatedStore
   bool ignores_epochs = false;  ///< breaks the rule, so that a test can see whether it is noticed
+  std::string old_snapshot;     ///< see StateStore::Health
 
  private:
+  friend class SimulatedStore;
   friend class SimulatedTable;
   struct Row {
     std::uint64_t epoch = 0;
@@ -35,6 +38,7 @@ class SimulatedDatabase {
 
   std::map<std::string, Row> rows_;
   base::Random random_;
+  base::Duration worked_{};  ///< in the present commit
 };
 
 }  // namespace troupe::store::testing

@@ -38,6 +38,9 @@ class StoreProcess {
   base::Result<std::vector<StateStore::Due>> list_due(const StateStore::DueQuery& query) {
     return wait<std::vector<StateStore::Due>>([&](auto done) { store().list_due(query, done); });
   }
+  base::Result<std::vector<std::string>> keep_due_at_once(const std::vector<std::string>& names) {
+    return wait<std::vector<std::string>>([&](auto done) { store().keep_due_at_once(names, done); });
+  }
   base::Result<StateStore::Page> list_page(const StateStore::PageQuery& query) {
     return wait<StateStore::Page>([&](auto done) { store().list_page(query, done); });
   }

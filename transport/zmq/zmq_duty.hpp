@@ -63,7 +63,7 @@ class ZmqDuty {
  private:
   enum class Holder : std::uint8_t { nobody, worker, transport };
   /// After so many quiet patrols the thread sleeps until a worker ends its wait.
-  static constexpr int quiet_patrols_max = 16;
+  static constexpr int quiet_patrols_max = 1;
 
   std::function<void(const FlushCommand&)> writer_;
   const int bell_;

@@ -27,8 +27,8 @@ class ActorTimers {
   /// Which timer of this process has sent a message. Kept in the byte of system messages.
   enum class Source : std::uint8_t { none, after, every };
   [[nodiscard]] static Source source_of(const MessageBlock& message) {
-    return message.control == MessageBlock::stored_mark ? Source::none
-                                                        : static_cast<Source>(message.control);
+    const auto source = static_cast<Source>(message.control);
+    return source <= Source::every ? source : Source::none;
   }
 
  private:

@@ -22,4 +22,4 @@ FROM runtime
 COPY --from=build /build/@NAME@ /app/@NAME@
 USER 7400
 EXPOSE 7400 8400
-ENTRYPOINT ["/app/@NAME@"]
+ENTRYPOINT ["troupe", "run", "--", "/app/@NAME@"]

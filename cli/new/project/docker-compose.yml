@@ -21,6 +21,10 @@ x-troupe: &troupe
 x-node: &node
   <<: *troupe
   command:
+    # `troupe run` tells the others at once if the node crashes.
+    - troupe
+    - run
+    - --
     - /app/@NAME@
     - --seeds=dns://node1:7400,dns://node2:7400,dns://node3:7400
     - --http=0.0.0.0:8400

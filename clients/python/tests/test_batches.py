@@ -78,11 +78,43 @@ class BatchTest(WithNode):
             self.assert_squares(list(batch), 100)
         with self.assertRaisesRegex(troupe.Refused, "other messages"):
             self.cluster.submit("squares", "Square", {"number": 5}, id=self.name)
+        with self.assertRaisesRegex(troupe.Refused, "attempts 0, not 5; key '.*', not 'k'"):
+            options = {"id": self.name, "attempts": 5, "key": "k"}
+            self.cluster.submit("squares", "Square", numbers(100), **options)
+
+    def test_the_order_of_fields_does_not_count_but_that_of_lists_does(self):
+        self.work(Echo=lambda fields: fields)
+        for job in (
+            {"a": 1, "b": 2, "c": [{"x": 1, "y": 2}, 3]},
+            {"c": [{"y": 2, "x": 1}, 3], "b": 2, "a": 1},
+        ):
+            self.assertEqual(next(self.cluster.submit(self.name, "Echo", job, id="o")).reply, job)
+        for change in ({"a": 2, "b": 1}, {"c": [3, {"x": 1, "y": 2}]}, {"d": None}):
+            with self.assertRaisesRegex(troupe.Refused, "other messages"):
+                self.cluster.submit(self.name, "Echo", job | change, id="o")
+
+    def test_a_loop_logs_why_no_result_comes(self):
+        self.work(Fail=lambda _: 1 // 0)
+        self.enterContext(patch("traceback.print_exc"))
+        self.enterContext(patch.object(steps, "QUIET_S", 0))
+        with self.assertRaises(TypeError):
+            self.cluster.submit("squares", "Square", [*numbers(41), None], id="open")
+        failing = self.cluster.submit(self.name, "Fail", {})
+        eventually(lambda: "job 0 is repeated" in failing.progress().failure)
+        for batch, why in ((self.cluster.batch("open"), "it is open"), (failing, "by zero")):
+            with self.assertLogs("troupe") as logged, ThreadPoolExecutor(1) as reader:
+                reader.submit(list, batch)
+                try:
+                    eventually(lambda: logged.output)
+                finally:
+                    batch.cancel()
+            self.assertIn(why, logged.output[0])
 
     def test_explains_bad_input_and_stores_nothing(self):
         for *arguments, options, error, text in (
             ("sqares", "Square", [], {}, troupe.NotRun, "start its workers"),
             ("squares", "Sqare", [], {}, troupe.Mistyped, "did you mean 'Square'"),
+            ("squares", "Cube", [], {}, troupe.Mistyped, "it has Square$"),
             ("squares", "Square", {"numbr": 1}, {}, troupe.Mistyped, "did you mean 'number'"),
             ("counter/a", "Increment", [], {}, troupe.Mistyped, "not idempotent"),
             ("squares", "Square", [1, 2], {}, TypeError, "a dictionary"),

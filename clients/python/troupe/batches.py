@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import math
 import reprlib
+import time
 from collections import deque
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from troupe import protocol
+from troupe import protocol, steps
 from troupe.errors import Refused
 from troupe.steps import Ask, AsyncRunner, Runner, Steps, repeated
 
@@ -39,7 +40,10 @@ class BatchResult:
 
 @dataclass(frozen=True)
 class BatchProgress:
-    """Counts of jobs. `failed` includes the cancelled ones. `failure` is the last one's text."""
+    """Counts of jobs. `failed` includes the cancelled ones.
+
+    `failure` says why jobs wait or are repeated, or else why the last one has failed.
+    """
 
     size: int
     replied: int
@@ -89,6 +93,7 @@ class BatchReader:
         self._rows: deque[dict[str, Any]] = deque()
         self._next = position
         self._is_last_page = False
+        self._last_warning = ""
 
     def __repr__(self) -> str:
         return f"<batch {self.id!r} of {self.message} for {self.pool!r}, at {self.position}>"
@@ -107,6 +112,7 @@ class BatchReader:
             raise Refused("not_found", f"the batch '{self.id}' has expired, and another has its id")
 
     def _read_page(self) -> Steps[None]:
+        warns_from = time.monotonic() + steps.QUIET_S
         while not self._rows and not self._is_last_page:
             start = self._next
             page = yield from repeated(
@@ -116,6 +122,20 @@ class BatchReader:
             if start == self._next:  # else another task has read this page meanwhile
                 self._rows.extend(page["results"])
                 self._next, self._is_last_page = page["next"], page["is_over"]
+            is_quiet = not page["results"] and not page["is_over"]
+            if is_quiet and time.monotonic() >= warns_from and self._warn(page["status"]):
+                warns_from = time.monotonic() + steps.REMINDER_S
+
+    def _warn(self, status: dict[str, Any]) -> bool:
+        """Logs why no result comes, unless that is unknown or was told. Returns whether it has."""
+        why = status["failure"]
+        if not status["is_closed"] and status["replied"] + status["failed"] == status["size"]:
+            why = "it is open; if its submitter has ended, submit it again by its id, or cancel it"
+        if not why or why == self._last_warning:
+            return False
+        self._last_warning = why
+        steps.log.warning("the batch %r has no new result: %r", self.id, why)
+        return True
 
     def _take_result(self) -> BatchResult | None:
         if self._rows:

@@ -13,7 +13,7 @@ from troupe.arguments import check_message
 from troupe.batches import actor_of
 from troupe.errors import Mistyped, NotRun, Refused, TroupeError
 from troupe.jobs import seconds_of
-from troupe.schemas import Schemas
+from troupe.schemas import Schemas, hint
 from troupe.steps import Ask, Steps, repeated
 
 VALUE_BYTES_MAX = 16 * 1024 * 1024 - 4096
@@ -94,8 +94,14 @@ class Submission:
             error = NotRun(f"{refused}; start its workers before you submit")
             error.outcome = "no_such_actor" if refused.code == "not_found" else "refused"
             raise error from None
+        rows = self._description["kind"]["messages"]
+        jobs = [row["name"] for row in rows if row["is_idempotent"]]
+        if jobs and all(row["name"] != self._message for row in rows):
+            raise Mistyped(
+                f"'{self._pool}' has no message '{self._message}'; {hint(self._message, jobs)}"
+            )
         self._schemas.check(self._description, self._pool, self._message, None)
-        for row in self._description["kind"]["messages"]:
+        for row in rows:
             if row["name"] == self._message and not row["is_idempotent"]:
                 raise Mistyped(
                     f"{self._message} is not idempotent, but a job may run again; declare "

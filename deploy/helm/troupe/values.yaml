@@ -1,5 +1,8 @@
 # Required. An image whose entry point is your program or trouped, such as shop:1.
 image: ""
+# The node's program in the image, such as /app/shop. It then runs under `troupe run`, which reports a
+# crash at once. Empty: the image's entry point, which in Troupe's Dockerfiles does the same.
+program: ""
 # Required. The database, without its password: postgresql://USER@HOST/DATABASE.
 store: ""
 # Required. A Secret with the files of `troupe keys init`.

@@ -26,7 +26,7 @@ base::ActorId ClientAsks::open(base::ActorId request, base::TimePoint deadline, 
   }
   {
     const base::MutexLock lock{mutex_};
-    open_.insert(own.value);
+    open_[own.value] = true;
   }
   requests.call_when_ready(own, [self = shared_from_this(), own, request](auto&& reply) {
     {
@@ -40,14 +40,12 @@ base::ActorId ClientAsks::open(base::ActorId request, base::TimePoint deadline, 
 }
 
 void ClientAsks::end() {
-  std::unordered_set<std::uint64_t> open;
+  base::NumberMap<bool> open;
   {
     const base::MutexLock lock{mutex_};
-    open.swap(open_);
+    std::swap(open, open_);
   }
-  for (const std::uint64_t request : open) {
-    system_.requests().close({request});
-  }
+  open.for_each([this](std::uint64_t request, bool) { system_.requests().close({request}); });
   if (actor_) {
     actors::SystemCore::stop(actor_);
   }

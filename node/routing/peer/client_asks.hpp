@@ -2,13 +2,13 @@
 
 #include <cstdint>
 #include <memory>
-#include <unordered_set>
 
 #include "actors/actor_ref.hpp"
 #include "actors/cell/system_core.hpp"
 #include "base/clock.hpp"
 #include "base/ids.hpp"
 #include "base/mutex.hpp"
+#include "base/number_map.hpp"
 #include "transport/transport.hpp"
 
 namespace troupe::node {
@@ -38,7 +38,7 @@ class ClientAsks final : public std::enable_shared_from_this<ClientAsks> {
   const std::shared_ptr<transport::Link> link_;
   actors::AnyRef actor_;
   base::Mutex mutex_;
-  std::unordered_set<std::uint64_t> open_ TROUPE_GUARDED_BY(mutex_);
+  base::NumberMap<bool> open_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::node

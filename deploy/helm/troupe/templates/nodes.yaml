@@ -45,6 +45,9 @@ spec:
       containers:
         - name: node
           image: {{ required "set image, such as shop:1" .Values.image | quote }}
+          {{- with .Values.program }}
+          command: [troupe, run, "--", {{ quote . }}]
+          {{- end }}
           args:
             - --name=$(POD_NAME)
             - --listen=tcp://0.0.0.0:7400

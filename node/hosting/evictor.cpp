@@ -1,0 +1,127 @@
+#include "node/hosting/evictor.hpp"
+
+#include <algorithm>
+#include <functional>
+
+#include "actors/cell/actor_cell.hpp"
+#include "node/hosting/run_after.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr base::Duration memory_look_interval = std::chrono::milliseconds{100};
+/// An actor whose handler hangs does not answer, and must not keep the others awake.
+constexpr base::Duration eviction_round_max = std::chrono::milliseconds{250};
+/// For the actors of a round to end.
+constexpr base::Duration eviction_pause = std::chrono::milliseconds{2};
+constexpr base::Duration stuck_after = std::chrono::seconds{1};
+constexpr std::size_t evictions_a_round_max = 8'192;
+constexpr std::size_t untidy_entries_min = 1'024;
+
+}  // namespace
+
+/// Each actor changes only its own entry, on its own thread.
+struct Evictor::Round {
+  static constexpr base::TimePoint asleep = base::time_never;
+  std::vector<Entry> entries;
+};
+
+void Evictor::start() {
+  if (meter_ != nullptr && !is_stopped_) {
+    look();
+    run_after(system_, memory_look_interval, [this] { start(); });
+  }
+}
+
+void Evictor::add(base::ActorId actor) {
+  if (meter_ == nullptr) {
+    return;
+  }
+  if (heap_.size() >= 2 * tidied_size_ + untidy_entries_min) {
+    std::erase_if(heap_,
+                  [this](const Entry& one) { return system_.cell_of(one.second) == nullptr; });
+    std::ranges::make_heap(heap_, std::greater{});
+    tidied_size_ = heap_.size();
+  }
+  push({system_.clock().coarse_now(), actor});
+}
+
+void Evictor::push(Entry entry) {
+  heap_.push_back(entry);
+  std::ranges::push_heap(heap_, std::greater{});
+}
+
+void Evictor::look() {
+  if (meter_ == nullptr) {
+    return;
+  }
+  const base::TimePoint now = system_.clock().now();
+  const auto is_near = [this] { return used_ >= bound() / 10 * 9; };
+  used_ = meter_->used();
+  if (is_near() && now >= std::max(next_round_at_, rests_until_)) {
+    meter_->give_back();
+    used_ = meter_->used();
+    rests_until_ = now + eviction_pause + 10 * (system_.clock().now() - now);
+    if (is_near()) {
+      begin_round();
+    }
+  }
+  if (used_ < bound()) {
+    relieved_at_ = now;
+  }
+}
+
+bool Evictor::is_stuck() const {
+  return meter_ != nullptr && used_ >= bound() &&
+         system_.clock().now() >= relieved_at_ + stuck_after;
+}
+
+void Evictor::begin_round() {
+  const double excess = 1 - 0.8 * static_cast<double>(bound()) / static_cast<double>(used_);
+  const std::size_t count =
+      std::clamp<std::size_t>(static_cast<std::size_t>(excess * static_cast<double>(heap_.size())),
+                              1, evictions_a_round_max);
+  const std::shared_ptr<Round> round{
+      new Round, [this, &loop = loop_](Round* ended) {
+        loop.post([this, all = std::shared_ptr<Round>{ended}] { end_round(*all); });
+      }};
+  while (!heap_.empty() && round->entries.size() < count) {
+    std::ranges::pop_heap(heap_, std::greater{});
+    if (system_.cell_of(heap_.back().second) != nullptr) {
+      round->entries.push_back(heap_.back());
+    }
+    heap_.pop_back();
+  }
+  const base::TimePoint now = system_.clock().coarse_now();
+  // Who was needed later than one that stays awake is not among the longest idle.
+  const base::TimePoint idle_since = heap_.empty() ? now : heap_.front().first;
+  for (Entry& entry : round->entries) {
+    entry.first = now;  // unless it answers
+    (void)system_.call(system_.ref_of(entry.second), [round, &entry, idle_since] {
+      entry.first = actors::ActorCell::current()->sleep_early(idle_since).value_or(Round::asleep);
+    });
+  }
+  next_round_at_ = system_.clock().now() + eviction_round_max;
+}
+
+void Evictor::end_round(const Round& round) {
+  const base::TimePoint now = system_.clock().now();
+  bool is_worth_another = false;
+  for (const Entry& entry : round.entries) {
+    if (entry.first == Round::asleep) {
+      ++evictions_;
+      relieved_at_ = now;
+    } else {
+      push(entry);
+    }
+    // One that is kept awake tells the present time.
+    is_worth_another |= entry.first == Round::asleep || entry.first + memory_look_interval < now;
+  }
+  if (is_worth_another && !is_stopped_) {
+    next_round_at_ = now + eviction_pause;
+    run_after(system_, std::max(eviction_pause, rests_until_ - now), [this] { look(); });
+  }
+}
+
+}  // namespace troupe::node

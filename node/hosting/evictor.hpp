@@ -1,0 +1,64 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "actors/actor_system.hpp"
+#include "node/cluster_loop.hpp"
+#include "node/memory_meter.hpp"
+
+namespace troupe::node {
+
+/// Keeps the process below its bound of memory: from 90 % of it on, the longest idle actors sleep
+/// until 80 % are left.
+///
+/// Owned by the cluster thread. Actors do not report their work. Each one has a time before which
+/// it was last known to be needed, and tells a later one when it is asked to sleep.
+class Evictor {
+ public:
+  /// Without a meter there is no bound.
+  Evictor(ClusterLoop& loop, actors::ActorSystem& system, MemoryMeter* meter)
+      : loop_(loop), system_(system), meter_(meter) {}
+
+  /// Looks at the memory from time to time, until stop().
+  void start();
+  void stop() { is_stopped_ = true; }
+  /// An actor that may sleep has started.
+  void add(base::ActorId actor);
+  /// Reads the memory, and lets actors sleep if that is needed.
+  void look();
+
+  /// 0: there is none.
+  [[nodiscard]] std::uint64_t bound() const { return meter_ != nullptr ? meter_->bound() : 0; }
+  /// At the last look.
+  [[nodiscard]] std::uint64_t used() const { return used_; }
+  /// Whether the bound is reached, and no actor could sleep for a while.
+  [[nodiscard]] bool is_stuck() const;
+  [[nodiscard]] std::uint64_t evictions() const { return evictions_; }
+
+ private:
+  /// The time for which it is known that the actor was needed.
+  using Entry = std::pair<base::TimePoint, base::ActorId>;
+  struct Round;
+
+  void begin_round();
+  void end_round(const Round& round);
+  void push(Entry entry);
+
+  ClusterLoop& loop_;
+  actors::ActorSystem& system_;
+  MemoryMeter* const meter_;
+  std::vector<Entry> heap_;  ///< the oldest first; some of them have ended
+  std::size_t tidied_size_ = 0;
+  std::uint64_t used_ = 0;
+  std::uint64_t evictions_ = 0;
+  base::TimePoint next_round_at_{};
+  base::TimePoint rests_until_{};  ///< so that giving memory back takes little of the time
+  base::TimePoint relieved_at_{};  ///< when the memory was last below the bound, or an actor slept
+  bool is_stopped_ = false;
+};
+
+}  // namespace troupe::node

@@ -1,0 +1,31 @@
+#pragma once
+
+#include "node/hosting/testing/lone_node.hpp"
+#include "node/hosting/wake_pacer.hpp"
+
+namespace troupe::node::lone {
+
+/// A node with a bound of 100 MB, in which each actor takes one.
+class BoundedNode : public WithCatalog, private MemoryMeter {
+ protected:
+  void SetUp() override {
+    WithCatalog::SetUp();
+    evictor.start();
+  }
+  [[nodiscard]] bool runs(int job) const {
+    return static_cast<bool>(names.holder_here("job/" + std::to_string(job)));
+  }
+  actors::Ask<std::int64_t> ask(int job, Add message = {}, base::Duration timeout = 20s) {
+    return find("job/" + std::to_string(job)).ask(message, timeout);
+  }
+
+  std::uint64_t other_megabytes = 0;
+  Evictor evictor{loop, system, this};
+  WakePacer pacer{loop, system, names, catalog, evictor, open_states()};
+
+ private:
+  [[nodiscard]] std::uint64_t bound() const override { return std::uint64_t{100} << 20U; }
+  std::uint64_t used() override { return (other_megabytes + system.actor_count()) << 20U; }
+};
+
+}  // namespace troupe::node::lone

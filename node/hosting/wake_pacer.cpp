@@ -1,0 +1,172 @@
+#include "node/hosting/wake_pacer.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/cell/observer.hpp"
+#include "actors/state/job_messages.hpp"
+#include "node/hosting/run_after.hpp"
+
+namespace troupe::node {
+
+using actors::AskError;
+using actors::LoadShedder;
+
+namespace {
+
+constexpr base::Duration room_look_interval = std::chrono::milliseconds{1};
+constexpr base::Duration stuck_look_interval = std::chrono::milliseconds{50};
+
+/// Deliveries and jobs wait, and are never shed (G21).
+bool is_plain_ask(const actors::MessageBlock& request) {
+  return actors::content_type(request) == request.type_id &&
+         request.type_id != actors::message_type<actors::RunStep>.id;
+}
+
+}  // namespace
+
+WakePacer::WakePacer(ClusterLoop& loop, actors::ActorSystem& system, NameDirectory& names,
+                     Catalog& catalog, Evictor& evictor, OpenStates states)
+    : loop_(loop),
+      system_(system),
+      names_(names),
+      catalog_(catalog),
+      evictor_(evictor),
+      states_(std::move(states)) {
+  catalog_.set_gate(*this);
+}
+
+bool WakePacer::admit(const std::string& name, Wanted wanted) {
+  const bool is_served = served_ != nullptr && served_->name == name;
+  const bool has_messages = names_.parked_for(name) > 0;
+  if (wanted.is_started && !has_messages) {
+    const bool may_pass = is_served || (started_.empty() && started_in_slice_ < slice);
+    if (!may_pass || !has_room()) {
+      started_.push_back({name});
+      serve_after({});
+      return false;
+    }
+    if (++started_in_slice_ == 1) {
+      loop_.post([this] { started_in_slice_ = 0; });
+    }
+  } else {
+    const bool had_messages = has_messages || (is_served && served_->had_messages);
+    if (!wanted.is_started && !is_worth_loading(name, had_messages, wanted.is_stored)) {
+      names_.release(name);  // so that the next message asks again
+      return false;
+    }
+    if (!(is_served || demanded_.empty()) || !has_room()) {
+      if (demanded_names_.insert(name).second) {
+        demanded_.push_back({name, had_messages});
+      }
+      serve_after({});
+      return false;
+    }
+  }
+  credit_ -= credit_ > 0 ? 1 : 0;
+  return true;
+}
+
+bool WakePacer::has_room() {
+  if (evictor_.bound() == 0 || credit_ > 0) {
+    return true;
+  }
+  evictor_.look();
+  if (evictor_.used() >= evictor_.bound()) {
+    return false;
+  }
+  const std::uint64_t places =
+      std::max(loading_min, (evictor_.bound() - evictor_.used()) / actor_bytes_max);
+  const std::uint64_t loading = system_.core().loading().load(std::memory_order_relaxed);
+  credit_ = std::min<std::uint64_t>(places - std::min(places, loading), slice);
+  return credit_ > 0;
+}
+
+/// Fails the asks that could not be answered. Returns whether anything else wants the actor.
+bool WakePacer::is_worth_loading(const std::string& name, bool had_messages, bool is_stored) {
+  if (!had_messages) {
+    return !evictor_.is_stuck();  // Waker finds it again
+  }
+  if (evictor_.is_stuck()) {
+    fail_asks(name, LoadShedder::Cause::memory,
+              {AskError::Kind::not_run, base::Outcome::mailbox_full,
+               "'" + name + "' cannot start, because " + refusal(), base::Errc::limit_exceeded},
+              [](const actors::MessageBlock&) { return true; });
+  }
+  const base::StateStore* const store = is_stored ? states_().value_or(nullptr) : nullptr;
+  const base::Duration backlog =
+      store != nullptr ? store->pace_of_commits().backlog : base::Duration{};
+  if (backlog > base::Duration{}) {
+    // It waits for the store twice: to load, and to save.
+    const base::TimePoint earliest = system_.clock().now() + 4 * backlog;
+    fail_asks(name, LoadShedder::Cause::store, LoadShedder::store_error(backlog),
+              [earliest](const actors::MessageBlock& ask) { return ask.deadline < earliest; });
+  }
+  return names_.parked_for(name) > 0;
+}
+
+void WakePacer::fail_asks(const std::string& name, LoadShedder::Cause cause, const AskError& error,
+                          const Verdict& is_lost) {
+  const std::size_t failed =
+      names_.fail_requests(name, error, [&](const actors::MessageBlock& request) {
+        return is_plain_ask(request) && is_lost(request);
+      });
+  system_.core().shedder().count(cause, actors::other_kind, failed);
+}
+
+std::string WakePacer::refusal() const {
+  constexpr unsigned megabyte_bits = 20;
+  return !evictor_.is_stuck()
+             ? ""
+             : fmt::format(
+                   "the node {} uses {} MB with a bound of {} MB, and none of its actors may sleep",
+                   system_.node().name, evictor_.used() >> megabyte_bits,
+                   evictor_.bound() >> megabyte_bits);
+}
+
+void WakePacer::serve_after(base::Duration delay) {
+  if (served_ != nullptr || std::exchange(will_serve_, true)) {
+    return;
+  }
+  const auto serve_now = [this] {
+    will_serve_ = false;
+    serve();
+  };
+  delay > base::Duration{} ? run_after(system_, delay, serve_now) : loop_.post(serve_now);
+}
+
+void WakePacer::serve() {
+  const auto waits = [this] { return !demanded_.empty() || !started_.empty(); };
+  std::uint32_t served = 0;
+  for (; served < slice && waits() && has_room(); ++served) {
+    retry(demanded_.empty() ? started_ : demanded_);
+  }
+  const bool is_stuck = evictor_.is_stuck();
+  for (std::size_t left = is_stuck ? demanded_.size() : 0; left > 0; --left) {
+    retry(demanded_);  // which fails its asks
+  }
+  if (!demanded_.empty()) {
+    names_.extend_waits();  // a tell that was accepted must not be lost meanwhile
+  }
+  if (waits()) {
+    serve_after(served == slice ? base::Duration{}
+                : is_stuck      ? stuck_look_interval
+                                : room_look_interval);
+  }
+}
+
+/// The Catalog calls admit(), unless the name no longer starts here.
+void WakePacer::retry(std::deque<Waiting>& queue) {
+  const Waiting next = std::move(queue.front());
+  queue.pop_front();
+  if (&queue == &demanded_) {
+    demanded_names_.erase(next.name);
+  }
+  served_ = &next;
+  &queue == &demanded_ ? catalog_.activate(next.name) : catalog_.activate_if_started(next.name);
+  served_ = nullptr;
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,51 @@
+#include "node/hosting/wake_pacer.hpp"
+
+#include <vector>
+
+#include "node/hosting/testing/bounded_node.hpp"
+
+namespace troupe::node::lone {
+namespace {
+
+class WakePacerTest : public BoundedNode {};
+
+TEST_F(WakePacerTest, AnswersABurstOfTenTimesTheBoundWithinIt) {
+  std::vector<actors::Ask<std::int64_t>> asks;
+  asks.reserve(1'000);
+  for (int job = 0; job < 1'000; ++job) {
+    asks.push_back(ask(job));
+  }
+  for (int step = 0; step < 20'000 && !std::ranges::all_of(
+                                          asks, [](auto& one) { return one.is_ready(); });
+       ++step) {
+    run_for(1ms);
+    ASSERT_LE(system.actor_count(), 100 + WakePacer::loading_min);
+  }
+  for (auto& each : asks) {
+    ASSERT_EQ(each.get().value_or(-1), 1);
+  }
+}
+
+TEST_F(WakePacerTest, RefusesAsksWithTheReasonAndKeepsTellsIfNobodyMaySleep) {
+  other_megabytes = 150;
+  run_for(200ms);
+  auto refused = ask(1);
+  ASSERT_EQ(find("job/2").tell(Add{}), base::Outcome::accepted);
+  run_for(2s);
+  ASSERT_TRUE(refused.is_ready());
+  const actors::AskError error = refused.get().error();
+  EXPECT_EQ(error.kind, actors::AskError::Kind::not_run);
+  EXPECT_NE(error.reason.find("uses 150 MB with a bound of 100 MB"), std::string::npos)
+      << error.reason;
+  run_for(40s);
+  EXPECT_TRUE(starts.empty());
+
+  other_megabytes = 0;
+  run_for(300ms);
+  EXPECT_EQ(pacer.refusal(), "");
+  EXPECT_EQ(add("job/1"), 1);
+  EXPECT_EQ(add("job/2"), 2);
+}
+
+}  // namespace
+}  // namespace troupe::node::lone

@@ -1,0 +1,173 @@
+#include "node/process/process_memory.hpp"
+
+#include <fcntl.h>
+#include <malloc.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
+namespace troupe::node {
+
+namespace {
+
+/// Version 1 of cgroups has a number near 2^63 for no limit.
+constexpr std::uint64_t real_limit_max = std::uint64_t{1} << 60U;
+
+std::uint64_t lower_memory_limit(std::uint64_t one, std::uint64_t other) {
+  return other != 0 && other < real_limit_max && (one == 0 || other < one) ? other : one;
+}
+
+std::uint64_t soft_limit(decltype(RLIMIT_AS) resource) {
+  rlimit limit{};
+  return ::getrlimit(resource, &limit) == 0 ? lower_memory_limit(0, limit.rlim_cur) : 0;
+}
+
+/// What malloc() can give out without asking the system.
+std::uint64_t free_heap_bytes() {
+#if defined(__GLIBC__) && __GLIBC_MINOR__ >= 33
+  return ::mallinfo2().fordblks;
+#else
+  return 0;
+#endif
+}
+
+/// glibc gives each thread a heap that reserves 64 MB of addresses, which no other thread can use.
+/// They would use up `ulimit -v` before the bound is reached.
+void share_heaps_within([[maybe_unused]] std::uint64_t addresses) {
+#ifdef __GLIBC__
+  constexpr std::uint64_t addresses_a_heap = std::uint64_t{1} << 30U;
+  if (addresses != 0 && ::secure_getenv("MALLOC_ARENA_MAX") == nullptr) {
+    const std::uint64_t heaps = std::clamp<std::uint64_t>(addresses / addresses_a_heap, 1, 256);
+    ::mallopt(M_ARENA_MAX, static_cast<int>(heaps));  // NOLINT(concurrency-mt-unsafe): it locks
+  }
+#endif
+}
+
+class ProcessMeter final : public MemoryMeter {
+ public:
+  ProcessMeter(MemoryLimits bounds, const base::Clock& clock)
+      : bounds_(bounds),
+        bound_(
+            lower_memory_limit(lower_memory_limit(bounds.resident, bounds.data), bounds.addresses)),
+        clock_(clock),
+        file_(::open("/proc/self/statm", O_RDONLY | O_CLOEXEC)) {}
+  ~ProcessMeter() override {
+    if (file_ >= 0) {
+      ::close(file_);
+    }
+  }
+  ProcessMeter(const ProcessMeter&) = delete;
+  ProcessMeter& operator=(const ProcessMeter&) = delete;
+
+  [[nodiscard]] std::uint64_t bound() const override { return bound_; }
+
+  /// With several bounds the nearest one counts, on the scale of the lowest.
+  std::uint64_t used() override {
+    std::array<char, 256> text{};
+    (void)!::pread(file_, text.data(), text.size() - 1, 0);
+    std::array<std::uint64_t, 6> sizes{};
+    std::istringstream pages{text.data()};
+    for (std::uint64_t& size : sizes) {
+      pages >> size;
+      size *= static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+    }
+    const auto [mapped, resident, shared, code, unused, data] = sizes;
+    // Each thread's heap reserves addresses that later allocations use.
+    const std::uint64_t addresses = data + std::min(mapped - data, bounds_.addresses / 4);
+    return std::max({scaled(resident, bounds_.resident),
+                     scaled(without_free_heap(data, bounds_.data), bounds_.data),
+                     scaled(without_free_heap(addresses, bounds_.addresses), bounds_.addresses)});
+  }
+
+  void give_back() override {
+#ifdef __GLIBC__
+    if (bounds_.resident != 0) {
+      ::malloc_trim(0);
+    }
+#endif
+    counts_heap_at_ = {};
+  }
+
+ private:
+  [[nodiscard]] std::uint64_t scaled(std::uint64_t bytes, std::uint64_t bound) const {
+    return bound == 0 ? 0
+                      : static_cast<std::uint64_t>(static_cast<double>(bytes) *
+                                                   static_cast<double>(bound_) /
+                                                   static_cast<double>(bound));
+  }
+
+  /// A heap keeps its addresses when it is freed. Counting walks through it, so it gets a tenth of
+  /// the time at most, and none far from the bound.
+  std::uint64_t without_free_heap(std::uint64_t bytes, std::uint64_t bound) {
+    if (bound == 0 || bytes < bound / 2) {
+      return bytes;
+    }
+    if (const base::TimePoint began = clock_.now(); began >= counts_heap_at_) {
+      free_heap_ = free_heap_bytes();
+      counts_heap_at_ = began + 10 * (clock_.now() - began);
+    }
+    return bytes - std::min(bytes, free_heap_);
+  }
+
+  const MemoryLimits bounds_;
+  const std::uint64_t bound_;
+  const base::Clock& clock_;
+  const int file_;
+  std::uint64_t free_heap_ = 0;
+  base::TimePoint counts_heap_at_{};
+};
+
+}  // namespace
+
+MemoryLimits MemoryLimits::of_this_process() {
+  return {cgroup_memory_limit("/"), soft_limit(RLIMIT_DATA), soft_limit(RLIMIT_AS)};
+}
+
+std::uint64_t cgroup_memory_limit(const std::string& root) {
+  namespace fs = std::filesystem;
+  std::uint64_t lowest = 0;
+  std::ifstream groups{fs::path{root} / "proc/self/cgroup"};
+  for (std::string line; std::getline(groups, line);) {  // NUMBER:CONTROLLERS:PATH
+    const std::size_t first = line.find(':');
+    const std::size_t second = line.find(':', first + 1);
+    const std::string controllers = line.substr(first + 1, second - first - 1);
+    const bool is_version_2 = controllers.empty();
+    if (second == std::string::npos || !(is_version_2 || controllers == "memory")) {
+      continue;
+    }
+    const fs::path mount = fs::path{root} / "sys/fs/cgroup" / controllers;
+    // A container may see only the lower end of the path, as the root of the mount.
+    for (fs::path group = fs::path{line.substr(second + 1)}.relative_path();;
+         group = group.parent_path()) {
+      std::uint64_t limit = 0;
+      std::ifstream{mount / group / (is_version_2 ? "memory.max" : "memory.limit_in_bytes")} >>
+          limit;
+      lowest = lower_memory_limit(lowest, limit);
+      if (group.empty()) {
+        break;
+      }
+    }
+  }
+  return lowest;
+}
+
+std::unique_ptr<MemoryMeter> make_memory_meter(std::uint64_t bound, MemoryLimits limits,
+                                               const base::Clock& clock) {
+  const MemoryLimits bounds =
+      bound != 0
+          ? MemoryLimits{.resident = lower_memory_limit(0, bound)}
+          : MemoryLimits{limits.resident / 5 * 4, limits.data / 5 * 4, limits.addresses / 5 * 4};
+  if (bounds.resident == 0 && bounds.data == 0 && bounds.addresses == 0) {
+    return nullptr;
+  }
+  share_heaps_within(limits.addresses);
+  return std::make_unique<ProcessMeter>(bounds, clock);
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,77 @@
+#include "node/process/process_memory.hpp"
+
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+#include <thread>
+#include <vector>
+
+#include "store/testing/test_folder.hpp"
+
+namespace troupe::node {
+namespace {
+
+constexpr std::uint64_t megabyte = std::uint64_t{1} << 20U;
+
+std::uint64_t limit_with(const std::vector<std::pair<std::string, std::string>>& files) {
+  const store::testing::TestFolder root;
+  for (const auto& [name, text] : files) {
+    const std::filesystem::path path = std::filesystem::path{root.path()} / name;
+    std::filesystem::create_directories(path.parent_path());
+    std::ofstream{path} << text << '\n';
+  }
+  return cgroup_memory_limit(root.path());
+}
+
+TEST(CgroupMemoryLimit, IsTheLowestOfAGroupAndItsParents) {
+  EXPECT_EQ(limit_with({}), 0U);
+  EXPECT_EQ(limit_with({{"proc/self/cgroup", "0::/a/b"},
+                        {"sys/fs/cgroup/a/b/memory.max", "max"},
+                        {"sys/fs/cgroup/a/memory.max", "500"},
+                        {"sys/fs/cgroup/memory.max", "900"}}),
+            500U);
+  EXPECT_EQ(limit_with({{"proc/self/cgroup", "3:cpu:/x\n4:memory:/docker/unseen"},
+                        {"sys/fs/cgroup/memory/memory.limit_in_bytes", "700"}}),
+            700U);
+  EXPECT_EQ(limit_with({{"proc/self/cgroup", "4:memory:/"},
+                        {"sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712"}}),
+            0U);
+}
+
+TEST(ProcessMeter, TakesTheSettingOrMostOfTheLowestLimit) {
+  const base::ManualClock clock;
+  const MemoryLimits limits{.resident = 500 * megabyte, .addresses = 1'000 * megabyte};
+  EXPECT_EQ(make_memory_meter(0, {}, clock), nullptr);
+  EXPECT_EQ(make_memory_meter(~std::uint64_t{0}, limits, clock), nullptr);
+  EXPECT_EQ(make_memory_meter(0, limits, clock)->bound(), 400 * megabyte);
+  EXPECT_EQ(make_memory_meter(64 * megabyte, limits, clock)->bound(), 64 * megabyte);
+}
+
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)  // they bring their own heaps
+TEST(ProcessMeter, KeepsThreadsFromReservingTheAddressesThatALimitLeaves) {
+  const base::ManualClock clock;
+  (void)make_memory_meter(0, {.addresses = 500 * megabyte}, clock);
+  const auto mapped = [] {
+    std::uint64_t pages = 0;
+    std::ifstream{"/proc/self/statm"} >> pages;
+    return pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+  };
+  const std::uint64_t before = mapped();
+  std::vector<char> filled;
+  std::thread{[&] { filled.resize(1'000); }}.join();
+  EXPECT_LT(mapped(), before + 64 * megabyte);
+}
+#endif
+
+TEST(ProcessMeter, SeesWhatIsAllocated) {
+  const base::ManualClock clock;
+  const auto meter = make_memory_meter(1'000 * megabyte, {}, clock);
+  const std::uint64_t before = meter->used();
+  const std::vector<char> filled(64 * megabyte, 'x');
+  EXPECT_GE(meter->used(), before + 48 * megabyte) << filled.back();
+}
+
+}  // namespace
+}  // namespace troupe::node
