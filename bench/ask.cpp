@@ -14,8 +14,8 @@ struct Question {
   std::uint64_t number = 0;
   TROUPE_MESSAGE(Question, number)
 };
-struct Go {
-  TROUPE_MESSAGE(Go)
+struct AskAll {
+  TROUPE_MESSAGE(AskAll)
 };
 
 class Answerer : public Actor {
@@ -26,12 +26,12 @@ class Answerer : public Actor {
 
 class Asker : public Actor {
  public:
-  using Protocol = actors::Protocol<Go>;
+  using Protocol = actors::Protocol<AskAll>;
   Asker(ActorRef<Answerer> answerer, std::uint64_t asks, std::size_t open_max,
         std::promise<std::uint64_t>* done)
       : answerer_(answerer), asks_(asks), open_max_(open_max), done_(done) {}
 
-  Task<> on(Go) {
+  Task<> on(AskAll) {
     std::deque<actors::Ask<std::uint64_t>> open;
     std::uint64_t sum = 0;
     std::uint64_t sent = 0;
@@ -62,7 +62,7 @@ void ask(const char* work, std::size_t open_max, const Order& order, std::uint32
   const auto answerer = actors->spawn<Answerer>({.workers = workers}).value();
   const auto asker = actors->spawn<Asker>({}, answerer, order.count, open_max, &done).value();
   const Stopwatch watch;
-  tell(asker, Go{});
+  tell(asker, AskAll{});
   const std::uint64_t sum = done.get_future().get();
   const double seconds = watch.seconds();
   require(sum == sum_of_values(order.count), "the sum of the answers is wrong");

@@ -11,17 +11,17 @@ namespace {
 
 using Values = actors::Channel<std::uint64_t>;
 
-struct Go {
-  TROUPE_MESSAGE(Go)
+struct Run {
+  TROUPE_MESSAGE(Run)
 };
 
 /// Sends all values and closes.
-class Producer : public Actor {
+class Writer : public Actor {
  public:
-  using Protocol = actors::Protocol<Go>;
-  Producer(Values out, std::uint64_t values) : out_(out), values_(values) {}
+  using Protocol = actors::Protocol<Run>;
+  Writer(Values out, std::uint64_t values) : out_(out), values_(values) {}
 
-  Task<> on(Go) {
+  Task<> on(Run) {
     for (std::uint64_t number = 0; number < values_; ++number) {
       auto sending = out_.send(value_of(number));
       const bool is_sent = co_await sending;
@@ -35,12 +35,12 @@ class Producer : public Actor {
   std::uint64_t values_;
 };
 
-class Consumer : public Actor {
+class Reader : public Actor {
  public:
-  using Protocol = actors::Protocol<Go>;
-  Consumer(Values in, std::promise<std::uint64_t>* done) : in_(in), done_(done) {}
+  using Protocol = actors::Protocol<Run>;
+  Reader(Values in, std::promise<std::uint64_t>* done) : in_(in), done_(done) {}
 
-  Task<> on(Go) {
+  Task<> on(Run) {
     std::uint64_t sum = 0;
     std::uint64_t received = 0;
     for (;;) {
@@ -61,13 +61,13 @@ class Consumer : public Actor {
 };
 
 /// Passes each number on, one less, until 0.
-class Player : public Actor {
+class Partner : public Actor {
  public:
-  using Protocol = actors::Protocol<Go>;
-  Player(Values in, Values out, std::uint64_t first, std::promise<void>* done)
+  using Protocol = actors::Protocol<Run>;
+  Partner(Values in, Values out, std::uint64_t first, std::promise<void>* done)
       : in_(in), out_(out), expected_(first), done_(done) {}
 
-  Task<> on(Go) {
+  Task<> on(Run) {
     for (;; expected_ -= 2) {
       auto receiving = in_.receive();
       const std::optional<std::uint64_t> left = co_await receiving;
@@ -100,11 +100,11 @@ void channel_stream(const Order& order) {
   LocalActors actors{order};
   const Values values{channel_values};
   std::promise<std::uint64_t> done;
-  const auto consumer = actors->spawn<Consumer>({}, values, &done).value();
-  const auto producer = actors->spawn<Producer>({}, values, order.count).value();
+  const auto consumer = actors->spawn<Reader>({}, values, &done).value();
+  const auto producer = actors->spawn<Writer>({}, values, order.count).value();
   const Stopwatch watch;
-  tell(consumer, Go{});
-  tell(producer, Go{});
+  tell(consumer, Run{});
+  tell(producer, Run{});
   const std::uint64_t sum = done.get_future().get();
   const double seconds = watch.seconds();
   require(sum == sum_of_values(order.count), "the sum of the values is wrong");
@@ -117,10 +117,10 @@ void channel_ping_pong(const Order& order) {
   const Values there{1};
   const Values back{1};
   std::promise<void> done;
-  const auto first = actors->spawn<Player>({}, there, back, messages - 1, &done).value();
-  const auto second = actors->spawn<Player>({}, back, there, messages - 2, &done).value();
-  tell(first, Go{});
-  tell(second, Go{});
+  const auto first = actors->spawn<Partner>({}, there, back, messages - 1, &done).value();
+  const auto second = actors->spawn<Partner>({}, back, there, messages - 2, &done).value();
+  tell(first, Run{});
+  tell(second, Run{});
   const Stopwatch watch;
   require(there.try_send(messages - 1), "the channel is full");
   done.get_future().wait();

@@ -19,7 +19,7 @@ namespace troupe::bench {
 
 namespace {
 
-constexpr std::chrono::seconds timeout{300};
+constexpr std::chrono::seconds run_time_max{300};
 
 /// What a contestant has shown so far.
 struct Showing {
@@ -77,7 +77,7 @@ void run_contestant(const Contest& contest, const Contestant& contestant,
     showing.gone = "missing";
     return;
   }
-  const ChildResult result = run_child(command, timeout);
+  const ChildResult result = run_child(command, run_time_max);
   std::istringstream words{result.output};
   std::string work;
   std::string unit;
@@ -213,7 +213,9 @@ nlohmann::ordered_json or_null(const std::optional<T>& value) {
 
 void add_records(const Contest& contest, const Showings& showings,
                  nlohmann::ordered_json& records) {
-  for (const Gate& gate : contest.gates) {
+  // A work without a gate has one record, against all peers.
+  const bool has_gates = !contest.gates.empty();
+  for (const Gate& gate : has_gates ? contest.gates : std::vector<Gate>(1)) {
     nlohmann::ordered_json peers = nlohmann::ordered_json::object();
     for (const std::string& name : names_over(contest, gate)) {
       peers[name] = or_null(showings.at(name).median());
@@ -229,6 +231,9 @@ void add_records(const Contest& contest, const Showings& showings,
                           : or_null(ratio_to(contest, showings, names_over(contest, gate)));
     record["required"] = gate.required;
     record["met"] = or_null(is_met(contest, gate, showings));
+    if (!has_gates) {
+      record["gate"] = record["required"] = record["met"] = nullptr;
+    }
     records.push_back(record);
   }
 }

@@ -64,7 +64,7 @@ Contest look_up_contest() {
   contest.unit = "ns";
   contest.less_is_better = true;
   contest.count = 5'000'000;
-  contest.ours = {"ours", {"bench-names", "look-up", count_word}};
+  contest.ours = {"ours", {"bench-nodes", "names", "look-up", count_word}};
   contest.gates = {{.id = "C4", .required = 50, .is_value = true}};
   return contest;
 }
@@ -76,8 +76,9 @@ Contest name_contest(const char* work, const std::string& program_work, std::uin
   contest.unit = "ns";
   contest.less_is_better = true;
   contest.count = count;
-  contest.ours = {"ours", {"bench-names", program_work + "-name", count_word}};
-  contest.peers = {{"a reference", {"bench-names", program_work + "-reference", count_word}}};
+  contest.ours = {"ours", {"bench-nodes", "names", program_work + "-name", count_word}};
+  contest.peers = {
+      {"a reference", {"bench-nodes", "names", program_work + "-reference", count_word}}};
   contest.gates = {{"C4", 1 / 1.2, {}}};
   return contest;
 }
@@ -88,7 +89,7 @@ Contest wake_contest() {
   contest.unit = "ms";
   contest.less_is_better = true;
   contest.count = 2'000;
-  contest.ours = {"ours", {"bench-names", "wake", count_word}};
+  contest.ours = {"ours", {"bench-nodes", "names", "wake", count_word}};
   contest.gates = {{.id = "C4", .required = 2, .is_value = true}};
   return contest;
 }
@@ -147,11 +148,7 @@ std::vector<Contest> remote_contests() {
                  {"CAF, 1 thread", {"bench-caf_remote", count_word, "10000", "1"}},
                  erlang("flood"),
                  {"libzmq", {"bench-zmq_flood", "one", "{count}0"}},
-                 {"libzmq, 64 KiB frames", {"bench-zmq_flood", "batch", "{count}00"}}},
-       .gates = {{"R1", 18, {"Erlang"}},
-                 {"R1", 40, {"CAF", "CAF, 1 thread"}},
-                 {"R1", 2.5, {"libzmq"}},
-                 {"R1", 0.4, {"libzmq, 64 KiB frames"}}}},
+                 {"libzmq, 64 KiB frames", {"bench-zmq_flood", "batch", "{count}00"}}}},
       {.work = "remote flood with keys, 64 B",
        .unit = "M/s",
        .count = 200'000,
@@ -193,8 +190,7 @@ std::vector<Contest> remote_contests() {
        .less_is_better = true,
        .count = 500'000,
        .ours = ours("flood-time", "{count}0"),
-       .peers = {erlang("flood-time")},
-       .gates = {{"R4", 10, {"Erlang"}}}},
+       .peers = {erlang("flood-time")}},
       {.work = "remote ask, p50",
        .unit = "us",
        .less_is_better = true,

@@ -14,15 +14,15 @@ namespace {
 using actors::Mailbox;
 using actors::MessageBlock;
 
-struct Item {
+struct Bare {
   std::uint64_t number = 0;
   std::uint64_t value = 0;
-  TROUPE_MESSAGE(Item, number, value)
+  TROUPE_MESSAGE(Bare, number, value)
 };
 
 MessageBlock* block_of(std::uint64_t number) {
-  return actors::Envelope::of(actors::BlockKind::message, actors::message_type<Item>,
-                              Item{number, value_of(number)})
+  return actors::Envelope::of(actors::BlockKind::message, actors::message_type<Bare>,
+                              Bare{number, value_of(number)})
       .release();
 }
 
@@ -30,7 +30,7 @@ MessageBlock* block_of(std::uint64_t number) {
 std::uint64_t consume(Mailbox& mailbox, std::uint64_t first, std::uint64_t& sum) {
   std::uint64_t number = first;
   while (MessageBlock* block = mailbox.front()) {
-    const auto& item = block->as<Item>();
+    const auto& item = block->as<Bare>();
     require(item.number == number++, "an item is out of order");
     sum += item.value;
     mailbox.done();

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <cerrno>
 #include <climits>
 #include <cstdlib>
 #include <cstring>
@@ -11,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "bench/catalog.hpp"
 #include "bench/compare.hpp"
 #include "bench/contests.hpp"
 #include "bench/figure.hpp"
@@ -18,6 +20,7 @@
 
 namespace {
 
+using troupe::bench::CatalogEntry;
 using troupe::bench::CompareOptions;
 using troupe::bench::Order;
 using troupe::bench::Work;
@@ -28,14 +31,18 @@ int usage(std::FILE* out) {
                "                    [--scale F]\n"
                "         measures this library and its peers in turn, and prints medians, ratios\n"
                "         and gates; only the works whose name has REGEX, F times as much of each\n"
-               "       troupe-bench app|soak [--help]\n"
-               "         measures an application on three nodes; looks for what grows over time\n"
                "       troupe-bench one WORK COUNT [WORKERS]\n"
-               "         measures one work of this library\nworks:");
+               "         measures one work of this library:");
+  int listed = 0;
   for (const Work& work : troupe::bench::works) {
-    std::fprintf(out, " %s", work.name.data());
+    std::fprintf(out, "%s %s", listed++ % 6 == 0 ? "\n        " : "", work.name.data());
   }
   std::fprintf(out, "\n");
+  for (const CatalogEntry& work : troupe::bench::catalog) {
+    std::fprintf(out, "       troupe-bench %s %s\n         %s\n", work.name.data(),
+                 work.arguments.data(), work.summary.data());
+  }
+  std::fprintf(out, "A STORE is a new folder, or the URL of an empty PostgreSQL database.\n");
   return out == stdout ? 0 : 64;
 }
 
@@ -49,17 +56,20 @@ std::string own_folder() {
 }
 
 /// The scripts find the programs of this folder first.
-int run_script(const std::vector<std::string_view>& words) {
+int hand_over(const CatalogEntry& work, const std::vector<std::string_view>& words) {
   const char* const others = std::getenv("PATH");
   setenv("PATH", (own_folder() + ":" + (others != nullptr ? others : "/usr/bin")).c_str(), 1);
-  const std::string script = SCRIPTS + std::string{words[0]} + ".py";
-  std::vector<const char*> command{"python3", "-B", script.c_str()};
+  const std::string script = SCRIPTS + std::string{work.script};
+  // Debian's packages for Python are only those of its own interpreter.
+  const char* const python = access("/usr/bin/python3", X_OK) == 0 ? "/usr/bin/python3" : "python3";
+  auto command = work.script.empty() ? std::vector<const char*>{"bench-nodes", work.name.data()}
+                                     : std::vector<const char*>{python, "-B", script.c_str()};
   for (std::size_t i = 1; i < words.size(); ++i) {
     command.push_back(words[i].data());
   }
   command.push_back(nullptr);
   execvp(command[0], const_cast<char**>(command.data()));
-  std::perror("troupe-bench: python3");
+  std::fprintf(stderr, "troupe-bench: %s: %s\n", command[0], std::strerror(errno));
   return 69;
 }
 
@@ -114,8 +124,10 @@ int main(int argc, char** argv) {
   if (command == "one") {
     return run_one(words);
   }
-  if (command == "app" || command == "soak") {
-    return run_script(words);
+  for (const CatalogEntry& work : troupe::bench::catalog) {
+    if (command == work.name) {
+      return hand_over(work, words);
+    }
   }
   if (command == "help" || command == "--help" || command == "-h") {
     return usage(stdout);

@@ -9,8 +9,8 @@ namespace troupe::bench {
 
 namespace {
 
-struct Go {
-  TROUPE_MESSAGE(Go)
+struct Kick {
+  TROUPE_MESSAGE(Kick)
 };
 
 // Savina's fork-join (throughput): one actor gives out pieces of work round robin.
@@ -46,10 +46,10 @@ class Worker : public Actor {
 
 class Master : public Actor {
  public:
-  using Protocol = actors::Protocol<Go, Finished>;
+  using Protocol = actors::Protocol<Kick, Finished>;
   Master(std::uint64_t each, std::promise<std::uint64_t>* done) : each_(each), done_(done) {}
 
-  Task<> on(Go) {
+  Task<> on(Kick) {
     std::vector<ActorRef<Worker>> workers;
     const ActorRef<actors::Protocol<Finished>> me = self_as<Master>();
     for (std::uint32_t number = 0; number < fork_join_actors; ++number) {
@@ -97,7 +97,7 @@ struct Pong {
 
 class Big : public Actor {
  public:
-  using Protocol = actors::Protocol<Everybody, Go, Ping, Pong>;
+  using Protocol = actors::Protocol<Everybody, Kick, Ping, Pong>;
   Big(std::uint32_t number, std::uint64_t pings, ActorRef<actors::Protocol<Finished>> counter)
       : number_(number), pings_(pings), counter_(counter), choices_(number) {}
 
@@ -106,7 +106,7 @@ class Big : public Actor {
       all_.push_back(ActorRef<Big>{one});
     }
   }
-  void on(const Go&) { ping(); }
+  void on(const Kick&) { ping(); }
   void on(const Ping& m) { tell(all_[m.from], Pong{number_}); }
   void on(const Pong& m) {
     require(m.from == asked_, "an answer comes from another");
@@ -158,7 +158,7 @@ void fork_join(const Order& order) {
   std::promise<std::uint64_t> done;
   const auto master = actors->spawn<Master>({}, each, &done).value();
   const Stopwatch watch;
-  tell(master, Go{});
+  tell(master, Kick{});
   const std::uint64_t pieces = done.get_future().get();
   const double seconds = watch.seconds();
   require(pieces == each * fork_join_actors, "the number of pieces is wrong");
@@ -180,7 +180,7 @@ void big(const Order& order) {
   }
   const Stopwatch watch;
   for (const AnyRef& one : all) {
-    tell(ActorRef<Big>{one}, Go{});
+    tell(ActorRef<Big>{one}, Kick{});
   }
   const std::uint64_t pings = done.get_future().get();
   const double seconds = watch.seconds();

@@ -91,10 +91,10 @@ class Arbitrator : public Actor {
 // Savina's bounded buffer: an actor between producers, which wait while it is full, and consumers,
 // which wait while it is empty. Without the artificial load of each item.
 
-struct Item {
+struct Ware {
   std::uint64_t value = 0;
   AnyRef producer;
-  TROUPE_MESSAGE(Item, value, producer)
+  TROUPE_MESSAGE(Ware, value, producer)
 };
 struct Idle {
   AnyRef consumer;
@@ -108,7 +108,7 @@ struct Consume {
   std::uint64_t value = 0;
   TROUPE_MESSAGE(Consume, value)
 };
-using BufferProtocol = Protocol<Item, Idle>;
+using BufferProtocol = Protocol<Ware, Idle>;
 
 class Producer : public Actor {
  public:
@@ -117,7 +117,7 @@ class Producer : public Actor {
 
   void on(const Produce&) {
     if (number_ != items_) {
-      tell(buffer_, Item{value_of(number_++), self()});
+      tell(buffer_, Ware{value_of(number_++), self()});
     }
   }
 
@@ -145,7 +145,7 @@ class Buffer : public Actor {
   Buffer(std::uint64_t items, std::promise<std::uint64_t>* done)
       : left_(items + producers), done_(done) {}
 
-  void on(const Item& m) {
+  void on(const Ware& m) {
     if (idle_.empty()) {
       items_.push_back(m.value);
     } else {

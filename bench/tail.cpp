@@ -16,25 +16,25 @@ namespace {
 // flood: the 99th percentile of what a plain thread waits for each. From outside, because a pair of
 // actors that talk would keep a worker.
 
-struct Item {
+struct Noise {
   std::uint64_t number = 0;
   std::uint64_t value = 0;
-  TROUPE_MESSAGE(Item, number, value)
+  TROUPE_MESSAGE(Noise, number, value)
 };
-struct Go {
-  TROUPE_MESSAGE(Go)
+struct Flood {
+  TROUPE_MESSAGE(Flood)
 };
 struct Count {
   using Reply = std::uint64_t;
   TROUPE_MESSAGE(Count)
 };
 
-class Sink : public Actor {
+class NoiseSink : public Actor {
  public:
-  using Protocol = actors::Protocol<Item, Count>;
-  explicit Sink(std::atomic<std::uint64_t>* seen) : seen_(seen) {}
+  using Protocol = actors::Protocol<Noise, Count>;
+  explicit NoiseSink(std::atomic<std::uint64_t>* seen) : seen_(seen) {}
 
-  void on(const Item& m) {
+  void on(const Noise& m) {
     require(m.number == received_ && m.value == value_of(m.number), "an item is out of order");
     if (++received_ % tail_items_seen == 0) {
       seen_->fetch_add(1, std::memory_order_relaxed);
@@ -47,14 +47,15 @@ class Sink : public Actor {
   std::uint64_t received_ = 0;
 };
 
-class Source : public Actor {
+class NoiseSource : public Actor {
  public:
-  using Protocol = actors::Protocol<Go, Count>;
-  Source(ActorRef<Sink> sink, const std::atomic<bool>* is_over) : sink_(sink), is_over_(is_over) {}
+  using Protocol = actors::Protocol<Flood, Count>;
+  NoiseSource(ActorRef<NoiseSink> sink, const std::atomic<bool>* is_over)
+      : sink_(sink), is_over_(is_over) {}
 
-  Task<> on(Go) {
+  Task<> on(Flood) {
     while (!is_over_->load(std::memory_order_relaxed)) {
-      const Item item{sent_, value_of(sent_)};
+      const Noise item{sent_, value_of(sent_)};
       Outcome outcome = sink_.tell(item);
       if (outcome == Outcome::mailbox_full) {
         auto sending = sink_.send(item);
@@ -67,21 +68,21 @@ class Source : public Actor {
   std::uint64_t on(const Count&) { return sent_; }
 
  private:
-  ActorRef<Sink> sink_;
+  ActorRef<NoiseSink> sink_;
   const std::atomic<bool>* is_over_;
   std::uint64_t sent_ = 0;
 };
 
-struct Ping {
+struct Probe {
   using Reply = std::uint64_t;
   std::uint64_t number = 0;
-  TROUPE_MESSAGE(Ping, number)
+  TROUPE_MESSAGE(Probe, number)
 };
 
 class Quiet : public Actor {
  public:
-  using Protocol = actors::Protocol<Ping>;
-  std::uint64_t on(const Ping& m) { return m.number; }
+  using Protocol = actors::Protocol<Probe>;
+  std::uint64_t on(const Probe& m) { return m.number; }
 };
 
 template <class A>
@@ -97,12 +98,13 @@ void tail(const Order& order) {
   std::atomic<bool> is_over{false};
   std::atomic<std::uint64_t> seen{0};
   LocalActors actors{order};
-  std::vector<ActorRef<Sink>> sinks;
-  std::vector<ActorRef<Source>> sources;
+  std::vector<ActorRef<NoiseSink>> sinks;
+  std::vector<ActorRef<NoiseSource>> sources;
   for (std::uint32_t pair = 0; pair < flooding_pairs; ++pair) {
-    sinks.push_back(actors->spawn<Sink>({.mailbox_messages_max = mailbox_messages}, &seen).value());
-    sources.push_back(actors->spawn<Source>({}, sinks.back(), &is_over).value());
-    tell(sources.back(), Go{});
+    sinks.push_back(
+        actors->spawn<NoiseSink>({.mailbox_messages_max = mailbox_messages}, &seen).value());
+    sources.push_back(actors->spawn<NoiseSource>({}, sinks.back(), &is_over).value());
+    tell(sources.back(), Flood{});
   }
   const auto quiet = actors->spawn<Quiet>({}).value();
   while (seen < flooding_pairs) {
@@ -114,7 +116,7 @@ void tail(const Order& order) {
     const double left = std::max(tail_seconds - all.seconds(), 0.001);
     const Stopwatch watch;
     const auto answer =
-        quiet.ask(Ping{number}, std::chrono::microseconds{std::llround(left * 1e6)}).get();
+        quiet.ask(Probe{number}, std::chrono::microseconds{std::llround(left * 1e6)}).get();
     seconds.push_back(watch.seconds());
     require(answer.ok() ? answer.value() == number : all.seconds() >= tail_seconds,
             "an answer is wrong");

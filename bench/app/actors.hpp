@@ -1,5 +1,8 @@
 #pragma once
 
+#include <poll.h>
+#include <unistd.h>
+
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -8,7 +11,7 @@
 #include <troupe/troupe.hpp>
 #include <utility>
 
-// The application that `troupe-bench app` and `troupe-bench soak` measure.
+// The application that `troupe-bench app`, `soak` and `load` measure.
 
 namespace app {
 
@@ -131,6 +134,39 @@ class Subscriber : public troupe::Actor {
 
  private:
   const std::string topic_;
+};
+
+/// Keeps a worker for a time. The reply is the number of the process.
+struct Nap {
+  using Reply = Number;
+  static constexpr bool idempotent = true;
+  Number microseconds = 0;
+  TROUPE_MESSAGE(Nap, microseconds)
+};
+class Napper : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Nap>;
+  Number on(const Nap& m) const {
+    ::poll(nullptr, 0, static_cast<int>(m.microseconds / 1'000));
+    return ::getpid();
+  }
+  TROUPE_STATE()
+};
+
+/// Replaces the text if it has one. The reply is the text.
+struct Swap {
+  using Reply = std::string;
+  std::string text;
+  TROUPE_MESSAGE(Swap, text)
+};
+class Page : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Swap>;
+  std::string on(const Swap& m) { return m.text.empty() ? text_ : text_ = m.text; }
+
+ private:
+  std::string text_;
+  TROUPE_STATE(text_)
 };
 
 }  // namespace app

@@ -4,11 +4,22 @@ import contextlib
 import json
 import subprocess
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import TextIO
 
-from processes import Figure, free_port, postgres, require, timed, wait_for
+from processes import (
+    Figure,
+    cpu_of,
+    free_port,
+    postgres,
+    postgres_pid,
+    require,
+    timed,
+    vacuum,
+    wait_for,
+)
 
 Answer = dict[str, float]
 
@@ -30,10 +41,11 @@ class Load:
 
 
 class Node:
-    def __init__(self, *flags: str) -> None:
+    def __init__(self, *flags: str, parent: Sequence[str] = (), log: TextIO | None = None) -> None:
         self.flags = flags
         pipe = subprocess.PIPE
-        self.process = subprocess.Popen(["bench-app", *flags], stdin=pipe, stdout=pipe, text=True)
+        line = [*parent, "bench-app", *flags]
+        self.process = subprocess.Popen(line, stdin=pipe, stdout=pipe, stderr=log, text=True)
 
     def tell(self, command: object) -> None:
         print(command, file=self.process.stdin, flush=True)
@@ -63,12 +75,21 @@ class Node:
 class Cluster:
     def __init__(self, folder: str, store: str) -> None:
         self.store = store
+        self.database = [postgres_pid(store)] if store.startswith("postgresql:") else []
         addresses = [f"tcp://127.0.0.1:{free_port()}" for _ in range(3)]
         common = ["--seeds", ",".join(addresses), "--store", store, "--log-level", "error"]
         self.nodes = [
             Node("--name", f"n{i}", "--listen", address, "--data", f"{folder}/n{i}", *common)
             for i, address in enumerate(addresses)
         ]
+
+    def cpu(self) -> float:
+        """The seconds that its nodes and its database have used."""
+        return cpu_of([*self.database, *(node.process.pid for node in self.nodes)])
+
+    def vacuum(self) -> None:
+        if self.database:
+            vacuum(self.store)
 
     def total(self, what: str, command: str = "count") -> float:
         return sum(node.ask(command)[what] for node in self.nodes)
@@ -84,7 +105,7 @@ class Cluster:
     def measure(self, load: Load, arrivals: int = 0) -> Figure:
         """With `arrivals`, the work is over when so many have followed from each operation."""
         before = self.total("arrived")
-        with timed() as figure:
+        with timed(self.cpu) as figure:
             answer = self.run(load)
             figure.count, figure.p99_ms = answer["done"] * max(arrivals, 1), answer["p99"]
             if arrivals:

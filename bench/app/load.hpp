@@ -12,6 +12,9 @@ namespace app {
 
 using Clock = std::chrono::steady_clock;
 
+inline constexpr Number nap_microseconds = 10'000;
+inline constexpr std::size_t page_bytes = 50'000;
+
 /// What all askers of one run share.
 struct Load {
   std::string verb;
@@ -62,10 +65,12 @@ class Asker : public troupe::Actor {
 
   static Step step_for(const std::string& verb) {
     const std::map<std::string, Step> steps{
-        {"ask", &Asker::ask_next},   {"burst", &Asker::ask_many},
-        {"read", &Asker::read},      {"deposit", &Asker::deposit},
-        {"pay", &Asker::pay_anyone}, {"pay-one", &Asker::pay_one},
-        {"order", &Asker::order},    {"publish", &Asker::publish_many}};
+        {"ask", &Asker::ask_next},     {"burst", &Asker::ask_many},
+        {"read", &Asker::read},        {"deposit", &Asker::deposit},
+        {"pay", &Asker::pay_anyone},   {"pay-one", &Asker::pay_one},
+        {"order", &Asker::order},      {"publish", &Asker::publish_many},
+        {"nap", &Asker::nap},          {"write", &Asker::write_page},
+        {"check", &Asker::check_page}, {"pay-next", &Asker::pay_next}};
     return steps.at(verb);
   }
   Number any_key() {
@@ -104,10 +109,24 @@ class Asker : public troupe::Actor {
   }
   troupe::Task<> pay_anyone(Number key) { return pay(key, {{}, any_key()}); }
   troupe::Task<> pay_one(Number key) { return pay(key, {{}, load_.first}); }
+  troupe::Task<> pay_next(Number key) { return pay(key, {{}, key + 1}); }
   troupe::Task<> order(Number key) {
     const auto done = co_await find<Order>(load_.kind, key).ask<Place>();
     note(done.ok());
   }
+  troupe::Task<> nap(Number key) {
+    const auto done = co_await find<Napper>(load_.kind, key).ask<Nap>(nap_microseconds);
+    note(done.ok());
+  }
+  troupe::Task<> swap_page(Number key, bool writes) {
+    const std::string text = std::to_string(key) + std::string(page_bytes, 'x');
+    troupe::Ask<std::string> swapping =
+        find<Page>(load_.kind, key).ask(Swap{writes ? text : ""}, std::chrono::seconds{30});
+    const auto found = co_await swapping;
+    note(found.ok() && found.value() == text);
+  }
+  troupe::Task<> write_page(Number key) { return swap_page(key, true); }
+  troupe::Task<> check_page(Number key) { return swap_page(key, false); }
   troupe::Task<> publish_many(Number) {
     for (int left = 1'000; left > 0;) {
       const troupe::Outcome outcome =

@@ -5,11 +5,14 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <deque>
 #include <iostream>
 #include <sstream>
 #include <thread>
 
 #include "bench/app/load.hpp"
+#include "bench/app/offer.hpp"
+#include "registry/slots.hpp"
 
 namespace app {
 
@@ -59,11 +62,40 @@ void subscribe_all(troupe::Node& node, const std::string& prefix, Number topics)
   }
 }
 
+/// For each slot of nap/*: a key, and the process that holds it.
+void print_slots(troupe::Node& node) {
+  std::map<std::string, Number> keys;
+  for (Number key = 0; keys.size() < troupe::registry::slots_of_a_pattern; ++key) {
+    keys.emplace(troupe::registry::slot_of("nap/" + std::to_string(key), "nap/*"), key);
+  }
+  for (const auto& [slot, key] : keys) {
+    const Number pid = node.find<Napper>("nap", key).ask(Nap{}, 1min).get().value();
+    print(("nap/" + std::to_string(key)).c_str(), pid);
+  }
+}
+
+/// "offer" begins one, and "tally" ends the oldest.
+void follow_offers(troupe::Node& node, const std::string& command, std::istream& words) {
+  static std::deque<Offer> offers;
+  if (command == "offer") {
+    offers.emplace_back(node, Offer::Terms::read(words));
+    return;
+  }
+  for (const auto& [name, value] : offers.front().end()) {
+    print(name.c_str(), value);
+  }
+  offers.pop_front();
+}
+
 void obey(troupe::Node& node, std::istringstream words) {
   std::string command;
   words >> command;
   if (command == "run") {
     run_load(node, words);
+    return;
+  }
+  if (command == "offer" || command == "tally") {
+    follow_offers(node, command, words);
     return;
   }
   std::string name;
@@ -72,6 +104,10 @@ void obey(troupe::Node& node, std::istringstream words) {
   words >> name >> count >> first;
   if (command == "join") {
     print("joined", node.wait_for_nodes(std::stoul(name), 1min));
+  } else if (command == "slots") {
+    print_slots(node);
+  } else if (command == "pid") {
+    print("pid", ::getpid());
   } else if (command == "heap") {
     const auto heap = ::mallinfo2();
     print("heap", heap.uordblks + heap.hblkhd);
@@ -87,6 +123,19 @@ void obey(troupe::Node& node, std::istringstream words) {
       (void)node.start<Plain>(name, key);
     }
   }
+}
+
+void host_all(troupe::Node& node) {
+  node.host<Plain>("plain/*");
+  node.host<Plain>("plant");
+  node.host<Plain>("plant/*");
+  node.host<Plain>("workers", {.workers = 2});
+  node.host<Account>("account/*", {.idle = 1h});
+  node.host<Account>("session/*", {.idle = 100ms});
+  node.host<Document>("document/*");
+  node.host<Order>("order/*", {.idle = 1s});
+  node.host<Napper>("nap/*");
+  node.host<Page>("page/*", {.idle = 1h});
 }
 
 void serve(troupe::Node& node) {
@@ -105,16 +154,12 @@ void serve(troupe::Node& node) {
 }  // namespace app
 
 int main(int argc, char** argv) {
-  using namespace std::chrono_literals;
-  troupe::Node node{troupe::Config::from_command_line(argc, argv)};
-  node.host<app::Plain>("plain/*");
-  node.host<app::Plain>("plant");
-  node.host<app::Plain>("plant/*");
-  node.host<app::Plain>("workers", {.workers = 2});
-  node.host<app::Account>("account/*", {.idle = 1h});
-  node.host<app::Account>("session/*", {.idle = 100ms});
-  node.host<app::Document>("document/*");
-  node.host<app::Order>("order/*", {.idle = 1s});
+  const troupe::Config config = troupe::Config::from_command_line(argc, argv);
+  const bool is_guest = std::ranges::count(config.arguments, "guest") > 0;  // it only asks
+  troupe::Node node{config};
+  if (!is_guest) {
+    app::host_all(node);
+  }
   node.start().value();
   std::thread{app::serve, std::ref(node)}.detach();
   std::_Exit(node.run());

@@ -14,6 +14,8 @@ from processes import (
     server,
     sql,
     timed,
+    vacuum,
+    wait_for,
 )
 
 TRANSFER_SQL = r"""\set payer random(1, {accounts})
@@ -29,7 +31,7 @@ for _, key in ipairs(redis.call('keys', 'a*')) do sum = sum + redis.call('get', 
 return sum"""
 
 
-def pgbench(accounts: int, seconds: int, is_hot: bool) -> Figure:
+def pgbench(accounts: int, seconds: int, is_hot: bool, counts_later: bool) -> Figure:
     """One prepared statement, on 32 connections."""
     script = TRANSFER_SQL.format(accounts=accounts, payee=0 if is_hot else f"random(1, {accounts})")
     with postgres() as url, tempfile.TemporaryDirectory() as folder:
@@ -41,8 +43,13 @@ def pgbench(accounts: int, seconds: int, is_hot: bool) -> Figure:
         )
         flags = ["-n", "-M", "prepared", "-c", 32, "-T", seconds, "-f", "-"]
         flags += ["--log", "--sampling-rate", 0.2, "--log-prefix", f"{folder}/times"]
+        vacuum(url)
         with timed() as figure:
             output(postgres_program("pgbench"), *flags, url, text=script)
+        if counts_later:
+            with timed() as later:
+                vacuum(url)
+            figure.add_later(later.cpu)
         require(sql(url, "SELECT sum(cents) FROM account") == "0", "pgbench has lost money")
         figure.count = int(sql(url, "SELECT count(*) FROM transfer"))
         lines = next(Path(folder).iterdir()).read_text().splitlines()
@@ -51,7 +58,7 @@ def pgbench(accounts: int, seconds: int, is_hot: bool) -> Figure:
         return figure
 
 
-def redis(accounts: int, count: int) -> Figure:
+def redis(accounts: int, count: int, counts_later: bool) -> Figure:
     """A script, 256 at a time."""
     port = free_port()
     place = ["-h", "127.0.0.1", "-p", port]
@@ -65,6 +72,12 @@ def redis(accounts: int, count: int) -> Figure:
         flags = ["--csv", "-c", 32, "-P", 8, "-n", count, "-r", accounts]
         with timed() as figure:
             table = output("redis-benchmark", *place, *flags, "evalsha", script, 3, *keys)
+        if counts_later:
+            with timed() as later:
+                output("redis-cli", *place, "bgrewriteaof")
+                info = ["redis-cli", *place, "info", "persistence"]
+                wait_for(lambda: "aof_rewrite_in_progress:0" in output(*info), "Redis", 0.5)
+            figure.add_later(later.cpu)
         require(int(output("redis-cli", *place, "eval", SUM_LUA, 0)) == 0, "Redis has lost money")
         figure.count, figure.p99_ms = count, float(table.split(",")[-2].strip('"'))
         return figure

@@ -1,6 +1,7 @@
 """Looks for what grows: names come and go, with jobs, reminders and a fault each minute.
 
-The first node makes the load and never ends, so that its leaks add up.
+The first node makes the load and never ends, so that its leaks add up. Each store has its own
+cluster, and its own process that counts for it.
 """
 
 import argparse
@@ -10,10 +11,24 @@ import signal
 import statistics
 import sys
 import time
+from concurrent.futures import ProcessPoolExecutor
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from cluster import Cluster, Load, Node, three_nodes
-from processes import sql, wait_for
+from processes import require, sql, used_cpu, wait_for
+
+STORES = ["folder", "postgresql"]
+CHANGE_MAX = 0.1
+
+
+@dataclass
+class Third:
+    """`cpu` is the processor time of the nodes, also of ended ones, and of the database."""
+
+    cpu: float = 0
+    orders: float = 0
+    samples: list[dict[str, float]] = field(default_factory=list)
 
 
 def disturb(cluster: Cluster, minute: int) -> None:
@@ -50,44 +65,75 @@ def sample(cluster: Cluster) -> dict[str, float]:
     }
 
 
-def soak(cluster: Cluster, minutes: int, rate: int) -> list[dict[str, float]]:
-    samples = []
-    placed = 0.0
-    began = time.monotonic()
-    for second in range(minutes * 60):
-        time.sleep(max(0, began + second - time.monotonic()))
+def run_third(cluster: Cluster, store: str, seconds: range, rate: int) -> Third:
+    third = Third()
+    cpu, began = used_cpu(), time.monotonic()
+    for passed, second in enumerate(seconds, 1):
         first = second * rate
         cluster.nodes[0].ask(Load("read session", first=first, count=rate, askers=rate))
         cluster.nodes[0].tell(Load("order order", first=first, count=rate, askers=rate))
         if second % 60 == 10:
             disturb(cluster, second // 60)
-        placed += cluster.nodes[0].answer()["done"]
+        third.orders += cluster.nodes[0].answer()["done"]
         if second % 10 == 9:
-            samples.append(sample(cluster))
+            third.samples.append(sample(cluster))
         if second % 60 == 59:
-            print(f"minute {second // 60 + 1}:", *(f"{v:.1f} {k}," for k, v in samples[-1].items()),
-                  f"{placed:.0f} orders", flush=True)
-    paid = Load("read account", count=100)
-    wait_for(lambda: placed <= cluster.run(paid)["sum"] <= minutes * 60 * rate, "each payment")
-    return samples
+            sizes = ", ".join(f"{size:.1f} {what}" for what, size in third.samples[-1].items())
+            print(f"{store}, minute {second // 60 + 1}: {sizes}", flush=True)
+        time.sleep(max(0, began + passed - time.monotonic()))
+    third.cpu = used_cpu() - cpu
+    require(third.orders > 0, "no order was placed")
+    return third
+
+
+def soak(store: str, minutes: int, rate: int) -> list[Third]:
+    length = minutes * 20
+    with three_nodes(store) as cluster:
+        parts = [range(number * length, (number + 1) * length) for number in range(3)]
+        thirds = [run_third(cluster, store, seconds, rate) for seconds in parts]
+        placed = sum(third.orders for third in thirds)
+        paid = Load("read account", count=100)
+        wait_for(lambda: placed <= cluster.run(paid)["sum"] <= minutes * 60 * rate, "each payment")
+    return thirds
+
+
+def change(what: str, second: float, last: float) -> float:
+    print(f"{what}: {second:.1f}, then {last:.1f}: {last / second - 1:+.1%} (gate: 10 %)")
+    return last / second - 1
+
+
+def is_steady(store: str, thirds: list[Third]) -> bool:
+    costs = (third.cpu / third.orders * 1e6 for third in thirds[1:])
+    changes = [change(f"{store}, µs of processor time an order", *costs)]
+    for what in thirds[0].samples[0]:
+        means = (statistics.mean(each[what] for each in third.samples) for third in thirds[1:])
+        changes.append(abs(change(f"{store}, {what}", *means)))
+    return max(changes) <= CHANGE_MAX
 
 
 def main() -> int:
     parser = argparse.ArgumentParser("troupe-bench soak", description=__doc__)
-    parser.add_argument("--minutes", type=int, choices=range(1, 10**5), metavar="N", default=45)
+    parser.add_argument(
+        "--minutes",
+        type=int,
+        default=45,
+        help="with 27, 36 or 45, the last two thirds have the same faults and the same later work",
+    )
     parser.add_argument("--rate", type=int, default=50, help="new orders and sessions a second")
-    parser.add_argument("--store", choices=["folder", "postgresql"], default="folder")
+    parser.add_argument("--store", choices=STORES, help="only this one, instead of both at once")
     options = parser.parse_args()
-    with three_nodes(options.store) as cluster:
-        samples = soak(cluster, options.minutes, options.rate)
-    third = len(samples) // 3
-    changes = []
-    for what in samples[0]:
-        second = statistics.mean(each[what] for each in samples[third:-third])
-        last = statistics.mean(each[what] for each in samples[-third:])
-        changes.append(last / second - 1)
-        print(f"{what}: {second:.1f}, then {last:.1f}: {changes[-1]:+.1%} (gate: 10 %)")
-    return 0 if all(abs(change) <= 0.1 for change in changes) else 1
+    if min(options.minutes, options.rate) < 1:
+        parser.error("--minutes and --rate must be at least 1")
+    stores = [options.store] if options.store else STORES
+    verdicts = []
+    with ProcessPoolExecutor(len(stores)) as pool:
+        results = [pool.submit(soak, store, options.minutes, options.rate) for store in stores]
+        for store, result in zip(stores, results, strict=True):
+            if error := result.exception():
+                print(f"{store}: no figure: {error!r}", file=sys.stderr)
+            verdicts.append(not error and is_steady(store, result.result()))
+    return 0 if all(verdicts) else 1
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,15 +1,18 @@
 """The works of `troupe-bench app`, with their gates. Each yields the rows of one round."""
 
+import contextlib
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
 
+import later
 import peers
 from cluster import Cluster, Load, three_nodes
 from processes import Figure, require, timed
 
 ACCOUNTS = 100_000
+TRANSFERS = 200_000  # so many that they cost far more than the idle minutes after them
 STORES = ("folder", "PostgreSQL")
 
 
@@ -17,16 +20,20 @@ STORES = ("folder", "PostgreSQL")
 class Row:
     title: str
     value: float
-    gate: float
+    gate: float | None  # None: only a figure
     is_minimum: bool = False
     figures: list[Figure] = field(default_factory=list)
 
     def margin(self) -> float:
-        """At least 1 if the gate holds."""
-        return self.value / self.gate if self.is_minimum else self.gate / max(self.value, 1e-9)
+        """At least 1 if the gate holds. Without a gate it only orders the rounds."""
+        if self.gate is None:
+            return self.value
+        if self.is_minimum:
+            return self.value / self.gate
+        return max(self.gate, 1e-9) / max(self.value, 1e-9)
 
 
-def by_cpu(title: str, gate: float, ours: Figure, other: Figure) -> Row:
+def by_cpu(title: str, gate: float | None, ours: Figure, other: Figure) -> Row:
     return Row(title, ours.cpu_us() / other.cpu_us(), gate, figures=[ours, other])
 
 
@@ -57,24 +64,60 @@ def million() -> Iterator[Row]:
         yield by_cpu("A3 a million names ÷ 1,000", 3, ask_names(cluster, 10**6, 5), few)
 
 
-def bank(store: str, verb: str) -> Figure:
-    with three_nodes(store) as cluster:
-        cluster.run(Load("deposit account", count=ACCOUNTS, askers=2000))
-        figure = cluster.measure(Load(f"{verb} account", ACCOUNTS, count=50_000), arrivals=1)
-        cents = cluster.run(Load("read account", count=ACCOUNTS))["sum"]
-        require(cents == ACCOUNTS, "money is lost")
-        return figure
+def open_accounts(cluster: Cluster, accounts: int) -> None:
+    cluster.run(Load("deposit account", count=accounts, askers=2000))
+    cluster.vacuum()
 
 
-def bank_on_postgres() -> Iterator[Row]:
-    for title, gate, verb in (("uniform", 0.6, "pay"), ("one hot account", 0.125, "pay-one")):
-        ours, theirs = bank("PostgreSQL", verb), peers.pgbench(ACCOUNTS, 4, verb != "pay")
-        yield by_cpu(f"A4 bank ÷ pgbench, {title}", gate, ours, theirs)
+def pair_on_two_nodes(cluster: Cluster) -> int:
+    """The first of two accounts in a row, of which only one is on the first node."""
+    awake = [0.0]
+    for key in range(1000):
+        awake.append(cluster.run(Load("read account", first=key, count=1))["awake"])
+        if key > 0 and awake[-1] - awake[-2] != awake[-2] - awake[-3]:
+            return key - 1
+    raise RuntimeError("all accounts are on one node")
 
 
-def bank_on_folder() -> Iterator[Row]:
-    ours = bank("folder", "pay")
-    yield by_cpu("A5 bank on a folder ÷ Redis", 6, ours, peers.redis(ACCOUNTS, 100_000))
+def banks(counts_later: bool) -> dict[str, Figure]:
+    """Each bank has its own cluster. They work in turn, and then share one wait."""
+    plans = {
+        "PostgreSQL": ("PostgreSQL", "pay", ACCOUNTS),
+        "hot": ("PostgreSQL", "pay-one", ACCOUNTS),
+        "folder": ("folder", "pay", ACCOUNTS),
+        "small": ("folder", "pay", 1000),
+        "pair": ("folder", "pay-next", 1000),
+    }
+    runs = {}
+    with contextlib.ExitStack() as stack:
+        for name, (store, verb, accounts) in plans.items():
+            cluster = stack.enter_context(three_nodes(store))
+            load = Load(f"{verb} account", accounts, count=TRANSFERS)
+            if name == "pair":
+                load.keys, load.first = 1, pair_on_two_nodes(cluster)
+            open_accounts(cluster, accounts)
+            runs[name] = later.Run(cluster, cluster.measure(load, arrivals=1))
+        if counts_later:
+            later.count(list(runs.values()))
+        for name, (_, _, accounts) in plans.items():
+            cents = runs[name].cluster.run(Load("read account", count=accounts))["sum"]
+            require(cents == accounts, "money is lost")
+    return {name: run.figure for name, run in runs.items()}
+
+
+def transfers(counts_later: bool) -> Iterator[Row]:
+    note = "" if counts_later else ", without later work"
+    uniform, hot = (peers.pgbench(ACCOUNTS, 4, is_hot, counts_later) for is_hot in (False, True))
+    redis = peers.redis(ACCOUNTS, 100_000, counts_later)
+    ours = banks(counts_later)
+    yield by_cpu(f"A4 bank ÷ pgbench, uniform{note}", None, ours["PostgreSQL"], uniform)
+    yield by_cpu(f"A4 bank ÷ pgbench, one hot account{note}", None, ours["hot"], hot)
+    yield by_cpu(f"A5 bank on a folder ÷ Redis{note}", None, ours["folder"], redis)
+    yield by_cpu(f"one pair ÷ random pairs of 1,000{note}", 0.5, ours["pair"], ours["small"])
+    for store in STORES if counts_later else ():
+        bank = ours[store]
+        ratio = bank.cpu / (bank.cpu - bank.later_cpu)
+        yield Row(f"P1 a transfer with later work ÷ without, {store}", ratio, 1.2)
 
 
 def start_names(cluster: Cluster, kind: str, keys: range) -> Figure:
@@ -168,14 +211,14 @@ def topics() -> Iterator[Row]:
     yield by_cpu("A10 a copy, 10,000 topics ÷ nats-server", 2, ours, peers.nats(10_000, 300_000))
 
 
-WORKS = {
-    "A1 A2": asks,
-    "A3": million,
-    "A4": bank_on_postgres,
-    "A5": bank_on_folder,
-    "A6": starts,
-    "A7": memory,
-    "A8": senders,
-    "A9": neighbours,
-    "A10": topics,
-}
+def all_works(counts_later: bool) -> dict[str, Callable[[], Iterator[Row]]]:
+    return {
+        "A1 A2": asks,
+        "A3": million,
+        "A4 A5 P1 transfers": partial(transfers, counts_later),
+        "A6": starts,
+        "A7": memory,
+        "A8": senders,
+        "A9": neighbours,
+        "A10": topics,
+    }

@@ -4,18 +4,21 @@
 #include <algorithm>
 #include <atomic>
 #include <ctime>
-#include <deque>
+#include <map>
 #include <string>
 #include <troupe/troupe.hpp>
 #include <vector>
 
 #include "bench/figure.hpp"
+#include "bench/nodes/measuring.hpp"
+#include "bench/nodes/works.hpp"
 
 // What reminders, a StoredMap, ids of `once` and jobs cost on one node. See docs/benchmarks.md.
 
 namespace troupe::bench {
 
 namespace {
+namespace durable {
 
 using namespace std::chrono_literals;
 
@@ -161,25 +164,8 @@ class Job : public Actor {
   TROUPE_STATE(result_)
 };
 
-template <class Asking>
-void ask_all_of(int count, const Asking& ask) {
-  std::deque<decltype(ask(0))> open;
-  for (int i = 0; i < count || !open.empty(); open.pop_front()) {
-    while (i < count && open.size() < open_max) {
-      open.push_back(ask(i++));
-    }
-    require(open.front().get().ok(), "an ask has failed");
-  }
-}
-
 double heap_bytes() {
   return static_cast<double>(mallinfo2().uordblks + mallinfo2().hblkhd);
-}
-
-void wait_until(const std::function<bool()>& condition) {
-  for (const Stopwatch watch; !condition(); poll(nullptr, 0, 2)) {
-    require(watch.seconds() < 600, "the work does not end");
-  }
 }
 
 /// Prints the median ratio of processor time. The first round only warms up.
@@ -193,8 +179,7 @@ void compare(const char* work, const char* gate, const std::function<void(bool i
     ratios.push_back(static_cast<double>(std::clock() - between) /
                      static_cast<double>(between - before));
   }
-  std::sort(ratios.begin() + 1, ratios.end());
-  print_figure(work, ratios[1 + rounds / 2], gate);
+  print_figure(work, median({ratios.begin() + 1, ratios.end()}), gate);
 }
 
 class Works {
@@ -210,11 +195,15 @@ class Works {
       node_.host<Doubler>("doublers", {.workers = 4});
     }
     require(node_.wait_for_nodes(1, 30s), "the node is not ready");
+    if (!has_workers) {
+      std::printf("%s waits for workers of the pool doublers\n", node_.address().c_str());
+      std::fflush(stdout);
+    }
   }
 
   void renew() {
     compare("renew", "times a plain save (gate: 1.3)", [this](bool reminds) {
-      ask_all_of(count_, [&](int i) {
+      ask_each(count_, open_max, [&](int i) {
         return touch("awake", i % 10'000 + (reminds ? 10'000 : 0), {reminds});
       });
     });
@@ -231,7 +220,7 @@ class Works {
 
   void sleeping() {
     const auto heap_after = [this](bool reminds) {
-      ask_all_of(count_, [&](int i) { return touch("device", i, {reminds, now() + 24h}); });
+      ask_each(count_, open_max, [&](int i) { return touch("device", i, {reminds, now() + 24h}); });
       poll(nullptr, 0, 65'000);  // all sleep, and the timers of their asks and ends are over
       return heap_bytes();
     };
@@ -242,7 +231,7 @@ class Works {
   void late() {
     tally_.late_ms.resize(static_cast<std::size_t>(count_));
     const WallTime first = now() + 65s + count_ * 100us;  // so that only the store knows of them
-    ask_all_of(count_, [&](int i) { return touch("device", i, {true, first + i * 1ms}); });
+    ask_each(count_, open_max, [&](int i) { return touch("device", i, {true, first + i * 1ms}); });
     wait_until([this] { return tally_.count == count_; });
     std::ranges::sort(tally_.late_ms);
     require(tally_.late_ms.front() > 0, "a reminder was early, or did not come");
@@ -253,7 +242,7 @@ class Works {
   void ids() {
     constexpr int few = 1'000;
     for (const int ids : {few, count_}) {
-      ask_all_of(ids, [&](int i) { return pay(ids, i + 1); });
+      ask_each(ids, open_max, [&](int i) { return pay(ids, i + 1); });
     }
     // Until the deadlines have passed, Troupe itself may repeat them, and they stay in memory.
     for (const Stopwatch watch; watch.seconds() < 15; poll(nullptr, 0, 50)) {
@@ -268,11 +257,10 @@ class Works {
         wakes[ids].push_back(1e3 * watch.seconds());
       }
     }
-    for (auto& [ids, times] : wakes) {
-      std::ranges::sort(times);
-      print_figure(ids == few ? "wake-few" : "wake-many", times[times.size() / 2], "ms");
-    }
-    print_figure("wake", wakes[count_][10] / wakes[few][10], "times that with 1,000 (gate: 2)");
+    print_figure("wake-few", median(wakes[few]), "ms");
+    print_figure("wake-many", median(wakes[count_]), "ms");
+    print_figure("wake", median(wakes[count_]) / median(wakes[few]),
+                 "times that with 1,000 (gate: 2)");
     wait_for_sleep();
     const double asleep = heap_bytes();
     // Old ids from all parts of the index, so that all of that is in memory.
@@ -304,7 +292,7 @@ class Works {
   double job_rate(std::uint32_t attempts, int count) {
     const int before = tally_.count;
     const Stopwatch watch;
-    ask_all_of(count, [&](int i) -> Ask<void> {
+    ask_each(count, open_max, [&](int i) -> Ask<void> {
       return node_.find<Job>("job", before + i).ask(Submit{i, attempts}, 1min);
     });
     wait_until([&] { return tally_.count == before + count; });
@@ -316,27 +304,22 @@ class Works {
   Node node_;
 };
 
+}  // namespace durable
 }  // namespace
 
-}  // namespace troupe::bench
-
-int main(int argc, char** argv) {
-  using troupe::bench::Works;
+void measure_durable(const Arguments& arguments) {
+  using namespace durable;
   const std::map<std::string, void (Works::*)()> all{
       {"renew", &Works::renew}, {"map", &Works::map},   {"sleeping", &Works::sleeping},
       {"late", &Works::late},   {"jobs", &Works::jobs}, {"python-jobs", &Works::jobs},
       {"ids", &Works::ids}};
-  auto config = troupe::Config::from_command_line(argc, argv);
-  const std::vector<std::string>& words = config.arguments;
-  const auto count = words.size() == 2 ? std::strtol(words[1].c_str(), nullptr, 10) : 0;
-  if (count <= 0 || !all.contains(words[0])) {
-    std::fprintf(stderr,
-                 "usage: bench-durable renew|map|sleeping|late|ids|jobs|python-jobs COUNT "
-                 "--store EMPTY_STORE\n");
-    return 64;
-  }
-  config.log_level = troupe::base::LogLevel::error;
-  Works works{config, static_cast<int>(count), words[0] != "python-jobs"};
-  (works.*all.at(words[0]))();
+  Config config;
+  config.listen = "tcp://127.0.0.1:0";
+  config.store = arguments.store;
+  config.log_level = base::LogLevel::error;
+  Works chosen{config, arguments.count, arguments.choice != "python-jobs"};
+  (chosen.*all.at(arguments.choice))();
   std::_Exit(0);
 }
+
+}  // namespace troupe::bench

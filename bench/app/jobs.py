@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-"""jobs.py BIN [COUNT]: stored jobs of Troupe on a folder, and of Celery on Redis, in turn.
+"""troupe-bench celery [JOBS]: stored jobs of Troupe on a folder, and of Celery on Redis, in turn.
 
 Both have four workers, and sync each job and each result to the same disk.
 """
@@ -12,9 +11,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from processes import await_port, free_port, running
+from processes import free_port, listens, running, wait_for
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 WORKERS = 4
 ROUNDS = 3
 WORKER = """import sys, troupe
@@ -31,37 +30,37 @@ def celery_rate(count: int) -> float:
         tempfile.TemporaryDirectory() as folder,
         running("redis-server", "--port", str(port), "--dir", folder, *settings),
     ):
-        await_port(port)
+        wait_for(lambda: listens(port), "Redis")
         with running(sys.executable, *worker, "--without-mingle", "--without-gossip"):
             client = [sys.executable, "-m", "celery_jobs", str(count)]
             return float(subprocess.check_output(client, timeout=600))
 
 
-def troupe_rates(programs: str, work: str, count: int) -> list[float]:
+def troupe_rates(work: str, count: int) -> list[float]:
     """Without a limit of attempts, and with one."""
-    port = free_port()
-    address = f"tcp://127.0.0.1:{port}"
     with contextlib.ExitStack() as stack:
-        flags = ["--listen", address, "--store", stack.enter_context(tempfile.TemporaryDirectory())]
-        node = stack.enter_context(running(f"{programs}/bench-durable", work, str(count), *flags))
-        await_port(port)
-        for _ in range(WORKERS if work == "python-jobs" else 0):
-            stack.enter_context(running(sys.executable, "-c", WORKER, address))
-        lines = node.communicate()[0].splitlines()
-        if node.returncode != 0:
-            sys.exit("bench-durable has failed")
+        store = stack.enter_context(tempfile.TemporaryDirectory())
+        node = stack.enter_context(running("bench-nodes", "durable", work, store, str(count)))
+        assert node.stdout
+        address = node.stdout.readline().partition(" ")[0] if work == "python-jobs" else ""
+        for _ in range(WORKERS if address else 0):
+            worker = stack.enter_context(running(sys.executable, "-c", WORKER, address))
+            stack.callback(worker.kill)  # or it would wait for the node, which ends first
+        lines = node.stdout.readlines()
+        if node.wait() != 0:
+            sys.exit("troupe-bench durable has failed")
     return [float(line.split()[1]) for line in lines]
 
 
-def main(programs: str = "build/release/bin", count: str = "5000") -> None:
+def main(count: str = "5000") -> None:
     os.environ["PYTHONPATH"] = f"{ROOT}/clients/python:{ROOT}/bench/peers"
     os.environ["PYTHONDONTWRITEBYTECODE"] = "1"
     os.environ["PYTHONWARNINGS"] = "ignore"
     rounds = [
         [
             celery_rate(int(count)),
-            *troupe_rates(programs, "jobs", int(count)),
-            *troupe_rates(programs, "python-jobs", int(count)),
+            *troupe_rates("jobs", int(count)),
+            *troupe_rates("python-jobs", int(count)),
         ]
         for _ in range(ROUNDS)
     ]
@@ -71,4 +70,6 @@ def main(programs: str = "build/release/bin", count: str = "5000") -> None:
         print(f"{name:18}{rate:8.0f} jobs/s {rate / rates[0]:6.1f} times")
 
 
+if len(sys.argv) > 2 or not all(map(str.isdigit, sys.argv[1:])):
+    sys.exit(__doc__)
 main(*sys.argv[1:])

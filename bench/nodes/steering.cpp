@@ -1,24 +1,24 @@
 #include <poll.h>
 
 #include <algorithm>
-#include <cstdio>
-#include <cstdlib>
 #include <ctime>
 #include <map>
-#include <numeric>
 #include <string>
 #include <troupe/troupe.hpp>
 #include <vector>
 
 #include "bench/figure.hpp"
-#include "bench/steps.hpp"
+#include "bench/nodes/forked_cluster.hpp"
+#include "bench/nodes/measuring.hpp"
+#include "bench/nodes/running_command.hpp"
+#include "bench/nodes/works.hpp"
 
 // Jobs on a bad day, on three nodes with four workers each: some throw, many wait, one is urgent.
-// With -DPLAIN_JOBS_ONLY it compiles against the release bb915d7, for the work "plain".
 
 namespace troupe::bench {
 
 namespace {
+namespace steering {
 
 using namespace std::chrono_literals;
 
@@ -77,9 +77,7 @@ class Sender : public Actor {
   using Protocol = troupe::Protocol<Give, GetEnds>;
   void on(const Give& m) {
     DeliveryOptions options;
-#ifndef PLAIN_JOBS_ONLY
     options.priority = m.rank;
-#endif
     options.attempts = m.attempts;
     for (int i = 1; i <= m.count; ++i) {
       deliver(find<Worker>(m.to), Step{m.time, m.each_tenth_throws && i % 10 == 0}, options);
@@ -103,30 +101,10 @@ class Meter : public Actor {
   double on(const GetTime&) { return static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
 };
 
-double median(std::vector<double> values) {
-  std::ranges::sort(values);
-  return values[values.size() / 2];
-}
-
 class Works {
  public:
-  Works(Node& node, int count, std::string command)
-      : node_(node), count_(count), command_(std::move(command)) {}
-
-  /// Of jobs that use none of the options.
-  void plain() {
-    (void)rate({.count = 2'000});
-    const std::vector<double> before = times();
-    const double one_sender = rate({.count = count_});
-    const std::vector<double> between = times();
-    give_to_many({});
-    for (int i = 0; i < count_; ++i) {
-      (void)await("many/" + std::to_string(i), 1);
-    }
-    print_figure("one-sender", one_sender, "1/s");
-    print_figure("one-sender-time", sum_since(before, between) * 1e6 / count_, "us a job");
-    print_figure("many-senders-time", sum_since(between, times()) * 1e6 / count_, "us a job");
-  }
+  Works(const ForkedCluster& cluster, int count)
+      : node_(cluster.node()), count_(count), server_(cluster.address(0)) {}
 
   void throwing() {
     std::vector<double> ratios;
@@ -148,9 +126,7 @@ class Works {
         const int before = ends("queue").replied;
         const int quick = ends(sender).quick;
         give(sender, {.count = 1, .rank = priority});
-        for (const Stopwatch watch; ends(sender).quick == quick; poll(nullptr, 0, 1)) {
-          require(watch.seconds() < 600, "the job has not ended");
-        }
+        wait_until([&] { return ends(sender).quick != quick; }, 1);
         most = std::max(most, 1.0 * (ends("queue").replied - before) / (nodes * workers));
       }
       return most;
@@ -174,9 +150,9 @@ class Works {
     occupy_workers();
     give_to_many({});
     poll(nullptr, 0, 15'000);
-    run_command("summing-up", "work ls --to pool", "s (gate: 2)");
-    run_command("listing", "work ls --to pool -o jsonl", "s (gate: 2)");
-    run_command("cancelling", "work cancel --sender sender/many/", "s (gate: 10)");
+    run_command("summing-up", {"ls", "--to", "pool"}, "s (gate: 2)");
+    run_command("listing", {"ls", "--to", "pool", "-o", "jsonl"}, "s (gate: 2)");
+    run_command("cancelling", {"cancel", "--sender", "sender/many/"}, "s (gate: 10)");
     const Stopwatch watch;
     for (int i = 0; i < count_; ++i) {
       require(await("many/" + std::to_string(i), 1).undelivered == 1, "a cancelled job has run");
@@ -194,24 +170,18 @@ class Works {
     poll(nullptr, 0, 3'000);  // else other senders would take their turns first
   }
   void give_to_many(const Give& job) {
-    for (int first = 0; first < count_; first += 1'000) {
-      std::vector<Ask<void>> open;
-      for (int i = first; i < std::min(first + 1'000, count_); ++i) {
-        open.push_back(sender("many/" + std::to_string(i)).ask(job, 1min));
-      }
-      for (Ask<void>& ask : open) {
-        require(ask.get().ok(), "a job was not stored");
-      }
-    }
+    ask_each(count_, 1'000,
+             [&](int i) { return sender("many/" + std::to_string(i)).ask(job, 1min); });
   }
   Ends ends(const std::string& name) { return sender(name).ask(GetEnds{}, 1min).get().value(); }
   Ends await(const std::string& name, int count) {
-    for (const Stopwatch watch;; poll(nullptr, 0, 5)) {
-      if (const Ends now = ends(name); now.replied + now.undelivered >= count) {
-        return now;
-      }
-      require(watch.seconds() < 600, "jobs have not ended");
-    }
+    Ends now;
+    const auto have_ended = [&] {
+      now = ends(name);
+      return now.replied + now.undelivered >= count;
+    };
+    wait_until(have_ended, 5);
+    return now;
   }
   /// Of the jobs that reply.
   double rate(const Give& jobs) {
@@ -231,10 +201,6 @@ class Works {
     }
     return all;
   }
-  static double sum_since(const std::vector<double>& before, const std::vector<double>& after) {
-    return std::transform_reduce(after.begin(), after.end(), before.begin(), 0.0, std::plus{},
-                                 std::minus{});
-  }
   void print_idle_time(const char* work) {
     poll(nullptr, 0, 15'000);
     const std::vector<double> before = times();
@@ -245,76 +211,39 @@ class Works {
     print_figure(work, 100 * std::ranges::max(used) / watch.seconds(),
                  "% of a core on the busiest node (gate: 2 more than with one job)");
   }
-  void run_command(const char* work, const std::string& words, const char* unit) {
+  void run_command(const char* work, std::vector<std::string> words, const char* unit) {
+    words.insert(words.begin(), {"--timeout", "1m", "-s", server_, "work"});
     const Stopwatch watch;
-    const std::string line = command_ + " " + words + " >/dev/null";
-    // NOLINTNEXTLINE(bugprone-command-processor,concurrency-mt-unsafe): its own line, one caller
-    require(std::system(line.c_str()) == 0, "troupe has failed");
+    RunningCommand command{std::move(words)};
+    wait_until([&] { return command.has_ended(); });
     print_figure(work, watch.seconds(), unit);
   }
 
   Node& node_;
   const int count_;
-  const std::string command_;
+  const std::string server_;
   int senders_ = 0;
 };
 
-std::string address(int number, int first_port) {
-  return "tcp://127.0.0.1:" + std::to_string(first_port + number);
-}
-
-Config config_of(int number, const std::string& store, int first_port) {
-  Config config;
-  config.name = "n" + std::to_string(number);
-  config.listen = address(number, first_port);
-  config.seeds = {address(0, first_port), address(1, first_port), address(2, first_port)};
-  config.store = store;
-  config.log_level = base::LogLevel::error;
-  return config;
-}
-
+}  // namespace steering
 }  // namespace
 
-}  // namespace troupe::bench
-
-int main(int argc, char** argv) {
-  using namespace troupe::bench;
-  const std::map<std::string, void (Works::*)()> works{{"plain", &Works::plain},
-                                                       {"throwing", &Works::throwing},
-                                                       {"urgent", &Works::urgent},
-                                                       {"waiting", &Works::waiting},
-                                                       {"absent", &Works::waiting_for_a_node},
-                                                       {"commands", &Works::commands}};
-  const int count = argc == 4 ? static_cast<int>(std::strtol(argv[3], nullptr, 10)) : 0;
-  if (count <= 0 || !works.contains(argv[1])) {
-    std::fprintf(stderr,
-                 "usage: bench-steering plain|throwing|urgent|waiting|absent|commands "
-                 "NEW_STORE JOBS\n");
-    return 64;
-  }
-  // Different works can run at once.
-  const auto first_port =
-      static_cast<int>(7500 + nodes * std::distance(works.begin(), works.find(argv[1])));
-  const std::string program = argv[0];
-  const std::string command = program.substr(0, program.rfind('/') + 1) +
-                              "troupe --timeout 1m -s " + address(0, first_port);
-  const Steps steps{nodes, [&](int number, int parent) {
-                      troupe::Node node{config_of(number, argv[2], first_port)};
-                      node.host<Sender>("sender/*");
-                      node.host<Worker>("pool", {.workers = workers});
-                      node.host<Meter>("meter" + std::to_string(number));
-                      require(node.wait_for_nodes(nodes, 30s), "the nodes form no cluster");
-                      Steps::next_step(parent);
-                      if (number == 0) {
-                        Works all{node, count, command};
-                        (all.*works.at(argv[1]))();
-                      }
-                      Steps::next_step(parent);
-                      std::_Exit(0);
-                    }};
-  for (int step = 0; step < 2; ++step) {
-    steps.wait_for_all();
-    steps.begin();
-  }
-  return 0;
+void measure_steering(const Arguments& arguments) {
+  using namespace steering;
+  const std::map<std::string, void (Works::*)()> all{{"throwing", &Works::throwing},
+                                                     {"urgent", &Works::urgent},
+                                                     {"waiting", &Works::waiting},
+                                                     {"absent", &Works::waiting_for_a_node},
+                                                     {"commands", &Works::commands}};
+  const auto host = [](Node& node, int number) {
+    node.host<Sender>("sender/*");
+    node.host<Worker>("pool", {.workers = workers});
+    node.host<Meter>("meter" + std::to_string(number));
+  };
+  const ForkedCluster cluster{{arguments.store, nodes}, host};
+  Works chosen{cluster, arguments.count};
+  (chosen.*all.at(arguments.choice))();
+  cluster.end();
 }
+
+}  // namespace troupe::bench

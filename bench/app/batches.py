@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-"""batches.py RAY [BIN] [COUNT]: a stored batch of Troupe, and tasks of Ray, in turn.
+"""troupe-bench ray RAY [TASKS]: a stored batch of Troupe, and tasks of Ray, in turn.
 
 RAY is a folder with Ray's Python:
 
@@ -21,9 +20,9 @@ import tempfile
 import time
 from pathlib import Path
 
-from processes import await_port, free_port, running
+from processes import free_port, listens, running, wait_for
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, f"{ROOT}/clients/python")
 troupe = importlib.import_module("troupe")
 
@@ -63,15 +62,15 @@ def await_pool(address: str, pool: str) -> None:
     sys.exit(f"the pool {pool} does not answer")
 
 
-def troupe_rate(programs: str, scripts: list[str], count: int) -> float:
+def troupe_rate(scripts: list[str], count: int) -> float:
     """Each script is a worker. Without any, the node's own pool works."""
     pool = "python-squares" if scripts else "squares"
     port = free_port()
     address = f"tcp://127.0.0.1:{port}"
     with contextlib.ExitStack() as stack:
         flags = ["--listen", address, "--store", stack.enter_context(tempfile.TemporaryDirectory())]
-        stack.enter_context(running(f"{programs}/trouped", *flags, "--log-level", "error"))
-        await_port(port)
+        stack.enter_context(running("trouped", *flags, "--log-level", "error"))
+        wait_for(lambda: listens(port), "trouped")
         for script in scripts:
             stack.enter_context(running(sys.executable, "-c", script, address))
         await_pool(address, pool)
@@ -80,7 +79,7 @@ def troupe_rate(programs: str, scripts: list[str], count: int) -> float:
     return rate
 
 
-def main(ray: str, programs: str = "build/release/bin", count: str = "20000") -> None:
+def main(ray: str, count: str = "20000") -> None:
     os.environ["PYTHONPATH"] = f"{ROOT}/clients/python"
     os.environ["PYTHONDONTWRITEBYTECODE"] = "1"
     tasks = int(count)
@@ -89,9 +88,9 @@ def main(ray: str, programs: str = "build/release/bin", count: str = "20000") ->
     rounds = [
         [
             ray_rate(ray, best, tasks),
-            troupe_rate(programs, [], tasks),
-            troupe_rate(programs, [ASYNC] * 2, tasks),
-            troupe_rate(programs, [BLOCKING] * WORKERS, tasks),
+            troupe_rate([], tasks),
+            troupe_rate([ASYNC] * 2, tasks),
+            troupe_rate([BLOCKING] * WORKERS, tasks),
         ]
         for _ in range(ROUNDS)
     ]
@@ -101,6 +100,6 @@ def main(ray: str, programs: str = "build/release/bin", count: str = "20000") ->
         print(f"{name:18}{rate:8.0f} tasks/s {rate / rates[0]:6.1f} times")
 
 
-if len(sys.argv) < 2:
+if len(sys.argv) not in (2, 3) or sys.argv[1][:1] == "-" or not all(map(str.isdigit, sys.argv[2:])):
     sys.exit(__doc__)
 main(*sys.argv[1:])

@@ -1,8 +1,6 @@
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <cstdio>
-#include <cstdlib>
 #include <map>
 #include <string>
 #include <troupe/client.hpp>
@@ -10,19 +8,20 @@
 #include <vector>
 
 #include "bench/figure.hpp"
-#include "bench/steps.hpp"
+#include "bench/nodes/forked_cluster.hpp"
+#include "bench/nodes/works.hpp"
 
 // Batches of a client on three nodes: how busy they keep the workers, and how they grow.
 
 namespace troupe::bench {
 
 namespace {
+namespace batches {
 
 using namespace std::chrono_literals;
 
 constexpr int nodes = 3;
 constexpr std::uint32_t workers = 4;
-constexpr int first_port = 7560;
 
 struct Chore {
   using Reply = double;  ///< the seconds that its worker was busy
@@ -55,13 +54,9 @@ class Hand : public Actor {
   double on(const GetPeak&) { return peak_megabytes(); }
 };
 
-std::string address(int number) {
-  return "tcp://127.0.0.1:" + std::to_string(first_port + number);
-}
-
 class Works {
  public:
-  explicit Works(std::uint64_t count) : count_(count) {}
+  Works(const std::string& server, std::uint64_t count) : cluster_(server), count_(count) {}
 
   void busy() {
     (void)run(500, {10});
@@ -127,47 +122,25 @@ class Works {
     print_figure("client", peak_megabytes(), "MB at its peak so far (gate: 200)");
   }
 
-  Client cluster_{address(0)};
+  Client cluster_;
   const std::uint64_t count_;
 };
 
-[[noreturn]] void run_node(int number, const std::string& store, int parent) {
-  Config config;
-  config.name = "n" + std::to_string(number);
-  config.listen = address(number);
-  config.seeds = {address(0), address(1), address(2)};
-  config.store = store;
-  config.log_level = base::LogLevel::error;
-  Node node{config};
-  node.host<Hand>("pool", {.workers = workers});
-  node.host<Hand>("meter" + std::to_string(number));
-  require(node.wait_for_nodes(nodes, 30s), "the nodes form no cluster");
-  Steps::next_step(parent);
-  Steps::next_step(parent);
-  std::_Exit(0);
-}
-
+}  // namespace batches
 }  // namespace
 
-}  // namespace troupe::bench
-
-int main(int argc, char** argv) {
-  using namespace troupe::bench;
-  const std::map<std::string, void (Works::*)()> works{
+void measure_batches(const Arguments& arguments) {
+  using namespace batches;
+  const std::map<std::string, void (Works::*)()> all{
       {"busy", &Works::busy}, {"growth", &Works::growth}, {"large", &Works::large}};
-  const std::uint64_t count = argc == 4 ? std::strtoull(argv[3], nullptr, 10) : 0;
-  if (count == 0 || !works.contains(argv[1])) {
-    std::fprintf(stderr, "usage: bench-batches busy|growth|large NEW_STORE JOBS\n");
-    return 64;
-  }
-  const Steps steps{nodes, [&](int number, int parent) { run_node(number, argv[2], parent); }};
-  steps.wait_for_all();
-  steps.begin();
-  {
-    Works all{count};
-    (all.*works.at(argv[1]))();
-  }
-  steps.wait_for_all();
-  steps.begin();
-  return 0;
+  const auto host = [](Node& node, int number) {
+    node.host<Hand>("pool", {.workers = workers});
+    node.host<Hand>("meter" + std::to_string(number));
+  };
+  const ForkedCluster cluster{{.store = arguments.store, .nodes = nodes, .is_member = false}, host};
+  Works chosen{cluster.address(0), static_cast<std::uint64_t>(arguments.count)};
+  (chosen.*all.at(arguments.choice))();
+  cluster.end();
 }
+
+}  // namespace troupe::bench

@@ -1,5 +1,4 @@
-#!/usr/bin/python3 -B
-"""door.py BIN [COUNT [WINDOW]]: stored asks by HTTP, asyncio and --each-line, and from C++.
+"""troupe-bench door [ASKS [WINDOW]]: stored asks by HTTP, asyncio, --each-line, and from C++.
 
 Each keeps WINDOW asks open, to 1,000 actors of one node with keys and a store in a folder.
 """
@@ -17,20 +16,21 @@ import time
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "clients/python"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "clients/python"))
 
 import troupe
-from processes import free_port, running
+from cluster import Load, Node
+from processes import free_port, require
 
-TALLIES = 1000
+ACCOUNTS = 1000
 ROUNDS = 3
 WRK_SECONDS = 3
 WRK_SCRIPT = f"""local all = {{}}
 init = function()
   wrk.headers["Content-Type"] = "application/json"
   wrk.headers["Authorization"] = "Bearer " .. os.getenv("TOKEN")
-  for i = 1, {TALLIES} do
-    all[i] = wrk.format("POST", "/v1/ask/tally/" .. (i - 1) .. "/Add", nil, '{{"by": 1}}')
+  for i = 1, {ACCOUNTS} do
+    all[i] = wrk.format("POST", "/v1/ask/account/" .. (i - 1) .. "/Deposit", nil, '{{"cents": 1}}')
   end
 end
 request = function() return all[math.random(#all)] end"""
@@ -41,15 +41,13 @@ class Ways:
 
     def __init__(self, client: troupe.AsyncClient, http: str, count: int, window: int) -> None:
         self.client, self.http, self.window = client, http, window
-        self.each = count // window
-        self.keys = random.choices(range(TALLIES), k=self.each * window)
-        Path("lines").write_text("".join(f'{{"key": {key}, "by": 1}}\n' for key in self.keys))
+        self.keys = random.choices(range(ACCOUNTS), k=count)
+        Path("lines").write_text("".join(f'{{"key": {key}, "cents": 1}}\n' for key in self.keys))
         Path("asks.lua").write_text(WRK_SCRIPT)
 
-    async def from_actors(self, kind: str) -> int:
-        go = {"asks": self.each, "tallies": TALLIES}
-        names = [f"{kind}/{number}" for number in range(self.window)]
-        await asyncio.gather(*(self.client.ask(name, "Go", go, timeout=600) for name in names))
+    async def from_actors(self, node: Node) -> int:
+        load = Load("deposit account", ACCOUNTS, count=len(self.keys), askers=self.window)
+        require((await asyncio.to_thread(node.ask, load))["failed"] == 0, "an ask has failed")
         return len(self.keys)
 
     async def by_asyncio(self) -> int:
@@ -57,14 +55,14 @@ class Ways:
 
         async def ask_on() -> None:
             for key in keys:
-                await self.client.ask(f"tally/{key}", "Add", {"by": 1})
+                await self.client.ask(f"account/{key}", "Deposit", {"cents": 1})
 
         await asyncio.gather(*(ask_on() for _ in range(self.window)))
         return len(self.keys)
 
     async def by_lines(self) -> int:
-        flags = f"--each-line --name-from key --in-flight {self.window}"
-        return (await output_of(f"troupe ask tally/ Add @lines {flags}")).count("\n")
+        flags = f"--each-line --name-from key --in-flight {self.window} -o jsonl"
+        return (await output_of(f"troupe ask account/ Deposit @lines {flags}")).count("\n")
 
     async def by_http(self) -> int:
         flags = f"-t 1 -c {self.window} -d {WRK_SECONDS} -s asks.lua"
@@ -74,7 +72,7 @@ class Ways:
         return int(re.findall(r"(\d+) requests in", report)[0])
 
     async def total(self) -> int:
-        asks = (self.client.ask(f"tally/{key}", "Add", timeout=60) for key in range(TALLIES))
+        asks = (self.client.ask(f"account/{key}", "Balance", timeout=60) for key in range(ACCOUNTS))
         return int(sum(await asyncio.gather(*asks)))
 
     async def rate(self, way: Callable[[], Awaitable[int]]) -> float:
@@ -84,7 +82,7 @@ class Ways:
         seconds = time.monotonic() - start
         # wrk does not count the asks that are open at its end.
         if not 0 <= await self.total() - before - asks <= self.window:
-            sys.exit("the tallies do not match the asks")
+            sys.exit("the balances do not match the asks")
         return asks / seconds
 
 
@@ -92,14 +90,14 @@ async def output_of(command: str) -> str:
     return await asyncio.to_thread(lambda: subprocess.check_output(command.split(), text=True))
 
 
-async def compare(server: str, http: str, count: int, window: int) -> None:
+async def compare(nodes: list[Node], server: str, http: str, count: int, window: int) -> None:
     await output_of("troupe wait --for nodes=2")
     os.environ["TOKEN"] = (await output_of("troupe keys token admin")).strip()
     async with troupe.AsyncClient(server, keys="keys") as client:
         ways = Ways(client, http, count, window)
         named: dict[str, Callable[[], Awaitable[int]]] = {
-            "C++, same node": lambda: ways.from_actors("near"),
-            "C++, other node": lambda: ways.from_actors("far"),
+            "C++, same node": lambda: ways.from_actors(nodes[0]),
+            "C++, other node": lambda: ways.from_actors(nodes[1]),
             "HTTP": ways.by_http,
             "asyncio": ways.by_asyncio,
             "--each-line": ways.by_lines,
@@ -111,17 +109,20 @@ async def compare(server: str, http: str, count: int, window: int) -> None:
         print(f"{name:16}{rate:8.0f}{rate / rates[0]:9.2f}{rate / rates[1]:10.2f}")
 
 
-def main(programs: str = "build/release/bin", count: str = "100000", window: str = "100") -> None:
+def main(count: str = "100000", window: str = "100") -> None:
     server, http = f"tcp://127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
-    path = f"{Path(programs).resolve()}:{os.environ['PATH']}"
-    os.environ.update(PATH=path, TROUPE_KEYS="keys", TROUPE_SERVER=server)
-    node = ["bench-door", "--store", "store", "--seeds", server, "--log-level", "error"]
+    os.environ.update(TROUPE_KEYS="keys", TROUPE_SERVER=server)
+    flags = ["--store", "store", "--seeds", server, "--log-level", "error"]
     with contextlib.ExitStack() as stack:
         os.chdir(stack.enter_context(tempfile.TemporaryDirectory()))
         subprocess.run(["troupe", "keys", "init", "-q"], check=True)
-        stack.enter_context(running(*node, "--name", "n1", "--listen", server, "--http", http))
-        stack.enter_context(running(*node, "--name", "n2", "--listen", "tcp://127.0.0.1:0", "far"))
-        asyncio.run(compare(server, http, int(count), int(window)))
+        near = Node(*flags, "--name", "n1", "--listen", server, "--http", http)
+        stack.callback(near.kill)
+        far = Node(*flags, "--name", "n2", "--listen", "tcp://127.0.0.1:0", "guest")
+        stack.callback(far.kill)
+        asyncio.run(compare([near, far], server, http, int(count), int(window)))
 
 
+if len(sys.argv) > 3 or not all(map(str.isdigit, sys.argv[1:])):
+    sys.exit(__doc__)
 main(*sys.argv[1:])

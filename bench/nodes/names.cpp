@@ -1,6 +1,4 @@
 #include <algorithm>
-#include <cstdio>
-#include <cstdlib>
 #include <future>
 #include <string>
 #include <string_view>
@@ -8,6 +6,7 @@
 #include <vector>
 
 #include "bench/figure.hpp"
+#include "bench/nodes/works.hpp"
 #include "bench/windowed.hpp"
 #include "troupe/troupe.hpp"
 
@@ -17,6 +16,7 @@
 namespace troupe::bench {
 
 namespace {
+namespace names {
 
 using actors::ActorRef;
 using base::Outcome;
@@ -130,7 +130,7 @@ void wake(Node& node, std::uint64_t count) {
   print_figure("wake-p50", seconds[seconds.size() / 2] * 1e3, "ms");
 }
 
-int run(std::string_view work, std::uint64_t count) {
+void run(std::string_view work, std::uint64_t count) {
   Config config;
   config.listen = "tcp://127.0.0.1:0";
   config.log_level = base::LogLevel::warn;
@@ -152,24 +152,17 @@ int run(std::string_view work, std::uint64_t count) {
     flood(node, ActorRef<Sink>{answer.value()}, count);
   } else if (work == "ask-by-name" || work == "ask-by-reference") {
     ask_one(node, work == "ask-by-name", count);
-  } else if (work == "wake") {
-    wake(node, count);
   } else {
-    return 64;
+    wake(node, count);
   }
-  return 0;
 }
 
+}  // namespace names
 }  // namespace
 
-}  // namespace troupe::bench
-
-int main(int argc, char** argv) {
-  if (argc != 3) {
-    std::fprintf(stderr,
-                 "usage: bench-names "
-                 "look-up|by-name|by-reference|ask-by-name|ask-by-reference|wake COUNT\n");
-    return 64;
-  }
-  return troupe::bench::run(argv[1], std::strtoull(argv[2], nullptr, 10));
+void measure_names(const Arguments& arguments) {
+  using namespace names;
+  run(arguments.choice, static_cast<std::uint64_t>(arguments.count));
 }
+
+}  // namespace troupe::bench

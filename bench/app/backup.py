@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""backup.py TROUPE FOLDER_OR_URL [STATES]: time and memory of `troupe store import` and `export`.
+"""troupe-bench backup STORE [STATES]: time and memory of `troupe store import` and `export`.
 
 It measures STATES (a million) and a tenth of them, and leaves the clusters bench-backup-* in the
 store. Gates: at most 100 MB, and at most 12 times the time of the tenth.
@@ -31,18 +30,18 @@ def write_accounts(path: Path, count: int) -> None:
 def measure(*words: str) -> tuple[float, float]:
     """Seconds, and the most megabytes in memory."""
     begin = time.monotonic()
-    _, status, usage = os.wait4(os.posix_spawn(words[0], words, os.environ), 0)
+    _, status, usage = os.wait4(os.posix_spawnp(words[0], words, os.environ), 0)
     if status != 0:
         sys.exit(f"troupe store {words[2]} has failed")
     return time.monotonic() - begin, usage.ru_maxrss * 1024 / 1e6
 
 
-def round_trip(troupe: str, store: str, count: int) -> dict[str, tuple[float, float]]:
+def round_trip(store: str, count: int) -> dict[str, tuple[float, float]]:
     place = ("-q", "--store", store, "--cluster", f"bench-backup-{time.time_ns()}")
     with tempfile.TemporaryDirectory() as folder:
         files = {verb: Path(folder, verb) for verb in ("import", "export")}
         write_accounts(files["import"], count)
-        costs = {verb: measure(troupe, "store", verb, *place, str(files[verb])) for verb in files}
+        costs = {verb: measure("troupe", "store", verb, *place, str(files[verb])) for verb in files}
         with files["import"].open() as given, files["export"].open() as taken:
             if any(a != b for a, b in itertools.islice(zip(given, taken, strict=True), 1, None)):
                 sys.exit("the export differs from what was imported")
@@ -51,13 +50,13 @@ def round_trip(troupe: str, store: str, count: int) -> dict[str, tuple[float, fl
 
 def main() -> int:
     match sys.argv[1:]:
-        case [troupe, store]:
+        case [store] if not store.startswith("-"):
             count = 1_000_000
-        case [troupe, store, states] if states.isdigit():
+        case [store, states] if states.isdigit():
             count = int(states)
         case _:
             sys.exit(__doc__)
-    runs = [round_trip(troupe, store, size) for size in (count // 10, count) * ROUNDS]
+    runs = [round_trip(store, size) for size in (count // 10, count) * ROUNDS]
     has_passed = True
     for verb in ("import", "export"):
         tenth, whole = (statistics.median(run[verb][0] for run in runs[i::2]) for i in (0, 1))

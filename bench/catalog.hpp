@@ -1,0 +1,39 @@
+#pragma once
+
+#include <array>
+#include <string_view>
+
+namespace troupe::bench {
+
+/// A work that troupe-bench hands to another program.
+struct CatalogEntry {
+  std::string_view name;
+  /// A path below bench/. Empty for a work of bench-nodes.
+  std::string_view script;
+  /// bench-nodes reads its arguments by these words: a choice, STORE or URL, or else a number.
+  std::string_view arguments;
+  std::string_view summary;
+};
+
+inline constexpr auto catalog = std::to_array<CatalogEntry>({
+    {"app", "app/app.py", "[--help]", "an application on three nodes, and other systems"},
+    {"soak", "app/soak.py", "[--help]", "what grows over time, with a fault each minute"},
+    {"load", "app/load.py", "[--help]", "too much work, many nodes, and a killed one"},
+    {"peers", "peers/durable/main.py", "[--help]", "beside workerd, Restate, DBOS and BullMQ"},
+    {"door", "app/door.py", "[ASKS [WINDOW]]", "stored asks by HTTP, asyncio and --each-line"},
+    {"celery", "app/jobs.py", "[JOBS]", "stored jobs in C++ and Python, against Celery"},
+    {"ray", "app/batches.py", "RAY [TASKS]", "a stored batch in C++ and Python, against Ray"},
+    {"backup", "app/backup.py", "STORE [STATES]", "time and memory of export and import"},
+    {"batches", "", "busy|growth|large STORE JOBS", "a client's batches on three nodes"},
+    {"client", "", "STORE ASKS", "a client's asks against those of a member"},
+    {"durable", "", "renew|map|sleeping|late|ids|jobs|python-jobs STORE COUNT",
+     "reminders, a StoredMap, ids of once, and jobs on one node"},
+    {"names", "", "look-up|by-name|by-reference|ask-by-name|ask-by-reference|wake COUNT",
+     "what a name costs beside a reference"},
+    {"saves", "", "URL", "saves in PostgreSQL as a table grows, and a very large state"},
+    {"stalls", "", "STORE ACTORS", "the longest ask during ls, state ls and a drain"},
+    {"steering", "", "throwing|urgent|waiting|absent|commands STORE JOBS",
+     "jobs that throw, wait or are urgent, on three nodes"},
+});
+
+}  // namespace troupe::bench

@@ -1,0 +1,46 @@
+// BullMQ keeps the results of its jobs by default. It reports a job when the result is stored.
+import process from "node:process";
+import { Queue, Worker } from "bullmq";
+import { handled, serve } from "./front.mjs";
+
+/** @typedef {{name: string, data: {n: number}}} Job */
+
+const connection = { host: "127.0.0.1", port: Number(process.env.REDIS_PORT) };
+const queue = new Queue("jobs", { connection });
+/** @type {Map<string, () => void>} by the name of a submitter's jobs */
+const listeners = new Map();
+
+const square = async (/** @type {Job} */ job) => job.data.n ** 2;
+new Worker("jobs", square, { connection, concurrency: 100 })
+  .on("completed", (/** @type {Job} */ job, /** @type {number} */ result) => {
+    handled.jobs += Number(result === 49);
+    listeners.get(job.name)?.();
+  })
+  .on("error", console.error);
+
+/**
+ * Waits for all jobs of a batch before it submits the next one. In BullMQ's favour it hears of
+ * them from the worker in its process, and reads no result from Redis.
+ * @param {string} name
+ * @param {{size: number, seconds: number}} order
+ * @returns {Promise<number>} how many jobs it has submitted
+ */
+async function submitBatches(name, { size, seconds }) {
+  const end = performance.now() + 1000 * seconds;
+  const jobs = Array(size).fill({ name, data: { n: 7 }, opts: { attempts: 3 } });
+  let count = 0;
+  for (; performance.now() < end; count += size) {
+    let open = size;
+    const ended = new Promise((resolve) => listeners.set(name, () => --open || resolve(null)));
+    await queue.addBulk(jobs);
+    await ended;
+  }
+  return count;
+}
+
+serve({
+  "job/Submit": async (jobId, m) => void (await queue.add("square", m, { jobId, attempts: 3 })),
+  "batches/Submit": (_, m) =>
+    Promise.all(Array.from({ length: m.submitters }, (__, i) => submitBatches(`square${i}`, m))),
+  "results/Count": () => queue.getCompletedCount(),
+});

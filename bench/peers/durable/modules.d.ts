@@ -1,0 +1,7 @@
+// The linter runs without the peers' packages, so it knows none of their types.
+declare module "@dbos-inc/dbos-sdk";
+declare module "@restatedev/restate-sdk";
+declare module "bullmq";
+declare module "cloudflare:workers";
+declare module "node:*";
+declare module "pg";
