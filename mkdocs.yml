@@ -45,6 +45,7 @@ nav:
   - Operate:
       - Deploy: deploy.md
       - operating.md
+      - overload.md
       - postgresql.md
       - Security: security.md
       - New versions: new-versions.md
