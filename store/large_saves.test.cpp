@@ -190,5 +190,25 @@ TEST(LargeSaves, StayAtomicThroughCrashesFailuresAndLostAnswers) {
   EXPECT_GT(confirmed, 100U);
 }
 
+TEST(LargeSaves, EndInASimulatedStoreThatGetsNoFurtherRequest) {
+  base::ManualClock clock;
+  testing::SimulatedDatabase database{base::Random{1}};
+  database.time_a_save = std::chrono::milliseconds{10};
+  const auto observer = database.connect();
+  testing::SimulatedStore process{database, clock, base::Random{2}};
+  int stored = 0;
+  for (const char* const name : {"small", "a", "b"}) {
+    (void)testing::opened(*observer, name, 1);
+    State state{.version = 1, .fields = base::Bytes(name[0] == 's' ? 1 : half_mib, {})};
+    process.store().save(name, 1, std::move(state),
+                         [&](const auto& saved) { stored += saved.ok() ? 1 : 0; });
+  }
+  while (process.next_event() != base::time_never) {
+    clock.set(process.next_event());
+    process.run_until(clock.now());
+  }
+  EXPECT_EQ(stored, 3);
+}
+
 }  // namespace
 }  // namespace troupe::store

@@ -21,7 +21,9 @@ void SimulatedStore::run_until(base::TimePoint now) {
     const base::TimePoint due = next_;
     if (std::exchange(has_committed_, !has_committed_)) {
       commits_.answer();
-      const bool is_idle = !has_work_ && pause_ == base::Duration{};
+      // A large save may wait for its turn, which no request announces.
+      const bool is_idle =
+          !has_work_ && pause_ == base::Duration{} && commits_.next_turn() == base::time_never;
       next_ = is_idle ? base::time_never : due + pause_ + some_time();
     } else {
       has_work_ = false;
