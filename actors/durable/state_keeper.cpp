@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/ask.hpp"
+#include "actors/durable/reminders.hpp"
 #include "actors/request/pending_requests.hpp"
 #include "base/log.hpp"
 
@@ -24,6 +25,8 @@ constexpr base::Duration due_shortly = std::chrono::seconds{1};
 constexpr base::Duration due_far = std::chrono::seconds{20};
 /// The calendar may jump, and timers do not follow it.
 constexpr base::Duration alarm_delay_max = std::chrono::minutes{1};
+/// If only tidying waits, which may be late. So one alarm is enough to forget a sender.
+constexpr base::Duration lazy_alarm_delay_max = std::chrono::minutes{6};
 
 constexpr WorkNeeds no_needs;
 
@@ -119,8 +122,10 @@ void StateKeeper::plan() {
       owner_.cancel_timer(work_->alarm);
     }
     const base::WallTime now = owner_.clock().wall_now();
-    work_->alarm = owner_.set_timer(std::min(std::max(next, now) - now, alarm_delay_max),
-                                    InTurn::always, [this] { on_alarm(); });
+    const bool may_be_late = work_->tables.find<Reminders>() == nullptr && !is_erased();
+    const base::Duration delay_max = may_be_late ? lazy_alarm_delay_max : alarm_delay_max;
+    work_->alarm = owner_.set_timer(std::min(std::max(next, now) - now, delay_max), InTurn::always,
+                                    [this] { on_alarm(); });
   }
 }
 
