@@ -2,9 +2,9 @@
 """check_docs.py ROOT: holds the documents against the tree.
 
 Checked are: paths in backticks; relative links and their headings; C++ blocks that begin with a path, such as
-`// examples/x.cpp`, against that file; the tests that docs/guarantees.md names; and that every folder
-has a README of at most 40 lines. Prints one line a problem, `file:line: what`, and exits with 1 if
-there is any.
+`// examples/x.cpp`, against that file; the tests that cluster-tests/guarantees.md names; and
+that every folder has a README of at most 40 lines. Prints one line a problem, `file:line: what`,
+and exits with 1 if there is any.
 """
 import re
 import sys
@@ -71,7 +71,7 @@ def check_text(tree, name, number, line):
                 "/" not in word and tree.has_named(word))
             if not found:
                 yield f"{name}:{number}: there is no '{word}'"
-        elif name == "docs/guarantees.md" and TEST_NAME.fullmatch(span):
+        elif name == "cluster-tests/guarantees.md" and TEST_NAME.fullmatch(span):
             if not any(fnmatchcase(test, span) for test in tree.tests):
                 yield f"{name}:{number}: there is no test '{span}'"
     for target, anchor in LINK.findall(line):

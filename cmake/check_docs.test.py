@@ -60,11 +60,14 @@ class CheckDocs(unittest.TestCase):
                          ["README.md:1: there is no 'base/x.hpp'"])
 
     def test_names_a_test_that_does_not_exist(self):
-        tree = {"docs/README.md": "Documents.\n", "docs/guarantees.md": "`Ask.Ends` `Ask.Waits`\n",
+        tree = {"cluster-tests/README.md": "Tests.\n",
+                "cluster-tests/guarantees.md": "`Ask.Ends` `Ask.Waits`\n",
                 "actors/README.md": "Actors.\n", "actors/ask.test.cpp": "TEST(Ask, Ends) {}\n"}
-        self.assertEqual(check(tree), ["docs/guarantees.md:1: there is no test 'Ask.Waits'"])
-        tree["docs/guarantees.md"] = "`Ask.*` `Tell.*`\n"
-        self.assertEqual(check(tree), ["docs/guarantees.md:1: there is no test 'Tell.*'"])
+        self.assertEqual(check(tree),
+                         ["cluster-tests/guarantees.md:1: there is no test 'Ask.Waits'"])
+        tree["cluster-tests/guarantees.md"] = "`Ask.*` `Tell.*`\n"
+        self.assertEqual(check(tree),
+                         ["cluster-tests/guarantees.md:1: there is no test 'Tell.*'"])
 
     def test_wants_a_short_readme_in_every_folder(self):
         self.assertEqual(check({"base/ids.hpp": ""}), ["base: there is no README.md"])
