@@ -6,6 +6,11 @@ install(FILES systemd/trouped.toml DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe C
 install(DIRECTORY helm/troupe/ DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe/chart COMPONENT programs)
 install(FILES helm/prometheus-adapter.yaml DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe COMPONENT programs)
 
+if(TROUPE_TESTS)
+  # Debian's own Python, for which its packages are.
+  add_test(NAME deploy.chart-values
+    COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/helm/values.test.py)
+endif()
 if(TROUPE_TESTS AND TARGET trouped AND TARGET troupe)
   add_test(NAME deploy.systemd COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check systemd Configuration)
   set_tests_properties(deploy.systemd PROPERTIES TIMEOUT 120

@@ -20,6 +20,17 @@ CHART = Path(__file__).resolve().parent / "troupe"
 TOOLS = ["helm", "kubectl", "kube-apiserver", "etcd", "openssl"]
 VALUES = {"image": "shop:1", "store": "postgresql://shop@db/shop", "keysSecret": "shop-keys"}
 AUTOSCALER = {"pool": "renderers", "jobsPerPod": 20, "replicasMax": 30}
+IN_ZONE = {"matchExpressions": [{"key": "zone", "operator": "In", "values": ["a"]}]}
+PLACEMENT = {
+    "nodeSelector": {"disk": "fast"},
+    "tolerations": [{"key": "reserved", "operator": "Exists"}],
+    "affinity": {
+        "nodeAffinity": {
+            "requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [IN_ZONE]}
+        }
+    },
+    "serviceAccountName": "shop",
+}
 PASSWORD = "it's $ecret"
 
 
@@ -111,12 +122,17 @@ class Chart(StoreTest):
         return run("kubectl", "create", "--dry-run=server", "-f-", input=json.dumps(pod))
 
     def mount_keys(self, spec):
-        secret = next(volume["secret"] for volume in spec["volumes"] if "secret" in volume)
+        volume = next(volume["projected"] for volume in spec["volumes"] if volume["name"] == "keys")
         Path("mounted").mkdir()
-        for name, text in secret_files(secret["secretName"]).items():
-            Path("mounted", name).write_text(text)
-            # In a pod they belong to root. Other owners may not share them with their group.
-            Path("mounted", name).chmod(secret["defaultMode"] & ~(0o040 if os.geteuid() else 0))
+        for secret in (source["secret"] for source in volume["sources"]):
+            files = secret_files(secret["name"])
+            for item in secret["items"]:
+                if item["key"] in files or not secret.get("optional"):
+                    path = Path("mounted", item["path"])
+                    path.write_text(files[item["key"]])
+                    # In a pod they belong to root. Other owners may not share them with a group.
+                    path.chmod(volume["defaultMode"] & ~(0o040 if os.geteuid() else 0))
+        return sorted(os.listdir("mounted"))
 
     def start_node(self, container, name, host, seed):
         """Does what a kubelet would, with an address of loopback for the pod."""
@@ -130,11 +146,11 @@ class Chart(StoreTest):
                 variable["value"] = fields[source["fieldRef"]["fieldPath"]]
             variables[variable["name"]] = variable["value"]
         mounts = {mount["name"]: mount["mountPath"] for mount in container["volumeMounts"]}
-        self.assertEqual(variables["TROUPE_KEYS"], mounts["keys"])
-        variables["TROUPE_KEYS"] = "mounted"
+        variables["TROUPE_KEYS"] = variables["TROUPE_KEYS"].replace(mounts["keys"], "mounted")
         words = [
             re.sub(r"\$\((\w+)\)", lambda found: variables[found[1]], word)
             .replace("0.0.0.0", host)
+            .replace(f"--keys={mounts['keys']}", "--keys=mounted")
             .replace("dns://shop-nodes:", f"dns://{seed}:")
             for word in container["args"]
         ]
@@ -176,6 +192,8 @@ class Chart(StoreTest):
         database.start()
         self.start_api_server()
         output(PROGRAMS / "troupe", "keys", "init", "--keys", "keys")
+        for name, role in (("shop-1", "member"), ("billing", "operate"), ("grafana", "observe")):
+            output(PROGRAMS / "troupe", "keys", "add", name, role, "--keys", "keys")
         create_secret = ["kubectl", "create", "secret", "generic"]
         output(*create_secret, "shop-keys", "--from-file=keys")
         output(*create_secret, "shop-db", f"--from-literal=password={PASSWORD}")
@@ -184,7 +202,7 @@ class Chart(StoreTest):
         installed = helm("install", "shop", **values)
         self.assertEqual((installed.returncode, installed.stderr), (0, ""))
         values |= {"image": "shop:2", "drainSeconds": 60, "args": ["--workers=1"]}
-        values["program"] = "trouped"
+        values |= {"program": "trouped", "keyFiles": ["billing.key", "allow", "cluster.pub"]}
         upgraded = helm("upgrade", "shop", **values, env=[{"name": "TROUPE_DEMO", "value": "1"}])
         self.assertEqual((upgraded.returncode, upgraded.stderr), (0, ""))
 
@@ -197,7 +215,10 @@ class Chart(StoreTest):
         self.assertEqual(read_object("service", "shop")["spec"]["selector"], labels)
         seeds = read_object("service", "shop-nodes")["spec"]
         self.assertEqual((seeds["selector"], seeds["publishNotReadyAddresses"]), (labels, True))
-        self.mount_keys(spec)
+        self.assertEqual(
+            self.mount_keys(spec),
+            ["allow", "billing.key", "cluster.key", "cluster.pub", "shop-1.key"],
+        )
         self.run_nodes(spec["containers"][0])
 
     def test_an_upgrade_keeps_the_pods_that_the_autoscaler_has_added(self) -> None:
@@ -223,6 +244,38 @@ class Chart(StoreTest):
         self.assertEqual(pods_after_upgrade("--force-conflicts", **stopped), 0)
         self.assertEqual(output("kubectl", "get", "hpa", "-oname"), "")
 
+    def test_an_upgrade_that_reuses_older_values_gets_defaults_and_takes_new_values(self) -> None:
+        def pod_after_upgrade(**values: object) -> dict:
+            done = helm("upgrade", "shop", "--reuse-values", **values)
+            self.assertEqual((done.returncode, done.stderr), (0, ""))
+            return read_object("statefulset", "shop")["spec"]["template"]["spec"]
+
+        self.start_api_server()
+        output("kubectl", "create", "serviceaccount", "shop")
+        older = shutil.copytree(CHART, Path("older"))
+        added = "|".join(["keyFiles", "pauseSeconds", "volumes", "volumeMounts", *PLACEMENT])
+        defaults = (older / "values.yaml").read_text()
+        (older / "values.yaml").write_text(re.sub(rf"(?m)^({added}):.*", "", defaults))
+        output("helm", "install", "shop", older, "--values", "-", input=json.dumps(VALUES))
+        (container,) = pod_after_upgrade(image="shop:2")["containers"]
+        self.assertEqual(container["readinessProbe"]["initialDelaySeconds"], 10)
+
+        volume = {"name": "ca", "configMap": {"name": "db-ca", "defaultMode": 420}}
+        mount = {"name": "ca", "mountPath": "/ca"}
+        spec = pod_after_upgrade(
+            **PLACEMENT,
+            pauseSeconds=0,
+            volumes=[volume],
+            volumeMounts=[mount],
+            keyFiles=["admin.key"],
+        )
+        (container,) = spec["containers"]
+        self.assertEqual({key: spec[key] for key in PLACEMENT}, PLACEMENT)
+        self.assertEqual((spec["volumes"][-1], container["volumeMounts"][-1]), (volume, mount))
+        self.assertNotIn("initialDelaySeconds", container["readinessProbe"])
+        self.assertIn({"name": "TROUPE_KEYS", "value": "/keys"}, container["env"])
+        self.assertEqual(self.admit(spec).stderr, "")
+
     def test_the_linter_finds_nothing(self):
         linted = helm("lint", "--strict", autoscaler=AUTOSCALER)
         self.assertEqual(linted.returncode, 0, linted.stdout)
@@ -234,6 +287,8 @@ class Chart(StoreTest):
             ("store", "/var/lib/store"),
             ("keysSecret", ""),
             ("drainSeconds", "20s"),
+            ("pauseSeconds", "10s"),
+            ("keyFiles", ["../admin.key"]),
             ("cluster", "my shop"),
             ("replica", 5),
             ("autoscaler", {"pool": "renderers"}),

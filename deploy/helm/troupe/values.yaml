@@ -7,6 +7,8 @@ program: ""
 store: ""
 # Required. A Secret with the files of `troupe keys init`.
 keysSecret: ""
+# Pods get only the files of that Secret that nodes need. This names more, such as billing.key.
+keyFiles: []
 # A Secret whose key `password` has that of the database.
 passwordSecret: ""
 
@@ -20,11 +22,23 @@ cluster: ""
 gateway: false
 # How long a node may take to hand over its actors. The pod's grace period follows from it.
 drainSeconds: 20
+# How long a new pod must run before it is ready. A roll waits that long before it stops the next.
+pauseSeconds: 10
 
 # More arguments, such as --log-level=debug, and more variables in the form of Kubernetes.
 args: []
 env: []
 imagePullSecrets: []
 podAnnotations: {}
+# As in a pod's spec. For the database's CA, with sslmode=verify-full&sslrootcert=/ca/ca.crt:
+#   volumes: [{name: ca, configMap: {name: shop-db-ca}}]
+#   volumeMounts: [{name: ca, mountPath: /ca}]
+volumes: []
+volumeMounts: []
+nodeSelector: {}
+tolerations: []
+affinity: {}
+# The account's token for the API of Kubernetes is not mounted.
+serviceAccountName: ""
 resources:
   requests: {cpu: 250m, memory: 256Mi}

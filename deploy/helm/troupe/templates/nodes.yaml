@@ -7,6 +7,21 @@
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
 {{- $replicas = max $replicas (dig "spec" "replicas" 0 $installed) }}
 {{- end }}
+{{- /* With --reuse-values, a value that the installed chart did not have is missing. */}}
+{{- $pause := ternary .Values.pauseSeconds 10 (hasKey .Values "pauseSeconds") }}
+{{- $keyFiles := default list .Values.keyFiles }}
+{{- $secret := required "set keysSecret to a Secret with the files of 'troupe keys init'" .Values.keysSecret }}
+{{- /* The own keys of nodes come from the Secret, because a list by `replicas` would restart all pods at each scaling. */}}
+{{- $optionalFiles := list "cluster.pub" "rotation.pub" }}
+{{- range $file, $_ := dig "data" dict (lookup "v1" "Secret" .Release.Namespace $secret) }}
+{{- if regexMatch (printf "^%s-[0-9]+\\.key$" (regexQuoteMeta $.Release.Name)) $file }}
+{{- $optionalFiles = append $optionalFiles $file }}
+{{- end }}
+{{- end }}
+{{- $neededFiles := concat (list "cluster.key" "allow") $keyFiles | uniq }}
+{{- range $optionalFiles }}
+{{- $neededFiles = without $neededFiles . }}
+{{- end }}
 # A StatefulSet replaces one pod at a time, and a node keeps its name. The state is in the database.
 apiVersion: apps/v1
 kind: StatefulSet
@@ -30,6 +45,11 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+      {{- range $key, $value := dict "serviceAccountName" .Values.serviceAccountName "nodeSelector" .Values.nodeSelector "tolerations" .Values.tolerations "affinity" .Values.affinity }}
+      {{- if $value }}
+      {{ $key }}: {{ toJson $value }}
+      {{- end }}
+      {{- end }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 7400
@@ -53,6 +73,7 @@ spec:
             - --listen=tcp://0.0.0.0:7400
             - --advertise=tcp://$(POD_IP):7400
             - --seeds=dns://{{ .Release.Name }}-nodes:7400
+            - --keys=/keys
             - --http=0.0.0.0:8400
             - --drain-timeout={{ int .Values.drainSeconds }}s
             {{- if .Values.gateway }}
@@ -65,7 +86,7 @@ spec:
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-            - {name: TROUPE_KEYS, value: /keys}
+            - {name: TROUPE_KEYS, value: {{ ternary "/keys" "/keys/cluster.key" (has "admin.key" $keyFiles) }}}
             - name: TROUPE_CLUSTER
               value: {{ default .Release.Name .Values.cluster | quote }}
             - name: TROUPE_STORE
@@ -88,6 +109,8 @@ spec:
             timeoutSeconds: 5
           readinessProbe:
             httpGet: {path: /readyz, port: http}
+            # Kubernetes 1.30 ignores minReadySeconds when it rolls Parallel pods.
+            initialDelaySeconds: {{ int $pause }}
             periodSeconds: 2
             timeoutSeconds: 2
           # The node serves on until the Service has stopped sending it new connections.
@@ -101,9 +124,28 @@ spec:
           volumeMounts:
             - {name: keys, mountPath: /keys, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- range .Values.volumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
         - name: keys
-          secret:
-            secretName: {{ required "set keysSecret to a Secret with the files of 'troupe keys init'" .Values.keysSecret | quote }}
+          projected:
             defaultMode: 288  # 0440: a node refuses a key that other users can read
+            sources:
+              - secret:
+                  name: {{ quote $secret }}
+                  items:
+                    {{- range $neededFiles }}
+                    - {key: {{ quote . }}, path: {{ quote . }}}
+                    {{- end }}
+              - secret:
+                  name: {{ quote $secret }}
+                  optional: true
+                  items:
+                    {{- range $optionalFiles }}
+                    - {key: {{ quote . }}, path: {{ quote . }}}
+                    {{- end }}
         - {name: tmp, emptyDir: {}}
+        {{- range .Values.volumes }}
+        - {{ toJson . }}
+        {{- end }}
