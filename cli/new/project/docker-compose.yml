@@ -51,6 +51,7 @@ services:
   db:
     image: ${POSTGRES_IMAGE:-postgres:17}
     environment:
+      PGDATA: /var/lib/postgresql/data  # from 18 on, the image would choose another folder
       POSTGRES_USER: troupe
       POSTGRES_PASSWORD_FILE: /run/secrets/db_password
     secrets: [db_password]
