@@ -24,6 +24,8 @@ class SimulatedMachines final : public Machines,
     history.calendar = [this] { return world.wall_now(); };
     world.prepare = [&history](node::Node& node) { host_application(node, history); };
     world.names().proves_deaths = seed % 4 != 3;
+    world.states().round_trip = std::chrono::milliseconds{seed % 7 < 2 ? 12 : 0};
+    world.states().old_snapshot = seed % 7 == 1 || seed % 7 == 2 ? "a report" : "";
     set_syncs_failing(false);
   }
 
@@ -34,6 +36,7 @@ class SimulatedMachines final : public Machines,
       for (const auto& [cause, asks] : figures.shed) {
         met["asks shed for " + cause] += asks;
       }
+      met["overlapping commits"] = world.states().overlapped;
       met["evictions"] += figures.evictions;
       met["moves by load"] += figures.moves_by_load;
     }

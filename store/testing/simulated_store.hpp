@@ -1,5 +1,7 @@
 #pragma once
 
+#include <memory>
+
 #include "base/clock.hpp"
 #include "base/random.hpp"
 #include "store/group_commit.hpp"
@@ -32,6 +34,7 @@ class SimulatedStore {
     SimulatedDatabase& database;
   };
 
+  void wake();
   [[nodiscard]] base::Duration some_time() {
     return std::chrono::microseconds{100 + random_.below(5'000)};
   }
@@ -43,6 +46,7 @@ class SimulatedStore {
   bool has_committed_ = false;  ///< the next event calls back
   bool has_work_ = false;
   base::Duration pause_{};
+  std::unique_ptr<GroupCommit> reader_;  ///< only for a distant database
   GroupCommit commits_;
 };
 

@@ -66,6 +66,13 @@ class SimulatedTable final : public StateTable {
     return saved;
   }
 
+  bool ping() override {
+    database_.worked_ += database_.round_trip;
+    return database_.round_trip > base::Duration{} && !database_.is_away;
+  }
+  Finish begin_open(std::span<Open> batch) override { return answer_later(open(batch)); }
+  Finish begin_save(std::span<Save> batch) override { return answer_later(save(batch)); }
+
   Result<void> write_ahead(std::span<const Value> values) override {
     std::erase_if(ahead_, [](const auto& each) { return each.first.expired(); });
     std::vector<Receipt> receipts;
@@ -204,6 +211,16 @@ class SimulatedTable final : public StateTable {
   [[nodiscard]] std::size_t ahead_bytes() const override { return std::size_t{128} << 10U; }
 
  private:
+  /// The batch is carried out, also if one before it has failed. A pipeline waits for the last
+  /// eighth of a round trip.
+  Finish answer_later(const Result<void>& result) {
+    database_.overlapped += under_way_.use_count() > 1 ? 1 : 0;
+    return [this, result, counted = under_way_] {
+      database_.worked_ += database_.round_trip / 8;
+      return result;
+    };
+  }
+
   /// A receipt serves once.
   void take_values(const Save& save, State& state) {
     for (const auto& [key, receipt] : save.ahead) {
@@ -244,6 +261,7 @@ class SimulatedTable final : public StateTable {
   static Error nothing(const std::string& name) { return {Errc::not_found, "no state of " + name}; }
 
   SimulatedDatabase& database_;
+  std::shared_ptr<int> under_way_ = std::make_shared<int>();  ///< each such batch has a share
   std::set<std::pair<std::string, std::uint64_t>> removed_;  ///< without an answer; name and epoch
   std::map<std::weak_ptr<const base::Bytes>, base::Bytes, std::owner_less<>> ahead_;  ///< by receipt
 };

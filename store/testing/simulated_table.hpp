@@ -26,6 +26,9 @@ class SimulatedDatabase {
   base::Duration time_a_save{};  ///< for each state in a commit; see SimulatedStore
   bool ignores_epochs = false;  ///< breaks the rule, so that a test can see whether it is noticed
   std::string old_snapshot;     ///< see StateStore::Health
+  /// Set it before the processes start. From 2 ms on their commits overlap; see CommitPipeline.
+  base::Duration round_trip{};
+  std::uint64_t overlapped = 0;  ///< batches that were sent while another was under way
 
  private:
   friend class SimulatedStore;
