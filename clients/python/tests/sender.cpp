@@ -2,6 +2,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <troupe/troupe.hpp>
 
@@ -66,10 +67,29 @@ class Sender : public troupe::Actor {
   TROUPE_STATE(ends_)
 };
 
+/// The weights of the chosen keys.
+struct Pick {
+  using Reply = std::map<int, double>;
+  static constexpr bool idempotent = true;
+  std::map<int, double> weights;
+  std::set<int> chosen;
+  TROUPE_MESSAGE(Pick, weights, chosen)
+};
+
+class Picker : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Pick>;
+  static Pick::Reply on(Pick m) {
+    std::erase_if(m.weights, [&m](const auto& entry) { return !m.chosen.contains(entry.first); });
+    return m.weights;
+  }
+};
+
 }  // namespace
 
 int main(int argc, char** argv) {
   troupe::Node node{troupe::Config::from_command_line(argc, argv)};
   node.host<Sender>("sender/*");
+  node.host<Picker>("pickers", {.workers = 1});
   return node.run();
 }

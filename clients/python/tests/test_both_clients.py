@@ -4,16 +4,18 @@ import asyncio
 import multiprocessing
 import os
 import signal
+import socket
 import tempfile
 import threading
 import time
 import unittest
 import warnings
 from datetime import datetime
+from unittest.mock import patch
 
 import troupe
 from test_client import Node, own_address
-from troupe import connection
+from troupe import connection, topics
 
 LONG_S = 60
 
@@ -77,6 +79,34 @@ class Promises:
         for servers in (bare, f"{bare}, {self.address}", [bare, self.address]):
             self.client = self.connect(servers)
             self.assertEqual(self.node_in_use(), "n1")
+
+    def start_other_node(self, address: str, **options: str) -> Node:
+        node = Node(self.enterContext(tempfile.TemporaryDirectory()), address, **options)
+        self.addCleanup(node.kill)
+        return node
+
+    def test_reaches_a_node_by_ipv6(self) -> None:
+        try:
+            with socket.create_server(("::1", 0), family=socket.AF_INET6) as holder:
+                address = f"[::1]:{holder.getsockname()[1]}"
+        except OSError:
+            self.skipTest("there is no IPv6")
+        self.start_other_node(f"tcp://{address}", name="six")
+        self.client = self.connect(address)
+        self.assertEqual(self.node_in_use(), "six")
+
+    def test_converts_sets_integer_keys_and_whole_doubles(self) -> None:
+        address = self.address.replace("17420", "17424")
+        self.start_other_node(address, program="python-job-sender")
+        self.client = self.connect(address)
+        fields = {"weights": {1: 3.0, -2: 0.5, 3: 1.0}, "chosen": {1, -2}}
+        picked = "{'-2': 0.5, '1': 3.0}"
+        for _ in range(2):  # with a fresh description, and with a remembered one
+            self.assertEqual(repr(self.ask("pickers", "Pick", fields)), picked)
+        batch = self.done(self.client.submit("pickers", "Pick", fields))
+        for reader in (batch, self.done(self.client.batch(batch.id))):
+            self.assertEqual(repr(self.take(reader).reply), picked)
+        self.assertEqual(list(fields["weights"]), [1, -2, 3])
 
     def test_explains_wrong_arguments(self):
         for *arguments, text in (
@@ -155,6 +185,25 @@ class Promises:
             pass
         self.assertEqual(item.fields, {"text": "again"})
 
+    def test_logs_the_outage_of_a_subscription_and_its_end(self) -> None:
+        self.enterContext(patch.object(topics, "QUIET_S", 0))
+        self.enterContext(patch.object(topics, "WAIT_MS", 100))
+        address = self.address.replace("17420", "17425")
+        node = self.start_other_node(address)
+        self.client = self.connect(address)
+        heard = self.done(self.client.subscribe("room/d", timeout=LONG_S))
+        logged = []
+
+        def restart_at_first_line(text: str, *values: object) -> None:
+            logged.append(text % values)
+            if len(logged) == 1:
+                self.start_other_node(address)
+
+        node.kill()
+        with patch.object(topics.log, "warning", restart_at_first_line):
+            self.assertEqual(self.take(heard), troupe.Missed(None))
+        self.assertRegex("\n".join(logged), "^.*'room/d' is cut off.*\n.* is connected again$")
+
 
 class BlockingTest(Promises, unittest.TestCase):
     make = troupe.Client
@@ -194,6 +243,13 @@ class AsyncioTest(Promises, unittest.TestCase):
             for message in ("Increment", "Get")
         )
         self.assertEqual(replies[1::2], [count + 1 for count in range(200) for _ in range(10)])
+
+    def test_works_with_eager_tasks(self) -> None:
+        self.loop.set_task_factory(getattr(asyncio, "eager_task_factory", None))  # Python 3.12
+        with patch.object(connection.Connection, "__init__", side_effect=OSError("no socket")):
+            with self.assertRaisesRegex(troupe.NotConnected, "no socket"):
+                self.ask("counter/eager", "Get")
+        self.assertEqual(self.ask("counter/eager", "Get"), 0)
 
     def test_gives_each_ask_its_own_answer(self):
         texts = ["a", "b" * 200_000, "c" * 200_000, "d" * 1_000_000, "e"]

@@ -219,11 +219,19 @@ class KeysTest(unittest.TestCase):
                        stdout=subprocess.DEVNULL)
         node = Node(folder.name, address, keys)
         self.addCleanup(node.kill)
-        with troupe.Client(address, keys=keys) as cluster:
+        with self.assertNoLogs("troupe"), troupe.Client(address, keys=keys) as cluster:
             cluster.send("counter/sum", "Increment")
             self.assertEqual(cluster.ask("counter/sum", "Get"), 1)
         with self.assertRaisesRegex(troupe.NotConnected, "wants? a key"):
             troupe.Client(address)
+
+        os.chmod(f"{keys}/admin.key", 0o644)
+        with self.assertLogs("troupe", "WARNING") as logged:
+            for _ in range(2):
+                with troupe.Client(address, keys=keys) as cluster:
+                    self.assertEqual(cluster.ask("counter/sum", "Get"), 1)
+        self.assertEqual(len(logged.output), 1)
+        self.assertIn(f"chmod 600 {keys}/admin.key", logged.output[0])
 
 
 if __name__ == "__main__":

@@ -1,12 +1,15 @@
 """Checks messages against descriptions, without a node."""
 
+import copy
+import pickle
 import re
 import tomllib
 import unittest
 import warnings
 from pathlib import Path
 
-from troupe import Mistyped, Refused, UnknownFieldWarning, protocol, schemas
+import troupe
+from troupe import Mistyped, Refused, UnknownFieldWarning, conversions, protocol, schemas, servers
 from troupe.work_plan import Handler, Run
 
 ORDER = {"lines": "list<Line>", "note": "optional<string>", "tags": "map<bool>", "own": "picture"}
@@ -34,8 +37,8 @@ class SchemasTest(unittest.TestCase):
             {"lines": ({"count": 255, "price": 1, "within": "2s"}, [1, 2.5, 1000])},
             {"note": None, "tags": {"a": True}, "own": b"anything"},
         ):
-            self.assertTrue(self.schemas.is_known_to_fit("shop/eu/2", "Order", fields))
-        self.assertFalse(self.schemas.is_known_to_fit("shop", "Order", None))
+            self.assertTrue(self.schemas.known_fit("shop/eu/2", "Order", fields))
+        self.assertFalse(self.schemas.known_fit("shop", "Order", None))
 
     def test_names_the_place_of_a_mistake(self):
         for fields, text in (
@@ -58,27 +61,73 @@ class SchemasTest(unittest.TestCase):
             ({"note": "", "notes": ""}, "Order has no field 'notes'"),
             ({"lines": [{"x": 1}, {"x": 2}]}, "Line has no field 'x', .*; it has count, price"),
         ):
-            self.assertFalse(self.schemas.is_known_to_fit("shop/1", "Order", fields))
+            self.assertFalse(self.schemas.known_fit("shop/1", "Order", fields))
             with self.assertWarnsRegex(UnknownFieldWarning, text) as caught:
                 self.check(fields)
             self.assertEqual(len(caught.warnings), 1)
-            self.assertTrue(self.schemas.is_known_to_fit("shop/1", "Order", fields))
+            self.assertTrue(self.schemas.known_fit("shop/1", "Order", fields))
 
     def test_gives_up_warning_of_ever_new_fields(self):
         with warnings.catch_warnings(record=True, action="always") as caught:
             self.check(dict.fromkeys(range(schemas.WARNINGS_MAX + 5)))
         self.assertEqual(len(caught), schemas.WARNINGS_MAX)
-        self.assertTrue(self.schemas.is_known_to_fit("shop/1", "Order", {"source": 1}))
+        self.assertTrue(self.schemas.known_fit("shop/1", "Order", {"source": 1}))
 
     def test_learns_the_field_of_a_newer_program(self):
         self.check(None)
         order = ("shop/1", "Order", {"gift": True})
-        self.assertFalse(self.schemas.is_known_to_fit(*order))
+        self.assertFalse(self.schemas.known_fit(*order))
         self.schemas.check(description("shop/*", Order={"gift": "bool"}), *order)
-        self.assertTrue(self.schemas.is_known_to_fit(*order))
+        self.assertTrue(self.schemas.known_fit(*order))
+
+
+class ConversionsTest(unittest.TestCase):
+    STRUCTS = {"Tree": {"size": "int", "mass": "optional<float32>", "twigs": "map<list<Tree>>"}}
+
+    def test_makes_floats_only_where_the_type_has_them(self) -> None:
+        convert = conversions.with_floats(self.STRUCTS, "Tree")
+        tree = {"size": 1, "mass": None, "twigs": {"a": [{"mass": 2}, [3, 4, {}, 5]]}, "new": 6}
+        wanted = tree | {"twigs": {"a": [{"mass": 2.0}, [3, 4.0, {}, 5]]}}
+        self.assertEqual(repr(convert(tree)), repr(wanted))
+        self.assertIs(conversions.with_floats(self.STRUCTS, "list<int>"), conversions.unchanged)
+
+    def test_makes_texts_of_keys_only_where_the_type_has_a_map(self) -> None:
+        convert = conversions.with_text_keys(self.STRUCTS, "Tree")
+        self.assertEqual(
+            convert({"twigs": {1: [{"twigs": {-2: []}}]}, "new": {3: 4}}),
+            {"twigs": {"1": [{"twigs": {"-2": []}}]}, "new": {3: 4}},
+        )
+
+    def test_writes_equal_sets_alike(self) -> None:
+        self.assertNotEqual(list({0, 8}), list(set([8, 0])))
+        for value in ({0, 8}, frozenset([8, 0])):
+            self.assertEqual(protocol.body(value), protocol.body([0, 8]))
+        self.assertEqual(protocol.read(protocol.body({"a", None, (1,)})), [[1], "a", None])
 
 
 class PackageTest(unittest.TestCase):
+    def test_each_error_can_be_pickled_and_copied(self) -> None:
+        errors = [Refused(code="not_found", reason="no"), troupe.RetryAfter(delay=2, reason="busy")]
+        errors += [protocol.failure({"kind": kind, "outcome": 1}) for kind in (1, 2, 3)]
+        errors += [troupe.TroupeError("a"), troupe.NotConnected("b"), Mistyped("c")]
+        errors += [UnknownFieldWarning("d")]
+        exported = [getattr(troupe, name) for name in troupe.__all__]
+        self.assertEqual(
+            {type(error) for error in errors},
+            {kind for kind in exported if issubclass(kind, BaseException)},
+        )
+        for error in errors:
+            error.add_note("in a task")
+            for twin in (pickle.loads(pickle.dumps(error)), copy.copy(error), copy.deepcopy(error)):
+                self.assertEqual((repr(twin), vars(twin)), (repr(error), vars(error)))
+
+    def test_tries_a_host_name_in_both_families(self) -> None:
+        ways = servers.Servers(["m1,10.0.0.1,[::1]"], "", None)._ways()
+        self.assertEqual(
+            [(address.removeprefix("tcp://"), ipv6) for address, _, ipv6 in ways],
+            [("m1:7400", False), ("10.0.0.1:7400", False), ("[::1]:7400", True), ("m1:7400", True)],
+        )
+
     def test_has_the_version_of_the_nodes(self):
         folder = Path(__file__).resolve().parent.parent
         version = tomllib.loads((folder / "pyproject.toml").read_text())["project"]["version"]

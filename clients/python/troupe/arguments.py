@@ -6,8 +6,10 @@ import math
 import numbers
 import reprlib
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Set
 from datetime import datetime, timedelta
+
+import msgpack
 
 DEFAULT_PORT = 7400
 
@@ -48,8 +50,11 @@ def check_message(name: object, message: object, fields: object) -> None:
         raise TypeError("the fields are a dictionary, not a text; json.loads() reads JSON")
 
 
-def time_text(value: object) -> str:
-    """A duration or a time as nodes read it. Raises for all else that MessagePack lacks."""
+def wire_form(value: object) -> str | list[object]:
+    """A duration, a time or a set as nodes read it. Raises for all else that MessagePack lacks."""
+    if isinstance(value, Set):
+        # Each process iterates in its own order, but a repeated batch must have the same bytes.
+        return sorted(value, key=msgpack.Packer(default=wire_form).pack)
     if isinstance(value, timedelta):
         return f"{value // timedelta(microseconds=1)}us"
     if isinstance(value, datetime):

@@ -8,7 +8,7 @@ import time
 from collections import deque
 from collections.abc import AsyncIterable, AsyncIterator, Iterable
 from datetime import timedelta
-from typing import Any
+from typing import Any, NamedTuple
 
 from troupe import batches, protocol
 from troupe.arguments import check_message, deadline_after
@@ -22,7 +22,7 @@ from troupe.errors import (
     UnknownFieldWarning,
 )
 from troupe.exchange import Exchange, Request
-from troupe.schemas import Schemas
+from troupe.schemas import AS_IS, Conversion, Schemas
 from troupe.servers import Servers
 from troupe.states import StateScan, StoredState
 from troupe.steps import REQUEST_S, Ask, AsyncRunner
@@ -31,6 +31,30 @@ from troupe.topics import Subscription
 from troupe.work_plan import WorkPlan
 
 ENTER_S = 30  # longer than dialing takes, whose error names each server
+
+
+class Held(NamedTuple):
+    """A request that waits for the description of its actor."""
+
+    request: Request
+    kind: int
+    actor: str
+    message: str
+    fields: Any
+    expiry: asyncio.Handle
+
+    def converted(self, convert: Conversion) -> Request:
+        """Raises ValueError if the message has become too long."""
+        request = self.request._replace(convert=convert.reply)
+        fields = convert.fields(self.fields)
+        if fields is self.fields or fields == self.fields:
+            return request
+        deadline = int(request.deadline * 1e6)
+        return request._replace(
+            records=protocol.request(
+                request.number, self.actor, self.message, fields, deadline, self.kind
+            )
+        )
 
 
 class AsyncClient:
@@ -63,7 +87,7 @@ class AsyncClient:
         )
         # Requests that wait for a description, by the first part of the name. So one description
         # serves all names of a pattern, and other kinds do not wait for it.
-        self._held: dict[str, deque[tuple[Request, str, str, Any, asyncio.Handle]]] = {}
+        self._held: dict[str, deque[Held]] = {}
         self._checks: set[asyncio.Task[None]] = set()
         self._is_work_finished = False
 
@@ -127,12 +151,14 @@ class AsyncClient:
             for fields in [jobs] if isinstance(jobs, dict) else jobs:
                 if submission.add(fields):
                     await self._runner.run(submission.send_part())
-        return batches.AsyncBatch(self._runner, await self._runner.run(submission.finish()))
+        status = await self._runner.run(submission.finish())
+        return batches.AsyncBatch(self._runner, status, 0, submission.conversion.reply)
 
     async def batch(self, id: str, position: int = 0) -> batches.AsyncBatch:
         """See `Client.batch`."""
         status = await self._runner.run(batches.find(id, position))
-        return batches.AsyncBatch(self._runner, status, position)
+        convert = await self._runner.run(batches.conversion_of(status)) if self._check else AS_IS
+        return batches.AsyncBatch(self._runner, status, position, convert.reply)
 
     async def states(self, pattern: str) -> AsyncIterator[StoredState]:
         """Like `Client.states`, for `async for`."""
@@ -194,42 +220,46 @@ class AsyncClient:
         exchange = self._exchange_of_loop()
         check_message(actor, message, fields)
         number, deadline = next(self._numbers), deadline_after(timeout)
+        convert: Conversion | None = AS_IS
+        if check:
+            must_queue = self._held and actor.partition("/")[0] in self._held
+            convert = None if must_queue else self._schemas.known_fit(actor, message, fields)
+        to_wire, from_wire = convert or AS_IS
+        fields = to_wire(fields)
         records = protocol.request(number, actor, message, fields, int(deadline * 1e6), kind)
-        request = Request(number, records, deadline, exchange.loop.create_future())
-        if check and (
-            (self._held and actor.partition("/")[0] in self._held)
-            or not self._schemas.is_known_to_fit(actor, message, fields)
-        ):
-            self._hold(request, actor, message, fields)
+        request = Request(number, records, deadline, exchange.loop.create_future(), from_wire)
+        if convert is None:
+            self._hold(request, kind, actor, message, fields)
         else:
             exchange.submit(request)
         return request.answer
 
-    def _hold(self, request: Request, actor: str, message: str, fields: Any) -> None:
-        group = actor.partition("/")[0]
-        if group not in self._held:
-            self._held[group] = deque()
-            task = asyncio.create_task(self._check_held(group))
-            self._checks.add(task)
-            task.add_done_callback(self._checks.discard)
+    def _hold(self, request: Request, kind: int, actor: str, message: str, fields: Any) -> None:
         expiry = asyncio.get_running_loop().call_later(
             request.deadline - time.monotonic(),
             lambda: request.fail(NotRun(f"the cluster did not describe '{actor}' in time")),
         )
-        self._held[group].append((request, actor, message, fields, expiry))
+        group = actor.partition("/")[0]
+        held = self._held.setdefault(group, deque())
+        held.append(Held(request, kind, actor, message, fields, expiry))
+        if len(held) == 1:  # after the append, because an eager task begins inside create_task
+            task = asyncio.create_task(self._check_held(group))
+            self._checks.add(task)
+            task.add_done_callback(self._checks.discard)
 
     async def _check_held(self, group: str) -> None:
         held = self._held[group]
         while held:
-            request, actor, message, fields, expiry = held[0]
+            request, _, actor, message, fields, expiry = held[0]
             try:
-                if not (
-                    request.answer.done() or self._schemas.is_known_to_fit(actor, message, fields)
-                ):
-                    left = request.deadline - time.monotonic()
-                    description = await self._control("Describe", {"name": actor}, left)
-                    self._schemas.check(description, actor, message, fields)
-            except (Mistyped, NotConnected, UnknownFieldWarning) as error:
+                if not request.answer.done():
+                    convert = self._schemas.known_fit(actor, message, fields)
+                    if convert is None:
+                        left = request.deadline - time.monotonic()
+                        description = await self._control("Describe", {"name": actor}, left)
+                        convert = self._schemas.check(description, actor, message, fields)
+                    request = held[0].converted(convert)
+            except (Mistyped, NotConnected, UnknownFieldWarning, ValueError) as error:
                 request.fail(error)
             except MayHaveRun:
                 continue  # the node was lost, or the time is over

@@ -11,7 +11,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from troupe import protocol, steps
-from troupe.errors import Refused
+from troupe.conversions import Convert
+from troupe.errors import Refused, TroupeError
+from troupe.schemas import AS_IS, Conversion, Kind
 from troupe.steps import Ask, AsyncRunner, Runner, Steps, repeated
 
 PREFIX = "system/batch/"
@@ -66,11 +68,11 @@ def actor_of(batch_id: object) -> str:
     return PREFIX + batch_id
 
 
-def result_of(row: dict[str, Any]) -> BatchResult:
+def result_of(row: dict[str, Any], convert: Convert) -> BatchResult:
     if reason := row["reason"]:
         code = protocol.word(protocol.CODES, row["code"]) if reason == "refused" else ""
         return BatchResult(row["index"], row["position"], None, reason, row["why"], code)
-    reply = protocol.read(row["reply"]) if row["reply"] else None
+    reply = convert(protocol.read(row["reply"])) if row["reply"] else None
     return BatchResult(row["index"], row["position"], reply)
 
 
@@ -82,14 +84,24 @@ def find(batch_id: str, position: int) -> Steps[dict[str, Any]]:
     return status
 
 
+def conversion_of(status: dict[str, Any]) -> Steps[Conversion]:
+    """For the jobs of a batch, whose results can be read also after their pool has gone."""
+    try:
+        description = yield Ask(protocol.CONTROL, "Describe", {"name": status["to"]})
+    except TroupeError:
+        return AS_IS
+    return Kind(description["kind"]).conversion(status["message"])
+
+
 class BatchReader:
     """What both kinds of batches share. It holds one page of results."""
 
-    def __init__(self, status: dict[str, Any], position: int) -> None:
+    def __init__(self, status: dict[str, Any], position: int, convert: Convert) -> None:
         self.id: str = status["id"]
         self.pool: str = status["to"]
         self.message: str = status["message"]
         self._created = status["created"]
+        self._convert = convert
         self._rows: deque[dict[str, Any]] = deque()
         self._next = position
         self._is_last_page = False
@@ -139,7 +151,7 @@ class BatchReader:
 
     def _take_result(self) -> BatchResult | None:
         if self._rows:
-            return result_of(self._rows.popleft())
+            return result_of(self._rows.popleft(), self._convert)
         self._is_last_page = False  # after a retry, the next loop gets further results
         return None
 
@@ -161,8 +173,10 @@ class Batch(BatchReader, Iterator[BatchResult]):
     The loop waits for a cluster that is away. It ends when the batch is over.
     """
 
-    def __init__(self, runner: Runner, status: dict[str, Any], position: int = 0) -> None:
-        super().__init__(status, position)
+    def __init__(
+        self, runner: Runner, status: dict[str, Any], position: int, convert: Convert
+    ) -> None:
+        super().__init__(status, position, convert)
         self._run = runner.run
 
     def __next__(self) -> BatchResult:
@@ -187,8 +201,10 @@ class Batch(BatchReader, Iterator[BatchResult]):
 class AsyncBatch(BatchReader, AsyncIterator[BatchResult]):
     """Like `Batch`, for `async for`. A cancelled wait loses no result."""
 
-    def __init__(self, runner: AsyncRunner, status: dict[str, Any], position: int = 0) -> None:
-        super().__init__(status, position)
+    def __init__(
+        self, runner: AsyncRunner, status: dict[str, Any], position: int, convert: Convert
+    ) -> None:
+        super().__init__(status, position, convert)
         self._run = runner.run
 
     async def __anext__(self) -> BatchResult:

@@ -12,7 +12,7 @@ from troupe.arguments import check_message, deadline_after
 from troupe.async_worker import AsyncWorker
 from troupe.blocking_exchange import BlockingExchange
 from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
-from troupe.schemas import Schemas
+from troupe.schemas import AS_IS, Schemas
 from troupe.servers import Servers
 from troupe.states import StateScan, StoredState
 from troupe.steps import REQUEST_S, Ask, Runner
@@ -102,11 +102,14 @@ class Client:
         for fields in [jobs] if isinstance(jobs, dict) else jobs:
             if submission.add(fields):
                 self._runner.run(submission.send_part())
-        return batches.Batch(self._runner, self._runner.run(submission.finish()))
+        status = self._runner.run(submission.finish())
+        return batches.Batch(self._runner, status, 0, submission.conversion.reply)
 
     def batch(self, id: str, position: int = 0) -> batches.Batch:
         """A batch that any program has submitted. Raises Refused if there is none."""
-        return batches.Batch(self._runner, self._runner.run(batches.find(id, position)), position)
+        status = self._runner.run(batches.find(id, position))
+        convert = self._runner.run(batches.conversion_of(status)) if self._schemas else AS_IS
+        return batches.Batch(self._runner, status, position, convert.reply)
 
     def states(self, pattern: str) -> Iterator[StoredState]:
         """The stored states of a pattern such as "account/*", sorted by name. No actor wakes."""
@@ -165,10 +168,13 @@ class Client:
     def _checked_request(self, kind, actor, message, fields, timeout):
         check_message(actor, message, fields)
         deadline = deadline_after(timeout)
-        if self._schemas and not self._schemas.is_known_to_fit(actor, message, fields):
+        convert = self._schemas.known_fit(actor, message, fields) if self._schemas else AS_IS
+        if convert is None:
+            convert = AS_IS
             if description := self._describe(actor, deadline):
-                self._schemas.check(description, actor, message, fields)
-        return self._exchange.request(kind, actor, message, fields, deadline)
+                convert = self._schemas.check(description, actor, message, fields)
+        fields = convert.fields(fields)
+        return convert.reply(self._exchange.request(kind, actor, message, fields, deadline))
 
     def _describe(self, actor, deadline):
         while (left := deadline - time.monotonic()) > 0:

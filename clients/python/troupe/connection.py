@@ -42,8 +42,12 @@ class Connection:
     Never blocks. Not thread-safe. Once `problem` is set, the connection has ended.
     """
 
-    def __init__(self, server: str, cluster: str, keys: Sequence[bytes] | None) -> None:
+    def __init__(
+        self, server: str, cluster: str, keys: Sequence[bytes] | None, uses_ipv6: bool
+    ) -> None:
         self.server = server
+        self.keys = keys
+        self.uses_ipv6 = uses_ipv6
         self.problem = ""
         self.is_welcome = False
         self.said_at = self._heard_at = time.monotonic()
@@ -56,11 +60,11 @@ class Connection:
         self.socket: zmq.Socket = zmq.Context.instance().socket(zmq.DEALER)
         self.socket.reconnect_ivl = -1
         self.socket.linger = 0
+        self.socket.ipv6 = uses_ipv6
         self.socket.sndhwm = 0  # so only a broken connection refuses a frame
         if keys:
             self.socket.curve_serverkey, self.socket.curve_secretkey = keys
             self.socket.curve_publickey = zmq.curve_public(keys[1])
-        self._has_keys = bool(keys)
         self._monitor = self.socket.get_monitor_socket(
             FAILED_HANDSHAKES, f"inproc://handshake-{secrets.token_hex(8)}"
         )
@@ -94,7 +98,7 @@ class Connection:
         records: list[tuple[int, bytes]] = []
         unacknowledged: dict[int, int] = {}
         if not self.is_welcome and self._monitor.poll(0):
-            self.problem = handshake_problem(self._monitor.recv_multipart(), self._has_keys)
+            self.problem = handshake_problem(self._monitor.recv_multipart(), bool(self.keys))
         while not self.problem:
             events = int(self.socket.get(zmq.EVENTS))
             if events & READABLE:

@@ -42,3 +42,11 @@ class Refused(TroupeError):
     def __init__(self, code, reason):
         super().__init__(reason)
         self.code = code
+
+    def __reduce__(self) -> tuple[object, ...]:
+        # Exception would call the constructor with `args`, which lack the code.
+        return without_init, (type(self), *self.args), self.__dict__
+
+
+def without_init(kind: type[Exception], *args: object) -> Exception:
+    return kind.__new__(kind, *args)

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from troupe import protocol
 from troupe.connection import IDLE_S, Connection
+from troupe.conversions import Convert, unchanged
 from troupe.errors import MayHaveRun, NotConnected, NotRun, TroupeError
 from troupe.servers import DIAL_STEP_S, Servers
 
@@ -20,6 +21,7 @@ class Request(NamedTuple):
     records: bytes
     deadline: float
     answer: asyncio.Future[Any]
+    convert: Convert = unchanged  # the reply
 
     def fail(self, error: Exception) -> None:
         if not self.answer.done():
@@ -56,8 +58,7 @@ class Exchange:
     async def close(self) -> None:
         self._leave("the client was closed")
         self._fail_waiting(NotRun, "the client was closed")
-        if self._dialing:
-            self._dialing.cancel()
+        if self._dialing and self._dialing.cancel():
             await asyncio.wait([self._dialing])
 
     def _advance(self) -> None:
@@ -73,7 +74,8 @@ class Exchange:
                 self._read(connection)
             if reason := self._servers.reason_to_leave(connection, bool(self._written)):
                 self._leave(reason)
-        if self._waiting and not self._connection and not self._dialing:
+        is_dialing = self._dialing and not self._dialing.done()
+        if self._waiting and not self._connection and not is_dialing:
             self._dialing = self.loop.create_task(self._dial())
         if not self._tick and (self._waiting or self._written):
             self._tick = self.loop.call_later(TICK_S, self._expire)
@@ -89,7 +91,7 @@ class Exchange:
             request = self._written.pop(protocol.answered_request(kind, content), None)
             if request and not request.answer.done():
                 try:
-                    request.answer.set_result(protocol.read_answer(kind, content))
+                    request.answer.set_result(request.convert(protocol.read_answer(kind, content)))
                 except (TroupeError, ValueError) as error:
                     request.fail(error)
 
@@ -115,8 +117,6 @@ class Exchange:
             self._connection = connection
             self.loop.add_reader(connection.socket.fileno(), self._advance)
             self.loop.call_soon(self._advance)
-        finally:
-            self._dialing = None
 
     def _leave(self, reason: str) -> None:
         if self._connection:

@@ -3,9 +3,28 @@
 from __future__ import annotations
 
 import contextlib
+import functools
+import logging
 import os
 
 KEY_LETTERS = 40
+
+log = logging.getLogger("troupe")
+
+
+@functools.lru_cache(maxsize=1024)
+def warn_once_of_readers(file: str) -> None:
+    log.warning("other users can read the secret key %s; run: chmod 600 %s", file, file)
+
+
+def check_readers(file: str) -> None:
+    """Only warns, because released programs run with such keys.
+
+    As for nodes, a key of root may be readable by its group: container systems mount it so.
+    """
+    status = os.stat(file)
+    if os.name == "posix" and status.st_mode & (0o004 if status.st_uid == 0 else 0o044):
+        warn_once_of_readers(os.path.abspath(file))
 
 
 def read_keys(path: str) -> list[bytes]:
@@ -20,6 +39,7 @@ def read_keys(path: str) -> list[bytes]:
     for name in (os.path.join(os.path.dirname(file), "cluster.pub"), file):
         with open(name, "rb") as key:
             keys.append(key.read().strip())
+    check_readers(file)
     try:
         with open(os.path.join(os.path.dirname(file), "rotation.pub"), "rb") as both:
             words = both.read().removeprefix(b"\xef\xbb\xbf").split()

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 import msgpack
 
-from troupe.arguments import check_message, time_text
+from troupe.arguments import check_message, wire_form
 from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
 
 VERSION = 2
@@ -46,7 +46,7 @@ class Packers(threading.local):
     """One for each thread: making a packer costs more than packing a small message."""
 
     def __init__(self):
-        self.pack = msgpack.Packer(default=time_text).pack
+        self.pack = msgpack.Packer(default=wire_form).pack
 
 
 PACKERS = Packers()
@@ -139,7 +139,7 @@ class ReplyTooLarge(ValueError):
 
 def body(reply):
     """The body of a reply; empty for None. Raises ReplyTooLarge."""
-    packed = b"" if reply is None else msgpack.packb(reply, default=time_text)
+    packed = b"" if reply is None else msgpack.packb(reply, default=wire_form)
     if len(packed) > REPLY_BYTES_MAX:
         raise ReplyTooLarge(f"a reply has at most {REPLY_BYTES_MAX} bytes, this one {len(packed)}")
     return packed

@@ -5,10 +5,11 @@ from __future__ import annotations
 import difflib
 import reprlib
 import warnings
-from collections.abc import Collection
+from collections.abc import Collection, Set
 from datetime import datetime, timedelta
-from typing import Any
+from typing import Any, NamedTuple
 
+from troupe.conversions import Convert, unchanged, with_floats, with_text_keys
 from troupe.errors import Mistyped, UnknownFieldWarning
 
 KINDS_MAX = 4096
@@ -46,15 +47,34 @@ def hint(word: object, choices: Collection[str]) -> str:
     return f"it has {', '.join(choices) or 'none'}"
 
 
+class Conversion(NamedTuple):
+    """What the fields of a message need before they are sent, and its reply after it has come."""
+
+    fields: Convert = unchanged
+    reply: Convert = unchanged
+
+
+AS_IS = Conversion()
+
+
 class Kind:
     """The messages of a kind of actors. One without messages, such as a worker, takes anything."""
 
     def __init__(self, row: dict[str, Any]) -> None:
-        self._messages = dict.fromkeys(message["name"] for message in row.get("messages", ()))
+        self._messages = {one["name"]: one.get("reply", "") for one in row.get("messages", ())}
+        self._conversions: dict[str, Conversion] = {}
         self._structs = {
             struct["name"]: {field["name"]: field["type"] for field in struct["fields"]}
             for struct in row.get("structs", ())
         }
+
+    def conversion(self, message: str) -> Conversion:
+        if message not in self._conversions and message in self._messages:
+            self._conversions[message] = Conversion(
+                with_text_keys(self._structs, message),
+                with_floats(self._structs, self._messages[message]),
+            )
+        return self._conversions.get(message, AS_IS)
 
     def mistake(self, actor: str, message: str, fields: object, ignored: set[str]) -> str:
         """What is wrong with a message; empty if it fits.
@@ -86,7 +106,7 @@ class Kind:
                 return "" if value is None else self._misfit(inner, value, ignored)
             if outer not in ("list", "map"):
                 return ""
-            fits = isinstance(value, dict if outer == "map" else (list, tuple))
+            fits = isinstance(value, dict if outer == "map" else (list, tuple, Set))
             if fits:
                 for key, item in value.items() if outer == "map" else enumerate(value):
                     if misfit := self._misfit(inner, item, ignored):
@@ -122,16 +142,20 @@ class Schemas:
         self._kinds: dict[str, Kind] = {}
         self._warned: set[str] = set()
 
-    def is_known_to_fit(self, actor: str, message: str, fields: object) -> bool:
+    def known_fit(self, actor: str, message: str, fields: object) -> Conversion | None:
+        """The conversion of a message that is known to fit. After None, call `check`."""
         kind, parent = self._kinds.get(actor), actor
         while kind is None and (parent := parent.rpartition("/")[0]):
             kind = self._kinds.get(parent + "/*")
         ignored: set[str] = set()
         if kind is None or kind.mistake(actor, message, fields, ignored):
-            return False
-        return ignored <= self._warned or len(self._warned) >= WARNINGS_MAX
+            return None
+        is_told = ignored <= self._warned or len(self._warned) >= WARNINGS_MAX
+        return kind.conversion(message) if is_told else None
 
-    def check(self, description: dict[str, Any], actor: str, message: str, fields: object) -> None:
+    def check(
+        self, description: dict[str, Any], actor: str, message: str, fields: object
+    ) -> Conversion:
         """Remembers the reply to `Describe`. Raises Mistyped if the message does not fit it."""
         if len(self._kinds) >= KINDS_MAX:
             self._kinds.clear()
@@ -148,3 +172,4 @@ class Schemas:
         for text in sorted(ignored - self._warned)[: WARNINGS_MAX - len(self._warned)]:
             warnings.warn(text, UnknownFieldWarning, stacklevel=4)  # the caller of Client.ask
             self._warned.add(text)  # not reached if a filter makes the warning an error
+        return kind.conversion(message)

@@ -13,7 +13,7 @@ from troupe.arguments import check_message
 from troupe.batches import actor_of
 from troupe.errors import Mistyped, NotRun, Refused, TroupeError
 from troupe.jobs import seconds_of
-from troupe.schemas import Schemas, hint
+from troupe.schemas import AS_IS, Schemas, hint
 from troupe.steps import Ask, Steps, repeated
 
 VALUE_BYTES_MAX = 16 * 1024 * 1024 - 4096
@@ -78,6 +78,7 @@ class Submission:
         self._fields = {"to": pool, "message": message, "after": "", **terms}
         self._schemas = schemas
         self._description: dict[str, Any] = {}
+        self.conversion = AS_IS
         self._part: list[bytes] = []
         self._part_bytes = 0
         self._part_ends_at = 0.0
@@ -100,7 +101,7 @@ class Submission:
             raise Mistyped(
                 f"'{self._pool}' has no message '{self._message}'; {hint(self._message, jobs)}"
             )
-        self._schemas.check(self._description, self._pool, self._message, None)
+        self.conversion = self._schemas.check(self._description, self._pool, self._message, None)
         for row in rows:
             if row["name"] == self._message and not row["is_idempotent"]:
                 raise Mistyped(
@@ -136,9 +137,9 @@ class Submission:
     def _encode(self, fields: object) -> bytes:
         if not isinstance(fields, dict):
             raise TypeError(f"a job is a dictionary with its fields, not {reprlib.repr(fields)}")
-        if self._schemas and not self._schemas.is_known_to_fit(self._pool, self._message, fields):
+        if self._schemas and not self._schemas.known_fit(self._pool, self._message, fields):
             self._schemas.check(self._description, self._pool, self._message, fields)
-        body: bytes = protocol.PACKERS.pack(fields)
+        body: bytes = protocol.PACKERS.pack(self.conversion.fields(fields))
         if len(body) > VALUE_BYTES_MAX:
             raise ValueError(
                 f"it takes {len(body)} bytes, and may take {VALUE_BYTES_MAX}: keep the data in a "
