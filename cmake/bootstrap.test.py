@@ -14,7 +14,14 @@ TOOLS = {
     "apt-cache": """for name in "${@:2}"; do
         grep -qxF "$name" unknown || printf '%s:\\n  Candidate: 1\\n' "$name"; done""",
     "apt-get": """echo "apt-get $*" >>calls
+        [[ " $* " == *" install "* ]] || exit 0
+        usr/sbin/policy-rc.d db start; echo "policy $?" >>calls
+        TROUPE_BOOTSTRAP= usr/sbin/policy-rc.d db start; echo "for others $?" >>calls
+        ln -s /db.service etc/systemd/system/multi-user.target.wants/
+        ln -s ../init.d/db etc/rc2.d/S01db
+        [[ ! -e on-install ]] || source on-install
         for name; do sed -i "/^$name$/d" absent; done""",
+    "update-rc.d": 'echo "update-rc.d $*" >>calls',
     "sudo": 'exec "$@"',
     "c++": "! grep -qFf no-headers",
     "ninja": "",
@@ -36,6 +43,10 @@ class Bootstrap(unittest.TestCase):
             (self.root / "tools" / name).chmod(0o755)
         for name in ["absent", "unknown", "no-headers", "calls"]:
             self.write(name, "")
+        self.policy = self.root / "usr/sbin/policy-rc.d"
+        self.enabled = self.root / "etc/systemd/system/multi-user.target.wants"
+        for folder in [self.policy.parent, self.enabled, self.root / "etc/rc2.d"]:
+            folder.mkdir(parents=True)
 
     def write(self, name, text):
         (self.root / name).write_text(text)
@@ -45,6 +56,7 @@ class Bootstrap(unittest.TestCase):
 
     def bootstrap(self, *arguments, code=0):
         env = {**os.environ, "PATH": f"{self.root}/tools:{os.environ['PATH']}"}
+        env["DPKG_ROOT"] = str(self.root)
         command = [self.root / "bootstrap", *arguments]
         result = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
         self.assertEqual(result.returncode, code, result.stderr)
@@ -59,6 +71,46 @@ class Bootstrap(unittest.TestCase):
         self.write("unknown", "mold\n")
         self.assertIn("does not offer these packages: mold\n", self.bootstrap("packages", "build"))
         self.assertIn("--no-install-recommends libfmt-dev\n", self.calls())
+
+    def test_neither_starts_nor_enables_a_service_that_it_installs(self) -> None:
+        self.write("absent", "postgresql\n")
+        (self.enabled / "ssh.service").symlink_to("/ssh.service")
+        self.assertIn("not enabled: db.service\n", self.bootstrap("packages", "test"))
+        self.assertIn("policy 101\nfor others 0\nupdate-rc.d db disable\n", self.calls())
+        self.assertEqual(os.listdir(self.enabled), ["ssh.service"])
+        self.assertEqual(os.listdir(self.policy.parent), [])
+
+    def test_restores_the_policy_of_the_machine_also_after_a_failure_or_a_kill(self) -> None:
+        own_policy = "#!/bin/sh\nexit 104\n"
+        self.policy.write_text(own_policy)
+        self.policy.chmod(0o755)
+        self.write("absent", "postgresql\n")
+        self.write("on-install", "cp -a usr/sbin left-by-kill; exit 100")
+        for _ in range(2):
+            self.assertIn("could not be installed", self.bootstrap("test-long", code=1))
+            self.assertEqual(os.listdir(self.policy.parent), ["policy-rc.d"])
+            self.assertEqual(self.policy.read_text(), own_policy)
+            self.assertEqual(os.listdir(self.enabled), [])
+            shutil.rmtree(self.policy.parent)
+            (self.root / "left-by-kill").rename(self.policy.parent)
+        self.assertEqual(self.calls().count("policy 101\nfor others 104\n"), 2)
+        self.assertNotIn("cmake", self.calls())
+
+    def test_installs_only_what_a_command_needs(self) -> None:
+        (self.root / "examples").mkdir()
+        self.write("examples/demo", '#!/bin/sh\necho "demo $*" >>calls')
+        (self.root / "examples/demo").chmod(0o755)
+        for command, installed in (
+            ("demo", "g++"),
+            ("build", "dpkg-dev g++"),
+            ("test", "g++ libgtest-dev"),
+            ("sanitize", "clang g++ libgtest-dev"),
+            ("test -R stores", "clang dpkg-dev g++ libgtest-dev postgresql"),
+            ("packages build test", "clang dpkg-dev g++ libgtest-dev postgresql"),
+        ):
+            self.write("absent", "clang\ndpkg-dev\ng++\nlibgtest-dev\npostgresql\n")
+            self.assertIn(f"Installing packages: {installed}\n", self.bootstrap(*command.split()))
+        self.assertIn("--target trouped troupe\ndemo build/demo/bin\n", self.calls())
 
     def test_fails_if_a_library_is_neither_offered_nor_there(self):
         self.write("absent", "cppzmq-dev\n")

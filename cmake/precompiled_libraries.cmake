@@ -1,0 +1,25 @@
+# With TROUPE_PRECOMPILE and without tests, as in the preset `demo`, the libraries share two
+# precompiled headers. The batches stay those of the other builds, which test that they compile.
+set(standard <fmt/format.h> <algorithm> <atomic> <chrono> <condition_variable> <deque> <filesystem>
+  <fstream> <functional> <map> <mutex> <optional> <set> <span> <thread> <unordered_map> <variant>)
+
+# troupe_share_header(NAME HEADERS … MODULES …)
+function(troupe_share_header name)
+  cmake_parse_arguments(ARG "" "" "HEADERS;MODULES" ${ARGN})
+  set(target precompiled-${name})
+  file(CONFIGURE OUTPUT ${target}.cpp CONTENT "")
+  add_library(${target} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/${target}.cpp)
+  target_precompile_headers(${target} PRIVATE ${ARG_HEADERS})
+  target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
+  target_link_libraries(${target} PRIVATE fmt::fmt)
+  set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "")
+  foreach(module ${ARG_MODULES})
+    target_precompile_headers(troupe_${module} REUSE_FROM ${target})
+    # ccache cannot see all changes behind a precompiled header.
+    set_target_properties(troupe_${module} PROPERTIES CXX_COMPILER_LAUNCHER "")
+  endforeach()
+endfunction()
+
+troupe_share_header(standard HEADERS ${standard} MODULES base transport registry store)
+troupe_share_header(actors HEADERS ${standard} ${PROJECT_SOURCE_DIR}/actors/actor_system.hpp
+  MODULES actors node client compat cli)
