@@ -3,8 +3,8 @@ troupe_module(base
     backoff.hpp bytes.hpp check.hpp clock.hpp driver.hpp errors.hpp ids.hpp line_writer.hpp log.hpp
     log_level.hpp mutex.hpp name_hash.hpp outcome.hpp process_death.hpp random.hpp state_store.hpp
     json/base64.hpp json/json.hpp json/json_payload.hpp json/type_text.hpp json/value.hpp
-    text/characters.hpp text/suggest.hpp text/time_text.hpp
-    histogram.hpp number_map.hpp packed_entries.hpp trace_context.hpp version.hpp
+    text/characters.hpp text/percent_encoding.hpp text/suggest.hpp text/time_text.hpp
+    histogram.hpp number_map.hpp packed_entries.hpp trace_context.hpp traceparent.hpp version.hpp
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
     wire/former_fields.hpp wire/time_wire.hpp wire/wire.hpp
   SOURCES

@@ -58,7 +58,11 @@ class JsonFormatter final : public spdlog::formatter {
       } else if (length == 0) {
         fmt::format_to(std::back_inserter(out), "\\\\x{:02x}", code);
       }
-      append_raw(out, rest.substr(0, length));
+      if (starts_with_layout_control(rest)) {
+        append_raw(out, escaped(rest.substr(0, length)));
+      } else {
+        append_raw(out, rest.substr(0, length));
+      }
       rest.remove_prefix(std::max<std::size_t>(length, 1));
     }
   }
@@ -82,7 +86,8 @@ class EventText final : public spdlog::custom_flag_formatter {
     for (std::string_view rest{msg.payload.data(), msg.payload.size()}; !rest.empty();) {
       const char c = rest.front();
       const std::size_t length = c == '\n' || c == '\t' ? 1 : printable_length(rest);
-      out.append(length == 0 ? std::string_view{"?"} : rest.substr(0, length));
+      const bool is_shown = length != 0 && !starts_with_layout_control(rest);
+      out.append(is_shown ? rest.substr(0, length) : std::string_view{"?"});
       rest.remove_prefix(std::max<std::size_t>(length, 1));
       if (c == '\n') {
         out.append(std::string_view{"  "});

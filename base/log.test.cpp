@@ -36,6 +36,12 @@ class LogInAPipe : public testing::Test {
   std::array<int, 2> ends_{};
 };
 
+TEST_F(LogInAPipe, LetsNoTextTurnTheLineRound) {
+  log(LogLevel::warn, "test", "a{}b", std::string{'\xE2', '\x80', '\xAE'});
+  const std::string line = read();
+  EXPECT_NE(line.find("[test] a?b"), std::string::npos) << line;
+}
+
 TEST_F(LogInAPipe, CountsTheLinesItDropped) {
   constexpr int lines = 5'000;
   for (int i = 0; i < lines; ++i) {

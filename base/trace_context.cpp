@@ -4,13 +4,24 @@
 
 #include <charconv>
 
+#include "base/traceparent.hpp"
+
 namespace troupe::base {
 
 std::string TraceContext::trace_id() const {
   return fmt::format("{:016x}{:016x}", trace_high, trace_low);
 }
 
+std::string traceparent_text(const TraceContext& context) {
+  return fmt::format("00-{}-{:016x}-0{:d}", context.trace_id(), context.span, is_sampled(context));
+}
+
 std::optional<TraceContext> parse_traceparent(std::string_view header) {
+  const auto context = trace_of_caller(header);
+  return context && is_sampled(*context) ? context : std::nullopt;
+}
+
+std::optional<TraceContext> trace_of_caller(std::string_view header) {
   constexpr std::string_view form = "xx-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx-xxxxxxxxxxxxxxxx-xx";
   constexpr std::string_view digits = "0123456789abcdef";
   // Later versions may append fields.
@@ -29,9 +40,9 @@ std::optional<TraceContext> parse_traceparent(std::string_view header) {
     std::from_chars(header.data() + at, header.data() + at + length, value, 16);
     return value;
   };
-  const TraceContext context{number(3, 16), number(19, 16), number(36, 16)};
-  const bool is_sampled = (number(53, 2) & 1U) != 0;
-  if (!is_sampled || !context || (context.trace_high | context.trace_low) == 0) {
+  const std::uint64_t depth = (number(53, 2) & 1U) != 0 ? 0 : depth_of_unsampled;
+  const TraceContext context{number(3, 16), number(19, 16), number(36, 16), depth};
+  if (!context || (context.trace_high | context.trace_low) == 0) {
     return std::nullopt;
   }
   return context;

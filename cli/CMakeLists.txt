@@ -9,7 +9,7 @@ troupe_module(cli INTERNAL
     commands/commands.hpp commands/control.hpp commands/pending_text.hpp commands/work_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
     keys/keys_command.hpp keys/cluster_rotation.hpp
-    payload/duration.hpp payload/json.hpp
+    payload/duration.hpp payload/json.hpp payload/line_reader.hpp
     payload/payload_source.hpp payload/yaml.hpp
   SOURCES
     arguments.cpp completion.cpp output.cpp problem.cpp run.cpp servers.cpp

@@ -17,7 +17,7 @@ troupe_module(node
     names/death_book.hpp names/store_identity.hpp
     process/http.hpp process/incarnation.hpp process/metrics.hpp process/node_keys.hpp
     process/http_exchange.hpp process/plugin.hpp stream_protocol.hpp
-    process/seed_watcher.hpp process/signals.hpp
+    process/seed_watcher.hpp process/signals.hpp process/start_failure.hpp
     routing/envelope_codec.hpp routing/peer/client_asks.hpp routing/peer/brief_flows.hpp routing/peer/inflow.hpp
     routing/peer/known_types.hpp routing/lost_ask.hpp
     routing/name_directory.hpp routing/name_index.hpp
@@ -52,7 +52,7 @@ troupe_module(node
     hosting/worker_roster.cpp hosting/worker_runs.cpp
     names/cluster_store.cpp names/names_access.cpp names/shared_names.cpp names/store_identity.cpp
     names/death_book.cpp names/death_note.cpp process/death_watch.cpp process/fatal_signals.cpp
-    process/http.cpp process/incarnation.cpp process/metrics.cpp process/node_keys.cpp
+    process/incarnation.cpp process/metrics.cpp process/node_keys.cpp
     process/plugin.cpp
     process/seed_watcher.cpp process/signals.cpp
     routing/envelope_codec.cpp routing/peer/client_asks.cpp routing/peer/brief_flows.cpp routing/peer/inflow.cpp
@@ -91,15 +91,27 @@ troupe_module(node
     batch/paged_log.test.cpp batch/submission.test.cpp
     control/overload.test.cpp hosting/relief_plan.test.cpp watch/worker_load.test.cpp
     process/process_memory.test.cpp process/witness_link.test.cpp
+    gateway/access.test.cpp gateway/event_text.test.cpp gateway/openapi.test.cpp
+    gateway/route.test.cpp watch/otlp_settings.test.cpp watch/otlp_verdict.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry
     troupe::store
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_beast> troupe_prometheus troupe_toml
     $<BUILD_INTERFACE:troupe_cli11> ${CMAKE_DL_LIBS})
 include(gateway/sources.cmake)
-set_source_files_properties(process/http.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+target_sources(troupe_node PRIVATE watch/otlp_settings.cpp watch/otlp_verdict.cpp)
+set(boost_sources process/http.cpp process/http_client.cpp)
+if(TROUPE_UNITY)
+  # A batch of their own: Boost is read once, and stays apart from the other Asio.
+  list(TRANSFORM boost_sources REPLACE "(.+)" "#include \"node/\\1\"\n")
+  list(JOIN boost_sources "" boost_batch)
+  set(boost_sources ${CMAKE_CURRENT_BINARY_DIR}/boost_batch.cpp)
+  file(CONFIGURE OUTPUT ${boost_sources} CONTENT "${boost_batch}")
+endif()
+target_sources(troupe_node PRIVATE ${boost_sources})
+set_source_files_properties(${boost_sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(TROUPE_SANITIZE MATCHES thread AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # Asio's fences: GCC warns that it cannot follow them.
-  set_source_files_properties(process/http.cpp PROPERTIES COMPILE_OPTIONS -Wno-tsan)
+  set_source_files_properties(${boost_sources} PROPERTIES COMPILE_OPTIONS -Wno-tsan)
 endif()
 
 # A plugin finds the whole library in the program that loads it.

@@ -29,6 +29,7 @@
 #include "node/process/process_memory.hpp"
 #include "node/process/seed_watcher.hpp"
 #include "node/process/signals.hpp"
+#include "node/process/start_failure.hpp"
 #include "node/process/witness_link.hpp"
 #include "node/watch/span_exporter.hpp"
 #include "registry/slots.hpp"
@@ -69,18 +70,13 @@ class Arrival {
   std::optional<T> value_ TROUPE_GUARDED_BY(mutex_);
 };
 
-/// The error as three lines: what is wrong, why, and what to do. Some errors bring all three.
-std::string explained(const Error& error) {
-  if (error.context.find("\n  why: ") != std::string::npos) {
-    return error.context;
+void log_bound_of_memory(const MemoryMeter* memory, const Config& config) {
+  if (memory == nullptr) {
+    base::log(LogLevel::info, "node", "no bound of memory; the setting `memory` gives one");
+    return;
   }
-  const bool is_taken = error.code == Errc::address_in_use;
-  return error.context + "\n  why: " +
-         (is_taken ? "one program at a time can listen on an address"
-                   : std::string{base::to_string(error.code)}) +
-         "\n  try: " +
-         (is_taken ? "stop the other one, or choose another --listen or --http address"
-                   : "correct the setting; `trouped --help` shows them all");
+  base::log(LogLevel::info, "node", "the bound of memory is {} MiB, {}", memory->bound() >> 20U,
+            config.memory != 0 ? "as set" : "80 % of the limit of the cgroup or the rlimit");
 }
 
 /// Calls the user's function on a worker, not on the cluster thread.
@@ -367,11 +363,12 @@ base::Result<void> Node::start_real() {
                       [&real] { return real.workers.load(); }});
   link_to_witness(*core_, real.keys, *real.death_watch);
   core_->set_build(build_id(core_->config().plugins));
-  if (const Config& config = core_->config(); !config.otlp.empty()) {
-    export_spans(system(), {config.cluster, [url = traces_url(config.otlp)](const std::string& json) {
-                              return http_post(url, "application/json", json, std::chrono::seconds{2});
-                            }});
-  }
+  export_spans(system(),
+               {.url = core_->config().otlp,
+                .trace_ratio = core_->config().trace_ratio,
+                .resource = {{"service.name", core_->config().cluster},
+                             {"service.instance.id", id().name}}},
+               real.seed);
   real.thread->start();
   real.seeds = std::make_unique<SeedWatcher>(
       core_->config().seeds, system().timers(), real.clock,
@@ -388,6 +385,7 @@ base::Result<void> Node::start_real() {
   }
   base::log(LogLevel::info, "node", "{} listens on {}; other nodes connect to {}", id().text(),
             core_->config().listen, address());
+  log_bound_of_memory(real.memory.get(), core_->config());
   real.is_running.store(true, std::memory_order_release);
   return {};
 }
@@ -395,9 +393,9 @@ base::Result<void> Node::start_real() {
 int Node::run() {
   SignalWait& signals = real_->catch_signals();  // before start(), so that no signal is lost
   if (auto started = start(); !started.ok()) {
-    std::cerr << program_invocation_short_name << ": cannot start: " << explained(started.error())
-              << '\n';
-    return started.error().code == Errc::address_in_use ? 69 : 78;
+    const StartFailure failure = failure_of_start(started.error());
+    std::cerr << program_invocation_short_name << ": cannot start: " << failure.text << '\n';
+    return failure.exit_code;
   }
   real_->is_program = true;
   signals.wait();

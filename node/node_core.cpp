@@ -605,6 +605,7 @@ void NodeCore::sample_rate() {
     base::MutexLock lock{mutex_};
     names_held_ = static_cast<std::uint32_t>(hosting_.names_held());
   }
+  follow_address();
   tell_witness();
   note_conditions();
   const control::HealthReply present = health();

@@ -185,6 +185,7 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] std::string pause() const;
 
   // Cluster thread: a new incarnation, in rejoining.cpp
+  void follow_address();
   void on_self_down(const registry::SelfDown& down);
   void join_again_when_stopped();
   void join_again();

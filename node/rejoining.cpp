@@ -1,13 +1,15 @@
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/log.hpp"
 #include "node/names/store_identity.hpp"
 #include "node/node_core.hpp"
+#include "transport/address.hpp"
 
-// A living node was declared down, because the network was cut or it stood still. It stops its
-// named actors and joins again. Its other actors continue.
+// A living node was declared down, because the network was cut or it stood still; or its address
+// has changed. It stops its named actors and joins again. Its other actors continue.
 
 namespace troupe::node {
 
@@ -19,6 +21,28 @@ namespace {
 constexpr base::Duration stop_wait_max = std::chrono::seconds{10};
 
 }  // namespace
+
+void NodeCore::follow_address() {
+  if (ending_ || has_left_ || self_down_ || !left_.empty()) {
+    return;
+  }
+  // A new life costs the named actors their memory. So a member keeps its address while all is
+  // well, as on a laptop that changes its network; and always if that is loopback.
+  const auto is_in_doubt = [](const registry::Member& member) {
+    return member.state == registry::MemberState::joining ||
+           member.state == registry::MemberState::suspect ||
+           member.state == registry::MemberState::down;
+  };
+  const std::string present = transport_.address();
+  const auto parsed = transport::parse_address(present);
+  if (has_joined_ && ((parsed.ok() && parsed->is_loopback()) ||
+                      std::ranges::none_of(cluster_->members(), is_in_doubt))) {
+    return;
+  }
+  if (const std::string next = transport_.next_address(); next != present) {
+    apply(cluster_->on_new_address(next, clock_.now()));
+  }
+}
 
 void NodeCore::on_self_down(const registry::SelfDown& down) {
   if (ending_ || has_left_) {
@@ -34,8 +58,10 @@ void NodeCore::on_self_down(const registry::SelfDown& down) {
               "named actors start again from what it has, with higher epochs");
   }
   const std::vector<std::string> held = hosting_.held_names();
-  base::log(LogLevel::warn, "node", "the cluster declared this node down ({}); joining again{}{}",
-            down.reason,
+  const std::string what = down.cause == registry::SelfDown::Cause::new_address
+                               ? "this node began a new life"
+                               : "the cluster declared this node down";
+  base::log(LogLevel::warn, "node", "{} ({}); joining again{}{}", what, down.reason,
             held.empty() ? "" : "; stopping its named actors: ", fmt::join(held, ", "));
   self_down_ = down;
   system_.core().lease().end_life();
@@ -44,7 +70,7 @@ void NodeCore::on_self_down(const registry::SelfDown& down) {
   {
     base::MutexLock lock{mutex_};
     ready_ = false;
-    not_ready_because_ = "not joined yet; the cluster declared this node down: " + down.reason;
+    not_ready_because_ = "not joined yet; " + what + ": " + down.reason;
   }
   names_.expect_all();
   (void)system_.timers().add(clock_.now() + stop_wait_max, [this, down] {
@@ -74,7 +100,10 @@ void NodeCore::join_again() {
   departed_.clear();
   router_.add_own(id());
   system_.set_node({config_.name, next_incarnation_(down.incarnation)});
+  const std::string address_before = transport_.address();
   transport_.rejoin(id().incarnation);
+  // A seed that named this node still does, so that it may form a cluster as before.
+  std::ranges::replace(cluster_options_.seeds, address_before, transport_.address());
   if (down.cause == registry::SelfDown::Cause::copy_of_store) {
     stay_outside(down.reason + ": " + store_text(std::exchange(own_store_, {})) +
                  ". Let --store lead all nodes to one copy, and start this node again");

@@ -197,6 +197,10 @@ Effects Cluster::on_stale(const std::string& address, std::uint64_t known, Now n
   return parts_->step(now, [&](Outbox& out) { parts_->membership.on_stale(address, known, out); });
 }
 
+Effects Cluster::on_new_address(const std::string& address, Now now) {
+  return parts_->step(now, [&](Outbox& out) { parts_->membership.on_new_address(address, out); });
+}
+
 Effects Cluster::on_refusal(const std::string& address, bool refuses, Now now) {
   return parts_->step(now, [&](Outbox&) { parts_->membership.on_refusal(address, refuses); });
 }

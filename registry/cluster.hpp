@@ -88,6 +88,8 @@ class Cluster {
   /// Whether the node at `address` answers, but refuses this one for its name, address or version.
   /// As long as a seed does so, this node does not form a cluster of its own.
   Effects on_refusal(const std::string& address, bool refuses, Now now);
+  /// The machine has another address now. Ends this life, because a life has one address.
+  Effects on_new_address(const std::string& address, Now now);
   /// The store has answered a request. Late answers and repeated ones are ignored.
   Effects on_store(const StoreAnswer& answer, Now now);
   /// Binds a node that has started with an empty StoreId and `joins_only` to this store.

@@ -21,10 +21,14 @@ using testing::Faults;
 using testing::Simulation;
 using testing::World;
 
-/// TROUPE_SEED repeats one seed and prints its events. TROUPE_SEEDS sets the number of seeds.
+/// TROUPE_SEED repeats one seed and prints its events. TROUPE_TEST_SEEDS sets their number.
 std::uint64_t from_environment(const char* variable, std::uint64_t otherwise) {
   const char* const text = std::getenv(variable);
   return text == nullptr ? otherwise : std::strtoull(text, nullptr, 0);
+}
+
+std::uint64_t seed_count(std::uint64_t otherwise) {
+  return from_environment("TROUPE_TEST_SEEDS", from_environment("TROUPE_SEEDS", otherwise));
 }
 
 struct Outcome {
@@ -94,7 +98,7 @@ constexpr std::uint64_t seeds_default = 500;
 
 TEST_P(ClusterSimulation, KeepsItsPromisesDuringRandomFaults) {
   const std::uint64_t only = from_environment("TROUPE_SEED", 0);
-  const std::uint64_t last = only != 0 ? only : from_environment("TROUPE_SEEDS", seeds_default);
+  const std::uint64_t last = only != 0 ? only : seed_count(seeds_default);
   std::uint64_t steps = 0;
   std::uint64_t starts = 0;
   for (std::uint64_t seed = only != 0 ? only : 1; seed <= last && !HasFailure(); ++seed) {
@@ -115,7 +119,7 @@ TEST_P(ClusterSimulation, KeepsItsPromisesDuringRandomFaults) {
 
 TEST_P(ClusterSimulation, KeepsItsPromisesWhenNodesWantDifferentLeases) {
   const std::uint64_t only = from_environment("TROUPE_SEED", 0);
-  const std::uint64_t last = only != 0 ? only : from_environment("TROUPE_SEEDS", seeds_default / 16);
+  const std::uint64_t last = only != 0 ? only : seed_count(seeds_default / 16);
   const std::vector<std::vector<base::Duration>> mixtures{
       {lease_min}, {lease_min, lease_min, seconds{8}}, {milliseconds{1500}, seconds{3}, seconds{6}}};
   for (std::uint64_t seed = only != 0 ? only : 1; seed <= last && !HasFailure(); ++seed) {

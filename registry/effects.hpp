@@ -58,6 +58,7 @@ struct SelfDown {
     other,
     store_went_back,  ///< all lives have ended, so no member is left to join
     copy_of_store,    ///< this node does not reach the same copy as an older member: do not join
+    new_address,      ///< the other members cannot reach the address of this life
   };
   Cause cause = Cause::other;
 };

@@ -306,7 +306,8 @@ class TreeWorld {
 };
 
 std::uint64_t seeds(std::uint64_t otherwise) {
-  const char* const text = std::getenv("TROUPE_SEEDS");
+  const char* text = std::getenv("TROUPE_TEST_SEEDS");
+  text = text != nullptr ? text : std::getenv("TROUPE_SEEDS");
   return text == nullptr ? otherwise : std::strtoull(text, nullptr, 0);
 }
 

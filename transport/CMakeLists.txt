@@ -2,7 +2,7 @@ troupe_module(transport
   HEADERS
     address.hpp lane/chunks.hpp client.hpp lane/clock_offset.hpp engine.hpp lane/flow_table.hpp
     frame.hpp lane/frame_memory.hpp
-    hello_rules.hpp lane/outbox.hpp peer_link.hpp resolve.hpp lane/session.hpp transport.hpp
+    hello_rules.hpp lane/outbox.hpp peer_link.hpp own_address.hpp resolve.hpp lane/session.hpp transport.hpp
     keys/key_folder.hpp keys/keys.hpp
     memory/memory_network.hpp memory/memory_transport.hpp
     zmq/zmq_transport.hpp

@@ -67,7 +67,7 @@ void Engine::carry_out(Command& command, base::TimePoint now) {
   } else if (auto* changed = std::get_if<KeysCommand>(&command)) {
     use_keys(std::move(changed->keys), now);
   } else if (const auto* rejoined = std::get_if<RejoinCommand>(&command)) {
-    rejoin(rejoined->incarnation);
+    rejoin(*rejoined);
   } else if (const auto* disconnected = std::get_if<DisconnectCommand>(&command)) {
     if (disconnected->peer != own_.id) {
       const Peer* peer = find(disconnected->peer);
@@ -139,8 +139,11 @@ void Engine::limit_newcomers() {
 }
 
 /// The other nodes do not know the new incarnation yet. Links of the old one are cut.
-void Engine::rejoin(std::uint64_t incarnation) {
-  own_.id.incarnation = incarnation;
+void Engine::rejoin(const RejoinCommand& rejoined) {
+  own_.id.incarnation = rejoined.incarnation;
+  if (!rejoined.address.empty()) {
+    own_.address = rejoined.address;
+  }
   known_.replace({});
   std::vector<base::NodeId> nodes;
   for (const auto& [id, peer] : peers_) {

@@ -198,7 +198,7 @@ class Engine {
   Peer* find(const base::NodeId& id);
   Peer& create_peer(const Hello& hello, const AllowedKey& key, base::TimePoint now);
   void cut(const base::NodeId& id, const base::Error& reason);
-  void rejoin(std::uint64_t incarnation);
+  void rejoin(const RejoinCommand& rejoined);
   void report_undelivered(Peer& peer);
   void flush(Peer& peer, Lane lane, base::TimePoint now);
   bool write_kept(Peer& peer, Lane lane, base::TimePoint now);

@@ -27,6 +27,7 @@ struct KeysCommand {
 };
 struct RejoinCommand {
   std::uint64_t incarnation;
+  std::string address{};  ///< empty: as before
 };
 struct DisconnectCommand {
   base::NodeId peer;

@@ -23,31 +23,16 @@ std::string to_text(const sockaddr* address, socklen_t bytes) {
   return address->sa_family == AF_INET6 ? "[" + std::string{text.data()} + "]" : text.data();
 }
 
-/// Null if there is none.
-addrinfo* look_up(const std::string& host, int family, int& failure) {
+base::Result<std::vector<std::string>> look_up(const std::string& host, int family) {
   addrinfo hints{};
   hints.ai_family = family;
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
+  int failure = 0;
   do {
     failure = ::getaddrinfo(host.c_str(), nullptr, &hints, &found);
   } while (failure == EAI_SYSTEM && errno == EINTR);
-  return failure == 0 ? found : nullptr;
-}
-
-}  // namespace
-
-base::Result<std::vector<std::string>> resolve(const std::string& host) {
-  if (is_numeric(host)) {
-    return std::vector{host};
-  }
-  int failure = 0;
-  int ignored = 0;
-  addrinfo* found = look_up(host, AF_INET, failure);
-  if (found == nullptr) {
-    found = look_up(host, AF_INET6, ignored);
-  }
-  if (found == nullptr) {
+  if (failure != 0) {
     return base::Error{base::Errc::not_found,
                        "host '" + host + "': " + std::string{::gai_strerror(failure)}};
   }
@@ -61,21 +46,49 @@ base::Result<std::vector<std::string>> resolve(const std::string& host) {
   return addresses;
 }
 
-std::optional<std::string> first_interface_address() {
+}  // namespace
+
+base::Result<std::vector<std::string>> resolve(const std::string& host) {
+  if (is_numeric(host)) {
+    return std::vector{host};
+  }
+  auto four = look_up(host, AF_INET);
+  // Loopback has IPv4 on every machine, and nodes listen there by default.
+  if (four && (Address{four->front()}.is_loopback() || !has_only_ipv6())) {
+    return four;
+  }
+  auto six = look_up(host, AF_INET6);
+  return six ? six : four;
+}
+
+std::vector<InterfaceAddress> interface_addresses() {
+  std::vector<InterfaceAddress> found;
   ifaddrs* all = nullptr;
   if (::getifaddrs(&all) != 0) {
-    return std::nullopt;
+    return found;
   }
-  std::optional<std::string> first;
-  for (const ifaddrs* at = all; at != nullptr && !first; at = at->ifa_next) {
-    const bool is_usable = at->ifa_addr != nullptr && at->ifa_addr->sa_family == AF_INET &&
-                           (at->ifa_flags & IFF_UP) != 0 && (at->ifa_flags & IFF_LOOPBACK) == 0;
-    if (is_usable) {
-      first = to_text(at->ifa_addr, sizeof(sockaddr_in));
+  for (const ifaddrs* at = all; at != nullptr; at = at->ifa_next) {
+    const int family = at->ifa_addr == nullptr ? AF_UNSPEC : at->ifa_addr->sa_family;
+    if ((family != AF_INET && family != AF_INET6) || (at->ifa_flags & IFF_UP) == 0 ||
+        (at->ifa_flags & IFF_LOOPBACK) != 0) {
+      continue;
+    }
+    std::string host =
+        to_text(at->ifa_addr, family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6));
+    if (!host.starts_with("[fe80:")) {  // other machines would need the name of their interface
+      found.push_back({at->ifa_name, std::move(host)});
     }
   }
   ::freeifaddrs(all);
-  return first;
+  std::ranges::stable_sort(found, {}, [](const InterfaceAddress& one) {
+    return one.host.starts_with("169.254.") ? 2 : one.host.starts_with('[') ? 1 : 0;
+  });
+  return found;
+}
+
+bool has_only_ipv6() {
+  const std::vector<InterfaceAddress> all = interface_addresses();
+  return !all.empty() && all.front().host.starts_with('[');
 }
 
 Resolver::~Resolver() {

@@ -15,12 +15,21 @@
 
 namespace troupe::transport {
 
-/// All IPv4 addresses of a host, sorted, or its IPv6 addresses in brackets if it has no others.
-/// Blocks as long as the system's resolver does. Fails with not_found and the resolver's reason.
+/// All IPv4 addresses of a host, sorted. Its IPv6 addresses in brackets if it has no others, or if
+/// this machine has only IPv6. Blocks as long as the system's resolver does. Fails with not_found
+/// and the resolver's reason.
 [[nodiscard]] base::Result<std::vector<std::string>> resolve(const std::string& host);
 
-/// The first IPv4 address of this machine that is not loopback, if there is one.
-[[nodiscard]] std::optional<std::string> first_interface_address();
+struct InterfaceAddress {
+  std::string interface;
+  std::string host;  ///< as in Address
+};
+
+/// The addresses by which other machines may reach this one, the best first: IPv4, IPv6, and then
+/// link-local IPv4.
+[[nodiscard]] std::vector<InterfaceAddress> interface_addresses();
+/// Whether the best of these is of IPv6.
+[[nodiscard]] bool has_only_ipv6();
 
 /// Resolves host names on its own thread, because the system's resolver may take seconds. The first
 /// name starts the thread.

@@ -172,11 +172,14 @@ struct Identity {
 class Transport {
  public:
   virtual ~Transport() = default;
-  /// Starts to listen. Fails with address_in_use or invalid_argument, and the context says what to
-  /// do. `sink` outlives stop().
+  /// Starts to listen. Fails with address_in_use, invalid_argument, or unavailable if the fault can
+  /// pass. The context says what to do. `sink` outlives stop().
   virtual base::Result<void> start(Identity identity, FrameSink& sink) = 0;
-  /// The address of this node for others. Valid after start().
+  /// The address of this node for others. Valid after start(); rejoin() may change it. Thread-safe.
   [[nodiscard]] virtual std::string address() const = 0;
+  /// The address that rejoin() would take now. It differs from address() if that was found among
+  /// the machine's interfaces, and these have changed. Thread-safe.
+  [[nodiscard]] virtual std::string next_address() const { return address(); }
   /// Tries to connect to this address for the next 30 s, with backoff. A peer that answers is kept.
   /// No effect for this node's own address.
   virtual void connect(const std::string& address) = 0;

@@ -7,6 +7,7 @@
 #include "actors/cell/load_shedder.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/message/readable_types.hpp"
+#include "base/traceparent.hpp"
 
 namespace troupe::actors {
 
@@ -42,7 +43,10 @@ TimedHandler::TimedHandler(ActorCell& cell, const MessageBlock& message, std::ui
   if (!cell.type().understands(type_)) {
     weight_ = 0;  // so that no sender can add series to the metrics
   } else if (const TraceHead* head = message.trace()) {
-    open_span(head->context, std::min(head->arrived, began_));
+    // A caller that has not sampled its trace gets no span, and no trace under another id.
+    if (base::is_sampled(head->context)) {
+      open_span(head->context, std::min(head->arrived, began_));
+    }
   } else if (!message.sender && !cell.label().starts_with("system/")) {
     if (const auto root = cell.system().observer().spans().draw_trace(weight)) {
       open_span(*root, began_);

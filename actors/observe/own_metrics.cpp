@@ -5,6 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "base/log.hpp"
 #include "base/text/characters.hpp"
 
 namespace troupe::actors {
@@ -21,6 +22,10 @@ void check_metric_word(const std::string& word) {
                                 "' is no name for a metric or a label: begin with a letter, and "
                                 "use only letters, digits and _"};
   }
+}
+
+bool has_reserved_label(const OwnMetrics::Labels& labels) {
+  return labels.contains("le") || labels.contains("quantile");
 }
 
 }  // namespace
@@ -40,16 +45,29 @@ void OwnMetrics::add(const std::string& name, double amount, Labels labels) {
   }
   // For Prometheus an empty label is none.
   std::erase_if(labels, [](const auto& label) { return label.second.empty(); });
-  const base::MutexLock lock{mutex_};
-  if (all_.size() >= names_max && !all_.contains(name)) {
-    throw std::invalid_argument{"no room for the metric '" + name + "': a program may have " +
-                                std::to_string(names_max) + "; put what varies into a label"};
+  bool is_first_reserved = false;
+  {
+    const base::MutexLock lock{mutex_};
+    if (all_.size() >= names_max && !all_.contains(name)) {
+      throw std::invalid_argument{"no room for the metric '" + name + "': a program may have " +
+                                  std::to_string(names_max) + "; put what varies into a label"};
+    }
+    auto& series = all_[name];
+    if (series.size() >= series_max && !series.contains(labels)) {
+      labels = {{"overflow", "true"}};
+    }
+    is_first_reserved =
+        has_reserved_label(labels) && !series.contains(labels) &&
+        std::ranges::none_of(series, [](const auto& one) { return has_reserved_label(one.first); });
+    series[std::move(labels)] += amount;
   }
-  auto& series = all_[name];
-  if (series.size() >= series_max && !series.contains(labels)) {
-    labels = {{"overflow", "true"}};
+  // Only a warning: a released program keeps its series, and its handler must not fail.
+  if (is_first_reserved) {
+    base::log(base::LogLevel::warn, "program",
+              "the metric '{}' has the label le or quantile, which Prometheus reserves for "
+              "histograms and summaries; give it another name",
+              name);
   }
-  series[std::move(labels)] += amount;
 }
 
 OwnMetrics::All OwnMetrics::all() const {

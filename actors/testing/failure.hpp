@@ -33,8 +33,8 @@ bool use_framework(const Framework& framework);
 [[nodiscard]] std::uint64_t seed_or(std::uint64_t otherwise);
 
 /// Runs `test` with the seeds 1 to `count`, and stops at the first that fails. Prints that seed and
-/// how to replay it, and rethrows the exception. TROUPE_SEEDS changes `count`; TROUPE_SEED runs one
-/// seed.
+/// how to replay it, and rethrows the exception. TROUPE_TEST_SEEDS changes `count`; TROUPE_SEED runs
+/// one seed.
 void for_each_seed(std::uint64_t count, const std::function<void(std::uint64_t seed)>& test);
 
 namespace detail {

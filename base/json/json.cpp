@@ -150,7 +150,7 @@ base::Result<Value> parse_json(std::string_view text) {
 std::string to_json(const Value& value, JsonStyle style) {
   const std::string text = to_library(value).dump(style == JsonStyle::indented ? 2 : -1, ' ', false,
                                                   Json::error_handler_t::replace);
-  // The library leaves U+007F to U+009F as they are, and terminals obey them.
+  // The library leaves U+007F to U+009F and layout controls as they are; terminals obey them.
   constexpr std::string_view digits = "0123456789abcdef";
   std::string out;
   for (const char c : text) {
@@ -162,6 +162,10 @@ std::string to_json(const Value& value, JsonStyle style) {
       out += "\\u007f";
     } else {
       out += c;
+      if (const std::size_t at = out.size() - 3;
+          code >= 0x80 && out.size() >= 3 && starts_with_layout_control({&out[at], 3})) {
+        out.replace(at, 3, escaped({&out[at], 3}));
+      }
     }
   }
   return out;

@@ -23,6 +23,8 @@ using Kind = TypeText::Kind;
 
 constexpr std::size_t shown_letters_max = 40;
 constexpr int described_depth_max = 3;
+/// From here on, a double may be another integer than the one that was written.
+constexpr double exact_floats_end = 0x1p53;
 
 /// Floats that JSON lacks, as texts.
 constexpr std::pair<std::string_view, double> named_floats[] = {
@@ -106,13 +108,8 @@ class Encoder {
       case Kind::floating: return floating(type, given);
       case Kind::text: return text(given);
       case Kind::bytes: return bytes(given);
-      case Kind::duration:
-        return is_text_for(base::parse_duration, given) ? text(given)
-                                                        : misfit("duration, such as \"1.5s\"", given);
-      case Kind::time:
-        return is_text_for(base::parse_time, given)
-                   ? text(given)
-                   : misfit("time, such as \"2026-12-03T12:25:35Z\"", given);
+      case Kind::duration: return duration(given);
+      case Kind::time: return time(given);
       case Kind::ref: return misfit("ref, which only an actor can send", given);
       case Kind::list: return list(type, given);
       case Kind::map: return map(type, given);
@@ -126,9 +123,29 @@ class Encoder {
     return true;
   }
 
-  template <class Parse>
-  static bool is_text_for(Parse parse, const Value& given) {
-    return given.text() != nullptr && parse(*given.text());
+  bool duration(const Value& given) {
+    const auto read = given.text() != nullptr ? base::parse_duration(*given.text()) : std::nullopt;
+    if (!read) {
+      return misfit("duration, such as \"1.5s\"", given);
+    }
+    // Nodes of earlier releases read only one number with one unit in ASCII.
+    const std::string& written = *given.text();
+    const bool is_plain = written.find_first_not_of("nsumhd", written.find_first_not_of(
+                                                                  "-.0123456789")) == written.npos;
+    writer_.text(is_plain ? written : base::exact_text(*read));
+    return true;
+  }
+  bool time(const Value& given) {
+    const std::string written = given.text() != nullptr ? *given.text() : "";
+    if (base::parse_time(written)) {
+      return text(given);
+    }
+    const bool is_far = written.find_first_not_of("0123456789") == 4 &&
+                        base::parse_time("2000" + written.substr(4)) &&
+                        (written < "1678" || written >= "2262");
+    return misfit(is_far ? "time between the years 1678 and 2261"
+                         : "time, such as \"2026-12-03T12:25:35Z\"",
+                  given);
   }
   bool boolean(const Value& given) {
     const auto* flag = std::get_if<bool>(&given.data);
@@ -143,6 +160,12 @@ class Encoder {
     if (given.text() != nullptr && type.max >= TypeText{}.max) {
       const auto number = parse_integer(*given.text());
       return number ? integer(type, *number) : misfit(to_string(type), given);
+    }
+    // JSON Schema counts 3.0 as an integer, and pandas writes that.
+    if (const auto* real = std::get_if<double>(&given.data); real && std::trunc(*real) == *real) {
+      return std::abs(*real) < exact_floats_end
+                 ? integer(type, Value{static_cast<std::int64_t>(*real)})
+                 : misfit("int without a point or an exponent, which lose digits here", given);
     }
     if (const auto* number = std::get_if<std::int64_t>(&given.data)) {
       if (*number >= type.min && std::cmp_less_equal(*number, type.max)) {
@@ -423,7 +446,7 @@ bool has_request_id(const Value& payload, std::string_view once, const Structs& 
   if (id != nullptr && id->text() != nullptr && field_type(structs, name, once) != "string") {
     return parse_integer(*id->text()).value_or(0) != Value{0};
   }
-  return id != nullptr && *id != Value{0} && *id != Value{""};
+  return id != nullptr && *id != Value{0} && *id != Value{0.0} && *id != Value{""};
 }
 
 std::string_view field_type(const Structs& structs, std::string_view name, std::string_view field) {

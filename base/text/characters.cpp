@@ -22,6 +22,13 @@ std::size_t printable_length(std::string_view text) {
   return code >= least && code <= 0x10FFFF && (code < 0xD800 || code > 0xDFFF) ? length : 0;
 }
 
+bool starts_with_layout_control(std::string_view text) {
+  const std::string_view first = text.substr(0, 3);
+  // U+2028 to U+202E, and U+2066 to U+2069. The marks that ordinary Arabic and Hebrew use stay.
+  return first.size() == 3 && ((first >= "\xE2\x80\xA8" && first <= "\xE2\x80\xAE") ||
+                               (first >= "\xE2\x81\xA6" && first <= "\xE2\x81\xA9"));
+}
+
 std::string_view without_bom(std::string_view text) {
   constexpr std::string_view mark = "\xEF\xBB\xBF";
   return text.substr(text.starts_with(mark) ? mark.size() : 0);
@@ -46,6 +53,12 @@ std::string escaped(std::string_view text, std::string_view kept) {
   constexpr std::string_view digits = "0123456789abcdef";
   std::string out;
   while (!text.empty()) {
+    if (starts_with_layout_control(text)) {
+      out += text[1] == '\x80' ? "\\u202" : "\\u206";
+      out += digits[static_cast<unsigned char>(text[2]) % 16];
+      text.remove_prefix(3);
+      continue;
+    }
     const std::size_t length =
         kept.find(text.front()) == std::string_view::npos ? printable_length(text) : 1;
     if (length == 0) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <chrono>
@@ -17,13 +18,15 @@ struct Unit {
   std::string_view name;
   Duration length;
 };
-constexpr std::array<Unit, 8> units{{{"s", 1s},
+constexpr std::array<Unit, 10> units{{{"s", 1s},
                                      {"ms", 1ms},
                                      {"us", 1us},
                                      {"ns", 1ns},
                                      {"m", 1min},
                                      {"h", 1h},
                                      {"d", 24h},
+                                     {"\u00B5s", 1us},  // as Go prints it
+                                     {"\u03BCs", 1us},
                                      {"", 1s}}};
 constexpr std::size_t exact_units = 4;  // the first ones, the longest first
 
@@ -67,21 +70,34 @@ std::optional<std::chrono::minutes> parse_offset(std::string_view text) {
 }  // namespace
 
 std::optional<Duration> parse_duration(std::string_view text) {
-  long double number = 0;  // exact for every Duration
-  const std::string copy{text};  // for this type, the library of GCC 12 reads on to a final zero
-  const char* const end = copy.data() + copy.size();
-  const auto [stop, error] = std::from_chars(copy.data(), end, number, std::chars_format::fixed);
-  if (error != std::errc{}) {
-    return std::nullopt;
-  }
-  for (const Unit& unit : units) {
-    if (unit.name == std::string_view{stop, static_cast<std::size_t>(end - stop)}) {
-      const long double ns = std::round(number * static_cast<long double>(unit.length.count()));
-      const bool fits = ns >= -0x1p63L && ns < 0x1p63L;  // also false for NaN
-      return fits ? std::optional{Duration{static_cast<Duration::rep>(ns)}} : std::nullopt;
+  constexpr std::string_view digits = "0123456789.";
+  const auto take_front = [&text](std::size_t end) {
+    const std::string_view front = text.substr(0, end);
+    text.remove_prefix(front.size());
+    return front;
+  };
+  const bool is_negative = !take_front(text.starts_with('-') ? 1 : 0).empty();
+  long double sum = 0;  // exact for every Duration
+  Duration before = Duration::max();
+  do {
+    // For this type, the library of GCC 12 reads on to a final zero, so it gets a copy.
+    const std::string copy{take_front(text.find_first_not_of(digits))};
+    const char* const end = copy.data() + copy.size();
+    long double number = 0;
+    const auto [stop, error] = std::from_chars(copy.data(), end, number, std::chars_format::fixed);
+    const std::string_view name = take_front(text.find_first_of(digits));
+    const auto* const unit = std::ranges::find(units, name, &Unit::name);
+    // "1h30" could mean minutes or seconds, and "5s5s" is a slip.
+    if (error != std::errc{} || stop != end || unit == units.end() || unit->length >= before ||
+        (name.empty() && before != Duration::max())) {
+      return std::nullopt;
     }
-  }
-  return std::nullopt;
+    before = unit->length;
+    sum += number * static_cast<long double>(unit->length.count());
+  } while (!text.empty());
+  const long double ns = std::round(is_negative ? -sum : sum);
+  const bool fits = ns >= -0x1p63L && ns < 0x1p63L;
+  return fits ? std::optional{Duration{static_cast<Duration::rep>(ns)}} : std::nullopt;
 }
 
 std::string exact_text(Duration duration) {

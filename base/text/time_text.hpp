@@ -8,8 +8,8 @@
 
 namespace troupe::base {
 
-/// Reads a number with a unit: "1500ms", "1.5s", "-2m". The units are ns, us, ms, s, m, h and d.
-/// Without a unit, the number means seconds. Empty for any other text.
+/// Reads numbers with units: "1500ms", "1.5s", "-2m", "1m30s". The units are ns, us or µs, ms, s, m,
+/// h and d, larger ones first. A number alone means seconds. Empty for any other text.
 [[nodiscard]] std::optional<Duration> parse_duration(std::string_view text);
 /// The shortest whole number that says the same: "90s", "1500ms".
 [[nodiscard]] std::string exact_text(Duration duration);

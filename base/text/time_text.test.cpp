@@ -21,6 +21,15 @@ TEST(DurationText, ReadsEachUnit) {
   }
 }
 
+TEST(DurationText, AddsSeveralUnitsWithTheLargestFirst) {
+  EXPECT_EQ(parse_duration("1m30s"), 90s);
+  EXPECT_EQ(parse_duration("-1h0m0.5s"), -3'600'500ms);
+  EXPECT_EQ(parse_duration("1ms250\u00B5s"), 1250us);
+  for (const char* text : {"1h30", "30s1m", "5s5s", "1m-30s", "1m 30s", "1m1.2.3s", "-"}) {
+    EXPECT_FALSE(parse_duration(text)) << text;
+  }
+}
+
 TEST(DurationText, RefusesOtherTexts) {
   for (const char* text : {"", "s", "5 s", "5sec", "nan", "inf", "1e3s", "s5", "300000d", "+1s"}) {
     EXPECT_FALSE(parse_duration(text)) << text;

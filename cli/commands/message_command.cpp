@@ -109,7 +109,10 @@ class LetterWriter {
     }
     const Value* field = payload.find(command_.name_from);
     const bool is_text = field != nullptr && field->text() != nullptr;
-    const std::string key = is_text ? *field->text() : field != nullptr ? to_json(*field) : "";
+    std::string key = is_text ? *field->text() : field != nullptr ? to_json(*field) : "";
+    // 3.0 names the same actor as 3. Floats that have lost digits are printed with an exponent.
+    key.resize(key.size() - (!is_text && key.ends_with(".0") ? 2 : 0));
+    key = !is_text && key == "-0" ? "0" : key;
     name.resize(name.size() - (name.ends_with('*') ? 1 : 0));
     name += (name.empty() || name.ends_with('/') ? "" : "/") + key;
     if (key.empty()) {

@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <fstream>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -163,6 +164,22 @@ class KeyEditor {
   Output& output_;
 };
 
+/// Names only the secrets, because the folder may be a project's own. Adds to a file that is there.
+base::Result<void> hide_secrets_from_git(const KeyFolder& folder) {
+  const std::string path = folder.path() + "/.gitignore";
+  const std::string title = "# Secret keys of Troupe";
+  std::ifstream before{path};
+  for (std::string line; std::getline(before, line);) {
+    if (line.starts_with(title)) {
+      return {};
+    }
+  }
+  std::ofstream file{path, std::ios::app};
+  file << (before.is_open() ? "\n" : "") << title << "\n/*.key\n/*.key.new\n/rotation.secret*\n";
+  return file.flush() ? base::Result<void>{}
+                      : base::Error{base::Errc::internal, "cannot write " + path};
+}
+
 Done init(const KeyFolder& folder, Output& output) {
   if (!folder.has_key(KeyFolder::cluster)) {
     const KeyPair cluster = transport::make_key_pair();
@@ -172,12 +189,15 @@ Done init(const KeyFolder& folder, Output& output) {
     // The key of the cluster last: it says that the others are there.
     for (const auto& write : std::vector<std::function<base::Result<void>()>>{
              [&] { return folder.write_key(KeyFolder::admin, admin); },
+             [&] { return hide_secrets_from_git(folder); },
              [&] { return folder.write_allowed(allowed); },
              [&] { return folder.write_key(KeyFolder::cluster, cluster); }}) {
       if (const auto written = write(); !written.ok()) {
         return problem_of_keys(written.error());
       }
     }
+  } else {
+    (void)hide_secrets_from_git(folder);  // an older folder, which may be mounted read-only
   }
   output.done(
       "the keys are in " + folder.path() + "; start nodes with: trouped --keys " + folder.path(),

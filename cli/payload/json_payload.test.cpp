@@ -62,6 +62,33 @@ TEST(JsonPayload, CanBeReadByTheActor) {
   EXPECT_TRUE(order->paid);
 }
 
+TEST(JsonPayload, TakesAWholeFloatForAnIntegerUnlessItHasLostDigits) {
+  EXPECT_EQ(base::from_wire<Order>(encode(R"({"qty": 3.0})").value())->qty, 3);
+  EXPECT_EQ(base::from_wire<Order>(encode(R"({"qty": -2e3})").value())->qty, -2000);
+  for (const char* json : {R"({"qty": 3.5})", R"({"big": -1.0})", R"({"qty": 9007199254740993.0})"}) {
+    EXPECT_NE(error_of(json).find("expected int"), std::string::npos) << json;
+  }
+  EXPECT_FALSE(has_request_id(parse_json(R"({"qty": 0.0})").value(), "qty", order_structs(), "Order"));
+}
+
+struct Appointment {
+  base::Duration length{};
+  base::WallTime begin{};
+  TROUPE_MESSAGE(Appointment, length, begin)
+};
+
+TEST(JsonPayload, WritesDurationsThatOlderNodesReadAndNamesTheRangeOfTimes) {
+  Structs structs;
+  (void)base::schema_of<Appointment>(structs);
+  const auto encoded = [&structs](std::string_view json) {
+    return encode_payload(structs, "Appointment", parse_json(json).value());
+  };
+  EXPECT_EQ(to_json(decode_value(encoded(R"({"length": "1m30s"})").value()).value()),
+            R"({"length":"90s"})");
+  EXPECT_NE(encoded(R"({"begin": "9999-12-31T23:59:59Z"})").error().context.find("and 2261"),
+            std::string::npos);
+}
+
 TEST(JsonPayload, MayLeaveFieldsOut) {
   const auto body = encode("{}");
   ASSERT_TRUE(body.ok());

@@ -1,6 +1,5 @@
 #include "cli/payload/payload_lines.hpp"
 
-#include <algorithm>
 #include <istream>
 #include <utility>
 
@@ -9,43 +8,25 @@
 
 namespace troupe::cli {
 
-bool PayloadLines::fill(Wait wait) {
-  constexpr std::size_t chunk_bytes = 16'384;
-  while (true) {
-    const std::size_t end = std::min(chunk_.find('\n', taken_), chunk_.size());
-    if (line_.size() <= payload_bytes_max) {
-      line_.append(chunk_, taken_, end - taken_);
-    }
-    if (end < chunk_.size()) {
-      taken_ = end + 1;
-      return true;
-    }
-    taken_ = 0;
-    chunk_.resize(chunk_bytes);
-    chunk_.resize(static_cast<std::size_t>(input_.readsome(chunk_.data(), chunk_bytes)));
-    if (chunk_.empty()) {
-      char first = 0;
-      if (wait == Wait::no || !input_.get(first)) {
-        return input_.eof() && !line_.empty();
-      }
-      chunk_ += first;
-    }
-  }
-}
+PayloadLines::PayloadLines(std::istream& input) : lines_(input, payload_bytes_max + 1) {}
 
 std::optional<Checked<std::string>> PayloadLines::next(Wait wait) {
-  while (!is_unreadable_ && fill(wait)) {
+  while (auto read = is_unreadable_ ? std::nullopt : lines_.next(wait)) {
     ++number_;
-    std::string line = std::exchange(line_, {});
+    std::string line = std::move(read->text);
     if (auto problem = number_ == 1 ? problem_of_encoding(line, "the input") : std::nullopt) {
       is_unreadable_ = true;
       return std::move(*problem);
+    }
+    if (read->is_endless) {
+      return Problem{ExitCode::payload, "the line has no end, so the rest is not read",
+                     "a message has at most 16 MiB", "write one JSON object on each line"};
     }
     if (line.size() > payload_bytes_max) {
       return Problem{ExitCode::payload, "the line is too long", "a message has at most 16 MiB",
                      "write one JSON object on each line; for more data, pass a path or URL"};
     }
-    if (base::without_bom(line).find_first_not_of(" \t\r") != std::string::npos) {
+    if (base::without_bom(line).find_first_not_of(" \t") != std::string::npos) {
       return line;
     }
   }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "cli/payload/line_reader.hpp"
 #include "cli/problem.hpp"
 
 namespace troupe::cli {
@@ -12,9 +13,9 @@ namespace troupe::cli {
 /// The lines of an input, each of at most payload_bytes_max. Not thread-safe.
 class PayloadLines {
  public:
-  enum class Wait : bool { no, yes };
+  using Wait = LineReader::Wait;
 
-  explicit PayloadLines(std::istream& input) : input_(input) {}
+  explicit PayloadLines(std::istream& input);
 
   /// The next line that is not blank, or the problem that it is too long. Empty at the end of the
   /// input, and with Wait::no if no whole line has arrived yet.
@@ -23,13 +24,7 @@ class PayloadLines {
   [[nodiscard]] std::size_t number() const { return number_; }
 
  private:
-  /// Returns false if the line is not whole.
-  bool fill(Wait wait);
-
-  std::istream& input_;
-  std::string chunk_;
-  std::size_t taken_ = 0;  ///< of `chunk_`
-  std::string line_;
+  LineReader lines_;
   std::size_t number_ = 0;
   bool is_unreadable_ = false;  ///< the input has another encoding
 };

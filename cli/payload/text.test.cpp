@@ -1,12 +1,33 @@
 #include <gtest/gtest.h>
 
+#include <sstream>
+
+#include "base/text/characters.hpp"
 #include "cli/payload/duration.hpp"
+#include "cli/payload/json.hpp"
+#include "cli/payload/line_reader.hpp"
 #include "cli/servers.hpp"
 
 namespace troupe::cli {
 namespace {
 
 using namespace std::chrono_literals;
+
+TEST(LineReader, TakesEachEndOfALineAlsoBetweenTwoChunks) {
+  std::istringstream input{std::string(16'383, 'a') + "\r\nb\rc\n\r\nd"};
+  LineReader reader{input, 2};
+  std::string lines;
+  while (const auto line = reader.next(LineReader::Wait::yes)) {
+    lines += line->text + "|";
+  }
+  EXPECT_EQ(lines, "aa|b|c||d|");
+}
+
+TEST(LayoutControls, AreEscapedInTextsAndInJson) {
+  const std::string text{'a', '\xE2', '\x80', '\xAE', '\xE2', '\x81', '\xA6'};
+  EXPECT_EQ(base::escaped(text + "…"), "a\\u202e\\u2066…");
+  EXPECT_EQ(to_json(Value{text}), "\"a\\u202e\\u2066\"");
+}
 
 TEST(Timeout, HasBounds) {
   EXPECT_EQ(parse_timeout("1.5s"), base::Duration{1500ms});

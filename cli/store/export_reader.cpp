@@ -11,6 +11,7 @@
 
 #include "base/text/time_text.hpp"
 #include "cli/payload/exact_json.hpp"
+#include "cli/payload/line_reader.hpp"
 #include "registry/messages.hpp"
 
 namespace troupe::cli {
@@ -146,9 +147,13 @@ class ExportReader {
 
 Result<ExportCounts> ExportReader::run(std::istream& lines, const base::Clock& clock) {
   try {
-    for (std::string text; std::getline(lines, text);) {
+    LineReader reader{lines};
+    while (const auto line = reader.next(LineReader::Wait::yes)) {
       ++line_number_;
-      if (auto read = read_text(text); !read) {
+      if (line->is_endless) {
+        throw BadLine{"a line has at most 128 MiB; check whether this file is an export"};
+      }
+      if (auto read = read_text(line->text); !read) {
         return read.error();
       }
     }
@@ -262,6 +267,31 @@ base::WallTime time_of_reminder(base::ByteView reminder) {
              : base::StateStore::never_due;
 }
 
+/// Refuses what no node could have stored, and none could address or save again.
+void check_limits(const store::CopiedState& copied) {
+  constexpr std::size_t own_bytes_max = std::size_t{1} << 20U;
+  if (copied.name.size() > registry::name_bytes_max) {
+    throw BadLine{fmt::format("the name has {} bytes, and may have {}; shorten it",
+                              copied.name.size(), registry::name_bytes_max)};
+  }
+  const base::Bytes& fields = copied.state.fields;
+  std::size_t own_bytes = fields.size();
+  base::WireReader in{fields, nullptr, exact_limits};
+  if (std::uint32_t count = 0; own_bytes > own_bytes_max && in.enter_map(count)) {
+    // The runtime's fields come on top of the limit, and each export of a node must open.
+    own_bytes = 0;
+    for (std::string_view name; count > 0 && in.text(name); --count) {
+      const std::size_t bytes = take_value(in, fields).size();
+      own_bytes += name.starts_with('$') ? 0 : bytes;
+    }
+  }
+  if (own_bytes > own_bytes_max) {
+    throw BadLine{fmt::format(
+        "the fields of '{}' take {} bytes, and may take 1 MiB; keep large data in a StoredMap",
+        copied.name, own_bytes)};
+  }
+}
+
 /// Otherwise nothing would wake the actor for its work.
 void ExportReader::check_due(base::WallTime needed) const {
   if (due_ > needed) {
@@ -284,6 +314,7 @@ Result<void> ExportReader::read_state(ExportLine& line) {
   } else if (!is_raw && kind != base::WireReader::Kind::map) {
     throw BadLine{R"("fields" must be an object)"};
   }
+  check_limits(copied);
   if (line.has("due")) {
     const auto due = parse_due_time(line.text("due"));
     if (!due) {
@@ -305,6 +336,10 @@ Result<void> ExportReader::read_entry(ExportLine& line) {
   base::Bytes value = line.content("value");
   if (value.empty()) {
     throw BadLine{"the entry is empty"};
+  }
+  // The largest one is a message of 16 MiB. Room is left for what its node has put around it.
+  if (value.size() > (std::size_t{17} << 20U)) {
+    throw BadLine{fmt::format("the entry takes {} bytes, and may take 16 MiB", value.size())};
   }
   std::string key = line.text("entry");
   if (key.starts_with("to/") || key.starts_with("order/")) {

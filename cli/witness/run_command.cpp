@@ -61,8 +61,8 @@ base::Result<void> report_death(const node::control::WitnessNote& note, const ba
 Checked<ExitCode> run_witnessed(const RunCommand& command, const base::Clock& clock,
                                 Output& output) {
   if (command.words.empty()) {
-    return Problem{ExitCode::usage, "there is no program to run",
-                   "the program and its arguments follow after --",
+    return Problem{ExitCode::usage, "'troupe run' needs -- PROGRAM",
+                   "the program and its arguments follow after --, so that their flags stay theirs",
                    "troupe run -- trouped --config trouped.toml"};
   }
   const auto tell = [&output](const std::string& text) {

@@ -73,9 +73,9 @@ class BatchesTest(StoreTest):
         self.assertEqual([status[key] for key in ("replied", "failed", "is_over")], [20, 1, True])
 
         schemas = door.fetch("/openapi.json").value["components"]["schemas"]
-        self.assertEqual(list(schemas["batch.Status"]["properties"]), list(status))
-        self.assertEqual(set(schemas["batch.Result"]["properties"]), {*bad, "reply"})
-        jobs = [one["properties"] for one in schemas["batch.Jobs"]["oneOf"]]
+        self.assertEqual(list(schemas["troupe.BatchStatus"]["properties"]), list(status))
+        self.assertEqual(set(schemas["troupe.BatchResult"]["properties"]), {*bad, "reply"})
+        jobs = [one["properties"] for one in schemas["troupe.BatchJobs"]["oneOf"]]
         (square,) = [one for one in jobs if one["pool"] == {"const": "squares"}]
         self.assertEqual(square["messages"]["items"], {"$ref": "#/components/schemas/Square"})
         self.assertNotIn({"const": "Increment"}, [one["message"] for one in jobs])
@@ -150,15 +150,19 @@ class BatchesTest(StoreTest):
             {done["index"]: done["reply"] for done in results} == dict(enumerate(texts))
         )
 
-        def announce(size):
-            connection = door.connect()
+        def announce(size, connection=None):
+            connection = connection or door.connect()
             head = "POST /v1/batches HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\n"
             head += f"Content-Type: application/json\r\nContent-Length: {size}\r\n\r\n"
             connection.sendall(head.encode())
             return connection.recv(4096).decode()
 
         self.assertRegex(announce(24 * 2**20 + 1), "(?s)^HTTP/1.1 413 .*path or URL")
-        self.assertEqual([announce(24 * 2**20)[9:12] for _ in range(6)], ["100"] * 5 + ["429"])
+        uploads = [door.connect() for _ in range(6)]
+        self.assertEqual([announce(24 * 2**20, one)[9:12] for one in uploads], ["100"] * 6)
+        for one in uploads[:5]:  # only bytes that have come count
+            one.sendall(b" " * (24 * 2**20 - 1))
+        eventually(lambda: announce(24 * 2**20)[9:12] == "429", "the gateway to be full")
         self.assertEqual(door.ask("echo/Say", {"text": texts[0]}).status, 200)
 
     def test_a_worker_in_python_is_cancelled_and_retried(self):

@@ -4,6 +4,7 @@ import http.client
 import json
 import socket
 import subprocess
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -44,9 +45,16 @@ class Door(Node):
     """A node that is ready. Keyword arguments of its requests are headers."""
 
     def __init__(
-        self, test: StoreTest, name: str, *flags: str, program: str = "desk", ip: str = "127.0.0.1"
+        self,
+        test: StoreTest,
+        name: str,
+        *flags: str,
+        program: str = "desk",
+        ip: str = "127.0.0.1",
+        parent: Sequence[str] = (),
     ) -> None:
-        super().__init__(test, name, "--store", "s", "--http", f"{ip}:0", *flags, program=program)
+        own = ["--store", "s", "--http", f"{ip}:0"]
+        super().__init__(test, name, *own, *flags, program=program, parent=parent)
         self._test = test
         self.port = int(self.ready().says(r"serving http://[0-9.]+:(\d+)/")[1])
 

@@ -1,6 +1,8 @@
 """Server-sent events: topics, the cluster's events, and replies that are streams."""
 
+import http.client
 import resource
+import socket
 import statistics
 import time
 import unittest
@@ -65,6 +67,16 @@ class EventStreamsTest(StoreTest):
         door.fetch("/v1/topics/room/Note" + PATIENT, {"text": "a\n\nb"})
         self.assertEqual(next_event(stream), ("missed", {"count": -1}))
         self.assertEqual(next_event(stream), ("Note", {"text": "a\n\nb"}))
+
+    def test_a_reader_that_has_closed_its_side_gets_events(self):
+        door = Door(self, "n1")
+        connection = door.connect()
+        connection.sendall(b"GET /v1/topics/room HTTP/1.1\r\nHost: localhost\r\n\r\n")
+        connection.shutdown(socket.SHUT_WR)
+        stream = self.enterContext(http.client.HTTPResponse(connection))
+        stream.begin()
+        door.fetch("/v1/topics/room/Line" + PATIENT, {"text": "Zoë"})
+        self.assertEqual(next_event(stream), ("Line", {"text": "Zoë"}))
 
     def test_early_and_late_readers_see_a_failure(self):
         door = Door(self, "n1")

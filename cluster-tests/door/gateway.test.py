@@ -1,5 +1,8 @@
 """Requests by HTTP: their answers, their limits, and the loss of nodes."""
 
+import contextlib
+import os
+import re
 import socket
 import subprocess
 import sys
@@ -96,6 +99,56 @@ class GatewayTest(StoreTest):
         connection.shutdown(socket.SHUT_WR)
         with connection.makefile() as answers:
             self.assertRegex(answers.read(), r"(?s)\n\n1\n.*\n\n2\nHTTP/1.1 200 .*Length: 3\n\n$")
+
+    def test_an_old_client_gets_no_continue_and_head_gets_no_body(self):
+        door = Door(self, "n1")
+        old = "POST /v1/ask/desk/a/Note HTTP/1.0\r\nExpect: 100-continue\r\nContent-Length: 2"
+        for head, wanted in [
+            (old, r"\A\Z"),
+            ("HEAD /openapi.json HTTP/1.1", r"(?s)^HTTP/1.1 200 .*Length: \d+\n\n\Z"),
+            ("HEAD /v1/topics/room HTTP/1.1", r"(?s)^HTTP/1.1 200 .*charset=utf-8.*chunked\n\n\Z"),
+        ]:
+            connection = door.connect()
+            connection.sendall(f"{head}\r\nHost: localhost\r\n\r\n".encode())
+            connection.shutdown(socket.SHUT_WR)
+            with connection.makefile() as answer:
+                self.assertRegex(answer.read(), wanted)
+
+    def begin_ask(self, door, path, body):
+        """In chunks, and without waiting for the answer."""
+        connection = door.connect()
+        head = f"POST /v1/ask/{path}?timeout=1h HTTP/1.1\r\nHost: localhost\r\n"
+        head += "Content-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n"
+        connection.sendall(f"{head}{len(body):x}\r\n{body}\r\n0\r\n\r\n".encode())
+        return connection
+
+    def test_small_requests_in_chunks_take_little_room(self):
+        door = Door(self, "n1")
+        for _ in range(300):
+            self.begin_ask(door, "desk/a/Step", '{"takes": "1h"}').close()
+        with self.begin_ask(door, "desk/b/Note", "{}").makefile() as answer:
+            self.assertIn(" 200 ", answer.readline())
+        door.kill()  # a drain would wait for the steps
+
+    def test_clients_that_have_gone_lose_their_place(self):
+        door = Door(self, "n1", parent=["prlimit", "--nofile=512"])
+        clients = []
+        while len(clients) < 512 // 4 - 32 or door.fetch("/").status != 429:
+            clients.append(self.begin_ask(door, "desk/a/Step", '{"takes": "1h"}'))
+        for client in clients:
+            client.close()
+        eventually(lambda: door.ask("desk/b/Note").status == 200, "a free place")
+        eventually(lambda: 'status="504"' in door.fetch("/metrics").text, "the end of its ask")
+        door.kill()
+
+    def test_no_child_would_inherit_a_socket(self):
+        door = Door(self, "n1")
+        door.open("/v1/topics/room")
+        for link in Path(f"/proc/{door.process.pid}/fd").iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                if int(link.name) > 2 and link.readlink().name.startswith("socket:"):
+                    info = (link.parents[1] / "fdinfo" / link.name).read_text()
+                    self.assertTrue(int(re.findall(r"flags:\s*(\d+)", info)[0], 8) & os.O_CLOEXEC)
 
     def test_an_idempotency_key_is_kept_or_refused(self):
         door = Door(self, "n1")
@@ -213,6 +266,9 @@ class GatewayTest(StoreTest):
             Path(name).write_text(name)
         Path("pages/link.txt").symlink_to("../outside.txt")
         door = Door(self, "n1", "--http-pages", "pages")
+        for name, kind in [("a.JPEG", "image/jpeg"), ("a.wasm", "application/wasm")]:
+            Path("pages", name).touch()
+            self.assertEqual(door.fetch(f"/pages/{name}").headers["Content-Type"], kind)
         self.assertEqual(door.fetch("/pages/?lot=1").text, "pages/index.html")
         for name in [".hidden.txt", "a.key", "link.txt", "%2e%2e/outside.txt", "none.html"]:
             self.assertEqual(door.fetch(f"/pages/{name}").status, 404, name)

@@ -42,5 +42,11 @@ class GeneratedClientTest(StoreTest):
         eventually(lambda: desk.ask("account/bob/GetBalance").value == 200, "the money")
         self.assertEqual(desk.ask("account/ada/GetBalance").value, 300)
 
+    def test_orval_writes_a_client_that_compiles(self):
+        door = Door(self, "n1", "--demo")
+        Path("openapi.json").write_text(door.fetch("/openapi.json").text)
+        tool("orval", "--input openapi.json --output client.ts --client fetch")
+        tool("tsc", "--noEmit --strict --target es2022 --module preserve client.ts")
+
 
 unittest.main()

@@ -21,7 +21,8 @@ std::vector<std::uint64_t> seeds(std::uint64_t count, std::uint64_t part, std::u
     return part == 0 ? std::vector<std::uint64_t>{seed(1)} : std::vector<std::uint64_t>{};
   }
   std::vector<std::uint64_t> chosen;
-  const std::uint64_t all = from_environment("TROUPE_SEEDS", count);
+  const std::uint64_t all =
+      from_environment("TROUPE_TEST_SEEDS", from_environment("TROUPE_SEEDS", count));
   for (std::uint64_t seed = 1 + part; seed <= all; seed += parts) {
     chosen.push_back(seed);
   }

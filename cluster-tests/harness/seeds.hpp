@@ -12,7 +12,7 @@ inline constexpr std::uint64_t sanitizer_share = 10;
 inline constexpr std::uint64_t sanitizer_share = 1;
 #endif
 
-/// The seeds of a random test: TROUPE_SEED alone, or TROUPE_SEEDS many from 1 on, or `count`.
+/// The seeds of a random test: TROUPE_SEED alone, or from 1 to TROUPE_TEST_SEEDS or `count`.
 /// `part` of `parts` takes every parts-th of them, so that ctest may run the parts at once;
 /// TROUPE_SEED runs in part 0 only.
 [[nodiscard]] std::vector<std::uint64_t> seeds(std::uint64_t count, std::uint64_t part = 0,

@@ -1,5 +1,5 @@
 // Trees of names while actors fail and nodes die, freeze, leave and lose their links.
-// TROUPE_SEEDS=2000 runs more seeds.
+// TROUPE_TEST_SEEDS=2000 runs more seeds.
 
 #include <gtest/gtest.h>
 

@@ -49,6 +49,22 @@ class Settings(StoreTest):
         self.assertEqual(pooler.sql("SHOW ALL"), before)
         self.assertEqual(pooler.sql("SELECT name FROM pg_prepared_statements"), "")
 
+    def test_a_service_file_and_the_environment_win_over_troupes_defaults(self):
+        server = Server(self)
+        Path("services").write_text("[shop]\napplication_name=served\n")
+        url = server.url() + "&service=shop"
+        Node(self, "n1", "--store", url, PGSERVICEFILE="services").ready()
+        Node(self, "n2", "--store", server.url(), "--cluster", "b", PGAPPNAME="named").ready()
+        names = server.sql("SELECT application_name FROM pg_stat_activity").split()
+        self.assertEqual(set(names), {"psql", "served", "named"})
+
+    def test_transactions_turn_the_servers_limit_off_where_it_has_one(self):
+        server = Server(self)
+        has_limit = int(server.sql("SHOW server_version_num")) >= 170_000
+        server.set(log_statement="all")
+        Node(self, "n1", "--store", server.url()).ready()
+        self.assertEqual("set_config('transaction_timeout', '0', true)" in server.log(), has_limit)
+
     def test_the_servers_defaults_change_nothing(self):
         server = Server(self)
         server.set(default_transaction_isolation="serializable", log_statement="ddl")

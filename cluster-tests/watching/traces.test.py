@@ -30,8 +30,11 @@ class Collector(http.server.BaseHTTPRequestHandler):
         status = self.server.status if self.path == "/v1/traces" else 404
         if status == 200:
             self.server.bodies.append(body)
+        self.server.posts.append(self.headers)
         self.send_response_only(status)
+        self.send_header("Retry-After", self.server.retry_after)
         self.end_headers()
+        self.wfile.write(json.dumps(self.server.answer).encode())
 
 
 class Traces(StoreTest):
@@ -39,6 +42,7 @@ class Traces(StoreTest):
         super().setUp()
         self.collector = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Collector))
         self.collector.status, self.collector.bodies = 200, []
+        self.collector.posts, self.collector.retry_after, self.collector.answer = [], "0", {}
         threading.Thread(target=self.collector.serve_forever, args=[0.02]).start()
         self.addCleanup(self.collector.shutdown)
         self.flags = ["--otlp", f"http://127.0.0.1:{self.collector.server_port}"]
@@ -95,6 +99,31 @@ class Traces(StoreTest):
         shop.run("ask", "hop/2", "Pass")
         shop.nodes[0].stop()
         self.assertEqual([span["troupe.actor"] for span in self.spans()], ["hop/1", "hop/2"])
+
+    def test_the_variables_the_caller_and_the_collector_are_obeyed(self):
+        variables = {
+            "OTEL_EXPORTER_OTLP_ENDPOINT": self.flags[1],
+            "OTEL_EXPORTER_OTLP_HEADERS": "api-key=a%20b",
+            "OTEL_SERVICE_NAME": "shop",
+            "OTEL_TRACES_SAMPLER": "parentbased_always_on",
+        }
+        node = Node(self, "n1", "--http", "127.0.0.1:0", **variables).ready()
+        address = node.says(r"serving http://([0-9.:]+)/")[1]
+        self.collector.answer = {"partialSuccess": {"rejectedSpans": "1", "errorMessage": "quota"}}
+        unsampled = f"00-{TRACE}-{CALLER}-00"
+        fetch(address, "/v1/ask/counter/1/Get?timeout=60s", {}, traceparent=unsampled)
+        node.get("2")
+        node.says("rejects 1 of 1 spans: quota")
+        (span,) = self.spans()
+        self.assertEqual((span["troupe.actor"], span["service.name"]), ("counter/2", "shop"))
+        self.assertEqual(self.collector.posts[0]["api-key"], "a b")
+        eventually(lambda: "spans_dropped_total 1\n" in fetch(address, "/metrics"), "the count")
+
+        self.collector.status, self.collector.retry_after = 429, "Fri, 31 Dec 2100 23:59:59 GMT"
+        node.get("3")
+        node.says("takes no spans: HTTP status 429")
+        node.stop()
+        self.assertEqual(len(self.collector.posts), 2)
 
     def test_reads_its_settings(self):
         for flag, value in [("--otlp", "https://localhost"), ("--trace-ratio", "1.5")]:

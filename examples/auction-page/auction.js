@@ -23,7 +23,7 @@ const money = (cents) => (cents / 100).toLocaleString("en", { style: "currency",
  */
 async function ask(message, fields = {}) {
   for (let attempt = 1; attempt <= ATTEMPTS; ++attempt) {
-    const response = await fetch(`/v1/ask/${lot}/${message}`, {
+    const response = await fetch(`../v1/ask/${lot}/${message}`, {
       method: "POST",
       headers: { "Content-Type": "application/json" },
       body: JSON.stringify(fields),
@@ -73,7 +73,7 @@ function listBid({ bids, who, cents }) {
 
 /** A topic replays nothing. So the page asks the lot once it listens, and after each gap. */
 function follow() {
-  const events = new EventSource(`/v1/topics/${lot}/bids`);
+  const events = new EventSource(`../v1/topics/${lot}/bids`);
   let hasEnded = false;
   const startOver = () => {
     if (hasEnded) return;

@@ -14,6 +14,7 @@
 #include "node/config/shared_flags.hpp"
 #include "registry/member.hpp"
 #include "transport/address.hpp"
+#include "transport/resolve.hpp"
 
 namespace troupe::node {
 
@@ -136,7 +137,9 @@ base::Result<void> Config::complete() {
   }
   const bool is_closed = keys.empty() && !insecure;
   if (listen.empty()) {
-    listen = is_closed ? "tcp://127.0.0.1:7400" : "tcp://0.0.0.0:7400";
+    listen = is_closed                    ? "tcp://127.0.0.1:7400"
+             : transport::has_only_ipv6() ? "tcp://[::]:7400"
+                                          : "tcp://0.0.0.0:7400";
   }
   const auto refuse = [](const Mistake& mistake) {
     return base::Error{base::Errc::invalid_argument, mistake.text()};

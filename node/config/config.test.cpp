@@ -145,6 +145,7 @@ TEST(Config, TakesMemoryAsPeopleWriteIt) {
     EXPECT_EQ(good({"--memory", size}).memory, std::uint64_t{1536} << 20U) << size;
   }
   EXPECT_EQ(good({"--memory", "auto"}).memory, 0U);
+  EXPECT_EQ(good({"--config", File{"memory = 1_073_741_824"}.path()}).memory, 1U << 30U);
   EXPECT_EQ(good({}, {{"TROUPE_MEMORY", "off"}}).memory, ~std::uint64_t{0});
   EXPECT_EQ(good({"--weight", "3"}).weight, 3U);
   EXPECT_FALSE(good({"--rebalance", "slots"}).rebalance_by_load);

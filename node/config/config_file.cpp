@@ -100,7 +100,7 @@ class FileReader {
       values.push_back(*node.value<std::string>());
       return true;
     }
-    if (node.is_integer() && setting.kind == ValueKind::number) {
+    if (node.is_integer() && (setting.kind == ValueKind::number || setting.key == "memory")) {
       values.push_back(std::to_string(*node.value<std::int64_t>()));
       return true;
     }

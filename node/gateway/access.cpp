@@ -17,7 +17,29 @@ Problem unauthorized(const std::string& why) {
   return {.status = 401,
           .code = "refused",
           .detail = why + "; 'troupe keys token NAME' prints a token",
-          .headers = "WWW-Authenticate: Bearer\r\n"};
+          .headers = {{"WWW-Authenticate", "Bearer"}}};
+}
+
+std::string_view without_port(std::string_view host) {
+  return host.ends_with(']') ? host : host.substr(0, host.rfind(':'));
+}
+
+bool is_own_origin(std::string_view origin, const HttpExchange& request) {
+  const std::size_t scheme = origin.find("://");
+  if (scheme == std::string_view::npos) {
+    return false;
+  }
+  origin.remove_prefix(scheme + 3);
+  const std::string_view host = request.header("Host");
+  if (is_same_word(origin, host)) {
+    return true;
+  }
+  // nginx's shipped settings pass the Host on without its port, so only the names can be compared.
+  // A page at another port gains nothing: with TLS its browser says so, and without TLS the browser
+  // still asks by OPTIONS before it sends JSON or a token, which the gateway never allows.
+  const std::string_view site = request.header("Sec-Fetch-Site");
+  return request.has_header("X-Forwarded-For") && is_same_word(without_port(origin), host) &&
+         (site.empty() || site == "same-origin");
 }
 
 }  // namespace
@@ -51,9 +73,7 @@ Checked<const transport::PeerInfo*> Access::identify(std::string_view authorizat
 
 Checked<void> check_browser_rules(const HttpExchange& request) {
   const std::string_view origin = request.header("Origin");
-  const std::size_t scheme = origin.find("://");
-  if (!origin.empty() && (scheme == std::string_view::npos ||
-                          !is_same_word(origin.substr(scheme + 3), request.header("Host")))) {
+  if (!origin.empty() && !is_own_origin(origin, request)) {
     return Problem{403, "refused", "the Origin of this request is not its Host"};
   }
   const std::string_view type = request.header("Content-Type");

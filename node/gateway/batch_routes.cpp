@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "node/gateway/event_text.hpp"
 #include "node/gateway/feed.hpp"
 
 namespace troupe::node::gateway {
@@ -17,7 +18,8 @@ void answer_batch(const BatchRoutes::Request& request, const HttpResponse& respo
 }
 
 void answer_batch(const BatchRoutes::Request& request, const Problem& problem) {
-  answer_batch(request, response_of(problem));
+  request.answered(problem.status);
+  request.http->respond(response_for(*request.http, problem));
 }
 
 }  // namespace
@@ -26,7 +28,8 @@ Call BatchRoutes::call_to(const Request& request, const std::string& id, bool ma
   return {.name = control::batch_prefix + id,
           .deadline = calls_.now() + request.route.timeout,
           .may_repeat = may_repeat,
-          .traceparent = std::string{request.http->header("traceparent")}};
+          .traceparent = std::string{request.http->header("traceparent")},
+          .client = request.http};
 }
 
 template <class Message>
@@ -88,18 +91,20 @@ void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
   upload->parts.pop_front();
   part.after = upload->after;
   const auto take = [this, upload](const Checked<control::BatchSubmitted>& reply) {
-    const std::string location = "Location: " + batch_path(upload->id) + "\r\n";
+    const HttpHeaders::value_type location{"Location", batch_path(upload->id)};
     if (!reply.ok()) {
       Problem problem = reply.error();
       if (upload->has_begun && problem.outcome == "not_run") {
         problem.outcome = "may_have_run";
       }
       // A request without an id learns the one with which it can be repeated.
-      problem.headers += problem.outcome == "may_have_run" ? location : "";
+      if (problem.outcome == "may_have_run") {
+        problem.headers.push_back(location);
+      }
       answer_batch(upload->request, problem);
     } else if (upload->parts.empty()) {
       answer_batch(upload->request,
-                   HttpResponse{202, batch_json(*reply) + "\n", "application/json", location});
+                   HttpResponse{202, batch_json(*reply) + "\n", "application/json", {location}});
     } else {
       upload->after = reply->next;
       upload->has_begun = true;

@@ -4,6 +4,7 @@
 
 #include "actors/actor_system.hpp"
 #include "base/mutex.hpp"
+#include "base/traceparent.hpp"
 #include "node/batch_protocol.hpp"
 #include "node/routing/lost_ask.hpp"
 #include "node/routing/name_directory.hpp"
@@ -97,14 +98,20 @@ base::TimePoint Calls::now() const {
 
 void Calls::start(Call call, Answered answered) {
   auto relay = call.name == control::actor_name ? nullptr : names_.relay();
-  open_.emplace(++last_number_, Open{std::move(call), std::move(answered), std::move(relay)});
-  send(last_number_);
+  const std::uint64_t number = ++last_number_;
+  if (call.client != nullptr) {
+    call.client->call_when_dropped([this, number] { give_up(number); });
+  }
+  open_.emplace(number, Open{std::move(call), std::move(answered), std::move(relay)});
+  send(number);
 }
 
 void Calls::send(std::uint64_t number) {
-  const Call& call = open_.at(number).call;
+  Open& open = open_.at(number);
+  const Call& call = open.call;
   actors::PendingRequests& requests = system_.requests();
   const base::ActorId request = requests.open(call.deadline);
+  open.request = request;
   if (!request) {
     inbox_->add(number, not_accepted(Outcome::mailbox_full));
     return;
@@ -118,7 +125,7 @@ void Calls::send(std::uint64_t number) {
   message->deadline = call.deadline;
   message->note_arrival(call.deadline - system_.clock().coarse_now());
   message->set_reply({&requests, request});
-  if (const auto trace = base::parse_traceparent(call.traceparent)) {
+  if (const auto trace = base::trace_of_caller(call.traceparent)) {
     actors::add_trace(message, *trace, system_.clock());
   }
   const Outcome outcome = names_.deliver(call.name, std::move(message));
@@ -126,6 +133,21 @@ void Calls::send(std::uint64_t number) {
     // NOLINTNEXTLINE(bugprone-use-after-move): it was not taken
     system_.reject(message, outcome, call.name);
     actors::ReplyRight{{&requests, request}, true, call.deadline}.fail(not_accepted(outcome));
+  }
+}
+
+void Calls::give_up(std::uint64_t number) {
+  const auto found = open_.find(number);
+  if (found == open_.end()) {
+    return;
+  }
+  Open& open = found->second;
+  open.call.deadline = now();  // so that it is not repeated
+  actors::PendingRequests& requests = system_.requests();
+  if (open.request && requests.is_open(open.request)) {
+    // This ends it as an answer does, so a reply that comes at the same time is no special case.
+    actors::ReplyRight{{&requests, open.request}, true, open.call.deadline}.fail(
+        {AskError::Kind::may_have_run, Outcome::cancelled, "the client has gone"});
   }
 }
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/bytes.hpp"
+#include "base/ids.hpp"
 #include "node/control_protocol.hpp"
 #include "node/gateway/problem.hpp"
 #include "node/process/http.hpp"
@@ -30,6 +31,7 @@ struct Call {
   bool wants_receipt = false;  ///< it ends in the mailbox, with an empty reply
   bool may_repeat = false;     ///< also if nobody knows whether it was handled
   std::string traceparent{};
+  std::shared_ptr<HttpExchange> client{};  ///< if the server drops it, the call ends
 };
 
 /// Asks actors, as a client's connection does, and brings their answers to the HTTP thread. Repeats
@@ -80,9 +82,11 @@ class Calls {
     Answered answered;
     std::shared_ptr<void> relay;
     bool may_have_run = false;
+    base::ActorId request{};  ///< of the last attempt
   };
 
   void send(std::uint64_t number);
+  void give_up(std::uint64_t number);
   void finish(std::uint64_t number, Answer answer);
 
   actors::SystemCore& system_;

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "node/gateway/batch_json.hpp"
+#include "node/gateway/event_text.hpp"
 #include "node/gateway/message_body.hpp"
-#include "node/gateway/route.hpp"
 #include "node/stream_protocol.hpp"
 #include "node/watch_protocol.hpp"
 
@@ -141,8 +141,7 @@ class BatchSource final : public EventSource {
 
   /// The feed makes the first error its answer, and asks again after a later one.
   [[nodiscard]] Checked<EventBatch> fail(const Problem& problem) const {
-    const bool may_pass = problem.status == 429 || problem.status > 500;
-    if (!request_.waits || may_pass) {
+    if (!request_.waits || problem.may_pass()) {
       return problem;
     }
     return EventBatch{.text = error_event(problem), .is_last = true};
@@ -171,19 +170,6 @@ std::unique_ptr<EventSource> stream_source(Calls& calls, base::Bytes stream) {
 std::unique_ptr<EventSource> batch_source(Calls& calls, control::BatchStatus batch,
                                           std::uint64_t from) {
   return std::make_unique<BatchSource>(calls, std::move(batch), from);
-}
-
-std::string event_text(std::string_view type, std::string_view json) {
-  // A publisher chooses the type, and a line end in it would begin another field.
-  const bool is_one_line = type.find_first_of("\r\n") == std::string_view::npos;
-  return fmt::format("event: {}\ndata: {}\n\n", is_one_line ? std::string{type} : url_encoded(type),
-                     json);
-}
-
-std::string error_event(const Problem& problem) {
-  std::string text = response_of(problem).body;
-  text.pop_back();
-  return event_text("error", text);
 }
 
 }  // namespace troupe::node::gateway

@@ -42,8 +42,4 @@ class EventSource {
 [[nodiscard]] std::unique_ptr<EventSource> batch_source(Calls& calls, control::BatchStatus batch,
                                                         std::uint64_t from);
 
-/// One event. `json` has one line.
-[[nodiscard]] std::string event_text(std::string_view type, std::string_view json);
-[[nodiscard]] std::string error_event(const Problem& problem);
-
 }  // namespace troupe::node::gateway

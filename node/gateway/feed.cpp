@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/gateway/event_text.hpp"
+
 namespace troupe::node::gateway {
 
 namespace {
@@ -31,7 +33,7 @@ void tell_missed(Feed::Reader& reader) {
 
 void begin_answer(const Feed::Reader& reader) {
   reader.answered(200);
-  reader.http->begin_events();
+  reader.http->begin_events(stream_opening(*reader.http));
 }
 
 }  // namespace
@@ -81,7 +83,7 @@ void Feed::take(Checked<EventBatch> batch) {
     state_ = State::over;
     for (const Reader& reader : std::exchange(readers_, {})) {
       reader.answered(batch.error().status);
-      reader.http->respond(response_of(batch.error()));
+      reader.http->respond(response_for(*reader.http, batch.error()));
     }
   }
 }

@@ -7,6 +7,7 @@
 #include "actors/cell/system_core.hpp"
 #include "base/log.hpp"
 #include "base/text/suggest.hpp"
+#include "node/gateway/event_text.hpp"
 #include "node/gateway/openapi.hpp"
 #include "node/gateway/pages.hpp"
 #include "node/routing/permissions.hpp"
@@ -98,13 +99,13 @@ HttpServer::Callbacks Gateway::callbacks() {
   const Config& config = parts_.config;
   HttpServer::Callbacks all = parts_.probes;
   all.request = [this](const std::shared_ptr<HttpExchange>& http) { handle(http); };
-  all.refusal = [this](int status, const base::Error& why) {
+  all.refusal = [this](const HttpExchange& http, int status, const base::Error& why) {
     count(nullptr, status);
     const char* const advice =
         "; a key that may submit can give a job of 16 MiB to POST "
         "/v1/batches. For more, pass a path or URL";
-    return response_of(
-        {status, base::to_string(why.code), why.context + (status == 413 ? advice : "")});
+    return response_for(
+        http, {status, base::to_string(why.code), why.context + (status == 413 ? advice : "")});
   };
   all.body_limit = [this](const HttpExchange& http) { return body_limit(http); };
   all.is_public = config.gateway && (!config.keys.empty() || config.insecure);
@@ -276,7 +277,8 @@ void Gateway::call(Request request, MessageBody body) {
                .deadline = request.deadline,
                .wants_receipt = request.route.what == What::send,
                .may_repeat = body.may_repeat,
-               .traceparent = std::string{request.http->header("traceparent")}};
+               .traceparent = std::string{request.http->header("traceparent")},
+               .client = request.http};
   auto answered = [this, request = std::move(request), has_reply = body.has_reply,
                    is_stream = body.is_stream](const Checked<base::Bytes>& reply) {
     const Route& route = request.route;
@@ -384,12 +386,12 @@ void Gateway::describe_routes(const Request& request, const control::TypesReply&
 }
 
 void Gateway::answer(const Request& request, const Checked<HttpResponse>& response) {
-  if (!response.ok()) {
-    answer(request, response_of(response.error()));
-    return;
+  count(request.schema, response.ok() ? response->status : response.error().status);
+  if (response.ok()) {
+    request.http->respond(*response);
+  } else {
+    request.http->respond(response_for(*request.http, response.error()));
   }
-  count(request.schema, response->status);
-  request.http->respond(*response);
 }
 
 void Gateway::count(const Schemas::Schema& schema, int status) {

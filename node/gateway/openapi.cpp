@@ -1,14 +1,13 @@
 #include "node/gateway/openapi.hpp"
 
 #include <algorithm>
-#include <map>
-#include <set>
 #include <utility>
 
 #include "base/json/json.hpp"
 #include "base/json/json_payload.hpp"
-#include "base/json/type_text.hpp"
 #include "base/version.hpp"
+#include "node/gateway/identifiers.hpp"
+#include "node/gateway/json_schemas.hpp"
 #include "node/gateway/message_body.hpp"
 #include "node/gateway/route.hpp"
 
@@ -21,6 +20,7 @@ namespace {
 
 using Object = Value::Object;
 using List = Value::List;
+using Way = JsonSchemas::Way;
 
 /// What does not depend on the kinds.
 constexpr std::string_view fixed_parts = R"({
@@ -33,10 +33,11 @@ constexpr std::string_view fixed_parts = R"({
   "/v1/topics/{topic}/{message}": {"post": {
     "operationId": "publish", "summary": "Publish a message",
     "parameters": [{"$ref": "#/components/parameters/topic"},
-                   {"name": "message", "in": "path", "required": true, "schema": {"type": "string"}}],
+                   {"name": "message", "in": "path", "required": true, "schema": {"type": "string"}},
+                   {"$ref": "#/components/parameters/timeout"}],
     "requestBody": {"required": true, "content": {"application/json": {
       "schema": {"type": "object", "additionalProperties": true}}}},
-    "responses": {"202": {"description": "The topic has the message"},
+    "responses": {"202": {"$ref": "#/components/responses/Accepted"},
                   "default": {"$ref": "#/components/responses/Problem"}}}},
   "/v1/events": {"get": {
     "operationId": "events", "summary": "Failures, dead letters and other events of the cluster",
@@ -46,12 +47,22 @@ constexpr std::string_view fixed_parts = R"({
   "securitySchemes": {"token": {"type": "http", "scheme": "bearer",
                                 "description": "From 'troupe keys token NAME'"}},
   "parameters": {
-    "key": {"name": "key", "in": "path", "required": true, "schema": {"type": "string"}},
-    "topic": {"name": "topic", "in": "path", "required": true, "schema": {"type": "string"}},
+    "key": {"name": "key", "in": "path", "required": true,
+            "schema": {"type": "string", "minLength": 1, "not": {"enum": [".", ".."]}}},
+    "topic": {"name": "topic", "in": "path", "required": true,
+              "schema": {"type": "string", "minLength": 1, "not": {"enum": [".", ".."]}}},
     "timeout": {"name": "timeout", "in": "query", "schema": {"type": "string", "default": "5s"}},
-    "once": {"name": "Idempotency-Key", "in": "header", "schema": {"type": "string"},
+    "onceNumber": {"name": "Idempotency-Key", "in": "header",
+                   "schema": {"type": "string", "pattern": "^[1-9][0-9]*$"},
+                   "description": "An integer. Requests with the same key have the effect of one"},
+    "once": {"name": "Idempotency-Key", "in": "header",
+             "schema": {"type": "string", "minLength": 1, "maxLength": 255},
              "description": "Requests with the same key have the effect of one. Another body under a key gets 422"}},
   "responses": {
+    "Accepted": {"description": "The mailbox or the topic has the message. It is not stored yet",
+                 "content": {"application/json": {"schema": {
+                   "type": "object", "required": ["outcome"],
+                   "properties": {"outcome": {"type": "string", "enum": ["accepted"]}}}}}},
     "Events": {"description": "Server-sent events",
                "content": {"text/event-stream": {"schema": {"type": "string"}}}},
     "Problem": {"description": "Why there is no reply", "content": {"application/problem+json": {
@@ -63,7 +74,8 @@ constexpr std::string_view fixed_parts = R"({
           "code": {"type": "string"}}}}}}}}
 })";
 
-/// No struct has a dot in its name. add_batches() defines the two schemas that depend on the kinds.
+/// The prefix keeps these schemas apart from structs such as BatchStatus, also without its dot.
+/// add_batches() defines the two that depend on the kinds.
 constexpr std::string_view batch_parts = R"({
 "paths": {
   "/v1/batches": {
@@ -72,15 +84,17 @@ constexpr std::string_view batch_parts = R"({
       "parameters": [{"$ref": "#/components/parameters/timeout"},
                      {"name": "Idempotency-Key", "in": "header", "schema": {"type": "string"},
                       "description": "The id of the batch"}],
-      "requestBody": {"required": true, "content": {"application/json": {"schema": {"allOf": [
-        {"$ref": "#/components/schemas/batch.Jobs"}, {"$ref": "#/components/schemas/batch.Options"}]}}}},
+      "requestBody": {"required": true, "content": {"application/json": {"schema": {
+        "allOf": [{"$ref": "#/components/schemas/troupe.BatchJobs"},
+                  {"$ref": "#/components/schemas/troupe.BatchOptions"}],
+        "unevaluatedProperties": false}}}},
       "responses": {
         "202": {"description": "The jobs are stored",
           "headers": {"Location": {"description": "The path of the batch", "schema": {"type": "string"}}},
           "content": {"application/json": {"schema": {
             "type": "object", "required": ["next", "status"], "properties": {
               "next": {"type": "string", "description": "`after` for the next part"},
-              "status": {"$ref": "#/components/schemas/batch.Status"}}}}}},
+              "status": {"$ref": "#/components/schemas/troupe.BatchStatus"}}}}}},
         "default": {"$ref": "#/components/responses/Problem"}}},
     "get": {
       "operationId": "listBatches", "summary": "A page of the batches, by id", "tags": ["batches"],
@@ -90,7 +104,7 @@ constexpr std::string_view batch_parts = R"({
       "responses": {
         "200": {"description": "The page", "content": {"application/json": {"schema": {
           "type": "object", "required": ["batches", "next"], "properties": {
-            "batches": {"type": "array", "items": {"$ref": "#/components/schemas/batch.Status"}},
+            "batches": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.BatchStatus"}},
             "next": {"type": "string", "description": "`after` for the next page; empty at the end"}}}}}},
         "default": {"$ref": "#/components/responses/Problem"}}}},
   "/v1/batches/{id}": {"get": {
@@ -107,10 +121,10 @@ constexpr std::string_view batch_parts = R"({
     "responses": {
       "200": {"description": "The page", "content": {"application/json": {"schema": {
         "type": "object", "required": ["results", "next", "is_over", "status"], "properties": {
-          "results": {"type": "array", "items": {"$ref": "#/components/schemas/batch.Result"}},
+          "results": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.BatchResult"}},
           "next": {"type": "integer", "description": "`from` for the next page"},
           "is_over": {"type": "boolean", "description": "No result follows"},
-          "status": {"$ref": "#/components/schemas/batch.Status"}}}}}},
+          "status": {"$ref": "#/components/schemas/troupe.BatchStatus"}}}}}},
       "default": {"$ref": "#/components/responses/Problem"}}}},
   "/v1/batches/{id}/events": {"get": {
     "operationId": "followBatch", "summary": "The events result and status, and then end", "tags": ["batches"],
@@ -137,19 +151,19 @@ constexpr std::string_view batch_parts = R"({
   "limit": {"name": "limit", "in": "query", "schema": {"type": "integer", "minimum": 0}}},
 "responses": {
   "Batch": {"description": "The batch", "content": {"application/json": {
-    "schema": {"$ref": "#/components/schemas/batch.Status"}}}}},
+    "schema": {"$ref": "#/components/schemas/troupe.BatchStatus"}}}}},
 "schemas": {
-  "batch.Options": {"type": "object", "properties": {
+  "troupe.BatchOptions": {"type": "object", "properties": {
     "id": {"type": "string", "description": "With an id, the request may be repeated"},
     "is_last": {"type": "boolean", "description": "False if another part follows"},
     "after": {"type": "string", "description": "`next` of the part before"},
-    "attempts": {"type": "integer", "minimum": 0},
+    "attempts": {"type": "integer", "minimum": 0, "maximum": 4294967295},
     "backoff": {"type": "string", "examples": ["1s"]},
     "timeout": {"type": "string", "examples": ["10m"], "description": "For each attempt"},
     "priority": {"type": "integer", "minimum": -128, "maximum": 127},
     "key": {"type": "string"},
     "retention": {"type": "string", "examples": ["24h"]}}},
-  "batch.Status": {"type": "object",
+  "troupe.BatchStatus": {"type": "object",
     "required": ["id", "pool", "message", "size", "replied", "failed", "running", "is_closed",
                  "is_cancelled", "is_over", "failure", "created", "expires"],
     "properties": {
@@ -159,9 +173,9 @@ constexpr std::string_view batch_parts = R"({
       "is_cancelled": {"type": "boolean"}, "is_over": {"type": "boolean"},
       "failure": {"type": "string"}, "created": {"type": "string", "format": "date-time"},
       "expires": {"type": ["string", "null"], "format": "date-time"}}},
-  "batch.Result": {"type": "object", "required": ["position", "index"], "properties": {
+  "troupe.BatchResult": {"type": "object", "required": ["position", "index"], "properties": {
     "position": {"type": "integer"}, "index": {"type": "integer"},
-    "reply": {"$ref": "#/components/schemas/batch.Reply"},
+    "reply": {"$ref": "#/components/schemas/troupe.BatchReply"},
     "reason": {"type": "string", "description": "Only a failure has it, and has no reply"},
     "why": {"type": "string"}, "code": {"type": "string", "description": "Of a refusal"}}}}
 })";
@@ -174,149 +188,92 @@ Value json_content(Value schema) {
   return Object{{"application/json", Object{{"schema", std::move(schema)}}}};
 }
 
-/// An identifier for the text that is not `taken` yet.
-std::string fresh_identifier(std::string text, std::set<std::string>& taken) {
-  std::erase(text, '*');
-  std::ranges::replace(text, '|', '/');
-  text = url_encoded(text);
-  std::ranges::replace_if(text, [](char c) { return c == '/' || c == '%'; }, '_');
-  while (text.empty() || !taken.insert(text).second) {
-    text += '_';
+/// One route of a kind.
+struct Operation {
+  std::string verb;
+  const control::KindRow* kind;
+  const control::MessageRow* message;
+  std::string id{};
+
+  [[nodiscard]] bool is_pattern() const { return kind->kind.ends_with("/*"); }
+  [[nodiscard]] std::string stem() const {
+    return kind->kind.substr(0, kind->kind.size() - (is_pattern() ? 2 : 0));
   }
-  return text;
-}
+  [[nodiscard]] std::string identifier(const std::string& infix) const {
+    return identifier_of(verb + "/" + stem() + infix + message->name);
+  }
+};
 
-const base::StructSchema* struct_in(const control::KindRow& kind, std::string_view type) {
-  type = type.substr(type.rfind('<') + 1);
-  const auto found =
-      std::ranges::find(kind.structs, type.substr(0, type.find('>')), &base::StructSchema::name);
-  return found == kind.structs.end() ? nullptr : &*found;
-}
-
-/// Equal for structs that have the same fields, down to the innermost one.
-base::Bytes deep_shape(const control::KindRow& kind, const base::StructSchema& outer) {
-  std::vector<const base::StructSchema*> reached{&outer};
-  base::Bytes shape;
-  for (std::size_t i = 0; i < reached.size(); ++i) {
-    base::append(shape, base::to_wire(*reached[i]));
-    for (const base::FieldSchema& field : reached[i]->fields) {
-      const base::StructSchema* inner = struct_in(kind, field.type);
-      if (inner != nullptr && std::ranges::find(reached, inner) == reached.end()) {
-        reached.push_back(inner);
+std::vector<Operation> operations_of(const std::vector<control::KindRow>& kinds) {
+  std::vector<Operation> all;
+  for (const control::KindRow& kind : kinds) {
+    for (const control::MessageRow& message : kind.messages) {
+      all.push_back({"ask", &kind, &message});
+      if (kind.kind != control::actor_name) {
+        all.push_back({"send", &kind, &message});
       }
     }
   }
-  return shape;
+  // Generated clients rely on the plain ids. So only those that collide get another one, and only
+  // after all plain ones are given out. `counter` goes before `counter/*`.
+  Identifiers ids;
+  for (const bool is_pattern : {false, true}) {
+    for (Operation& one : all) {
+      if (one.is_pattern() == is_pattern && ids.take(one.identifier("/"))) {
+        one.id = one.identifier("/");
+      }
+    }
+  }
+  for (Operation& one : all) {
+    if (one.id.empty()) {
+      one.id = ids.take_fresh(one.identifier(one.is_pattern() ? "/by_key/" : "/"));
+    }
+  }
+  return all;
 }
 
-/// Writes types as JSON Schema, and collects the structs that they use.
-class SchemaWriter {
- public:
-  Value write(const control::KindRow& kind, const std::string& type) {
-    const auto parsed = json::parse_type(type);
-    return parsed.ok() ? write(kind, *parsed) : Value{Object{}};
+Value::Field success_of(const Operation& operation, const JsonSchemas& schemas) {
+  const std::string& reply = operation.message->reply;
+  if (operation.verb == "send") {
+    return {"202", component("responses/Accepted")};
   }
-  Object take_structs() { return std::move(structs_); }
-
- private:
-  Value write(const control::KindRow& kind, const json::TypeText& type) {
-    using Is = json::TypeText::Kind;
-    switch (type.kind) {
-      case Is::boolean: return Object{{"type", "boolean"}};
-      case Is::integer:
-        if (type.max >= json::TypeText{}.max) {
-          return Object{{"type", "integer"}, {"format", type.min < 0 ? "int64" : "uint64"}};
-        }
-        return Object{{"type", "integer"}, {"minimum", type.min}, {"maximum", type.max}};
-      case Is::floating: return Object{{"type", "number"}, {"format", "double"}};
-      case Is::text: return Object{{"type", "string"}};
-      case Is::bytes: return Object{{"type", "string"}, {"contentEncoding", "base64"}};
-      case Is::duration: return Object{{"type", "string"}, {"examples", List{"1500ms"}}};
-      case Is::time: return Object{{"type", "string"}, {"format", "date-time"}};
-      case Is::ref: return Object{{"description", "An actor"}, {"readOnly", true}};
-      case Is::list: return Object{{"type", "array"}, {"items", write(kind, type.inner.at(0))}};
-      case Is::map:
-        return Object{{"type", "object"}, {"additionalProperties", write(kind, type.inner.at(0))}};
-      case Is::optional:
-        return Object{{"anyOf", List{write(kind, type.inner.at(0)), Object{{"type", "null"}}}}};
-      case Is::structure: break;
-    }
-    const base::StructSchema* schema = struct_in(kind, type.name);
-    return schema == nullptr ? Value{Object{}} : component("schemas/" + name_of(kind, *schema));
-  }
-
-  std::string name_of(const control::KindRow& kind, const base::StructSchema& schema) {
-    std::string& name = names_[std::string{base::as_text(deep_shape(kind, schema))}];
-    if (name.empty()) {
-      name =
-          fresh_identifier((taken_.contains(schema.name) ? kind.kind : "") + schema.name, taken_);
-      Value definition = define(kind, schema);
-      structs_.push_back({name, std::move(definition)});
-    }
-    return name;
-  }
-
-  Value define(const control::KindRow& kind, const base::StructSchema& schema) {
-    Object properties;
-    for (const base::FieldSchema& field : schema.fields) {
-      properties.push_back({field.name, write(kind, field.type)});
-    }
-    if (!schema.is_variant) {
-      return Object{{"type", "object"}, {"properties", std::move(properties)}};
-    }
-    List choices;
-    for (const Value::Field& property : properties) {
-      choices.emplace_back(Object{
-          {"type", "object"}, {"properties", Object{property}}, {"required", List{property.name}}});
-    }
-    return Object{{"oneOf", std::move(choices)}};
-  }
-
-  std::map<std::string, std::string> names_;  ///< by deep_shape()
-  std::set<std::string> taken_;
-  Object structs_;
-};
-
-Value::Field success_of_ask(SchemaWriter& writer, const control::KindRow& kind,
-                            const std::string& reply) {
   if (reply.empty()) {
     return {"204", Object{{"description", "It is handled, and its changes are stored"}}};
   }
-  if (json::is_stream(kind.structs, reply)) {
+  if (json::is_stream(operation.kind->structs, reply)) {
     return {"200", component("responses/Events")};
   }
   return {"200", Object{{"description", "The reply"},
-                        {"content", json_content(writer.write(kind, reply))}}};
+                        {"content", json_content(schemas.of(*operation.kind, reply, Way::reply))}}};
 }
 
-void add_paths(const control::KindRow& kind, const control::MessageRow& message,
-               SchemaWriter& writer, std::set<std::string>& operations, Object& paths) {
-  const bool is_pattern = kind.kind.ends_with("/*");
-  const std::string stem = kind.kind.substr(0, kind.kind.size() - (is_pattern ? 2 : 0));
+Value::Field path_of(const Operation& operation, const JsonSchemas& schemas) {
+  const control::KindRow& kind = *operation.kind;
+  const control::MessageRow& message = *operation.message;
   List parameters{component("parameters/timeout")};
-  if (is_pattern) {
+  if (operation.is_pattern()) {
     parameters.push_back(component("parameters/key"));
   }
-  if (message.is_idempotent || !message.once.empty()) {
+  if (!message.once.empty() &&
+      json::field_type(kind.structs, message.name, message.once) != "string") {
+    parameters.push_back(component("parameters/onceNumber"));
+  } else if (message.is_idempotent || !message.once.empty()) {
     parameters.push_back(component("parameters/once"));
   }
   const Object body{{"required", true},
-                    {"content", json_content(writer.write(kind, message.name))}};
-  const auto add = [&](const std::string& verb, const Value::Field& success) {
-    const Object operation{
-        {"operationId", fresh_identifier(verb + "/" + stem + "/" + message.name, operations)},
-        {"tags", List{kind.kind}},
-        {"parameters", parameters},
-        {"requestBody", body},
-        {"responses", Object{success, {"default", component("responses/Problem")}}}};
-    paths.push_back({"/v1/" + verb + "/" + url_encoded(stem) + (is_pattern ? "/{key}/" : "/") +
-                         url_encoded(message.name),
-                     Object{{"post", operation}}});
-  };
-  add("ask", success_of_ask(writer, kind, message.reply));
-  if (kind.kind != control::actor_name) {
-    add("send", {"202", Object{{"description", "It is in the mailbox, but not stored yet"}}});
-  }
+                    {"content", json_content(schemas.of(kind, message.name, Way::request))}};
+  const Object post{
+      {"operationId", operation.id},
+      {"summary", operation.verb == "ask" ? "Ask " + kind.kind + " with " + message.name
+                                          : "Send " + message.name + " to " + kind.kind},
+      {"tags", List{kind.kind}},
+      {"parameters", std::move(parameters)},
+      {"requestBody", body},
+      {"responses",
+       Object{success_of(operation, schemas), {"default", component("responses/Problem")}}}};
+  return {"/v1/" + operation.verb + "/" + url_encoded(operation.stem()) +
+              (operation.is_pattern() ? "/{key}/" : "/") + url_encoded(message.name),
+          Object{{"post", post}}};
 }
 
 Value schema_of_jobs(Value pool, Value message, Value fields) {
@@ -329,8 +286,8 @@ Value schema_of_jobs(Value pool, Value message, Value fields) {
 }
 
 /// A description does not tell a pool from an actor, so each name with a fitting message counts.
-void add_batches(const std::vector<control::KindRow>& kinds, SchemaWriter& writer, Object& paths,
-                 Object& components) {
+void add_batches(const std::vector<control::KindRow>& kinds, const JsonSchemas& types,
+                 Object& paths, Object& components) {
   List jobs;
   List replies;
   for (const control::KindRow& kind : kinds) {
@@ -340,9 +297,9 @@ void add_batches(const std::vector<control::KindRow>& kinds, SchemaWriter& write
         continue;
       }
       jobs.push_back(schema_of_jobs(Object{{"const", kind.kind}}, Object{{"const", message.name}},
-                                    writer.write(kind, message.name)));
+                                    types.of(kind, message.name, Way::request)));
       Value reply = message.reply.empty() ? Value{Object{{"type", "null"}}}
-                                          : writer.write(kind, message.reply);
+                                          : types.of(kind, message.reply, Way::reply);
       if (std::ranges::find(replies, reply) == replies.end()) {
         replies.push_back(std::move(reply));
       }
@@ -354,9 +311,9 @@ void add_batches(const std::vector<control::KindRow>& kinds, SchemaWriter& write
         schema_of_jobs(text, text, Object{{"type", "object"}, {"additionalProperties", true}}));
     replies.emplace_back(Object{});
   }
-  Object schemas = writer.take_structs();
-  schemas.push_back({"batch.Jobs", Object{{"oneOf", std::move(jobs)}}});
-  schemas.push_back({"batch.Reply", Object{{"anyOf", std::move(replies)}}});
+  Object schemas = types.components();
+  schemas.push_back({"troupe.BatchJobs", Object{{"oneOf", std::move(jobs)}}});
+  schemas.push_back({"troupe.BatchReply", Object{{"anyOf", std::move(replies)}}});
   components.push_back({"schemas", std::move(schemas)});
 
   static const Value fixed = json::parse_json(batch_parts).value();
@@ -378,16 +335,15 @@ std::string openapi_document(const std::string& cluster, const std::vector<contr
   static const Value fixed = json::parse_json(fixed_parts).value();
   Object paths = *fixed.find("paths")->object();
   Object components = *fixed.find("components")->object();
-  SchemaWriter writer;
-  std::set<std::string> operations;
-  for (const control::KindRow& kind : kinds) {
-    for (const control::MessageRow& message : kind.messages) {
-      add_paths(kind, message, writer, operations, paths);
-    }
+  const JsonSchemas schemas{kinds};
+  for (const Operation& operation : operations_of(kinds)) {
+    paths.push_back(path_of(operation, schemas));
   }
-  add_batches(kinds, writer, paths, components);
+  add_batches(kinds, schemas, paths, components);
   const Object document{{"openapi", "3.1.0"},
                         {"info", Object{{"title", cluster}, {"version", base::version}}},
+                        // Beside the document, wherever a proxy has put that.
+                        {"servers", List(1, Object{{"url", "."}})},
                         {"security", List(has_keys ? 1 : 0, Object{{"token", List{}}})},
                         {"paths", std::move(paths)},
                         {"components", std::move(components)}};

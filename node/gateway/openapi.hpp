@@ -7,8 +7,7 @@
 
 namespace troupe::node::gateway {
 
-/// The gateway's routes for these kinds, as OpenAPI 3.1 in JSON. Different structs of one name get
-/// their kind before it.
+/// The gateway's routes for these kinds, as OpenAPI 3.1 in JSON.
 [[nodiscard]] std::string openapi_document(const std::string& cluster,
                                            const std::vector<control::KindRow>& kinds,
                                            bool has_keys);

@@ -71,12 +71,16 @@ HttpResponse response_of(const Problem& problem) {
                                          {"detail", problem.detail},
                                          {"outcome", std::string{problem.outcome}},
                                          {"code", std::string{problem.code}}};
-  const bool may_retry = problem.status == 429 || problem.status == 503;
-  return {.status = problem.status,
-          .body = base::json::to_json(fields) + "\n",
-          .type = "application/problem+json",
-          .headers = problem.headers + (may_retry ? "Retry-After: 1\r\n" : ""),
-          .closes = problem.status == 503};  // a balancer may then choose another node
+  HttpResponse response{
+      .status = problem.status,
+      .body = base::json::to_json(fields) + "\n",
+      .type = "application/problem+json",
+      .headers = problem.headers,
+      .closes = problem.status == 503};  // a balancer may then choose another node
+  if (problem.status == 429 || problem.status == 503) {
+    response.headers.emplace_back("Retry-After", "1");
+  }
+  return response;
 }
 
 }  // namespace troupe::node::gateway

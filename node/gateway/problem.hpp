@@ -15,7 +15,10 @@ struct Problem {
   std::string_view code{};  ///< the name of a base::Errc or a base::Outcome
   std::string detail{};
   std::string_view outcome = "not_run";  ///< or may_have_run, or refusal
-  std::string headers{};                 ///< see HttpResponse
+  HttpHeaders headers{};
+
+  /// Whether the same request can succeed later.
+  [[nodiscard]] bool may_pass() const { return status == 429 || status > 500; }
 };
 
 template <class T>

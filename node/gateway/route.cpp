@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/text/characters.hpp"
+#include "base/text/percent_encoding.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/record.hpp"
 #include "node/batch_protocol.hpp"
@@ -55,7 +56,11 @@ Problem missing_route(const std::string& allowed) {
   return {.status = 405,
           .code = "invalid_argument",
           .detail = "this path takes " + allowed,
-          .headers = "Allow: " + allowed + "\r\n"};
+          .headers = {{"Allow", allowed}}};
+}
+
+void add_allowed(std::string& allowed, std::string_view method) {
+  allowed.append(allowed.empty() ? "" : ", ").append(method == "GET" ? "GET, HEAD" : method);
 }
 
 std::optional<base::Duration> timeout_in(std::string_view text) {
@@ -65,21 +70,17 @@ std::optional<base::Duration> timeout_in(std::string_view text) {
              : std::nullopt;
 }
 
-std::optional<std::string> url_decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    auto byte = static_cast<unsigned char>(text[i]);
-    if (byte == '%') {
-      const std::string_view digits = text.substr(i + 1, 2);
-      if (digits.size() != 2 ||
-          std::from_chars(digits.begin(), digits.end(), byte, 16).ptr != digits.end()) {
-        return std::nullopt;
-      }
-      i += 2;
+/// Browsers, `fetch` and proxies resolve such a part, also if its dots are encoded. So the same URL
+/// would lead one client to `counter/.`, and another to `counter`.
+bool has_dot_segment(std::string_view encoded_path) {
+  while (!encoded_path.empty()) {
+    const std::string_view segment = encoded_path.substr(0, encoded_path.find('/'));
+    encoded_path.remove_prefix(std::min(segment.size() + 1, encoded_path.size()));
+    if (const auto decoded = base::percent_decoded(segment); decoded == "." || decoded == "..") {
+      return true;
     }
-    out += static_cast<char>(byte);
   }
-  return out;
+  return false;
 }
 
 Checked<Route> with_query(Route route, std::string_view query) {
@@ -147,7 +148,7 @@ Checked<Route> with_parameters(Route route, const BatchRouteForm& form, std::str
     query.remove_prefix(std::min(pair.size() + 1, query.size()));
     std::ranges::replace(pair, '+', ' ');
     const std::string name = pair.substr(0, pair.find('='));
-    const auto value = url_decoded(pair.substr(std::min(name.size() + 1, pair.size())));
+    const auto value = base::percent_decoded(pair.substr(std::min(name.size() + 1, pair.size())));
     if (!value ||
         (" " + std::string{form.parameters}).find(" " + name + "= ") == std::string::npos) {
       return Problem{
@@ -171,7 +172,7 @@ Checked<Route> batch_route(std::string_view method, std::string_view rest, std::
     if (form.path == path && form.method == method) {
       Route route{.what = form.what};
       if (!rest.empty()) {
-        route.name = url_decoded(rest.substr(1, id_end - 1)).value_or("");
+        route.name = base::percent_decoded(rest.substr(1, id_end - 1)).value_or("");
         if (const auto checked = check_batch_id(route.name); !checked.ok()) {
           return checked.error();
         }
@@ -179,7 +180,7 @@ Checked<Route> batch_route(std::string_view method, std::string_view rest, std::
       return with_parameters(std::move(route), form, query);
     }
     if (form.path == path) {
-      allowed.append(allowed.empty() ? "" : ", ").append(form.method);
+      add_allowed(allowed, form.method);
     }
   }
   return missing_route(allowed);
@@ -189,9 +190,18 @@ Checked<Route> batch_route(std::string_view method, std::string_view rest, std::
 
 Checked<Route> parse_route(std::string_view method, std::string_view target) {
   const std::size_t mark = std::min(target.find('?'), target.size());
-  const auto decoded = url_decoded(target.substr(0, mark));
+  const auto decoded = base::percent_decoded(target.substr(0, mark));
   if (!decoded || !decoded->starts_with('/')) {
     return Problem{400, "malformed", "a path begins with /, and has two hex digits after each %"};
+  }
+  if (decoded->starts_with("/v1/") && has_dot_segment(target.substr(0, mark))) {
+    return Problem{
+        400, "invalid_argument",
+        "no part of a path may be . or .., because clients resolve them; in a name, write "
+        "the slash before it as %2F"};
+  }
+  if (method == "HEAD") {
+    method = "GET";  // the server leaves out the body (RFC 9110, 9.3.2)
   }
   const std::string_view query = target.substr(std::min(mark + 1, target.size()));
   if (target.substr(0, std::min(mark, target.find('/', batches_path.size()))) == batches_path) {
@@ -206,11 +216,11 @@ Checked<Route> parse_route(std::string_view method, std::string_view target) {
     if (form.method == method) {
       return route_of(form, path.substr(form.path.size()), query);
     }
-    allowed.append(allowed.empty() ? "" : ", ").append(form.method);
+    add_allowed(allowed, form.method);
   }
   const auto has = [path](auto part) { return path.find(part) != std::string_view::npos; };
-  if (!allowed.empty() || (method != "GET" && method != "HEAD") || path.starts_with("/v1") ||
-      has("/.") || has("//") || has('\0')) {
+  if (!allowed.empty() || method != "GET" || path.starts_with("/v1") || has("/.") || has("//") ||
+      has('\0')) {
     return missing_route(allowed);
   }
   return Route{.name = decoded->substr(1) + (path.ends_with('/') ? "index.html" : "")};
@@ -240,6 +250,9 @@ Checked<void> check_batch_id(std::string_view id) {
     return Problem{400, "invalid_argument",
                    fmt::format("the id of a batch has 1 to {} bytes, and does not end in a slash",
                                control::batch_id_bytes_max)};
+  }
+  if (id == "." || id == "..") {
+    return Problem{400, "invalid_argument", "no URL can name a batch with the id . or .."};
   }
   return {};
 }

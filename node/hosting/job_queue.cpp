@@ -14,6 +14,7 @@
 #include "actors/message/readable_types.hpp"
 #include "actors/state/large_body.hpp"
 #include "base/log.hpp"
+#include "base/traceparent.hpp"
 
 namespace troupe::node {
 
@@ -54,9 +55,7 @@ Envelope done_reply() {
 
 std::string traceparent_of(const actors::MessageBlock& message) {
   const actors::TraceHead* head = message.trace();
-  return head == nullptr
-             ? std::string{}
-             : fmt::format("00-{}-{:016x}-01", head->context.trace_id(), head->context.span);
+  return head == nullptr ? std::string{} : base::traceparent_text(head->context);
 }
 
 }  // namespace

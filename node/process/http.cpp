@@ -4,44 +4,46 @@
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <charconv>
+#include <ctime>
 #include <exception>
+#include <iomanip>
 #include <limits>
 #include <list>
+#include <locale>
 #include <optional>
+#include <sstream>
 #include <thread>
 #include <utility>
 #include <vector>
 
 // Boost 1.74 needs <utility> first.
-#include <boost/asio/connect.hpp>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
+#include <boost/beast/core/buffers_to_string.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/chunk_encode.hpp>
 #include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/read.hpp>
 #include <boost/beast/http/string_body.hpp>
 
 #include "base/log.hpp"
+#include "node/process/http_socket.hpp"
 
 namespace troupe::node {
 
 namespace {
 
-namespace asio = boost::asio;
 namespace http = boost::beast::http;
-using asio::ip::tcp;
+using namespace http_socket;
 using base::Errc;
-using ErrorCode = boost::system::error_code;
-using Socket = asio::basic_stream_socket<tcp, asio::io_context::executor_type>;
+using boost::beast::buffers_to_string;
+using boost::beast::iequals;
 
 constexpr std::size_t header_bytes_max = 16'384;
-constexpr std::size_t read_bytes = 4096;
-/// Of all bodies above `header_bytes_max` that are being read or answered. Those above
-/// `body_bytes_max` are admitted only up to half of it, so they cannot keep the others out.
+constexpr std::size_t head_read_bytes = 4096;
+constexpr std::size_t body_read_bytes = 16'384;
+/// Of all bodies above `header_bytes_max`, from the arrival of their bytes until the answer. Those
+/// above `body_bytes_max` are admitted only up to half of it, so they cannot keep the others out.
 constexpr std::size_t large_bodies_bytes_max = std::size_t{256} << 20U;
 /// So many connections stay free of long requests.
 constexpr std::size_t connections_for_probes = 32;
@@ -49,29 +51,15 @@ constexpr std::size_t connections_for_probes = 32;
 constexpr std::chrono::seconds idle_time_max{75};
 constexpr std::chrono::seconds heartbeat_interval{15};
 
-struct HostPort {
-  std::string host;
-  std::uint16_t port = 0;
+/// Takes memory as the bytes come, and not for the length that a client announces.
+struct GrowingBody : http::string_body {
+  struct reader : http::string_body::reader {
+    using http::string_body::reader::reader;
+    static void init(const boost::optional<std::uint64_t>& /*length*/, ErrorCode& error) {
+      error = {};
+    }
+  };
 };
-
-/// "127.0.0.1:9100", "[::1]:9100", "localhost:9100".
-base::Result<HostPort> take_apart(const std::string& address) {
-  const std::size_t colon = address.rfind(':');
-  HostPort parts;
-  if (colon != std::string::npos) {
-    parts.host = address.substr(0, colon);
-    const char* end = address.data() + address.size();
-    const auto [stop, failure] = std::from_chars(address.data() + colon + 1, end, parts.port);
-    if (parts.host.size() > 2 && parts.host.front() == '[' && parts.host.back() == ']') {
-      parts.host = parts.host.substr(1, parts.host.size() - 2);
-    }
-    if (!parts.host.empty() && failure == std::errc{} && stop == end) {
-      return parts;
-    }
-  }
-  return base::Error{base::Errc::invalid_argument,
-                     fmt::format("http address '{}' must look like 127.0.0.1:9100", address)};
-}
 
 bool is_loopback_host(std::string host) {
   const std::size_t colon = host.rfind(':');
@@ -79,15 +67,15 @@ bool is_loopback_host(std::string host) {
     host.resize(colon);
   }
   ErrorCode not_numeric;
-  const auto ip = asio::ip::make_address_v4(host, not_numeric);
-  return host == "localhost" || host == "[::1]" || (!not_numeric && ip.is_loopback());
+  const auto ip = net::ip::make_address_v4(host, not_numeric);
+  return iequals(host, "localhost") || host == "[::1]" || (!not_numeric && ip.is_loopback());
 }
 
 base::Errc code_of(const ErrorCode& failure) {
-  if (failure == asio::error::address_in_use) {
+  if (failure == net::error::address_in_use) {
     return base::Errc::address_in_use;
   }
-  if (failure == asio::error::no_descriptors) {
+  if (failure == net::error::no_descriptors) {
     return base::Errc::limit_exceeded;
   }
   return base::Errc::invalid_argument;
@@ -97,17 +85,31 @@ std::chrono::seconds time_to_send(std::size_t bytes) {
   return HttpServer::request_time_max + std::chrono::seconds{bytes >> 20U};
 }
 
-std::string_view view_of(boost::beast::string_view text) {
-  return {text.data(), text.size()};
+std::string date_text(std::time_t seconds) {
+  std::tm parts{};
+  ::gmtime_r(&seconds, &parts);
+  std::ostringstream out;
+  out.imbue(std::locale::classic());
+  out << std::put_time(&parts, date_format);
+  return out.str();
 }
 
-/// All but the length of the body and the empty line.
-std::string head_of(const HttpResponse& response, bool closes) {
-  return fmt::format(
-      "HTTP/1.1 {} {}\r\nContent-Type: {}\r\nCache-Control: no-store\r\n"
-      "X-Content-Type-Options: nosniff\r\n{}{}",
-      response.status, view_of(http::obsolete_reason(static_cast<http::status>(response.status))),
-      response.type, response.headers, closes ? "Connection: close\r\n" : "");
+/// A whole URL is a target too, and its host replaces the header Host (RFC 9112, 3.2.2).
+void take_host_from_target(http::request_header<>& request) {
+  const std::string_view target = view_of(request.target());
+  const std::size_t colon = target.starts_with('/') ? 0 : target.find("://");
+  const auto scheme = beast_view(target.substr(0, colon));
+  if (colon == std::string_view::npos || !(iequals(scheme, "http") || iequals(scheme, "https"))) {
+    return;
+  }
+  const std::string rest{target.substr(colon + 3)};
+  const std::size_t path = std::min(rest.find_first_of("/?"), rest.size());
+  request.set(http::field::host, rest.substr(0, path));
+  request.target((rest[path] == '/' ? "" : "/") + rest.substr(path));
+}
+
+std::string text_of(const http::response_header<>& head) {
+  return buffers_to_string(http::fields::writer{head, head.version(), head.result_int()}.get());
 }
 
 }  // namespace
@@ -123,16 +125,25 @@ class HttpServer::Server {
   void stop();
 
   /// The answer of the server itself. Empty if the request is for Callbacks::request.
-  [[nodiscard]] std::optional<HttpResponse> own_answer(const HttpExchange& request) const;
-  [[nodiscard]] HttpResponse refusal(int status, const base::Error& why) const;
+  [[nodiscard]] std::optional<HttpResponse> own_answer(const HttpExchange& request);
+  [[nodiscard]] HttpResponse refusal(const HttpExchange& request, int status,
+                                     const base::Error& why) const;
+  /// All but the framing of the body.
+  [[nodiscard]] http::response_header<> head_of(const HttpResponse& response, bool closes);
+  /// Whether further bytes fit below a bound of `large_bodies_bytes`. Drops deserted requests for
+  /// it.
+  [[nodiscard]] bool make_room_for_body(std::size_t bytes, std::size_t bound);
   void end_if_done();
 
-  asio::io_context io{1};
+  net::io_context io{1};
   tcp::acceptor acceptor;
   const Callbacks& callbacks;
   const bool passes_requests_on;
   Connections idle;  ///< those that wait for their client, the longest first
   Connections busy;
+  /// Busy ones whose client has closed its side, the earliest first. Only a write would show
+  /// whether it still reads, so they are served until their place is needed.
+  Connections deserted;
   std::size_t large_bodies_bytes = 0;
   bool is_stopping = false;
 
@@ -140,10 +151,16 @@ class HttpServer::Server {
   void accept();
   void tick();
 
+  [[nodiscard]] HttpResponse probe_answer(std::string_view path) const;
+  [[nodiscard]] std::size_t open_requests() const { return busy.size() + deserted.size(); }
+
+  const tcp protocol_;
   const bool is_loopback_;
   std::size_t connections_max_ = connections_max;
-  asio::steady_timer timer_{io};
+  net::steady_timer timer_{io};
   bool is_accepting_ = false;
+  std::time_t date_seconds_ = 0;
+  std::string date_;  ///< of `date_seconds_`
   std::thread thread_;
 };
 
@@ -157,6 +174,7 @@ class HttpServer::Connection final : public HttpExchange,
     place_ = list_->insert(list_->end(), shared_from_this());
     ErrorCode ignored;
     socket_.set_option(tcp::no_delay{true}, ignored);
+    socket_.non_blocking(true, ignored);
     await_request(request_time_max);
   }
 
@@ -173,6 +191,17 @@ class HttpServer::Connection final : public HttpExchange,
     server_.end_if_done();
   }
 
+  /// Also ends the work for its request, which would otherwise hold memory without a place.
+  void drop() {
+    const auto self = shared_from_this();
+    close();
+    if (give_up_) {
+      give_up_();
+    }
+  }
+
+  [[nodiscard]] bool has_large_body() const { return large_body_bytes_ > 0; }
+
   void pass_second() {
     if (state_ == State::waiting || time_left_-- > std::chrono::seconds{0}) {
       return;
@@ -180,21 +209,22 @@ class HttpServer::Connection final : public HttpExchange,
     if (state_ != State::streaming) {
       close();
     } else if (unsent_bytes_ == 0) {
-      write_events(std::make_shared<const std::string>(":\n\n"));  // or a proxy hangs up
+      write_comment();  // or a proxy hangs up
     }
   }
 
   std::string_view method() const override { return view_of(parser_->get().method_string()); }
   std::string_view target() const override { return view_of(parser_->get().target()); }
   std::string_view header(std::string_view name) const override {
-    return view_of(parser_->get()[boost::beast::string_view{name.data(), name.size()}]);
+    return view_of(parser_->get()[beast_view(name)]);
   }
   bool has_header(std::string_view name) const override {
-    return parser_->get().count(boost::beast::string_view{name.data(), name.size()}) > 0;
+    return parser_->get().count(beast_view(name)) > 0;
   }
   std::string_view body() const override { return parser_->get().body(); }
   std::size_t unsent_bytes() const override { return unsent_bytes_; }
-  bool is_open() const override { return state_ != State::closed; }
+  bool is_open() const override { return state_ == State::waiting || state_ == State::streaming; }
+  void call_when_dropped(std::function<void()> give_up) override { give_up_ = std::move(give_up); }
 
   void respond(const HttpResponse& response) override {
     if (state_ != State::reading && state_ != State::waiting) {
@@ -202,28 +232,42 @@ class HttpServer::Connection final : public HttpExchange,
     }
     closes_ = response.closes || server_.is_stopping || !parser_->is_done() ||
               !parser_->keep_alive() || is_old_http();
-    std::string text = head_of(response, closes_);
-    text += response.status == 204 ? "\r\n"
-                                   : fmt::format("Content-Length: {}\r\n\r\n", response.body.size());
-    if (parser_->get().method() != http::verb::head) {
+    auto head = server_.head_of(response, closes_);
+    if (response.status != 204) {
+      head.set(http::field::content_length, std::to_string(response.body.size()));
+    }
+    std::string text = text_of(head);
+    if (!is_head()) {
       text += response.body;
     }
-    state_ = State::answering;
-    time_left_ = time_to_send(text.size());
+    // An answer of the server itself takes no place among the open requests.
+    Server::Connections& list = state_ == State::reading ? server_.idle : server_.busy;
+    enter(State::answering, time_to_send(text.size()), list);
     enqueue(std::move(text));
     write();
   }
 
-  void begin_events() override {
+  void begin_events(std::string first) override {
     if (state_ != State::waiting) {
       return;
     }
-    enter(State::streaming, heartbeat_interval);
+    closes_ = true;
+    auto head = server_.head_of(
+        {.type = event_stream_type, .headers = {{"X-Accel-Buffering", "no"}}}, true);
+    if (!is_old_http()) {
+      head.set(http::field::transfer_encoding, "chunked");
+    }
+    enqueue(text_of(head));
+    if (is_head()) {
+      enter(State::answering, request_time_max, server_.busy);
+      write();
+      return;
+    }
+    enter(State::streaming, heartbeat_interval, server_.busy);
     ErrorCode ignored;  // the system would keep megabytes for each client that does not read
-    socket_.set_option(asio::socket_base::send_buffer_size{65'536}, ignored);
-    enqueue(head_of({.type = "text/event-stream", .headers = "X-Accel-Buffering: no\r\n"}, true) +
-            (is_old_http() ? "\r\n" : "Transfer-Encoding: chunked\r\n\r\n"));
-    write_events(std::make_shared<const std::string>("retry: 1000\n\n"));
+    socket_.set_option(net::socket_base::send_buffer_size{65'536}, ignored);
+    write_events(std::make_shared<const std::string>(std::move(first)));
+    write();
     read();
   }
 
@@ -232,18 +276,17 @@ class HttpServer::Connection final : public HttpExchange,
       return;
     }
     time_left_ = heartbeat_interval;
-    enqueue(is_old_http() ? "" : fmt::format("{:x}\r\n", text->size()));
+    enqueue(is_old_http() ? "" : buffers_to_string(http::chunk_header{text->size()}));
     unsent_bytes_ += text->size();
     queued_.push_back(std::move(text));
-    enqueue(is_old_http() ? "" : "\r\n");
+    enqueue(is_old_http() ? "" : buffers_to_string(http::chunk_crlf{}));
     write();
   }
 
   void end_events() override {
     if (state_ == State::streaming) {
-      closes_ = true;
-      enter(State::answering, time_to_send(unsent_bytes_));
-      enqueue(is_old_http() ? "\n" : "0\r\n\r\n");
+      enter(State::answering, time_to_send(unsent_bytes_), server_.busy);
+      enqueue(is_old_http() ? "\n" : buffers_to_string(http::make_chunk_last()));
       write();
     }
   }
@@ -253,19 +296,19 @@ class HttpServer::Connection final : public HttpExchange,
   enum class State { reading, waiting, answering, streaming, lingering, closed };
 
   [[nodiscard]] bool is_old_http() const { return parser_->get().version() < 11; }
+  [[nodiscard]] bool is_head() const { return parser_->get().method() == http::verb::head; }
 
-  void enter(State state, std::chrono::seconds time) {
+  void enter(State state, std::chrono::seconds time, Server::Connections& list) {
     state_ = state;
     time_left_ = time;
-    auto& list = state == State::reading || state == State::lingering ? server_.idle : server_.busy;
     list.splice(list.end(), *std::exchange(list_, &list), place_);
   }
 
   void await_request(std::chrono::seconds time) {
-    enter(State::reading, time);
+    enter(State::reading, time, server_.idle);
     parser_.emplace();
     parser_->header_limit(header_bytes_max);
-    parser_->body_limit(std::numeric_limits<std::uint64_t>::max());  // until admit_body()
+    parser_->body_limit(std::numeric_limits<std::uint64_t>::max());  // until admit_head()
     parse();
   }
 
@@ -280,33 +323,70 @@ class HttpServer::Connection final : public HttpExchange,
                                                          : body_bytes_max;
   }
 
+  /// It goes on while a request waits, to notice a client that has gone. It lends Asio no buffer,
+  /// so that the next request can be parsed meanwhile.
   void read() {
-    if (std::exchange(is_reading_, true)) {
+    if (has_input_ended_) {
+      on_input_end();
+    } else if (!std::exchange(is_reading_, true)) {
+      socket_.async_wait(Socket::wait_read, [this, self = shared_from_this()](ErrorCode) {
+        is_reading_ = false;
+        if (state_ != State::closed) {
+          take_input();
+        }
+      });
+    }
+  }
+
+  void take_input() {
+    ErrorCode error;
+    const bool is_in_body = state_ == State::reading && parser_->is_header_done();
+    const std::size_t bytes =
+        socket_.read_some(input_.prepare(is_in_body ? body_read_bytes : head_read_bytes), error);
+    has_input_ended_ = error && error != net::error::would_block;
+    if (error || closes_) {
+      read();
       return;
     }
-    socket_.async_read_some(input_.prepare(read_bytes),
-                            [this, self = shared_from_this()](ErrorCode error, std::size_t bytes) {
-                              is_reading_ = false;
-                              if (error) {
-                                close();
-                              } else if (state_ == State::reading) {
-                                input_.commit(bytes);
-                                parse();
-                              } else {
-                                read();
-                              }
-                            });
+    input_.commit(bytes);
+    if (state_ == State::reading) {
+      parse();
+    } else if (input_.size() < header_bytes_max) {  // further requests wait in the socket
+      read();
+    }
+  }
+
+  /// A client that has only closed its side still gets its answer or its events (RFC 9112, 9.6).
+  void on_input_end() {
+    if (state_ == State::reading || state_ == State::lingering) {
+      close();
+    } else if (is_open()) {
+      enter(state_, time_left_, server_.deserted);
+    }
+    if (state_ == State::streaming) {
+      // A client that has closed both sides answers this with a reset.
+      write_comment();
+      socket_.async_wait(Socket::wait_error,
+                         [self = shared_from_this()](ErrorCode) { self->close(); });
+    }
+  }
+
+  /// Some clients end a body with a line that is not part of it (RFC 9112, 2.2).
+  void skip_empty_lines() {
+    const std::string_view text{static_cast<const char*>(input_.data().data()), input_.size()};
+    input_.consume(std::min(text.find_first_not_of("\r\n"), text.size()));
   }
 
   void parse() {
+    if (!parser_->got_some()) {
+      skip_empty_lines();
+      time_left_ = input_.size() > 0 ? request_time_max : time_left_;
+    }
     ErrorCode error;
     while (!error && input_.size() > 0 && !parser_->is_done()) {
-      if (!parser_->got_some()) {
-        time_left_ = request_time_max;
-      }
       const bool had_header = parser_->is_header_done();
       input_.consume(parser_->put(input_.data(), error));
-      if (!error && !had_header && !parser_->is_done() && !admit_body()) {
+      if (!error && !(had_header ? book_body() : admit_head())) {
         return;
       }
     }
@@ -323,34 +403,73 @@ class HttpServer::Connection final : public HttpExchange,
     } else if (const auto own = server_.own_answer(*this)) {
       respond(*own);
     } else {
-      enter(State::waiting, {});
+      enter(State::waiting, {}, server_.busy);
+      read();
       server_.callbacks.request(shared_from_this());
     }
+  }
+
+  /// Returns false if it has refused the request.
+  bool admit_head() {
+    if (!parser_->is_header_done()) {
+      return true;
+    }
+    // A proxy could understand these in another way than Beast does (RFC 9112, 3.2 and 6.3).
+    if (parser_->get().count(http::field::host) > 1 ||
+        (has_header("Transfer-Encoding") && !parser_->chunked())) {
+      refuse(400, Errc::malformed, "a request has one Host, and no Transfer-Encoding but chunked");
+      return false;
+    }
+    take_host_from_target(parser_->get());
+    return parser_->is_done() || admit_body();
   }
 
   bool admit_body() {
     body_limit_ = choose_body_limit();
     parser_->body_limit(body_limit_);
-    const std::size_t bytes = parser_->content_length().value_or(body_limit_);
-    if (bytes > body_limit_) {
+    const std::size_t announced = parser_->content_length().value_or(0);
+    if (announced > body_limit_) {
       refuse_large_body();
       return false;
     }
-    if (bytes > header_bytes_max) {
-      const std::size_t room = large_bodies_bytes_max / (bytes > body_bytes_max ? 2 : 1);
-      if (server_.large_bodies_bytes + bytes > room) {
-        refuse(429, Errc::limit_exceeded, fmt::format("all open requests have at most {} bytes", room));
-        return false;
-      }
-      time_left_ += time_to_send(bytes) - request_time_max;
-      large_body_bytes_ = bytes;
-      server_.large_bodies_bytes += bytes;
+    // It books nothing yet, but spares the client an upload for which there is no room now.
+    if (!find_room(announced)) {
+      return false;
     }
-    if (input_.size() == 0 && !header("Expect").empty()) {
-      enqueue("HTTP/1.1 100 Continue\r\n\r\n");
+    time_left_ = time_to_send(parser_->chunked() ? body_limit_ : announced);
+    // A client of HTTP/1.0 would take it for the answer (RFC 9110, 10.1.1).
+    if (input_.size() == 0 && !is_old_http() &&
+        iequals(parser_->get()[http::field::expect], "100-continue")) {
+      http::response_header<> go_on;
+      go_on.result(http::status::continue_);
+      enqueue(text_of(go_on));
       write();
     }
     return true;
+  }
+
+  /// A body counts by the bytes that have come, so neither chunks nor a mere Content-Length keep
+  /// others out. Returns false if it has refused the request.
+  bool book_body() {
+    const std::size_t bytes = body().size();
+    if (!find_room(bytes)) {
+      return false;
+    }
+    if (bytes > header_bytes_max) {
+      server_.large_bodies_bytes += bytes - std::exchange(large_body_bytes_, bytes);
+    }
+    return true;
+  }
+
+  /// Refuses the request unless its body can grow to this size.
+  bool find_room(std::size_t bytes) {
+    const std::size_t bound = large_bodies_bytes_max / (bytes > body_bytes_max ? 2 : 1);
+    if (bytes <= header_bytes_max || server_.make_room_for_body(bytes - large_body_bytes_, bound)) {
+      return true;
+    }
+    refuse(429, Errc::limit_exceeded,
+           fmt::format("all open requests have at most {} bytes", bound));
+    return false;
   }
 
   void refuse_large_body() {
@@ -358,7 +477,7 @@ class HttpServer::Connection final : public HttpExchange,
   }
 
   void refuse(int status, Errc code, std::string why) {
-    respond(server_.refusal(status, {code, std::move(why)}));
+    respond(server_.refusal(*this, status, {code, std::move(why)}));
   }
 
   void enqueue(std::string text) {
@@ -366,27 +485,29 @@ class HttpServer::Connection final : public HttpExchange,
     queued_.push_back(std::make_shared<const std::string>(std::move(text)));
   }
 
+  void write_comment() { write_events(std::make_shared<const std::string>(":\n\n")); }
+
   void write() {
     if (!writing_.empty()) {
       return;
     }
     writing_.swap(queued_);
-    std::vector<asio::const_buffer> buffers;
+    std::vector<net::const_buffer> buffers;
     for (const auto& text : writing_) {
       buffers.emplace_back(text->data(), text->size());
     }
-    asio::async_write(socket_, buffers,
-                      [this, self = shared_from_this()](ErrorCode error, std::size_t bytes) {
-                        writing_.clear();
-                        unsent_bytes_ -= bytes;
-                        if (error) {
-                          close();
-                        } else if (!queued_.empty()) {
-                          write();
-                        } else if (state_ == State::answering) {
-                          on_answered();
-                        }
-                      });
+    net::async_write(socket_, buffers,
+                     [this, self = shared_from_this()](ErrorCode error, std::size_t bytes) {
+                       writing_.clear();
+                       unsent_bytes_ -= bytes;
+                       if (error) {
+                         close();
+                       } else if (!queued_.empty()) {
+                         write();
+                       } else if (state_ == State::answering) {
+                         on_answered();
+                       }
+                     });
   }
 
   void on_answered() {
@@ -398,7 +519,7 @@ class HttpServer::Connection final : public HttpExchange,
     ErrorCode ignored;
     socket_.shutdown(tcp::socket::shutdown_send, ignored);
     parser_.emplace();
-    enter(State::lingering, request_time_max);
+    enter(State::lingering, request_time_max, server_.idle);
     read();
     server_.end_if_done();
   }
@@ -410,21 +531,30 @@ class HttpServer::Connection final : public HttpExchange,
   State state_ = State::reading;
   std::chrono::seconds time_left_{};
   boost::beast::flat_buffer input_;
-  std::optional<http::request_parser<http::string_body>> parser_;
+  std::optional<http::request_parser<GrowingBody>> parser_;
   std::size_t body_limit_ = 0;
   std::size_t large_body_bytes_ = 0;
   std::vector<std::shared_ptr<const std::string>> queued_;
   std::vector<std::shared_ptr<const std::string>> writing_;
   std::size_t unsent_bytes_ = 0;
+  std::function<void()> give_up_;
   bool is_reading_ = false;
-  bool closes_ = false;
+  bool has_input_ended_ = false;
+  bool closes_ = false;  ///< no further request is read
 };
 
 HttpServer::Server::Server(const tcp::endpoint& address, const Callbacks& given)
-    : acceptor(io, address),
+    : acceptor(io),
       callbacks(given),
       passes_requests_on(given.request && (given.is_public || address.address().is_loopback())),
+      protocol_(address.protocol()),
       is_loopback_(address.address().is_loopback()) {
+  if (const ErrorCode error = open_socket(acceptor, protocol_)) {
+    throw boost::system::system_error{error};
+  }
+  acceptor.set_option(net::socket_base::reuse_address{true});
+  acceptor.bind(address);
+  acceptor.listen();
   if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
     connections_max_ =
         std::clamp<std::size_t>(files.rlim_cur / 4, 2 * connections_for_probes, connections_max);
@@ -448,19 +578,21 @@ void HttpServer::Server::stop() {
   if (!thread_.joinable()) {
     return;
   }
-  asio::post(io, [this] {
+  net::post(io, [this] {
     is_stopping = true;
     ErrorCode ignored;
     acceptor.close(ignored);
-    for (const auto& connection : Connections{busy}) {
-      connection->end_events();
+    for (const Connections& list : {busy, deserted}) {  // copies, because ending moves them
+      for (const auto& connection : list) {
+        connection->end_events();
+      }
     }
     timer_.expires_after(std::chrono::seconds{1});
     timer_.async_wait([this](ErrorCode) { io.stop(); });
     end_if_done();
   });
   thread_.join();
-  for (Connections* list : {&idle, &busy}) {
+  for (Connections* list : {&idle, &busy, &deserted}) {
     while (!list->empty()) {
       list->front()->close();
     }
@@ -468,20 +600,28 @@ void HttpServer::Server::stop() {
 }
 
 void HttpServer::Server::end_if_done() {
-  if (is_stopping && busy.empty()) {
+  if (is_stopping && open_requests() == 0) {
     io.stop();
   }
 }
 
 void HttpServer::Server::accept() {
   is_accepting_ = true;
-  acceptor.async_accept(io, [this](ErrorCode error, Socket socket) {
-    if (error) {
+  acceptor.async_wait(tcp::acceptor::wait_read, [this](ErrorCode error) {
+    Socket socket{io};
+    if (!error) {
+      error = adopt(socket, protocol_,
+                    ::accept4(acceptor.native_handle(), nullptr, nullptr, SOCK_CLOEXEC));
+    }
+    if (error && error != net::error::would_block && error != net::error::connection_aborted) {
       is_accepting_ = false;  // until the next tick, when there may be free descriptors
       return;
     }
     accept();
-    if (idle.size() + busy.size() >= connections_max_ && !idle.empty()) {
+    if (error) {
+      return;
+    }
+    if (idle.size() + open_requests() >= connections_max_ && !idle.empty()) {
       idle.front()->close();
     }
     std::make_shared<Connection>(*this, std::move(socket))->start();
@@ -497,43 +637,92 @@ void HttpServer::Server::tick() {
   if (!is_accepting_) {
     accept();
   }
-  for (Connections* list : {&idle, &busy}) {
+  for (Connections* list : {&idle, &busy, &deserted}) {
     for (auto next = list->begin(); next != list->end();) {
       (*next++)->pass_second();
     }
   }
 }
 
-HttpResponse HttpServer::Server::refusal(int status, const base::Error& why) const {
-  HttpResponse response = passes_requests_on ? callbacks.refusal(status, why)
+http::response_header<> HttpServer::Server::head_of(const HttpResponse& response, bool closes) {
+  const auto now = static_cast<std::time_t>(base::wall_clock_ms() / 1000);
+  if (std::exchange(date_seconds_, now) != now) {
+    date_ = date_text(now);
+  }
+  http::response_header<> head;
+  head.result(static_cast<unsigned>(response.status));
+  head.insert(http::field::date, date_);
+  head.insert(http::field::content_type, beast_view(response.type));
+  head.insert(http::field::cache_control, "no-store");
+  head.insert("X-Content-Type-Options", "nosniff");
+  for (const auto& [name, value] : response.headers) {
+    head.insert(name, value);
+  }
+  if (closes) {
+    head.insert(http::field::connection, "close");
+  }
+  return head;
+}
+
+bool HttpServer::Server::make_room_for_body(std::size_t bytes, std::size_t bound) {
+  const auto fits = [&] { return large_bodies_bytes + bytes <= bound; };
+  for (auto next = deserted.begin(); next != deserted.end() && !fits();) {
+    if (Connection& connection = **next++; connection.has_large_body()) {
+      connection.drop();
+    }
+  }
+  return fits();
+}
+
+HttpResponse HttpServer::Server::refusal(const HttpExchange& request, int status,
+                                         const base::Error& why) const {
+  HttpResponse response = passes_requests_on ? callbacks.refusal(request, status, why)
                                              : HttpResponse{status, why.context + "\n"};
   response.closes = true;
   return response;
 }
 
-std::optional<HttpResponse> HttpServer::Server::own_answer(const HttpExchange& request) const {
+std::optional<HttpResponse> HttpServer::Server::own_answer(const HttpExchange& request) {
   const std::string_view path = request.target().substr(0, request.target().find('?'));
   const bool is_own = path == "/livez" || path == "/readyz" || path == "/metrics";
+  // A page whose name resolves to 127.0.0.1 can send any header but Host. So nothing in a request
+  // proves that it has come through a proxy, and what needs no key stays closed.
   if (is_loopback_ && (is_own || !callbacks.is_public) &&
       !is_loopback_host(std::string{request.header("Host")})) {
-    return refusal(403, {Errc::refused, "the Host of this request is not this machine"});
+    return refusal(
+        request, 403,
+        {Errc::refused,
+         std::string{"the Host of this request is not this machine"} +
+             (is_own ? "" : "; behind a proxy, add --gateway, and --keys or --insecure")});
   }
   if (!is_own && passes_requests_on) {
     const std::size_t open_max = connections_max_ - connections_for_probes;
-    if (busy.size() < open_max) {
+    if (open_requests() >= open_max && !deserted.empty()) {
+      deserted.front()->drop();
+    }
+    if (open_requests() < open_max) {
       return std::nullopt;
     }
-    return refusal(429, {Errc::limit_exceeded,
-                         fmt::format("at most {} requests and streams may be open", open_max)});
+    return refusal(request, 429,
+                   {Errc::limit_exceeded,
+                    fmt::format("at most {} requests and streams may be open", open_max)});
   }
   if (!is_own) {
-    return refusal(404, {Errc::not_found,
-                         "there is /livez, /readyz and /metrics; away from loopback, all else "
-                         "needs --gateway"});
+    return refusal(request, 404,
+                   {Errc::not_found,
+                    "there is /livez, /readyz and /metrics; away from loopback, all else needs "
+                    "--gateway"});
   }
   if (request.method() != "GET" && request.method() != "HEAD") {
-    return refusal(405, {Errc::invalid_argument, "only GET is served here"});
+    HttpResponse response =
+        refusal(request, 405, {Errc::invalid_argument, "only GET is served here"});
+    response.headers.emplace_back("Allow", "GET, HEAD");
+    return response;
   }
+  return probe_answer(path);
+}
+
+HttpResponse HttpServer::Server::probe_answer(std::string_view path) const {
   if (path == "/metrics") {
     return HttpResponse{.body = callbacks.metrics(),
                         .type = "text/plain; version=0.0.4; charset=utf-8",
@@ -541,8 +730,9 @@ std::optional<HttpResponse> HttpServer::Server::own_answer(const HttpExchange& r
   }
   const control::HealthReply health = callbacks.health();
   const bool is_good = path == "/livez" ? health.live : health.ready;
-  return HttpResponse{
-      .status = is_good ? 200 : 503, .body = (is_good ? "ok" : health.reason) + "\n", .closes = true};
+  return HttpResponse{.status = is_good ? 200 : 503,
+                      .body = (is_good ? "ok" : health.reason) + "\n",
+                      .closes = true};
 }
 
 HttpServer::HttpServer(std::string address, Callbacks callbacks)
@@ -553,15 +743,16 @@ HttpServer::~HttpServer() {
 }
 
 base::Result<void> HttpServer::start() {
-  auto parts = take_apart(address_);
-  if (!parts.ok()) {
-    return parts.error();
+  auto parts = parse_host_port(address_);
+  if (!parts) {
+    return base::Error{base::Errc::invalid_argument,
+                       fmt::format("http address '{}' must look like 127.0.0.1:9100", address_)};
   }
   if (parts->host == "localhost") {
     parts->host = "127.0.0.1";
   }
   ErrorCode not_numeric;
-  const auto ip = asio::ip::make_address(parts->host, not_numeric);
+  const auto ip = net::ip::make_address(parts->host, not_numeric);
   if (not_numeric) {
     return base::Error{
         base::Errc::invalid_argument,
@@ -590,55 +781,11 @@ void HttpServer::stop() {
 
 void HttpServer::run_after(base::Duration delay, std::function<void()> work) {
   if (delay <= base::Duration{0}) {
-    asio::post(server_->io, std::move(work));
+    net::post(server_->io, std::move(work));
     return;
   }
-  const auto timer = std::make_shared<asio::steady_timer>(server_->io, delay);
+  const auto timer = std::make_shared<net::steady_timer>(server_->io, delay);
   timer->async_wait([timer, work = std::move(work)](ErrorCode) { work(); });
-}
-
-base::Result<int> http_post(const std::string& url, const std::string& content_type,
-                            const std::string& body, base::Duration timeout) {
-  constexpr std::string_view scheme = "http://";
-  const std::size_t slash = std::min(url.find('/', scheme.size()), url.size());
-  const std::string host =
-      url.starts_with(scheme) ? url.substr(scheme.size(), slash - scheme.size()) : "";
-  const bool has_port = host.find(':') != std::string::npos && !host.ends_with(']');
-  const auto parts = take_apart(has_port ? host : host + ":80");
-  if (!parts.ok() || url.find_first_of(" \r\n") != std::string::npos) {
-    return base::Error{Errc::invalid_argument, "'" + url + "' is not http://HOST:PORT/PATH"};
-  }
-  const std::string request = fmt::format(
-      "POST {} HTTP/1.1\r\nHost: {}\r\nContent-Type: {}\r\nContent-Length: {}\r\n"
-      "Connection: close\r\n\r\n{}",
-      slash == url.size() ? "/" : url.substr(slash), host, content_type, body.size(), body);
-  try {
-    ErrorCode result;
-    boost::beast::flat_buffer input;
-    http::response_parser<http::string_body> answer;
-    asio::io_context io{1};
-    Socket socket{io};
-    const auto read = [&](ErrorCode error, std::size_t) {
-      if (result = error; !error) {
-        http::async_read(socket, input, answer, [&](ErrorCode last, std::size_t) { result = last; });
-      }
-    };
-    asio::async_connect(socket, tcp::resolver{io}.resolve(parts->host, std::to_string(parts->port),
-                                                          tcp::resolver::numeric_service),
-                        [&](ErrorCode error, const tcp::endpoint&) {
-                          if (result = error; !error) {
-                            asio::async_write(socket, asio::buffer(request), read);
-                          }
-                        });
-    io.run_for(timeout);
-    if (answer.is_header_done()) {
-      return static_cast<int>(answer.get().result_int());
-    }
-    return result ? base::Error{Errc::unavailable, host + ": " + result.message()}
-                  : base::Error{Errc::timed_out, host + " does not answer"};
-  } catch (const boost::system::system_error& error) {
-    return base::Error{Errc::unavailable, host + ": " + error.code().message()};
-  }
 }
 
 }  // namespace troupe::node

@@ -19,8 +19,9 @@ namespace troupe::node {
 /// Call start() and stop() from one thread. The callbacks run on the server's own thread, which
 /// start() creates and stop() joins. Has at most `connections_max` connections, or a quarter of the
 /// files that the process may open; one more closes the longest idle one. Closes slow ones after
-/// `request_time_max`, and a second for each MiB. On loopback it answers only requests with a
-/// loopback Host, so that no web page can read them through a browser.
+/// `request_time_max`, and a second for each MiB. When it is full, it first drops the requests of
+/// clients that have closed their side. On loopback it answers only requests with a loopback Host,
+/// so that no web page can read them through a browser. No child process inherits its sockets.
 class HttpServer {
  public:
   static constexpr std::size_t connections_max = 4096;
@@ -33,7 +34,7 @@ class HttpServer {
     /// Answers all other requests, but only on loopback unless `is_public`.
     std::function<void(const std::shared_ptr<HttpExchange>&)> request{};
     /// The answer to a request that breaks a rule of the server. Needed with `request`.
-    std::function<HttpResponse(int status, const base::Error&)> refusal{};
+    std::function<HttpResponse(const HttpExchange&, int status, const base::Error&)> refusal{};
     /// `request` also gets those of other machines, and those with any Host.
     bool is_public = false;
     /// Replaces `body_bytes_max` for a request whose headers have come, and whose body may be larger.
@@ -65,10 +66,5 @@ class HttpServer {
   Callbacks callbacks_;
   std::unique_ptr<Server> server_;
 };
-
-/// Posts to http://HOST[:PORT]/PATH, and returns the status of the answer. Blocks. Fails with
-/// invalid_argument, unavailable or timed_out.
-base::Result<int> http_post(const std::string& url, const std::string& content_type,
-                            const std::string& body, base::Duration timeout);
 
 }  // namespace troupe::node

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "node/node.hpp"
+#include "node/process/http_client.hpp"
 
 namespace troupe::node {
 namespace {
@@ -106,7 +107,7 @@ TEST_F(HttpServerTest, ServesNothingElse) {
 }
 
 TEST_F(HttpServerTest, RefusesOtherHostNamesOnLoopback) {
-  for (const char* own : {"localhost", "localhost:9100", "127.0.0.1:80", "[::1]:80"}) {
+  for (const char* own : {"localhost", "LOCALHOST", "localhost:9100", "127.0.0.1:80", "[::1]:80"}) {
     EXPECT_TRUE(get("/livez", own).starts_with("HTTP/1.1 200 ")) << own;
   }
   for (const char* other : {"example.org", "localhost.example.org:80", "", "127.evil.org"}) {
@@ -123,6 +124,22 @@ TEST_F(HttpServerTest, ClosesInvalidRequests) {
     EXPECT_FALSE(answer.starts_with("HTTP/1.1 200 ")) << answer;
   }
   EXPECT_TRUE(get("/livez").starts_with("HTTP/1.1 200 "));
+}
+
+TEST_F(HttpServerTest, KeepsTheRulesOfHttp) {
+  const std::string host = "\r\nHost: localhost\r\n";
+  const std::pair<std::string, const char*> rows[] = {
+      {"GET /livez HTTP/1.1" + host, " GMT\r\n"},
+      {"PUT /livez HTTP/1.1" + host, "\r\nAllow: GET, HEAD\r\n"},
+      {"\r\nGET /livez HTTP/1.1" + host, "HTTP/1.1 200 OK\r\n"},
+      {"GET HTTP://localhost/livez HTTP/1.1\r\nHost: other.test\r\n", "HTTP/1.1 200 "},
+      {"GET http://other.test/livez HTTP/1.1" + host, "HTTP/1.1 403 "},
+      {"GET /livez HTTP/1.1" + host + "Host: other.test\r\n", "HTTP/1.1 400 "},
+      {"GET /livez HTTP/1.1" + host + "Transfer-Encoding: gzip\r\n", "HTTP/1.1 400 "}};
+  for (const auto& [request, wanted] : rows) {
+    const std::string answer = Connection{server.address()}.talk(request + "\r\n");
+    EXPECT_NE(answer.find(wanted), std::string::npos) << request << answer;
+  }
 }
 
 TEST_F(HttpServerTest, ReportsAnAddressInUse) {
@@ -154,7 +171,9 @@ TEST_F(HttpServerTest, OfANodeEndsWithOpenRequestsAndStreams) {
   ASSERT_TRUE(node.wait_until_ready(std::chrono::seconds{60}).ok());
   const auto post = [this](const std::string& path) {
     const std::string url = "http://" + server.address() + "/v1/" + path + "?timeout=60s";
-    return http_post(url, "application/json", "{}", std::chrono::seconds{60}).value_or(0);
+    HttpPost request{url, {{"Content-Type", "application/json"}}, "{}"};
+    request.wait_for(std::chrono::seconds{60});
+    return request.answer().value_or(HttpAnswer{}).status;
   };
   const std::jthread reader{[this] { get("/v1/topics/room"); }};
   const std::jthread asker{[&] {

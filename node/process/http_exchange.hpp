@@ -1,17 +1,25 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace troupe::node {
+
+/// Names and values, without line ends.
+using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
+
+inline constexpr std::string_view event_stream_type = "text/event-stream; charset=utf-8";
 
 struct HttpResponse {
   int status = 200;
   std::string body{};
   std::string_view type = "text/plain; charset=utf-8";
-  std::string headers{};  ///< further ones, each with its line end
+  HttpHeaders headers{};  ///< further ones
   bool closes = false;    ///< the connection ends after it
 };
 
@@ -24,6 +32,7 @@ class HttpExchange {
   virtual ~HttpExchange() = default;
 
   [[nodiscard]] virtual std::string_view method() const = 0;
+  /// The path and the query, also if the client has sent a whole URL.
   [[nodiscard]] virtual std::string_view target() const = 0;
   /// Empty if the request has no such header.
   [[nodiscard]] virtual std::string_view header(std::string_view name) const = 0;
@@ -34,12 +43,16 @@ class HttpExchange {
   /// Afterwards this object must not be used: it may stand for the next request.
   virtual void respond(const HttpResponse& response) = 0;
 
-  /// Answers with server-sent events.
-  virtual void begin_events() = 0;
+  /// A full server drops requests whose client has gone. It then calls the last function given.
+  virtual void call_when_dropped(std::function<void()> give_up) = 0;
+
+  /// Answers with server-sent events, of which `first` is the beginning.
+  virtual void begin_events(std::string first) = 0;
   /// The text is shared among all clients that get it.
   virtual void write_events(std::shared_ptr<const std::string> text) = 0;
   virtual void end_events() = 0;
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
+  /// Whether an answer or events may still be written.
   [[nodiscard]] virtual bool is_open() const = 0;
 };
 

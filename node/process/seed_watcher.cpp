@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <sstream>
 #include <string_view>
 #include <utility>
 
@@ -18,6 +19,7 @@ namespace {
 
 constexpr std::string_view dns_scheme = "dns://";
 constexpr std::string_view file_scheme = "file://";
+constexpr std::size_t seed_file_bytes_max = 1U << 20U;
 
 bool needs_lookup(const std::string& seed) {
   return seed.starts_with(dns_scheme) || seed.starts_with(file_scheme);
@@ -38,10 +40,18 @@ base::Result<Addresses> read_file(const std::string& path) {
   if (!file) {
     return Error{Errc::not_found, "the file cannot be read"};
   }
+  std::string text;
+  for (char c = 0; file.get(c); text += c == '\r' ? '\n' : c) {
+    if (text.size() == seed_file_bytes_max) {
+      return Error{Errc::limit_exceeded,
+                   "the file is too large: a list of seeds has at most 1 MiB; check its path"};
+    }
+  }
   Addresses addresses;
-  for (std::string line; std::getline(file, line);) {
+  std::istringstream lines{text};
+  for (std::string line; std::getline(lines, line);) {
     line = std::string{base::without_bom(line.substr(0, line.find('#')))};
-    std::erase_if(line, [](char c) { return c == ' ' || c == '\t' || c == '\r'; });
+    std::erase_if(line, [](char c) { return c == ' ' || c == '\t'; });
     if (line.starts_with("tcp://")) {
       addresses.push_back(line);
     } else if (!line.empty()) {

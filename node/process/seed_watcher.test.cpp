@@ -47,6 +47,13 @@ TEST_F(SeedWatcherTest, ReadsAFileAgain) {
                                          {"tcp://me:1", "tcp://c:1", "file://" + path}}));
 }
 
+TEST_F(SeedWatcherTest, ReadsLinesThatEndInCrButNoEndlessFile) {
+  write("# two\rtcp://a:1\rtcp://b:1\r");
+  watch({"file://" + path, "file:///dev/zero"});
+  EXPECT_EQ(all, (std::vector<Addresses>{
+                     {"tcp://a:1", "tcp://b:1", "file://" + path, "file:///dev/zero"}}));
+}
+
 // A node that knew only its own address would form a cluster alone.
 TEST_F(SeedWatcherTest, NeverDropsASeedThatItCannotRead) {
   watch({"tcp://me:1", "file://" + path, "dns://name.invalid:1"});

@@ -1,11 +1,16 @@
 #include "node/watch/span_exporter.hpp"
 
+#include <algorithm>
+#include <cstdlib>
+#include <optional>
 #include <utility>
 
 #include "actors/cell/observer.hpp"
+#include "base/backoff.hpp"
 #include "base/json/json.hpp"
 #include "base/log.hpp"
 #include "base/version.hpp"
+#include "node/watch/otlp_verdict.hpp"
 
 namespace troupe::node {
 
@@ -49,15 +54,16 @@ OtlpValue otlp_span(const actors::Span& span) {
   return fields;
 }
 
-std::string otlp_request(const std::vector<actors::Span>& spans, const std::string& service,
-                         const std::string& node) {
+std::string otlp_request(const std::vector<actors::Span>& spans, const OtlpSettings& settings) {
   OtlpList list;
   std::ranges::transform(spans, std::back_inserter(list), otlp_span);
   const OtlpObject scope{
       {"scope", OtlpObject{{"name", "troupe"}, {"version", std::string{base::version}}}},
       {"spans", std::move(list)}};
-  const OtlpList about{otlp_attribute("service.name", service),
-                       otlp_attribute("service.instance.id", node)};
+  OtlpList about;
+  for (const auto& [key, value] : settings.resource) {
+    about.push_back(otlp_attribute(key.c_str(), value));
+  }
   const OtlpObject resource{{"resource", OtlpObject{{"attributes", about}}},
                             {"scopeSpans", OtlpList(1, scope)}};
   return base::json::to_json(OtlpObject{{"resourceSpans", OtlpList(1, resource)}});
@@ -67,65 +73,109 @@ class SpanExporter final : public actors::Actor {
  public:
   using Protocol = actors::Protocol<>;
 
-  explicit SpanExporter(Collector collector) : collector_(std::move(collector)) {}
-
-  void on_start() override { send_later(); }
-  void on_stop(actors::ExitReason) override { send_some(); }
-
- private:
-  static constexpr std::size_t batch_max = 512;
-  static constexpr base::Duration interval = std::chrono::milliseconds{500};
-
-  void send_later() {
-    (void)cell().call_later(has_problem_ ? 4 * interval : interval, [this] {
-      send_some();
-      send_later();
-    });
+  SpanExporter(OtlpSettings settings, std::uint64_t seed)
+      : settings_(std::move(settings)), random_(seed) {
+    settings_.headers.emplace_back("Content-Type", "application/json");
   }
-  void send_some() {
-    for (const base::TimePoint end = now() + interval; send_batch() && now() < end;) {
+
+  void on_start() override { go_on_after(settings_.interval); }
+
+  /// Sends the rest, without a backoff. But a slow collector must not hold up the node's end, and
+  /// one that has asked for a pause gets it.
+  void on_stop(actors::ExitReason) override {
+    const base::TimePoint end = now() + stop_time_max;
+    if (post_) {
+      post_->wait_for(stop_time_max);
+      end_post();
+    }
+    for (failures_ = 0;
+         failures_ == 0 && now() < end && now() >= asked_pause_end_ && begin_post();) {
+      post_->wait_for(end - now());
+      end_post();
     }
   }
-  /// Returns whether the next one can follow at once.
-  bool send_batch() {
-    actors::SpanBook& book = system().core().observer().spans();
-    const actors::SpanBook::Batch batch = book.read(next_, batch_max);
-    book.count_unexported(batch.dropped);
+
+ private:
+  /// It waits for the collector in such slices, so that it can be stopped between them.
+  static constexpr base::Duration slice = std::chrono::milliseconds{100};
+  static constexpr base::Duration stop_time_max = std::chrono::seconds{2};
+  static constexpr base::Backoff backoff{std::chrono::seconds{1}, std::chrono::seconds{30}};
+
+  actors::SpanBook& book() { return system().core().observer().spans(); }
+
+  void go_on_after(base::Duration pause) {
+    (void)cell().call_later(pause, [this] { go_on_after(step()); });
+  }
+
+  /// Returns the pause before the next step.
+  base::Duration step() {
+    if (!post_ && !begin_post()) {
+      return settings_.interval;
+    }
+    return post_->wait_for(slice) || now() >= post_deadline_ ? end_post() : base::Duration{};
+  }
+
+  /// Returns false if no span waits.
+  bool begin_post() {
+    const actors::SpanBook::Batch batch = book().read(next_, settings_.batch_spans_max);
+    book().count_unexported(batch.dropped);
     next_ += batch.dropped;
     if (batch.spans.empty()) {
       return false;
     }
-    const auto answer =
-        collector_.post(otlp_request(batch.spans, collector_.service, system().node().name));
-    const int status = answer.value_or(503);
-    const bool is_taken = status / 100 == 2;
-    if (!std::exchange(has_problem_, !is_taken) && !is_taken) {
-      base::log(base::LogLevel::warn, "node", "the collector of --otlp takes no spans: {}",
-                answer.ok() ? fmt::format("HTTP status {}", status) : answer.error().context);
-    }
-    // OTLP allows another attempt only after these.
-    if (status != 429 && (status < 502 || status > 504)) {
-      next_ = batch.next;
-      book.count_unexported(is_taken ? 0 : batch.spans.size());
-    }
-    return is_taken && batch.spans.size() == batch_max;
+    post_ = std::make_unique<HttpPost>(settings_.url, settings_.headers,
+                                       otlp_request(batch.spans, settings_));
+    post_spans_ = batch.spans.size();
+    post_deadline_ = now() + settings_.timeout;
+    return true;
   }
 
-  Collector collector_;
-  std::uint64_t next_ = 0;
-  bool has_problem_ = false;
+  /// Returns the pause before the next post.
+  base::Duration end_post() {
+    const OtlpVerdict verdict = otlp_verdict(std::exchange(post_, nullptr)->answer(), post_spans_);
+    // One line when a problem begins, and one when waiting spans turn into lost ones.
+    const auto problem =
+        verdict.problem.empty() ? std::nullopt : std::optional{verdict.rejected_spans > 0};
+    if (std::exchange(logged_problem_, problem) != problem && problem) {
+      base::log(base::LogLevel::warn, "node", "the collector of traces {}", verdict.problem);
+    }
+    if (verdict.may_retry) {
+      const base::Duration asked = verdict.retry_after.value_or(base::Duration{});
+      asked_pause_end_ = now() + asked;
+      return std::max(asked, backoff.delay(++failures_, random_));
+    }
+    failures_ = 0;
+    next_ += post_spans_;
+    book().count_unexported(verdict.rejected_spans);
+    return post_spans_ == settings_.batch_spans_max ? base::Duration{} : settings_.interval;
+  }
+
+  OtlpSettings settings_;
+  base::Random random_;
+  std::uint64_t next_ = 0;  ///< the first span that the collector has not answered for good
+  std::unique_ptr<HttpPost> post_;
+  std::uint64_t post_spans_ = 0;
+  base::TimePoint post_deadline_{};
+  base::TimePoint asked_pause_end_{};
+  std::uint32_t failures_ = 0;
+  std::optional<bool> logged_problem_;  ///< whether it loses spans
 };
 
 }  // namespace
 
-std::string traces_url(const std::string& url) {
-  const std::size_t path = url.find('/', std::string_view{"http://"}.size());
-  return path >= url.size() - 1 ? url.substr(0, path) + "/v1/traces" : url;
-}
-
-void export_spans(actors::ActorSystem& system, Collector collector) {
+void export_spans(actors::ActorSystem& system, OtlpSettings own, std::uint64_t seed) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): as for the node's own variables
+  const auto variable = [](const char* name) { return std::getenv(name); };
+  OtlpSettings settings = with_otel_variables(std::move(own), variable);
+  for (const std::string& warning : settings.warnings) {
+    base::log(base::LogLevel::warn, "node", "{}", warning);
+  }
+  if (settings.url.empty()) {
+    return;
+  }
+  system.core().observer().spans().set_ratio(settings.trace_ratio);
   const auto spawned = system.spawn<SpanExporter>({.name = "system/traces", .own_thread = true},
-                                                  std::move(collector));
+                                                  std::move(settings), seed);
   if (!spawned.ok()) {
     base::log(base::LogLevel::error, "node", "no spans are exported: {}", spawned.error().text());
   }

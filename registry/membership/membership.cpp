@@ -240,6 +240,18 @@ void Membership::on_stale(const std::string& address, std::uint64_t known, Outbo
   }
 }
 
+void Membership::on_new_address(const std::string& address, Outbox& out) {
+  // Members that this node could not reach may count as down here, and still be the cluster.
+  std::vector<std::string> contacts = ready_ ? std::vector<std::string>{} : contacts_;
+  for (const auto& [name, entry] : entries_) {
+    if (entry.member.state != MemberState::left && !entry.member.address.empty()) {
+      contacts.push_back(entry.member.address);
+    }
+  }
+  end_life("its address changed from " + self_.address + " to " + address, self_.id.incarnation,
+           std::move(contacts), out, SelfDown::Cause::new_address);
+}
+
 void Membership::end_life(std::string reason, std::uint64_t known,
                           std::vector<std::string> contacts, Outbox& out, SelfDown::Cause cause) {
   if (over_) {

@@ -48,6 +48,7 @@ class Membership {
   void on_link_down(const base::NodeId& peer, Now now, Outbox& out);
   /// The node at `address` refused this incarnation as dead; see Cluster.
   void on_stale(const std::string& address, std::uint64_t known, Outbox& out);
+  void on_new_address(const std::string& address, Outbox& out);
   /// This life is over: the next one needs an incarnation above `known`. It joins the cluster
   /// through `contacts`; empty: through any member.
   void end_life(std::string reason, std::uint64_t known, std::vector<std::string> contacts,

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <csignal>
 #include <numeric>
+#include <set>
 #include <vector>
 
 namespace troupe::store {
@@ -50,6 +51,24 @@ std::string without_advice(std::string_view text) {
     text.remove_prefix(std::min(line.size() + 1, text.size()));
   }
   return lines;
+}
+
+/// The options that the URL, a service file or the environment gives a value.
+std::set<std::string> given_options(const std::string& url) {
+  // libpq tells them only of a connection. The wrong sslmode ends this one before it uses a socket.
+  constexpr std::array<const char*, 3> keys{"dbname", "sslmode", nullptr};
+  const std::array<const char*, 3> values{url.c_str(), "none of them", nullptr};
+  const std::unique_ptr<PGconn, void (*)(PGconn*)> unopened{
+      PQconnectStartParams(keys.data(), values.data(), 1), PQfinish};
+  const std::unique_ptr<PQconninfoOption, void (*)(PQconninfoOption*)> options{
+      PQconninfo(unopened.get()), PQconninfoFree};
+  std::set<std::string> given;
+  for (const auto* each = options.get(); each != nullptr && each->keyword != nullptr; ++each) {
+    if (each->val != nullptr && *each->val != '\0') {
+      given.insert(each->keyword);
+    }
+  }
+  return given;
 }
 
 std::string error_field(const PGresult* result, int field) {
@@ -118,8 +137,12 @@ void PostgresConnection::connect() {
   constexpr std::array keys{"connect_timeout",      "keepalives_idle",  "keepalives_interval",
                             "keepalives_count",     "tcp_user_timeout", "application_name",
                             "target_session_attrs", "dbname",           end};
-  const std::array values{"3", "5", "1", "3", "8000", "troupe", "read-write", place_.url.c_str(),
-                          end};
+  std::array values{"3", "5", "1", "3", "8000", "troupe", "read-write", place_.url.c_str(), end};
+  // A service file and the environment count too, but not for the last: a store needs the primary.
+  const std::set<std::string> given = given_options(place_.url);
+  for (std::size_t i = 0; keys[i] != std::string_view{"target_session_attrs"}; ++i) {
+    values[i] = given.contains(keys[i]) ? "" : values[i];
+  }
   is_prepared_ = false;
   connection_.reset(PQconnectdbParams(keys.data(), values.data(), 1));
   require(PQstatus(connection_.get()) == CONNECTION_OK &&
@@ -155,6 +178,10 @@ void PostgresConnection::connect() {
 void PostgresConnection::use_schema(std::string schema) {
   schema_ = std::move(schema);
   settings_ = set_the_rest;
+  // It would end an export or an import. Servers before 17 do not know it.
+  if (PQserverVersion(connection_.get()) >= 170'000) {
+    settings_ += ", set_config('transaction_timeout', '0', true)";
+  }
   if (!schema_.empty()) {
     const std::string path = quoted_name(schema_);
     const std::unique_ptr<char, void (*)(void*)> literal{

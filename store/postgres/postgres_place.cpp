@@ -2,6 +2,8 @@
 
 #include <libpq-fe.h>
 
+#include <algorithm>
+#include <cctype>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -21,11 +23,55 @@ std::map<std::string, std::string> connection_values(const std::string& text) {
   return values;
 }
 
+bool mentions_password(std::string text) {
+  std::ranges::transform(text, text.begin(), [](unsigned char c) { return std::tolower(c); });
+  std::erase(text, ' ');
+  return std::ranges::any_of(std::initializer_list<const char*>{"password=", "passwd=", "pwd="},
+                             [&text](const char* key) { return text.find(key) != text.npos; });
+}
+
+/// After a wrong separator, libpq takes a password for a part of another value, which it and the
+/// server repeat in their errors.
+bool has_stray_password(const std::map<std::string, std::string>& values) {
+  return std::ranges::any_of(values, [](const auto& each) {
+    return !each.first.ends_with("password") && each.first != "options" &&
+           mentions_password(each.second);
+  });
+}
+
+/// The first parameter that libpq does not know. Empty if that word may be a part of a password.
+std::string unknown_parameter(const std::string& url) {
+  for (std::size_t at = url.find('?'); at != std::string::npos; at = url.find('&', at + 1)) {
+    const std::string pair = url.substr(at + 1, url.find('&', at + 1) - at - 1);
+    const std::string key = pair.substr(0, pair.find('='));
+    if (url.find('@', at) != std::string::npos || mentions_password(pair) || key == pair ||
+        !std::ranges::all_of(key, [](unsigned char c) { return std::isalpha(c) || c == '_'; })) {
+      break;
+    }
+    if (connection_values("postgresql://?" + key + "=true").empty()) {
+      return key;
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 base::Result<std::string> name_of(const PostgresPlace& place) {
   constexpr auto none = std::string::npos;
   auto values = connection_values(place.url);
+  if (const std::string key = values.empty() ? unknown_parameter(place.url) : ""; !key.empty()) {
+    return base::Error{base::Errc::invalid_argument,
+                       "libpq does not take the URL of the database, with its parameter '" + key +
+                           "'\n  why: libpq does not know it; it may be meant for another driver"
+                           "\n  try: remove it"};
+  }
+  if (has_stray_password(values)) {
+    return base::Error{base::Errc::invalid_argument,
+                       "the URL of the database has its password in the wrong place"
+                       "\n  why: the first parameter follows a '?', and each further one a '&'"
+                       "\n  try: postgresql://USER@HOST/DATABASE?password=…, or set PGPASSWORD"};
+  }
   // With a bare @ or / in a password, libpq takes parts of it for the host, port or database.
   if (values.empty() || values["port"].find_first_not_of("0123456789,") != none ||
       (!values["host"].starts_with('/') && values["host"].find('@', 1) != none) ||

@@ -64,9 +64,14 @@ base::Result<std::string> read_file(const std::string& path, Content content) {
          (got = TEMP_FAILURE_RETRY(::read(file, buffer.data(), buffer.size()))) > 0) {
     text.append(buffer.data(), static_cast<std::size_t>(got));
   }
+  const int reason = errno;
   ::close(file);
-  if (got < 0 || text.size() >= file_bytes_max) {
-    return Error{Errc::malformed, "cannot read " + path};
+  if (got < 0) {
+    return Error{Errc::malformed, "cannot read " + path + ": " + std::strerror(reason)};
+  }
+  if (text.size() >= file_bytes_max) {
+    return Error{Errc::malformed, path + " is too large: a file of keys has less than 16 MiB; " +
+                                      "check whether this is the right file"};
   }
   if (auto allowed = check_mode(path, status, content); !allowed.ok()) {
     return allowed.error();

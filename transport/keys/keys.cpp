@@ -53,8 +53,9 @@ std::string_view fault_of(std::string_view key, std::optional<Role> role, std::s
 }
 
 std::string_view next_line(std::string_view& text) {
-  const std::string_view line = text.substr(0, text.find('\n'));
-  text.remove_prefix(std::min(line.size() + 1, text.size()));
+  const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
+  text.remove_prefix(line.size());
+  text.remove_prefix(text.starts_with("\r\n") ? 2 : text.empty() ? 0 : 1);
   std::string_view rest = base::without_bom(line);
   // Only before the role work, so that no older comment turns into a key.
   const bool is_marked = next_word(rest) == work_line_mark;

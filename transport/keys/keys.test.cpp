@@ -20,6 +20,11 @@ TEST(KeyPair, IsFoundAgainByItsSecret) {
   EXPECT_FALSE(pair_of_secret(std::string(40, ' ')).ok());
 }
 
+TEST(AllowList, ReadsAndCountsLinesWithAnyEnd) {
+  EXPECT_EQ(AllowList::parse("# keys\r" + key('b') + " member *\r")->keys().size(), 1U);
+  EXPECT_TRUE(AllowList::parse("#\r\n#\rwrong").error().context.starts_with("line 3: "));
+}
+
 TEST(AllowList, ReadsKeysRolesAndNames) {
   const auto list = AllowList::parse("# PUBLIC-KEY ROLE NAME\n\n" + key('b') + " member *\r\n  " +
                                      key('#') + "\tobserve grafana");

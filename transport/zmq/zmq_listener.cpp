@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "base/log.hpp"
 #include "transport/address.hpp"
 #include "transport/resolve.hpp"
 #include "transport/zmq/zmq_calls.hpp"
@@ -31,7 +32,7 @@ std::size_t raise_descriptor_limit() {
 }
 
 /// The address that other nodes use: `wanted`, or else the one that is bound.
-base::Result<std::string> advertised(const Address& bound, const std::string& wanted) {
+base::Result<OwnAddress> advertised(const Address& bound, const std::string& wanted) {
   if (!wanted.empty()) {
     auto address = parse_address(wanted);
     if (!address) {
@@ -43,13 +44,15 @@ base::Result<std::string> advertised(const Address& bound, const std::string& wa
                              " cannot be reached by other nodes; give an address of this machine"};
     }
     address->port = address->port == 0 ? bound.port : address->port;
-    return address->text();
+    return OwnAddress{*address};
   }
-  if (!bound.is_wildcard()) {
-    return bound.text();
+  if (bound.is_wildcard() && !bound.host.starts_with('[') && has_only_ipv6()) {
+    base::log(base::LogLevel::warn, "transport",
+              "other machines cannot reach {}, because this one has only IPv6; listen on "
+              "tcp://[::]:{}",
+              bound.text(), bound.port);
   }
-  // Without a network, only this machine can connect.
-  return Address{first_interface_address().value_or("127.0.0.1"), bound.port}.text();
+  return OwnAddress{bound}.followed();
 }
 
 }  // namespace
@@ -63,7 +66,7 @@ base::Result<ZmqListener> listen(zmq::context_t& context, const ZmqTransportOpti
   if (!wanted->is_wildcard() && !is_numeric(host)) {
     const auto addresses = resolve(host);
     if (!addresses) {
-      return base::Error{base::Errc::invalid_argument,
+      return base::Error{base::Errc::unavailable,
                          "cannot listen on " + options.listen + ": " + addresses.error().context};
     }
     host = addresses->front();
@@ -109,9 +112,11 @@ base::Result<ZmqListener> listen(zmq::context_t& context, const ZmqTransportOpti
           base::Errc::address_in_use,
           options.listen + " is in use; stop the program that uses it, or listen on another port"};
     }
-    return base::Error{base::Errc::invalid_argument, "cannot listen on " + options.listen + ": " +
-                                                         error.what() +
-                                                         "; give an address of this machine"};
+    // A machine that has just started may get the address later.
+    const bool may_pass = error.num() == EADDRNOTAVAIL || error.num() == ENODEV;
+    return base::Error{may_pass ? base::Errc::unavailable : base::Errc::invalid_argument,
+                       "cannot listen on " + options.listen + ": " + error.what() +
+                           "; give an address of this machine"};
   }
   const auto bound = parse_address(router.get(zmq::sockopt::last_endpoint));
   if (!bound) {

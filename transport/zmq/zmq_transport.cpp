@@ -49,14 +49,20 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
   ~ZmqTransport() override { stop(0); }
 
   base::Result<void> start(Identity identity, FrameSink& sink) override;
-  [[nodiscard]] std::string address() const override { return address_; }
+  [[nodiscard]] std::string address() const override { return own_address().text(); }
+  [[nodiscard]] std::string next_address() const override {
+    return own_address().followed().text();
+  }
   void connect(const std::string& address) override { doorbell_->post(ConnectCommand{address}); }
   void disconnect(const base::NodeId& peer, const std::string& reason) override {
     doorbell_->post(DisconnectCommand{peer, reason});
   }
   void set_roster(Roster roster) override { doorbell_->post(RosterCommand{std::move(roster)}); }
   void set_keys(Keys keys) override { doorbell_->post(KeysCommand{std::move(keys)}); }
-  void rejoin(std::uint64_t incarnation) override { doorbell_->post(RejoinCommand{incarnation}); }
+  void rejoin(std::uint64_t incarnation) override {
+    set_address(own_address().followed());
+    doorbell_->post(RejoinCommand{incarnation, address()});
+  }
   [[nodiscard]] TransportCounters counters() const override { return engine_.counters(); }
   void stop(std::uint32_t linger_ms) override;
 
@@ -88,6 +94,16 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
   }
   void set_other_cluster_key(const std::string& key) override { outbounds_.set_other_cluster(key); }
 
+  [[nodiscard]] OwnAddress own_address() const TROUPE_EXCLUDES(address_mutex_) {
+    const base::MutexLock lock{address_mutex_};
+    return address_;
+  }
+  void set_address(OwnAddress address) TROUPE_EXCLUDES(address_mutex_) {
+    const base::MutexLock lock{address_mutex_};
+    address_ = std::move(address);
+  }
+
+  base::Result<void> open_sockets();
   void run();
   bool attend(base::Duration longest) TROUPE_EXCLUDES(mutex_);
   void note(std::uint64_t number);
@@ -107,7 +123,8 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
   const std::shared_ptr<ZmqDuty> duty_ = std::make_shared<ZmqDuty>();
   const std::shared_ptr<Doorbell> doorbell_;
   Engine engine_;
-  std::string address_;
+  mutable base::Mutex address_mutex_;
+  OwnAddress address_ TROUPE_GUARDED_BY(address_mutex_);
   std::thread thread_;
   std::atomic<bool> stopping_ = false;
   std::atomic<std::uint32_t> linger_ms_ = 0;
@@ -130,8 +147,7 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
   base::TimePoint linger_until_ = base::time_never;
 };
 
-base::Result<void> ZmqTransport::start(Identity identity, FrameSink& sink) {
-  TROUPE_CHECK(!thread_.joinable(), "a transport starts once");
+base::Result<void> ZmqTransport::open_sockets() {
   try {
     auto listener = listen(context_, options_);
     if (!listener) {
@@ -140,7 +156,7 @@ base::Result<void> ZmqTransport::start(Identity identity, FrameSink& sink) {
     router_ = std::move(listener->router);
     strangers_ = std::move(listener->strangers);
     gate_ = std::move(listener->gate);
-    address_ = std::move(listener->address);
+    set_address(std::move(listener->address));
     epoll_.add(duty_->bell(), bell_number);
     epoll_.add(router_.get(zmq::sockopt::fd), router_number);
     epoll_.add(strangers_->events().get(zmq::sockopt::fd), strangers_number);
@@ -150,7 +166,17 @@ base::Result<void> ZmqTransport::start(Identity identity, FrameSink& sink) {
   } catch (const zmq::error_t& error) {
     return base::Error{base::Errc::internal, std::string{"ZeroMQ: "} + error.what()};
   }
-  identity.address = address_;
+  return {};
+}
+
+base::Result<void> ZmqTransport::start(Identity identity, FrameSink& sink) {
+  TROUPE_CHECK(!thread_.joinable(), "a transport starts once");
+  if (auto opened = open_sockets(); !opened) {
+    // Nobody will carry out the waiting commands, such as the keys. Workers would poll for ever.
+    doorbell_->close();
+    return opened;
+  }
+  identity.address = address();
   engine_.start(std::move(identity), sink);
   {
     const base::MutexLock lock{mutex_};

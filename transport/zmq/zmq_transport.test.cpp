@@ -11,6 +11,7 @@
 #include "base/log.hpp"
 #include "transport/address.hpp"
 #include "transport/client.hpp"
+#include "transport/own_address.hpp"
 #include "transport/testing/recording_sink.hpp"
 #include "transport/testing/seed.hpp"
 #include "transport/testing/tcp_relay.hpp"
@@ -222,14 +223,36 @@ TEST(ZmqTransport, ReportsAPortThatIsInUse) {
 
 TEST(ZmqTransport, RefusesAddressesItCannotListenOn) {
   for (const char* listen : {"", "7400", "ipc://x", "tcp://", "tcp://127.0.0.1", "tcp://:7400",
-                             "tcp://127.0.0.1:70000", "tcp://127.0.0.1:x", "tcp://a b:1",
-                             "tcp://192.0.2.1:7400", "tcp://no-such-host.invalid:7400"}) {
+                             "tcp://127.0.0.1:70000", "tcp://127.0.0.1:x", "tcp://a b:1"}) {
     RecordingSink sink;
     auto transport = make_zmq_transport({.listen = listen}, steady_clock);
     const auto started = transport->start({.cluster = "c", .id = {"b", 1}}, sink);
     ASSERT_FALSE(started.ok()) << listen;
     EXPECT_EQ(started.error().code, base::Errc::invalid_argument) << listen;
   }
+}
+
+TEST(ZmqTransport, CallsAnAddressUnavailableThatTheMachineMayGetLater) {
+  for (const char* listen : {"tcp://192.0.2.1:7400", "tcp://no-such-host.invalid:7400"}) {
+    RecordingSink sink;
+    auto transport = make_zmq_transport({.listen = listen}, steady_clock);
+    EXPECT_EQ(transport->start({.cluster = "c", .id = {"b", 1}}, sink).error().code,
+              base::Errc::unavailable);
+  }
+}
+
+TEST(OwnAddress, ChangesOnlyIfItMustAndReturnsToItsInterface) {
+  const InterfaceAddress one{"eth0", "10.0.0.1"};
+  const InterfaceAddress two{"eth0", "10.0.0.2"};
+  const InterfaceAddress six{"eth0", "[fd00::1]"};
+  const InterfaceAddress bridge{"docker0", "172.17.0.1"};
+  const OwnAddress first = OwnAddress{Address{"*", 1}}.followed({one, bridge});
+  EXPECT_EQ(first.followed({two, one}).text(), "tcp://10.0.0.1:1");
+  EXPECT_EQ(first.followed({six}).text(), "tcp://10.0.0.1:1");
+  EXPECT_EQ(first.followed({bridge}).text(), "tcp://172.17.0.1:1");
+  EXPECT_EQ(first.followed({bridge}).followed({bridge, two}).text(), "tcp://10.0.0.2:1");
+  EXPECT_EQ(OwnAddress(Address{"[::]", 1}).followed({six}).text(), "tcp://[fd00::1]:1");
+  EXPECT_EQ(OwnAddress(Address{"given", 1}).followed({one}).text(), "tcp://given:1");
 }
 
 TEST(ZmqTransport, AdvertisesAnAddressThatOthersCanReach) {

@@ -2,6 +2,8 @@
 /** @import { Replies } from "./protocol.js" */
 
 const TIMEOUT_S = 5;
+/** Relative, because a proxy may serve the node below a path. README.md explains /pages/dashboard/. */
+const ROOT = location.pathname === "/pages/dashboard/" ? "/" : "./";
 
 export class Failure extends Error {
   /** @param {number} status 0 without an answer @param {string} detail */
@@ -23,7 +25,7 @@ export async function ask(name, message, body, seconds = TIMEOUT_S) {
   const path = [name, message].map(encodeURIComponent).join("/");
   let response, text;
   try {
-    response = await fetch(`/v1/ask/${path}?timeout=${seconds}s`, {
+    response = await fetch(`${ROOT}v1/ask/${path}?timeout=${seconds}s`, {
       method: "POST",
       headers: {
         "Content-Type": "application/json",

@@ -1,0 +1,171 @@
+#include "node/gateway/json_schemas.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/json/json_payload.hpp"
+
+namespace troupe::node::gateway {
+
+namespace json = base::json;
+using json::Value;
+
+namespace {
+
+using Object = Value::Object;
+using List = Value::List;
+
+const base::StructSchema* struct_in(const control::KindRow& kind, std::string_view type) {
+  type = type.substr(type.rfind('<') + 1);
+  const auto found =
+      std::ranges::find(kind.structs, type.substr(0, type.find('>')), &base::StructSchema::name);
+  return found == kind.structs.end() ? nullptr : &*found;
+}
+
+/// Equal for structs that have the same fields, down to the innermost one.
+std::string deep_shape(const control::KindRow& kind, const base::StructSchema& outer) {
+  std::vector<const base::StructSchema*> reached{&outer};
+  base::Bytes shape;
+  for (std::size_t i = 0; i < reached.size(); ++i) {
+    base::append(shape, base::to_wire(*reached[i]));
+    for (const base::FieldSchema& field : reached[i]->fields) {
+      const base::StructSchema* inner = struct_in(kind, field.type);
+      if (inner != nullptr && std::ranges::find(reached, inner) == reached.end()) {
+        reached.push_back(inner);
+      }
+    }
+  }
+  return std::string{base::as_text(shape)};
+}
+
+Value integer_schema(const json::TypeText& type) {
+  if (type.max < json::TypeText{}.max) {
+    return Object{{"type", "integer"}, {"minimum", type.min}, {"maximum", type.max}};
+  }
+  // Many tools read a bound as a double, which these are too large for.
+  return type.min < 0 ? Object{{"type", "integer"}, {"format", "int64"}}
+                      : Object{{"type", "integer"}, {"format", "uint64"}, {"minimum", 0}};
+}
+
+Value float_schema(const json::TypeText& type) {
+  Object number{{"type", "number"}, {"format", "double"}};
+  if (type.float_max < json::TypeText{}.float_max) {
+    number.push_back({"minimum", -type.float_max});
+    number.push_back({"maximum", type.float_max});
+  }
+  const Object named{{"type", "string"}, {"enum", List{"NaN", "Infinity", "-Infinity"}}};
+  return Object{{"anyOf", List{std::move(number), named}}};
+}
+
+}  // namespace
+
+JsonSchemas::JsonSchemas(const std::vector<control::KindRow>& kinds) {
+  for (const control::KindRow& kind : kinds) {
+    for (const control::MessageRow& message : kind.messages) {
+      collect(kind, message.name, Way::request);
+      if (!json::is_stream(kind.structs, message.reply)) {
+        collect(kind, message.reply, Way::reply);
+      }
+    }
+  }
+  // Last, so that a second schema never takes the name by which generated clients know a struct.
+  for (Struct& one : structs_) {
+    const bool has_two = one.is_in_requests && one.is_in_replies;
+    one.reply_name = has_two ? names_.take_fresh(one.name + "Output") : one.name;
+  }
+}
+
+void JsonSchemas::collect(const control::KindRow& kind, std::string_view type, Way way) {
+  const base::StructSchema* const schema = struct_in(kind, type);
+  if (schema == nullptr) {
+    return;
+  }
+  const auto [place, is_new] = places_.try_emplace(deep_shape(kind, *schema), structs_.size());
+  if (is_new) {
+    const std::string name = identifier_of(schema->name);
+    structs_.push_back(
+        {&kind, schema,
+         names_.take(name) ? name : names_.take_fresh(identifier_of(kind.kind + schema->name))});
+  }
+  Struct& one = structs_[place->second];
+  if (!std::exchange(way == Way::request ? one.is_in_requests : one.is_in_replies, true)) {
+    for (const base::FieldSchema& field : schema->fields) {
+      collect(kind, field.type, way);
+    }
+  }
+}
+
+Value JsonSchemas::of(const control::KindRow& kind, const std::string& type, Way way) const {
+  const auto parsed = json::parse_type(type);
+  return parsed.ok() ? of(kind, *parsed, way) : Value{Object{}};
+}
+
+Value JsonSchemas::of(const control::KindRow& kind, const json::TypeText& type, Way way) const {
+  using Is = json::TypeText::Kind;
+  const auto inner = [&] { return of(kind, type.inner.at(0), way); };
+  switch (type.kind) {
+    case Is::boolean: return Object{{"type", "boolean"}};
+    case Is::integer: return integer_schema(type);
+    case Is::floating: return float_schema(type);
+    case Is::text: return Object{{"type", "string"}};
+    case Is::bytes: return Object{{"type", "string"}, {"contentEncoding", "base64"}};
+    case Is::duration:
+      return Object{{"type", "string"},
+                    {"pattern", R"(^-?([0-9]+(\.[0-9]+)?(ns|us|ms|s|m|h|d))+$)"},
+                    {"examples", List{"1500ms"}}};
+    case Is::time: return Object{{"type", "string"}, {"format", "date-time"}};
+    case Is::ref: return Object{{"description", "An actor"}, {"readOnly", true}};
+    case Is::list: return Object{{"type", "array"}, {"items", inner()}};
+    case Is::map: return Object{{"type", "object"}, {"additionalProperties", inner()}};
+    case Is::optional: return Object{{"anyOf", List{inner(), Object{{"type", "null"}}}}};
+    case Is::structure: break;
+  }
+  const base::StructSchema* const schema = struct_in(kind, type.name);
+  const auto place = schema == nullptr ? places_.end() : places_.find(deep_shape(kind, *schema));
+  if (place == places_.end()) {
+    return Object{};
+  }
+  const Struct& one = structs_[place->second];
+  return Object{
+      {"$ref", "#/components/schemas/" + (way == Way::request ? one.name : one.reply_name)}};
+}
+
+Object JsonSchemas::components() const {
+  Object all;
+  for (const Struct& one : structs_) {
+    if (one.is_in_requests) {
+      all.push_back({one.name, define(one, Way::request)});
+    }
+    if (one.is_in_replies) {
+      all.push_back({one.reply_name, define(one, Way::reply)});
+    }
+  }
+  return all;
+}
+
+Value JsonSchemas::define(const Struct& one, Way way) const {
+  Object properties;
+  List names;
+  for (const base::FieldSchema& field : one.schema->fields) {
+    if (way == Way::reply || field.type != "ref") {  // only an actor can send one
+      properties.push_back({field.name, of(*one.kind, field.type, way)});
+      names.emplace_back(field.name);
+    }
+  }
+  const Value::Field no_others{"additionalProperties", false};
+  if (one.schema->is_variant) {
+    List choices;
+    for (const Value::Field& property : properties) {
+      choices.emplace_back(Object{{"type", "object"},
+                                  {"properties", Object{property}},
+                                  {"required", List{property.name}},
+                                  no_others});
+    }
+    return Object{{"oneOf", std::move(choices)}};
+  }
+  return Object{{"type", "object"},
+                {"properties", std::move(properties)},
+                way == Way::request ? no_others : Value::Field{"required", std::move(names)}};
+}
+
+}  // namespace troupe::node::gateway
