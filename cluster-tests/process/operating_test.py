@@ -190,10 +190,12 @@ class Starting(unittest.TestCase):
         for _ in range(2):
             self.run_program(0, "troupe", "keys", "init", "--keys", ".")
         lines = (self.folder / ".gitignore").read_text().splitlines()
-        self.assertEqual(lines[:1] + lines[2:], ["build", "/*.key", "/*.key.new", "/rotation.secret*"])
+        secrets = ["/*.key", "/*.key.new", "/rotation.secret*"]
+        self.assertEqual(lines[:1] + lines[2:], ["build", *secrets])
 
     def test_run_says_what_it_needs(self) -> None:
-        self.assertIn("needs -- PROGRAM", self.run_program(64, "troupe", "run", "trouped", "--demo"))
+        said = self.run_program(64, "troupe", "run", "trouped", "--demo")
+        self.assertIn("needs -- PROGRAM", said)
 
 
 unittest.main()

@@ -62,7 +62,7 @@ class HttpPost::Transfer {
  private:
   void connect(tcp::resolver::results_type::const_iterator address) {
     for (; address != addresses_.end(); ++address) {
-      socket_.close(error);
+      socket_ = Socket{io};  // closes that of the address before
       error = open_socket(socket_, address->endpoint().protocol());
       if (!error) {
         socket_.async_connect(address->endpoint(), [this, address](ErrorCode result) {
