@@ -155,6 +155,9 @@ class Parser {
     } catch (const CLI::CallForVersion&) {
       return Arguments{{}, VersionCommand{}};
     } catch (const CLI::ParseError& error) {
+      if (first_word(words) == "run" && end == words.end()) {
+        return Arguments{{}, RunCommand{}};  // which says that it needs "--"
+      }
       return usage_problem(error, words);
     }
     auto settings = understand(given_, environment);
@@ -562,8 +565,7 @@ class Parser {
         ->option_text("PORT");
     add("run", "Run the node after --, and tell its cluster at once if it dies",
         [this] { return RunCommand{dev_.arguments}; })
-        .allow_extras()
-        ->footer("Example: troupe run -- trouped --config trouped.toml\n"
+        .footer("Example: troupe run -- trouped --config trouped.toml\n"
                 "Signals go on to the program, and its exit code is that of this command.");
     auto& completion =
         add("completion", "Print the completion script of a shell", [this] { return completion_; });

@@ -26,17 +26,15 @@ void NodeCore::follow_address() {
   if (ending_ || has_left_ || self_down_ || !left_.empty()) {
     return;
   }
-  // A new life costs the named actors their memory. So a member keeps its address while all is
-  // well, as on a laptop that changes its network; and always if that is loopback.
-  const auto is_in_doubt = [](const registry::Member& member) {
-    return member.state == registry::MemberState::joining ||
-           member.state == registry::MemberState::suspect ||
-           member.state == registry::MemberState::down;
+  // A new life costs the named actors their memory. So a member keeps its address while it is
+  // alone, as on a laptop that changes its network; and always if that is loopback.
+  const auto needs_address = [this](const registry::Member& member) {
+    return member.id.name != config_.name && member.state != registry::MemberState::left;
   };
   const std::string present = transport_.address();
   const auto parsed = transport::parse_address(present);
   if (has_joined_ && ((parsed.ok() && parsed->is_loopback()) ||
-                      std::ranges::none_of(cluster_->members(), is_in_doubt))) {
+                      std::ranges::none_of(cluster_->members(), needs_address))) {
     return;
   }
   if (const std::string next = transport_.next_address(); next != present) {
