@@ -44,6 +44,9 @@ endif()
 install(FILES node/gateway/dashboard/notices.txt
   DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT programs)
 install(FILES node/watch/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/troupe COMPONENT programs)
+# The site of the manual, if docs/build has made it.
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/build/site/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/html
+  COMPONENT programs OPTIONAL PATTERN "*.map" EXCLUDE)
 foreach(program trouped troupe)
   if(TARGET ${program})
     install(TARGETS ${program} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT programs)

@@ -1,9 +1,10 @@
 """What MkDocs adds to the pages of docs/: the C++ reference, and the files that they link to.
 
 A page links to a file outside of docs/ by its relative path, which works in the repository. The
-site gets a copy of each such file as a page below source/.
+site gets a copy of each such file as a page below source/. The search also works without a server.
 """
 
+import json
 import posixpath
 import re
 import sys
@@ -11,6 +12,8 @@ import tempfile
 from pathlib import Path
 
 from mkdocs.config.defaults import MkDocsConfig
+from mkdocs.exceptions import PluginError
+from mkdocs.plugins import event_priority
 from mkdocs.structure.files import File, Files
 from mkdocs.structure.pages import Page
 
@@ -22,6 +25,14 @@ ROOT = Path(__file__).resolve().parents[2]
 LINK = re.compile(r"(?<=\]\()(?!\w+:)[^)#\s]+(?=(?:#[^)]*)?\))")
 LANGUAGES = {".hpp": "cpp", ".cpp": "cpp", ".py": "python", ".yml": "yaml", ".yaml": "yaml"}
 NOT_PAGES = ("docs/tools/", "docs/build", "docs/CMakeLists.txt")
+THEME_SCRIPT = re.compile(r'<script src="([./]*)assets/javascripts/bundle\.')
+# A page from file:// may neither fetch the index nor start a worker from a file. It may load a
+# script, so this one brings both. Material 8 looks for `__search`.
+SEARCH_FROM_FILES = """var __search = {index: Promise.resolve(%s)};
+window.Worker = class extends Worker {
+  constructor() { super(URL.createObjectURL(new Blob([%s], {type: "text/javascript"}))); }
+};
+"""
 generated = tempfile.TemporaryDirectory()
 
 
@@ -89,3 +100,21 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
 def on_page_markdown(markdown: str, page: Page, config: MkDocsConfig, files: Files) -> str:
     name = page.file.src_uri
     return markdown if name.startswith("source/") else relinked(markdown, f"docs/{name}")
+
+
+def on_post_page(output: str, page: Page, config: MkDocsConfig) -> str:
+    script = THEME_SCRIPT.search(output)
+    if not script:
+        raise PluginError(f"{page.file.src_uri} lacks the script of the theme")
+    tag = f'<script src="{script[1]}search/from_files.js"><\\/script>'
+    loader = f"<script>if (location.protocol === 'file:') document.write('{tag}')</script>"
+    return output[: script.start()] + loader + output[script.start() :]
+
+
+@event_priority(-100)  # after the search plugin has written its index
+def on_post_build(config: MkDocsConfig) -> None:
+    site = Path(config.site_dir)
+    index = (site / "search/search_index.json").read_text("utf-8")
+    (worker,) = site.glob("assets/javascripts/workers/search.*.js")
+    script = SEARCH_FROM_FILES % (index, json.dumps(worker.read_text("utf-8")))
+    (site / "search/from_files.js").write_text(script, "utf-8")
