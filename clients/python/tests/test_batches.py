@@ -4,11 +4,15 @@ import asyncio
 import hashlib
 import itertools
 import os
+import re
+import signal
 import subprocess
+import sys
 import tempfile
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from unittest.mock import patch
 
 import troupe
@@ -50,6 +54,30 @@ class WithNode(unittest.TestCase):
         self.assertEqual([done.position for done in results], list(range(count)))
         replies = {done.index: done.reply for done in results}
         self.assertEqual(replies, {number: number**2 for number in range(count)})
+
+
+class ReadmeTest(unittest.TestCase):
+    def start_dev(self):
+        """Runs `troupe dev` until the test ends, and returns the address of its first node."""
+        # Away from 7400, from other tests, and from the ports that the system hands out.
+        for port in range(25000 + os.getpid() % 100 * 4, 26000, 100):
+            words = [f"{BIN}/troupe", "dev", "--port", str(port)]
+            dev = self.enterContext(subprocess.Popen(words, stdout=subprocess.PIPE, text=True))
+            self.addCleanup(dev.send_signal, signal.SIGINT)
+            for line in dev.stdout:
+                if first := re.match(r" +n1 +(tcp://\S+)", line):
+                    return first[1]
+            self.assertEqual(dev.wait(), 78, "only a port that is in use is worth another try")
+        self.fail("troupe dev has found no free ports")
+
+    def test_the_batch_in_five_lines_prints_all_squares(self):
+        readme = (Path(__file__).resolve().parents[3] / "README.md").read_text("utf-8")
+        (lines,) = re.findall(r"^```python\n(.*?)^```", readme, re.DOTALL | re.MULTILINE)
+        self.assertEqual(len(lines.splitlines()), 5)
+        self.assertIn("tcp://127.0.0.1:7400", lines)
+        words = [sys.executable, "-c", lines.replace("tcp://127.0.0.1:7400", self.start_dev())]
+        printed = subprocess.check_output(words, text=True, timeout=LONG_S)
+        self.assertCountEqual(printed.splitlines(), [f"{n} {n * n}" for n in range(1000)])
 
 
 class BatchTest(WithNode):
