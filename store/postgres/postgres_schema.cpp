@@ -115,14 +115,17 @@ std::string append_only_script(const Columns& columns) {
 }
 
 /// A store works without it. So no node waits for a long transaction, or needs to own the tables:
-/// the next connection tries again.
+/// the next connection tries again. While another one tries, this one waits, or its first request
+/// would be in that one's way.
 void try_to_make_append_only(PostgresConnection& connection, const Columns& columns) {
   connection.run_script(
       "DO $try$ BEGIN SET LOCAL lock_timeout='100ms';"
       " IF pg_try_advisory_xact_lock(1953656693, hashtext(current_setting('search_path')))"
       " THEN IF to_regclass('troupe_request') IS NULL THEN " +
       append_only_script(columns) +
-      " END IF; END IF; EXCEPTION WHEN lock_not_available OR deadlock_detected"
+      " END IF; ELSE SET LOCAL lock_timeout='1s';"
+      " PERFORM pg_advisory_xact_lock_shared(1953656693, hashtext(current_setting('search_path')));"
+      " END IF; EXCEPTION WHEN lock_not_available OR deadlock_detected"
       " OR insufficient_privilege OR read_only_sql_transaction OR dependent_objects_still_exist"
       " OR wrong_object_type OR duplicate_table THEN NULL; END $try$");
 }

@@ -25,6 +25,23 @@ constexpr const char* states_of_format_1 = R"(
   INSERT INTO troupe_entry VALUES('sender','to/0',1,''), ('sender','to/1',1,'m'),
     ('again','to/0',1,'erased'), ('again','to/1',2,''), ('again','once',2,'a'))";
 
+// A store with the tables of that release has its functions too.
+constexpr const char* admit_of_format_2 = R"(
+  CREATE OR REPLACE FUNCTION troupe_admit(ticket bigint[]) RETURNS bigint[] LANGUAGE plpgsql AS $$
+  DECLARE
+    writer troupe_writer;
+  BEGIN
+    SELECT * INTO writer FROM troupe_writer WHERE id=ticket[1] FOR UPDATE;
+    IF NOT FOUND OR writer.request<ticket[3] THEN
+      RAISE 'the database has lost commits' USING ERRCODE='TR001';
+    ELSIF writer.request>=ticket[2] THEN
+      RAISE 'a later request of this node came first';
+    END IF;
+    UPDATE troupe_writer SET request=ticket[2], used=current_date,
+      removed=CASE ticket[4] WHEN 1 THEN removed ELSE '{}' END WHERE id=ticket[1];
+    RETURN writer.removed;
+  END $$)";
+
 TEST(UnfitEngine, IsNamedByWhatItTellsOfItself) {
   const auto engine = [](std::string_view setting, const char* value) {
     return unfit_engine([=](const char* name) { return name == setting ? value : nullptr; });
@@ -135,14 +152,15 @@ TEST_P(PostgresSchema, BecomesAppendOnlyWhenNoTransactionIsInTheWayAndKeepsItsGr
   ASSERT_TRUE(table_->list("").ok());
   sql("DROP TABLE troupe_log_head, troupe_request, troupe_writer_head CASCADE;"
       "CREATE TABLE troupe_log(log BYTEA PRIMARY KEY, last_number BIGINT NOT NULL);"
-      "CREATE TABLE troupe_writer(id BIGINT PRIMARY KEY, request BIGINT, removed BIGINT[],"
-      " used DATE DEFAULT current_date);"
+      "CREATE TABLE troupe_writer(id BIGINT PRIMARY KEY, request BIGINT NOT NULL DEFAULT 0,"
+      " removed BIGINT[] NOT NULL DEFAULT '{}', used DATE NOT NULL DEFAULT current_date);"
       "INSERT INTO troupe_log VALUES('names', 41); INSERT INTO troupe_writer VALUES(7, 9, '{3}');"
       "GRANT SELECT ON troupe_log, troupe_writer TO pg_monitor");
+  sql(admit_of_format_2);
   PostgresConnection backup{place_, [] {}};
   backup.begin();
   backup.run_script("TABLE troupe_writer");
-  EXPECT_TRUE(make_postgres_table(place_)->list("").ok());
+  EXPECT_EQ(testing::opened(*make_postgres_table(place_), "early", 1), "0:");
   EXPECT_EQ(sql("SELECT count(*) FROM pg_views WHERE schemaname='shop'"), "0");
   backup.commit();
   start_nodes_together();
