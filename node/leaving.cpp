@@ -23,6 +23,7 @@ constexpr base::Duration arrivals_wait = std::chrono::milliseconds{100};
 constexpr base::Duration hand_over_time = std::chrono::seconds{2};
 /// How long a leaving node waits for answers to its own asks, and for names that no node hosts.
 constexpr base::Duration answers_wait_max = std::chrono::seconds{5};
+constexpr base::Duration acknowledgements_wait_max = std::chrono::milliseconds{linger_ms};
 constexpr base::Duration answers_poll = std::chrono::milliseconds{5};
 constexpr std::size_t names_told_max = 100;
 
@@ -99,7 +100,12 @@ void NodeCore::await_answers() {
                         hosting_.is_handing_over() ||
                         names_.open_relays() > 0 || std::ranges::any_of(awaited, can_arrive);
   const bool may_have_work = router_.open_requests() > 0 || names_.parked() > 0;
-  if (has_left_ || !(has_work || (may_have_work && is_patient))) {
+  const bool is_done = !has_work && !(may_have_work && is_patient);
+  work_done_at_ = is_done ? std::min(work_done_at_, clock_.now()) : base::time_never;
+  // The others drop what comes from a node that has departed, so its last messages must have
+  // arrived before (G12). The wait has a bound, because an actor may send for ever.
+  if (has_left_ || (is_done && (!router_.has_unacknowledged() ||
+                                clock_.now() - work_done_at_ >= acknowledgements_wait_max))) {
     finish_leave();
     return;
   }

@@ -241,6 +241,8 @@ class NodeCore final : public RouterListener {
   std::vector<Left> left_;
   bool has_left_ = false;
   base::TimePoint leave_since_;
+  /// Since then, the drain waits only for acknowledgements.
+  base::TimePoint work_done_at_ = base::time_never;
   std::vector<Hosting::Movable> held_at_leave_;
   /// Messages that no new holder took.
   std::size_t messages_left_ = 0;

@@ -97,6 +97,7 @@ class PeerLink final : public Link, public std::enable_shared_from_this<PeerLink
     return flush(Lane::data, data_.push(record, Room::of_notices));
   }
   [[nodiscard]] std::vector<base::Bytes> take_unsent() override;
+  [[nodiscard]] bool has_unacknowledged() const override { return data_.bytes() > 0; }
 
   [[nodiscard]] Outbox& outbox(Lane lane) { return lane == Lane::control ? control_ : data_; }
 

@@ -78,6 +78,8 @@ class Link {
   /// Ends put(), and returns the records for the data lane that no connection has carried, frame by
   /// frame. Nobody else reports them.
   [[nodiscard]] virtual std::vector<base::Bytes> take_unsent() { return {}; }
+  /// Whether the peer has yet to acknowledge records of the data lane.
+  [[nodiscard]] virtual bool has_unacknowledged() const { return false; }
 };
 
 /// A node that the cluster knows, with its latest incarnation.

@@ -112,6 +112,19 @@ TEST_F(Leave, NoAcceptedMessageIsLost) {
   EXPECT_EQ(lost, 0U);
 }
 
+TEST_F(Leave, TheLastMessagesArriveOverASlowLink) {
+  ASSERT_TRUE(world.start_actor("n1", "tally", tally_options("hits", "n1")).ok());
+  world.run_for(seconds{1});
+  world.network().partition(world.address("n2"), world.address("n1"), transport::Direction::one_way);
+  ASSERT_EQ(world.node("n2").find<Tally>("hits").tell(Put{2, 1}), base::Outcome::accepted);
+  world.leave("n2");
+  world.run_for(milliseconds{400});
+  EXPECT_TRUE(world.is_running("n2"));
+  world.network().heal();
+  ASSERT_TRUE(world.run_until([&] { return !world.is_running("n2"); }, seconds{1}));
+  EXPECT_EQ(world.journal().times(2, 1), 1U);
+}
+
 TEST_F(Leave, ADrainOrderedFromElsewhereEndsTheNode) {
   ASSERT_TRUE(world.start_actor("n1", "tally", tally_options("hits", "n3")).ok());
   const base::NodeId leaver = world.node("n3").id();

@@ -407,6 +407,11 @@ void RemoteSink::repeat_later(OpenAsks::Ask&& ask, const std::string& reason,
   });
 }
 
+bool RemoteSink::has_unacknowledged() const {
+  const transport::Link* const link = link_.load(std::memory_order_acquire);
+  return !is_lost() && link != nullptr && link->has_unacknowledged();
+}
+
 /// The messages that never left go to the next holders of their names. Other asks among them end as
 /// not_run.
 void RemoteSink::return_unsent() {

@@ -75,6 +75,7 @@ class RemoteSink final : public actors::MessageSink,
   void take_answer(actors::Envelope&& answer);
   /// The number of open asks to the peer. 0 after it was lost.
   [[nodiscard]] std::size_t open_requests() const { return asks_.size(); }
+  [[nodiscard]] bool has_unacknowledged() const;
   /// A number that distinguishes a sender of the peer from actors of this node, which may have the
   /// same number. 0 stays 0.
   [[nodiscard]] base::ActorId number_of_sender(base::ActorId theirs) const;

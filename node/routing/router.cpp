@@ -512,6 +512,12 @@ std::size_t Router::open_requests() const {
   return sum;
 }
 
+bool Router::has_unacknowledged() const {
+  base::MutexLock lock{mutex_};
+  return std::ranges::any_of(remotes_,
+                             [](const auto& remote) { return remote.second->has_unacknowledged(); });
+}
+
 actors::AnyRef Router::successor_of(base::ActorId actor, const std::string& name) {
   base::MutexLock lock{mutex_};
   moved_.insert_or_assign(actor.value, name);

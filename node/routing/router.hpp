@@ -84,6 +84,8 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   [[nodiscard]] actors::LeftHook to_successor(const std::string& name);
   /// The number of open asks to other nodes.
   [[nodiscard]] std::size_t open_requests() const;
+  /// Whether another node has yet to acknowledge messages.
+  [[nodiscard]] bool has_unacknowledged() const;
 
   struct Counters {
     std::atomic<std::uint64_t> malformed_records{0};
