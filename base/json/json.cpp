@@ -1,5 +1,6 @@
 #include "base/json/json.hpp"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
 
@@ -148,6 +149,11 @@ base::Result<Value> parse_json(std::string_view text) {
 }
 
 std::string to_json(const Value& value, JsonStyle style) {
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
+  if (const auto* plain = std::get_if<std::string>(&value.data);
+      plain != nullptr && std::all_of(plain->begin(), plain->end(), is_plain)) {
+    return '"' + *plain + '"';
+  }
   const std::string text = to_library(value).dump(style == JsonStyle::indented ? 2 : -1, ' ', false,
                                                   Json::error_handler_t::replace);
   // The library leaves U+007F to U+009F and layout controls as they are; terminals obey them.

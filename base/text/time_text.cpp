@@ -155,15 +155,24 @@ std::string exact_text(WallTime time) {
   const std::chrono::year_month_day date{day};
   Duration rest = time.time_since_epoch() % std::chrono::days{1};
   rest += rest < 0ns ? 24h : 0h;
-  std::string text =
-      fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}", static_cast<int>(date.year()),
-                  static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), rest / 1h,
-                  rest % 1h / 1min, rest % 1min / 1s);
-  if (const auto fraction = (rest % 1s).count(); fraction != 0) {
-    text += fmt::format(".{:09}", fraction);
-    text.resize(text.find_last_not_of('0') + 1);
-  }
-  return text + 'Z';
+  // Without fmt, because a state with a time is encoded after each message. A year has four digits.
+  std::string text = "0000-00-00T00:00:00.000000000Z";
+  const auto put = [&text](std::size_t end, std::int64_t number) {
+    for (; number > 0; number /= 10) {
+      text[--end] = static_cast<char>('0' + number % 10);
+    }
+  };
+  put(4, static_cast<int>(date.year()));
+  put(7, static_cast<unsigned>(date.month()));
+  put(10, static_cast<unsigned>(date.day()));
+  put(13, rest / 1h);
+  put(16, rest % 1h / 1min);
+  put(19, rest % 1min / 1s);
+  put(29, rest % 1s / 1ns);
+  const std::size_t last = text.find_last_not_of("0Z");
+  text.resize(text[last] == '.' ? last : last + 1);
+  text += 'Z';
+  return text;
 }
 
 }  // namespace troupe::base

@@ -105,22 +105,6 @@ Checked<base::Bytes> encode_job(const control::KindRow& pool, const std::string&
   return bytes;
 }
 
-Value value_of_status(const control::BatchStatus& status) {
-  return Value::Object{{"id", status.id},
-                       {"pool", status.to},
-                       {"message", status.message},
-                       {"size", status.size},
-                       {"replied", status.replied},
-                       {"failed", status.failed},
-                       {"running", status.running},
-                       {"is_closed", status.is_closed},
-                       {"is_cancelled", status.is_cancelled},
-                       {"is_over", status.is_over()},
-                       {"failure", status.failure},
-                       {"created", base::exact_text(status.created)},
-                       {"expires", status.expires ? base::exact_text(*status.expires) : Value{}}};
-}
-
 }  // namespace
 
 Checked<PostedBatch> parse_batch(const MessageText& text) {
@@ -214,19 +198,29 @@ Checked<std::deque<base::Bytes>> encode_batch(const control::KindRow& pool,
   return parts;
 }
 
+// Each submitted job is answered with it, so it builds no tree of values.
 std::string batch_json(const control::BatchStatus& status) {
-  return json::to_json(value_of_status(status));
+  return fmt::format(
+      R"({{"id":{},"pool":{},"message":{},"size":{},"replied":{},"failed":{},"running":{},)"
+      R"("is_closed":{},"is_cancelled":{},"is_over":{},"failure":{},"created":"{}","expires":{}}})",
+      json::to_json(status.id), json::to_json(status.to), json::to_json(status.message),
+      status.size, status.replied, status.failed, status.running, status.is_closed,
+      status.is_cancelled, status.is_over(), json::to_json(status.failure),
+      base::exact_text(status.created),
+      status.expires ? '"' + base::exact_text(*status.expires) + '"' : "null");
 }
 
 std::string batch_json(const control::BatchSubmitted& submitted) {
-  return json::to_json(
-      Value::Object{{"next", submitted.next}, {"status", value_of_status(submitted.status)}});
+  return fmt::format(R"({{"next":{},"status":{}}})", json::to_json(submitted.next),
+                     batch_json(submitted.status));
 }
 
 std::string batch_json(const control::BatchList& list) {
-  Value::List batches(list.batches.size());
-  std::ranges::transform(list.batches, batches.begin(), value_of_status);
-  return json::to_json(Value::Object{{"batches", std::move(batches)}, {"next", list.next}});
+  std::string batches;
+  for (const control::BatchStatus& status : list.batches) {
+    batches.append(batches.empty() ? "" : ",").append(batch_json(status));
+  }
+  return fmt::format(R"({{"batches":[{}],"next":{}}})", batches, json::to_json(list.next));
 }
 
 std::string batch_json(const control::BatchResult& result) {
