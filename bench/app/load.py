@@ -122,6 +122,8 @@ def roll() -> Iterator[Row]:
         cluster.offer("account", range(500), 20, 3600, 0, 5)
         slots = Counter(settle(cluster).values())
         yield Row("  failed asks while the slots move back", failures(cluster.tally()), 0)
+        for failure in cluster.failed_asks():
+            print(f"     {failure}")
         fewest = min(slots.values()) if len(slots) == 63 else 0
         yield Row("  most slots less fewest", max(slots.values()) - fewest, 1)
 

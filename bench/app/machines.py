@@ -53,6 +53,10 @@ class Machines:
         slots = self.guest.ask("slots")
         return {int(name[4:]): int(pid) for name, pid in slots.items() if name.startswith("nap/")}
 
+    def failed_asks(self) -> list[str]:
+        """The first few of each offer, with their reasons."""
+        return re.findall(r"guest: (the ask .*)", (self.folder / "log").read_text())
+
     def suspicions(self) -> int:
         return len(re.findall(r"#\d+ does not answer", (self.folder / "log").read_text()))
 

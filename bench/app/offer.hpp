@@ -1,7 +1,7 @@
 #pragma once
 
 #include <condition_variable>
-#include <istream>
+#include <iostream>
 #include <map>
 #include <string>
 #include <thread>
@@ -91,6 +91,10 @@ class Offer {
                  : reply.error().kind == troupe::AskError::Kind::not_run ? "not_run"
                                                                          : "may_have_run"];
     }
+    if (!reply.ok() && sent_at >= terms_.seconds_skipped && ++failed_ <= 3) {
+      std::cerr << "guest: the ask to " << key << " at " << sent_at << " s has failed: "
+                << reply.error().text() << '\n';
+    }
     if (process != 0 &&
         std::exchange(holders_.try_emplace(key, process).first->second, process) != process) {
       ++figures_["moves"];
@@ -106,6 +110,7 @@ class Offer {
   troupe::base::Mutex mutex_;
   std::condition_variable_any none_open_;
   Number open_ = 0;
+  Number failed_ = 0;
   std::map<std::string, double> figures_{{"rate", 0},         {"answered", 0}, {"not_run", 0},
                                          {"may_have_run", 0}, {"moves", 0},    {"last_move", 0}};
   std::map<Number, Number> holders_;
