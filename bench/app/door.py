@@ -1,6 +1,7 @@
-"""troupe-bench door [ASKS [WINDOW]]: stored asks by HTTP, asyncio, --each-line, and from C++.
+"""troupe-bench door [ASKS [WINDOW]] [--skip-later]: stored asks by HTTP, asyncio and --each-line.
 
-Each keeps WINDOW asks open, to 1,000 actors of one node with keys and a store in a folder.
+Each keeps WINDOW asks open, to 1,000 actors of one node with keys and a store in a folder, as do
+callers in C++. Without --skip-later, it then waits six minutes for what the asks leave for later.
 """
 
 import asyncio
@@ -18,9 +19,10 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "clients/python"))
 
+import later
 import troupe
 from cluster import Load, Node
-from processes import free_port, require
+from processes import cpu_of, free_port, require, timed
 
 ACCOUNTS = 1000
 ROUNDS = 3
@@ -34,6 +36,19 @@ init = function()
   end
 end
 request = function() return all[math.random(#all)] end"""
+
+
+class Nodes:
+    """For later.Run."""
+
+    def __init__(self, *nodes: Node) -> None:
+        self.store, self.nodes = "store", nodes
+
+    def cpu(self) -> float:
+        return cpu_of([node.process.pid for node in self.nodes])
+
+    def vacuum(self) -> None:
+        """A folder needs none."""
 
 
 class Ways:
@@ -120,9 +135,16 @@ def main(count: str = "100000", window: str = "100") -> None:
         stack.callback(near.kill)
         far = Node(*flags, "--name", "n2", "--listen", "tcp://127.0.0.1:0", "guest")
         stack.callback(far.kill)
-        asyncio.run(compare([near, far], server, http, int(count), int(window)))
+        nodes = Nodes(near, far)
+        with timed(nodes.cpu) as figure:
+            asyncio.run(compare([near, far], server, http, int(count), int(window)))
+        if "--skip-later" not in sys.argv:
+            later.count([later.Run(nodes, figure)])
+            ratio = figure.cpu / (figure.cpu - figure.later_cpu)
+            print(f"With later work, the nodes take {ratio:.2f} times the processor time.")
 
 
-if len(sys.argv) > 3 or not all(map(str.isdigit, sys.argv[1:])):
+numbers = [word for word in sys.argv[1:] if word != "--skip-later"]
+if len(numbers) > 2 or not all(map(str.isdigit, numbers)):
     sys.exit(__doc__)
-main(*sys.argv[1:])
+main(*numbers)

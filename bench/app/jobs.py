@@ -40,7 +40,8 @@ def troupe_rates(work: str, count: int) -> list[float]:
     """Without a limit of attempts, and with one."""
     with contextlib.ExitStack() as stack:
         store = stack.enter_context(tempfile.TemporaryDirectory())
-        node = stack.enter_context(running("bench-nodes", "durable", work, store, str(count)))
+        line = ["bench-nodes", "durable", work, store, str(count), "--skip-later"]
+        node = stack.enter_context(running(*line))
         assert node.stdout
         address = node.stdout.readline().partition(" ")[0] if work == "python-jobs" else ""
         for _ in range(WORKERS if address else 0):

@@ -1,10 +1,10 @@
-"""Waits for the work that transfers leave for later, and adds its processor time to theirs."""
+"""Waits for the work that a run leaves for later, and adds its processor time to the figure."""
 
 import statistics
 import subprocess
 import time
+from typing import Protocol
 
-from cluster import Cluster
 from processes import Figure, require
 
 # A receiver forgets a sender after five quiet minutes, and 30 s more.
@@ -16,6 +16,13 @@ WINDOW_SECONDS = 10
 def remembered_senders(store: str) -> int:
     command = ["troupe", "store", "export", "-q", "--store", store]
     return subprocess.check_output(command, timeout=300).count(b'\n{"entry":"from/')
+
+
+class Cluster(Protocol):
+    store: str
+
+    def cpu(self) -> float: ...
+    def vacuum(self) -> None: ...
 
 
 class Run:

@@ -9,6 +9,7 @@
 
 #include "bench/figure.hpp"
 #include "bench/nodes/forked_cluster.hpp"
+#include "bench/nodes/later_work.hpp"
 #include "bench/nodes/works.hpp"
 
 // Batches of a client on three nodes: how busy they keep the workers, and how they grow.
@@ -22,6 +23,8 @@ using namespace std::chrono_literals;
 
 constexpr int nodes = 3;
 constexpr std::uint32_t workers = 4;
+/// So that the expiry of a batch counts as its later work.
+constexpr Duration retention = 3min;
 
 struct Chore {
   using Reply = double;  ///< the seconds that its worker was busy
@@ -89,7 +92,7 @@ class Works {
     const Stopwatch watch;
     auto batch = cluster_.submit<Hand>(
         "pool", count_, [](std::uint64_t) { return Chore{0, Bytes(4'000'000, std::byte{7})}; },
-        {.attempts = 3, .priority = -1});
+        {.attempts = 3, .priority = -1, .retention = retention});
     print_figure("submitting", 4.0 * static_cast<double>(count_) / watch.seconds(), "MB/s");
     print_peaks();
     hanging.cancel();
@@ -104,8 +107,9 @@ class Works {
   double run(std::uint64_t count, const Chore& chore, std::uint32_t attempts = 3) {
     double worked = 0;
     std::uint64_t ended = 0;
-    for (const auto& done : cluster_.submit<Hand>(
-             "pool", count, [&](std::uint64_t) { return chore; }, {.attempts = attempts})) {
+    const auto make = [&](std::uint64_t) { return chore; };
+    for (const auto& done : cluster_.submit<Hand>("pool", count, make,
+                                                  {.attempts = attempts, .retention = retention})) {
       worked += done.reply.value();
       ++ended;
     }
@@ -139,7 +143,9 @@ void measure_batches(const Arguments& arguments) {
   };
   const ForkedCluster cluster{{.store = arguments.store, .nodes = nodes, .is_member = false}, host};
   Works chosen{cluster.address(0), static_cast<std::uint64_t>(arguments.count)};
+  const LaterWork later{arguments};
   (chosen.*all.at(arguments.choice))();
+  later.count();
   cluster.end();
 }
 

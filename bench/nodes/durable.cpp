@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "bench/figure.hpp"
+#include "bench/nodes/later_work.hpp"
 #include "bench/nodes/measuring.hpp"
 #include "bench/nodes/works.hpp"
 
@@ -318,7 +319,9 @@ void measure_durable(const Arguments& arguments) {
   config.store = arguments.store;
   config.log_level = base::LogLevel::error;
   Works chosen{config, arguments.count, arguments.choice != "python-jobs"};
+  const LaterWork later{arguments};
   (chosen.*all.at(arguments.choice))();
+  later.count();
   std::_Exit(0);
 }
 

@@ -21,6 +21,11 @@ std::optional<Arguments> read_arguments(const CatalogEntry& work, char** words) 
   std::istringstream expected{std::string{work.arguments}};
   for (std::string part; expected >> part; ++words) {
     const std::string word = *words != nullptr ? *words : "";
+    if (part == "[--skip-later]") {  // the last one
+      arguments.skips_later = word == "--skip-later";
+      words += arguments.skips_later ? 1 : 0;
+      break;
+    }
     bool fits = !word.empty() && !word.starts_with('-');
     if (part.find('|') != std::string::npos) {
       arguments.choice = word;

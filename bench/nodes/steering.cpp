@@ -9,6 +9,7 @@
 
 #include "bench/figure.hpp"
 #include "bench/nodes/forked_cluster.hpp"
+#include "bench/nodes/later_work.hpp"
 #include "bench/nodes/measuring.hpp"
 #include "bench/nodes/running_command.hpp"
 #include "bench/nodes/works.hpp"
@@ -242,7 +243,9 @@ void measure_steering(const Arguments& arguments) {
   };
   const ForkedCluster cluster{{arguments.store, nodes}, host};
   Works chosen{cluster, arguments.count};
+  const LaterWork later{arguments};
   (chosen.*all.at(arguments.choice))();
+  later.count();
   cluster.end();
 }
 

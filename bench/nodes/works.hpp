@@ -9,6 +9,7 @@ struct Arguments {
   std::string choice;
   std::string store;
   int count = 0;
+  bool skips_later = false;  ///< see LaterWork
 };
 
 // Each prints its figures, and ends the program if the work went wrong.
