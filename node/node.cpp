@@ -72,7 +72,7 @@ class Arrival {
 
 void log_bound_of_memory(const MemoryMeter* memory, const Config& config) {
   if (memory == nullptr) {
-    base::log(LogLevel::info, "node", "no bound of memory; the setting `memory` gives one");
+    base::log(LogLevel::info, "node", "no bound of memory; TROUPE_MEMORY=2G would give one");
     return;
   }
   base::log(LogLevel::info, "node", "the bound of memory is {} MiB, {}", memory->bound() >> 20U,
