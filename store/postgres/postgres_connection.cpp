@@ -144,6 +144,7 @@ void PostgresConnection::connect() {
     values[i] = given.contains(keys[i]) ? "" : values[i];
   }
   is_prepared_ = false;
+  prepared_names_.clear();
   connection_.reset(PQconnectdbParams(keys.data(), values.data(), 1));
   require(PQstatus(connection_.get()) == CONNECTION_OK &&
           PQsetnonblocking(connection_.get(), 1) == 0);
@@ -300,6 +301,16 @@ PostgresRows PostgresConnection::run_script(const std::string& sql) {
   return receive(sql, is_alone ? request_silence_max : transaction_silence_max);
 }
 
+/// If the preparation fails, so does its request, and the connection is made anew.
+const std::string& PostgresConnection::prepared_name(const std::string& statement) {
+  const auto [at, is_new] = prepared_names_.try_emplace(statement);
+  if (is_new) {
+    at->second = "troupe" + std::to_string(prepared_names_.size());
+    require(PQsendPrepare(connection_.get(), at->second.c_str(), statement.c_str(), 0, nullptr));
+  }
+  return at->second;
+}
+
 /// The statements up to a sync are one transaction and one round trip.
 std::uint64_t PostgresConnection::send(const char* sql, int size, const char* const* values,
                                        const int* lengths) {
@@ -309,16 +320,20 @@ std::uint64_t PostgresConnection::send(const char* sql, int size, const char* co
   }
   const bool is_alone = !sent_.empty() || !is_in_transaction();
   const std::vector<int> formats(static_cast<std::size_t>(size) + 1, 1);  // binary
-  const auto add = [&](const std::string& statement, int count) {
-    require(PQsendQueryParams(connection_.get(), statement.c_str(), count, nullptr, values, lengths,
-                              formats.data(), 1));
+  // Behind a pooler, the next transaction may get a server process that has prepared nothing.
+  const bool may_keep = is_alone && is_direct_ && is_prepared_;
+  const auto add = [&](const std::string& statement, int count, bool is_kept) {
+    require(is_kept ? PQsendQueryPrepared(connection_.get(), prepared_name(statement).c_str(), count,
+                                          values, lengths, formats.data(), 1)
+                    : PQsendQueryParams(connection_.get(), statement.c_str(), count, nullptr, values,
+                                        lengths, formats.data(), 1));
   };
   require(PQenterPipelineMode(connection_.get()));
   if (is_alone) {
-    add(set_isolation, 0);
-    add(settings_, 0);
+    add(set_isolation, 0, false);  // checking a kept plan may take a snapshot, and then it fails
+    add(settings_, 0, may_keep);
   }
-  add(std::string{is_alone ? request_tag : ""} + sql, size);
+  add(std::string{is_alone ? request_tag : ""} + sql, size, may_keep && kept_plans_.contains(sql));
   require(PQpipelineSync(connection_.get()));
   const Seconds extra{std::accumulate(lengths, lengths + size, std::size_t{0}) /
                       bytes_per_extra_second};

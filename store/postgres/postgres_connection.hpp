@@ -9,7 +9,9 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -147,6 +149,9 @@ class PostgresConnection {
   /// Whether no pooler lies before the server. A pooler may give the server to another client after
   /// one transaction, although a part of the next is on its way. Known once connected.
   [[nodiscard]] bool is_direct() const { return is_direct_; }
+  /// If is_direct(), the server prepares this statement once for each connection. Its plan must be
+  /// good for tables of any size.
+  void keep_plan(const char* sql) { kept_plans_.emplace(sql); }
   /// Carries out statements without parameters, and returns the rows of the last one as text.
   PostgresRows run_script(const std::string& sql);
   /// Begins a transaction of several requests, each of which may take ten minutes. The server ends
@@ -174,6 +179,8 @@ class PostgresConnection {
   };
 
   std::uint64_t send(const char* sql, int size, const char* const* values, const int* lengths);
+  /// Sends the statement's preparation if this connection lacks it.
+  [[nodiscard]] const std::string& prepared_name(const std::string& statement);
   void connect_if_needed();
   void connect();
   void use_schema(std::string schema);
@@ -192,6 +199,8 @@ class PostgresConnection {
   std::string settings_;  ///< the statement that begins each transaction
   std::string slow_sql_;  ///< has timed out, and gets more time when it is repeated
   int slow_factor_ = 1;
+  std::set<std::string, std::less<>> kept_plans_;
+  std::map<std::string, std::string> prepared_names_;  ///< by statement
   std::deque<Sent> sent_;  ///< without an answer
   std::uint64_t sends_ = 0;
   bool is_direct_ = false;

@@ -50,7 +50,10 @@ class PostgresLog final : public Log {
   PostgresLog(PostgresLogOptions options, StateMachine& machine)
       : options_(std::move(options)),
         machine_(machine),
-        connection_(options_.place, [this] { begin(); }) {}
+        connection_(options_.place, [this] { begin(); }) {
+    connection_.keep_plan(append_entry);
+    connection_.keep_plan(read_entries);
+  }
 
   Result<void> append(base::ByteView entry) override;
   Result<void> read() override;

@@ -171,6 +171,19 @@ TEST_P(PostgresSchema, BecomesAppendOnlyWhenNoTransactionIsInTheWayAndKeepsItsGr
   EXPECT_EQ(sql("UPDATE troupe_log SET last_number=last_number+1 RETURNING last_number"), "42");
 }
 
+TEST_P(PostgresSchema, KeepsAPlanForEachConnection) {
+  constexpr const char* count_kept =
+      "SELECT count(*) FROM pg_prepared_statements WHERE statement ~ 'count.*AND true$' AND true";
+  PostgresConnection connection{place_, [] {}};
+  EXPECT_EQ(connection.run(count_kept).number(0, 0), 0U);
+  connection.keep_plan(count_kept);
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(connection.run(count_kept).number(0, 0), 1U);
+    EXPECT_EQ(connection.run(count_kept).number(0, 0), 1U);
+    connection.close();
+  }
+}
+
 TEST_P(PostgresSchema, RefusesANewerFormatByName) {
   ASSERT_TRUE(make_postgres_table(place_)->list("").ok());
   sql("UPDATE troupe_store SET value='3' WHERE key='format'");

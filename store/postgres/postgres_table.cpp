@@ -107,7 +107,11 @@ class PostgresTable final : public StateTable {
  public:
   PostgresTable(PostgresPlace place, std::shared_ptr<PostgresWriter> writer)
       : connection_(std::move(place), [this] { prepare_schema(connection_); }),
-        writer_(std::move(writer)) {}
+        writer_(std::move(writer)) {
+    connection_.keep_plan(open_rows);
+    connection_.keep_plan(read_opened_rows);
+    connection_.keep_plan(save_rows);
+  }
 
   Result<void> open(std::span<Open> batch) override { return begin_open(batch)(); }
   Result<void> save(std::span<Save> batch) override { return begin_save(batch)(); }
