@@ -56,6 +56,19 @@ TEST_F(Waking, FollowsARestartOfAllOnceTheStoreIsBack) {
   EXPECT_TRUE(arrives(2, 12s));
 }
 
+TEST_F(Waking, FollowsAnOutageBesideAnOldSnapshot) {
+  world.states().old_snapshot = "a report";
+  owe("job/1");
+  world.states().is_away = true;
+  restart_all();
+  for (int i = 0; i < 5; ++i) {  // its starts fail, and so do the queries
+    EXPECT_FALSE(ask("job/1", Pay{"job/other"}).ok());
+    world.run_for(2s);
+  }
+  world.states().is_away = false;
+  EXPECT_TRUE(arrives(1, 30s));
+}
+
 TEST_F(Waking, FollowsAStopAfterAPause) {
   for (const std::string name : {"job/1", "solo"}) {
     owe(name);

@@ -439,6 +439,7 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
   const bool is_open = held.state == Slot::State::open;
   if (exit.is_outdated && is_open && !was_ordered && claims_.report_outdated(name)) {
     names_.expect(name);
+    ++back_offs_;
     wait_in(slot, name, Activation::State::backing_off, AfterExit::pause_max,
             [this, slot, name] { activate_in(slot, name); });
     return;
@@ -498,6 +499,7 @@ void Catalog::follow_table(const std::string& slot, const std::string& name, End
     release_if_unused(name);
   } else if (after.back_off > base::Duration{0}) {
     names_.refuse(name, why, after.drops_messages);
+    ++back_offs_;
     wait_in(slot, name, Activation::State::backing_off, after.back_off, go_on);
   } else {
     go_on();

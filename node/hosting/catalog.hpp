@@ -142,6 +142,8 @@ class Catalog {
   [[nodiscard]] const std::map<std::string, Activation>& activations() const {
     return activations_;
   }
+  /// How often an activation has begun to back off.
+  [[nodiscard]] std::uint64_t back_offs() const { return back_offs_; }
   /// 0 unless this node holds the slot and may start actors in it.
   [[nodiscard]] std::uint64_t epoch_of(const std::string& slot) const;
   [[nodiscard]] base::ActorId actor_of(const std::string& name) const;
@@ -205,6 +207,7 @@ class Catalog {
   std::function<bool(const std::string&)> stays_open_;  ///< empty unless the node drains
   std::map<std::string, Slot> slots_;
   std::map<std::string, Activation> activations_;
+  std::uint64_t back_offs_ = 0;
   std::map<std::string, FailedStarts> failed_starts_;
   std::map<std::string, LockedWork> wanted_locks_;  ///< for actors that are stopping
   /// Ended actors whose names are not free yet, with the functions that tell their watchers.

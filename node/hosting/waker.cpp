@@ -86,9 +86,12 @@ void Waker::query_after(base::Duration delay) {
       const base::WallTime mark = std::min(mark_, wall_now);
       const bool is_new = std::exchange(reads_senders_next_, false);
       const bool wants_all = std::exchange(wants_all_, false);
+      // The mark may have passed an actor while it was loading, and nobody else would wake it (G19).
+      const bool has_failed = wants_all && back_offs_ != catalog_.back_offs() && has_old_snapshot();
+      back_offs_ = wants_all ? catalog_.back_offs() : back_offs_;
       Due after{mark};
-      if (is_new || now >= whole_query_at_ || !has_old_snapshot()) {
-        const bool reads_senders = is_new || now >= senders_read_at_;
+      if (is_new || has_failed || now >= whole_query_at_ || !has_old_snapshot()) {
+        const bool reads_senders = is_new || has_failed || now >= senders_read_at_;
         senders_read_at_ = reads_senders ? now : senders_read_at_;
         whole_query_at_ = wants_all ? now + whole_query_interval : whole_query_at_;
         after = {.name = reads_senders ? "" : "\xFF"};
@@ -114,6 +117,7 @@ void Waker::ask(const Query& query) {
   }
   base::StateStore* const store = is_active() ? states_().value_or(nullptr) : nullptr;
   if (store == nullptr) {
+    mark_ = {};  // it must not pass what no query has seen (G19)
     is_querying_ = is_querying_ && query.until == unsaved_due;  // until the next tick
     return;
   }
@@ -134,12 +138,12 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
     if (due.time == unsaved_due && claims_.place_of(due.name).is_single) {
       continue;  // its object would start
     }
+    if (due.time <= now && !is_running(due.name)) {  // its start may fail, or has failed
+      mark_ = std::min(mark_, due.time);
+    }
     if (due.time == base::StateStore::due_at_once && catalog_.activations().contains(due.name)) {
       senders_read_at_ += rest_for_each_sender;
     } else if (due.time <= now || due.time == unsaved_due) {
-      if (!catalog_.activations().contains(due.name)) {  // it may fail to start
-        mark_ = std::min(mark_, due.time);
-      }
       wake(due.name);
     } else if (planned_.insert(due).second) {
       run_after(system_, due.time - now, [this, due] {
@@ -178,6 +182,12 @@ void Waker::wake(const std::string& name) {
 bool Waker::is_stored(const std::string& kind) const {
   const auto found = kinds_.find(kind);
   return found != nullptr && found->type->state != nullptr;
+}
+
+bool Waker::is_running(const std::string& name) const {
+  const auto found = catalog_.activations().find(name);
+  return found != catalog_.activations().end() &&
+         found->second.state == Catalog::Activation::State::running;
 }
 
 bool Waker::is_active() const {

@@ -23,7 +23,8 @@ namespace troupe::node {
 /// read again: 30,000 every four minutes. A new slot is read whole.
 ///
 /// Beside an old snapshot, a database walks through all due times that have passed since. So a
-/// query then goes on from a mark, and begins at the start only every five minutes.
+/// query then goes on from a mark, and begins at the start only every five minutes, or after a
+/// start has failed.
 ///
 /// Now and then it also wakes the names whose actors have ended without any save. They get no
 /// object, and remove their rows.
@@ -62,6 +63,7 @@ class Waker {
   void ask(const Query& query);
   void on_page(Query query, const base::Result<std::vector<Due>>& page);
   [[nodiscard]] bool is_stored(const std::string& kind) const;
+  [[nodiscard]] bool is_running(const std::string& name) const;
   [[nodiscard]] bool is_active() const;
   [[nodiscard]] bool has_old_snapshot() const;
 
@@ -80,6 +82,7 @@ class Waker {
   base::TimePoint senders_read_at_;               ///< when those that are due at once are read next
   base::TimePoint whole_query_at_;
   base::WallTime mark_;  ///< the actors of all states that were due before it are awake
+  std::uint64_t back_offs_ = 0;  ///< of the Catalog, at the last query of all slots
   bool wants_all_ = false;
   bool reads_senders_next_ = false;
   std::uint64_t ticks_ = 0;
