@@ -92,8 +92,8 @@ class Offer {
                                                                          : "may_have_run"];
     }
     if (!reply.ok() && sent_at >= terms_.seconds_skipped && ++failed_ <= 3) {
-      std::cerr << "guest: the ask to " << key << " at " << sent_at << " s has failed: "
-                << reply.error().text() << '\n';
+      std::cerr << "guest: the ask to " << key << " at " << sent_at
+                << " s has failed: " << reply.error().text() << '\n';
     }
     if (process != 0 &&
         std::exchange(holders_.try_emplace(key, process).first->second, process) != process) {

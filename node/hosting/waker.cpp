@@ -86,7 +86,7 @@ void Waker::query_after(base::Duration delay) {
       const base::WallTime mark = std::min(mark_, wall_now);
       const bool is_new = std::exchange(reads_senders_next_, false);
       const bool wants_all = std::exchange(wants_all_, false);
-      // The mark may have passed an actor while it was loading, and nobody else would wake it (G19).
+      // The mark may have passed an actor that was loading, and nothing else wakes it (G19).
       const bool has_failed = wants_all && back_offs_ != catalog_.back_offs() && has_old_snapshot();
       back_offs_ = wants_all ? catalog_.back_offs() : back_offs_;
       Due after{mark};
