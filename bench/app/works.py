@@ -88,10 +88,10 @@ def banks(counts_later: bool) -> dict[str, Figure]:
         "small": ("folder", "pay", 1000),
         "pair": ("folder", "pay-next", 1000),
     }
-    runs = {}
+    clusters, runs = {}, {}
     with contextlib.ExitStack() as stack:
         for name, (store, verb, accounts) in plans.items():
-            cluster = stack.enter_context(three_nodes(store))
+            cluster = clusters[name] = stack.enter_context(three_nodes(store))
             load = Load(f"{verb} account", accounts, count=TRANSFERS)
             if name == "pair":
                 load.keys, load.first = 1, pair_on_two_nodes(cluster)
@@ -100,7 +100,7 @@ def banks(counts_later: bool) -> dict[str, Figure]:
         if counts_later:
             later.count(list(runs.values()))
         for name, (_, _, accounts) in plans.items():
-            cents = runs[name].cluster.run(Load("read account", count=accounts))["sum"]
+            cents = clusters[name].run(Load("read account", count=accounts))["sum"]
             require(cents == accounts, "money is lost")
     return {name: run.figure for name, run in runs.items()}
 
