@@ -8,6 +8,10 @@ namespace troupe::base {
 
 namespace {
 
+/// The outbox alone may take more than bytes_max. A sender with one job in each commit has three or
+/// four at a time, and each row for them would be inserted, updated and deleted.
+constexpr std::size_t outbox_bytes_max = 700;
+
 /// At most, with the heads of MessagePack.
 std::size_t packed_size(std::string_view key, ByteView value) {
   constexpr std::size_t heads = 6;
@@ -44,8 +48,8 @@ PackedEntries::ByKind PackedEntries::kinds_that_fit(const Entries& changes) cons
   ByKind fits{};
   std::size_t room = bytes_max;
   for (std::size_t kind = 0; kind < prefixes.size(); ++kind) {
-    fits[kind] = sizes[kind] <= room;
-    room -= fits[kind] ? sizes[kind] : 0;
+    fits[kind] = sizes[kind] <= (kind == 0 ? outbox_bytes_max : room);
+    room -= fits[kind] ? std::min(sizes[kind], room) : 0;
   }
   return fits;
 }

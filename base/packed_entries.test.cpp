@@ -54,6 +54,15 @@ TEST(PackedEntries, GiveNoRowToADeliveryAndItsAnswers) {
   EXPECT_EQ(holder.open(), (Entries{{"from/ada", filled(50)}, {"once/1", filled(50)}}));
 }
 
+TEST(PackedEntries, GiveNoRowToFourJobsThatFollowEachOther) {
+  Holder holder;
+  for (int i = 3; i < 20; ++i) {
+    EXPECT_EQ(holder.save({{"to/" + std::to_string(i), filled(150)}}), 0U);
+    EXPECT_EQ(holder.save({{"to/" + std::to_string(i - 3), {}}}), 0U);
+  }
+  EXPECT_EQ(holder.open().size(), 3U);
+}
+
 TEST(PackedEntries, LeaveMapsAndLargeValuesToRows) {
   Holder holder;
   EXPECT_EQ(holder.save({{"map/items/1", filled(1)}, {"to/0", filled(1'000)}}), 2U);
@@ -103,7 +112,10 @@ TEST(PackedEntries, KeepWhatAMapKeeps) {
       }
       change(wanted, changes);
       holder.save(changes);
-      ASSERT_LE(holder.stored.packed.size(), PackedEntries::bytes_max);
+      bool is_outbox = true;
+      visit_packed(holder.stored.packed,
+                   [&](std::string_view key, ByteView) { is_outbox &= key.starts_with("to/"); });
+      ASSERT_LE(holder.stored.packed.size(), is_outbox ? 700 : PackedEntries::bytes_max);
       Holder next = holder;
       ASSERT_EQ((random.chance(0.1) ? holder : next).open(), wanted) << seed << ", " << step;
     }

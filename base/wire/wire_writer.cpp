@@ -14,6 +14,8 @@ namespace {
 /// The largest first part of a value: its first byte, and a number of 64 bits.
 constexpr std::size_t header_bytes_max = 9;
 constexpr std::size_t own_bytes_min = 256;
+/// Copying so many costs less than letting the next writer grow its memory again.
+constexpr std::size_t copied_bytes_max = 4096;
 
 /// What a writer leaves for the next one on this thread.
 constexpr std::size_t spare_bytes_max = 128U << 10U;
@@ -185,7 +187,7 @@ void WireWriter::keep_memory() {
 }
 
 Bytes WireWriter::take() {
-  if (own_.empty() || 2 * written().size() <= own_.size()) {
+  if (own_.empty() || written().size() <= std::max(own_.size() / 2, copied_bytes_max)) {
     return {begin_, at_};  // the rest of the memory is for the next writer
   }
   own_.resize(written().size());
