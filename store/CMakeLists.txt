@@ -3,7 +3,7 @@ troupe_module(store
     commit_thread.hpp group_commit.hpp local_folder.hpp log.hpp log_file.hpp log_sync.hpp
     process_lock.hpp shared_log.hpp state_table.hpp format/progress_mark.hpp
     postgres/postgres_log.hpp postgres/postgres_place.hpp postgres/postgres_table.hpp
-    postgres/postgres_finder.hpp postgres/postgres_writer.hpp
+    postgres/postgres_finder.hpp postgres/spare_connection.hpp postgres/postgres_writer.hpp
     sqlite/sqlite_table.hpp sqlite/sqlite_upgrade.hpp commit_requests.hpp large_saves.hpp
     commit_pace.hpp commit_pipeline.hpp due_lookups.hpp
   SOURCES
@@ -24,7 +24,7 @@ troupe_module(store
     group_commit.test.cpp log_sync.test.cpp
     process_lock.test.cpp shared_log.test.cpp state_store.test.cpp
     format/format.test.cpp postgres/postgres_log.test.cpp postgres/postgres_schema.test.cpp
-    postgres/postgres_table.test.cpp
+    postgres/postgres_table.test.cpp postgres/spare_connection.test.cpp
     sqlite/failed_sync.test.cpp
     sqlite/folder_model.test.cpp sqlite/sqlite_table.test.cpp sqlite/sqlite_upgrade.test.cpp
     sqlite/state_folder.test.cpp sqlite/state_sweeper.test.cpp copy/folder_export.test.cpp

@@ -396,6 +396,19 @@ TEST_P(StateStoreSuite, KeepsTheNamesWhoseNewestStateIsDueAtOnce) {
             (std::vector<std::string>{"owes", "moved"}));
 }
 
+TEST_P(StateStoreSuite, KeepsTheDueOnesAmongManyNamesHoweverManyOthersAreDue) {
+  std::vector<std::string> names(100);
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    names[i] = "z" + std::to_string(i);
+  }
+  save_due(*a_, "z7", 1, StateStore::due_at_once);
+  save_due(*a_, "z8", 1, at_second(1));
+  for (int others = 0; others < 102; ++others) {
+    ASSERT_EQ(a_->keep_due_at_once(names).value(), std::vector<std::string>{"z7"}) << others;
+    save_due(*a_, "a" + std::to_string(others), 1, StateStore::due_at_once);
+  }
+}
+
 TEST_P(StateStoreSuite, ListsNamesByPrefix) {
   std::uint64_t epoch = 0;
   for (const char* const name : {"cart/2", "cart/1", "cart_3", "caru", "ca'rt", "größe"}) {

@@ -177,7 +177,7 @@ std::unique_ptr<store::PostgresFinder> ClusterStore::find_database(
       last_ ? ". This node has used " + store_text(last_->id) + how_to_change_store(options_.data)
             : "";
   return std::make_unique<store::PostgresFinder>(
-      store::PostgresPlace{options_.where, options_.cluster, last_ ? last_->id.number : 0},
+      store::PostgresPlace{options_.where, options_.cluster, last_ ? last_->id.number : 0}, spare_,
       [this, advice, found = std::move(found)](const base::Result<store::PostgresIdentity>& id) {
         if (id) {
           is_new_database_ = id->is_new;
@@ -253,7 +253,8 @@ std::unique_ptr<NamesStore> ClusterStore::open_names(const StoreId& store,
                 "for the end of its lease");
     }
     const store::PostgresLogOptions log{.place = {options_.where, options_.cluster, store.number},
-                                        .writer = writer_};
+                                        .writer = writer_,
+                                        .spare = spare_};
     return std::make_unique<SharedNames>(locks, life, [log](store::StateMachine& names) {
       return store::make_postgres_log(log, names);
     });

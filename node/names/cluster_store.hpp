@@ -82,6 +82,7 @@ class ClusterStore {
   std::map<std::string, base::Result<store::ProcessLock>> temporary_folders_;
   /// Shared by the logs and the table of a database.
   const std::shared_ptr<store::PostgresWriter> writer_ = std::make_shared<store::PostgresWriter>();
+  const std::shared_ptr<store::SpareConnection> spare_ = std::make_shared<store::SpareConnection>();
 };
 
 }  // namespace troupe::node

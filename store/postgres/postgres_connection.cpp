@@ -71,6 +71,12 @@ std::set<std::string> given_options(const std::string& url) {
   return given;
 }
 
+/// A server that speaks unasked is closing the connection, for example because it was idle.
+bool is_closing(const PGconn& connection) {
+  pollfd socket{PQsocket(&connection), POLLIN, 0};
+  return ::poll(&socket, 1, 0) > 0;
+}
+
 std::string error_field(const PGresult* result, int field) {
   const char* const text = PQresultErrorField(result, field);
   return text == nullptr ? "" : text;
@@ -124,9 +130,7 @@ void PostgresConnection::connect_if_needed() {
   if (!sent_.empty()) {
     return;
   }
-  // A server that speaks unasked is closing the connection, for example because it was idle.
-  pollfd socket{PQsocket(connection_.get()), POLLIN, 0};
-  if (!connection_ || (is_prepared_ && !is_in_transaction() && ::poll(&socket, 1, 0) > 0)) {
+  if (!connection_ || (is_prepared_ && !is_in_transaction() && is_closing(*connection_))) {
     connect();
   }
 }
@@ -145,7 +149,11 @@ void PostgresConnection::connect() {
   }
   is_prepared_ = false;
   prepared_names_.clear();
-  connection_.reset(PQconnectdbParams(keys.data(), values.data(), 1));
+  // A spare one passes the same checks below, because the store may have changed while it waited.
+  connection_ = spare_ ? spare_->take() : nullptr;
+  if (!connection_ || is_closing(*connection_)) {
+    connection_.reset(PQconnectdbParams(keys.data(), values.data(), 1), PQfinish);
+  }
   require(PQstatus(connection_.get()) == CONNECTION_OK &&
           PQsetnonblocking(connection_.get(), 1) == 0);
   const std::string engine =

@@ -22,6 +22,7 @@
 #include "base/errors.hpp"
 #include "store/format/format.hpp"
 #include "store/postgres/postgres_place.hpp"
+#include "store/postgres/spare_connection.hpp"
 
 namespace troupe::store {
 
@@ -110,8 +111,15 @@ class PostgresRows {
 class PostgresConnection {
  public:
   /// `on_connect` prepares the database with run().
-  PostgresConnection(PostgresPlace place, std::function<void()> on_connect)
-      : place_(std::move(place)), on_connect_(std::move(on_connect)) {}
+  PostgresConnection(PostgresPlace place, std::function<void()> on_connect,
+                     std::shared_ptr<SpareConnection> spare = nullptr)
+      : place_(std::move(place)), on_connect_(std::move(on_connect)), spare_(std::move(spare)) {}
+
+  /// Connects anew, and gives that connection away. Throws PostgresError.
+  void connect_for(SpareConnection& heir) {
+    connect();
+    heir.put(std::exchange(connection_, nullptr));
+  }
 
   /// Returns what `work` returns, or `unavailable` if it throws a PostgresError.
   template <class Work>
@@ -194,7 +202,8 @@ class PostgresConnection {
 
   const PostgresPlace place_;
   const std::function<void()> on_connect_;
-  std::unique_ptr<PGconn, void (*)(PGconn*)> connection_{nullptr, PQfinish};
+  const std::shared_ptr<SpareConnection> spare_;
+  std::shared_ptr<PGconn> connection_;
   std::string schema_;
   std::string settings_;  ///< the statement that begins each transaction
   std::string slow_sql_;  ///< has timed out, and gets more time when it is repeated

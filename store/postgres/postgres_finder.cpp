@@ -6,8 +6,10 @@
 
 namespace troupe::store {
 
-PostgresFinder::PostgresFinder(PostgresPlace place, Found found)
-    : found_(std::move(found)),
+PostgresFinder::PostgresFinder(PostgresPlace place, std::shared_ptr<SpareConnection> heir,
+                               Found found)
+    : heir_(std::move(heir)),
+      found_(std::move(found)),
       connection_(std::make_unique<PostgresConnection>(
           std::move(place), [this] { identity_ = prepare_schema(*connection_); })),
       thread_([this] { run(); }) {}
@@ -26,7 +28,7 @@ void PostgresFinder::run() {
   for (;;) {
     const auto identity = connection_->guarded([this]() -> base::Result<PostgresIdentity> {
       try {
-        connection_->run("SELECT 1");
+        connection_->connect_for(*heir_);
       } catch (const PostgresError& error) {
         if (error.code != other_store_code) {
           throw;

@@ -7,6 +7,7 @@
 
 #include "base/mutex.hpp"
 #include "store/postgres/postgres_place.hpp"
+#include "store/postgres/spare_connection.hpp"
 
 namespace troupe::store {
 
@@ -14,12 +15,12 @@ class PostgresConnection;
 
 /// Learns which store a place leads to, and founds or upgrades it if necessary. Its thread tries
 /// until it succeeds, and calls `found` after each attempt. `refused`: the place asks for another
-/// identity.
+/// identity. After a success, `heir` has its connection.
 class PostgresFinder {
  public:
   using Found = std::function<void(const base::Result<PostgresIdentity>&)>;
 
-  PostgresFinder(PostgresPlace place, Found found);
+  PostgresFinder(PostgresPlace place, std::shared_ptr<SpareConnection> heir, Found found);
   ~PostgresFinder();
   PostgresFinder(const PostgresFinder&) = delete;
   PostgresFinder& operator=(const PostgresFinder&) = delete;
@@ -27,6 +28,7 @@ class PostgresFinder {
  private:
   void run();
 
+  const std::shared_ptr<SpareConnection> heir_;
   const Found found_;
   PostgresIdentity identity_;
   const std::unique_ptr<PostgresConnection> connection_;

@@ -1,5 +1,6 @@
 #include "store/postgres/postgres_log.hpp"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -44,13 +45,18 @@ constexpr const char* write_state =
     "WITH written AS (UPDATE troupe_log_state SET number=$2::bigint, state=$3::bytea"
     " WHERE log=$1::bytea AND number<$2::bigint RETURNING log)"
     " DELETE FROM troupe_log_entry WHERE log=(SELECT log FROM written) AND number<$2-$4::bigint";
+/// What replaying an entry costs besides its bytes.
+constexpr std::size_t entry_overhead_bytes = 64;
+constexpr std::size_t replay_bytes_min = std::size_t{64} << 10U;
+/// A node's first requests take its names back, and do not wait for the writing of a state.
+constexpr std::uint64_t reads_of_a_start = 8;
 
 class PostgresLog final : public Log {
  public:
   PostgresLog(PostgresLogOptions options, StateMachine& machine)
       : options_(std::move(options)),
         machine_(machine),
-        connection_(options_.place, [this] { begin(); }) {
+        connection_(options_.place, [this] { begin(); }, options_.spare) {
     connection_.keep_plan(append_entry);
     connection_.keep_plan(read_entries);
   }
@@ -71,7 +77,11 @@ class PostgresLog final : public Log {
   std::uint64_t applied_ = 0;  ///< the number of the last entry
   std::uint64_t mark_ = 0;     ///< its mark; 0: not known
   std::uint64_t reads_ = 0;
+  std::uint64_t state_number_ = 0;  ///< of the last entry that the stored state has
+  std::size_t state_bytes_ = 0;     ///< when this process last read or wrote it
+  std::size_t replay_bytes_ = 0;    ///< about those of the entries behind it
   bool is_restored_ = false;
+  bool has_appended_ = false;  ///< since the last read()
   bool shall_shorten_ = false;
 };
 
@@ -99,6 +109,7 @@ Result<void> PostgresLog::append(base::ByteView entry) {
     }
     // Only one process writes the state after that entry.
     shall_shorten_ = shall_shorten_ || rows.number(0, 0) % options_.entries_max == 0;
+    has_appended_ = true;
     return {};
   });
 }
@@ -110,7 +121,10 @@ Result<void> PostgresLog::read() {
     if (++reads_ % reads_between_keeps == 0) {
       connection_.run(keep_writer, std::array{to_bigint(options_.writer->position().id)});
     }
-    if (std::exchange(shall_shorten_, false)) {
+    // So a start takes no longer after hours of renewals than after a minute.
+    const bool is_replay_long = std::exchange(has_appended_, false) && reads_ > reads_of_a_start &&
+                                replay_bytes_ > std::max(state_bytes_, replay_bytes_min);
+    if (std::exchange(shall_shorten_, false) || is_replay_long) {
       shorten();
     }
     return {};
@@ -119,6 +133,9 @@ Result<void> PostgresLog::read() {
 
 /// Returns whether all entries are applied.
 bool PostgresLog::read_page() {
+  if (!is_restored_) {
+    restore();
+  }
   const PostgresWriter::Position writer = options_.writer->position();
   const PostgresRows rows = connection_.run(
       read_entries, std::array{options_.name, to_bigint(applied_), to_bigint(writer.id)});
@@ -131,24 +148,27 @@ bool PostgresLog::read_page() {
   const std::uint64_t last = rows.number(0, 0);
   const std::uint64_t mark = rows.number(0, 5);
   const bool is_behind = mark == 0 && rows.number(0, 1) > applied_;
-  const bool went_back =
-      is_restored_ && !is_behind && (last < applied_ || (mark_ != 0 && mark != mark_));
-  if ((is_restored_ && options_.writer->take_loss()) || went_back) {
+  const bool went_back = !is_behind && (last < applied_ || (mark_ != 0 && mark != mark_));
+  if (options_.writer->take_loss() || went_back) {
     machine_.on_commits_lost();
   }
-  if (!is_restored_ || is_behind || went_back) {
+  if (is_behind || went_back) {
     is_restored_ = false;
-    restore();
     return false;
   }
   mark_ = mark;
+  if (std::exchange(state_number_, rows.number(0, 1)) != rows.number(0, 1)) {
+    replay_bytes_ = 0;
+  }
   for (int i = 0; i < rows.size() && last != applied_; ++i) {
     if (rows.number(i, 2) != applied_ + 1) {
       throw PostgresError{"the table troupe_log_entry lacks the entry " +
                           std::to_string(applied_ + 1) + "; restore the store from a backup"};
     }
-    machine_.apply(rows.bytes(i, 3));
+    const base::Bytes entry = rows.bytes(i, 3);
+    machine_.apply(entry);
     ++applied_;
+    replay_bytes_ += applied_ > state_number_ ? entry.size() + entry_overhead_bytes : 0;
     mark_ = rows.number(i, 4);
   }
   return last == applied_;
@@ -157,7 +177,9 @@ bool PostgresLog::read_page() {
 /// Goes on from the state that the log begins with.
 void PostgresLog::restore() {
   const PostgresRows rows = connection_.run(read_state, std::array{options_.name});
-  if (rows.size() == 0 || !machine_.restore(rows.bytes(0, 1))) {
+  const base::Bytes state = rows.size() == 0 ? base::Bytes{} : rows.bytes(0, 1);
+  state_bytes_ = state.size();
+  if (rows.size() == 0 || !machine_.restore(state)) {
     throw PostgresError{"the state of the log '" + options_.name + "' cannot be read"};
   }
   applied_ = rows.number(0, 0);
@@ -167,8 +189,10 @@ void PostgresLog::restore() {
 
 /// The last entries stay, so that the other processes can compare their marks.
 void PostgresLog::shorten() {
-  connection_.run(write_state, std::array{options_.name, to_bigint(applied_),
-                                          std::string{base::as_text(machine_.snapshot())},
+  const std::string state{base::as_text(machine_.snapshot())};
+  state_bytes_ = state.size();
+  replay_bytes_ = 0;  // after a failure too, or each renewal of a lease would fail with it
+  connection_.run(write_state, std::array{options_.name, to_bigint(applied_), state,
                                           to_bigint(options_.entries_max / 2)});
 }
 

@@ -7,6 +7,7 @@
 #include "store/log.hpp"
 #include "store/postgres/postgres_place.hpp"
 #include "store/postgres/postgres_writer.hpp"
+#include "store/postgres/spare_connection.hpp"
 
 namespace troupe::store {
 
@@ -18,6 +19,7 @@ struct PostgresLogOptions {
   std::uint64_t entries_max = 10'000;
   /// Shared with the table of states of this process, whose lost commits the log reports too.
   std::shared_ptr<PostgresWriter> writer = std::make_shared<PostgresWriter>();
+  std::shared_ptr<SpareConnection> spare{};
 };
 
 /// A log in a PostgreSQL database that all machines share. Connects at the first request, and anew

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "store/postgres/postgres_connection.hpp"
 #include "store/testing/books.hpp"
 #include "store/testing/child_process.hpp"
 #include "store/testing/postgres_server.hpp"
@@ -20,9 +21,8 @@ using testing::PostgresServer;
 
 /// A process that uses the log.
 struct Writer {
-  explicit Writer(std::string its_name, const std::string& url)
-      : name(std::move(its_name)),
-        log(make_postgres_log({.place = {url}, .entries_max = 50}, books)) {}
+  explicit Writer(std::string its_name, PostgresLogOptions options)
+      : name(std::move(its_name)), log(make_postgres_log(std::move(options), books)) {}
   bool append() {
     const std::string entry = name + " " + std::to_string(appended + 1);
     const bool ok = log->append(base::as_bytes(entry)).ok();
@@ -61,7 +61,11 @@ class PostgresLog : public ::testing::TestWithParam<bool> {
     return one;
   }
   static std::unique_ptr<Writer> start(const std::string& name) {
-    return std::make_unique<Writer>(name, server()->url());
+    return std::make_unique<Writer>(
+        name, PostgresLogOptions{.place = {server()->url()}, .entries_max = 50});
+  }
+  static std::uint64_t number_of(const char* query) {
+    return PostgresConnection{{server()->url()}, [] {}}.run(query).number(0, 0);
   }
 };
 GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(PostgresLog);
@@ -85,6 +89,36 @@ TEST_P(PostgresLog, ShowsAllEntriesToAllInOneOrder) {
   expect_equal(*a, *late);
   expect_equal(*a, *sleeper);  // the entries that it missed are gone
   EXPECT_EQ(late->books.count("a"), 200U);
+}
+
+TEST_P(PostgresLog, LeavesFewEntriesToReplayButKeepsThemForSlowReaders) {
+  Writer a{"a", {.place = {server()->url()}}};
+  Writer sleeper{"sleeper", {.place = {server()->url()}}};
+  EXPECT_TRUE(sleeper.append_and_read());
+  for (int i = 1; i <= 1'200; ++i) {
+    ASSERT_TRUE(i % 50 == 0 ? a.append_and_read() : a.append());
+  }
+  const std::uint64_t in_state = number_of("SELECT number FROM troupe_log_state");
+  EXPECT_TRUE(in_state > 800 && in_state < 1'100) << in_state;  // once, and not with each read
+  EXPECT_EQ(number_of("SELECT count(*) FROM troupe_log_entry"), 1'201U);
+  expect_equal(a, sleeper);
+  expect_equal(a, *start("late"));
+}
+
+TEST_P(PostgresLog, UsesASpareConnectionUnlessTheServerHasClosedIt) {
+  for (const bool is_closed : {true, false}) {
+    const auto spare = std::make_shared<SpareConnection>();
+    PostgresConnection{{server()->url() + " application_name=spare"}, [] {}}.connect_for(*spare);
+    if (is_closed) {
+      (void)number_of("SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity"
+                      " WHERE application_name='spare'");
+    }
+    Writer a{is_closed ? "a" : "b", {.place = {server()->url()}, .spare = spare}};
+    EXPECT_TRUE(a.append_and_read());
+    EXPECT_EQ(number_of("SELECT count(*) FROM pg_stat_activity"
+                        " WHERE application_name='spare' AND query LIKE '%troupe_log%'"),
+              is_closed ? 0U : 1U);
+  }
 }
 
 TEST_P(PostgresLog, GoesOnWhileAWriterIsFrozenOrKilled) {

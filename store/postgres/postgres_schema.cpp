@@ -77,13 +77,13 @@ std::string place_of(const PostgresConnection& connection) {
 /// Throws if the store has a newer format.
 Columns read_columns(PostgresConnection& connection) {
   const PostgresRows rows = connection.run_script(
-      "SELECT relname||'.'||attname FROM pg_class c JOIN pg_attribute ON attrelid=c.oid"
-      " JOIN pg_namespace n ON n.oid=relnamespace"
-      " WHERE nspname=current_schema() AND relname LIKE 'troupe%' AND attnum>0"
-      " UNION ALL SELECT proname||'()' FROM pg_proc JOIN pg_namespace n ON n.oid=pronamespace"
-      " WHERE nspname=current_schema() AND proname LIKE 'troupe%'"
-      " UNION ALL SELECT viewname||'!' FROM pg_views"
-      " WHERE schemaname=current_schema() AND viewname LIKE 'troupe%'");
+      // Without joins, which a new server process takes milliseconds to plan.
+      "WITH own AS (SELECT oid FROM pg_namespace WHERE nspname=current_schema())"
+      " SELECT relname||unnest(CASE relkind WHEN 'v' THEN ARRAY['!'] END"
+      " ||ARRAY(SELECT '.'||attname FROM pg_attribute WHERE attrelid=c.oid AND attnum>0))"
+      " FROM pg_class c WHERE relnamespace=(TABLE own) AND relname LIKE 'troupe%'"
+      " UNION ALL SELECT proname||'()' FROM pg_proc"
+      " WHERE pronamespace=(TABLE own) AND proname LIKE 'troupe%'");
   Columns columns;
   for (int i = 0; i < rows.size(); ++i) {
     columns.insert(rows.text(i, 0));

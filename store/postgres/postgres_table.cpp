@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <map>
 #include <set>
 #include <utility>
@@ -93,6 +94,10 @@ constexpr const char* list_due_rows =
 constexpr const char* keep_due_rows =
     "SELECT name FROM unnest($1::bytea[]) AS u(name)"
     " WHERE (SELECT due FROM troupe_state s WHERE s.name=u.name)=$2::bigint";
+constexpr const char* list_rows_due_at =
+    "SELECT name FROM troupe_state WHERE due=$1::bigint LIMIT $2::bigint";
+/// For fewer names, looking each one up is cheap enough.
+constexpr std::size_t names_to_list_min = 100;
 // Any role may see these columns. A transaction that has written holds back the snapshots of all
 // others too, so it comes first. Vacuum has no user, and holds back nothing.
 constexpr const char* find_old_snapshot =
@@ -141,7 +146,12 @@ class PostgresTable final : public StateTable {
   [[nodiscard]] bool defers_entries() const override { return true; }
   /// A reader has no writer.
   std::unique_ptr<StateTable> make_reader() override {
-    return writer_ ? std::make_unique<PostgresTable>(connection_.place(), nullptr) : nullptr;
+    if (!writer_) {
+      return nullptr;
+    }
+    auto reader = std::make_unique<PostgresTable>(connection_.place(), nullptr);
+    reader->has_old_snapshot_ = has_old_snapshot_;
+    return reader;
   }
 
  private:
@@ -176,6 +186,8 @@ class PostgresTable final : public StateTable {
   std::uint32_t tidy_calls_ = 0;    ///< since the last one that has asked the server
   std::uint32_t all_tidy_calls_ = 0;
   std::string old_snapshot_;
+  /// Shared with the reader.
+  std::shared_ptr<std::atomic<bool>> has_old_snapshot_ = std::make_shared<std::atomic<bool>>(false);
 };
 
 PostgresWriter::Position PostgresTable::position() {
@@ -388,12 +400,18 @@ Result<void> PostgresTable::write_ahead(std::span<const Value> values) {
 
 /// Removes the values that have waited for their save for an hour, whoever wrote them.
 bool PostgresTable::tidy() {
+  // The first call comes while the node joins. Empty requests let the server compile the functions
+  // meanwhile, so the first actor does not wait for that.
+  if (writer_ && all_tidy_calls_ == 0 && request_ == 0 && connection_.is_direct() && open({})) {
+    (void)save({});
+  }
   if (writer_ && ++all_tidy_calls_ % tidy_calls_a_snapshot_look == 0) {
     const auto found = connection_.guarded([this]() -> Result<std::string> {
       const PostgresRows rows = connection_.run(find_old_snapshot);
       return rows.size() == 0 ? "" : rows.text(0, 0);
     });
     old_snapshot_ = found.value_or("");
+    *has_old_snapshot_ = !old_snapshot_.empty();
   }
   if (!writer_ || ++tidy_calls_ < tidy_calls_between) {
     return false;
@@ -502,12 +520,27 @@ Result<std::vector<StateStore::Due>> PostgresTable::list_due(const StateStore::D
 
 Result<std::vector<std::string>> PostgresTable::keep_due_at_once(std::vector<std::string> names) {
   return connection_.guarded([&]() -> Result<std::vector<std::string>> {
+    const std::string at_once = to_bigint(to_column(StateStore::due_at_once));
+    // Mostly fewer states are due than there are names. But beside an old snapshot, a list would
+    // walk through all that ever were.
+    if (names.size() >= names_to_list_min && !*has_old_snapshot_) {
+      const PostgresRows rows =
+          connection_.run(list_rows_due_at, std::array{at_once, to_bigint(names.size())});
+      // Only a whole list proves that the others have an empty outbox (G15).
+      if (std::cmp_less(rows.size(), names.size())) {
+        std::set<std::string> due;
+        for (int i = 0; i < rows.size(); ++i) {
+          due.insert(rows.text(i, 0));
+        }
+        std::erase_if(names, [&](const std::string& name) { return !due.contains(name); });
+        return std::move(names);
+      }
+    }
     PostgresArray all{PostgresArray::bytea, names.size()};
     for (const std::string& name : names) {
       all.add(name);
     }
-    const PostgresRows rows = connection_.run(
-        keep_due_rows, std::array{all.data(), to_bigint(to_column(StateStore::due_at_once))});
+    const PostgresRows rows = connection_.run(keep_due_rows, std::array{all.data(), at_once});
     names.clear();
     for (int i = 0; i < rows.size(); ++i) {
       names.push_back(rows.text(i, 0));
