@@ -285,7 +285,12 @@ WorkNeeds Deduplicator::needs() const {
   const base::WallTime sweep_time = sweeper_.due();
   const bool is_sweeping =
       sweeper_.is_sweeping() || (unread_senders_ && unread_senders_->is_reading_all());
-  return {.due = std::max(sweep_time, WorkNeeds::overdue),
+  // The node lists due states again and again, from ten seconds ahead. With this delay, an actor
+  // that is awake has swept before. One that sweeps is overdue, and so does not fall asleep.
+  constexpr base::Duration wake_delay = Sweeper::copies_time + std::chrono::seconds{15};
+  const bool wakes_later = !is_sweeping && !context_.committer.is_erased() &&
+                           sweep_time < base::StateStore::never_due - wake_delay;
+  return {.due = std::max(wakes_later ? sweep_time + wake_delay : sweep_time, WorkNeeds::overdue),
           .alarm = std::min(is_sweeping ? base::StateStore::never_due : sweep_time,
                             answers_.archive_time()),
           .is_changed = !noted_.empty() || wants_commit_ || (attempts_ && attempts_->has_noted()),

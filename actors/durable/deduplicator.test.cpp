@@ -110,6 +110,17 @@ TEST_F(DeduplicatorTest, RepeatsNoAnswerThatWouldBeMisread) {
   EXPECT_EQ(owner_.events.size(), 1U);
 }
 
+TEST_F(DeduplicatorTest, SweepsBeforeItsStateIsDueAndStaysAwakeMeanwhile) {
+  ASSERT_EQ(deliver({.key = {"a", 1, 1}}), Verdict::run);
+  reply();
+  const WorkNeeds waiting = table().needs();
+  EXPECT_GT(waiting.due, waiting.alarm + Sweeper::copies_time + 10s);
+  EXPECT_LT(waiting.due, waiting.alarm + 1min);
+  owner_.run_for(waiting.alarm - owner_.time.wall_now());
+  table().on_alarm();
+  EXPECT_LE(table().needs().due, owner_.time.wall_now());
+}
+
 TEST_F(DeduplicatorTest, ForgetsAQuietSenderWhoseOutboxHasNothingForIt) {
   for (const bool has_copy : {true, false}) {
     const StoredDelivery delivery{.key = {"a", 1, 1}};
