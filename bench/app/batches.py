@@ -1,4 +1,4 @@
-"""troupe-bench ray RAY [TASKS]: a stored batch of Troupe, and tasks of Ray, in turn.
+"""troupe-bench ray RAY [TASKS] [--skip-later]: a stored batch of Troupe, and tasks of Ray, in turn.
 
 RAY is a folder with Ray's Python:
 
@@ -7,7 +7,8 @@ RAY is a folder with Ray's Python:
 A task squares a number, and has three attempts. A client in Python submits all, and then takes all
 results. Troupe syncs jobs and results to a folder. It has four workers in C++, or two processes in
 Python with 32 async tasks each, or four that block. Ray stores nothing, and gets the number of
-workers with which it is fastest.
+workers with which it is fastest. Without --skip-later, a last run of Troupe waits six minutes for
+what its batch leaves for later, its expiry included.
 """
 
 import contextlib
@@ -20,7 +21,8 @@ import tempfile
 import time
 from pathlib import Path
 
-from processes import free_port, listens, running, wait_for
+import later
+from processes import free_port, listens, running, timed, wait_for
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, f"{ROOT}/clients/python")
@@ -45,7 +47,7 @@ def batch_rate(address: str, pool: str, count: int) -> float:
     with troupe.Client(address) as cluster:
         began = time.monotonic()
         jobs = ({"number": number} for number in range(count))
-        results = list(cluster.submit(pool, "Square", jobs, attempts=3))
+        results = list(cluster.submit(pool, "Square", jobs, attempts=3, retention=120))
         seconds = time.monotonic() - began
     if sorted((done.index, done.reply) for done in results) != [(n, n * n) for n in range(count)]:
         sys.exit("a result of Troupe is wrong")
@@ -62,20 +64,24 @@ def await_pool(address: str, pool: str) -> None:
     sys.exit(f"the pool {pool} does not answer")
 
 
-def troupe_rate(scripts: list[str], count: int) -> float:
+def troupe_rate(scripts: list[str], count: int, counts_later: bool = False) -> float:
     """Each script is a worker. Without any, the node's own pool works."""
     pool = "python-squares" if scripts else "squares"
     port = free_port()
     address = f"tcp://127.0.0.1:{port}"
     with contextlib.ExitStack() as stack:
-        flags = ["--listen", address, "--store", stack.enter_context(tempfile.TemporaryDirectory())]
-        stack.enter_context(running("trouped", *flags, "--log-level", "error"))
+        store = stack.enter_context(tempfile.TemporaryDirectory())
+        flags = ["--listen", address, "--store", store, "--log-level", "error"]
+        node = later.NodesOnFolder(store, [stack.enter_context(running("trouped", *flags)).pid])
         wait_for(lambda: listens(port), "trouped")
         for script in scripts:
             stack.enter_context(running(sys.executable, "-c", script, address))
         await_pool(address, pool)
-        batch_rate(address, pool, count // 10)  # to warm up
-        rate = batch_rate(address, pool, count)
+        with timed(node.cpu) as figure:
+            batch_rate(address, pool, count // 10)  # to warm up
+            rate = batch_rate(address, pool, count)
+        if counts_later:
+            later.count_and_print(node, figure)
     return rate
 
 
@@ -97,9 +103,12 @@ def main(ray: str, count: str = "20000") -> None:
     rates = [statistics.median(column) for column in zip(*rounds, strict=True)]
     names = [f"Ray (workers: {best})", "C++ (gate: 10)", "Python (gate: 3)", "Python, blocking"]
     for name, rate in zip(names, rates, strict=True):
-        print(f"{name:18}{rate:8.0f} tasks/s {rate / rates[0]:6.1f} times")
+        print(f"{name:18}{rate:8.0f} tasks/s {rate / rates[0]:6.1f} times", flush=True)
+    if "--skip-later" not in sys.argv:
+        troupe_rate([], tasks, counts_later=True)
 
 
-if len(sys.argv) not in (2, 3) or sys.argv[1][:1] == "-" or not all(map(str.isdigit, sys.argv[2:])):
+words = [word for word in sys.argv[1:] if word != "--skip-later"]
+if len(words) not in (1, 2) or words[0][:1] == "-" or not all(map(str.isdigit, words[1:])):
     sys.exit(__doc__)
-main(*sys.argv[1:])
+main(*words)

@@ -22,7 +22,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "clients/python"))
 import later
 import troupe
 from cluster import Load, Node
-from processes import cpu_of, free_port, require, timed
+from processes import free_port, require, timed
 
 ACCOUNTS = 1000
 ROUNDS = 3
@@ -36,19 +36,6 @@ init = function()
   end
 end
 request = function() return all[math.random(#all)] end"""
-
-
-class Nodes:
-    """For later.Run."""
-
-    def __init__(self, *nodes: Node) -> None:
-        self.store, self.nodes = "store", nodes
-
-    def cpu(self) -> float:
-        return cpu_of([node.process.pid for node in self.nodes])
-
-    def vacuum(self) -> None:
-        """A folder needs none."""
 
 
 class Ways:
@@ -135,13 +122,11 @@ def main(count: str = "100000", window: str = "100") -> None:
         stack.callback(near.kill)
         far = Node(*flags, "--name", "n2", "--listen", "tcp://127.0.0.1:0", "guest")
         stack.callback(far.kill)
-        nodes = Nodes(near, far)
+        nodes = later.NodesOnFolder("store", [near.process.pid, far.process.pid])
         with timed(nodes.cpu) as figure:
             asyncio.run(compare([near, far], server, http, int(count), int(window)))
         if "--skip-later" not in sys.argv:
-            later.count([later.Run(nodes, figure)])
-            ratio = figure.cpu / (figure.cpu - figure.later_cpu)
-            print(f"With later work, the nodes take {ratio:.2f} times the processor time.")
+            later.count_and_print(nodes, figure)
 
 
 numbers = [word for word in sys.argv[1:] if word != "--skip-later"]

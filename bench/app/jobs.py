@@ -1,6 +1,7 @@
-"""troupe-bench celery [JOBS]: stored jobs of Troupe on a folder, and of Celery on Redis, in turn.
+"""troupe-bench celery [JOBS] [--skip-later]: stored jobs of Troupe on a folder, and of Celery.
 
-Both have four workers, and sync each job and each result to the same disk.
+They take turns. Both have four workers, and sync each job and each result to the same disk.
+Without --skip-later, a last run of Troupe waits six minutes for what its jobs leave for later.
 """
 
 import contextlib
@@ -68,9 +69,14 @@ def main(count: str = "5000") -> None:
     rates = [statistics.median(column) for column in zip(*rounds, strict=True)]
     names = ["Celery", "C++ (gate: 10)", "  with .attempts", "Python (gate: 3)", "  with .attempts"]
     for name, rate in zip(names, rates, strict=True):
-        print(f"{name:18}{rate:8.0f} jobs/s {rate / rates[0]:6.1f} times")
+        print(f"{name:18}{rate:8.0f} jobs/s {rate / rates[0]:6.1f} times", flush=True)
+    if "--skip-later" not in sys.argv:
+        with tempfile.TemporaryDirectory() as store:
+            line = ["bench-nodes", "durable", "jobs", store, count]
+            print(subprocess.check_output(line, text=True).splitlines()[-1])
 
 
-if len(sys.argv) > 2 or not all(map(str.isdigit, sys.argv[1:])):
+numbers = [word for word in sys.argv[1:] if word != "--skip-later"]
+if len(numbers) > 1 or not all(map(str.isdigit, numbers)):
     sys.exit(__doc__)
-main(*sys.argv[1:])
+main(*numbers)

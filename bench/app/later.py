@@ -3,11 +3,12 @@
 import statistics
 import subprocess
 import time
+from dataclasses import dataclass
 from typing import Protocol
 
-from processes import Figure, require
+from processes import Figure, cpu_of, require
 
-# A receiver forgets a sender after five quiet minutes, and 30 s more.
+# A receiver forgets a sender after at most five quiet minutes, and 30 s more.
 FORGETS_AFTER_SECONDS = 335
 PATIENCE_SECONDS = 3600
 WINDOW_SECONDS = 10
@@ -23,6 +24,18 @@ class Cluster(Protocol):
 
     def cpu(self) -> float: ...
     def vacuum(self) -> None: ...
+
+
+@dataclass
+class NodesOnFolder:
+    store: str
+    pids: list[int]
+
+    def cpu(self) -> float:
+        return cpu_of(self.pids)
+
+    def vacuum(self) -> None:
+        """The nodes tidy a folder themselves."""
 
 
 class Run:
@@ -71,3 +84,9 @@ def count(runs: list[Run]) -> None:
             if run.is_settled():
                 run.add_to_figure()
                 waiting.remove(run)
+
+
+def count_and_print(cluster: Cluster, figure: Figure) -> None:
+    count([Run(cluster, figure)])
+    ratio = figure.cpu / (figure.cpu - figure.later_cpu)
+    print(f"With later work, the nodes take {ratio:.2f} times the processor time.")

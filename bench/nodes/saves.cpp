@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "bench/figure.hpp"
+#include "bench/nodes/later_work.hpp"
 #include "bench/nodes/measuring.hpp"
 #include "bench/nodes/works.hpp"
 #include "store/postgres/postgres_table.hpp"
@@ -89,8 +90,10 @@ void measure_saves(const Arguments& arguments) {
   using namespace saves;
   const auto small = store::make_postgres_table({arguments.store, "bench_small"});
   const auto large = store::make_postgres_table({arguments.store, "bench_large"});
+  const LaterWork later{arguments};
   compare_saves(*small, *large);
   measure_large_state(*large);
+  later.count();
 }
 
 }  // namespace troupe::bench

@@ -8,6 +8,7 @@
 #include "base/random.hpp"
 #include "bench/figure.hpp"
 #include "bench/nodes/forked_cluster.hpp"
+#include "bench/nodes/later_work.hpp"
 #include "bench/nodes/measuring.hpp"
 #include "bench/nodes/running_command.hpp"
 #include "bench/nodes/works.hpp"
@@ -94,7 +95,9 @@ void measure_stalls(const Arguments& arguments) {
   using namespace stalls;
   const ForkedCluster cluster{{arguments.store},
                               [](Node& node, int) { node.host<Saver>("saver/*", {.idle = 24h}); }};
+  const LaterWork later{arguments};
   compare(cluster, arguments.count);
+  later.count();
   cluster.end();
 }
 

@@ -21,11 +21,10 @@ sys.path.append(str(Path(__file__).resolve().parents[2] / "app"))
 import store_costs
 from installation import PACKAGES, enter_own_network, install_peers, require_programs
 from results import Results, draw, print_gates, print_table
-from systems import SYSTEMS, OnFolder, OnPostgres, Troupe
-from turn import Turn, Values
+from systems import SYSTEMS, BullMq, OnFolder, OnPostgres, Troupe
+from turn import Measured, Turn, Values
 
 Choice = set[tuple[str, str]]  # works with their systems
-Measured = dict[tuple[str, str], Values]
 
 FAILURES = (OSError, RuntimeError, subprocess.SubprocessError, http.client.HTTPException)
 TABLE = {(work, kind.name) for kind in SYSTEMS for work in kind.works}
@@ -38,6 +37,8 @@ ROWS: dict[str, Choice] = {
     "p5": {("batches", "folder"), ("batches", "postgresql"), ("batches", "bullmq")},
     "p6": {("restart", "folder"), ("restart", "postgresql")},
 }
+# A machine's speed drifts, so BullMQ runs between the two that P4 and P5 divide by it.
+TURNS = list(dict.fromkeys([OnFolder, BullMq, *SYSTEMS]))
 SLOW_ROWS = {"p1", "p3"}
 TROUPES = {kind.name for kind in SYSTEMS if issubclass(kind, Troupe)}
 GROUPS = {**{kind.name: {kind.name} for kind in SYSTEMS}, "troupe": TROUPES}
@@ -110,29 +111,27 @@ def set_up(chosen: Choice) -> None:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the servers are ended
 
 
-def steps(
-    options: argparse.Namespace, is_first: bool
-) -> Iterator[tuple[str, Callable[[], Measured]]]:
+def steps(options: argparse.Namespace, number: int) -> Iterator[tuple[str, Callable[[], Measured]]]:
     """Those of one round, each with its title."""
 
     def take_turn(turn: Turn, works: list[str]) -> Measured:
-        return {(work, turn.system.name): values for work, values in turn.run(works).items()}
+        return [(work, turn.system.name, values) for work, values in turn.run(works).items()]
 
     def wait_for_later_work(kinds: list[type[Troupe]]) -> Measured:
-        found = store_costs.later_work(kinds, options.transfer_seconds)
-        return {("later", store): values for store, values in found.items()}
+        return store_costs.later_work(kinds, options.transfer_seconds, options.rounds)
 
-    for kind in SYSTEMS:
+    for kind in TURNS:
         if works := [work for work in kind.works if (work, kind.name) in options.only]:
             warm_up = options.warm_up if kind.has_compiler else 1
-            turn = Turn(kind(), options.seconds, warm_up, checks_syncs=is_first)
+            turn = Turn(kind(), options.seconds, warm_up, checks_syncs=number == 1)
             yield kind.title, partial(take_turn, turn, works)
     if ROWS["p2"] <= options.only:
-        yield "P2", lambda: dict.fromkeys(ROWS["p2"], store_costs.round_trips())
+        yield "P2", lambda: [("round-trips", "postgresql", store_costs.round_trips())]
     if ROWS["p3"] <= options.only:
-        yield "P3", lambda: dict.fromkeys(ROWS["p3"], store_costs.pages(options.commits))
-    if stores := [kind for kind in (OnFolder, OnPostgres) if ("later", kind.name) in options.only]:
-        yield "P1", partial(wait_for_later_work, stores)
+        yield "P3", lambda: [("pages", "postgresql", store_costs.pages(options.commits))]
+    stores = [kind for kind in (OnFolder, OnPostgres) if ("later", kind.name) in options.only]
+    if stores and number == options.rounds:  # all rounds share one wait
+        yield "P1 of all rounds", partial(wait_for_later_work, stores)
 
 
 def main() -> int:
@@ -144,10 +143,10 @@ def main() -> int:
         sys.exit(f"troupe-bench peers: {error}")
     results, code = Results(), 0
     for number in range(1, options.rounds + 1):
-        for title, step in steps(options, is_first=number == 1):
+        for title, step in steps(options, number):
             began = time.monotonic()
             try:
-                for (work, system), values in step().items():
+                for work, system, values in step():
                     results.add(work, system, values)
                 outcome = f"{time.monotonic() - began:.0f} s"
             except FAILURES as error:

@@ -87,11 +87,12 @@ def gates(results: Results) -> Iterator[tuple[Row, str]]:
     for store, title in STORES.items():
         if ratio := median("later", store, "ratio"):
             count, cpu, later = (
-                number(median("later", store, key))
-                for key in ("transfers", "cpu_us", "later_cpu_us")
+                number(median("later", store, key)) for key in ("count", "cpu_us", "later_cpu_us")
             )
             detail = f"{count} transfers: {cpu} µs each, {later} of them later"
             yield Row(f"P1 a transfer with its later work ÷ without, {title}", ratio, 1.2), detail
+        if ratio := median("later-jobs", store, "ratio"):
+            yield Row(f"   a job with its later work ÷ without, {title}", ratio, None), ""
     if awake := median("round-trips", "postgresql", "awake"):
         first, beside = (median("round-trips", "postgresql", key) for key in ("first", "beside"))
         yield Row("P2 round trips, first request to a name", first, 2.3), ""

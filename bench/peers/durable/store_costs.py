@@ -5,14 +5,14 @@ import random
 import subprocess
 import threading
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from statistics import median
 
 import later
-from processes import postgres_program, require, sql
+from processes import Figure, postgres_program, require, sql, timed
 from systems import OnPostgres, Troupe, connect, exchange
-from turn import Tally, Values, measure
+from turn import Measured, Tally, Values, measure
 
 # A statement belongs to the first kind that fits its text.
 PAGES_BY_KIND = """SELECT kind, sum(shared_blks_hit+shared_blks_read)/sum(calls)
@@ -35,25 +35,41 @@ def transfer_between_new_pairs(system: Troupe, seconds: int) -> later.Run:
     return later.Run(system, figure)
 
 
-def later_work(kinds: Sequence[type[Troupe]], seconds: int) -> dict[str, Values]:
-    """The stores make their transfers in turn, and then wait together."""
-    found: dict[str, Values] = {}
+def run_jobs(system: Troupe, seconds: int) -> later.Run:
+    """Half of the time singly, and half in batches. Their results are still kept at the end."""
+    half = max(1, seconds // 2)
+    with timed(system.cpu) as figure:
+        figure.count = measure(system, system.job_load, half, Tally()).count
+        figure.count += system.submit_batches(half)
+    return later.Run(system, figure)
+
+
+def later_values(figure: Figure) -> Values:
+    return {
+        "ratio": figure.cpu / (figure.cpu - figure.later_cpu),
+        "count": figure.count,
+        "cpu_us": figure.cpu_us(),
+        "later_cpu_us": figure.later_cpu / figure.count * 1e6,
+    }
+
+
+def later_work(kinds: list[type[Troupe]], seconds: int, rounds: int) -> Measured:
+    """Each run has a cluster of its own. They work in turn, and then wait together."""
     with contextlib.ExitStack() as stack:
-        systems = [stack.enter_context(kind()) for kind in kinds]
-        runs = [transfer_between_new_pairs(system, seconds) for system in systems]
-        later.count(runs)
-        for system, run in zip(systems, runs, strict=True):
-            figure = run.figure
+        queues = [stack.enter_context(kind()) for kind in kinds]
+        banks = [stack.enter_context(kind()) for kind in kinds * rounds]
+        jobs = {system: run_jobs(system, seconds) for system in queues}
+        transfers = {system: transfer_between_new_pairs(system, seconds) for system in banks}
+        later.count([*jobs.values(), *transfers.values()])
+        for system, run in transfers.items():
             paid, got = system.sums("account")
             got -= system.keys
-            require(figure.count <= paid == got, f"{paid} cents were paid, and {got} have arrived")
-            found[system.name] = {
-                "ratio": figure.cpu / (figure.cpu - figure.later_cpu),
-                "transfers": figure.count,
-                "cpu_us": figure.cpu_us(),
-                "later_cpu_us": figure.later_cpu / figure.count * 1e6,
-            }
-    return found
+            require(run.figure.count <= paid == got, f"{paid} cents were paid, and {got} arrived")
+    return [
+        (work, system.name, later_values(run.figure))
+        for work, runs in (("later", transfers), ("later-jobs", jobs))
+        for system, run in runs.items()
+    ]
 
 
 class FarAway(OnPostgres):

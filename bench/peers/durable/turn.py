@@ -12,6 +12,7 @@ from processes import Figure, require, running, timed, wait_for
 from systems import CONNECTIONS, System
 
 Values = dict[str, float]
+Measured = list[tuple[str, str, Values]]  # each with its work and its system
 
 
 @dataclass
