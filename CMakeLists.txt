@@ -28,6 +28,11 @@ endif()
 # simulations and the gateway's tests are run, and nothing else. ThreadSanitizer leaves out what has
 # one thread: the simulations, and the tests of the command line and of the registry.
 set(folders base actors transport registry store node clients/cpp)
+if(troupe_sources_a_batch EQUAL 0 AND NOT TROUPE_SANITIZE)
+  # Ninja begins in this order, and this library takes nearly as long as all others together.
+  list(REMOVE_ITEM folders node)
+  list(PREPEND folders node)
+endif()
 if(TROUPE_SANITIZE STREQUAL "thread")
   if(TROUPE_TESTS)
     list(APPEND folders cli cluster-tests/door)
@@ -67,6 +72,8 @@ if(TROUPE_TESTS AND NOT TROUPE_SANITIZE)
 endif()
 if(TROUPE_TESTS AND TROUPE_PRECOMPILE)
   include(precompiled_headers)
-elseif(TROUPE_PRECOMPILE AND NOT TROUPE_SANITIZE)
+endif()
+# A strict build has to show each missing include of a library.
+if(TROUPE_PRECOMPILE AND NOT TROUPE_SANITIZE AND NOT TROUPE_WARNINGS_AS_ERRORS)
   include(precompiled_libraries)
 endif()

@@ -101,10 +101,10 @@ class Bootstrap(unittest.TestCase):
         self.write("examples/demo", '#!/bin/sh\necho "demo $*" >>calls')
         (self.root / "examples/demo").chmod(0o755)
         for command, installed in (
-            ("demo", "g++"),
+            ("demo", "clang"),
             ("build", "dpkg-dev g++"),
-            ("test", "g++ libgtest-dev"),
-            ("sanitize", "clang g++ libgtest-dev"),
+            ("test", "clang libgtest-dev"),
+            ("sanitize", "clang libgtest-dev"),
             ("test -R stores", "clang dpkg-dev g++ libgtest-dev postgresql"),
             ("packages build test", "clang dpkg-dev g++ libgtest-dev postgresql"),
         ):
@@ -134,6 +134,14 @@ class Bootstrap(unittest.TestCase):
         self.bootstrap("test-long")
         self.assertRegex(self.calls(), r"--target quick-tests\nctest .*--label-exclude \^long\$\n")
         self.assertRegex(self.calls(), r"--target all .*\nctest .*--label-regex \^long\$\n")
+
+    def test_quick_tests_join_the_demo_unless_there_is_a_build_for_development(self):
+        self.bootstrap("test")
+        self.assertRegex(self.calls(), r"--preset quick\n.*\nctest --test-dir build/demo ")
+        (self.root / "build/dev").mkdir()
+        self.write("build/dev/CMakeCache.txt", "")
+        self.bootstrap("test")
+        self.assertRegex(self.calls(), r"--preset dev\n.*\nctest --test-dir build/dev ")
 
     def test_a_name_chooses_among_all_tests(self):
         self.bootstrap("test", "-R", "fuzz")

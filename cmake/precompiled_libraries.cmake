@@ -1,5 +1,5 @@
-# With TROUPE_PRECOMPILE and without tests, as in the preset `demo`, the libraries share two
-# precompiled headers. The batches stay those of the other builds, which test that they compile.
+# In the presets `demo` and `quick`, the libraries share two precompiled headers.
+set(CMAKE_PCH_PROLOGUE "")  # as with tests, so that `quick` can keep what `demo` has built
 set(standard <fmt/format.h> <algorithm> <atomic> <chrono> <condition_variable> <deque> <filesystem>
   <fstream> <functional> <map> <mutex> <optional> <set> <span> <thread> <unordered_map> <variant>)
 

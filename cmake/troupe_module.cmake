@@ -7,6 +7,16 @@
 # The library and its HEADERS are installed, unless the module is INTERNAL.
 include(GoogleTest)
 
+# Each batch instantiates the same templates again. So where only a build from nothing counts, Clang
+# gets a whole library at once, and needs less than half the time.
+if(TROUPE_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  set(troupe_sources_a_batch 0)
+  set(troupe_tests_a_batch 32)
+else()
+  set(troupe_sources_a_batch 16)
+  set(troupe_tests_a_batch 8)
+endif()
+
 # When it optimises, GCC 12 warns of what the standard library does inside std::string (its bug
 # 105651) and std::vector<std::byte>.
 function(troupe_warnings target)
@@ -34,7 +44,7 @@ function(troupe_module name)
   add_library(troupe::${name} ALIAS ${target})
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name} OUTPUT_NAME troupe_${name}
     LINKER_LANGUAGE CXX
-    UNITY_BUILD "${TROUPE_UNITY}" UNITY_BUILD_BATCH_SIZE 16)
+    UNITY_BUILD "${TROUPE_UNITY}" UNITY_BUILD_BATCH_SIZE ${troupe_sources_a_batch})
   target_sources(${target} PRIVATE ${ARG_HEADERS})
   if(PROJECT_IS_TOP_LEVEL)
     target_include_directories(${target} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
@@ -86,7 +96,7 @@ function(troupe_batches variable name)
   list(TRANSFORM tests PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
   set(number 0)
   while(tests)
-    list(SUBLIST tests 0 8 batch)
+    list(SUBLIST tests 0 ${troupe_tests_a_batch} batch)
     list(REMOVE_ITEM tests ${batch})
     set(output ${CMAKE_CURRENT_BINARY_DIR}/${name}.batches/${number}.cpp)
     add_custom_command(OUTPUT ${output} VERBATIM WORKING_DIRECTORY ${CMAKE_BINARY_DIR}

@@ -3,6 +3,7 @@
 if(NOT TARGET troupe_node)
   return()
 endif()
+set_property(DIRECTORY APPEND PROPERTY LABELS long)  # each takes far longer to compile than to run
 
 function(example name)
   add_executable(example-${name} ${name}.cpp)
@@ -37,7 +38,6 @@ example(worker)
 foreach(name compute sql_table tiles)
   example(${name})
   target_link_libraries(example-${name} PRIVATE troupe::client)
-  set_target_properties(example-${name} PROPERTIES LABELS long)
 endforeach()
 target_link_libraries(example-sql_table PRIVATE troupe_sqlite)
 if(TARGET troupe)

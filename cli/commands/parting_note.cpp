@@ -29,7 +29,7 @@ void end_by_signal(int signal) {
 }
 
 void part_by_signal(int signal) {
-  [[maybe_unused]] const auto written = write(STDERR_FILENO, parting.text.data(), parting.size);
+  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, parting.text.data(), parting.size);
   end_by_signal(signal);
 }
 

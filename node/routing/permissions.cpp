@@ -122,7 +122,8 @@ const std::vector<Permission>& control_permissions() {
   static const std::vector<Permission> table = [] {
     using namespace control;
     std::vector<Permission> all;
-    add<Status, NodeStats, Health, List, Tree, Types, Describe, Why, Ledger>(all, Role::observe);
+    add<Status, NodeStats, Health, List, control::Tree>(all, Role::observe);
+    add<Types, Describe, Why, Ledger>(all, Role::observe);
     add<Top, Events, History, Spans>(all, Role::observe);
     add<WorkLoad, RunningJobs, ListWork, ListBatches>(all, Role::observe);
     add<ShowWork, RetryWork, CancelWork>(all, Role::operate);
