@@ -62,8 +62,10 @@ Checked<base::Bytes> BatchLink::request(Request request, bool is_idempotent) {
     }
     if (is_first) {
       ProgressBar{context_.output.terminal(), context_.clock}.clear();
-      context_.output.note("the batch does not answer (" + problem_of(answer).why +
-                           "); trying again");
+      const char* const advice =
+          settings.servers.size() == 1 ? ". To outlast a node, list several in --server" : "";
+      context_.output.note("no answer through " + servers_text(settings.servers) + " (" +
+                           problem_of(answer).why + "); trying again" + advice);
     }
     context_.cluster.pause(batch_repeat_pause);
   }

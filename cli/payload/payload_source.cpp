@@ -78,7 +78,7 @@ Checked<Value> parse_payload(std::string_view text, const std::string& name,
   }
   if (value.error().code == base::Errc::malformed) {
     return Problem{ExitCode::payload, name + " is not JSON: " + value.error().context, fits,
-                   "put it between single quotes for the shell"};
+                   "correct it; as an argument, put it between single quotes for the shell"};
   }
   return Problem{ExitCode::payload, value.error().context, fits, "nothing was sent"};
 }
