@@ -1,6 +1,7 @@
 #include "node/control/pool_why.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>

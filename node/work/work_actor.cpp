@@ -1,6 +1,7 @@
 #include "node/work/work_actor.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <iterator>
