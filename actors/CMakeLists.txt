@@ -29,6 +29,7 @@ troupe_module(actors
     patterns/ask_future.hpp patterns/asio_executor.hpp patterns/circuit_breaker.hpp
     patterns/gather.hpp patterns/pipeline.hpp patterns/reply_stream.hpp patterns/stream_inbox.hpp
     patterns/stream_source.hpp patterns/throttle.hpp patterns/topic.hpp patterns/topic_relay.hpp
+    patterns/topic_history.hpp patterns/topic_protocol.hpp
     patterns/watchdog.hpp
     pool/pool.hpp pool/pool_actor.hpp pool/pool_job.hpp
     request/ask_error.hpp request/call_chain.hpp request/index_stack.hpp
@@ -70,7 +71,7 @@ troupe_module(actors
     message/block_pool.cpp message/chain.cpp message/envelope.cpp message/ledger.cpp
     message/readable_types.cpp message/sink_memory.cpp
     patterns/circuit_breaker.cpp patterns/pipeline.cpp patterns/reply_stream.cpp
-    patterns/topic.cpp patterns/topic_relay.cpp patterns/watchdog.cpp
+    patterns/topic.cpp patterns/topic_history.cpp patterns/topic_relay.cpp patterns/watchdog.cpp
     pool/pool_actor.cpp pool/pool_job.cpp
     request/pending_requests.cpp
     rules/after_exit.cpp rules/name_rule.cpp rules/supervision.cpp
@@ -105,7 +106,8 @@ troupe_module(actors
     message/readable_types.test.cpp
     patterns/asio_executor.test.cpp
     patterns/circuit_breaker.test.cpp patterns/pipeline.test.cpp patterns/reply_stream.test.cpp
-    patterns/thrown_outside.test.cpp patterns/topic.test.cpp patterns/watchdog.test.cpp
+    patterns/thrown_outside.test.cpp patterns/topic.test.cpp patterns/topic_history.test.cpp
+    patterns/watchdog.test.cpp
     pool/pool.test.cpp pool/pool_deaths.test.cpp
     request/call_chain.test.cpp request/index_stack.test.cpp request/reply_slot.test.cpp
     rules/bans.test.cpp rules/rate_limiter.test.cpp rules/supervision.test.cpp

@@ -83,13 +83,35 @@ void TopicActor::on_stop(ExitReason) {
   for (const AnyRef& relay : relays_) {
     send(relay, TopicClosed{topic_, series_, numbers_.all()});
   }
-  if (!relays_.empty()) {
-    send(find<TopicActor>(name()), TopicBefore{series_});
+  tell_next_life();
+}
+
+void TopicActor::tell_next_life() {
+  // Relays of the life before may still look for this one, even if that life has not told of itself.
+  const bool is_sought =
+      now() < started_ + first_kept && (!history_.lives().empty() || owner_.is_leaving());
+  if (relays_.empty() && !is_sought) {
+    return;
   }
+  if (!is_sought) {
+    forget_first();
+  }
+  history_.add({series_, epoch(), numbers_.all(), std::move(first_)});
+  send(find<TopicActor>(name()), TopicBefore{series_, history_.lives()});
+}
+
+void TopicActor::forget_first() {
+  first_ = std::vector<TopicMessage>{};
+  forget_at_ = {};
+  history_.forget_messages();
 }
 
 void TopicActor::on(const TopicBefore& m) {
-  before_ = m.series;
+  for (const TopicLife& life : m.lives) {
+    history_.add(life);
+  }
+  // An earlier release tells no more than this. Its life counts as the last one.
+  history_.add({.series = m.series, .epoch = epoch()});
   for (const TopicRelayHere& relay : std::exchange(waiting_, {})) {
     on(relay);
   }
@@ -101,15 +123,20 @@ void TopicActor::on(const TopicRelayHere& m) {
     remove(m.relay);
     return;
   }
-  const bool follows = m.closed != 0 && m.closed == before_;
-  if (m.closed != 0 && before_ == 0 && now() < started_ + before_wait) {
+  std::vector<TopicLife> lives = history_.since(m.closed);
+  if (m.closed != 0 && lives.empty() && now() < started_ + before_wait) {
     waiting_.push_back(m);  // it announces itself again, too
     return;
   }
   const bool is_new = std::find(relays_.begin(), relays_.end(), m.relay) == relays_.end();
   const bool gets_first = is_new && m.had_earlier && now() < forget_at_;
+  const bool follows = lives.size() == 1;
+  if (follows) {
+    lives.clear();
+  }
   send(m.relay, TopicJoined{topic_, self(), series_,
-                            gets_first ? std::vector<TopicNumber>{} : numbers_.all(), follows});
+                            gets_first ? std::vector<TopicNumber>{} : numbers_.all(), follows,
+                            std::move(lives)});
   if (!is_new) {
     return;
   }
@@ -132,7 +159,7 @@ void TopicActor::remove(const AnyRef& relay) {
 }
 
 void TopicActor::on(const ReceiveTimeout&) {
-  first_ = {};  // long after `forget_at_`
+  forget_first();  // long after `forget_at_`
   if (relays_.empty()) {
     stop();
   }
@@ -159,8 +186,7 @@ void TopicActor::on_unhandled(Envelope&& message) {
   if (forget_at_ != base::TimePoint{} && now() < forget_at_ && first_.size() < first_max) {
     first_.push_back(std::move(copy));
   } else if (forget_at_ != base::TimePoint{}) {
-    first_ = {};
-    forget_at_ = {};
+    forget_first();
   }
   ReplyRight{message->take_reply(), message->by_name, message->deadline}.send(
       Envelope::of(BlockKind::reply, message_type<Done>, Done{}));

@@ -13,6 +13,7 @@
 #include "actors/actor_system.hpp"
 #include "actors/cell/cell_owner.hpp"
 #include "actors/durable/backlog.hpp"
+#include "actors/patterns/topic_history.hpp"
 #include "base/mutex.hpp"
 
 // How topics work. Each has one actor in the cluster, which numbers the messages and sends one copy
@@ -27,12 +28,6 @@ inline constexpr const char* events_topic = "system/events";
 /// NodeUp and NodeDown.
 inline constexpr const char* nodes_topic = "system/nodes";
 
-/// The last number that a topic gave to messages of a type.
-struct TopicNumber {
-  std::uint32_t type = 0;
-  std::uint64_t last = 0;
-  TROUPE_MESSAGE(TopicNumber, type, last)
-};
 /// The last number of each type. Most topics have one type, which takes no memory of its own.
 class TopicNumbers {
  public:
@@ -42,44 +37,6 @@ class TopicNumbers {
  private:
   std::optional<TopicNumber> first_;
   std::map<std::uint32_t, std::uint64_t> others_;
-};
-/// To the relay of a node, for all its subscribers. `series` is new for each life of the topic.
-struct TopicMessage {
-  std::string topic;
-  std::uint64_t series = 0;
-  TopicNumber number;
-  std::uint32_t shape = 0;
-  base::Bytes body;
-  TROUPE_MESSAGE(TopicMessage, topic, series, number, shape, body)
-};
-/// From a relay: it has subscribers from now on, or none any more.
-struct TopicRelayHere {
-  AnyRef relay;
-  bool had_earlier = false;  ///< an earlier life of the topic had this relay
-  std::uint64_t closed = 0;  ///< its series, if it has ended in order
-  bool is_gone = false;
-  TROUPE_MESSAGE(TopicRelayHere, relay, had_earlier, closed, is_gone)
-};
-/// To the next life of the topic: the series before its own.
-struct TopicBefore {
-  std::uint64_t series = 0;
-  TROUPE_MESSAGE(TopicBefore, series)
-};
-/// The answer. All messages after these numbers will follow.
-struct TopicJoined {
-  std::string topic;
-  AnyRef actor;
-  std::uint64_t series = 0;
-  std::vector<TopicNumber> numbers;
-  bool follows = false;  ///< on the series that the relay knows
-  TROUPE_MESSAGE(TopicJoined, topic, actor, series, numbers, follows)
-};
-/// To all relays: this life ends in order, after these numbers.
-struct TopicClosed {
-  std::string topic;
-  std::uint64_t series = 0;
-  std::vector<TopicNumber> numbers;
-  TROUPE_MESSAGE(TopicClosed, topic, series, numbers)
 };
 
 /// The actor of a topic, whose key is the topic's name. It takes messages of any type. Copies
@@ -103,6 +60,8 @@ class TopicActor final : public Actor {
   void send(const AnyRef& relay, M message);
   void send(const AnyRef& relay, Envelope envelope);
   void send_copy(const AnyRef& relay, const TopicMessage& copy);
+  void tell_next_life();
+  void forget_first();
   void take_messages_if_room();
   void remove(const AnyRef& relay);
 
@@ -110,9 +69,9 @@ class TopicActor final : public Actor {
   std::uint64_t series_ = 0;
   std::vector<AnyRef> relays_;
   TopicNumbers numbers_;
-  std::uint64_t before_ = 0;
+  TopicHistory history_;
   base::TimePoint started_;
-  /// They know an earlier series, and this actor does not yet know the one before its own.
+  /// They know an earlier series, of which this actor has not heard yet.
   std::vector<TopicRelayHere> waiting_;
   base::TimePoint forget_at_;
   /// All messages until `forget_at_`, unless there were too many.

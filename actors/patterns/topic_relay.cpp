@@ -109,7 +109,8 @@ void TopicRelay::on(const Again&) {
     is_done = false;
     if (topic.attempts >= attempts_awaited) {
       for (Subscriber& subscriber : topic.subscribers) {
-        subscriber.is_count_known = false;
+        // For the others, the topic's answer will tell whether anything is lost.
+        subscriber.is_count_known = subscriber.is_count_known && !subscriber.is_new;
       }
       let_go(topic);
     }
@@ -130,10 +131,17 @@ void TopicRelay::on(const TopicJoined& m) {
   if (topic.actor == m.actor) {
     return;  // it has answered twice
   }
+  if (std::ranges::find(topic.passed, m.series) != topic.passed.end()) {
+    return;  // a later life has overtaken it, and its messages must not come twice (G16)
+  }
   set_actor(m.topic, topic, m.actor);
   topic.attempts = 0;
   if (topic.series != m.series) {
-    begin_series(topic, m);
+    const bool follows = catch_up(topic, m.lives) || m.follows;
+    begin_series(topic, m.series, follows);
+    for (const TopicNumber& number : m.numbers) {
+      topic.numbers[number.type] = follows ? 0 : number.last;
+    }
   }
   for (const TopicNumber& number : m.numbers) {
     (void)advance(topic, number, 0);
@@ -142,17 +150,35 @@ void TopicRelay::on(const TopicJoined& m) {
   let_go(topic);
 }
 
-void TopicRelay::begin_series(Topic& topic, const TopicJoined& m) {
+/// Gives out what the lives from the known one on had. Returns false if that one is not among them.
+bool TopicRelay::catch_up(Topic& topic, const std::vector<TopicLife>& lives) {
+  const auto known = std::ranges::find(lives, topic.series, &TopicLife::series);
+  for (auto life = known; life != lives.end(); ++life) {
+    if (life != known) {
+      begin_series(topic, life->series, true);
+    }
+    for (const TopicMessage& message : life->messages) {
+      on(message);
+    }
+    for (const TopicNumber& number : life->numbers) {
+      (void)advance(topic, number, 0);
+    }
+    topic.passed.push_back(life->series);
+    if (topic.passed.size() > TopicHistory::lives_max) {
+      topic.passed.erase(topic.passed.begin());
+    }
+  }
+  return known != lives.end();
+}
+
+void TopicRelay::begin_series(Topic& topic, std::uint64_t series, bool follows) {
   for (Subscriber& subscriber : topic.subscribers) {
     // What the earlier actor still had is lost, unless it has ended in order.
-    subscriber.is_count_known = subscriber.is_count_known && (subscriber.is_new || m.follows);
+    subscriber.is_count_known = subscriber.is_count_known && (subscriber.is_new || follows);
   }
-  by_series_.erase(std::exchange(topic.series, m.series));
+  by_series_.erase(std::exchange(topic.series, series));
   topic.is_closed = false;
   topic.numbers = {};
-  for (const TopicNumber& number : m.numbers) {
-    topic.numbers[number.type] = m.follows ? 0 : number.last;
-  }
 }
 
 void TopicRelay::let_go(Topic& topic) {

@@ -68,6 +68,7 @@ class TopicRelay final : public Actor {
     AnyRef actor;  ///< empty until it has answered
     bool is_closed = false;
     std::uint32_t attempts = 0;
+    std::vector<std::uint64_t> passed;  ///< the last series that a later life has brought
   };
   using ActorKey = std::pair<const MessageSink*, base::ActorId>;
   /// What topic_of() has found before.
@@ -86,7 +87,8 @@ class TopicRelay final : public Actor {
   void forget(const AnyRef& subscriber);
   void set_actor(const std::string& name, Topic& topic, const AnyRef& actor);
   void announce(const std::string& name, Topic& topic);
-  void begin_series(Topic& topic, const TopicJoined& m);
+  [[nodiscard]] bool catch_up(Topic& topic, const std::vector<TopicLife>& lives);
+  void begin_series(Topic& topic, std::uint64_t series, bool follows);
   static void let_go(Topic& topic);
   void look_again();
   [[nodiscard]] static bool tell_last_gap(const std::string& name, Subscriber& to);

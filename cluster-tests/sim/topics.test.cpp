@@ -187,6 +187,61 @@ TEST_F(Topics, LoseNothingWhenTheirNodeLeavesAndSaySoWhenItDies) {
   }
 }
 
+TEST(TopicMoves, LoseNothingForANodeThatIsTooSlowForSomeLives) {
+  std::size_t with_skipped_lives = 0;
+  for (std::uint64_t seed = 0; seed < 10; ++seed) {
+    SCOPED_TRACE(seed);
+    WorldOptions options;
+    options.seeds = {"n1", "n2", "n3", "n4", "n5"};
+    options.shares_store = true;
+    World world{seed, options};
+    ASSERT_TRUE(world.start_all());
+    std::vector<std::string> nodes = world.running();
+    const auto home = [&] {
+      return world.node(nodes.back()).core().hosting().status("system/topic/room/general").row.node;
+    };
+    std::vector<std::int64_t> said;
+    const auto talk = [&] {
+      for (int i = 0; i < 10; ++i) {
+        said.push_back(std::ssize(said) + 1);
+        EXPECT_EQ(world.node(nodes.back()).publish(general, Said{said.back()}),
+                  base::Outcome::accepted);
+        world.run_for(milliseconds{20});
+      }
+    };
+    talk();
+    world.run_for(seconds{20});
+    said.clear();
+    const std::string slow = nodes.at(seed / 2);
+    std::erase(nodes, slow);
+    const auto diary = read_at(world, slow);
+    if (seed % 2 == 0) {  // otherwise the short lives have no relay at all
+      std::ranges::for_each(nodes, [&](const std::string& node) { read_at(world, node); });
+    }
+    world.run_for(seconds{1});
+    talk();
+    for (const std::string& node : nodes) {
+      world.network().partition(world.address(slow), world.address(node),
+                                transport::Direction::one_way);
+    }
+    std::size_t moves = 0;
+    for (std::string from = home(); moves < 3 && std::erase(nodes, from) == 1; from = home()) {
+      world.leave(from);
+      for (int i = 0; i < 50 && (home() == from || home().empty()); ++i) {
+        talk();
+      }
+      talk();
+      moves += home() != from ? 1U : 0U;
+    }
+    with_skipped_lives += moves > 1 ? 1U : 0U;
+    world.network().heal();
+    talk();
+    world.run_for(seconds{10});
+    EXPECT_EQ(diary->lines, said) << diary->text();
+  }
+  EXPECT_GE(with_skipped_lives, 3U);
+}
+
 TEST_F(Topics, TellOfNodesThatComeAndGo) {
   const auto diary = read_at(world, "n1");
   world.run_for(seconds{1});
