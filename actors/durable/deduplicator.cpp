@@ -285,9 +285,8 @@ WorkNeeds Deduplicator::needs() const {
   const base::WallTime sweep_time = sweeper_.due();
   const bool is_sweeping =
       sweeper_.is_sweeping() || (unread_senders_ && unread_senders_->is_reading_all());
-  // The node lists due states again and again, from ten seconds ahead. With this delay, an actor
-  // that is awake has swept before. One that sweeps is overdue, and so does not fall asleep.
-  constexpr base::Duration wake_delay = Sweeper::copies_time + std::chrono::seconds{15};
+  // One that sweeps is overdue, and so does not fall asleep.
+  constexpr base::Duration wake_delay = Sweeper::wake_delay;
   const bool wakes_later = !is_sweeping && !context_.committer.is_erased() &&
                            sweep_time < base::StateStore::never_due - wake_delay;
   return {.due = std::max(wakes_later ? sweep_time + wake_delay : sweep_time, WorkNeeds::overdue),

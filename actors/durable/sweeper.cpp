@@ -8,9 +8,8 @@ namespace troupe::actors {
 
 namespace {
 
-/// Between two rounds, so that each serves many senders. A receiver that sleeps is woken 45 s
-/// later; see Deduplicator::needs().
-constexpr base::Duration sweep_interval = std::chrono::seconds{135};
+/// Between two rounds, so that each serves many senders.
+constexpr base::Duration sweep_interval = std::chrono::minutes{3} - Sweeper::wake_delay;
 /// Receivers begin at its multiples, so that they share their reads and their commits.
 constexpr base::Duration sweep_grid = std::chrono::milliseconds{250};
 constexpr std::size_t senders_a_look_max = 1'000;

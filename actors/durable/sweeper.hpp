@@ -22,6 +22,9 @@ class Sweeper {
  public:
   /// Three times the deadline of a copy.
   static constexpr base::Duration copies_time = std::chrono::seconds{30};
+  /// A receiver that sleeps is woken so long after the time of its round. The node lists due states
+  /// again and again, from ten seconds ahead. With this delay, one that is awake has swept before.
+  static constexpr base::Duration wake_delay = copies_time + std::chrono::seconds{15};
 
   Sweeper(const WorkContext& context, Senders& senders, OnceAnswers& answers)
       : context_(context), senders_(senders), answers_(answers) {}
