@@ -32,9 +32,12 @@ class Builder final : public nlohmann::json_sax<nlohmann::json> {
   bool end_object() override {
     auto& fields = std::get<Value::Object>(open_.back().data);
     std::set<std::string_view> names;
-    for (const auto& field : fields) {
-      if (!names.insert(field.name).second) {
-        fields.back().name = field.name;  // for the place in the error
+    for (auto field = fields.begin(); field != fields.end(); ++field) {
+      const auto is_same = [&](const Value::Field& other) { return other.name == field->name; };
+      // A few names are compared sooner than a set is built.
+      if (fields.size() <= 16 ? std::any_of(fields.begin(), field, is_same)
+                              : !names.insert(field->name).second) {
+        fields.back().name = field->name;  // for the place in the error
         return fail("given twice");
       }
     }
@@ -45,6 +48,9 @@ class Builder final : public nlohmann::json_sax<nlohmann::json> {
 
   bool key(string_t& name) override {
     auto& fields = std::get<Value::Object>(open_.back().data);
+    if (open_.size() == 1) {  // inner objects may be very many
+      fields.reserve(8);
+    }
     fields.push_back({std::move(name), {}});
     return true;
   }

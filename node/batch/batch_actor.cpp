@@ -314,9 +314,10 @@ void BatchActor::add_result(std::uint64_t index, base::ByteView message,
 void BatchActor::go_on() {
   feed();
   const std::uint64_t open = status_.size - status_.ended();
-  if (open > 0) {
+  if (open > 0 && status_.expires) {
     status_.expires.reset();
-  } else if (!status_.expires) {
+    cancel_reminder<LookAtBatch>();  // each save would write it again
+  } else if (open == 0 && !status_.expires) {
     status_.expires = wall_now() + terms_.retention;
     remind(*status_.expires, LookAtBatch{});
   }

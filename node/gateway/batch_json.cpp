@@ -108,7 +108,8 @@ Checked<base::Bytes> encode_job(const control::KindRow& pool, const std::string&
 }  // namespace
 
 Checked<PostedBatch> parse_batch(const MessageText& text) {
-  if (count_inner_values(text.json) > batch_body_values_max) {
+  if (text.json.size() > batch_body_values_max &&
+      count_inner_values(text.json) > batch_body_values_max) {
     return Problem{413, "limit_exceeded",
                    fmt::format("a body has at most {} values; send the batch in parts, with "
                                "`is_last` and `after`",
@@ -159,8 +160,7 @@ Checked<PostedBatch> parse_batch(const MessageText& text) {
   return batch;
 }
 
-Checked<std::deque<base::Bytes>> encode_batch(const control::KindRow& pool,
-                                              const PostedBatch& batch) {
+Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatch& batch) {
   control::SubmitBatch part = batch.terms;
   const auto row = find_message(pool, part.message);
   if (!row.ok()) {
@@ -174,7 +174,7 @@ Checked<std::deque<base::Bytes>> encode_batch(const control::KindRow& pool,
                      " cannot be a job: that may run again, so its message must be "
                      "idempotent, and its reply no stream");
   }
-  std::deque<base::Bytes> parts;
+  std::list<base::Bytes> parts;
   std::size_t bytes = 0;
   part.is_last = false;
   for (std::size_t at = 0; at < batch.messages.size(); ++at) {
@@ -194,8 +194,7 @@ Checked<std::deque<base::Bytes>> encode_batch(const control::KindRow& pool,
     part.messages.push_back(std::move(*job));
   }
   part.is_last = batch.terms.is_last;
-  parts.push_back(base::to_wire(part));
-  return parts;
+  return PostedParts{std::move(parts), std::move(part)};
 }
 
 // Each submitted job is answered with it, so it builds no tree of values.

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstddef>
-#include <deque>
+#include <list>
 #include <string>
 
 #include "base/json/value.hpp"
@@ -27,10 +27,15 @@ struct PostedBatch {
 /// `text.message` does not count. The idempotency key is the id.
 [[nodiscard]] Checked<PostedBatch> parse_batch(const MessageText& text);
 
-/// At least one control::SubmitBatch. Each is encoded, because many small messages take far more
-/// memory in a vector. All have the `after` of the first.
-[[nodiscard]] Checked<std::deque<base::Bytes>> encode_batch(const control::KindRow& pool,
-                                                            const PostedBatch& batch);
+/// The parts of one request. All have the `after` of the first.
+struct PostedParts {
+  /// Encoded, because many small messages take far more memory in a vector.
+  std::list<base::Bytes> earlier{};
+  control::SubmitBatch last{};
+};
+
+[[nodiscard]] Checked<PostedParts> encode_batch(const control::KindRow& pool,
+                                                const PostedBatch& batch);
 
 // Each of these is one line.
 [[nodiscard]] std::string batch_json(const control::BatchStatus& status);

@@ -87,10 +87,15 @@ void BatchRoutes::submit(const Request& request, const Schemas::Schema& fresh_sc
 }
 
 void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
-  auto part = base::from_wire<control::SubmitBatch>(upload->parts.front()).value();
-  upload->parts.pop_front();
+  auto& [earlier, last] = upload->parts;
+  const bool is_last = earlier.empty();
+  auto part =
+      is_last ? std::move(last) : base::from_wire<control::SubmitBatch>(earlier.front()).value();
+  if (!is_last) {
+    earlier.pop_front();
+  }
   part.after = upload->after;
-  const auto take = [this, upload](const Checked<control::BatchSubmitted>& reply) {
+  const auto take = [this, upload, is_last](const Checked<control::BatchSubmitted>& reply) {
     const HttpHeaders::value_type location{"Location", batch_path(upload->id)};
     if (!reply.ok()) {
       Problem problem = reply.error();
@@ -102,7 +107,7 @@ void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
         problem.headers.push_back(location);
       }
       answer_batch(upload->request, problem);
-    } else if (upload->parts.empty()) {
+    } else if (is_last) {
       answer_batch(upload->request,
                    HttpResponse{202, batch_json(*reply) + "\n", "application/json", {location}});
     } else {
@@ -111,7 +116,7 @@ void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
       send_part(upload);
     }
   };
-  calls_.ask(call_to(upload->request, upload->id, true), part, take);
+  calls_.ask(call_to(upload->request, upload->id, true), std::move(part), take);
 }
 
 void BatchRoutes::use(const Request& request, const control::BatchStatus& status) {

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -38,7 +37,7 @@ class BatchRoutes {
     Request request;
     std::string id;
     std::string after;
-    std::deque<base::Bytes> parts;
+    PostedParts parts;
     bool has_begun = false;
   };
 

@@ -97,12 +97,19 @@ base::TimePoint Calls::now() const {
 }
 
 void Calls::start(Call call, Answered answered) {
-  auto relay = call.name == control::actor_name ? nullptr : names_.relay();
+  begin({.call = std::move(call), .take = [answered = std::move(answered)](Checked<Content> got) {
+           got.ok() ? answered(std::move(got->body)) : answered(got.error());
+         }});
+}
+
+void Calls::begin(Open open) {
+  const Call& call = open.call;
+  open.relay = call.name == control::actor_name ? nullptr : names_.relay();
   const std::uint64_t number = ++last_number_;
   if (call.client != nullptr) {
     call.client->call_when_dropped([this, number] { give_up(number); });
   }
-  open_.emplace(number, Open{std::move(call), std::move(answered), std::move(relay)});
+  open_.emplace(number, std::move(open));
   send(number);
 }
 
@@ -116,10 +123,19 @@ void Calls::send(std::uint64_t number) {
     inbox_->add(number, not_accepted(Outcome::mailbox_full));
     return;
   }
-  requests.call_when_ready(request, [inbox = inbox_, number](actors::Envelope&& reply) {
-    inbox->add(number, answer_of(reply));
-  });
-  auto message = actors::Envelope::encoded(actors::BlockKind::message, call.type, 0, call.body);
+  requests.call_when_ready(
+      request, [inbox = inbox_, number, type = open.reply_type](actors::Envelope&& reply) {
+        if (type != nullptr && reply->type == type && reply->kind == actors::BlockKind::reply) {
+          inbox->add(number, Content{.value = std::move(reply)});
+        } else if (auto body = answer_of(reply); body.ok()) {
+          inbox->add(number, Content{.body = std::move(*body)});
+        } else {
+          inbox->add(number, body.error());
+        }
+      });
+  auto message =
+      open.make ? open.make()
+                : actors::Envelope::encoded(actors::BlockKind::message, call.type, 0, call.body);
   message->by_name = true;
   message->wants_receipt = call.wants_receipt;
   message->deadline = call.deadline;
@@ -153,7 +169,7 @@ void Calls::give_up(std::uint64_t number) {
 
 void Calls::finish(std::uint64_t number, Answer answer) {
   if (answer.ok()) {
-    open_.extract(number).mapped().answered(std::move(*answer));
+    open_.extract(number).mapped().take(std::move(*answer));
     return;
   }
   Open& open = open_.at(number);
@@ -171,7 +187,7 @@ void Calls::finish(std::uint64_t number, Answer answer) {
   const std::string& name = open.call.name;
   const Problem problem =
       problem_of(error, name == control::actor_name || name.starts_with(control::batch_prefix));
-  open_.extract(number).mapped().answered(problem);
+  open_.extract(number).mapped().take(problem);
 }
 
 }  // namespace troupe::node::gateway

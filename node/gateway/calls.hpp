@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "actors/message/envelope.hpp"
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "node/control_protocol.hpp"
@@ -49,21 +50,31 @@ class Calls {
 
   void start(Call call, Answered answered);
 
-  /// Sets the type and the body of `call`.
+  /// The type and the body of `call` do not count. Nothing is encoded for an actor on this node.
   template <class Message>
-  void ask(Call call, const Message& message,
+  void ask(Call call, Message message,
            std::function<void(const Checked<typename Message::Reply>&)> answered) {
-    call.type = base::fnv1a(Message::troupe_message_name());
-    call.body = base::to_wire_by_name(message);
-    start(std::move(call), [answered = std::move(answered)](const Checked<base::Bytes>& bytes) {
-      if (!bytes.ok()) {
-        answered(bytes.error());
-      } else if (auto reply = base::from_wire<typename Message::Reply>(*bytes); reply.ok()) {
-        answered(std::move(*reply));
-      } else {
-        answered(Problem{500, "undecodable", reply.error().context, "may_have_run"});
-      }
-    });
+    using Reply = typename Message::Reply;
+    begin({.call = std::move(call),
+           .make =
+               [message = std::move(message)] {
+                 return actors::Envelope::of(actors::BlockKind::message,
+                                             actors::message_type<Message>, message,
+                                             actors::Answerable::yes);
+               },
+           .take =
+               [answered = std::move(answered)](Checked<Content> got) {
+                 if (!got.ok()) {
+                   answered(got.error());
+                 } else if (got->value) {
+                   answered(std::move(got->value->template as<Reply>()));
+                 } else if (auto reply = base::from_wire<Reply>(got->body); reply.ok()) {
+                   answered(std::move(*reply));
+                 } else {
+                   answered(Problem{500, "undecodable", reply.error().context, "may_have_run"});
+                 }
+               },
+           .reply_type = &actors::message_type<Reply>});
   }
 
   template <class Message>
@@ -75,16 +86,24 @@ class Calls {
   [[nodiscard]] base::TimePoint now() const;
 
  private:
-  using Answer = base::Result<base::Bytes, actors::AskError>;
+  /// Of a reply.
+  struct Content {
+    base::Bytes body{};
+    actors::Envelope value{};  ///< instead, if it has Open::reply_type
+  };
+  using Answer = base::Result<Content, actors::AskError>;
   class Inbox;
   struct Open {
     Call call;
-    Answered answered;
-    std::shared_ptr<void> relay;
+    std::function<actors::Envelope()> make{};  ///< empty: `call` has the message
+    std::function<void(Checked<Content>)> take;
+    const actors::MessageType* reply_type = nullptr;
+    std::shared_ptr<void> relay{};
     bool may_have_run = false;
     base::ActorId request{};  ///< of the last attempt
   };
 
+  void begin(Open open);
   void send(std::uint64_t number);
   void give_up(std::uint64_t number);
   void finish(std::uint64_t number, Answer answer);

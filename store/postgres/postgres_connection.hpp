@@ -51,7 +51,9 @@ class PostgresArray {
   static constexpr std::uint64_t bytea = 17;
   static constexpr std::uint64_t bigint = 20;
 
-  PostgresArray(std::uint64_t type, std::size_t size) {
+  /// `bytes`: what the values will take, if that is known.
+  PostgresArray(std::uint64_t type, std::size_t size, std::size_t bytes = 0) {
+    data_.reserve(20 + 12 * size + bytes);
     for (const std::uint64_t field : {std::uint64_t{1}, std::uint64_t{0}, type,
                                       static_cast<std::uint64_t>(size), std::uint64_t{1}}) {
       put_big_endian(data_, field, 4);  // dimensions, nulls, type, size, first index
@@ -66,6 +68,7 @@ class PostgresArray {
     data_ += value;
   }
   [[nodiscard]] const std::string& data() const { return data_; }
+  [[nodiscard]] std::string take() { return std::move(data_); }
 
  private:
   std::string data_;

@@ -311,11 +311,17 @@ StateTable::Finish PostgresTable::begin_open(std::span<Open> batch) {
 }
 
 std::array<std::string, 13> parameters_of(const std::vector<StateTable::Save*>& saves) {
+  std::size_t field_bytes = 0;
+  std::size_t packed_bytes = 0;
+  for (const StateTable::Save* each : saves) {
+    field_bytes += each->state.fields.size();
+    packed_bytes += each->state.packed.size();
+  }
   PostgresArray names{PostgresArray::bytea, saves.size()};
   PostgresArray epochs{PostgresArray::bigint, saves.size()};
   PostgresArray versions{PostgresArray::bigint, saves.size()};
-  PostgresArray fields{PostgresArray::bytea, saves.size()};
-  PostgresArray packs{PostgresArray::bytea, saves.size()};
+  PostgresArray fields{PostgresArray::bytea, saves.size(), field_bytes};
+  PostgresArray packs{PostgresArray::bytea, saves.size(), packed_bytes};
   PostgresArray times{PostgresArray::bigint, saves.size()};
   PostgresArray sums{PostgresArray::bigint, saves.size()};
   PostgresArray removals{PostgresArray::bigint, saves.size()};
@@ -347,9 +353,9 @@ std::array<std::string, 13> parameters_of(const std::vector<StateTable::Save*>& 
       entry_sums.add(entry_checksum(saves[i]->name, key, sent));
     }
   }
-  return {"",           names.data(),  epochs.data(),    versions.data(), fields.data(),
-          packs.data(), times.data(),  sums.data(),      removals.data(), owners.data(),
-          keys.data(),  values.data(), entry_sums.data()};
+  return {"",           names.take(),  epochs.take(),    versions.take(), fields.take(),
+          packs.take(), times.take(),  sums.take(),      removals.take(), owners.take(),
+          keys.take(),  values.take(), entry_sums.take()};
 }
 
 std::array<std::string, 17> parameters_with_ahead(const std::vector<StateTable::Save*>& saves,
