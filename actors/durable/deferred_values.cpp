@@ -96,10 +96,12 @@ void DeferredValues::read(Query query, Take take) {
 void DeferredValues::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
   save.entries.merge(changes_);
   changes_.clear();
+  had_work_ = has_work_;
 }
 
 bool DeferredValues::roll_back(const std::string& /*reason*/, Savepoint /*savepoint*/) {
   changes_.clear();
+  has_work_ = had_work_;
   return false;
 }
 

@@ -46,6 +46,9 @@ class DeferredValues final : public WorkTable {
   void remove(std::string_view key, std::size_t bytes) { remove(changes_, key, bytes); }
   /// Reads when the handler's changes are stored.
   void read(Query query, Take take);
+  /// While values are work that waits, the state is due at once. So the cluster starts the actor
+  /// after a death, whatever its calendars say. on_start() has to tell this again.
+  void set_has_work(bool has_work) { has_work_ = has_work; }
 
   [[nodiscard]] base::Result<void> load(std::string_view /*key*/,
                                         const base::Bytes& /*entry*/) override {
@@ -54,13 +57,17 @@ class DeferredValues final : public WorkTable {
   void commit(base::StateStore::State& save, Savepoint savepoint) override;
   bool roll_back(const std::string& reason, Savepoint savepoint) override;
   [[nodiscard]] WorkNeeds needs() const override {
-    return {.is_changed = !changes_.empty(), .is_irreversible = !changes_.empty()};
+    return {.due = has_work_ ? base::StateStore::due_at_once : base::StateStore::never_due,
+            .is_changed = !changes_.empty() || has_work_ != had_work_,
+            .is_irreversible = !changes_.empty()};
   }
 
  private:
   const WorkContext& context_;
   EntryReader reader_;
   Entries changes_;
+  bool has_work_ = false;
+  bool had_work_ = false;  ///< before the running handler
 };
 
 }  // namespace troupe::actors

@@ -35,6 +35,11 @@ TEST(Json, RefusesIntegersBeyond64Bits) {
 
 TEST(Json, RefusesAFieldGivenTwice) {
   EXPECT_EQ(error_of(R"({"by": 1, "by": 2})"), "/by: given twice");
+  std::string fields = R"({"by": 1,)";
+  for (int i = 0; i < 20; ++i) {
+    fields += '"' + std::to_string(i) + R"(": 0,)";
+    EXPECT_EQ(error_of(fields + R"("by": 2, "z": 3})"), "/by: given twice");
+  }
 }
 
 TEST(Json, RefusesDeepNesting) {

@@ -200,6 +200,35 @@ TEST_F(Batches, ARetryRunsOnlyTheFailedJobsAndHidesTheirFailures) {
   EXPECT_EQ(studio_.runs, (std::map<int, int>{{0, 1}, {1, 4}, {2, 1}, {3, 4}, {4, 1}, {5, 4}}));
 }
 
+TEST_F(Batches, GoOnWithJobsInTheStoreAfterTheDeathOfANodeWhoseCalendarWasAhead) {
+  studio_.odd_tiles_fail = true;
+  ASSERT_TRUE(ask(tiles("painters", 2)).ok());
+  EXPECT_EQ(follow(), (Reasons{{"", 1}, {"attempts_used", 1}}));
+  studio_.odd_tiles_fail = false;
+  const std::string first = holder();
+  world.set_calendar_error(first, 1h);
+  world.states().time_a_save = 50ms;  // so that the job has not reached the outbox in the store
+  ASSERT_TRUE(ask(control::RetryBatch{}).ok());
+  world.states().is_away = true;
+  world.crash(first);
+  world.run_for(1s);
+  world.states().is_away = false;
+  EXPECT_TRUE(world.run_until([this] { return studio_.runs[1] == 4; }, 1min));
+}
+
+TEST_F(Batches, ExpireOnlyAfterTheirLastPart) {
+  control::SubmitBatch part = tiles("painters", 1, 1, 30s);
+  part.retention = 20s;
+  part.is_last = false;
+  part.after = ask(part).value().next;
+  world.run_for(40s);
+  ASSERT_TRUE(ask(part).ok());
+  world.run_for(45s);
+  EXPECT_EQ(ask(control::ShowBatch{}).value().replied, 2U);
+  EXPECT_TRUE(
+      world.run_until([this] { return !world.states().has_row("system/batch/film"); }, 1min));
+}
+
 TEST_F(Batches, MoveInADrainWhileAReaderWaits) {
   ASSERT_TRUE(ask(tiles("painters", 100, 1, 2s)).ok());
   const std::string first = holder();

@@ -25,7 +25,6 @@ constexpr std::uint32_t results_an_answer = 10'000;
 constexpr std::size_t bytes_an_answer = std::size_t{2} << 20U;
 constexpr std::size_t readers_max = 10'000;
 constexpr base::Duration reader_wait = std::chrono::seconds{1};
-constexpr base::Duration feeding_check = std::chrono::seconds{1};
 /// A look visits the whole outbox.
 constexpr base::Duration obstacle_look_interval = std::chrono::milliseconds{200};
 constexpr std::size_t failure_text_bytes_max = 300;
@@ -214,8 +213,6 @@ void BatchActor::on(const LookAtBatch& /*unused*/) {
     erase_state();
   } else if (status_.expires) {
     remind(*status_.expires, LookAtBatch{});
-  } else if (!status_.id.empty()) {
-    go_on();
   }
 }
 
@@ -241,6 +238,7 @@ void BatchActor::give(std::uint64_t index, base::ByteView body) {
 
 /// Counts the jobs in pages as waiting, and reads the next ones if they can go on.
 void BatchActor::feed() {
+  values().set_has_work(paged_jobs() > 0);  // the outbox may be empty when the node dies (G19)
   if (const std::uint64_t count = paged_jobs(); std::exchange(counted_jobs_, count) != count) {
     constexpr std::uint64_t count_max = std::numeric_limits<std::uint32_t>::max();
     paged_ticket_ = count == 0
@@ -320,10 +318,6 @@ void BatchActor::go_on() {
   } else if (open == 0 && !status_.expires) {
     status_.expires = wall_now() + terms_.retention;
     remind(*status_.expires, LookAtBatch{});
-  }
-  if (open > 0 && open == paged_jobs()) {
-    // Only an outbox with jobs has the cluster start this actor again after a death (G19).
-    remind(feeding_check, LookAtBatch{});
   }
   answer_readers();
 }

@@ -18,7 +18,7 @@ class Outbox;
 
 namespace troupe::node {
 
-/// The reminder of a batch that has no job in its outbox: it goes on, or expires.
+/// The reminder of a batch whose jobs have ended: it expires.
 struct LookAtBatch {
   TROUPE_MESSAGE(LookAtBatch)
 };
