@@ -55,26 +55,24 @@ class Calls {
   void ask(Call call, Message message,
            std::function<void(const Checked<typename Message::Reply>&)> answered) {
     using Reply = typename Message::Reply;
-    begin({.call = std::move(call),
-           .make =
-               [message = std::move(message)] {
-                 return actors::Envelope::of(actors::BlockKind::message,
-                                             actors::message_type<Message>, message,
-                                             actors::Answerable::yes);
-               },
-           .take =
-               [answered = std::move(answered)](Checked<Content> got) {
-                 if (!got.ok()) {
-                   answered(got.error());
-                 } else if (got->value) {
-                   answered(std::move(got->value->template as<Reply>()));
-                 } else if (auto reply = base::from_wire<Reply>(got->body); reply.ok()) {
-                   answered(std::move(*reply));
-                 } else {
-                   answered(Problem{500, "undecodable", reply.error().context, "may_have_run"});
-                 }
-               },
-           .reply_type = &actors::message_type<Reply>});
+    Open open{.call = std::move(call)};
+    open.reply_type = &actors::message_type<Reply>;
+    open.make = [message = std::move(message)] {
+      return actors::Envelope::of(actors::BlockKind::message, actors::message_type<Message>,
+                                  message, actors::Answerable::yes);
+    };
+    open.take = [answered = std::move(answered)](Checked<Content> got) {
+      if (!got.ok()) {
+        answered(got.error());
+      } else if (got->value) {
+        answered(std::move(got->value->template as<Reply>()));
+      } else if (auto reply = base::from_wire<Reply>(got->body); reply.ok()) {
+        answered(std::move(*reply));
+      } else {
+        answered(Problem{500, "undecodable", reply.error().context, "may_have_run"});
+      }
+    };
+    begin(std::move(open));
   }
 
   template <class Message>
@@ -96,7 +94,7 @@ class Calls {
   struct Open {
     Call call;
     std::function<actors::Envelope()> make{};  ///< empty: `call` has the message
-    std::function<void(Checked<Content>)> take;
+    std::function<void(Checked<Content>)> take{};
     const actors::MessageType* reply_type = nullptr;
     std::shared_ptr<void> relay{};
     bool may_have_run = false;
