@@ -102,5 +102,13 @@ class EventStreamsTest(StoreTest):
         *_, last = iter(lambda: next_event(stream), None)
         self.assertEqual((last[0], last[1]["outcome"]), ("error", "may_have_run"))
 
+    def test_a_stream_ends_with_an_error_however_soon_its_node_has_left(self):
+        door = Door(self, "n1")
+        streams = [door.open(f"/v1/topics/room{i}") for i in range(9)]
+        door.stop()
+        for stream in streams:
+            events = iter(lambda stream=stream: next_event(stream), None)
+            self.assertEqual([(kind, body["status"]) for kind, body in events], [("error", 503)])
+
 
 unittest.main()

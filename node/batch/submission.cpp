@@ -99,8 +99,9 @@ std::string Submission::text() const {
 Submission::Step Submission::follow(const control::SubmitBatch& part, bool is_closed) const {
   Step step{.after = submission_in(part.after)};
   if (step.after.size > size) {
-    refuse_part(fmt::format("the batch has {} messages, and this part follows {}: it has expired "
-                            "meanwhile. Submit it again from the beginning",
+    refuse_part(fmt::format("the size of the batch is {}, and this part follows {} messages: it "
+                            "has expired, or `after` is of another batch. Submit it again from the "
+                            "beginning",
                             size, step.after.size),
                 base::Errc::not_found);
   }

@@ -108,6 +108,8 @@ HttpServer::Callbacks Gateway::callbacks() {
         http, {status, base::to_string(why.code), why.context + (status == 413 ? advice : "")});
   };
   all.body_limit = [this](const HttpExchange& http) { return body_limit(http); };
+  // A node may have left before a Feed has checked its readers again.
+  all.last_event = error_event({503, "unavailable", "ask another node: it has left the cluster"});
   all.is_public = config.gateway && (!config.keys.empty() || config.insecure);
   return all;
 }

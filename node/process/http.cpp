@@ -582,8 +582,10 @@ void HttpServer::Server::stop() {
     is_stopping = true;
     ErrorCode ignored;
     acceptor.close(ignored);
+    const auto last_event = std::make_shared<const std::string>(callbacks.last_event);
     for (const Connections& list : {busy, deserted}) {  // copies, because ending moves them
       for (const auto& connection : list) {
+        connection->write_events(last_event);
         connection->end_events();
       }
     }

@@ -39,6 +39,8 @@ class HttpServer {
     bool is_public = false;
     /// Replaces `body_bytes_max` for a request whose headers have come, and whose body may be larger.
     std::function<std::size_t(const HttpExchange&)> body_limit{};
+    /// The last text of each stream of events that is open when the server stops.
+    std::string last_event{};
   };
 
   /// `address` is HOST:PORT with a numeric host or "localhost". Port 0 takes a free port.
