@@ -107,7 +107,7 @@ troupe_module(actors
     patterns/asio_executor.test.cpp
     patterns/circuit_breaker.test.cpp patterns/pipeline.test.cpp patterns/reply_stream.test.cpp
     patterns/thrown_outside.test.cpp patterns/topic.test.cpp patterns/topic_history.test.cpp
-    patterns/watchdog.test.cpp
+    patterns/topic_relay.test.cpp patterns/watchdog.test.cpp
     pool/pool.test.cpp pool/pool_deaths.test.cpp
     request/call_chain.test.cpp request/index_stack.test.cpp request/reply_slot.test.cpp
     rules/bans.test.cpp rules/rate_limiter.test.cpp rules/supervision.test.cpp

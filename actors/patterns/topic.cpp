@@ -106,9 +106,27 @@ void TopicActor::forget_first() {
   history_.forget_messages();
 }
 
+void TopicActor::learn_of(const TopicLife& life) {
+  const std::vector<TopicLife>& lives = history_.lives();
+  const auto place_of = [&lives](std::uint64_t series) {
+    return std::ranges::find(lives, series, &TopicLife::series);
+  };
+  if (place_of(life.series) != lives.end()) {
+    return;
+  }
+  history_.add(life);
+  const auto place = place_of(life.series);
+  for (const TopicRelayHere& follower : followers_) {
+    // Its messages would now come out of order, so they count as missed (G16).
+    if (place != lives.end() && place_of(follower.closed) < place) {
+      send(follower.relay, TopicClosed{topic_, life.series, life.numbers, true});
+    }
+  }
+}
+
 void TopicActor::on(const TopicBefore& m) {
   for (const TopicLife& life : m.lives) {
-    history_.add(life);
+    learn_of(life);
   }
   // An earlier release tells no more than this. Its life counts as the last one.
   history_.add({.series = m.series, .epoch = epoch()});
@@ -130,6 +148,9 @@ void TopicActor::on(const TopicRelayHere& m) {
   }
   const bool is_new = std::find(relays_.begin(), relays_.end(), m.relay) == relays_.end();
   const bool gets_first = is_new && m.had_earlier && now() < forget_at_;
+  if (is_new && !lives.empty()) {
+    followers_.push_back(m);
+  }
   const bool follows = lives.size() == 1;
   if (follows) {
     lives.clear();
@@ -155,6 +176,7 @@ void TopicActor::on(const Terminated& relay) {
 
 void TopicActor::remove(const AnyRef& relay) {
   std::erase(relays_, relay);
+  std::erase_if(followers_, [&relay](const TopicRelayHere& one) { return one.relay == relay; });
   set_receive_timeout(idle_max);
 }
 

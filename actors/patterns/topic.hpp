@@ -61,6 +61,7 @@ class TopicActor final : public Actor {
   void send(const AnyRef& relay, Envelope envelope);
   void send_copy(const AnyRef& relay, const TopicMessage& copy);
   void tell_next_life();
+  void learn_of(const TopicLife& life);
   void forget_first();
   void take_messages_if_room();
   void remove(const AnyRef& relay);
@@ -73,6 +74,8 @@ class TopicActor final : public Actor {
   base::TimePoint started_;
   /// They know an earlier series, of which this actor has not heard yet.
   std::vector<TopicRelayHere> waiting_;
+  /// They have joined, and count on having heard of all lives since the one that they knew.
+  std::vector<TopicRelayHere> followers_;
   base::TimePoint forget_at_;
   /// All messages until `forget_at_`, unless there were too many.
   std::vector<TopicMessage> first_;

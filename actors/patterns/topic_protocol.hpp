@@ -63,7 +63,9 @@ struct TopicClosed {
   std::string topic;
   std::uint64_t series = 0;
   std::vector<TopicNumber> numbers;
-  TROUPE_MESSAGE(TopicClosed, topic, series, numbers)
+  /// From a later life, which has heard of this one only after the relay had joined.
+  bool is_skipped = false;
+  TROUPE_MESSAGE(TopicClosed, topic, series, numbers, is_skipped)
 };
 
 }  // namespace troupe::actors

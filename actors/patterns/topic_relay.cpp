@@ -192,7 +192,11 @@ void TopicRelay::let_go(Topic& topic) {
 
 void TopicRelay::on(const TopicClosed& m) {
   const auto found = topics_.find(m.topic);
-  if (found != topics_.end() && found->second.series == m.series) {
+  if (found != topics_.end() && m.is_skipped) {
+    for (const TopicNumber& number : m.numbers) {
+      count_missed(found->second, number.type, number.last);
+    }
+  } else if (found != topics_.end() && found->second.series == m.series) {
     for (const TopicNumber& number : m.numbers) {
       (void)advance(found->second, number, 0);
     }
@@ -232,14 +236,17 @@ bool TopicRelay::advance(Topic& topic, const TopicNumber& to, std::uint64_t got)
   }
   const std::uint64_t missed = to.last - last - got;
   last = to.last;
-  if (missed == 0) {
-    return true;
-  }
-  look_again();
-  for (Subscriber& subscriber : topic.subscribers) {
-    subscriber.missed += subscriber.wants(to.type) && !subscriber.is_new ? missed : 0;
+  if (missed != 0) {
+    count_missed(topic, to.type, missed);
   }
   return true;
+}
+
+void TopicRelay::count_missed(Topic& topic, std::uint32_t type, std::uint64_t count) {
+  look_again();
+  for (Subscriber& subscriber : topic.subscribers) {
+    subscriber.missed += subscriber.wants(type) && !subscriber.is_new ? count : 0;
+  }
 }
 
 TopicRelay::Topic* TopicRelay::topic_of(const TopicMessage& m) {

@@ -94,6 +94,7 @@ class TopicRelay final : public Actor {
   [[nodiscard]] static bool tell_last_gap(const std::string& name, Subscriber& to);
   [[nodiscard]] static Envelope notice_for(const std::string& name, const Subscriber& to);
   bool advance(Topic& topic, const TopicNumber& to, std::uint64_t got);
+  void count_missed(Topic& topic, std::uint32_t type, std::uint64_t count);
   void give(const std::string& name, Topic& topic, const MessageBlock& message);
   void give(const std::string& name, Subscriber& to, const MessageBlock& message);
 
