@@ -130,7 +130,7 @@ def main() -> int:
         results = [pool.submit(soak, store, options.minutes, options.rate) for store in stores]
         for store, result in zip(stores, results, strict=True):
             if error := result.exception():
-                print(f"{store}: no figure: {error!r}", file=sys.stderr)
+                print(f"{store}: no figure: {type(error).__name__}: {error}", file=sys.stderr)
             verdicts.append(not error and is_steady(store, result.result()))
     return 0 if all(verdicts) else 1
 
