@@ -239,6 +239,127 @@ class OrderTest(WithSender):
         self.await_why("1 message waits; jobs_per_second is 0.001")
 
 
+class ExitTest(WithSender):
+    """The workers are processes, because only a main thread gets signals."""
+
+    PROGRAM = """
+import asyncio, os, signal, sys, time
+class Own(BaseException): pass
+def fail(text):
+    if text == "exit": sys.exit(0)
+    if text == "interrupt": raise KeyboardInterrupt
+    if text == "cancel": raise asyncio.CancelledError
+    if text == "close": raise GeneratorExit
+    if text == "own": raise Own
+    if text == "group": raise BaseExceptionGroup("both", [SystemExit(1), Own()])
+    return "done"
+def blocking(message): return fail(message["text"])
+async def in_task(message): return fail(message["text"])
+async def in_subtask(message): return (await asyncio.gather(in_task(message)))[0]
+def hang(message): print("begun"); time.sleep(600)
+async def hang_in_task(message): hang(message)
+"""
+
+    def test_uses_an_attempt_for_whatever_a_handler_raises_and_goes_on(self):
+        for number, handlers in enumerate(
+            (
+                "Render=blocking",
+                "Render=blocking, concurrency=3",
+                "Render=blocking, Other=in_task",
+                "Render=in_task",
+                "Render=in_subtask",
+            )
+        ):
+            self.name = f"exit{number}"
+            program = f"{self.PROGRAM}cluster.work(name, {handlers})"
+            worker = self.start(program, stderr=subprocess.DEVNULL)
+            for text in ("exit", "interrupt", "cancel", "close", "own", "group"):
+                if (handlers, text) == ("Render=blocking", "interrupt"):
+                    continue  # ends work(); see test_client.py
+                with self.subTest(handlers=handlers, text=text):
+                    self.order(text, attempts=3)
+                    self.assertEqual(self.end_of(text), "attempts_used")
+                    with self.assertRaises(troupe.MayHaveRun):
+                        self.cluster.ask(self.name, "Render", {"text": text}, LONG_S)
+                self.assertIsNone(worker.poll())
+            with self.assertRaisesRegex(troupe.MayHaveRun, "SystemExit: 0"):
+                self.cluster.ask(self.name, "Render", {"text": "exit"}, LONG_S)
+            self.assertEqual(self.cluster.ask(self.name, "Render", {"text": ""}, LONG_S), "done")
+
+    def end_by_signal(self, program, number):
+        """Returns the exit code of a worker that gets the signal inside a handler."""
+        self.name += "+"
+        # A shell starts its background jobs with SIGINT ignored.
+        start = f"{self.PROGRAM}signal.signal(signal.SIGINT, signal.default_int_handler)\n"
+        worker = self.start(start + program, stderr=subprocess.DEVNULL)
+        self.order("cat")
+        self.assertEqual(worker.stdout.readline(), "begun\n")
+        worker.send_signal(number)
+        return worker.wait(LONG_S)
+
+    def test_ends_at_ctrl_c_inside_a_handler(self):
+        waits = "async def wait(message): print('begun'); await asyncio.sleep(600)\n"
+        for program in (
+            "cluster.work(name, Render=hang)",
+            waits + "cluster.work(name, Render=wait)",
+            waits + "cluster.work(name, Render=lambda message: asyncio.run(wait(message)))",
+            "work = troupe.AsyncClient(cluster_address).work(name, Render=hang_in_task)\n"
+            "asyncio.new_event_loop().run_until_complete(work)",
+        ):
+            program = program.replace("cluster_address", repr(self.address))
+            self.assertEqual(self.end_by_signal(program, signal.SIGINT), -signal.SIGINT, program)
+
+    def test_ends_if_a_handler_answers_ctrl_c_with_an_exit(self):
+        program = "def script(message):\n try: hang(message)\n"
+        program += " except KeyboardInterrupt: sys.exit(7)\ncluster.work(name, Render=script)"
+        self.assertEqual(self.end_by_signal(program, signal.SIGINT), 7)
+
+    def test_ends_at_an_exit_in_the_signal_handler_of_its_program(self):
+        for on_signal, render in (
+            ("def end(number, frame): del number, frame; sys.exit(7)", "hang"),
+            ("def end(*all): signal.signal(all[0], signal.SIG_IGN); sys.exit(7)", "hang"),
+            ("def end(number, frame): sys.exit(7)", "hang_in_task"),
+        ):
+            program = f"{on_signal}\nsignal.signal(signal.SIGTERM, end)\n"
+            program += f"cluster.work(name, Render={render})"
+            self.assertEqual(self.end_by_signal(program, signal.SIGTERM), 7, program)
+
+    def test_lets_the_forked_child_of_a_handler_exit(self):
+        program = "def fork(message):\n child = os.fork() or sys.exit(7)\n"
+        program += " return os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])\n"
+        self.start(f"{self.PROGRAM}{program}cluster.work(name, Fork=fork)")
+        self.await_why("1 worker")
+        self.assertEqual(self.cluster.ask(self.name, "Fork", timeout=LONG_S), 7)
+
+    def test_cancels_its_handlers_with_itself_and_keeps_the_task_factory_of_the_program(self):
+        made = []
+
+        def factory(loop, work, **options):
+            made.append(asyncio.Task(work, loop=loop, **options))
+            return made[-1]
+
+        async def main():
+            begun = asyncio.Queue()
+
+            async def render(message):
+                begun.put_nowait(task := asyncio.create_task(asyncio.sleep(600)))
+                await task
+
+            asyncio.get_running_loop().set_task_factory(factory)
+            async with troupe.AsyncClient(self.address) as cluster:
+                works = [asyncio.create_task(cluster.work(self.name, Render=render)) for _ in "ab"]
+                tasks = [await begun.get() for _ in works]
+                for work in works:
+                    work.cancel()
+                    await asyncio.wait([work])
+                await asyncio.wait(tasks)
+            self.assertTrue(all(task.cancelled() and task in made for task in works + tasks))
+            self.assertIs(asyncio.get_running_loop().get_task_factory(), factory)
+
+        self.order("cat", count=2)
+        asyncio.run(asyncio.wait_for(main(), LONG_S))
+
+
 class SigtermTest(WithSender):
     def test_finishes_the_job_in_hand_and_returns(self):
         for kind in ("def", "async def"):

@@ -13,7 +13,7 @@ import threading
 import time
 from typing import Any
 
-from troupe import protocol, termination
+from troupe import handler_tasks, protocol, termination
 from troupe.arguments import deadline_after
 from troupe.errors import TroupeError
 from troupe.exchange import TICK_S, Exchange, Request
@@ -26,6 +26,7 @@ from troupe.work_plan import (
     SIGN_S,
     WORK_S,
     Fields,
+    HandlerExit,
     Run,
     WorkPlan,
     is_large,
@@ -42,8 +43,10 @@ async def call_in_thread(run: Run) -> Any:
             outcome.set_result(run.call())
         except StopIteration as error:  # which no future of asyncio takes
             outcome.set_exception(RuntimeError(repr(error)))
-        except BaseException as error:
+        except Exception as error:
             outcome.set_exception(error)
+        except BaseException as error:  # which asyncio would take for an end of its own
+            outcome.set_exception(HandlerExit(error).with_traceback(error.__traceback__))
 
     threading.Thread(target=contextvars.copy_context().run, args=[call], daemon=True).start()
     ended = asyncio.wrap_future(outcome)
@@ -56,6 +59,11 @@ async def call_in_thread(run: Run) -> Any:
 
 
 async def call(run: Run) -> Any:
+    handler_tasks.current_run.set(run)
+    return await handler_tasks.contained(run, reply_of(run))
+
+
+async def reply_of(run: Run) -> Any:
     reply = run.call() if run.is_async else await call_in_thread(run)
     return await reply if inspect.isawaitable(reply) else reply
 
@@ -78,7 +86,7 @@ class AsyncWorker:
         self._exchange = Exchange(self._servers)
         self._finishing: asyncio.Future[None] = self._exchange.loop.create_future()
         self._has_places = asyncio.Event()
-        with termination.handled():
+        with termination.handled(), handler_tasks.containing(self._exchange.loop):
             places = [
                 asyncio.create_task(self._serve(1 + i)) for i in range(self._plan.concurrency)
             ]

@@ -8,6 +8,7 @@ from __future__ import annotations
 import inspect
 import logging
 import math
+import os
 import time
 import traceback
 from collections.abc import Callable
@@ -15,6 +16,7 @@ from typing import Any
 
 from troupe import protocol, termination
 from troupe.errors import NotRun, Refused, TroupeError
+from troupe.interruptions import is_interruption
 from troupe.jobs import JobContext, RetryAfter, seconds_of
 
 STORED_JOB = 1 << 63  # in the number of a job of `deliver`
@@ -76,6 +78,17 @@ class Handler:
         self.is_async = any(map(inspect.iscoroutinefunction, (function, type(function).__call__)))
 
 
+class HandlerExit(Exception):
+    """Carries a handler's SystemExit, or the like, through a future or a task."""
+
+    def __str__(self) -> str:
+        return describe(self.args[0])
+
+
+def describe(error: BaseException) -> str:
+    return str(error) if isinstance(error, HandlerExit) else f"{type(error).__name__}: {error}"
+
+
 class Run:
     """One message in the hands of a worker."""
 
@@ -85,7 +98,9 @@ class Run:
         )
         self.message = handler.message if handler else "a message"
         self.is_async = handler is None or handler.is_async
+        self.ends_work_with: tuple[type[BaseException], ...] = ()  # if the handler raises one
         self._job = job
+        self._process = os.getpid()
         self._stall_s = stall_s
         self._handler = handler
         self._began_at = self._signed_at = time.monotonic()
@@ -116,12 +131,20 @@ class Run:
                 reason = str(retry.reason) or "RetryAfter"  # without one, older nodes see a reply
                 return self.failure(reason, retry_after=nanoseconds(retry.seconds))
             return self.failure(str(retry), code=protocol.code("unavailable"))
-        except Exception as error:  # the worker goes on
+        except BaseException as error:  # also SystemExit: the worker goes on
+            if not isinstance(error, Exception) and self.must_pass_on(error):
+                raise
             traceback.print_exc()
             if is_stored and isinstance(error, protocol.ReplyTooLarge):
                 code = protocol.code("limit_exceeded")  # which ends the job on older nodes too
                 return self.failure(str(error), code=code, is_too_large=True)
-            return self.failure(f"{type(error).__name__}: {error}")
+            return self.failure(describe(error))
+
+    def must_pass_on(self, error: BaseException) -> bool:
+        """Whether a SystemExit, or the like, that has left the handler is no failure of its job."""
+        if os.getpid() != self._process:
+            return True  # a child that the handler has forked would become a second worker
+        return isinstance(error, self.ends_work_with) or is_interruption(error)
 
     def failure(self, reason: str, **more: Any) -> Fields:
         # Escapes what is no UTF-8, as in some names of files.

@@ -102,6 +102,9 @@ class Place:
 
     def _handle(self, job: Fields) -> Fields:
         run = self._run = self._plan.begin(job)
+        if self._plan.concurrency == 1:
+            # Programs that are older than finish_work() leave work() this way.
+            run.ends_work_with = (KeyboardInterrupt,)
         try:
             return run.result(run.call)
         finally:
