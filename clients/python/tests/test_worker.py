@@ -375,6 +375,52 @@ class SigtermTest(WithSender):
             self.assertEqual((worker.returncode, self.end_of("first")), (0, "done"))
             self.await_why("1 message waits, and no worker")
 
+    def test_ends_the_process_with_its_main_thread(self):
+        start = "import asyncio, atexit, concurrent.futures, multiprocessing, os, sys, threading\n"
+        start += "troupe.process_end.GRACE_S = 0.1; atexit.register(print, 'at exit')\n"
+        start += "def probe(): os.read(input_copy, 1)\ninput_copy = os.dup(0)\n"
+        for other, handlers in (
+            ("threading.Thread(target=probe).start()", ""),
+            ("threading.Thread(target=probe).start()", "Render=asyncio.sleep"),
+            ("pool = concurrent.futures.ThreadPoolExecutor(); pool.submit(probe)", ""),
+            ("multiprocessing.get_context('fork').Process(target=probe).start()", ""),
+        ):
+            self.name += "+"
+            program = f"{start}{other}\ncluster.work(name, {handlers}); print('on'); sys.exit(7)"
+            worker = self.start(program, stdin=subprocess.PIPE, stderr=subprocess.PIPE)
+            self.await_why("1 worker")
+            worker.terminate()
+            self.assertEqual(worker.wait(LONG_S), 7, other)
+            output, errors = worker.communicate(timeout=LONG_S)
+            self.assertEqual(output, "on\nat exit\n")
+            self.assertRegex(errors, r"\Aafter SIGTERM .* without waiting for \w.*\n\Z")
+
+    def test_lets_the_worker_of_another_thread_finish_before_the_process_ends(self):
+        program = f"""
+import threading, time
+troupe.process_end.GRACE_S = 0
+def render(message):
+    print("begun")
+    threading.main_thread().join()
+    time.sleep(5 * troupe.process_end.LOOK_S)
+    return "done"
+threading.Thread(target=threading.Event().wait).start()
+other = troupe.Client("{self.address}")
+threading.Thread(target=lambda: other.work(name, Render=render)).start()
+cluster.work(name)"""
+        worker = self.start(program, stderr=subprocess.DEVNULL)
+        self.await_why("2 workers")
+        self.order("cat")
+        self.assertEqual(worker.stdout.readline(), "begun\n")
+        worker.terminate()
+        self.assertEqual((worker.wait(LONG_S), self.end_of("cat")), (0, "done"))
+
+    def test_waits_for_other_threads_if_no_signal_has_ended_the_work(self):
+        program = "import threading, time; troupe.process_end.GRACE_S = 0\n"
+        program += "threading.Timer(5 * troupe.process_end.LOOK_S, print, ['late']).start()\n"
+        worker = self.start(program + "cluster.finish_work(); cluster.work(name)")
+        self.assertEqual(worker.communicate(timeout=LONG_S)[0], "late\n")
+
     def test_leaves_the_signal_to_a_program_that_handles_it(self):
         program = "import signal\n"
         program += (

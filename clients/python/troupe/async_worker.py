@@ -86,7 +86,8 @@ class AsyncWorker:
         self._exchange = Exchange(self._servers)
         self._finishing: asyncio.Future[None] = self._exchange.loop.create_future()
         self._has_places = asyncio.Event()
-        with termination.handled(), handler_tasks.containing(self._exchange.loop):
+        containing = handler_tasks.containing(self._exchange.loop)
+        with termination.handled(), termination.awaited(), containing:
             places = [
                 asyncio.create_task(self._serve(1 + i)) for i in range(self._plan.concurrency)
             ]

@@ -8,15 +8,35 @@ import signal
 import threading
 from collections.abc import Callable, Iterator
 
+from troupe import process_end
+
 is_requested = False
 _listeners: list[Callable[[], None]] = []
+_workers: dict[object, Callable[[], bool]] = {}  # of all threads: whether each one still works
 
 
 def _on_signal(*_: object) -> None:
     global is_requested
-    is_requested = True
+    if not is_requested:
+        is_requested = True
+        process_end.bound_wait_at_exit(_is_any_working)
     for listener in _listeners:
         listener()
+
+
+def _is_any_working() -> bool:
+    return any(is_working() for is_working in list(_workers.values()))
+
+
+@contextlib.contextmanager
+def awaited(is_working: Callable[[], bool] = lambda: True) -> Iterator[None]:
+    """Meanwhile, the signal does not end the process while `is_working`."""
+    key = object()
+    _workers[key] = is_working
+    try:
+        yield
+    finally:
+        _workers.pop(key, None)  # a forked child has forgotten it
 
 
 def _is_ours() -> bool:
@@ -59,6 +79,7 @@ def _forget_in_child() -> None:
     global is_requested
     is_requested = False
     _listeners.clear()
+    _workers.clear()
     if _is_ours():
         signal.signal(signal.SIGTERM, signal.SIG_DFL)
 

@@ -153,7 +153,9 @@ class Worker:
 
     def run(self) -> None:
         try:
-            with termination.handled(self._on_signal):
+            # A left handler has no place, so it does not keep the process either.
+            awaited = termination.awaited(lambda: bool(self._places))
+            with termination.handled(self._on_signal), awaited:
                 while not self._is_finishing():
                     self._serve(self._take_own_place())
                 with self._changed:
