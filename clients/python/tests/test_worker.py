@@ -192,6 +192,63 @@ class ContextTest(WithSender):
         self.assertEqual(eventually(lambda: cancelled), ["c"])
 
 
+class RecallTest(WithSender):
+    """A handler that ignores stops has the job "long", and the job "next" waits."""
+
+    def begin(self, **more):
+        """Returns the thread and the context of each job that begins, and the answers to signs."""
+        runs, answers = {}, []
+        take_answer = work_plan.Run.take_answer
+
+        def render(message, job):
+            runs[message["text"]] = (threading.current_thread(), job)
+            return "done" if message["text"] != "long" else self.go.wait(LONG_S) and "late"
+
+        def note_answer(run, answer):
+            answers.append({**answer, **self.added_to_answers})
+            return take_answer(run, answers[-1])
+
+        self.added_to_answers = {}
+        self.enterContext(patch.object(work_plan, "STOP_GRACE_S", 0))
+        self.enterContext(patch.object(work_plan.Run, "take_answer", note_answer))
+        self.work(Render=render, **more)
+        self.go = self.gate()
+        self.order("long")
+        eventually(lambda: runs)
+        self.order("next")
+        return runs, answers
+
+    def await_signs_after_the_stop(self, runs, answers):
+        self.assertTrue(runs["long"][1].wait(LONG_S))
+        count = len(answers)
+        eventually(lambda: len(answers) > count + 3 or "next" in runs)
+        self.assertNotIn("next", runs)
+
+    def test_keeps_place_and_thread_of_a_recalled_handler(self):
+        runs, answers = self.begin()
+        fields = {"sender": f"sender/{self.name}", "receiver": self.name}
+        self.cluster.ask(protocol.CONTROL, "Recall", fields, LONG_S)
+        self.await_signs_after_the_stop(runs, answers)
+        self.go.set()
+        self.assertEqual((self.end_of("long"), self.end_of("next")), ("cancelled", "done"))
+        self.assertIs(runs["next"][0], runs["long"][0])
+
+    def keep_the_place_as_long_as_the_answers_say_so(self, **more):
+        runs, answers = self.begin(**more)
+        self.added_to_answers = {"is_stop_requested": True, "keeps_place": True}
+        self.await_signs_after_the_stop(runs, answers)
+        with self.assertLogs("troupe") as logs:
+            self.added_to_answers = {"is_stop_requested": True, "keeps_place": False}
+            eventually(lambda: "next" in runs and logs.output)
+        self.assertIn("was asked to stop, and goes on", logs.output[0])
+
+    def test_gives_up_the_place_of_a_thread_at_a_later_stop(self):
+        self.keep_the_place_as_long_as_the_answers_say_so()
+
+    def test_gives_up_the_place_of_a_task_at_a_later_stop(self):
+        self.keep_the_place_as_long_as_the_answers_say_so(Other=asyncio.sleep)
+
+
 class OrderTest(WithSender):
     def test_begins_urgent_jobs_first_and_lets_senders_take_turns(self):
         self.cluster.ask(protocol.CONTROL, "Work", {"name": self.name})  # starts the name
@@ -532,3 +589,16 @@ class PlanTest(unittest.TestCase):
         self.assertEqual([run.sign()[f"progress_{part}"] for part in ("done", "total")], [3, 10])
         self.assertTrue(run.take_answer({"is_stop_requested": True}))
         self.assertNotIn("reply", run.result(lambda: "half"))
+
+    def test_takes_a_place_from_a_recalled_handler_only_for_another_stop_or_at_the_end(self):
+        self.enterContext(patch.object(work_plan, "STOP_GRACE_S", -1))
+        recall = {"is_stop_requested": True, "keeps_place": True}
+        run = work_plan.Run({"number": 7}, None)
+        self.assertFalse(run.must_leave(is_finishing=True))
+        self.assertTrue(run.take_answer(recall) and run.context.stop_requested)
+        self.assertFalse(run.must_leave(is_finishing=False))
+        self.assertTrue(run.must_leave(is_finishing=True))
+        self.assertNotIn("reply", run.result(lambda: "half"))
+        for answer in ({"is_stop_requested": True}, recall):
+            self.assertFalse(run.take_answer(answer))  # a task is cancelled once
+            self.assertTrue(run.must_leave(is_finishing=False))

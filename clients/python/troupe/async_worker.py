@@ -179,7 +179,7 @@ class AsyncWorker:
         task = asyncio.create_task(call(run))
         try:
             while not (await asyncio.wait([task], timeout=SIGN_S))[0]:
-                if run.ignores_stop():
+                if run.must_leave(self._plan.is_finishing()):
                     return await self._leave(place, run, task)
                 # The next sign may find a node, and the next request for work raises a refusal.
                 with contextlib.suppress(TroupeError):

@@ -105,6 +105,7 @@ class Run:
         self._handler = handler
         self._began_at = self._signed_at = time.monotonic()
         self._stopped_at = math.inf
+        self._place_wanted_at = math.inf  # by a stop that is no recall
 
     def call(self) -> Any:
         if self._handler is None:
@@ -174,14 +175,22 @@ class Run:
 
     def take_answer(self, answer: Fields) -> bool:
         """Takes the answer to a sign. Returns whether it is the first one that asks to stop."""
-        if not answer.get("is_stop_requested") or self._stopped_at < math.inf:
+        if not answer.get("is_stop_requested"):
+            return False
+        if not answer.get("keeps_place"):
+            self._place_wanted_at = min(self._place_wanted_at, time.monotonic())
+        if self._stopped_at < math.inf:
             return False
         self._stopped_at = time.monotonic()
         self.context.request_stop()
         return True
 
-    def ignores_stop(self) -> bool:
-        return time.monotonic() > self._stopped_at + STOP_GRACE_S
+    def must_leave(self, is_finishing: bool) -> bool:
+        """Whether the handler has ignored a stop for so long that it loses its place."""
+        # A recalled handler keeps its place: its program may be bound to one thread, and has not
+        # asked for stops. A worker that finishes begins nothing in that place, so it need not wait.
+        since = self._stopped_at if is_finishing else self._place_wanted_at
+        return time.monotonic() > since + STOP_GRACE_S
 
     def leave(self, name: str, left: int) -> Fields:
         """The result of a run that goes on without a place, as one of `left`."""

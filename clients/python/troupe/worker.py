@@ -32,7 +32,7 @@ PLACE = 1  # each has a connection of its own
 class Place:
     """Handles one message after the other, in the thread that calls `serve`.
 
-    A second thread gives signs of life meanwhile. If a handler ignores a request to stop, that
+    A second thread gives signs of life meanwhile. If a handler must leave its place, that
     thread calls `on_left` for the run's result, tells it, and ends the connection.
     """
 
@@ -115,7 +115,7 @@ class Place:
         while not self.is_left and not has_ended.wait(SIGN_S):
             # The next sign may find a node, and the next request for work raises a refusal.
             with self._lock, contextlib.suppress(TroupeError):
-                if self._run and self._run.ignores_stop():
+                if self._run and self._run.must_leave(self._plan.is_finishing()):
                     self._leave(self._run)
                 elif run := self._run:
                     request = self._plan.request(PLACE, run.sign())
