@@ -1,6 +1,7 @@
 """Lints the files that were added after the first release. Every finding is an error."""
 
 import argparse
+import contextlib
 import json
 import os
 import re
@@ -8,11 +9,13 @@ import shutil
 import subprocess
 import sys
 import threading
+import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
+from changed_sources import changed_sources
 from new_files import is_test, language_of, new_files
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -209,11 +212,37 @@ def select(paths: list[Path]) -> list[str]:
     return sorted(selected)
 
 
+def without_unchanged(checks: list[Check]) -> list[Check]:
+    """Only clang-tidy is slow enough to be spared what the parent branch has passed."""
+    changed = changed_sources(ROOT)
+    if changed is None:
+        print("lint: no parent branch with these settings, so clang-tidy reads all files")
+        return checks
+    return [check for check in checks if check.tool != "clang-tidy" or check.file in changed]
+
+
+@contextlib.contextmanager
+def timed(name: str, steps: Path | None) -> Iterator[None]:
+    """Appends the time of the programs that end meanwhile to `steps`, as times.py reads it."""
+    began, before = time.monotonic(), os.times()
+    yield
+    if steps:
+        after = os.times()
+        processor = after.children_user - before.children_user
+        processor += after.children_system - before.children_system
+        with steps.open("a") as file:
+            file.write(f"{time.monotonic() - began:.1f} {processor:.1f} {name}\n")
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(prog="./bootstrap lint", description=__doc__)
     parser.add_argument("paths", nargs="*", type=Path, help="only these files and folders")
     parser.add_argument("--list", action="store_true", help="only print the names of the files")
     parser.add_argument("--format", action="store_true", help="only reformat the C++ files")
+    parser.add_argument(
+        "--changed", action="store_true", help="spare clang-tidy what the parent branch has too"
+    )
+    parser.add_argument("--times", type=Path, help="append the time of each linter to this file")
     arguments = parser.parse_args()
     selected = select(arguments.paths or [ROOT])
     if arguments.list:
@@ -224,6 +253,8 @@ def main() -> int:
     checks = [check for name in selected for check in checks_of(name, included, arguments.format)]
     if arguments.format:
         checks = [check for check in checks if check.tool == "clang-format"]
+    if arguments.changed:
+        checks = without_unchanged(checks)
     programs = {tool: find_program(tool) for tool in sorted({check.tool for check in checks})}
     runs = gathered(checks)
     if "clang-tidy" in programs:
@@ -232,11 +263,14 @@ def main() -> int:
 
     findings = set()
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        for found in pool.map(lambda c: findings_of(c, programs[c.tool], selected), runs):
-            for text in found:
-                if text not in findings:
-                    findings.add(text)
-                    print(text.rstrip(), flush=True)
+        for tool in programs:  # one after the other, so that each has a time of its own
+            own = [check for check in runs if check.tool == tool]
+            with timed(f"lint: {tool}", arguments.times):
+                for found in pool.map(lambda c: findings_of(c, programs[c.tool], selected), own):
+                    for text in found:
+                        if text not in findings:
+                            findings.add(text)
+                            print(text.rstrip(), flush=True)
     print(f"lint: {len(selected)} files, {len(checks)} checks, {len(findings)} findings")
     return 1 if findings else 0
 

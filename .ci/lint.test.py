@@ -1,4 +1,4 @@
-"""Runs lint.py with the real linters in a small project that has no git history."""
+"""Runs lint.py with the real linters in a small project."""
 
 import shutil
 import subprocess
@@ -7,9 +7,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from changed_sources import changed_sources
 from new_files import line_hashes
 
 ROOT = Path(__file__).resolve().parent.parent
+SCRIPTS = [".ci/lint.py", ".ci/new_files.py", ".ci/changed_sources.py"]
 OLD = "".join(f"inline int*   old_{n}() {{ return 0; }}\n" for n in range(9))
 NULL_AS_ZERO = "inline int* none() {\n  return 0;\n}\n"
 
@@ -18,19 +20,34 @@ class Project(unittest.TestCase):
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         settings = [".clang-tidy", ".clang-format", ".ruff.toml", "CMakePresets.json"]
-        for name in [".ci/lint.py", ".ci/new_files.py", *settings]:
+        for name in [*SCRIPTS, *settings]:
             self.write(name, (ROOT / name).read_text())
         self.write("base/old.hpp", OLD)
         self.write("base/old.cpp", "")
         sample = " ".join(sorted(line_hashes(self.root / "base/old.hpp"))[:7])
-        self.write(
-            ".ci/old-files.txt",
-            f".ci/lint.py\n.ci/new_files.py\nbase/old.cpp\nbase/old.hpp {sample}\n",
-        )
+        old = [*SCRIPTS, "base/old.cpp", f"base/old.hpp {sample}"]
+        self.write(".ci/old-files.txt", "".join(f"{line}\n" for line in old))
 
     def write(self, name, text):
         (self.root / name).parent.mkdir(parents=True, exist_ok=True)
         (self.root / name).write_text(text)
+
+    def git(self, *arguments):
+        author = ["-c", "user.name=test", "-c", "user.email=test@example.org"]
+        subprocess.run(["git", *author, *arguments], cwd=self.root, capture_output=True, check=True)
+
+    def commit(self):
+        self.git("add", "--all")
+        self.git("commit", "--allow-empty", "--no-gpg-sign", "--message=change")
+
+    def leave_main(self):
+        """Commits all to main, and goes on in a branch that is one empty commit ahead."""
+        self.write(".gitignore", "build\n")
+        self.git("init")
+        self.git("checkout", "-B", "main")
+        self.commit()
+        self.git("checkout", "-b", "work")
+        self.commit()
 
     def lint(self, *arguments, code=0, env=None):
         command = [sys.executable, "-B", ".ci/lint.py", *arguments]
@@ -87,6 +104,58 @@ class Selection(Project):
         self.assertIn("Put ruff on the PATH", self.lint(code=1, env={"PATH": str(self.root)}))
 
 
+class Changes(Project):
+    """Needs git."""
+
+    def setUp(self):
+        super().setUp()
+        self.write("base/inner.hpp", "")
+        self.write("node/outer.hpp", '#include "base/inner.hpp"\n')
+        self.write("node/user.cpp", "#include <troupe/node/outer.hpp>\n")
+        self.write("node/face.cpp", "#include <troupe/made_by_the_build.hpp>\n")
+        self.write("node/other.cpp", "#include <string>\n")
+
+    def changed(self):
+        return changed_sources(self.root.resolve())
+
+    def test_takes_what_reaches_a_changed_or_removed_header(self):
+        self.leave_main()
+        self.assertEqual(self.changed(), set())
+        reaching = {"base/inner.hpp", "node/outer.hpp", "node/user.cpp", "node/face.cpp"}
+        self.write("base/inner.hpp", "int a;\n")
+        self.assertEqual(self.changed(), reaching)
+        (self.root / "base/inner.hpp").unlink()
+        self.assertEqual(self.changed(), reaching)
+
+    def test_takes_all_commits_of_the_branch_and_untracked_files(self):
+        self.leave_main()
+        self.write("node/other.cpp", "")
+        self.commit()
+        self.commit()
+        self.write("node/new.cpp", "")
+        self.assertEqual(self.changed(), {"node/other.cpp", "node/new.cpp"})
+
+    def test_takes_all_without_history_or_without_a_parent(self):
+        self.assertIsNone(self.changed())
+        self.leave_main()
+        self.assertIsNone(changed_sources(self.root.resolve() / "node"))
+        self.git("branch", "-D", "main")
+        self.assertIsNone(self.changed())
+
+    def test_takes_all_on_the_parent_branch_and_in_its_fresh_clone(self):
+        self.leave_main()
+        self.git("checkout", "main")
+        self.assertIsNone(self.changed())
+        self.git("merge", "work")
+        self.git("clone", ".", "build/clone")
+        self.assertIsNone(changed_sources(self.root.resolve() / "build/clone"))
+
+    def test_takes_all_after_a_change_of_the_settings(self):
+        self.leave_main()
+        self.write(".clang-tidy", "")
+        self.assertIsNone(self.changed())
+
+
 class Findings(Project):
     """Needs the tools that `./bootstrap lint` installs."""
 
@@ -134,6 +203,21 @@ class Findings(Project):
             self.write(f"base/{name}.cpp", text)
         with (self.root / "CMakeLists.txt").open("a") as file:
             file.writelines(f"target_sources(p PRIVATE base/{name}.cpp)\n" for name in sources)
+
+    def test_spares_only_clang_tidy_the_unchanged_files_and_tells_its_times(self):
+        self.write("base/a.hpp", "")
+        self.write("run", "#!/bin/sh\nls $1\n")
+        self.write_library(a='#include "base/a.hpp"\n', b=NULL_AS_ZERO)
+        self.assertIn("b.cpp:2:10: warning", self.lint("--changed", code=1))
+        self.leave_main()
+        self.write("base/a.hpp", NULL_AS_ZERO)
+        findings = self.lint("--changed", "--times", "build/times", code=1)
+        self.assertIn("base/a.hpp:2:10: warning", findings)
+        self.assertIn("SC2086", findings)
+        self.assertNotIn("b.cpp", findings)
+        times = (self.root / "build/times").read_text()
+        for tool in ["clang-format", "clang-tidy", "shellcheck"]:
+            self.assertRegex(times, rf"(?m)^[\d.]+ [\d.]+ lint: {tool}$")
 
     def test_checks_each_source_of_a_batch(self):
         using = "namespace n {\nstruct Type {};\n}  // namespace n\nusing n::Type;\n"

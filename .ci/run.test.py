@@ -1,50 +1,94 @@
 """Runs .ci/run with stand-ins for its steps."""
 
 import os
+import re
+import shlex
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-STEPS = ["test", "test-long", "browser", "build", "sanitize --show-only", "sanitize", "lint"]
-# It notes its call, and fails if that is the one in FAILING.
+SUITES = ["test", "test-long", "sanitize"]
+BUILDS = [f"{suite} --show-only" for suite in SUITES]
+STEPS = [*SUITES, *BUILDS, "--build", "roll", "browser", "build", "lint"]
+# It notes its call, and fails if that is the one in FAILING. A suite has tests of 1 to 15 s.
 STEP = """#!/usr/bin/env bash
 step="${1:-build}"
 [[ "${2:-}" != --show-only ]] || step+=" $2"
+[[ "$step" != --preset && "$step" != build/dev ]] || { echo "$*" >>configured; exit; }
 echo "$step" >>calls
 echo "output of $step" >&2
+[[ "${2:-}" != --output-junit ]] || {
+  echo "<testsuite>"
+  for n in {1..15}; do echo "<testcase name='$1.case$n' time='$n'/>"; done
+  echo "</testsuite>"
+} >"$3"
+[[ "$step" != "$BUSY" ]] || "$PYTHON" -c "import time
+while time.process_time() < 1.1: pass"
 [[ "$step" != "$FAILING" ]]
 """
+TOOLS = {
+    "cmake": STEP,
+    "chrt": "#!/bin/sh\n",  # stand-ins take no time, but on a busy machine an idle one gets none
+    "python3": f'#!/bin/sh\n[ "$2" != .ci/times.py ] || exec {shlex.quote(sys.executable)} "$@"\n',
+}
 
 
 class Run(unittest.TestCase):
-    def run_ci(self, failing=""):
-        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in ["bootstrap", "docs/build", "tools/cmake", "tools/python3"]:
+    def run_ci(self, failing="", busy=""):
+        # After a failure, the idle jobs may still write while they are ended.
+        folder = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
+        root = self.root = Path(self.enterContext(folder))
+        tools = {f"tools/{name}": text for name, text in TOOLS.items()}
+        for name, text in {"bootstrap": STEP, "docs/build": STEP, **tools}.items():
             (root / name).parent.mkdir(exist_ok=True)
-            (root / name).write_text("#!/bin/sh\n" if name.startswith("tools") else STEP)
+            (root / name).write_text(text)
             (root / name).chmod(0o755)
-        # Stand-ins take no time, but on a busy machine an idle process would get none.
-        shutil.copy(root / "tools/cmake", root / "tools/chrt")
         (root / ".ci").mkdir()
-        shutil.copy(Path(__file__).parent / "run", root / ".ci")
-        env = {**os.environ, "PATH": f"{root}/tools:{os.environ['PATH']}", "FAILING": failing}
+        for name in ["run", "times.py"]:
+            shutil.copy(Path(__file__).parent / name, root / ".ci")
+        env = {**os.environ, "PATH": f"{root}/tools:{os.environ['PATH']}"}
+        env.update(FAILING=failing, BUSY=busy, PYTHON=sys.executable)
         done = subprocess.run([root / ".ci/run"], env=env, capture_output=True, check=False)
         output = (done.stdout + done.stderr).decode()
         return done.returncode, output, (root / "calls").read_text().splitlines()
 
-    def test_runs_each_step_once_and_the_sanitized_tests_after_their_build(self):
+    def test_runs_each_step_once_and_the_tests_after_their_build(self):
         code, _, calls = self.run_ci()
         self.assertEqual(code, 0)
         self.assertCountEqual(calls, ["packages", *STEPS])
-        self.assertLess(calls.index("sanitize --show-only"), calls.index("sanitize"))
+        for suite, build in zip(SUITES, BUILDS, strict=True):
+            self.assertLess(calls.index(build), calls.index(suite))
 
     def test_fails_with_the_output_of_any_step_that_fails(self):
         for step in STEPS:
             code, output, _ = self.run_ci(step)
             self.assertNotEqual(code, 0, step)
             self.assertIn(f"output of {step}\n", output)
+            self.assertIn("all; steps overlap\n", output)
+
+    def test_prints_the_time_of_each_step_and_the_slowest_tests(self):
+        _, output, _ = self.run_ci(busy="roll")
+        rows = re.findall(r"(?m)^ +(\d+) +(\d+)  (.+)$", output)
+        times = {name: (int(wall), int(processor)) for wall, processor, name in rows}
+        self.assertLessEqual({"build: asan", "build: tsan", "suite: test-long"}, set(times))
+        self.assertGreaterEqual(min(times["build and suite: roll"]), 1)
+        self.assertEqual(times["suite: browser"][1], 0)
+        tests = re.findall(r"(?m)^ +([\d.]+)  \S+\.case\d+$", output)
+        self.assertEqual((len(tests), tests[0], tests[-1]), (20, "15.0", "9.0"))
+
+    def test_prints_the_times_of_a_suite_that_has_failed(self):
+        _, output, _ = self.run_ci("test")
+        self.assertRegex(output, r"\d  suite: test \(failed\)\n")
+        self.assertIn("15.0  test.case15\n", output)
+
+    def test_leaves_tests_to_the_sanitizer_only_while_it_runs(self):
+        for failing in ["", "test"]:
+            self.run_ci(failing)
+            settings = re.findall(r"TO_ASAN=(\w+)", (self.root / "configured").read_text())
+            self.assertEqual(settings, ["ON", "OFF"])
 
 
 if __name__ == "__main__":

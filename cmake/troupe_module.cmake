@@ -81,6 +81,9 @@ function(troupe_module name)
     # a thread has of its own, some hundred bytes, is found without a call.
     target_compile_options(${target} PRIVATE -fno-semantic-interposition -ftls-model=initial-exec)
   endif()
+  if(TROUPE_LEAVE_TESTS_TO_ASAN AND name MATCHES "^(base|transport|registry|store|cli)$")
+    troupe_leave_tests_to_asan(ARG_TESTS)
+  endif()
   if(TROUPE_TESTS AND ARG_TESTS)
     troupe_tests(${name}-tests SOURCES ${ARG_TESTS} LINKS troupe::${name} ${ARG_TEST_LINKS}
       LONG "${ARG_LONG}")
@@ -121,6 +124,26 @@ function(troupe_leave_out_one_thread_tests variable)
     endif()
   endforeach()
   set(${variable} ${kept} PARENT_SCOPE)
+endfunction()
+
+# Removes the test files from a list of sources to which a second compiler adds nothing. These stay:
+# those with coroutines or with templates that users compile, such as messages and Result, and those
+# that a sanitizer skips or shortens. If no test stays, neither do the helpers.
+function(troupe_leave_tests_to_asan variable)
+  set(kept)
+  foreach(source ${${variable}})
+    cmake_path(ABSOLUTE_PATH source NORMALIZE OUTPUT_VARIABLE path)
+    file(STRINGS ${path} reasons REGEX
+      "co_(await|return|yield)|TROUPE_(MESSAGE|STATE)|__SANITIZE_|_sanitizer\\)|sanitizer_share")
+    cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+    if(reasons OR path MATCHES "^base/(errors\\.|wire/)" OR NOT path MATCHES "\\.test\\.cpp$")
+      list(APPEND kept ${source})
+    endif()
+  endforeach()
+  if(NOT kept MATCHES "\\.test\\.cpp")
+    set(kept "")
+  endif()
+  set(${variable} "${kept}" PARENT_SCOPE)
 endfunction()
 
 # troupe_tests(NAME SOURCES … LINKS … [LONG filter]): a GoogleTest program whose cases ctest finds.

@@ -35,7 +35,7 @@ troupe_module(store
   PRIVATE_LINKS troupe_postgres troupe_sqlite
   TEST_LINKS troupe_postgres troupe_sqlite)
 
-if(TROUPE_TESTS)
+if(TARGET store-tests)
   add_test(NAME ${TROUPE_TEST_PREFIX}StoresOnPostgres
     COMMAND store-tests --gtest_filter=Engines/*)
   set_tests_properties(${TROUPE_TEST_PREFIX}StoresOnPostgres PROPERTIES TIMEOUT 120 LABELS long
