@@ -32,7 +32,7 @@ troupe_module(actors
     patterns/topic_history.hpp patterns/topic_protocol.hpp
     patterns/watchdog.hpp
     pool/pool.hpp pool/pool_actor.hpp pool/pool_job.hpp
-    request/ask_error.hpp request/call_chain.hpp request/index_stack.hpp
+    request/ask_error.hpp request/call_chain.hpp request/coded_reason.hpp request/index_stack.hpp
     request/pending_requests.hpp request/reply_slot.hpp
     rules/exit_reason.hpp rules/rate_limiter.hpp rules/routing.hpp rules/supervision.hpp
     rules/after_exit.hpp rules/name_rule.hpp rules/tie.hpp cell/exit_report.hpp
@@ -92,7 +92,7 @@ troupe_module(actors
     calendar/cron_pattern.cpp calendar/cron_schedule.cpp calendar/cron_times.cpp
     calendar/time_zone.cpp
     cell/run_permit.cpp durable/body_reader.cpp durable/deferred_values.cpp state/large_body.cpp
-    cell/load_shedder.cpp
+    cell/load_shedder.cpp request/coded_reason.cpp
   TESTS
     actor.test.cpp actor_ref.test.cpp actor_system.test.cpp ask.test.cpp
     cell/dispatch.test.cpp cell/failures.test.cpp cell/lease.test.cpp cell/lifecycle.test.cpp
@@ -140,6 +140,7 @@ if(TROUPE_TESTS)
       cell/absent_receivers.test.cpp cell/offer_queue.test.cpp cell/run_book.test.cpp
       pool/job_limits.test.cpp state/job_context.test.cpp
       durable/body_reader.test.cpp durable/deferred_values.test.cpp state/large_body.test.cpp
+      request/coded_reason.test.cpp
     LINKS troupe::actors)
   troupe_tests(state-tests
     SOURCES pool/blocked_workers.test.cpp state/remind.test.cpp state/stored_values.test.cpp

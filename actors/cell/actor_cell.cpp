@@ -10,6 +10,7 @@
 #include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/turn_clock.hpp"
+#include "actors/request/coded_reason.hpp"
 #include "actors/send.hpp"
 #include "base/log.hpp"
 
@@ -603,8 +604,7 @@ void ActorCell::note_exception() {
   } catch (const RetryAfter& retry) {
     // Nobody would send a tell again, so that must not pass in silence.
     if (is_asked()) {
-      take_reply_right().fail({AskError::Kind::may_have_run, base::Outcome::refused, retry.what(),
-                               base::Errc::unavailable});
+      take_reply_right().fail(thrown_retry_after(retry.what()));
       return;
     }
     parts().use_rare().crash_text = std::string{"no sender waits, but "} + retry.what();

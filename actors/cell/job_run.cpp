@@ -8,6 +8,7 @@
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/retry.hpp"
+#include "actors/request/coded_reason.hpp"
 
 namespace troupe::actors {
 
@@ -15,7 +16,6 @@ namespace {
 
 /// So long a blocking handler has to notice its stop token, before it loses its place.
 constexpr base::Duration stop_grace = std::chrono::seconds{1};
-constexpr const char* worker_left_text = "its handler ignores the stop token";
 
 void answer_done(ReplyRight& asker) {
   ActorCell::call_outside(
@@ -32,10 +32,12 @@ RunReport report_of(const Envelope& reply, bool is_expected) {
   const bool is_strange =
       (error.outcome == base::Outcome::refused || error.outcome == base::Outcome::undecodable) &&
       error.code != base::Errc::version_mismatch;  // a renamed field always waits
+  if (is_thrown_retry_after(error)) {
+    return {RunReport::State::not_begun, cut_reason(error.reason)};
+  }
   if (error.kind == AskError::Kind::may_have_run) {
-    const bool is_postponed = RetryAfter::delay_in(error.reason).has_value();
-    return {is_postponed ? RunReport::State::not_begun : RunReport::State::failed,
-            cut_reason(error.reason)};
+    // Any other error uses an attempt (G19). A sender of 0.2.0 would take its pause from the text.
+    return {RunReport::State::failed, cut_reason(without_code(error.reason))};
   }
   const bool is_final = error.kind == AskError::Kind::refusal || (is_strange && !is_expected);
   return {.state = is_final ? RunReport::State::refused : RunReport::State::not_begun,
@@ -151,7 +153,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
         return;
       }
       if (run->cell_.system().runs().leave_thread(run->number_)) {
-        run->free_place(failure_envelope({.reason = worker_left_text}));
+        run->free_place(failure_envelope({.reason = text_of(ReasonCode::worker_left)}));
       } else {
         run->leave_later();  // it keeps its place while the node has too many such threads
       }
@@ -204,10 +206,6 @@ bool ask_for_job(const StoredDelivery& delivery, MessageBlock& message) {
 Envelope not_begun_answer() {
   return failure_envelope(
       {AskError::Kind::refusal, base::Outcome::accepted, "its worker could not reach the sender"});
-}
-
-bool is_worker_left(const AskError& error) {
-  return error.reason == worker_left_text;
 }
 
 void run_offered_job(ActorCell& cell, Envelope offer) {

@@ -14,8 +14,6 @@ namespace troupe::actors {
 
 /// The answer to an offer whose job did not begin. It uses up no start of a pool's rate.
 [[nodiscard]] Envelope not_begun_answer();
-/// Whether a worker has answered an offer so, because its handler ignores the stop token.
-[[nodiscard]] bool is_worker_left(const AskError& error);
 
 /// In the cell's turn: has its actor handle the job of this JobOffer next, if the sender agrees.
 /// Answers the offer when the actor is free again, or has lost its place.

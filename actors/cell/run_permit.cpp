@@ -5,6 +5,7 @@
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/cell/system_core.hpp"
+#include "actors/request/coded_reason.hpp"
 #include "actors/state/large_body.hpp"
 
 namespace troupe::actors {
@@ -61,7 +62,7 @@ EarlyRun::~EarlyRun() {
   RunBook& book = crew_.system().runs();
   permit_ == Permit::denied
       ? book.drop(number_)
-      : book.note(number_, {RunReport::State::not_begun, crew_stays_busy_text});
+      : book.note(number_, {RunReport::State::not_begun, text_of(ReasonCode::crew_stays_busy)});
 }
 
 void EarlyRun::take(OnPermit then) {

@@ -6,7 +6,7 @@
 
 #include "actors/ask.hpp"
 #include "actors/request/pending_requests.hpp"
-#include "actors/state/job_context.hpp"
+#include "actors/request/coded_reason.hpp"
 
 namespace troupe::actors {
 
@@ -99,16 +99,19 @@ Deduplicator::Verdict Deduplicator::admit(const StoredDelivery& delivery, ReplyR
     awaited_version_ = WorkNeeds::no_version;
     return {Verdict::Kind::wait};
   }
+  const bool is_refused = delivery.is_recalled || attempt == Attempts::Verdict::used_up;
   OpenRequest& request = context_.requests.open({.kind = OpenRequest::Kind::delivery,
                                                  .table = this,
                                                  .key = delivery.key,
                                                  .is_stored_work = true,
-                                                 .keeps_reply = delivery.wants_reply});
+                                                 .keeps_reply = delivery.wants_reply,
+                                                 .has_handler = !is_refused});
   join(request, asker);
   // The refusal is stored like any answer, so that no late copy of the message is handled.
-  if (delivery.is_recalled || attempt == Attempts::Verdict::used_up) {
+  if (is_refused) {
+    const ReasonCode code = delivery.is_recalled ? ReasonCode::recalled : ReasonCode::attempts_used;
     return {Verdict::Kind::refuse, request.number,
-            delivery.is_recalled ? recalled_text : attempts_used_text(delivery.attempts)};
+            CodedReason{.code = code, .attempts = delivery.attempts}.text()};
   }
   return {Verdict::Kind::run, request.number};
 }
@@ -207,7 +210,7 @@ void Deduplicator::take_answer(OpenRequest& request, Envelope answer) {
     answer = failure_envelope(
         {AskError::Kind::may_have_run, base::Outcome::stopped, "the actor ended or restarted"});
   } else if (attempts_ && request.kind == OpenRequest::Kind::delivery &&
-             RetryAfter::delay_in(detail::error_of(answer).reason)) {
+             CodedReason::of(detail::error_of(answer)).code == ReasonCode::retry_after) {
     attempts_->take_back(request.key.text);
   }
   for (ReplyRight& asker : request.askers) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/ask.hpp"
+#include "actors/request/coded_reason.hpp"
 
 namespace troupe::actors {
 
@@ -17,13 +18,14 @@ DeliveryEnd why_it_came_back(const AskError& error, const OutboxEntry& entry) {
   using Reason = Undelivered::Reason;
   const bool is_refusal =
       error.kind == AskError::Kind::refusal && error.outcome == base::Outcome::accepted;
-  if (entry.content.is_recalled && (!is_refusal || error.reason == recalled_text)) {
+  const CodedReason coded = CodedReason::of(error);
+  if (entry.content.is_recalled && (!is_refusal || coded.code == ReasonCode::recalled)) {
     return cancelled_end(entry);
   }
   if (error.outcome == base::Outcome::no_such_actor) {
     return {.why = "no actor has this name", .reason = Reason::no_receiver};
   }
-  if (error.reason == attempts_used_text(entry.content.attempts)) {
+  if (coded.code == ReasonCode::attempts_used && coded.attempts == entry.content.attempts) {
     return {.why = error.reason + (entry.retry.reason.empty() ? "" : ": " + entry.retry.reason),
             .reason = Reason::attempts_used};
   }
@@ -252,9 +254,9 @@ void Deliveries::on_failed_round(const std::string& to, Queue& queue) {
     case AfterFailure::check_receiver: check_receiver(to, queue, error); return;
     case AfterFailure::try_again: break;
   }
-  const FailureKind kind = failure_kind(error, entry);
-  entry.runs += kind == FailureKind::attempt ? 1 : 0;
-  entries_.fail(*first.item, kind, error.is_exception() ? error.reason : error.text());
+  const FailedTry failure = failed_try(error, entry);
+  entry.runs += failure.kind == FailureKind::attempt ? 1 : 0;
+  entries_.fail(*first.item, failure);
   begin_round(to, queue);
 }
 

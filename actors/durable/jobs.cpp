@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/ask.hpp"
+#include "actors/request/coded_reason.hpp"
 
 namespace troupe::actors {
 
@@ -392,7 +393,8 @@ void Jobs::try_again(Job& job, const RunReport& report) {
   const bool has_begun = report.state == RunReport::State::failed || has_timed_out;
   if (has_begun && entry.content.attempts != 0 && entry.runs >= entry.content.attempts) {
     context_.owner.note_failed_delivery(job.queue->to, entry.type, report.why);
-    finish(job, {.why = attempts_used_text(entry.runs) + ": " + report.why,
+    const CodedReason used{.code = ReasonCode::attempts_used, .attempts = entry.runs};
+    finish(job, {.why = used.text() + ": " + report.why,
                  .reason = has_timed_out ? Reason::timed_out : Reason::attempts_used});
     return;
   }
@@ -400,10 +402,15 @@ void Jobs::try_again(Job& job, const RunReport& report) {
   entry.runs -= has_begun ? 0 : 1;
   entry.runner = {};
   entry.run = 0;
-  if (!has_begun && report.why == crew_stays_busy_text) {  // no failure, so the last real one stays
-    entries_.note_change(*job.item);
+  // The reason of a run that has begun is its handler's text, which steers nothing.
+  const CodedReason coded = has_begun ? CodedReason{} : CodedReason::in(report.why);
+  if (coded.code == ReasonCode::crew_stays_busy) {
+    entries_.note_change(*job.item);  // no failure, so the last real one stays
+  } else if (coded.code == ReasonCode::retry_after) {
+    entries_.fail(*job.item, {FailureKind::postponed, report.why, coded.delay});
   } else {
-    entries_.fail(*job.item, has_begun ? FailureKind::attempt : FailureKind::not_begun, report.why);
+    entries_.fail(*job.item,
+                  {has_begun ? FailureKind::attempt : FailureKind::not_begun, report.why});
   }
   resume(job);
 }

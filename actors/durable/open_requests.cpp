@@ -2,7 +2,33 @@
 
 #include <utility>
 
+#include "actors/request/coded_reason.hpp"
+
 namespace troupe::actors {
+
+AskError error_of_handler(AskError error, const OpenRequest& request) {
+  const bool is_postponed = !request.is_forwarded && is_thrown_retry_after(error);
+  const bool is_once = request.kind == OpenRequest::Kind::once;
+  if (is_postponed && is_once) {
+    return error;  // it keeps its mark for the delivery or the job that it may have come in
+  }
+  if (!is_postponed) {
+    // The actor is well, so its handler has failed, maybe by dropping its ReplyTo. That is no
+    // reason for Troupe to repeat an ask (G7).
+    if (request.is_forwarded || error.kind == AskError::Kind::may_have_run) {
+      error = error.passed_on();
+    }
+    // The sender of stored work steers by coded reasons, which only the runtime may give (G19).
+    if (!is_once && request.has_handler) {
+      error.reason = without_code(std::move(error.reason));
+    }
+  }
+  // For stored work it counts like an exception.
+  if (error.kind == AskError::Kind::may_have_run && request.is_stored_work) {
+    error.code = base::Errc::internal;
+  }
+  return error;
+}
 
 OpenRequest& OpenRequests::open(OpenRequest request) {
   begun_ = request.number = {(actor_.value >> 32U << 32U) | ++last_};

@@ -20,6 +20,7 @@ struct OpenRequest {
   bool is_stored_work = false;
   bool is_forwarded = false;  ///< another actor answers it
   bool keeps_reply = false;   ///< the sender of a delivery wants it
+  bool has_handler = true;    ///< else the runtime refuses it
   // For `once`.
   base::Duration retention{};
   std::uint64_t body_hash = 0;
@@ -27,6 +28,9 @@ struct OpenRequest {
   BlockVector<ReplyRight> askers{};
   base::ActorId number{};
 };
+
+/// What the asker of this request is told if a healthy actor answers it with an error.
+[[nodiscard]] AskError error_of_handler(AskError error, const OpenRequest& request);
 
 /// The requests that an actor answers to itself: deliveries, reminders and messages with `once`.
 /// Their handlers see the actor as the asker, so that each answer passes its table first.

@@ -4,6 +4,7 @@
 
 #include "actors/durable/deferred_values.hpp"
 #include "actors/message/trace_scope.hpp"
+#include "actors/request/coded_reason.hpp"
 #include "base/log.hpp"
 
 namespace troupe::actors {
@@ -41,7 +42,8 @@ bool waits_only_for_turn(const RetryState& retry) {
 }
 
 DeliveryEnd cancelled_end(const OutboxEntry& entry) {
-  return {.why = entry.is_cancelled_by_sender ? "its sender has cancelled it" : recalled_text,
+  return {.why = entry.is_cancelled_by_sender ? "its sender has cancelled it"
+                                              : text_of(ReasonCode::recalled),
           .reason = Undelivered::Reason::cancelled};
 }
 
@@ -119,24 +121,24 @@ void OutboxEntries::count(OutboxItem& item) {
   item.ticket.set(state);
 }
 
-void OutboxEntries::fail(OutboxItem& item, FailureKind kind, const std::string& reason) {
+void OutboxEntries::fail(OutboxItem& item, const FailedTry& failure) {
   OutboxEntry& entry = item.entry;
-  note_failure(entry, {kind, reason, owner_.clock().wall_now()}, owner_.random());
+  note_failure(entry, failure, owner_.clock().wall_now(), owner_.random());
   item.resume_at = owner_.clock().now() + entry.retry.pause;
-  if (is_worth_saving(entry.retry, kind)) {
+  if (is_worth_saving(entry.retry, failure.kind)) {
     note_change(item);
   }
   count(item);
-  if (kind == FailureKind::attempt) {
+  if (failure.kind == FailureKind::attempt) {
     item.ticket.note_failed_attempt();
   }
   const std::string receiver = receiver_key(entry.to);
-  if (kind == FailureKind::attempt || entry.retry.failures != 0) {  // else it is a RetryAfter
-    owner_.note_failed_delivery(receiver, entry.type, reason);
+  if (failure.kind != FailureKind::postponed) {
+    owner_.note_failed_delivery(receiver, entry.type, failure.reason);
   }
   if (!entry.is_job && entry.failure_count() == failures_to_log) {
     base::log(base::LogLevel::warn, "actors", "'{}' repeats a message to '{}': {}", owner_.label(),
-              receiver, cut_reason(reason));
+              receiver, cut_reason(failure.reason));
   }
 }
 
@@ -266,7 +268,7 @@ OutboxEntries::Told OutboxEntries::tell(OutboxItem& item, const OutboxEntry& ent
 
 void OutboxEntries::fail_notice(OutboxItem& item, const std::string& reason) {
   item.entry.notice.kind = notice_;
-  fail(item, FailureKind::own_handler, reason);
+  fail(item, {FailureKind::own_handler, reason});
 }
 
 void OutboxEntries::commit(WorkTable::Entries& save, const Visit& on_added, const Visit& on_ended,

@@ -83,7 +83,7 @@ class OutboxEntries {
   /// Brings the node's WorkBook up to date. A change or a failure does so by itself.
   void count(OutboxItem& item);
   /// Counts the failure, tells operators, and begins the pause.
-  void fail(OutboxItem& item, FailureKind kind, const std::string& reason);
+  void fail(OutboxItem& item, const FailedTry& failure);
   [[nodiscard]] base::Duration pause_left(const OutboxItem& item) const;
   /// Ends its pause too. A notice that fails is given up: Replied for Undelivered, and Undelivered
   /// for a dead letter.

@@ -5,9 +5,7 @@
 
 #include "actors/ask.hpp"
 #include "actors/calendar/cron_times.hpp"
-#include "actors/durable/retry.hpp"
 #include "actors/message/trace_scope.hpp"
-#include "actors/state/job_context.hpp"
 #include "actors/state/unknown_fields.hpp"
 
 namespace troupe::actors {
@@ -211,7 +209,7 @@ bool Reminders::roll_back(const std::string& reason, Savepoint savepoint) {
   const std::vector<std::string> answered = std::exchange(answered_, {});
   for (const std::string& key : answered) {
     if (const auto at = all_.find(key); at != all_.end()) {
-      fail(at, reason);
+      fail(at, {FailureKind::own_handler, reason});
     }
   }
   return !answered.empty();
@@ -307,7 +305,7 @@ bool Reminders::may_begin(All::iterator at) {
   if (const std::optional<CronSchedule>& schedule = at->second.entry.schedule) {
     auto times = CronTimes::of(schedule->text, schedule->zone);
     if (!times.ok()) {
-      fail(at, times.error().context);
+      fail(at, {FailureKind::own_handler, times.error().context});
       return false;
     }
     at->second.times = std::make_shared<const CronTimes>(std::move(times).value());
@@ -374,18 +372,18 @@ void Reminders::take_answer(OpenRequest& request, Envelope answer) {
   if (is_answer(answer) && !is_banned && context_.owner.has_object()) {
     answered_.push_back(at->first);
   } else {
-    fail(at, error.reason);
+    fail(at, failed_try(error));
   }
 }
 
 /// Stores the count and the pause, so that the next actor of the name does not begin with the same
 /// few that fail.
-void Reminders::fail(All::iterator at, const std::string& reason) {
+void Reminders::fail(All::iterator at, const FailedTry& failure) {
   WorkOwner& owner = context_.owner;
   ReminderEntry entry = at->second.entry;
-  note_failure(entry, {FailureKind::own_handler, reason, owner.clock().wall_now()}, owner.random());
-  if (!RetryAfter::delay_in(reason)) {
-    owner.note_event({.what = "reminder", .message = entry.type, .text = reason});
+  note_failure(entry, failure, owner.clock().wall_now(), owner.random());
+  if (failure.kind != FailureKind::postponed) {
+    owner.note_event({.what = "reminder", .message = entry.type, .text = failure.reason});
   }
   note_unsaved(at->first);
   put(at->first, Reminder{std::move(entry)});

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "actors/durable/open_requests.hpp"
+#include "actors/durable/retry.hpp"
 #include "actors/durable/work_table.hpp"
 
 namespace troupe::actors {
@@ -90,7 +91,7 @@ class Reminders final : public WorkTable {
   void note_unsaved(const std::string& key);
   void put(const std::string& key, std::optional<Reminder> reminder);
   void queue(All::iterator at);
-  void fail(All::iterator at, const std::string& reason);
+  void fail(All::iterator at, const FailedTry& failure);
   void write(const std::string& key, bool has_row, Entries& save);
 
   const WorkContext& context_;

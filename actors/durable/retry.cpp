@@ -2,7 +2,7 @@
 
 #include <bit>
 
-#include "actors/state/job_context.hpp"
+#include "actors/request/coded_reason.hpp"
 
 namespace troupe::actors {
 
@@ -24,15 +24,15 @@ void set_pause(RetryState& retry, base::WallTime now, base::Duration pause) {
   retry.not_before = now + pause;
 }
 
-/// Returns false unless the handler has thrown RetryAfter.
-bool postpone(RetryState& retry, const FailedTry& failure) {
-  const std::optional<base::Duration> delay = RetryAfter::delay_in(failure.reason);
-  if (delay) {
-    retry.failures = 0;
-    retry.reason = cut_reason(failure.reason);
-    set_pause(retry, failure.time, *delay);
+FailureKind kind_of_failure(const AskError& error, const OutboxEntry& entry) {
+  if (error.is_exception()) {
+    return FailureKind::attempt;
   }
-  return delay.has_value();
+  if (entry.content.attempts > 0 && error.outcome == base::Outcome::node_lost) {
+    return FailureKind::lost_process;
+  }
+  return error.outcome == base::Outcome::mailbox_full ? FailureKind::no_room
+                                                      : FailureKind::unavailable;
 }
 
 }  // namespace
@@ -53,18 +53,17 @@ AfterFailure after_failure(const AskError& error, const OutboxEntry& entry, bool
                                                  : AfterFailure::try_again;
 }
 
-FailureKind failure_kind(const AskError& error, const OutboxEntry& entry) {
-  if (RetryAfter::delay_in(error.reason)) {
-    return FailureKind::not_begun;
+FailedTry failed_try(const AskError& error) {
+  const CodedReason coded = CodedReason::of(error);
+  return {coded.code == ReasonCode::retry_after ? FailureKind::postponed : FailureKind::own_handler,
+          error.reason, coded.delay};
+}
+
+FailedTry failed_try(const AskError& error, const OutboxEntry& entry) {
+  if (FailedTry failure = failed_try(error); failure.kind == FailureKind::postponed) {
+    return failure;
   }
-  if (error.is_exception()) {
-    return FailureKind::attempt;
-  }
-  if (entry.content.attempts > 0 && error.outcome == base::Outcome::node_lost) {
-    return FailureKind::lost_process;
-  }
-  return error.outcome == base::Outcome::mailbox_full ? FailureKind::no_room
-                                                      : FailureKind::unavailable;
+  return {kind_of_failure(error, entry), error.is_exception() ? error.reason : error.text()};
 }
 
 base::Backoff backoff_after(FailureKind kind, base::Duration policy) {
@@ -75,33 +74,44 @@ base::Backoff backoff_after(FailureKind kind, base::Duration policy) {
     case FailureKind::lost_process: return {.min = 2s};  // it gets time to return
     case FailureKind::no_room: return {.min = 10ms, .max = 1s};
     case FailureKind::not_begun: return {.min = 20ms};
+    case FailureKind::postponed:
     case FailureKind::unavailable: break;
   }
   return {};
 }
 
-void note_failure(OutboxEntry& entry, const FailedTry& failure, base::Random& random) {
-  if (postpone(entry.retry, failure)) {
-    return;
+void note_failure(OutboxEntry& entry, const FailedTry& failure, base::WallTime now,
+                  base::Random& random) {
+  RetryState& retry = entry.retry;
+  if (failure.kind == FailureKind::own_handler) {
+    entry.notice.reason = cut_reason(failure.reason);  // the receiver's reason stays
+  } else {
+    retry.reason = cut_reason(failure.reason);
   }
-  // Only attempts lengthen the pause that the sender has chosen. Waiting does not count (G19).
-  const bool is_attempt = failure.kind == FailureKind::attempt;
-  entry.retry.failures = is_attempt ? 0 : entry.retry.failures + 1;
-  (failure.kind == FailureKind::own_handler ? entry.notice.reason : entry.retry.reason) =
-      cut_reason(failure.reason);
-  set_pause(entry.retry, failure.time,
-            backoff_after(failure.kind, entry.backoff)
-                .delay(is_attempt ? entry.runs : entry.retry.failures, random));
+  const base::Backoff backoff = backoff_after(failure.kind, entry.backoff);
+  if (failure.kind == FailureKind::postponed) {
+    retry.failures = 0;
+    set_pause(retry, now, failure.delay);
+  } else if (failure.kind == FailureKind::attempt) {
+    // The receiver was reached, so the row of other failures ends. Only attempts lengthen the
+    // backoff that the sender has chosen, and waiting does not (G19).
+    retry.failures = 0;
+    set_pause(retry, now, backoff.delay(entry.runs, random));
+  } else {
+    set_pause(retry, now, backoff.delay(++retry.failures, random));
+  }
 }
 
-void note_failure(ReminderEntry& entry, const FailedTry& failure, base::Random& random) {
-  if (postpone(entry.retry, failure)) {
-    entry.retry.failures = 1;  // only then is the pause of a reminder stored and kept
-    return;
+void note_failure(ReminderEntry& entry, const FailedTry& failure, base::WallTime now,
+                  base::Random& random) {
+  RetryState& retry = entry.retry;
+  retry.reason = cut_reason(failure.reason);
+  if (failure.kind == FailureKind::postponed) {
+    retry.failures = 1;  // only then is the pause of a reminder stored and kept
+    set_pause(retry, now, failure.delay);
+  } else {
+    set_pause(retry, now, backoff_after(failure.kind).delay(++retry.failures, random));
   }
-  entry.retry.reason = cut_reason(failure.reason);
-  set_pause(entry.retry, failure.time,
-            backoff_after(failure.kind).delay(++entry.retry.failures, random));
 }
 
 bool is_worth_saving(const RetryState& retry, FailureKind kind) {

@@ -18,7 +18,8 @@ enum class FailureKind : std::uint8_t {
   lost_process,  ///< with a delivery whose attempts are counted, which may have ended it
   no_room,
   unavailable,
-  not_begun,  ///< no worker has begun a job, or a handler has thrown RetryAfter
+  not_begun,  ///< no worker has begun a job
+  postponed,  ///< a handler has thrown RetryAfter. That is no failure, and names its pause
 };
 
 /// What follows a delivery that has neither a reply nor a refusal.
@@ -33,19 +34,24 @@ enum class AfterFailure : std::uint8_t {
 /// `is_stored`: the sender has a store, in which it can look for the receiver.
 [[nodiscard]] AfterFailure after_failure(const AskError& error, const OutboxEntry& entry,
                                          bool is_stored);
-[[nodiscard]] FailureKind failure_kind(const AskError& error, const OutboxEntry& entry);
 /// `policy` is DeliveryOptions::backoff.
 [[nodiscard]] base::Backoff backoff_after(FailureKind kind, base::Duration policy = {});
 
 struct FailedTry {
   FailureKind kind = FailureKind::attempt;
-  std::string_view reason{};
-  base::WallTime time{};
+  std::string reason{};
+  base::Duration delay{};  ///< if it is postponed
 };
-/// Counts the failure, and sets the pause after it. An attempt is in `entry.runs` already. A
-/// RetryAfter is no failure, and names its pause.
-void note_failure(OutboxEntry& entry, const FailedTry& failure, base::Random& random);
-void note_failure(ReminderEntry& entry, const FailedTry& failure, base::Random& random);
+/// Decodes the error of a delivery.
+[[nodiscard]] FailedTry failed_try(const AskError& error, const OutboxEntry& entry);
+/// The same for a reminder.
+[[nodiscard]] FailedTry failed_try(const AskError& error);
+
+/// Counts the failure, and sets the pause after it. The entry has counted an attempt already.
+void note_failure(OutboxEntry& entry, const FailedTry& failure, base::WallTime now,
+                  base::Random& random);
+void note_failure(ReminderEntry& entry, const FailedTry& failure, base::WallTime now,
+                  base::Random& random);
 /// Whether the entry should be saved after that failure. A receiver that is away or full fails
 /// many senders again and again, with short pauses that are not worth a commit each.
 [[nodiscard]] bool is_worth_saving(const RetryState& retry, FailureKind kind);

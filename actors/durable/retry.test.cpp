@@ -49,12 +49,12 @@ TEST(Retry, OnlyAttemptsLengthenTheSendersBackoff) {
   base::Random random{1};
   OutboxEntry entry{.backoff = 1h};
   for (int i = 0; i < 20; ++i) {
-    note_failure(entry, {FailureKind::unavailable, "away"}, random);
+    note_failure(entry, {FailureKind::unavailable, "away"}, {}, random);
     EXPECT_LE(entry.retry.pause, 10s);
   }
   for (const base::Duration expected : {1h, 2h, 4h, 8h, 10h, 10h}) {
     ++entry.runs;
-    note_failure(entry, {FailureKind::attempt, "a bug"}, random);
+    note_failure(entry, {FailureKind::attempt, "a bug"}, {}, random);
     EXPECT_GE(entry.retry.pause, expected * 4 / 5);
     EXPECT_LE(entry.retry.pause, std::min<base::Duration>(expected * 6 / 5, 10h));
     EXPECT_TRUE(is_worth_saving(entry.retry, FailureKind::attempt));

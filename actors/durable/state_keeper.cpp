@@ -429,15 +429,7 @@ void StateKeeper::take_answer(Envelope answer, Answerer answerer) {
     pass_answer_on(std::move(answer));
     return;
   }
-  AskError error = detail::error_of(answer);
-  // The actor is well, so its handler has failed, maybe by dropping its ReplyTo. That is no reason
-  // for Troupe to repeat an ask (G7), and for a delivery it is an attempt, like an exception.
-  if (request->is_forwarded || error.kind == AskError::Kind::may_have_run) {
-    error = error.passed_on();
-  }
-  if (error.kind == AskError::Kind::may_have_run && request->is_stored_work) {
-    error.code = base::Errc::internal;
-  }
+  AskError error = error_of_handler(detail::error_of(answer), *request);
   // The request comes again, or its sender is told that nothing has changed (G15). Only the refusal
   // of an ask keeps the changes. Another handler that answers keeps its own.
   const bool undoes = (request->is_stored_work || error.kind != AskError::Kind::refusal) &&

@@ -10,6 +10,7 @@
 #include "actors/cell/job_run.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
+#include "actors/request/coded_reason.hpp"
 #include "actors/state/large_body.hpp"
 #include "base/mutex.hpp"
 
@@ -123,7 +124,8 @@ void PoolActor::job_failed(const Job& job, Envelope reply) {
     return;
   }
   const AskError error = error_of(reply);
-  if (job->is_offer && !job->worker->is_pool && is_worker_left(error)) {
+  const ReasonCode code = job->is_offer ? CodedReason::of(error).code : ReasonCode::none;
+  if (code == ReasonCode::worker_left && !job->worker->is_pool) {
     // It ends when its handler returns. Nothing waits for that, and go_on() starts another one.
     SystemCore::stop(job->worker->ref);
     remove_worker(job->worker->ref);
@@ -131,7 +133,7 @@ void PoolActor::job_failed(const Job& job, Envelope reply) {
     go_on();
     return;
   }
-  if (job->is_offer && job->message && error.reason == crew_stays_busy_text) {
+  if (code == ReasonCode::crew_stays_busy && job->message) {
     wait_again(job);
     go_on();
     return;
@@ -254,7 +256,7 @@ void PoolActor::watch_early_offers() {
   (void)cell().call_later(early_offer_time, [desk = desk_, until = now()] {
     if (PoolActor* const crew = desk->actor) {
       crew->watches_early_offers_ = false;
-      crew->offers_.refuse_early(until, crew_stays_busy_text);
+      crew->offers_.refuse_early(until, text_of(ReasonCode::crew_stays_busy));
       crew->watch_early_offers();
     }
   });

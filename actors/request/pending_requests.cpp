@@ -4,6 +4,7 @@
 #include <condition_variable>
 #include <utility>
 
+#include "actors/request/coded_reason.hpp"
 #include "actors/request/reply_slot.hpp"
 #include "actors/scheduler/worker_pool.hpp"
 
@@ -37,7 +38,12 @@ AskError AskError::passed_on() const {
   }
   const bool would_be_repeated = kind == Kind::not_run || outcome == base::Outcome::stopped ||
                                  outcome == base::Outcome::node_lost;
-  return {Kind::may_have_run, outcome, reason, would_be_repeated ? base::Errc::internal : code};
+  if (would_be_repeated) {
+    return {Kind::may_have_run, outcome, reason, base::Errc::internal};
+  }
+  // Only a handler's own RetryAfter spares it the attempt (G19). Its text stays, for askers.
+  return {Kind::may_have_run, outcome, reason,
+          is_thrown_retry_after(*this) ? base::Errc::refused : code};
 }
 
 Envelope failure_envelope(AskError error) {

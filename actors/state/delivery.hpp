@@ -42,14 +42,6 @@ struct DeliveryTerms {
   TROUPE_MESSAGE(DeliveryTerms, timeout, priority, key, tag)
 };
 
-/// Why a receiver refuses a delivery with `is_recalled`.
-inline constexpr const char* recalled_text = "an operator has recalled it";
-
-[[nodiscard]] inline std::string attempts_used_text(std::uint32_t attempts) {
-  return attempts == 1 ? "its only attempt has failed"
-                       : "all " + std::to_string(attempts) + " attempts have failed";
-}
-
 /// The member of a message's map by which the gateway asks that a repeated id has the same body. It
 /// comes first, and its value is a hash of the body.
 inline constexpr std::string_view body_hash_field = "$body";

@@ -3,20 +3,17 @@
 #include <algorithm>
 #include <chrono>
 
-#include "base/text/time_text.hpp"
+#include "actors/request/coded_reason.hpp"
 
 namespace troupe::actors {
 
 namespace {
 
-constexpr std::string_view retry_after_prefix = "it asks for a retry after ";
-
 std::string retry_after_text(base::Duration delay, std::string_view why) {
   const auto bounded = std::chrono::ceil<std::chrono::milliseconds>(
       std::clamp<base::Duration>(delay, std::chrono::milliseconds{1}, std::chrono::days{365}));
-  return (std::string{retry_after_prefix} + base::exact_text(bounded))
-      .append(why.empty() ? "" : ": ")
-      .append(why);
+  std::string text = CodedReason{ReasonCode::retry_after, bounded}.text();
+  return text.append(why.empty() ? "" : ": ").append(why);
 }
 
 }  // namespace
@@ -25,11 +22,8 @@ RetryAfter::RetryAfter(base::Duration delay, std::string_view why)
     : std::runtime_error(retry_after_text(delay, why)) {}
 
 std::optional<base::Duration> RetryAfter::delay_in(std::string_view reason) {
-  if (!reason.starts_with(retry_after_prefix)) {
-    return std::nullopt;
-  }
-  reason.remove_prefix(retry_after_prefix.size());
-  return base::parse_duration(reason.substr(0, reason.find(':')));
+  const CodedReason coded = CodedReason::in(reason);
+  return coded.code == ReasonCode::retry_after ? std::optional{coded.delay} : std::nullopt;
 }
 
 }  // namespace troupe::actors

@@ -46,7 +46,7 @@ struct RunReport {
     replied,
     refused,
     failed,
-    not_begun,  ///< also if `why` is the text of a RetryAfter
+    not_begun,  ///< also after a RetryAfter. Only here may `why` be a CodedReason
     unknown,
     timed_out,
     cancelled,
@@ -78,9 +78,6 @@ struct RunStep {
   bool takes_body = false;    ///< with begin: the runner knows JobBody
   TROUPE_MESSAGE(RunStep, verb, run, job, runner, report, is_cancelled, takes_body)
 };
-
-/// Why a run that was permitted early has not begun.
-inline constexpr const char* crew_stays_busy_text = "all workers of its node stayed busy";
 
 /// Why an attempt has failed whose time was over.
 [[nodiscard]] inline std::string timed_out_text(base::Duration timeout) {

@@ -12,6 +12,7 @@
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/message/readable_types.hpp"
+#include "actors/request/coded_reason.hpp"
 #include "actors/state/large_body.hpp"
 #include "base/log.hpp"
 #include "base/traceparent.hpp"
@@ -204,11 +205,11 @@ void JobQueue::drop_unwanted_messages() {
     next.release_mailbox();
     if (!is_late && !is_given_up && !shed && next.message->reply()) {
       take_asker(*next.message)
-          .fail({AskError::Kind::refusal, Outcome::accepted, std::string{no_function_text},
+          .fail({AskError::Kind::refusal, Outcome::accepted, text_of(actors::ReasonCode::no_function),
                  base::Errc::not_found});
       continue;
     }
-    AskError error{AskError::Kind::not_run, Outcome::refused, std::string{no_function_text}};
+    AskError error{AskError::Kind::not_run, Outcome::refused, text_of(actors::ReasonCode::no_function)};
     if (shed) {
       error = *shed;
     } else if (is_late) {
@@ -403,7 +404,7 @@ void JobQueue::return_early_jobs() {
     Start start = std::move(starts_.extract(early_.front()).mapped());
     start.permit == actors::Permit::denied
         ? system().core().runs().drop(early_.front())
-        : note_run(early_.front(), {RunReport::State::not_begun, actors::crew_stays_busy_text});
+        : note_run(early_.front(), {RunReport::State::not_begun, text_of(actors::ReasonCode::crew_stays_busy)});
     start.offer_right.send(actors::not_begun_answer());
   }
 }

@@ -3,20 +3,31 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/request/coded_reason.hpp"
+
 namespace troupe::node {
 
 namespace {
 
-/// How the client of an earlier release says Work::is_too_large.
-constexpr std::string_view too_large_prefix = "ValueError: a reply has at most ";
-
-bool lacks_function(const control::Work& work) {
-  return work.code && work.reason == no_function_text;
+/// What a worker says by the reason of its result. A handler's own error may have the same text.
+actors::ReasonCode code_of(const control::Work& work, const RunTicket& ticket) {
+  const actors::ReasonCode code = actors::CodedReason::in(work.reason).code;
+  // A worker that names the message has a function for it.
+  if (code == actors::ReasonCode::no_function && work.code &&
+      std::ranges::count(work.types, ticket.type_id) == 0) {
+    return code;
+  }
+  // A worker that has places also has the field.
+  if (work.is_too_large || (code == actors::ReasonCode::reply_too_large && work.place == 0)) {
+    return actors::ReasonCode::reply_too_large;
+  }
+  return actors::ReasonCode::none;
 }
 
-actors::RunReport report_of_work(const control::Work& work, const RunTicket& ticket) {
+actors::RunReport report_of_work(const control::Work& work, const RunTicket& ticket,
+                                 actors::ReasonCode code) {
   using State = actors::RunReport::State;
-  const bool is_too_large = work.is_too_large || work.reason.starts_with(too_large_prefix);
+  const bool is_too_large = code == actors::ReasonCode::reply_too_large;
   std::string why = work.reason;
   if (work.retry_after) {
     return {State::not_begun, actors::RetryAfter{*work.retry_after, why}.what()};
@@ -24,14 +35,14 @@ actors::RunReport report_of_work(const control::Work& work, const RunTicket& tic
   if (is_too_large && ticket.wants_reply) {
     return {State::too_large, std::move(why)};
   }
-  if (lacks_function(work) && ticket.is_expected) {
+  if (code == actors::ReasonCode::no_function && ticket.is_expected) {
     return {State::not_begun, std::move(why)};
   }
   if (work.code && !is_too_large) {
     return {State::refused, std::move(why), {}, static_cast<base::Errc>(*work.code)};
   }
   if (!why.empty() && !is_too_large) {
-    return {State::failed, std::move(why)};
+    return {State::failed, actors::without_code(std::move(why))};
   }
   const bool has_reply = ticket.wants_reply && !work.reply.empty();
   return {State::replied, {}, has_reply ? work.reply : base::to_wire(std::optional<int>{})};
@@ -102,9 +113,10 @@ bool WorkerRuns::note_sign(const actors::AnyRef& worker, const control::Work& wo
 std::optional<std::uint32_t> WorkerRuns::end(const control::Work& work) {
   const auto run = runs_.extract(work.done);  // none if it is of an earlier holder of the name
   const RunTicket ticket = run ? std::move(run.mapped().ticket) : RunTicket{};
-  book_.note(work.done, report_of_work(work, ticket), owner_);
-  return run && lacks_function(work) && ticket.is_expected ? std::optional{ticket.type_id}
-                                                           : std::nullopt;
+  const actors::ReasonCode code = code_of(work, ticket);
+  book_.note(work.done, report_of_work(work, ticket, code), owner_);
+  const bool is_lacking = run && code == actors::ReasonCode::no_function && ticket.is_expected;
+  return is_lacking ? std::optional{ticket.type_id} : std::nullopt;
 }
 
 void WorkerRuns::lose_place(const actors::AnyRef& worker, std::uint32_t place) {

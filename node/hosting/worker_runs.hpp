@@ -7,15 +7,11 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "actors/cell/run_book.hpp"
 #include "node/control_protocol.hpp"
 
 namespace troupe::node {
-
-/// The reason with which a worker refuses a message that it does not know.
-inline constexpr std::string_view no_function_text = "the worker has no function for this message";
 
 /// What a node must know of a run. The worker keeps it, and shows it to the name's next holder.
 struct RunTicket {
