@@ -44,7 +44,7 @@ troupe_module(actors
     cell/absent_receivers.hpp pool/job_limits.hpp state/job_context.hpp
     state/field_values.hpp state/job_messages.hpp state/map_entries.hpp state/old_state.hpp
     state/replied.hpp state/stored_map.hpp state/stored_value.hpp state/unknown_fields.hpp
-    state/work_entries.hpp
+    state/work_entries.hpp state/work_phase.hpp
     state/actor_state.hpp state/delivery.hpp state/state_fields.hpp
     cell/cell_owner.hpp cell/stored_actor.hpp durable/answer_archive.hpp durable/answer_index.hpp
     durable/attempts.hpp durable/backlog.hpp durable/deduplicator.hpp durable/deliveries.hpp
@@ -92,7 +92,7 @@ troupe_module(actors
     calendar/cron_pattern.cpp calendar/cron_schedule.cpp calendar/cron_times.cpp
     calendar/time_zone.cpp
     cell/run_permit.cpp durable/body_reader.cpp durable/deferred_values.cpp state/large_body.cpp
-    cell/load_shedder.cpp request/coded_reason.cpp
+    cell/load_shedder.cpp request/coded_reason.cpp state/work_phase.cpp
   TESTS
     actor.test.cpp actor_ref.test.cpp actor_system.test.cpp ask.test.cpp
     cell/dispatch.test.cpp cell/failures.test.cpp cell/lease.test.cpp cell/lifecycle.test.cpp
@@ -140,7 +140,7 @@ if(TROUPE_TESTS)
       cell/absent_receivers.test.cpp cell/offer_queue.test.cpp cell/run_book.test.cpp
       pool/job_limits.test.cpp state/job_context.test.cpp
       durable/body_reader.test.cpp durable/deferred_values.test.cpp state/large_body.test.cpp
-      request/coded_reason.test.cpp
+      request/coded_reason.test.cpp state/work_phase.test.cpp
     LINKS troupe::actors)
   troupe_tests(state-tests
     SOURCES pool/blocked_workers.test.cpp state/remind.test.cpp state/stored_values.test.cpp

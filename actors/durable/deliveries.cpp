@@ -109,7 +109,11 @@ bool Deliveries::may_send_next(const Queue& queue) {
 
 void Deliveries::send_window(const std::string& to, Queue& queue) {
   while (may_send_next(queue)) {
-    queue.messages[queue.sent].item->is_large() ? read_next(to, queue) : send_next(to, queue);
+    if (queue.messages[queue.sent].item->is_large()) {
+      read_next(to, queue);
+    } else {
+      send_next(to, queue);
+    }
   }
 }
 
@@ -255,7 +259,9 @@ void Deliveries::on_failed_round(const std::string& to, Queue& queue) {
     case AfterFailure::try_again: break;
   }
   const FailedTry failure = failed_try(error, entry);
-  entry.runs += failure.kind == FailureKind::attempt ? 1 : 0;
+  if (failure.kind == FailureKind::attempt) {
+    count_failed_attempt(entry);
+  }
   entries_.fail(*first.item, failure);
   begin_round(to, queue);
 }
@@ -265,7 +271,7 @@ void Deliveries::make_jobs(const std::string& to, Queue& queue) {
   while (!queue.messages.empty() && queue.messages.front().item->is_stored() &&
          queue.messages.front().item->entry.content.is_idempotent) {
     OutboxItem& item = pop_first(queue);
-    item.entry.runs = 0;  // no worker has begun it
+    make_job(item.entry);
     send_as_job_(item);
   }
   begin_round(to, queue);

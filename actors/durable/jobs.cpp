@@ -48,7 +48,7 @@ void Jobs::add(OutboxItem& item) {
   Queue& queue = queues_[to];
   queue.to = to;
   ++queue.count;
-  item.entry.is_job = true;
+  TROUPE_CHECK(item.entry.is_job, "deliveries have a protocol of their own");
   jobs_.emplace_hint(jobs_.end(), item.key(), Job{&item, &queue});
 }
 
@@ -137,7 +137,7 @@ void Jobs::resume(Job& job) {
   if (const base::Duration pause = entries_.pause_left(*job.item); pause > base::Duration{}) {
     enter(job, Phase::pausing);
     after(pause, job, [this](Job& same) { resume(same); });
-  } else if (entry.run != 0) {
+  } else if (has_run(entry)) {
     await(job);
   } else if (entry.content.is_recalled) {
     enter(job, Phase::pausing);
@@ -184,7 +184,8 @@ void Jobs::offer(Job& job) {
   enter(job, Phase::offered);
   job.since = owner.clock().now();
   Envelope request = request_of(
-      JobOffer{entry.content, owner.ref(), entry.terms, entry.runs + 1, job.queue->to}, owner.id());
+      JobOffer{entry.content, owner.ref(), entry.terms, next_attempt(entry), job.queue->to},
+      owner.id());
   if (entry.trace) {
     add_trace(request, entry.trace, owner.clock());
   }
@@ -259,7 +260,7 @@ void Jobs::end_pause(Queue& queue) {
 void Jobs::permit(const RunStep& step, ReplyRight worker) {
   const auto at = jobs_.lower_bound({step.job, 0});
   // A job that was cancelled while it waited never begins (G19).
-  if (at == jobs_.end() || at->first.first != step.job ||
+  if (step.run == 0 || at == jobs_.end() || at->first.first != step.job ||
       at->second.item->entry.content.is_recalled ||
       (at->second.phase != Phase::offered && at->second.phase != Phase::waiting)) {
     worker.fail({AskError::Kind::not_run, base::Outcome::cancelled, "the job does not wait"});
@@ -278,10 +279,7 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   job.since = context_.owner.clock().coarse_now();
   job.queue->failure.clear();
   job.misses = 0;
-  entry.may_have_arrived = true;
-  entry.runner = step.runner;
-  entry.run = step.run;
-  ++entry.runs;
+  begin_run(entry, step.runner, step.run);
   entries_.note_change(*job.item);
   const auto agree = [this, is_large, key = at->first,
                       held = std::make_shared<ReplyRight>(std::move(worker))] {
@@ -391,7 +389,7 @@ void Jobs::try_again(Job& job, const RunReport& report) {
   }
   const bool has_timed_out = report.state == RunReport::State::timed_out;
   const bool has_begun = report.state == RunReport::State::failed || has_timed_out;
-  if (has_begun && entry.content.attempts != 0 && entry.runs >= entry.content.attempts) {
+  if (has_begun && has_used_attempts(entry)) {
     context_.owner.note_failed_delivery(job.queue->to, entry.type, report.why);
     const CodedReason used{.code = ReasonCode::attempts_used, .attempts = entry.runs};
     finish(job, {.why = used.text() + ": " + report.why,
@@ -399,9 +397,7 @@ void Jobs::try_again(Job& job, const RunReport& report) {
     return;
   }
   forget_run_when_stored(entry);
-  entry.runs -= has_begun ? 0 : 1;
-  entry.runner = {};
-  entry.run = 0;
+  end_run(entry, has_begun ? RunEnd::failed : RunEnd::not_begun);
   // The reason of a run that has begun is its handler's text, which steers nothing.
   const CodedReason coded = has_begun ? CodedReason{} : CodedReason::in(report.why);
   if (coded.code == ReasonCode::crew_stays_busy) {
@@ -453,7 +449,7 @@ void Jobs::finish(Job& job, const DeliveryEnd& end, std::optional<base::Bytes> b
 /// The runner keeps its report until then, for a sender that dies first (G19). The request outlasts
 /// a broken link, because it also stops a run that the sender has given up.
 void Jobs::forget_run_when_stored(const OutboxEntry& entry) {
-  if (entry.run != 0) {
+  if (has_run(entry)) {
     context_.committer.call_when_stored([this, runner = entry.runner, run = entry.run] {
       context_.owner.request(runner, request_of(RunStep{RunStep::Verb::forget, run}),
                              offer_timeout(context_.owner.clock().coarse_now()), [](Envelope&&) {});
@@ -468,7 +464,7 @@ OutboxItem* Jobs::worst_for(const std::string& to) const {
   // A second recall is for another job, unless the first one has met a notice that fails.
   const auto rank = [](const OutboxEntry& entry) {
     return std::pair{!entry.content.is_recalled || entry.notice.kind != entry.notice.recalled,
-                     entry.failure_count()};
+                     failure_count(entry)};
   };
   OutboxItem* worst = nullptr;
   for (const auto& [key, job] : jobs_) {

@@ -61,7 +61,11 @@ Jobs& Outbox::jobs() {
 }
 
 void Outbox::hand_over(OutboxItem& item) {
-  item.entry.is_job ? jobs().add(item) : deliveries_.add(item);
+  if (item.entry.is_job) {
+    jobs().add(item);
+  } else {
+    deliveries_.add(item);
+  }
 }
 
 void Outbox::report_size() {
@@ -150,13 +154,19 @@ void Outbox::release(const OutboxItem::Key& key) {
   if (--item.unstored_changes > 0) {
     return;
   }
-  item.entry.is_job || item.entry.content.is_recalled
-      ? on_changed(item)
-      : deliveries_.on_stored(receiver_key(item.entry.to));
+  if (item.entry.is_job || item.entry.content.is_recalled) {
+    on_changed(item);
+  } else {
+    deliveries_.on_stored(receiver_key(item.entry.to));
+  }
 }
 
 void Outbox::on_changed(const OutboxItem& item) {
-  item.entry.is_job ? jobs_->resume(item) : deliveries_.on_changed(item);
+  if (item.entry.is_job) {
+    jobs_->resume(item);
+  } else {
+    deliveries_.on_changed(item);
+  }
 }
 
 /// No job begins from now on. But nobody learns of an order that the death of this node could take
@@ -173,7 +183,11 @@ void Outbox::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
   entries_.commit(
       save.entries, [this](OutboxItem& item) { hand_over(item); },
       [this](const OutboxItem& item) {
-        item.entry.is_job ? jobs_->on_ended(item) : deliveries_.on_ended(item);
+        if (item.entry.is_job) {
+          jobs_->on_ended(item);
+        } else {
+          deliveries_.on_ended(item);
+        }
       },
       [this](OutboxItem& item) { on_cancelled(item); });
   unstored_large_bytes_ += std::exchange(added_large_bytes_, 0);
@@ -183,10 +197,15 @@ void Outbox::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
 bool Outbox::roll_back(const std::string& reason, Savepoint /*savepoint*/) {
   added_large_bytes_ = 0;
   const OutboxItem* const item = entries_.roll_back(reason);
-  if (item != nullptr) {
-    item->entry.is_job ? jobs_->resume(*item) : deliveries_.try_again(receiver_key(item->entry.to));
+  if (item == nullptr) {
+    return false;
   }
-  return item != nullptr;
+  if (item->entry.is_job) {
+    jobs_->resume(*item);
+  } else {
+    deliveries_.try_again(receiver_key(item->entry.to));
+  }
+  return true;
 }
 
 WorkNeeds Outbox::needs() const {
@@ -251,12 +270,12 @@ void Outbox::visit(const Visitor& visitor, DeliverySerial from) const {
   }
 }
 
-bool Outbox::cancel(const OutboxItem::Key& key) {
+bool Outbox::cancel(const OutboxItem::Key& key, Recaller recaller) {
   const auto at = entries_.items().find(key);
   if (at == entries_.items().end()) {
     return false;
   }
-  entries_.recall(at->second);
+  entries_.recall(at->second, recaller);
   if (at->second.is_stored()) {
     on_changed(at->second);
   }
@@ -281,7 +300,7 @@ std::optional<OutboxStatus> Outbox::recall(const std::string& to) {
   if (item == nullptr) {
     return std::nullopt;
   }
-  cancel(item->key());
+  cancel(item->key(), Recaller::operator_recall);
   const base::WallTime now = context_.owner.clock().wall_now();
   WaitingWork recalled{now};
   recalled.add(to, item->entry);

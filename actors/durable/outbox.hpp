@@ -58,7 +58,7 @@ class Outbox final : public WorkTable {
   /// returns as Undelivered, unless the receiver has handled it. Empty if no message waits.
   std::optional<OutboxStatus> recall(const std::string& to);
   /// The same for the item with this key. False if it has ended.
-  bool cancel(const OutboxItem::Key& key);
+  bool cancel(const OutboxItem::Key& key, Recaller recaller = Recaller::operator_cancel);
   /// Ends the pause of an item, or of all offers to its receiver. False if there was none.
   bool retry(const OutboxItem::Key& key);
   /// `offer_failure` says why the offers to a job's receiver fail, which no entry records.

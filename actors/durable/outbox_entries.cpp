@@ -37,10 +37,6 @@ constexpr WorkOutcome outcome_of(Undelivered::Reason reason) {
 
 }  // namespace
 
-bool waits_only_for_turn(const RetryState& retry) {
-  return retry.not_before == base::WallTime{} && retry.pause > base::Duration{};
-}
-
 DeliveryEnd cancelled_end(const OutboxEntry& entry) {
   return {.why = entry.is_cancelled_by_sender ? "its sender has cancelled it"
                                               : text_of(ReasonCode::recalled),
@@ -75,6 +71,9 @@ base::Result<void> OutboxEntries::load(const base::Bytes& bytes) {
   if (!read.ok()) {
     return base::Error{read.error().code,
                        "a stored message cannot be read: " + read.error().context};
+  }
+  if (base::Result<void> checked = check_invariants(read.value()); !checked.ok()) {
+    return checked;
   }
   OutboxItem item{.entry = std::move(read).value()};
   OutboxEntry& entry = item.entry;
@@ -136,7 +135,7 @@ void OutboxEntries::fail(OutboxItem& item, const FailedTry& failure) {
   if (failure.kind != FailureKind::postponed) {
     owner_.note_failed_delivery(receiver, entry.type, failure.reason);
   }
-  if (!entry.is_job && entry.failure_count() == failures_to_log) {
+  if (!entry.is_job && failure_count(entry) == failures_to_log) {
     base::log(base::LogLevel::warn, "actors", "'{}' repeats a message to '{}': {}", owner_.label(),
               receiver, cut_reason(failure.reason));
   }
@@ -148,12 +147,8 @@ base::Duration OutboxEntries::pause_left(const OutboxItem& item) const {
              : std::max(item.resume_at - owner_.clock().now(), base::Duration{});
 }
 
-void OutboxEntries::recall(OutboxItem& item) {
-  item.entry.content.is_recalled = true;
-  // Only a notice that the operator could see failing is given up. One that fails later comes
-  // again.
-  item.entry.notice.recalled = item.entry.notice.kind;
-  item.entry.retry.not_before = {};
+void OutboxEntries::recall(OutboxItem& item, Recaller recaller) {
+  actors::recall(item.entry, recaller);
   item.resume_at = {};
   note_change(item);
 }
@@ -162,7 +157,7 @@ bool OutboxEntries::end_pause(OutboxItem& item) {
   if (pause_left(item) == base::Duration{}) {
     return false;
   }
-  item.entry.retry.not_before = {};
+  actors::end_pause(item.entry);
   item.resume_at = {};
   note_change(item);
   return true;
@@ -267,7 +262,7 @@ OutboxEntries::Told OutboxEntries::tell(OutboxItem& item, const OutboxEntry& ent
 }
 
 void OutboxEntries::fail_notice(OutboxItem& item, const std::string& reason) {
-  item.entry.notice.kind = notice_;
+  actors::fail_notice(item.entry, notice_);
   fail(item, {FailureKind::own_handler, reason});
 }
 
@@ -284,10 +279,9 @@ void OutboxEntries::commit(WorkTable::Entries& save, const Visit& on_added, cons
   for (const OutboxItem::Key& key : std::exchange(cancelled_, {})) {
     const auto at = items_.find(key);
     // One whose notice fails has ended. Only an operator may give that notice up.
-    if (at != items_.end() && !at->second.entry.content.is_recalled &&
-        at->second.entry.notice.kind == Notice::none) {
-      at->second.entry.is_cancelled_by_sender = true;
-      recall(at->second);
+    if (at != items_.end() && phase_of(at->second.entry) != WorkPhase::cancelling &&
+        phase_of(at->second.entry) != WorkPhase::notice_fails) {
+      recall(at->second, Recaller::sender);
       on_cancelled(at->second);
     }
   }

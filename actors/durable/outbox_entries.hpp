@@ -15,6 +15,7 @@
 #include "actors/message/block_allocator.hpp"
 #include "actors/observe/work_book.hpp"
 #include "actors/state/large_body.hpp"
+#include "actors/state/work_phase.hpp"
 
 namespace troupe::actors {
 
@@ -39,18 +40,15 @@ struct OutboxItem {
   [[nodiscard]] Key key() const { return {entry.content.key.serial(), entry.place}; }
 };
 
-/// Whether an operator has ended the pause.
-[[nodiscard]] bool waits_only_for_turn(const RetryState& retry);
-
+/// Its phase, as operators and metrics see it.
 template <class Ref>
 [[nodiscard]] WorkState work_state_of(const BasicOutboxEntry<Ref>& entry) {
-  if (entry.run != 0 && entry.notice.kind == FailingNotice::Kind::none) {
+  if (is_at_worker(entry)) {
     return WorkState::running;
   }
-  const bool is_retried = entry.is_job && !entry.content.is_recalled &&
-                          entry.notice.kind == FailingNotice::Kind::none &&
-                          waits_only_for_turn(entry.retry);
-  return entry.failure_count() > 0 && !is_retried ? WorkState::failing : WorkState::waiting;
+  // A job may wait long for its turn after a retry. A delivery fails again at once, or has ended.
+  const bool is_retried = entry.is_job && phase_of(entry) == WorkPhase::retried;
+  return failure_count(entry) > 0 && !is_retried ? WorkState::failing : WorkState::waiting;
 }
 
 /// What its sender is told of an entry that was recalled or cancelled.
@@ -87,7 +85,7 @@ class OutboxEntries {
   [[nodiscard]] base::Duration pause_left(const OutboxItem& item) const;
   /// Ends its pause too. A notice that fails is given up: Replied for Undelivered, and Undelivered
   /// for a dead letter.
-  void recall(OutboxItem& item);
+  void recall(OutboxItem& item, Recaller recaller);
   /// Ends its pause. Returns false if it has none.
   bool end_pause(OutboxItem& item);
   /// For an entry that ends without a notice.

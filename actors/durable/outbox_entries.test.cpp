@@ -19,7 +19,7 @@ TEST(OutboxEntries, ARollBackUndoesTheHandlerButNotTheBookKeeping) {
   };
   OutboxItem& first = entries.add({.to = owner.find("b")});
   EXPECT_EQ(commit().size(), 1U);
-  entries.recall(first);
+  entries.recall(first, Recaller::operator_recall);
   entries.add({.to = owner.find("b")});
   EXPECT_EQ(entries.roll_back("a bug"), nullptr);
   EXPECT_EQ(entries.items().size(), 1U);
@@ -27,12 +27,19 @@ TEST(OutboxEntries, ARollBackUndoesTheHandlerButNotTheBookKeeping) {
   EXPECT_TRUE(first.entry.content.is_recalled);
 }
 
+TEST(OutboxEntries, RefuseToLoadAnEntryThatBreaksAnInvariant) {
+  testing::FakeOwner owner;
+  OutboxEntries entries{owner.context()};
+  const auto loaded = entries.load(OutboxEntry{.to = owner.find("b"), .run = 7}.bytes());
+  EXPECT_EQ(loaded.error().context, "the stored message 'to/0' is damaged: it runs, but is no job");
+}
+
 TEST(OutboxEntries, ARecallBeforeAnyNoticeHasFailedLeavesTheReply) {
   testing::FakeOwner owner;
   OutboxEntries entries{owner.context()};
   ASSERT_TRUE(entries.load(OutboxEntry{.to = owner.find("b")}.bytes()).ok());
   OutboxItem& item = entries.items().begin()->second;
-  entries.recall(item);
+  entries.recall(item, Recaller::operator_recall);
   for (int i = 0; i < 2; ++i) {
     EXPECT_EQ(entries.end(item, {.is_reply = true}), OutboxEntries::Told::yes);
     EXPECT_EQ(entries.roll_back("a bug"), &item);

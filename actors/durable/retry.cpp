@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "actors/request/coded_reason.hpp"
+#include "actors/state/work_phase.hpp"
 
 namespace troupe::actors {
 
@@ -17,11 +18,6 @@ bool is_final(const AskError& error, const AnyRef& to) {
     case base::Outcome::stopped: return to.address().name.empty();  // a name gets a new holder
     default: return false;
   }
-}
-
-void set_pause(RetryState& retry, base::WallTime now, base::Duration pause) {
-  retry.pause = pause;
-  retry.not_before = now + pause;
 }
 
 FailureKind kind_of_failure(const AskError& error, const OutboxEntry& entry) {
@@ -91,14 +87,14 @@ void note_failure(OutboxEntry& entry, const FailedTry& failure, base::WallTime n
   const base::Backoff backoff = backoff_after(failure.kind, entry.backoff);
   if (failure.kind == FailureKind::postponed) {
     retry.failures = 0;
-    set_pause(retry, now, failure.delay);
+    begin_pause(retry, now, failure.delay);
   } else if (failure.kind == FailureKind::attempt) {
     // The receiver was reached, so the row of other failures ends. Only attempts lengthen the
     // backoff that the sender has chosen, and waiting does not (G19).
     retry.failures = 0;
-    set_pause(retry, now, backoff.delay(entry.runs, random));
+    begin_pause(retry, now, backoff.delay(entry.runs, random));
   } else {
-    set_pause(retry, now, backoff.delay(++retry.failures, random));
+    begin_pause(retry, now, backoff.delay(++retry.failures, random));
   }
 }
 
@@ -108,9 +104,9 @@ void note_failure(ReminderEntry& entry, const FailedTry& failure, base::WallTime
   retry.reason = cut_reason(failure.reason);
   if (failure.kind == FailureKind::postponed) {
     retry.failures = 1;  // only then is the pause of a reminder stored and kept
-    set_pause(retry, now, failure.delay);
+    begin_pause(retry, now, failure.delay);
   } else {
-    set_pause(retry, now, backoff_after(failure.kind).delay(++retry.failures, random));
+    begin_pause(retry, now, backoff_after(failure.kind).delay(++retry.failures, random));
   }
 }
 
@@ -125,7 +121,7 @@ bool bound_pause(RetryState& retry, base::WallTime now, base::Duration longest) 
   if (retry.not_before <= now + pause) {
     return false;
   }
-  set_pause(retry, now, pause);
+  begin_pause(retry, now, pause);
   return true;
 }
 

@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "actors/state/unknown_fields.hpp"
+#include "actors/state/work_phase.hpp"
 
 namespace troupe::actors {
 
@@ -20,6 +21,25 @@ base::Bytes ReminderEntry::bytes() const {
 base::Bytes ReminderEntry::message_body() const {
   return schedule ? base::from_wire<base::Bytes>(body).value_or({}) : body;
 }
+
+template <class Ref>
+void WaitingWork::add(const std::string& receiver, const BasicOutboxEntry<Ref>& entry) {
+  OutboxStatus& row = receivers_.try_emplace(receiver, OutboxStatus{receiver}).first->second;
+  const base::WallTime added{std::chrono::milliseconds{entry.added_ms}};
+  const base::Duration age =
+      entry.type.empty() ? base::Duration{} : std::max(now_ - added, base::Duration{});
+  if (row.count++ == 0 ||
+      std::pair{failure_count(entry), age} > std::pair{row.failures, row.age}) {
+    row.message = entry.type;
+    row.age = age;
+    row.failures = failure_count(entry);
+    row.failure = entry.notice.reason.empty() ? entry.retry.reason : entry.notice.reason;
+    row.is_recalled = entry.content.is_recalled;
+  }
+  row.running += is_at_worker(entry) ? 1 : 0;
+}
+template void WaitingWork::add(const std::string&, const OutboxEntry&);
+template void WaitingWork::add(const std::string&, const ForeignOutboxEntry&);
 
 void WaitingWork::add(const base::StateStore::State& stored) {
   base::Bytes fields = stored.fields;

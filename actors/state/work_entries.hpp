@@ -50,7 +50,7 @@ template <base::Message Entry>
   return out.take();
 }
 
-/// A message of Actor::deliver() that has not ended.
+/// A message of Actor::deliver() that has not ended. work_phase.hpp reads and changes its phase.
 template <class Ref>
 struct BasicOutboxEntry {
   static constexpr std::string_view prefix = "to/";
@@ -73,23 +73,28 @@ struct BasicOutboxEntry {
   DeliveryTerms terms{};
   bool is_cancelled_by_sender = false;  ///< with content.is_recalled
   base::TraceContext trace{};           ///< of the handler that has added it
+  bool keeps_place = false;             ///< with content.is_recalled; see RunStep
   TROUPE_MESSAGE(OutboxEntry, to, content, place, may_have_arrived, type, added_ms, backoff, is_job,
                  runs, runner, run, retry.not_before, retry.reason, retry.failures, retry.pause,
                  notice, terms, is_cancelled_by_sender, trace.span, trace.trace_high,
-                 trace.trace_low, trace.depth)
+                 trace.trace_low, trace.depth, keeps_place)
 
   [[nodiscard]] std::string key() const { return std::string{prefix} + std::to_string(place); }
-  [[nodiscard]] base::Bytes bytes() const {
+  [[nodiscard]] base::Bytes bytes() const { return first_fields_to_wire(*this, used_fields()); }
+  /// So many of its fields are stored. The others have their defaults.
+  [[nodiscard]] std::size_t used_fields() const {
+    if (keeps_place) {
+      return 23;
+    }
+    if (trace) {
+      return 22;
+    }
+    if (terms != DeliveryTerms{} || is_cancelled_by_sender) {
+      return 18;
+    }
     const bool is_plain = retry.failures == 0 && retry.pause == base::Duration{} &&
                           notice.kind == FailingNotice::Kind::none;
-    const bool has_terms = terms != DeliveryTerms{} || is_cancelled_by_sender;
-    return first_fields_to_wire(*this, trace       ? troupe_field_names().size()
-                                       : has_terms ? 18
-                                       : is_plain  ? 13
-                                                   : 16);
-  }
-  [[nodiscard]] std::uint32_t failure_count() const {
-    return runs - (run != 0 && runs != 0 ? 1 : 0) + retry.failures;
+    return is_plain ? 13 : 16;
   }
 };
 
@@ -149,22 +154,9 @@ class WaitingWork {
 
   /// Takes the work among the entries of a state, and the reminder among its fields.
   void add(const base::StateStore::State& stored);
+  /// For an OutboxEntry or a ForeignOutboxEntry.
   template <class Ref>
-  void add(const std::string& receiver, const BasicOutboxEntry<Ref>& entry) {
-    OutboxStatus& row = receivers_.try_emplace(receiver, OutboxStatus{receiver}).first->second;
-    const base::WallTime added{std::chrono::milliseconds{entry.added_ms}};
-    const base::Duration age =
-        entry.type.empty() ? base::Duration{} : std::max(now_ - added, base::Duration{});
-    if (row.count++ == 0 ||
-        std::pair{entry.failure_count(), age} > std::pair{row.failures, row.age}) {
-      row.message = entry.type;
-      row.age = age;
-      row.failures = entry.failure_count();
-      row.failure = entry.notice.reason.empty() ? entry.retry.reason : entry.notice.reason;
-      row.is_recalled = entry.content.is_recalled;
-    }
-    row.running += entry.run != 0 && entry.notice.kind == FailingNotice::Kind::none ? 1 : 0;
-  }
+  void add(const std::string& receiver, const BasicOutboxEntry<Ref>& entry);
   void add(ReminderEntry reminder) { reminders_.push_back(std::move(reminder)); }
   /// The offers of jobs to a receiver fail, which no entry records.
   void note_failed_offers(const std::string& receiver, std::uint32_t count,

@@ -111,8 +111,8 @@ void BatchActor::look_for_obstacle() {
     const actors::OutboxEntry& entry = item.entry;
     if (!offer_failure.empty()) {
       obstacle_ = fmt::format("jobs wait for '{}': {}", status_.to, offer_failure);
-    } else if (entry.failure_count() > failures_max && !entry.retry.reason.empty()) {
-      failures_max = entry.failure_count();
+    } else if (actors::failure_count(entry) > failures_max && !entry.retry.reason.empty()) {
+      failures_max = actors::failure_count(entry);
       obstacle_ =
           fmt::format("job {} is repeated after {} {}: {}", entry.terms.tag - 1, failures_max,
                       failures_max == 1 ? "failure" : "failures", entry.retry.reason);

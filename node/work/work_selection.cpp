@@ -177,7 +177,7 @@ control::WorkRow WorkSelection::row_of(const WorkId& id, const std::string& rece
       .attempts = entry.runs,
       .attempts_max = entry.content.attempts,
       .timeout_ms = whole_ms(entry.terms.timeout),
-      .failures = entry.failure_count(),
+      .failures = actors::failure_count(entry),
       .failure = entry.notice.reason.empty() ? entry.retry.reason : entry.notice.reason,
       .next_ms = std::max<std::int64_t>(ms_between(now_, entry.retry.not_before), 0),
       .is_cancelled = entry.content.is_recalled};

@@ -1,0 +1,106 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "actors/state/work_entries.hpp"
+#include "base/errors.hpp"
+
+// The phases of a delivery or a job, and the steps between them. Pure functions.
+// docs/decisions/a-job-belongs-to-its-sender.md has the diagram.
+//
+// No phase is stored. It follows from the fields that all releases write. Each step checks its
+// precondition, and keeps these invariants:
+//
+// 1. Only a job has a run.
+// 2. A run is counted among the job's attempts.
+// 3. What its sender has cancelled is recalled.
+
+namespace troupe::actors {
+
+enum class WorkPhase : std::uint8_t {
+  waiting,       ///< for its receiver, or for a worker
+  running,       ///< a job whose sender has permitted a run
+  pausing,       ///< it has failed or was postponed, and waits again from `retry.not_before` on
+  retried,       ///< an operator has ended that pause
+  cancelling,    ///< it never begins again. A run that it has is being stopped
+  notice_fails,  ///< it has ended, but its sender's Replied or Undelivered has failed
+};
+[[nodiscard]] std::string_view to_string(WorkPhase phase);
+
+template <class Ref>
+[[nodiscard]] WorkPhase phase_of(const BasicOutboxEntry<Ref>& entry) {
+  if (entry.notice.kind != FailingNotice::Kind::none) {
+    return WorkPhase::notice_fails;
+  }
+  if (entry.content.is_recalled) {
+    return WorkPhase::cancelling;
+  }
+  if (entry.run != 0) {
+    return WorkPhase::running;
+  }
+  if (entry.retry.not_before != base::WallTime{}) {
+    return WorkPhase::pausing;
+  }
+  return entry.retry.pause > base::Duration{} ? WorkPhase::retried : WorkPhase::waiting;
+}
+
+/// Whether a runner knows how the job's last run goes on or has ended.
+template <class Ref>
+[[nodiscard]] bool has_run(const BasicOutboxEntry<Ref>& entry) {
+  return entry.run != 0;
+}
+/// Whether a handler may be at work for it.
+template <class Ref>
+[[nodiscard]] bool is_at_worker(const BasicOutboxEntry<Ref>& entry) {
+  return has_run(entry) && phase_of(entry) != WorkPhase::notice_fails;
+}
+/// The attempts that have failed, and the other failures since the last of them.
+template <class Ref>
+[[nodiscard]] std::uint32_t failure_count(const BasicOutboxEntry<Ref>& entry) {
+  return entry.runs - (has_run(entry) && entry.runs != 0 ? 1 : 0) + entry.retry.failures;
+}
+/// The number that the job's next run gets.
+[[nodiscard]] inline std::uint32_t next_attempt(const OutboxEntry& entry) {
+  return entry.runs + 1;
+}
+/// Whether no further attempt may follow those that are counted.
+[[nodiscard]] inline bool has_used_attempts(const OutboxEntry& entry) {
+  return entry.content.attempts != 0 && entry.runs >= entry.content.attempts;
+}
+
+/// For an entry that comes from the store. Fails with `malformed`, and names the invariant.
+[[nodiscard]] base::Result<void> check_invariants(const OutboxEntry& entry);
+
+// The steps.
+
+/// Its receiver has no state. Requires a delivery. Its failures were no attempts of a worker.
+void make_job(OutboxEntry& entry);
+/// Requires a delivery. Its receiver's handler has failed.
+void count_failed_attempt(OutboxEntry& entry);
+
+/// Counts an attempt. Requires a job that has no run, and is not recalled.
+void begin_run(OutboxEntry& entry, AnyRef runner, std::uint64_t run);
+enum class RunEnd : std::uint8_t {
+  failed,     ///< the attempt stays counted
+  not_begun,  ///< or postponed. The attempt is given back
+};
+/// The job is to begin again. Requires a run, and after a failure an attempt that is left.
+void end_run(OutboxEntry& entry, RunEnd end);
+
+void begin_pause(RetryState& retry, base::WallTime now, base::Duration pause);
+/// For an operator's retry.
+void end_pause(OutboxEntry& entry);
+
+enum class Recaller : std::uint8_t {
+  sender,           ///< Actor::cancel()
+  operator_cancel,  ///< `troupe work cancel`
+  operator_recall,  ///< `troupe recall`, which takes no place from a running handler
+};
+/// Ends its pause too. An operator also gives up a notice that fails. A sender cannot, so that
+/// requires an entry that has not ended.
+void recall(OutboxEntry& entry, Recaller recaller);
+/// The sender's handler of this notice has failed.
+void fail_notice(OutboxEntry& entry, FailingNotice::Kind notice);
+
+}  // namespace troupe::actors
