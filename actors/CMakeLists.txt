@@ -40,8 +40,8 @@ troupe_module(actors
     scheduler/run_slot.hpp scheduler/scheduler.hpp scheduler/step_scheduler.hpp
     scheduler/thread_number.hpp scheduler/timer_thread.hpp scheduler/timers.hpp
     scheduler/worker.hpp scheduler/worker_pool.hpp
-    cell/job_run.hpp cell/run_book.hpp cell/runtime_requests.hpp cell/offer_queue.hpp
-    cell/absent_receivers.hpp pool/job_limits.hpp state/job_context.hpp
+    cell/job_run.hpp jobs/run_book.hpp cell/runtime_requests.hpp jobs/offer_queue.hpp
+    cell/absent_receivers.hpp jobs/job_limits.hpp state/job_context.hpp
     state/field_values.hpp state/job_messages.hpp state/map_entries.hpp state/old_state.hpp
     state/replied.hpp state/stored_map.hpp state/stored_value.hpp state/unknown_fields.hpp
     state/work_entries.hpp state/work_phase.hpp
@@ -53,8 +53,8 @@ troupe_module(actors
     durable/retry.hpp durable/runtime_messages.hpp durable/sender_reader.hpp durable/senders.hpp
     durable/state_keeper.hpp durable/stored_answer.hpp durable/sweeper.hpp durable/work_owner.hpp
     durable/work_table.hpp durable/work_tables.hpp
-    cell/run_permit.hpp durable/body_reader.hpp durable/deferred_values.hpp state/large_body.hpp
-    cell/load_shedder.hpp
+    jobs/run_permit.hpp durable/body_reader.hpp durable/deferred_values.hpp state/large_body.hpp
+    cell/load_shedder.hpp jobs/dispatcher.hpp
   SOURCES
     actor.cpp actor_ref.cpp actor_system.cpp ask.cpp reply_right.cpp send.cpp
     cell/actor_cell.cpp cell/cell_parts.cpp cell/cell_table.cpp cell/errands.cpp cell/failures.cpp
@@ -78,7 +78,7 @@ troupe_module(actors
     scheduler/atomics.cpp scheduler/driving.cpp scheduler/own_thread.cpp scheduler/step_scheduler.cpp
     scheduler/thread_number.cpp scheduler/timer_thread.cpp scheduler/timers.cpp
     scheduler/worker_pool.cpp
-    cell/job_run.cpp cell/run_book.cpp cell/runtime_requests.cpp cell/offer_queue.cpp
+    cell/job_run.cpp jobs/run_book.cpp cell/runtime_requests.cpp jobs/offer_queue.cpp
     cell/absent_receivers.cpp state/job_context.cpp
     state/actor_state.cpp state/field_values.cpp state/map_entries.cpp state/unknown_fields.cpp
     reporting.cpp cell/observer.cpp cell/timed_handler.cpp message/kind_table.cpp
@@ -91,8 +91,8 @@ troupe_module(actors
     durable/senders.cpp durable/state_keeper.cpp durable/sweeper.cpp durable/work_tables.cpp
     calendar/cron_pattern.cpp calendar/cron_schedule.cpp calendar/cron_times.cpp
     calendar/time_zone.cpp
-    cell/run_permit.cpp durable/body_reader.cpp durable/deferred_values.cpp state/large_body.cpp
-    cell/load_shedder.cpp request/coded_reason.cpp state/work_phase.cpp
+    jobs/run_permit.cpp durable/body_reader.cpp durable/deferred_values.cpp state/large_body.cpp
+    cell/load_shedder.cpp request/coded_reason.cpp state/work_phase.cpp jobs/dispatcher.cpp
   TESTS
     actor.test.cpp actor_ref.test.cpp actor_system.test.cpp ask.test.cpp
     cell/dispatch.test.cpp cell/failures.test.cpp cell/lease.test.cpp cell/lifecycle.test.cpp
@@ -137,10 +137,11 @@ if(TROUPE_TESTS)
       durable/once_answers.test.cpp durable/open_requests.test.cpp durable/outbox.test.cpp
       durable/outbox_entries.test.cpp durable/reminders.test.cpp durable/retry.test.cpp
       durable/senders.test.cpp durable/work_tables.test.cpp calendar/cron_schedule.test.cpp
-      cell/absent_receivers.test.cpp cell/offer_queue.test.cpp cell/run_book.test.cpp
-      pool/job_limits.test.cpp state/job_context.test.cpp
+      cell/absent_receivers.test.cpp jobs/offer_queue.test.cpp jobs/run_book.test.cpp
+      jobs/job_limits.test.cpp state/job_context.test.cpp
       durable/body_reader.test.cpp durable/deferred_values.test.cpp state/large_body.test.cpp
-      request/coded_reason.test.cpp state/work_phase.test.cpp
+      request/coded_reason.test.cpp state/work_phase.test.cpp jobs/dispatcher.test.cpp
+      jobs/run_permit.test.cpp state/job_messages.test.cpp
     LINKS troupe::actors)
   troupe_tests(state-tests
     SOURCES pool/blocked_workers.test.cpp state/remind.test.cpp state/stored_values.test.cpp

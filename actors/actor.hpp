@@ -125,6 +125,7 @@ struct ActorType {
   /// on_start() sets its timers and subscriptions again, so they do not keep it on its node.
   bool restores_on_start = false;
   bool traps_exits = false;  ///< for the deprecated link()
+  bool takes_job_context = false;  ///< one of its handlers does
 };
 
 /// The same class, counted under a hosted name or pattern. Lives forever.

@@ -176,8 +176,10 @@ struct Job {
   std::string key{};          ///< see DeliveryOptions
   std::string traceparent{};  ///< as in W3C Trace Context. Empty if the message is not traced
   base::Bytes ticket{};       ///< for Work::ticket. Only nodes read it
+  /// With is_stop_requested: a handler that goes on keeps its place, as after `troupe recall`.
+  bool keeps_place = false;
   TROUPE_MESSAGE(Job, number, type, body, place, is_stop_requested, attempt, key, traceparent,
-                 ticket)
+                 ticket, keeps_place)
 };
 /// A worker that is no actor, such as a program in Python, asks for the next message to `name`, and
 /// tells how the last one ended. Starts the name unless it runs; its messages wait for workers.
@@ -200,8 +202,9 @@ struct Work {
   /// The job `done` wants to begin again after this time, without using an attempt.
   std::optional<base::Duration> retry_after{};
   bool is_too_large = false;  ///< the reply of the job `done`, so it is missing
-  /// With `running`: the job's ticket and age, for a node that has not seen it begin.
+  /// With `running`: the job's ticket, for a node that has not seen it begin.
   base::Bytes ticket{};
+  /// With `running` or `done`: how long its handler has run. That decides its time limit.
   base::Duration age{};
   std::uint64_t progress_done = 0;  ///< with `running`
   std::uint64_t progress_total = 0;

@@ -29,22 +29,23 @@ namespace {
 constexpr const char* receiver_lacks_state =
     "only actors with TROUPE_STATE get messages of deliver() that are not idempotent";
 
-/// Looks each minute whether an actor without a pool begins the jobs that wait. Ends with the queue.
+/// For an actor without a pool. Frees the dispatcher when no offer waits any more.
 void watch_own_offers(ActorCell& cell) {
-  const auto look = [&cell, last = cell.parts().rare().job_request] {
-    ActorCell::Parts::Rare& rare = cell.parts().use_rare();
-    if (!rare.offers || rare.offers->is_empty()) {
-      rare.offers.reset();
+  const auto look = [&cell] {
+    std::unique_ptr<Dispatcher>& offers = cell.parts().use_rare().offers;
+    if (!offers || offers->is_empty()) {
+      offers.reset();
       return;
     }
-    if (rare.job_request == last) {
+    if (offers->on_alarm(cell.system().clock().now()).is_overdue) {
       cell.system().observer().note(
-          cell, {.what = "delivery", .text = "no worker has begun a job for a minute"});
+          cell, {.what = "delivery", .text = std::string{Dispatcher::overdue_text}});
     }
     watch_own_offers(cell);
   };
-  (void)cell.system().timers().add(cell.system().clock().now() + std::chrono::minutes{1},
-                                   cell.in_turn(look));
+  if (const std::optional<base::TimePoint> alarm = cell.parts().rare().offers->take_alarm()) {
+    (void)cell.system().timers().add(*alarm, cell.in_turn(look));
+  }
 }
 
 }  // namespace
@@ -121,7 +122,20 @@ ActorAddress ActorCell::address_of(base::ActorId actor) const {
 
 /// Returns false if the turn must not begin. Another thread may run the cell by then.
 bool ActorCell::has_lease() {
-  const Lease::Ruling ruling = system().lease().rule(lease_life_, *this, scheduler());
+  // A handler that waits for the lease does not run, so that time fails no job. It is noted first,
+  // because the cell is not this thread's any more once it pauses.
+  Parts::Rare* const jobs =
+      parts_ && parts_->rare_part && parts_->rare_part->job_request ? parts_->rare_part.get() : nullptr;
+  const bool is_valid = jobs != nullptr && system().lease().is_valid(lease_life_);
+  if (jobs != nullptr && !is_valid && !std::exchange(jobs->are_jobs_paused, true)) {
+    system().runs().pause_time(id());
+  }
+  const Lease::Ruling ruling =
+      is_valid ? Lease::Ruling::act : system().lease().rule(lease_life_, *this, scheduler());
+  if (jobs != nullptr && ruling != Lease::Ruling::pause &&
+      std::exchange(jobs->are_jobs_paused, false)) {
+    system().runs().resume_time(id());
+  }
   if (ruling == Lease::Ruling::end) {
     CurrentCell guard{this};
     lease_life_ = 0;
@@ -510,25 +524,25 @@ void ActorCell::take_offer(Envelope offer) {
   } else if (type().passes_jobs_on || !is_alive() || parts().deferred) {
     ReplyRight{offer->reply(), offer->by_name, offer->deadline}.fail(
         {AskError::Kind::not_run, base::Outcome::stopped, "the actor is ending or leaving"});
-  } else {
-    std::unique_ptr<OfferQueue>& offers = parts_->use_rare().offers;
+  } else if (const bool has_pool = offer->is_job; decode_offer(offer, decode_context()) != nullptr) {
+    std::unique_ptr<Dispatcher>& offers = parts_->use_rare().offers;
     if (!offers) {
-      offers = std::make_unique<OfferQueue>();
-      if (!offer->is_job) {  // else its pool watches
-        watch_own_offers(*this);
-      }
+      offers = std::make_unique<Dispatcher>();
     }
-    offers->push(std::move(offer), decode_context(), system().clock().coarse_now());
+    offers->push(std::move(offer), system().clock().coarse_now());
+    if (!has_pool) {
+      watch_own_offers(*this);
+    }
   }
 }
 
 /// Returns false if no offer waits.
 bool ActorCell::begin_next_job() {
-  OfferQueue* const offers = parts_->rare().offers.get();
+  Dispatcher* const offers = parts_->rare().offers.get();
   if (offers == nullptr || offers->is_empty() || !is_running() || has_lease_run_out()) {
     return false;
   }
-  Envelope offer = offers->pop(system().clock().coarse_now());
+  Envelope offer = offers->next({}, system().clock().coarse_now());
   if (offer) {
     run_offered_job(*this, std::move(offer));
   }

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "actors/cell/actor_cell.hpp"
-#include "actors/cell/offer_queue.hpp"
 #include "actors/cell/parts/actor_timers.hpp"
 #include "actors/cell/parts/interceptor.hpp"
 #include "actors/cell/parts/late_work.hpp"
@@ -18,6 +17,7 @@
 #include "actors/cell/stored_actor.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/timed_handler.hpp"
+#include "actors/jobs/dispatcher.hpp"
 #include "base/random.hpp"
 
 namespace troupe::actors {
@@ -62,7 +62,8 @@ struct ActorCell::Parts {
     bool restarts_at_once = false;
     base::ActorId job_request;  ///< of the last job that has begun here
     JobContext job;             ///< of the same
-    std::unique_ptr<OfferQueue> offers;
+    bool are_jobs_paused = false;  ///< see RunBook::pause_time()
+    std::unique_ptr<Dispatcher> offers;
     std::vector<Envelope> postponed_work;  ///< see Control::work
     std::string undecodable;
     std::string exit_text;

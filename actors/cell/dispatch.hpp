@@ -319,6 +319,25 @@ JobTraits job_traits(const MessageBlock& block, [[maybe_unused]] const void* con
   return traits;
 }
 
+/// Looks at the forms of a handler in the order of handle().
+template <class A, class M>
+constexpr bool takes_job_context_with() {
+  if constexpr (requires(A & actor, M & message) { actor.on(message, ReplyTo<ReplyOf<M>>{}); }) {
+    return false;
+  } else if constexpr (IsStream<ReplyOf<M>>::value) {
+    return false;
+  } else {
+    return requires(A & actor, M & message, const OnlyJobContext& job) {
+      actor.on(std::move(message), job);
+    };
+  }
+}
+
+template <class A, class... Messages>
+constexpr bool takes_job_context(std::type_identity<Protocol<Messages...>>) {
+  return (takes_job_context_with<A, Messages>() || ...);
+}
+
 template <class A, class... Messages>
 constexpr bool check_once(std::type_identity<Protocol<Messages...>>) {
   [[maybe_unused]] const auto check = []<class M>(std::type_identity<M>) {
@@ -431,7 +450,8 @@ const ActorType& actor_type() {
           },
       .passes_jobs_on = requires { requires A::troupe_passes_jobs_on; },
       .restores_on_start = detail::StateOf::restores_on_start<A>(),
-      .traps_exits = requires { requires A::traps_exits; }};
+      .traps_exits = requires { requires A::traps_exits; },
+      .takes_job_context = detail::takes_job_context<A>(std::type_identity<ProtocolOf<A>>{})};
   return type;
 }
 

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
-#include "actors/cell/runtime_requests.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/retry.hpp"
 #include "actors/request/coded_reason.hpp"
@@ -16,6 +15,8 @@ namespace {
 
 /// So long a blocking handler has to notice its stop token, before it loses its place.
 constexpr base::Duration stop_grace = std::chrono::seconds{1};
+/// An inquiry may have woken its sender, which answers when it has its state.
+constexpr base::Duration loading_interval = std::chrono::milliseconds{100};
 
 void answer_done(ReplyRight& asker) {
   ActorCell::call_outside(
@@ -77,8 +78,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
       early->take(std::move(then));
       return;
     }
-    cell_.system().runs().note_offer(number_, offer_.receiver);
-    ask_to_begin(offer_, number_, cell_.system().root().ref(), std::move(then));
+    ask_to_begin(runner_at(cell_, cell_.type()), offer_, number_, std::move(then));
   }
 
  private:
@@ -105,15 +105,18 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
            .code = base::Errc::invalid_argument});
       return;
     }
-    auto state = system.runs().begin(number_, offer_, [weak = weak_from_this()] {
+    auto state = system.runs().begin(number_, offer_, [weak = weak_from_this()](bool keeps_place) {
       if (const std::shared_ptr<ActorRun> run = weak.lock()) {
-        run->stop();
+        run->stop(keeps_place);
       }
     });
     request_ = state ? system.requests().open(base::time_never) : base::ActorId{};
     if (!request_) {
       end({RunReport::State::not_begun, state ? "too many asks are open" : "it was cancelled"});
       return;
+    }
+    if (offer_.terms.timeout > base::Duration{}) {
+      system.runs().limit_time(number_, offer_.terms.timeout, worker_);
     }
     system.requests().call_when_ready(request_, [run = shared_from_this()](Envelope&& reply) {
       RunReport report = report_of(reply, run->offer_.job.is_expected);
@@ -134,7 +137,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
   }
 
   /// The book has ended the run. This frees its worker.
-  void stop() {
+  void stop(bool keeps_place) {
     // In the actor's turn its handler waits, has kept a ReplyTo, has not begun, or has returned.
     in_turn([run = shared_from_this()] {
       run->cell_.end_task(run->request_);
@@ -142,7 +145,9 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
       failure->target = run->request_;
       (void)run->cell_.system().requests().deliver(std::move(failure));
     });
-    leave_later();
+    if (!keeps_place) {
+      leave_later();
+    }
   }
 
   void leave_later() {
@@ -165,8 +170,11 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
       return;
     }
     RunBook& book = cell_.system().runs();
-    report.state == RunReport::State::unknown ? book.drop(number_)
-                                              : book.note(number_, std::move(report));
+    if (report.state == RunReport::State::unknown) {
+      book.drop(number_);
+    } else {
+      book.note(number_, std::move(report));
+    }
     free_place(has_begun ? Envelope::of(BlockKind::reply, message_type<Done>, Done{})
                          : not_begun_answer());
   }
@@ -192,7 +200,42 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
   std::atomic<bool> is_place_free_{false};
 };
 
+/// Gives the step to the cell's outbox, if the actor can act as a sender now.
+void tell_sender(ActorCell& cell, const RunStep& step, ReplyRight asker) {
+  if (cell.remembers() && cell.is_running() && !cell.parts().deferred) {
+    Outbox& outbox = cell.parts().stored->keeper().tables().get<Outbox>();
+    if (step.verb == RunStep::Verb::begin) {
+      outbox.permit(step, std::move(asker));
+    } else {
+      outbox.answer_inquiry(step, std::move(asker));
+    }
+    return;
+  }
+  const base::TimePoint again = cell.system().clock().now() + loading_interval;
+  if (step.verb == RunStep::Verb::inquire && cell.remembers() && cell.is_alive() &&
+      again < asker.deadline()) {
+    const auto held = std::make_shared<ReplyRight>(std::move(asker));
+    (void)cell.system().timers().add(
+        again, cell.in_turn([&cell, step, held] { tell_sender(cell, step, std::move(*held)); }));
+    return;
+  }
+  asker.fail({AskError::Kind::not_run, base::Outcome::stopped, "the sender does not run"});
+}
+
 }  // namespace
+
+std::uint64_t new_run_number(ActorCell& cell) {
+  // Processes may have the same seed.
+  const auto time = cell.system().clock().wall_now().time_since_epoch().count();
+  return (cell.random().next() ^ static_cast<std::uint64_t>(time)) | RunBook::run_bit;
+}
+
+Runner runner_at(ActorCell& cell, const ActorType& worker) {
+  return {.book = &cell.system().runs(),
+          .host = &cell,
+          .ref = cell.system().root().ref(),
+          .shows_attempt = worker.takes_job_context};
+}
 
 bool ask_for_job(const StoredDelivery& delivery, MessageBlock& message) {
   if (delivery.is_idempotent) {
@@ -209,16 +252,11 @@ Envelope not_begun_answer() {
 }
 
 void run_offered_job(ActorCell& cell, Envelope offer) {
-  auto content = offer->type == &message_type<JobOffer>
-                     ? base::Result<JobOffer>{std::move(offer->as<JobOffer>())}
-                     : value_in<JobOffer>(*offer, cell.decode_context());
-  if (cell.parts().deferred || !content.ok()) {
-    ReplyRight{offer->reply(), offer->by_name, offer->deadline}.fail(
-        {AskError::Kind::not_run, base::Outcome::stopped,
-         content.ok() ? "its node is leaving" : content.error().context});
+  if (cell.parts().deferred) {
+    refuse_offer(offer, base::Outcome::stopped, "its node is leaving");
     return;
   }
-  std::make_shared<ActorRun>(cell, std::move(content).value(), *offer)->ask_sender();
+  std::make_shared<ActorRun>(cell, std::move(offer->as<JobOffer>()), *offer)->ask_sender();
 }
 
 void take_run_step(ActorCell& cell, Envelope message) {
@@ -231,16 +269,10 @@ void take_run_step(ActorCell& cell, Envelope message) {
   RunBook& book = cell.system().runs();
   switch (step->verb) {
     case RunStep::Verb::begin:
-      if (cell.remembers() && cell.is_running() && !cell.parts().deferred) {
-        Outbox& outbox = cell.parts().stored->keeper().tables().get<Outbox>();
-        outbox.permit(step.value(), std::move(asker));
-      } else {
-        asker.fail({AskError::Kind::not_run, base::Outcome::stopped, "the sender does not run"});
-      }
-      return;
+    case RunStep::Verb::inquire: tell_sender(cell, step.value(), std::move(asker)); return;
     case RunStep::Verb::await:
       if (step->is_cancelled) {
-        book.cancel(step->run);
+        book.cancel(step->run, step->keeps_place);
       }
       book.await(step->run, std::move(asker));
       return;

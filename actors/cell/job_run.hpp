@@ -1,12 +1,22 @@
 #pragma once
 
-#include "actors/cell/run_permit.hpp"
+#include <cstdint>
+
+#include "actors/jobs/run_permit.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/state/job_messages.hpp"
 
 // The worker's side of a job.
 
 namespace troupe::actors {
+
+class ActorCell;
+struct ActorType;
+
+/// In the cell's turn: a number that no other run has.
+[[nodiscard]] std::uint64_t new_run_number(ActorCell& cell);
+/// For jobs that the cell takes, and an actor of the class `worker` runs on its node.
+[[nodiscard]] Runner runner_at(ActorCell& cell, const ActorType& worker);
 
 /// For a receiver without state: tells the sender of the message to offer it as a job. Returns
 /// false if it cannot become one.
@@ -15,7 +25,7 @@ namespace troupe::actors {
 /// The answer to an offer whose job did not begin. It uses up no start of a pool's rate.
 [[nodiscard]] Envelope not_begun_answer();
 
-/// In the cell's turn: has its actor handle the job of this JobOffer next, if the sender agrees.
+/// In the cell's turn: has its actor handle the job of this decoded offer next, if the sender agrees.
 /// Answers the offer when the actor is free again, or has lost its place.
 void run_offered_job(ActorCell& cell, Envelope offer);
 /// In the cell's turn: answers a RunStep that has passed its mailbox.

@@ -5,6 +5,7 @@
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/load_shedder.hpp"
 #include "actors/cell/observer.hpp"
+#include "actors/cell/runtime_requests.hpp"
 #include "actors/cell/system_events.hpp"
 #include "base/log.hpp"
 
@@ -20,7 +21,8 @@ SystemCore::SystemCore(ActorSystem& handle, Options options, const base::Clock& 
       scheduler_(scheduler),
       options_(std::move(options)),
       requests_(std::make_unique<PendingRequests>(*this, clock, timers_)),
-      errands_(scheduler) {
+      errands_(scheduler),
+      runs_(clock, timers_, {&ActorCell::call_outside, &send_request}) {
   set_node(options_.node);
   requests_->set_on_failure([this](base::ActorId asker, const Envelope& failure) {
     observer_->note_failed_ask(asker, failure);

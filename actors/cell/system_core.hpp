@@ -13,7 +13,7 @@
 #include "actors/cell/cell_table.hpp"
 #include "actors/cell/errands.hpp"
 #include "actors/cell/lease.hpp"
-#include "actors/cell/run_book.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "actors/cell/suspects.hpp"
 #include "actors/message/ledger.hpp"
 #include "actors/request/pending_requests.hpp"
@@ -170,7 +170,7 @@ class SystemCore {
   std::unique_ptr<PendingRequests> requests_;
   Errands errands_;
   Suspects suspects_;
-  RunBook runs_{clock_, timers_};
+  RunBook runs_;
   AbsentReceivers absent_receivers_{clock_, timers_};
   std::atomic<std::uint64_t> last_delivery_number_{0};
   std::atomic<std::uint32_t> loading_{0};

@@ -16,7 +16,7 @@ constexpr base::Duration offer_time = std::chrono::hours{1};
 /// About a minute, for a name that was there before to come back.
 constexpr std::uint32_t absences_max = 15;
 constexpr std::uint32_t own_pauses_max = 4;
-/// A run is lost if so many awaits do not find it, a second apart. A link may be new, and a process
+/// A run is lost if so many awaits find it gone, a second apart. A link may be new, and a process
 /// that the job has ended gets time to return. A client needs longer to find another node.
 constexpr std::uint32_t misses_max = 5;
 constexpr std::uint32_t client_misses_max = 15;
@@ -27,6 +27,13 @@ using Reason = Undelivered::Reason;
 /// Offers expire together, because each expiry looks at all open requests of the node.
 base::Duration offer_timeout(base::TimePoint now) {
   return offer_time - now.time_since_epoch() % std::chrono::minutes{1};
+}
+
+/// Whether an await has failed although the runner may be well: a link is slow or full, or the
+/// runner's name has no holder while the store is away.
+bool is_delay(const AskError& error) {
+  return error.outcome == base::Outcome::expired || error.outcome == base::Outcome::mailbox_full ||
+         (error.outcome == base::Outcome::refused && error.code == base::Errc::unavailable);
 }
 
 /// A program that lacks a message knows only its number.
@@ -65,27 +72,32 @@ void Jobs::on_ended(const OutboxItem& item) {
 
 // Steps.
 
-void Jobs::enter(Job& job, Phase phase) {
+Jobs::Job* Jobs::find(DeliverySerial serial) {
+  const auto at = jobs_.lower_bound({serial, 0});
+  return at != jobs_.end() && at->first.first == serial ? &at->second : nullptr;
+}
+
+void Jobs::enter(Job& job, Activity activity) {
   const Key key = job.item->key();
   const int priority = job.item->entry.terms.priority;
   job.queue->waiting.erase({-priority, key});
-  if (phase == Phase::offered) {
+  if (activity == Activity::offered) {
     ++job.queue->offered[priority];
   }
-  if (job.phase == Phase::offered && --job.queue->offered[priority] == 0) {
+  if (job.activity == Activity::offered && --job.queue->offered[priority] == 0) {
     job.queue->offered.erase(priority);
   }
   running_.erase(key);
-  if (phase == Phase::running) {
+  if (activity == Activity::awaited) {
     running_.insert(key);
   }
-  if (phase == Phase::waiting) {
+  if (activity == Activity::queued) {
     job.queue->waiting.emplace(-priority, key);
   }
   if (!job.queue->waiting.empty()) {
     changed_queues_.insert(job.queue->to);
   }
-  job.phase = phase;
+  job.activity = activity;
   ++job.step;
 }
 
@@ -118,7 +130,6 @@ OnReply Jobs::expect(const Job& job, void (Jobs::*take)(Job&, Envelope&)) {
 void Jobs::begin() {
   for (auto& [key, job] : jobs_) {
     if (job.item->is_stored()) {
-      job.since = context_.owner.clock().coarse_now();
       resume(job);
     }
   }
@@ -129,23 +140,23 @@ void Jobs::resume(const OutboxItem& item) {
 }
 
 void Jobs::hold(const OutboxItem& item) {
-  enter(jobs_.at(item.key()), Phase::pausing);
+  enter(jobs_.at(item.key()), Activity::held);
 }
 
 void Jobs::resume(Job& job) {
   const OutboxEntry& entry = job.item->entry;
   if (const base::Duration pause = entries_.pause_left(*job.item); pause > base::Duration{}) {
-    enter(job, Phase::pausing);
+    enter(job, Activity::held);
     after(pause, job, [this](Job& same) { resume(same); });
   } else if (has_run(entry)) {
     await(job);
   } else if (entry.content.is_recalled) {
-    enter(job, Phase::pausing);
+    enter(job, Activity::held);
     context_.owner.port().post(InTurn::while_running, in_step(job, [this](Job& same) {
                                  finish(same, cancelled_end(same.item->entry));
                                }));
   } else {
-    enter(job, Phase::waiting);
+    enter(job, Activity::queued);
   }
 }
 
@@ -181,15 +192,15 @@ bool Jobs::may_offer(const Queue& queue) {
 void Jobs::offer(Job& job) {
   WorkOwner& owner = context_.owner;
   const OutboxEntry& entry = job.item->entry;
-  enter(job, Phase::offered);
-  job.since = owner.clock().now();
+  enter(job, Activity::offered);
+  job.offered_at = owner.clock().now();
   Envelope request = request_of(
       JobOffer{entry.content, owner.ref(), entry.terms, next_attempt(entry), job.queue->to},
       owner.id());
   if (entry.trace) {
     add_trace(request, entry.trace, owner.clock());
   }
-  owner.request(entry.to, std::move(request), offer_timeout(job.since),
+  owner.request(entry.to, std::move(request), offer_timeout(job.offered_at),
                 expect(job, &Jobs::on_offer_ended));
 }
 
@@ -214,9 +225,9 @@ void Jobs::on_offer_ended(Job& job, Envelope& reply) {
     return;
   }
   entry.may_have_arrived = true;
-  enter(job, Phase::waiting);
+  enter(job, Activity::queued);
   const base::TimePoint now = context_.owner.clock().now();
-  if (error.outcome == base::Outcome::expired && now - job.since > offer_time / 2) {
+  if (error.outcome == base::Outcome::expired && now - job.offered_at > offer_time / 2) {
     return;  // a long queue is no failure
   }
   queue.failure = is_absent ? "no node hosts this name: start its workers, or check its spelling"
@@ -258,15 +269,20 @@ void Jobs::end_pause(Queue& queue) {
 }
 
 void Jobs::permit(const RunStep& step, ReplyRight worker) {
-  const auto at = jobs_.lower_bound({step.job, 0});
-  // A job that was cancelled while it waited never begins (G19).
-  if (step.run == 0 || at == jobs_.end() || at->first.first != step.job ||
-      at->second.item->entry.content.is_recalled ||
-      (at->second.phase != Phase::offered && at->second.phase != Phase::waiting)) {
+  Job* const found = find(step.job);
+  // A job that was cancelled while it waited never begins (G20).
+  const bool waits = found != nullptr && !found->item->entry.content.is_recalled &&
+                     (found->activity == Activity::offered || found->activity == Activity::queued);
+  // An offer of an earlier attempt would tell its handler a wrong number, and could have the last
+  // attempt permitted early. A worker that has stopped waiting might die with an attempt that it
+  // never began.
+  if (!waits || step.run == 0 ||
+      (step.attempt != 0 && step.attempt != next_attempt(found->item->entry)) ||
+      worker.deadline() < context_.owner.clock().coarse_now()) {
     worker.fail({AskError::Kind::not_run, base::Outcome::cancelled, "the job does not wait"});
     return;
   }
-  Job& job = at->second;
+  Job& job = *found;
   OutboxEntry& entry = job.item->entry;
   const bool is_large = job.item->is_large();
   if (is_large && !step.takes_body) {
@@ -276,21 +292,25 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   }
   job.queue->window = std::min(job.queue->window + 1, window_max);
   job.queue->failures = 0;
-  job.since = context_.owner.clock().coarse_now();
   job.queue->failure.clear();
   job.misses = 0;
   begin_run(entry, step.runner, step.run);
   entries_.note_change(*job.item);
-  const auto agree = [this, is_large, key = at->first,
+  const auto agree = [this, is_large, key = job.item->key(),
                       held = std::make_shared<ReplyRight>(std::move(worker))] {
-    is_large ? send_body(key, held)
-             : held->send(Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
+    if (is_large) {
+      send_body(key, held);
+    } else {
+      held->send(Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
+    }
   };
-  // Without a limit, an attempt that a death forgets breaks no promise. But no further results may
-  // pile up before a slow store.
-  entry.content.attempts > 0 || unstored_ends_ >= window_max
-      ? context_.committer.call_when_stored(agree)
-      : context_.owner.call_outside(agree);
+  // An attempt that a death forgets breaks no promise, unless attempts are limited or the handler
+  // sees their number (G19). And no further results may pile up before a slow store.
+  if (entry.content.attempts > 0 || step.shows_attempt || unstored_ends_ >= window_max) {
+    context_.committer.call_when_stored(agree);
+  } else {
+    context_.owner.call_outside(agree);
+  }
   await(job);
   context_.committer.save_entries();
 }
@@ -327,34 +347,53 @@ bool Jobs::has_run_here() const {
 
 void Jobs::await(Job& job) {
   const OutboxEntry& entry = job.item->entry;
-  enter(job, Phase::running);
+  enter(job, Activity::awaited);
   const RunStep step{.verb = RunStep::Verb::await,
                      .run = entry.run,
-                     .is_cancelled = entry.content.is_recalled && job.item->is_stored()};
-  context_.owner.request(entry.runner, request_of(step), 2 * run_await_time,
+                     .is_cancelled = entry.content.is_recalled && job.item->is_stored(),
+                     .keeps_place = entry.keeps_place};
+  // The loss of the runner's node ends the request. With a short timeout, a result on a slow link
+  // would come too late, and be sent again behind itself.
+  context_.owner.request(entry.runner, request_of(step),
+                         offer_timeout(context_.owner.clock().coarse_now()),
                          expect(job, &Jobs::on_report));
 }
 
+void Jobs::answer_inquiry(const RunStep& step, ReplyRight runner) {
+  if (const Job* job = find(step.job); job != nullptr && job->item->entry.run == step.run) {
+    runner.fail({AskError::Kind::not_run, base::Outcome::mailbox_full, "the sender needs the report"});
+    return;
+  }
+  // Until the end of the run is stored, the next holder of this name would ask for it (G19).
+  context_.committer.call_when_stored([held = std::make_shared<ReplyRight>(std::move(runner))] {
+    held->send(Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
+  });
+  context_.committer.save_entries();
+}
+
+/// Only the runner judges a time limit. A report may have waited here, and says nothing of the time
+/// for which the handler has run.
 void Jobs::on_report(Job& job, Envelope& reply) {
   using State = RunReport::State;
   const OutboxEntry& entry = job.item->entry;
   RunReport report{State::unknown, "its worker was lost"};
   if (reply->kind == BlockKind::reply) {
     report = value_in<RunReport>(*reply).value_or(report);
-  } else if (const AskError error = detail::error_of(reply);
-             error.outcome == base::Outcome::refused) {
+  } else if (const AskError error = detail::error_of(reply); is_delay(error)) {
+    // That fails no job, however long it lasts. Only a cancel need not wait for its end.
+    if (!entry.content.is_recalled) {
+      after(miss_interval, job, [this](Job& same) { await(same); });
+      return;
+    }
+  } else if (error.outcome == base::Outcome::refused) {
     // The link has refused the report, and would refuse that of the next run too.
     report = {error.kind == AskError::Kind::may_have_run ? State::too_large : State::unknown,
               error.reason};
   }
   report.why = with_message_name(std::move(report.why), entry);
-  // The runner keeps the time limit. But one of an earlier release knows neither that nor a cancel.
-  const base::Duration limit = entry.terms.timeout;
+  // A runner of the release bb915d7 knows no cancel.
   if (report.state == State::running && entry.content.is_recalled) {
     report.state = State::cancelled;
-  } else if (report.state == State::running && limit > base::Duration{} &&
-             context_.owner.clock().now() - job.since > limit + run_await_time) {
-    report = {State::timed_out, timed_out_text(limit)};
   }
   // No link has refused it if the worker runs on this node. A batch could not hand it out.
   if (entry.terms.tag != 0 && report.reply.size() > LargeBody::bytes_max) {
@@ -414,7 +453,7 @@ void Jobs::try_again(Job& job, const RunReport& report) {
 /// Tells the actor. If its handler throws, the job stays, and its report is asked for again.
 void Jobs::finish(Job& job, const DeliveryEnd& end, std::optional<base::Bytes> body) {
   OutboxItem& item = *job.item;
-  enter(job, Phase::pausing);
+  enter(job, Activity::held);
   if (end.is_reply && !item.entry.content.wants_reply) {
     on_ended(item);
     entries_.remove(item);
@@ -485,7 +524,7 @@ std::string_view Jobs::offer_failure(const Queue& queue) const {
 
 std::string_view Jobs::offer_failure(const OutboxItem& item) const {
   const Job& job = jobs_.at(item.key());
-  const bool waits = job.phase == Phase::waiting || job.phase == Phase::offered;
+  const bool waits = job.activity == Activity::queued || job.activity == Activity::offered;
   return waits ? offer_failure(*job.queue) : std::string_view{};
 }
 

@@ -38,6 +38,8 @@ class Jobs {
   void go_on();
   /// Between handlers: answers a worker that wants to begin a job.
   void permit(const RunStep& step, ReplyRight worker);
+  /// Between handlers: answers a runner that has kept a report for long.
+  void answer_inquiry(const RunStep& step, ReplyRight runner);
   /// The job has ended, and its entry is about to be removed.
   void on_ended(const OutboxItem& item);
 
@@ -71,17 +73,19 @@ class Jobs {
     base::TimePoint tried_at;  ///< the end of the last pause
     std::uint64_t pause = 0;   ///< its number; 0 unless the offers pause
   };
-  enum class Phase : std::uint8_t { waiting, offered, running, pausing };
+  /// What this actor does about a job. Unlike its WorkPhase, that does not outlive the actor.
+  enum class Activity : std::uint8_t { queued, offered, awaited, held };
   struct Job {
     OutboxItem* item = nullptr;
     Queue* queue = nullptr;
-    Phase phase = Phase::pausing;
+    Activity activity = Activity::held;
     std::uint32_t misses = 0;  ///< awaits in a row that did not find the run
     std::uint64_t step = 0;    ///< answers and timers of earlier steps do not count
-    base::TimePoint since{};   ///< of its offer or its run, as far as this actor knows
+    base::TimePoint offered_at{};
   };
 
-  void enter(Job& job, Phase phase);
+  [[nodiscard]] Job* find(DeliverySerial serial);
+  void enter(Job& job, Activity activity);
   [[nodiscard]] std::function<void()> in_step(const Job& job, std::function<void(Job&)> function);
   void after(base::Duration delay, const Job& job, std::function<void(Job&)> function);
   [[nodiscard]] OnReply expect(const Job& job, void (Jobs::*take)(Job&, Envelope&));

@@ -4,6 +4,7 @@
 
 #include "actors/durable/testing/fake_owner.hpp"
 #include "actors/durable/testing/outbox_test.hpp"
+#include "actors/state/job_context.hpp"
 
 namespace troupe::actors {
 namespace {
@@ -53,20 +54,99 @@ TEST_F(JobsTest, KeepTheirTermsAcrossARestart) {
   EXPECT_EQ(owner.notices, std::vector<std::string>{"Undelivered: its sender has cancelled it"});
 }
 
-TEST_F(JobsTest, EndAlthoughTheirRunnerKnowsNoTimeLimitAndNoCancel) {
+TEST_F(JobsTest, LeaveTheTimeLimitToTheirRunner) {
   deliver({.attempts = 1, .timeout = 1min}, true);
   ASSERT_TRUE(begin_job());
+  owner.run_for(1h);
   report(RunReport::State::running);
-  owner.run_for(2min);
-  report(RunReport::State::running);
+  report(RunReport::State::replied);
+  EXPECT_TRUE(owner.notices.empty());
+  EXPECT_EQ(outbox().size(), 0U);
+}
+
+TEST_F(JobsTest, OutlastASlowOrFullLinkButNotTheirRunner) {
+  using Kind = AskError::Kind;
+  const auto fail_awaits = [this](int count, const AskError& error) {
+    for (int i = 0; i < count; ++i) {
+      owner.take_request().on_reply(failure_envelope(error));
+      owner.run_for(1s);
+    }
+  };
+  deliver({.attempts = 1}, true);
+  ASSERT_TRUE(begin_job());
+  fail_awaits(100, {Kind::may_have_run, base::Outcome::expired});
+  fail_awaits(100, {Kind::not_run, base::Outcome::mailbox_full});
+  fail_awaits(100, {Kind::may_have_run, base::Outcome::refused, "", base::Errc::unavailable});
+  EXPECT_TRUE(owner.notices.empty());
+  fail_awaits(16, {Kind::may_have_run, base::Outcome::node_lost});
+  EXPECT_EQ(owner.reasons, std::vector{Undelivered::Reason::attempts_used});
+}
+
+TEST_F(JobsTest, TakeNoPauseFromTheTextOfAnAttemptThatFailed) {
+  deliver({.backoff = 1h}, true);
+  ASSERT_TRUE(begin_job());
+  report(RunReport::State::failed, RetryAfter{1s}.what());
+  owner.run_for(1min);
+  EXPECT_TRUE(owner.requests.empty());
+}
+
+TEST_F(JobsTest, BeginOnlyByAnOfferOfTheirNextAttemptForAWorkerThatStillWaits) {
+  deliver({}, true);
+  const DeliverySerial job = owner.requests.at(0).message->as<JobOffer>().job.key.serial();
+  ASSERT_TRUE(begin_job());
+  report(RunReport::State::failed);
+  owner.run_for(2s);
+  testing::FakeSink& worker = owner.sink("worker");
+  const auto is_permitted = [&](std::uint32_t attempt, base::TimePoint deadline) {
+    owner.handle([&] {
+      outbox().permit({.run = 6, .job = job, .runner = owner.find("runner"), .attempt = attempt},
+                      {{&worker, {1}}, false, deadline});
+    });
+    return worker.got.back()->kind == BlockKind::reply;
+  };
+  EXPECT_FALSE(is_permitted(1, base::time_never));
+  EXPECT_FALSE(is_permitted(2, owner.time.now() - 1s));
+  EXPECT_TRUE(is_permitted(2, base::time_never));
+}
+
+TEST_F(JobsTest, StoreAnAttemptBeforeAHandlerSeesItsNumber) {
+  testing::FakeSink& worker = owner.sink("worker");
+  for (const bool shows_attempt : {true, false}) {
+    deliver({}, true);
+    const DeliverySerial job = owner.requests.back().message->as<JobOffer>().job.key.serial();
+    worker.got.clear();
+    owner.handle([&] {
+      outbox().permit(
+          {.run = 6, .job = job, .runner = owner.find("runner"), .shows_attempt = shows_attempt},
+          {{&worker, {1}}, false, base::time_never});
+      EXPECT_EQ(worker.got.empty(), shows_attempt);
+    });
+    EXPECT_EQ(worker.got.size(), 1U);
+  }
+}
+
+TEST_F(JobsTest, TellARunnerWhetherTheyNeedItsReport) {
+  deliver({}, true);
+  const DeliverySerial job = owner.requests.at(0).message->as<JobOffer>().job.key.serial();
+  ASSERT_TRUE(begin_job());
+  testing::FakeSink& runner = owner.sink("runner");
+  for (const std::uint64_t run : {4, 5}) {
+    owner.handle([&] {
+      outbox().answer_inquiry({RunStep::Verb::inquire, run, job},
+                              {{&runner, {1}}, false, base::time_never});
+    });
+    EXPECT_EQ(runner.got.back()->kind, run == 5 ? BlockKind::failure : BlockKind::reply);
+  }
+}
+
+TEST_F(JobsTest, EndAlthoughTheirRunnerKnowsNoCancel) {
   deliver({}, true);
   ASSERT_TRUE(begin_job());
   owner.requests.clear();
   owner.handle([this] { outbox().cancel(message_type<testing::Coin>.id, ""); });
   EXPECT_TRUE(owner.requests.at(0).message->as<RunStep>().is_cancelled);
   report(RunReport::State::running);
-  EXPECT_EQ(owner.reasons,
-            (std::vector{Undelivered::Reason::timed_out, Undelivered::Reason::cancelled}));
+  EXPECT_EQ(owner.reasons, std::vector{Undelivered::Reason::cancelled});
 }
 
 TEST_F(JobsTest, ARetryEndsThePause) {

@@ -68,6 +68,10 @@ class Outbox final : public WorkTable {
 
   /// See Jobs::permit().
   void permit(const RunStep& step, ReplyRight worker) { jobs().permit(step, std::move(worker)); }
+  /// See Jobs::answer_inquiry().
+  void answer_inquiry(const RunStep& step, ReplyRight runner) {
+    jobs().answer_inquiry(step, std::move(runner));
+  }
 
   void describe(WaitingWork& work) const;
   [[nodiscard]] std::size_t size() const { return entries_.items().size(); }

@@ -35,7 +35,7 @@ namespace detail {
 //   may_have_run.
 // - Messages for which no worker has room wait in the pool. If too many wait, the pool leaves its
 //   mailbox alone, so that senders find it full.
-// - The jobs of deliver() wait in an OfferQueue, and take turns with those messages. A worker whose
+// - The jobs of deliver() wait in a Dispatcher, and take turns with those messages. A worker whose
 //   job was stopped, and whose handler does not return, is replaced.
 
 /// The class of the pool, for a class of workers. Lives forever.

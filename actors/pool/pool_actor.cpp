@@ -20,9 +20,6 @@ namespace {
 
 /// While a retired worker waits in a coroutine, it is looked at so often.
 constexpr base::Duration retired_interval = std::chrono::milliseconds{10};
-constexpr base::Duration offers_overdue_time = std::chrono::minutes{1};
-/// An early offer returns to the pool after one to two such times, so it waits behind no long job.
-constexpr base::Duration early_offer_time = std::chrono::milliseconds{125};
 
 /// Whether the error says that the worker is gone, and not what it thinks of the message.
 bool is_end(base::Outcome outcome) {
@@ -55,6 +52,7 @@ PoolActor::PoolActor(std::shared_ptr<const PoolSetup> setup)
     desk_->pool = self();
   }
   desk_->actor = this;
+  dispatcher_.set_limits(setup_->limits);
   if (setup_->is_crew) {
     system().core().observer().add_crew(cell(), setup_->worker_type->kind);
   }
@@ -163,6 +161,12 @@ void PoolActor::end_when_done() {
   go_on();
 }
 
+void PoolActor::end_if_idle() {
+  if (open_messages() == 0 && dispatcher_.is_empty()) {
+    end_when_done();
+  }
+}
+
 std::uint32_t PoolActor::unfinished_jobs() const {
   std::uint32_t jobs = 0;
   for (const auto& worker : retired_) {
@@ -195,7 +199,7 @@ void PoolActor::go_on() {
     }
   }
   let_retired_end();
-  setup_->is_crew ? watch_early_offers() : watch_offers();
+  set_alarm();
   if (!is_full()) {
     if (holding_) {
       std::exchange(holding_, {}).resume();
@@ -219,11 +223,11 @@ bool PoolActor::give_what_waits() {
     }
   }
   if (is_ending_) {
-    offers_.refuse_all("the pool is ending");
+    dispatcher_.refuse_all("the pool is ending");
   }
   while (is_turn_of_offers() ? give_offer() || give_message() : give_message() || give_offer()) {
   }
-  return waiting() == 0 && offers_.is_empty();
+  return waiting() == 0 && dispatcher_.is_empty();
 }
 
 /// False: none waits, or no worker has room.
@@ -233,48 +237,35 @@ bool PoolActor::give_message() {
     return false;
   }
   queue.pop_front();
-  was_offer_last_ = false;
+  dispatcher_.note_message();
   return true;
 }
 
 // The jobs of deliver().
 
 void PoolActor::take_offer(Envelope message) {
-  const base::TimePoint time = system().clock().coarse_now();
-  offer_given_at_ = offers_.is_empty() ? time : offer_given_at_;
-  JobOffer* const offer = offers_.push(std::move(message), cell().decode_context(), time);
-  if (offer != nullptr && offer->is_early && setup_->is_crew && !is_ending_) {
-    offer->early_run = EarlyRun::ask(cell(), *offer);
+  JobOffer* const offer = decode_offer(message, cell().decode_context());
+  if (offer == nullptr) {
+    return;
   }
+  if (offer->is_early && setup_->is_crew && !is_ending_) {
+    offer->early_run =
+        EarlyRun::ask(runner_at(cell(), *setup_->worker_type), *offer, new_run_number(cell()));
+  }
+  dispatcher_.push(std::move(message), system().clock().coarse_now());
   go_on();
 }
 
-void PoolActor::watch_early_offers() {
-  if (offers_.is_empty() || std::exchange(watches_early_offers_, true)) {
-    return;
-  }
-  (void)cell().call_later(early_offer_time, [desk = desk_, until = now()] {
-    if (PoolActor* const crew = desk->actor) {
-      crew->watches_early_offers_ = false;
-      crew->offers_.refuse_early(until, text_of(ReasonCode::crew_stays_busy));
-      crew->watch_early_offers();
-    }
-  });
-}
-
-/// Asks have deadlines, so a backlog of jobs must not starve them. Nor may they starve the jobs.
 bool PoolActor::is_turn_of_offers() const {
-  if (offers_.is_empty() || !returned_.empty()) {
+  if (!returned_.empty()) {
     return false;
   }
-  if (setup_->is_by_priority && !waiting_.empty()) {
-    const auto priority_of = setup_->worker_type->priority_of;
-    const int other = priority_of != nullptr ? priority_of(waiting_.front()->message->type_id) : 0;
-    if (other != offers_.first_priority()) {
-      return other < offers_.first_priority();
-    }
+  if (!setup_->is_by_priority || waiting_.empty()) {
+    return dispatcher_.is_turn_of_jobs();
   }
-  return !was_offer_last_;
+  const auto priority_of = setup_->worker_type->priority_of;
+  return dispatcher_.is_turn_of_jobs(
+      priority_of != nullptr ? priority_of(waiting_.front()->message->type_id) : 0);
 }
 
 /// With any routing, a worker gets one job at a time. So none waits behind a job that hangs, and an
@@ -295,71 +286,39 @@ bool PoolActor::has_room_for_offer(bool is_early) const {
                              [&](const auto& one) { return has_room_for_offer(*one, is_early); });
 }
 
-/// For the first offer. The sender counts it as begun while it waits at the crew.
-bool PoolActor::may_offer_early() const {
-  const JobOffer& offer = offers_.first();
-  // The death of the crew's node must not end a job that has never run (G19). Asks keep their
-  // turns, keys their order, and limits their meaning. A large body would be read in vain if the offer
-  // came back.
-  return (offer.job.attempts == 0 || offer.attempt < offer.job.attempts) && waiting() == 0 &&
-         setup_->routing != Routing::by_key && !limits_.is_limited() &&
-         !LargeBody::is_wrapped_in(offer.job.body);
-}
-
-bool PoolActor::may_begin_job() {
-  if (!limits_.has_room(earlier_jobs_ + desk_->offers.load(std::memory_order_seq_cst))) {
-    return false;
-  }
-  if (limits_.next_start() == base::TimePoint{}) {
-    return true;
-  }
-  for (std::uint32_t unused = desk_->unused_starts.exchange(0); unused > 0; --unused) {
-    limits_.take_start_back();
-  }
-  const base::Duration wait = limits_.next_start() - now();
-  if (wait > base::Duration{} && !std::exchange(awaits_start_, true)) {
-    (void)cell().call_later(wait, [desk = desk_] {
-      if (desk->actor != nullptr) {
-        desk->actor->awaits_start_ = false;
-        desk->actor->go_on();
-      }
-    });
-  }
-  return wait <= base::Duration{};
-}
-
 /// False: none waits, or none may begin now.
 bool PoolActor::give_offer() {
   // Those that wait for the worker of their key must not fill the pool.
-  if (offers_.is_empty() || 2 * bound_ >= setup_->waiting_max) {
+  if (dispatcher_.is_empty() || 2 * bound_ >= setup_->waiting_max) {
     return false;
   }
   const bool is_early = !has_room_for_offer(false);
-  if ((is_early && !(has_room_for_offer(true) && may_offer_early())) || !may_begin_job()) {
+  // An early job might come back, and lose its place in the order of its key.
+  if (is_early && (setup_->routing == Routing::by_key || !has_room_for_offer(true))) {
     return false;
   }
-  const JobOffer* const first = &offers_.first();
-  offer_given_at_ = now();
-  Envelope offer = offers_.pop(offer_given_at_);
+  if (dispatcher_.limits().has_rate()) {
+    for (std::uint32_t unused = desk_->unused_starts.exchange(0); unused > 0; --unused) {
+      dispatcher_.take_start_back();
+    }
+  }
+  const base::TimePoint time = now();
+  Envelope offer =
+      dispatcher_.next({.running = earlier_jobs_ + desk_->offers.load(std::memory_order_seq_cst),
+                        .is_early = is_early,
+                        .has_messages = waiting() > 0},
+                       time);
   if (!offer) {
     return false;
   }
-  auto& content = offer->as<JobOffer>();
-  if (is_early && &content != first) {  // that one has expired, and this one was not checked
-    offers_.push(std::move(offer), cell().decode_context(), offer_given_at_, true);
-    return true;
-  }
-  content.is_early = is_early;
   const auto job = std::make_shared<PoolJob>();
   job->is_early = is_early;
-  job->offered_at = offer_given_at_;
+  job->offered_at = time;
   job->asker = ReplyRight{offer->take_reply(), offer->by_name, offer->deadline};
   job->message = std::move(offer);
   job->is_offer = true;
   job->counted_at = desk_;
   desk_->offers.fetch_add(1, std::memory_order_seq_cst);
-  limits_.note_start(offer_given_at_);
-  was_offer_last_ = true;
   if (!route(job)) {
     wait_again(job);
     return false;
@@ -376,29 +335,35 @@ void PoolActor::wait_again(const Job& job) {
   job->end_count(false);
   job->message = make_answerable(std::move(job->message));
   job->asker.move_into(*job->message);
-  offers_.push(std::move(job->message), cell().decode_context(), now(), true);
+  if (decode_offer(job->message, cell().decode_context()) != nullptr) {
+    dispatcher_.give_back(std::move(job->message), now());
+  }
 }
 
-/// One timer for all senders.
-void PoolActor::watch_offers() {
-  if (offers_.is_empty() || std::exchange(watches_offers_, true)) {
-    return;
+void PoolActor::set_alarm() {
+  if (const std::optional<base::TimePoint> alarm = dispatcher_.take_alarm()) {
+    (void)cell().call_later(*alarm - now(), [desk = desk_] {
+      if (desk->actor != nullptr) {
+        desk->actor->on_alarm();
+      }
+    });
   }
-  (void)cell().call_later(offers_overdue_time, [desk = desk_] {
-    PoolActor* const pool = desk->actor;
-    if (pool == nullptr) {
-      return;
-    }
-    if (!pool->offers_.is_empty() && pool->now() - pool->offer_given_at_ >= offers_overdue_time &&
-        pool->limits_.next_start() <= pool->now()) {
-      desk->system->observer().note(
-          pool->cell(), {.what = "delivery",
-                         .text = "no worker has begun a job for a minute; `troupe why` of the "
-                                 "pool shows what they run"});
-    }
-    pool->watches_offers_ = false;
-    pool->watch_offers();
-  });
+}
+
+void PoolActor::on_alarm() {
+  Dispatcher::Alarm alarm = dispatcher_.on_alarm(now());
+  // The last first, because the crew's pool puts each back at the head of its queue.
+  for (; !alarm.returned.empty(); alarm.returned.pop_back()) {
+    refuse_offer(alarm.returned.back(), base::Outcome::mailbox_full,
+                 text_of(ReasonCode::crew_stays_busy));
+  }
+  if (alarm.is_overdue && !setup_->is_crew) {  // else its pool tells
+    system().core().observer().note(
+        cell(), {.what = "delivery",
+                 .text = std::string{Dispatcher::overdue_text} +
+                         "; `troupe why` of the pool shows what they run"});
+  }
+  go_on();
 }
 
 struct PoolActor::Hold {
@@ -594,6 +559,17 @@ void PoolActor::retire_worker(std::size_t at) {
   workers_[at]->is_retired.store(true, std::memory_order_seq_cst);
   retired_.push_back(std::move(workers_[at]));
   workers_.erase(workers_.begin() + static_cast<std::ptrdiff_t>(at));
+}
+
+std::shared_ptr<PoolWorker> PoolActor::take_worker_back(const AnyRef& ref) {
+  const auto at = std::ranges::find(retired_, ref, &PoolWorker::ref);
+  if (at == retired_.end()) {
+    return nullptr;
+  }
+  workers_.push_back(std::move(*at));
+  retired_.erase(at);
+  workers_.back()->is_retired.store(false, std::memory_order_seq_cst);
+  return workers_.back();
 }
 
 /// Null if the system is ending.

@@ -8,9 +8,8 @@
 
 #include "actors/actor.hpp"
 #include "actors/cell/maker.hpp"
-#include "actors/cell/offer_queue.hpp"
 #include "actors/coroutine/suspension.hpp"
-#include "actors/pool/job_limits.hpp"
+#include "actors/jobs/dispatcher.hpp"
 #include "actors/pool/pool.hpp"
 #include "actors/pool/pool_job.hpp"
 
@@ -28,7 +27,7 @@ struct PoolSetup {
   /// Its asker is another pool, whose jobs it finishes also after that pool has ended.
   bool is_crew = false;
   std::shared_ptr<PoolDesk> desk = std::make_shared<PoolDesk>();
-  JobLimits limits{};
+  JobLimits::Values limits{};
   bool is_by_priority = false;  ///< its mailbox
 };
 
@@ -59,6 +58,8 @@ class PoolActor : public Actor {
   void job_failed(const std::shared_ptr<PoolJob>& job, Envelope reply);
   /// From now on the pool takes no messages. It ends when its workers have done what they have.
   void end_when_done();
+  /// The same, unless it has messages or jobs.
+  void end_if_idle();
   /// The messages that retired workers have not finished.
   [[nodiscard]] std::uint32_t unfinished_jobs() const;
   /// The messages that wait outside of the mailbox, without the jobs of deliver().
@@ -81,6 +82,9 @@ class PoolActor : public Actor {
   }
   void add_worker(std::shared_ptr<PoolWorker> worker);
   void retire_worker(std::size_t at);
+  /// A retired worker gets messages again, and still counts those that it has. Null if none has this
+  /// reference.
+  [[nodiscard]] std::shared_ptr<PoolWorker> take_worker_back(const AnyRef& ref);
   /// Starts and retires workers, until there are as many as are wanted.
   virtual void apply_size();
   [[nodiscard]] virtual JobTraits traits_of(MessageBlock& message);
@@ -103,12 +107,10 @@ class PoolActor : public Actor {
   [[nodiscard]] bool is_turn_of_offers() const;
   [[nodiscard]] bool has_room_for_offer(const PoolWorker& worker, bool is_early = false) const;
   [[nodiscard]] bool has_room_for_offer(bool is_early) const;
-  [[nodiscard]] bool may_offer_early() const;
   void take_offer(Envelope message);
-  void watch_early_offers();
-  [[nodiscard]] bool may_begin_job();
   void wait_again(const Job& job);
-  void watch_offers();
+  void set_alarm();
+  void on_alarm();
 
   template <class Function>
   bool guarded(const Job& job, Function function);
@@ -134,14 +136,8 @@ class PoolActor : public Actor {
   Workers retired_;
   std::deque<Job> returned_;  ///< to be begun again, before those that wait
   std::deque<Job> waiting_;
-  OfferQueue offers_;
-  JobLimits limits_ = setup_->limits;
+  Dispatcher dispatcher_;
   std::uint64_t earlier_jobs_ = 0;
-  base::TimePoint offer_given_at_{};  ///< or when the first one came
-  bool was_offer_last_ = false;
-  bool awaits_start_ = false;  ///< a timer is set for the rate
-  bool watches_offers_ = false;
-  bool watches_early_offers_ = false;
   std::size_t bound_ = 0;  ///< how many wait for one worker; see PoolWorker::bound
   std::unordered_map<std::uint64_t, std::shared_ptr<PoolKey>> keys_;
   std::size_t keys_max_ = 64;  ///< then those without jobs are forgotten

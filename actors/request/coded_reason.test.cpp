@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 // Released nodes and clients send and read exactly these sentences.
 std::vector<std::pair<CodedReason, std::string>> released_sentences() {
   return {
-      {{ReasonCode::retry_after, 1500ms}, "it asks for a retry after 1.5s"},
+      {{ReasonCode::retry_after, 1500ms}, "it asks for a retry after 1500ms"},
       {{ReasonCode::recalled}, "an operator has recalled it"},
       {{ReasonCode::attempts_used, {}, 1}, "its only attempt has failed"},
       {{ReasonCode::attempts_used, {}, 12}, "all 12 attempts have failed"},

@@ -23,6 +23,7 @@ struct JobState {
   std::atomic<std::uint64_t> total{0};
   std::uint32_t attempt = 1;
   std::string key{};
+  std::atomic<bool> keeps_place{false};  ///< after a stop; see RunStep
 };
 
 }  // namespace detail

@@ -67,6 +67,9 @@ struct RunStep {
     await,   ///< to the runner, which replies with a RunReport
     forget,  ///< to the runner: the sender has stored the report
     adopt,   ///< to the next runner of a name, with a report that no sender has stored
+    /// To the sender, which replies if it has no more need of the report. A sender of 0.2.0 always
+    /// replies.
+    inquire,
   };
 
   Verb verb = Verb::begin;
@@ -76,7 +79,14 @@ struct RunStep {
   RunReport report{};
   bool is_cancelled = false;  ///< with await: the runner stops the run, unless it has ended
   bool takes_body = false;    ///< with begin: the runner knows JobBody
-  TROUPE_MESSAGE(RunStep, verb, run, job, runner, report, is_cancelled, takes_body)
+  /// With begin: that of the offer. The sender refuses one that is out of date. 0: unknown.
+  std::uint32_t attempt = 0;
+  /// With begin: the handler can see that number, so the sender stores it first.
+  bool shows_attempt = false;
+  /// With is_cancelled: a handler that ignores its stop token keeps its place, until its time limit.
+  bool keeps_place = false;
+  TROUPE_MESSAGE(RunStep, verb, run, job, runner, report, is_cancelled, takes_body, attempt,
+                 shows_attempt, keeps_place)
 };
 
 /// Why an attempt has failed whose time was over.

@@ -6,7 +6,7 @@
 #include <array>
 #include <utility>
 
-#include "actors/cell/run_book.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "base/log.hpp"
 
 namespace troupe::node {

@@ -1,9 +1,8 @@
 #include "node/hosting/job_queue.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
+#include <limits>
 #include <utility>
 
 #include "actors/actor_system.hpp"
@@ -13,7 +12,6 @@
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/request/coded_reason.hpp"
-#include "actors/state/large_body.hpp"
 #include "base/log.hpp"
 #include "base/traceparent.hpp"
 
@@ -27,15 +25,12 @@ using base::Outcome;
 
 namespace {
 
-/// So long the workers of an earlier holder of the name need to tell which jobs they run.
+/// So long workers need to tell which jobs they run, after the name or their connection has moved.
 constexpr base::Duration adoption_time = std::chrono::seconds{2};
-constexpr base::Duration silence_interval = std::chrono::seconds{1};
-constexpr base::Duration jobs_overdue_time = std::chrono::minutes{1};
+constexpr base::Duration look_interval = std::chrono::seconds{1};
 /// As many jobs are permitted early as have ended in this time.
 constexpr base::Duration early_span = std::chrono::milliseconds{20};
 constexpr std::size_t early_jobs_max = 64;
-/// An early job returns to its sender after one to two such times, so it waits behind no long job.
-constexpr base::Duration early_job_time = std::chrono::milliseconds{125};
 
 bool may_repeat(const actors::MessageBlock& message) {
   return message.type != nullptr && message.type->may_repeat != nullptr &&
@@ -59,25 +54,33 @@ std::string traceparent_of(const actors::MessageBlock& message) {
   return head == nullptr ? std::string{} : base::traceparent_text(head->context);
 }
 
+JobQueue& queue_in_turn() {
+  return static_cast<JobQueue&>(actors::ActorCell::current()->object());
+}
+
 }  // namespace
 
-JobQueue::JobQueue() : runs_(system().core().runs(), system().core().clock(), cell().id()) {}
+JobQueue::JobQueue()
+    : runs_(system().core().runs(), system().core().clock(), cell().id()),
+      adopts_until_(now() + adoption_time) {}
 
 JobQueue::~JobQueue() {
-  const auto pass_on = [this](Envelope& message) {
-    system().core().count_sent();  // again: it was counted as delivered
-    cell().pass_on(std::move(message));
-  };
   for (auto& [number, job] : begun_) {
     if (job.message) {  // the worker's answer would not find the next holder
       job.asker.move_into(*job.message);
-      pass_on(job.message);
+      pass_on_begun(job.message);
     }
   }
   for (Waiting& next : waiting_) {
-    pass_on(next.message);
+    if (next.attempts > 0) {
+      pass_on_begun(next.message);
+    } else {
+      pass_on(next.message);
+    }
   }
+  dispatcher_.refuse_all("the actor has ended");  // so its early runs go to the next holder too
   lose_starts([](const WorkRequest&) { return true; });
+  runs_.lose_all();
   for (auto& [number, report] : system().core().runs().take_all(cell().id())) {
     Envelope step = actors::request_of(actors::RunStep{
         .verb = actors::RunStep::Verb::adopt, .run = number, .report = std::move(report)});
@@ -85,10 +88,29 @@ JobQueue::~JobQueue() {
   }
 }
 
+void JobQueue::pass_on(Envelope& message) {
+  system().core().count_sent();  // again: it was counted as delivered
+  cell().pass_on(std::move(message));
+}
+
+/// The next holder cannot know that a worker has begun it, and might answer not_run (G7).
+void JobQueue::pass_on_begun(Envelope& message) {
+  actors::PendingRequests& requests = system().core().requests();
+  if (const actors::ReplyAddress asker = message->reply(); asker.sink == &requests) {
+    requests.note_forwarded(asker.request);
+  } else if (asker) {  // its node repeats it, and knows
+    take_asker(*message).fail(
+        {AskError::Kind::may_have_run, Outcome::node_lost, "the name of its worker has moved"});
+    return;
+  }
+  pass_on(message);
+}
+
 void JobQueue::on_unhandled(Envelope&& message) {
   if (message->type_id == actors::message_type<actors::JobOffer>.id) {
-    served_at_ = waiting_jobs() == 0 ? now() : served_at_;
-    offers_.push(std::move(message), cell().decode_context(), now());
+    if (actors::decode_offer(message, cell().decode_context()) != nullptr) {
+      dispatcher_.push(std::move(message), now());
+    }
   } else if (!wait(message, 0)) {
     throw actors::Refusal{"this node does not know the fields of the message",
                           base::Errc::malformed};
@@ -100,7 +122,7 @@ void JobQueue::serve(const control::Work& work, const actors::AnyRef& worker, An
   if (roster_.note(worker, work) && worker) {
     watch(worker);
   }
-  take_limits();
+  dispatcher_.set_limits(roster_.limits());
   if (!is_run(work.done)) {
     end_message(work);
   } else if (const auto lacking = runs_.end(work)) {
@@ -119,21 +141,21 @@ void JobQueue::serve(const control::Work& work, const actors::AnyRef& worker, An
       return worker && earlier.worker == worker && earlier.place == work.place;
     });
   }
-  if (work.running == 0) {
+  if (work.running != 0) {
+    request.send(is_run(work.running) ? runs_.note_sign(worker, work) : control::Job{});
+  } else if (request.answer->deadline() >= now()) {  // else it has waited through a pause
     give_work(std::move(request), work.silence_max);
     ask_early(worker);
-  } else {
-    control::Job sign;
-    sign.is_stop_requested = is_run(work.running) && runs_.note_sign(worker, work);
-    request.send(std::move(sign));
   }
   go_on();
 }
 
 void JobQueue::on(const actors::Terminated& ended) {
   roster_.remove(ended.actor);
-  take_limits();
-  runs_.lose_worker(ended.actor);
+  dispatcher_.set_limits(roster_.limits());
+  if (runs_.lose_worker(ended.actor)) {
+    adopts_until_ = now() + adoption_time;  // it may go on, through another node
+  }
   lose_starts([&](const WorkRequest& request) { return request.worker == ended.actor; });
   for (auto job = begun_.begin(); job != begun_.end();) {
     const auto next = std::next(job);
@@ -145,11 +167,12 @@ void JobQueue::on(const actors::Terminated& ended) {
   go_on();
 }
 
-/// Asks have deadlines, so a backlog of jobs must not starve them. Nor may they starve the jobs.
 void JobQueue::give_work(WorkRequest request, base::Duration silence_max) {
   drop_unwanted_messages();
-  if (!(was_job_last_ && give_message(request)) && !give_job(request, silence_max) &&
-      !give_message(request)) {
+  const bool is_given = dispatcher_.is_turn_of_jobs()
+                            ? give_job(request, silence_max) || give_message(request)
+                            : give_message(request) || give_job(request, silence_max);
+  if (!is_given) {
     roster_.let_wait(std::move(request), now());
   }
 }
@@ -157,22 +180,21 @@ void JobQueue::give_work(WorkRequest request, base::Duration silence_max) {
 /// Follows each event.
 void JobQueue::go_on() {
   drop_unwanted_messages();
-  // The timer first: else the time for a start could come between the two looks at the clock.
   set_timers();
-  const bool may_begin = may_begin_job();
+  const base::TimePoint time = now();
   roster_.wake(
       [&](const actors::AnyRef& worker) {
-        return (may_begin && (has_early_job_for(worker) || next_offers(worker) != nullptr)) ||
+        return dispatcher_.may_have_next(room_of(worker), time) ||
                std::ranges::any_of(waiting_, [&](const Waiting& next) {
                  return roster_.handles(worker, next.message->type_id);
                });
       },
-      now());
+      time);
 }
 
 JobQueue::Counts JobQueue::counts() const {
-  return {roster_.size(), waiting_.size() + waiting_jobs() + early_.size(),
-          begun_.size() + starts_.size() - early_.size() + runs_.size(), obstacle()};
+  return {roster_.size(), waiting_.size() + dispatcher_.size(),
+          begun_.size() + starts_.size() + runs_.size(), obstacle()};
 }
 
 // Messages.
@@ -203,7 +225,7 @@ void JobQueue::drop_unwanted_messages() {
     Waiting next = std::move(*at);
     at = waiting_.erase(at);
     next.release_mailbox();
-    if (!is_late && !is_given_up && !shed && next.message->reply()) {
+    if (!is_late && !is_given_up && !shed && next.message->reply() && next.attempts == 0) {
       take_asker(*next.message)
           .fail({AskError::Kind::refusal, Outcome::accepted, text_of(actors::ReasonCode::no_function),
                  base::Errc::not_found});
@@ -216,6 +238,9 @@ void JobQueue::drop_unwanted_messages() {
       error = {error.kind, Outcome::expired, "no worker took it in time"};
     } else if (is_given_up) {
       error = {error.kind, Outcome::cancelled, "its asker gave it up while it waited for a worker"};
+    }
+    if (next.attempts > 0) {
+      error.kind = AskError::Kind::may_have_run;  // a worker that has ended had begun it (G7)
     }
     system().core().count_sent();  // again: it was counted as delivered
     system().core().dead_letter(std::move(next.message), std::move(error));
@@ -248,7 +273,7 @@ bool JobQueue::give_message(const WorkRequest& request) {
               may_repeat(*next.message) ? std::move(next.message) : Envelope{}, job.attempt,
               job.type, now()});
   }
-  was_job_last_ = false;
+  dispatcher_.note_message();
   request.send(std::move(job));
   return true;
 }
@@ -291,150 +316,71 @@ void JobQueue::lose(Begun&& job) {
 
 // Jobs.
 
-void JobQueue::take_limits() {
-  if (const WorkerRoster::Limits wanted = roster_.limits(); wanted != wanted_limits_) {
-    wanted_limits_ = wanted;
-    limits_ = {wanted.running_max, wanted.per_second};
-  }
+std::uint64_t JobQueue::running_jobs() const {
+  return now() < adopts_until_ ? std::numeric_limits<std::uint64_t>::max()
+                               : starts_.size() + runs_.size();
 }
 
-base::TimePoint JobQueue::next_start() const {
-  return wanted_limits_.running_max != 0
-             ? std::max(limits_.next_start(), started_at_ + adoption_time)
-             : limits_.next_start();
+/// Refers to `worker`.
+actors::Dispatcher::Room JobQueue::room_of(const actors::AnyRef& worker) const {
+  return {.running = running_jobs(),
+          .has_messages = !waiting_.empty(),
+          .takes = [this, &worker](std::uint32_t type) { return roster_.handles(worker, type); }};
 }
 
-bool JobQueue::may_begin_job() const {
-  return limits_.has_room(starts_.size() + runs_.size()) && next_start() <= now();
-}
-
-/// The queue whose first offer this worker should look at, or null.
-actors::OfferQueue* JobQueue::next_offers(const actors::AnyRef& worker) {
-  actors::OfferQueue* best = offers_.is_empty() ? nullptr : &offers_;
-  for (auto& [type, offers] : passed_over_) {
-    if (offers.is_empty() || !roster_.handles(worker, type)) {
-      continue;
-    }
-    if (best == nullptr || offers.first_priority() > best->first_priority() ||
-        (offers.first_priority() == best->first_priority() && !was_passed_over_last_)) {
-      best = &offers;
-    }
-  }
-  return best;
+/// The sender asks this name, which outlives the node.
+actors::Runner JobQueue::runner() {
+  return {.book = &system().core().runs(),
+          .host = &cell(),
+          .ref = find<JobQueue>(name()),
+          .owner = cell().id(),
+          .shows_attempt = true};
 }
 
 bool JobQueue::give_job(const WorkRequest& request, base::Duration silence_max) {
-  if (!may_begin_job()) {
+  const Envelope message = dispatcher_.next(room_of(request.worker), now());
+  if (!message) {
     return false;
   }
-  std::erase_if(passed_over_, [](const auto& entry) { return entry.second.is_empty(); });
-  if (has_early_job_for(request.worker)) {
-    const std::uint64_t number = early_.front();
-    early_.pop_front();
-    Start& start = starts_.at(number);
-    start.request = request;
-    start.silence_max = silence_max;
-    was_job_last_ = true;
-    if (start.permit) {
-      begin_run(number, *start.permit, {});
-    }
-    return true;
+  auto& offer = message->as<actors::JobOffer>();
+  const std::shared_ptr<actors::EarlyRun> early = std::move(offer.early_run);
+  const std::uint64_t number = early ? early->number() : actors::new_run_number(cell());
+  const Start& start = starts_
+                           .emplace(number, Start{request, silence_max, std::move(offer),
+                                                  take_asker(*message), traceparent_of(*message)})
+                           .first->second;
+  actors::OnPermit then = [queue = self(), number](actors::Permit permit, base::Bytes large_body) {
+    actors::Call call{[number, permit, body = std::move(large_body)]() mutable {
+      queue_in_turn().begin_run(number, permit, std::move(body));
+    }};
+    (void)queue.deliver(
+        actors::control_envelope(actors::Control::call, queue.id(), std::move(call)));
+  };
+  if (early) {
+    early->take(std::move(then));
+  } else {
+    actors::ask_to_begin(runner(), start.offer, number, std::move(then));
   }
-  while (actors::OfferQueue* const offers = next_offers(request.worker)) {
-    Envelope message = offers->pop(now());
-    if (!message) {
-      continue;
-    }
-    // The queue has refused what cannot be read.
-    auto offer = actors::value_in<actors::JobOffer>(*message, cell().decode_context()).value_or({});
-    if (!roster_.handles(request.worker, offer.job.type_id)) {
-      passed_over_[offer.job.type_id].push(std::move(message), cell().decode_context(), now());
-      continue;
-    }
-    was_passed_over_last_ = offers != &offers_;
-    was_job_last_ = true;
-    ask_sender(
-        {request, silence_max, std::move(offer), take_asker(*message), traceparent_of(*message)});
-    return true;
-  }
-  return false;
-}
-
-/// A job of a higher priority goes first (G20).
-bool JobQueue::has_early_job_for(const actors::AnyRef& worker) const {
-  if (early_.empty()) {
-    return false;
-  }
-  const actors::JobOffer& offer = starts_.at(early_.front()).offer;
-  return roster_.handles(worker, offer.job.type_id) &&
-         (offers_.is_empty() || offers_.first_priority() <= offer.terms.priority);
+  return true;
 }
 
 void JobQueue::ask_early(const actors::AnyRef& worker) {
-  // The death of this node must not end a job that has never run (G19). Limits keep their meaning,
-  // and a large body would be read in vain if the job came back.
-  const auto may_be_early = [&](const actors::JobOffer& offer) {
-    return (offer.job.attempts == 0 || offer.attempt < offer.job.attempts) &&
-           !actors::LargeBody::is_wrapped_in(offer.job.body) &&
-           roster_.handles(worker, offer.job.type_id);
-  };
-  if (limits_.is_limited() || !passed_over_.empty() || !waiting_.empty()) {
-    return;
-  }
-  while (early_.size() + 1 < recent_ends_.size() && !offers_.is_empty() &&
-         may_be_early(offers_.first())) {
-    Envelope message = offers_.pop(now());
+  actors::Dispatcher::Room room = room_of(worker);
+  room.is_early = true;
+  while (dispatcher_.early_size() + 1 < recent_ends_.size()) {
+    Envelope message = dispatcher_.next(room, now());
     if (!message) {
       return;
     }
-    auto offer = actors::value_in<actors::JobOffer>(*message, cell().decode_context()).value_or({});
-    if (!may_be_early(offer)) {  // the first one had expired
-      offers_.push(std::move(message), cell().decode_context(), now(), true);
-      return;
-    }
-    early_.push_back(ask_sender(
-        {{}, {}, std::move(offer), take_asker(*message), traceparent_of(*message), now()}));
+    auto& offer = message->as<actors::JobOffer>();
+    offer.early_run = actors::EarlyRun::ask(runner(), offer, actors::new_run_number(cell()));
+    dispatcher_.push(std::move(message), now());
   }
-}
-
-/// They have used no attempt.
-void JobQueue::return_early_jobs() {
-  for (; !early_.empty() && starts_.at(early_.front()).since + early_job_time <= now();
-       early_.pop_front()) {
-    Start start = std::move(starts_.extract(early_.front()).mapped());
-    start.permit == actors::Permit::denied
-        ? system().core().runs().drop(early_.front())
-        : note_run(early_.front(), {RunReport::State::not_begun, text_of(actors::ReasonCode::crew_stays_busy)});
-    start.offer_right.send(actors::not_begun_answer());
-  }
-}
-
-std::uint64_t JobQueue::ask_sender(Start start) {
-  const std::uint64_t number = actors::new_run_number(cell());
-  served_at_ = now();
-  limits_.note_start(served_at_);
-  note_run(number, {});
-  const Start& kept = starts_.emplace(number, std::move(start)).first->second;
-  actors::ask_to_begin(
-      kept.offer, number, find<JobQueue>(name()),
-      [queue = self(), number](actors::Permit permit, base::Bytes large_body) {
-        actors::Call call{[number, permit, body = std::move(large_body)]() mutable {
-          static_cast<JobQueue&>(actors::ActorCell::current()->object())
-              .begin_run(number, permit, std::move(body));
-        }};
-        (void)queue.deliver(
-            actors::control_envelope(actors::Control::call, queue.id(), std::move(call)));
-      });
-  return number;
 }
 
 void JobQueue::begin_run(std::uint64_t number, actors::Permit permit, base::Bytes large_body) {
   const auto found = starts_.find(number);
   if (found == starts_.end()) {
-    return;
-  }
-  if (!found->second.request.answer) {
-    found->second.permit = permit;
     return;
   }
   const auto taken = starts_.extract(found);
@@ -454,9 +400,8 @@ void JobQueue::begin_run(std::uint64_t number, actors::Permit permit, base::Byte
     start.request.send(std::move(job));
   } else {
     start.offer_right.send(actors::not_begun_answer());
-    limits_.take_start_back();
-    permit == actors::Permit::denied ? system().core().runs().drop(number)
-                                     : note_run(number, {RunReport::State::not_begun});
+    dispatcher_.take_start_back();
+    actors::note_not_begun(runner(), number, permit);
     // The offers of cancelled jobs do not each cost the worker a request.
     if (permit == actors::Permit::denied && is_awaited) {
       give_work(std::move(start.request), start.silence_max);
@@ -472,70 +417,59 @@ void JobQueue::lose_starts(const std::function<bool(const WorkRequest&)>& is_los
     if (!is_lost(entry.second.request)) {
       return false;
     }
-    note_run(entry.first, {RunReport::State::not_begun});
+    system().core().runs().note(entry.first, {RunReport::State::not_begun}, cell().id());
     return true;
   });
 }
 
-void JobQueue::note_run(std::uint64_t number, RunReport report) {
-  system().core().runs().note(number, std::move(report), cell().id());
-}
-
-std::size_t JobQueue::waiting_jobs() const {
-  std::size_t count = offers_.size();
-  for (const auto& [type, offers] : passed_over_) {
-    count += offers.size();
-  }
-  return count;
-}
-
 std::string JobQueue::obstacle() const {
-  for (const auto& [type, offers] : passed_over_) {
-    if (!offers.is_empty() && roster_.all_lack(type)) {
-      return "no connected worker has a function for " + actors::message_name(type);
-    }
-  }
-  if (waiting_jobs() == 0 || may_begin_job()) {
-    return {};
-  }
-  return wanted_limits_.per_second > 0 && limits_.next_start() > now()
-             ? fmt::format("jobs_per_second is {}", wanted_limits_.per_second)
-             : fmt::format("running_jobs_max is {}", wanted_limits_.running_max);
+  return dispatcher_.obstacle({.running = running_jobs(),
+                               .takes = [this](std::uint32_t type) { return !roster_.all_lack(type); }},
+                              now());
 }
+
+// Timers.
 
 void JobQueue::set_timers() {
-  if (!watches_silence_ && runs_.has_silence_max()) {
-    call_once(watches_silence_, silence_interval, [this] { runs_.lose_silent(); });
+  if (const std::optional<base::TimePoint> alarm = dispatcher_.take_alarm()) {
+    call_later(*alarm - now(), &JobQueue::on_alarm);
   }
-  if (!early_.empty()) {
-    call_once(watches_early_, early_job_time, [this] { return_early_jobs(); });
-  }
-  if (waiting_jobs() == 0) {
+  if (look_at_ != base::time_never) {
     return;
   }
-  if (const base::TimePoint start = next_start(); start > now()) {
-    // At most a second, because the worker that has asked for the rate may leave.
-    call_once(awaits_start_, std::min(start - now(), silence_interval), [] {});
+  if (runs_.size() > 0 || (now() < adopts_until_ && !dispatcher_.is_empty())) {
+    look_at_ = now() + look_interval;
+    call_later(look_interval, &JobQueue::look);
   }
-  call_once(watches_offers_, jobs_overdue_time, [this] {
-    if (waiting_jobs() > 0 && now() - served_at_ >= jobs_overdue_time && next_start() <= now()) {
-      const std::string why = roster_.size() == 0 ? "no worker is connected" : obstacle();
-      system().core().observer().note(cell(), {.what = "delivery",
-                                               .text = "no worker has begun a job for a minute" +
-                                                       (why.empty() ? "" : ": " + why)});
-    }
+}
+
+/// A timer outlives a restart, so it finds the object anew.
+void JobQueue::call_later(base::Duration delay, void (JobQueue::*function)()) {
+  (void)cell().call_later(delay, [function] {
+    JobQueue& queue = queue_in_turn();
+    (queue.*function)();
+    queue.go_on();
   });
 }
 
-/// Does nothing while `is_set` says that an earlier call waits.
-void JobQueue::call_once(bool& is_set, base::Duration delay, std::function<void()> function) {
-  if (!std::exchange(is_set, true)) {
-    (void)cell().call_later(delay, [this, &is_set, function = std::move(function)] {
-      is_set = false;
-      function();
-      go_on();
-    });
+void JobQueue::on_alarm() {
+  actors::Dispatcher::Alarm alarm = dispatcher_.on_alarm(now());
+  // They keep their places, for the offers with which their senders renew them.
+  for (; !alarm.returned.empty(); alarm.returned.pop_back()) {
+    dispatcher_.give_back(std::move(alarm.returned.back()), now());
   }
+  if (alarm.is_overdue) {
+    const std::string why = roster_.size() == 0 ? "no worker is connected" : obstacle();
+    system().core().observer().note(cell(), {.what = "delivery",
+                                             .text = std::string{actors::Dispatcher::overdue_text} +
+                                                     (why.empty() ? "" : ": " + why)});
+  }
+}
+
+/// It comes late if this actor has had no turns.
+void JobQueue::look() {
+  const base::TimePoint due = std::exchange(look_at_, base::time_never);
+  runs_.look(now() - std::min(due, now()));
 }
 
 }  // namespace troupe::node

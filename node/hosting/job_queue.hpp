@@ -6,13 +6,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "actors/actor.hpp"
 #include "actors/cell/job_run.hpp"
-#include "actors/cell/offer_queue.hpp"
-#include "actors/pool/job_limits.hpp"
+#include "actors/jobs/dispatcher.hpp"
 #include "node/control_protocol.hpp"
 #include "node/hosting/worker_roster.hpp"
 #include "node/hosting/worker_runs.hpp"
@@ -38,7 +36,7 @@ struct WorkElsewhere {
 /// `attempts_max` times in all. Any other ask ends as may_have_run. Its outcome is node_lost, after
 /// which the asker's node repeats it if it knows that it may.
 ///
-/// The jobs of deliver() wait outside of the mailbox, until a worker has their function. They take
+/// The jobs of deliver() wait in a Dispatcher, until a worker has their function. They take
 /// turns with the messages. The sender of a job counts its attempts itself, and asks this name how
 /// the run has ended. While jobs end quickly, some are permitted before a worker asks for them, so
 /// that no worker waits for the sender's commit.
@@ -83,15 +81,13 @@ class JobQueue : public actors::Actor {
     std::uint32_t type_id;
     base::TimePoint since;
   };
-  /// A job whose sender has not yet agreed that it begins, or an early one that waits for a worker.
+  /// A job that has a worker, and whose sender has not yet agreed that it begins.
   struct Start {
-    WorkRequest request;  ///< without an answer while it is early
+    WorkRequest request;
     base::Duration silence_max;
     actors::JobOffer offer;
     actors::ReplyRight offer_right;
     std::string traceparent;
-    base::TimePoint since{};
-    std::optional<actors::Permit> permit{};
   };
 
   void give_work(WorkRequest request, base::Duration silence_max);
@@ -103,24 +99,22 @@ class JobQueue : public actors::Actor {
   void drop_unwanted_messages();
   void end_message(const control::Work& work);
   void lose(Begun&& job);
+  void pass_on_begun(actors::Envelope& message);
+  void pass_on(actors::Envelope& message);
 
   // Jobs.
-  void take_limits();
-  [[nodiscard]] bool may_begin_job() const;
-  [[nodiscard]] base::TimePoint next_start() const;
-  [[nodiscard]] actors::OfferQueue* next_offers(const actors::AnyRef& worker);
+  [[nodiscard]] actors::Dispatcher::Room room_of(const actors::AnyRef& worker) const;
+  [[nodiscard]] std::uint64_t running_jobs() const;
+  [[nodiscard]] actors::Runner runner();
   [[nodiscard]] bool give_job(const WorkRequest& request, base::Duration silence_max);
-  [[nodiscard]] bool has_early_job_for(const actors::AnyRef& worker) const;
   void ask_early(const actors::AnyRef& worker);
-  void return_early_jobs();
-  std::uint64_t ask_sender(Start start);
   void begin_run(std::uint64_t number, actors::Permit permit, base::Bytes large_body);
   void lose_starts(const std::function<bool(const WorkRequest&)>& is_lost);
-  void note_run(std::uint64_t number, actors::RunReport report);
-  [[nodiscard]] std::size_t waiting_jobs() const;
   [[nodiscard]] std::string obstacle() const;
   void set_timers();
-  void call_once(bool& is_set, base::Duration delay, std::function<void()> function);
+  void call_later(base::Duration delay, void (JobQueue::*function)());
+  void on_alarm();
+  void look();
 
   WorkerRoster roster_;
   WorkerRuns runs_;
@@ -128,22 +122,12 @@ class JobQueue : public actors::Actor {
   std::map<std::uint64_t, Begun> begun_;
   std::uint64_t last_number_ = random().next() >> 2U;  ///< not one of an earlier life
 
-  actors::OfferQueue offers_;
-  /// By type: the offers that a worker has passed over, because it lacks their function.
-  std::map<std::uint32_t, actors::OfferQueue> passed_over_;
+  actors::Dispatcher dispatcher_;
   std::map<std::uint64_t, Start> starts_;
-  std::deque<std::uint64_t> early_;          ///< those of starts_ without a worker, the oldest first
   std::deque<base::TimePoint> recent_ends_;  ///< of runs: so many jobs may be early
-  WorkerRoster::Limits wanted_limits_;
-  actors::detail::JobLimits limits_;
-  const base::TimePoint started_at_ = now();
-  base::TimePoint served_at_ = now();  ///< when a job last began, or none waited
-  bool was_job_last_ = false;
-  bool was_passed_over_last_ = false;
-  bool awaits_start_ = false;
-  bool watches_offers_ = false;
-  bool watches_silence_ = false;
-  bool watches_early_ = false;
+  /// Until then, workers may run jobs of which this actor has not heard.
+  base::TimePoint adopts_until_;
+  base::TimePoint look_at_ = base::time_never;
 };
 
 }  // namespace troupe::node

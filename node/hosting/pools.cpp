@@ -103,25 +103,27 @@ base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {
   return entry;
 }
 
-void Crews::end(const Entry& entry) {
-  (void)system_.call(entry.crew.ref, [desk = entry.desk] {
+void Crews::call(const Entry& entry, void (PoolActor::*function)()) {
+  (void)system_.call(entry.crew.ref, [desk = entry.desk, function] {
     if (desk->actor != nullptr) {
-      desk->actor->end_when_done();
+      (desk->actor->*function)();
     }
   });
 }
 
 /// Comes again while there are crews.
 void Crews::end_unasked() {
-  std::erase_if(crews_, [this](const auto& entry) {
-    const bool is_unasked = entry.second.asked + unasked_max <= system_.clock().now();
-    if (is_unasked) {
-      end(entry.second);
-      ending_.push_back(entry.second.crew.ref);
+  std::erase_if(crews_, [](const auto& entry) { return !is_alive(entry.second.crew.ref); });
+  const base::TimePoint now = system_.clock().now();
+  for (auto& [name, entry] : crews_) {
+    if (system_.core().lease().until() <= now) {
+      // Without the store, the pool pauses too. It gets its whole time after the next look.
+      entry.asked = now + unasked_max;
+    } else if (entry.asked + unasked_max <= now) {
+      // A crew with jobs stays the crew of its name. A second one would double the workers.
+      call(entry, &PoolActor::end_if_idle);
     }
-    return is_unasked;
-  });
-  std::erase_if(ending_, [](const auto& crew) { return !is_alive(crew); });
+  }
   is_timer_set_ = !crews_.empty();
   if (is_timer_set_) {
     (void)system_.timers().add(system_.clock().now() + unasked_max, [this] { end_unasked(); });
@@ -131,16 +133,13 @@ void Crews::end_unasked() {
 void Crews::end_all() {
   is_ending_ = true;
   for (const auto& [name, entry] : crews_) {
-    end(entry);
+    call(entry, &PoolActor::end_when_done);
   }
 }
 
 void Crews::cut_off(const std::function<void(const std::string&, std::uint32_t)>& report) {
-  std::vector<actors::AnyRef> all = ending_;
   for (const auto& [name, entry] : crews_) {
-    all.push_back(entry.crew.ref);
-  }
-  for (const actors::AnyRef& crew : all) {
+    const actors::AnyRef& crew = entry.crew.ref;
     (void)system_.call(crew, [report] {
       const actors::ActorCell& cell = *actors::ActorCell::current();
       report(std::string{cell.label()}, static_cast<PoolActor&>(cell.object()).unfinished_jobs());
@@ -150,8 +149,7 @@ void Crews::cut_off(const std::function<void(const std::string&, std::uint32_t)>
 }
 
 bool Crews::is_busy() const {
-  return std::any_of(ending_.begin(), ending_.end(), is_alive) ||
-         std::any_of(crews_.begin(), crews_.end(),
+  return std::any_of(crews_.begin(), crews_.end(),
                      [](const auto& entry) { return is_alive(entry.second.crew.ref); });
 }
 
@@ -300,10 +298,15 @@ void PoolOfCrews::take(const base::NodeId& node, const actors::AskResult<Crew>& 
     known->is_alive = true;  // it had no room, or its connection had broken
   } else {
     retire(known);
-    known = std::make_shared<PoolWorker>();
-    known->ref = crew.ref;
-    known->is_pool = true;
-    add_worker(known);
+    // After an uncordon the crew may still run jobs of this pool, and has no room for more.
+    known = take_worker_back(crew.ref);
+    if (known == nullptr) {
+      known = std::make_shared<PoolWorker>();
+      known->ref = crew.ref;
+      known->is_pool = true;
+      add_worker(known);
+    }
+    known->is_alive = true;
   }
   known->room = crew.workers * room_of_worker();
   known->takes_early_offers = crew.takes_early_offers;

@@ -57,7 +57,7 @@ struct CountJobs {
 /// The crews of this node. Belongs to the cluster thread.
 class Crews {
  public:
-  /// A crew for which no pool has asked for so long ends when it has done its work.
+  /// A crew for which no pool has asked for so long ends, unless it has work.
   static constexpr base::Duration unasked_max = std::chrono::seconds{30};
 
   Crews(actors::ActorSystem& system, const Kinds& kinds) : system_(system), kinds_(kinds) {}
@@ -78,14 +78,12 @@ class Crews {
   };
   [[nodiscard]] static bool is_alive(const actors::AnyRef& crew);
   [[nodiscard]] base::Result<Entry> start(const FindCrew& wanted);
-  void end(const Entry& entry);
+  void call(const Entry& entry, void (actors::detail::PoolActor::*function)());
   void end_unasked();
 
   actors::ActorSystem& system_;
   const Kinds& kinds_;
   std::map<std::string, Entry> crews_;
-  /// They finish what they have, and get nothing more.
-  std::vector<actors::AnyRef> ending_;
   bool is_ending_ = false;
   bool is_timer_set_ = false;
 };

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/actor_ref.hpp"
+#include "actors/jobs/job_limits.hpp"
 #include "actors/reply_right.hpp"
 #include "node/control_protocol.hpp"
 
@@ -32,11 +33,7 @@ struct WorkRequest {
 /// Not thread-safe. Owns the requests of the free places.
 class WorkerRoster {
  public:
-  struct Limits {
-    std::uint32_t running_max = 0;
-    double per_second = 0;
-    bool operator==(const Limits&) const = default;
-  };
+  using Limits = actors::JobLimits::Values;
 
   /// Returns whether the worker is new. Answers an earlier request of the same place.
   bool note(const actors::AnyRef& worker, const control::Work& work);

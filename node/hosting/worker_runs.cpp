@@ -61,6 +61,8 @@ control::Job WorkerRuns::begin(std::uint64_t number, const actors::JobOffer& off
                                offer.job.wants_reply, offer.job.is_expected},
                               std::move(state)};
   hear(run, worker, place, silence_max);
+  run.began_at = run.heard_at;
+  run.tells_age = place != 0;  // clients learnt both in the same release
   return {.number = number,
           .type = offer.job.type_id,
           .body = offer.job.body,
@@ -69,8 +71,7 @@ control::Job WorkerRuns::begin(std::uint64_t number, const actors::JobOffer& off
           .ticket = base::to_wire(run.ticket)};
 }
 
-/// The run began at an earlier holder of the name, or was lost. Its time limit is left out of the
-/// book, which would count it from now.
+/// The run began at an earlier holder of the name, or was lost.
 WorkerRuns::Run WorkerRuns::adopt(const control::Work& work) {
   RunTicket ticket = base::from_wire<RunTicket>(work.ticket).value_or({});
   const actors::JobOffer offer{.job = {.key = {.text = ticket.sender}, .type_id = ticket.type_id},
@@ -79,7 +80,9 @@ WorkerRuns::Run WorkerRuns::adopt(const control::Work& work) {
                                .attempt = ticket.attempt,
                                .receiver = work.name};
   book_.note(work.running, {}, owner_);
-  return {std::move(ticket), book_.begin(work.running, offer, {})};
+  return {.ticket = std::move(ticket),
+          .state = book_.begin(work.running, offer, {}),
+          .began_at = clock_.now()};
 }
 
 void WorkerRuns::hear(Run& run, const actors::AnyRef& worker, std::uint32_t place,
@@ -90,28 +93,45 @@ void WorkerRuns::hear(Run& run, const actors::AnyRef& worker, std::uint32_t plac
   run.silence_max = std::max(silence_max, base::Duration{});
 }
 
-bool WorkerRuns::note_sign(const actors::AnyRef& worker, const control::Work& work) {
+void WorkerRuns::judge_time(std::uint64_t number, const Run& run, base::Duration age) {
+  if (const base::Duration limit = run.ticket.terms.timeout;
+      run.state && limit > base::Duration{} && age > limit) {
+    book_.time_out(number, limit);
+  }
+}
+
+control::Job WorkerRuns::note_sign(const actors::AnyRef& worker, const control::Work& work) {
   auto known = runs_.find(work.running);
   if (known == runs_.end()) {
     known = runs_.emplace(work.running, adopt(work)).first;
   }
   Run& run = known->second;
   hear(run, worker, work.place, work.silence_max);
+  control::Job answer;
   if (!run.state) {
-    return true;
+    // It may have been recalled, which is not known any more. Then only its time limit counts.
+    const base::Duration limit = run.ticket.terms.timeout;
+    answer.is_stop_requested = true;
+    answer.keeps_place = limit == base::Duration{} || work.age <= limit;
+    return answer;
   }
   run.state->total = work.progress_total;
   run.state->done = work.progress_done;
-  if (const base::Duration limit = run.ticket.terms.timeout;
-      limit > base::Duration{} && work.age > limit && run.state->stop.request_stop()) {
-    book_.note(work.running, {actors::RunReport::State::timed_out, actors::timed_out_text(limit)},
-               owner_);
+  run.tells_age = work.age > base::Duration{};
+  if (run.tells_age) {
+    run.began_at = run.heard_at - work.age;
   }
-  return run.state->stop.stop_requested();
+  judge_time(work.running, run, work.age);
+  answer.is_stop_requested = run.state->stop.stop_requested();
+  answer.keeps_place = run.state->keeps_place;
+  return answer;
 }
 
 std::optional<std::uint32_t> WorkerRuns::end(const control::Work& work) {
   const auto run = runs_.extract(work.done);  // none if it is of an earlier holder of the name
+  if (run) {
+    judge_time(work.done, run.mapped(), work.age);  // it may have ended between two signs
+  }
   const RunTicket ticket = run ? std::move(run.mapped().ticket) : RunTicket{};
   const actors::ReasonCode code = code_of(work, ticket);
   book_.note(work.done, report_of_work(work, ticket, code), owner_);
@@ -135,32 +155,55 @@ void WorkerRuns::lose_place(const actors::AnyRef& worker, std::uint32_t place) {
   });
 }
 
-void WorkerRuns::lose_worker(const actors::AnyRef& worker) {
-  std::erase_if(runs_, [&, now = clock_.now()](const auto& entry) {
+void WorkerRuns::lose(std::uint64_t number, const Run& run) {
+  // If its worker comes back, a cancelled job must not go on as a run that nobody knows (G20).
+  if (!run.state || run.state->stop.stop_requested()) {
+    book_.keep_stopped(number, owner_);
+  } else {
+    book_.drop(number);
+  }
+}
+
+void WorkerRuns::lose_all() {
+  for (const auto& [number, run] : std::exchange(runs_, {})) {
+    lose(number, run);
+  }
+}
+
+bool WorkerRuns::lose_worker(const actors::AnyRef& worker) {
+  const auto lost = std::erase_if(runs_, [&, now = clock_.now()](const auto& entry) {
     const Run& run = entry.second;
     const bool may_live = run.silence_max > base::Duration{} && now - run.heard_at > silence_of_cut;
     if (run.worker != worker || may_live) {
       return false;
     }
-    book_.drop(entry.first);
+    lose(entry.first, run);
     return true;
   });
+  return lost > 0;
 }
 
-void WorkerRuns::lose_silent() {
-  std::erase_if(runs_, [&, now = clock_.now()](const auto& entry) {
-    const Run& run = entry.second;
-    if (run.silence_max == base::Duration{} || now - run.heard_at <= run.silence_max) {
-      return false;
+void WorkerRuns::look(base::Duration deaf) {
+  const base::TimePoint now = clock_.now();
+  for (auto at = runs_.begin(); at != runs_.end();) {
+    auto& [number, run] = *at;
+    // The worker's signs or its result may have waited meanwhile. That fails no job.
+    run.heard_at = std::min(run.heard_at + deaf, now);
+    run.began_at = std::min(run.began_at + deaf, now);
+    const base::Duration silence = now - run.heard_at;
+    const bool may_be_silent = run.silence_max > base::Duration{};
+    // Such a worker has said that it is silent while a handler runs. Any other silence may be a slow
+    // link.
+    if (!run.tells_age || (may_be_silent && silence > sign_interval_max)) {
+      judge_time(number, run, now - run.began_at);
     }
-    book_.drop(entry.first);
-    return true;
-  });
-}
-
-bool WorkerRuns::has_silence_max() const {
-  return std::ranges::any_of(
-      runs_, [](const auto& entry) { return entry.second.silence_max > base::Duration{}; });
+    if (may_be_silent && silence > run.silence_max) {
+      lose(number, run);
+      at = runs_.erase(at);
+    } else {
+      ++at;
+    }
+  }
 }
 
 }  // namespace troupe::node

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "actors/cell/run_book.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "node/control_protocol.hpp"
 
 namespace troupe::node {
@@ -27,12 +27,17 @@ struct RunTicket {
 /// The jobs of deliver() that the workers of one name have in hand. Turns what they say by
 /// control::Work into entries of the node's RunBook.
 ///
+/// A worker's own clock decides a time limit, because its job and its result may wait on the way.
+///
 /// Not thread-safe. A lost run only leaves the book. Its sender waits a while before it gives the
 /// run up, because the worker may come back by another connection.
 class WorkerRuns {
  public:
   /// A connection that ends after so much silence was ended by its node, and its worker may live.
   static constexpr base::Duration silence_of_cut = std::chrono::seconds{25};
+
+  /// A worker gives signs more often than this, while it can.
+  static constexpr base::Duration sign_interval_max = std::chrono::seconds{2};
 
   WorkerRuns(actors::RunBook& book, const base::Clock& clock, base::ActorId owner)
       : book_(book), clock_(clock), owner_(owner) {}
@@ -42,19 +47,23 @@ class WorkerRuns {
   [[nodiscard]] control::Job begin(std::uint64_t number, const actors::JobOffer& offer,
                                    const actors::AnyRef& worker, std::uint32_t place,
                                    base::Duration silence_max);
-  /// Takes Work::running. Returns whether the worker should stop that job.
-  [[nodiscard]] bool note_sign(const actors::AnyRef& worker, const control::Work& work);
+  /// Takes Work::running. Returns the answer, which says whether the worker should stop that job.
+  [[nodiscard]] control::Job note_sign(const actors::AnyRef& worker, const control::Work& work);
   /// Takes Work::done. Returns the job's type if the worker lacks it, and the job waits for
   /// another.
   std::optional<std::uint32_t> end(const control::Work& work);
 
   /// The place asks again without a word of its job.
   void lose_place(const actors::AnyRef& worker, std::uint32_t place);
-  void lose_worker(const actors::AnyRef& worker);
-  /// Loses the runs whose Work::silence_max is over.
-  void lose_silent();
+  /// Returns whether a run was lost with it.
+  bool lose_worker(const actors::AnyRef& worker);
+  /// The name moves, and its next holder hears of the runs from their workers.
+  void lose_all();
+  /// Loses the runs whose Work::silence_max is over, and keeps the time limit for workers that cannot
+  /// tell their time. `deaf` is how long this name has heard nobody since the last call, as while the
+  /// store was away.
+  void look(base::Duration deaf);
 
-  [[nodiscard]] bool has_silence_max() const;
   [[nodiscard]] std::size_t size() const { return runs_.size(); }
 
  private:
@@ -65,9 +74,13 @@ class WorkerRuns {
     std::uint32_t place = 0;
     base::TimePoint heard_at{};
     base::Duration silence_max{};
+    base::TimePoint began_at{};  ///< as far as this node knows
+    bool tells_age = false;
   };
 
   [[nodiscard]] Run adopt(const control::Work& work);
+  void lose(std::uint64_t number, const Run& run);
+  void judge_time(std::uint64_t number, const Run& run, base::Duration age);
   void hear(Run& run, const actors::AnyRef& worker, std::uint32_t place,
             base::Duration silence_max) const;
 

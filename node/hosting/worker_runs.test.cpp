@@ -4,6 +4,8 @@
 
 #include <chrono>
 
+#include "actors/durable/testing/fake_owner.hpp"
+#include "actors/request/coded_reason.hpp"
 #include "actors/testing/test_actors.hpp"
 #include "actors/testing/test_system.hpp"
 
@@ -17,15 +19,17 @@ class WorkerRunsTest : public ::testing::Test {
   static constexpr base::ActorId owner{1};
 
   /// Returns the worker's sign of life for the job.
-  control::Work begin(base::Duration silence_max = {}) {
+  control::Work begin(base::Duration silence_max = {}, std::uint32_t place = 1) {
     actors::JobOffer offer;
     offer.terms = {.timeout = std::chrono::hours{1}, .key = "film"};
+    offer.job.type_id = 9;
     offer.job.wants_reply = true;
+    offer.job.is_expected = true;
     book.note(number, {}, owner);
     control::Work sign;
     sign.running = number;
-    sign.place = 1;
-    sign.ticket = runs.begin(number, offer, worker, 1, silence_max).ticket;
+    sign.place = place;
+    sign.ticket = runs.begin(number, offer, worker, place, silence_max).ticket;
     return sign;
   }
   State reported() {
@@ -37,7 +41,7 @@ class WorkerRunsTest : public ::testing::Test {
   actors::AnyRef worker = system.spawn<testing::Counter>();
   base::ManualClock clock;
   actors::Timers timers;
-  actors::RunBook book{clock, timers};
+  actors::RunBook book{clock, timers, system.system().core().runs().links()};
   WorkerRuns runs{book, clock, owner};
 };
 
@@ -47,12 +51,91 @@ TEST_F(WorkerRunsTest, KeepTheirKeyProgressAndTimeLimitAtTheNextHolder) {
   WorkerRuns next{book, clock, owner};
   sign.progress_done = 3;
   sign.progress_total = 10;
-  EXPECT_FALSE(next.note_sign(worker, sign));
+  EXPECT_FALSE(next.note_sign(worker, sign).is_stop_requested);
   EXPECT_EQ(book.running().at(0).key, "film");
   EXPECT_EQ(book.running().at(0).done, 3U);
   sign.age = std::chrono::minutes{61};
-  EXPECT_TRUE(next.note_sign(worker, sign));
+  EXPECT_TRUE(next.note_sign(worker, sign).is_stop_requested);
   EXPECT_EQ(reported(), State::timed_out);
+}
+
+TEST_F(WorkerRunsTest, TimeOutByTheClockOfTheirWorkerAlone) {
+  for (const int minutes : {59, 61}) {
+    (void)begin();
+    clock.advance(std::chrono::hours{2});
+    runs.look({});
+    control::Work result;
+    result.done = number;
+    result.age = std::chrono::minutes{minutes};
+    (void)runs.end(result);
+    EXPECT_EQ(reported(), minutes < 60 ? State::replied : State::timed_out);
+  }
+}
+
+TEST_F(WorkerRunsTest, TimeOutByTheTimeThatTheNodeHasListenedIfTheirWorkerCannotTell) {
+  const auto expect_limit = [this] {
+    clock.advance(std::chrono::hours{5});
+    runs.look(std::chrono::hours{5});
+    clock.advance(std::chrono::minutes{59});
+    runs.look({});
+    EXPECT_FALSE(book.running().at(0).is_stopped);
+    clock.advance(std::chrono::minutes{2});
+    runs.look({});
+    EXPECT_EQ(reported(), State::timed_out);
+  };
+  (void)begin(std::chrono::hours{2});  // it holds the GIL
+  expect_limit();
+  (void)begin({}, 0);  // it is of the release bb915d7
+  expect_limit();
+}
+
+TEST_F(WorkerRunsTest, StayStoppedForAWorkerThatComesBackByAnotherConnection) {
+  for (const bool is_forgotten_first : {true, false}) {
+    const control::Work sign = begin();
+    book.cancel(number);
+    if (is_forgotten_first) {
+      book.forget(number);
+    }
+    runs.lose_worker(worker);
+    book.forget(number);
+    EXPECT_TRUE(runs.note_sign(worker, sign).is_stop_requested);
+    runs.lose_all();
+    EXPECT_NE(reported(), State::unknown) << "the next holder of the name learns it too";
+  }
+}
+
+TEST_F(WorkerRunsTest, AreNotSteeredByTheTextOfAHandlersError) {
+  control::Work result = begin();
+  result.done = number;
+  result.reason = "ValueError: a reply has at most 5 letters";
+  (void)runs.end(result);
+  EXPECT_EQ(reported(), State::failed);
+
+  (void)begin();
+  result.reason = text_of(actors::ReasonCode::no_function);
+  result.code = static_cast<std::uint8_t>(base::Errc::not_found);
+  result.types = {9};
+  EXPECT_EQ(runs.end(result), std::nullopt);
+  EXPECT_EQ(reported(), State::refused);
+
+  (void)begin();
+  result.types.clear();
+  EXPECT_EQ(runs.end(result), 9U);
+  EXPECT_EQ(reported(), State::not_begun);
+}
+
+// Nodes of 0.2.0 write and read these bytes. They skip the fields that were added since.
+TEST(WorkerMessages, KeepTheBytesOfTheLastRelease) {
+  using std::chrono::seconds;
+  const base::Bytes one(1);
+  const control::Work work{"pool", 1,   one,        "why", 2, 3,           4,  {5}, seconds{6},
+                           true,   one, seconds{7}, 8,     9, seconds{10}, 11, 0.5};
+  EXPECT_EQ(actors::testing::hex_of(actors::first_fields_to_wire(work, 17)),
+            "dc0011a4706f6f6c01c40100a37768790203049105cf0000000165a0bc00c3c40100cf00000001a13b8600"
+            "0809cf00000002540be4000bcb3fe0000000000000");
+  const control::Job job{1, 2, one, 3, true, 4, "k", "t", one};
+  EXPECT_EQ(actors::testing::hex_of(actors::first_fields_to_wire(job, 9)),
+            "990102c4010003c304a16ba174c40100");
 }
 
 TEST_F(WorkerRunsTest, UseNoAttemptIfTheyNeverReachedTheirPlace) {
@@ -67,10 +150,10 @@ TEST_F(WorkerRunsTest, OutliveTheConnectionOfASilentWorkerUntilItsSilenceMax) {
   (void)begin(std::chrono::seconds{120});
   clock.advance(std::chrono::seconds{30});
   runs.lose_worker(worker);
-  runs.lose_silent();
+  runs.look({});
   EXPECT_EQ(book.running().size(), 1U);
   clock.advance(std::chrono::seconds{91});
-  runs.lose_silent();
+  runs.look({});
   EXPECT_TRUE(book.running().empty());
 }
 

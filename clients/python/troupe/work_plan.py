@@ -118,6 +118,8 @@ class Run:
     def result(self, get_reply: Callable[[], Any]) -> Fields:
         """How the run has ended, in fields of `Work`."""
         result = self._outcome(get_reply)
+        if self._job["number"] & STORED_JOB:  # the node cannot tell it from a delay on the way
+            result["age"] = nanoseconds(time.monotonic() - self._began_at)
         # The node that asked for the stop may have died, and the next one would take half a result.
         return self.failure("it was asked to stop") if self._stopped_at < math.inf else result
 

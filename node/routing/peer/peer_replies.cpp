@@ -22,9 +22,10 @@ constexpr std::size_t small_bytes = 4096;
 const std::string link_is_full = "the link to the asker is full";
 
 /// Encodes a failure instead of a reply. The request was handled.
-void encode_failure(const actors::MessageBlock& reply, std::string why, base::Bytes& record) {
-  const actors::Envelope failure =
-      actors::failure_envelope({AskError::Kind::may_have_run, Outcome::refused, std::move(why)});
+void encode_failure(const actors::MessageBlock& reply, std::string why, base::Bytes& record,
+                    base::Errc code = base::Errc::refused) {
+  const actors::Envelope failure = actors::failure_envelope(
+      {AskError::Kind::may_have_run, Outcome::refused, std::move(why), code});
   failure->target = reply.target;
   failure->by_name = reply.by_name;
   record.clear();
@@ -74,7 +75,8 @@ Outcome PeerReplies::send(base::Bytes& record, const actors::MessageBlock* reply
     }
   }
   if (reply != nullptr && record.size() > small_bytes && bytes_ + record.size() > bytes_max_) {
-    encode_failure(*reply, link_is_full, record);
+    // The code tells the sender of a job that this passes, so it asks for the result again.
+    encode_failure(*reply, link_is_full, record, base::Errc::unavailable);
   }
   bytes_ += record.size();
   waiting_.push_back(std::exchange(record, {}));

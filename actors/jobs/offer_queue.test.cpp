@@ -1,4 +1,4 @@
-#include "actors/cell/offer_queue.hpp"
+#include "actors/jobs/offer_queue.hpp"
 
 #include <gtest/gtest.h>
 
@@ -21,12 +21,14 @@ class OfferQueueTest : public ::testing::Test {
     offer->as<JobOffer>().is_early = is_first;
     offer->set_reply({&senders, {1}});
     offer->deadline = now + 1h;
-    queue.push(std::move(offer), nullptr, now, is_first);
+    queue.push(std::move(offer), now, is_first);
   }
   std::string pop_all(OfferQueue& queue) const {
     std::string keys;
-    while (Envelope offer = queue.pop(now)) {
-      keys += offer->as<JobOffer>().terms.key + " ";
+    while (!queue.is_empty()) {
+      if (!queue.drop_first_if_expired(now)) {
+        keys += queue.take_first()->as<JobOffer>().terms.key + " ";
+      }
     }
     return keys;
   }

@@ -1,27 +1,42 @@
-#include "actors/cell/run_book.hpp"
+#include "actors/jobs/run_book.hpp"
 
 #include <algorithm>
 #include <utility>
 
-#include "actors/cell/actor_cell.hpp"
+#include "actors/ask.hpp"
+#include "actors/durable/runtime_messages.hpp"
 
 namespace troupe::actors {
 
 namespace {
 
-void send_report(ReplyRight asker, RunReport report) {
-  if (asker) {
-    ActorCell::call_outside([&] {
-      asker.send(Envelope::of(BlockKind::reply, message_type<RunReport>, std::move(report)));
-    });
-  }
-}
+/// A sender that does not answer in this time is asked again after RunBook::report_kept.
+constexpr base::Duration inquiry_time = std::chrono::minutes{1};
 
 bool has_ended(const RunReport& report) {
   return report.state != RunReport::State::running;
 }
 
+/// Whether a sender that has not replied to an inquiry may still ask for its report.
+bool may_come_back(const AskError& error, const AnyRef& sender) {
+  switch (error.outcome) {
+    case base::Outcome::expired:
+    case base::Outcome::mailbox_full: return true;
+    case base::Outcome::stopped:
+    case base::Outcome::node_lost: return !sender.address().name.empty();  // a name gets a holder
+    default: return false;
+  }
+}
+
 }  // namespace
+
+void RunBook::send_report(ReplyRight asker, RunReport report) const {
+  if (asker) {
+    links_.call_outside([&] {
+      asker.send(Envelope::of(BlockKind::reply, message_type<RunReport>, std::move(report)));
+    });
+  }
+}
 
 void RunBook::note(std::uint64_t run, RunReport report, base::ActorId owner) {
   ReplyRight asker;
@@ -46,9 +61,9 @@ void RunBook::note(std::uint64_t run, RunReport report, base::ActorId owner) {
   send_report(std::move(asker), std::move(report));
 }
 
-void RunBook::note_offer(std::uint64_t run, std::string receiver) {
+void RunBook::note_offer(std::uint64_t run, const JobOffer& offer, base::ActorId owner) {
   const base::MutexLock lock{mutex_};
-  runs_[run] = {{}, {}, clock_.now(), {}, std::move(receiver)};
+  runs_[run] = {{}, owner, clock_.now(), {}, offer.receiver, offer.sender, offer.job.key.serial()};
   look_later();
 }
 
@@ -62,7 +77,7 @@ std::size_t RunBook::count_open(const std::string& receiver, base::Duration age)
 }
 
 std::shared_ptr<detail::JobState> RunBook::begin(std::uint64_t run, const JobOffer& offer,
-                                                 std::function<void()> on_stop) {
+                                                 OnStop on_stop) {
   auto state = std::make_shared<detail::JobState>();
   state->attempt = offer.attempt;
   state->key = offer.terms.key;
@@ -76,12 +91,48 @@ std::shared_ptr<detail::JobState> RunBook::begin(std::uint64_t run, const JobOff
                                        state,
                                        std::move(on_stop)};
   handler.job.serial = offer.job.key.serial();
-  if (const base::Duration limit = offer.terms.timeout; limit > base::Duration{}) {
-    handler.timer = timers_.add(base::later(handler.began, limit), [this, run, limit] {
-      stop(run, {RunReport::State::timed_out, timed_out_text(limit)});
-    });
-  }
   return state;
+}
+
+void RunBook::limit_time(std::uint64_t run, base::Duration limit, base::ActorId worker) {
+  const base::MutexLock lock{mutex_};
+  if (const auto known = handlers_.find(run); known != handlers_.end()) {
+    Handler& handler = known->second;
+    handler.worker = worker;
+    handler.limit = limit;
+    handler.times_out_at = base::later(handler.began, limit);
+    set_timer(handler);
+  }
+}
+
+void RunBook::set_timer(Handler& handler) {
+  handler.timer = timers_.add(handler.times_out_at, [this, run = handler.job.run,
+                                                     limit = handler.limit] { time_out(run, limit); });
+}
+
+void RunBook::pause_time(base::ActorId worker) {
+  const base::MutexLock lock{mutex_};
+  for (auto& [run, handler] : handlers_) {
+    // A timer that cannot be cancelled has found the time over.
+    if (handler.worker == worker && handler.timer != 0 &&
+        timers_.cancel(std::exchange(handler.timer, 0))) {
+      handler.paused_at = clock_.now();
+    }
+  }
+}
+
+void RunBook::resume_time(base::ActorId worker) {
+  const base::MutexLock lock{mutex_};
+  for (auto& [run, handler] : handlers_) {
+    if (handler.worker == worker && handler.paused_at != base::time_never) {
+      handler.times_out_at += clock_.now() - std::exchange(handler.paused_at, base::time_never);
+      set_timer(handler);
+    }
+  }
+}
+
+void RunBook::time_out(std::uint64_t run, base::Duration limit) {
+  stop(run, {RunReport::State::timed_out, timed_out_text(limit)});
 }
 
 bool RunBook::end_handler(std::uint64_t run) {
@@ -97,10 +148,10 @@ bool RunBook::end_handler(std::uint64_t run) {
 }
 
 /// The report comes before the token. So what a handler returns on seeing it never counts.
-void RunBook::stop(std::uint64_t run, RunReport report) {
+void RunBook::stop(std::uint64_t run, RunReport report, bool keeps_place) {
   ReplyRight asker;
   std::shared_ptr<detail::JobState> state;
-  std::function<void()> on_stop;
+  OnStop on_stop;
   {
     const base::MutexLock lock{mutex_};
     if (const auto known = runs_.find(run);
@@ -109,33 +160,52 @@ void RunBook::stop(std::uint64_t run, RunReport report) {
       known->second.noted_at = clock_.coarse_now();
       asker = std::move(known->second.asker);
     }
-    if (const auto handler = handlers_.find(run);
-        handler != handlers_.end() && !std::exchange(handler->second.job.is_stopped, true)) {
-      state = handler->second.state;
-      on_stop = std::move(handler->second.on_stop);
+    if (const auto known = handlers_.find(run); known != handlers_.end()) {
+      Handler& handler = known->second;
+      // A time limit or a cancel also frees the worker of a handler that a recall has stopped (G20).
+      if (!std::exchange(handler.job.is_stopped, true) ||
+          (handler.state->keeps_place && !keeps_place)) {
+        state = handler.state;
+        state->keeps_place = keeps_place;
+        on_stop = handler.on_stop;
+      }
     }
   }
   if (state) {
-    ActorCell::call_outside([&] {
+    links_.call_outside([&] {
       state->stop.request_stop();
       if (on_stop) {
-        on_stop();
+        on_stop(keeps_place);
       }
     });
   }
   send_report(std::move(asker), std::move(report));
 }
 
-void RunBook::cancel(std::uint64_t run) {
-  stop(run, {RunReport::State::cancelled});
+void RunBook::cancel(std::uint64_t run, bool keeps_place) {
+  stop(run, {RunReport::State::cancelled}, keeps_place);
 }
 
 void RunBook::drop(std::uint64_t run) {
   {
     const base::MutexLock lock{mutex_};
     (void)end_handler(run);
+    if (const auto known = runs_.find(run); known != runs_.end()) {
+      known->second.outlives_forget = false;
+    }
   }
   forget(run);
+}
+
+void RunBook::keep_stopped(std::uint64_t run, base::ActorId owner) {
+  const base::MutexLock lock{mutex_};
+  (void)end_handler(run);
+  Run& known = runs_[run];
+  if (!has_ended(known.report)) {  // its sender has forgotten it
+    known = {{RunReport::State::failed, "it was stopped"}, owner, clock_.coarse_now(), {}};
+  }
+  known.outlives_forget = true;
+  look_later();
 }
 
 bool RunBook::leave_thread(std::uint64_t run) {
@@ -199,15 +269,21 @@ void RunBook::await(std::uint64_t run, ReplyRight asker) {
 
 void RunBook::forget(std::uint64_t run) {
   ReplyRight asker;
-  bool has_handler = false;
+  bool is_at_work = false;
   {
     const base::MutexLock lock{mutex_};
-    if (const auto known = runs_.extract(run)) {
-      asker = std::move(known.mapped().asker);
+    if (const auto known = runs_.find(run); known != runs_.end()) {
+      asker = std::move(known->second.asker);
+      if (known->second.outlives_forget) {
+        known->second.sender = {};
+      } else {
+        runs_.erase(known);
+      }
     }
-    has_handler = handlers_.contains(run);
+    const auto handler = handlers_.find(run);
+    is_at_work = handler != handlers_.end() && !handler->second.job.is_stopped;
   }
-  if (has_handler) {
+  if (is_at_work) {
     cancel(run);
   }
   send_report(std::move(asker), {RunReport::State::unknown});
@@ -272,14 +348,21 @@ void RunBook::look_later() {
 
 void RunBook::look() {
   std::vector<ReplyRight> askers;
+  std::vector<std::pair<AnyRef, RunStep>> inquiries;
   {
     const base::MutexLock lock{mutex_};
-    std::erase_if(runs_, [until = clock_.now() - report_kept](const auto& run) {
-      return has_ended(run.second.report) && run.second.noted_at < until;
-    });
+    const base::TimePoint now = clock_.now();
+    const auto is_old = [now](const Run& run) {
+      return has_ended(run.report) && std::max(run.noted_at, run.inquired_at) + report_kept < now;
+    };
+    std::erase_if(runs_, [&](const auto& run) { return is_old(run.second) && !run.second.sender; });
     for (auto& [number, run] : runs_) {
       if (run.asker) {
         askers.push_back(std::move(run.asker));
+      }
+      if (is_old(run)) {
+        run.inquired_at = now;
+        inquiries.emplace_back(run.sender, RunStep{RunStep::Verb::inquire, number, run.job});
       }
     }
     will_look_ = false;
@@ -288,6 +371,20 @@ void RunBook::look() {
   for (ReplyRight& asker : askers) {
     send_report(std::move(asker), {});
   }
+  for (const auto& [sender, step] : inquiries) {
+    inquire(sender, step);
+  }
+}
+
+/// A sender that is busy, or waits for its store, finds its result however long that takes (G19).
+void RunBook::inquire(const AnyRef& sender, const RunStep& step) {
+  links_.send_request(sender, request_of(step), inquiry_time,
+                      [this, sender, run = step.run](Envelope&& answer) {
+                        if (answer->kind == BlockKind::reply ||
+                            !may_come_back(detail::error_of(answer), sender)) {
+                          forget(run);
+                        }
+                      });
 }
 
 }  // namespace troupe::actors

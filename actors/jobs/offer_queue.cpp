@@ -1,11 +1,11 @@
-#include "actors/cell/offer_queue.hpp"
+#include "actors/jobs/offer_queue.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
-#include <vector>
 
 #include "actors/durable/runtime_messages.hpp"
+#include "actors/jobs/run_permit.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/state/job_messages.hpp"
 
@@ -17,9 +17,10 @@ namespace {
 constexpr std::size_t offer_bytes = 512;
 constexpr base::Duration expired_offers_interval = std::chrono::minutes{1};
 
-void refuse_offer(const Envelope& offer, base::Outcome outcome, std::string why) {
-  ReplyRight{offer->reply(), offer->by_name, offer->deadline}.fail(
-      {AskError::Kind::not_run, outcome, std::move(why)});
+void give_early_run_up(const Envelope& offer) {
+  if (const std::shared_ptr<EarlyRun> run = std::move(offer->as<JobOffer>().early_run)) {
+    run->give_up();
+  }
 }
 
 bool has_offer_expired(const Envelope& offer, base::TimePoint now) {
@@ -36,38 +37,47 @@ bool has_come_back(const JobOffer& offer) {
 
 }  // namespace
 
-OfferQueue::~OfferQueue() {
-  refuse_all("the actor has ended");
-}
-
-JobOffer* OfferQueue::push(Envelope offer, const void* context, base::TimePoint now,
-                           bool is_first) {
-  // Once, although it passes the queues of a pool, a crew and a worker.
+JobOffer* decode_offer(Envelope& offer, const void* context) {
   if (offer->type != &message_type<JobOffer>) {
+    ReplyRight sender{offer->reply(), offer->by_name, offer->deadline};
     auto decoded = value_in<JobOffer>(*offer, context);
     if (!decoded.ok()) {
-      refuse_offer(offer, base::Outcome::undecodable, decoded.error().context);
+      sender.fail({AskError::Kind::not_run, base::Outcome::undecodable, decoded.error().context});
       return nullptr;
     }
     Envelope typed = request_of(std::move(decoded).value(), offer->sender);
     copy_trace(*offer, typed);
-    ReplyRight{offer->reply(), offer->by_name, offer->deadline}.move_into(*typed);
+    sender.move_into(*typed);
     offer = std::move(typed);
   }
+  return &offer->as<JobOffer>();
+}
+
+void refuse_offer(const Envelope& offer, base::Outcome outcome, std::string why) {
+  give_early_run_up(offer);  // first, so that the sender has the attempt back before it offers again
+  ReplyRight{offer->reply(), offer->by_name, offer->deadline}.fail(
+      {AskError::Kind::not_run, outcome, std::move(why)});
+}
+
+OfferQueue::~OfferQueue() {
+  refuse_all("the actor has ended");
+}
+
+void OfferQueue::push(Envelope offer, base::TimePoint now, bool is_first) {
   auto& content = offer->as<JobOffer>();
   const std::size_t bytes = offer_bytes + content.job.body.size() + content.terms.key.size();
   const std::string& sender = content.job.key.text;
   // Without a free worker, nothing else would drop the offers that senders have renewed.
   if (now >= sweep_at_) {
     sweep_at_ = now + expired_offers_interval;
-    drop_if([now](const Offer& each) { return has_offer_expired(each.message, now); });
+    drop_expired(now);
   }
   if (bytes_ + bytes > bytes_max_ / 2) {
     const auto known = levels_.find(content.terms.priority);
     if (bytes_ + bytes > bytes_max_ ||
         (known != levels_.end() && known->second.lanes.contains(sender))) {
       refuse_offer(offer, base::Outcome::mailbox_full, "too many jobs wait at the receiver");
-      return nullptr;
+      return;
     }
   }
   Level& level = levels_[content.terms.priority];
@@ -106,7 +116,6 @@ JobOffer* OfferQueue::push(Envelope offer, const void* context, base::TimePoint 
     offers.splice(std::ranges::find_if_not(offers, is_earlier), offers, kept);
     level.turns.splice(level.turns.begin(), level.turns, lane->second);
   }
-  return &kept->message->as<JobOffer>();
 }
 
 const JobOffer& OfferQueue::first() const {
@@ -131,13 +140,21 @@ Envelope OfferQueue::take_first() {
   return std::move(first.message);
 }
 
-Envelope OfferQueue::pop(base::TimePoint now) {
-  while (!is_empty()) {
-    if (Envelope first = take_first(); !has_offer_expired(first, now)) {
-      return first;
-    }
+bool OfferQueue::drop_first_if_expired(base::TimePoint now) {
+  const bool has_expired =
+      has_offer_expired(levels_.begin()->second.turns.front().offers.front().message, now);
+  if (has_expired) {
+    (void)take_first();
   }
-  return {};
+  return has_expired;
+}
+
+std::vector<Envelope> OfferQueue::take_all() {
+  std::vector<Envelope> all;
+  while (!is_empty()) {
+    give_early_run_up(all.emplace_back(take_first()));
+  }
+  return all;
 }
 
 void OfferQueue::refuse_all(const std::string& why) {
@@ -146,30 +163,20 @@ void OfferQueue::refuse_all(const std::string& why) {
   }
 }
 
-void OfferQueue::refuse_early(base::TimePoint until, const std::string& why) {
-  bool is_overdue = false;
-  drop_if([&](Offer& offer) {
-    is_overdue |= offer.since <= until && offer.message->as<JobOffer>().early_run;
-    return false;
-  });
-  // All of them, and the last first, because their pool puts each back at the head of its queue.
-  std::vector<Envelope> refused;
-  drop_if([&](Offer& offer) {
-    const bool is_refused = is_overdue && offer.message->as<JobOffer>().early_run;
-    if (is_refused) {
-      refused.push_back(std::move(offer.message));
+bool OfferQueue::has_one_since(base::TimePoint time) const {
+  for (const auto& [priority, level] : levels_) {
+    for (const Lane& lane : level.turns) {
+      if (std::ranges::any_of(lane.offers, [time](const Offer& one) { return one.since <= time; })) {
+        return true;
+      }
     }
-    return is_refused;
-  });
-  for (; !refused.empty(); refused.pop_back()) {
-    refused.back()->as<JobOffer>().early_run = nullptr;  // so the sender hears of it first
-    refuse_offer(refused.back(), base::Outcome::mailbox_full, why);
   }
+  return false;
 }
 
-void OfferQueue::drop_if(const std::function<bool(Offer&)>& is_dropped) {
-  const auto is_gone = [&](Offer& offer) {
-    if (!is_dropped(offer)) {
+void OfferQueue::drop_expired(base::TimePoint now) {
+  const auto is_gone = [&](const Offer& offer) {
+    if (!has_offer_expired(offer.message, now)) {
       return false;
     }
     --size_;

@@ -33,6 +33,15 @@ struct RunningJob {
   base::Duration quiet{};  ///< at least so long its progress has not changed
 };
 
+/// What runs need of their actor system.
+struct RunLinks {
+  /// Calls a function outside of any actor, and logs its exceptions.
+  void (*call_outside)(const std::function<void()>& function) = nullptr;
+  /// Calls `on_reply` once, maybe at once.
+  void (*send_request)(const AnyRef& to, Envelope message, base::Duration timeout,
+                       std::function<void(Envelope&&)> on_reply) = nullptr;
+};
+
 /// The runs of jobs on this node, each until its sender has stored how it ended. So a result waits
 /// for a sender that moves, also after its worker has ended. It ends a run whose time is over, or
 /// that its sender has cancelled, and drops the result of that handler.
@@ -43,33 +52,51 @@ class RunBook {
   /// Every number of a run has it.
   static constexpr std::uint64_t run_bit = std::uint64_t{1} << 63U;
   static constexpr base::Duration await_time = run_await_time;
+  /// After each such time, the book asks the sender of a report whether it still needs it.
   static constexpr base::Duration report_kept = std::chrono::hours{1};
   /// So long a node that leaves waits for the sender of a report.
   static constexpr base::Duration report_awaited = std::chrono::seconds{30};
   /// So many handlers that ignore their stop token may lose their places. Each keeps a thread.
   static constexpr std::size_t left_threads_max = 32;
 
-  RunBook(const base::Clock& clock, Timers& timers) : clock_(clock), timers_(timers) {}
+  /// Called on any thread, after the stop token is set. After a call with `keeps_place`, another one
+  /// without it may follow.
+  using OnStop = std::function<void(bool keeps_place)>;
+
+  RunBook(const base::Clock& clock, Timers& timers, RunLinks links)
+      : clock_(clock), timers_(timers), links_(links) {}
+
+  [[nodiscard]] const RunLinks& links() const { return links_; }
 
   /// Without effect if the run has ended. A report of its end also says that its handler has
   /// returned. An `owner` takes its runs along when it moves.
   void note(std::uint64_t run, RunReport report, base::ActorId owner = {});
-  /// A worker has taken an offer for this receiver, and asks its sender.
-  void note_offer(std::uint64_t run, std::string receiver);
-  /// The sender has agreed to a noted run, and its time begins. Returns null if the run was
-  /// cancelled meanwhile, and must not begin. `on_stop` is called at most once, on any thread,
-  /// after the stop token is set.
+  /// A runner has taken this offer, and asks its sender.
+  void note_offer(std::uint64_t run, const JobOffer& offer, base::ActorId owner = {});
+  /// The sender has agreed to a noted run. Returns null if the run was cancelled meanwhile, and must
+  /// not begin.
   [[nodiscard]] std::shared_ptr<detail::JobState> begin(std::uint64_t run, const JobOffer& offer,
-                                                        std::function<void()> on_stop);
+                                                        OnStop on_stop);
+  /// Calls time_out() when the handler of a begun run has had this time in the actor `worker`.
+  void limit_time(std::uint64_t run, base::Duration limit, base::ActorId worker);
+  /// The actor gets no turns until resume_time(), so that time does not count against its limits.
+  void pause_time(base::ActorId worker);
+  void resume_time(base::ActorId worker);
+  /// Its handler has run for longer than this limit.
+  void time_out(std::uint64_t run, base::Duration limit);
   /// The run has lost its worker, or was not permitted. Nothing of it stays.
   void drop(std::uint64_t run);
+  /// A stopped run has lost its worker, which may come back without having heard of the stop. So it
+  /// stays ended for `report_kept`, although its sender forgets it.
+  void keep_stopped(std::uint64_t run, base::ActorId owner);
   /// Counts a handler that ignores its stop token, until it returns. False at the bound.
   [[nodiscard]] bool leave_thread(std::uint64_t run);
 
   // For the sender.
   /// Answers with a RunReport.
   void await(std::uint64_t run, ReplyRight asker);
-  void cancel(std::uint64_t run);
+  /// See RunStep::keeps_place.
+  void cancel(std::uint64_t run, bool keeps_place = false);
   /// Also stops a handler that still runs, because nobody wants its result.
   void forget(std::uint64_t run);
 
@@ -95,26 +122,38 @@ class RunBook {
     base::ActorId owner;
     base::TimePoint noted_at;
     ReplyRight asker;
-    std::string receiver;
+    std::string receiver{};
+    AnyRef sender{};  ///< empty if the run began at another node
+    DeliverySerial job{};
+    base::TimePoint inquired_at{};
+    bool outlives_forget = false;
   };
   struct Handler {
     RunningJob job;
     base::TimePoint began;
     std::shared_ptr<detail::JobState> state;
-    std::function<void()> on_stop;
+    OnStop on_stop;
+    base::ActorId worker{};
+    base::Duration limit{};
+    base::TimePoint times_out_at{};
+    base::TimePoint paused_at = base::time_never;
     Timers::Id timer = 0;
     bool is_left = false;
     base::TimePoint progressed_at = began;  ///< to `job.done`
   };
 
-  void stop(std::uint64_t run, RunReport report);
+  void stop(std::uint64_t run, RunReport report, bool keeps_place = false);
+  void send_report(ReplyRight asker, RunReport report) const;
+  void set_timer(Handler& handler) TROUPE_REQUIRES(mutex_);
   /// Returns whether the handler had been stopped.
   bool end_handler(std::uint64_t run) TROUPE_REQUIRES(mutex_);
   void look_later() TROUPE_REQUIRES(mutex_);
   void look();
+  void inquire(const AnyRef& sender, const RunStep& step);
 
   const base::Clock& clock_;
   Timers& timers_;
+  const RunLinks links_;
   mutable base::Mutex mutex_;
   std::map<std::uint64_t, Run> runs_ TROUPE_GUARDED_BY(mutex_);
   std::map<std::uint64_t, Handler> handlers_ TROUPE_GUARDED_BY(mutex_);

@@ -1,14 +1,15 @@
-#include "actors/pool/job_limits.hpp"
+#include "actors/jobs/job_limits.hpp"
 
 #include <gtest/gtest.h>
 
-namespace troupe::actors::detail {
+namespace troupe::actors {
 namespace {
 
 using namespace std::chrono_literals;
 
 TEST(JobLimits, SpreadStartsEvenlyAndSaveNoneWhileIdle) {
-  JobLimits limits{0, 10};
+  JobLimits limits;
+  limits.set({.per_second = 10});
   const base::TimePoint start{1h};
   limits.note_start(start);
   EXPECT_EQ(limits.next_start(), start + 100ms);
@@ -25,9 +26,19 @@ TEST(JobLimits, AreOffAtZero) {
   none.note_start(base::TimePoint{1h});
   EXPECT_EQ(none.next_start(), base::TimePoint{});
   EXPECT_TRUE(none.has_room(1'000'000));
-  EXPECT_TRUE((JobLimits{2, 0}.has_room(1)));
-  EXPECT_FALSE((JobLimits{2, 0}.has_room(2)));
+  none.set({.running_max = 2});
+  EXPECT_TRUE(none.has_room(1));
+  EXPECT_FALSE(none.has_room(2));
+}
+
+TEST(JobLimits, RememberTheLastStartWhileNobodyAsksForARate) {
+  JobLimits limits;
+  limits.set({.per_second = 0.1});
+  limits.note_start(base::TimePoint{1h});
+  limits.set({});
+  limits.set({.per_second = 0.1});
+  EXPECT_EQ(limits.next_start(), base::TimePoint{1h + 10s});
 }
 
 }  // namespace
-}  // namespace troupe::actors::detail
+}  // namespace troupe::actors

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 #include "actors/message/envelope.hpp"
 #include "actors/request/ask_error.hpp"
@@ -16,6 +17,12 @@
 namespace troupe::actors {
 
 struct JobOffer;
+
+/// Decodes an offer once, although it passes the queues of a pool, a crew and a worker. `context`
+/// resolves its references. Refuses it, and returns null, if it cannot be read.
+[[nodiscard]] JobOffer* decode_offer(Envelope& offer, const void* context);
+/// Answers a decoded offer with not_run. Its sender offers the job again.
+void refuse_offer(const Envelope& offer, base::Outcome outcome, std::string why);
 
 /// The offers of jobs that wait for a worker. Higher priorities come first. Within one priority the
 /// senders take turns, and each keeps its order. Waiting costs no processor time.
@@ -33,15 +40,18 @@ class OfferQueue {
   OfferQueue(const OfferQueue&) = delete;
   OfferQueue& operator=(const OfferQueue&) = delete;
 
-  /// `context` resolves the references in the offer.
-  /// Returns what it keeps, or null. With `is_first` it comes before the others of its priority.
-  JobOffer* push(Envelope offer, const void* context, base::TimePoint now, bool is_first = false);
-  /// The next offer whose sender still waits for its answer. Empty if there is none.
-  [[nodiscard]] Envelope pop(base::TimePoint now);
+  /// For a decoded offer. With `is_first` it comes before the others of its priority.
+  void push(Envelope offer, base::TimePoint now, bool is_first = false);
+  /// Requires one. Returns whether the sender of the next offer had stopped waiting for its answer.
+  bool drop_first_if_expired(base::TimePoint now);
+  /// Requires one.
+  [[nodiscard]] Envelope take_first();
+  /// In their order. Gives their early runs up.
+  [[nodiscard]] std::vector<Envelope> take_all();
   void refuse_all(const std::string& why);
-  /// Refuses all offers with an EarlyRun, if one of them came until this time.
-  void refuse_early(base::TimePoint until, const std::string& why);
 
+  /// Whether an offer has waited since this time, or longer.
+  [[nodiscard]] bool has_one_since(base::TimePoint time) const;
   /// Requires one.
   [[nodiscard]] const JobOffer& first() const;
   /// That of the next offer. Requires one.
@@ -65,8 +75,7 @@ class OfferQueue {
     std::unordered_map<std::string_view, std::list<Lane>::iterator> lanes;
   };
 
-  [[nodiscard]] Envelope take_first();
-  void drop_if(const std::function<bool(Offer&)>& is_dropped);
+  void drop_expired(base::TimePoint now);
 
   std::size_t bytes_max_;
   std::map<int, Level, std::greater<>> levels_;

@@ -1,38 +1,30 @@
-#include "actors/cell/run_book.hpp"
+#include "actors/jobs/run_book.hpp"
 
 #include <gtest/gtest.h>
 
-#include "actors/durable/testing/fake_owner.hpp"
+#include "actors/jobs/testing/run_test.hpp"
 
 namespace troupe::actors {
 namespace {
 
 using namespace std::chrono_literals;
 
-class RunBookTest : public ::testing::Test {
+class RunBookTest : public testing::RunTest {
  protected:
-  using State = RunReport::State;
+  static constexpr base::ActorId worker{7};
 
   JobContext begin(std::uint64_t run, base::Duration timeout = {}) {
-    book.note(run, {});
-    const JobOffer offer{
-        .job = {}, .sender = {}, .terms = {timeout, 0, "film"}, .attempt = 2, .receiver = "pool"};
-    return JobContext{book.begin(run, offer, [this] { ++stops; })};
-  }
-  void advance(base::Duration time) {
-    clock.advance(time);
-    timers.run_due(clock.now());
-  }
-  State state_of(std::uint64_t run) {
-    book.await(run, {{&sender, {1}}, false, base::time_never});
-    return sender.got.back()->as<RunReport>().state;
+    offer.terms.key = "film";
+    book.note_offer(run, offer);
+    const JobContext job{
+        book.begin(run, offer, [this](bool keeps_place) { stops += keeps_place ? "k" : "f"; })};
+    if (timeout > 0s) {
+      book.limit_time(run, timeout, worker);
+    }
+    return job;
   }
 
-  base::ManualClock clock;
-  Timers timers;
-  testing::FakeSink sender{"sender"};
-  RunBook book{clock, timers};
-  int stops = 0;
+  std::string stops;  ///< "f" frees the place, and "k" keeps it
 };
 
 TEST_F(RunBookTest, DropsTheResultOfARunWhoseTimeIsOver) {
@@ -44,7 +36,55 @@ TEST_F(RunBookTest, DropsTheResultOfARunWhoseTimeIsOver) {
   book.cancel(1);
   book.note(1, {State::replied});
   EXPECT_EQ(state_of(1), State::timed_out);
-  EXPECT_EQ(stops, 1);
+  EXPECT_EQ(stops, "f");
+}
+
+TEST_F(RunBookTest, CountsNoTimeInWhichTheWorkerHadNoTurns) {
+  const JobContext job = begin(1, 10s);
+  advance(4s);
+  book.pause_time(worker);
+  advance(1h);
+  book.resume_time(worker);
+  advance(5s);
+  EXPECT_FALSE(job.stop_requested());
+  advance(1s);
+  EXPECT_EQ(state_of(1), State::timed_out);
+}
+
+TEST_F(RunBookTest, LeavesARecalledHandlerItsPlaceUntilItsTimeIsOver) {
+  const JobContext job = begin(1, 10s);
+  book.cancel(1, true);
+  book.forget(1);
+  EXPECT_TRUE(job.stop_requested());
+  EXPECT_EQ(stops, "k");
+  advance(10s);
+  EXPECT_EQ(stops, "kf");
+}
+
+TEST_F(RunBookTest, KeepsAReportUntilItsSenderHasNoMoreNeedOfIt) {
+  using Kind = AskError::Kind;
+  (void)begin(1);
+  book.note(1, {State::replied});
+  for (const AskError& error : {AskError{Kind::may_have_run, base::Outcome::expired},
+                                AskError{Kind::may_have_run, base::Outcome::node_lost},
+                                AskError{Kind::not_run, base::Outcome::mailbox_full}}) {
+    advance(61min);
+    answer(error);
+    EXPECT_EQ(state_of(1), State::replied);
+  }
+  advance(61min);
+  answer();
+  EXPECT_EQ(state_of(1), State::unknown);
+}
+
+TEST_F(RunBookTest, DropsAnOldReportForASenderThatIsGoneOrUnknown) {
+  (void)begin(1);
+  book.note(1, {State::replied});
+  book.note(2, {State::replied});
+  advance(61min);
+  answer(AskError{AskError::Kind::not_run, base::Outcome::no_such_actor});
+  EXPECT_EQ(state_of(1), State::unknown);
+  EXPECT_EQ(state_of(2), State::unknown);
 }
 
 TEST_F(RunBookTest, KeepsAResultThatCameInTime) {
@@ -82,10 +122,10 @@ TEST_F(RunBookTest, ListsHandlersUntilTheyReturn) {
 }
 
 TEST_F(RunBookTest, CountsARunFromItsOfferOn) {
-  book.note_offer(1, "pool");
-  book.note_offer(2, "other");
+  book.note_offer(1, offer);
+  book.note_offer(2, {.job = {}, .sender = {}, .receiver = "other"});
   advance(1s);
-  book.note_offer(3, "pool");
+  book.note_offer(3, offer);
   EXPECT_EQ(book.count_open("pool", 0s), 2U);
   EXPECT_EQ(book.count_open("pool", 1s), 1U);
   book.cancel(1);

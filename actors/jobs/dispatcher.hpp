@@ -1,0 +1,98 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/jobs/job_limits.hpp"
+#include "actors/jobs/offer_queue.hpp"
+
+namespace troupe::actors {
+
+/// Decides which job begins next: for a pool, a crew, a plain actor, and workers that are no actors.
+/// It applies priorities, turns, limits and the rule for early permits.
+///
+/// Not thread-safe. Owns the offers that wait, which decode_offer() has made; see OfferQueue. It has
+/// no timer and asks no sender: its owner sets the alarms that it asks for.
+class Dispatcher {
+ public:
+  /// An offer with an EarlyRun is returned after one to two such times, so it waits behind no long
+  /// job.
+  static constexpr base::Duration early_time = std::chrono::milliseconds{125};
+  static constexpr base::Duration overdue_time = std::chrono::minutes{1};
+  static constexpr std::string_view overdue_text = "no worker has begun a job for a minute";
+
+  /// What the caller has to give.
+  struct Room {
+    std::uint64_t running = 0;  ///< the jobs that count against the limit
+    /// No worker is free yet. The job would be permitted early, and wait for one.
+    bool is_early = false;
+    bool has_messages = false;  ///< asks or tells wait for the same workers
+    /// Whether the worker has a handler for a message, by its type. Empty: for all.
+    std::function<bool(std::uint32_t)> takes{};
+  };
+  struct Alarm {
+    /// Offers have waited for `overdue_time`, in which no job has begun, and not for the rate.
+    bool is_overdue = false;
+    /// They were permitted early, and found no worker. Their runs have ended as not begun.
+    std::vector<Envelope> returned{};
+  };
+
+  void set_limits(JobLimits::Values limits) { limits_.set(limits); }
+  void push(Envelope offer, base::TimePoint now);
+  /// For an offer that no worker has begun. It comes before the others of its priority.
+  void give_back(Envelope offer, base::TimePoint now);
+  /// The offer of the job that may begin in this room now, or else an empty one.
+  [[nodiscard]] Envelope next(const Room& room, base::TimePoint now);
+  /// A job of next() did not begin, so it uses none of the rate.
+  void take_start_back() { limits_.take_start_back(); }
+  /// An ask or a tell has had its turn.
+  void note_message() { was_job_last_ = false; }
+  void refuse_all(const std::string& why);
+
+  /// When on_alarm() has to be called, once, unless an alarm that is set comes early enough. Ask
+  /// after each change, and call next() after each alarm.
+  [[nodiscard]] std::optional<base::TimePoint> take_alarm();
+  [[nodiscard]] Alarm on_alarm(base::TimePoint now);
+
+  /// False if next() would have nothing for a free worker.
+  [[nodiscard]] bool may_have_next(const Room& room, base::TimePoint now) const;
+  /// Whether a job goes before the first message that waits. They take turns, unless that message
+  /// has a priority, and the job another one.
+  [[nodiscard]] bool is_turn_of_jobs(std::optional<int> priority_of_message = {}) const;
+  /// For operators: why jobs wait although there is this room. Empty if nothing is in their way.
+  [[nodiscard]] std::string obstacle(const Room& room, base::TimePoint now) const;
+  [[nodiscard]] const JobLimits& limits() const { return limits_; }
+  [[nodiscard]] bool is_empty() const { return size() == 0; }
+  [[nodiscard]] std::size_t size() const;
+  /// Those that are permitted early.
+  [[nodiscard]] std::size_t early_size() const { return early_.size(); }
+
+ private:
+  [[nodiscard]] OfferQueue& queue_for(const Envelope& offer, base::TimePoint now);
+  [[nodiscard]] bool limits_allow(const Room& room, base::TimePoint now) const;
+  template <class Self>
+  [[nodiscard]] static auto* next_queue(Self& self, const Room& room);
+  [[nodiscard]] bool may_be_early(const JobOffer& offer, const Room& room) const;
+
+  OfferQueue offers_;
+  OfferQueue early_;  ///< the offers with an EarlyRun
+  /// By type: the offers that a worker has passed over, because it lacks their handler.
+  std::map<std::uint32_t, OfferQueue> passed_over_;
+  JobLimits limits_;
+  bool was_job_last_ = false;
+  bool was_passed_over_last_ = false;
+
+  std::vector<base::TimePoint> alarms_;  ///< that are set, the earliest last
+  base::TimePoint rang_at_{};
+  base::TimePoint overdue_at_{};
+  base::TimePoint early_watched_since_ = base::time_never;
+};
+
+}  // namespace troupe::actors

@@ -1,0 +1,125 @@
+#include "actors/jobs/run_permit.hpp"
+
+#include <utility>
+
+#include "actors/ask.hpp"
+#include "actors/durable/runtime_messages.hpp"
+#include "actors/request/coded_reason.hpp"
+#include "actors/state/large_body.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+/// So long a worker stays free for a job. The sender may have to store the attempt first.
+constexpr base::Duration permit_time = std::chrono::seconds{30};
+/// A permit that brings a large body has further time, which is enough at 1 Mbit/s.
+constexpr base::Duration time_a_byte = std::chrono::microseconds{8};
+
+base::Bytes large_body_in(MessageBlock& reply) {
+  return reply.type == &message_type<JobBody> ? std::move(reply.as<JobBody>().body)
+                                              : value_in<JobBody>(reply).value_or({}).body;
+}
+
+}  // namespace
+
+void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run, OnPermit then) {
+  runner.book->note_offer(run, offer, runner.owner);
+  const RunStep step{.run = run,
+                     .job = offer.job.key.serial(),
+                     .runner = runner.ref,
+                     .takes_body = true,
+                     .attempt = offer.attempt,
+                     .shows_attempt = runner.shows_attempt};
+  const bool is_large = LargeBody::is_wrapped_in(offer.job.body);
+  const std::uint64_t bytes = is_large ? LargeBody::in(offer.job.body).bytes : 0;
+  runner.book->links().send_request(
+      offer.sender, request_of(step), permit_time + static_cast<std::int64_t>(bytes) * time_a_byte,
+      [then = std::move(then), is_large](Envelope&& reply) {
+        if (reply->kind != BlockKind::reply) {
+          const bool is_open = detail::error_of(reply).kind == AskError::Kind::may_have_run;
+          then(is_open ? Permit::unheard : Permit::denied, {});
+          return;
+        }
+        // A sender on a node of an earlier release agrees without the body.
+        base::Bytes body = is_large ? large_body_in(*reply) : base::Bytes{};
+        const Permit permit = is_large && body.empty() ? Permit::unheard : Permit::given;
+        then(permit, std::move(body));
+      });
+}
+
+void note_not_begun(const Runner& runner, std::uint64_t run, Permit permit) {
+  if (permit == Permit::denied) {
+    runner.book->drop(run);  // no sender will ask for it
+  } else {
+    runner.book->note(run, {RunReport::State::not_begun}, runner.owner);
+  }
+}
+
+std::shared_ptr<EarlyRun> EarlyRun::ask(const Runner& runner, const JobOffer& offer,
+                                        std::uint64_t run) {
+  auto early = std::make_shared<EarlyRun>(runner, run);
+  ask_to_begin(runner, offer, run, [early](Permit permit, base::Bytes body) {
+    early->on_permit(permit, std::move(body));
+  });
+  return early;
+}
+
+void EarlyRun::take(OnPermit then) {
+  std::optional<Permit> permit;
+  base::Bytes body;
+  {
+    const base::MutexLock lock{mutex_};
+    // A copy of its offer may have given it up, and the sender has taken the attempt back.
+    permit = state_ == State::waiting ? permit_ : Permit::unheard;
+    state_ = State::taken;
+    body = std::move(large_body_);
+    if (!permit) {
+      then_ = std::move(then);
+      return;
+    }
+  }
+  then(*permit, std::move(body));
+}
+
+void EarlyRun::give_up() {
+  std::optional<Permit> permit;
+  {
+    const base::MutexLock lock{mutex_};
+    if (state_ != State::waiting) {
+      return;
+    }
+    state_ = State::given_up;
+    permit = permit_;
+  }
+  if (!runner_.host->exists()) {
+    return;
+  }
+  if (permit == Permit::denied) {
+    runner_.book->drop(number_);
+  } else {
+    runner_.book->note(number_, {RunReport::State::not_begun, text_of(ReasonCode::crew_stays_busy)},
+                       runner_.owner);
+  }
+}
+
+void EarlyRun::on_permit(Permit permit, base::Bytes large_body) {
+  OnPermit then;
+  bool is_given_up = false;
+  {
+    const base::MutexLock lock{mutex_};
+    permit_ = permit;
+    is_given_up = state_ == State::given_up;
+    then.swap(then_);
+    if (!then) {
+      large_body_.swap(large_body);
+    }
+  }
+  if (then) {
+    then(permit, std::move(large_body));
+  } else if (is_given_up && permit == Permit::denied && runner_.host->exists()) {
+    runner_.book->drop(number_);
+  }
+}
+
+}  // namespace troupe::actors
