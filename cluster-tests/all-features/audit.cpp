@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <sstream>
 #include <unordered_map>
 #include <utility>
@@ -43,7 +44,13 @@ class Audit {
     check_films();
     check_albums();
     check_canvases();
-    check_limit_of_studio();
+    check_limit_of(studio);
+    for (const Event* limited : all("limited")) {
+      check_limit_of(limited->actor);
+    }
+    for (const Event* crowded : all("crowded")) {
+      expect(false, "a node has never more runs than workers", *crowded);
+    }
     check_notes();
     check_handlers();
     check_started_names();
@@ -249,10 +256,12 @@ class Audit {
       const std::size_t shots = count("shot", film->id);
       check_outcome(*film, filmed);
       expect(count("take_ended", film->id) == filmed, "a steered job ends with one notice", *film);
-      expect(shots <= (plot == Plot::cut_at_once ? 0 : filmed * take_attempts),
+      expect(plot == Plot::lingers ||
+                 shots <= (plot == Plot::cut_at_once ? 0 : filmed * take_attempts),
              "a job begins at most as often as its sender says, and not once it is cancelled",
              *film);
       check_cut(*film);
+      check_attempts(*film);
       const Event* end = first("take_ended", film->id);
       if (end == nullptr) {
         continue;
@@ -261,8 +270,32 @@ class Audit {
                                    : plot == Plot::cut_at_once || plot == Plot::cut_later
                                        ? "cancelled"
                                        : "replied";
-      expect(end->text == expected || (end->text == "attempts_used" && !options_.is_gentle),
+      // A frozen process, or a loaded machine, may keep any handler beyond its limit.
+      const bool has_timed_out = end->text == "timed_out";
+      expect(!has_timed_out || has_run_for(film->id, time_limit_of(plot)),
+             "a job has timed out only if it ran so long", *end);
+      expect(end->text == expected || has_timed_out ||
+                 (end->text == "attempts_used" && !options_.is_gentle),
              "a job's notice has its true reason, and a late result is dropped", *end);
+    }
+  }
+
+  /// A killed process tells no end of its run. A handler notes its start a moment after its runner.
+  bool has_run_for(Id id, std::chrono::milliseconds limit) {
+    const auto is_long = [limit](const Event* wrapped) {
+      return std::stoll(wrapped->text) >= limit.count() * 2 / 3;
+    };
+    return limit.count() > 0 &&
+           (count("wrapped", id) < count("shot", id) || std::ranges::any_of(of("wrapped", id), is_long));
+  }
+
+  /// A death may take an attempt along that had not begun. So only gentle faults skip no number.
+  void check_attempts(const Event& film) {
+    std::set<std::size_t> numbers;
+    for (const Event* attempt : of("attempt", film.id)) {
+      const std::size_t number = std::stoul(attempt->text);
+      expect(numbers.insert(number).second, "no two runs have the same attempt", *attempt);
+      expect(number == numbers.size() || !options_.is_gentle, "no attempt is skipped", *attempt);
     }
   }
 
@@ -278,13 +311,14 @@ class Audit {
     }
   }
 
-  void check_limit_of_studio() {
+  void check_limit_of(const std::string& pool) {
     Events steps = all("shot");
     steps.insert(steps.end(), all("wrapped").begin(), all("wrapped").end());
+    std::erase_if(steps, [&pool](const Event* step) { return step->actor != pool; });
     std::ranges::sort(steps, std::less{});  // as in the history
     std::uint32_t running = 0;
     for (const Event* step : steps) {
-      step->what == "shot" ? ++running : --running;
+      running = step->what == "shot" ? running + 1 : running - 1;
       expect(running <= studio_jobs_max || !options_.is_gentle,
              "a pool's limit of running jobs holds in the whole cluster", *step);
     }

@@ -59,7 +59,7 @@ class Client final : public actors::Actor {
       history_.add({"listens", 0, 1, label()});
     }
     const bool is_new = std::exchange(phase_, phase) != phase;
-    if (phase == Phase::load) {
+    if (phase == Phase::load && !history_.is_in_long_outage) {
       co_await act();
     } else if (is_new && phase == Phase::probe) {
       co_await read(receivers, false);
@@ -94,7 +94,7 @@ class Client final : public actors::Actor {
     if (random().chance(0.03)) {
       wind_chime();
     }
-    if (random().chance(0.08)) {
+    if (random().chance(0.1)) {
       make_film();
     }
     if (random().chance(0.3)) {
@@ -163,8 +163,11 @@ class Client final : public actors::Actor {
   void make_film() {
     const actors::TraceScope scope{some_trace()};
     const auto plot = static_cast<Plot>(random().below(plot_count));
-    const Id id = begin("film", 1, "-", std::to_string(static_cast<int>(plot))).id;
-    follow(id, find<actors::Protocol<Film>>("director", up_to(2)).ask(Film{id, plot}, timeout));
+    const bool is_for_agency = options_.has_agency && plot != Plot::lingers && random().chance(0.5);
+    const Id id =
+        begin("film", 1, is_for_agency ? agency : "-", std::to_string(static_cast<int>(plot))).id;
+    const Film film{id, plot, is_for_agency};
+    follow(id, find<actors::Protocol<Film>>("director", up_to(2)).ask(film, timeout));
   }
 
   void wind_chime() {

@@ -1,5 +1,6 @@
 #include "cluster-tests/all-features/films.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -34,21 +35,36 @@ std::string true_ms(const History& history) {
   return std::to_string(history.true_time().time_since_epoch() / 1ms);
 }
 
+/// The take runs until the result is released.
+std::shared_ptr<void> shoot(History& history, const std::string& pool, Id id, std::uint32_t attempt) {
+  const base::WallTime start = history.true_time();
+  history.add({"shot", id, 1, pool, true_ms(history)});
+  history.add({"attempt", id, 1, pool, std::to_string(attempt)});
+  return {nullptr, [&history, pool, id, start](void* /*unused*/) {
+            history.add({"wrapped", id, 1, pool, std::to_string((history.true_time() - start) / 1ms)});
+          }};
+}
+
+bool is_postponed(const Take& take, const History& history, base::Random& random) {
+  return take.plot == Plot::postpones && history.phase() == Phase::load && random.chance(0.7);
+}
+
+base::Duration length_of(const Take& take) {
+  const bool hangs = take.plot == Plot::hangs || take.plot == Plot::cut_later;
+  return hangs ? base::Duration{1h} : base::Duration{100ms};
+}
+
 class Camera final : public actors::Actor {
  public:
   using Protocol = actors::Protocol<Take>;
   explicit Camera(History& history) : history_(history) {}
 
   actors::Task<bool> on(Take m, actors::JobContext job) {
-    if (m.plot == Plot::postpones && history_.phase() == Phase::load && random().chance(0.7)) {
+    if (is_postponed(m, history_, random())) {
       throw actors::RetryAfter{300ms};
     }
-    history_.add({"shot", m.id, 1, name(), true_ms(history_)});
-    const std::shared_ptr<void> wrap{nullptr, [&history = history_, id = m.id](void* /*unused*/) {
-                                       history.add({"wrapped", id});
-                                     }};
-    const bool hangs = m.plot == Plot::hangs || m.plot == Plot::cut_later;
-    const base::TimePoint end = now() + (hangs ? base::Duration{10min} : base::Duration{100ms});
+    const std::shared_ptr<void> wrap = shoot(history_, studio, m.id, job.attempt());
+    const base::TimePoint end = now() + length_of(m);
     while (now() < end && !job.stop_requested()) {
       co_await delay(100ms);
     }
@@ -57,6 +73,32 @@ class Camera final : public actors::Actor {
 
  private:
   History& history_;
+};
+
+/// Each process has one. Its jobs go on through an outage of the store, while others wait.
+class Darkroom final : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Take>;
+  using Count = std::shared_ptr<std::atomic<int>>;
+  Darkroom(History& history, Count running) : history_(history), running_(std::move(running)) {}
+
+  actors::Task<bool> on(Take m, actors::JobContext job) {
+    const std::shared_ptr<void> wrap = shoot(history_, "darkroom", m.id, job.attempt());
+    if (++*running_ > 1) {
+      history_.add({"crowded", m.id});
+    }
+    const std::shared_ptr<void> counted{nullptr, [running = running_](void*) { --*running; }};
+    co_await delay(1s);
+    while (history_.is_in_long_outage) {
+      co_await delay(1s);
+    }
+    co_await delay(2s);
+    co_return job.stop_requested();
+  }
+
+ private:
+  History& history_;
+  Count running_;
 };
 
 /// Hears of a cancel only when that is stored, like any receiver.
@@ -78,10 +120,12 @@ class Director final : public actors::Actor {
 
   Id on(const Film& m) {
     const std::string key = std::to_string(m.id);
-    deliver(find<Camera>("studio"), Take{m.id, m.plot},
-            {.attempts = take_attempts,
+    const bool lingers = m.plot == Plot::lingers;
+    const char* const pool = lingers ? "darkrooms" : m.is_for_agency ? agency : studio;
+    deliver(find<Camera>(pool), Take{m.id, m.plot},
+            {.attempts = lingers ? 0 : take_attempts,
              .backoff = 100ms,
-             .timeout = m.plot == Plot::hangs ? 300ms : 0ms,
+             .timeout = time_limit_of(m.plot),
              .priority = static_cast<int>(random().below(3)),
              .key = key});
     if (m.plot == Plot::cut_at_once) {
@@ -122,12 +166,35 @@ class Director final : public actors::Actor {
 }  // namespace
 
 void host_films(node::Node& node, History& history, const actors::SpawnOptions& options) {
-  node.host<Camera>("studio",
+  node.host<Camera>(studio,
                     {.workers = 2, .running_jobs_max = studio_jobs_max, .jobs_per_second = 20},
                     std::ref(history));
+  node.host<Darkroom>("darkrooms", {.workers = 1}, std::ref(history),
+                      std::make_shared<std::atomic<int>>());
   node.host<Critic>("critics", {.workers = 4}, std::ref(history));
   node.host<Critic>("critic/*", {}, std::ref(history));
   node.host<Director>("director/*", options, std::ref(history));
+}
+
+std::unique_ptr<harness::ExternalWorker> make_freelancer(History& history, base::Random& random,
+                                                         bool has_limit) {
+  node::control::Work request{.name = agency, .types = {actors::message_type<Take>.id}};
+  request.running_jobs_max = has_limit ? studio_jobs_max : 0;
+  const auto handler = [&history, &random](const node::control::Job& job,
+                                           const actors::JobContext& /*unused*/) {
+    const Take take = base::from_wire<Take>(job.body).value();
+    harness::ExternalWorker::Plan plan;
+    if (is_postponed(take, history, random)) {
+      plan.result.retry_after = 300ms;
+      return plan;
+    }
+    // Brief jobs make the queue permit the next ones early.
+    plan.time = take.plot == Plot::replies ? base::Duration{1ms} : length_of(take);
+    plan.result.reply = base::to_wire(false);
+    plan.guard = shoot(history, agency, take.id, job.attempt);
+    return plan;
+  };
+  return std::make_unique<harness::ExternalWorker>(std::move(request), handler);
 }
 
 }  // namespace troupe::all_features

@@ -38,6 +38,9 @@ class History {
   [[nodiscard]] virtual Phase phase() const = 0;
   /// By a calendar that is right.
   [[nodiscard]] virtual base::WallTime true_time() const = 0;
+
+  /// The store is away for minutes. Only in a simulation.
+  bool is_in_long_outage = false;
 };
 
 /// For the nodes of a simulation.

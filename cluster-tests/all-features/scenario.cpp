@@ -32,14 +32,26 @@ Scenario::Scenario(std::uint64_t seed, Machines& machines, History& history)
       random_(seed),
       is_gentle_(seed % 2 == 0),
       has_bursts_(seed % 16 < 2),
-      has_wrong_calendars_(seed % 3 == 1) {}
+      has_wrong_calendars_(seed % 3 == 1),
+      has_long_outage_(seed % 11 < 2 && machines.can_skip_minutes()) {}
 
 std::vector<std::string> Scenario::run(int late_handlers_max) {
   start_missing(3);
   pass_until("listens", 3);
   enter(Phase::load, 1s);
-  for (const base::Duration end = now_ + load_time; now_ < end; pass(up_to(2500ms))) {
-    is_gentle_ || random_.chance(0.5) ? add_gentle_fault() : add_harsh_fault();
+  base::Duration outage_at = has_long_outage_ ? now_ + up_to(load_time / 2) : base::Duration::max();
+  for (base::Duration end = now_ + load_time; now_ < end; pass(up_to(2500ms))) {
+    if (now_ >= outage_at && !is_store_away_) {
+      const base::Duration left = end - now_;
+      take_store_away_for_long();
+      end = now_ + left;
+      outage_at = base::Duration::max();
+    }
+    if (is_gentle_ || random_.chance(0.5)) {
+      add_gentle_fault();
+    } else {
+      add_harsh_fault();
+    }
     if (has_wrong_calendars_ && machines_.calendars() != nullptr && random_.chance(0.3)) {
       step_calendars(*machines_.calendars());
     }
@@ -134,6 +146,18 @@ void Scenario::overload(Capacity& capacity) {
     });
     mends_.emplace(now_ + 4s + up_to(10s), [&capacity] { capacity.heat_stalls_of(""); });
   }
+}
+
+/// For up to ten minutes. Other faults go on until they are mended, and no new one begins.
+void Scenario::take_store_away_for_long() {
+  report("store away for long");
+  was_store_away_ = true;
+  machines_.set_store_away(true);
+  history_.is_in_long_outage = true;
+  pass(20s + up_to(random_.chance(0.3) ? 580s : 80s));
+  history_.is_in_long_outage = false;
+  report("store back");
+  machines_.set_store_away(false);
 }
 
 void Scenario::add_gentle_fault() {

@@ -72,6 +72,7 @@ class Machines {
   virtual void rebalance(Node at) = 0;
 
   /// The faults that not all machines can have. Null if these cannot.
+  [[nodiscard]] virtual bool can_skip_minutes() { return false; }
   [[nodiscard]] virtual Disk* disk() { return nullptr; }
   [[nodiscard]] virtual Calendars* calendars() { return nullptr; }
   [[nodiscard]] virtual Capacity* capacity() { return nullptr; }
@@ -96,6 +97,7 @@ class Scenario {
   void cut_power(Disk& disk);
   void step_calendars(Calendars& calendars);
   void overload(Capacity& capacity);
+  void take_store_away_for_long();
   void add_gentle_fault();
   void add_harsh_fault();
   void cut_network();
@@ -118,6 +120,7 @@ class Scenario {
   const bool is_gentle_;
   const bool has_bursts_;
   const bool has_wrong_calendars_;
+  const bool has_long_outage_;
   base::Duration now_{};
   std::multimap<base::Duration, std::function<void()>> mends_;
   std::set<std::string> frozen_;

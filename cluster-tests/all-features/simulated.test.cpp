@@ -4,6 +4,7 @@
 #include <iostream>
 
 #include "cluster-tests/all-features/application.hpp"
+#include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/scenario.hpp"
 #include "cluster-tests/harness/seeds.hpp"
 #include "cluster-tests/harness/world.hpp"
@@ -27,10 +28,20 @@ class SimulatedMachines final : public Machines,
     world.states().round_trip = std::chrono::milliseconds{seed % 7 < 2 ? 12 : 0};
     world.states().old_snapshot = seed % 7 == 1 || seed % 7 == 2 ? "a report" : "";
     set_syncs_failing(false);
+    const bool has_limit = seed % 3 == 2;
+    if (has_limit) {
+      history.add({"limited", 0, 1, agency});
+    }
+    for (int i = 0; i < 3; ++i) {
+      freelancers_.push_back(make_freelancer(history, world.random(), has_limit));
+    }
   }
 
   void pass(base::Duration time) override {
-    world.run_for(time);
+    for (const base::TimePoint end = world.now() + time; world.now() < end;) {
+      tend_freelancers();
+      world.run_for(std::min<base::Duration>(end - world.now(), std::chrono::milliseconds{250}));
+    }
     for (const std::string& name : history_.phase() == Phase::load ? world.running() : Names{}) {
       const node::CapacityFigures figures = world.node(name).core().metrics_snapshot().capacity;
       for (const auto& [cause, asks] : figures.shed) {
@@ -42,6 +53,7 @@ class SimulatedMachines final : public Machines,
     }
   }
   void start(Node node, ClientOptions client) override {
+    client.has_agency = true;
     spawn_client(world.start(node, {.megabytes = megabytes}), history_, client);
   }
   bool is_running(Node node) override { return world.is_running(node); }
@@ -75,6 +87,7 @@ class SimulatedMachines final : public Machines,
     const actors::ActorRef<actors::Protocol<Rebalance>> control{world.node(at).control()};
     (void)world.follow(control.ask(Rebalance{}));
   }
+  bool can_skip_minutes() override { return true; }
   Disk* disk() override { return this; }
   Calendars* calendars() override { return this; }
   Capacity* capacity() override { return this; }
@@ -121,6 +134,22 @@ class SimulatedMachines final : public Machines,
   using Names = std::vector<std::string>;
   static constexpr std::uint64_t megabytes = 2'000;
 
+  /// One that has lost its connection takes another node. With the harsh faults, some are killed.
+  void tend_freelancers() {
+    const Names nodes = world.running();
+    const bool is_harsh =
+        world.seed() % 2 != 0 && history_.phase() == Phase::load && !history_.is_in_long_outage;
+    for (const auto& freelancer : freelancers_) {
+      if (is_harsh && world.random().chance(0.005)) {
+        history_.add({"fault", 0, 1, agency, "kill a worker"});
+        freelancer->kill();
+      }
+      if (!nodes.empty()) {
+        freelancer->connect(world.node(nodes[world.random().below(nodes.size())]));
+      }
+    }
+  }
+
   static harness::WorldOptions options_of(std::uint64_t seed) {
     harness::WorldOptions options{.seeds = {"n1", "n2", "n3", "n4"}, .demo = false};
     options.shares_store = true;
@@ -138,6 +167,7 @@ class SimulatedMachines final : public Machines,
   }
 
   History& history_;
+  std::vector<std::unique_ptr<harness::ExternalWorker>> freelancers_;
 };
 
 /// The row of an erased actor leaves at a date, which a calendar that was ahead may have chosen.
@@ -163,6 +193,10 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
     SimulatedMachines machines{seed, history};
     std::vector<std::string> problems = Scenario{seed, machines, history}.run(0);
     machines.world.check_ledgers();
+    for (const Event& event : history.events()) {
+      machines.met["jobs of external workers"] += event.what == "shot" && event.actor == agency ? 1 : 0;
+      machines.met["a long outage of the store"] += event.text == "store away for long" ? 1 : 0;
+    }
     for (const auto& [what, count] : machines.met) {
       runs_with[what] += count > 0 ? 1 : 0;
     }

@@ -1,4 +1,4 @@
-add_library(cluster_harness STATIC chaos.cpp seeds.cpp tally.cpp)
+add_library(cluster_harness STATIC chaos.cpp external_worker.cpp seeds.cpp tally.cpp)
 target_link_libraries(cluster_harness PUBLIC troupe::cluster_test_kit)
 troupe_warnings(cluster_harness)
 if(TROUPE_SANITIZE)

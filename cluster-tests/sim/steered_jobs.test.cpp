@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster-tests/harness/external_worker.hpp"
 #include "cluster-tests/harness/fixture.hpp"
 #include "node/watch_protocol.hpp"
 #include "node/work_protocol.hpp"
@@ -23,7 +24,8 @@ struct Shot {
   static constexpr bool idempotent = true;
   std::string name;
   base::Duration time{};
-  std::string end{};  ///< of its first two runs: "throw", "refuse", "later", "large" or "never"
+  /// Of its first two runs: "throw", "refuse", "later", "large", "never", "pass on" or "quote".
+  std::string end{};
   TROUPE_MESSAGE(Shot, name, time, end)
 };
 struct Retake {
@@ -36,6 +38,10 @@ struct Direct {
   int priority = 0;  ///< such fields are no declarations, and must compile
   bool idempotent = false;
   TROUPE_MESSAGE(Direct, priority, idempotent)
+};
+struct Borrow {
+  using Reply = base::Bytes;
+  TROUPE_MESSAGE(Borrow)
 };
 struct Remember {
   TROUPE_MESSAGE(Remember)
@@ -53,6 +59,22 @@ struct Set {
   int running = 0;
   int running_max = 0;
   int crews = 0;  ///< objects
+
+  /// The shot runs until the result is released.
+  std::shared_ptr<void> begin(const Shot& shot, const actors::JobContext& job, base::TimePoint now) {
+    begun.push_back(shot.name);
+    attempts.push_back(job.key() + std::to_string(job.attempt()));
+    times.push_back(now);
+    contexts.push_back(job);
+    running_max = std::max(running_max, ++running);
+    return {nullptr, [this](void*) { --running; }};
+  }
+};
+
+class Lender : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Borrow>;
+  static base::Bytes on(const Borrow& /*unused*/) { throw actors::RetryAfter{1s}; }
 };
 
 class Camera : public actors::Actor {
@@ -60,14 +82,9 @@ class Camera : public actors::Actor {
   using Protocol = actors::Protocol<Shot, Retake>;
   explicit Camera(Set& set) : set_(set) { ++set.crews; }
   void on(const Retake& /*unused*/) { set_.begun.emplace_back("retake"); }
-  actors::Task<base::Bytes> on(Shot m, actors::JobContext job) {
-    set_.begun.push_back(m.name);
-    set_.attempts.push_back(job.key() + std::to_string(job.attempt()));
-    set_.times.push_back(now());
+  actors::Task<actors::AskResult<base::Bytes>> on(Shot m, actors::JobContext job) {
+    const std::shared_ptr<void> counted = set_.begin(m, job, now());
     set_.nodes[m.name] = system().node().name;
-    set_.contexts.push_back(job);
-    set_.running_max = std::max(set_.running_max, ++set_.running);
-    const std::shared_ptr<void> counted{nullptr, [&set = set_](void*) { --set.running; }};
     if (m.end == "never") {
       co_await std::suspend_always{};
     }
@@ -81,6 +98,13 @@ class Camera : public actors::Actor {
     }
     if (end == "later") {
       throw actors::RetryAfter{30s};
+    }
+    if (end == "pass on") {
+      auto borrowing = find<Lender>("lender").ask(Borrow{});
+      co_return co_await std::move(borrowing);
+    }
+    if (end == "quote") {
+      throw actors::Refusal{"its only attempt has failed"};
     }
     co_return base::Bytes(end == "large" ? std::size_t{17} << 20U : 1);
   }
@@ -145,6 +169,7 @@ class SteeredJobs : public WorldTest {
       node.host<Director>("director/*", {}, set);
       node.host<Director>(name + "/*", {}, set);
       node.host<Archive>("archive", {}, set);
+      node.host<Lender>("lender");
       node.host<Camera>("plain", {}, set);
       node.host<CameraRig>("rig", {}, set);
       node.host<Camera>("limited", {.workers = 4, .running_jobs_max = 3}, set);
@@ -200,12 +225,48 @@ class SteeredJobs : public WorldTest {
     return texts;
   }
 
+  void take_store_away_for(base::Duration time) {
+    world.states().is_away = true;
+    world.names().down_until = world.now() + time;
+    world.run_for(time);
+    world.states().is_away = false;
+  }
+  /// Connects a worker for "external". Its shots that "never" end ignore their stop token.
+  void hire(node::control::Work request = {}, const std::string& at = "n2") {
+    request.name = "external";
+    const auto handler = [this](const node::control::Job& job, const actors::JobContext& context) {
+      ExternalWorker::Plan plan;
+      if (job.type == actors::message_type<Retake>.id) {
+        set_.begun.emplace_back("retake");
+        return plan;
+      }
+      const Shot shot = base::from_wire<Shot>(job.body).value();
+      plan.time = shot.time;
+      plan.result.reply = base::to_wire(base::Bytes(1));
+      plan.ignores_stop = shot.end == "never";
+      plan.guard = set_.begin(shot, context, world.now());
+      return plan;
+    };
+    external_.emplace(std::move(request), handler);
+    external_->connect(world.node(at));
+    world.run_for(1s);
+  }
+
   Set set_;
+  std::optional<ExternalWorker> external_;
 };
 
-class AtAnyWorker : public SteeredJobs, public ::testing::WithParamInterface<const char*> {};
+class AtAnyWorker : public SteeredJobs, public ::testing::WithParamInterface<const char*> {
+ protected:
+  void SetUp() override {
+    SteeredJobs::SetUp();
+    if (std::string_view{GetParam()} == "external") {
+      hire();
+    }
+  }
+};
 INSTANTIATE_TEST_SUITE_P(SteeredJobs, AtAnyWorker,
-                         ::testing::Values("pool", "rotating", "ranked", "plain"),
+                         ::testing::Values("pool", "rotating", "ranked", "plain", "external"),
                          [](const auto& each) { return std::string{each.param}; });
 
 TEST_P(AtAnyWorker, ATimeLimitEndsEachAttemptAndFreesTheWorker) {
@@ -252,6 +313,102 @@ TEST_P(AtAnyWorker, AnAskPassesALongQueueOfJobs) {
   world.run_for(1s);
   EXPECT_TRUE(ask(GetParam(), Shot{"asked"}).ok());
   EXPECT_LE(set_.begun.size(), 5U);
+}
+
+TEST_P(AtAnyWorker, AnOutageOfTheStoreFailsNoJobAndAddsNoWorker) {
+  shoot(GetParam(), {"long", 10s}, {.attempts = 1, .timeout = 13s});
+  shoot(GetParam(), {"longer", 100s}, {.attempts = 1});
+  shoot(GetParam(), {"short", 300ms}, {.attempts = 1, .timeout = 5s});
+  world.run_for(1s);
+  take_store_away_for(20s);
+  EXPECT_EQ(end_after(10s, "long"), "replied");
+  take_store_away_for(70s);
+  EXPECT_EQ(end_after(40s, "short"), "replied");
+  EXPECT_EQ(set_.ends["longer"], "replied");
+  EXPECT_EQ(set_.begun, (Names{"long", "longer", "short"}));
+  EXPECT_EQ(set_.running_max, 1);
+}
+
+TEST_P(AtAnyWorker, AJobThatRunsTooLongTimesOutAlthoughTheStoreWasAway) {
+  shoot(GetParam(), {"hangs", 1000h}, {.attempts = 1, .timeout = 13s});
+  world.run_for(1s);
+  take_store_away_for(20s);
+  EXPECT_EQ(end_after(15s, "hangs"), "timed_out");
+  EXPECT_EQ(set_.running, 0);
+}
+
+TEST_P(AtAnyWorker, AnEventTellsOfJobsThatWaitBehindALongOne) {
+  shoot_many(GetParam(), 2, 70s);
+  world.run_for(55s);
+  EXPECT_EQ(events_of(GetParam()), "");
+  world.run_for(10s);
+  EXPECT_NE(events_of(GetParam()).find("no worker has begun a job for a minute"),
+            std::string::npos);
+}
+
+TEST_F(SteeredJobs, AResultWaitsForItsSenderThroughAnOutageOfHours) {
+  shoot("pool", {"job", 30s}, {.attempts = 1});
+  world.run_for(1s);
+  take_store_away_for(65min);
+  EXPECT_EQ(end_after(20s, "job"), "replied");
+  EXPECT_EQ(set_.begun, Names{"job"});
+}
+
+TEST_F(SteeredJobs, AnErrorThatAHandlerPassesOnUsesAnAttempt) {
+  for (const std::string to : {"pool", "archive"}) {
+    shoot(to, {to, 0s, "pass on"}, {.attempts = 2});
+    EXPECT_EQ(end_after(10s, to), "attempts_used");
+  }
+  EXPECT_EQ(actors::RetryAfter::delay_in(ask("pool", Shot{"asked", 0s, "pass on"}).error().reason),
+            1s);
+}
+
+TEST_F(SteeredJobs, AHandlerSteersNothingByTheTextOfItsRefusal) {
+  shoot("archive", {"job", 0s, "quote"}, {.attempts = 1});
+  EXPECT_EQ(end_after(2s, "job"), "refused refused");
+}
+
+TEST_F(SteeredJobs, TheRateOutlivesTheOnlyExternalWorker) {
+  hire({.jobs_per_second = 0.1});
+  shoot_many("external", 10, 0s);
+  for (int life = 0; life < 15; ++life) {
+    world.run_for(1s);
+    external_->kill();
+    world.run_for(100ms);
+    external_->connect(world.node("n2"));
+  }
+  EXPECT_EQ(set_.begun.size(), 2U);
+}
+
+TEST_F(SteeredJobs, ARecalledHandlerKeepsItsPlaceUntilItsTimeLimit) {
+  hire();
+  shoot("external", {"recalled", 1000h, "never"}, {.timeout = 30s});
+  shoot("external", {"next"});
+  world.run_for(1s);
+  ASSERT_TRUE(ask(node::control::actor_name, node::control::Recall{"director/1", "external"}).ok());
+  EXPECT_EQ(end_after(20s, "recalled"), "cancelled");
+  EXPECT_TRUE(set_.contexts.at(0).stop_requested());
+  EXPECT_EQ(set_.begun, Names{"recalled"});
+  EXPECT_EQ(end_after(15s, "next"), "replied");
+
+  shoot("external", {"cancelled", 1000h, "never"}, {.key = "k"});
+  shoot("external", {"last"});
+  world.run_for(1s);
+  cancel("k");
+  EXPECT_EQ(end_after(5s, "last"), "replied");
+}
+
+TEST_F(SteeredJobs, AnAskThatAnExternalWorkerHasBegunNeverEndsAsNotRun) {
+  hire();
+  const actors::ActorRef<Camera> to{world.node(holder_of("external")).find_any("external")};
+  const auto asked = world.follow(to.ask(Shot{"asked", 1h}, 20s));
+  world.run_for(1s);
+  external_->kill();
+  world.run_for(1s);
+  // The only worker is now one that lacks the message.
+  hire({.types = {actors::message_type<Retake>.id}});
+  ASSERT_TRUE(asked->result);
+  EXPECT_EQ(asked->result->error().kind, actors::AskError::Kind::may_have_run);
 }
 
 TEST_F(SteeredJobs, AnEventTellsOfJobsThatNoWorkerBegins) {
