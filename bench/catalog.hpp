@@ -27,6 +27,8 @@ inline constexpr auto catalog = std::to_array<CatalogEntry>({
     {"ray", "app/batches.py", "RAY [TASKS] [--skip-later]",
      "a stored batch in C++ and Python, against Ray"},
     {"backup", "app/backup.py", "STORE [STATES]", "time and memory of export and import"},
+    {"in-turn", "app/in_turn.py", "OTHER [JOBS [ROUNDS]]",
+     "processor time of short jobs, against another build"},
     {"batches", "", "busy|growth|large STORE JOBS [--skip-later]",
      "a client's batches on three nodes"},
     {"client", "", "STORE ASKS", "a client's asks against those of a member"},
