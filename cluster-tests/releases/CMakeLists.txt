@@ -8,6 +8,32 @@ function(release_test name)
   set_tests_properties(release.${name} PROPERTIES LABELS releases TIMEOUT 300)
 endfunction()
 
+# gather_release(RELEASE HASH): makes the folder RELEASE in the build, with a link for each file of
+# its SHA256SUMS. A file that the release's own folder lacks comes from an earlier call, by its hash.
+# HASH is the SHA-256 of SHA256SUMS.
+function(gather_release release hash)
+  set(own ${CMAKE_CURRENT_SOURCE_DIR}/${release})
+  set(whole ${CMAKE_CURRENT_BINARY_DIR}/${release})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${own}/SHA256SUMS)
+  file(STRINGS ${own}/SHA256SUMS lines)
+  foreach(line ${lines} "${hash}  SHA256SUMS")
+    string(REGEX REPLACE " .*" "" sum "${line}")
+    string(REGEX REPLACE "^[^ ]+  " "" name "${line}")
+    get_property(kept DIRECTORY PROPERTY kept_${sum})
+    if(EXISTS ${own}/${name})
+      set(kept ${own}/${name})
+      set_property(DIRECTORY PROPERTY kept_${sum} ${kept})
+    elseif(NOT kept)
+      message(FATAL_ERROR "${own}/${name} is missing, and no earlier release has its bytes. "
+        "Restore it: the folder is frozen.")
+    endif()
+    cmake_path(GET name PARENT_PATH inner)
+    file(MAKE_DIRECTORY ${whole}/${inner})
+    file(CREATE_LINK ${kept} ${whole}/${name} SYMBOLIC)
+  endforeach()
+  release_test(${release}.unchanged ${CMAKE_CURRENT_SOURCE_DIR}/check_unchanged ${whole} ${hash})
+endfunction()
+
 # A program of the tutorial includes the header beside it.
 function(example_hash variable source)
   file(STRINGS ${source} headers REGEX "^#include \"[^/]+\"")
@@ -26,7 +52,7 @@ endfunction()
 # Sets VARIABLE to the target that builds a release's example. That is the target of today's example
 # or of another release's, as long as the two have the same bytes.
 function(release_example variable release name)
-  set(frozen ${CMAKE_CURRENT_SOURCE_DIR}/${release}/examples/${name}.cpp)
+  set(frozen ${CMAKE_CURRENT_BINARY_DIR}/${release}/examples/${name}.cpp)
   set(today ${PROJECT_SOURCE_DIR}/examples/${name}.cpp)
   example_hash(frozen_hash ${frozen})
   if(EXISTS ${today})
@@ -85,10 +111,10 @@ function(release_stores release folder)
   add_dependencies(release-${release} ${fixture})
 endfunction()
 
-# pin_release(FOLDER HASH): HASH is the SHA-256 of the folder's SHA256SUMS.
+# pin_release(FOLDER HASH): gathers the release, and tests its programs and stores.
 function(pin_release release hash)
-  set(folder ${CMAKE_CURRENT_SOURCE_DIR}/${release})
-  release_test(${release}.unchanged ${CMAKE_CURRENT_SOURCE_DIR}/check_unchanged ${folder} ${hash})
+  gather_release(${release} ${hash})
+  set(folder ${CMAKE_CURRENT_BINARY_DIR}/${release})
   add_custom_target(release-${release})
   if(EXISTS ${folder}/fixture.cpp)
     release_stores(${release} ${folder})
@@ -109,12 +135,10 @@ pin_release(887ebdd efc4a5a5b85eae266f7de74b650a83823a00029e12a4c1c520c0e6914875
 pin_release(bb915d7 f5852688657137aa507e0b75332cda32d88306f553677d57860150d8b7660d44)
 release_test(bb915d7.interface release-bb915d7-fixture interface)
 release_test(bb915d7.surface ${CMAKE_CURRENT_SOURCE_DIR}/check_surface
-  ${CMAKE_CURRENT_SOURCE_DIR}/bb915d7 ${PROJECT_BINARY_DIR})
+  ${CMAKE_CURRENT_BINARY_DIR}/bb915d7 ${PROJECT_BINARY_DIR})
 pin_release(1c3d895 0c3732668daea76b74c2234b11b76e6dfe77395f1a14c321b77bb921fa8faae9)
 target_compile_definitions(release-1c3d895-pool PRIVATE TROUPE_ROUTING_FUNCTIONS)
 release_test(1c3d895.worker ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/registered_pool.test.py
   $<TARGET_FILE:release-1c3d895-worker> $<TARGET_FILE:troupe>)
-release_test(887ebdd-clients.unchanged ${CMAKE_CURRENT_SOURCE_DIR}/check_unchanged
-  ${CMAKE_CURRENT_SOURCE_DIR}/887ebdd-clients
-  91f597d6a58e1e58ee059f76c0cf67235c62227cb87936f0fe918e1148094765)
+gather_release(887ebdd-clients 91f597d6a58e1e58ee059f76c0cf67235c62227cb87936f0fe918e1148094765)
