@@ -119,6 +119,10 @@ function(pin_release release hash)
   if(EXISTS ${folder}/fixture.cpp)
     release_stores(${release} ${folder})
   endif()
+  if(EXISTS ${folder}/surface.txt)
+    release_test(${release}.surface ${CMAKE_CURRENT_SOURCE_DIR}/check_surface ${folder}
+      ${PROJECT_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/exceptions.txt)
+  endif()
 
   file(STRINGS ${folder}/SHA256SUMS examples REGEX " examples/.*\\.cpp$")
   list(TRANSFORM examples REPLACE ".* examples/(.+)\\.cpp" "\\1")
@@ -131,11 +135,11 @@ function(pin_release release hash)
   set_tests_properties(release.${release}.programs PROPERTIES RESOURCE_LOCK build)
 endfunction()
 
+release_test(surface-check ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check_surface.test.py)
+
 pin_release(887ebdd efc4a5a5b85eae266f7de74b650a83823a00029e12a4c1c520c0e6914875025b)
 pin_release(bb915d7 f5852688657137aa507e0b75332cda32d88306f553677d57860150d8b7660d44)
 release_test(bb915d7.interface release-bb915d7-fixture interface)
-release_test(bb915d7.surface ${CMAKE_CURRENT_SOURCE_DIR}/check_surface
-  ${CMAKE_CURRENT_BINARY_DIR}/bb915d7 ${PROJECT_BINARY_DIR})
 pin_release(1c3d895 0c3732668daea76b74c2234b11b76e6dfe77395f1a14c321b77bb921fa8faae9)
 target_compile_definitions(release-1c3d895-pool PRIVATE TROUPE_ROUTING_FUNCTIONS)
 release_test(1c3d895.worker ${Python3_EXECUTABLE}
