@@ -49,6 +49,14 @@ function(example_hash variable source)
   set(${variable} ${hashes} PARENT_SCOPE)
 endfunction()
 
+function(link_released_program target source)
+  target_link_libraries(${target} PRIVATE troupe::troupe)
+  file(STRINGS ${source} is_client REGEX "^#include <troupe/client.hpp>")
+  if(is_client)
+    target_link_libraries(${target} PRIVATE troupe::client)
+  endif()
+endfunction()
+
 # Sets VARIABLE to the target that builds a release's example. That is the target of today's example
 # or of another release's, as long as the two have the same bytes.
 function(release_example variable release name)
@@ -79,32 +87,37 @@ function(release_example variable release name)
   else()
     add_executable(${target} ${frozen})
   endif()
-  target_link_libraries(${target} PRIVATE troupe::troupe)
+  link_released_program(${target} ${frozen})
   target_compile_options(${target} PRIVATE -Wno-deprecated-declarations)
   if(name STREQUAL "asio")
     target_link_libraries(${target} PRIVATE troupe::asio)
+  elseif(name STREQUAL "sql_table")
+    target_link_libraries(${target} PRIVATE troupe_sqlite)
   endif()
   if(name MATCHES "\\.test$")
     target_link_libraries(${target} PRIVATE troupe::testing GTest::gtest_main)
     release_test(${release}.${name} ${target})
-  elseif(NOT name MATCHES "^(auction|bank|chat|fleet|jobs|orders|plugin|worker|tutorial-.*)$")
+  elseif(NOT name MATCHES
+      "^(auction|bank|chat|compute|fleet|jobs|orders|plugin|sql_table|tiles|worker|tutorial-.*)$")
     # The others do not end by themselves.
     release_test(${release}.${name} ${target} --name ${name} --listen tcp://127.0.0.1:0)
   endif()
   set(${variable} ${target} PARENT_SCOPE)
 endfunction()
 
+# The lists fixture_RELEASE_STORE have what a fixture takes behind its word `check`.
 function(release_stores release folder)
   set(fixture release-${release}-fixture)
   add_executable(${fixture} ${folder}/fixture.cpp)
-  target_link_libraries(${fixture} PRIVATE troupe::troupe troupe::testing)
+  link_released_program(${fixture} ${folder}/fixture.cpp)
+  target_link_libraries(${fixture} PRIVATE troupe::testing)
   set(stores folder postgres)
-  if(EXISTS ${folder}/export.jsonl)
+  if(EXISTS ${folder}/export.jsonl OR EXISTS ${folder}/export.jsonl.gz)
     list(APPEND stores export)
   endif()
   foreach(store ${stores})
     release_test(${release}.${store} ${CMAKE_CURRENT_SOURCE_DIR}/open_store ${store} ${folder}
-      $<TARGET_FILE:${fixture}> $<TARGET_FILE:troupe>)
+      $<TARGET_FILE:${fixture}> $<TARGET_FILE:troupe> ${fixture_${release}_${store}})
   endforeach()
   set_tests_properties(release.${release}.postgres PROPERTIES SKIP_RETURN_CODE 77)
 
@@ -138,11 +151,34 @@ endfunction()
 release_test(surface-check ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check_surface.test.py)
 
 pin_release(887ebdd efc4a5a5b85eae266f7de74b650a83823a00029e12a4c1c520c0e6914875025b)
+
+set(fixture_bb915d7_export imported)
 pin_release(bb915d7 f5852688657137aa507e0b75332cda32d88306f553677d57860150d8b7660d44)
 release_test(bb915d7.interface release-bb915d7-fixture interface)
+
 pin_release(1c3d895 0c3732668daea76b74c2234b11b76e6dfe77395f1a14c321b77bb921fa8faae9)
 target_compile_definitions(release-1c3d895-pool PRIVATE TROUPE_ROUTING_FUNCTIONS)
 release_test(1c3d895.worker ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/registered_pool.test.py
   $<TARGET_FILE:release-1c3d895-worker> $<TARGET_FILE:troupe>)
 gather_release(887ebdd-clients 91f597d6a58e1e58ee059f76c0cf67235c62227cb87936f0fe918e1148094765)
+
+# These fixtures call their node's gateway. Each has a port of its own, so that they can run at once.
+set(fixture_40a0e1f_folder answers --http 127.0.0.1:23931)
+set(fixture_40a0e1f_postgres jobs --http 127.0.0.1:23932)
+set(fixture_40a0e1f_export jobs --http 127.0.0.1:23933)
+pin_release(40a0e1f 94f5d57a218c07da1de3eb3041d1d5b5b9f616b0f6381be0d3cce228b0d7bb28)
+release_test(40a0e1f.interface release-40a0e1f-fixture interface --name reader
+  --listen tcp://127.0.0.1:0)
+set_tests_properties(release.40a0e1f.interface PROPERTIES
+  ENVIRONMENT_MODIFICATION PATH=path_list_prepend:$<TARGET_FILE_DIR:troupe>)
+
+function(release_python name package program)
+  release_test(${name} /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/python_package.test.py
+    ${package} ${program})
+  set_tests_properties(release.${name} PROPERTIES ENVIRONMENT
+    "PYTHONPATH=${PROJECT_SOURCE_DIR}/cluster-tests/stores;TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
+endfunction()
+set(folder ${CMAKE_CURRENT_BINARY_DIR}/40a0e1f)
+release_python(40a0e1f.python ${PROJECT_SOURCE_DIR}/clients/python ${folder}/fixture.py)
+release_python(40a0e1f.python-client ${folder}/python ${folder}/fixture.py)

@@ -1,0 +1,20 @@
+"""Talk to a Troupe cluster from Python.
+
+    import troupe
+
+    with troupe.Client("tcp://127.0.0.1:7400") as cluster:
+        cluster.send("counter/hits", "Increment", {"by": 2})
+        print(cluster.ask("counter/hits", "Get"))
+"""
+from troupe.async_client import AsyncClient
+from troupe.batches import AsyncBatch, Batch, BatchProgress, BatchResult
+from troupe.client import Client
+from troupe.errors import (MayHaveRun, Mistyped, NotConnected, NotRun, Refused, TroupeError,
+                           UnknownFieldWarning)
+from troupe.jobs import JobContext, RetryAfter
+from troupe.states import StoredState
+from troupe.topics import Missed, Published
+
+__all__ = ["AsyncBatch", "AsyncClient", "Batch", "BatchProgress", "BatchResult", "Client",
+           "JobContext", "MayHaveRun", "Missed", "Mistyped", "NotConnected", "NotRun", "Published",
+           "Refused", "RetryAfter", "StoredState", "TroupeError", "UnknownFieldWarning"]

@@ -1,0 +1,271 @@
+"""A client for asyncio."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import time
+from collections import deque
+from collections.abc import AsyncIterable, AsyncIterator, Iterable
+from datetime import timedelta
+from typing import Any, NamedTuple
+
+from troupe import batches, protocol
+from troupe.arguments import check_message, deadline_after
+from troupe.async_worker import AsyncWorker
+from troupe.errors import (
+    MayHaveRun,
+    Mistyped,
+    NotConnected,
+    NotRun,
+    TroupeError,
+    UnknownFieldWarning,
+)
+from troupe.exchange import Exchange, Request
+from troupe.schemas import AS_IS, Conversion, Schemas
+from troupe.servers import Servers
+from troupe.states import StateScan, StoredState
+from troupe.steps import REQUEST_S, Ask, AsyncRunner
+from troupe.submission import Submission, terms_of
+from troupe.topics import Subscription
+from troupe.work_plan import WorkPlan
+
+ENTER_S = 30  # longer than dialing takes, whose error names each server
+
+
+class Held(NamedTuple):
+    """A request that waits for the description of its actor."""
+
+    request: Request
+    kind: int
+    actor: str
+    message: str
+    fields: Any
+    expiry: asyncio.Handle
+
+    def converted(self, convert: Conversion) -> Request:
+        """Raises ValueError if the message has become too long."""
+        request = self.request._replace(convert=convert.reply)
+        fields = convert.fields(self.fields)
+        if fields is self.fields or fields == self.fields:
+            return request
+        deadline = int(request.deadline * 1e6)
+        return request._replace(
+            records=protocol.request(
+                request.number, self.actor, self.message, fields, deadline, self.kind
+            )
+        )
+
+
+class AsyncClient:
+    """Like `Client`, with any number of open asks on one connection.
+
+    Messages to one name leave in the order in which their calls began. One event loop at a time
+    may use the client. In another loop, as after fork(), it opens a new connection.
+    """
+
+    def __init__(
+        self,
+        *servers: str | list[str],
+        cluster: str = "",
+        keys: str | None = None,
+        check: bool = True,
+    ) -> None:
+        self._servers = Servers(servers, cluster, keys)
+        self._check = check
+        self._schemas = Schemas()
+        self._numbers = itertools.count(1)
+        self._exchange: Exchange | None = None
+        # Batches and scans have a connection of their own. So their large parts delay no ask, and
+        # they can leave a node that is too old without failing one.
+        self._bulk_exchange: Exchange | None = None
+        self._closings = 0
+        self._runner = AsyncRunner(
+            self._take_step,
+            lambda: self._bulk_exchange_of_loop().next_server(),
+            lambda: self._closings,
+        )
+        # Requests that wait for a description, by the first part of the name. So one description
+        # serves all names of a pattern, and other kinds do not wait for it.
+        self._held: dict[str, deque[Held]] = {}
+        self._checks: set[asyncio.Task[None]] = set()
+        self._is_work_finished = False
+
+    async def __aenter__(self) -> AsyncClient:
+        try:
+            await self._control("Health", None, ENTER_S)
+        except NotRun as error:
+            if error.outcome != "refused":  # as to a key with the role work: the node is there
+                raise
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    async def ask(
+        self, actor: str, message: str, fields: dict[str, Any] | None = None, timeout: float = 5
+    ) -> Any:
+        """Sends a message and returns the reply; see `Client.ask`. A cancelled ask may have run."""
+        return await self._begin(protocol.REQUEST, actor, message, fields, timeout, self._check)
+
+    async def send(
+        self, actor: str, message: str, fields: dict[str, Any] | None = None, timeout: float = 5
+    ) -> None:
+        """Sends a message, and returns when it is in the actor's mailbox."""
+        await self._begin(protocol.OFFER, actor, message, fields, timeout, self._check)
+
+    async def subscribe(self, topic: str, timeout: float = 5) -> Subscription:
+        """Like `Client.subscribe`, for `async for`. The loop ends when the client is closed."""
+        after = (await self._control("Listen", {"topic": topic}, timeout))["next"]
+        return Subscription(self._control, topic, after, lambda: self._exchange is None)
+
+    async def publish(
+        self, topic: str, message: str, fields: dict[str, Any] | None = None, timeout: float = 5
+    ) -> None:
+        """Sends a message to the subscribers of a topic. Its fields are not checked."""
+        await self._control("Publish", protocol.publication(topic, message, fields), timeout)
+
+    async def submit(
+        self,
+        pool: str,
+        message: str,
+        jobs: Iterable[dict[str, Any]] | AsyncIterable[dict[str, Any]] | dict[str, Any],
+        *,
+        id: str | None = None,
+        attempts: int = 0,
+        backoff: float | timedelta = 1,
+        timeout: float | timedelta = 0,
+        priority: int = 0,
+        key: str = "",
+        retention: float | timedelta = 24 * 3600,
+    ) -> batches.AsyncBatch:
+        """Like `Client.submit`. The jobs may also come from an asynchronous iterable."""
+        terms = terms_of(attempts, backoff, timeout, priority, key, retention)
+        submission = Submission(pool, message, id, terms, self._schemas if self._check else None)
+        await self._runner.run(submission.begin())
+        if isinstance(jobs, AsyncIterable):
+            async for fields in jobs:
+                if submission.add(fields):
+                    await self._runner.run(submission.send_part())
+        else:
+            for fields in [jobs] if isinstance(jobs, dict) else jobs:
+                if submission.add(fields):
+                    await self._runner.run(submission.send_part())
+        status = await self._runner.run(submission.finish())
+        return batches.AsyncBatch(self._runner, status, 0, submission.conversion.reply)
+
+    async def batch(self, id: str, position: int = 0) -> batches.AsyncBatch:
+        """See `Client.batch`."""
+        status = await self._runner.run(batches.find(id, position))
+        convert = await self._runner.run(batches.conversion_of(status)) if self._check else AS_IS
+        return batches.AsyncBatch(self._runner, status, position, convert.reply)
+
+    async def states(self, pattern: str) -> AsyncIterator[StoredState]:
+        """Like `Client.states`, for `async for`."""
+        scan = StateScan(pattern)
+        while not scan.is_over:
+            for state in await self._runner.run(scan.read_page()):
+                yield state
+
+    async def work(self, name: str, **handlers: Any) -> None:
+        """Like `Client.work`. Handlers that are not `async` run in threads.
+
+        Cancelling this call cancels the handlers, and their jobs count as lost.
+        """
+        plan = WorkPlan(name, handlers, lambda: self._is_work_finished)
+        await AsyncWorker(self._servers, plan).run()
+
+    def finish_work(self) -> None:
+        """See `Client.finish_work`."""
+        self._is_work_finished = True
+
+    async def close(self) -> None:
+        """Ends the connection and fails the open asks. The next call opens another one."""
+        exchange, self._exchange = self._exchange_of_loop(), None
+        bulk_exchange, self._bulk_exchange = self._bulk_exchange_of_loop(), None
+        self._closings += 1
+        for task in self._checks:
+            task.cancel()
+        for request, *_ in itertools.chain(*self._held.values()):
+            request.fail(NotRun("the client was closed"))
+        await exchange.close()
+        await bulk_exchange.close()
+
+    def _exchange_of_loop(self) -> Exchange:
+        if self._exchange is None or self._exchange.loop is not asyncio.get_running_loop():
+            self._exchange = Exchange(self._servers)
+            self._held, self._checks = {}, set()
+        return self._exchange
+
+    def _bulk_exchange_of_loop(self) -> Exchange:
+        loop = asyncio.get_running_loop()
+        if self._bulk_exchange is None or self._bulk_exchange.loop is not loop:
+            self._bulk_exchange = Exchange(self._servers.copy())
+        return self._bulk_exchange
+
+    def _take_step(self, ask: Ask) -> asyncio.Future[Any]:
+        exchange = self._bulk_exchange_of_loop()
+        number, deadline = next(self._numbers), deadline_after(REQUEST_S)
+        records = protocol.request(number, *ask, int(deadline * 1e6))
+        request = Request(number, records, deadline, exchange.loop.create_future())
+        exchange.submit(request)
+        return request.answer
+
+    def _control(self, message: str, fields: Any, timeout: float) -> asyncio.Future[Any]:
+        return self._begin(protocol.REQUEST, protocol.CONTROL, message, fields, timeout, False)
+
+    def _begin(
+        self, kind: int, actor: str, message: str, fields: Any, timeout: float, check: bool
+    ) -> asyncio.Future[Any]:
+        exchange = self._exchange_of_loop()
+        check_message(actor, message, fields)
+        number, deadline = next(self._numbers), deadline_after(timeout)
+        convert: Conversion | None = AS_IS
+        if check:
+            must_queue = self._held and actor.partition("/")[0] in self._held
+            convert = None if must_queue else self._schemas.known_fit(actor, message, fields)
+        to_wire, from_wire = convert or AS_IS
+        fields = to_wire(fields)
+        records = protocol.request(number, actor, message, fields, int(deadline * 1e6), kind)
+        request = Request(number, records, deadline, exchange.loop.create_future(), from_wire)
+        if convert is None:
+            self._hold(request, kind, actor, message, fields)
+        else:
+            exchange.submit(request)
+        return request.answer
+
+    def _hold(self, request: Request, kind: int, actor: str, message: str, fields: Any) -> None:
+        expiry = asyncio.get_running_loop().call_later(
+            request.deadline - time.monotonic(),
+            lambda: request.fail(NotRun(f"the cluster did not describe '{actor}' in time")),
+        )
+        group = actor.partition("/")[0]
+        held = self._held.setdefault(group, deque())
+        held.append(Held(request, kind, actor, message, fields, expiry))
+        if len(held) == 1:  # after the append, because an eager task begins inside create_task
+            task = asyncio.create_task(self._check_held(group))
+            self._checks.add(task)
+            task.add_done_callback(self._checks.discard)
+
+    async def _check_held(self, group: str) -> None:
+        held = self._held[group]
+        while held:
+            request, _, actor, message, fields, expiry = held[0]
+            try:
+                if not request.answer.done():
+                    convert = self._schemas.known_fit(actor, message, fields)
+                    if convert is None:
+                        left = request.deadline - time.monotonic()
+                        description = await self._control("Describe", {"name": actor}, left)
+                        convert = self._schemas.check(description, actor, message, fields)
+                    request = held[0].converted(convert)
+            except (Mistyped, NotConnected, UnknownFieldWarning, ValueError) as error:
+                request.fail(error)
+            except MayHaveRun:
+                continue  # the node was lost, or the time is over
+            except TroupeError:
+                pass  # the answer to the message itself says what is wrong
+            held.popleft()
+            expiry.cancel()
+            self._exchange_of_loop().submit(request)
+        del self._held[group]

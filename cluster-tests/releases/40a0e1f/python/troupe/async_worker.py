@@ -1,0 +1,195 @@
+"""Runs the handlers of `work` in an event loop."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import contextlib
+import contextvars
+import inspect
+import itertools
+import math
+import threading
+import time
+from typing import Any
+
+from troupe import protocol, termination
+from troupe.arguments import deadline_after
+from troupe.errors import TroupeError
+from troupe.exchange import TICK_S, Exchange, Request
+from troupe.servers import Servers
+from troupe.work_plan import (
+    ANSWER_S,
+    HANDOVER_S,
+    LEFT_MAX,
+    REPORT_S,
+    SIGN_S,
+    WORK_S,
+    Fields,
+    Run,
+    WorkPlan,
+    is_large,
+    log,
+)
+
+
+async def call_in_thread(run: Run) -> Any:
+    """Cannot be cancelled, so that a thread which goes on counts as left."""
+    outcome: concurrent.futures.Future[Any] = concurrent.futures.Future()
+
+    def call() -> None:
+        try:
+            outcome.set_result(run.call())
+        except StopIteration as error:  # which no future of asyncio takes
+            outcome.set_exception(RuntimeError(repr(error)))
+        except BaseException as error:
+            outcome.set_exception(error)
+
+    threading.Thread(target=contextvars.copy_context().run, args=[call], daemon=True).start()
+    ended = asyncio.wrap_future(outcome)
+    try:
+        return await asyncio.shield(ended)
+    except asyncio.CancelledError:
+        if not run.context.stop_requested:
+            raise
+        return await ended
+
+
+async def call(run: Run) -> Any:
+    reply = run.call() if run.is_async else await call_in_thread(run)
+    return await reply if inspect.isawaitable(reply) else reply
+
+
+class AsyncWorker:
+    """Has `concurrency` places on one connection, each of which handles one message at a time.
+
+    Nodes that know no places take a request for work as the loss of the connection's other jobs.
+    So only the first place asks, until an answer repeats its number. Belongs to one event loop.
+    """
+
+    def __init__(self, servers: Servers, plan: WorkPlan) -> None:
+        self._servers = servers.copy()
+        self._plan = plan
+        self._numbers = itertools.count(1)
+        self._left: set[asyncio.Future[Any]] = set()
+        self._has_warned = False
+
+    async def run(self) -> None:
+        self._exchange = Exchange(self._servers)
+        self._finishing: asyncio.Future[None] = self._exchange.loop.create_future()
+        self._has_places = asyncio.Event()
+        with termination.handled():
+            places = [
+                asyncio.create_task(self._serve(1 + i)) for i in range(self._plan.concurrency)
+            ]
+            ended = asyncio.gather(*places)
+            try:
+                while not ended.done():
+                    if self._plan.is_finishing() and not self._finishing.done():
+                        self._finishing.set_result(None)
+                        self._has_places.set()
+                    await asyncio.wait([ended], timeout=TICK_S)
+                ended.result()
+            finally:
+                for task in [*places, *self._left]:
+                    task.cancel()
+                await asyncio.gather(ended, *places, return_exceptions=True)
+                await self._exchange.close()
+
+    def _ask(self, fields: Fields, timeout: float) -> asyncio.Future[Any]:
+        number, deadline = next(self._numbers), deadline_after(timeout)
+        records = protocol.request(number, protocol.CONTROL, "Work", fields, int(deadline * 1e6))
+        request = Request(number, records, deadline, self._exchange.loop.create_future())
+        self._exchange.submit(request)
+        return request.answer
+
+    async def _serve(self, place: int) -> None:
+        result: Fields = {}
+        while not self._plan.is_finishing():
+            if place == 1 or self._has_places.is_set():
+                job = await self._fetch(place, result)
+                result = await self._handle(place, job) if job.get("number") else {}
+            elif result:
+                await self._report(place, result)
+                result = {}
+            else:
+                await self._has_places.wait()
+        await self._report(place, result)
+
+    async def _fetch(self, place: int, result: Fields) -> Fields:
+        """The next job, if one comes. Either way, the result has been told."""
+        if not is_large(result):
+            asked_at = time.monotonic()
+            answer = self._ask(self._plan.request(place, result), WORK_S)
+            try:
+                await asyncio.wait([answer, self._finishing], return_when=asyncio.FIRST_COMPLETED)
+                if not answer.done():
+                    await asyncio.wait([answer], timeout=asked_at + HANDOVER_S - time.monotonic())
+                if answer.done():
+                    self._notice_places(answer.result())
+                    return answer.result()
+            except TroupeError as error:
+                if not self._finishing.done() and time.monotonic() < asked_at + WORK_S / 2:
+                    await asyncio.sleep(self._plan.trouble.note(error))
+            finally:
+                answer.cancel()
+        await self._report(place, result)
+        return {}
+
+    def _notice_places(self, job: Fields) -> None:
+        if job.get("place") or self._finishing.done():
+            self._has_places.set()
+            return
+        self._has_places.clear()
+        if job["number"] and self._plan.concurrency > 1 and not self._has_warned:
+            self._has_warned = True
+            log.warning(
+                "the worker of '%s' handles one message at a time until its nodes are upgraded",
+                self._plan.name,
+            )
+
+    async def _report(self, place: int, result: Fields) -> None:
+        """Tries until a node answers. A worker that finishes gives up after a while."""
+        end = math.inf
+        while True:
+            if self._plan.is_finishing():
+                end = min(end, time.monotonic() + (REPORT_S if result else 0))
+            try:
+                await self._ask(self._plan.report(place, result), REPORT_S if result else ANSWER_S)
+                self._plan.trouble.end()
+                return
+            except TroupeError as error:
+                if time.monotonic() >= end:
+                    if result:
+                        self._plan.trouble.lose_result(error)
+                    return
+                await asyncio.sleep(self._plan.trouble.note(error))
+
+    async def _handle(self, place: int, job: Fields) -> Fields:
+        run = self._plan.begin(job)
+        task = asyncio.create_task(call(run))
+        try:
+            while not (await asyncio.wait([task], timeout=SIGN_S))[0]:
+                if run.ignores_stop():
+                    return await self._leave(place, run, task)
+                # The next sign may find a node, and the next request for work raises a refusal.
+                with contextlib.suppress(TroupeError):
+                    answer = await self._ask(self._plan.request(place, run.sign()), ANSWER_S)
+                    if run.take_answer(answer):
+                        task.cancel()
+        except asyncio.CancelledError:
+            run.context.request_stop()
+            task.cancel()
+            raise
+        return (
+            run.failure("its task was cancelled") if task.cancelled() else run.result(task.result)
+        )
+
+    async def _leave(self, place: int, run: Run, task: asyncio.Task[Any]) -> Fields:
+        """Returns when the place may take the next message."""
+        self._left.add(task)
+        task.add_done_callback(self._left.discard)
+        await self._report(place, run.leave(self._plan.name, len(self._left)))
+        while len(self._left) >= LEFT_MAX and not self._finishing.done():
+            await asyncio.wait([*self._left, self._finishing], return_when=asyncio.FIRST_COMPLETED)
+        return {}

@@ -1,0 +1,125 @@
+"""Calls of several requests, written once for both clients.
+
+Such a call is a generator. It yields what it wants done, and gets the reply or the error back.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+import time
+from collections.abc import Awaitable, Callable, Generator
+from typing import Any, NamedTuple, TypeVar
+
+from troupe.errors import MayHaveRun, NotRun, TroupeError
+from troupe.topics import is_lasting
+
+REQUEST_S = 30
+PATIENCE_S = 60  # for a cluster that does not answer, as while it restarts
+RETRY_S = 0.2
+QUIET_S = 10  # of trouble, before the log tells of it
+REMINDER_S = 60
+
+log = logging.getLogger("troupe")
+
+
+class Ask(NamedTuple):
+    actor: str
+    message: str
+    fields: dict[str, Any]
+
+
+class Pause(NamedTuple):
+    seconds: float
+
+
+class NextServer:
+    """Leaves the present node. The reply is the number of servers."""
+
+
+T = TypeVar("T")
+Steps = Generator["Ask | Pause | NextServer", Any, T]
+
+
+def repeated(ask: Ask, patience: float = PATIENCE_S, may_run_twice: bool = True) -> Steps[Any]:
+    """Asks until a reply or a lasting error comes, or `patience` seconds have passed."""
+    began = time.monotonic()
+    log_at = began + QUIET_S if patience == math.inf else math.inf
+    old_nodes = 0
+    may_have_run = False
+    while True:
+        try:
+            return (yield ask)
+        except TroupeError as error:
+            may_have_run = may_have_run or isinstance(error, MayHaveRun)
+            if error.outcome == "no_such_actor":  # each node of this release has all batches
+                old_nodes += 1
+                if old_nodes < (yield NextServer()):
+                    continue
+                error.args = (f"the nodes are too old for batches, or lack --store ({error})",)
+                raise
+            if is_lasting(error) or (may_have_run and not may_run_twice):
+                raise
+            if time.monotonic() >= began + patience:
+                if may_have_run and isinstance(error, NotRun):
+                    raise MayHaveRun(str(error)) from error
+                raise
+            if time.monotonic() >= log_at:
+                log_at += REMINDER_S
+                log.warning("'%s' does not answer; trying on: %s", ask.actor, error)
+        yield Pause(RETRY_S)
+
+
+class Runner(NamedTuple):
+    """Takes steps for a blocking client."""
+
+    ask: Callable[[Ask], Any]
+    next_server: Callable[[], int]
+
+    def run(self, steps: Steps[T]) -> T:
+        reply: Any = None
+        while True:
+            try:
+                step = steps.throw(reply) if isinstance(reply, TroupeError) else steps.send(reply)
+            except StopIteration as end:
+                result: T = end.value
+                return result
+            try:
+                reply = self._take(step)
+            except TroupeError as error:
+                reply = error
+
+    def _take(self, step: Ask | Pause | NextServer) -> Any:
+        if isinstance(step, Pause):
+            return time.sleep(step.seconds)
+        return self.ask(step) if isinstance(step, Ask) else self.next_server()
+
+
+class AsyncRunner(NamedTuple):
+    """Takes steps for an asyncio client. A call fails if the client is closed meanwhile."""
+
+    ask: Callable[[Ask], Awaitable[Any]]
+    next_server: Callable[[], int]
+    count_closings: Callable[[], int]
+
+    async def run(self, steps: Steps[T]) -> T:
+        closings = self.count_closings()
+        reply: Any = None
+        while True:
+            try:
+                step = steps.throw(reply) if isinstance(reply, TroupeError) else steps.send(reply)
+            except StopIteration as end:
+                result: T = end.value
+                return result
+            try:
+                reply = await self._take(step)
+            except TroupeError as error:
+                reply = error
+            if self.count_closings() != closings:
+                raise MayHaveRun("the client was closed")
+
+    async def _take(self, step: Ask | Pause | NextServer) -> Any:
+        if isinstance(step, Pause):
+            return await asyncio.sleep(step.seconds)
+        return await self.ask(step) if isinstance(step, Ask) else self.next_server()

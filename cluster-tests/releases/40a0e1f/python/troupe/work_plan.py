@@ -1,0 +1,278 @@
+"""What the blocking worker and the asyncio worker share: the fields of `Work`, and its errors.
+
+Nothing here waits or uses the network.
+"""
+
+from __future__ import annotations
+
+import inspect
+import logging
+import math
+import time
+import traceback
+from collections.abc import Callable
+from typing import Any
+
+from troupe import protocol, termination
+from troupe.errors import NotRun, Refused, TroupeError
+from troupe.jobs import JobContext, RetryAfter, seconds_of
+
+STORED_JOB = 1 << 63  # in the number of a job of `deliver`
+NO_JOB = 1  # as `running`: the worker has no job, and wants none
+WORK_S = 60  # how long a worker waits for a message before it asks again
+HANDOVER_S = 1  # after a request for work, in which a message may be on its way
+SIGN_S = 0.5  # between two signs of life while a handler runs
+ANSWER_S = 2  # for the answer to a sign
+REPORT_S = 30  # for the answer to a result, and for all tries of a worker that finishes
+STOP_GRACE_S = 2  # in which a handler has to return once it is asked to stop
+LEFT_MAX = 4  # handlers that have not, and still run
+STALL_S = 10  # without a sign of life, from which on the log names the cause
+RETRY_S, RETRY_MAX_S = 0.1, 1
+QUIET_S = 3  # of trouble that is not logged, as while a name moves
+REMINDER_S = 60  # between two log lines about the same trouble
+REASONS_MAX = 4  # different ones in that time
+CONCURRENCY_MAX = 1024
+REASON_LETTERS_MAX = 16 * 1024
+RIDING_BYTES_MAX = 256 * 1024  # of a reply that travels with the next request for work
+# Nodes know this text: they let the job wait for another worker.
+NO_FUNCTION = "the worker has no function for this message"
+
+Fields = dict[str, Any]
+log = logging.getLogger("troupe")
+
+
+def nanoseconds(seconds: float) -> int:
+    return int(seconds * 1e9)
+
+
+def wants_context(function: Callable[..., Any]) -> bool:
+    """Only a parameter that nothing else fills: `lambda m, i=i` and decorators keep theirs."""
+    try:
+        outer = inspect.signature(function, follow_wrapped=False)
+        outer.bind(None, None)
+        inner = list(inspect.signature(function).parameters.values())
+    except (TypeError, ValueError):
+        return False
+    try:
+        outer.bind(None)
+    except TypeError:
+        return True
+    return len(inner) > 1 and (
+        "JobContext" in str(inner[1].annotation)
+        or (inner[1].name == "job" and inner[1].default is inspect.Parameter.empty)
+    )
+
+
+class Handler:
+    def __init__(self, message: str, function: Callable[..., Any]) -> None:
+        if not callable(function):
+            raise TypeError(
+                f"'{message}' is no option of work(), and {function!r} is no handler; the options "
+                "are concurrency, running_jobs_max, jobs_per_second and silence_max"
+            )
+        self.message = message
+        self.function = function
+        self.wants_context = wants_context(function)
+        self.is_async = any(map(inspect.iscoroutinefunction, (function, type(function).__call__)))
+
+
+class Run:
+    """One message in the hands of a worker."""
+
+    def __init__(self, job: Fields, handler: Handler | None, stall_s: float = STALL_S) -> None:
+        self.context = JobContext(
+            job.get("attempt", 0), job.get("key", ""), job.get("traceparent", "")
+        )
+        self.message = handler.message if handler else "a message"
+        self.is_async = handler is None or handler.is_async
+        self._job = job
+        self._stall_s = stall_s
+        self._handler = handler
+        self._began_at = self._signed_at = time.monotonic()
+        self._stopped_at = math.inf
+
+    def call(self) -> Any:
+        if self._handler is None:
+            raise Refused("not_found", NO_FUNCTION)
+        fields = protocol.read(self._job["body"])
+        if self._handler.wants_context:
+            return self._handler.function(fields, self.context)
+        return self._handler.function(fields)
+
+    def result(self, get_reply: Callable[[], Any]) -> Fields:
+        """How the run has ended, in fields of `Work`."""
+        result = self._outcome(get_reply)
+        # The node that asked for the stop may have died, and the next one would take half a result.
+        return self.failure("it was asked to stop") if self._stopped_at < math.inf else result
+
+    def _outcome(self, get_reply: Callable[[], Any]) -> Fields:
+        is_stored = self._job["number"] & STORED_JOB
+        try:
+            return {"done": self._job["number"], "reply": protocol.body(get_reply())}
+        except Refused as refused:
+            return self.failure(str(refused), code=protocol.code(refused.code))
+        except RetryAfter as retry:
+            if is_stored:
+                reason = str(retry.reason) or "RetryAfter"  # without one, older nodes see a reply
+                return self.failure(reason, retry_after=nanoseconds(retry.seconds))
+            return self.failure(str(retry), code=protocol.code("unavailable"))
+        except Exception as error:  # the worker goes on
+            traceback.print_exc()
+            if is_stored and isinstance(error, protocol.ReplyTooLarge):
+                code = protocol.code("limit_exceeded")  # which ends the job on older nodes too
+                return self.failure(str(error), code=code, is_too_large=True)
+            return self.failure(f"{type(error).__name__}: {error}")
+
+    def failure(self, reason: str, **more: Any) -> Fields:
+        # Escapes what is no UTF-8, as in some names of files.
+        reason = reason[:REASON_LETTERS_MAX].encode(errors="backslashreplace").decode()
+        return {"done": self._job["number"], "reason": reason, **more}
+
+    def sign(self) -> Fields:
+        """The fields of `Work` that say that it still runs."""
+        now = time.monotonic()
+        if now > self._signed_at + self._stall_s:
+            log.warning(
+                "the worker gave no sign of life for %.0f s during %s: the process was frozen, or "
+                "a handler held the GIL or the event loop. A worker counts as lost after 30 s, or "
+                "after the silence_max= of work(); raise that, or compute in another process",
+                now - self._signed_at,
+                self.message,
+            )
+        self._signed_at = now
+        done, total = self.context.last_progress
+        return {
+            "running": self._job["number"],
+            "ticket": self._job.get("ticket", b""),
+            "age": nanoseconds(now - self._began_at),
+            "progress_done": done,
+            "progress_total": total,
+        }
+
+    def take_answer(self, answer: Fields) -> bool:
+        """Takes the answer to a sign. Returns whether it is the first one that asks to stop."""
+        if not answer.get("is_stop_requested") or self._stopped_at < math.inf:
+            return False
+        self._stopped_at = time.monotonic()
+        self.context.request_stop()
+        return True
+
+    def ignores_stop(self) -> bool:
+        return time.monotonic() > self._stopped_at + STOP_GRACE_S
+
+    def leave(self, name: str, left: int) -> Fields:
+        """The result of a run that goes on without a place, as one of `left`."""
+        log.warning(
+            "a handler of %s for '%s' was asked to stop, and goes on; %d of at most %d do so",
+            *(self.message, name, left, LEFT_MAX),
+        )
+        if left >= LEFT_MAX:
+            log.error(
+                "this worker of '%s' replaces no more handlers until one of them returns; "
+                "restart it, and let its handlers look at stop_requested",
+                name,
+            )
+        return self.failure("its handler was asked to stop, and went on")
+
+
+def take_option(keywords: Fields, option: str) -> Any:
+    """A function is the handler of a message that has the option's name."""
+    return None if callable(keywords.get(option)) else keywords.pop(option, None)
+
+
+def count_of(value: object, option: str, most: int) -> int:
+    if not isinstance(value, int) or not 1 <= value <= most:
+        raise ValueError(f"{option} is a whole number from 1 to {most}, not {value!r}")
+    return value
+
+
+def limits_of(keywords: Fields) -> Fields:
+    """Takes the options that nodes enforce, and returns them as fields of `Work`."""
+    fields: Fields = {}
+    if (running := take_option(keywords, "running_jobs_max")) is not None:
+        fields["running_jobs_max"] = count_of(running, "running_jobs_max", 2**32 - 1)
+    if (rate := take_option(keywords, "jobs_per_second")) is not None:
+        if not isinstance(rate, (int, float)) or not 0 < rate < math.inf:
+            raise ValueError(f"jobs_per_second is a number above 0, not {rate!r}")
+        fields["jobs_per_second"] = float(rate)
+    if (silence := take_option(keywords, "silence_max")) is not None:
+        if (seconds := seconds_of(silence, "silence_max")) < ANSWER_S:
+            raise ValueError(f"silence_max is at least {ANSWER_S} seconds, not {silence!r}")
+        fields["silence_max"] = nanoseconds(seconds)
+    return fields
+
+
+class WorkPlan:
+    """The checked arguments of one call of `work`, and whether it should finish."""
+
+    def __init__(self, name: str, keywords: Fields, is_finished: Callable[[], bool]) -> None:
+        if not isinstance(name, str):
+            raise TypeError(f"the name to work for is a text, not {name!r}")
+        self.name = name
+        concurrency = take_option(keywords, "concurrency")
+        self.concurrency = (
+            1 if concurrency is None else count_of(concurrency, "concurrency", CONCURRENCY_MAX)
+        )
+        self._fields: Fields = {"name": name, **limits_of(keywords)}
+        self.handlers = {
+            protocol.type_number(message): Handler(message, function)
+            for message, function in keywords.items()
+        }
+        self._types = list(self.handlers)
+        self._is_finished = is_finished
+        self.trouble = Trouble(name)
+
+    def is_finishing(self) -> bool:
+        return termination.is_requested or self._is_finished()
+
+    def begin(self, job: Fields) -> Run:
+        stall_s = self._fields.get("silence_max", 0) / 1e9 or STALL_S
+        return Run(job, self.handlers.get(job["type"]), stall_s)
+
+    def request(self, place: int, fields: Fields) -> Fields:
+        """Asks for the next message, unless `fields` has `running`."""
+        types = [] if is_large(fields) else self._types  # the largest reply leaves no room
+        return {**self._fields, "place": place, "types": types, **fields}
+
+    def report(self, place: int, result: Fields) -> Fields:
+        """Tells a result, if there is one, and asks for nothing. It is answered at once."""
+        return self.request(place, {"running": NO_JOB, **result})
+
+
+def is_large(result: Fields) -> bool:
+    return len(result.get("reply", b"")) > RIDING_BYTES_MAX
+
+
+class Trouble:
+    """Logs why a worker gets no work: once it has lasted, and then once a minute."""
+
+    def __init__(self, name: str) -> None:
+        self._name = name
+        self._since: float | None = None
+        self._logged: dict[str, float] = {}  # when, by text
+
+    def note(self, error: TroupeError) -> float:
+        """Returns the pause before the next try. Raises the error if no other try can help."""
+        if isinstance(error, Refused):
+            raise error
+        if isinstance(error, NotRun) and error.outcome == "refused":
+            error.args = (f"cannot work for '{self._name}': {error}",)
+            raise error
+        now = time.monotonic()
+        since = self._since = self._since or now
+        self._logged = {text: at for text, at in [*self._logged.items()] if now < at + REMINDER_S}
+        is_new = str(error) not in self._logged and len(self._logged) < REASONS_MAX
+        if is_new and now >= since + QUIET_S:
+            self._logged[str(error)] = now
+            log.warning("the worker of '%s' gets no work, and keeps trying: %s", self._name, error)
+        return min(RETRY_S + (now - since) / 10, RETRY_MAX_S)
+
+    def end(self) -> None:
+        if self._logged:
+            log.warning("the worker of '%s' is connected again", self._name)
+        self._since, self._logged = None, {}
+
+    def lose_result(self, error: TroupeError) -> None:
+        log.warning(
+            "the worker of '%s' ends without telling its last result: %s", self._name, error
+        )
