@@ -27,7 +27,7 @@ troupe_module(cli INTERNAL
     commands/ordered_sender.cpp payload/payload_lines.cpp commands/traced_ask.cpp
     commands/events_command.cpp commands/top_command.cpp commands/topic_commands.cpp
     new/new_command.cpp commands/work_command.cpp commands/work_text.cpp
-    commands/batch_commands.cpp commands/batch_link.cpp commands/parting_note.cpp
+    commands/batch_commands.cpp commands/batch_asker.cpp commands/parting_note.cpp
     commands/receiver.cpp commands/submit_command.cpp payload/wire_json.cpp
     witness/run_command.cpp witness/witness.cpp
   TESTS

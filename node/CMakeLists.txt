@@ -19,7 +19,7 @@ troupe_module(node
     process/http_exchange.hpp process/plugin.hpp stream_protocol.hpp
     process/seed_watcher.hpp process/signals.hpp process/start_failure.hpp
     routing/envelope_codec.hpp routing/peer/client_asks.hpp routing/peer/brief_flows.hpp routing/peer/inflow.hpp
-    routing/peer/known_types.hpp routing/lost_ask.hpp
+    routing/peer/known_types.hpp routing/lost_ask.hpp routing/failed_request.hpp
     routing/name_directory.hpp routing/name_index.hpp
     routing/name_sink.hpp routing/peer/open_asks.hpp routing/options_codec.hpp
     routing/peer/given_up_requests.hpp routing/peer/peer_replies.hpp
@@ -84,7 +84,7 @@ troupe_module(node
     process/plugin.test.cpp process/seed_watcher.test.cpp process/signals.test.cpp
     routing/peer/client_asks.test.cpp
     routing/peer/inflow.test.cpp routing/name_index.test.cpp routing/name_sink.test.cpp
-    routing/options_codec.test.cpp routing/lost_ask.test.cpp
+    routing/options_codec.test.cpp routing/lost_ask.test.cpp routing/failed_request.test.cpp
     routing/peer/peer_replies.test.cpp routing/peer/peer_watches.test.cpp
     routing/permissions.test.cpp routing/remote_sink.test.cpp
     routing/peer/room_waits.test.cpp config/shared_flags.test.cpp
@@ -151,6 +151,8 @@ if(TARGET node-tests)
       hosting/evictor.test.cpp hosting/wake_pacer.test.cpp
     LINKS troupe::cluster_test_kit)
   target_link_libraries(node-tests PRIVATE troupe::test_kit)
+  target_compile_definitions(node-tests PRIVATE
+    TROUPE_REPEAT_VECTORS="${PROJECT_SOURCE_DIR}/docs/repeat-vectors.txt")
   add_library(greeter MODULE ${PROJECT_SOURCE_DIR}/examples/plugin.cpp)
   foreach(plugin empty_library old_plugin throwing_plugin)
     add_library(${plugin} MODULE testing/${plugin}.cpp)

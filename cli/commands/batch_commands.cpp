@@ -40,7 +40,7 @@ std::string how_to_follow(const std::string& id, std::uint64_t from) {
                      from == 0 ? "" : fmt::format("--from {} ", from), shell_operand(id));
 }
 
-Done retry_batch(BatchLink& batch, const control::BatchStatus& before, bool is_dry_run,
+Done retry_batch(BatchAsker& batch, const control::BatchStatus& before, bool is_dry_run,
                  Context& context) {
   const bool has_effect = !is_dry_run && (before.failed > 0 || before.is_cancelled);
   const auto after = has_effect ? batch.ask(control::RetryBatch{before.to, before.message})
@@ -55,7 +55,7 @@ Done retry_batch(BatchLink& batch, const control::BatchStatus& before, bool is_d
   return ExitCode::done;
 }
 
-Done cancel_batch(BatchLink& batch, const control::BatchStatus& before, bool is_dry_run,
+Done cancel_batch(BatchAsker& batch, const control::BatchStatus& before, bool is_dry_run,
                   Context& context) {
   const auto after = is_dry_run ? Checked<control::BatchStatus>{before}
                                 : batch.ask(control::CancelBatch{before.to, before.message});
@@ -78,7 +78,7 @@ bool fits_work_filter(const control::BatchStatus& batch, const control::WorkFilt
 
 }  // namespace
 
-Done follow_batch(BatchLink& batch, control::BatchStatus status, std::uint64_t from,
+Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t from,
                   const PartingNote& parting, Context& context) {
   Output& output = context.output;
   ProgressBar bar{output.terminal(), context.clock};
@@ -145,10 +145,10 @@ Done follow_batch(BatchLink& batch, control::BatchStatus status, std::uint64_t f
 }
 
 Done run_command(const FollowBatchCommand& command, Context& context) {
-  if (auto problem = BatchLink::problem_of_id(command.id)) {
+  if (auto problem = BatchAsker::problem_of_id(command.id)) {
     return std::move(*problem);
   }
-  BatchLink batch{command.id, context};
+  BatchAsker batch{command.id, context};
   // A key with patterns must name the pool and the message to read results.
   auto status = batch.ask(control::ShowBatch{});
   if (!status.ok()) {
@@ -164,10 +164,10 @@ Done run_command(const FollowBatchCommand& command, Context& context) {
 }
 
 Done steer_batch(const WorkCommand& command, Context& context) {
-  if (auto problem = BatchLink::problem_of_id(command.batch)) {
+  if (auto problem = BatchAsker::problem_of_id(command.batch)) {
     return std::move(*problem);
   }
-  BatchLink batch{command.batch, context};
+  BatchAsker batch{command.batch, context};
   const auto status = batch.ask(control::ShowBatch{});
   if (!status.ok()) {
     return status.error();

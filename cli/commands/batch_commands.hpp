@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/commands/batch_link.hpp"
+#include "cli/commands/batch_asker.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/parting_note.hpp"
 
@@ -13,7 +13,7 @@
 namespace troupe::cli {
 
 /// Prints the results from this position on, until every job has ended.
-[[nodiscard]] Done follow_batch(BatchLink& batch, control::BatchStatus status, std::uint64_t from,
+[[nodiscard]] Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t from,
                                 const PartingNote& parting, Context& context);
 /// `show`, `retry` or `cancel` with --batch.
 [[nodiscard]] Done steer_batch(const WorkCommand& command, Context& context);

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <chrono>
 
 #include "cli/payload/json.hpp"
 #include "cli/payload/wire_json.hpp"
@@ -116,6 +117,42 @@ TEST(Work, RepeatsAPartWhoseAnswerIsLostButNoRetry) {
   };
   EXPECT_EQ(session.run({"work", "retry", "--batch", "b"}), ExitCode::try_again);
   EXPECT_EQ(sent.size(), 5U);
+}
+
+/// A cluster whose batch fails in this way for ten minutes, and then stores the job.
+struct FailingSubmit : Session {
+  ExitCode submit(const base::Result<Answer>& failure) {
+    const base::TimePoint start = cluster.clock.now();
+    cluster.on_message = [&](const Request& /*unused*/) -> base::Result<Answer> {
+      waited = cluster.clock.now() - start;
+      if (waited < std::chrono::minutes{10}) {
+        return failure;
+      }
+      return testing::reply_with(control::BatchSubmitted{});
+    };
+    return run({"work", "submit", "later", "Go", "{}", "--allow-unhosted"});
+  }
+
+  base::Duration waited{};
+};
+
+TEST(Work, WaitsForABatchThatIsAway) {
+  FailingSubmit session;
+  for (const base::Errc code :
+       {base::Errc::unavailable, base::Errc::timed_out, base::Errc::closed}) {
+    EXPECT_EQ(session.submit(testing::refusal(code, "not now")), ExitCode::done);
+    EXPECT_EQ(session.submit(base::Error{code, "no node"}), ExitCode::done);
+  }
+}
+
+TEST(Work, RepeatsOnlyBrieflyAfterAnExceptionOrARefusedKey) {
+  FailingSubmit session;
+  const Answer thrown =
+      Failure{FailureKind::may_have_run, base::Outcome::stopped, "a bug", base::Errc::internal};
+  EXPECT_EQ(session.submit(thrown), ExitCode::try_again);
+  EXPECT_EQ(session.waited, std::chrono::seconds{30});
+  EXPECT_EQ(session.submit(base::Error{base::Errc::refused, "revoked"}), ExitCode::not_allowed);
+  EXPECT_EQ(session.waited, std::chrono::seconds{30});
 }
 
 TEST(Work, SaysThatAClusterHasNoBatches) {

@@ -18,6 +18,7 @@
 #include "cli/payload/payload_lines.hpp"
 #include "cli/payload/payload_source.hpp"
 #include "cli/store/progress_bar.hpp"
+#include "clients/cpp/batch_parts.hpp"
 
 namespace troupe::cli {
 
@@ -134,22 +135,23 @@ Checked<base::Bytes> encode_job(const Receiver& pool, std::string_view text, boo
 /// Collects jobs, and sends them in parts. It holds one part in memory.
 class PartSender {
  public:
-  PartSender(BatchLink& batch, control::SubmitBatch terms)
-      : batch_(batch), part_(std::move(terms)) {}
+  PartSender(BatchAsker& batch, control::SubmitBatch terms)
+      : batch_(batch), parts_(std::move(terms)) {}
 
   [[nodiscard]] Checked<void> add(base::Bytes body) {
-    if (part_.messages.size() == control::batch_part_messages ||
-        bytes_ + body.size() > control::batch_part_bytes) {
-      if (auto sent = flush(); !sent.ok()) {
+    if (!parts_.has_room_for(body)) {
+      if (auto sent = send(false); !sent.ok()) {
         return sent;
       }
     }
-    bytes_ += body.size();
-    part_.messages.push_back(std::move(body));
+    parts_.add(std::move(body));
     return {};
   }
   [[nodiscard]] Checked<void> flush() {
-    return part_.messages.empty() ? Checked<void>{} : send(false);
+    if (parts_.count_held() == 0) {
+      return {};
+    }
+    return send(false);
   }
   [[nodiscard]] Checked<void> close() { return send(true); }
 
@@ -158,21 +160,17 @@ class PartSender {
 
  private:
   Checked<void> send(bool is_last) {
-    part_.is_last = is_last;
-    auto stored = batch_.ask(part_);
+    auto stored = batch_.ask(parts_.cut(is_last));
     if (!stored.ok()) {
       return stored.error();
     }
-    part_.messages.clear();
-    part_.after = stored->next;
-    bytes_ = 0;
+    parts_.continue_after(stored->next);
     status_ = stored->status;
     return {};
   }
 
-  BatchLink& batch_;
-  control::SubmitBatch part_;
-  std::size_t bytes_ = 0;
+  BatchAsker& batch_;
+  clients::BatchParts parts_;
   std::optional<control::BatchStatus> status_;
 };
 
@@ -307,7 +305,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
                    "the input, or '{}' for one job with default fields"};
   }
   const std::string id = command.id.value_or(new_batch_id(context.clock));
-  if (auto problem = BatchLink::problem_of_id(id)) {
+  if (auto problem = BatchAsker::problem_of_id(id)) {
     return std::move(*problem);
   }
   auto terms = terms_of_batch(command);
@@ -316,7 +314,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
     return pool.error();
   }
   terms->is_typed = pool->is_described;
-  BatchLink batch{id, context, true};
+  BatchAsker batch{id, context, true};
   PartSender parts{batch, std::move(*terms)};
   const PartingNote parting;
   parting.renew([&] { return "\nthe batch may be incomplete: " + how_to_complete(id) + "\n"; });

@@ -30,6 +30,17 @@ Request batch_request(const std::string& id, const M& message, Repeat repeat = R
   return request_of(control::batch_prefix + id, message, {}, repeat);
 }
 
+control::SubmitBatch with_batch_options(control::SubmitBatch terms, const BatchOptions& options) {
+  terms.attempts = options.attempts;
+  terms.backoff = options.backoff;
+  terms.timeout = options.timeout;
+  terms.priority = options.priority.value_or(terms.priority);
+  terms.key = options.key;
+  terms.retention = options.retention;
+  terms.is_typed = true;
+  return terms;
+}
+
 }  // namespace
 
 BatchLink::BatchLink(Session session, const BatchStatus& status, std::uint64_t position)
@@ -128,22 +139,18 @@ BatchStatus BatchLink::retry() {
 }
 
 BatchWriter::BatchWriter(Session session, control::SubmitBatch first, const BatchOptions& options)
-    : session_(std::move(session)), id_(options.id), part_(std::move(first)) {
+    : session_(std::move(session)),
+      id_(options.id),
+      parts_(with_batch_options(std::move(first), options)) {
   if (id_.empty()) {
     id_ = fmt::format("{:016x}", unique_number(session_.connection->clock()));
   }
-  part_.attempts = options.attempts;
-  part_.backoff = options.backoff;
-  part_.timeout = options.timeout;
-  part_.priority = options.priority.value_or(part_.priority);
-  part_.key = options.key;
-  part_.retention = options.retention;
-  part_.is_typed = true;
 }
 
 std::string BatchWriter::failure() const {
+  const std::uint64_t stored = parts_.count_cut();
   return batch_failure(id_, "store") +
-         (stored_ == 0 ? "" : fmt::format(" beyond its first {} jobs", stored_));
+         (stored == 0 ? "" : fmt::format(" beyond its first {} jobs", stored));
 }
 
 void BatchWriter::add(base::Bytes message) {
@@ -151,24 +158,23 @@ void BatchWriter::add(base::Bytes message) {
     throw ClientError{failure(), base::Errc::limit_exceeded,
                       fmt::format("message {} takes {} bytes, and may take {}: keep the data in a "
                                   "file or an object store, and pass its path or URL",
-                                  stored_ + part_.messages.size(), message.size(),
+                                  parts_.count_cut() + parts_.count_held(), message.size(),
                                   control::batch_value_bytes_max)};
   }
-  if (!part_.messages.empty() && (part_.messages.size() == control::batch_part_messages ||
-                                  part_bytes_ + message.size() > control::batch_part_bytes)) {
+  if (!parts_.has_room_for(message)) {
     store_part(false);
   }
-  part_bytes_ += message.size();
-  part_.messages.push_back(std::move(message));
+  parts_.add(std::move(message));
 }
 
 BatchStatus BatchWriter::store_part(bool is_last) {
-  part_.is_last = is_last;
-  PatientAsk storing{session_, batch_request(id_, part_), failure(), stored_ > 0};
-  stored_ += std::exchange(part_.messages, {}).size();
-  part_bytes_ = 0;
+  // Both speak of the earlier parts, so they come before the cut.
+  std::string if_it_fails = failure();
+  const bool is_served = parts_.count_cut() > 0;
+  PatientAsk storing{session_, batch_request(id_, parts_.cut(is_last)), std::move(if_it_fails),
+                     is_served};
   auto submitted = storing.get<control::BatchSubmitted>();
-  part_.after = std::move(submitted.next);
+  parts_.continue_after(std::move(submitted.next));
   return std::move(submitted.status);
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "clients/cpp/batch_parts.hpp"
 #include "clients/cpp/client_options.hpp"
 #include "clients/cpp/patient_ask.hpp"
 #include "node/batch_protocol.hpp"
@@ -81,7 +82,7 @@ class BatchLink {
   std::string last_warning_;
 };
 
-/// Cuts encoded messages into parts, and stores one part after the other.
+/// Stores encoded messages, one part after the other.
 ///
 /// Not thread-safe. It holds one part. Its functions block, and throw ClientError.
 class BatchWriter {
@@ -98,9 +99,7 @@ class BatchWriter {
 
   Session session_;
   std::string id_;
-  node::control::SubmitBatch part_;
-  std::size_t part_bytes_ = 0;
-  std::uint64_t stored_ = 0;
+  BatchParts parts_;
 };
 
 }  // namespace clients

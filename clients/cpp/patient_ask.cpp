@@ -5,6 +5,7 @@
 
 #include "base/log.hpp"
 #include "clients/cpp/connection.hpp"
+#include "node/routing/failed_request.hpp"
 
 namespace troupe::clients {
 
@@ -38,30 +39,19 @@ void PatientAsk::attempt(base::Duration delay) {
 
 /// How long a request that fails in this way is repeated.
 base::Duration PatientAsk::patience_after(const actors::AskError& error, bool was_sent) const {
-  using enum base::Outcome;
-  using Kind = actors::AskError::Kind;
   if (session_.connection->is_closed() || !session_.connection->has_been_connected()) {
     return {};
   }
-  if (error.kind == Kind::refusal) {
-    const bool may_pass = error.code == base::Errc::unavailable ||
-                          error.code == base::Errc::timed_out || error.code == base::Errc::closed;
-    return may_pass ? session_.patience : base::Duration{};
+  switch (node::repetition_after({.error = error,
+                                  .may_run_twice = request_.repeat == Repeat::always,
+                                  .was_sent = was_sent,
+                                  .is_served = is_served_})) {
+    case node::Repetition::never: break;
+    case node::Repetition::at_another_node:  // each attempt asks all servers
+    case node::Repetition::briefly: return std::min(session_.timeout, session_.patience);
+    case node::Repetition::patiently: return session_.patience;
   }
-  if (error.kind == Kind::may_have_run && request_.repeat != Repeat::always) {
-    return {};
-  }
-  if (!was_sent) {
-    // A proxy in front of a node that restarts hangs up like a node that refuses the key.
-    const bool is_wrong =
-        error.code == base::Errc::invalid_argument || error.code == base::Errc::limit_exceeded;
-    return is_wrong ? base::Duration{} : session_.patience;
-  }
-  if (error.outcome == refused || error.outcome == undecodable) {
-    return {};
-  }
-  const bool is_doubtful = error.is_exception() || (error.outcome == no_such_actor && !is_served_);
-  return is_doubtful ? std::min(session_.timeout, session_.patience) : session_.patience;
+  return {};
 }
 
 std::optional<base::Bytes> PatientAsk::wait_for_body(base::TimePoint until,

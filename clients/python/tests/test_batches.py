@@ -3,6 +3,7 @@
 import asyncio
 import hashlib
 import itertools
+import math
 import os
 import re
 import signal
@@ -13,12 +14,14 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from unittest.mock import patch
+from unittest.mock import Mock, patch
 
 import troupe
 from test_client import BIN, Node, own_address
 from test_worker import LONG_S, eventually
-from troupe import states, steps, submission
+from troupe import protocol, states, steps, submission
+
+VECTORS = Path(__file__).parents[3] / "docs/repeat-vectors.txt"
 
 
 def numbers(count):
@@ -292,6 +295,15 @@ class KeysTest(unittest.TestCase):
                 next(shop.batch("other"))
 
 
+def error_of(kind, outcome, code):
+    """What the client raises for a failure with these words."""
+    if kind == "unsent":
+        return troupe.NotConnected(code)
+    number = ("not_run", "may_have_run", "refusal").index(kind) + 1
+    fields = {"outcome": protocol.OUTCOMES.index(outcome), "code": protocol.CODES.index(code)}
+    return protocol.failure({"kind": number, **fields})
+
+
 class RepeatingTest(unittest.TestCase):
     def outcome(self, answers, **options):
         """The reply or the error, and how often the client went to the next of two servers."""
@@ -324,3 +336,26 @@ class RepeatingTest(unittest.TestCase):
         self.assertEqual(self.outcome([lost, away, "reply"])[0], "reply")
         self.assertEqual(self.outcome([away, lost, 1], may_run_twice=False)[0], "MayHaveRun: lost")
         self.assertEqual(self.outcome([away, "reply"], patience=0)[0], "NotConnected: away")
+
+    def test_waits_for_a_batch_that_has_answered_before(self):
+        unjoined = error_of("not_run", "no_such_actor", "refused")
+        self.assertEqual(self.outcome([unjoined] * 3 + ["reply"], is_served=True), ("reply", 3))
+
+    def test_gives_up_on_a_batch_that_throws_however_long_it_waits_for_the_cluster(self):
+        thrown, away = error_of("may_have_run", "stopped", "internal"), troupe.NotConnected("away")
+        seconds = itertools.count()  # each look at the clock takes one
+        self.enterContext(patch.object(steps, "time", Mock(monotonic=lambda: next(seconds))))
+        self.enterContext(patch.object(steps, "log"))
+        self.assertEqual(self.outcome([away] * 99 + [thrown, 1], patience=math.inf)[0], 1)
+        end = self.outcome([thrown] * 99 + [1], patience=math.inf)[0]
+        self.assertEqual(end, "MayHaveRun: stopped")
+
+    def test_repeats_as_the_vectors_say(self):
+        lines = [line for line in VECTORS.read_text().splitlines() if line[:1] not in ("", "#")]
+        self.assertTrue(lines)
+        for line in lines:
+            *failure, twice, served, expected = line.split()
+            found = steps.repetition_after(
+                error_of(*failure), may_run_twice=twice == "yes", is_served=served == "yes"
+            )
+            self.assertEqual(found.name.lower(), expected, line)

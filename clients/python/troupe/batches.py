@@ -128,7 +128,7 @@ class BatchReader:
         while not self._rows and not self._is_last_page:
             start = self._next
             page = yield from repeated(
-                self._ask("ReadBatch", waits=True, **{"from": start}), math.inf
+                self._ask("ReadBatch", waits=True, **{"from": start}), math.inf, is_served=True
             )
             self._check_life(page["status"])
             if start == self._next:  # else another task has read this page meanwhile
@@ -158,7 +158,9 @@ class BatchReader:
     def _order(self, message: str) -> Steps[BatchProgress]:
         is_retry = message == "RetryBatch"
         try:
-            status = yield from repeated(self._ask(message), may_run_twice=not is_retry)
+            status = yield from repeated(
+                self._ask(message), may_run_twice=not is_retry, is_served=True
+            )
         finally:
             if is_retry:  # the page may hold failures that no longer count
                 self._next, self._is_last_page = self.position, False

@@ -5,9 +5,11 @@ class TroupeError(Exception):
     """The base of all errors of this package.
 
     `outcome` is the node's word for a failure, such as "mailbox_full"; empty if no node gave one.
+    `is_exception` tells that the actor's own code has thrown.
     """
 
     outcome = ""
+    is_exception = False
 
 
 class NotRun(TroupeError):

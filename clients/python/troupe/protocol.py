@@ -235,6 +235,7 @@ def failure(fields) -> TroupeError:
     outcome = word(OUTCOMES, fields.get("outcome", 0))
     error = kind(f"{outcome}: {reason}" if reason else outcome)
     error.outcome = outcome
+    error.is_exception = fields.get("code") == CODES.index("internal")
     return error
 
 

@@ -10,13 +10,14 @@ import logging
 import math
 import time
 from collections.abc import Awaitable, Callable, Generator
+from enum import Enum, auto
 from typing import Any, NamedTuple, TypeVar
 
-from troupe.errors import MayHaveRun, NotRun, TroupeError
-from troupe.topics import is_lasting
+from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
 
 REQUEST_S = 30
 PATIENCE_S = 60  # for a cluster that does not answer, as while it restarts
+DOUBT_S = 60  # for an error that is repeated briefly
 RETRY_S = 0.2
 QUIET_S = 10  # of trouble, before the log tells of it
 REMINDER_S = 60
@@ -42,9 +43,37 @@ T = TypeVar("T")
 Steps = Generator["Ask | Pause | NextServer", Any, T]
 
 
-def repeated(ask: Ask, patience: float = PATIENCE_S, may_run_twice: bool = True) -> Steps[Any]:
+class Repetition(Enum):
+    NEVER = auto()
+    AT_ANOTHER_NODE = auto()  # this node lacks the service, and the whole cluster may
+    BRIEFLY = auto()  # the error will probably come again
+    PATIENTLY = auto()  # for as long as the call waits for a cluster that is away
+
+
+def repetition_after(error: TroupeError, *, may_run_twice: bool, is_served: bool) -> Repetition:
+    """The rule of node/routing/failed_request.hpp. docs/repeat-vectors.txt checks both.
+
+    `is_served`: the receiver has answered before, so the cluster has it.
+    """
+    if isinstance(error, Refused):
+        may_pass = error.code in ("unavailable", "timed_out", "closed")
+        return Repetition.PATIENTLY if may_pass else Repetition.NEVER
+    if isinstance(error, MayHaveRun) and not may_run_twice:
+        return Repetition.NEVER
+    if error.outcome in ("refused", "undecodable"):
+        return Repetition.NEVER
+    if error.is_exception:
+        return Repetition.BRIEFLY
+    if error.outcome == "no_such_actor" and not is_served:
+        return Repetition.AT_ANOTHER_NODE
+    return Repetition.PATIENTLY
+
+
+def repeated(
+    ask: Ask, patience: float = PATIENCE_S, may_run_twice: bool = True, is_served: bool = False
+) -> Steps[Any]:
     """Asks until a reply or a lasting error comes, or `patience` seconds have passed."""
-    began = time.monotonic()
+    began = doubted_since = time.monotonic()
     log_at = began + QUIET_S if patience == math.inf else math.inf
     old_nodes = 0
     may_have_run = False
@@ -53,15 +82,21 @@ def repeated(ask: Ask, patience: float = PATIENCE_S, may_run_twice: bool = True)
             return (yield ask)
         except TroupeError as error:
             may_have_run = may_have_run or isinstance(error, MayHaveRun)
-            if error.outcome == "no_such_actor":  # each node of this release has all batches
+            repetition = repetition_after(error, may_run_twice=may_run_twice, is_served=is_served)
+            if repetition is Repetition.NEVER:
+                raise
+            if repetition is Repetition.AT_ANOTHER_NODE:
                 old_nodes += 1
                 if old_nodes < (yield NextServer()):
                     continue
                 error.args = (f"the nodes are too old for batches, or lack --store ({error})",)
                 raise
-            if is_lasting(error) or (may_have_run and not may_run_twice):
-                raise
-            if time.monotonic() >= began + patience:
+            if error.outcome == "no_such_actor":  # this node has not joined, but another may have
+                yield NextServer()
+            if repetition is Repetition.PATIENTLY:
+                doubted_since = time.monotonic()
+            # Even a loop over results, whose patience has no end, gives up on a batch that throws.
+            if time.monotonic() >= min(began + patience, doubted_since + DOUBT_S):
                 if may_have_run and isinstance(error, NotRun):
                     raise MayHaveRun(str(error)) from error
                 raise

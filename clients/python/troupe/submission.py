@@ -155,8 +155,9 @@ class Submission:
 
     def _send(self, is_last: bool) -> Steps[dict[str, Any]]:
         fields = {**self._fields, "messages": self._part, "is_last": is_last}
+        ask = Ask(self._actor, "SubmitBatch", fields)
         try:
-            reply = yield from repeated(Ask(self._actor, "SubmitBatch", fields))
+            reply = yield from repeated(ask, is_served=self._sent > 0)
         except Refused:
             raise
         except TroupeError as error:

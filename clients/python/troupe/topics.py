@@ -10,7 +10,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from troupe import protocol
-from troupe.errors import Refused, TroupeError
+from troupe.errors import TroupeError
+from troupe.steps import Repetition, repetition_after
 
 WAIT_MS = 10_000  # for the next message, before the node is asked again
 LISTEN_S = WAIT_MS / 1000 + 2
@@ -44,9 +45,7 @@ def items_of(reply: dict[str, Any]) -> Iterator[Published | Missed]:
 
 
 def is_lasting(error: TroupeError) -> bool:
-    if isinstance(error, Refused):
-        return error.code not in ("unavailable", "timed_out", "closed")
-    return error.outcome in ("refused", "undecodable")
+    return repetition_after(error, may_run_twice=True, is_served=True) is Repetition.NEVER
 
 
 class Outage:

@@ -1,12 +1,14 @@
-#include "cli/commands/batch_link.hpp"
+#include "cli/commands/batch_asker.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>
+#include <variant>
 
 #include "base/text/characters.hpp"
 #include "cli/store/progress_bar.hpp"
+#include "node/routing/failed_request.hpp"
 
 namespace troupe::cli {
 
@@ -29,9 +31,21 @@ Problem problem_of_batch_refusal(const Failure& failure) {
   return problem;
 }
 
+/// Empty for an answer that is no failure.
+std::optional<actors::AskError> error_of_batch_answer(const base::Result<Answer>& answer) {
+  using Fate = actors::AskError::Kind;
+  if (!answer.ok()) {
+    return actors::AskError{Fate::not_run, base::Outcome::node_lost, {}, answer.error().code};
+  }
+  if (const auto* failure = std::get_if<Failure>(&*answer)) {
+    return actors::AskError{static_cast<Fate>(failure->kind), failure->outcome, {}, failure->code};
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
-std::optional<Problem> BatchLink::problem_of_id(const std::string& id) {
+std::optional<Problem> BatchAsker::problem_of_id(const std::string& id) {
   if (!id.empty() && id.size() <= control::batch_id_bytes_max && !id.ends_with('/')) {
     return std::nullopt;
   }
@@ -41,11 +55,10 @@ std::optional<Problem> BatchLink::problem_of_id(const std::string& id) {
                  "choose one such as film-7"};
 }
 
-Checked<base::Bytes> BatchLink::request(Request request, bool is_idempotent) {
+Checked<base::Bytes> BatchAsker::request(Request request, bool is_idempotent) {
   const Settings& settings = context_.settings;
-  request.timeout = settings.timeout_given ? std::max(settings.timeout, batch_request_timeout_min)
-                                           : batch_request_timeout;
-  const base::TimePoint start = context_.clock.now();
+  request.timeout = timeout();
+  base::TimePoint since = context_.clock.now();
   for (bool is_first = true;; is_first = false) {
     auto answer = context_.cluster.request(request);
     if (auto* body = answer.ok() ? std::get_if<base::Bytes>(&*answer) : nullptr) {
@@ -55,9 +68,10 @@ Checked<base::Bytes> BatchLink::request(Request request, bool is_idempotent) {
       }
       return std::move(*body);
     }
-    const bool is_patient = is_reached_ && !settings.timeout_given;
-    if (!may_repeat(answer, is_idempotent) ||
-        (!is_patient && context_.clock.now() - start >= request.timeout)) {
+    const base::Duration patience = patience_after(answer, is_idempotent);
+    if (patience == base::Duration::max()) {
+      since = context_.clock.now();  // a short patience that follows a long break counts anew
+    } else if (context_.clock.now() - since >= patience) {
       return problem_of(answer);
     }
     if (is_first) {
@@ -71,25 +85,36 @@ Checked<base::Bytes> BatchLink::request(Request request, bool is_idempotent) {
   }
 }
 
-bool BatchLink::may_repeat(const base::Result<Answer>& answer, bool is_idempotent) const {
-  if (!answer.ok()) {
-    return is_reached_ && problem_of(answer).code == ExitCode::unreachable;
-  }
-  const auto* failure = std::get_if<Failure>(&*answer);
-  if (failure == nullptr || failure->kind == FailureKind::refusal) {
-    return failure != nullptr && failure->code == base::Errc::unavailable;
-  }
-  // An exception would come again.
-  if (failure->code == base::Errc::internal || failure->outcome == base::Outcome::refused ||
-      failure->outcome == base::Outcome::undecodable) {
-    return false;
-  }
-  return failure->outcome == base::Outcome::no_such_actor
-             ? has_answered_
-             : is_idempotent || failure->kind == FailureKind::not_run;
+base::Duration BatchAsker::timeout() const {
+  const Settings& settings = context_.settings;
+  return settings.timeout_given ? std::max(settings.timeout, batch_request_timeout_min)
+                                : batch_request_timeout;
 }
 
-Problem BatchLink::problem_of(const base::Result<Answer>& answer) const {
+/// How long a request that fails in this way is repeated. Duration::max() means for ever.
+base::Duration BatchAsker::patience_after(const base::Result<Answer>& answer,
+                                          bool is_idempotent) const {
+  const auto error = error_of_batch_answer(answer);
+  // The address of a cluster that has never answered may be wrong.
+  if (!error || (!answer.ok() && !is_reached_)) {
+    return {};
+  }
+  switch (node::repetition_after({.error = *error,
+                                  .may_run_twice = is_idempotent,
+                                  .was_sent = answer.ok(),
+                                  .is_served = has_answered_})) {
+    case node::Repetition::never:
+    case node::Repetition::at_another_node: return {};  // the connection has asked all servers
+    case node::Repetition::briefly: return timeout();
+    case node::Repetition::patiently: break;
+  }
+  // A script whose key was revoked must end, with the exit code that says so.
+  const bool is_rejected = !answer.ok() && problem_of(answer).code != ExitCode::unreachable;
+  const bool is_endless = is_reached_ && !is_rejected && !context_.settings.timeout_given;
+  return is_endless ? base::Duration::max() : timeout();
+}
+
+Problem BatchAsker::problem_of(const base::Result<Answer>& answer) const {
   if (!answer.ok()) {
     return problem_of_connection(answer.error(), context_.asking().servers);
   }

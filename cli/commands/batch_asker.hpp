@@ -8,12 +8,12 @@
 
 namespace troupe::cli {
 
-/// Asks one batch. Once the cluster has answered, it repeats a request until an answer comes, or
-/// until a given --timeout has passed. Not thread-safe.
-class BatchLink {
+/// Asks one batch. Once the cluster has answered, it waits for a cluster that is away: for ever,
+/// or until a given --timeout has passed. Not thread-safe.
+class BatchAsker {
  public:
   /// `is_reached`: the cluster has answered this command before.
-  BatchLink(std::string id, const Context& context, bool is_reached = false)
+  BatchAsker(std::string id, const Context& context, bool is_reached = false)
       : id_(std::move(id)), context_(context), is_reached_(is_reached) {}
 
   /// Empty if a batch can have this id.
@@ -32,7 +32,9 @@ class BatchLink {
 
  private:
   [[nodiscard]] Checked<base::Bytes> request(Request request, bool is_idempotent);
-  [[nodiscard]] bool may_repeat(const base::Result<Answer>& answer, bool is_idempotent) const;
+  [[nodiscard]] base::Duration patience_after(const base::Result<Answer>& answer,
+                                              bool is_idempotent) const;
+  [[nodiscard]] base::Duration timeout() const;
   [[nodiscard]] Problem problem_of(const base::Result<Answer>& answer) const;
 
   const std::string id_;
