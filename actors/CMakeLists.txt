@@ -152,6 +152,10 @@ endif()
 # Every interleaving of small cases, on one thread: nothing for ThreadSanitizer, to which fibers
 # are unknown.
 if(TROUPE_TESTS AND NOT TROUPE_SANITIZE STREQUAL "thread")
+  troupe_module(model_checker INTERNAL
+    HEADERS testing/model/explorer.hpp testing/model/fiber.hpp
+    SOURCES testing/model/explorer.cpp testing/model/fiber.cpp
+    LINKS troupe::actors)
   troupe_tests(model-tests
     SOURCES
       mailbox/mailbox.model.test.cpp
@@ -159,7 +163,7 @@ if(TROUPE_TESTS AND NOT TROUPE_SANITIZE STREQUAL "thread")
       scheduler/run_queue.model.test.cpp scheduler/run_ring.model.test.cpp
       scheduler/run_slot.model.test.cpp
       testing/model/explorer.test.cpp
-    LINKS troupe::actors troupe::test_kit
+    LINKS troupe::actors troupe::model_checker troupe::test_kit
     LONG *Model.*)
   # Clang does not know the explorer's mutex.
   target_compile_options(model-tests PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-thread-safety>)
@@ -223,9 +227,7 @@ troupe_module(test_kit
     testing/hosted_name.hpp testing/memory_store.hpp
     testing/failure.hpp testing/probe.hpp testing/test_names.hpp testing/test_system.hpp
     testing/testing.hpp
-    testing/model/explorer.hpp testing/model/fiber.hpp
   SOURCES
     testing/hosted_name.cpp testing/memory_store.cpp
     testing/failure.cpp testing/probe.cpp testing/test_names.cpp testing/test_system.cpp
-    testing/model/explorer.cpp testing/model/fiber.cpp
   LINKS troupe::actors)

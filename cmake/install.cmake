@@ -10,7 +10,6 @@ if(TARGET troupe_troupe)
   install(TARGETS ${libraries} ${faces} EXPORT troupe-targets
     ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library
     INCLUDES DESTINATION ${TROUPE_INCLUDE})
-  get_property(public_headers GLOBAL PROPERTY TROUPE_HEADERS)
   get_property(face_headers GLOBAL PROPERTY TROUPE_FACE_HEADERS)
   configure_file(cmake/install_headers.cmake.in ${PROJECT_BINARY_DIR}/install_headers.cmake @ONLY)
   install(SCRIPT ${PROJECT_BINARY_DIR}/install_headers.cmake COMPONENT library)

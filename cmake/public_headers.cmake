@@ -1,5 +1,5 @@
-# The headers as a user's program sees them. This file is read when Troupe is installed, and when it
-# is a part of another project.
+# The headers as a user's program sees them. This file is read when Troupe is configured, and again
+# when it is installed.
 
 # Leaves a file with the same text alone, so that nothing is compiled again.
 function(troupe_write_if_changed path text)
@@ -12,30 +12,56 @@ function(troupe_write_if_changed path text)
   endif()
 endfunction()
 
-# troupe_write_public_headers(FOLDER SOURCE folder HEADERS … FACE_SOURCE folder FACES …)
+# troupe_included_headers(VARIABLE FILE): the headers of the tree that the file includes.
+function(troupe_included_headers variable path)
+  file(STRINGS "${path}" included REGEX "^#include \"")
+  list(TRANSFORM included REPLACE "^#include \"([^\"]+)\".*" "\\1")
+  set(${variable} ${included} PARENT_SCOPE)
+endfunction()
+
+# troupe_reached_headers(VARIABLE SOURCE HEADER…): the headers, and all that they include.
+function(troupe_reached_headers variable source)
+  set(open ${ARGN})
+  set(reached "")
+  while(open)
+    list(POP_FRONT open header)
+    if(NOT header IN_LIST reached)
+      list(APPEND reached ${header})
+      troupe_included_headers(included "${source}/${header}")
+      list(APPEND open ${included})
+    endif()
+  endwhile()
+  set(${variable} ${reached} PARENT_SCOPE)
+endfunction()
+
+# troupe_write_public_headers(FOLDER SOURCE folder FACE_SOURCE folder FACES … [COPIED variable])
 #
-# Copies base/ids.hpp to FOLDER/troupe/base/ids.hpp, and so on. The copies include each other as
+# Copies the faces, such as <troupe/actor.hpp>, and the headers that they reach. No other header is
+# public. The variable gets the names of the reached ones.
+#
+# base/ids.hpp goes to FOLDER/troupe/base/ids.hpp, and so on. The copies include each other as
 # <troupe/…>, so a user's own base/ never takes the place of Troupe's. FOLDER/base/ids.hpp only
 # forwards, for programs that use the short name; users' folders come before FOLDER, because it is a
 # system folder to the compiler.
 function(troupe_write_public_headers folder)
-  cmake_parse_arguments(PARSE_ARGV 1 ARG "" "SOURCE;FACE_SOURCE" "HEADERS;FACES")
-  foreach(header IN LISTS ARG_HEADERS ARG_FACES)
+  cmake_parse_arguments(PARSE_ARGV 1 ARG "" "SOURCE;FACE_SOURCE;COPIED" "FACES")
+  set(roots "")
+  foreach(face IN LISTS ARG_FACES)
+    troupe_included_headers(included "${ARG_FACE_SOURCE}/${face}")
+    list(APPEND roots ${included})
+  endforeach()
+  troupe_reached_headers(headers "${ARG_SOURCE}" ${roots})
+  foreach(header IN LISTS headers ARG_FACES)
     if(header IN_LIST ARG_FACES)
       file(READ "${ARG_FACE_SOURCE}/${header}" text)
     else()
       file(READ "${ARG_SOURCE}/${header}" text)
       troupe_write_if_changed("${folder}/${header}" "#pragma once\n\n#include <troupe/${header}>\n")
     endif()
-    string(REGEX MATCHALL "\n#include \"[^\"]+\"" lines "${text}")
-    foreach(line IN LISTS lines)
-      string(REGEX REPLACE ".*\"(.+)\"" "\\1" included "${line}")
-      if(NOT included IN_LIST ARG_HEADERS)
-        message(FATAL_ERROR "${header} is installed, but includes ${included}, which is not. "
-          "Add that to the HEADERS of its troupe_module().")
-      endif()
-      string(REPLACE "${line}" "\n#include <troupe/${included}>" text "${text}")
-    endforeach()
+    string(REGEX REPLACE "\n#include \"([^\"]+)\"" "\n#include <troupe/\\1>" text "${text}")
     troupe_write_if_changed("${folder}/troupe/${header}" "${text}")
   endforeach()
+  if(ARG_COPIED)
+    set(${ARG_COPIED} ${headers} PARENT_SCOPE)
+  endif()
 endfunction()

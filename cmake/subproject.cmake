@@ -7,10 +7,9 @@ endif()
 
 # The project gets the headers of an installation.
 include(public_headers)
-get_property(public_headers GLOBAL PROPERTY TROUPE_HEADERS)
 get_property(face_headers GLOBAL PROPERTY TROUPE_FACE_HEADERS)
 troupe_write_public_headers(${PROJECT_BINARY_DIR}/public
-  SOURCE ${PROJECT_SOURCE_DIR} HEADERS ${public_headers}
+  SOURCE ${PROJECT_SOURCE_DIR} COPIED public_headers
   FACE_SOURCE ${PROJECT_BINARY_DIR}/include/troupe FACES ${face_headers})
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${public_headers})
 target_include_directories(troupe_base SYSTEM INTERFACE $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/public>)

@@ -4,7 +4,7 @@
 # Declares the library troupe::NAME of the folder that calls it, proves that its headers compile
 # alone, and builds its tests into the program NAME-tests, whose cases ctest finds. A header with a
 # source of the same name needs no proof of its own, because that source includes it first.
-# The library and its HEADERS are installed, unless the module is INTERNAL.
+# The library is installed, unless the module is INTERNAL. public_headers.cmake chooses the headers.
 include(GoogleTest)
 
 # Each batch instantiates the same templates again. So where only a build from nothing counts, Clang
@@ -53,11 +53,6 @@ function(troupe_module name)
     set_property(GLOBAL APPEND PROPERTY TROUPE_LIBRARIES ${target})
   endif()
   foreach(header ${ARG_HEADERS})
-    if(NOT ARG_INTERNAL)
-      cmake_path(ABSOLUTE_PATH header NORMALIZE OUTPUT_VARIABLE path)
-      cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-      set_property(GLOBAL APPEND PROPERTY TROUPE_HEADERS ${path})
-    endif()
     string(REGEX REPLACE "\\.hpp$" ".cpp" source ${header})
     if(source IN_LIST ARG_SOURCES)
       list(REMOVE_ITEM ARG_HEADERS ${header})

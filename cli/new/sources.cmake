@@ -1,7 +1,7 @@
 # `troupe new` carries the files of project/ inside the program. Git and Docker would obey the two
 # ignore files in this tree, so these get their dots only in the new project.
 set(project_paths CMakeLists.txt Dockerfile README.md actors.hpp actors.test.cpp client.cpp
-  docker-compose.yml dockerignore gitignore main.cpp prepare)
+  docker-compose.yml dockerignore gitignore host_actors.hpp main.cpp prepare)
 set(project_files)
 foreach(file ${project_paths})
   string(REGEX REPLACE "^(.+ignore)$" ".\\1" name ${file})

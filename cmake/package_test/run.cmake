@@ -43,6 +43,16 @@ must_run(${prefix}/bin/troupe --version)
 if(EXISTS ${SOURCE}/deploy AND NOT EXISTS ${prefix}/lib/systemd/system/trouped.service)
   message(FATAL_ERROR "the installation has no unit for systemd")
 endif()
+
+# Only what a public header reaches is installed. Users compile these files, so they stay few.
+file(GLOB_RECURSE installed ${prefix}/include/*.hpp)
+list(FILTER installed INCLUDE REGEX "/include/troupe-[0-9]+/troupe/")
+list(LENGTH installed count)
+if(count GREATER 180)
+  message(FATAL_ERROR "${count} headers are installed below troupe/, and at most 180 may be. "
+    "Include a private header in a source, not in a header that a public one reaches.")
+endif()
+
 file(COPY ${SOURCE}/examples/bank.cpp DESTINATION ${WORK})
 set(configure ${CMAKE_COMMAND} -S ${user} -G Ninja -DCMAKE_CXX_COMPILER=${CXX})
 

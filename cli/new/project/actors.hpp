@@ -2,7 +2,7 @@
 
 #include <cstdint>
 #include <string>
-#include <troupe/troupe.hpp>
+#include <troupe/actor.hpp>
 #include <vector>
 
 struct AddTax {
@@ -58,9 +58,3 @@ class Cart : public troupe::Actor {
   std::int64_t cents_ = 0;
   TROUPE_STATE(items_, cents_)  // stored before a reply leaves, so they outlive the node
 };
-
-/// The names that each node can run, in the program and in its test.
-inline void host_actors(troupe::Node& node) {
-  node.host<Cart>("cart/*");
-  node.host<Pricer>("pricers", {.workers = 4});
-}

@@ -6,6 +6,8 @@
 #include <source_location>
 #include <troupe/cluster_testing.hpp>
 
+#include "host_actors.hpp"
+
 using namespace std::chrono_literals;
 
 template <class Reply, class Wanted>

@@ -1,6 +1,6 @@
 #include <troupe/troupe.hpp>
 
-#include "actors.hpp"
+#include "host_actors.hpp"
 
 int main(int argc, char** argv) {
   troupe::Node node{troupe::Config::from_command_line(argc, argv)};  // --help lists the flags
