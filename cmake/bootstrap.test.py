@@ -30,6 +30,8 @@ TOOLS = {
         for step in {1..40}; do echo "[$step/40] Building"; done
         [[ ! -e broken ]] || { echo "a.cpp:1:1: error: no good"; exit 1; }""",
     "ctest": 'echo "ctest $*" >>calls',
+    # The folder `history` has the files of each commit.
+    "git": "[[ -e history ]] && { [[ $1 != archive ]] || tar -c -C history .; }",
 }
 
 
@@ -54,9 +56,9 @@ class Bootstrap(unittest.TestCase):
     def calls(self):
         return (self.root / "calls").read_text()
 
-    def bootstrap(self, *arguments, code=0):
+    def bootstrap(self, *arguments, code=0, **variables):
         env = {**os.environ, "PATH": f"{self.root}/tools:{os.environ['PATH']}"}
-        env["DPKG_ROOT"] = str(self.root)
+        env.update(DPKG_ROOT=str(self.root), **variables)
         command = [self.root / "bootstrap", *arguments]
         result = subprocess.run(command, env=env, capture_output=True, text=True, check=False)
         self.assertEqual(result.returncode, code, result.stderr)
@@ -146,6 +148,31 @@ class Bootstrap(unittest.TestCase):
     def test_a_name_chooses_among_all_tests(self):
         self.bootstrap("test", "-R", "fuzz")
         self.assertRegex(self.calls(), r"--target all\nctest .* -j \d+ -R fuzz\n")
+
+    def prepare_roll(self):
+        for folder in ("cluster-tests/releases", "history/base"):
+            (self.root / folder).mkdir(parents=True)
+        for name in ("old_node.cmake", "roll_node.cpp"):
+            self.write(f"cluster-tests/releases/{name}", "")
+        for name in ("base/version.hpp", "CMakePresets.json"):
+            self.write(f"history/{name}", "")
+        test = 'import os; print("roll", os.environ["OLD_NODE"], file=open("calls", "a"))'
+        self.write("cluster-tests/releases/roll.test.py", test)
+
+    def test_rolls_from_the_last_release_which_is_built_as_the_demo_is(self):
+        self.prepare_roll()
+        self.assertNotIn("WARNING", self.bootstrap("roll", CI="true"))
+        self.assertRegex(self.calls(), r"-S \S+/build/release-\w+ --preset demo .*\n.* old-node\n")
+        self.assertRegex(self.calls(), r"build/dev .* roll-node\nroll \S+/demo/bin/old-node\n")
+
+    def test_a_roll_without_history_fails_and_in_ci_says_what_it_has_left_out(self):
+        self.prepare_roll()
+        shutil.rmtree(self.root / "history")
+        self.assertIn("Fetch the whole history", self.bootstrap("roll", code=1, CI=""))
+        self.assertEqual(self.calls(), "")
+        last_line = self.bootstrap("roll", CI="true").splitlines()[-1]
+        self.assertIn("WARNING: no node of the last release was tested", last_line)
+        self.assertIn("\nroll build/dev/bin/roll-node\n", self.calls())
 
 
 if __name__ == "__main__":

@@ -182,3 +182,8 @@ endfunction()
 set(folder ${CMAKE_CURRENT_BINARY_DIR}/40a0e1f)
 release_python(40a0e1f.python ${PROJECT_SOURCE_DIR}/clients/python ${folder}/fixture.py)
 release_python(40a0e1f.python-client ${folder}/python ${folder}/fixture.py)
+
+# For `./bootstrap roll`.
+add_executable(roll-node roll_node.cpp)
+target_link_libraries(roll-node PRIVATE troupe::troupe)
+troupe_warnings(roll-node)

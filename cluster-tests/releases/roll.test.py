@@ -1,20 +1,31 @@
-"""The bank of the last release (OLD_BANK) and today's in one cluster; see `./bootstrap roll`."""
+"""Nodes of the last release and of today in one cluster; see `./bootstrap roll`.
+
+OLD_NODE is roll_node.cpp, built with that release. OLD_PYTHON holds its Python package.
+"""
 
 import contextlib
+import itertools
 import os
 import random
 import subprocess
+import sys
 import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import troupe
 from nodes import PROGRAMS, WAIT_SECONDS, Node, StoreTest, eventually
 from servers import Server
 
-OLD, NEW = os.environ["OLD_BANK"], str(PROGRAMS / "examples/bank")
-NAMES = ["n1", "n2", "n3"]
+OLD, NEW = "old", "new"
+NODES = {OLD: Path(os.environ["OLD_NODE"]).resolve(), NEW: PROGRAMS / "roll-node"}
+PACKAGES = {OLD: Path(os.environ["OLD_PYTHON"]).resolve(), NEW: Path(troupe.__file__).parents[1]}
+WORKER = Path(__file__).resolve().parent / "roll_worker.py"
+# A node keeps its address when it starts again, so that workers find it. Each run has its own host.
+HOST = f"127.{1 + (os.getpid() >> 14) % 250}.{os.getpid() >> 7 & 127}.{1 + (os.getpid() & 127)}"
+ADDRESSES = {f"n{number}": f"tcp://{HOST}:{17500 + number}" for number in (1, 2, 3)}
 ACCOUNTS = [str(number) for number in range(60)]
 CENTS = 1_000_000
 CLIENTS = 6
@@ -25,22 +36,17 @@ def version_of(program):
     return subprocess.check_output([program, "--version"], text=True).split()[-1]
 
 
-class Bank:
-    """Three nodes on one store, and the book of all transfers that they have acknowledged."""
+class Cluster:
+    """Three nodes on one store."""
 
-    def __init__(self, test, store, programs):
+    def __init__(self, test, store, builds):
         self.test, self.store = test, store
-        self.nodes, self.versions, self.addresses = {}, {}, {}
-        self.books = [[] for _ in range(CLIENTS)]
-        self.repeats = []
-        for name, program in zip(NAMES, programs, strict=True):
-            self.start(name, program)
-        for account in ACCOUNTS:
-            with self.connect() as client:
-                client.ask(f"account/{account}", "Deposit", {"cents": CENTS}, WAIT_SECONDS)
+        self.nodes, self.builds, self.versions = {}, {}, {}
+        for name, build in zip(ADDRESSES, builds, strict=True):
+            self.start(name, build)
 
     def connect(self, turn=0):
-        addresses = list(self.addresses.values())
+        addresses = [ADDRESSES[name] for name in list(self.nodes)]
         turn %= len(addresses)
         return troupe.Client(addresses[turn:] + addresses[:turn])
 
@@ -53,12 +59,12 @@ class Bank:
 
         return eventually(attempt, f"the answer to {request}")[0]
 
-    def start(self, name, program):
-        seeds = ["--seeds", ",".join(self.addresses.values())] if self.addresses else []
-        flags = ["--store", self.store, "--data", name, *seeds]
-        self.nodes[name] = Node(self.test, name, *flags, program=program).ready()
-        self.addresses[name] = self.nodes[name].address()
-        self.versions[name] = version_of(program)
+    def start(self, name, build):
+        seeds = ",".join(ADDRESSES[other] for other in self.nodes or [name])
+        flags = ["--listen", ADDRESSES[name], "--seeds", seeds, "--store", self.store]
+        node = Node(self.test, name, *flags, "--data", name, build, program=NODES[build]).ready()
+        self.nodes[name], self.builds[name] = node, build
+        self.versions[name] = version_of(NODES[build])
 
         def are_all_up():
             rows = self.ask("system/control", "Status")["members"]
@@ -67,7 +73,7 @@ class Bank:
         eventually(are_all_up, f"the nodes {self.versions}")
 
     def forget(self, name):
-        del self.versions[name], self.addresses[name]
+        del self.versions[name], self.builds[name]
         return self.nodes.pop(name)
 
     def drain(self, name):
@@ -78,12 +84,35 @@ class Bank:
     def kill(self, name):
         self.forget(name).kill()
 
+    def rebalance(self):
+        """A node that has just joined gets its share of the actors now, not a while later."""
+        done = next(iter(self.nodes.values())).command("rebalance")
+        self.test.assertEqual(done.returncode, 0, done.stderr)
+
+    def node_of(self, build):
+        return next(name for name in self.nodes if self.builds[name] == build)
+
+
+class Bank:
+    """Accounts, and the book of all transfers that the cluster has acknowledged."""
+
+    def __init__(self, cluster):
+        self.test, self.store = cluster.test, cluster.store
+        self.connect, self.ask = cluster.connect, cluster.ask
+        self.books = [[] for _ in range(CLIENTS)]
+        self.repeats = []
+        self.is_rushed = threading.Event()
+        for account in ACCOUNTS:
+            with self.connect() as client:
+                client.ask(f"account/{account}", "Deposit", {"cents": CENTS}, WAIT_SECONDS)
+
     def transfer_until(self, is_over, number):
         """One client. It repeats each transfer until it is acknowledged."""
         choices, book = random.Random(number), self.books[number]
         client, deadline, payer = None, 0, None
         while payer or not is_over.is_set():
             if not payer:
+                self.is_rushed.wait(0.1)
                 payer, payee = choices.sample(ACCOUNTS, 2)
                 cents = choices.randint(1, 99)
                 order = {"id": f"{number}/{len(book)}", "to": payee, "cents": cents}
@@ -94,7 +123,7 @@ class Bank:
                 payer = None
             except (troupe.NotRun, troupe.MayHaveRun):
                 client.close()
-                client = None  # a node that has started again has another port
+                client = None
                 if time.monotonic() > deadline:
                     raise
         if client:
@@ -106,13 +135,21 @@ class Bank:
         with ThreadPoolExecutor(CLIENTS) as pool:
             clients = [pool.submit(self.transfer_until, is_over, i) for i in range(CLIENTS)]
             try:
-                self.serves()
+                with self.rush():
+                    self.serves()
                 yield
             finally:
                 is_over.set()
                 for each in clients:
                     each.result()
         self.audit()
+
+    @contextlib.contextmanager
+    def rush(self):
+        """The clients make no pauses. At other times they leave the processors to the batches."""
+        self.is_rushed.set()
+        yield
+        self.is_rushed.clear()
 
     def serves(self):
         """Transfers from before the last step are not made again, and each client gets answers."""
@@ -138,26 +175,185 @@ class Bank:
         print(f"{len(transfers)} transfers, every balance is right", end=" ", flush=True)
 
 
+class Batch:
+    """One job for each of the words `hows`, which roll_worker.py explains."""
+
+    def __init__(self, cluster, pool, name, hows, **options):
+        self.cluster, self.name, self.hows = cluster, name, hows
+        self.title = f"the batch {name} for {pool}"
+        self.journals = {how: f"{name}.{how}" for how in hows}
+        self.gate = Path(f"{name}.gate")
+        jobs = [{"how": how, "journal": self.journals[how], "gate": str(self.gate)} for how in hows]
+        with cluster.connect() as client:
+            client.submit(pool, "Perform", jobs, id=name, backoff=0.05, **options)
+
+    def runs(self, how):
+        journal = Path(self.journals[how])
+        return journal.read_text().split() if journal.exists() else []
+
+    def await_runs(self, how, count):
+        eventually(lambda: len(self.runs(how)) >= count, f"{count} of {how} in {self.title}")
+
+    def cancel(self):
+        with self.cluster.connect() as client:
+            client.batch(self.name).cancel()
+
+    def expect(self, **ends):
+        """Each job has one result: "ok" for its own reply, or else the reason of its failure."""
+        with self.cluster.connect() as client:
+            batch = client.batch(self.name)
+            eventually(lambda: batch.progress().is_over, f"the end of {self.title}")
+            results = sorted(batch, key=lambda done: done.index)
+        found = [done.reply if done.ok else done.reason for done in results]
+        wanted = [self.journals[how] if ends[how] == "ok" else ends[how] for how in self.hows]
+        self.cluster.test.assertEqual(found, wanted, f"{self.title}: {results}")
+
+
+class Work:
+    """Batches for the pools of the nodes, and for workers in Python."""
+
+    def __init__(self, cluster):
+        self.cluster, self.test = cluster, cluster.test
+        self.numbers = itertools.count()
+        for package in (OLD, NEW):
+            self.start_worker("helpers", package)
+
+        def is_known():
+            with contextlib.suppress(troupe.Refused):
+                return cluster.ask("system/control", "Describe", {"name": "helpers"})
+
+        eventually(is_known, "a worker in Python")
+
+    def start_worker(self, name, package):
+        line = ["setpriv", "--pdeathsig", "KILL", sys.executable, "-B", WORKER, name]
+        with open("workers.log", "a", encoding="utf-8") as log:
+            env = {**os.environ, "PYTHONPATH": str(PACKAGES[package])}
+            worker = subprocess.Popen([*line, *ADDRESSES.values()], env=env, stderr=log)
+        self.test.addCleanup(worker.wait)
+        self.test.addCleanup(worker.kill)
+        return worker
+
+    @contextlib.contextmanager
+    def worker_on(self, build, package):
+        """The name of a new worker in Python, whose jobs a node of this build queues."""
+        name, node = f"helpers-{next(self.numbers)}", self.cluster.node_of(build)
+        queue = {"kind": "system/worker", "name": name, "node": node}
+        self.test.assertEqual(self.cluster.ask("system/control", "Spawn", queue)["node"], node)
+        worker = self.start_worker(name, package)
+        yield name
+        worker.kill()
+
+    def ids_on(self, build, count):
+        """New ids for batches that nodes of this build will hold."""
+        found = []
+
+        def are_enough(client):
+            name = f"on-{build}-{next(self.numbers)}"
+            actor = f"system/batch/{name}"
+            with contextlib.suppress(troupe.Refused):  # but now its slot has a node
+                client.ask(actor, "ShowBatch", timeout=WAIT_SECONDS)
+            where = client.ask("system/control", "Describe", {"name": actor}, WAIT_SECONDS)["where"]
+            if self.cluster.builds.get(where["node"]) == build:
+                found.append(name)
+            return len(found) == count
+
+        with self.cluster.connect() as client:
+            eventually(lambda: are_enough(client), f"{count} batches on nodes that are {build}")
+        return found
+
+    @contextlib.contextmanager
+    def in_flight(self):
+        """Jobs that fail, pause and time out until the block ends. Then each ends as it should."""
+        ways, step = ["fine", "throws", "postpones", "hangs"], next(self.numbers)
+        batches = [
+            (
+                Batch(self.cluster, pool, f"{pool}-going-{step}", ways, timeout=0.5),
+                Batch(self.cluster, pool, f"{pool}-unwanted-{step}", ["throws", "postpones"]),
+            )
+            for pool in ("performers", "helpers")
+        ]
+        for batch in itertools.chain(*batches):
+            for how in batch.hows:
+                batch.await_runs(how, 1)
+        yield
+        for going, unwanted in batches:
+            # This takes a run that begins after the block, and is stopped by the stored time limit.
+            going.await_runs("hangs", len(going.runs("hangs")) + 3)
+            going.gate.touch()
+            unwanted.cancel()
+        for going, unwanted in batches:
+            going.expect(**dict.fromkeys(ways, "ok"))
+            unwanted.expect(throws="cancelled", postpones="cancelled")
+
+    def check_each_pair_of_builds(self):
+        """A batch on an old and on a new node gives jobs to each kind of worker."""
+        # Each package of Python meets the nodes of the other build.
+        with self.worker_on(OLD, NEW) as on_old, self.worker_on(NEW, OLD) as on_new:
+            pools = [f"performers-{OLD}", f"performers-{NEW}", on_old, on_new]
+            checks = [self.check_attempts, self.check_time_limit, self.check_cancel]
+            cases = list(itertools.product(checks, pools))
+            ids = self.ids_on(OLD, len(cases)) + self.ids_on(NEW, len(cases))
+            with ThreadPoolExecutor(len(ids)) as threads:
+                ends = [
+                    threads.submit(check, pool, name)
+                    for (check, pool), name in zip(cases * 2, ids, strict=True)
+                ]
+            for end in ends:
+                end.result()
+
+    def check_attempts(self, pool, name):
+        hows = ["fine", "flaky", "broken", "refuses", "postpones"]
+        batch = Batch(self.cluster, pool, name, hows, attempts=2)
+        batch.await_runs("postpones", 3)  # more than it has attempts
+        batch.gate.touch()
+        batch.expect(
+            fine="ok", flaky="ok", broken="attempts_used", refuses="refused", postpones="ok"
+        )
+        attempts = [batch.runs(how) for how in hows[:-1]] + [set(batch.runs("postpones"))]
+        self.test.assertEqual(attempts, [["1"], ["1", "2"], ["1", "2"], ["1"], {"1"}], batch.title)
+
+    def check_time_limit(self, pool, name):
+        batch = Batch(self.cluster, pool, name, ["hangs"], attempts=2, timeout=0.5)
+        batch.expect(hangs="timed_out")
+        batch.await_runs("hangs", 4)
+        runs = sorted(batch.runs("hangs"))
+        self.test.assertEqual(runs, ["1", "2", "stopped", "stopped"], batch.title)
+
+    def check_cancel(self, pool, name):
+        batch = Batch(self.cluster, pool, name, ["hangs"])
+        batch.await_runs("hangs", 1)
+        batch.cancel()
+        batch.expect(hangs="cancelled")
+        batch.await_runs("hangs", 2)
+        self.test.assertEqual(batch.runs("hangs"), ["1", "stopped"], batch.title)
+
+
 class Promises:
     """A subclass gives `store()`."""
 
     def test_rolls_to_this_build_and_back(self):
-        bank = Bank(self, self.store(), [OLD] * 3)
+        cluster = Cluster(self, self.store(), [OLD] * 3)
+        bank, work = Bank(cluster), Work(cluster)
         with bank.under_load():
-            for program in (NEW, OLD):
-                for name in NAMES:
-                    bank.drain(name)
-                    bank.start(name, program)
-                    bank.serves()
+            for build in (NEW, OLD):
+                for name in ADDRESSES:
+                    with work.in_flight(), bank.rush():
+                        cluster.drain(name)
+                        cluster.start(name, build)
+                        cluster.rebalance()
+                        bank.serves()
+                    if name == "n2":  # one node of one build, two of the other
+                        work.check_each_pair_of_builds()
 
     def test_outlives_a_kill_of_each_of_one_old_and_two_new_nodes(self):
-        programs = [OLD, NEW, NEW]
-        bank = Bank(self, self.store(), programs)
-        with bank.under_load():
-            for name, program in zip(NAMES, programs, strict=True):
-                bank.kill(name)
+        builds = [OLD, NEW, NEW]
+        cluster = Cluster(self, self.store(), builds)
+        bank, work = Bank(cluster), Work(cluster)
+        with bank.under_load(), work.in_flight(), bank.rush():
+            for name, build in zip(ADDRESSES, builds, strict=True):
+                cluster.kill(name)
                 bank.serves()
-                bank.start(name, program)
+                cluster.start(name, build)
                 bank.serves()
 
 
