@@ -36,7 +36,7 @@ troupe_module(node
     work/store_answers.hpp work/stored_batches.hpp
     memory_meter.hpp witness_protocol.hpp control/overload.hpp watch/worker_load.hpp
     hosting/evictor.hpp hosting/load_balancer.hpp hosting/relief_plan.hpp hosting/wake_pacer.hpp
-    process/process_memory.hpp process/witness_link.hpp
+    process/process_memory.hpp process/witness_link.hpp process/stop_signals.hpp
   SOURCES
     cluster_loop.cpp cluster_thread.cpp demo_actors.cpp leaving.cpp node.cpp node_core.cpp
     rejoining.cpp
@@ -72,7 +72,7 @@ troupe_module(node
     batch/batch_actor.cpp batch/paged_log.cpp batch/submission.cpp
     work/stored_batches.cpp control/overload.cpp watch/worker_load.cpp
     hosting/evictor.cpp hosting/load_balancer.cpp hosting/relief_plan.cpp hosting/wake_pacer.cpp
-    process/process_memory.cpp process/witness_link.cpp
+    process/process_memory.cpp process/witness_link.cpp process/stop_signals.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp
@@ -90,7 +90,7 @@ troupe_module(node
     routing/peer/room_waits.test.cpp config/shared_flags.test.cpp
     batch/paged_log.test.cpp batch/submission.test.cpp
     control/overload.test.cpp hosting/relief_plan.test.cpp watch/worker_load.test.cpp
-    process/process_memory.test.cpp process/witness_link.test.cpp
+    process/process_memory.test.cpp process/witness_link.test.cpp process/stop_signals.test.cpp
     gateway/access.test.cpp gateway/event_text.test.cpp gateway/openapi.test.cpp
     gateway/route.test.cpp watch/otlp_settings.test.cpp watch/otlp_verdict.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry

@@ -47,6 +47,31 @@ class Parent(StoreTest):
             self.assertEqual(witness.wait(WAIT_SECONDS), 0)
 
 
+class StopSignals(StoreTest):
+    def start(self):
+        """A node with its witness in a process group of their own, and the node's process."""
+        node = Node(self, "n1", parent=["setsid", *RUN, "setpriv", "--pdeathsig", "KILL"]).ready()
+        witness = node.process.pid
+        return node, int(Path(f"/proc/{witness}/task/{witness}/children").read_text())
+
+    def test_one_signal_to_the_witness_and_its_node_counts_once(self):
+        for _ in range(10):
+            node, _ = self.start()
+            os.killpg(node.process.pid, signal.SIGTERM)
+            self.assertEqual(node.process.wait(WAIT_SECONDS), 0, node.log())
+
+    def test_a_second_signal_through_the_witness_ends_the_node_at_once(self):
+        node, pid = self.start()
+        os.kill(pid, signal.SIGSTOP)  # so that it gets both before it can leave
+        eventually(lambda: "(stopped)" in Path(f"/proc/{pid}/status").read_text(), "its stop")
+        node.process.send_signal(signal.SIGTERM)
+        node.process.send_signal(signal.SIGINT)
+        both = f"ShdPnd:\t{1 << (signal.SIGTERM - 1) | 1 << (signal.SIGINT - 1):016x}"
+        eventually(lambda: both in Path(f"/proc/{pid}/status").read_text(), "both signals")
+        os.kill(pid, signal.SIGCONT)
+        self.assertIn(node.process.wait(WAIT_SECONDS), (128 + signal.SIGTERM, 128 + signal.SIGINT))
+
+
 class Reports(StoreTest):
     """The lease is a minute, so only a report moves a name within the timeout of an ask."""
 

@@ -11,15 +11,17 @@
 #include <cstdint>
 
 #include "base/check.hpp"
+#include "base/clock.hpp"
 #include "base/mutex.hpp"
+#include "node/process/stop_signals.hpp"
 
 namespace troupe::node {
 
 namespace {
 
-// The signal handler uses only these atomics, write() and _exit(), which are async-signal-safe.
+// The signal handler uses only these atomics, the clock, and calls that are async-signal-safe.
 std::array<std::atomic<int>, SignalWait::waits_max> events_of_handler{};  // and 1; 0: nobody
-std::atomic<int> first_signal{0};
+constinit StopSignals stop_signals;
 static_assert(std::atomic<int>::is_always_lock_free);
 
 void ring(int event) {
@@ -28,10 +30,11 @@ void ring(int event) {
   [[maybe_unused]] const ssize_t written = ::write(event, &one, sizeof one);
 }
 
-void on_signal(int number) {
+void on_signal(int number, siginfo_t* info, void* /*context*/) {
   const int error_before = errno;
-  int none = 0;
-  if (!first_signal.compare_exchange_strong(none, number) && number != SIGHUP) {
+  // A later handler of the program may call this one without `info`.
+  const bool is_from_parent = info != nullptr && info->si_pid == ::getppid();
+  if (stop_signals.note({number, is_from_parent, base::SteadyClock{}.now()})) {
     ::_exit(128 + number);
   }
   for (const std::atomic<int>& event : events_of_handler) {
@@ -74,10 +77,10 @@ SignalWait::SignalWait() : event_(::eventfd(0, EFD_CLOEXEC)) {
   if (all.waits++ != 0) {
     return;
   }
-  first_signal = 0;
+  stop_signals.reset();
   struct sigaction action {};
-  action.sa_handler = &on_signal;
-  action.sa_flags = SA_RESTART;
+  action.sa_sigaction = &on_signal;
+  action.sa_flags = SA_RESTART | SA_SIGINFO;
   ::sigemptyset(&action.sa_mask);
   ::sigaction(SIGTERM, &action, &all.terminate);
   ::sigaction(SIGINT, &action, &all.interrupt);
@@ -108,7 +111,7 @@ int SignalWait::wait() {
   while (::poll(&waiting, 1, -1) < 0) {
     TROUPE_CHECK(errno == EINTR, "waiting for signals failed");
   }
-  return first_signal;
+  return stop_signals.first();
 }
 
 void SignalWait::wake() {

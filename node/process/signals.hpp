@@ -5,9 +5,8 @@
 namespace troupe::node {
 
 /// Waits for SIGTERM, SIGINT or SIGHUP. The first signal makes wait() return. A second one ends the
-/// program at once with 128 + its number, as shells report it. SIGHUP never counts as the second
-/// one, because a closing terminal sends several. If SIGHUP was ignored, as under nohup, it stays
-/// ignored.
+/// program at once with 128 + its number, as shells report it; StopSignals says what counts as a
+/// second one. If SIGHUP was ignored, as under nohup, it stays ignored.
 ///
 /// At most waits_max objects exist at once, and a signal ends all their waits. Call wait() from one
 /// thread. wake() is thread-safe.
