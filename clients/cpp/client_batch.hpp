@@ -14,6 +14,7 @@
 #include "clients/cpp/batch_link.hpp"
 #include "clients/cpp/client_subscription.hpp"
 #include "clients/cpp/pulling_iterator.hpp"
+#include "clients/cpp/signal_mask.hpp"
 
 namespace troupe {
 
@@ -99,14 +100,17 @@ class ClientBatch {
   /// Reads the remaining results on a thread of its own, and calls back for each. Exceptions of the
   /// callback are logged.
   ClientSubscription follow(std::function<void(Result)> callback) {
-    return ClientSubscription{[link = link_,
+    return ClientSubscription{[link = link_, mask = clients::SignalMask::of_this_thread(),
                                callback = std::move(callback)](const std::stop_token& stop) {
       while (!stop.stop_requested()) {
         const auto stored = link->next(base::Duration::max(), stop);
         if (!stored) {
           return;
         }
-        clients::call_back([&] { callback(clients::result_of_job<actors::ReplyOf<M>>(*stored)); });
+        mask.apply_during([&] {
+          clients::call_back(
+              [&] { callback(clients::result_of_job<actors::ReplyOf<M>>(*stored)); });
+        });
       }
     }};
   }

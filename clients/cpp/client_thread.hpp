@@ -5,7 +5,8 @@
 
 namespace troupe::clients {
 
-/// A thread of a client. It takes none of the signals that are sent to the process.
+/// A thread of a client. It takes none of the signals that are sent to the process, except
+/// during a callback; see SignalMask.
 ///
 /// The destructor joins it. If the thread itself calls that, it is detached instead, so its
 /// function must own all that it uses.

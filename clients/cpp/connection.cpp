@@ -10,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include "clients/cpp/signal_mask.hpp"
 #include "transport/client.hpp"
 
 namespace troupe::clients {
@@ -196,6 +197,11 @@ Answer Connection::ask(Request&& request) {
 
 void Connection::then(const SharedCall& call, std::function<void(Answer&&)> take,
                       bool runs_user_code) {
+  if (runs_user_code) {
+    take = [mask = SignalMask::of_this_thread(), callback = std::move(take)](Answer&& answer) {
+      mask.apply_during([&] { callback(std::move(answer)); });
+    };
+  }
   {
     const base::MutexLock lock{mutex_};
     if (!call->is_done) {

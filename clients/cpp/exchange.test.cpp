@@ -1,7 +1,11 @@
 #include "clients/cpp/exchange.hpp"
 
 #include <gtest/gtest.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
+#include <array>
 #include <chrono>
 #include <future>
 #include <thread>
@@ -359,6 +363,25 @@ TEST_F(ConnectionTest, GivesEachThreadAndCallbackItsAnswer) {
   }
   threads.clear();
   EXPECT_EQ(right, 800);
+}
+
+TEST_F(ConnectionTest, AChildOfACallbackTakesSignals) {
+  const auto status = std::make_shared<std::promise<int>>();
+  const auto start_child = [status](Answer&&) {
+    // Not through a shell, which may clear the mask itself.
+    std::array<std::string, 4> words{"grep", "-q", "^SigBlk:.0*$", "/proc/self/status"};
+    const std::array<char*, 5> line{words[0].data(), words[1].data(), words[2].data(),
+                                    words[3].data(), nullptr};
+    pid_t child = 0;
+    int code = -1;
+    if (posix_spawnp(&child, "grep", nullptr, nullptr, line.data(), environ) == 0) {
+      waitpid(child, &code, 0);
+    }
+    status->set_value(code);
+  };
+  auto ended = status->get_future();
+  connection->then(connection->start(echo(1)), start_child, true);
+  EXPECT_EQ(ended.get(), 0);
 }
 
 TEST_F(ConnectionTest, EndsAllCallsWhenACallbackClosesIt) {

@@ -6,6 +6,7 @@
 #include "base/log.hpp"
 #include "clients/cpp/connection.hpp"
 #include "clients/cpp/patient_ask.hpp"
+#include "clients/cpp/signal_mask.hpp"
 #include "node/control_protocol.hpp"
 #include "node/watch_protocol.hpp"
 
@@ -60,11 +61,12 @@ ClientSubscription listen_to(Session session, const TopicAddress& to, TopicCallb
   // Nobody waits for a subscription, so an end after a long break would go unnoticed.
   session.patience = base::Duration::max();
   return ClientSubscription{[listen, session, to, callbacks = std::move(callbacks),
+                             mask = SignalMask::of_this_thread(),
                              after = std::move(first)](const std::stop_token& stop) mutable {
     while (!stop.stop_requested()) {
       if (const auto reply = listen(session, after).wait<ListenReply>(base::time_never, stop)) {
         after = reply->next;
-        give_heard(*reply, to, callbacks, stop);
+        mask.apply_during([&] { give_heard(*reply, to, callbacks, stop); });
       }
     }
   }};

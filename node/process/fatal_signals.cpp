@@ -1,5 +1,6 @@
 #include "node/process/fatal_signals.hpp"
 
+#include <pthread.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -23,6 +24,7 @@ struct FatalSignal {
   const char* name = nullptr;
   struct sigaction earlier{};
   std::atomic<bool> may_recover{false};
+  std::atomic<bool> is_caught{false};
 };
 
 // __builtin_trap() raises SIGTRAP on ARM.
@@ -131,6 +133,30 @@ void on_fatal_signal(int number, siginfo_t* info, void* context) {
   errno = error_before;
 }
 
+void catch_fatal_signal(FatalSignal& fatal) {
+  if (fatal.is_caught.exchange(true)) {
+    return;
+  }
+  ::sigaction(fatal.number, nullptr, &fatal.earlier);
+  struct sigaction action = fatal.earlier;
+  action.sa_sigaction = &on_fatal_signal;
+  action.sa_flags = (action.sa_flags & (SA_NODEFER | SA_RESTART)) | SA_SIGINFO | SA_ONSTACK;
+  if (fatal.earlier.sa_handler != SIG_IGN) {
+    ::sigaction(fatal.number, &action, nullptr);
+  }
+}
+
+/// A handler that the program has installed since stays, and may still call ours.
+void release_fatal_signals_in_child() {
+  for (FatalSignal& fatal : fatal_signals) {
+    struct sigaction now{};
+    if (::sigaction(fatal.number, nullptr, &now) == 0 && now.sa_sigaction == &on_fatal_signal) {
+      ::sigaction(fatal.number, &fatal.earlier, nullptr);
+      fatal.is_caught = false;
+    }
+  }
+}
+
 }  // namespace
 
 void catch_fatal_signals(OnProcessEnd report) {
@@ -139,19 +165,12 @@ void catch_fatal_signals(OnProcessEnd report) {
   std::call_once(once, [report] {
     on_process_end = report;
     ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked_at_start);
-    for (FatalSignal& fatal : fatal_signals) {
-      ::sigaction(fatal.number, nullptr, &fatal.earlier);
-      struct sigaction action = fatal.earlier;
-      action.sa_sigaction = &on_fatal_signal;
-      action.sa_flags = (action.sa_flags & (SA_NODEFER | SA_RESTART)) | SA_SIGINFO | SA_ONSTACK;
-      if (fatal.earlier.sa_handler != SIG_IGN) {
-        ::sigaction(fatal.number, &action, nullptr);
-      }
-    }
+    (void)::pthread_atfork(nullptr, nullptr, &release_fatal_signals_in_child);
     actors::call_at_end_of_guarded_threads(&await_exit_status);
     (void)::on_exit(&report_failed_exit, nullptr);  // for the threads of the user's own schedulers
     (void)std::at_quick_exit(&report_exit);
   });
+  std::ranges::for_each(fatal_signals, catch_fatal_signal);
 }
 
 void note_recovery(int signal) {

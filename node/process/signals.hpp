@@ -6,7 +6,8 @@ namespace troupe::node {
 
 /// Waits for SIGTERM, SIGINT or SIGHUP. The first signal makes wait() return. A second one ends the
 /// program at once with 128 + its number, as shells report it; StopSignals says what counts as a
-/// second one. If SIGHUP was ignored, as under nohup, it stays ignored.
+/// second one. If SIGHUP was ignored, as under nohup, it stays ignored. A child process has the
+/// former handlers.
 ///
 /// At most waits_max objects exist at once, and a signal ends all their waits. Call wait() from one
 /// thread. wake() is thread-safe.

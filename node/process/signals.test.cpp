@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <thread>
 
@@ -36,6 +39,28 @@ TEST(SignalWait, EndsAllWaitsWithOneSignal) {
   ::kill(::getpid(), SIGTERM);
   EXPECT_EQ(first.wait(), SIGTERM);
   EXPECT_EQ(second.wait(), SIGTERM);
+}
+
+TEST(SignalWait, LeavesTheSignalsOfAChildToTheChild) {
+  // The second way runs no handler of fork(), as if the signal had come before those.
+  for (const bool is_forked : {true, false}) {
+    for (const int number : {SIGTERM, SIGINT, SIGHUP}) {
+      SignalWait signals;
+      const auto child =
+          is_forked ? ::fork() : static_cast<pid_t>(::syscall(SYS_clone, SIGCHLD, 0, 0, 0, 0));
+      if (child == 0) {
+        struct sigaction present {};
+        ::sigaction(number, nullptr, &present);
+        if (!is_forked || present.sa_handler == SIG_DFL) {
+          ::kill(::getpid(), number);
+        }
+        ::_exit(0);
+      }
+      int status = 0;
+      ASSERT_EQ(::waitpid(child, &status, 0), child);
+      EXPECT_TRUE(::testing::KilledBySignal(number)(status)) << number << ": " << status;
+    }
+  }
 }
 
 TEST(SignalWaitDeathTest, ASecondSignalEndsTheProgramAtOnce) {
