@@ -76,7 +76,8 @@ void log_bound_of_memory(const MemoryMeter* memory, const Config& config) {
     return;
   }
   base::log(LogLevel::info, "node", "the bound of memory is {} MiB, {}", memory->bound() >> 20U,
-            config.memory != 0 ? "as set" : "80 % of the limit of the cgroup or the rlimit");
+            config.memory != 0 ? "as set" : "80 % of the limit of the cgroup or the rlimit, or more if the "
+                                            "program itself needs that");
 }
 
 /// Calls the user's function on a worker, not on the cluster thread.

@@ -249,10 +249,19 @@ void Catalog::activate_if_started(const std::string& name) {
   }
 }
 
+bool Catalog::is_gated(const Slot& slot) {
+  return !slot.is_single && !slot.kind.starts_with("system/");
+}
+
+bool Catalog::has_gated_actors() const {
+  return std::ranges::any_of(
+      slots_, [](const auto& slot) { return slot.second.actors > 0 && is_gated(slot.second); });
+}
+
 /// A name that goes on after a move passes, because nothing else remembers it.
 bool Catalog::passes_gate(const std::string& slot, const std::string& name, bool is_on_demand) {
   const Slot& held = slots_.at(slot);
-  if (gate_ == nullptr || held.is_single || held.kind.starts_with("system/")) {
+  if (gate_ == nullptr || !is_gated(held)) {
     return true;
   }
   const End::Origin origin = origin_of(held, name);

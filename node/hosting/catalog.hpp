@@ -150,6 +150,8 @@ class Catalog {
   [[nodiscard]] std::map<std::string, base::ActorId> actors_in(const std::string& slot) const;
   /// The running actor of a name, unless it has to run also without messages.
   [[nodiscard]] base::ActorId actor_that_may_sleep(const std::string& name) const;
+  /// Whether an actor runs of a kind that has to pass the Gate.
+  [[nodiscard]] bool has_gated_actors() const;
   [[nodiscard]] std::size_t singles() const { return singles_; }
   [[nodiscard]] const PastEnds& past_ends() const { return past_ends_; }
   /// The names that should start at once after a drain, but did not fit into their slot's record.
@@ -169,6 +171,7 @@ class Catalog {
 
   void activate_in(const std::string& slot, const std::string& name, const OwnActor* own = nullptr,
                    bool is_on_demand = false);
+  [[nodiscard]] static bool is_gated(const Slot& slot);
   [[nodiscard]] bool passes_gate(const std::string& slot, const std::string& name,
                                  bool is_on_demand);
   void begin(const std::string& slot, const std::string& name, const Start& start);

@@ -52,16 +52,42 @@ void Evictor::push(Entry entry) {
   std::ranges::push_heap(heap_, std::greater{});
 }
 
+std::uint64_t Evictor::bound() const {
+  if (meter_ == nullptr) {
+    return 0;
+  }
+  return own_ == 0 ? meter_->bound() : own_ + (meter_->limit() - own_) / 2;
+}
+
+/// So many tenths of the bound. Each tenth of a raised bound is a smaller step, or the marks would
+/// lie below the program's own memory, and no actor could stay awake.
+std::uint64_t Evictor::mark(std::uint64_t tenths) const {
+  const std::uint64_t step = own_ == 0 ? bound() / 10 : (bound() - own_) / 10 * 4;
+  return bound() - (10 - tenths) * step;
+}
+
+void Evictor::measure() {
+  used_ = meter_->used();
+  const std::uint64_t limit = meter_->limit();
+  // Up to here, the meter's bound gives actors half of the rest. A bound that the user has set
+  // stays.
+  if (limit == 0 || used_ + limit <= 2 * meter_->bound()) {
+    own_ = 0;
+  } else if (used_ < own_ || !catalog_.has_gated_actors()) {
+    own_ = std::min(used_, limit);
+  }
+}
+
 void Evictor::look() {
   if (meter_ == nullptr) {
     return;
   }
   const base::TimePoint now = system_.clock().now();
-  const auto is_near = [this] { return used_ >= bound() / 10 * 9; };
-  used_ = meter_->used();
+  const auto is_near = [this] { return used_ >= mark(9); };
+  measure();
   if (is_near() && now >= std::max(next_round_at_, rests_until_)) {
     meter_->give_back();
-    used_ = meter_->used();
+    measure();
     rests_until_ = now + eviction_pause + 10 * (system_.clock().now() - now);
     if (is_near()) {
       begin_round();
@@ -78,7 +104,8 @@ bool Evictor::is_stuck() const {
 }
 
 void Evictor::begin_round() {
-  const double excess = 1 - 0.8 * static_cast<double>(bound()) / static_cast<double>(used_);
+  const double excess = static_cast<double>(used_ - mark(8)) /
+                        static_cast<double>(std::max<std::uint64_t>(used_ - own_, 1));
   const std::size_t count =
       std::clamp<std::size_t>(static_cast<std::size_t>(excess * static_cast<double>(heap_.size())),
                               1, evictions_a_round_max);

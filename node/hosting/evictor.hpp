@@ -8,6 +8,7 @@
 
 #include "actors/actor_system.hpp"
 #include "node/cluster_loop.hpp"
+#include "node/hosting/catalog.hpp"
 #include "node/memory_meter.hpp"
 
 namespace troupe::node {
@@ -15,13 +16,17 @@ namespace troupe::node {
 /// Keeps the process below its bound of memory: from 90 % of it on, the longest idle actors sleep
 /// until 80 % are left.
 ///
+/// The memory that is in use while no actor of a pattern runs is the program's own. A default bound
+/// rises so far that actors have half of what the program leaves of its limit.
+///
 /// Owned by the cluster thread. Actors do not report their work. Each one has a time before which
 /// it was last known to be needed, and tells a later one when it is asked to sleep.
 class Evictor {
  public:
   /// Without a meter there is no bound.
-  Evictor(ClusterLoop& loop, actors::ActorSystem& system, MemoryMeter* meter)
-      : loop_(loop), system_(system), meter_(meter) {}
+  Evictor(ClusterLoop& loop, actors::ActorSystem& system, const Catalog& catalog,
+          MemoryMeter* meter)
+      : loop_(loop), system_(system), catalog_(catalog), meter_(meter) {}
 
   /// Looks at the memory from time to time, until stop().
   void start();
@@ -32,7 +37,7 @@ class Evictor {
   void look();
 
   /// 0: there is none.
-  [[nodiscard]] std::uint64_t bound() const { return meter_ != nullptr ? meter_->bound() : 0; }
+  [[nodiscard]] std::uint64_t bound() const;
   /// At the last look.
   [[nodiscard]] std::uint64_t used() const { return used_; }
   /// Whether the bound is reached, and no actor could sleep for a while.
@@ -44,16 +49,20 @@ class Evictor {
   using Entry = std::pair<base::TimePoint, base::ActorId>;
   struct Round;
 
+  void measure();
+  [[nodiscard]] std::uint64_t mark(std::uint64_t tenths) const;
   void begin_round();
   void end_round(const Round& round);
   void push(Entry entry);
 
   ClusterLoop& loop_;
   actors::ActorSystem& system_;
+  const Catalog& catalog_;
   MemoryMeter* const meter_;
   std::vector<Entry> heap_;  ///< the oldest first; some of them have ended
   std::size_t tidied_size_ = 0;
   std::uint64_t used_ = 0;
+  std::uint64_t own_ = 0;  ///< the program's part of used_, if that raises the bound
   std::uint64_t evictions_ = 0;
   base::TimePoint next_round_at_{};
   base::TimePoint rests_until_{};  ///< so that giving memory back takes little of the time

@@ -39,5 +39,40 @@ TEST_F(EvictorTest, SparesAnActorAtWork) {
   EXPECT_EQ(slow.get().value_or(-1), 1);
 }
 
+TEST_F(EvictorTest, ADefaultBoundLeavesRoomBesideWhatTheProgramHolds) {
+  is_bound_default = true;
+  other_megabytes = 105;
+  wake(0, 3);
+  run_for(3s);
+  EXPECT_TRUE(runs(0) && runs(1) && runs(2));
+  wake(3, 40);
+  EXPECT_LT(evictor.used(), evictor.bound());
+  EXPECT_LT(evictor.bound(), std::uint64_t{120} << 20U);
+  EXPECT_TRUE(runs(39) && !runs(0));
+  other_megabytes = 0;
+  run_for(1s);
+  EXPECT_EQ(evictor.bound(), std::uint64_t{100} << 20U);
+}
+
+TEST_F(EvictorTest, ADefaultBoundAlsoLeavesRoomIfTheProgramGrowsLater) {
+  is_bound_default = true;
+  wake(0, 10);
+  other_megabytes = 105;
+  run_for(3s);
+  EXPECT_FALSE(evictor.is_stuck());
+  EXPECT_EQ(add("job/0"), 2);
+}
+
+TEST_F(EvictorTest, ActorsThatMayNotSleepRaiseNoDefaultBound) {
+  is_bound_default = true;
+  auto slow = ask(0, Add{5'000});
+  run_for(100ms);
+  other_megabytes = 105;
+  run_for(3s);
+  EXPECT_TRUE(evictor.is_stuck());
+  run_for(3s);
+  EXPECT_EQ(slow.get().value_or(-1), 1);
+}
+
 }  // namespace
 }  // namespace troupe::node::lone

@@ -30,7 +30,7 @@ Hosting::Hosting(Parts parts)
                trees_),
       handover_(parts_.loop, parts_.system, parts_.names, parts_.router, claims_, locator_),
       orders_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, trees_),
-      evictor_(parts_.loop, parts_.system, parts_.memory),
+      evictor_(parts_.loop, parts_.system, catalog_, parts_.memory),
       pacer_(parts_.loop, parts_.system, parts_.names, catalog_, evictor_, parts_.states),
       waker_(parts_.loop, parts_.system, parts_.kinds, claims_, catalog_, locator_, pacer_,
              parts_.states),

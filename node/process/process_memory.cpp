@@ -10,7 +10,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
+#include <string_view>
 
 namespace troupe::node {
 
@@ -49,14 +49,21 @@ void share_heaps_within([[maybe_unused]] std::uint64_t addresses) {
 #endif
 }
 
+/// The value of a line such as "VmRSS: 12 kB" of /proc/self/status, in bytes. 0 if there is none.
+std::uint64_t size_in_status(const std::string& status, std::string_view name) {
+  const std::size_t at = status.find(name);
+  return at == std::string::npos ? 0 : std::strtoull(&status[at + name.size()], nullptr, 10) << 10U;
+}
+
 class ProcessMeter final : public MemoryMeter {
  public:
-  ProcessMeter(MemoryLimits bounds, const base::Clock& clock)
+  ProcessMeter(MemoryLimits bounds, bool is_default, const base::Clock& clock)
       : bounds_(bounds),
         bound_(
             lower_memory_limit(lower_memory_limit(bounds.resident, bounds.data), bounds.addresses)),
+        is_default_(is_default),
         clock_(clock),
-        file_(::open("/proc/self/statm", O_RDONLY | O_CLOEXEC)) {}
+        file_(::open("/proc/self/status", O_RDONLY | O_CLOEXEC)) {}
   ~ProcessMeter() override {
     if (file_ >= 0) {
       ::close(file_);
@@ -66,18 +73,17 @@ class ProcessMeter final : public MemoryMeter {
   ProcessMeter& operator=(const ProcessMeter&) = delete;
 
   [[nodiscard]] std::uint64_t bound() const override { return bound_; }
+  [[nodiscard]] std::uint64_t limit() const override { return is_default_ ? bound_ / 4 * 5 : 0; }
 
   /// With several bounds the nearest one counts, on the scale of the lowest.
   std::uint64_t used() override {
-    std::array<char, 256> text{};
-    (void)!::pread(file_, text.data(), text.size() - 1, 0);
-    std::array<std::uint64_t, 6> sizes{};
-    std::istringstream pages{text.data()};
-    for (std::uint64_t& size : sizes) {
-      pages >> size;
-      size *= static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-    }
-    const auto [mapped, resident, shared, code, unused, data] = sizes;
+    const std::string status = read_status();
+    const std::uint64_t mapped = size_in_status(status, "\nVmSize:");
+    const std::uint64_t data =
+        size_in_status(status, "\nVmData:") + size_in_status(status, "\nVmStk:");
+    // The kernel drops the pages of files when it needs room. It cannot drop shared memory.
+    const std::uint64_t resident =
+        size_in_status(status, "\nVmRSS:") - size_in_status(status, "\nRssFile:");
     // Each thread's heap reserves addresses that later allocations use.
     const std::uint64_t addresses = data + std::min(mapped - data, bounds_.addresses / 4);
     return std::max({scaled(resident, bounds_.resident),
@@ -95,6 +101,19 @@ class ProcessMeter final : public MemoryMeter {
   }
 
  private:
+  [[nodiscard]] std::string read_status() const {
+    std::string status;
+    std::array<char, 4'096> part{};
+    for (;;) {
+      const ssize_t size =
+          ::pread(file_, part.data(), part.size(), static_cast<off_t>(status.size()));
+      if (size <= 0) {
+        return status;
+      }
+      status.append(part.data(), static_cast<std::size_t>(size));
+    }
+  }
+
   [[nodiscard]] std::uint64_t scaled(std::uint64_t bytes, std::uint64_t bound) const {
     return bound == 0 ? 0
                       : static_cast<std::uint64_t>(static_cast<double>(bytes) *
@@ -117,6 +136,7 @@ class ProcessMeter final : public MemoryMeter {
 
   const MemoryLimits bounds_;
   const std::uint64_t bound_;
+  const bool is_default_;
   const base::Clock& clock_;
   const int file_;
   std::uint64_t free_heap_ = 0;
@@ -167,7 +187,7 @@ std::unique_ptr<MemoryMeter> make_memory_meter(std::uint64_t bound, MemoryLimits
     return nullptr;
   }
   share_heaps_within(limits.addresses);
-  return std::make_unique<ProcessMeter>(bounds, clock);
+  return std::make_unique<ProcessMeter>(bounds, bound == 0, clock);
 }
 
 }  // namespace troupe::node

@@ -1,6 +1,8 @@
 #include "node/process/process_memory.hpp"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -47,6 +49,8 @@ TEST(ProcessMeter, TakesTheSettingOrMostOfTheLowestLimit) {
   EXPECT_EQ(make_memory_meter(~std::uint64_t{0}, limits, clock), nullptr);
   EXPECT_EQ(make_memory_meter(0, limits, clock)->bound(), 400 * megabyte);
   EXPECT_EQ(make_memory_meter(64 * megabyte, limits, clock)->bound(), 64 * megabyte);
+  EXPECT_EQ(make_memory_meter(0, limits, clock)->limit(), 500 * megabyte);
+  EXPECT_EQ(make_memory_meter(64 * megabyte, limits, clock)->limit(), 0U);
 }
 
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)  // they bring their own heaps
@@ -71,6 +75,26 @@ TEST(ProcessMeter, SeesWhatIsAllocated) {
   const std::uint64_t before = meter->used();
   const std::vector<char> filled(64 * megabyte, 'x');
   EXPECT_GE(meter->used(), before + 48 * megabyte) << filled.back();
+}
+
+TEST(ProcessMeter, CountsSharedMemoryButNoPagesOfAFile) {
+  const base::ManualClock clock;
+  const auto meter = make_memory_meter(1'000 * megabyte, {}, clock);
+  const auto growth_by = [&](int file, std::size_t bytes) {
+    const std::uint64_t before = meter->used();
+    const int flags = MAP_SHARED | MAP_POPULATE | (file < 0 ? MAP_ANONYMOUS : 0);
+    void* const pages = ::mmap(nullptr, bytes, PROT_READ, flags, file, 0);
+    EXPECT_NE(pages, MAP_FAILED);
+    const std::uint64_t after = meter->used();
+    ::munmap(pages, bytes);
+    return after - std::min(before, after);
+  };
+  // Not a temporary file, because that may lie in memory.
+  const int program = ::open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
+  const std::size_t bytes = std::filesystem::file_size("/proc/self/exe");
+  EXPECT_LT(growth_by(program, bytes), bytes / 2);
+  EXPECT_GT(growth_by(-1, bytes), bytes / 2);
+  ::close(program);
 }
 
 }  // namespace

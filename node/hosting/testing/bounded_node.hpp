@@ -20,11 +20,15 @@ class BoundedNode : public WithCatalog, private MemoryMeter {
   }
 
   std::uint64_t other_megabytes = 0;
-  Evictor evictor{loop, system, this};
+  bool is_bound_default = false;  ///< it is then 80 % of a limit
+  Evictor evictor{loop, system, catalog, this};
   WakePacer pacer{loop, system, names, catalog, evictor, open_states()};
 
  private:
   [[nodiscard]] std::uint64_t bound() const override { return std::uint64_t{100} << 20U; }
+  [[nodiscard]] std::uint64_t limit() const override {
+    return is_bound_default ? bound() / 4 * 5 : 0;
+  }
   std::uint64_t used() override { return (other_megabytes + system.actor_count()) << 20U; }
 };
 
