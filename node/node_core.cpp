@@ -420,6 +420,7 @@ void NodeCore::carry_out(const registry::Event& event) {
       base::log(LogLevel::info, "node", "{} is leaving", e.member.id.text());
       core.publish_view();
     }
+    void operator()(const registry::MemberChanged&) const { core.publish_view(); }
     void operator()(const registry::MemberLeft& e) const { core.on_member_left(e); }
     void operator()(const registry::MemberDown& e) const { core.on_member_down(e); }
     void operator()(const registry::Ready& e) const { core.on_ready(e); }

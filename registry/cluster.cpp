@@ -268,11 +268,12 @@ Effects Cluster::leave(Now now) {
 }
 
 Effects Cluster::cordon(bool is_cordoned, Now now) {
-  return parts_->step(now, [&](Outbox&) { parts_->membership.cordon(is_cordoned); });
+  return parts_->step(now, [&](Outbox& out) { parts_->membership.cordon(is_cordoned, out); });
 }
 
 Effects Cluster::set_hosts(std::vector<std::string> hosts, Now now) {
-  return parts_->step(now, [&](Outbox&) { parts_->membership.set_hosts(std::move(hosts)); });
+  return parts_->step(now,
+                      [&](Outbox& out) { parts_->membership.set_hosts(std::move(hosts), out); });
 }
 
 Effects Cluster::depart(Now now) {

@@ -29,6 +29,10 @@ struct MemberSuspect {
 struct MemberAlive {
   Member member;
 };
+/// A member, which may be this node, has another cordon, address, labels or kinds.
+struct MemberChanged {
+  Member member;
+};
 struct MemberLeaving {
   Member member;
 };
@@ -112,7 +116,8 @@ struct Drained {
 
 using Event = std::variant<MemberUp, MemberSuspect, MemberAlive, MemberLeaving, MemberLeft,
                            MemberDown, Ready, SelfDown, SelfPaused, StartHere, StopHere, NameBound,
-                           NameReleased, TreeChanged, TreeEventLost, ClaimDone, Drained>;
+                           NameReleased, TreeChanged, TreeEventLost, ClaimDone, Drained,
+                           MemberChanged>;
 
 /// A cluster record for a peer. Drop it if there is no link: important records are repeated.
 struct Send {

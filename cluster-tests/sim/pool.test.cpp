@@ -141,6 +141,21 @@ TEST_F(PoolOverNodes, HasWorkersOnEachNodeThatHostsIt) {
   EXPECT_EQ(done_within(milliseconds{30}, 12), 8U);
 }
 
+TEST_F(PoolOverNodes, ObeysACordonAndItsEndAtOnce) {
+  const auto cordon = [this](const std::string& name, bool is_cordoned) {
+    const actors::ActorRef<actors::Protocol<node::control::Cordon>> control{
+        world.node(name).control()};
+    EXPECT_TRUE(world.finish(control.ask(node::control::Cordon{name, is_cordoned})).ok());
+    world.run_for(milliseconds{20});
+  };
+  for (const char* name : {"n1", "n2", "n3"}) {  // one of them has the pool's actor
+    cordon(name, true);
+    EXPECT_EQ(done_within(milliseconds{30}, 12), 4U) << name;
+    cordon(name, false);
+    EXPECT_EQ(done_within(milliseconds{30}, 12), 6U) << name;
+  }
+}
+
 TEST_F(PoolOverNodes, KeepsItsSizeWhenItsNodeDies) {
   resize(5);
   ASSERT_TRUE(world.run_until([this] { return workers() == 15; }, seconds{5}));

@@ -5,6 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "actors/cell/actor_cell.hpp"
 #include "actors/state/unknown_fields.hpp"
 #include "actors/state/work_entries.hpp"
 #include "base/log.hpp"
@@ -290,8 +291,27 @@ void Hosting::on_event(const registry::Event& event) {
   } else if (const auto* done = std::get_if<registry::ClaimDone>(&event)) {
     claims_.on_done(*done);
     return;
+  } else if (std::holds_alternative<registry::MemberChanged>(event)) {
+    tell_pools_of_hosts();
   }
   trees_.reconcile_soon();
+}
+
+/// A pool looks at its hosts only from time to time, but a cordon holds from the next job on.
+void Hosting::tell_pools_of_hosts() {
+  for (const auto& [slot_name, slot] : catalog_.slots()) {
+    const auto kind = parts_.kinds.find(slot.kind);
+    if (kind == nullptr || kind->options.workers == 0) {
+      continue;
+    }
+    for (const auto& [name, actor] : catalog_.actors_in(slot_name)) {
+      (void)parts_.system.call(parts_.system.ref_of(actor), [] {
+        if (auto* pool = dynamic_cast<PoolOfCrews*>(&actors::ActorCell::current()->object())) {
+          pool->follow_hosts();
+        }
+      });
+    }
+  }
 }
 
 void Hosting::on_start_here(const registry::StartHere& order) {

@@ -157,6 +157,7 @@ class Hosting {
  private:
   void on_start_here(const registry::StartHere& order);
   void on_record(const registry::Record& record);
+  void tell_pools_of_hosts();
   void replace_free_name(const std::string& name, const base::Bytes& fields, const Erased& done);
   void set_fields(const std::string& name, base::Bytes fields,
                   base::Result<base::StateStore::State> old, const Erased& done);

@@ -248,7 +248,7 @@ void PoolOfCrews::ask_all() {
   }
 }
 
-void PoolOfCrews::look() {
+void PoolOfCrews::follow_hosts() {
   const std::vector<base::NodeId> hosts = hosted_.hosts_of(kind_);
   std::erase_if(places_, [&](const auto& entry) {
     const auto& [node, place] = entry;
@@ -264,6 +264,10 @@ void PoolOfCrews::look() {
       ask(node, place);
     }
   }
+}
+
+void PoolOfCrews::look() {
+  follow_hosts();
   if (!earlier_jobs_at_.empty()) {
     count_earlier_jobs();
   }

@@ -102,6 +102,8 @@ class PoolOfCrews final : public actors::detail::PoolActor {
 
   void on_start() override;
   void on(const actors::Resize& m) override;
+  /// Uses the crews of the nodes that may get work now, and no others.
+  void follow_hosts();
 
  private:
   struct Place {

@@ -293,17 +293,19 @@ void Membership::leave() {
   tell_change_of_self();
 }
 
-void Membership::cordon(bool is_cordoned) {
+void Membership::cordon(bool is_cordoned, Outbox& out) {
   if (self_.cordoned != is_cordoned && !over_) {
     self_.cordoned = is_cordoned;
     tell_change_of_self();
+    out.event(MemberChanged{self_});
   }
 }
 
-void Membership::set_hosts(std::vector<std::string> hosts) {
+void Membership::set_hosts(std::vector<std::string> hosts, Outbox& out) {
   if (self_.hosts != hosts && !over_) {
     self_.hosts = std::move(hosts);
     tell_change_of_self();
+    out.event(MemberChanged{self_});
   }
 }
 

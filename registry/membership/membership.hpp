@@ -79,8 +79,8 @@ class Membership {
   /// Whether the node at this address answers, but does not let this one in.
   void on_refusal(const std::string& address, bool refuses);
   void leave();
-  void cordon(bool is_cordoned);
-  void set_hosts(std::vector<std::string> hosts);
+  void cordon(bool is_cordoned, Outbox& out);
+  void set_hosts(std::vector<std::string> hosts, Outbox& out);
   void depart(Outbox& out);
 
   /// Sends the whole state, so that `to` knows all members.

@@ -223,6 +223,8 @@ void Membership::hear_of_known(Entry& entry, const Member& said, const base::Nod
 void Membership::apply(Entry& entry, const Member& said, const base::NodeId& by, Now now,
                        Outbox& out) {
   Member& known = entry.member;
+  const bool differs = known.address != said.address || known.labels != said.labels ||
+                       known.hosts != said.hosts || known.cordoned != said.cordoned;
   known.refutation = said.refutation;
   known.address = said.address;
   known.labels = said.labels;
@@ -245,6 +247,9 @@ void Membership::apply(Entry& entry, const Member& said, const base::NodeId& by,
   }
   if (began_to_leave) {
     out.event(MemberLeaving{known});
+  }
+  if (differs) {
+    out.event(MemberChanged{known});
   }
 }
 
