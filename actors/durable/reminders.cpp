@@ -116,11 +116,19 @@ void Reminders::set(const CronSchedule& schedule, const MessageBlock& message,
     }
     return;
   }
-  const auto next = schedule.next_after(context_.owner.clock().wall_now());
+  // Another schedule takes over from the occurrence that is due. That occurrence has often woken
+  // the actor whose on_start() changes the schedule, and must still run if the new one has it too.
+  const bool takes_over = at != all_.end() && at->second.entry.schedule && !is_cancelled;
+  const base::WallTime now = context_.owner.clock().wall_now();
+  const auto next = schedule.next_after(
+      takes_over ? std::min(now, at->second.entry.time - base::WallTime::duration{1}) : now);
   if (!next.ok()) {
     throw Refusal{next.error().context, next.error().code};
   }
   ReminderEntry entry{next.value(), std::string{message.type->name}, std::string{key}};
+  if (takes_over && entry.time <= std::max(now, at->second.entry.time)) {
+    entry.retry = at->second.entry.retry;  // a new text does not end the pause after a failure
+  }
   entry.body = std::move(body);
   entry.schedule = schedule;
   entry.trace = trace_for(entry_key);
@@ -182,19 +190,24 @@ std::optional<Reminders::Reminder> Reminders::after_handler(const std::string& k
     return std::nullopt;
   }
   const auto at = entry->schedule ? all_.find(key) : all_.end();
-  if (at == all_.end() || at->second.entry.schedule != entry->schedule ||
-      at->second.entry.time != entry->time) {
+  const bool has_begun = at != all_.end() && at->second.entry.schedule &&
+                         (is_answered || context_.requests.find(at->second.request) != nullptr);
+  if (!has_begun || entry->time > at->second.covers_until) {
     return Reminder{std::move(*entry)};
   }
+  // The handler that has begun answers for this occurrence, whatever is new in the entry. So the
+  // occurrence neither runs twice, nor is lost if that handler fails.
+  Reminder same = at->second;
+  if (same.entry.schedule != entry->schedule) {
+    same.next = entry->schedule->next_after(same.covers_until).value_or(same.next);
+  }
   if (is_answered) {
-    entry->time = at->second.next;
+    entry->time = same.next;
     entry->retry = {};
     entry->trace = {};  // only the first occurrence belongs to the trace that has set the schedule
     return Reminder{std::move(*entry)};
   }
-  // Only the message is new. A handler that has begun still answers for this occurrence.
-  Reminder same = at->second;
-  same.entry.body = std::move(entry->body);
+  same.entry = std::move(*entry);
   return same;
 }
 
@@ -342,7 +355,8 @@ Envelope Reminders::take_due() {
   const base::Clock& clock = context_.owner.clock();
   if (reminder.times) {
     // This run stands for all times that have passed. One that passes while it runs gets its own.
-    reminder.next = reminder.times->next_after(std::max(clock.wall_now(), entry.time));
+    reminder.covers_until = std::max(clock.wall_now(), entry.time);
+    reminder.next = reminder.times->next_after(reminder.covers_until);
   }
   Envelope message = stored_message(base::fnv1a(entry.type), 0, entry.message_body());
   if (entry.retry.failures < traced_attempts_max) {

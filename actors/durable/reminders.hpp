@@ -76,7 +76,8 @@ class Reminders final : public WorkTable {
     std::uint64_t timer = 0;  ///< while it pauses
     // Of a schedule.
     std::shared_ptr<const CronTimes> times{};  ///< from when it is due
-    base::WallTime next{};                     ///< follows the occurrence whose handler has begun
+    base::WallTime covers_until{};  ///< a handler that has begun stands for all times up to this
+    base::WallTime next{};          ///< follows those
   };
   using All = std::map<std::string, Reminder, std::less<>>;
   /// The texts are keys of all_.

@@ -269,6 +269,42 @@ TEST_F(SchedulesTest, AChangedOrCancelledOneBeginsAnew) {
   EXPECT_EQ(next_hour(), 4);
 }
 
+TEST_F(SchedulesTest, AChangedOneKeepsADueOccurrenceThatItHasToo) {
+  owner_.handle([this] { schedule("@hourly"); });
+  owner_.run_for(61min);
+  owner_.restart();
+  owner_.handle([this] { schedule("0 1,5 * * *", 2); });
+  EXPECT_EQ(begin(), 2);
+  owner_.handle([this] { reply(); });
+  EXPECT_EQ(begin(), 0);
+  EXPECT_EQ(next_hour(), 5);
+
+  owner_.run_for(25h);
+  owner_.handle([this] { schedule("0 1 * * *", 3); });
+  EXPECT_EQ(begin(), 3) << "also one that is not the first of an outage";
+  owner_.handle([this] { reply(); });
+  EXPECT_EQ(next_hour(), 49);
+}
+
+TEST_F(SchedulesTest, AChangeWhileAnOccurrenceRunsOrFailsNeitherRepeatsNorLosesIt) {
+  owner_.handle([this] { schedule("@hourly"); });
+  owner_.run_for(1h);
+  EXPECT_EQ(begin(), 1);
+  owner_.handle([this] { schedule("0 1,3 * * *"); });
+  EXPECT_EQ(begin(), 0) << "its handler has begun";
+  fail();
+  owner_.handle([this] { schedule("0 1,4 * * *"); });
+  EXPECT_EQ(begin(), 0) << "it pauses";
+  owner_.run_for(20s);
+  EXPECT_EQ(begin(), 1);
+  owner_.handle([this] {
+    schedule("0 1,5 * * *");
+    reply();
+  });
+  EXPECT_EQ(begin(), 0);
+  EXPECT_EQ(next_hour(), 5);
+}
+
 TEST_F(SchedulesTest, AClockThatIsBehindRepeatsNoOccurrence) {
   owner_.handle([this] { schedule("@hourly"); });
   owner_.run_for(1h);
