@@ -3,7 +3,7 @@ troupe_module(actors
     actor.hpp actor_ref.hpp actor_system.hpp ask.hpp reply_right.hpp send.hpp
     names.hpp reporting.hpp spawn_options.hpp
     calendar/cron_pattern.hpp calendar/cron_schedule.hpp calendar/cron_times.hpp
-    calendar/time_zone.hpp
+    calendar/time_zone.hpp calendar/zone_rule.hpp
     cell/observer.hpp cell/timed_handler.hpp message/kind_table.hpp message/trace_scope.hpp
     observe/event_ring.hpp observe/kind_figures.hpp observe/own_metrics.hpp observe/span_book.hpp
     observe/work_book.hpp
@@ -90,7 +90,7 @@ troupe_module(actors
     durable/reminders.cpp durable/retry.cpp durable/runtime_messages.cpp durable/sender_reader.cpp
     durable/senders.cpp durable/state_keeper.cpp durable/sweeper.cpp durable/work_tables.cpp
     calendar/cron_pattern.cpp calendar/cron_schedule.cpp calendar/cron_times.cpp
-    calendar/time_zone.cpp
+    calendar/time_zone.cpp calendar/zone_rule.cpp
     jobs/run_permit.cpp durable/body_reader.cpp durable/deferred_values.cpp state/large_body.cpp
     cell/load_shedder.cpp request/coded_reason.cpp state/work_phase.cpp jobs/dispatcher.cpp
   TESTS
@@ -132,6 +132,7 @@ if(TROUPE_TESTS)
   # Without an actor system.
   troupe_tests(work-tests
     SOURCES
+      calendar/zone_rule.test.cpp
       durable/answer_archive.test.cpp durable/answer_index.test.cpp durable/deduplicator.test.cpp
       durable/deliveries.test.cpp durable/entry_reader.test.cpp durable/jobs.test.cpp
       durable/once_answers.test.cpp durable/open_requests.test.cpp durable/outbox.test.cpp

@@ -3,25 +3,41 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
+#include <map>
 #include <optional>
+#include <sstream>
 #include <stdexcept>
 #include <string_view>
 
 #ifndef TROUPE_STANDARD_ZONES
 #include <cctz/time_zone.h>
+
+#include "actors/calendar/zone_rule.hpp"
+#include "base/mutex.hpp"
 #endif
 
 namespace troupe::actors {
+
+namespace {
+
+base::Error unknown_zone(const std::string& name) {
+  return {base::Errc::invalid_argument,
+          "this node does not know the time zone '" + name +
+              "': check its spelling, and install or update the package tzdata"};
+}
+
+}  // namespace
 
 #ifdef TROUPE_STANDARD_ZONES
 
 /// From the standard library, on a system without cctz.
 struct TimeZone::Rules {
-  static std::optional<Rules> load(const std::string& name) {
+  static base::Result<std::shared_ptr<const Rules>> find(const std::string& name) {
     try {
-      return Rules{std::chrono::locate_zone(name)};
+      return std::make_shared<const Rules>(Rules{std::chrono::locate_zone(name)});
     } catch (const std::runtime_error&) {
-      return std::nullopt;
+      return unknown_zone(name);
     }
   }
 
@@ -41,35 +57,89 @@ TimeZone::Instants TimeZone::instants_of(std::chrono::local_seconds local) const
 
 #else
 
+/// cctz has the changes that the zone's file lists, and ZoneRule has the later ones.
 struct TimeZone::Rules {
-  static std::optional<Rules> load(const std::string& name) {
-    // cctz remembers each failure for ever. Wrong names would fill the memory, and a node would
-    // not notice that tzdata has been installed.
+  using Found = base::Result<std::shared_ptr<const Rules>>;
+
+  static Found find(const std::string& name) {
+    if (name == "UTC") {
+      return std::make_shared<const Rules>();
+    }
     const char* const given =
         std::getenv("TZDIR");  // NOLINT(concurrency-mt-unsafe): never set here
     const std::filesystem::path folder =
         given != nullptr && *given != '\0' ? given : "/usr/share/zoneinfo";
     std::error_code error;
-    Rules rules;
-    const bool is_there = name == "UTC" || std::filesystem::is_regular_file(folder / name, error);
-    return is_there && cctz::load_time_zone(name, &rules.zone) ? std::optional{rules}
-                                                               : std::nullopt;
+    const std::string path = std::filesystem::absolute(folder / name, error);
+    static base::Mutex mutex;
+    static std::map<std::string, std::shared_ptr<const Rules>> known;
+    const base::MutexLock lock{mutex};
+    if (const auto at = known.find(path); at != known.end()) {
+      return at->second;
+    }
+    // cctz remembers each failure for ever. Wrong names would fill the memory, and a node would
+    // not notice that tzdata has been installed.
+    if (!std::filesystem::is_regular_file(path, error)) {
+      return unknown_zone(name);
+    }
+    Found found = read(path);
+    if (found.ok()) {
+      known.emplace(path, found.value());
+    }
+    return found;
   }
 
-  cctz::time_zone zone;
+  static Found read(const std::string& path) {
+    std::ostringstream file;
+    file << std::ifstream{path, std::ios::binary}.rdbuf();
+    const auto rule = ZoneRule::of_file(file.str());
+    cctz::time_zone zone;
+    if (!rule.ok() || !cctz::load_time_zone(path, &zone)) {
+      return base::Error{base::Errc::invalid_argument,
+                         "this node cannot read the time zone " + path + ": " +
+                             (rule.ok() ? "cctz refuses it" : rule.error().context) +
+                             ". Install the package tzdata, or make the file with `zic -b fat`"};
+    }
+    return std::make_shared<const Rules>(Rules{zone, rule.value()});
+  }
+
+  [[nodiscard]] std::chrono::seconds offset_at(std::chrono::sys_seconds instant) const {
+    return later && later->holds_at(instant) ? later->offset_at(instant)
+                                             : std::chrono::seconds{listed.lookup(instant).offset};
+  }
+
+  cctz::time_zone listed = cctz::utc_time_zone();
+  std::optional<ZoneRule> later{};
 };
 
 std::chrono::local_seconds TimeZone::local_time(std::chrono::sys_seconds instant) const {
-  return std::chrono::local_seconds{instant.time_since_epoch() +
-                                    std::chrono::seconds{rules_->zone.lookup(instant).offset}};
+  return std::chrono::local_seconds{instant.time_since_epoch() + rules_->offset_at(instant)};
 }
 
 TimeZone::Instants TimeZone::instants_of(std::chrono::local_seconds local) const {
-  const auto found =
-      rules_->zone.lookup(cctz::civil_second{1970} + local.time_since_epoch().count());
-  return found.kind == cctz::time_zone::civil_lookup::SKIPPED
-             ? Instants{found.trans, found.trans, true}
-             : Instants{found.pre, found.post};
+  // No clock is a day away from UTC, or changes twice within two days.
+  constexpr std::chrono::days day{1};
+  const std::chrono::sys_seconds as_utc{local.time_since_epoch()};
+  const std::chrono::seconds old_offset = rules_->offset_at(as_utc - day);
+  const std::chrono::sys_seconds by_old = as_utc - old_offset;
+  const std::chrono::sys_seconds by_new = as_utc - rules_->offset_at(as_utc + day);
+  const bool shows_old = local_time(by_old) == local;
+  const bool shows_new = local_time(by_new) == local;
+  if (shows_old || shows_new) {
+    return {shows_old ? by_old : by_new, shows_new ? by_new : by_old};
+  }
+  // The clock jumps over the reading, somewhere between the two.
+  std::chrono::sys_seconds before = by_new;
+  std::chrono::sys_seconds after = by_old;
+  while (after - before > std::chrono::seconds{1}) {
+    const std::chrono::sys_seconds middle = before + (after - before) / 2;
+    if (rules_->offset_at(middle) == old_offset) {
+      before = middle;
+    } else {
+      after = middle;
+    }
+  }
+  return {after, after, true};
 }
 
 #endif
@@ -95,13 +165,11 @@ base::Result<TimeZone> TimeZone::find(const std::string& name) {
     return base::Error{base::Errc::invalid_argument,
                        "a schedule's time zone must be a name such as Europe/Berlin or UTC"};
   }
-  const std::optional<Rules> rules = Rules::load(name);
-  if (!rules) {
-    return base::Error{base::Errc::invalid_argument,
-                       "this node does not know the time zone '" + name +
-                           "': check its spelling, and install or update the package tzdata"};
+  auto rules = Rules::find(name);
+  if (!rules.ok()) {
+    return rules.error();
   }
-  return TimeZone{std::make_shared<const Rules>(*rules)};
+  return TimeZone{std::move(rules).value()};
 }
 
 }  // namespace troupe::actors

@@ -22,7 +22,8 @@ class TimeZone {
     bool is_skipped = false;  ///< the clock jumps over it; both instants are that of the jump
   };
 
-  /// "UTC" needs no database. Fails with `invalid_argument` if this machine lacks the zone.
+  /// "UTC" needs no database. Fails with `invalid_argument` if this machine lacks the zone, or its
+  /// file cannot be read.
   [[nodiscard]] static base::Result<TimeZone> find(const std::string& name);
 
   [[nodiscard]] std::chrono::local_seconds local_time(std::chrono::sys_seconds instant) const;
