@@ -54,7 +54,7 @@ troupe_module(actors
     durable/state_keeper.hpp durable/stored_answer.hpp durable/sweeper.hpp durable/work_owner.hpp
     durable/work_table.hpp durable/work_tables.hpp
     jobs/run_permit.hpp durable/body_reader.hpp durable/deferred_values.hpp state/large_body.hpp
-    cell/load_shedder.hpp jobs/dispatcher.hpp
+    cell/load_shedder.hpp jobs/dispatcher.hpp cell/tagged_outbox.hpp
   SOURCES
     actor.cpp actor_ref.cpp actor_system.cpp ask.cpp reply_right.cpp send.cpp
     cell/actor_cell.cpp cell/cell_parts.cpp cell/cell_table.cpp cell/errands.cpp cell/failures.cpp
@@ -93,6 +93,7 @@ troupe_module(actors
     calendar/time_zone.cpp calendar/zone_rule.cpp
     jobs/run_permit.cpp durable/body_reader.cpp durable/deferred_values.cpp state/large_body.cpp
     cell/load_shedder.cpp request/coded_reason.cpp state/work_phase.cpp jobs/dispatcher.cpp
+    cell/tagged_outbox.cpp
   TESTS
     actor.test.cpp actor_ref.test.cpp actor_system.test.cpp ask.test.cpp
     cell/dispatch.test.cpp cell/failures.test.cpp cell/lease.test.cpp cell/lifecycle.test.cpp
@@ -146,7 +147,7 @@ if(TROUPE_TESTS)
     LINKS troupe::actors)
   troupe_tests(state-tests
     SOURCES pool/blocked_workers.test.cpp state/remind.test.cpp state/stored_values.test.cpp
-      cell/load_shedder.test.cpp
+      cell/load_shedder.test.cpp cell/tagged_outbox.test.cpp
     LINKS troupe::actors troupe::test_kit)
 endif()
 

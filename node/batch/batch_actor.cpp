@@ -8,9 +8,8 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
-#include "actors/cell/cell_parts.hpp"
 #include "actors/cell/observer.hpp"
-#include "actors/durable/outbox.hpp"
+#include "actors/durable/retry.hpp"
 
 namespace troupe::node {
 
@@ -58,14 +57,6 @@ std::vector<base::ByteView> records_from(const PagedLog::Page& page, std::uint64
 
 }  // namespace
 
-actors::Outbox& BatchActor::outbox() const {
-  return cell().parts().stored->keeper().tables().get<actors::Outbox>();
-}
-
-actors::DeferredValues& BatchActor::values() const {
-  return cell().parts().stored->keeper().tables().get<actors::DeferredValues>();
-}
-
 /// The store may answer after a restart has replaced this object.
 PagedLog::Take BatchActor::in_this_life(PagedLog::Take take) const {
   return [life = std::weak_ptr{life_}, take = std::move(take)](std::vector<PagedLog::Page> pages) {
@@ -92,7 +83,7 @@ void BatchActor::require(const std::string& to, const std::string& message) cons
 control::BatchStatus BatchActor::status() const {
   control::BatchStatus present = status_;
   present.running =
-      std::min<std::uint64_t>(outbox().running_jobs(), present.size - present.ended());
+      std::min<std::uint64_t>(outbox().running(), present.size - present.ended());
   if (!obstacle_.empty() && !present.is_cancelled && present.ended() < present.size) {
     present.failure = obstacle_;
   }
@@ -105,20 +96,16 @@ void BatchActor::look_for_obstacle() {
     return;
   }
   next_look_ = now() + obstacle_look_interval;
-  obstacle_.clear();
-  std::uint32_t failures_max = 0;
-  outbox().visit([&](const actors::OutboxItem& item, std::string_view offer_failure) {
-    const actors::OutboxEntry& entry = item.entry;
-    if (!offer_failure.empty()) {
-      obstacle_ = fmt::format("jobs wait for '{}': {}", status_.to, offer_failure);
-    } else if (actors::failure_count(entry) > failures_max && !entry.retry.reason.empty()) {
-      failures_max = actors::failure_count(entry);
-      obstacle_ =
-          fmt::format("job {} is repeated after {} {}: {}", entry.terms.tag - 1, failures_max,
-                      failures_max == 1 ? "failure" : "failures", entry.retry.reason);
-    }
-    return offer_failure.empty();
-  });
+  const auto obstacle = outbox().obstacle();
+  if (!obstacle) {
+    obstacle_.clear();
+  } else if (obstacle->tag == 0) {
+    obstacle_ = fmt::format("jobs wait for '{}': {}", status_.to, obstacle->reason);
+  } else {
+    obstacle_ =
+        fmt::format("job {} is repeated after {} {}: {}", obstacle->tag - 1, obstacle->failures,
+                    obstacle->failures == 1 ? "failure" : "failures", obstacle->reason);
+  }
   obstacle_ = actors::cut_reason(obstacle_, failure_text_bytes_max);
 }
 
@@ -148,8 +135,7 @@ void BatchActor::create(const control::SubmitBatch& part) {
 
 control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {
   // A refusal undoes nothing, so all checks come before the first change.
-  const base::StateStore* const store = cell().parts().stored->keeper().store();
-  if (store == nullptr || !store->defers_entries()) {
+  if (!outbox().has_values()) {
     throw actors::Refusal{"the store of this cluster cannot keep batches"};
   }
   if (status_.id.empty() || part.to.empty()) {
@@ -189,7 +175,7 @@ control::BatchStatus BatchActor::on(const control::CancelBatch& m) {
   require(m.to, m.message);
   if (!status_.is_over()) {
     status_.is_closed = status_.is_cancelled = true;
-    outbox().cancel(base::fnv1a(status_.message), terms_.key);
+    outbox().cancel(status_.message, terms_.key);
     go_on();
   }
   return status();
@@ -228,12 +214,11 @@ bool BatchActor::has_room() const {
 
 void BatchActor::give(std::uint64_t index, base::ByteView body) {
   outbox().add(find<actors::Protocol<>>(status_.to),
-               {status_.message, base::fnv1a(status_.message), 0, {body.begin(), body.end()}},
-               options_of(terms_),
-               {.is_idempotent = true,
-                .knows_class = terms_.is_typed,
-                .lacks_state = true,
-                .tag = index + 1});
+               {.tag = index + 1,
+                .type = status_.message,
+                .body = {body.begin(), body.end()},
+                .is_typed = terms_.is_typed},
+               options_of(terms_));
 }
 
 /// Counts the jobs in pages as waiting, and reads the next ones if they can go on.

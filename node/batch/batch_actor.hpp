@@ -7,14 +7,11 @@
 #include <vector>
 
 #include "actors/actor.hpp"
+#include "actors/cell/tagged_outbox.hpp"
 #include "actors/observe/work_book.hpp"
 #include "node/batch/paged_log.hpp"
 #include "node/batch/submission.hpp"
 #include "node/batch_protocol.hpp"
-
-namespace troupe::actors {
-class Outbox;
-}
 
 namespace troupe::node {
 
@@ -57,8 +54,8 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
     actors::ReplyTo<control::BatchResults> reply;
   };
 
-  [[nodiscard]] actors::Outbox& outbox() const;
-  [[nodiscard]] actors::DeferredValues& values() const;
+  [[nodiscard]] actors::TaggedOutbox outbox() const { return actors::TaggedOutbox{cell()}; }
+  [[nodiscard]] actors::DeferredValues& values() const { return outbox().values(); }
   [[nodiscard]] PagedLog::Take in_this_life(PagedLog::Take take) const;
   void require(const std::string& to, const std::string& message) const;
   [[nodiscard]] control::BatchStatus status() const;

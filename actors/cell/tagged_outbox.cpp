@@ -1,0 +1,68 @@
+#include "actors/cell/tagged_outbox.hpp"
+
+#include <string_view>
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "actors/cell/cell_parts.hpp"
+#include "actors/durable/deferred_values.hpp"
+#include "actors/durable/outbox.hpp"
+#include "actors/state/work_phase.hpp"
+#include "base/check.hpp"
+
+namespace troupe::actors {
+
+Outbox& TaggedOutbox::outbox() const {
+  return cell_.parts().stored->keeper().tables().get<Outbox>();
+}
+
+void TaggedOutbox::add(const AnyRef& to, Job job, const DeliveryOptions& options) {
+  TROUPE_CHECK(job.tag != 0, "the end of a job without a tag would not reach its sender");
+  const std::uint32_t type_id = base::fnv1a(job.type);
+  outbox().add(
+      to, {std::move(job.type), type_id, 0, std::move(job.body)}, options,
+      {.is_idempotent = true, .knows_class = job.is_typed, .lacks_state = true, .tag = job.tag});
+}
+
+void TaggedOutbox::cancel(const std::string& type, const std::string& key) {
+  outbox().cancel(base::fnv1a(type), key);
+}
+
+bool TaggedOutbox::has_values() const {
+  const base::StateStore* const store = cell_.parts().stored->keeper().store();
+  return store != nullptr && store->defers_entries();
+}
+
+DeferredValues& TaggedOutbox::values() const {
+  return cell_.parts().stored->keeper().tables().get<DeferredValues>();
+}
+
+std::size_t TaggedOutbox::size() const {
+  return outbox().size();
+}
+
+std::size_t TaggedOutbox::body_bytes() const {
+  return outbox().body_bytes();
+}
+
+std::size_t TaggedOutbox::running() const {
+  return outbox().running_jobs();
+}
+
+std::optional<TaggedOutbox::Obstacle> TaggedOutbox::obstacle() const {
+  std::optional<Obstacle> worst;
+  outbox().visit([&](const OutboxItem& item, std::string_view offer_failure) {
+    if (!offer_failure.empty()) {
+      worst = Obstacle{.reason = std::string{offer_failure}};
+      return false;  // it holds up all jobs
+    }
+    const OutboxEntry& entry = item.entry;
+    if (failure_count(entry) > (worst ? worst->failures : 0) && !entry.retry.reason.empty()) {
+      worst = Obstacle{entry.terms.tag, failure_count(entry), entry.retry.reason};
+    }
+    return true;
+  });
+  return worst;
+}
+
+}  // namespace troupe::actors

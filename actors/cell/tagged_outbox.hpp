@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "actors/actor_ref.hpp"
+#include "actors/state/delivery.hpp"
+#include "base/bytes.hpp"
+
+namespace troupe::actors {
+
+class ActorCell;
+class DeferredValues;
+class Outbox;
+
+/// All that a TaggingSender uses of its actor's stored work: an outbox of encoded jobs, and the
+/// values in which it keeps its other jobs.
+///
+/// A view of an actor with TROUPE_STATE, for its turn. Changes are stored with those of the running
+/// handler.
+class TaggedOutbox {
+ public:
+  struct Job {
+    std::uint64_t tag = 0;  ///< not 0
+    std::string type{};
+    base::Bytes body{};  ///< by field name
+    /// It was checked against the struct of its type. So it waits for a worker that can read it.
+    bool is_typed = false;
+  };
+  /// Why jobs do not end.
+  struct Obstacle {
+    std::uint64_t tag = 0;  ///< of the job that has failed most often; 0 if no offer is taken
+    std::uint32_t failures = 0;
+    std::string reason{};
+  };
+
+  explicit TaggedOutbox(ActorCell& cell) : cell_(cell) {}
+
+  /// Throws as Actor::deliver() does.
+  void add(const AnyRef& to, Job job, const DeliveryOptions& options);
+  /// See Actor::cancel().
+  void cancel(const std::string& type, const std::string& key);
+
+  /// Whether the store can keep values().
+  [[nodiscard]] bool has_values() const;
+  [[nodiscard]] DeferredValues& values() const;
+
+  [[nodiscard]] std::size_t size() const;
+  /// Of the messages in memory.
+  [[nodiscard]] std::size_t body_bytes() const;
+  [[nodiscard]] std::size_t running() const;
+
+  // These visit each job, so a handler has to call them before add().
+  [[nodiscard]] std::optional<Obstacle> obstacle() const;
+
+ private:
+  [[nodiscard]] Outbox& outbox() const;
+
+  ActorCell& cell_;
+};
+
+}  // namespace troupe::actors
