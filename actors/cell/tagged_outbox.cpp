@@ -65,4 +65,15 @@ std::optional<TaggedOutbox::Obstacle> TaggedOutbox::obstacle() const {
   return worst;
 }
 
+std::set<std::uint64_t> TaggedOutbox::cancelled() const {
+  std::set<std::uint64_t> tags;
+  outbox().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
+    if (item.entry.content.is_recalled) {
+      tags.insert(item.entry.terms.tag);
+    }
+    return true;
+  });
+  return tags;
+}
+
 }  // namespace troupe::actors

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "actors/actor_ref.hpp"
@@ -54,6 +55,8 @@ class TaggedOutbox {
 
   // These visit each job, so a handler has to call them before add().
   [[nodiscard]] std::optional<Obstacle> obstacle() const;
+  /// The tags of the jobs that were cancelled, by anybody, and have not ended yet.
+  [[nodiscard]] std::set<std::uint64_t> cancelled() const;
 
  private:
   [[nodiscard]] Outbox& outbox() const;

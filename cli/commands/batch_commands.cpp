@@ -42,7 +42,10 @@ std::string how_to_follow(const std::string& id, std::uint64_t from) {
 
 Done retry_batch(BatchAsker& batch, const control::BatchStatus& before, bool is_dry_run,
                  Context& context) {
-  const bool has_effect = !is_dry_run && (before.failed > 0 || before.is_cancelled);
+  // A job that has not ended may have been cancelled, alone or with its batch.
+  const std::uint64_t without_reply = before.size - before.replied;
+  const bool has_effect = !is_dry_run && (without_reply > 0 || before.is_cancelled);
+  const std::uint64_t retried = before.is_cancelled ? without_reply : before.failed;
   const auto after = has_effect ? batch.ask(control::RetryBatch{before.to, before.message})
                                 : Checked<control::BatchStatus>{before};
   if (!after.ok()) {
@@ -50,7 +53,7 @@ Done retry_batch(BatchAsker& batch, const control::BatchStatus& before, bool is_
   }
   context.output.done(
       fmt::format("{} {} of the batch {} that had failed or were cancelled",
-                  is_dry_run ? "would retry" : "retried", jobs_text(before.failed), batch.id()),
+                  is_dry_run ? "would retry" : "retried", jobs_text(retried), batch.id()),
       batch.id(), to_value(*after));
   return ExitCode::done;
 }

@@ -188,6 +188,40 @@ TEST_F(Batches, ACancelReachesTheJobsInTheStore) {
   EXPECT_EQ(studio_.runs.size(), 24U);
 }
 
+class BatchesInACancel : public Batches {
+ protected:
+  /// The orders arrive together, so no cancelled job has ended between them.
+  template <class... Orders>
+  void submit_and_order(const Orders&... orders) {
+    ASSERT_TRUE(ask(tiles("late", many)).ok());
+    world.states().time_a_save = 50ms;
+    const actors::ActorRef<node::BatchActor> batch{
+        world.node(holder()).find_any("system/batch/film")};
+    const std::vector asks{world.follow(batch.ask(orders, 20s))...};
+    ASSERT_TRUE(world.run_until([&] { return asks.back()->is_over(); }, 20s));
+    world.states().time_a_save = {};
+  }
+};
+
+TEST_F(BatchesInACancel, ARetryCoversAllJobs) {
+  submit_and_order(control::CancelBatch{}, control::RetryBatch{});
+  world.start("n4");
+  EXPECT_EQ(follow(), (Reasons{{"", many}}));
+}
+
+TEST_F(BatchesInACancel, ARetryCoversAllJobsAlsoIfTheirNodeIsKilled) {
+  submit_and_order(control::CancelBatch{}, control::RetryBatch{});
+  restart_all();
+  world.start("n4");
+  EXPECT_EQ(follow(), (Reasons{{"", many}}));
+}
+
+TEST_F(BatchesInACancel, ASecondCancelUndoesTheRetry) {
+  submit_and_order(control::CancelBatch{}, control::RetryBatch{}, control::CancelBatch{});
+  world.start("n4");
+  EXPECT_EQ(follow(), (Reasons{{"cancelled", many}}));
+}
+
 TEST_F(Batches, ARetryRunsOnlyTheFailedJobsAndHidesTheirFailures) {
   constexpr std::size_t bytes = 100'000;
   studio_.odd_tiles_fail = true;

@@ -82,8 +82,7 @@ void BatchActor::require(const std::string& to, const std::string& message) cons
 
 control::BatchStatus BatchActor::status() const {
   control::BatchStatus present = status_;
-  present.running =
-      std::min<std::uint64_t>(outbox().running(), present.size - present.ended());
+  present.running = std::min<std::uint64_t>(outbox().running(), present.size - present.ended());
   if (!obstacle_.empty() && !present.is_cancelled && present.ended() < present.size) {
     present.failure = obstacle_;
   }
@@ -175,6 +174,7 @@ control::BatchStatus BatchActor::on(const control::CancelBatch& m) {
   require(m.to, m.message);
   if (!status_.is_over()) {
     status_.is_closed = status_.is_cancelled = true;
+    retried_tags_.clear();
     outbox().cancel(status_.message, terms_.key);
     go_on();
   }
@@ -187,6 +187,7 @@ control::BatchStatus BatchActor::on(const control::RetryBatch& m) {
   failures_.flush(values());
   retried_failures_ = failures_.end;
   retried_results_ = results_.end;
+  retried_tags_ = outbox().cancelled();
   status_.failed = 0;
   status_.failure.clear();
   status_.is_cancelled = false;
@@ -269,7 +270,16 @@ void BatchActor::feed_from(PagedLog& log, std::uint64_t until,
 
 void BatchActor::on_ended(std::uint64_t tag, base::ByteView message,
                           const actors::DeliveryEnd& end) {
-  add_result(tag - 1, message, end);
+  const bool is_retried = retried_tags_.erase(tag) > 0;
+  // A retry covers each job that was cancelled before it, however long that job takes to end. The
+  // batch may be cancelled again by a node of an earlier release, which leaves the tags as they
+  // are.
+  if (is_retried && !end.is_reply && end.reason == actors::Undelivered::Reason::cancelled &&
+      !status_.is_cancelled) {
+    give(tag - 1, message);
+  } else {
+    add_result(tag - 1, message, end);
+  }
   go_on();
 }
 

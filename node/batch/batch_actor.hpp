@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -82,8 +83,10 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   PagedLog failures_;                   ///< the messages of failed jobs
   std::uint64_t retried_failures_ = 0;  ///< those before this position wait to run again
   std::uint64_t retried_results_ = 0;   ///< the failures before this position are not shown
+  /// The tags of the cancelled jobs that had not ended at the last retry. They run again.
+  std::set<std::uint64_t> retried_tags_;
   TROUPE_STATE(status_, terms_, submission_, inputs_, results_, failures_, retried_failures_,
-               retried_results_)
+               retried_results_, retried_tags_)
 
   std::vector<Reader> readers_;  ///< that wait for a result
   actors::WorkBook::Ticket paged_ticket_;
