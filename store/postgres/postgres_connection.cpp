@@ -309,6 +309,12 @@ PostgresRows PostgresConnection::run_script(const std::string& sql) {
   return receive(sql, is_alone ? request_silence_max : transaction_silence_max);
 }
 
+void PostgresConnection::skip_failed_script() {
+  was_blocked_ = false;
+  receive({}, request_silence_max);  // the end of its answer
+  require(PQstatus(connection_.get()) == CONNECTION_OK);
+}
+
 /// If the preparation fails, so does its request, and the connection is made anew.
 const std::string& PostgresConnection::prepared_name(const std::string& statement) {
   const auto [at, is_new] = prepared_names_.try_emplace(statement);

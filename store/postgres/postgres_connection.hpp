@@ -165,6 +165,9 @@ class PostgresConnection {
   void keep_plan(const char* sql) { kept_plans_.emplace(sql); }
   /// Carries out statements without parameters, and returns the rows of the last one as text.
   PostgresRows run_script(const std::string& sql);
+  /// Keeps the connection after the server has refused a script outside of begin(). Throws
+  /// PostgresError if it is lost.
+  void skip_failed_script();
   /// Begins a transaction of several requests, each of which may take ten minutes. The server ends
   /// it if this process sends nothing for a minute.
   void begin(const std::string& mode = "ISOLATION LEVEL READ COMMITTED");

@@ -114,20 +114,55 @@ std::string append_only_script(const Columns& columns) {
          copy_grants_to_views + create_postgres_functions + ";";
 }
 
-/// A store works without it. So no node waits for a long transaction, or needs to own the tables:
-/// the next connection tries again. While another one tries, this one waits, or its first request
-/// would be in that one's way.
-void try_to_make_append_only(PostgresConnection& connection, const Columns& columns) {
-  connection.run_script(
-      "DO $try$ BEGIN SET LOCAL lock_timeout='100ms';"
+/// The name of a publication that has a table which the change would replace, or nothing. A
+/// subscriber lacks the new tables, and would stop: also for the tables of the user.
+std::string publication_in_the_way(PostgresConnection& connection) {
+  const PostgresRows rows = connection.run_script(
+      "SELECT pubname FROM pg_publication_tables WHERE schemaname=current_schema()"
+      " AND tablename ~ '^troupe_(log|writer)(_head)?$' LIMIT 1");
+  return rows.size() == 0 ? "" : rows.text(0, 0);
+}
+
+/// Returns whether this connection has made the change. It waits for no long transaction. While
+/// another one tries, this one waits, or its first request would be in that one's way.
+bool make_append_only(PostgresConnection& connection, const Columns& columns) {
+  // The server gives up before this process takes it for silent, and so the connection stays.
+  const PostgresRows outcome = connection.run_script(
+      "SET LOCAL statement_timeout='2s'; DO $try$ BEGIN SET LOCAL lock_timeout='100ms';"
       " IF pg_try_advisory_xact_lock(1953656693, hashtext(current_setting('search_path')))"
       " THEN IF to_regclass('troupe_request') IS NULL THEN " +
       append_only_script(columns) +
-      " END IF; ELSE SET LOCAL lock_timeout='1s';"
+      " SET LOCAL troupe.has_changed='yes'; END IF; ELSE SET LOCAL lock_timeout='1s';"
       " PERFORM pg_advisory_xact_lock_shared(1953656693, hashtext(current_setting('search_path')));"
-      " END IF; EXCEPTION WHEN lock_not_available OR deadlock_detected"
-      " OR insufficient_privilege OR read_only_sql_transaction OR dependent_objects_still_exist"
-      " OR wrong_object_type OR duplicate_table THEN NULL; END $try$");
+      " END IF; END $try$; SELECT current_setting('troupe.has_changed', true)");
+  return outcome.text(0, 0) == "yes";
+}
+
+/// A store works without the change. So nothing that the server answers keeps a node from joining:
+/// the next connection tries again.
+void try_to_make_append_only(PostgresConnection& connection, const Columns& columns) {
+  std::string obstacle;
+  try {
+    if (const std::string publication = publication_in_the_way(connection); !publication.empty()) {
+      obstacle = "the publication '" + publication + "' has them";
+    } else if (make_append_only(connection, columns)) {
+      base::log(base::LogLevel::info, "store",
+                "troupe_log and troupe_writer in {} are now views over new tables",
+                place_of(connection));
+    }
+  } catch (const PostgresError& error) {
+    if (error.code.empty()) {
+      throw;  // the connection is lost
+    }
+    connection.skip_failed_script();
+    obstacle = error.what();
+  }
+  if (!obstacle.empty()) {
+    base::log(base::LogLevel::info, "store",
+              "troupe_log and troupe_writer in {} stay tables for now: {}. The store works, but "
+              "gets slower during a long transaction",
+              place_of(connection), obstacle);
+  }
 }
 
 /// A living node renews its lease in the log each second. Afterwards no old node can.

@@ -79,6 +79,29 @@ class PostgresSchema : public ::testing::TestWithParam<bool> {
       node.join();
     }
   }
+  void make_tables_of_format_2() {
+    ASSERT_TRUE(table_->list("").ok());
+    sql("DROP TABLE troupe_log_head, troupe_request, troupe_writer_head CASCADE;"
+        "CREATE TABLE troupe_log(log BYTEA PRIMARY KEY, last_number BIGINT NOT NULL);"
+        "CREATE TABLE troupe_writer(id BIGINT PRIMARY KEY, request BIGINT NOT NULL DEFAULT 0,"
+        " removed BIGINT[] NOT NULL DEFAULT '{}', used DATE NOT NULL DEFAULT current_date);"
+        "INSERT INTO troupe_log VALUES('names', 41); INSERT INTO troupe_writer VALUES(7, 9, '{3}');"
+        "GRANT SELECT ON troupe_log, troupe_writer TO pg_monitor");
+    sql(admit_of_format_2);
+  }
+  /// Returns the log of a node that starts and uses the store.
+  std::string start_node() {
+    ::testing::internal::CaptureStderr();
+    const std::string opened = testing::opened(*make_postgres_table(place_), "new", 1);
+    std::string log = ::testing::internal::GetCapturedStderr();
+    EXPECT_EQ(opened, "0:");
+    return log;
+  }
+  void expect_tables_to_stay(const std::string& why) {
+    const std::string log = start_node();
+    EXPECT_NE(log.find("stay tables for now: " + why), std::string::npos) << log;
+    EXPECT_EQ(sql("SELECT count(*) FROM pg_views WHERE schemaname='shop'"), "0");
+  }
   void expect_whole() {
     EXPECT_EQ(testing::opened(*table_, "sender", 3), "3:s to/1=m");
     EXPECT_EQ(testing::opened(*table_, "again", 3), "2:new once=a");
@@ -149,14 +172,7 @@ TEST_P(PostgresSchema, IsUpgradedOnlyWithoutOldNodesAndKeepsThemAway) {
 }
 
 TEST_P(PostgresSchema, BecomesAppendOnlyWhenNoTransactionIsInTheWayAndKeepsItsGrants) {
-  ASSERT_TRUE(table_->list("").ok());
-  sql("DROP TABLE troupe_log_head, troupe_request, troupe_writer_head CASCADE;"
-      "CREATE TABLE troupe_log(log BYTEA PRIMARY KEY, last_number BIGINT NOT NULL);"
-      "CREATE TABLE troupe_writer(id BIGINT PRIMARY KEY, request BIGINT NOT NULL DEFAULT 0,"
-      " removed BIGINT[] NOT NULL DEFAULT '{}', used DATE NOT NULL DEFAULT current_date);"
-      "INSERT INTO troupe_log VALUES('names', 41); INSERT INTO troupe_writer VALUES(7, 9, '{3}');"
-      "GRANT SELECT ON troupe_log, troupe_writer TO pg_monitor");
-  sql(admit_of_format_2);
+  make_tables_of_format_2();
   PostgresConnection backup{place_, [] {}};
   backup.begin();
   backup.run_script("TABLE troupe_writer");
@@ -169,6 +185,30 @@ TEST_P(PostgresSchema, BecomesAppendOnlyWhenNoTransactionIsInTheWayAndKeepsItsGr
             "t");
   EXPECT_EQ(sql("SELECT troupe_admit('{7,10,9,1}')"), "{3}");
   EXPECT_EQ(sql("UPDATE troupe_log SET last_number=last_number+1 RETURNING last_number"), "42");
+}
+
+TEST_P(PostgresSchema, LeavesPublishedTablesAloneAndSaysSo) {
+  make_tables_of_format_2();
+  for (const std::string tables : {"ALL TABLES", "TABLE troupe_writer"}) {
+    sql("CREATE PUBLICATION copied FOR " + tables);
+    expect_tables_to_stay("the publication 'copied' has them");
+    sql("DROP PUBLICATION copied");
+  }
+  EXPECT_NE(start_node().find("are now views"), std::string::npos);
+  EXPECT_EQ(sql("SELECT count(*) FROM pg_views WHERE schemaname='shop'"), "2");
+}
+
+TEST_P(PostgresSchema, WorksIfTheServerRefusesOrDelaysTheOptionalChange) {
+  make_tables_of_format_2();
+  for (const auto& [action, why] : {std::pair{"RAISE 'no DDL today'", "no DDL today"},
+                                    std::pair{"PERFORM pg_sleep(60)", "canceling statement"}}) {
+    sql(std::string{"CREATE OR REPLACE FUNCTION guard() RETURNS event_trigger LANGUAGE plpgsql"
+                    " AS $$ BEGIN "} +
+        action +
+        "; END $$; CREATE EVENT TRIGGER guard ON ddl_command_start EXECUTE FUNCTION guard()");
+    expect_tables_to_stay(why);
+    sql("DROP EVENT TRIGGER guard");
+  }
 }
 
 TEST_P(PostgresSchema, KeepsAPlanForEachConnection) {
