@@ -138,8 +138,11 @@ base::Result<void> CellOwner::tell_replied(const OutboxEntry& entry, base::ByteV
         base::Errc::not_found,
         "it was handled, but its reply waits for a program with a handler of Replied"};
   }
-  const auto told =
-      handler(cell_.object(), {entry.to, entry.content.body, reply, decode_context()});
+  // A worker that is a client runs under a name. It may leave fields out and add others, so neither
+  // is a sign of a renamed field.
+  const bool is_from_client = entry.runner && !entry.runner.address().name.empty();
+  const auto told = handler(
+      cell_.object(), {entry.to, entry.content.body, reply, decode_context(), !is_from_client});
   if (!told.ok()) {
     return base::Error{told.error().code,
                        "it was handled, but its reply cannot be read: " + told.error().context};

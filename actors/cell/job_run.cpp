@@ -96,7 +96,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
 
   void begin() {
     SystemCore& system = cell_.system();
-    Envelope content = stored_message(offer_.job.type_id, offer_.job.shape, offer_.job.body);
+    Envelope content = message_of_job(offer_.job, offer_.terms);
     offer_.job.body = base::Bytes{};
     if (offer_.terms.tag != 0 && !offer_.job.is_expected && !may_run_again(*content)) {
       end({.state = RunReport::State::refused,

@@ -158,7 +158,8 @@ void Deduplicator::repeat_answer(StoredAnswer answer, const OnceRequest& once, R
   if (!asker || refuse_other_body(answer.body_hash, once, asker)) {
     return;
   }
-  if (!answer.is_refusal && once.check_reply != nullptr) {
+  // An answer without a shape is from no struct: its handler has forwarded the request to a client.
+  if (!answer.is_refusal && answer.shape != 0 && once.check_reply != nullptr) {
     const auto read = once.check_reply(answer.body, answer.shape, context_.owner.decode_context());
     if (!read.ok()) {
       const std::string why = "its first answer cannot be read: " + read.error().context;

@@ -108,6 +108,11 @@ TEST_F(DeduplicatorTest, RepeatsNoAnswerThatWouldBeMisread) {
   EXPECT_EQ(last_error().text(),
             "may_have_run (undecodable): its first answer cannot be read: renamed");
   EXPECT_EQ(owner_.events.size(), 1U);
+
+  EXPECT_EQ(ask({"Pay/2"}), Verdict::run);
+  answer(Envelope::encoded(BlockKind::reply, 0, 0, base::to_wire_by_name(testing::Coin{8})));
+  EXPECT_EQ(ask({.id = "Pay/2", .check_reply = misread}), Verdict::answered);
+  EXPECT_EQ(last_reply(), 8) << "no struct has written it";
 }
 
 TEST_F(DeduplicatorTest, SweepsBeforeItsStateIsDueAndStaysAwakeMeanwhile) {

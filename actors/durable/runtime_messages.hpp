@@ -6,6 +6,7 @@
 
 #include "actors/actor_ref.hpp"
 #include "actors/message/readable_types.hpp"
+#include "actors/state/delivery.hpp"
 
 // Messages that the runtime makes, reads and stores for an actor.
 
@@ -43,5 +44,7 @@ void check_body(base::ByteView body, std::size_t bytes_max, const char* function
 /// Such a body as a message again. Its handler does not run if a field seems to be renamed.
 [[nodiscard]] Envelope stored_message(std::uint32_t type_id, std::uint32_t shape,
                                       base::ByteView body);
+/// The message of a job. Renamed fields are looked for only if its fields are those of a struct.
+[[nodiscard]] Envelope message_of_job(const StoredDelivery& job, const DeliveryTerms& terms);
 
 }  // namespace troupe::actors

@@ -29,6 +29,7 @@ struct EncodedReply {
   base::ByteView message;
   base::ByteView reply;
   const void* context = nullptr;
+  bool is_reply_from_struct = true;  ///< and not from a worker in another language
 };
 
 /// One handler of Replied, in the list of its class.
@@ -62,7 +63,8 @@ struct RepliedHandlers {
     Replied<M> notice{.from = encoded.from};
     base::WireReader message{encoded.message, encoded.context, stored_limits};
     base::WireReader reply{encoded.reply, encoded.context, stored_limits};
-    message.is_stored_message = reply.is_stored_message = true;
+    message.is_stored_message = true;
+    reply.is_stored_message = encoded.is_reply_from_struct;
     if (!base::wire_decode(message, notice.message)) {
       return message.error();
     }

@@ -15,10 +15,27 @@ struct Render {
   TROUPE_MESSAGE(Render, text)
 };
 
+struct Picture {
+  std::string url;
+  std::string error;
+  TROUPE_MESSAGE(Picture, url, error)
+};
+struct Draw {
+  using Reply = Picture;
+  static constexpr bool idempotent = true;
+  TROUPE_MESSAGE(Draw)
+};
+/// One job, whose end has the text "drawing".
+struct OrderDrawing {
+  std::string to;
+  TROUPE_MESSAGE(OrderDrawing, to)
+};
+
 /// Only its class is used: jobs wait for a receiver whose class their sender knows.
 class Renderer : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Render>;
+  using Protocol = troupe::Protocol<Render, Draw>;
+  static Picture on(const Draw& /*unused*/) { return {}; }
   static std::string on(const Render& m) { return m.text; }
 };
 
@@ -45,7 +62,7 @@ struct Ends {
 
 class Sender : public troupe::Actor {
  public:
-  using Protocol = troupe::Protocol<Order, Cancel, Ends>;
+  using Protocol = troupe::Protocol<Order, OrderDrawing, Cancel, Ends>;
 
   void on(const Order& m) {
     for (std::uint32_t i = 0; i < m.count; ++i) {
@@ -57,6 +74,8 @@ class Sender : public troupe::Actor {
                .key = m.text});
     }
   }
+  void on(const OrderDrawing& m) { deliver(find<Renderer>(m.to), Draw{}, {.key = "drawing"}); }
+  void on(const troupe::Replied<Draw>& r) { ends_["drawing"] = r.reply.url; }
   void on(const Cancel& m) { cancel<Render>(m.text); }
   void on(const troupe::Replied<Render>& r) { ends_[r.message.text] = r.reply; }
   void on(const troupe::Undelivered& u) { ends_[u.key] = to_string(u.reason); }

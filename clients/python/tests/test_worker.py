@@ -96,6 +96,13 @@ class WithSender(unittest.TestCase):
         eventually(says_it)
 
 
+class FurtherKeyTest(WithSender):
+    def test_a_further_key_of_a_reply_is_no_renamed_field(self):
+        self.work(Draw=lambda _: {"url": "cat.png", "worker": "gpu-1"})
+        self.cluster.ask(f"sender/{self.name}", "OrderDrawing", {"to": self.name}, LONG_S)
+        self.assertEqual(self.end_of("drawing"), "cat.png")
+
+
 class ContextTest(WithSender):
     def test_knows_attempt_and_key_and_puts_a_job_off_without_using_an_attempt(self):
         seen = []
