@@ -126,6 +126,10 @@ struct ActorType {
   bool restores_on_start = false;
   bool traps_exits = false;  ///< for the deprecated link()
   bool takes_job_context = false;  ///< one of its handlers does
+  /// How long a drain waits for a coroutine that writes a Stream, which may have no end.
+  base::Duration stream_drain_time = stream_drain_time_default;
+
+  static constexpr base::Duration stream_drain_time_default = std::chrono::seconds{3};
 };
 
 /// The same class, counted under a hosted name or pattern. Lives forever.
@@ -161,6 +165,9 @@ struct ActorType {
 ///
 /// An actor with a timer or a subscription does not move to a new node. If on_start() sets them all,
 /// allow it with `static constexpr bool restores_on_start = true`.
+///
+/// A node that leaves waits 3 s for a coroutine that writes a Stream. For another time, declare
+/// `static constexpr troupe::Duration stream_drain_time = std::chrono::seconds{20}`.
 ///
 /// What a handler throws:
 ///

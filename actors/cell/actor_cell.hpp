@@ -158,8 +158,8 @@ class ActorCell final : public Inbox {
     bool awaits_job = false;    ///< one of its jobs runs on this node
     bool has_marked = false;    ///< one of them was open at mark_open_handlers()
   };
-  enum class Streams : std::uint8_t { counted, left_out };
-  [[nodiscard]] OpenHandlers open_handlers(Streams streams);
+  /// Also leaves out the writers of streams, once the drain has `waited` for their time.
+  [[nodiscard]] OpenHandlers open_handlers(base::Duration waited);
   /// Tells the handlers that are open now from those that begin later.
   void mark_open_handlers();
   /// Some of them may have ended.

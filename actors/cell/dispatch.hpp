@@ -349,6 +349,19 @@ constexpr bool check_once(std::type_identity<Protocol<Messages...>>) {
   return true;
 }
 
+/// A member of that name that is no constant duration is the program's own.
+template <class A>
+constexpr base::Duration stream_drain_time() {
+  if constexpr (requires {
+                  { A::stream_drain_time } -> std::convertible_to<base::Duration>;
+                  typename std::bool_constant<base::Duration{A::stream_drain_time}.count() == 0>;
+                }) {
+    return A::stream_drain_time;
+  } else {
+    return ActorType::stream_drain_time_default;
+  }
+}
+
 template <class A>
 constexpr bool is_reentrant() {
   if constexpr (requires { A::reentrant; }) {
@@ -451,7 +464,8 @@ const ActorType& actor_type() {
       .passes_jobs_on = requires { requires A::troupe_passes_jobs_on; },
       .restores_on_start = detail::StateOf::restores_on_start<A>(),
       .traps_exits = requires { requires A::traps_exits; },
-      .takes_job_context = detail::takes_job_context<A>(std::type_identity<ProtocolOf<A>>{})};
+      .takes_job_context = detail::takes_job_context<A>(std::type_identity<ProtocolOf<A>>{}),
+      .stream_drain_time = detail::stream_drain_time<A>()};
   return type;
 }
 

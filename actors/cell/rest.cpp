@@ -190,7 +190,7 @@ void ActorCell::mark_open_handlers() {
   }
 }
 
-ActorCell::OpenHandlers ActorCell::open_handlers(Streams streams) {
+ActorCell::OpenHandlers ActorCell::open_handlers(base::Duration waited) {
   if (!is_alive()) {
     return {};
   }
@@ -223,7 +223,7 @@ ActorCell::OpenHandlers ActorCell::open_handlers(Streams streams) {
     const bool is_unwanted =
         is_idempotent && (has_gone(task.asker.to, task.asker.deadline) ||
                           unwanted.contains({task.asker.to.request, task.asker.deadline}));
-    if (task.writes_stream ? streams == Streams::counted : !is_unwanted) {
+    if (task.writes_stream ? waited < type().stream_drain_time : !is_unwanted) {
       ++open.coroutines;
       open.has_marked |= task.is_marked;
     }

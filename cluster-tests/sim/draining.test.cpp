@@ -188,7 +188,8 @@ struct Follow {
 struct ReadFeed {
   using Reply = std::string;
   std::int64_t items = 0;
-  TROUPE_MESSAGE(ReadFeed, items)
+  std::string from = "studio/1";
+  TROUPE_MESSAGE(ReadFeed, items, from)
 };
 struct Render {
   static constexpr bool idempotent = true;
@@ -226,7 +227,7 @@ class Studio final : public actors::Actor {
     to.finish();
   }
   actors::Task<std::string> on(ReadFeed m) {
-    auto opening = find<Studio>("studio/1").ask(Follow{m.items});
+    auto opening = find<actors::Protocol<Follow>>(m.from).ask(Follow{m.items});
     const auto opened = co_await std::move(opening);
     actors::StreamReader<std::int64_t> items{opened.value()};
     while (true) {
@@ -242,6 +243,23 @@ class Studio final : public actors::Actor {
 
  private:
   Diary& diary_;
+  TROUPE_STATE()
+};
+
+/// Its streams have 10 s in a drain.
+class Report final : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Follow>;
+  static constexpr auto stream_drain_time = 10s;
+  actors::Task<> on(Follow m, actors::StreamWriter<std::int64_t> to) {
+    for (std::int64_t i = 0; i < m.items; ++i) {
+      co_await delay(100ms);
+      (void)to.try_write(i);
+    }
+    to.finish();
+  }
+
+ private:
   TROUPE_STATE()
 };
 
@@ -267,6 +285,7 @@ class DrainingStudios : public Draining {
     world.prepare = [this, clerks = world.prepare](node::Node& node) {
       clerks(node);
       node.host<Studio>("studio/*", {}, &diaries);
+      node.host<Report>("report/*");
       if (node.id().name == "special") {
         node.host<Renderer>("gpu", {.workers = 1}, &diaries);
         if (has_model) {
@@ -353,6 +372,19 @@ TEST_F(DrainingStudios, LetsAShortStreamFinishAndEndsALongOne) {
     ASSERT_TRUE(world.run_until([&] { return read->is_over(); }, 1s));
     EXPECT_EQ(read->result.value_or(actors::AskError{}).value(),
               items == 20 ? "complete" : "broken");
+  }
+}
+
+TEST_F(DrainingStudios, GivesAStreamTheTimeOfItsClass) {
+  const auto reader = world.node("guest").system().spawn<Studio>({}, &diaries).value();
+  for (const std::int64_t items : {80, 100'000}) {
+    join("a");
+    const auto read = world.follow(reader.ask(ReadFeed{items, "report/1"}, 60s));
+    world.run_for(500ms);
+    EXPECT_LT(time_to_drain("a"), 12s);
+    ASSERT_TRUE(world.run_until([&] { return read->is_over(); }, 1s));
+    EXPECT_EQ(read->result.value_or(actors::AskError{}).value(),
+              items == 80 ? "complete" : "broken");
   }
 }
 

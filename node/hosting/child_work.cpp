@@ -11,8 +11,7 @@ void ChildWork::add(const std::vector<base::ActorId>& children) {
   }
 }
 
-void ChildWork::inspect(const std::vector<base::ActorId>& children,
-                        actors::ActorCell::Streams streams) {
+void ChildWork::inspect(const std::vector<base::ActorId>& children, base::Duration waited) {
   add(children);
   const bool was_busy = count() > 0;
   std::erase_if(children_,
@@ -20,15 +19,15 @@ void ChildWork::inspect(const std::vector<base::ActorId>& children,
   for (auto& [actor, child] : children_) {
     child.times_idle = was_busy ? 0 : child.times_idle;
     if (!std::exchange(child.is_asked, true)) {
-      ask(actor, streams);
+      ask(actor, waited);
     }
   }
 }
 
-void ChildWork::ask(base::ActorId actor, actors::ActorCell::Streams streams) {
-  const auto look = [self = shared_from_this(), actor, streams] {
+void ChildWork::ask(base::ActorId actor, base::Duration waited) {
+  const auto look = [self = shared_from_this(), actor, waited] {
     actors::ActorCell& cell = *actors::ActorCell::current();
-    const auto open = cell.open_handlers(streams);
+    const auto open = cell.open_handlers(waited);
     const std::uint32_t work = cell.queued() + std::max(open.coroutines, open.replies);
     self->loop_.post([self, actor, work, below = cell.children()] {
       self->add(below);

@@ -20,7 +20,7 @@ class ChildWork : public std::enable_shared_from_this<ChildWork> {
   ChildWork(ClusterLoop& loop, actors::ActorSystem& system) : loop_(loop), system_(system) {}
 
   /// Asks each known descendant again, and these children.
-  void inspect(const std::vector<base::ActorId>& children, actors::ActorCell::Streams streams);
+  void inspect(const std::vector<base::ActorId>& children, base::Duration waited);
   /// Whether each was idle twice since the last one was busy: work may be passing between them.
   [[nodiscard]] bool is_done() const;
   /// The messages and handlers that were last seen. One for a child that has never got a turn.
@@ -35,7 +35,7 @@ class ChildWork : public std::enable_shared_from_this<ChildWork> {
   };
 
   void add(const std::vector<base::ActorId>& children);
-  void ask(base::ActorId actor, actors::ActorCell::Streams streams);
+  void ask(base::ActorId actor, base::Duration waited);
 
   ClusterLoop& loop_;
   actors::ActorSystem& system_;

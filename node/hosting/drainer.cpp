@@ -185,10 +185,9 @@ bool Drainer::must_await_jobs(const std::string& name, const std::set<base::Node
   });
 }
 
-actors::ActorCell::Streams Drainer::streams() const {
-  using Streams = actors::ActorCell::Streams;
-  const bool has_time = system_.clock().now() < began_at_ + stream_time && !is_overdue();
-  return has_time ? Streams::counted : Streams::left_out;
+/// At the end of the drain, the time of every stream is over. So none counts as a loss.
+base::Duration Drainer::waited_for_streams() const {
+  return is_overdue() ? base::Duration::max() : system_.clock().now() - began_at_;
 }
 
 // The handlers that were open at the start may need the kinds that only this node hosts. Later ones
@@ -208,12 +207,12 @@ void Drainer::watch_earlier_handlers() {
 void Drainer::ask_for_earlier_handlers(const std::string& name, base::ActorId actor,
                                        bool is_first) {
   earlier_[name] = {.actor = actor, .is_asked = true};
-  system_.run_in_turn(actor, [this, name, is_first, streams = streams()] {
+  system_.run_in_turn(actor, [this, name, is_first, waited = waited_for_streams()] {
     actors::ActorCell& cell = *actors::ActorCell::current();
     if (is_first) {
       cell.mark_open_handlers();
     }
-    loop_.post([this, name, is_open = cell.open_handlers(streams).has_marked] {
+    loop_.post([this, name, is_open = cell.open_handlers(waited).has_marked] {
       if (const auto at = earlier_.find(name); at != earlier_.end() && is_open) {
         at->second.is_asked = false;
       } else {
@@ -315,10 +314,10 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
   // Its next holder would come too late for the results that this node keeps.
   const bool is_last_host = leave_ != nullptr;
   system_.run_in_turn(progress.actor, [this, name, round, is_new, is_last_host,
-                                       streams = streams()] {
+                                       waited = waited_for_streams()] {
     actors::ActorCell& cell = *actors::ActorCell::current();
     cell.defer_messages();
-    const auto before = cell.open_handlers(actors::ActorCell::Streams::counted);
+    const auto before = cell.open_handlers(base::Duration::min());
     const std::vector<base::ActorId> children = cell.children();
     const bool can_use_messages = before.coroutines > 0 ? !cell.holds_mailbox_while_waiting()
                                                         : before.replies > 0 || !children.empty();
@@ -328,7 +327,7 @@ void Drainer::inspect(const std::string& name, const Round& round, bool is_new) 
                (before.replies > 0 && (round->is_wide || !message.reply()));
       });
     }
-    const auto open = cell.open_handlers(streams);
+    const auto open = cell.open_handlers(waited);
     const Progress seen{.actor = cell.id(),
                         .is_open = is_open(open) || (is_last_host && open.awaits_job),
                         .handlers = std::max(open.coroutines, open.replies),
@@ -345,7 +344,7 @@ void Drainer::on_inspected(const std::string& name, Progress progress,
   if (!children.empty()) {
     const auto& known = progress_[name].children;
     progress.children = known ? known : std::make_shared<ChildWork>(loop_, system_);
-    progress.children->inspect(children, streams());
+    progress.children->inspect(children, waited_for_streams());
     progress.is_open = progress.is_open || !progress.children->is_done();
   }
   progress.is_open = progress.is_open || must_await_jobs(name, progress.job_nodes);

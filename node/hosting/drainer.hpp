@@ -34,9 +34,6 @@ namespace troupe::node {
 /// Owned by the cluster thread.
 class Drainer {
  public:
-  /// A stream may have no end, so the drain waits only so long for a coroutine that writes one.
-  static constexpr base::Duration stream_time = std::chrono::seconds{3};
-
   Drainer(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds,
           const HostedKinds& hosted, const NameDirectory& names, const Claims& claims,
           Catalog& catalog, Crews& crews)
@@ -98,7 +95,7 @@ class Drainer {
   [[nodiscard]] bool has_other_host(const std::string& kind) const;
   [[nodiscard]] bool must_await_jobs(const std::string& name,
                                      const std::set<base::NodeId>& nodes) const;
-  [[nodiscard]] actors::ActorCell::Streams streams() const;
+  [[nodiscard]] base::Duration waited_for_streams() const;
   [[nodiscard]] bool is_overdue() const { return system_.clock().now() >= ends_at_; }
 
   ClusterLoop& loop_;
