@@ -25,8 +25,8 @@ struct ActorType;
 /// The answer to an offer whose job did not begin. It uses up no start of a pool's rate.
 [[nodiscard]] Envelope not_begun_answer();
 
-/// In the cell's turn: has its actor handle the job of this decoded offer next, if the sender agrees.
-/// Answers the offer when the actor is free again, or has lost its place.
+/// In the cell's turn: has its actor handle the job of this decoded offer next, if the sender
+/// agrees. Answers the offer when the actor is free again, or has lost its place.
 void run_offered_job(ActorCell& cell, Envelope offer);
 /// In the cell's turn: answers a RunStep that has passed its mailbox.
 void take_run_step(ActorCell& cell, Envelope message);

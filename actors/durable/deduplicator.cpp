@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "actors/ask.hpp"
-#include "actors/request/pending_requests.hpp"
 #include "actors/request/coded_reason.hpp"
+#include "actors/request/pending_requests.hpp"
 
 namespace troupe::actors {
 

@@ -361,7 +361,8 @@ void Jobs::await(Job& job) {
 
 void Jobs::answer_inquiry(const RunStep& step, ReplyRight runner) {
   if (const Job* job = find(step.job); job != nullptr && job->item->entry.run == step.run) {
-    runner.fail({AskError::Kind::not_run, base::Outcome::mailbox_full, "the sender needs the report"});
+    runner.fail(
+        {AskError::Kind::not_run, base::Outcome::mailbox_full, "the sender needs the report"});
     return;
   }
   // Until the end of the run is stored, the next holder of this name would ask for it (G19).

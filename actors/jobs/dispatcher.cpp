@@ -64,7 +64,8 @@ bool Dispatcher::limits_allow(const Room& room, base::TimePoint now) const {
   return limits_.has_room(room.running) && limits_.next_start() <= now;
 }
 
-/// The queue whose first offer is looked at next, or null. A higher priority always goes first (G20).
+/// The queue whose first offer is looked at next, or null. A higher priority always goes first
+/// (G20).
 template <class Self>
 auto* Dispatcher::next_queue(Self& self, const Room& room) {
   auto* best = self.offers_.is_empty() ? nullptr : &self.offers_;
@@ -75,7 +76,8 @@ auto* Dispatcher::next_queue(Self& self, const Room& room) {
     if (offers.is_empty() || !has_handler_for(room, type)) {
       continue;
     }
-    // They take turns with the others, or a worker that has all handlers would serve only one queue.
+    // They take turns with the others, or a worker that has all handlers would serve only one
+    // queue.
     if (best == nullptr || offers.first_priority() > best->first_priority() ||
         (offers.first_priority() == best->first_priority() && !self.was_passed_over_last_)) {
       best = &offers;

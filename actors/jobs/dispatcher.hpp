@@ -15,11 +15,11 @@
 
 namespace troupe::actors {
 
-/// Decides which job begins next: for a pool, a crew, a plain actor, and workers that are no actors.
-/// It applies priorities, turns, limits and the rule for early permits.
+/// Decides which job begins next: for a pool, a crew, a plain actor, and workers that are no
+/// actors. It applies priorities, turns, limits and the rule for early permits.
 ///
-/// Not thread-safe. Owns the offers that wait, which decode_offer() has made; see OfferQueue. It has
-/// no timer and asks no sender: its owner sets the alarms that it asks for.
+/// Not thread-safe. Owns the offers that wait, which decode_offer() has made; see OfferQueue. It
+/// has no timer and asks no sender: its owner sets the alarms that it asks for.
 class Dispatcher {
  public:
   /// An offer with an EarlyRun is returned after one to two such times, so it waits behind no long

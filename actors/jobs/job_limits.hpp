@@ -24,10 +24,9 @@ class JobLimits {
   /// The last start stays. So the rate holds although the workers that ask for it come and go.
   void set(Values values) {
     values_ = values;
-    interval_ = base::Duration{
-        values.per_second > 0
-            ? static_cast<base::Duration::rep>(std::min(1e9 / values.per_second, 1e17))
-            : 0};
+    interval_ = base::Duration{values.per_second > 0 ? static_cast<base::Duration::rep>(
+                                                           std::min(1e9 / values.per_second, 1e17))
+                                                     : 0};
   }
   void note_start(base::TimePoint now) {
     // A timer that is a little late does not lower the rate. An idle time saves no starts.

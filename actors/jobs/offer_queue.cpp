@@ -54,7 +54,8 @@ JobOffer* decode_offer(Envelope& offer, const void* context) {
 }
 
 void refuse_offer(const Envelope& offer, base::Outcome outcome, std::string why) {
-  give_early_run_up(offer);  // first, so that the sender has the attempt back before it offers again
+  give_early_run_up(
+      offer);  // first, so that the sender has the attempt back before it offers again
   ReplyRight{offer->reply(), offer->by_name, offer->deadline}.fail(
       {AskError::Kind::not_run, outcome, std::move(why)});
 }
@@ -166,7 +167,8 @@ void OfferQueue::refuse_all(const std::string& why) {
 bool OfferQueue::has_one_since(base::TimePoint time) const {
   for (const auto& [priority, level] : levels_) {
     for (const Lane& lane : level.turns) {
-      if (std::ranges::any_of(lane.offers, [time](const Offer& one) { return one.since <= time; })) {
+      if (std::ranges::any_of(lane.offers,
+                              [time](const Offer& one) { return one.since <= time; })) {
         return true;
       }
     }

@@ -106,8 +106,9 @@ void RunBook::limit_time(std::uint64_t run, base::Duration limit, base::ActorId 
 }
 
 void RunBook::set_timer(Handler& handler) {
-  handler.timer = timers_.add(handler.times_out_at, [this, run = handler.job.run,
-                                                     limit = handler.limit] { time_out(run, limit); });
+  handler.timer =
+      timers_.add(handler.times_out_at,
+                  [this, run = handler.job.run, limit = handler.limit] { time_out(run, limit); });
 }
 
 void RunBook::pause_time(base::ActorId worker) {
@@ -162,7 +163,8 @@ void RunBook::stop(std::uint64_t run, RunReport report, bool keeps_place) {
     }
     if (const auto known = handlers_.find(run); known != handlers_.end()) {
       Handler& handler = known->second;
-      // A time limit or a cancel also frees the worker of a handler that a recall has stopped (G20).
+      // A time limit or a cancel also frees the worker of a handler that a recall has stopped
+      // (G20).
       if (!std::exchange(handler.job.is_stopped, true) ||
           (handler.state->keeps_place && !keeps_place)) {
         state = handler.state;
@@ -378,13 +380,12 @@ void RunBook::look() {
 
 /// A sender that is busy, or waits for its store, finds its result however long that takes (G19).
 void RunBook::inquire(const AnyRef& sender, const RunStep& step) {
-  links_.send_request(sender, request_of(step), inquiry_time,
-                      [this, sender, run = step.run](Envelope&& answer) {
-                        if (answer->kind == BlockKind::reply ||
-                            !may_come_back(detail::error_of(answer), sender)) {
-                          forget(run);
-                        }
-                      });
+  links_.send_request(
+      sender, request_of(step), inquiry_time, [this, sender, run = step.run](Envelope&& answer) {
+        if (answer->kind == BlockKind::reply || !may_come_back(detail::error_of(answer), sender)) {
+          forget(run);
+        }
+      });
 }
 
 }  // namespace troupe::actors

@@ -59,8 +59,8 @@ class RunBook {
   /// So many handlers that ignore their stop token may lose their places. Each keeps a thread.
   static constexpr std::size_t left_threads_max = 32;
 
-  /// Called on any thread, after the stop token is set. After a call with `keeps_place`, another one
-  /// without it may follow.
+  /// Called on any thread, after the stop token is set. After a call with `keeps_place`, another
+  /// one without it may follow.
   using OnStop = std::function<void(bool keeps_place)>;
 
   RunBook(const base::Clock& clock, Timers& timers, RunLinks links)
@@ -73,8 +73,8 @@ class RunBook {
   void note(std::uint64_t run, RunReport report, base::ActorId owner = {});
   /// A runner has taken this offer, and asks its sender.
   void note_offer(std::uint64_t run, const JobOffer& offer, base::ActorId owner = {});
-  /// The sender has agreed to a noted run. Returns null if the run was cancelled meanwhile, and must
-  /// not begin.
+  /// The sender has agreed to a noted run. Returns null if the run was cancelled meanwhile, and
+  /// must not begin.
   [[nodiscard]] std::shared_ptr<detail::JobState> begin(std::uint64_t run, const JobOffer& offer,
                                                         OnStop on_stop);
   /// Calls time_out() when the handler of a begun run has had this time in the actor `worker`.

@@ -67,9 +67,9 @@ std::string CodedReason::text() const {
   switch (code) {
     case ReasonCode::retry_after: return std::string{retry_after_prefix} + base::exact_text(delay);
     case ReasonCode::attempts_used:
-      return attempts == 1
-                 ? "its only attempt has failed"
-                 : std::string{attempts_prefix} + std::to_string(attempts) + " attempts have failed";
+      return attempts == 1 ? "its only attempt has failed"
+                           : std::string{attempts_prefix} + std::to_string(attempts) +
+                                 " attempts have failed";
     default: return std::string{fixed_sentence(code)};
   }
 }

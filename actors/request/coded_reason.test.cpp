@@ -32,9 +32,9 @@ TEST(CodedReason, KeepsTheSentencesOfTheReleases) {
 }
 
 TEST(CodedReason, IsInNoOtherText) {
-  for (const char* text : {"", "all ", "all 1 attempts have failed", "all 3 attempts have failed: x",
-                           "it asks for a retry after lunch",
-                           "the actor crashed: it asks for a retry after 1s"}) {
+  for (const char* text :
+       {"", "all ", "all 1 attempts have failed", "all 3 attempts have failed: x",
+        "it asks for a retry after lunch", "the actor crashed: it asks for a retry after 1s"}) {
     EXPECT_EQ(CodedReason::in(text), CodedReason{}) << text;
     EXPECT_EQ(without_code(text), text);
   }

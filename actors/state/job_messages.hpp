@@ -83,7 +83,8 @@ struct RunStep {
   std::uint32_t attempt = 0;
   /// With begin: the handler can see that number, so the sender stores it first.
   bool shows_attempt = false;
-  /// With is_cancelled: a handler that ignores its stop token keeps its place, until its time limit.
+  /// With is_cancelled: a handler that ignores its stop token keeps its place, until its time
+  /// limit.
   bool keeps_place = false;
   TROUPE_MESSAGE(RunStep, verb, run, job, runner, report, is_cancelled, takes_body, attempt,
                  shows_attempt, keeps_place)

@@ -22,8 +22,8 @@ TEST(JobMessages, KeepTheBytesOfTheLastRelease) {
   EXPECT_EQ(released_hex(offer, 6),
             "969b93a16101020300c400920000920000c204c2c2c2c094cf000000012a05f200faa16b0702a4706f6f6c"
             "c3");
-  const RunStep step{RunStep::Verb::adopt, 5, {1, 2}, {}, {RunReport::State::too_large, "why"}, true,
-                     true};
+  const RunStep step{
+      RunStep::Verb::adopt, 5, {1, 2}, {}, {RunReport::State::too_large, "why"}, true, true};
   EXPECT_EQ(released_hex(step, 7), "970305920102c09408a3776879c40007c3c3");
   const RunReport report{RunReport::State::refused, "why", base::Bytes(1), base::Errc::not_found};
   EXPECT_EQ(released_hex(report, 4), "9402a3776879c4010003");

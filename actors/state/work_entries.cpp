@@ -28,8 +28,7 @@ void WaitingWork::add(const std::string& receiver, const BasicOutboxEntry<Ref>& 
   const base::WallTime added{std::chrono::milliseconds{entry.added_ms}};
   const base::Duration age =
       entry.type.empty() ? base::Duration{} : std::max(now_ - added, base::Duration{});
-  if (row.count++ == 0 ||
-      std::pair{failure_count(entry), age} > std::pair{row.failures, row.age}) {
+  if (row.count++ == 0 || std::pair{failure_count(entry), age} > std::pair{row.failures, row.age}) {
     row.message = entry.type;
     row.age = age;
     row.failures = failure_count(entry);

@@ -84,9 +84,9 @@ TEST(WorkPhase, OutlivesTheStoreAfterAnySteps) {
 }
 
 TEST(WorkPhase, ABrokenInvariantOfAStoredEntryIsAnError) {
-  for (const OutboxEntry& entry : {OutboxEntry{.runs = 1, .run = 7},
-                                   OutboxEntry{.is_job = true, .run = 7},
-                                   OutboxEntry{.is_cancelled_by_sender = true}}) {
+  for (const OutboxEntry& entry :
+       {OutboxEntry{.runs = 1, .run = 7}, OutboxEntry{.is_job = true, .run = 7},
+        OutboxEntry{.is_cancelled_by_sender = true}}) {
     EXPECT_EQ(check_invariants(entry).error().code, base::Errc::malformed);
   }
 }

@@ -285,8 +285,8 @@ class Audit {
     const auto is_long = [limit](const Event* wrapped) {
       return std::stoll(wrapped->text) >= limit.count() * 2 / 3;
     };
-    return limit.count() > 0 &&
-           (count("wrapped", id) < count("shot", id) || std::ranges::any_of(of("wrapped", id), is_long));
+    return limit.count() > 0 && (count("wrapped", id) < count("shot", id) ||
+                                 std::ranges::any_of(of("wrapped", id), is_long));
   }
 
   /// A death may take an attempt along that had not begun. So only gentle faults skip no number.

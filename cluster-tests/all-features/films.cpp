@@ -36,13 +36,15 @@ std::string true_ms(const History& history) {
 }
 
 /// The take runs until the result is released.
-std::shared_ptr<void> shoot(History& history, const std::string& pool, Id id, std::uint32_t attempt) {
+std::shared_ptr<void> shoot(History& history, const std::string& pool, Id id,
+                            std::uint32_t attempt) {
   const base::WallTime start = history.true_time();
   history.add({"shot", id, 1, pool, true_ms(history)});
   history.add({"attempt", id, 1, pool, std::to_string(attempt)});
-  return {nullptr, [&history, pool, id, start](void* /*unused*/) {
-            history.add({"wrapped", id, 1, pool, std::to_string((history.true_time() - start) / 1ms)});
-          }};
+  return {
+      nullptr, [&history, pool, id, start](void* /*unused*/) {
+        history.add({"wrapped", id, 1, pool, std::to_string((history.true_time() - start) / 1ms)});
+      }};
 }
 
 bool is_postponed(const Take& take, const History& history, base::Random& random) {

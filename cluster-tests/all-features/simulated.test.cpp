@@ -194,7 +194,8 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
     std::vector<std::string> problems = Scenario{seed, machines, history}.run(0);
     machines.world.check_ledgers();
     for (const Event& event : history.events()) {
-      machines.met["jobs of external workers"] += event.what == "shot" && event.actor == agency ? 1 : 0;
+      machines.met["jobs of external workers"] +=
+          event.what == "shot" && event.actor == agency ? 1 : 0;
       machines.met["a long outage of the store"] += event.text == "store away for long" ? 1 : 0;
     }
     for (const auto& [what, count] : machines.met) {

@@ -117,7 +117,8 @@ class ExternalWorker::Connection final : public actors::Actor {
       auto state = std::make_shared<actors::detail::JobState>();
       state->attempt = job.attempt;
       state->key = job.key;
-      process_->run = Process::Run{job, process_->handler(job, actors::JobContext{state}), state, now()};
+      process_->run =
+          Process::Run{job, process_->handler(job, actors::JobContext{state}), state, now()};
       wait_for_run();
     });
   }

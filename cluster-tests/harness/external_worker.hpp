@@ -9,8 +9,8 @@
 
 namespace troupe::harness {
 
-/// A worker that is no actor, in a simulation. It speaks control::Work as the client in Python does,
-/// and has one place.
+/// A worker that is no actor, in a simulation. It speaks control::Work as the client in Python
+/// does, and has one place.
 ///
 /// Not thread-safe. Like a process of its own, it keeps its job and its result when its node ends.
 /// Only its connection is an actor of that node.

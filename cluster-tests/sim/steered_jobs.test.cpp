@@ -61,7 +61,8 @@ struct Set {
   int crews = 0;  ///< objects
 
   /// The shot runs until the result is released.
-  std::shared_ptr<void> begin(const Shot& shot, const actors::JobContext& job, base::TimePoint now) {
+  std::shared_ptr<void> begin(const Shot& shot, const actors::JobContext& job,
+                              base::TimePoint now) {
     begun.push_back(shot.name);
     attempts.push_back(job.key() + std::to_string(job.attempt()));
     times.push_back(now);

@@ -192,8 +192,8 @@ void WorkerRuns::look(base::Duration deaf) {
     run.began_at = std::min(run.began_at + deaf, now);
     const base::Duration silence = now - run.heard_at;
     const bool may_be_silent = run.silence_max > base::Duration{};
-    // Such a worker has said that it is silent while a handler runs. Any other silence may be a slow
-    // link.
+    // Such a worker has said that it is silent while a handler runs. Any other silence may be a
+    // slow link.
     if (!run.tells_age || (may_be_silent && silence > sign_interval_max)) {
       judge_time(number, run, now - run.began_at);
     }

@@ -59,9 +59,9 @@ class WorkerRuns {
   bool lose_worker(const actors::AnyRef& worker);
   /// The name moves, and its next holder hears of the runs from their workers.
   void lose_all();
-  /// Loses the runs whose Work::silence_max is over, and keeps the time limit for workers that cannot
-  /// tell their time. `deaf` is how long this name has heard nobody since the last call, as while the
-  /// store was away.
+  /// Loses the runs whose Work::silence_max is over, and keeps the time limit for workers that
+  /// cannot tell their time. `deaf` is how long this name has heard nobody since the last call, as
+  /// while the store was away.
   void look(base::Duration deaf);
 
   [[nodiscard]] std::size_t size() const { return runs_.size(); }

@@ -43,12 +43,13 @@ class RunTest : public ::testing::Test {
   base::ManualClock clock;
   Timers timers;
   FakeSink sender{"sender"};
-  RunBook book{clock,
-               timers,
-               {[](const std::function<void()>& function) { function(); },
-                [](const AnyRef& to, Envelope message, base::Duration, OnReply on_reply) {
-                  requests().push_back({to.address().name, std::move(message), std::move(on_reply)});
-                }}};
+  RunBook book{
+      clock,
+      timers,
+      {[](const std::function<void()>& function) { function(); },
+       [](const AnyRef& to, Envelope message, base::Duration, OnReply on_reply) {
+         requests().push_back({to.address().name, std::move(message), std::move(on_reply)});
+       }}};
   Runner runner{.book = &book, .host = &sender};
   JobOffer offer{.job = {}, .sender = {sender, {1}}, .attempt = 2, .receiver = "pool"};
 };
