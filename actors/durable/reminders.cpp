@@ -198,8 +198,8 @@ std::optional<Reminders::Reminder> Reminders::after_handler(const std::string& k
   // The handler that has begun answers for this occurrence, whatever is new in the entry. So the
   // occurrence neither runs twice, nor is lost if that handler fails.
   Reminder same = at->second;
-  if (same.entry.schedule != entry->schedule) {
-    same.next = entry->schedule->next_after(same.covers_until).value_or(same.next);
+  if (const auto& schedule = entry->schedule; schedule && schedule != same.entry.schedule) {
+    same.next = schedule->next_after(same.covers_until).value_or(same.next);
   }
   if (is_answered) {
     entry->time = same.next;
