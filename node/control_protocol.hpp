@@ -178,8 +178,10 @@ struct Job {
   base::Bytes ticket{};       ///< for Work::ticket. Only nodes read it
   /// With is_stop_requested: a handler that goes on keeps its place, as after `troupe recall`.
   bool keeps_place = false;
+  /// The job's time limit, so that a worker can stop it while no node answers. 0: none.
+  std::int64_t timeout_ms = 0;
   TROUPE_MESSAGE(Job, number, type, body, place, is_stop_requested, attempt, key, traceparent,
-                 ticket, keeps_place)
+                 ticket, keeps_place, timeout_ms)
 };
 /// A worker that is no actor, such as a program in Python, asks for the next message to `name`, and
 /// tells how the last one ended. Starts the name unless it runs; its messages wait for workers.

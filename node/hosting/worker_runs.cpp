@@ -68,7 +68,8 @@ control::Job WorkerRuns::begin(std::uint64_t number, const actors::JobOffer& off
           .body = offer.job.body,
           .attempt = offer.attempt,
           .key = offer.terms.key,
-          .ticket = base::to_wire(run.ticket)};
+          .ticket = base::to_wire(run.ticket),
+          .timeout_ms = std::chrono::ceil<std::chrono::milliseconds>(offer.terms.timeout).count()};
 }
 
 /// The run began at an earlier holder of the name, or was lost.

@@ -120,6 +120,38 @@ class ContextTest(WithSender):
         self.assertEqual(self.end_of("cat"), "done")
         self.assertEqual(seen, [(1, "cat"), (1, "cat"), (2, "cat"), (2, "cat")])
 
+    def test_stops_at_the_time_limit_although_no_node_says_so(self):
+        self.enterContext(patch.object(work_plan.Run, "take_answer", return_value=False))
+
+        async def wait(message):
+            await asyncio.sleep(600)
+
+        for text, render in (("plain", lambda m, job: job.wait(600)), ("async", wait)):
+            self.name += text
+            self.work(Render=render)
+            self.order(text, timeout="50ms", attempts=1)
+            self.order("next", timeout="50ms", attempts=1)
+            self.assertEqual(self.end_of("next"), "timed_out")
+
+    def test_times_out_a_job_that_ends_late_between_two_signs(self):
+        self.work(Render=lambda message, job: job.wait(0.1) or "done")
+        self.order("late", timeout="20ms", attempts=1)
+        self.assertEqual(self.end_of("late"), "timed_out")
+
+    def test_outlives_an_exception_without_a_text(self):
+        class Mute(Exception):
+            def __str__(self):
+                raise RuntimeError
+
+        def render(message, job):
+            if job.attempt == 1:
+                raise Mute
+            return "done"
+
+        self.work(Render=render)
+        self.order("cat", attempts=2)
+        self.assertEqual(self.end_of("cat"), "done")
+
     def test_stops_at_the_time_limit_and_at_a_cancel(self):
         begun, stopped = queue.Queue(), queue.Queue()
 

@@ -181,6 +181,8 @@ class AsyncWorker:
             while not (await asyncio.wait([task], timeout=SIGN_S))[0]:
                 if run.must_leave(self._plan.is_finishing()):
                     return await self._leave(place, run, task)
+                if run.stop_if_overdue():  # also while no node answers
+                    task.cancel()
                 # The next sign may find a node, and the next request for work raises a refusal.
                 with contextlib.suppress(TroupeError):
                     answer = await self._ask(self._plan.request(place, run.sign()), ANSWER_S)

@@ -5,6 +5,7 @@ Nothing here waits or uses the network.
 
 from __future__ import annotations
 
+import contextlib
 import inspect
 import logging
 import math
@@ -86,7 +87,15 @@ class HandlerExit(Exception):
 
 
 def describe(error: BaseException) -> str:
-    return str(error) if isinstance(error, HandlerExit) else f"{type(error).__name__}: {error}"
+    text = text_of(error)
+    return text if isinstance(error, HandlerExit) else f"{type(error).__name__}: {text}"
+
+
+def text_of(value: object) -> str:
+    try:
+        return str(value)
+    except Exception:  # a faulty __str__ must not end the worker
+        return f"<a {type(value).__name__} whose text cannot be made>"
 
 
 class Run:
@@ -118,26 +127,26 @@ class Run:
     def result(self, get_reply: Callable[[], Any]) -> Fields:
         """How the run has ended, in fields of `Work`."""
         result = self._outcome(get_reply)
-        if self._job["number"] & STORED_JOB:  # the node cannot tell it from a delay on the way
-            result["age"] = nanoseconds(time.monotonic() - self._began_at)
         # The node that asked for the stop may have died, and the next one would take half a result.
         return self.failure("it was asked to stop") if self._stopped_at < math.inf else result
 
     def _outcome(self, get_reply: Callable[[], Any]) -> Fields:
         is_stored = self._job["number"] & STORED_JOB
         try:
-            return {"done": self._job["number"], "reply": protocol.body(get_reply())}
+            return self._end(reply=protocol.body(get_reply()))
         except Refused as refused:
-            return self.failure(str(refused), code=protocol.code(refused.code))
+            return self.failure(text_of(refused), code=protocol.code(refused.code))
         except RetryAfter as retry:
             if is_stored:
-                reason = str(retry.reason) or "RetryAfter"  # without one, older nodes see a reply
+                # Without a reason, older nodes see a reply.
+                reason = text_of(retry.reason) or "RetryAfter"
                 return self.failure(reason, retry_after=nanoseconds(retry.seconds))
-            return self.failure(str(retry), code=protocol.code("unavailable"))
+            return self.failure(text_of(retry), code=protocol.code("unavailable"))
         except BaseException as error:  # also SystemExit: the worker goes on
             if not isinstance(error, Exception) and self.must_pass_on(error):
                 raise
-            traceback.print_exc()
+            with contextlib.suppress(OSError, ValueError):  # standard error may be broken or closed
+                traceback.print_exc()
             if is_stored and isinstance(error, protocol.ReplyTooLarge):
                 code = protocol.code("limit_exceeded")  # which ends the job on older nodes too
                 return self.failure(str(error), code=code, is_too_large=True)
@@ -152,7 +161,12 @@ class Run:
     def failure(self, reason: str, **more: Any) -> Fields:
         # Escapes what is no UTF-8, as in some names of files.
         reason = reason[:REASON_LETTERS_MAX].encode(errors="backslashreplace").decode()
-        return {"done": self._job["number"], "reason": reason, **more}
+        return self._end(reason=reason, **more)
+
+    def _end(self, **fields: Any) -> Fields:
+        if self._job["number"] & STORED_JOB:  # the node cannot tell it from a delay on the way
+            fields["age"] = nanoseconds(time.monotonic() - self._began_at)
+        return {"done": self._job["number"], **fields}
 
     def sign(self) -> Fields:
         """The fields of `Work` that say that it still runs."""
@@ -181,6 +195,14 @@ class Run:
             return False
         if not answer.get("keeps_place"):
             self._place_wanted_at = min(self._place_wanted_at, time.monotonic())
+        return self._stop()
+
+    def stop_if_overdue(self) -> bool:
+        """Returns whether it has stopped the handler now. The place is freed by a node's answer."""
+        limit_s: float = self._job.get("timeout_ms", 0) / 1000
+        return 0 < limit_s < time.monotonic() - self._began_at and self._stop()
+
+    def _stop(self) -> bool:
         if self._stopped_at < math.inf:
             return False
         self._stopped_at = time.monotonic()

@@ -118,6 +118,7 @@ class Place:
                 if self._run and self._run.must_leave(self._plan.is_finishing()):
                     self._leave(self._run)
                 elif run := self._run:
+                    run.stop_if_overdue()  # also while no node answers
                     request = self._plan.request(PLACE, run.sign())
                     run.take_answer(self._exchange.control("Work", request, ANSWER_S))
 
