@@ -12,6 +12,8 @@ namespace {
 
 /// A sender that does not answer in this time is asked again after RunBook::report_kept.
 constexpr base::Duration inquiry_time = std::chrono::minutes{1};
+/// In this time the owner of a cancelled run can tell a worker that gives signs.
+constexpr base::Duration telling_time = std::chrono::seconds{2};
 
 bool has_ended(const RunReport& report) {
   return report.state != RunReport::State::running;
@@ -155,14 +157,10 @@ void RunBook::stop(std::uint64_t run, RunReport report, bool keeps_place) {
   OnStop on_stop;
   {
     const base::MutexLock lock{mutex_};
-    if (const auto known = runs_.find(run);
-        known != runs_.end() && !has_ended(known->second.report)) {
-      known->second.report = report;
-      known->second.noted_at = clock_.coarse_now();
-      asker = std::move(known->second.asker);
-    }
+    bool is_first_cancel = false;
     if (const auto known = handlers_.find(run); known != handlers_.end()) {
       Handler& handler = known->second;
+      is_first_cancel = !handler.job.is_stopped && report.state == RunReport::State::cancelled;
       // A time limit or a cancel also frees the worker of a handler that a recall has stopped
       // (G20).
       if (!std::exchange(handler.job.is_stopped, true) ||
@@ -170,6 +168,16 @@ void RunBook::stop(std::uint64_t run, RunReport report, bool keeps_place) {
         state = handler.state;
         state->keeps_place = keeps_place;
         on_stop = handler.on_stop;
+      }
+    }
+    // An owner cancels its run again when it has told the worker. Until then the sender keeps the
+    // job, or the death of this node would leave a run that nobody stops (G20).
+    if (const auto known = runs_.find(run);
+        known != runs_.end() && !has_ended(known->second.report)) {
+      known->second.noted_at = clock_.coarse_now();
+      if (!is_first_cancel || !known->second.owner) {
+        known->second.report = report;
+        asker = std::move(known->second.asker);
       }
     }
   }
@@ -359,7 +367,8 @@ void RunBook::look() {
     };
     std::erase_if(runs_, [&](const auto& run) { return is_old(run.second) && !run.second.sender; });
     for (auto& [number, run] : runs_) {
-      if (run.asker) {
+      // A sender that has cancelled takes any answer for the end, so the owner gets its time first.
+      if (run.asker && (!run.owner || run.noted_at + telling_time <= now)) {
         askers.push_back(std::move(run.asker));
       }
       if (is_old(run)) {

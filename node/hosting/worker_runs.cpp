@@ -48,6 +48,14 @@ actors::RunReport report_of_work(const control::Work& work, const RunTicket& tic
   return {State::replied, {}, has_reply ? work.reply : base::to_wire(std::optional<int>{})};
 }
 
+/// The worker hears of a stop now, or needs none any more. So the sender may hear of it too.
+void confirm_stop(actors::RunBook& book, std::uint64_t number,
+                  const std::shared_ptr<actors::detail::JobState>& state) {
+  if (state && state->stop.stop_requested()) {
+    book.cancel(number, state->keeps_place);
+  }
+}
+
 }  // namespace
 
 control::Job WorkerRuns::begin(std::uint64_t number, const actors::JobOffer& offer,
@@ -125,6 +133,7 @@ control::Job WorkerRuns::note_sign(const actors::AnyRef& worker, const control::
   judge_time(work.running, run, work.age);
   answer.is_stop_requested = run.state->stop.stop_requested();
   answer.keeps_place = run.state->keeps_place;
+  confirm_stop(book_, work.running, run.state);
   return answer;
 }
 
@@ -132,6 +141,7 @@ std::optional<std::uint32_t> WorkerRuns::end(const control::Work& work) {
   const auto run = runs_.extract(work.done);  // none if it is of an earlier holder of the name
   if (run) {
     judge_time(work.done, run.mapped(), work.age);  // it may have ended between two signs
+    confirm_stop(book_, work.done, run.mapped().state);
   }
   const RunTicket ticket = run ? std::move(run.mapped().ticket) : RunTicket{};
   const actors::ReasonCode code = code_of(work, ticket);
@@ -159,6 +169,7 @@ void WorkerRuns::lose_place(const actors::AnyRef& worker, std::uint32_t place) {
 void WorkerRuns::lose(std::uint64_t number, const Run& run) {
   // If its worker comes back, a cancelled job must not go on as a run that nobody knows (G20).
   if (!run.state || run.state->stop.stop_requested()) {
+    confirm_stop(book_, number, run.state);
     book_.keep_stopped(number, owner_);
   } else {
     book_.drop(number);

@@ -89,6 +89,16 @@ TEST_F(WorkerRunsTest, TimeOutByTheTimeThatTheNodeHasListenedIfTheirWorkerCannot
   expect_limit();
 }
 
+TEST_F(WorkerRunsTest, AreReportedAsCancelledOnlyWhenTheirWorkerIsTold) {
+  const control::Work sign = begin();
+  actors::testing::FakeSink sender;
+  book.await(number, {{&sender, {1}}, false, base::time_never});
+  book.cancel(number);
+  EXPECT_TRUE(sender.got.empty());
+  EXPECT_TRUE(runs.note_sign(worker, sign).is_stop_requested);
+  EXPECT_EQ(sender.got.at(0)->as<actors::RunReport>().state, State::cancelled);
+}
+
 TEST_F(WorkerRunsTest, StayStoppedForAWorkerThatComesBackByAnotherConnection) {
   for (const bool is_forgotten_first : {true, false}) {
     const control::Work sign = begin();
