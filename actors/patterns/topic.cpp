@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "actors/cell/actor_cell.hpp"
 #include "actors/patterns/topic_relay.hpp"
 
 namespace troupe::actors {
@@ -15,6 +16,7 @@ namespace {
 constexpr base::Duration idle_max = std::chrono::minutes{1};
 /// How long the relays of an earlier life may take to announce themselves.
 constexpr base::Duration first_kept = std::chrono::seconds{10};
+constexpr base::Duration timer_lateness_max = std::chrono::milliseconds{100};
 /// The mailbox of the earlier life, and the messages that waited for the name, come before them.
 constexpr std::size_t first_max = 50'000;
 /// How long the earlier life may take to say which series it had.
@@ -76,6 +78,14 @@ void TopicActor::on_start() {
   started_ = now();
   forget_at_ = started_ + first_kept;
   set_receive_timeout(idle_max);
+  // Without the store this actor pauses, and no relay can reach it. If its time ends meanwhile, the
+  // timer comes late, and the relays get their time anew (G16).
+  (void)cell().call_later(first_kept, [] {
+    auto& topic = static_cast<TopicActor&>(ActorCell::current()->object());
+    if (topic.forget_at_ != base::TimePoint{} && topic.now() > topic.forget_at_ + timer_lateness_max) {
+      topic.forget_at_ = topic.now() + first_kept;
+    }
+  });
 }
 
 void TopicActor::on_stop(ExitReason) {

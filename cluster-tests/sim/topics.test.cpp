@@ -242,6 +242,48 @@ TEST(TopicMoves, LoseNothingForANodeThatIsTooSlowForSomeLives) {
   EXPECT_GE(with_skipped_lives, 3U);
 }
 
+TEST(TopicMoves, LoseNothingIfTheStoreIsAwayRightAfterOne) {
+  World world{1, {.shares_store = true}};
+  ASSERT_TRUE(world.start_all());
+  std::vector<std::string> nodes = world.running();
+  const auto home = [&] {
+    return world.node(nodes.back()).core().hosting().status("system/topic/room/general").row.node;
+  };
+  std::vector<std::int64_t> said;
+  const auto talk = [&] {
+    said.push_back(std::ssize(said) + 1);
+    (void)world.node(nodes.back()).publish(general, Said{said.back()});
+    world.run_for(milliseconds{100});
+  };
+  talk();
+  world.run_for(seconds{20});
+  said.clear();
+  const std::string from = home();
+  std::erase(nodes, from);
+  const std::string slow = nodes.front();
+  const auto diary = read_at(world, slow);
+  world.run_for(seconds{1});
+  const actors::ActorRef<actors::Protocol<node::control::Cordon>> control{
+      world.node(slow).control()};
+  ASSERT_TRUE(world.finish(control.ask(node::control::Cordon{slow, true})).ok());
+  world.run_for(seconds{1});
+  for (const std::string& node : {from, nodes.back()}) {
+    world.network().partition(world.address(slow), world.address(node),
+                              transport::Direction::one_way);
+  }
+  world.leave(from);
+  for (int i = 0; i < 50 && home() != nodes.back(); ++i) {
+    talk();
+  }
+  talk();
+  ASSERT_EQ(home(), nodes.back());
+  world.names().down_until = world.now() + seconds{20};
+  world.run_for(seconds{10});
+  world.network().heal();
+  world.run_for(seconds{30});
+  EXPECT_EQ(diary->lines, said) << diary->text();
+}
+
 TEST_F(Topics, TellOfNodesThatComeAndGo) {
   const auto diary = read_at(world, "n1");
   world.run_for(seconds{1});
