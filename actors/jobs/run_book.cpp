@@ -208,14 +208,23 @@ void RunBook::drop(std::uint64_t run) {
 }
 
 void RunBook::keep_stopped(std::uint64_t run, base::ActorId owner) {
-  const base::MutexLock lock{mutex_};
-  (void)end_handler(run);
-  Run& known = runs_[run];
-  if (!has_ended(known.report)) {  // its sender has forgotten it
-    known = {{RunReport::State::failed, "it was stopped"}, owner, clock_.coarse_now(), {}};
+  {
+    const base::MutexLock lock{mutex_};
+    (void)end_handler(run);
+    const auto [known, is_forgotten] = runs_.try_emplace(run);
+    if (is_forgotten) {
+      known->second = {
+          {RunReport::State::failed, "it was stopped"}, owner, clock_.coarse_now(), {}};
+    }
+    if (has_ended(known->second.report)) {
+      known->second.outlives_forget = true;
+      look_later();
+      return;
+    }
   }
-  known.outlives_forget = true;
-  look_later();
+  // The worker was not told yet. So its sender still has the job, and cancels it again wherever the
+  // worker comes back.
+  forget(run);
 }
 
 bool RunBook::leave_thread(std::uint64_t run) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -41,9 +40,9 @@ struct ExternalWorker::Process {
 
   Work request;
   Handler handler;
-  std::optional<Run> run{};
+  std::unique_ptr<Run> run{};
   std::vector<std::shared_ptr<void>> left{};  ///< the guards of handlers without a place
-  std::optional<Work> result{};               ///< until a node has answered it
+  std::unique_ptr<Work> result{};             ///< until a node has answered it
   actors::AnyRef connection{};
   bool is_dead = false;
 
@@ -108,7 +107,7 @@ class ExternalWorker::Connection final : public actors::Actor {
   }
 
   void fetch() {
-    ask(process_->result.value_or(Work{}), work_time, [this](const Job& job) {
+    ask(process_->result ? *process_->result : Work{}, work_time, [this](const Job& job) {
       process_->result.reset();
       if (job.number == 0) {
         fetch();
@@ -117,8 +116,8 @@ class ExternalWorker::Connection final : public actors::Actor {
       auto state = std::make_shared<actors::detail::JobState>();
       state->attempt = job.attempt;
       state->key = job.key;
-      process_->run =
-          Process::Run{job, process_->handler(job, actors::JobContext{state}), state, now()};
+      process_->run = std::make_unique<Process::Run>(
+          Process::Run{job, process_->handler(job, actors::JobContext{state}), state, now()});
       wait_for_run();
     });
   }
@@ -159,13 +158,13 @@ class ExternalWorker::Connection final : public actors::Actor {
 
   void end_run() {
     const base::Duration age = end_of_run() - process_->run->began;
-    Process::Run run = *std::exchange(process_->run, std::nullopt);
+    Process::Run run = std::move(*std::exchange(process_->run, nullptr));
     if (age < run.plan.time) {
       process_->left.push_back(std::move(run.plan.guard));
     }
     run.plan.result.done = run.job.number;
     run.plan.result.age = age;
-    process_->result = std::move(run.plan.result);
+    process_->result = std::make_unique<Work>(std::move(run.plan.result));
   }
 
   const std::shared_ptr<Process> process_;

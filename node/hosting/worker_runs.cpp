@@ -169,7 +169,6 @@ void WorkerRuns::lose_place(const actors::AnyRef& worker, std::uint32_t place) {
 void WorkerRuns::lose(std::uint64_t number, const Run& run) {
   // If its worker comes back, a cancelled job must not go on as a run that nobody knows (G20).
   if (!run.state || run.state->stop.stop_requested()) {
-    confirm_stop(book_, number, run.state);
     book_.keep_stopped(number, owner_);
   } else {
     book_.drop(number);

@@ -99,10 +99,18 @@ TEST_F(WorkerRunsTest, AreReportedAsCancelledOnlyWhenTheirWorkerIsTold) {
   EXPECT_EQ(sender.got.at(0)->as<actors::RunReport>().state, State::cancelled);
 }
 
+TEST_F(WorkerRunsTest, StayWithTheirSenderIfTheNameMovesBeforeTheWorkerIsTold) {
+  (void)begin();
+  book.cancel(number);
+  runs.lose_all();
+  EXPECT_EQ(reported(), State::unknown);
+}
+
 TEST_F(WorkerRunsTest, StayStoppedForAWorkerThatComesBackByAnotherConnection) {
   for (const bool is_forgotten_first : {true, false}) {
     const control::Work sign = begin();
     book.cancel(number);
+    (void)runs.note_sign(worker, sign);  // its answer is lost with the connection
     if (is_forgotten_first) {
       book.forget(number);
     }
