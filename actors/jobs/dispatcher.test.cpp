@@ -18,7 +18,7 @@ class DispatcherTest : public testing::RunTest {
   JobOffer job(const std::string& key, int priority = 0) {
     JobOffer made = offer;
     made.job.key.number = ++last_number;
-    made.job.type_id = static_cast<std::uint32_t>(key.at(0));
+    made.job.type_id = static_cast<unsigned char>(key.at(0));
     made.terms = {.priority = priority, .key = key};
     return made;
   }

@@ -1,7 +1,6 @@
 #include "actors/state/work_phase.hpp"
 
 #include <string>
-#include <utility>
 
 #include "base/check.hpp"
 
@@ -47,11 +46,11 @@ void count_failed_attempt(OutboxEntry& entry) {
   ++entry.runs;
 }
 
-void begin_run(OutboxEntry& entry, AnyRef runner, std::uint64_t run) {
+void begin_run(OutboxEntry& entry, const AnyRef& runner, std::uint64_t run) {
   TROUPE_CHECK(entry.is_job && !has_run(entry) && run != 0, "a job has one run at a time");
   TROUPE_CHECK(!entry.content.is_recalled, "a cancelled job never begins (G20)");
   entry.may_have_arrived = true;
-  entry.runner = std::move(runner);
+  entry.runner = runner;
   entry.run = run;
   ++entry.runs;
   // A notice may have failed for want of a receiver, which is there now. The job has not ended.

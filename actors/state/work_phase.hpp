@@ -80,7 +80,7 @@ void make_job(OutboxEntry& entry);
 void count_failed_attempt(OutboxEntry& entry);
 
 /// Counts an attempt. Requires a job that has no run, and is not recalled.
-void begin_run(OutboxEntry& entry, AnyRef runner, std::uint64_t run);
+void begin_run(OutboxEntry& entry, const AnyRef& runner, std::uint64_t run);
 enum class RunEnd : std::uint8_t {
   failed,     ///< the attempt stays counted
   not_begun,  ///< or postponed. The attempt is given back
