@@ -248,13 +248,13 @@ class SteeredJobs : public WorldTest {
       plan.guard = set_.begin(shot, context, world.now());
       return plan;
     };
-    external_.emplace(std::move(request), handler);
+    external_ = std::make_unique<ExternalWorker>(std::move(request), handler);
     external_->connect(world.node(at));
     world.run_for(1s);
   }
 
   Set set_;
-  std::optional<ExternalWorker> external_;
+  std::unique_ptr<ExternalWorker> external_;
 };
 
 class AtAnyWorker : public SteeredJobs, public ::testing::WithParamInterface<const char*> {
@@ -408,8 +408,9 @@ TEST_F(SteeredJobs, AnAskThatAnExternalWorkerHasBegunNeverEndsAsNotRun) {
   world.run_for(1s);
   // The only worker is now one that lacks the message.
   hire({.types = {actors::message_type<Retake>.id}});
-  ASSERT_TRUE(asked->result);
-  EXPECT_EQ(asked->result->error().kind, actors::AskError::Kind::may_have_run);
+  const actors::AskResult<base::Bytes> still_open{
+      actors::AskError{actors::AskError::Kind::not_run}};
+  EXPECT_EQ(asked->result.value_or(still_open).error().kind, actors::AskError::Kind::may_have_run);
 }
 
 TEST_F(SteeredJobs, AnEventTellsOfJobsThatNoWorkerBegins) {

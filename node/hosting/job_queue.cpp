@@ -27,7 +27,7 @@ namespace {
 
 /// So long workers need to tell which jobs they run, after the name or their connection has moved.
 constexpr base::Duration adoption_time = std::chrono::seconds{2};
-constexpr base::Duration look_interval = std::chrono::seconds{1};
+constexpr base::Duration runs_look_interval = std::chrono::seconds{1};
 /// As many jobs are permitted early as have ended in this time.
 constexpr base::Duration early_span = std::chrono::milliseconds{20};
 constexpr std::size_t early_jobs_max = 64;
@@ -227,11 +227,12 @@ void JobQueue::drop_unwanted_messages() {
     next.release_mailbox();
     if (!is_late && !is_given_up && !shed && next.message->reply() && next.attempts == 0) {
       take_asker(*next.message)
-          .fail({AskError::Kind::refusal, Outcome::accepted, text_of(actors::ReasonCode::no_function),
-                 base::Errc::not_found});
+          .fail({AskError::Kind::refusal, Outcome::accepted,
+                 text_of(actors::ReasonCode::no_function), base::Errc::not_found});
       continue;
     }
-    AskError error{AskError::Kind::not_run, Outcome::refused, text_of(actors::ReasonCode::no_function)};
+    AskError error{AskError::Kind::not_run, Outcome::refused,
+                   text_of(actors::ReasonCode::no_function)};
     if (shed) {
       error = *shed;
     } else if (is_late) {
@@ -267,11 +268,10 @@ bool JobQueue::give_message(const WorkRequest& request) {
                    .traceparent = traceparent_of(*next.message)};
   actors::ReplyRight asker = take_asker(*next.message);
   if (asker || request.worker) {
-    begun_.emplace(
-        job.number,
-        Begun{request.worker, std::move(asker),
-              may_repeat(*next.message) ? std::move(next.message) : Envelope{}, job.attempt,
-              job.type, now()});
+    begun_.emplace(job.number,
+                   Begun{request.worker, std::move(asker),
+                         may_repeat(*next.message) ? std::move(next.message) : Envelope{},
+                         job.attempt, job.type, now()});
   }
   dispatcher_.note_message();
   request.send(std::move(job));
@@ -285,7 +285,8 @@ void JobQueue::end_message(const control::Work& work) {
   }
   actors::ReplyRight asker = std::move(job->second.asker);
   if (!work.code) {  // else the worker may not even know the message
-    system().core().shedder().note_time(cell().kind(), job->second.type_id, now() - job->second.since);
+    system().core().shedder().note_time(cell().kind(), job->second.type_id,
+                                        now() - job->second.since);
   }
   begun_.erase(job);
   if (work.code) {
@@ -423,9 +424,10 @@ void JobQueue::lose_starts(const std::function<bool(const WorkRequest&)>& is_los
 }
 
 std::string JobQueue::obstacle() const {
-  return dispatcher_.obstacle({.running = running_jobs(),
-                               .takes = [this](std::uint32_t type) { return !roster_.all_lack(type); }},
-                              now());
+  return dispatcher_.obstacle(
+      {.running = running_jobs(),
+       .takes = [this](std::uint32_t type) { return !roster_.all_lack(type); }},
+      now());
 }
 
 // Timers.
@@ -438,8 +440,8 @@ void JobQueue::set_timers() {
     return;
   }
   if (runs_.size() > 0 || (now() < adopts_until_ && !dispatcher_.is_empty())) {
-    look_at_ = now() + look_interval;
-    call_later(look_interval, &JobQueue::look);
+    look_at_ = now() + runs_look_interval;
+    call_later(runs_look_interval, &JobQueue::look);
   }
 }
 
