@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <thread>
 
+#include "base/log.hpp"
 #include "base/name_hash.hpp"
 #include "store/postgres/postgres_table.hpp"
 #include "store/testing/postgres_server.hpp"
@@ -92,7 +93,10 @@ class PostgresSchema : public ::testing::TestWithParam<bool> {
   /// Returns the log of a node that starts and uses the store.
   std::string start_node() {
     ::testing::internal::CaptureStderr();
+    // Other tests of this program switch the log off.
+    base::Log::configure(base::LogLevel::info, base::LogFormat::text, "");
     const std::string opened = testing::opened(*make_postgres_table(place_), "new", 1);
+    base::Log::configure(base::LogLevel::off, base::LogFormat::text, "");
     std::string log = ::testing::internal::GetCapturedStderr();
     EXPECT_EQ(opened, "0:");
     return log;
