@@ -6,10 +6,10 @@ troupe_module(base
     text/characters.hpp text/percent_encoding.hpp text/suggest.hpp text/time_text.hpp
     histogram.hpp number_map.hpp packed_entries.hpp trace_context.hpp traceparent.hpp version.hpp
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
-    wire/former_fields.hpp wire/time_wire.hpp wire/wire.hpp
+    wire/former_fields.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
   SOURCES
     backoff.cpp clock.cpp errors.cpp line_writer.cpp log.cpp mutex.cpp name_hash.cpp
-    packed_entries.cpp
+    packed_entries.cpp transit_budget.cpp
     text/characters.cpp text/suggest.cpp text/time_text.cpp histogram.cpp trace_context.cpp
     wire/former_fields.cpp wire/schema.cpp wire/time_wire.cpp wire/wire_reader.cpp wire/wire_writer.cpp
     json/base64.cpp json/type_text.cpp json/value.cpp json/json.cpp json/json_payload.cpp
@@ -17,6 +17,7 @@ troupe_module(base
     backoff.test.cpp clock.test.cpp errors.test.cpp line_writer.test.cpp log.test.cpp mutex.test.cpp
     number_map.test.cpp packed_entries.test.cpp text/suggest.test.cpp text/time_text.test.cpp
     wire/former_fields.test.cpp wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp
+    transit_budget.test.cpp
   LINKS fmt::fmt Threads::Threads
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog $<BUILD_INTERFACE:troupe_json>
   TEST_LINKS troupe_msgpack)

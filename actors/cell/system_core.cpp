@@ -8,6 +8,7 @@
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/cell/system_events.hpp"
 #include "base/log.hpp"
+#include "base/transit_budget.hpp"
 
 namespace troupe::actors {
 
@@ -17,6 +18,7 @@ SystemCore::SystemCore(ActorSystem& handle, Options options, const base::Clock& 
       observer_(std::make_unique<Observer>(
           *this, clock, base::Random{options.seed ^ std::hash<base::NodeId>{}(options.node)})),
       shedder_(std::make_unique<LoadShedder>()),
+      budget_(std::make_unique<base::TransitBudget>()),
       clock_(clock),
       scheduler_(scheduler),
       options_(std::move(options)),

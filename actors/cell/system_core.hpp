@@ -22,6 +22,10 @@
 #include "actors/scheduler/timers.hpp"
 #include "base/clock.hpp"
 
+namespace troupe::base {
+class TransitBudget;
+}
+
 namespace troupe::actors {
 
 class LoadShedder;
@@ -56,6 +60,7 @@ class SystemCore {
   [[nodiscard]] const Ledger& ledger() const { return ledger_; }
   [[nodiscard]] Observer& observer() const { return *observer_; }
   [[nodiscard]] LoadShedder& shedder() const { return *shedder_; }
+  [[nodiscard]] base::TransitBudget& budget() const { return *budget_; }
   /// The actors that have started, and do not have their state from the store yet.
   [[nodiscard]] std::atomic<std::uint32_t>& loading() { return loading_; }
   [[nodiscard]] CellTable& cells() { return cells_; }
@@ -152,6 +157,7 @@ class SystemCore {
   ActorSystem& handle_;
   std::unique_ptr<Observer> observer_;
   std::unique_ptr<LoadShedder> shedder_;
+  std::unique_ptr<base::TransitBudget> budget_;
   Ledger ledger_;
   CellTable cells_{*this};
   const base::Clock& clock_;

@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "actors/cell/actor_cell.hpp"
+#include "base/transit_budget.hpp"
 #include "node/hosting/run_after.hpp"
 
 namespace troupe::node {
@@ -30,6 +31,8 @@ struct Evictor::Round {
 void Evictor::start() {
   if (meter_ != nullptr && !is_stopped_) {
     look();
+    // The program's own memory is no room for work.
+    system_.core().budget().set_limit(base::TransitBudget::limit_for(bound() - own_));
     run_after(system_, memory_look_interval, [this] { start(); });
   }
 }
