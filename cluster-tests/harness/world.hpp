@@ -96,6 +96,11 @@ class World {
   /// Stops a node until thaw().
   void freeze(const std::string& name);
   void thaw(const std::string& name);
+  /// Limits the bytes a second between two nodes, in each direction, also after a restart. 0: no
+  /// limit. network() can limit one direction alone, and counts the bytes.
+  void set_bandwidth(const std::string& a, const std::string& b, std::uint64_t bytes_a_second) {
+    network_.set_bandwidth(address(a), address(b), bytes_a_second, transport::Direction::both);
+  }
   /// The calendar of this node's machine is so far ahead from now on, also after a restart.
   void set_calendar_error(const std::string& name, base::Duration ahead);
 

@@ -7,6 +7,13 @@
 
 namespace troupe::transport {
 
+namespace {
+
+/// So a wire sends as many parts in a nanosecond as bytes in a second.
+constexpr std::uint64_t parts_of_a_byte = 1'000'000'000;
+
+}  // namespace
+
 MemoryNetwork::MemoryNetwork(base::Random random, MemoryNetworkOptions options)
     : random_(random), options_(options) {}
 
@@ -47,6 +54,7 @@ void MemoryNetwork::break_connection(const std::string& a, const std::string& b)
 }
 
 void MemoryNetwork::partition(const std::string& a, const std::string& b, Direction direction) {
+  transmit_all();
   blocked_.insert({a, b});
   if (direction == Direction::both) {
     blocked_.insert({b, a});
@@ -54,14 +62,35 @@ void MemoryNetwork::partition(const std::string& a, const std::string& b, Direct
 }
 
 void MemoryNetwork::heal(const std::string& a, const std::string& b) {
+  transmit_all();
   blocked_.erase({a, b});
   blocked_.erase({b, a});
   release_held();
 }
 
 void MemoryNetwork::heal() {
+  transmit_all();
   blocked_.clear();
   release_held();
+}
+
+void MemoryNetwork::set_bandwidth(const std::string& a, const std::string& b,
+                                  std::uint64_t bytes_a_second, Direction direction) {
+  const std::size_t index = wire_index(a, b);
+  if (index == wires_.size()) {
+    wires_.push_back({.from = a, .to = b});
+  }
+  transmit(index);  // at the old pace until now
+  wires_[index].bytes_a_second = bytes_a_second;
+  transmit(index);
+  if (direction == Direction::both) {
+    set_bandwidth(b, a, bytes_a_second, Direction::one_way);
+  }
+}
+
+std::uint64_t MemoryNetwork::bytes_sent(const std::string& a, const std::string& b) const {
+  const std::size_t index = wire_index(a, b);
+  return index == wires_.size() ? 0 : wires_[index].bytes_sent;
 }
 
 void MemoryNetwork::crash(const std::string& address) {
@@ -124,6 +153,10 @@ void MemoryNetwork::remove_process(ProcessId process) {
   for (auto& [id, connection] : connections_) {
     if (!connection.closed && connection.accepted && connection.to == process) {
       // The end arrives after all earlier answers.
+      while (!connection.back.unsent.empty()) {
+        connection.back.unsent.pop_front();
+        launch(connection.back, EventKind::back, id, now_);
+      }
       connection.closed = true;
       connection.reason = "connection closed";
       connection.back.last_at = std::max(connection.back.last_at, now_ + delay());
@@ -151,6 +184,7 @@ void MemoryNetwork::close(std::uint64_t id) {
   if (found != connections_.end()) {
     found->second.closed = true;
     found->second.back.frames.clear();
+    found->second.back.unsent.clear();
     forget_if_empty(id);
   }
 }
@@ -199,12 +233,102 @@ void MemoryNetwork::push(EventKind kind, std::uint64_t subject, base::TimePoint 
 }
 
 void MemoryNetwork::send(Pipe& pipe, EventKind kind, std::uint64_t connection, const Frame& frame) {
-  pipe.last_at = std::max(pipe.last_at, now_ + delay());
   pipe.frames.push_back(frame);
+  const Connection& ends = connections_.at(connection);
+  const std::string& from = processes_[ends.from].address;
+  const std::size_t index = kind == EventKind::forward ? wire_index(from, ends.to_address)
+                                                       : wire_index(ends.to_address, from);
+  if (index == wires_.size()) {
+    launch(pipe, kind, connection, now_);
+    return;
+  }
+  transmit(index);  // the frame has no share in the time before now
+  pipe.unsent.push_back(frame->size() * parts_of_a_byte);
+  wires_[index].pipes.emplace(connection, kind);
+  wires_[index].bytes_sent += frame->size();
+  transmit(index);
+}
+
+/// The last byte of a frame has left at this time.
+void MemoryNetwork::launch(Pipe& pipe, EventKind kind, std::uint64_t connection,
+                           base::TimePoint at) {
+  pipe.last_at = std::max(pipe.last_at, at + delay());
   push(kind, connection, pipe.last_at);
 }
 
+/// The number of wires if there is none.
+std::size_t MemoryNetwork::wire_index(const std::string& from, const std::string& to) const {
+  const auto found = std::find_if(wires_.begin(), wires_.end(), [&](const Wire& wire) {
+    return wire.from == from && wire.to == to;
+  });
+  return static_cast<std::size_t>(found - wires_.begin());
+}
+
+MemoryNetwork::Pipe& MemoryNetwork::pipe_of(std::uint64_t connection, EventKind kind) {
+  Connection& found = connections_.at(connection);
+  return kind == EventKind::forward ? found.forward : found.back;
+}
+
+/// When the next frame will have left, or time_never. Forgets the pipes that have nothing to send.
+base::TimePoint MemoryNetwork::next_sent(Wire& wire) {
+  std::erase_if(wire.pipes, [this](const auto& each) {
+    return !connections_.contains(each.first) || pipe_of(each.first, each.second).unsent.empty();
+  });
+  if (wire.pipes.empty()) {
+    return base::time_never;
+  }
+  if (wire.bytes_a_second == 0) {
+    return wire.at;
+  }
+  if (is_held(wire.from, wire.to)) {
+    return base::time_never;  // otherwise a partition would end with a burst above the limit
+  }
+  std::uint64_t least = UINT64_MAX;
+  for (const auto& [connection, kind] : wire.pipes) {
+    least = std::min(least, pipe_of(connection, kind).unsent.front());
+  }
+  const std::uint64_t time =
+      (least * wire.pipes.size() + wire.bytes_a_second - 1) / wire.bytes_a_second;
+  return wire.at + std::chrono::nanoseconds{static_cast<std::int64_t>(time)};
+}
+
+/// Sends what the wire can until now, and plans its next event.
+void MemoryNetwork::transmit(std::size_t index) {
+  Wire& wire = wires_[index];
+  base::TimePoint next = next_sent(wire);
+  while (next != base::time_never && (wire.at < now_ || next <= now_)) {
+    const base::TimePoint until = std::min(next, now_);
+    const auto time = static_cast<std::uint64_t>(std::chrono::nanoseconds{until - wire.at}.count());
+    const std::uint64_t share =
+        wire.bytes_a_second == 0 ? UINT64_MAX : time * wire.bytes_a_second / wire.pipes.size();
+    for (const auto& [connection, kind] : wire.pipes) {
+      Pipe& pipe = pipe_of(connection, kind);
+      pipe.unsent.front() -= std::min(pipe.unsent.front(), share);
+      if (pipe.unsent.front() == 0) {
+        pipe.unsent.pop_front();
+        launch(pipe, kind, connection, until);
+      }
+    }
+    wire.at = until;
+    next = next_sent(wire);
+  }
+  wire.at = now_;
+  if (std::exchange(wire.planned_at, next) != next && next != base::time_never) {
+    push(EventKind::sent, index, next);
+  }
+}
+
+void MemoryNetwork::transmit_all() {
+  for (std::size_t index = 0; index < wires_.size(); ++index) {
+    transmit(index);
+  }
+}
+
 void MemoryNetwork::deliver(const Event& event) {
+  if (event.kind == EventKind::sent) {
+    transmit(event.subject);
+    return;
+  }
   if (event.kind == EventKind::attend || event.kind == EventKind::tick) {
     deliver_to_process(event, event.subject);
     return;
@@ -271,6 +395,7 @@ void MemoryNetwork::deliver_to_process(const Event& event, ProcessId id) {
     case EventKind::broken: {
       const std::string reason = connection.reason;
       connection.back.frames.clear();
+      connection.back.unsent.clear();
       if (transport != nullptr) {
         transport->broken(connection.channel, reason);
       }
@@ -322,7 +447,8 @@ void MemoryNetwork::deliver_forward(std::uint64_t id, Connection& connection) {
 
 void MemoryNetwork::reset(std::uint64_t id, Connection& connection, const std::string& reason) {
   for (Pipe* pipe : {&connection.forward, &connection.back}) {
-    pipe->frames.resize(random_.below(pipe->frames.size() + 1));
+    pipe->frames.resize(random_.below(pipe->frames.size() - pipe->unsent.size() + 1));
+    pipe->unsent.clear();
   }
   connection.closed = true;
   connection.reason = reason;
@@ -345,6 +471,7 @@ void MemoryNetwork::forget_if_empty(std::uint64_t id) {
 }
 
 void MemoryNetwork::release_held() {
+  transmit_all();
   for (const Event& event : std::exchange(held_, {})) {
     push(event.kind, event.subject, now_ + delay());
   }

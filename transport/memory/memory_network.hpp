@@ -60,6 +60,11 @@ class MemoryNetwork {
   void partition(const std::string& a, const std::string& b, Direction direction);
   void heal(const std::string& a, const std::string& b);
   void heal();
+  /// Limits the bytes a second from `a` to `b`, or in each direction, also for frames that are
+  /// under way. 0: no limit. Connections share it evenly, as with TCP: a frame waits only for the
+  /// earlier ones of its own connection. The limit outlives processes and heal().
+  void set_bandwidth(const std::string& a, const std::string& b, std::uint64_t bytes_a_second,
+                     Direction direction);
   /// Kills a process. Its connections are reset, new ones are refused, and its sink is not called
   /// any more. A new transport may use the address.
   void crash(const std::string& address);
@@ -68,17 +73,19 @@ class MemoryNetwork {
   void thaw(const std::string& address);
 
   [[nodiscard]] std::uint64_t events_delivered() const { return events_delivered_; }
+  /// Of the frames from `a` to `b`, since the first set_bandwidth() for that direction.
+  [[nodiscard]] std::uint64_t bytes_sent(const std::string& a, const std::string& b) const;
 
  private:
   friend class MemoryTransport;
   using ProcessId = std::size_t;
 
-  enum class EventKind { connect, opened, forward, back, broken, writable, attend, tick };
+  enum class EventKind { connect, opened, forward, back, broken, writable, attend, tick, sent };
   struct Event {
     base::TimePoint at;
     std::uint64_t order = 0;
     EventKind kind = EventKind::tick;
-    std::uint64_t subject = 0;  // a connection, or a process for attend and tick
+    std::uint64_t subject = 0;  // a connection; a process for attend and tick; a wire for sent
   };
   struct Later {
     bool operator()(const Event& a, const Event& b) const {
@@ -86,8 +93,20 @@ class MemoryNetwork {
     }
   };
   struct Pipe {
-    std::deque<Frame> frames;  // one event for each is on its way and takes the first
+    std::deque<Frame> frames;  // one event for each sent one is on its way and takes the first
     base::TimePoint last_at{};
+    /// What is left to send of each of the last frames, in billionths of a byte.
+    std::deque<std::uint64_t> unsent;
+  };
+  /// One direction between two addresses, whose bandwidth was set.
+  struct Wire {
+    std::string from;
+    std::string to;
+    std::uint64_t bytes_a_second = 0;
+    std::uint64_t bytes_sent = 0;
+    std::set<std::pair<std::uint64_t, EventKind>> pipes{};  // that may have unsent frames
+    base::TimePoint at{};                                   // it has sent until then
+    base::TimePoint planned_at = base::time_never;
   };
   struct Connection {
     ProcessId from = 0;
@@ -126,6 +145,12 @@ class MemoryNetwork {
 
   void push(EventKind kind, std::uint64_t subject, base::TimePoint at);
   void send(Pipe& pipe, EventKind kind, std::uint64_t connection, const Frame& frame);
+  void launch(Pipe& pipe, EventKind kind, std::uint64_t connection, base::TimePoint at);
+  [[nodiscard]] std::size_t wire_index(const std::string& from, const std::string& to) const;
+  [[nodiscard]] Pipe& pipe_of(std::uint64_t connection, EventKind kind);
+  [[nodiscard]] base::TimePoint next_sent(Wire& wire);
+  void transmit(std::size_t index);
+  void transmit_all();
   void deliver(const Event& event);
   void deliver_to_process(const Event& event, ProcessId process);
   void deliver_connect(std::uint64_t id, Connection& connection);
@@ -151,6 +176,7 @@ class MemoryNetwork {
   std::map<std::string, std::string> aliases_;
   std::map<std::uint64_t, Connection> connections_;
   std::set<std::pair<std::string, std::string>> blocked_;
+  std::vector<Wire> wires_;
 };
 
 }  // namespace troupe::transport

@@ -375,5 +375,61 @@ TEST(MemoryNetwork, EqualSeedsGiveEqualRuns) {
   EXPECT_NE(first, story_of(2));
 }
 
+/// Two connected nodes, with a megabyte a second from `a` to `b`. Two megabytes are on their way.
+struct SlowLink : World {
+  SlowLink() : World(1) {
+    a.transport->connect(b.address);
+    run(1s);
+    network.set_bandwidth(a.address, b.address, 1'000'000, Direction::one_way);
+    EXPECT_EQ(a.sink.link("b")->send(Lane::data, text_record(large)), base::Outcome::accepted);
+  }
+
+  const std::string large = std::string(2'000'000, 'x');
+  Node& a = add("a");
+  Node& b = add("b");
+};
+
+TEST(MemoryNetwork, ALargeRecordOnASlowLinkDelaysOnlyItsLaneAndDirection) {
+  SlowLink world;
+  world.run(100ms);
+  const auto link = world.a.sink.link("b");
+  EXPECT_EQ(link->send(Lane::data, text_record("behind")), base::Outcome::accepted);
+  EXPECT_EQ(link->send(Lane::control, text_record("beside")), base::Outcome::accepted);
+  EXPECT_EQ(world.b.sink.link("a")->send(Lane::data, text_record(world.large)),
+            base::Outcome::accepted);
+  world.run(10ms);
+  EXPECT_EQ(world.a.sink.state().records.size(), 1U);
+  EXPECT_EQ(world.b.sink.state().records, std::vector<std::string>{"beside"});
+  world.run(1880ms);
+  EXPECT_EQ(world.b.sink.state().records.size(), 1U);
+  world.run(30ms);
+  EXPECT_TRUE((world.b.sink.state().records ==
+               std::vector<std::string>{"beside", world.large, "behind"}));
+  EXPECT_EQ(world.network.bytes_sent(world.a.address, world.b.address) / 100'000, 20U);
+}
+
+TEST(MemoryNetwork, ANewBandwidthHoldsForFramesUnderWay) {
+  for (const std::uint64_t bandwidth : {0U, 100'000'000U}) {
+    SlowLink world;
+    world.run(1s);
+    world.network.set_bandwidth(world.a.address, world.b.address, bandwidth, Direction::both);
+    world.run(20ms);
+    EXPECT_EQ(world.b.sink.state().records.size(), 1U);
+  }
+}
+
+TEST(MemoryNetwork, ASlowLinkSendsNothingInAPartitionAndOutlivesABreak) {
+  SlowLink world;
+  world.network.partition(world.a.address, world.b.address, Direction::both);
+  world.run(1s);
+  world.network.run_until(world.clock.now());
+  world.network.heal();
+  world.run(1500ms);
+  EXPECT_TRUE(world.b.sink.state().records.empty());
+  world.network.break_connection(world.a.address, world.b.address);
+  world.run(5s);
+  EXPECT_TRUE(world.b.sink.state().records == std::vector<std::string>{world.large});
+}
+
 }  // namespace
 }  // namespace troupe::transport
