@@ -215,9 +215,14 @@ struct Work {
   /// Limits for all workers of the name together; the lowest of a connected worker counts. 0: none.
   std::uint32_t running_jobs_max = 0;
   double jobs_per_second = 0;
+  /// A random number for this request, if it asks for a job. 0: it has none.
+  std::uint64_t request = 0;
+  /// The last such requests that ended without an answer, up to 8. A job that was on its way to one
+  /// of them uses no attempt.
+  std::vector<std::uint64_t> unanswered{};
   TROUPE_MESSAGE(Work, name, done, reply, reason, code, running, place, types, retry_after,
                  is_too_large, ticket, age, progress_done, progress_total, silence_max,
-                 running_jobs_max, jobs_per_second)
+                 running_jobs_max, jobs_per_second, request, unanswered)
 };
 
 /// The kinds of all nodes, sorted. Where they differ, the asked node's own description counts.

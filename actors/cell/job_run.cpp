@@ -278,6 +278,12 @@ void take_run_step(ActorCell& cell, Envelope message) {
       return;
     case RunStep::Verb::forget: book.forget(step->run); break;
     case RunStep::Verb::adopt: book.note(step->run, std::move(step->report), cell.id()); break;
+    case RunStep::Verb::inherit:
+      if (cell.type().passes_jobs_on && cell.is_running() && cell.has_object()) {
+        message->set_reply({});  // it is answered below
+        cell.type().unhandled(cell.object(), std::move(message));
+      }
+      break;
   }
   answer_done(asker);
 }

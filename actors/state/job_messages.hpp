@@ -70,6 +70,9 @@ struct RunStep {
     /// To the sender, which replies if it has no more need of the report. A sender of 0.2.0 always
     /// replies.
     inquire,
+    /// To the next holder of the name of external workers: the run was the answer to `request`,
+    /// and its worker has not spoken of it. A node of 0.2.0 ignores it.
+    inherit,
   };
 
   Verb verb = Verb::begin;
@@ -86,8 +89,9 @@ struct RunStep {
   /// With is_cancelled: a handler that ignores its stop token keeps its place, until its time
   /// limit.
   bool keeps_place = false;
+  std::uint64_t request = 0;  ///< with inherit
   TROUPE_MESSAGE(RunStep, verb, run, job, runner, report, is_cancelled, takes_body, attempt,
-                 shows_attempt, keeps_place)
+                 shows_attempt, keeps_place, request)
 };
 
 /// Why an attempt has failed whose time was over.

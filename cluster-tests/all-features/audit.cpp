@@ -290,15 +290,12 @@ class Audit {
   }
 
   /// A death may take an attempt along that had not begun. So only gentle faults skip no number.
-  /// A drain is a death for the connection of an external worker, to which a job may be on its way.
   void check_attempts(const Event& film) {
-    const bool may_skip = !options_.is_gentle ||
-                          (film.actor == agency && std::ranges::any_of(all("fault"), is_drain));
     std::set<std::size_t> numbers;
     for (const Event* attempt : of("attempt", film.id)) {
       const std::size_t number = std::stoul(attempt->text);
       expect(numbers.insert(number).second, "no two runs have the same attempt", *attempt);
-      expect(number == numbers.size() || may_skip, "no attempt is skipped", *attempt);
+      expect(number == numbers.size() || !options_.is_gentle, "no attempt is skipped", *attempt);
     }
   }
 
@@ -463,7 +460,6 @@ class Audit {
     const Event* accepted = first("accepted", id);
     return accepted != nullptr && accepted->count > 0;
   }
-  static bool is_drain(const Event* fault) { return fault->text == "drain"; }
   static std::ptrdiff_t count_of(const std::string& actor, const Events& events) {
     return std::ranges::count(events, actor, &Event::actor);
   }

@@ -22,6 +22,7 @@ constexpr base::Duration answer_time = std::chrono::seconds{2};
 constexpr base::Duration report_time = std::chrono::seconds{30};
 constexpr base::Duration stop_grace = std::chrono::seconds{2};
 constexpr base::Duration retry_pause = std::chrono::milliseconds{300};
+constexpr std::size_t unanswered_max = 8;
 
 struct NextStep {
   TROUPE_MESSAGE(NextStep)
@@ -45,6 +46,9 @@ struct ExternalWorker::Process {
   std::unique_ptr<Work> result{};             ///< until a node has answered it
   actors::AnyRef connection{};
   bool is_dead = false;
+  std::uint64_t open_request = 0;  ///< for a job
+  std::vector<std::uint64_t> unanswered{};
+  bool is_deaf = false;
 
   [[nodiscard]] bool is_connected() const {
     return connection && connection.sink()->exists() &&
@@ -88,6 +92,13 @@ class ExternalWorker::Connection final : public actors::Actor {
   void ask(Work work, base::Duration timeout, Then then) {
     work.name = process_->request.name;
     work.place = 1;
+    if (const std::uint64_t last = std::exchange(process_->open_request, work.request); last != 0) {
+      if (process_->unanswered.size() == unanswered_max) {
+        process_->unanswered.erase(process_->unanswered.begin());
+      }
+      process_->unanswered.push_back(last);
+    }
+    work.unanswered = process_->unanswered;
     work.types = process_->request.types;
     work.silence_max = process_->request.silence_max;
     work.running_jobs_max = process_->request.running_jobs_max;
@@ -96,7 +107,10 @@ class ExternalWorker::Connection final : public actors::Actor {
       if (process_->is_dead) {
         return;
       }
-      if (answer.ok()) {
+      if (answer.ok() && answer.value().number != 0 && std::exchange(process_->is_deaf, false)) {
+        actors::SystemCore::stop(self());
+      } else if (answer.ok()) {
+        process_->open_request = 0;
         then(answer.value());
       } else if (process_->run) {
         wait_for_run();
@@ -107,7 +121,9 @@ class ExternalWorker::Connection final : public actors::Actor {
   }
 
   void fetch() {
-    ask(process_->result ? *process_->result : Work{}, work_time, [this](const Job& job) {
+    Work work = process_->result ? *process_->result : Work{};
+    work.request = random().next() | 1U;
+    ask(std::move(work), work_time, [this](const Job& job) {
       process_->result.reset();
       if (job.number == 0) {
         fetch();
@@ -187,6 +203,10 @@ void ExternalWorker::connect(node::Node& node) {
   if (connection.ok()) {
     process_->connection = connection.value();
   }
+}
+
+void ExternalWorker::lose_next_job() {
+  process_->is_deaf = true;
 }
 
 void ExternalWorker::kill() {

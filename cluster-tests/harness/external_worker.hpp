@@ -33,6 +33,8 @@ class ExternalWorker {
 
   /// Does nothing while it has a connection.
   void connect(node::Node& node);
+  /// Its connection ends while the next job is on its way.
+  void lose_next_job();
   /// Its process ends, with all that it has. connect() starts another one.
   void kill();
 

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "actors/cell/system_core.hpp"
+#include "base/transit_budget.hpp"
 #include "cluster-tests/harness/external_worker.hpp"
 #include "cluster-tests/harness/fixture.hpp"
 #include "node/watch_protocol.hpp"
@@ -226,6 +228,10 @@ class SteeredJobs : public WorldTest {
     return texts;
   }
 
+  bool drain(const std::string& name) {
+    world.leave(name);
+    return world.run_until([&] { return !world.is_running(name); }, 40s);
+  }
   void take_store_away_for(base::Duration time) {
     world.states().is_away = true;
     world.names().down_until = world.now() + time;
@@ -243,7 +249,7 @@ class SteeredJobs : public WorldTest {
       }
       const Shot shot = base::from_wire<Shot>(job.body).value();
       plan.time = shot.time;
-      plan.result.reply = base::to_wire(base::Bytes(1));
+      plan.result.reply = base::to_wire(base::Bytes(reply_bytes_));
       plan.ignores_stop = shot.end == "never";
       plan.guard = set_.begin(shot, context, world.now());
       return plan;
@@ -254,6 +260,7 @@ class SteeredJobs : public WorldTest {
   }
 
   Set set_;
+  std::size_t reply_bytes_ = 1;  ///< of the external worker
   std::unique_ptr<ExternalWorker> external_;
 };
 
@@ -379,6 +386,56 @@ TEST_F(SteeredJobs, TheRateOutlivesTheOnlyExternalWorker) {
     external_->connect(world.node("n2"));
   }
   EXPECT_EQ(set_.begun.size(), 2U);
+}
+
+TEST_F(SteeredJobs, AJobThatWasLostOnItsWayToAnExternalWorkerUsesNoAttempt) {
+  hire();
+  for (const bool name_moves : {false, true}) {
+    const std::string shot = name_moves ? "moved" : "stayed";
+    external_->lose_next_job();
+    shoot("external", {shot}, {.attempts = 1});
+    world.run_for(1s);
+    const std::string holder = holder_of("external");
+    if (name_moves) {
+      ASSERT_TRUE(drain(holder));
+    }
+    external_->connect(world.node(holder == "n2" ? "n3" : "n2"));
+    EXPECT_EQ(end_after(30s, shot), "replied");
+  }
+  EXPECT_EQ(set_.attempts, (Names{"1", "1"}));
+}
+
+TEST_F(SteeredJobs, AResultThatItsNodeHasNoRoomForWaitsAtItsExternalWorker) {
+  reply_bytes_ = 100'000;
+  hire();
+  shoot("external", {"large", 20s}, {.attempts = 1});
+  world.run_for(1s);
+  const std::string holder = holder_of("external");
+  std::vector<base::TransitBudget::Booking> full;
+  for (const std::string& name : world.running()) {
+    base::TransitBudget& budget = world.node(name).system().core().budget();
+    full.push_back(budget.take(base::TransitBudget::Use::reports, budget.limit()));
+  }
+  ASSERT_TRUE(drain(holder));  // the next holder has not given the job out
+  external_->connect(world.node(world.running().front()));
+  EXPECT_EQ(end_after(1min, "large"), "");
+  full.clear();
+  EXPECT_EQ(end_after(2s, "large"), "replied");
+  EXPECT_EQ(set_.begun, Names{"large"});
+}
+
+TEST_F(SteeredJobs, AnExternalWorkerThatHangsWhenItIsWokenStrandsNoJob) {
+  hire();
+  const actors::ActorRef<actors::Protocol<node::control::Work>> control{
+      actors::AnyRef{world.node("n1").control()}};
+  const auto hanging =
+      world.follow(control.ask(node::control::Work{.name = "external", .place = 1}, 1min));
+  world.run_for(1s);
+  for (const char* shot : {"one", "other"}) {  // one of them wakes the place that never asks again
+    shoot("external", {shot});
+    EXPECT_EQ(end_after(1s, shot), "replied");
+  }
+  EXPECT_TRUE(hanging->result.has_value());
 }
 
 TEST_F(SteeredJobs, ARecalledHandlerKeepsItsPlaceUntilItsTimeLimit) {

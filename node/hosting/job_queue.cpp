@@ -12,8 +12,10 @@
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/request/coded_reason.hpp"
+#include "base/check.hpp"
 #include "base/log.hpp"
 #include "base/traceparent.hpp"
+#include "base/transit_budget.hpp"
 
 namespace troupe::node {
 
@@ -31,6 +33,8 @@ constexpr base::Duration runs_look_interval = std::chrono::seconds{1};
 /// As many jobs are permitted early as have ended in this time.
 constexpr base::Duration early_span = std::chrono::milliseconds{20};
 constexpr std::size_t early_jobs_max = 64;
+/// A result up to this size is always taken.
+constexpr std::size_t small_result_bytes = 4096;
 
 bool may_repeat(const actors::MessageBlock& message) {
   return message.type != nullptr && message.type->may_repeat != nullptr &&
@@ -79,8 +83,16 @@ JobQueue::~JobQueue() {
     }
   }
   dispatcher_.refuse_all("the actor has ended");  // so its early runs go to the next holder too
-  lose_starts([](const WorkRequest&) { return true; });
+  while (!starts_.empty()) {
+    lose_start(starts_.begin()->first);
+  }
   runs_.lose_all();
+  // Their workers may tell only the next holder that these have not reached them (G19).
+  for (const auto& [request, number] : runs_.unheard().runs()) {
+    Envelope step = actors::request_of(
+        actors::RunStep{.verb = actors::RunStep::Verb::inherit, .run = number, .request = request});
+    pass_on(step);
+  }
   for (auto& [number, report] : system().core().runs().take_all(cell().id())) {
     Envelope step = actors::request_of(actors::RunStep{
         .verb = actors::RunStep::Verb::adopt, .run = number, .report = std::move(report)});
@@ -111,6 +123,11 @@ void JobQueue::on_unhandled(Envelope&& message) {
     if (actors::decode_offer(message, cell().decode_context()) != nullptr) {
       dispatcher_.push(std::move(message), now());
     }
+  } else if (message->type_id == actors::message_type<actors::RunStep>.id) {
+    const auto step = actors::value_in<actors::RunStep>(*message, cell().decode_context());
+    if (step.ok()) {
+      runs_.inherit(step->request, step->run);
+    }
   } else if (!wait(message, 0)) {
     throw actors::Refusal{"this node does not know the fields of the message",
                           base::Errc::malformed};
@@ -123,6 +140,15 @@ void JobQueue::serve(const control::Work& work, const actors::AnyRef& worker, An
     watch(worker);
   }
   dispatcher_.set_limits(roster_.limits());
+  runs_.note_unanswered(work);
+  if (!has_room_for_result(work)) {
+    // Each worker keeps a result, and tells it again, until it gets a reply.
+    runs_.put_off_end(worker, work);
+    actors::detail::right_of(*answer).fail(
+        {AskError::Kind::not_run, Outcome::stopped, "the node has no room for this result yet"});
+    go_on();
+    return;
+  }
   if (!is_run(work.done)) {
     end_message(work);
   } else if (const auto lacking = runs_.end(work)) {
@@ -134,20 +160,34 @@ void JobQueue::serve(const control::Work& work, const actors::AnyRef& worker, An
          (recent_ends_.size() > early_jobs_max || recent_ends_.front() + early_span < now())) {
     recent_ends_.pop_front();
   }
-  WorkRequest request{worker, work.place, std::move(answer)};
+  WorkRequest request{worker, work.place, std::move(answer), work.request};
   if (work.running == 0 || (work.place != 0 && !is_run(work.running))) {  // the place has no run
     runs_.lose_place(worker, work.place);
-    lose_starts([&](const WorkRequest& earlier) {
-      return worker && earlier.worker == worker && earlier.place == work.place;
-    });
+    if (worker) {
+      for (const std::uint64_t number : start_places_.of(worker, work.place)) {
+        lose_start(number);
+      }
+    }
   }
   if (work.running != 0) {
     request.send(is_run(work.running) ? runs_.note_sign(worker, work) : control::Job{});
-  } else if (request.answer->deadline() >= now()) {  // else it has waited through a pause
+  } else if (is_awaited(request)) {  // else it has waited through a pause, or was overtaken
     give_work(std::move(request), work.silence_max);
     ask_early(worker);
   }
   go_on();
+}
+
+/// The result of a run that this name has not given out may be made up, and no sender may ever fetch
+/// it. Such results must not fill the node.
+bool JobQueue::has_room_for_result(const control::Work& work) {
+  const std::size_t bytes = work.reply.size() + work.reason.size();
+  return !is_run(work.done) || bytes <= small_result_bytes || runs_.has_given(work.done) ||
+         system().core().budget().has_room(base::TransitBudget::Use::reports, bytes);
+}
+
+bool JobQueue::is_awaited(const WorkRequest& request) const {
+  return request.answer->deadline() > now() && !runs_.unheard().is_unanswered(request.id);
 }
 
 void JobQueue::on(const actors::Terminated& ended) {
@@ -156,13 +196,11 @@ void JobQueue::on(const actors::Terminated& ended) {
   if (runs_.lose_worker(ended.actor)) {
     adopts_until_ = now() + adoption_time;  // it may go on, through another node
   }
-  lose_starts([&](const WorkRequest& request) { return request.worker == ended.actor; });
-  for (auto job = begun_.begin(); job != begun_.end();) {
-    const auto next = std::next(job);
-    if (job->second.worker == ended.actor) {
-      lose(std::move(begun_.extract(job).mapped()));
-    }
-    job = next;
+  for (const std::uint64_t number : start_places_.of(ended.actor)) {
+    lose_start(number);
+  }
+  for (const std::uint64_t number : begun_places_.of(ended.actor)) {
+    lose(take_begun(number));
   }
   go_on();
 }
@@ -180,7 +218,6 @@ void JobQueue::give_work(WorkRequest request, base::Duration silence_max) {
 /// Follows each event.
 void JobQueue::go_on() {
   drop_unwanted_messages();
-  set_timers();
   const base::TimePoint time = now();
   roster_.wake(
       [&](const actors::AnyRef& worker) {
@@ -189,7 +226,8 @@ void JobQueue::go_on() {
                  return roster_.handles(worker, next.message->type_id);
                });
       },
-      time);
+      waiting_.size() + dispatcher_.size(), time);
+  set_timers();
 }
 
 JobQueue::Counts JobQueue::counts() const {
@@ -258,9 +296,14 @@ bool JobQueue::give_message(const WorkRequest& request) {
   Waiting next = std::move(*at);
   waiting_.erase(at);
   next.release_mailbox();
-  std::erase_if(begun_, [this](const auto& job) {
-    return !job.second.worker && job.second.asker.deadline() < now();
-  });
+  // No end of a worker drops those that went to askers which cannot be watched.
+  if (!request.worker) {
+    for (const std::uint64_t number : begun_places_.of(request.worker)) {
+      if (begun_.at(number).asker.deadline() < now()) {
+        (void)take_begun(number);
+      }
+    }
+  }
   control::Job job{.number = ++last_number_,
                    .type = next.message->type_id,
                    .body = std::move(next.body),
@@ -272,6 +315,7 @@ bool JobQueue::give_message(const WorkRequest& request) {
                    Begun{request.worker, std::move(asker),
                          may_repeat(*next.message) ? std::move(next.message) : Envelope{},
                          job.attempt, job.type, now()});
+    begun_places_.add(request.worker, 0, job.number);
   }
   dispatcher_.note_message();
   request.send(std::move(job));
@@ -279,16 +323,14 @@ bool JobQueue::give_message(const WorkRequest& request) {
 }
 
 void JobQueue::end_message(const control::Work& work) {
-  const auto job = begun_.find(work.done);
-  if (job == begun_.end()) {
+  if (!begun_.contains(work.done)) {
     return;  // nobody waits for an answer
   }
-  actors::ReplyRight asker = std::move(job->second.asker);
+  Begun job = take_begun(work.done);
+  actors::ReplyRight& asker = job.asker;
   if (!work.code) {  // else the worker may not even know the message
-    system().core().shedder().note_time(cell().kind(), job->second.type_id,
-                                        now() - job->second.since);
+    system().core().shedder().note_time(cell().kind(), job.type_id, now() - job.since);
   }
-  begun_.erase(job);
   if (work.code) {
     asker.fail({AskError::Kind::refusal, Outcome::accepted, work.reason,
                 static_cast<base::Errc>(*work.code)});
@@ -299,6 +341,13 @@ void JobQueue::end_message(const control::Work& work) {
   } else {
     asker.send(Envelope::encoded(BlockKind::reply, 0, 0, work.reply));
   }
+}
+
+JobQueue::Begun JobQueue::take_begun(std::uint64_t number) {
+  auto taken = begun_.extract(number);
+  TROUPE_CHECK(!taken.empty(), "the index has only messages that workers have");
+  begun_places_.remove(taken.mapped().worker, 0, number);
+  return std::move(taken.mapped());
 }
 
 /// The worker of a message has ended.
@@ -350,6 +399,7 @@ bool JobQueue::give_job(const WorkRequest& request, base::Duration silence_max) 
                            .emplace(number, Start{request, silence_max, std::move(offer),
                                                   take_asker(*message), traceparent_of(*message)})
                            .first->second;
+  start_places_.add(start.request.worker, start.request.place, number);
   actors::OnPermit then = [queue = self(), number](actors::Permit permit, base::Bytes large_body) {
     actors::Call call{[number, permit, body = std::move(large_body)]() mutable {
       queue_in_turn().begin_run(number, permit, std::move(body));
@@ -380,20 +430,18 @@ void JobQueue::ask_early(const actors::AnyRef& worker) {
 }
 
 void JobQueue::begin_run(std::uint64_t number, actors::Permit permit, base::Bytes large_body) {
-  const auto found = starts_.find(number);
-  if (found == starts_.end()) {
+  if (!starts_.contains(number)) {
     return;
   }
-  const auto taken = starts_.extract(found);
-  Start& start = taken.mapped();
+  Start start = take_start(number);
   if (!large_body.empty()) {
     start.offer.job.body = std::move(large_body);
   }
-  const bool is_awaited = start.request.answer->deadline() > now();
+  const bool is_wanted = is_awaited(start.request);
   control::Job job;
-  if (permit == actors::Permit::given && is_awaited) {
+  if (permit == actors::Permit::given && is_wanted) {
     job = runs_.begin(number, start.offer, start.request.worker, start.request.place,
-                      start.silence_max);
+                      start.silence_max, start.request.id);
   }
   if (job.number != 0) {
     start.offer_right.send(done_reply());
@@ -404,7 +452,7 @@ void JobQueue::begin_run(std::uint64_t number, actors::Permit permit, base::Byte
     dispatcher_.take_start_back();
     actors::note_not_begun(runner(), number, permit);
     // The offers of cancelled jobs do not each cost the worker a request.
-    if (permit == actors::Permit::denied && is_awaited) {
+    if (permit == actors::Permit::denied && is_wanted) {
       give_work(std::move(start.request), start.silence_max);
     } else {
       start.request.send();
@@ -413,14 +461,16 @@ void JobQueue::begin_run(std::uint64_t number, actors::Permit permit, base::Byte
   go_on();
 }
 
-void JobQueue::lose_starts(const std::function<bool(const WorkRequest&)>& is_lost) {
-  std::erase_if(starts_, [&](const auto& entry) {
-    if (!is_lost(entry.second.request)) {
-      return false;
-    }
-    system().core().runs().note(entry.first, {RunReport::State::not_begun}, cell().id());
-    return true;
-  });
+JobQueue::Start JobQueue::take_start(std::uint64_t number) {
+  auto taken = starts_.extract(number);
+  TROUPE_CHECK(!taken.empty(), "the index has only jobs that are starting");
+  start_places_.remove(taken.mapped().request.worker, taken.mapped().request.place, number);
+  return std::move(taken.mapped());
+}
+
+void JobQueue::lose_start(std::uint64_t number) {
+  const Start lost = take_start(number);
+  system().core().runs().note(number, {RunReport::State::not_begun}, cell().id());
 }
 
 std::string JobQueue::obstacle() const {
@@ -435,6 +485,10 @@ std::string JobQueue::obstacle() const {
 void JobQueue::set_timers() {
   if (const std::optional<base::TimePoint> alarm = dispatcher_.take_alarm()) {
     call_later(*alarm - now(), &JobQueue::on_alarm);
+  }
+  if (const base::TimePoint due = roster_.next_look();
+      due != base::time_never && !std::exchange(will_look_at_woken_, true)) {
+    call_later(due - now(), &JobQueue::look_at_woken);
   }
   if (look_at_ != base::time_never) {
     return;
@@ -466,6 +520,11 @@ void JobQueue::on_alarm() {
                                              .text = std::string{actors::Dispatcher::overdue_text} +
                                                      (why.empty() ? "" : ": " + why)});
   }
+}
+
+/// go_on() follows, and wakes others in the stead of those that have not asked again.
+void JobQueue::look_at_woken() {
+  will_look_at_woken_ = false;
 }
 
 /// It comes late if this actor has had no turns.

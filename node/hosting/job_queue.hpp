@@ -54,7 +54,8 @@ class JobQueue : public actors::Actor {
   ~JobQueue() override;
   void on(const actors::Terminated& ended);
   void on_unhandled(actors::Envelope&& message);
-  /// Answers with the next message, or with "ask again" when one has come. For the actor's turn.
+  /// Answers with the next message, or with "ask again" when one has come. Fails while the node has
+  /// no room for the result in `work`. For the actor's turn.
   void serve(const control::Work& work, const actors::AnyRef& worker, Answer answer);
 
   struct Counts {
@@ -91,6 +92,7 @@ class JobQueue : public actors::Actor {
   };
 
   void give_work(WorkRequest request, base::Duration silence_max);
+  [[nodiscard]] bool is_awaited(const WorkRequest& request) const;
   void go_on();
 
   // Messages. wait() returns false, and leaves the message, if its fields are not known here.
@@ -98,6 +100,7 @@ class JobQueue : public actors::Actor {
   [[nodiscard]] bool give_message(const WorkRequest& request);
   void drop_unwanted_messages();
   void end_message(const control::Work& work);
+  [[nodiscard]] Begun take_begun(std::uint64_t number);
   void lose(Begun&& job);
   void pass_on_begun(actors::Envelope& message);
   void pass_on(actors::Envelope& message);
@@ -109,25 +112,31 @@ class JobQueue : public actors::Actor {
   [[nodiscard]] bool give_job(const WorkRequest& request, base::Duration silence_max);
   void ask_early(const actors::AnyRef& worker);
   void begin_run(std::uint64_t number, actors::Permit permit, base::Bytes large_body);
-  void lose_starts(const std::function<bool(const WorkRequest&)>& is_lost);
+  [[nodiscard]] Start take_start(std::uint64_t number);
+  void lose_start(std::uint64_t number);
+  [[nodiscard]] bool has_room_for_result(const control::Work& work);
   [[nodiscard]] std::string obstacle() const;
   void set_timers();
   void call_later(base::Duration delay, void (JobQueue::*function)());
   void on_alarm();
   void look();
+  void look_at_woken();
 
   WorkerRoster roster_;
   WorkerRuns runs_;
   std::deque<Waiting> waiting_;
   std::map<std::uint64_t, Begun> begun_;
+  PlaceIndex begun_places_;  ///< all with the place 0
   std::uint64_t last_number_ = random().next() >> 2U;  ///< not one of an earlier life
 
   actors::Dispatcher dispatcher_;
   std::map<std::uint64_t, Start> starts_;
+  PlaceIndex start_places_;
   std::deque<base::TimePoint> recent_ends_;  ///< of runs: so many jobs may be early
   /// Until then, workers may run jobs of which this actor has not heard.
   base::TimePoint adopts_until_;
   base::TimePoint look_at_ = base::time_never;
+  bool will_look_at_woken_ = false;
 };
 
 }  // namespace troupe::node

@@ -7,95 +7,214 @@ namespace troupe::node {
 
 namespace {
 
-/// 0 stands for no limit.
-template <class Number>
-Number lower_limit(Number one, Number other) {
-  return other > 0 && (one == 0 || other < one) ? other : one;
-}
+/// Two, so that the number of busy workers doubles with each round trip while work waits.
+constexpr std::size_t wakes_an_event = 2;
 
-void drop_late_requests(std::vector<WorkRequest>& requests, base::TimePoint now) {
-  std::erase_if(requests, [now](const WorkRequest& one) { return one.answer->deadline() < now; });
+/// 0 stands for no limit, as does what is no positive number.
+template <class Number>
+void replace_limit(std::multiset<Number>& limits, Number before, Number after) {
+  if (before > 0) {
+    limits.erase(limits.find(before));
+  }
+  if (after > 0) {
+    limits.insert(after);
+  }
 }
 
 }  // namespace
 
-bool WorkerRoster::Worker::handles(std::uint32_t type) const {
+bool WorkerRoster::Abilities::handles(std::uint32_t type) const {
   return types.empty() ? !lacks.contains(type) : std::ranges::count(types, type) != 0;
 }
 
+// Workers.
+
 bool WorkerRoster::note(const actors::AnyRef& worker, const control::Work& work) {
-  const auto found = std::ranges::find(workers_, worker, &Worker::ref);
-  const bool is_new = found == workers_.end();
-  Worker& known = is_new ? workers_.emplace_back(Worker{worker}) : *found;
-  // A request that carries a large reply has no room for the types.
-  if (!work.types.empty()) {
-    known.types = work.types;
+  const WorkerKey key = key_of_worker(worker);
+  const auto [at, is_new] = workers_.try_emplace(key, Worker{});
+  Worker& known = at->second;
+  if (is_new) {
+    known.ref = worker;
+    join(known, {work.types});
+  } else if (const Abilities& before = known.team->first;
+             !work.types.empty() && work.types != before.types) {
+    // A request that carries a large reply has no room for the types.
+    change_team(known, {work.types, before.lacks});
   }
-  known.limits = {work.running_jobs_max, work.jobs_per_second};
-  const auto earlier = std::ranges::find(known.free, work.place, &WorkRequest::place);
-  if (work.place != 0 && earlier != known.free.end()) {
-    earlier->send();
+  set_limits(known, {work.running_jobs_max, work.jobs_per_second});
+  if (const auto earlier = known.free.find(work.place);
+      work.place != 0 && earlier != known.free.end()) {
+    earlier->second.send();
     known.free.erase(earlier);
+    update_turn(known);
+  }
+  if (const auto woken = woken_.find({key, work.place}); woken != woken_.end()) {
+    forget_wake(woken);
+    silent_ = 0;
   }
   return is_new;
 }
 
 void WorkerRoster::note_lack(const actors::AnyRef& worker, std::uint32_t type) {
-  if (const auto known = std::ranges::find(workers_, worker, &Worker::ref);
-      known != workers_.end()) {
-    known->lacks.insert(type);
+  if (const auto known = workers_.find(key_of_worker(worker)); known != workers_.end()) {
+    Abilities abilities = known->second.team->first;
+    abilities.lacks.insert(type);
+    change_team(known->second, std::move(abilities));
   }
 }
 
 void WorkerRoster::remove(const actors::AnyRef& worker) {
-  std::erase_if(workers_, [&](const Worker& one) { return one.ref == worker; });
+  const WorkerKey key = key_of_worker(worker);
+  const auto known = workers_.find(key);
+  if (known == workers_.end()) {
+    return;
+  }
+  leave(known->second);
+  set_limits(known->second, {});
+  workers_.erase(known);
+  for (auto at = woken_.lower_bound({key, 0}); at != woken_.end() && at->first.first == key;) {
+    forget_wake(at++);
+  }
 }
 
+void WorkerRoster::set_limits(Worker& worker, Limits limits) {
+  if (worker.limits != limits) {
+    replace_limit(running_limits_, worker.limits.running_max, limits.running_max);
+    replace_limit(rate_limits_, worker.limits.per_second, limits.per_second);
+    worker.limits = limits;
+  }
+}
+
+void WorkerRoster::join(Worker& worker, Abilities abilities) {
+  worker.team = teams_.emplace(std::move(abilities), Team{}).first;
+  ++worker.team->second.size;
+  update_turn(worker);
+}
+
+void WorkerRoster::leave(Worker& worker) {
+  Team& team = worker.team->second;
+  team.free.erase(std::exchange(worker.turn, 0));
+  if (--team.size == 0) {
+    teams_.erase(worker.team);
+  }
+}
+
+void WorkerRoster::change_team(Worker& worker, Abilities abilities) {
+  leave(worker);
+  join(worker, std::move(abilities));
+}
+
+// Free places.
+
 void WorkerRoster::let_wait(WorkRequest request, base::TimePoint now) {
-  if (const auto known = std::ranges::find(workers_, request.worker, &Worker::ref);
-      known != workers_.end()) {
-    drop_late_requests(known->free, now);
-    known->free.push_back(std::move(request));
+  const auto known = workers_.find(key_of_worker(request.worker));
+  if (known == workers_.end()) {
+    return;
+  }
+  auto& free = known->second.free;
+  // No later request replaces one without a place.
+  while (!free.empty() && free.begin()->second.answer->deadline() < now) {
+    free.erase(free.begin());
+  }
+  const std::uint32_t place = request.place;
+  free.emplace(place, std::move(request));
+  update_turn(known->second);
+}
+
+void WorkerRoster::update_turn(Worker& worker) {
+  Team& team = worker.team->second;
+  if (worker.free.empty()) {
+    team.free.erase(std::exchange(worker.turn, 0));
+  } else if (worker.turn == 0) {
+    worker.turn = ++last_turn_;
+    team.free.emplace(worker.turn, &worker);
   }
 }
 
 void WorkerRoster::wake(const std::function<bool(const actors::AnyRef&)>& has_work,
-                        base::TimePoint now) {
-  for (Worker& worker : workers_) {
-    if (worker.free.empty() || !has_work(worker.ref)) {
-      continue;
+                        std::size_t waiting, base::TimePoint now) {
+  // A worker that is dead or hangs strands nothing: two others are woken in its stead.
+  while (next_look() <= now) {
+    forget_wake(woken_.find(woken_since_.begin()->second));
+    ++silent_;
+  }
+  if (waiting == 0) {
+    silent_ = 0;
+  }
+  for (std::size_t left = wakes_an_event + silent_;
+       left > 0 && woken_.size() < waiting + silent_;) {
+    Worker* const next = next_to_wake(has_work);
+    if (next == nullptr) {
+      return;
     }
-    drop_late_requests(worker.free, now);
-    // Requests without a place may have been given up, or be of different askers.
-    for (bool is_awake = false; !is_awake && !worker.free.empty(); worker.free.pop_back()) {
-      worker.free.back().send();
-      is_awake = worker.free.back().place != 0;
+    left -= wake_place(*next, now) ? 1 : 0;
+  }
+}
+
+WorkerRoster::Worker* WorkerRoster::next_to_wake(
+    const std::function<bool(const actors::AnyRef&)>& has_work) const {
+  Worker* next = nullptr;
+  for (const auto& [abilities, team] : teams_) {
+    Worker* const first = team.free.empty() ? nullptr : team.free.begin()->second;
+    if (first != nullptr && (next == nullptr || first->turn < next->turn) && has_work(first->ref)) {
+      next = first;
     }
   }
+  return next;
+}
+
+/// Returns false if all of its requests have expired.
+bool WorkerRoster::wake_place(Worker& worker, base::TimePoint now) {
+  bool is_awake = false;
+  std::uint32_t place = 0;
+  // Requests without a place may have been given up, or be of different askers. So all are woken.
+  while (!worker.free.empty() && place == 0) {
+    const auto taken = worker.free.extract(worker.free.begin());
+    if (taken.mapped().answer->deadline() >= now) {
+      taken.mapped().send();
+      place = taken.key();
+      is_awake = true;
+    }
+  }
+  // Its other places come behind the other workers, so that work spreads over the processes.
+  worker.team->second.free.erase(std::exchange(worker.turn, 0));
+  update_turn(worker);
+  if (const Place woken{key_of_worker(worker.ref), place};
+      is_awake && woken_.emplace(woken, now).second) {
+    woken_since_.emplace(now, woken);
+  }
+  return is_awake;
+}
+
+void WorkerRoster::forget_wake(std::map<Place, base::TimePoint>::iterator woken) {
+  woken_since_.erase({woken->second, woken->first});
+  woken_.erase(woken);
+}
+
+// Queries.
+
+base::TimePoint WorkerRoster::next_look() const {
+  return woken_since_.empty() ? base::time_never : woken_since_.begin()->first + wake_patience;
 }
 
 bool WorkerRoster::handles(const actors::AnyRef& worker, std::uint32_t type) const {
-  const auto known = std::ranges::find(workers_, worker, &Worker::ref);
-  return known != workers_.end() && known->handles(type);
+  const auto known = workers_.find(key_of_worker(worker));
+  return known != workers_.end() && known->second.team->first.handles(type);
 }
 
 bool WorkerRoster::all_lack(std::uint32_t type) const {
-  return !workers_.empty() &&
-         std::ranges::none_of(workers_, [type](const Worker& one) { return one.handles(type); });
+  return !teams_.empty() && std::ranges::none_of(teams_, [type](const auto& team) {
+    return team.first.handles(type);
+  });
 }
 
 WorkerRoster::Limits WorkerRoster::limits() const {
-  Limits lowest;
-  for (const Worker& worker : workers_) {
-    lowest = {lower_limit(lowest.running_max, worker.limits.running_max),
-              lower_limit(lowest.per_second, worker.limits.per_second)};
-  }
-  return lowest;
+  return {running_limits_.empty() ? 0 : *running_limits_.begin(),
+          rate_limits_.empty() ? 0 : *rate_limits_.begin()};
 }
 
 std::size_t WorkerRoster::size() const {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      workers_, [](const Worker& one) { return static_cast<bool>(one.ref); }));
+  return workers_.size() - workers_.count(key_of_worker({}));
 }
 
 }  // namespace troupe::node

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "actors/durable/testing/fake_owner.hpp"
 #include "actors/testing/test_actors.hpp"
 #include "actors/testing/test_system.hpp"
 
@@ -13,7 +14,26 @@ class WorkerRosterTest : public ::testing::Test {
   testing::TestSystem system;
   actors::AnyRef one = system.spawn<testing::Counter>();
   actors::AnyRef other = system.spawn<testing::Counter>();
+  actors::testing::FakeSink answers;
   WorkerRoster roster;
+
+  actors::AnyRef add_idle(std::uint32_t type = 1) {
+    const actors::AnyRef worker = system.spawn<testing::Counter>();
+    control::Work work;
+    work.place = 1;
+    work.types = {type};
+    (void)roster.note(worker, work);
+    actors::ReplyRight right{{&answers, {1}}, false, base::time_never};
+    roster.let_wait({worker, 1, std::make_shared<actors::ReplyTo<control::Job>>(std::move(right))},
+                    {});
+    return worker;
+  }
+  /// Returns how many were woken in all.
+  std::size_t wake(std::size_t waiting, base::Duration time = {}, std::uint32_t type = 1) {
+    roster.wake([&](const actors::AnyRef& worker) { return roster.handles(worker, type); }, waiting,
+                base::TimePoint{} + time);
+    return answers.got.size();
+  }
 };
 
 TEST_F(WorkerRosterTest, KnowsWhichMessagesEachWorkerHandles) {
@@ -30,6 +50,35 @@ TEST_F(WorkerRosterTest, KnowsWhichMessagesEachWorkerHandles) {
   roster.note_lack(other, 2);
   EXPECT_TRUE(roster.all_lack(2));
   EXPECT_TRUE(roster.handles(other, 3));
+}
+
+TEST_F(WorkerRosterTest, WakesNoMoreWorkersThanJobsWait) {
+  for (int i = 0; i < 256; ++i) {
+    (void)add_idle();
+  }
+  EXPECT_EQ(wake(1), 1U);
+  EXPECT_EQ(wake(1), 1U);
+  EXPECT_EQ(wake(3), 3U);
+}
+
+TEST_F(WorkerRosterTest, WakesEverMoreWhileThoseThatItHasWokenStaySilent) {
+  for (int i = 0; i < 256; ++i) {
+    (void)add_idle();
+  }
+  EXPECT_EQ(wake(1), 1U);
+  EXPECT_EQ(roster.next_look(), base::TimePoint{} + WorkerRoster::wake_patience);
+  EXPECT_EQ(wake(1, WorkerRoster::wake_patience), 3U);
+  EXPECT_EQ(wake(1, 2 * WorkerRoster::wake_patience), 7U);
+}
+
+TEST_F(WorkerRosterTest, WakesAnotherAtOnceIfTheWokenOneEnds) {
+  (void)add_idle(2);
+  const actors::AnyRef first = add_idle();
+  (void)add_idle();
+  EXPECT_EQ(wake(1), 1U);
+  roster.remove(first);
+  EXPECT_EQ(wake(1), 2U);
+  EXPECT_EQ(wake(5), 2U) << "the third lacks the message";
 }
 
 TEST_F(WorkerRosterTest, KeepsTheLowestLimitsOfTheConnectedWorkers) {

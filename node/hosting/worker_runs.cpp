@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/request/coded_reason.hpp"
+#include "base/check.hpp"
 
 namespace troupe::node {
 
@@ -60,7 +61,7 @@ void confirm_stop(actors::RunBook& book, std::uint64_t number,
 
 control::Job WorkerRuns::begin(std::uint64_t number, const actors::JobOffer& offer,
                                const actors::AnyRef& worker, std::uint32_t place,
-                               base::Duration silence_max) {
+                               base::Duration silence_max, std::uint64_t request) {
   auto state = book_.begin(number, offer, {});
   if (!state) {
     return {};
@@ -68,7 +69,10 @@ control::Job WorkerRuns::begin(std::uint64_t number, const actors::JobOffer& off
   Run& run = runs_[number] = {{offer.job.key.text, offer.job.type_id, offer.terms, offer.attempt,
                                offer.job.wants_reply, offer.job.is_expected},
                               std::move(state)};
-  hear(run, worker, place, silence_max);
+  hear(number, run, worker, place, silence_max);
+  if (request != 0 && requests_.emplace(request, number).second) {
+    run.request = request;
+  }
   run.began_at = run.heard_at;
   run.tells_age = place != 0;  // clients learnt both in the same release
   return {.number = number,
@@ -91,11 +95,40 @@ WorkerRuns::Run WorkerRuns::adopt(const control::Work& work) {
   book_.note(work.running, {}, owner_);
   return {.ticket = std::move(ticket),
           .state = book_.begin(work.running, offer, {}),
-          .began_at = clock_.now()};
+          .began_at = clock_.now(),
+          .is_adopted = true};
 }
 
-void WorkerRuns::hear(Run& run, const actors::AnyRef& worker, std::uint32_t place,
-                      base::Duration silence_max) const {
+WorkerRuns::Run& WorkerRuns::find_or_adopt(const actors::AnyRef& worker,
+                                           const control::Work& work) {
+  auto known = runs_.find(work.running);
+  if (known == runs_.end()) {
+    known = runs_.emplace(work.running, adopt(work)).first;
+  }
+  Run& run = known->second;
+  requests_.erase(std::exchange(run.request, 0));
+  hear(work.running, run, worker, work.place, work.silence_max);
+  return run;
+}
+
+WorkerRuns::Run WorkerRuns::take(std::uint64_t number) {
+  auto taken = runs_.extract(number);
+  TROUPE_CHECK(!taken.empty(), "the indexes have only runs that are in hand");
+  Run& run = taken.mapped();
+  places_.remove(run.worker, run.place, number);
+  requests_.erase(run.request);
+  return std::move(run);
+}
+
+bool WorkerRuns::has_given(std::uint64_t number) const {
+  const auto known = runs_.find(number);
+  return known != runs_.end() && !known->second.is_adopted;
+}
+
+void WorkerRuns::hear(std::uint64_t number, Run& run, const actors::AnyRef& worker,
+                      std::uint32_t place, base::Duration silence_max) {
+  places_.remove(run.worker, run.place, number);
+  places_.add(worker, place, number);
   run.worker = worker;
   run.place = place;
   run.heard_at = clock_.now();
@@ -110,12 +143,7 @@ void WorkerRuns::judge_time(std::uint64_t number, const Run& run, base::Duration
 }
 
 control::Job WorkerRuns::note_sign(const actors::AnyRef& worker, const control::Work& work) {
-  auto known = runs_.find(work.running);
-  if (known == runs_.end()) {
-    known = runs_.emplace(work.running, adopt(work)).first;
-  }
-  Run& run = known->second;
-  hear(run, worker, work.place, work.silence_max);
+  Run& run = find_or_adopt(worker, work);
   control::Job answer;
   if (!run.state) {
     // It may have been recalled, which is not known any more. Then only its time limit counts.
@@ -138,66 +166,110 @@ control::Job WorkerRuns::note_sign(const actors::AnyRef& worker, const control::
 }
 
 std::optional<std::uint32_t> WorkerRuns::end(const control::Work& work) {
-  const auto run = runs_.extract(work.done);  // none if it is of an earlier holder of the name
-  if (run) {
-    judge_time(work.done, run.mapped(), work.age);  // it may have ended between two signs
-    confirm_stop(book_, work.done, run.mapped().state);
+  const bool is_known = runs_.contains(work.done);  // else it is of an earlier holder of the name
+  RunTicket ticket;
+  if (is_known) {
+    Run run = take(work.done);
+    judge_time(work.done, run, work.age);  // it may have ended between two signs
+    confirm_stop(book_, work.done, run.state);
+    ticket = std::move(run.ticket);
   }
-  const RunTicket ticket = run ? std::move(run.mapped().ticket) : RunTicket{};
   const actors::ReasonCode code = code_of(work, ticket);
   book_.note(work.done, report_of_work(work, ticket, code), owner_);
-  const bool is_lacking = run && code == actors::ReasonCode::no_function && ticket.is_expected;
+  const bool is_lacking = is_known && code == actors::ReasonCode::no_function && ticket.is_expected;
   return is_lacking ? std::optional{ticket.type_id} : std::nullopt;
 }
 
-void WorkerRuns::lose_place(const actors::AnyRef& worker, std::uint32_t place) {
-  std::erase_if(runs_, [&](const auto& entry) {
-    if (!worker || entry.second.worker != worker || entry.second.place != place) {
-      return false;
-    }
-    // A worker with places tells the end of each job that it has got. So this one used no attempt.
-    if (place != 0) {
-      book_.note(entry.first, {actors::RunReport::State::not_begun, "it did not reach its worker"},
-                 owner_);
-    } else {
-      book_.drop(entry.first);
-    }
-    return true;
-  });
+void WorkerRuns::put_off_end(const actors::AnyRef& worker, const control::Work& work) {
+  control::Work sign;
+  sign.name = work.name;
+  sign.running = work.done;
+  sign.place = work.place;
+  // Its sender finds it running, and so does not give it up. A large result takes long to come
+  // again, so only the end of the connection loses it.
+  find_or_adopt(worker, sign).has_returned = true;
 }
 
-void WorkerRuns::lose(std::uint64_t number, const Run& run) {
+// Runs that have not reached their worker.
+
+void WorkerRuns::note_not_begun(std::uint64_t number) {
+  if (runs_.contains(number)) {
+    (void)take(number);
+  }
+  book_.note(number, {actors::RunReport::State::not_begun, "it did not reach its worker"}, owner_);
+}
+
+void WorkerRuns::note_unanswered(const control::Work& work) {
+  for (const std::uint64_t request : work.unanswered) {
+    if (const std::uint64_t lost = unheard_.note_unanswered(request); lost != 0) {
+      note_not_begun(lost);
+    }
+    // The worker may be back before this node has learnt that its connection has ended.
+    if (const auto given = requests_.find(request); given != requests_.end()) {
+      note_not_begun(given->second);
+    }
+  }
+}
+
+void WorkerRuns::inherit(std::uint64_t request, std::uint64_t number) {
+  if (unheard_.note_run(request, number)) {
+    note_not_begun(number);
+  }
+}
+
+// Losses.
+
+void WorkerRuns::lose_place(const actors::AnyRef& worker, std::uint32_t place) {
+  if (!worker) {
+    return;
+  }
+  for (const std::uint64_t number : places_.of(worker, place)) {
+    // A worker with places tells the end of each job that it has got. So this one used no attempt.
+    if (place != 0 && !runs_.at(number).has_returned) {
+      note_not_begun(number);
+    } else {
+      (void)take(number);
+      book_.drop(number);
+    }
+  }
+}
+
+void WorkerRuns::lose(std::uint64_t number) {
+  const Run run = take(number);
   // If its worker comes back, a cancelled job must not go on as a run that nobody knows (G20).
   if (!run.state || run.state->stop.stop_requested()) {
     book_.keep_stopped(number, owner_);
   } else {
     book_.drop(number);
   }
+  // It may have been on its way. If its worker says so, it uses no attempt (G19).
+  inherit(run.request, number);
 }
 
 void WorkerRuns::lose_all() {
-  for (const auto& [number, run] : std::exchange(runs_, {})) {
-    lose(number, run);
+  while (!runs_.empty()) {
+    lose(runs_.begin()->first);
   }
 }
 
 bool WorkerRuns::lose_worker(const actors::AnyRef& worker) {
-  const auto lost = std::erase_if(runs_, [&, now = clock_.now()](const auto& entry) {
-    const Run& run = entry.second;
-    const bool may_live = run.silence_max > base::Duration{} && now - run.heard_at > silence_of_cut;
-    if (run.worker != worker || may_live) {
-      return false;
+  bool has_lost = false;
+  for (const std::uint64_t number : places_.of(worker)) {
+    const Run& run = runs_.at(number);
+    const bool may_live =
+        run.silence_max > base::Duration{} && clock_.now() - run.heard_at > silence_of_cut;
+    if (!may_live) {
+      lose(number);
+      has_lost = true;
     }
-    lose(entry.first, run);
-    return true;
-  });
-  return lost > 0;
+  }
+  return has_lost;
 }
 
 void WorkerRuns::look(base::Duration deaf) {
   const base::TimePoint now = clock_.now();
   for (auto at = runs_.begin(); at != runs_.end();) {
-    auto& [number, run] = *at;
+    auto& [number, run] = *at++;
     // The worker's signs or its result may have waited meanwhile. That fails no job.
     run.heard_at = std::min(run.heard_at + deaf, now);
     run.began_at = std::min(run.began_at + deaf, now);
@@ -205,14 +277,11 @@ void WorkerRuns::look(base::Duration deaf) {
     const bool may_be_silent = run.silence_max > base::Duration{};
     // Such a worker has said that it is silent while a handler runs. Any other silence may be a
     // slow link.
-    if (!run.tells_age || (may_be_silent && silence > sign_interval_max)) {
+    if (!run.has_returned && (!run.tells_age || (may_be_silent && silence > sign_interval_max))) {
       judge_time(number, run, now - run.began_at);
     }
     if (may_be_silent && silence > run.silence_max) {
-      lose(number, run);
-      at = runs_.erase(at);
-    } else {
-      ++at;
+      lose(number);
     }
   }
 }

@@ -10,6 +10,8 @@
 
 #include "actors/jobs/run_book.hpp"
 #include "node/control_protocol.hpp"
+#include "node/hosting/place_index.hpp"
+#include "node/hosting/unheard_runs.hpp"
 
 namespace troupe::node {
 
@@ -43,15 +45,21 @@ class WorkerRuns {
       : book_(book), clock_(clock), owner_(owner) {}
 
   /// The sender has agreed to a run that the book has. Returns the job for the worker. Its number
-  /// is 0 if the run was cancelled meanwhile.
+  /// is 0 if the run was cancelled meanwhile. `request` is Work::request.
   [[nodiscard]] control::Job begin(std::uint64_t number, const actors::JobOffer& offer,
                                    const actors::AnyRef& worker, std::uint32_t place,
-                                   base::Duration silence_max);
+                                   base::Duration silence_max, std::uint64_t request = 0);
   /// Takes Work::running. Returns the answer, which says whether the worker should stop that job.
   [[nodiscard]] control::Job note_sign(const actors::AnyRef& worker, const control::Work& work);
   /// Takes Work::done. Returns the job's type if the worker lacks it, and the job waits for
   /// another.
   std::optional<std::uint32_t> end(const control::Work& work);
+  /// The node has no room for the result in Work::done. The run goes on until it is told again.
+  void put_off_end(const actors::AnyRef& worker, const control::Work& work);
+  /// Takes Work::unanswered. The runs that were on their way to those requests use no attempt.
+  void note_unanswered(const control::Work& work);
+  /// An earlier holder of the name has given this run to this request, and has not heard of it.
+  void inherit(std::uint64_t request, std::uint64_t number);
 
   /// The place asks again without a word of its job.
   void lose_place(const actors::AnyRef& worker, std::uint32_t place);
@@ -65,6 +73,9 @@ class WorkerRuns {
   void look(base::Duration deaf);
 
   [[nodiscard]] std::size_t size() const { return runs_.size(); }
+  /// Whether this name has given the run to a worker. Any other number is only a worker's word.
+  [[nodiscard]] bool has_given(std::uint64_t number) const;
+  [[nodiscard]] const UnheardRuns& unheard() const { return unheard_; }
 
  private:
   struct Run {
@@ -76,18 +87,27 @@ class WorkerRuns {
     base::Duration silence_max{};
     base::TimePoint began_at{};  ///< as far as this node knows
     bool tells_age = false;
+    bool is_adopted = false;
+    bool has_returned = false;  ///< its handler; see put_off_end()
+    std::uint64_t request = 0;  ///< that it answers. 0 once its worker has spoken of it
   };
 
   [[nodiscard]] Run adopt(const control::Work& work);
-  void lose(std::uint64_t number, const Run& run);
+  [[nodiscard]] Run& find_or_adopt(const actors::AnyRef& worker, const control::Work& work);
+  [[nodiscard]] Run take(std::uint64_t number);
+  void lose(std::uint64_t number);
+  void note_not_begun(std::uint64_t number);
   void judge_time(std::uint64_t number, const Run& run, base::Duration age);
-  void hear(Run& run, const actors::AnyRef& worker, std::uint32_t place,
-            base::Duration silence_max) const;
+  void hear(std::uint64_t number, Run& run, const actors::AnyRef& worker, std::uint32_t place,
+            base::Duration silence_max);
 
   actors::RunBook& book_;
   const base::Clock& clock_;
   base::ActorId owner_;
   std::map<std::uint64_t, Run> runs_;
+  PlaceIndex places_;                                ///< of runs_
+  std::map<std::uint64_t, std::uint64_t> requests_;  ///< the numbers of runs_, by their `request`
+  UnheardRuns unheard_;                              ///< those that were lost
 };
 
 }  // namespace troupe::node

@@ -16,6 +16,7 @@ class WorkerRunsTest : public ::testing::Test {
  protected:
   using State = actors::RunReport::State;
   static constexpr std::uint64_t number = actors::RunBook::run_bit | 7U;
+  static constexpr std::uint64_t request = 5;
   static constexpr base::ActorId owner{1};
 
   /// Returns the worker's sign of life for the job.
@@ -29,7 +30,7 @@ class WorkerRunsTest : public ::testing::Test {
     control::Work sign;
     sign.running = number;
     sign.place = place;
-    sign.ticket = runs.begin(number, offer, worker, place, silence_max).ticket;
+    sign.ticket = runs.begin(number, offer, worker, place, silence_max, request).ticket;
     return sign;
   }
   State reported() {
@@ -162,6 +163,45 @@ TEST_F(WorkerRunsTest, UseNoAttemptIfTheyNeverReachedTheirPlace) {
   EXPECT_EQ(runs.size(), 1U);
   runs.lose_place(worker, 1);
   EXPECT_EQ(reported(), State::not_begun);
+}
+
+TEST_F(WorkerRunsTest, UseNoAttemptIfTheirRequestHadNoAnswer) {
+  control::Work back;
+  back.unanswered = {request + 1};
+  (void)begin();
+  runs.lose_worker(worker);
+  runs.note_unanswered(back);
+  EXPECT_EQ(reported(), State::unknown) << "the worker may have begun it";
+  back.unanswered.push_back(request);
+  runs.note_unanswered(back);
+  EXPECT_EQ(reported(), State::not_begun);
+}
+
+TEST_F(WorkerRunsTest, UseNoAttemptIfTheirWorkerIsBackBeforeItsConnectionHasEnded) {
+  control::Work back;
+  back.unanswered = {request};
+  (void)begin();
+  runs.note_unanswered(back);
+  EXPECT_EQ(runs.size(), 0U);
+  EXPECT_EQ(reported(), State::not_begun);
+}
+
+TEST_F(WorkerRunsTest, UseNoAttemptIfTheirWorkerReachesTheNextHolderFirst) {
+  control::Work back;
+  back.unanswered = {request};
+  runs.note_unanswered(back);
+  runs.inherit(request, number);
+  EXPECT_EQ(reported(), State::not_begun);
+}
+
+TEST_F(WorkerRunsTest, DoNotTimeOutWhileTheirResultIsPutOff) {
+  control::Work result = begin(std::chrono::minutes{1});
+  result.done = number;
+  runs.put_off_end(worker, result);
+  clock.advance(std::chrono::hours{2});
+  runs.look({});
+  (void)runs.end(result);
+  EXPECT_EQ(reported(), State::replied);
 }
 
 TEST_F(WorkerRunsTest, OutliveTheConnectionOfASilentWorkerUntilItsSilenceMax) {

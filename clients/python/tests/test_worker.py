@@ -622,6 +622,16 @@ class PlanTest(unittest.TestCase):
             with self.assertRaisesRegex((TypeError, ValueError), text):
                 work_plan.WorkPlan("name", keywords, bool)
 
+    def test_names_the_requests_for_work_that_had_no_answer(self):
+        requests = work_plan.Requests()
+        lost = requests.begin()["request"]
+        self.assertEqual(requests.unanswered(), {"unanswered": [lost]})
+        answered = requests.begin()
+        self.assertEqual(answered["unanswered"], [lost])
+        requests.note_answer()
+        self.assertEqual(requests.unanswered(), {"unanswered": [lost]})
+        self.assertNotIn(answered["request"], (0, lost))
+
     def test_tells_progress_and_never_the_reply_of_a_stopped_run(self):
         run = work_plan.Run({"number": 7}, None)
         run.context.progress(3, 10)

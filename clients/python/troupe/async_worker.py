@@ -27,6 +27,7 @@ from troupe.work_plan import (
     WORK_S,
     Fields,
     HandlerExit,
+    Requests,
     Run,
     WorkPlan,
     is_large,
@@ -81,6 +82,7 @@ class AsyncWorker:
         self._numbers = itertools.count(1)
         self._left: set[asyncio.Future[Any]] = set()
         self._has_warned = False
+        self._requests = {1 + i: Requests() for i in range(plan.concurrency)}  # by place
 
     async def run(self) -> None:
         self._exchange = Exchange(self._servers)
@@ -129,13 +131,15 @@ class AsyncWorker:
         """The next job, if one comes. Either way, the result has been told."""
         if not is_large(result):
             asked_at = time.monotonic()
-            answer = self._ask(self._plan.request(place, result), WORK_S)
+            requests = self._requests[place]
+            answer = self._ask(self._plan.request(place, {**result, **requests.begin()}), WORK_S)
             try:
                 await asyncio.wait([answer, self._finishing], return_when=asyncio.FIRST_COMPLETED)
                 if not answer.done():
                     await asyncio.wait([answer], timeout=asked_at + HANDOVER_S - time.monotonic())
                 if answer.done():
                     self._notice_places(answer.result())
+                    requests.note_answer()
                     return answer.result()
             except TroupeError as error:
                 if not self._finishing.done() and time.monotonic() < asked_at + WORK_S / 2:
@@ -164,7 +168,8 @@ class AsyncWorker:
             if self._plan.is_finishing():
                 end = min(end, time.monotonic() + (REPORT_S if result else 0))
             try:
-                await self._ask(self._plan.report(place, result), REPORT_S if result else ANSWER_S)
+                fields = {**result, **self._requests[place].unanswered()}
+                await self._ask(self._plan.report(place, fields), REPORT_S if result else ANSWER_S)
                 self._plan.trouble.end()
                 return
             except TroupeError as error:

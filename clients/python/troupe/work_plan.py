@@ -10,8 +10,10 @@ import inspect
 import logging
 import math
 import os
+import secrets
 import time
 import traceback
+from collections import deque
 from collections.abc import Callable
 from typing import Any
 
@@ -36,6 +38,8 @@ REMINDER_S = 60  # between two log lines about the same trouble
 REASONS_MAX = 4  # different ones in that time
 CONCURRENCY_MAX = 1024
 REASON_LETTERS_MAX = 16 * 1024
+UNANSWERED_MAX = 8  # requests for work that a place names
+UNANSWERED_S = 60  # for which it names them once a node answers, because the name may still move
 RIDING_BYTES_MAX = 256 * 1024  # of a reply that travels with the next request for work
 # Nodes know this text: they let the job wait for another worker.
 NO_FUNCTION = "the worker has no function for this message"
@@ -293,6 +297,39 @@ class WorkPlan:
     def report(self, place: int, result: Fields) -> Fields:
         """Tells a result, if there is one, and asks for nothing. It is answered at once."""
         return self.request(place, {"running": NO_JOB, **result})
+
+
+class Requests:
+    """Numbers one place's requests for work, and names those that had no answer.
+
+    A job that was on its way to one of them then uses no attempt.
+    """
+
+    def __init__(self) -> None:
+        self._last = secrets.randbits(62)
+        self._is_open = False
+        self._unanswered: deque[int] = deque(maxlen=UNANSWERED_MAX)
+        self._named_until = math.inf
+
+    def begin(self) -> Fields:
+        """The fields of `Work` for the next request. The place has given up the last one."""
+        fields = self.unanswered()
+        self._last += 1
+        self._is_open = True
+        return {"request": self._last, **fields}
+
+    def unanswered(self) -> Fields:
+        if self._is_open:
+            self._is_open = False
+            self._unanswered.append(self._last)
+            self._named_until = math.inf
+        return {"unanswered": list(self._unanswered)} if self._unanswered else {}
+
+    def note_answer(self) -> None:
+        self._is_open = False
+        self._named_until = min(self._named_until, time.monotonic() + UNANSWERED_S)
+        if time.monotonic() > self._named_until:
+            self._unanswered.clear()
 
 
 def is_large(result: Fields) -> bool:

@@ -20,6 +20,7 @@ from troupe.work_plan import (
     SIGN_S,
     WORK_S,
     Fields,
+    Requests,
     Run,
     WorkPlan,
     is_large,
@@ -47,6 +48,7 @@ class Place:
         self._lock = threading.Lock()  # no sign follows the result of its run
         self._run: Run | None = None
         self._asked_at = 0.0
+        self._requests = Requests()
 
     def serve(self) -> None:
         has_ended = threading.Event()
@@ -74,8 +76,10 @@ class Place:
         if not is_large(result):
             self._asked_at = time.monotonic()
             try:
-                request = self._plan.request(PLACE, result)
-                return self._exchange.control("Work", request, WORK_S, self._gives_up)
+                request = self._plan.request(PLACE, {**result, **self._requests.begin()})
+                job: Fields = self._exchange.control("Work", request, WORK_S, self._gives_up)
+                self._requests.note_answer()
+                return job
             except TroupeError as error:
                 if not self._should_end() and time.monotonic() < self._asked_at + WORK_S / 2:
                     time.sleep(self._plan.trouble.note(error))
@@ -89,7 +93,7 @@ class Place:
             if self._should_end():
                 end = min(end, time.monotonic() + (REPORT_S if result else 0))
             try:
-                request = self._plan.report(PLACE, result)
+                request = self._plan.report(PLACE, {**result, **self._requests.unanswered()})
                 self._exchange.control("Work", request, REPORT_S if result else ANSWER_S)
                 self._plan.trouble.end()
                 return
