@@ -31,7 +31,7 @@ troupe_module(actors
     patterns/stream_source.hpp patterns/throttle.hpp patterns/topic.hpp patterns/topic_relay.hpp
     patterns/topic_history.hpp patterns/topic_protocol.hpp
     patterns/watchdog.hpp
-    pool/pool.hpp pool/pool_actor.hpp pool/pool_job.hpp
+    pool/pool.hpp pool/pool_actor.hpp pool/pool_job.hpp pool/room_index.hpp
     request/ask_error.hpp request/call_chain.hpp request/coded_reason.hpp request/index_stack.hpp
     request/pending_requests.hpp request/reply_slot.hpp
     rules/exit_reason.hpp rules/rate_limiter.hpp rules/routing.hpp rules/supervision.hpp
@@ -72,7 +72,7 @@ troupe_module(actors
     message/readable_types.cpp message/sink_memory.cpp
     patterns/circuit_breaker.cpp patterns/pipeline.cpp patterns/reply_stream.cpp
     patterns/topic.cpp patterns/topic_history.cpp patterns/topic_relay.cpp patterns/watchdog.cpp
-    pool/pool_actor.cpp pool/pool_job.cpp
+    pool/pool_actor.cpp pool/pool_job.cpp pool/room_index.cpp
     request/pending_requests.cpp
     rules/after_exit.cpp rules/name_rule.cpp rules/supervision.cpp
     scheduler/atomics.cpp scheduler/driving.cpp scheduler/own_thread.cpp scheduler/step_scheduler.cpp
@@ -109,7 +109,7 @@ troupe_module(actors
     patterns/circuit_breaker.test.cpp patterns/pipeline.test.cpp patterns/reply_stream.test.cpp
     patterns/thrown_outside.test.cpp patterns/topic.test.cpp patterns/topic_history.test.cpp
     patterns/topic_relay.test.cpp patterns/watchdog.test.cpp
-    pool/pool.test.cpp pool/pool_deaths.test.cpp
+    pool/pool.test.cpp pool/pool_deaths.test.cpp pool/room_index.test.cpp
     request/call_chain.test.cpp request/index_stack.test.cpp request/reply_slot.test.cpp
     rules/bans.test.cpp rules/rate_limiter.test.cpp rules/supervision.test.cpp
     rules/after_exit.test.cpp

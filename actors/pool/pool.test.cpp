@@ -104,6 +104,45 @@ TEST_F(PoolTest, GivesEachFreeWorkerOneMessageAtATime) {
   EXPECT_EQ(log->at_once_max, 3U);
 }
 
+TEST_F(PoolTest, FindsTheFreeWorkersOfALargePoolWhileItsSizeChanges) {
+  const auto pool = start({.workers = 100});
+  for (std::int64_t i = 0; i < 450; ++i) {
+    EXPECT_EQ(pool.tell(Slow{i}), base::Outcome::accepted);
+  }
+  world.advance(15ms);
+  EXPECT_EQ(log->slow.size(), 100U);
+  EXPECT_EQ(log->at_once, 100U);
+  resize(pool, 150);
+  world.run_until_idle();
+  EXPECT_EQ(log->at_once, 150U);
+  resize(pool, 70);
+  world.advance(15ms);
+  EXPECT_EQ(log->at_once, 70U);
+  world.advance(1s);
+  EXPECT_EQ(log->slow.size(), 450U);
+}
+
+TEST_F(PoolTest, RoutesInALargePoolAsInASmallOne) {
+  const auto count = who(start({.workers = 80, .routing = Routing::round_robin}), 160);
+  ASSERT_EQ(count.size(), 80U);
+  for (const auto& [worker, times] : count) {
+    EXPECT_EQ(times, 2);
+  }
+  const auto pool = start({.workers = 80, .routing = Routing::by_key});
+  EXPECT_EQ(pool.tell(Rest{"a"}), base::Outcome::accepted);
+  for (std::int64_t i = 0; i < 100; ++i) {
+    tell_job(pool, "a", i);
+    tell_job(pool, "b", i);
+  }
+  world.run_until_idle();
+  EXPECT_EQ(log->in_order.size(), 100U);
+  world.advance(2s);
+  ASSERT_EQ(log->in_order.size(), 200U);
+  for (std::size_t i = 0; i < 200; ++i) {
+    EXPECT_EQ(log->in_order[i].number, static_cast<std::int64_t>(i % 100));
+  }
+}
+
 TEST_F(PoolTest, TakesAWorkerThatHasYetToAnswerForBusy) {
   const auto pool = start({.workers = 3});
   std::vector<Ask<std::uint64_t>> asks;

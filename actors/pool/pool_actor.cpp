@@ -10,6 +10,7 @@
 #include "actors/cell/job_run.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
+#include "actors/pool/room_index.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "actors/state/large_body.hpp"
 #include "base/mutex.hpp"
@@ -212,13 +213,17 @@ void PoolActor::go_on() {
 
 /// False: there is no room for some of it.
 bool PoolActor::give_what_waits() {
-  for (auto* group : {&retired_, &workers_}) {
-    for (const auto& worker : *group) {
-      while (!worker->bound.empty() && worker->is_alive && worker->jobs < worker->room &&
-             (!worker->bound.front()->is_offer || worker->offers < worker->room / room_of_worker()) &&
-             give(worker, worker->bound.front())) {
-        worker->bound.pop_front();
-        --bound_;
+  if (bound_ > 0) {
+    for (const auto& worker : retired_) {
+      give_bound(worker);
+    }
+    if (const RoomIndex* const rooms = index()) {
+      for (const std::size_t position : rooms->with_room_for_bound()) {
+        give_bound(workers_[position]);
+      }
+    } else {
+      for (const auto& worker : workers_) {
+        give_bound(worker);
       }
     }
   }
@@ -228,6 +233,19 @@ bool PoolActor::give_what_waits() {
   while (is_turn_of_offers() ? give_offer() || give_message() : give_message() || give_offer()) {
   }
   return waiting() == 0 && dispatcher_.is_empty();
+}
+
+bool PoolActor::has_room_for_bound(const PoolWorker& worker) const {
+  return !worker.bound.empty() && worker.is_alive && worker.jobs < worker.room &&
+         (!worker.bound.front()->is_offer || worker.offers < worker.room / room_of_worker());
+}
+
+void PoolActor::give_bound(const std::shared_ptr<PoolWorker>& worker) {
+  while (has_room_for_bound(*worker) && give(worker, worker->bound.front())) {
+    worker->bound.pop_front();
+    --bound_;
+  }
+  note_room(*worker);
 }
 
 /// False: none waits, or no worker has room.
@@ -281,7 +299,10 @@ bool PoolActor::has_room_for_offer(const PoolWorker& worker, bool is_early) cons
          taken < places * worker.offers_a_worker.load(std::memory_order_relaxed);
 }
 
-bool PoolActor::has_room_for_offer(bool is_early) const {
+bool PoolActor::has_room_for_offer(bool is_early) {
+  if (const RoomIndex* const rooms = index()) {
+    return !is_early && rooms->choose(RoomIndex::For::offer, 0).has_value();  // only crews take early ones
+  }
   return std::ranges::any_of(workers_,
                              [&](const auto& one) { return has_room_for_offer(*one, is_early); });
 }
@@ -454,8 +475,15 @@ std::shared_ptr<PoolWorker> PoolActor::choose(const PoolJob* job) {
   const std::size_t count = workers_.size();
   const std::size_t first =
       setup_->routing == Routing::random && count > 0 ? random().below(count) : next_;
-  const bool takes_first =
-      setup_->routing != Routing::least_loaded && setup_->routing != Routing::by_key;
+  if (const RoomIndex* const rooms = index()) {
+    const auto at = rooms->choose(is_offer ? RoomIndex::For::offer : RoomIndex::For::message, first);
+    if (!at) {
+      return nullptr;
+    }
+    next_ = *at + 1;
+    return workers_[*at];
+  }
+  const bool takes_first = !takes_least_loaded();
   std::size_t best = count;
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t at = (first + i) % count;
@@ -476,6 +504,56 @@ std::shared_ptr<PoolWorker> PoolActor::choose(const PoolJob* job) {
   return workers_[best];
 }
 
+bool PoolActor::takes_least_loaded() const {
+  return setup_->routing == Routing::least_loaded || setup_->routing == Routing::by_key;
+}
+
+/// Brings the index up to date. Null for few workers, and for crews, of which each node has one.
+const RoomIndex* PoolActor::index() {
+  if (workers_.size() <= searched_workers_max || workers_.front()->is_pool) {
+    return nullptr;
+  }
+  if (!index_) {
+    index_ = std::make_unique<RoomIndex>(workers_.size());
+    for (std::size_t at = 0; at < workers_.size(); ++at) {
+      workers_[at]->position.store(at, std::memory_order_seq_cst);  // pairs with end_job()
+      note_room(*workers_[at]);
+    }
+  }
+  std::vector<std::size_t> relieved;
+  {
+    const base::MutexLock lock{desk_->mutex};
+    relieved.swap(desk_->relieved);
+  }
+  for (const std::size_t at : relieved) {
+    if (at < workers_.size()) {  // else it is of an earlier index
+      note_room(*workers_[at]);
+    }
+  }
+  return index_.get();
+}
+
+/// Follows each change that the pool makes to a worker.
+void PoolActor::note_room(const PoolWorker& worker) {
+  if (const std::size_t at = worker.position.load(std::memory_order_relaxed);
+      at != PoolWorker::no_position) {
+    index_->set(at, {.load = takes_least_loaded() ? worker.jobs.load() : 0,
+                     .takes_message = worker.has_room(),
+                     .takes_offer = has_room_for_offer(worker),
+                     .takes_bound = has_room_for_bound(worker)});
+  }
+}
+
+/// Precedes each change of `workers_`.
+void PoolActor::drop_index() {
+  if (index_) {
+    index_.reset();
+    for (const auto& worker : workers_) {
+      worker->position.store(PoolWorker::no_position, std::memory_order_seq_cst);
+    }
+  }
+}
+
 bool PoolActor::give(const std::shared_ptr<PoolWorker>& worker, const Job& job) {
   return guarded(job, [&] {
     job->worker = worker;
@@ -483,6 +561,7 @@ bool PoolActor::give(const std::shared_ptr<PoolWorker>& worker, const Job& job) 
     if (outcome != base::Outcome::accepted && outcome != base::Outcome::mailbox_full) {
       worker->is_alive = false;
     }
+    note_room(*worker);
     return outcome == base::Outcome::accepted;
   });
 }
@@ -492,7 +571,9 @@ void PoolActor::give_or_bind(const std::shared_ptr<PoolWorker>& worker, const Jo
   if (!(job->is_offer ? has_room_for_offer(*worker) : worker->has_room()) || !give(worker, job)) {
     worker->bound.push_back(job);
     ++bound_;
+    note_room(*worker);
   }
+  (void)index();  // keys and broadcasts choose no worker, and the desk's list must not grow
 }
 
 bool PoolActor::route_by_key(const Job& job, std::uint64_t key) {
@@ -552,10 +633,12 @@ void PoolActor::apply_size() {
 
 void PoolActor::add_worker(std::shared_ptr<PoolWorker> worker) {
   watch(worker->ref);
+  drop_index();
   workers_.push_back(std::move(worker));
 }
 
 void PoolActor::retire_worker(std::size_t at) {
+  drop_index();
   workers_[at]->is_retired.store(true, std::memory_order_seq_cst);
   retired_.push_back(std::move(workers_[at]));
   workers_.erase(workers_.begin() + static_cast<std::ptrdiff_t>(at));
@@ -566,6 +649,7 @@ std::shared_ptr<PoolWorker> PoolActor::take_worker_back(const AnyRef& ref) {
   if (at == retired_.end()) {
     return nullptr;
   }
+  drop_index();
   workers_.push_back(std::move(*at));
   retired_.erase(at);
   workers_.back()->is_retired.store(false, std::memory_order_seq_cst);
@@ -604,6 +688,7 @@ void PoolActor::remove_worker(const AnyRef& gone) {
       return worker->ref == gone;
     });
     if (ended != group->end()) {
+      drop_index();
       (*ended)->is_alive = false;
       bound_ -= (*ended)->bound.size();
       for (const Job& job : std::exchange((*ended)->bound, {})) {

@@ -15,6 +15,8 @@
 
 namespace troupe::actors::detail {
 
+class RoomIndex;
+
 /// All that a pool is made of; the same for each of its lives.
 struct PoolSetup {
   const ActorType* worker_type = nullptr;
@@ -42,6 +44,8 @@ class PoolActor : public Actor {
   static constexpr std::uint32_t attempts_max = 3;
   /// How many messages a worker may have at once, except on demand.
   static constexpr std::uint32_t room_default = 16;
+  /// So many workers are searched faster than an index is kept.
+  static constexpr std::size_t searched_workers_max = 64;
 
   explicit PoolActor(std::shared_ptr<const PoolSetup> setup);
   ~PoolActor() override;
@@ -102,11 +106,13 @@ class PoolActor : public Actor {
   Task<Envelope> hold_mailbox();
   [[nodiscard]] bool is_full() const { return waiting() >= setup_->waiting_max; }
   bool give_what_waits();
+  [[nodiscard]] bool has_room_for_bound(const PoolWorker& worker) const;
+  void give_bound(const std::shared_ptr<PoolWorker>& worker);
   bool give_message();
   bool give_offer();
   [[nodiscard]] bool is_turn_of_offers() const;
   [[nodiscard]] bool has_room_for_offer(const PoolWorker& worker, bool is_early = false) const;
-  [[nodiscard]] bool has_room_for_offer(bool is_early) const;
+  [[nodiscard]] bool has_room_for_offer(bool is_early);
   void take_offer(Envelope message);
   void wait_again(const Job& job);
   void set_alarm();
@@ -121,6 +127,10 @@ class PoolActor : public Actor {
   bool give(const std::shared_ptr<PoolWorker>& worker, const Job& job);
   void give_or_bind(const std::shared_ptr<PoolWorker>& worker, const Job& job);
   [[nodiscard]] std::shared_ptr<PoolWorker> choose(const PoolJob* job = nullptr);
+  [[nodiscard]] bool takes_least_loaded() const;
+  [[nodiscard]] const RoomIndex* index();
+  void note_room(const PoolWorker& worker);
+  void drop_index();
   bool route_by_key(const Job& job, std::uint64_t key);
   bool give_to_all(const Job& job);
 
@@ -134,6 +144,7 @@ class PoolActor : public Actor {
   bool is_ending_ = false;
   Workers workers_;
   Workers retired_;
+  std::unique_ptr<RoomIndex> index_;  ///< of workers_; see index()
   std::deque<Job> returned_;  ///< to be begun again, before those that wait
   std::deque<Job> waiting_;
   Dispatcher dispatcher_;

@@ -69,6 +69,12 @@ void end_job(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJo
     worker.offers.fetch_sub(1, std::memory_order_seq_cst);
   }
   const bool is_last = worker.jobs.fetch_sub(1, std::memory_order_seq_cst) == 1;
+  // Before the pool is woken. A pool that sets the position later reads the counts afterwards.
+  if (const std::size_t position = worker.position.load(std::memory_order_seq_cst);
+      position != PoolWorker::no_position) {
+    const base::MutexLock lock{desk->mutex};
+    desk->relieved.push_back(position);
+  }
   if (!is_answered) {
     const auto ended = std::make_shared<Return>(job, *desk->system, std::move(reply));
     desk->call([ended](PoolActor& pool) { pool.job_failed(ended->job, std::move(ended->reply)); });

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "actors/actor_ref.hpp"
 #include "actors/cell/system_core.hpp"
@@ -35,10 +36,15 @@ struct PoolDesk : std::enable_shared_from_this<PoolDesk> {
   std::atomic<std::uint32_t> offers{0};
   /// Those whose jobs did not begin, since the pool last looked.
   std::atomic<std::uint32_t> unused_starts{0};
+  base::Mutex mutex;
+  /// The `position` of each worker that has ended a job, since the pool last looked.
+  std::vector<std::size_t> relieved TROUPE_GUARDED_BY(mutex);
 };
 
 /// A worker, as its pool sees it.
 struct PoolWorker {
+  static constexpr std::size_t no_position = ~std::size_t{0};
+
   AnyRef ref;
   std::uint32_t room = 1;  ///< how many jobs it may have at once
   /// It is a pool itself, perhaps on another node. So its jobs keep their messages.
@@ -55,6 +61,7 @@ struct PoolWorker {
   bool is_alive = true;
   /// Jobs that only this worker may have, and for which it has no room.
   std::deque<std::shared_ptr<PoolJob>> bound{};
+  std::atomic<std::size_t> position{no_position};  ///< in the pool's RoomIndex
 
   [[nodiscard]] bool has_room() const {
     return is_alive && bound.empty() && jobs.load(std::memory_order_seq_cst) < room;
