@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "actors/patterns/watchdog.hpp"
+#include "actors/scheduler/usable_cores.hpp"
 #include "actors/scheduler/worker_pool.hpp"
 #include "base/log.hpp"
 #include "base/mutex.hpp"
@@ -149,7 +150,8 @@ struct Node::Real {
         transport(transport::make_zmq_transport({.listen = config.listen,
                                                  .advertise = config.advertise,
                                                  .cluster_key = keys.cluster(),
-                                                 .seed = seed},
+                                                 .seed = seed,
+                                                 .cores = actors::usable_cores()},
                                                 clock)),
         store({config.store, config.data, config.cluster, seed}, clock),
         memory(make_memory_meter(config.memory, MemoryLimits::of_this_process(), clock)) {

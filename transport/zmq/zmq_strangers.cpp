@@ -60,6 +60,13 @@ void ZmqStrangers::take_events(base::TimePoint now) {
 base::TimePoint ZmqStrangers::look(base::TimePoint now) {
   take_events(now);
   base::TimePoint next = base::time_never;
+  for (const auto& [descriptor, until] : std::map<Descriptor, base::TimePoint>{unannounced_}) {
+    if (until <= now) {
+      closed(descriptor);  // it had ended, and libzmq had not closed its descriptor yet
+    } else {
+      next = std::min(next, until);
+    }
+  }
   for (auto& [descriptor, at] : close_at_) {
     if (at <= now) {
       end_connection(descriptor);
@@ -71,6 +78,9 @@ base::TimePoint ZmqStrangers::look(base::TimePoint now) {
 }
 
 void ZmqStrangers::opened(Descriptor descriptor, base::TimePoint now) {
+  if (unannounced_.erase(descriptor) > 0) {
+    return;
+  }
   closed(descriptor);
   if (close_at_.size() >= options_.strangers_max) {
     close_oldest();
@@ -80,6 +90,7 @@ void ZmqStrangers::opened(Descriptor descriptor, base::TimePoint now) {
 
 void ZmqStrangers::closed(Descriptor descriptor) {
   close_at_.erase(descriptor);
+  unannounced_.erase(descriptor);
   const auto found = connections_.find(descriptor);
   if (found != connections_.end()) {
     guests_.erase(found->second);
@@ -88,12 +99,16 @@ void ZmqStrangers::closed(Descriptor descriptor) {
   }
 }
 
+bool ZmqStrangers::is_connection(Descriptor descriptor) const {
+  const auto bound =
+      parse_address(zmq::socket_ref{zmq::from_handle, router_}.get(zmq::sockopt::last_endpoint));
+  return bound && local_port(descriptor) == bound->port;
+}
+
 /// libzmq closes the descriptor when it notices. If it has done so already, the number may mean a
 /// socket of the user by now. Another connection to this node is made again, as after any break.
 void ZmqStrangers::end_connection(Descriptor descriptor) const {
-  const auto bound =
-      parse_address(zmq::socket_ref{zmq::from_handle, router_}.get(zmq::sockopt::last_endpoint));
-  if (bound && local_port(descriptor) == bound->port) {
+  if (is_connection(descriptor)) {
     (void)::shutdown(descriptor, SHUT_RDWR);
   }
 }
@@ -124,6 +139,11 @@ void ZmqStrangers::welcome(const std::string& connection, const zmq::message_t& 
     guests_.erase(known->second);
     ended_.push_back(std::exchange(known->second, connection));
     guests_[connection] = descriptor;
+  } else if (is_connection(descriptor)) {
+    // One thread of libzmq tells of a new connection, while another one already serves it.
+    guests_[connection] = descriptor;
+    connections_[descriptor] = connection;
+    unannounced_[descriptor] = now + options_.hello_timeout;
   } else {
     ended_.push_back(connection);  // before its hello was read
   }

@@ -48,6 +48,7 @@ class ZmqStrangers {
   void opened(Descriptor descriptor, base::TimePoint now);
   void closed(Descriptor descriptor);
   void close_oldest();
+  [[nodiscard]] bool is_connection(Descriptor descriptor) const;
   void end_connection(Descriptor descriptor) const;
 
   void* const router_;  // it may be moved, but outlives this object
@@ -57,6 +58,8 @@ class ZmqStrangers {
   std::map<std::string, Descriptor> guests_;  // by connection
   std::map<Descriptor, std::string> connections_;
   std::vector<std::string> ended_;
+  /// Guests whose hello came before the event that they were accepted, and until when it may come.
+  std::map<Descriptor, base::TimePoint> unannounced_;
 };
 
 }  // namespace troupe::transport

@@ -68,6 +68,25 @@ TEST(ZmqStrangers, AreClosedOldestFirstIfThereAreTooMany) {
   EXPECT_FALSE(dealers[2]->next_event().has_value());
 }
 
+TEST(ZmqStrangers, KeepAGuestWhoseHelloCameBeforeItsEvent) {
+  zmq::context_t context;
+  zmq::socket_t router{context, zmq::socket_type::router};
+  ZmqStrangers strangers{context, router, {.hello_timeout = 1s, .strangers_max = 2}};
+  router.bind("tcp://127.0.0.1:*");
+  zmq::socket_t dealer{context, zmq::socket_type::dealer};
+  dealer.set(zmq::sockopt::linger, 0);
+  dealer.connect(router.get(zmq::sockopt::last_endpoint));
+  ASSERT_TRUE(dealer.send(zmq::str_buffer("hello")));
+  zmq::message_t part;
+  ASSERT_TRUE(router.recv(part) && router.recv(part));
+  zmq::message_t late;  // taken away, as if it came late
+  ASSERT_TRUE(strangers.events().recv(late) && strangers.events().recv(late));
+  strangers.welcome("guest", part, {});
+  EXPECT_TRUE(strangers.take_ended().empty());
+  (void)strangers.look(base::TimePoint{1s});
+  EXPECT_EQ(strangers.take_ended(), std::vector<std::string>{"guest"}) << "the event never came";
+}
+
 TEST(ZmqStrangers, LeaveASocketAloneThatHasGotTheirNumber) {
   zmq::context_t context;
   zmq::socket_t router{context, zmq::socket_type::router};

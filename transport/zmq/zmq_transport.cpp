@@ -133,7 +133,8 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
   base::Mutex& mutex_ = duty_->sockets;
   bool is_running_ = false;
   base::TimePoint waits_until_ = base::time_never;  // the thread that waits for events
-  zmq::context_t context_{1};
+  // Its threads copy and encrypt. It gives each new connection to the one that has the fewest.
+  zmq::context_t context_{static_cast<int>(std::clamp(options_.cores / 4, 1U, 8U))};
   Epoll epoll_;
   ZmqOutbounds outbounds_{context_, epoll_, first_channel_number, [duty = duty_] { duty->wake(); }};
   zmq::socket_t router_;
@@ -383,6 +384,7 @@ void ZmqTransport::serve_router(base::TimePoint now) {
     const auto kind = parse_kind(bytes);
     if (kind && *kind == FrameKind::hello && engine_.has_welcomed(connection)) {
       strangers_->welcome(connection, frame_, now);
+      strangers_at_ = {};
     }
   }
 }

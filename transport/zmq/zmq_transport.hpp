@@ -22,6 +22,8 @@ struct ZmqTransportOptions {
   /// For backoff and session numbers.
   std::uint64_t seed = 0;
   EngineOptions engine;
+  /// The cores that the process may use. ZeroMQ gets a thread for each four, from 1 to 8.
+  std::uint32_t cores = 1;
 };
 
 /// A Transport over ZeroMQ. It has one ROUTER socket to listen, two DEALER sockets for each peer,

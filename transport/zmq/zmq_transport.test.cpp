@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 #include <thread>
 #include <utility>
@@ -32,6 +33,26 @@ base::SteadyClock steady_clock;
 /// Whether this machine has IPv6.
 bool has_ipv6() {
   return std::ifstream{"/proc/net/if_inet6"}.peek() != std::ifstream::traits_type::eof();
+}
+
+TEST(ZmqThreads, FollowTheNumberOfCores) {
+  const auto threads = [] {
+    return std::distance(std::filesystem::directory_iterator{"/proc/self/task"}, {});
+  };
+  RecordingSink sink;
+  std::vector<std::unique_ptr<Transport>> transports;
+  const auto threads_for = [&](std::uint32_t cores) {
+    const auto before = threads();
+    transports.push_back(
+        make_zmq_transport({.listen = "tcp://127.0.0.1:0", .cores = cores}, steady_clock));
+    EXPECT_TRUE(transports.back()->start({.cluster = "c", .id = {"a", 1}}, sink).ok());
+    return threads() - before;
+  };
+  (void)threads_for(1);  // a sanitizer starts a thread of its own
+  const auto least = threads_for(1);
+  EXPECT_EQ(threads_for(7), least);
+  EXPECT_EQ(threads_for(16), least + 3);
+  EXPECT_EQ(threads_for(256), least + 7);
 }
 
 /// An address to listen on, behind the relay.
