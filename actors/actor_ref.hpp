@@ -152,6 +152,24 @@ class ActorRef : public AnyRef {
     return send(message_of<M>(std::forward<Fields>(fields)...));
   }
 
+  /// Like tell(), but `co_await` waits for room instead of returning `mailbox_full`. Unlike send(),
+  /// it waits for no receipt from another node. So it fills a link, but does not learn of a
+  /// receiver that has just ended there.
+  template <class M>
+  [[nodiscard]] AwaitGuard<Send, M> tell_when_room(
+      M&& message, base::Duration timeout = ask_timeout_default) const {
+    using Plain = std::remove_cvref_t<M>;
+    static_assert(check_understood<Plain>());
+    return {sink(), id(),
+            Envelope::of(BlockKind::message, message_type<Plain>, std::forward<M>(message)),
+            timeout, WaitingSend::Until::room};
+  }
+  template <class M, class... Fields>
+  requires FieldsOf<M, Fields...>
+  [[nodiscard]] AwaitGuard<Send, Fields...> tell_when_room(Fields&&... fields) const {
+    return tell_when_room(message_of<M>(std::forward<Fields>(fields)...));
+  }
+
   /// Sends a request and waits for the reply: `co_await ref.ask<Order>("tea")`. The result has the
   /// type of the message's Reply. For a message without Reply it only confirms that the message was
   /// handled. The deadline travels with the request.

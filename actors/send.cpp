@@ -20,11 +20,12 @@ constexpr base::Duration pause_max = std::chrono::milliseconds{100};
 
 }  // namespace
 
-WaitingSend::WaitingSend(MessageSink* to, Envelope message, base::TimePoint deadline)
+WaitingSend::WaitingSend(MessageSink* to, Envelope message, base::TimePoint deadline, Until until)
     : to_(to),
       deadline_(deadline),
       sender_id_(message->sender),
       target_(message->target),
+      until_(until),
       message_(std::move(message)) {}
 
 std::size_t WaitingSend::bytes() {
@@ -36,7 +37,7 @@ std::size_t WaitingSend::bytes() {
 void WaitingSend::begin(std::coroutine_handle<> sender) {
   base::MutexLock lock{mutex_};
   sender_ = Suspension::of_current_actor(sender);
-  if (to_->local_cell() == nullptr && message_->type != nullptr) {
+  if (until_ == Until::receipt && to_->local_cell() == nullptr && message_->type != nullptr) {
     // Encoded once, because each attempt sends a copy.
     base::Bytes body;
     encode_body(*message_, body, false);
@@ -49,8 +50,25 @@ void WaitingSend::begin(std::coroutine_handle<> sender) {
   }
 }
 
+/// Returns false if there is no room yet. The link accepts only a message for which it holds a
+/// place in the receiver's mailbox.
+bool WaitingSend::attempt_as_tell() {
+  const base::Outcome outcome = offer([this](Envelope&& message) {
+    message->target = target_;  // an earlier attempt has put in that of a name's holder
+    return to_->deliver(std::move(message));
+  });
+  if (outcome == base::Outcome::mailbox_full) {
+    return false;
+  }
+  finish(outcome);
+  return true;
+}
+
 /// Sends to another node. A receipt tells the outcome. Returns false if there is no room yet.
 bool WaitingSend::attempt_remote() {
+  if (until_ == Until::room) {
+    return attempt_as_tell();
+  }
   SystemCore& system = to_->system();
   const base::ActorId request = system.requests().open(deadline_);
   if (!request) {
@@ -149,6 +167,10 @@ void WaitingSend::finish(base::Outcome outcome) {
     if (std::exchange(is_over_, true)) {
       return;
     }
+    // The timer may come just after the link has taken the message (G3).
+    if (until_ == Until::room && outcome == base::Outcome::expired && !message_) {
+      outcome = base::Outcome::accepted;
+    }
     outcome_ = outcome;
     unsent = std::move(message_);
     sender = sender_;
@@ -169,7 +191,8 @@ bool WaitingSend::give_up() {
   return has_waited;
 }
 
-Send::Send(MessageSink* to, base::ActorId target, Envelope message, base::Duration timeout) {
+Send::Send(MessageSink* to, base::ActorId target, Envelope message, base::Duration timeout,
+           WaitingSend::Until until) {
   message->target = target;
   if (const ActorCell* sender = ActorCell::current()) {
     message->sender = sender->id();
@@ -178,7 +201,7 @@ Send::Send(MessageSink* to, base::ActorId target, Envelope message, base::Durati
   const base::TimePoint deadline = to != nullptr && to->exists()
                                        ? base::later(to->system().clock().now(), timeout)
                                        : base::TimePoint{};
-  waiting_ = std::make_shared<WaitingSend>(to, std::move(message), deadline);
+  waiting_ = std::make_shared<WaitingSend>(to, std::move(message), deadline, until);
 }
 
 Send::~Send() {
@@ -225,7 +248,7 @@ bool Send::is_done_at_once() {
     return true;
   }
   if (to->local_cell() == nullptr) {
-    return false;
+    return waiting_->until_ == WaitingSend::Until::room && waiting_->attempt_as_tell();
   }
   const base::Outcome outcome =
       waiting_->offer([to](Envelope&& message) { return to->deliver(std::move(message)); });

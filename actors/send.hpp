@@ -2,6 +2,7 @@
 
 #include <coroutine>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -18,8 +19,12 @@ namespace troupe::actors {
 /// receiver's queue, timers and requests share it. Thread-safe. Only the first end counts.
 class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
  public:
+  /// What a message to another node waits for.
+  enum class Until : std::uint8_t { receipt, room };
+
   /// `to` is null for an empty reference.
-  WaitingSend(MessageSink* to, Envelope message, base::TimePoint deadline);
+  WaitingSend(MessageSink* to, Envelope message, base::TimePoint deadline,
+              Until until = Until::receipt);
 
   [[nodiscard]] base::TimePoint deadline() const { return deadline_; }
   [[nodiscard]] base::ActorId sender() const { return sender_id_; }
@@ -41,6 +46,7 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
   void leave();
   void leave_node();
   [[nodiscard]] bool attempt_remote();
+  [[nodiscard]] bool attempt_as_tell();
   void attempt_later(base::Duration pause);
   [[nodiscard]] bool give_up();
 
@@ -48,6 +54,7 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
   const base::TimePoint deadline_;
   const base::ActorId sender_id_;
   const base::ActorId target_;
+  const Until until_;
   base::Mutex mutex_;
   Envelope message_ TROUPE_GUARDED_BY(mutex_);
   Suspension sender_ TROUPE_GUARDED_BY(mutex_);
@@ -55,11 +62,12 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
   base::Outcome outcome_ TROUPE_GUARDED_BY(mutex_) = base::Outcome::accepted;
 };
 
-/// The result of ActorRef::send(). `co_await` returns the outcome when the message is in the
-/// receiver's mailbox, or cannot get there. Await it once, in an actor.
+/// The result of ActorRef::send() and tell_when_room(). `co_await` returns the outcome when the
+/// message has a place in the receiver's mailbox, or cannot get one. Await it once, in an actor.
 class [[nodiscard]] Send {
  public:
-  Send(MessageSink* to, base::ActorId target, Envelope message, base::Duration timeout);
+  Send(MessageSink* to, base::ActorId target, Envelope message, base::Duration timeout,
+       WaitingSend::Until until = WaitingSend::Until::receipt);
   ~Send();
   Send(Send&& other) noexcept = default;
   Send& operator=(Send&&) = delete;

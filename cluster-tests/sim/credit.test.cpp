@@ -50,6 +50,50 @@ class Receiver : public actors::Actor {
   std::int64_t received_ = 0;
 };
 
+struct Produce {
+  using Reply = std::int64_t;  ///< how many were accepted
+  std::int64_t items = 0;
+  TROUPE_MESSAGE(Produce, items)
+};
+
+class Producer : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Produce>;
+  explicit Producer(const ActorRef<Receiver>& to) : to_(to) {}
+  actors::Task<std::int64_t> on(Produce m) {
+    std::int64_t next = 0;
+    for (; next < m.items; ++next) {
+      const Outcome outcome = co_await to_.tell_when_room<Item>(next);
+      if (outcome != Outcome::accepted) {
+        EXPECT_EQ(outcome, Outcome::expired);
+        break;
+      }
+    }
+    co_return next;
+  }
+
+ private:
+  ActorRef<Receiver> to_;
+};
+
+class FarProducerTest : public WorldTest {
+ protected:
+  FarProducerTest()
+      : WorldTest({.network = {.delay_min = milliseconds{10}, .delay_max = milliseconds{10}}}) {}
+};
+
+TEST_F(FarProducerTest, TellWhenRoomCarriesHundredsOfMessagesInARoundTrip) {
+  ASSERT_TRUE(world.start_all()) << world.differences();
+  const ActorRef<Receiver> to{remote("n1", "n2", spawn<Receiver>("n2"))};
+  const auto producer = world.node("n1").system().spawn<Producer>({}, to).value();
+  constexpr std::int64_t items = 20'000;
+  const base::TimePoint began = world.now();
+  EXPECT_EQ(world.finish(producer.ask(Produce{items}, seconds{10})).value(), items);
+  EXPECT_GE(items / ((world.now() - began) / milliseconds{20} + 1), 500);
+  world.run_for(seconds{1});
+  EXPECT_EQ(world.finish(to.ask(Received{})).value(), items);
+}
+
 class CreditTest : public WorldTest {
  protected:
   void SetUp() override { ASSERT_TRUE(world.start_all()) << world.differences(); }
@@ -90,6 +134,22 @@ TEST_F(CreditTest, LosesNoAcceptedMessage) {
     world.run_for(seconds{2});
     EXPECT_EQ(world.finish(to.ask(Received{})).value(), next);
     EXPECT_EQ(dead_letters(), dead);
+  }
+}
+
+TEST_F(CreditTest, TellWhenRoomWaitsForASlowReceiverAndLosesNothing) {
+  for (const std::int64_t pause_ms : {1'000, 8'000}) {  // the second is longer than its timeout
+    const auto to = receiver(10);
+    ASSERT_EQ(to.tell(Pause{pause_ms}), Outcome::accepted);
+    const auto producer = world.node("n1").system().spawn<Producer>({}, to).value();
+    const auto produced = world.follow(producer.ask(Produce{2'000}, seconds{30}));
+    world.run_for(milliseconds{500});
+    EXPECT_FALSE(produced->is_over());
+    EXPECT_LE(queued(), 10 + base::first_credit);
+    world.run_for(seconds{10});
+    const std::int64_t received = world.finish(to.ask(Received{})).value();
+    EXPECT_EQ(produced->result.value_or(actors::AskResult<std::int64_t>{-1}).value(), received);
+    EXPECT_EQ(received == 2'000, pause_ms == 1'000);
   }
 }
 
