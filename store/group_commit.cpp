@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 
 #include "base/log.hpp"
 
@@ -92,6 +93,9 @@ GroupCommit::~GroupCommit() {
   left.append(large_.release_all());
   {
     base::MutexLock lock(mutex_);
+    for (EntryReads::Read& read : early_reads_) {
+      left.queries.push_back(query_for(std::move(read)));
+    }
     left.append(std::exchange(next_, {}));
   }
   for (const auto& done : left.save_callbacks) {
@@ -106,7 +110,7 @@ GroupCommit::~GroupCommit() {
 }
 
 void GroupCommit::open(std::string name, std::uint64_t epoch, Callback<State> done) {
-  add([&](Requests& next) {
+  add(bit_of(name), [&](Requests& next) {
     next.opens.push_back({.name = std::move(name), .epoch = epoch, .state = {}});
     next.open_callbacks.push_back(std::move(done));
   });
@@ -115,7 +119,7 @@ void GroupCommit::open(std::string name, std::uint64_t epoch, Callback<State> do
 void GroupCommit::save(std::string name, std::uint64_t epoch, State state, Callback<void> done) {
   // The first page of list_due() begins with due_at_once.
   state.due = state.due == unsaved_due ? never_due : std::max(state.due, due_at_once);
-  add([&](Requests& next) {
+  add(bit_of(name), [&](Requests& next) {
     next.add({.name = std::move(name), .epoch = epoch, .state = std::move(state)},
              {std::move(done)});
   });
@@ -147,21 +151,102 @@ void GroupCommit::set_fields(std::string name, base::Bytes fields, Callback<void
 }
 
 void GroupCommit::list(std::string prefix, Callback<std::vector<StateStore::Row>> done) {
-  ask_reader("", std::move(done),
+  ask_reader(std::move(done),
              [prefix = std::move(prefix)](StateTable& table) { return table.list(prefix); });
 }
 
 void GroupCommit::list_page(PageQuery query, Callback<Page> done) {
   query.count_max = std::max<std::size_t>(query.count_max, 1);
-  ask_reader("", std::move(done),
+  ask_reader(std::move(done),
              [query = std::move(query)](StateTable& table) { return table.list_page(query); });
 }
 
 void GroupCommit::read_entries(EntryQuery query, Callback<EntryPage> done) {
   query.count_max = std::max<std::size_t>(query.count_max, 1);
-  std::string name = query.name;
-  ask_reader(std::move(name), std::move(done),
-             [query = std::move(query)](StateTable& table) { return table.read_entries(query); });
+  if (reader_ == nullptr) {
+    ask(query.name, std::move(done),
+        with_second_try([query](StateTable& table) { return table.read_entries(query); }));
+    return;
+  }
+  const std::size_t bit = bit_of(query.name);
+  EntryReads::Read read{std::move(query), std::move(done)};
+  std::optional<EntryReads::Read> free;
+  bool is_first = false;
+  {
+    base::MutexLock lock(mutex_);
+    // It sees all earlier calls of its name, and is answered after them.
+    if (next_names_[bit]) {
+      next_.since = std::min(next_.since, clock_.now());
+      next_.queries.push_back(query_for(std::move(read)));
+    } else if (names_under_way_[bit]) {
+      early_reads_.push_back(std::move(read));
+    } else {
+      free = std::move(read);
+    }
+    is_first = !free && !std::exchange(is_woken_, true);
+  }
+  if (free) {
+    reader_->gather(std::move(*free));
+  } else if (is_first) {
+    wake_();
+  }
+}
+
+/// Without a reader, all requests have one order, and no name needs a bit.
+std::size_t GroupCommit::bit_of(const std::string& name) const {
+  return reader_ == nullptr ? 0 : std::hash<std::string>{}(name) % Names{}.size();
+}
+
+/// Passes the read on when the earlier requests of its name have their answers.
+CommitRequests::Query GroupCommit::query_for(EntryReads::Read read) {
+  std::string name = read.query.name;
+  auto run = [this, read = std::move(read)](StateTable*) {
+    return Answer{[this, read] { reader_->gather(read); }};
+  };
+  return {std::move(name), std::move(run)};
+}
+
+/// Begins a commit with these requests. Returns the reads that need not wait for it.
+std::vector<EntryReads::Read> GroupCommit::take_free_reads(Requests& requests) {
+  std::vector<EntryReads::Read> reads = std::exchange(early_reads_, {});
+  if (is_settled_) {
+    names_under_way_.reset();
+  } else {
+    // The request that they follow may be one that is held back, or repeated.
+    const auto later = requests.queries.begin() + static_cast<std::ptrdiff_t>(queries_left_);
+    std::vector<Requests::Query> queries;
+    for (EntryReads::Read& read : std::exchange(reads, {})) {
+      queries.push_back(query_for(std::move(read)));
+    }
+    requests.queries.insert(later, queries.begin(), queries.end());
+  }
+  names_under_way_ |= std::exchange(next_names_, {});
+  for (const EntryReads::Read& read : reads) {
+    names_under_way_[bit_of(read.query.name)] = true;  // so that no later read passes it
+  }
+  return reads;
+}
+
+void GroupCommit::gather(EntryReads::Read read) {
+  if (gathered_reads_.add(std::move(read))) {
+    read_gathered();
+  }
+}
+
+/// One request in each turn, so that its answers leave before the next ones are read.
+void GroupCommit::read_gathered() {
+  auto run = [this](StateTable* table) {
+    bool has_more = false;
+    Answer answer = gathered_reads_.read(table, has_more);
+    while (has_more && hurries_) {
+      answers_.push_back(std::exchange(answer, gathered_reads_.read(table, has_more)));
+    }
+    if (has_more) {
+      read_gathered();
+    }
+    return answer;
+  };
+  add(0, [&](Requests& next) { next.queries.push_back({"", std::move(run)}); });
 }
 
 void GroupCommit::list_due(DueQuery query, Callback<std::vector<Due>> done) {
@@ -196,7 +281,7 @@ void GroupCommit::look_up_dues() {
     }
     return answer;
   };
-  add([&](Requests& next) { next.queries.push_back({"", std::move(run)}); });
+  add(0, [&](Requests& next) { next.queries.push_back({"", std::move(run)}); });
 }
 
 base::TimePoint GroupCommit::next_turn() const {
@@ -217,7 +302,7 @@ bool GroupCommit::tidy() {
       }
       return Answer{[] {}};
     };
-    add([&](Requests& next) { next.queries.push_back({"", run}); });
+    add(0, [&](Requests& next) { next.queries.push_back({"", run}); });
   }
   return false;
 }
@@ -277,23 +362,24 @@ void GroupCommit::ask(std::string name, Callback<T> done, Call call) {
     auto result = table != nullptr ? call(*table) : Result<T>{closed()};
     return Answer{[done, result = std::move(result)]() mutable { done(std::move(result)); }};
   };
-  add([&](Requests& next) { next.queries.push_back({std::move(name), std::move(run)}); });
+  add(bit_of(name),
+      [&](Requests& next) { next.queries.push_back({std::move(name), std::move(run)}); });
 }
 
 template <class T, class Call>
-void GroupCommit::ask_reader(std::string name, Callback<T> done, Call call) {
+void GroupCommit::ask_reader(Callback<T> done, Call call) {
   if (reader_ == nullptr) {
-    ask(std::move(name), std::move(done), with_second_try(std::move(call)));
+    ask("", std::move(done), with_second_try(std::move(call)));
     return;
   }
   auto run = [this, done = std::move(done), call = std::move(call)](StateTable*) {
-    return Answer{[this, done, call] { reader_->ask_reader("", done, call); }};
+    return Answer{[this, done, call] { reader_->ask_reader(done, call); }};
   };
-  add([&](Requests& next) { next.queries.push_back({std::move(name), std::move(run)}); });
+  add(0, [&](Requests& next) { next.queries.push_back({"", std::move(run)}); });
 }
 
 template <class Add>
-void GroupCommit::add(Add add_to) {
+void GroupCommit::add(std::size_t bit, Add add_to) {
   bool is_first = false;
   {
     base::MutexLock lock(mutex_);
@@ -302,6 +388,7 @@ void GroupCommit::add(Add add_to) {
       next_.since = clock_.now();
     }
     add_to(next_);
+    next_names_[bit] = true;
     update_backlog();
   }
   if (is_first) {
@@ -311,9 +398,11 @@ void GroupCommit::add(Add add_to) {
 
 base::Duration GroupCommit::commit() {
   Requests requests;
+  std::vector<EntryReads::Read> free_reads;
   {
     base::MutexLock lock(mutex_);
     std::swap(requests, next_);
+    free_reads = take_free_reads(requests);
     next_.saves.reserve(std::min(2 * requests.saves.size(), saves_reserved_max));
     next_.save_callbacks.reserve(next_.saves.capacity());
     next_.save_index.reserve(next_.saves.capacity());
@@ -322,6 +411,9 @@ base::Duration GroupCommit::commit() {
     saves_under_way_ = requests.saves.size();
     opens_under_way_ = requests.opens.size();
     under_way_since_ = requests.since = std::min(under_way_since_, requests.since);
+  }
+  for (EntryReads::Read& read : free_reads) {
+    reader_->gather(std::move(read));
   }
   last_batch_ = requests.size();
   const bool overlaps = !hurries_ && failures_ == 0 && large_.size() == 0 && pipeline_.fits(requests);
@@ -340,6 +432,8 @@ base::Duration GroupCommit::commit() {
   {
     base::MutexLock lock(mutex_);
     under_way_ = held;
+    is_settled_ = held + requests.size() == 0;
+    queries_left_ = requests.queries.size();
     under_way_since_ = held > 0 ? requests.since : base::time_never;
     // New requests do not shorten the pause.
     is_woken_ = is_woken_ || (!done && requests.size() + held > 0);

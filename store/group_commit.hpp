@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <bitset>
 #include <functional>
 #include <map>
 #include <memory>
@@ -18,6 +19,7 @@
 #include "store/commit_pipeline.hpp"
 #include "store/commit_requests.hpp"
 #include "store/due_lookups.hpp"
+#include "store/entry_reads.hpp"
 #include "store/large_saves.hpp"
 #include "store/state_table.hpp"
 
@@ -32,7 +34,8 @@ namespace troupe::store {
 class GroupCommit final : public StateStore {
  public:
   /// `wake` is called on the thread of a caller when there is something to do again. Lists and
-  /// read_entries() go to `reader`, if there is one. A list waits for no large save.
+  /// read_entries() go to `reader`, if there is one. A list waits for no large save, and
+  /// read_entries() only for the earlier calls of its name.
   GroupCommit(std::unique_ptr<StateTable> table, const base::Clock& clock, base::Random random,
               std::function<void()> wake, GroupCommit* reader = nullptr);
   ~GroupCommit() override;
@@ -72,13 +75,22 @@ class GroupCommit final : public StateStore {
  private:
   using Requests = CommitRequests;
   using Answer = Requests::Answer;
+  /// A set of names that may hold too many. An exact one would cost each save an allocation.
+  using Names = std::bitset<4'096>;
 
   template <class T, class Call>
   void ask(std::string name, Callback<T> done, Call call);
   template <class T, class Call>
-  void ask_reader(std::string name, Callback<T> done, Call call);
+  void ask_reader(Callback<T> done, Call call);
+  /// `bit` is that of the request's name.
   template <class Add>
-  void add(Add add_to);
+  void add(std::size_t bit, Add add_to);
+  [[nodiscard]] std::size_t bit_of(const std::string& name) const;
+  [[nodiscard]] Requests::Query query_for(EntryReads::Read read);
+  [[nodiscard]] std::vector<EntryReads::Read> take_free_reads(Requests& requests)
+      TROUPE_REQUIRES(mutex_);
+  void gather(EntryReads::Read read);
+  void read_gathered();
   void look_up_dues();
   bool tidy_table();
   base::Result<void> overlap(Requests& requests);
@@ -109,6 +121,7 @@ class GroupCommit final : public StateStore {
   LargeSaves large_{*table_, clock_};
   CommitPipeline pipeline_{*table_, clock_};
   DueLookups due_lookups_;
+  EntryReads gathered_reads_;  ///< of a reader
   std::size_t last_batch_ = 0;
   std::uint32_t skipped_tidies_ = 0;
   bool hurries_ = false;
@@ -117,6 +130,13 @@ class GroupCommit final : public StateStore {
 
   mutable base::Mutex mutex_;
   Requests next_ TROUPE_GUARDED_BY(mutex_);
+  Names next_names_ TROUPE_GUARDED_BY(mutex_);
+  Names names_under_way_ TROUPE_GUARDED_BY(mutex_);
+  /// They follow requests that are under way, but none of `next_`.
+  std::vector<EntryReads::Read> early_reads_ TROUPE_GUARDED_BY(mutex_);
+  /// The last commit has left no request for a later one.
+  bool is_settled_ TROUPE_GUARDED_BY(mutex_) = true;
+  std::size_t queries_left_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< by it, at the front of `next_`
   bool is_woken_ TROUPE_GUARDED_BY(mutex_) = false;
   std::size_t under_way_ TROUPE_GUARDED_BY(mutex_) = 0;
   base::TimePoint under_way_since_ TROUPE_GUARDED_BY(mutex_) = base::time_never;

@@ -88,6 +88,27 @@ class StateTable {
     }
     return StateStore::EntryPage{std::move(state).value()};
   }
+  using EntryPages = std::vector<base::Result<StateStore::EntryPage>>;
+  /// read_many_entries() begins no further page once it has so many bytes.
+  static constexpr std::size_t read_bytes_max = std::size_t{8} << 20U;
+  /// Answers the first queries, and at least one.
+  virtual base::Result<EntryPages> read_many_entries(
+      std::span<const StateStore::EntryQuery> queries) {
+    EntryPages pages;
+    for (std::size_t bytes = 0; pages.size() < queries.size() && bytes < read_bytes_max;) {
+      auto page = read_entries(queries[pages.size()]);
+      if (page) {
+        bytes += page->state.fields.size();
+        for (const auto& [key, value] : page->state.entries) {
+          bytes += key.size() + value.size();
+        }
+      } else if (page.error().code == base::Errc::unavailable) {
+        return page.error();
+      }
+      pages.push_back(std::move(page));
+    }
+    return pages;
+  }
   virtual base::Result<void> set_fields(const std::string&, const base::Bytes&) {
     return base::Error{base::Errc::unavailable, "this table cannot set fields"};
   }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "store/format/entry_merger.hpp"
 #include "store/format/packed_column.hpp"
 
 namespace troupe::store {
@@ -14,17 +13,6 @@ using base::StateStore;
 namespace {
 
 constexpr std::size_t cursor_rows_max = 2'000;
-
-/// The least text above all that begin with `prefix`. Empty if there is none.
-std::string end_of(std::string prefix) {
-  while (prefix.ends_with('\xFF')) {
-    prefix.pop_back();
-  }
-  if (!prefix.empty()) {
-    prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
-  }
-  return prefix;
-}
 
 // Plans are generic, so the server stops at a bound only if the text of the statement has it.
 // length() does not fetch a large value. With a constant limit, the server follows the index.
@@ -39,18 +27,24 @@ std::string next_states(bool has_end) {
          " WHERE bytes-length(body)<$4::bigint ORDER BY name";
 }
 
-std::string next_entries(bool is_of_one, bool has_end) {
-  return std::string{
-             "SELECT name, key, value, checksum FROM (SELECT *, sum(length(value))"
-             " OVER (ORDER BY name, key ROWS UNBOUNDED PRECEDING) AS bytes"
-             " FROM (SELECT * FROM troupe_entry WHERE "} +
-         (is_of_one ? "name=$1::bytea AND key>=$2::bytea" : "(name, key)>=($1::bytea, $2::bytea)") +
-         (has_end ? " AND key<$5::bytea" : " AND $5::bytea=''") +
-         " ORDER BY name, key LIMIT 2000) page ORDER BY name, key LIMIT $3::bigint) counted"
-         " WHERE bytes-length(value)<=$4::bigint ORDER BY name, key";
-}
+constexpr const char* next_entries =
+    "SELECT name, key, value, checksum FROM (SELECT *, sum(length(value))"
+    " OVER (ORDER BY name, key ROWS UNBOUNDED PRECEDING) AS bytes"
+    " FROM (SELECT * FROM troupe_entry WHERE (name, key)>=($1::bytea, $2::bytea) AND $5::bytea=''"
+    " ORDER BY name, key LIMIT 2000) page ORDER BY name, key LIMIT $3::bigint) counted"
+    " WHERE bytes-length(value)<=$4::bigint ORDER BY name, key";
 
 }  // namespace
+
+std::string end_of_prefix(std::string prefix) {
+  while (prefix.ends_with('\xFF')) {
+    prefix.pop_back();
+  }
+  if (!prefix.empty()) {
+    prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
+  }
+  return prefix;
+}
 
 PostgresCursor::PostgresCursor(PostgresConnection& connection, Over over, From from,
                                std::size_t page_rows)
@@ -58,9 +52,8 @@ PostgresCursor::PostgresCursor(PostgresConnection& connection, Over over, From f
       over_(over),
       page_rows_(std::clamp<std::size_t>(page_rows, 1, cursor_rows_max)),
       from_(std::move(from)),
-      end_(over == Over::entries ? "" : end_of(from_.prefix)),
-      statement_(is_over_entries() ? next_entries(over == Over::entries_of_one, !end_.empty())
-                                   : next_states(!end_.empty())) {}
+      end_(over == Over::entries ? "" : end_of_prefix(from_.prefix)),
+      statement_(over == Over::entries ? next_entries : next_states(!end_.empty())) {}
 
 bool PostgresCursor::next() {
   if (row_ + 1 < rows_.size()) {
@@ -68,7 +61,7 @@ bool PostgresCursor::next() {
     return true;
   }
   if (rows_.size() > 0) {
-    from_ = is_over_entries() ? From{name(), key() + '\0'} : From{name() + '\0'};
+    from_ = over_ == Over::entries ? From{name(), key() + '\0'} : From{name() + '\0'};
   }
   rows_ = connection_.run(
       statement_.c_str(),
@@ -153,29 +146,6 @@ Result<StateStore::Page> list_page_of(PostgresConnection& connection,
       page.rows.push_back(std::move(row));
     }
   }
-  return page;
-}
-
-Result<StateStore::EntryPage> read_entries_of(PostgresConnection& connection,
-                                              const StateStore::EntryQuery& query,
-                                              StateStore::State state) {
-  PostgresCursor cursor{connection,
-                        PostgresCursor::Over::entries_of_one,
-                        {query.name, std::max(query.prefix, query.from), query.prefix},
-                        std::min(query.count_max, cursor_rows_max) + 1};
-  StateStore::EntryPage page{std::move(state)};
-  EntryMerger merger{std::exchange(page.state.packed, {}), std::max(query.prefix, query.from),
-                     page_filler(page, query)};
-  while (cursor.next()) {
-    auto value = cursor.value();
-    if (!value) {
-      return value.error();
-    }
-    if (!merger.add_row(cursor.key(), std::move(value).value())) {
-      break;
-    }
-  }
-  merger.finish();
   return page;
 }
 

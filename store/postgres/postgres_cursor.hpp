@@ -15,13 +15,12 @@ namespace troupe::store {
 /// Not thread-safe. Throws PostgresError. The connection must outlive it.
 class PostgresCursor {
  public:
-  /// `entries_of_one` are those of From::name only.
-  enum class Over { heads, states, entries, entries_of_one };
+  enum class Over { heads, states, entries };
   struct From {
     std::string name{};
     std::string key{};
-    /// The cursor ends behind the names that begin with this; for `entries_of_one`, behind such
-    /// keys. The server reads no further. `entries` has no such end.
+    /// The cursor ends behind the names that begin with this, and the server reads no further.
+    /// `entries` has no such end.
     std::string prefix{};
   };
 
@@ -42,10 +41,6 @@ class PostgresCursor {
   [[nodiscard]] base::Result<base::Bytes> value() const;
 
  private:
-  [[nodiscard]] bool is_over_entries() const {
-    return over_ == Over::entries || over_ == Over::entries_of_one;
-  }
-
   PostgresConnection& connection_;
   const Over over_;
   const std::size_t page_rows_;
@@ -64,11 +59,11 @@ class PostgresCursor {
 [[nodiscard]] base::Result<base::StateStore::State> checked_state_with_packed(
     const PostgresRows& rows, int row);
 
-/// As the functions of StateTable. They throw PostgresError. `state` has its packed entries.
+/// As StateTable::list_page(). Throws PostgresError.
 [[nodiscard]] base::Result<base::StateStore::Page> list_page_of(
     PostgresConnection& connection, const base::StateStore::PageQuery& query);
-[[nodiscard]] base::Result<base::StateStore::EntryPage> read_entries_of(
-    PostgresConnection& connection, const base::StateStore::EntryQuery& query,
-    base::StateStore::State state);
+
+/// The least text above all that begin with `prefix`. Empty if there is none.
+[[nodiscard]] std::string end_of_prefix(std::string prefix);
 
 }  // namespace troupe::store

@@ -12,6 +12,7 @@
 #include "store/format/packed_column.hpp"
 #include "store/postgres/postgres_connection.hpp"
 #include "store/postgres/postgres_cursor.hpp"
+#include "store/postgres/postgres_entry_pages.hpp"
 #include "store/postgres/postgres_schema.hpp"
 
 namespace troupe::store {
@@ -116,6 +117,7 @@ class PostgresTable final : public StateTable {
     connection_.keep_plan(open_rows);
     connection_.keep_plan(read_opened_rows);
     connection_.keep_plan(save_rows);
+    connection_.keep_plan(read_entry_pages_sql);
   }
 
   Result<void> open(std::span<Open> batch) override { return begin_open(batch)(); }
@@ -127,7 +129,7 @@ class PostgresTable final : public StateTable {
   Result<std::vector<std::string>> keep_due_at_once(std::vector<std::string> names) override;
   Result<void> write_ahead(std::span<const Value> values) override;
   bool tidy() override;
-  Result<State> read(const std::string& name) override { return read_with(name, checked_state); }
+  Result<State> read(const std::string& name) override;
   Result<void> erase(const std::string& name) override { return replace(name, nullptr); }
   Result<void> set_fields(const std::string& name, const base::Bytes& fields) override {
     return replace(name, &fields);
@@ -138,9 +140,12 @@ class PostgresTable final : public StateTable {
     return connection_.guarded([&] { return list_page_of(connection_, query); });
   }
   Result<StateStore::EntryPage> read_entries(const StateStore::EntryQuery& query) override {
-    const auto state = read_with(query.name, checked_state_with_packed);
-    return state ? connection_.guarded([&] { return read_entries_of(connection_, query, *state); })
-                 : state.error();
+    auto pages = read_many_entries(std::span{&query, 1});
+    return pages ? std::move(pages->at(0)) : pages.error();
+  }
+  Result<EntryPages> read_many_entries(std::span<const StateStore::EntryQuery> queries) override {
+    return connection_.guarded(
+        [&]() -> Result<EntryPages> { return read_entry_pages(connection_, queries); });
   }
   [[nodiscard]] bool keeps_packed() const override { return true; }
   [[nodiscard]] bool defers_entries() const override { return true; }
@@ -156,7 +161,6 @@ class PostgresTable final : public StateTable {
 
  private:
   using Position = PostgresWriter::Position;
-  using Decode = Result<State> (*)(const PostgresRows& rows, int row);
   /// A request that is under way.
   struct Write {
     Position position;
@@ -164,7 +168,6 @@ class PostgresTable final : public StateTable {
   };
 
   Position position();
-  Result<State> read_with(const std::string& name, Decode decode);
   template <std::size_t size>
   Write send(Position from, const char* sql, std::array<std::string, size> parameters);
   PostgresRows take(const Write& write);
@@ -465,10 +468,10 @@ StateTable::Finish PostgresTable::begin_save(std::span<Save> batch) {
   };
 }
 
-Result<State> PostgresTable::read_with(const std::string& name, Decode decode) {
+Result<State> PostgresTable::read(const std::string& name) {
   return connection_.guarded([&]() -> Result<State> {
     const PostgresRows rows = connection_.run(read_row, std::array{name});
-    Result<State> state = rows.size() == 0 ? State{} : decode(rows, 0);
+    Result<State> state = rows.size() == 0 ? State{} : checked_state(rows, 0);
     if (state && state->version == 0) {
       return Error{Errc::not_found, "no state of '" + name + "'"};
     }

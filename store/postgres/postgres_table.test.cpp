@@ -12,6 +12,7 @@
 #include "store/copy/postgres_import.hpp"
 #include "store/postgres/postgres_connection.hpp"
 #include "store/postgres/postgres_cursor.hpp"
+#include "store/postgres/postgres_entry_pages.hpp"
 #include "store/postgres/postgres_log.hpp"
 #include "store/testing/books.hpp"
 #include "store/testing/postgres_server.hpp"
@@ -173,11 +174,35 @@ TEST_P(PostgresRequests, ReadNoEntriesOfOtherNamesOrBehindThePrefix) {
       {"to/", 2}, {"once/", 0}, {"", 7}, {"\xFE\xFF", 2}, {"\xFF", 1}};
   for (const auto& each : cases) {
     const int read = rows_read("troupe_entry", [&](PostgresConnection& connection) {
-      const auto page = read_entries_of(connection, {.name = "b", .prefix = each.first}, {});
+      const std::vector<StateStore::EntryQuery> queries{{.name = "b", .prefix = each.first}};
+      const auto page = read_entry_pages(connection, queries).at(0);
       EXPECT_EQ(std::ssize(page.value().state.entries), each.second) << each.first;
     });
     EXPECT_EQ(read, each.second) << each.first;
   }
+}
+
+TEST_P(PostgresRequests, ReadManyPagesAtOnceWithinABoundOfBytes) {
+  const State values = testing::state_with_values(2, 9, 600'000);
+  ASSERT_EQ(save(1, values), "saved");
+  std::vector<StateStore::EntryQuery> queries{{.name = "nobody"},
+                                              {.name = "a", .prefix = "~value/7"},
+                                              {.name = "a", .prefix = "none/"},
+                                              {.name = "a", .from = "l", .count_max = 1}};
+  queries.resize(20, {.name = "a", .prefix = "~value/", .from = "~value/2"});
+  const auto pages = table_->read_many_entries(queries).value();
+  ASSERT_EQ(pages.size(), 7U);
+  EXPECT_EQ(pages[0].error().code, base::Errc::not_found);
+  std::string seen;
+  for (const auto& page : std::span{pages}.subspan(1, 4)) {
+    EXPECT_EQ(page.value().state.fields, values.fields);
+    for (const auto& [key, value] : page.value().state.entries) {
+      EXPECT_TRUE(value == values.entries.at(key));
+      seen += key.back();
+    }
+    seen += ">" + page.value().next + " ";
+  }
+  EXPECT_EQ(seen, "7> > 0>~value/1 2345>~value/6 ");
 }
 
 TEST_P(PostgresRequests, ListNoStatesBehindThePrefix) {

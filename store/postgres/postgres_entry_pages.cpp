@@ -1,0 +1,134 @@
+#include "store/postgres/postgres_entry_pages.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "store/format/entry_merger.hpp"
+#include "store/postgres/postgres_cursor.hpp"
+
+namespace troupe::store {
+
+// Each query has a row for its state, with the place 0. Then come its entries, with the key in the
+// column of the packed ones. An entry behind the end of the page has the place -1, and no value.
+// length() does not fetch a large value, and neither does a window or a sort.
+const char* const read_entry_pages_sql =
+    "SELECT name, version, body, due, checksum, packed, number, CASE WHEN fits THEN place ELSE -1 END"
+    " FROM (SELECT *, sum(bytes) OVER (ORDER BY number"
+    " RANGE BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before"
+    " FROM unnest($1::bytea[], $2::bytea[], $3::bytea[], $4::bigint[], $5::bigint[])"
+    " WITH ORDINALITY AS q(actor, first_key, end_key, count_max, is_first, number), LATERAL ("
+    " SELECT name, version, CASE is_first WHEN 1 THEN fields END AS body, due, checksum, packed,"
+    " 0::bigint AS place, true AS fits, coalesce(length(fields), 0) AS bytes"
+    " FROM (SELECT) one LEFT JOIN (SELECT * FROM troupe_state WHERE name=actor OFFSET 0) s ON true"
+    " UNION ALL"
+    " SELECT NULL, NULL, CASE WHEN fits THEN value END, NULL, checksum, key, place, fits,"
+    " CASE WHEN fits THEN size ELSE 0 END"
+    " FROM (SELECT *, row_number() OVER w AS place,"
+    " row_number() OVER w<=count_max AND sum(size) OVER w-size<$6::bigint AS fits,"
+    " sum(size) OVER w-size-lag(size, 1, 0) OVER w<$6::bigint AS is_needed"
+    " FROM (SELECT key, value, checksum, length(key)+length(value) AS size FROM troupe_entry"
+    " WHERE name=actor AND key>=first_key AND key<end_key ORDER BY key LIMIT count_max+1) near"
+    " WINDOW w AS (ORDER BY key ROWS UNBOUNDED PRECEDING)) counted WHERE is_needed) r) pages"
+    " WHERE coalesce(bytes_before, 0)<$7::bigint ORDER BY number, place";
+
+namespace {
+
+/// The server looks at so many entries for one statement.
+constexpr std::size_t entries_seen_max = 16'384;
+/// No key in an index is so long.
+constexpr std::size_t key_bytes_beyond = 4'096;
+
+std::size_t entries_wanted(const StateStore::EntryQuery& query) {
+  return std::min(query.count_max, entries_seen_max);
+}
+
+PostgresRows fetch_entry_pages(PostgresConnection& connection,
+                               std::span<const StateStore::EntryQuery> queries) {
+  std::size_t size = 0;
+  for (std::size_t entries = 0; size < queries.size() && entries < entries_seen_max; ++size) {
+    entries += entries_wanted(queries[size]);
+  }
+  PostgresArray names{PostgresArray::bytea, size};
+  PostgresArray first_keys{PostgresArray::bytea, size};
+  PostgresArray end_keys{PostgresArray::bytea, size};
+  PostgresArray counts{PostgresArray::bigint, size};
+  PostgresArray firsts{PostgresArray::bigint, size};
+  std::set<std::string_view> seen;
+  for (const StateStore::EntryQuery& query : queries.first(size)) {
+    const std::string end = end_of_prefix(query.prefix);
+    names.add(query.name);
+    first_keys.add(std::max(query.prefix, query.from));
+    end_keys.add(end.empty() ? std::string(key_bytes_beyond, '\xFF') : end);
+    counts.add(entries_wanted(query));
+    firsts.add(std::uint64_t{seen.insert(query.name).second});
+  }
+  return connection.run(
+      read_entry_pages_sql,
+      std::array{names.take(), first_keys.take(), end_keys.take(), counts.take(), firsts.take(),
+                 to_bigint(StateStore::page_bytes_max), to_bigint(StateTable::read_bytes_max)});
+}
+
+base::Result<State> state_of_page(const PostgresRows& rows, int row, const std::string& name) {
+  auto state = rows.text(row, 0).empty() ? State{} : checked_state_with_packed(rows, row);
+  if (state && state->version == 0) {
+    return base::Error{base::Errc::not_found, "no state of '" + name + "'"};
+  }
+  return state;
+}
+
+/// Its entries are the rows from `row` to before `end`.
+base::Result<StateStore::EntryPage> page_of_rows(const StateStore::EntryQuery& query, State state,
+                                                 const PostgresRows& rows, int row, int end) {
+  StateStore::EntryPage page{std::move(state)};
+  const bool is_cut = row < end && rows.number(end - 1, 7) == UINT64_MAX;
+  const std::string cut_at = is_cut ? rows.text(end - 1, 5) : "";
+  auto fill = [&, filler = page_filler(page, query)](std::string key, base::Bytes value) {
+    // Packed entries may leave room that the server did not see. The page ends here all the same.
+    if (is_cut && key == cut_at) {
+      page.next = std::move(key);
+      return false;
+    }
+    return filler(std::move(key), std::move(value));
+  };
+  EntryMerger merger{std::exchange(page.state.packed, {}), std::max(query.prefix, query.from),
+                     std::move(fill)};
+  for (; row < end; ++row) {
+    std::string key = rows.text(row, 5);
+    base::Bytes value = rows.bytes(row, 2);
+    const bool has_value = !is_cut || row < end - 1;
+    if (has_value && entry_checksum(query.name, key, value) != rows.number(row, 4)) {
+      return damaged_state("PostgreSQL, table troupe_entry", query.name);
+    }
+    if (!merger.add_row(std::move(key), std::move(value))) {
+      break;
+    }
+  }
+  merger.finish();
+  return page;
+}
+
+}  // namespace
+
+StateTable::EntryPages read_entry_pages(PostgresConnection& connection,
+                                        std::span<const StateStore::EntryQuery> queries) {
+  const PostgresRows rows = fetch_entry_pages(connection, queries);
+  StateTable::EntryPages pages;
+  std::map<std::string_view, base::Result<State>> states;
+  for (int row = 0, end = 0; row < rows.size(); row = end) {
+    while (end < rows.size() && rows.number(end, 6) == rows.number(row, 6)) {
+      ++end;
+    }
+    const StateStore::EntryQuery& query = queries[pages.size()];
+    if (!states.contains(query.name)) {
+      states.emplace(query.name, state_of_page(rows, row, query.name));
+    }
+    const base::Result<State>& state = states.at(query.name);
+    pages.push_back(state ? page_of_rows(query, *state, rows, row + 1, end) : state.error());
+  }
+  return pages;
+}
+
+}  // namespace troupe::store
