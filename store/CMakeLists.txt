@@ -20,7 +20,7 @@ troupe_module(store
     copy/folder_export.cpp copy/folder_import.cpp copy/postgres_export.cpp copy/postgres_import.cpp
     commit_requests.cpp large_saves.cpp sqlite/value_rows.cpp sqlite/value_sweeper.cpp
     commit_pace.cpp commit_pipeline.cpp due_lookups.cpp entry_reads.cpp
-    postgres/postgres_entry_pages.cpp
+    postgres/postgres_entry_pages.cpp postgres/postgres_discards.cpp
   TESTS
     group_commit.test.cpp log_sync.test.cpp
     process_lock.test.cpp shared_log.test.cpp state_store.test.cpp

@@ -32,7 +32,8 @@ CommitRequests::Answer EntryReads::read(StateTable* table, bool& has_more) {
       queries.push_back(reads_[i].query);
     }
   }
-  base::Result<StateTable::EntryPages> read = base::Error{base::Errc::closed, "the store was closed"};
+  base::Result<StateTable::EntryPages> read =
+      base::Error{base::Errc::closed, "the store was closed"};
   if (table != nullptr) {
     read = table->read_many_entries(queries);
     // A server may have closed an idle connection. The table then makes a new one.

@@ -51,7 +51,8 @@ class EntryReadsTest : public ::testing::Test {
   std::unique_ptr<GroupCommit> reader_ = std::make_unique<GroupCommit>(
       std::make_unique<ReadCountingTable>(requests_), clock_, base::Random{1}, [] {});
   std::unique_ptr<GroupCommit> commits_ = std::make_unique<GroupCommit>(
-      std::make_unique<ReadCountingTable>(requests_), clock_, base::Random{1}, [] {}, reader_.get());
+      std::make_unique<ReadCountingTable>(requests_), clock_, base::Random{1}, [] {},
+      reader_.get());
 };
 
 TEST_F(EntryReadsTest, GoTogetherWithinABoundOfBytesAndWaitForNoOtherName) {
@@ -69,7 +70,10 @@ TEST_F(EntryReadsTest, FollowTheEarlierCallsOfTheirNameButNoLaterCommit) {
   commits_->save("a", 1, {}, note("first"));
   commits_->commit();
   read("a", "1");
-  commits_->save("a", 1, {}, note("second"));
+  commits_->save("a", 1, {}, [this](const auto& saved) {
+    turn(*reader_);  // as a reader that has worked during this commit
+    note("second")(saved);
+  });
   read("a", "2");
   turn(*reader_);
   EXPECT_EQ(answers_, "");
@@ -77,7 +81,7 @@ TEST_F(EntryReadsTest, FollowTheEarlierCallsOfTheirNameButNoLaterCommit) {
   commits_->commit();
   read("a", "3");
   turn(*reader_);
-  EXPECT_EQ(answers_, "first 1 ");
+  EXPECT_EQ(answers_, "first 1 second ");
   commits_->answer();
   turn(*commits_);
   turn(*reader_);

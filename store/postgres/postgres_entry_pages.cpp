@@ -15,7 +15,8 @@ namespace troupe::store {
 // column of the packed ones. An entry behind the end of the page has the place -1, and no value.
 // length() does not fetch a large value, and neither does a window or a sort.
 const char* const read_entry_pages_sql =
-    "SELECT name, version, body, due, checksum, packed, number, CASE WHEN fits THEN place ELSE -1 END"
+    "SELECT name, version, body, due, checksum, packed, number,"
+    " CASE WHEN fits THEN place ELSE -1 END"
     " FROM (SELECT *, sum(bytes) OVER (ORDER BY number"
     " RANGE BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before"
     " FROM unnest($1::bytea[], $2::bytea[], $3::bytea[], $4::bigint[], $5::bigint[])"

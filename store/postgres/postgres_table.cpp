@@ -12,6 +12,7 @@
 #include "store/format/packed_column.hpp"
 #include "store/postgres/postgres_connection.hpp"
 #include "store/postgres/postgres_cursor.hpp"
+#include "store/postgres/postgres_discards.hpp"
 #include "store/postgres/postgres_entry_pages.hpp"
 #include "store/postgres/postgres_schema.hpp"
 
@@ -59,6 +60,8 @@ constexpr const char* remove_rows_left_ahead =
     "DELETE FROM troupe_entry WHERE ctid=ANY(ARRAY(SELECT ctid FROM troupe_entry WHERE name=''"
     " AND generation<extract(epoch FROM now())::bigint-3600 LIMIT 8 FOR UPDATE SKIP LOCKED))"
     " RETURNING 1";
+/// Fewer deleted values have at most 8 MiB, and go with their commit.
+constexpr std::size_t values_discarded_min = 17;
 /// About a minute.
 constexpr std::uint32_t tidy_calls_between = 60;
 constexpr const char* replace_row = "SELECT troupe_state_replace($1, $2, $3, $4, $5, $6, $7, $8)";
@@ -117,6 +120,7 @@ class PostgresTable final : public StateTable {
     connection_.keep_plan(open_rows);
     connection_.keep_plan(read_opened_rows);
     connection_.keep_plan(save_rows);
+    connection_.keep_plan(discard_and_save_.c_str());
     connection_.keep_plan(read_entry_pages_sql);
   }
 
@@ -156,6 +160,7 @@ class PostgresTable final : public StateTable {
     }
     auto reader = std::make_unique<PostgresTable>(connection_.place(), nullptr);
     reader->has_old_snapshot_ = has_old_snapshot_;
+    reader->has_discarded_ = has_discarded_;
     return reader;
   }
 
@@ -179,7 +184,11 @@ class PostgresTable final : public StateTable {
   template <class Begin>
   Finish in_halves(Begin begin);
   Result<void> replace(const std::string& name, const base::Bytes* fields);
+  bool delete_discarded();
 
+  const std::string discard_and_save_ = discarding_before_save(save_rows);
+  const std::string discard_and_save_with_ahead_ = discarding_before_save(save_rows_with_ahead);
+  const std::string discard_and_erase_ = discarding_before_erasure(replace_row);
   PostgresConnection connection_;
   const std::shared_ptr<PostgresWriter> writer_;
   std::uint64_t request_ = 0;
@@ -189,7 +198,9 @@ class PostgresTable final : public StateTable {
   std::uint32_t tidy_calls_ = 0;    ///< since the last one that has asked the server
   std::uint32_t all_tidy_calls_ = 0;
   std::string old_snapshot_;
-  /// Shared with the reader.
+  bool may_have_discarded_ = false;  ///< since tidy() has looked
+  /// These two are shared with the reader.
+  std::shared_ptr<std::atomic<bool>> has_discarded_ = std::make_shared<std::atomic<bool>>(false);
   std::shared_ptr<std::atomic<bool>> has_old_snapshot_ = std::make_shared<std::atomic<bool>>(false);
 };
 
@@ -407,14 +418,31 @@ Result<void> PostgresTable::write_ahead(std::span<const Value> values) {
   });
 }
 
-/// Removes the values that have waited for their save for an hour, whoever wrote them.
+/// The reader does it, so that no save waits.
+bool PostgresTable::delete_discarded() {
+  if (!has_discarded_->exchange(false)) {
+    return false;
+  }
+  const auto deleted = connection_.guarded(
+      [this]() -> Result<bool> { return delete_some_discarded_entries(connection_); });
+  if (deleted.value_or(true)) {
+    *has_discarded_ = true;
+  }
+  return deleted.value_or(false);
+}
+
+/// Removes the values that have waited for their save for an hour, and the discarded entries,
+/// whoever wrote them.
 bool PostgresTable::tidy() {
+  if (!writer_) {
+    return delete_discarded();
+  }
   // The first call comes while the node joins. Empty requests let the server compile the functions
   // meanwhile, so the first actor does not wait for that.
-  if (writer_ && all_tidy_calls_ == 0 && request_ == 0 && connection_.is_direct() && open({})) {
+  if (all_tidy_calls_ == 0 && request_ == 0 && connection_.is_direct() && open({})) {
     (void)save({});
   }
-  if (writer_ && ++all_tidy_calls_ % tidy_calls_a_snapshot_look == 0) {
+  if (++all_tidy_calls_ % tidy_calls_a_snapshot_look == 0) {
     const auto found = connection_.guarded([this]() -> Result<std::string> {
       const PostgresRows rows = connection_.run(find_old_snapshot);
       return rows.size() == 0 ? "" : rows.text(0, 0);
@@ -422,7 +450,15 @@ bool PostgresTable::tidy() {
     old_snapshot_ = found.value_or("");
     *has_old_snapshot_ = !old_snapshot_.empty();
   }
-  if (!writer_ || ++tidy_calls_ < tidy_calls_between) {
+  // The node that has discarded them may have died. The reader connects only if it has work.
+  if (std::exchange(may_have_discarded_, false) || all_tidy_calls_ % tidy_calls_between == 0) {
+    const auto found = connection_.guarded(
+        [this]() -> Result<bool> { return has_discarded_entries(connection_); });
+    if (found.value_or(false)) {
+      *has_discarded_ = true;
+    }
+  }
+  if (++tidy_calls_ < tidy_calls_between) {
     return false;
   }
   const auto removed = connection_.guarded(
@@ -430,6 +466,19 @@ bool PostgresTable::tidy() {
   const bool has_more = removed.value_or(0) > 0;
   tidy_calls_ = has_more ? tidy_calls_between : 0;
   return has_more;
+}
+
+bool may_delete_much(const std::vector<StateTable::Save*>& saves) {
+  std::size_t values = 0;
+  for (const StateTable::Save* each : saves) {
+    if (each->state.is_gone) {
+      return true;
+    }
+    for (const auto& [key, value] : each->state.entries) {
+      values += value.empty() && key.starts_with(StateStore::value_prefix) ? 1U : 0U;
+    }
+  }
+  return values >= values_discarded_min;
 }
 
 StateTable::Finish PostgresTable::begin_save(std::span<Save> batch) {
@@ -445,9 +494,13 @@ StateTable::Finish PostgresTable::begin_save(std::span<Save> batch) {
       }
     }
     std::ranges::sort(saves, {}, &Save::name);  // all nodes lock rows in this order
-    const Write saving = ahead == 0
-                             ? send(from, save_rows, parameters_of(saves))
-                             : send(from, save_rows_with_ahead, parameters_with_ahead(saves, ahead));
+    const bool discards = may_delete_much(saves);
+    may_have_discarded_ = may_have_discarded_ || discards;
+    const Write saving =
+        ahead == 0
+            ? send(from, discards ? discard_and_save_.c_str() : save_rows, parameters_of(saves))
+            : send(from, discards ? discard_and_save_with_ahead_.c_str() : save_rows_with_ahead,
+                   parameters_with_ahead(saves, ahead));
     return [this, saves = std::move(saves), saving] {
       const PostgresRows refused = take(saving);
       for (int i = 0; i < refused.size(); ++i) {
@@ -489,8 +542,9 @@ Result<void> PostgresTable::replace(const std::string& name, const base::Bytes* 
       return Error{Errc::not_found, "no state of '" + name + "'"};
     }
     const State next = fields == nullptr ? State{} : State{version + 1, *fields, {}, seen.time(0, 3)};
+    may_have_discarded_ = may_have_discarded_ || fields == nullptr;
     const PostgresRows replaced =
-        write<8>(from, replace_row,
+        write<8>(from, fields == nullptr ? discard_and_erase_.c_str() : replace_row,
                  {"", name, seen.text(0, 0), seen.text(0, 1), to_bigint(next.version),
                   std::string{base::as_text(next.fields)}, to_bigint(state_checksum(name, next)),
                   to_bigint(base::slot_of_name(name))});

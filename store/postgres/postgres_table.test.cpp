@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "base/packed_entries.hpp"
+#include "base/random.hpp"
 #include "store/copy/folder_export.hpp"
 #include "store/copy/folder_import.hpp"
 #include "store/copy/postgres_export.hpp"
@@ -118,6 +119,87 @@ TEST_P(PostgresRequests, RemoveValuesWhoseSaveHasNotComeForAnHour) {
   sql("UPDATE troupe_entry SET generation=generation-3700 WHERE name=''");
   tidy_long();
   EXPECT_EQ(rows_left(), "2");
+}
+
+/// 20 values of 600 KB, which the server does not compress.
+State state_with_noise(std::uint64_t version) {
+  State state = testing::state_with_values(version, 20, 600'000);
+  base::Random random{version};
+  base::Bytes noise;
+  while (noise.size() < 600'000) {
+    base::put_fixed(noise, random.next());
+  }
+  for (auto& [key, value] : state.entries) {
+    value = noise;
+  }
+  return state;
+}
+
+class EntryCounter final : public StoreVisitor {
+ public:
+  void on_begin(std::uint64_t /*states*/) override {}
+  void on_state(const CopiedState& /*state*/) override {}
+  void on_entry(const std::string& /*key*/, base::ByteView /*value*/) override { ++count; }
+  void on_damage(const std::string& damage) override { ADD_FAILURE() << damage; }
+
+  std::size_t count = 0;
+};
+
+TEST_P(PostgresRequests, HideLargeEntriesAtOnceAndLetAnyNodeDeleteThemInSlices) {
+  const auto large_rows = [this] {
+    return std::stoi(sql("SELECT count(*) FROM troupe_entry WHERE length(value)>9999"));
+  };
+  std::uint64_t epoch = 1;
+  for (const std::string way : {"removal", "erasure", "save", "save with a value ahead"}) {
+    SCOPED_TRACE(way);
+    State state = state_with_noise(2);
+    ASSERT_EQ(save(epoch, state), "saved");
+    for (auto& [key, value] : state.entries) {
+      value.clear();
+    }
+    StateTable::Save change{"a", epoch, way == "removal" ? removal_ : state};
+    EXPECT_EQ(save(epoch - 1, change.state), "refused");
+    EXPECT_EQ(table_->read_entries({.name = "a", .prefix = "~"})->state.entries.size(), 4U);
+    if (way == "save with a value ahead") {
+      change.state.entries["~value/new"] = {std::byte{1}};
+      ASSERT_TRUE(testing::write_all_ahead(*table_, change).ok());
+    }
+    ASSERT_TRUE((way == "erasure" ? table_->erase("a") : table_->save({&change, 1})).ok());
+    EXPECT_FALSE(change.is_refused);
+    EXPECT_EQ(large_rows(), 20);
+
+    // Its node dies, and another one uses the name at once.
+    table_ = make_postgres_table(place_);
+    State next = testing::state_with_entry();
+    next.version = 2;
+    ASSERT_TRUE(testing::put(*table_, "a", ++epoch, next));
+    const std::size_t entries = 1 + change.ahead.size();
+    EXPECT_EQ(testing::all_entries(*table_, "a").size(), entries);
+    testing::Books names;
+    EntryCounter exported;
+    ASSERT_TRUE(export_postgres(place_, names, exported).ok());
+    EXPECT_EQ(exported.count, entries);
+
+    const auto reader = table_->make_reader();
+    for (int second = 0; second < 60; ++second) {
+      table_->tidy();
+    }
+    EXPECT_TRUE(reader->tidy());
+    EXPECT_EQ(large_rows(), 13);
+    while (reader->tidy()) {
+    }
+    EXPECT_EQ(large_rows(), 0);
+  }
+}
+
+TEST_P(PostgresRequests, DeleteTheirOwnDiscardedEntriesAtTheNextTidying) {
+  const auto reader = table_->make_reader();
+  ASSERT_EQ(save(1, state_with_noise(2)), "saved");
+  ASSERT_EQ(save(1, removal_), "saved");
+  table_->tidy();
+  while (reader->tidy()) {
+  }
+  EXPECT_EQ(rows_left(), "0");
 }
 
 class StoreCopier final : public StoreVisitor {
