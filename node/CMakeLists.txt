@@ -72,7 +72,7 @@ troupe_module(node
     batch/batch_actor.cpp batch/paged_log.cpp batch/submission.cpp
     work/stored_batches.cpp control/overload.cpp watch/worker_load.cpp
     hosting/evictor.cpp hosting/load_balancer.cpp hosting/relief_plan.cpp hosting/wake_pacer.cpp
-    process/process_memory.cpp process/witness_link.cpp process/stop_signals.cpp
+    process/process_memory.cpp process/witness_link.cpp process/stop_signals.cpp process/heap.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp
@@ -91,6 +91,7 @@ troupe_module(node
     batch/paged_log.test.cpp batch/submission.test.cpp
     control/overload.test.cpp hosting/relief_plan.test.cpp watch/worker_load.test.cpp
     process/process_memory.test.cpp process/witness_link.test.cpp process/stop_signals.test.cpp
+    process/heap.test.cpp
     gateway/access.test.cpp gateway/event_text.test.cpp gateway/openapi.test.cpp
     gateway/route.test.cpp watch/otlp_settings.test.cpp watch/otlp_verdict.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry

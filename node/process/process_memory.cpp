@@ -12,6 +12,8 @@
 #include <fstream>
 #include <string_view>
 
+#include "node/process/heap.hpp"
+
 namespace troupe::node {
 
 namespace {
@@ -26,15 +28,6 @@ std::uint64_t lower_memory_limit(std::uint64_t one, std::uint64_t other) {
 std::uint64_t soft_limit(decltype(RLIMIT_AS) resource) {
   rlimit limit{};
   return ::getrlimit(resource, &limit) == 0 ? lower_memory_limit(0, limit.rlim_cur) : 0;
-}
-
-/// What malloc() can give out without asking the system.
-std::uint64_t free_heap_bytes() {
-#if defined(__GLIBC__) && __GLIBC_MINOR__ >= 33
-  return ::mallinfo2().fordblks;
-#else
-  return 0;
-#endif
 }
 
 /// glibc gives each thread a heap that reserves 64 MB of addresses, which no other thread can use.
@@ -57,8 +50,14 @@ std::uint64_t size_in_status(const std::string& status, std::string_view name) {
 
 class ProcessMeter final : public MemoryMeter {
  public:
-  ProcessMeter(MemoryLimits bounds, bool is_default, const base::Clock& clock)
+  ProcessMeter(MemoryLimits bounds, bool is_default, std::uint64_t resident_limit,
+               const base::Clock& clock)
       : bounds_(bounds),
+        // Free heap serves only small objects, and the kernel counts it. So half of the room
+        // between the bound and the kernel's limit stays for large ones.
+        uncounted_max_(resident_limit == 0
+                           ? UINT64_MAX
+                           : (resident_limit - std::min(resident_limit, bounds.resident)) / 2),
         bound_(
             lower_memory_limit(lower_memory_limit(bounds.resident, bounds.data), bounds.addresses)),
         is_default_(is_default),
@@ -86,17 +85,16 @@ class ProcessMeter final : public MemoryMeter {
         size_in_status(status, "\nVmRSS:") - size_in_status(status, "\nRssFile:");
     // Each thread's heap reserves addresses that later allocations use.
     const std::uint64_t addresses = data + std::min(mapped - data, bounds_.addresses / 4);
-    return std::max({scaled(resident, bounds_.resident),
+    const std::uint64_t shared = size_in_status(status, "\nRssShmem:");
+    return std::max({scaled(resident_in_use(resident, data + shared), bounds_.resident),
                      scaled(without_free_heap(data, bounds_.data), bounds_.data),
                      scaled(without_free_heap(addresses, bounds_.addresses), bounds_.addresses)});
   }
 
   void give_back() override {
-#ifdef __GLIBC__
     if (bounds_.resident != 0) {
-      ::malloc_trim(0);
+      purge_heap();
     }
-#endif
     counts_heap_at_ = {};
   }
 
@@ -121,25 +119,43 @@ class ProcessMeter final : public MemoryMeter {
                                                    static_cast<double>(bound));
   }
 
-  /// A heap keeps its addresses when it is freed. Counting walks through it, so it gets a tenth of
-  /// the time at most, and none far from the bound.
+  /// A heap keeps its addresses when it is freed.
   std::uint64_t without_free_heap(std::uint64_t bytes, std::uint64_t bound) {
-    if (bound == 0 || bytes < bound / 2) {
-      return bytes;
+    return bound == 0 || bytes < bound / 2 ? bytes : bytes - std::min(bytes, free_heap().mapped);
+  }
+
+  /// Leaves out the free heap between objects, which no purge gives back. `writable` has all
+  /// mappings whose pages may be among the resident ones.
+  std::uint64_t resident_in_use(std::uint64_t resident, std::uint64_t writable) {
+    if (bounds_.resident == 0 || resident < bounds_.resident / 5 * 4) {
+      return resident;
     }
+    // glibc does not tell which of its free heap is resident. But no more of it can be absent than
+    // of all those mappings together.
+    const std::uint64_t absent = writable - std::min(writable, resident);
+    const FreeHeap free = free_heap();
+    const std::uint64_t unused =
+        std::max(free.resident, free.mapped - std::min(free.mapped, absent));
+    return resident - std::min({resident, unused, uncounted_max_});
+  }
+
+  /// Counting walks through the heap, so it gets a tenth of the time at most. Callers ask only near
+  /// a bound.
+  FreeHeap free_heap() {
     if (const base::TimePoint began = clock_.now(); began >= counts_heap_at_) {
-      free_heap_ = free_heap_bytes();
+      free_heap_ = count_free_heap();
       counts_heap_at_ = began + 10 * (clock_.now() - began);
     }
-    return bytes - std::min(bytes, free_heap_);
+    return free_heap_;
   }
 
   const MemoryLimits bounds_;
+  const std::uint64_t uncounted_max_;
   const std::uint64_t bound_;
   const bool is_default_;
   const base::Clock& clock_;
   const int file_;
-  std::uint64_t free_heap_ = 0;
+  FreeHeap free_heap_;
   base::TimePoint counts_heap_at_{};
 };
 
@@ -165,10 +181,12 @@ std::uint64_t cgroup_memory_limit(const std::string& root) {
     // A container may see only the lower end of the path, as the root of the mount.
     for (fs::path group = fs::path{line.substr(second + 1)}.relative_path();;
          group = group.parent_path()) {
-      std::uint64_t limit = 0;
-      std::ifstream{mount / group / (is_version_2 ? "memory.max" : "memory.limit_in_bytes")} >>
-          limit;
-      lowest = lower_memory_limit(lowest, limit);
+      // Above memory.high the kernel kills nothing, but slows the process almost to a stop.
+      for (const char* file : {"memory.max", "memory.high", "memory.limit_in_bytes"}) {
+        std::uint64_t limit = 0;
+        std::ifstream{mount / group / file} >> limit;
+        lowest = lower_memory_limit(lowest, limit);
+      }
       if (group.empty()) {
         break;
       }
@@ -187,7 +205,7 @@ std::unique_ptr<MemoryMeter> make_memory_meter(std::uint64_t bound, MemoryLimits
     return nullptr;
   }
   share_heaps_within(limits.addresses);
-  return std::make_unique<ProcessMeter>(bounds, bound == 0, clock);
+  return std::make_unique<ProcessMeter>(bounds, bound == 0, limits.resident, clock);
 }
 
 }  // namespace troupe::node

@@ -18,8 +18,8 @@ struct MemoryLimits {
   [[nodiscard]] static MemoryLimits of_this_process();
 };
 
-/// The lowest limit of this process's cgroup and of those above it, in version 1 or 2. 0: none.
-/// `root` has the folders proc and sys.
+/// The lowest limit of this process's cgroup and of those above it, in version 1 or 2, also
+/// `memory.high`. 0: none. `root` has the folders proc and sys.
 [[nodiscard]] std::uint64_t cgroup_memory_limit(const std::string& root);
 
 /// A meter for this process. `bound` is Config::memory: with 0, each limit counts with 80 %. Null

@@ -5,6 +5,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <thread>
@@ -34,6 +35,11 @@ TEST(CgroupMemoryLimit, IsTheLowestOfAGroupAndItsParents) {
                         {"sys/fs/cgroup/a/memory.max", "500"},
                         {"sys/fs/cgroup/memory.max", "900"}}),
             500U);
+  EXPECT_EQ(limit_with({{"proc/self/cgroup", "0::/a"},
+                        {"sys/fs/cgroup/a/memory.max", "max"},
+                        {"sys/fs/cgroup/a/memory.high", "400"},
+                        {"sys/fs/cgroup/memory.max", "900"}}),
+            400U);
   EXPECT_EQ(limit_with({{"proc/self/cgroup", "3:cpu:/x\n4:memory:/docker/unseen"},
                         {"sys/fs/cgroup/memory/memory.limit_in_bytes", "700"}}),
             700U);
@@ -66,6 +72,30 @@ TEST(ProcessMeter, KeepsThreadsFromReservingTheAddressesThatALimitLeaves) {
   std::vector<char> filled;
   std::thread{[&] { filled.resize(1'000); }}.join();
   EXPECT_LT(mapped(), before + 64 * megabyte);
+}
+
+TEST(ProcessMeter, LeavesOutFreeHeapBetweenObjectsAsFarAsTheKernelsLimitAllows) {
+  const base::ManualClock clock;
+  const auto used = [&](std::uint64_t bound, std::uint64_t limit) {
+    const auto meter = make_memory_meter(bound, {.resident = limit}, clock);
+    meter->give_back();
+    return meter->used();
+  };
+  // In a process of its own, because the stacks and heaps of earlier tests would hide the effect.
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const auto check = [&] {
+    std::vector<std::string> objects(100'000, std::string(1'000, 'x'));
+    for (std::size_t i = 0; i < objects.size(); ++i) {
+      if (i % 4 != 0) {
+        std::string{}.swap(objects[i]);
+      }
+    }
+    const std::uint64_t resident = used(megabyte, megabyte);
+    const std::uint64_t near_limit = used(megabyte, 21 * megabyte);
+    return used(megabyte, 0) < resident - 50 * megabyte && near_limit < resident - 9 * megabyte &&
+           near_limit > resident - 11 * megabyte;
+  };
+  EXPECT_EXIT(std::_Exit(check() ? 0 : 1), ::testing::ExitedWithCode(0), "");
 }
 #endif
 
