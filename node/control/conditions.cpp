@@ -57,8 +57,11 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
   add_workers(symptoms);
   add_left_threads(symptoms.left_threads);
   add(Code::pinned, {now, symptoms.pins});
-  // It stays ready: a balancer would only send the same requests by way of another node.
-  add(Code::overloaded, {now, symptoms.overload});
+  // It stays ready: a balancer would only send the same requests by way of another node. But a
+  // node that stays stuck at its bound should take on no clients. It stays live, because a restart
+  // would end the very actors that cannot sleep, and perhaps on all nodes at once.
+  add(Code::overloaded,
+      {now, symptoms.overload, symptoms.stuck_since <= now - stuck_unready_after});
   for (auto& [code, condition] : present_) {
     if (const Condition* known = before.find(code)) {
       condition.since = std::min(condition.since, known->since);
@@ -154,7 +157,9 @@ control::HealthReply Conditions::health() const {
                                 duration_of(code) / std::chrono::milliseconds{1}, condition.text});
   }
   if (!reply.conditions.empty()) {
-    reply.reason = reply.conditions.front().text;
+    const auto first_obstacle =
+        std::ranges::find_if(present_, [](const auto& each) { return each.second.ends_readiness; });
+    reply.reason = (reply.ready ? present_.begin() : first_obstacle)->second.text;
   }
   return reply;
 }

@@ -28,6 +28,8 @@ struct Symptoms {
   base::TimePoint heartbeat = base::time_never;
   std::size_t left_threads = 0;  ///< see RunBook::leave_thread()
   std::string overload{};        ///< see Overload::text()
+  /// Since then it has been at its bound of memory, and no actor could sleep.
+  base::TimePoint stuck_since = base::time_never;
 };
 
 /// What keeps a node from doing all its work, at one moment. Commands, probes, metrics and the log
@@ -59,6 +61,8 @@ class Conditions {
   static constexpr base::Duration failing_after = std::chrono::seconds{10};
   /// Longer, because a restart would cut off handlers that only compute for long.
   static constexpr base::Duration workers_hang_after = std::chrono::minutes{1};
+  /// Longer than a peak of memory lasts, because all nodes may have it at once.
+  static constexpr base::Duration stuck_unready_after = std::chrono::seconds{30};
 
   Conditions() = default;
   /// A condition that `before` has, too, keeps its beginning.

@@ -32,6 +32,8 @@ TEST(Conditions, FollowFromTheSymptoms) {
       {{.busy = {stuck_for(5min), stuck_for(1min)}, .workers = 2}, " hanging workers_stuck"},
       {{.busy = {{.kind = actors::BusyActor::Kind::blocked, .duration = 5min}}, .workers = 1},
        "live ready"},
+      {{.overload = "by memory", .stuck_since = judged_at - 29s}, "live ready overloaded"},
+      {{.overload = "by memory", .stuck_since = judged_at - 30s}, "live overloaded"},
       {{.heartbeat = judged_at - 9s}, "live ready"},
       {{.heartbeat = judged_at - 10s}, " hanging"},
   };

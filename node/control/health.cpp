@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/cell/observer.hpp"
+#include "base/transit_budget.hpp"
 #include "base/version.hpp"
 #include "node/node_core.hpp"
 
@@ -77,8 +78,12 @@ void NodeCore::note_conditions() {
     symptoms.workers = watchdog_->workers();
   }
   const std::string problem = has_joined_ && !knows_names_ ? names_access_.problem() : "";
+  const bool is_stuck = hosting_.evictor().is_stuck();
   {
     base::MutexLock lock{mutex_};
+    if (is_stuck) {
+      symptoms.stuck_since = std::min(symptoms_.stuck_since, clock_.now());
+    }
     if (!problem.empty()) {
       not_ready_because_ = "the store of names does not answer: " + problem;
     }
@@ -155,6 +160,13 @@ MetricsSnapshot NodeCore::metrics_snapshot() const {
   snapshot.own = system_.core().observer().own_metrics().all();
   snapshot.spans_dropped = system_.core().observer().spans().unexported();
   snapshot.process = process_usage();
+  const base::TransitBudget& budget = system_.core().budget();
+  snapshot.transit_limit = budget.limit();
+  for (std::size_t number = 0; number < base::TransitBudget::use_names.size(); ++number) {
+    const auto use = static_cast<base::TransitBudget::Use>(number);
+    snapshot.transit[std::string{base::TransitBudget::use_names.at(number)}] = {budget.used(use),
+                                                                                budget.waiting(use)};
+  }
   base::MutexLock lock{mutex_};
   snapshot.names_held = names_held_;
   snapshot.capacity = capacity_;

@@ -125,6 +125,19 @@ void add_capacity(Families& to, const CapacityFigures& from) {
   to.value(from.moves_by_load);
 }
 
+void add_transit(Families& to, const MetricsSnapshot& from) {
+  to.gauge("troupe_transit_limit_bytes", "The node's budget for work in transit.");
+  to.value(from.transit_limit);
+  to.gauge("troupe_transit_used_bytes", "The bytes of that budget that are booked, by use.");
+  for (const auto& [use, figures] : from.transit) {
+    to.value(figures.used_bytes, {{"use", use}});
+  }
+  to.gauge("troupe_transit_waiting", "Bookings that wait for room in that budget, by use.");
+  for (const auto& [use, figures] : from.transit) {
+    to.value(figures.waiting, {{"use", use}});
+  }
+}
+
 void add_store(Families& to, const MetricsSnapshot& from) {
   to.gauge("troupe_store_waiting", "States of actors that are not stored yet.");
   to.value(from.store_waiting);
@@ -287,6 +300,7 @@ std::string metrics_text(const MetricsSnapshot& snapshot) {
   add_process(families, snapshot);
   add_store(families, snapshot);
   add_capacity(families, snapshot.capacity);
+  add_transit(families, snapshot);
   add_work(families, snapshot);
   add_transport(families, snapshot.transport);
   return families.text();

@@ -31,6 +31,12 @@ struct CapacityFigures {
   std::uint64_t moves_by_load = 0;
 };
 
+/// Of one use of the base::TransitBudget.
+struct TransitFigures {
+  std::uint64_t used_bytes = 0;
+  std::uint64_t waiting = 0;
+};
+
 /// The figures of a node at one moment.
 struct MetricsSnapshot {
   std::string version;
@@ -58,6 +64,8 @@ struct MetricsSnapshot {
   std::vector<actors::WorkFigures> work{};
   base::WallTime time{};
   CapacityFigures capacity{};
+  std::uint64_t transit_limit = 0;
+  std::map<std::string, TransitFigures> transit{};  ///< by use
 };
 
 /// Writes the figures in Prometheus' text format. Uses base units, and counters end in `_total`. No

@@ -59,6 +59,8 @@ MetricsSnapshot snapshot() {
   s.ledger.dead[static_cast<std::size_t>(base::Outcome::mailbox_full)] = 6;
   s.members = {{"up", 2}, {"suspect", 1}};
   s.store_waiting = 5;
+  s.transit_limit = 900;
+  s.transit = {{"answers", {.used_bytes = 70, .waiting = 8}}};
   s.store_failing = std::chrono::seconds{12};
   s.transport.frames_sent = 11;
   s.transport.bytes_received = 1234;
@@ -71,6 +73,9 @@ TEST(Metrics, ContainTheSnapshot) {
   const std::map<std::string, double> expected{
       {"troupe_info{cluster=\"demo\",node=\"n1\",version=\"0.1.0\"}", 1},
       {"troupe_store_waiting", 5},
+      {"troupe_transit_limit_bytes", 900},
+      {"troupe_transit_used_bytes{use=\"answers\"}", 70},
+      {"troupe_transit_waiting{use=\"answers\"}", 8},
       {"troupe_store_failing_seconds", 12},
       {"troupe_uptime_seconds", 2.5},
       {"troupe_ready", 1},
