@@ -276,6 +276,12 @@ class Chart(StoreTest):
         self.assertIn({"name": "TROUPE_KEYS", "value": "/keys"}, container["env"])
         self.assertEqual(self.admit(spec).stderr, "")
 
+    def test_it_warns_of_pods_without_a_memory_limit(self) -> None:
+        for limits, warns in (({}, True), ({"cpu": 1}, True), ({"memory": "1Gi"}, False)):
+            done = helm("install", "--dry-run=client", "notes", resources={"limits": limits})
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual("no memory limit" in done.stdout, warns, limits)
+
     def test_the_linter_finds_nothing(self):
         linted = helm("lint", "--strict", autoscaler=AUTOSCALER)
         self.assertEqual(linted.returncode, 0, linted.stdout)

@@ -40,5 +40,6 @@ tolerations: []
 affinity: {}
 # The account's token for the API of Kubernetes is not mounted.
 serviceAccountName: ""
+# Set limits.memory: the bound of a node's memory is 80 % of it. Without it, Helm prints a warning.
 resources:
   requests: {cpu: 250m, memory: 256Mi}
