@@ -93,6 +93,7 @@ troupe_module(node
     process/process_memory.test.cpp process/witness_link.test.cpp process/stop_signals.test.cpp
     process/heap.test.cpp
     gateway/access.test.cpp gateway/event_text.test.cpp gateway/openapi.test.cpp
+    gateway/answer_room.test.cpp gateway/converter.test.cpp
     gateway/route.test.cpp watch/otlp_settings.test.cpp watch/otlp_verdict.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry
     troupe::store

@@ -1,5 +1,7 @@
 """Batches by HTTP: submitting, reading, steering, large values, and who may."""
 
+import os
+import re
 import subprocess
 import sys
 import unittest
@@ -16,7 +18,8 @@ def wait(fields, job):
     while not os.path.exists(fields["file"]) and not job.wait(0.02):
         pass
     return job.key
-troupe.Client(sys.argv[1]).work("python", Wait=wait, Odd=lambda _: {1: 2}, Quiet=lambda _: None)"""
+troupe.Client(sys.argv[1]).work("python", Wait=wait, Odd=lambda _: {1: 2}, Quiet=lambda _: None,
+                                Large=lambda _: "x" * 12_000_000)"""
 
 
 def squares(numbers, **options):
@@ -56,6 +59,31 @@ class BatchesTest(StoreTest):
     def waiting(self, *names, **options):
         messages = [{"file": str(self.folder / name)} for name in names]
         return {"pool": "python", "message": "Wait", "messages": messages, **options}
+
+    @unittest.skipIf("TROUPE_SANITIZED" in os.environ, "a sanitizer needs more than the bound")
+    def test_stalled_readers_stay_within_the_budget_and_hold_up_nobody(self):
+        door = self.door("--memory", "256M")
+        self.start_worker(door)
+        path = self.submit(door, {"pool": "python", "message": "Large", "messages": [{}]})
+        small = self.submit(door, squares([3]))
+        self.assertEqual(len(read_all(door, path)[0]["reply"]), 12_000_000)
+        idle = door.open(self.submit(door, self.waiting("never")) + "/events")
+        self.assertEqual(next_event(idle)[0], "status")
+
+        def answers(figure):
+            pattern = rf'troupe_transit_{figure}{{use="answers"}} (\S+)'
+            return float(re.search(pattern, door.fetch("/metrics").text)[1])
+
+        eventually(lambda: answers("used_bytes") == 0, "that a reader who waits holds nothing")
+        stalled = [door.connect() for _ in range(8)]
+        for reader in stalled:
+            reader.sendall(f"GET {path}/results HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
+        eventually(lambda: answers("waiting") > 0, "readers that wait for room")
+        self.assertEqual(read_all(door, small)[0]["reply"], 9)
+        self.assertLess(answers("used_bytes"), 50e6)
+        for reader in stalled:
+            reader.close()
+        eventually(lambda: answers("used_bytes") + answers("waiting") == 0, "an empty budget")
 
     def test_results_come_in_pages_and_as_events_as_openapi_says(self):
         door = self.door()

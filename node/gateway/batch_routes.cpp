@@ -34,11 +34,19 @@ Call BatchRoutes::call_to(const Request& request, const std::string& id, bool ma
 
 template <class Message>
 void BatchRoutes::relay(const Request& request, Call call, const Message& message) {
-  calls_.ask(std::move(call), message, [request](const auto& reply) {
-    answer_batch(request, reply.ok()
-                              ? HttpResponse{200, batch_json(*reply) + "\n", "application/json"}
-                              : response_of(reply.error()));
+  calls_.ask(std::move(call), message, [this, request](const auto& reply) {
+    if (reply.ok()) {
+      answer(request, batch_json(*reply));
+    } else {
+      answer_batch(request, response_of(reply.error()));
+    }
   });
+}
+
+void BatchRoutes::answer(const Request& request, std::string json, AnswerRoom::Booking booking) {
+  json += '\n';
+  room_.hold(request.http, json.size(), std::move(booking));
+  answer_batch(request, HttpResponse{200, std::move(json), "application/json"});
 }
 
 void BatchRoutes::handle(const Request& request) {
@@ -62,28 +70,48 @@ void BatchRoutes::handle(const Request& request) {
 }
 
 void BatchRoutes::submit(const Request& request, const Schemas::Schema& fresh_schema) {
-  const auto batch = parse_batch(message_text(*request.http, {}));
-  const auto allowed =
-      batch.ok() ? request.check(batch->terms.to, batch->terms.message) : batch.error();
-  if (!allowed.ok()) {
-    answer_batch(request, allowed.error());
-    return;
-  }
-  const auto schema = fresh_schema != nullptr ? fresh_schema : schemas_.recall(batch->terms.to);
-  auto parts = schema != nullptr ? encode_batch(*schema, *batch) : Problem{};
-  if (parts.ok()) {
-    std::string id = batch->id.empty() ? fmt::format("http-{:016x}", random_.next()) : batch->id;
-    send_part(std::make_shared<Upload>(
-        Upload{request, std::move(id), batch->terms.after, std::move(*parts)}));
-  } else if (fresh_schema != nullptr) {
-    answer_batch(request, parts.error());
-  } else {
-    // A remembered schema refuses nothing. The body is parsed again afterwards, so that only one
-    // request at a time holds parsed JSON.
-    schemas_.describe(batch->terms.to, [this, request](const Checked<Schemas::Schema>& described) {
-      described.ok() ? submit(request, *described) : answer_batch(request, described.error());
-    });
-  }
+  const MessageText text = message_text(*request.http, {});
+  converter_.run(
+      text.json.size(), request.http, [text] { return parse_batch(text); },
+      [this, request, fresh_schema](Checked<PostedBatch> batch) {
+        if (batch.ok()) {
+          encode(request, fresh_schema, std::move(*batch));
+        } else {
+          answer_batch(request, batch.error());
+        }
+      });
+}
+
+void BatchRoutes::encode(const Request& request, const Schemas::Schema& fresh_schema,
+                         PostedBatch batch) {
+  const control::SubmitBatch terms = batch.terms;
+  const auto allowed = request.check(terms.to, terms.message);
+  const auto schema = fresh_schema != nullptr ? fresh_schema : schemas_.recall(terms.to);
+  auto then = [this, request, terms, allowed, id = batch.id,
+               is_fresh = fresh_schema != nullptr](Checked<PostedParts> parts) {
+    if (!allowed.ok()) {
+      answer_batch(request, allowed.error());
+    } else if (parts.ok()) {
+      send_part(std::make_shared<Upload>(
+          Upload{request, id.empty() ? fmt::format("http-{:016x}", random_.next()) : id,
+                 terms.after, std::move(*parts)}));
+    } else if (is_fresh) {
+      answer_batch(request, parts.error());
+    } else {
+      // A remembered schema refuses nothing. The body is parsed again afterwards, so that only one
+      // request at a time holds parsed JSON.
+      schemas_.describe(terms.to, [this, request](const Checked<Schemas::Schema>& described) {
+        described.ok() ? submit(request, *described) : answer_batch(request, described.error());
+      });
+    }
+  };
+  // To free a million values takes long too, so the converter gets them in any case.
+  auto work = [schema, is_allowed = allowed.ok(),
+               batch = std::move(batch)]() mutable -> Checked<PostedParts> {
+    const PostedBatch own = std::move(batch);
+    return is_allowed && schema != nullptr ? encode_batch(*schema, own) : Problem{};
+  };
+  converter_.run(request.http->body().size(), request.http, std::move(work), std::move(then));
 }
 
 void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
@@ -127,11 +155,31 @@ void BatchRoutes::use(const Request& request, const control::BatchStatus& status
   } else if (route.what == Route::What::retry_batch) {
     relay(request, std::move(call), control::RetryBatch{status.to, status.message});
   } else if (route.what == Route::What::read_batch) {
-    relay(request, std::move(call),
-          control::ReadBatch{status.to, status.message, route.from, route.limit, route.waits});
+    read(request, status);
   } else {
     follow(request, status);
   }
+}
+
+void BatchRoutes::read(const Request& request, const control::BatchStatus& status) {
+  const Route& route = request.route;
+  const auto take = [this, request](Checked<BatchReads::Page> page) {
+    if (!page.ok()) {
+      answer_batch(request, response_of(page.error()));
+      return;
+    }
+    converter_.run(
+        page->bytes, request.http,
+        [results = std::move(page->results)]() mutable {
+          return batch_json(std::exchange(results, {}));
+        },
+        [this, request, booking = std::move(page->booking)](std::string json) mutable {
+          answer(request, std::move(json), std::move(booking));
+        });
+  };
+  reads_.read(call_to(request, status.id, true),
+              {status.to, status.message, route.from, route.limit, route.waits}, status.ended(),
+              take);
 }
 
 void BatchRoutes::follow(const Request& request, const control::BatchStatus& status) {
@@ -146,7 +194,8 @@ void BatchRoutes::follow(const Request& request, const control::BatchStatus& sta
     from = *last + 1;
   }
   auto check = [check = request.check, status] { return check(status.to, status.message); };
-  std::make_shared<Feed>(server_, batch_source(calls_, status, from), Feed::Pace::wait)
+  std::make_shared<Feed>(server_, room_, batch_source(calls_, reads_, converter_, status, from),
+                         Feed::Pace::wait)
       ->add({request.http, std::move(check), request.answered});
 }
 

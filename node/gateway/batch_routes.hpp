@@ -6,7 +6,9 @@
 
 #include "base/random.hpp"
 #include "node/gateway/batch_json.hpp"
+#include "node/gateway/batch_reads.hpp"
 #include "node/gateway/calls.hpp"
+#include "node/gateway/converter.hpp"
 #include "node/gateway/route.hpp"
 #include "node/gateway/schemas.hpp"
 
@@ -25,9 +27,24 @@ class BatchRoutes {
     std::function<void(int)> answered;
   };
 
+  struct Parts {
+    HttpServer& server;
+    Calls& calls;
+    Schemas& schemas;
+    AnswerRoom& room;
+    BatchReads& reads;
+    Converter& converter;
+  };
+
   /// `random` chooses the ids of batches that have none, so its seed differs for each process.
-  BatchRoutes(HttpServer& server, Calls& calls, Schemas& schemas, base::Random random)
-      : server_(server), calls_(calls), schemas_(schemas), random_(random) {}
+  BatchRoutes(Parts parts, base::Random random)
+      : server_(parts.server),
+        calls_(parts.calls),
+        schemas_(parts.schemas),
+        room_(parts.room),
+        reads_(parts.reads),
+        converter_(parts.converter),
+        random_(random) {}
 
   void handle(const Request& request);
 
@@ -42,8 +59,11 @@ class BatchRoutes {
   };
 
   void submit(const Request& request, const Schemas::Schema& fresh_schema);
+  void encode(const Request& request, const Schemas::Schema& fresh_schema, PostedBatch batch);
   void send_part(const std::shared_ptr<Upload>& upload);
   void use(const Request& request, const control::BatchStatus& status);
+  void read(const Request& request, const control::BatchStatus& status);
+  void answer(const Request& request, std::string json, AnswerRoom::Booking booking = nullptr);
   void follow(const Request& request, const control::BatchStatus& status);
   /// The reply is the answer.
   template <class Message>
@@ -53,6 +73,9 @@ class BatchRoutes {
   HttpServer& server_;
   Calls& calls_;
   Schemas& schemas_;
+  AnswerRoom& room_;
+  BatchReads& reads_;
+  Converter& converter_;
   base::Random random_;
 };
 

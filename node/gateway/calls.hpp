@@ -41,7 +41,7 @@ struct Call {
 /// Owned by the HTTP thread. No callback runs inside start(), or after the server has stopped.
 class Calls {
  public:
-  using Answered = std::function<void(const Checked<base::Bytes>&)>;
+  using Answered = std::function<void(Checked<base::Bytes>)>;
 
   Calls(actors::SystemCore& system, NameDirectory& names, HttpServer& server);
   ~Calls();
@@ -53,7 +53,7 @@ class Calls {
   /// The type and the body of `call` do not count. Nothing is encoded for an actor on this node.
   template <class Message>
   void ask(Call call, Message message,
-           std::function<void(const Checked<typename Message::Reply>&)> answered) {
+           std::function<void(Checked<typename Message::Reply>)> answered) {
     using Reply = typename Message::Reply;
     Open open{.call = std::move(call)};
     open.reply_type = &actors::message_type<Reply>;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "node/gateway/batch_json.hpp"
@@ -77,12 +78,16 @@ class ProblemSource final : public EventSource {
 
 class StreamSource final : public EventSource {
  public:
-  StreamSource(Calls& calls, base::Bytes stream) : calls_(calls), request_{std::move(stream)} {}
+  StreamSource(Calls& calls, Converter& converter, base::Bytes stream)
+      : calls_(calls), converter_(converter), request_{std::move(stream)} {}
 
   void next(Got got) override {
     calls_.ask_control(request_, poll_timeout, [this, got = std::move(got)](const auto& reply) {
-      got(reply.ok() ? take(*reply)
-                     : EventBatch{.text = error_event(reply.error()), .is_last = true});
+      if (reply.ok()) {
+        take(*reply, got);
+      } else {
+        got(EventBatch{.text = error_event(reply.error()), .is_last = true});
+      }
     });
   }
 
@@ -92,51 +97,98 @@ class StreamSource final : public EventSource {
   }
 
  private:
-  EventBatch take(const control::StreamItems& reply) {
+  void take(const control::StreamItems& reply, const Got& got) {
     request_ = {.reader = reply.reader};
-    EventBatch batch{.is_last = reply.is_over};
+    std::size_t bytes = 0;
     for (const base::Bytes& item : reply.items) {
-      add_event(batch, "message", item);
+      bytes += item.size();
     }
-    batch.text += reply.is_over ? event_text("end", "{}") : "";
-    return batch;
+    auto convert = [reply] {
+      EventBatch batch{.is_last = reply.is_over};
+      for (const base::Bytes& item : reply.items) {
+        add_event(batch, "message", item);
+      }
+      batch.text += reply.is_over ? event_text("end", "{}") : "";
+      return batch;
+    };
+    converter_.run(bytes, nullptr, std::move(convert), got);
   }
 
   Calls& calls_;
+  Converter& converter_;
   control::ReadStream request_;
 };
 
+/// Its pages grow while the reader takes them at once. So a slow reader holds little of the budget.
 class BatchSource final : public EventSource {
  public:
-  BatchSource(Calls& calls, control::BatchStatus batch, std::uint64_t from)
-      : calls_(calls), batch_(std::move(batch)), request_{batch_.to, batch_.message, from} {}
+  BatchSource(Calls& calls, BatchReads& reads, Converter& converter, control::BatchStatus batch,
+              std::uint64_t from)
+      : calls_(calls),
+        reads_(reads),
+        converter_(converter),
+        batch_(std::move(batch)),
+        request_{batch_.to, batch_.message, from} {}
 
   void next(Got got) override {
-    calls_.ask({.name = control::batch_prefix + batch_.id,
-                .deadline = calls_.now() + poll_timeout,
-                .may_repeat = true},
-               request_, [this, got = std::move(got)](const auto& reply) {
-                 got(reply.ok() ? take(*reply) : fail(reply.error()));
-               });
+    const bool was_quick = calls_.now() - given_at_ < quick_page_time;
+    page_bytes_ = std::clamp(was_quick ? page_bytes_ * 2 : page_bytes_ / 4, page_bytes_min,
+                             AnswerRoom::page_bytes_max);
+    request_.limit =
+        static_cast<std::uint32_t>(std::max<std::size_t>(page_bytes_ / result_bytes_, 1));
+    reads_.read(
+        {.name = control::batch_prefix + batch_.id,
+         .deadline = calls_.now() + poll_timeout,
+         .may_repeat = true},
+        request_, batch_.ended(), [this, got = std::move(got)](auto page) {
+          if (!page.ok()) {
+            got(fail(page.error()));
+          } else if (page->results.status.created != batch_.created) {
+            got(fail({404, "not_found", "the batch has expired, and another one has its id"}));
+          } else {
+            take(std::move(*page), got);
+          }
+        });
   }
 
  private:
-  Checked<EventBatch> take(const control::BatchResults& page) {
-    if (page.status.created != batch_.created) {
-      return fail({404, "not_found", "the batch has expired, and another one has its id"});
-    }
+  static constexpr std::size_t page_bytes_min = 32'768;
+  static constexpr base::Duration quick_page_time = std::chrono::milliseconds{200};
+
+  void take(BatchReads::Page read, const Got& got) {
+    control::BatchResults& page = read.results;
+    batch_ = page.status;
     request_.from = page.next;
     request_.waits = true;
-    EventBatch batch{.is_last = page.is_over};
-    for (const control::BatchResult& result : page.results) {
-      batch.text +=
-          fmt::format("id: {}\n{}", result.position, event_text("result", batch_json(result)));
+    // A small page says little about the pace of its reader.
+    page_bytes_ = std::min(page_bytes_, std::max(read.bytes, page_bytes_min));
+    if (!page.results.empty()) {
+      result_bytes_ = read.bytes / page.results.size();
     }
-    if (std::string status = batch_json(page.status); page.is_over || status != last_status_) {
-      batch.text += event_text(page.is_over ? "end" : "status", status);
+    std::string last_event;
+    // The first status follows the results that were there at the beginning.
+    const bool is_cut =
+        last_status_.empty() && page.results.size() == request_.limit && page.next < batch_.ended();
+    if (std::string status = batch_json(batch_);
+        page.is_over || (status != last_status_ && !is_cut)) {
+      last_event = event_text(page.is_over ? "end" : "status", status);
       last_status_ = std::move(status);
     }
-    return batch;
+    auto convert = [page = std::move(page), last_event]() mutable {
+      EventBatch batch{.is_last = page.is_over};
+      for (const control::BatchResult& result : std::exchange(page.results, {})) {
+        batch.text +=
+            fmt::format("id: {}\n{}", result.position, event_text("result", batch_json(result)));
+      }
+      batch.text += last_event;
+      return batch;
+    };
+    converter_.run(read.bytes, nullptr, std::move(convert),
+                   [this, got, booking = std::move(read.booking)](EventBatch batch) mutable {
+                     batch.booking = std::move(booking);
+                     given_at_ = calls_.now();
+                     got(std::move(batch));
+                   });
   }
 
   /// The feed makes the first error its answer, and asks again after a later one.
@@ -148,8 +200,13 @@ class BatchSource final : public EventSource {
   }
 
   Calls& calls_;
+  BatchReads& reads_;
+  Converter& converter_;
   control::BatchStatus batch_;
   control::ReadBatch request_;
+  std::size_t page_bytes_ = page_bytes_min;
+  std::size_t result_bytes_ = AnswerRoom::page_bytes_max;  ///< on average, in the last page
+  base::TimePoint given_at_{};
   std::string last_status_;
 };
 
@@ -163,13 +220,13 @@ std::unique_ptr<EventSource> problem_source(Calls& calls) {
   return std::make_unique<ProblemSource>(calls);
 }
 
-std::unique_ptr<EventSource> stream_source(Calls& calls, base::Bytes stream) {
-  return std::make_unique<StreamSource>(calls, std::move(stream));
+std::unique_ptr<EventSource> stream_source(Calls& calls, Converter& converter, base::Bytes stream) {
+  return std::make_unique<StreamSource>(calls, converter, std::move(stream));
 }
 
-std::unique_ptr<EventSource> batch_source(Calls& calls, control::BatchStatus batch,
-                                          std::uint64_t from) {
-  return std::make_unique<BatchSource>(calls, std::move(batch), from);
+std::unique_ptr<EventSource> batch_source(Calls& calls, BatchReads& reads, Converter& converter,
+                                          control::BatchStatus batch, std::uint64_t from) {
+  return std::make_unique<BatchSource>(calls, reads, converter, std::move(batch), from);
 }
 
 }  // namespace troupe::node::gateway

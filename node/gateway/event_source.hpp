@@ -7,7 +7,9 @@
 #include <string_view>
 
 #include "node/batch_protocol.hpp"
+#include "node/gateway/batch_reads.hpp"
 #include "node/gateway/calls.hpp"
+#include "node/gateway/converter.hpp"
 
 namespace troupe::node::gateway {
 
@@ -17,7 +19,8 @@ struct EventBatch {
   std::int64_t count = 0;
   std::int64_t missed = 0;  ///< before these; -1: nobody knows how many
   bool is_last = false;
-  base::Duration pause{};  ///< before the next batch is asked for
+  base::Duration pause{};         ///< before the next batch is asked for
+  AnswerRoom::Booking booking{};  ///< if they were booked before they were read
 };
 
 /// Turns the replies to a repeated control message into events. Owned by the HTTP thread.
@@ -36,10 +39,13 @@ class EventSource {
 /// The groups of control::Events.
 [[nodiscard]] std::unique_ptr<EventSource> problem_source(Calls& calls);
 /// The items of a reply of the type troupe::Stream, then the event `end` or `error`.
-[[nodiscard]] std::unique_ptr<EventSource> stream_source(Calls& calls, base::Bytes stream);
+[[nodiscard]] std::unique_ptr<EventSource> stream_source(Calls& calls, Converter& converter,
+                                                         base::Bytes stream);
 /// The event `result` for each from a position on, and `status` after each change. Then `end`, or
 /// `error` if the batch has expired.
-[[nodiscard]] std::unique_ptr<EventSource> batch_source(Calls& calls, control::BatchStatus batch,
+[[nodiscard]] std::unique_ptr<EventSource> batch_source(Calls& calls, BatchReads& reads,
+                                                        Converter& converter,
+                                                        control::BatchStatus batch,
                                                         std::uint64_t from);
 
 }  // namespace troupe::node::gateway

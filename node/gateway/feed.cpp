@@ -38,8 +38,8 @@ void begin_answer(const Feed::Reader& reader) {
 
 }  // namespace
 
-Feed::Feed(HttpServer& server, std::unique_ptr<EventSource> source, Pace pace)
-    : server_(server), source_(std::move(source)), pace_(pace) {}
+Feed::Feed(HttpServer& server, AnswerRoom& room, std::unique_ptr<EventSource> source, Pace pace)
+    : server_(server), room_(room), source_(std::move(source)), pace_(pace) {}
 
 void Feed::add(Reader reader) {
   readers_.push_back(std::move(reader));
@@ -55,6 +55,9 @@ void Feed::run_after(base::Duration delay, void (Feed::*step)()) {
 }
 
 void Feed::pull() {
+  if (state_ == State::open) {  // no page is read for a client that has gone
+    std::erase_if(readers_, [](const Reader& reader) { return !reader.http->is_open(); });
+  }
   if (readers_.empty()) {
     state_ = State::over;
     source_->close();
@@ -101,6 +104,9 @@ void Feed::write_slice() {
     add_missed(reader, batch_.missed);
     if (has_room(reader)) {
       tell_missed(reader);
+      if (pace_ == Pace::wait) {  // otherwise all readers share one text
+        room_.hold(reader.http, text_->size(), std::move(batch_.booking));
+      }
       reader.http->write_events(text_);
       ++written;
     } else {
@@ -110,6 +116,8 @@ void Feed::write_slice() {
       reader.http->end_events();
     }
   }
+  text_.reset();
+  batch_.booking.reset();
   if (batch_.is_last) {
     state_ = State::over;
   } else {

@@ -26,10 +26,10 @@ class Feed : public std::enable_shared_from_this<Feed> {
     std::int64_t missed = 0;
     bool awaits_batch = false;
   };
-  /// What happens if a reader is slow.
+  /// What happens if a reader is slow. A feed that waits has one reader.
   enum class Pace { skip, wait };
 
-  Feed(HttpServer& server, std::unique_ptr<EventSource> source, Pace pace);
+  Feed(HttpServer& server, AnswerRoom& room, std::unique_ptr<EventSource> source, Pace pace);
 
   /// Answers the reader's request as soon as the source has. Precondition: not is_over().
   void add(Reader reader);
@@ -46,6 +46,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
   void run_after(base::Duration delay, void (Feed::*step)());
 
   HttpServer& server_;
+  AnswerRoom& room_;
   std::unique_ptr<EventSource> source_;
   Pace pace_;
   State state_ = State::fresh;

@@ -89,7 +89,10 @@ Gateway::Gateway(Parts parts)
       access_(parts_.allowed),
       calls_(parts_.system, parts_.names, server_),
       schemas_(calls_, parts_.kind_of),
-      batches_(server_, calls_, schemas_, random_of_life(parts_)) {}
+      room_(parts_.system.budget(), on_http_thread()),
+      reads_(calls_, room_, on_http_thread()),
+      converter_(on_http_thread()),
+      batches_({server_, calls_, schemas_, room_, reads_, converter_}, random_of_life(parts_)) {}
 
 Gateway::~Gateway() {
   server_.stop();
@@ -112,6 +115,12 @@ HttpServer::Callbacks Gateway::callbacks() {
   all.last_event = error_event({503, "unavailable", "ask another node: it has left the cluster"});
   all.is_public = config.gateway && (!config.keys.empty() || config.insecure);
   return all;
+}
+
+RunAfter Gateway::on_http_thread() {
+  return [this](base::Duration delay, std::function<void()> work) {
+    server_.run_after(delay, std::move(work));
+  };
 }
 
 base::Result<void> Gateway::start() {
@@ -242,26 +251,42 @@ Checked<void> Gateway::check_member() const {
 }
 
 void Gateway::send_message(Request request) {
-  // A remembered schema refuses nothing, because a new version of the kind may run by now.
   request.schema = schemas_.recall(request.route.name);
   if (request.schema != nullptr) {
-    auto body = encode_message(*request.schema, message_text(*request.http, request.route.message));
-    if (body.ok()) {
-      call(std::move(request), std::move(*body));
-      return;
-    }
+    encode(std::move(request), false);
+  } else {
+    describe_and_encode(request);
   }
-  schemas_.describe(request.route.name, [this, request](const auto& schema) mutable {
-    request.schema = schema.value_or(nullptr);
-    auto body = schema.ok()
-                    ? encode_message(**schema, message_text(*request.http, request.route.message))
-                    : schema.error();
-    if (body.ok()) {
-      call(std::move(request), std::move(*body));
+}
+
+void Gateway::describe_and_encode(const Request& request) {
+  schemas_.describe(request.route.name, [this, described = request](const auto& schema) mutable {
+    described.schema = schema.value_or(nullptr);
+    if (schema.ok()) {
+      encode(std::move(described), true);
     } else {
-      answer(request, body.error());
+      answer(described, schema.error());
     }
   });
+}
+
+void Gateway::encode(Request request, bool is_schema_fresh) {
+  const std::shared_ptr<HttpExchange> http = request.http;
+  auto work = [&client = *http, schema = request.schema, message = request.route.message] {
+    return encode_message(*schema, message_text(client, message));
+  };
+  auto then = [this, request = std::move(request),
+               is_schema_fresh](Checked<MessageBody> body) mutable {
+    if (body.ok()) {
+      call(std::move(request), std::move(*body));
+    } else if (is_schema_fresh) {
+      answer(request, body.error());
+    } else {
+      // A remembered schema refuses nothing, because a new version of the kind may run by now.
+      describe_and_encode(request);
+    }
+  };
+  converter_.run(http->body().size(), http, std::move(work), std::move(then));
 }
 
 void Gateway::call(Request request, MessageBody body) {
@@ -273,6 +298,17 @@ void Gateway::call(Request request, MessageBody body) {
       return;
     }
   }
+  const bool is_ask = request.route.what == What::ask;
+  if (is_ask && request.route.name == control::actor_name && request.route.message == "States" &&
+      request.booking == nullptr) {
+    room_.book(control::actor_name, [this, request = std::move(request),
+                                     body = std::move(body)](AnswerRoom::Booking booking) mutable {
+      request.booking = std::move(booking);
+      request.deadline = calls_.now() + request.route.timeout;
+      call(std::move(request), std::move(body));
+    });
+    return;
+  }
   Call message{.name = request.route.name,
                .type = base::fnv1a(request.route.message),
                .body = std::move(body.bytes),
@@ -281,53 +317,97 @@ void Gateway::call(Request request, MessageBody body) {
                .may_repeat = body.may_repeat,
                .traceparent = std::string{request.http->header("traceparent")},
                .client = request.http};
+  if (is_ask && message.name.starts_with(control::batch_prefix) &&
+      request.route.message == control::ReadBatch::troupe_message_name()) {
+    read_batch(request, std::move(message));
+    return;
+  }
   auto answered = [this, request = std::move(request), has_reply = body.has_reply,
-                   is_stream = body.is_stream](const Checked<base::Bytes>& reply) {
-    const Route& route = request.route;
+                   is_stream = body.is_stream](Checked<base::Bytes> reply) mutable {
     if (!reply.ok()) {
       answer(request, reply.error());
-    } else if (route.what == What::send) {
+    } else if (request.route.what == What::send) {
       answer(request, accepted_response());
     } else if (!has_reply) {
       answer(request, HttpResponse{.status = 204});
     } else if (is_stream) {
-      std::make_shared<Feed>(server_, stream_source(calls_, *reply), Feed::Pace::wait)
+      std::make_shared<Feed>(server_, room_, stream_source(calls_, converter_, *reply),
+                             Feed::Pace::wait)
           ->add(reader_of(request));
     } else {
-      const bool has_states = route.name == control::actor_name &&
-                              (route.message == "ReadState" || route.message == "States");
-      answer(request, json_response(reply_json(*reply, has_states)));
+      answer_json(std::move(request), std::move(*reply));
     }
   };
   calls_.start(std::move(message), std::move(answered));
 }
 
+void Gateway::read_batch(const Request& request, Call message) {
+  auto read = base::from_wire<control::ReadBatch>(std::exchange(message.body, {}));
+  if (!read.ok()) {
+    answer(request, Problem{400, "invalid_argument", read.error().context});
+    return;
+  }
+  reads_.read(std::move(message), std::move(*read), 0,
+              [this, reader = request](Checked<BatchReads::Page> page) mutable {
+                if (page.ok()) {
+                  reader.booking = std::move(page->booking);
+                  answer_json(std::move(reader), base::to_wire_by_name(page->results));
+                } else {
+                  answer(reader, page.error());
+                }
+              });
+}
+
+void Gateway::answer_json(Request request, base::Bytes reply) {
+  const Route& route = request.route;
+  const bool has_states = route.name == control::actor_name &&
+                          (route.message == "ReadState" || route.message == "States");
+  const std::size_t bytes = reply.size();
+  converter_.run(
+      bytes, nullptr,
+      [reply = std::move(reply), has_states] {
+        return json_response(reply_json(reply, has_states));
+      },
+      [this, request = std::move(request)](const Checked<HttpResponse>& response) mutable {
+        room_.hold(request.http, response.ok() ? response->body.size() : 0,
+                   std::move(request.booking));
+        answer(request, response);
+      });
+}
+
 void Gateway::publish(const Request& request, const control::TypesReply& types) {
-  const MessageText text = message_text(*request.http, request.route.message);
-  if (text.idempotency_key) {
+  if (message_text(*request.http, request.route.message).idempotency_key) {
     answer(request, Problem{400, "invalid_argument",
                             "Idempotency-Key: a topic would pass the message on twice"});
     return;
   }
-  // Any kind that takes this message may be the subscriber. So may an actor of no kind.
-  auto body = encode_message({}, text);
-  for (const control::KindRow& kind : types.kinds) {
-    if (std::ranges::count(kind.messages, text.message, &control::MessageRow::name) > 0) {
-      body = encode_message(kind, text);
-      if (body.ok()) {
-        break;
+  auto work = [&client = *request.http, message = request.route.message, kinds = types.kinds] {
+    const MessageText text = message_text(client, message);
+    // Any kind that takes this message may be the subscriber. So may an actor of no kind.
+    auto body = encode_message({}, text);
+    for (const control::KindRow& kind : kinds) {
+      if (std::ranges::count(kind.messages, text.message, &control::MessageRow::name) > 0) {
+        body = encode_message(kind, text);
+        if (body.ok()) {
+          break;
+        }
       }
     }
-  }
-  if (!body.ok()) {
-    answer(request, body.error());
-    return;
-  }
-  const Route& route = request.route;
-  calls_.ask_control(control::Publish{route.name, route.message, std::move(body->bytes)},
-                     route.timeout, [this, request](const auto& done) {
-                       answer(request, done.ok() ? accepted_response() : response_of(done.error()));
-                     });
+    return body;
+  };
+  auto then = [this, request](Checked<MessageBody> body) {
+    if (!body.ok()) {
+      answer(request, body.error());
+      return;
+    }
+    const Route& route = request.route;
+    calls_.ask_control(control::Publish{route.name, route.message, std::move(body->bytes)},
+                       route.timeout, [this, request](const auto& done) {
+                         answer(request,
+                                done.ok() ? accepted_response() : response_of(done.error()));
+                       });
+  };
+  converter_.run(request.http->body().size(), request.http, std::move(work), std::move(then));
 }
 
 void Gateway::follow(const Request& request) {
@@ -336,7 +416,7 @@ void Gateway::follow(const Request& request) {
   if (feed == nullptr || feed->is_over()) {
     std::erase_if(feeds_, [](const auto& entry) { return entry.second.expired(); });
     feed = std::make_shared<Feed>(
-        server_, topic.empty() ? problem_source(calls_) : topic_source(calls_, topic),
+        server_, room_, topic.empty() ? problem_source(calls_) : topic_source(calls_, topic),
         Feed::Pace::skip);
     feeds_[topic] = feed;
   }

@@ -47,10 +47,12 @@ class Gateway {
     std::shared_ptr<HttpExchange> http;
     Route route{};
     base::TimePoint deadline{};
-    Schemas::Schema schema{};  ///< of the receiver, once it is known
+    Schemas::Schema schema{};       ///< of the receiver, once it is known
+    AnswerRoom::Booking booking{};  ///< for a reply that is known to be large
   };
 
   [[nodiscard]] HttpServer::Callbacks callbacks();
+  [[nodiscard]] RunAfter on_http_thread();
   void handle(const std::shared_ptr<HttpExchange>& http);
   [[nodiscard]] Checked<void> admit(Request& request);
   [[nodiscard]] Checked<void> check_key(std::string_view authorization, const Route& route);
@@ -61,7 +63,12 @@ class Gateway {
   [[nodiscard]] Checked<void> check_member() const;
 
   void send_message(Request request);
+  void describe_and_encode(const Request& request);
+  /// Encodes the message by the request's schema, and sends it.
+  void encode(Request request, bool is_schema_fresh);
   void call(Request request, MessageBody body);
+  void read_batch(const Request& request, Call message);
+  void answer_json(Request request, base::Bytes reply);
   void publish(const Request& request, const control::TypesReply& types);
   void follow(const Request& request);
   void use_batches(const Request& request);
@@ -76,6 +83,9 @@ class Gateway {
   Access access_;
   Calls calls_;
   Schemas schemas_;
+  AnswerRoom room_;
+  BatchReads reads_;
+  Converter converter_;
   BatchRoutes batches_;
   std::map<std::string, std::weak_ptr<Feed>> feeds_;  ///< by topic; "" for the cluster's events
 };

@@ -187,6 +187,9 @@ class HttpServer::Connection final : public HttpExchange,
     server_.large_bodies_bytes -= std::exchange(large_body_bytes_, 0);
     ErrorCode ignored;
     socket_.close(ignored);
+    queued_.clear();
+    kept_.clear();
+    kept_for_writing_.clear();
     list_->erase(place_);
     server_.end_if_done();
   }
@@ -222,9 +225,17 @@ class HttpServer::Connection final : public HttpExchange,
     return parser_->get().count(beast_view(name)) > 0;
   }
   std::string_view body() const override { return parser_->get().body(); }
-  std::size_t unsent_bytes() const override { return unsent_bytes_; }
+  std::size_t unsent_bytes() const override { return unsent_bytes_ - written_bytes_; }
   bool is_open() const override { return state_ == State::waiting || state_ == State::streaming; }
   void call_when_dropped(std::function<void()> give_up) override { give_up_ = std::move(give_up); }
+
+  void hang_up() override { close(); }
+
+  void keep_until_sent(std::shared_ptr<void> booking) override {
+    if (is_open()) {
+      kept_.push_back(std::move(booking));
+    }
+  }
 
   void respond(const HttpResponse& response) override {
     if (state_ != State::reading && state_ != State::waiting) {
@@ -492,14 +503,21 @@ class HttpServer::Connection final : public HttpExchange,
       return;
     }
     writing_.swap(queued_);
+    kept_for_writing_.swap(kept_);
     std::vector<net::const_buffer> buffers;
     for (const auto& text : writing_) {
       buffers.emplace_back(text->data(), text->size());
     }
-    net::async_write(socket_, buffers,
+    const auto note_progress = [this](ErrorCode error, std::size_t bytes) {
+      written_bytes_ = bytes;
+      return net::transfer_all()(error, bytes);
+    };
+    net::async_write(socket_, buffers, note_progress,
                      [this, self = shared_from_this()](ErrorCode error, std::size_t bytes) {
                        writing_.clear();
                        unsent_bytes_ -= bytes;
+                       written_bytes_ = 0;
+                       kept_for_writing_.clear();
                        if (error) {
                          close();
                        } else if (!queued_.empty()) {
@@ -536,7 +554,10 @@ class HttpServer::Connection final : public HttpExchange,
   std::size_t large_body_bytes_ = 0;
   std::vector<std::shared_ptr<const std::string>> queued_;
   std::vector<std::shared_ptr<const std::string>> writing_;
-  std::size_t unsent_bytes_ = 0;
+  std::size_t unsent_bytes_ = 0;   ///< of those two
+  std::size_t written_bytes_ = 0;  ///< of `writing_`
+  std::vector<std::shared_ptr<void>> kept_;  ///< for `queued_`
+  std::vector<std::shared_ptr<void>> kept_for_writing_;
   std::function<void()> give_up_;
   bool is_reading_ = false;
   bool has_input_ended_ = false;

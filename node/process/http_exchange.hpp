@@ -8,10 +8,15 @@
 #include <utility>
 #include <vector>
 
+#include "base/clock.hpp"
+
 namespace troupe::node {
 
 /// Names and values, without line ends.
 using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
+
+/// See HttpServer::run_after().
+using RunAfter = std::function<void(base::Duration, std::function<void()>)>;
 
 inline constexpr std::string_view event_stream_type = "text/event-stream; charset=utf-8";
 
@@ -45,6 +50,11 @@ class HttpExchange {
 
   /// A full server drops requests whose client has gone. It then calls the last function given.
   virtual void call_when_dropped(std::function<void()> give_up) = 0;
+
+  /// Keeps this until all that is written next has left, or the connection has ended.
+  virtual void keep_until_sent(std::shared_ptr<void> booking) = 0;
+  /// Ends the connection, also in the middle of an answer.
+  virtual void hang_up() = 0;
 
   /// Answers with server-sent events, of which `first` is the beginning.
   virtual void begin_events(std::string first) = 0;

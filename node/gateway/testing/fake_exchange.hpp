@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "node/process/http_exchange.hpp"
 
@@ -28,13 +29,24 @@ class FakeExchange final : public HttpExchange {
   void begin_events(std::string /*first*/) override {}
   void write_events(std::shared_ptr<const std::string> /*text*/) override {}
   void end_events() override {}
-  std::size_t unsent_bytes() const override { return 0; }
-  bool is_open() const override { return true; }
+  std::size_t unsent_bytes() const override { return unsent; }
+  bool is_open() const override { return is_open_; }
+  void keep_until_sent(std::shared_ptr<void> booking) override {
+    kept.push_back(std::move(booking));
+  }
+  void hang_up() override {
+    is_open_ = false;
+    kept.clear();
+  }
+
+  std::size_t unsent = 0;
+  std::vector<std::shared_ptr<void>> kept;
 
  private:
   std::string method_;
   std::string target_;
   HttpHeaders headers_;
+  bool is_open_ = true;
 };
 
 }  // namespace troupe::node::gateway

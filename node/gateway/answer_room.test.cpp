@@ -1,0 +1,96 @@
+#include "node/gateway/answer_room.hpp"
+
+#include <gtest/gtest.h>
+
+#include "node/gateway/testing/fake_exchange.hpp"
+
+namespace troupe::node::gateway {
+namespace {
+
+class AnswerRoomTest : public ::testing::Test {
+ protected:
+  static constexpr std::size_t mib = std::size_t{1} << 20U;
+
+  AnswerRoomTest() { budget_.set_limit(48 * mib); }  // answers may have 28 MiB
+
+  /// A client that gets an answer of this size as soon as it has room.
+  std::shared_ptr<FakeExchange> request(const std::string& source, std::size_t bytes) {
+    auto client = std::make_shared<FakeExchange>("GET", "/", HttpHeaders{});
+    room_.book(source, [this, source, bytes, client](AnswerRoom::Booking booking) {
+      served_ += source;
+      room_.hold(client, bytes, std::move(booking));
+      client->unsent = bytes;
+    });
+    run_posted();
+    return client;
+  }
+  void run_posted() {
+    while (!posted_.empty()) {
+      for (const auto& work : std::exchange(posted_, {})) {
+        work();
+      }
+    }
+  }
+  void pass_interval() {
+    for (const auto& work : std::exchange(timers_, {})) {
+      work();
+    }
+    run_posted();
+  }
+  [[nodiscard]] std::size_t used() const { return budget_.used(base::TransitBudget::Use::answers); }
+
+  base::TransitBudget budget_;
+  std::vector<std::function<void()>> posted_;
+  std::vector<std::function<void()>> timers_;
+  AnswerRoom room_{budget_, [this](base::Duration delay, std::function<void()> work) {
+                     (delay == base::Duration{} ? posted_ : timers_).push_back(std::move(work));
+                   }};
+  std::string served_;
+};
+
+TEST_F(AnswerRoomTest, AnswersCountUntilTheyAreSentAndSourcesTakeTurns) {
+  std::vector<std::shared_ptr<FakeExchange>> clients;
+  for (const char* source : {"a", "a", "a", "a", "b"}) {
+    clients.push_back(request(source, 13 * mib));
+  }
+  EXPECT_EQ(served_, "a");
+  EXPECT_EQ(used(), 13 * mib);
+  for (int round = 0; round < 5; ++round) {
+    std::ranges::for_each(clients, [](const auto& client) { client->kept.clear(); });
+    run_posted();
+  }
+  EXPECT_EQ(served_, "aabaa");
+  EXPECT_EQ(used(), 0U);
+}
+
+TEST_F(AnswerRoomTest, HangsUpOnSlowClientsOnlyAsFarAsOthersNeedTheirRoom) {
+  const auto small = request("a", mib);
+  const auto fast = request("a", 9 * mib);
+  const auto stalled = request("a", 2 * mib);
+  pass_interval();
+  pass_interval();
+  EXPECT_TRUE(small->is_open() && fast->is_open() && stalled->is_open());
+  const auto fresh = request("a", 2 * mib);
+  const auto waiting = request("b", 1);
+  EXPECT_EQ(served_, "aaaa");
+  fast->unsent -= mib;
+  pass_interval();
+  EXPECT_EQ(served_, "aaaab");
+  EXPECT_FALSE(stalled->is_open());
+  EXPECT_TRUE(small->is_open() && fast->is_open() && fresh->is_open());
+}
+
+TEST_F(AnswerRoomTest, CountsLargeAnswersThatWereNotBooked) {
+  const auto client = std::make_shared<FakeExchange>("GET", "/", HttpHeaders{});
+  room_.hold(client, AnswerRoom::small_bytes_max, nullptr);
+  EXPECT_EQ(used(), 0U);
+  room_.hold(client, 30 * mib, nullptr);
+  client->unsent = 30 * mib;
+  EXPECT_EQ(used(), 30 * mib);
+  pass_interval();
+  pass_interval();
+  EXPECT_EQ(used(), 0U);
+}
+
+}  // namespace
+}  // namespace troupe::node::gateway

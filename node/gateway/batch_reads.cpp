@@ -1,0 +1,102 @@
+#include "node/gateway/batch_reads.hpp"
+
+#include <utility>
+
+namespace troupe::node::gateway {
+
+namespace {
+
+/// Of a shared request. Each reader has its own deadline too.
+constexpr base::Duration shared_look_timeout = std::chrono::seconds{10};
+
+std::size_t bytes_of_page(const control::BatchResults& page) {
+  constexpr std::size_t bytes_around_a_result = 64;
+  std::size_t bytes = 0;
+  for (const control::BatchResult& result : page.results) {
+    bytes += bytes_around_a_result + result.reply.size() + result.why.size();
+  }
+  return bytes;
+}
+
+}  // namespace
+
+void BatchReads::read(Call call, control::ReadBatch request, std::uint64_t ended, Got got) {
+  const base::Duration timeout = call.deadline - calls_.now();
+  Reader reader{std::move(call), std::move(request), std::move(got), timeout};
+  if (reader.request.from < ended) {
+    read_page(std::move(reader));
+  } else {
+    look_for_first(std::make_shared<Reader>(std::move(reader)));
+  }
+}
+
+void BatchReads::look_for_first(const std::shared_ptr<Reader>& reader) {
+  control::ReadBatch request = reader->request;
+  request.limit = 1;
+  const std::pair key{reader->call.name, std::string{base::as_text(base::to_wire(request))}};
+  auto& readers = looking_[key];
+  readers.push_back(reader);
+  Call call = reader->call;
+  if (reader->timeout < shared_look_timeout) {
+    run_after_(reader->timeout, [weak = std::weak_ptr{reader}] {
+      if (const auto late = weak.lock()) {
+        const actors::AskError error{actors::AskError::Kind::may_have_run, base::Outcome::expired,
+                                     "no answer within the timeout"};
+        std::exchange(late->got, nullptr)(problem_of(error, true));
+      }
+    });
+    call.deadline = calls_.now() + shared_look_timeout;
+  }
+  if (readers.size() > 1) {
+    return;
+  }
+  call.client = nullptr;  // the others still want it if this one goes
+  calls_.ask(std::move(call), request, [this, key](const Checked<control::BatchResults>& first) {
+    const auto all = std::move(looking_.extract(key).mapped());
+    for (const auto& each : all) {
+      if (each->got) {
+        take_first(std::move(*each), first);
+      }
+    }
+  });
+}
+
+void BatchReads::take_first(Reader reader, const Checked<control::BatchResults>& first) {
+  if (!first.ok()) {
+    reader.got(first.error());
+    return;
+  }
+  const bool is_all = first->results.empty() || first->is_over || reader.request.limit == 1 ||
+                      first->next == first->status.ended();
+  const std::size_t bytes = bytes_of_page(*first);
+  if (is_all && bytes <= AnswerRoom::small_bytes_max) {
+    reader.got(Page{*first, bytes});
+  } else {
+    read_page(std::move(reader));
+  }
+}
+
+void BatchReads::read_page(Reader reader) {
+  reader.request.waits = false;
+  const std::string name = reader.call.name;
+  room_.book(name, [this, reader = std::move(reader)](AnswerRoom::Booking booking) mutable {
+    if (reader.call.client != nullptr && !reader.call.client->is_open()) {
+      reader.got(Problem{503, "cancelled", "the client has gone"});
+      return;
+    }
+    reader.call.deadline = calls_.now() + reader.timeout;
+    calls_.ask(std::move(reader.call), reader.request,
+               [booking = std::move(booking),
+                got = std::move(reader.got)](Checked<control::BatchResults> page) mutable {
+                 if (!page.ok()) {
+                   got(page.error());
+                   return;
+                 }
+                 const std::size_t bytes = bytes_of_page(*page);
+                 booking->resize(bytes);
+                 got(Page{std::move(*page), bytes, std::move(booking)});
+               });
+  });
+}
+
+}  // namespace troupe::node::gateway

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "node/batch_protocol.hpp"
+#include "node/gateway/answer_room.hpp"
+#include "node/gateway/calls.hpp"
+
+namespace troupe::node::gateway {
+
+/// Reads pages of results for HTTP clients, each within a booking. A reader that may find no result
+/// books nothing yet: all such readers at one position share a request for the first one.
+///
+/// Owned by the HTTP thread.
+class BatchReads {
+ public:
+  struct Page {
+    control::BatchResults results{};
+    std::size_t bytes = 0;          ///< about those of its JSON
+    AnswerRoom::Booking booking{};  ///< null for a small page
+  };
+  using Got = std::function<void(Checked<Page>)>;
+
+  BatchReads(Calls& calls, AnswerRoom& room, RunAfter run_after)
+      : calls_(calls), room_(room), run_after_(std::move(run_after)) {}
+
+  /// `ended`: the batch is known to have so many results. The wait for room does not count for the
+  /// call's deadline.
+  void read(Call call, control::ReadBatch request, std::uint64_t ended, Got got);
+
+ private:
+  struct Reader {
+    Call call;
+    control::ReadBatch request;
+    Got got;  ///< empty: its time is over
+    base::Duration timeout{};
+  };
+
+  void look_for_first(const std::shared_ptr<Reader>& reader);
+  void take_first(Reader reader, const Checked<control::BatchResults>& first);
+  void read_page(Reader reader);
+
+  Calls& calls_;
+  AnswerRoom& room_;
+  const RunAfter run_after_;
+  /// By the name of the batch and the encoded request that they share.
+  std::map<std::pair<std::string, std::string>, std::list<std::shared_ptr<Reader>>> looking_;
+};
+
+}  // namespace troupe::node::gateway
