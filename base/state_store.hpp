@@ -196,8 +196,9 @@ class StateStore {
     done(std::vector<Due>{});
   }
 
-  /// Leaves out the names that have no state, or one that is not due at once: their outboxes are
-  /// empty. The others keep their order. It yields to all other calls, and may miss saves that
+  /// Leaves out the names that have no state, or one that is neither due at once nor on a
+  /// WaitingList: their outboxes are empty. The others keep their order.
+  /// It yields to all other calls, and may miss saves that
   /// have no answer yet. A store without this function leaves out none.
   virtual void keep_due_at_once(std::vector<std::string> names,
                                 Callback<std::vector<std::string>> done) {

@@ -13,7 +13,7 @@ namespace troupe::base {
 /// The memory that one node spends on work in transit. See
 /// docs/decisions/waiting-work-lives-in-the-store.md.
 ///
-/// Each use has a twelfth of the limit for itself, and all share the other half. So a use that
+/// Half of the limit is divided evenly among the uses, and all share the other half. So a use that
 /// holds its bytes for hours never stops the one that would free them.
 ///
 /// Thread-safe. Bookings may outlive it. Calls no function under its lock.
@@ -24,13 +24,14 @@ class TransitBudget {
   enum class Use : std::uint8_t {
     windows,  ///< the jobs that batches have in memory
     offers,   ///< that wait for a worker
-    reads,    ///< large messages and pages, from the store until they have left
+    reads,    ///< the pages of batches, from the store until they are used
+    bodies,   ///< large messages, from the store until they have arrived
     results,  ///< from their runner until they are stored
     reports,  ///< results that no sender has fetched
     answers,  ///< to HTTP clients
   };
-  static constexpr std::array<std::string_view, 6> use_names{"windows", "offers",  "reads",
-                                                             "results", "reports", "answers"};
+  static constexpr std::array<std::string_view, 7> use_names{
+      "windows", "offers", "reads", "bodies", "results", "reports", "answers"};
   /// For a node without a bound of memory.
   static constexpr std::size_t limit_default = std::size_t{512} << 20U;
 

@@ -13,10 +13,10 @@ namespace {
 
 using Use = TransitBudget::Use;
 
-/// Each use has 100 bytes for itself, and all share 600.
+/// Each use has 100 bytes for itself, and all share 700.
 class TransitBudgetTest : public ::testing::Test {
  protected:
-  TransitBudgetTest() { budget_.set_limit(1'200); }
+  TransitBudgetTest() { budget_.set_limit(1'400); }
 
   void book(char name, Use use, std::size_t bytes, int priority = 0) {
     budget_.book(use, bytes, priority, [this, name](auto booking) {
@@ -32,10 +32,10 @@ class TransitBudgetTest : public ::testing::Test {
 };
 
 TEST_F(TransitBudgetTest, GrantsByPriorityAndThenInOrder) {
-  book('a', Use::results, 700);
-  book('b', Use::results, 400);
+  book('a', Use::results, 800);
+  book('b', Use::results, 500);
   book('c', Use::results, 1);
-  book('d', Use::results, 400, 1);
+  book('d', Use::results, 500, 1);
   EXPECT_EQ(granted_, "a");
   EXPECT_EQ(budget_.waiting(Use::results), 3U);
   release('a');
@@ -43,7 +43,7 @@ TEST_F(TransitBudgetTest, GrantsByPriorityAndThenInOrder) {
   EXPECT_FALSE(budget_.has_room(Use::results, 1)) << "a small request does not pass a large one";
   release('d');
   EXPECT_EQ(granted_, "adbc");
-  EXPECT_EQ(budget_.used(Use::results), 401U);
+  EXPECT_EQ(budget_.used(Use::results), 501U);
 }
 
 TEST_F(TransitBudgetTest, LeavesEachUseItsOwnPartWhateverTheOthersHold) {
@@ -52,9 +52,9 @@ TEST_F(TransitBudgetTest, LeavesEachUseItsOwnPartWhateverTheOthersHold) {
   book('b', Use::results, 40);
   book('c', Use::results, 1);
   EXPECT_EQ(granted_, "ab");
-  windows.resize(699);
+  windows.resize(799);
   EXPECT_EQ(granted_, "abc");
-  EXPECT_EQ(budget_.capacity(Use::windows), 699U);
+  EXPECT_EQ(budget_.capacity(Use::windows), 799U);
 }
 
 TEST_F(TransitBudgetTest, LetsValuesAboveTheLimitPassOneAtATime) {
@@ -66,10 +66,10 @@ TEST_F(TransitBudgetTest, LetsValuesAboveTheLimitPassOneAtATime) {
 }
 
 TEST_F(TransitBudgetTest, ServesAnyNumberOfFunctionsThatDropTheirBookings) {
-  book('a', Use::answers, 700);
+  book('a', Use::answers, 800);
   int count = 0;
   for (int i = 0; i < 100'000; ++i) {
-    budget_.book(Use::answers, 700, 0, [&count](const auto&) { ++count; });
+    budget_.book(Use::answers, 800, 0, [&count](const auto&) { ++count; });
   }
   release('a');
   EXPECT_EQ(count, 100'000);

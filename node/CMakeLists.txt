@@ -12,7 +12,7 @@ troupe_module(node
     control/conditions.hpp process/build_id.hpp
     hosting/handover.hpp hosting/hosting.hpp hosting/locator.hpp hosting/orders.hpp
     hosting/pools.hpp hosting/rebalancer.hpp hosting/run_after.hpp hosting/supervision.hpp
-    hosting/tree_supervisor.hpp hosting/waker.hpp
+    hosting/tree_supervisor.hpp hosting/waker.hpp hosting/waiting_lists.hpp
     hosting/place_index.hpp hosting/unheard_runs.hpp hosting/worker_roster.hpp hosting/worker_runs.hpp
     names/death_book.hpp names/store_identity.hpp
     process/http.hpp process/incarnation.hpp process/metrics.hpp process/node_keys.hpp
@@ -32,6 +32,7 @@ troupe_module(node
     work_protocol.hpp control/pool_why.hpp watch/job_watch.hpp
     work/awake_senders.hpp work/stored_senders.hpp work/work_actor.hpp work/work_findings.hpp
     batch_protocol.hpp batch/batch_actor.hpp batch/paged_log.hpp batch/submission.hpp
+    batch/batch_window.hpp batch/paused_jobs.hpp batch/steer_paused_jobs.hpp
     work/work_id.hpp work/work_scan.hpp work/work_selection.hpp
     work/store_answers.hpp work/stored_batches.hpp
     memory_meter.hpp witness_protocol.hpp control/overload.hpp watch/worker_load.hpp
@@ -70,6 +71,7 @@ troupe_module(node
     work/awake_senders.cpp work/stored_senders.cpp work/work_actor.cpp work/work_findings.cpp
     work/work_id.cpp work/work_selection.cpp
     batch/batch_actor.cpp batch/paged_log.cpp batch/submission.cpp
+    batch/batch_window.cpp batch/paused_jobs.cpp hosting/waiting_lists.cpp
     work/stored_batches.cpp control/overload.cpp watch/worker_load.cpp
     hosting/evictor.cpp hosting/load_balancer.cpp hosting/relief_plan.cpp hosting/wake_pacer.cpp
     process/process_memory.cpp process/witness_link.cpp process/stop_signals.cpp process/heap.cpp
@@ -89,6 +91,7 @@ troupe_module(node
     routing/permissions.test.cpp routing/remote_sink.test.cpp
     routing/peer/room_waits.test.cpp config/shared_flags.test.cpp
     batch/paged_log.test.cpp batch/submission.test.cpp
+    batch/batch_window.test.cpp batch/paused_jobs.test.cpp
     control/overload.test.cpp hosting/relief_plan.test.cpp watch/worker_load.test.cpp
     process/process_memory.test.cpp process/witness_link.test.cpp process/stop_signals.test.cpp
     process/heap.test.cpp
@@ -149,6 +152,7 @@ if(TARGET node-tests)
       hosting/activator.test.cpp hosting/catalog.test.cpp hosting/claims.test.cpp
       hosting/drainer.test.cpp hosting/handover.test.cpp hosting/hosting.test.cpp
       hosting/locator.test.cpp hosting/orders.test.cpp hosting/tree_supervisor.test.cpp
+      hosting/waiting_lists.test.cpp
       hosting/waker.test.cpp hosting/worker_roster.test.cpp hosting/worker_runs.test.cpp
       hosting/place_index.test.cpp hosting/unheard_runs.test.cpp
       hosting/evictor.test.cpp hosting/wake_pacer.test.cpp

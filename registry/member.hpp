@@ -44,6 +44,8 @@ struct Member {
 /// The label with a node's weight. A user's label has no "/". Nodes of release 0.1 lack it, and
 /// pass on the labels of others, but no further field of a Member.
 inline constexpr const char* weight_label = "troupe/weight";
+/// A node with this label knows waiting lists, and the jobs that pause outside of a batch's outbox.
+inline constexpr const char* lists_label = "troupe/lists";
 inline constexpr std::uint32_t weight_max = 100;
 /// From 1 to weight_max. 0 for a node that knows neither weights nor moves by load.
 [[nodiscard]] std::uint32_t weight_of(const Member& member);

@@ -7,6 +7,7 @@
 
 #include "base/name_hash.hpp"
 #include "base/packed_entries.hpp"
+#include "base/waiting_list.hpp"
 #include "store/commit_thread.hpp"
 #include "store/postgres/postgres_table.hpp"
 #include "store/sqlite/sqlite_table.hpp"
@@ -389,11 +390,12 @@ TEST_P(StateStoreSuite, KeepsTheNamesWhoseNewestStateIsDueAtOnce) {
   for (const char* const name : {"owes", "done", "erased", "moved"}) {
     save_due(*a_, name, 1, StateStore::due_at_once);
   }
+  save_due(*a_, "waits", 1, base::WaitingList{7}.due());
   save_due(*b_, "done", 2, at_second(1));
   ASSERT_TRUE(b_->erase("erased").ok());
   ASSERT_TRUE(b_->open("moved", 2).ok());
-  EXPECT_EQ(a_->keep_due_at_once({"owes", "none", "done", "erased", "moved"}).value(),
-            (std::vector<std::string>{"owes", "moved"}));
+  EXPECT_EQ(a_->keep_due_at_once({"owes", "none", "done", "erased", "moved", "waits"}).value(),
+            (std::vector<std::string>{"owes", "moved", "waits"}));
 }
 
 TEST_P(StateStoreSuite, KeepsTheDueOnesAmongManyNamesHoweverManyOthersAreDue) {
@@ -403,9 +405,11 @@ TEST_P(StateStoreSuite, KeepsTheDueOnesAmongManyNamesHoweverManyOthersAreDue) {
   }
   save_due(*a_, "z7", 1, StateStore::due_at_once);
   save_due(*a_, "z8", 1, at_second(1));
+  save_due(*a_, "z9", 1, base::WaitingList{7}.due());
   for (int others = 0; others < 102; ++others) {
-    ASSERT_EQ(a_->keep_due_at_once(names).value(), std::vector<std::string>{"z7"}) << others;
-    save_due(*a_, "a" + std::to_string(others), 1, StateStore::due_at_once);
+    ASSERT_EQ(a_->keep_due_at_once(names).value(), (std::vector<std::string>{"z7", "z9"})) << others;
+    save_due(*a_, "a" + std::to_string(others), 1,
+             others % 2 == 0 ? StateStore::due_at_once : base::WaitingList{3}.due());
   }
 }
 

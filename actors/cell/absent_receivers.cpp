@@ -6,14 +6,22 @@
 
 namespace troupe::actors {
 
-void AbsentReceivers::wait(const std::string& receiver, std::function<void()> try_again) {
+std::shared_ptr<void> AbsentReceivers::wait(const std::string& receiver,
+                                            std::function<void()> try_again) {
+  auto place = std::make_shared<std::function<void()>>(std::move(try_again));
   const base::MutexLock lock{mutex_};
   const auto [at, is_new] = receivers_.try_emplace(receiver);
-  at->second.senders.push_back(std::move(try_again));
-  at->second.was_missed = true;
+  Receiver& absent = at->second;
+  if (absent.senders.size() > 2 * absent.tidied_size) {
+    std::erase_if(absent.senders, [](const auto& sender) { return sender.expired(); });
+    absent.tidied_size = absent.senders.size();
+  }
+  absent.senders.emplace_back(place);
+  absent.was_missed = true;
   if (is_new) {
     release_later(receiver, pause_min);
   }
+  return place;
 }
 
 void AbsentReceivers::release_later(const std::string& receiver, base::Duration pause) {
@@ -22,7 +30,7 @@ void AbsentReceivers::release_later(const std::string& receiver, base::Duration 
 
 void AbsentReceivers::release(const std::string& receiver) {
   constexpr std::size_t batch_max = 4'096;
-  std::vector<std::function<void()>> released;
+  std::vector<std::shared_ptr<const std::function<void()>>> released;
   {
     const base::MutexLock lock{mutex_};
     Receiver& absent = receivers_.at(receiver);
@@ -35,13 +43,15 @@ void AbsentReceivers::release(const std::string& receiver) {
     absent.batch = was_missed ? 1 : std::min(8 * absent.batch, batch_max);
     absent.pause = was_missed ? std::min(2 * absent.pause, pause_max) : pause_min;
     while (released.size() < absent.batch && !absent.senders.empty()) {
-      released.push_back(std::move(absent.senders.front()));
+      if (auto sender = absent.senders.front().lock()) {
+        released.push_back(std::move(sender));
+      }
       absent.senders.pop_front();
     }
     release_later(receiver, absent.pause);
   }
-  for (const std::function<void()>& try_again : released) {
-    try_again();
+  for (const auto& try_again : released) {
+    (*try_again)();
   }
 }
 

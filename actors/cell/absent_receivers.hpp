@@ -5,6 +5,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 
 #include "actors/scheduler/timers.hpp"
@@ -13,8 +14,8 @@
 
 namespace troupe::actors {
 
-/// The senders on this node whose jobs wait for a name that no node has. One of them tries again at
-/// a time, so many senders cost no more than one. When none comes back, more and more follow.
+/// The senders on this node whose work waits for a receiver that is away. One of them tries again
+/// at a time, so many senders cost no more than one. When none comes back, more and more follow.
 ///
 /// Thread-safe. Calls the functions on the timers' thread, without its lock.
 class AbsentReceivers {
@@ -24,12 +25,15 @@ class AbsentReceivers {
 
   AbsentReceivers(const base::Clock& clock, Timers& timers) : clock_(clock), timers_(timers) {}
 
-  /// A sender has not found the receiver. Calls `try_again` once.
-  void wait(const std::string& receiver, std::function<void()> try_again);
+  /// A sender has not found the receiver. Calls `try_again` once, unless the result is destroyed
+  /// first. So a sender that falls asleep leaves nothing here.
+  [[nodiscard]] std::shared_ptr<void> wait(const std::string& receiver,
+                                           std::function<void()> try_again);
 
  private:
   struct Receiver {
-    std::deque<std::function<void()>> senders;
+    std::deque<std::weak_ptr<const std::function<void()>>> senders;
+    std::size_t tidied_size = 0;
     std::size_t batch = 1;
     base::Duration pause = pause_min;
     bool was_missed = false;  ///< since the last release

@@ -19,12 +19,18 @@ TEST(AbsentReceivers, LetOneSenderTryAtATimeAndAllFollowOnceItStays) {
   bool is_there = false;
   int tries = 0;
   int arrived = 0;
+  std::vector<std::shared_ptr<void>> places;
   std::function<void()> try_again = [&] {
     ++tries;
-    is_there ? void(++arrived) : absent.wait("pool", try_again);
+    if (is_there) {
+      ++arrived;
+    } else {
+      places.push_back(absent.wait("pool", try_again));
+    }
   };
   for (int i = 0; i < 10'000; ++i) {
-    absent.wait("pool", try_again);
+    places.push_back(absent.wait("pool", try_again));
+    (void)absent.wait("pool", [] { ADD_FAILURE() << "its sender has left"; });
   }
   run_for(1min);
   EXPECT_GT(tries, 15);

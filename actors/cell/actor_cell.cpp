@@ -528,6 +528,7 @@ void ActorCell::take_offer(Envelope offer) {
     std::unique_ptr<Dispatcher>& offers = parts_->use_rare().offers;
     if (!offers) {
       offers = std::make_unique<Dispatcher>();
+      offers->set_budget(system().budget());
     }
     offers->push(std::move(offer), system().clock().coarse_now());
     if (!has_pool) {

@@ -99,10 +99,11 @@ void CellOwner::request(const AnyRef& to, Envelope message, base::Duration timeo
   send_request(to, std::move(message), timeout, std::move(on_reply));
 }
 
-void CellOwner::await_receiver(const std::string& name, std::function<void()> function) {
-  cell_.system().absent_receivers().wait(name, [to = port(), function = std::move(function)] {
-    to.post(InTurn::while_running, function);
-  });
+std::shared_ptr<void> CellOwner::await_receiver(const std::string& name,
+                                                std::function<void()> function) {
+  return cell_.system().absent_receivers().wait(
+      name,
+      [to = port(), function = std::move(function)] { to.post(InTurn::while_running, function); });
 }
 
 std::uint64_t CellOwner::next_delivery_number(std::uint64_t last) {
@@ -120,6 +121,18 @@ void CellOwner::give_order(Names::Order order, const std::string& name,
   if (Names* const names = cell_.system().names()) {
     call_outside([&] { names->give_order(order, name, std::move(recorded)); });
   }
+}
+
+base::TransitBudget& CellOwner::budget() {
+  return cell_.system().budget();
+}
+
+bool CellOwner::has_waiting_lists() const {
+  return cell_.system().has_waiting_lists();
+}
+
+void CellOwner::wake_from_list(std::uint32_t list, std::uint32_t count) {
+  cell_.system().wake_from_list(list, count);
 }
 
 bool CellOwner::has_replied_handler(std::uint32_t type_id) const {
@@ -160,6 +173,15 @@ void CellOwner::tell_undelivered(const OutboxEntry& entry, const DeliveryEnd& en
   }
   cell_.type().undelivered(cell_.object(), {entry.to, end.why, entry.content, decode_context(),
                                             end.reason, end.code, entry.terms.key});
+}
+
+void CellOwner::tell_paused(const OutboxEntry& entry, base::ByteView body) {
+  dynamic_cast<TaggingSender&>(cell_.object())
+      .on_paused(entry.terms.tag, body, {entry.runs, entry.added_ms, entry.retry});
+}
+
+void CellOwner::tell_room() {
+  dynamic_cast<TaggingSender&>(cell_.object()).on_room();
 }
 
 WorkBook& CellOwner::work_book() {

@@ -33,17 +33,24 @@ class CellOwner final : public WorkOwner {
   [[nodiscard]] const void* decode_context() const override;
   void request(const AnyRef& to, Envelope message, base::Duration timeout,
                OnReply on_reply) override;
-  void await_receiver(const std::string& name, std::function<void()> function) override;
+  [[nodiscard]] std::shared_ptr<void> await_receiver(const std::string& name,
+                                                     std::function<void()> function) override;
   [[nodiscard]] std::uint64_t next_delivery_number(std::uint64_t last) override;
   [[nodiscard]] std::optional<bool> hosts_message(const std::string& name,
                                                   std::uint32_t type_id) const override;
   void give_order(Names::Order order, const std::string& name,
                   std::function<void()> recorded) override;
 
+  [[nodiscard]] base::TransitBudget& budget() override;
+  [[nodiscard]] bool has_waiting_lists() const override;
+  void wake_from_list(std::uint32_t list, std::uint32_t count) override;
+
   [[nodiscard]] bool has_replied_handler(std::uint32_t type_id) const override;
   [[nodiscard]] base::Result<void> tell_replied(const OutboxEntry& entry,
                                                 base::ByteView reply) override;
   void tell_undelivered(const OutboxEntry& entry, const DeliveryEnd& end) override;
+  void tell_paused(const OutboxEntry& entry, base::ByteView body) override;
+  void tell_room() override;
 
   [[nodiscard]] WorkBook& work_book() override;
   void note_event(Incident incident) override;

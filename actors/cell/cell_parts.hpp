@@ -43,8 +43,9 @@ struct ActorCell::Parts {
   [[nodiscard]] PipedReplies& use_piped_replies();
   [[nodiscard]] Interceptor& use_interceptor(ActorCell& cell);
 
-  /// See ActorCell::tie(). `is_restored`: timers and subscriptions do not count.
-  [[nodiscard]] Tie tie(bool is_restored) const;
+  /// See ActorCell::tie(). `is_restored`: timers and subscriptions do not count. `only_waits`:
+  /// neither do the messages in its outbox.
+  [[nodiscard]] Tie tie(bool is_restored, bool only_waits = false) const;
 
   /// What most named actors never need.
   struct Rare {

@@ -274,8 +274,9 @@ void take_run_step(ActorCell& cell, Envelope message) {
       if (step->is_cancelled) {
         book.cancel(step->run, step->keeps_place);
       }
-      book.await(step->run, std::move(asker));
+      book.await(step->run, std::move(asker), step->reply_bytes_max);
       return;
+    case RunStep::Verb::probe: break;
     case RunStep::Verb::forget: book.forget(step->run); break;
     case RunStep::Verb::adopt: book.note(step->run, std::move(step->report), cell.id()); break;
     case RunStep::Verb::inherit:

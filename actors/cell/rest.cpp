@@ -21,10 +21,10 @@ Tie ActorCell::tie() {
                                  : Tie::none;
 }
 
-Tie ActorCell::Parts::tie(bool is_restored) const {
+Tie ActorCell::Parts::tie(bool is_restored, bool only_waits) const {
   const StateKeeper::Status state = stored->keeper().status();
   const bool is_at_work = !tasks.empty() || (piped_replies && !piped_replies->is_empty()) ||
-                          (stash && !stash->is_empty()) || state.is_pinned ||
+                          (stash && !stash->is_empty()) || (state.is_pinned && !only_waits) ||
                           !rare().late_work.is_empty() || holds != 0;
   const bool has_timer = !is_restored && rare().timers && !rare().timers->is_empty();
   const Watchers& watchers = rare().watchers;
@@ -105,7 +105,12 @@ void ActorCell::fall_asleep() {
 }
 
 std::optional<base::TimePoint> ActorCell::sleep_early(base::TimePoint idle_since) {
-  if (!parts_ || parts_->idle_timer == 0 || is_busy() || is_kept_awake()) {
+  // Its work waits in the store then. Or senders could keep out the receivers that they wait for.
+  const auto only_waits = [this] {
+    return type().state != nullptr && !has_children() && parts_->tie(false, true) == Tie::none &&
+           parts_->stored->keeper().only_waits();
+  };
+  if (!parts_ || parts_->idle_timer == 0 || is_busy() || (is_kept_awake() && !only_waits())) {
     return system().clock().coarse_now();
   }
   if (parts_->worked_at > idle_since) {

@@ -9,6 +9,7 @@
 #include "actors/durable/deduplicator.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
+#include "base/waiting_list.hpp"
 
 namespace troupe::actors {
 
@@ -85,8 +86,7 @@ bool StoredActor::needs_object() const {
     return woken == SpawnOptions::Woken::no;
   }
   const StateKeeper::Status status = keeper_.status();
-  return status.due == base::StateStore::due_at_once ||
-         status.saved_due == base::StateStore::due_at_once ||
+  return status.due == base::StateStore::due_at_once || base::may_have_outbox(status.saved_due) ||
          (woken == SpawnOptions::Woken::maybe && status.saved_due > owner_.clock().wall_now());
 }
 

@@ -24,7 +24,7 @@ SystemCore::SystemCore(ActorSystem& handle, Options options, const base::Clock& 
       options_(std::move(options)),
       requests_(std::make_unique<PendingRequests>(*this, clock, timers_)),
       errands_(scheduler),
-      runs_(clock, timers_, {&ActorCell::call_outside, &send_request}) {
+      runs_(clock, timers_, {&ActorCell::call_outside, &send_request, budget_.get()}) {
   set_node(options_.node);
   requests_->set_on_failure([this](base::ActorId asker, const Envelope& failure) {
     observer_->note_failed_ask(asker, failure);

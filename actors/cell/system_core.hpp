@@ -95,6 +95,22 @@ class SystemCore {
   void set_names(Names* names) { names_ = names; }
   [[nodiscard]] Names* names() const { return names_; }
 
+  /// See WorkOwner::has_waiting_lists().
+  [[nodiscard]] bool has_waiting_lists() const {
+    return has_waiting_lists_.load(std::memory_order_relaxed);
+  }
+  void set_has_waiting_lists(bool has_them) {
+    has_waiting_lists_.store(has_them, std::memory_order_relaxed);
+  }
+  using WakeFromList = std::function<void(std::uint32_t list, std::uint32_t count)>;
+  /// Before the first message.
+  void set_wake_from_list(WakeFromList function) { wake_from_list_ = std::move(function); }
+  void wake_from_list(std::uint32_t list, std::uint32_t count) const {
+    if (wake_from_list_) {
+      wake_from_list_(list, count);
+    }
+  }
+
   /// The actor that gives the messages of topics to the subscribers here, and watches them.
   void set_relay(base::ActorId relay) { relay_.store(relay.value); }
   [[nodiscard]] bool is_relay(const AnyRef& actor) const {
@@ -180,6 +196,8 @@ class SystemCore {
   AbsentReceivers absent_receivers_{clock_, timers_};
   std::atomic<std::uint64_t> last_delivery_number_{0};
   std::atomic<std::uint32_t> loading_{0};
+  std::atomic<bool> has_waiting_lists_{false};
+  WakeFromList wake_from_list_;
 };
 
 }  // namespace troupe::actors

@@ -19,9 +19,13 @@ Outbox& TaggedOutbox::outbox() const {
 void TaggedOutbox::add(const AnyRef& to, Job job, const DeliveryOptions& options) {
   TROUPE_CHECK(job.tag != 0, "the end of a job without a tag would not reach its sender");
   const std::uint32_t type_id = base::fnv1a(job.type);
-  outbox().add(
-      to, {std::move(job.type), type_id, 0, std::move(job.body)}, options,
-      {.is_idempotent = true, .knows_class = job.is_typed, .lacks_state = true, .tag = job.tag});
+  outbox().add(to, {std::move(job.type), type_id, 0, std::move(job.body)}, options,
+               {.is_idempotent = true,
+                .knows_class = job.is_typed,
+                .lacks_state = true,
+                .tag = job.tag,
+                .saves_memory = job.saves_memory},
+               job.ended_pause);
 }
 
 void TaggedOutbox::cancel(const std::string& type, const std::string& key) {
@@ -37,12 +41,16 @@ DeferredValues& TaggedOutbox::values() const {
   return cell_.parts().stored->keeper().tables().get<DeferredValues>();
 }
 
-std::size_t TaggedOutbox::size() const {
-  return outbox().size();
+void TaggedOutbox::call_at(std::optional<std::size_t> fresh_jobs) {
+  outbox().call_at(fresh_jobs);
 }
 
-std::size_t TaggedOutbox::body_bytes() const {
-  return outbox().body_bytes();
+void TaggedOutbox::set_pausing_max(std::size_t count) {
+  outbox().set_pausing_max(count);
+}
+
+JobLoad TaggedOutbox::load() const {
+  return outbox().load_of_jobs();
 }
 
 std::size_t TaggedOutbox::running() const {

@@ -15,6 +15,7 @@ namespace troupe::actors {
 class ActorCell;
 class DeferredValues;
 class Outbox;
+struct JobLoad;
 
 /// All that a TaggingSender uses of its actor's stored work: an outbox of encoded jobs, and the
 /// values in which it keeps its other jobs.
@@ -29,6 +30,8 @@ class TaggedOutbox {
     base::Bytes body{};  ///< by field name
     /// It was checked against the struct of its type. So it waits for a worker that can read it.
     bool is_typed = false;
+    bool saves_memory = false;              ///< see DeliveryTraits
+    const JobPause* ended_pause = nullptr;  ///< what TaggingSender::on_paused() has got
   };
   /// Why jobs do not end.
   struct Obstacle {
@@ -44,13 +47,17 @@ class TaggedOutbox {
   /// See Actor::cancel().
   void cancel(const std::string& type, const std::string& key);
 
+  /// Calls TaggingSender::on_room() once, when so many fresh jobs or fewer are left. Empty: never.
+  void call_at(std::optional<std::size_t> fresh_jobs);
+  /// While more jobs have paused, each further one goes to TaggingSender::on_paused().
+  void set_pausing_max(std::size_t count);
+
   /// Whether the store can keep values().
   [[nodiscard]] bool has_values() const;
   [[nodiscard]] DeferredValues& values() const;
 
-  [[nodiscard]] std::size_t size() const;
-  /// Of the messages in memory.
-  [[nodiscard]] std::size_t body_bytes() const;
+  /// With the jobs that the running handler has added.
+  [[nodiscard]] JobLoad load() const;
   [[nodiscard]] std::size_t running() const;
 
   // These visit each job, so a handler has to call them before add().

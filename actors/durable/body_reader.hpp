@@ -3,30 +3,32 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <list>
 #include <string>
 
+#include "actors/durable/booking_queue.hpp"
 #include "actors/durable/entry_reader.hpp"
 
 namespace troupe::actors {
 
-/// Reads the large bodies of an outbox from the store, one at a time, and only while few of them
-/// are on their way. So a sender needs little memory, however many wait.
+/// Reads the large bodies of an outbox from the store, as many at a time as the node's budget
+/// allows. So a sender needs little memory, however many wait.
 ///
 /// Belongs to the actor's turn.
 class BodyReader {
  public:
-  static constexpr std::size_t travelling_bytes_max = std::size_t{32} << 20U;
-
   struct Read {
     std::uint64_t place = 0;  ///< of a stored entry
+    std::size_t bytes = 0;    ///< to book
+    int priority = 0;
     /// Asked before the read, and after it. If it says no, `take` is not called.
-    std::function<bool()> is_wanted;
-    /// Runs like a handler. The body is empty if the store lacks it.
-    std::function<void(base::Bytes)> take;
+    std::function<bool()> is_wanted{};
+    /// Runs like a handler. The body is empty if the store lacks it. Whoever sends the body keeps
+    /// `booked` until it has arrived.
+    std::function<void(base::Bytes body, const BookingQueue::Booked& booked)> take{};
   };
 
-  explicit BodyReader(const WorkContext& context) : context_(context), reader_(context) {}
+  explicit BodyReader(const WorkContext& context)
+      : context_(context), reader_(context), bookings_(context, base::TransitBudget::Use::bodies) {}
 
   /// The key of the body among the DeferredValues.
   [[nodiscard]] static std::string key_of(std::uint64_t place) {
@@ -34,17 +36,12 @@ class BodyReader {
   }
 
   void read(Read read);
-  /// Counts a body as on its way, until any thread calls the result.
-  [[nodiscard]] std::function<void()> note_travelling(std::size_t bytes);
+  [[nodiscard]] bool is_idle() const { return bookings_.is_idle(); }
 
  private:
-  void read_next();
-
   const WorkContext& context_;
   EntryReader reader_;
-  std::list<Read> waiting_;
-  std::size_t travelling_bytes_ = 0;
-  bool is_reading_ = false;
+  BookingQueue bookings_;
 };
 
 }  // namespace troupe::actors

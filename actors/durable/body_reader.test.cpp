@@ -48,7 +48,7 @@ TEST_F(BodyReaderTest, ALargeMessageKeepsItsOrderAndLeavesNothing) {
 }
 
 TEST_F(BodyReaderTest, FewLargeMessagesTravelAtOnce) {
-  constexpr std::size_t bytes = BodyReader::travelling_bytes_max / 4;
+  constexpr std::size_t bytes = BookingQueue::bytes_max / 4;
   for (int i = 0; i < 7; ++i) {
     owner.handle([&] { add_reel("b" + std::to_string(i), bytes); });
   }
@@ -57,6 +57,34 @@ TEST_F(BodyReaderTest, FewLargeMessagesTravelAtOnce) {
   owner.run_for({});
   EXPECT_GE(owner.requests.size(), 4U);
   EXPECT_LE(owner.requests.size(), 5U);
+}
+
+TEST_F(BodyReaderTest, ReadsTheBodiesOfManyJobsAtOnceAndBooksThemUntilTheyHaveArrived) {
+  owner.handle([this] {
+    for (int i = 0; i < 3; ++i) {
+      add_reel("b", 100'000, true);
+    }
+  });
+  owner.disk.is_away = true;
+  testing::FakeSink& worker = owner.sink("worker");
+  for (const testing::FakeOwner::Request& offer : std::exchange(owner.requests, {})) {
+    const RunStep step{.run = 5,
+                       .job = offer.message->as<JobOffer>().job.key.serial(),
+                       .runner = owner.find("runner"),
+                       .takes_body = true};
+    owner.handle([&] { outbox().permit(step, {{&worker, {1}}, false, base::time_never}); });
+  }
+  EXPECT_EQ(owner.disk.reads, 3);
+  owner.disk.is_away = false;
+  owner.run_for(1s);
+  EXPECT_EQ(worker.got.size(), 3U);
+  EXPECT_GT(owner.node_budget.used(base::TransitBudget::Use::bodies), 300'000U);
+  for (const testing::FakeOwner::Request& request : owner.requests) {
+    if (request.message->as<RunStep>().verb == RunStep::Verb::probe) {
+      request.reply();
+    }
+  }
+  EXPECT_EQ(owner.node_budget.used(base::TransitBudget::Use::bodies), 0U);
 }
 
 TEST_F(BodyReaderTest, AWorkerOfAnEarlierReleaseGetsNoLargeJob) {

@@ -22,6 +22,14 @@ std::string part_key(std::string_view key, std::size_t part, std::size_t parts) 
   return fmt::format("{}{}/{:02}-{:02}", value_prefix, key, part, parts);
 }
 
+/// At most.
+std::size_t bytes_to_read(const DeferredValues::Query& query) {
+  constexpr std::size_t page_bytes = base::StateStore::page_bytes_max;
+  const std::size_t largest = query.largest == 0 ? page_bytes : query.largest;
+  const std::size_t part = std::min(largest, DeferredValues::part_bytes);
+  return std::max(std::min(query.parts * part, page_bytes + part), largest);
+}
+
 /// Puts the parts together. A value that lacks one is left out.
 class ValueParts {
  public:
@@ -88,8 +96,19 @@ void DeferredValues::read(EntryReader& reader, const TurnPort& port, const Query
 }
 
 void DeferredValues::read(Query query, Take take) {
-  context_.committer.call_when_stored([this, query = std::move(query), take = std::move(take)] {
-    read(reader_, context_.owner.port(), query, take);
+  const std::size_t bytes = bytes_to_read(query);
+  const int priority = query.priority;
+  auto read_now = [this, query = std::move(query), take = std::move(take),
+                   reading = reading_](const BookingQueue::Booked& booked) {
+    read(reader_, context_.owner.port(), query,
+         [this, take, reading, booked](std::vector<Value> found) {
+           // What the handler makes of them stays in memory until then.
+           context_.committer.call_when_stored([booked] {});
+           take(std::move(found));
+         });
+  };
+  context_.committer.call_when_stored([this, bytes, priority, read_now = std::move(read_now)] {
+    bookings_.push({.bytes = bytes, .priority = priority, .then = read_now});
   });
 }
 

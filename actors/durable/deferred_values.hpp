@@ -2,10 +2,12 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "actors/durable/booking_queue.hpp"
 #include "actors/durable/entry_reader.hpp"
 #include "actors/durable/work_table.hpp"
 
@@ -25,15 +27,18 @@ class DeferredValues final : public WorkTable {
     base::Bytes bytes;
   };
   struct Query {
-    std::string folder;     ///< the keys begin with it and a slash, or are equal to it
-    std::string from{};     ///< the lowest key
-    std::size_t parts = 4;  ///< so many are read at a time
+    std::string folder;       ///< the keys begin with it and a slash, or are equal to it
+    std::string from{};       ///< the lowest key
+    std::size_t parts = 4;    ///< so many are read at a time
+    std::size_t largest = 0;  ///< no value has more bytes; 0 if that is not known
+    int priority = 0;         ///< in the node's budget
   };
   /// Gets the first values in the order of their keys: at least one if there is one, and otherwise
   /// about 2 MiB at most. Runs like a handler.
   using Take = std::function<void(std::vector<Value>)>;
 
-  explicit DeferredValues(const WorkContext& context) : context_(context), reader_(context) {}
+  explicit DeferredValues(const WorkContext& context)
+      : context_(context), reader_(context), bookings_(context, base::TransitBudget::Use::reads) {}
 
   // For a table that keeps such values together with its own entries.
   static void put(Entries& save, std::string_view key, base::ByteView value);
@@ -44,7 +49,7 @@ class DeferredValues final : public WorkTable {
   // For the running handler.
   void put(std::string_view key, base::ByteView value) { put(changes_, key, value); }
   void remove(std::string_view key, std::size_t bytes) { remove(changes_, key, bytes); }
-  /// Reads when the handler's changes are stored.
+  /// Reads when the handler's changes are stored, and the node's budget has room.
   void read(Query query, Take take);
   /// While values are work that waits, the state is due at once. So the cluster starts the actor
   /// after a death, whatever its calendars say. on_start() has to tell this again.
@@ -61,10 +66,16 @@ class DeferredValues final : public WorkTable {
             .is_changed = !changes_.empty() || has_work_ != had_work_,
             .is_irreversible = !changes_.empty()};
   }
+  /// The values go on when the outbox or a reminder does.
+  [[nodiscard]] bool describe_wait(SenderWait& /*wait*/) const override {
+    return reading_.use_count() == 1;
+  }
 
  private:
   const WorkContext& context_;
   EntryReader reader_;
+  BookingQueue bookings_;
+  const std::shared_ptr<void> reading_ = std::make_shared<int>();  ///< each open read shares it
   Entries changes_;
   bool has_work_ = false;
   bool had_work_ = false;  ///< before the running handler

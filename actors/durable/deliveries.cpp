@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/ask.hpp"
+#include "actors/durable/sender_wait.hpp"
 #include "actors/request/coded_reason.hpp"
 
 namespace troupe::actors {
@@ -13,6 +14,11 @@ namespace {
 constexpr base::Duration answer_time_wanted = std::chrono::milliseconds{500};
 /// A queue of a full outbox that does not advance for so long becomes urgent.
 constexpr base::Duration stuck_time = std::chrono::milliseconds{250};
+
+/// After so many failures in a row, the senders for one receiver take turns to try it.
+constexpr std::uint32_t own_failures_max = 8;
+/// Of the large messages that were too late before, so many travel at once.
+constexpr std::size_t late_bodies_max = 8;
 
 DeliveryEnd why_it_came_back(const AskError& error, const OutboxEntry& entry) {
   using Reason = Undelivered::Reason;
@@ -90,15 +96,60 @@ void Deliveries::begin_round(const std::string& to, Queue& queue) {
   const base::Duration pause =
       queue.messages.empty() ? base::Duration{} : entries_.pause_left(*queue.messages.front().item);
   queue.is_pausing = pause > base::Duration{};
+  queue.turn.reset();
+  if (queue.timer != 0) {
+    context_.owner.cancel_timer(std::exchange(queue.timer, 0));
+  }
   if (queue.is_pausing) {
-    context_.owner.set_timer(pause, InTurn::while_running, [this, to, round = queue.round] {
-      if (Queue* rested = find(to, round)) {
-        begin_round(to, *rested);
-      }
-      context_.committer.skip_comparison();
-    });
+    queue.timer =
+        context_.owner.set_timer(pause, InTurn::while_running, [this, to, round = queue.round] {
+          if (Queue* rested = find(to, round)) {
+            rested->timer = 0;
+            end_pause(to, *rested);
+          }
+          context_.committer.skip_comparison();
+        });
   }
   send_window(to, queue);
+}
+
+/// Whatever keeps a receiver away for long, its senders must not all poll it.
+void Deliveries::end_pause(const std::string& to, Queue& queue) {
+  const OutboxEntry& first = queue.messages.front().item->entry;
+  if (!waits_for_receiver(first) || first.retry.failures < own_failures_max) {
+    begin_round(to, queue);
+    return;
+  }
+  queue.turn = context_.owner.await_receiver(to, [this, to, round = queue.round] {
+    if (Queue* rested = find(to, round)) {
+      begin_round(to, *rested);
+    }
+    context_.committer.skip_comparison();
+  });
+}
+
+void Deliveries::stop() {
+  for (auto& [to, queue] : queues_) {
+    if (queue.timer != 0) {
+      context_.owner.cancel_timer(std::exchange(queue.timer, 0));
+    }
+  }
+}
+
+bool Deliveries::describe_wait(SenderWait& wait) const {
+  const base::WallTime now = context_.owner.clock().wall_now();
+  for (const auto& [to, queue] : queues_) {
+    // A sender that slept during a request might never be awake for an answer.
+    if (!queue.is_pausing) {
+      return false;
+    }
+    if (const OutboxItem& first = *queue.messages.front().item; waits_for_receiver(first.entry)) {
+      wait.add_receiver(to, false, 0);
+    } else {
+      wait.add_time(now + entries_.pause_left(first));
+    }
+  }
+  return true;
 }
 
 bool Deliveries::may_send_next(const Queue& queue) {
@@ -120,31 +171,35 @@ void Deliveries::send_window(const std::string& to, Queue& queue) {
 /// The later messages wait, because they keep their order (G15).
 void Deliveries::read_next(const std::string& to, Queue& queue) {
   queue.reads_next = true;
-  entries_.large_bodies().read(
-      {.place = queue.messages[queue.sent].item->entry.place,
-       .is_wanted = [this, to, round = queue.round] { return find(to, round) != nullptr; },
-       .take =
-           [this, to](base::Bytes body) {
-             Queue& same = queues_.at(to);
-             same.reads_next = false;
-             if (may_send_next(same)) {
-               send_next(to, same, std::move(body));
-               send_window(to, same);
-             }
-             context_.committer.skip_comparison();
-           }});
+  const OutboxItem& item = *queue.messages[queue.sent].item;
+  // It may have waited behind others on a slow link. Repeats must not keep that link full.
+  const std::size_t bytes_min =
+      waits_for_receiver(item.entry)
+          ? context_.owner.budget().capacity(base::TransitBudget::Use::bodies) / late_bodies_max
+          : 0;
+  entries_.read_body(
+      item, [this, to, round = queue.round] { return find(to, round) != nullptr; },
+      [this, to](base::Bytes body, const BookingQueue::Booked& booked) {
+        Queue& same = queues_.at(to);
+        same.reads_next = false;
+        if (may_send_next(same)) {
+          send_next(to, same, std::move(body), booked);
+          send_window(to, same);
+        }
+        context_.committer.skip_comparison();
+      },
+      bytes_min);
 }
 
-void Deliveries::send_next(const std::string& to, Queue& queue, base::Bytes large_body) {
+void Deliveries::send_next(const std::string& to, Queue& queue, base::Bytes large_body,
+                           const BookingQueue::Booked& booked) {
   WorkOwner& owner = context_.owner;
   const std::size_t at = queue.sent++;
   Message& message = queue.messages[at];
   message.sent_at = owner.clock().coarse_now();
   message.was_first = at == 0;
   StoredDelivery content = message.item->entry.content;
-  std::function<void()> has_arrived;
   if (!large_body.empty()) {
-    has_arrived = entries_.large_bodies().note_travelling(large_body.size());
     content.body = std::move(large_body);
   }
   if (at > 0) {
@@ -161,20 +216,18 @@ void Deliveries::send_next(const std::string& to, Queue& queue, base::Bytes larg
   if (message.item->entry.trace) {
     add_trace(request, message.item->entry.trace, owner.clock());
   }
-  owner.request(message.item->entry.to, std::move(request), attempt_time,
-                [wants_reply, has_arrived = std::move(has_arrived),
-                 on_answer = expect_answer(to, queue, at)](Envelope&& reply) {
-                  if (has_arrived) {
-                    has_arrived();
-                  }
-                  const bool is_done = reply->kind == BlockKind::reply;
-                  base::Bytes body;
-                  if (is_done && wants_reply) {
-                    encode_body(*reply, body, true);
-                  }
-                  on_answer(is_done ? std::optional<AskError>{} : detail::error_of(reply),
-                            std::move(body));
-                });
+  owner.request(
+      message.item->entry.to, std::move(request), booked ? large_attempt_time : attempt_time,
+      [wants_reply, held = booked,
+       on_answer = expect_answer(to, queue, at)](Envelope&& reply) mutable {
+        held.reset();
+        const bool is_done = reply->kind == BlockKind::reply;
+        base::Bytes body;
+        if (is_done && wants_reply) {
+          encode_body(*reply, body, true);
+        }
+        on_answer(is_done ? std::optional<AskError>{} : detail::error_of(reply), std::move(body));
+      });
 }
 
 // Answers.
@@ -200,6 +253,7 @@ void Deliveries::on_answer(Queue& queue, Message& message, const std::optional<A
   message.error = error;
   message.reply = reply;
   message.is_answered = !error || error->kind == AskError::Kind::refusal;
+  has_reached_receiver_ |= message.is_answered || (error && error->is_exception());
   if (error && !message.is_answered) {
     message.item->entry.may_have_arrived |= error->kind == AskError::Kind::may_have_run;
     queue.has_failed = true;
@@ -286,15 +340,13 @@ void Deliveries::tell_sender(const std::string& to, Queue& queue, std::optional<
                                          : DeliveryEnd{.is_reply = true, .reply = first.reply};
   if (!body && OutboxEntries::needs_body(*first.item, ending)) {
     queue.reads_first = true;
-    entries_.large_bodies().read(
-        {.place = first.item->entry.place,
-         .is_wanted = [this, to, round = queue.round] { return find(to, round) != nullptr; },
-         .take =
-             [this, to](base::Bytes read) {
-               Queue& same = queues_.at(to);
-               same.reads_first = false;
-               tell_sender(to, same, std::move(read));
-             }});
+    entries_.read_body(
+        *first.item, [this, to, round = queue.round] { return find(to, round) != nullptr; },
+        [this, to](base::Bytes read, const BookingQueue::Booked& /*booked*/) {
+          Queue& same = queues_.at(to);
+          same.reads_first = false;
+          tell_sender(to, same, std::move(read));
+        });
     return;
   }
   switch (entries_.end(*first.item, ending, std::move(body).value_or(base::Bytes{}))) {

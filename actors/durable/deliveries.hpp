@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -21,6 +22,7 @@ class Deliveries {
   static constexpr std::size_t messages_max = 10'000;
   /// A receiver that takes longer is asked again. It still handles the message once.
   static constexpr base::Duration attempt_time = std::chrono::seconds{10};
+  static constexpr base::Duration large_attempt_time = 2 * attempt_time;
 
   /// `send_as_job` takes over the items whose receiver turns out to have no state.
   Deliveries(const WorkContext& context, OutboxEntries& entries, OutboxEntries::Visit send_as_job)
@@ -39,6 +41,13 @@ class Deliveries {
   /// It was recalled, or its pause has ended early.
   void on_changed(const OutboxItem& item);
 
+  /// The actor ends.
+  void stop();
+  /// See WorkTable::describe_wait().
+  [[nodiscard]] bool describe_wait(SenderWait& wait) const;
+
+  /// Whether a receiver has run the handler of one, since the actor has started.
+  [[nodiscard]] bool has_reached_receiver() const { return has_reached_receiver_; }
   [[nodiscard]] std::size_t size() const { return size_; }
   /// Whether nothing is on its way, not even the end of a message to the store.
   [[nodiscard]] bool is_idle() const { return queues_.empty(); }
@@ -69,6 +78,8 @@ class Deliveries {
     /// A request of this round has failed. Nothing is sent before the next round.
     bool has_failed = false;
     bool is_pausing = false;  ///< a timer begins that round
+    std::uint64_t timer = 0;
+    std::shared_ptr<void> turn{};  ///< see WorkOwner::await_receiver()
     /// A message has come back. The receiver must not forget that before it is stored here.
     bool is_held = false;
     /// The actor has had their replies. The receiver must keep them until that is stored.
@@ -91,10 +102,12 @@ class Deliveries {
 
   [[nodiscard]] Queue* find(const std::string& to, std::uint64_t round);
   void begin_round(const std::string& to, Queue& queue);
+  void end_pause(const std::string& to, Queue& queue);
   void send_window(const std::string& to, Queue& queue);
   [[nodiscard]] static bool may_send_next(const Queue& queue);
   void read_next(const std::string& to, Queue& queue);
-  void send_next(const std::string& to, Queue& queue, base::Bytes large_body = {});
+  void send_next(const std::string& to, Queue& queue, base::Bytes large_body = {},
+                 const BookingQueue::Booked& booked = {});
   [[nodiscard]] OnAnswer expect_answer(const std::string& to, Queue& queue, std::size_t at);
   void on_answer(Queue& queue, Message& message, const std::optional<AskError>& error,
                  const base::Bytes& reply);
@@ -114,6 +127,7 @@ class Deliveries {
   BlockMap<std::string, Queue> queues_;  ///< by receiver_key()
   std::size_t size_ = 0;
   std::uint64_t last_round_ = 0;
+  bool has_reached_receiver_ = false;
   bool is_watching_ = false;  ///< a full outbox
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/ask.hpp"
+#include "actors/durable/sender_wait.hpp"
 #include "actors/request/coded_reason.hpp"
 
 namespace troupe::actors {
@@ -21,6 +22,11 @@ constexpr std::uint32_t own_pauses_max = 4;
 constexpr std::uint32_t misses_max = 5;
 constexpr std::uint32_t client_misses_max = 15;
 constexpr base::Duration miss_interval = std::chrono::seconds{1};
+
+/// So long a sender stays awake for a free worker to answer its offer.
+constexpr base::Duration offer_answer_time = std::chrono::milliseconds{250};
+/// From so many ends on their way to the store, no job is offered.
+constexpr std::size_t unstored_ends_max = 512;
 
 using Reason = Undelivered::Reason;
 
@@ -50,6 +56,11 @@ std::string with_message_name(std::string text, const OutboxEntry& entry) {
 
 }  // namespace
 
+Jobs::Jobs(const WorkContext& context, OutboxEntries& entries)
+    : context_(context),
+      entries_(entries),
+      results_(context, base::TransitBudget::Use::results, [this] { permit_waiting_workers(); }) {}
+
 void Jobs::add(OutboxItem& item) {
   const std::string to = receiver_key(item.entry.to);
   Queue& queue = queues_[to];
@@ -63,8 +74,19 @@ void Jobs::on_ended(const OutboxItem& item) {
   forget_run_when_stored(item.entry);
   const std::size_t weight = 1 + std::exchange(reply_bytes_, 0) / LargeBody::inline_bytes_max;
   unstored_ends_ += weight;
+  const auto ended = jobs_.extract(item.key());
+  Job& job = ended.mapped();
+  if (job.result) {
+    context_.committer.call_when_stored([booked = std::move(job.result)] {});
+  }
   context_.committer.call_when_stored([this, weight] { unstored_ends_ -= weight; });
-  Queue& queue = *jobs_.extract(item.key()).mapped().queue;
+  cancel_timer(job);
+  if (!job.is_fresh) {
+    --load_.used;
+    load_.used_bytes -= item.entry.content.body.size();
+  }
+  load_.paused -= job.has_paused ? 1 : 0;
+  Queue& queue = *job.queue;
   if (--queue.count == 0) {
     queues_.erase(std::string{queue.to});
   }
@@ -99,6 +121,28 @@ void Jobs::enter(Job& job, Activity activity) {
   }
   job.activity = activity;
   ++job.step;
+  cancel_timer(job);
+}
+
+void Jobs::cancel_timer(Job& job) {
+  if (job.timer != 0) {
+    context_.owner.cancel_timer(std::exchange(job.timer, 0));
+  }
+}
+
+/// A job that runs or pauses takes no place in its sender's window.
+void Jobs::note_use(Job& job) {
+  if (std::exchange(job.is_fresh, false)) {
+    ++load_.used;
+    load_.used_bytes += job.item->entry.content.body.size();
+  }
+}
+
+std::function<bool()> Jobs::is_in_step(const Job& job) const {
+  return [this, key = job.item->key(), step = job.step] {
+    const auto at = jobs_.find(key);
+    return at != jobs_.end() && at->second.step == step;
+  };
 }
 
 /// For the actor's turn. Does nothing if the job has gone on by then.
@@ -113,8 +157,10 @@ std::function<void()> Jobs::in_step(const Job& job, std::function<void(Job&)> fu
   };
 }
 
-void Jobs::after(base::Duration delay, const Job& job, std::function<void(Job&)> function) {
-  context_.owner.set_timer(delay, InTurn::while_running, in_step(job, std::move(function)));
+void Jobs::after(base::Duration delay, Job& job, std::function<void(Job&)> function) {
+  cancel_timer(job);
+  job.timer =
+      context_.owner.set_timer(delay, InTurn::while_running, in_step(job, std::move(function)));
 }
 
 OnReply Jobs::expect(const Job& job, void (Jobs::*take)(Job&, Envelope&)) {
@@ -145,8 +191,11 @@ void Jobs::hold(const OutboxItem& item) {
 
 void Jobs::resume(Job& job) {
   const OutboxEntry& entry = job.item->entry;
+  job.result.reset();
   if (const base::Duration pause = entries_.pause_left(*job.item); pause > base::Duration{}) {
     enter(job, Activity::held);
+    note_use(job);
+    load_.paused += std::exchange(job.has_paused, true) ? 0 : 1;
     after(pause, job, [this](Job& same) { resume(same); });
   } else if (has_run(entry)) {
     await(job);
@@ -163,8 +212,8 @@ void Jobs::resume(Job& job) {
 // Before a run.
 
 void Jobs::go_on() {
-  if (changed_queues_.empty() || unstored_ends_ >= window_max || !context_.owner.is_running() ||
-      context_.owner.is_leaving()) {
+  if (changed_queues_.empty() || unstored_ends_ >= unstored_ends_max ||
+      !context_.owner.is_running() || context_.owner.is_leaving()) {
     return;
   }
   for (const std::string& to : std::exchange(changed_queues_, {})) {
@@ -255,7 +304,7 @@ void Jobs::pause_offers(Queue& queue, bool is_absent) {
     }
   };
   if (is_absent) {
-    owner.await_receiver(queue.to, go_on);
+    queue.turn = owner.await_receiver(queue.to, go_on);
   } else {
     owner.set_timer(backoff_after(FailureKind::not_begun).delay(queue.failures, owner.random()),
                     InTurn::while_running, go_on);
@@ -264,8 +313,39 @@ void Jobs::pause_offers(Queue& queue, bool is_absent) {
 
 void Jobs::end_pause(Queue& queue) {
   queue.pause = 0;
+  queue.turn.reset();
   queue.tried_at = context_.owner.clock().coarse_now();
   changed_queues_.insert(queue.to);
+}
+
+/// Offers that find free workers do not wait. Then the window is what holds the pool back.
+void Jobs::fit_window(Queue& queue, base::Duration wait) {
+  queue.shortest_wait = std::min(queue.shortest_wait, wait);
+  if (queue.window < window_usual || wait < 2 * queue.shortest_wait) {
+    queue.window = std::min(queue.window + 1, window_max);
+  } else if (queue.window > window_usual) {
+    --queue.window;
+  }
+}
+
+/// Further runs would pile their results up at the runners.
+bool Jobs::is_behind_with_results(const RunStep& step) const {
+  return results_.bytes() > (step.lacks_room ? 0 : 2 * BookingQueue::bytes_max);
+}
+
+void Jobs::permit_waiting_workers() {
+  while (!waiting_workers_.empty() && !is_behind_with_results(waiting_workers_.front().step)) {
+    const auto next = std::make_shared<WaitingWorker>(std::move(waiting_workers_.front()));
+    waiting_workers_.pop_front();
+    context_.owner.port().post(InTurn::while_running, [this, next] {
+      if (context_.owner.is_leaving()) {
+        next->worker.fail({AskError::Kind::not_run, base::Outcome::stopped, "the sender moves"});
+      } else {
+        context_.committer.skip_comparison();
+        permit(next->step, std::move(next->worker));
+      }
+    });
+  }
 }
 
 void Jobs::permit(const RunStep& step, ReplyRight worker) {
@@ -290,7 +370,14 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
                  "a message above 64 KiB needs a worker on a node of a later release"});
     return;
   }
-  job.queue->window = std::min(job.queue->window + 1, window_max);
+  if (is_behind_with_results(step)) {
+    waiting_workers_.push_back({step, std::move(worker)});
+    return;
+  }
+  if (job.activity == Activity::offered) {
+    fit_window(*job.queue, context_.owner.clock().now() - job.offered_at);
+  }
+  ++load_.begun;
   job.queue->failures = 0;
   job.queue->failure.clear();
   job.misses = 0;
@@ -306,7 +393,7 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   };
   // An attempt that a death forgets breaks no promise, unless attempts are limited or the handler
   // sees their number (G19). And no further results may pile up before a slow store.
-  if (entry.content.attempts > 0 || step.shows_attempt || unstored_ends_ >= window_max) {
+  if (entry.content.attempts > 0 || step.shows_attempt || unstored_ends_ >= unstored_ends_max) {
     context_.committer.call_when_stored(agree);
   } else {
     context_.owner.call_outside(agree);
@@ -321,7 +408,7 @@ void Jobs::send_body(const Key& key, const std::shared_ptr<ReplyRight>& worker) 
     const auto at = jobs_.find(key);
     return at != jobs_.end() && !at->second.item->entry.content.is_recalled;
   };
-  const auto send = [this, key, worker](base::Bytes body) {
+  const auto send = [this, key, worker](base::Bytes body, const BookingQueue::Booked& booked) {
     if (const Job& job = jobs_.at(key); body.empty()) {
       context_.owner.note_failed_delivery(job.queue->to, job.item->entry.type,
                                           "the store has lost its message; cancel the job");
@@ -330,10 +417,17 @@ void Jobs::send_body(const Key& key, const std::shared_ptr<ReplyRight>& worker) 
         worker->send(
             Envelope::of(BlockKind::reply, message_type<JobBody>, JobBody{std::move(body)}));
       });
+      if (const OutboxEntry& entry = job.item->entry; has_run(entry)) {
+        context_.owner.request(entry.runner, request_of(RunStep{RunStep::Verb::probe}),
+                               offer_timeout(context_.owner.clock().coarse_now()),
+                               [held = booked](Envelope&&) mutable { held.reset(); });
+      }
     }
     context_.committer.skip_comparison();
   };
-  entries_.large_bodies().read({key.second, is_wanted, send});
+  if (is_wanted()) {
+    entries_.read_body(*jobs_.at(key).item, is_wanted, send);
+  }
 }
 
 // During a run, and after it.
@@ -345,18 +439,30 @@ bool Jobs::has_run_here() const {
   });
 }
 
-void Jobs::await(Job& job) {
+void Jobs::await(Job& job, std::size_t reply_bytes_max) {
   const OutboxEntry& entry = job.item->entry;
   enter(job, Activity::awaited);
+  note_use(job);
   const RunStep step{.verb = RunStep::Verb::await,
                      .run = entry.run,
                      .is_cancelled = entry.content.is_recalled && job.item->is_stored(),
-                     .keeps_place = entry.keeps_place};
+                     .keeps_place = entry.keeps_place,
+                     .reply_bytes_max = reply_bytes_max};
   // The loss of the runner's node ends the request. With a short timeout, a result on a slow link
   // would come too late, and be sent again behind itself.
   context_.owner.request(entry.runner, request_of(step),
                          offer_timeout(context_.owner.clock().coarse_now()),
                          expect(job, &Jobs::on_report));
+}
+
+/// The results of all workers of the cluster may be ready at once.
+void Jobs::fetch(Job& job, std::size_t bytes) {
+  results_.push({bytes, job.item->entry.terms.priority, is_in_step(job),
+                 [this, key = job.item->key(), bytes](BookingQueue::Booked booked) {
+                   Job& same = jobs_.at(key);
+                   same.result = std::move(booked);
+                   await(same, bytes);
+                 }});
 }
 
 void Jobs::answer_inquiry(const RunStep& step, ReplyRight runner) {
@@ -378,6 +484,7 @@ void Jobs::on_report(Job& job, Envelope& reply) {
   using State = RunReport::State;
   const OutboxEntry& entry = job.item->entry;
   RunReport report{State::unknown, "its worker was lost"};
+  BookingQueue::Booked booked = std::move(job.result);
   if (reply->kind == BlockKind::reply) {
     report = value_in<RunReport>(*reply).value_or(report);
   } else if (const AskError error = detail::error_of(reply); is_delay(error)) {
@@ -397,7 +504,7 @@ void Jobs::on_report(Job& job, Envelope& reply) {
     report.state = State::cancelled;
   }
   // No link has refused it if the worker runs on this node. A batch could not hand it out.
-  if (entry.terms.tag != 0 && report.reply.size() > LargeBody::bytes_max) {
+  if (entry.terms.tag != 0 && report.reply_bytes() > LargeBody::bytes_max) {
     report = {State::too_large, "a reply may take " + std::to_string(LargeBody::bytes_max) +
                                     " bytes: keep the data in a file or an object store, and reply "
                                     "with its path or URL"};
@@ -408,7 +515,11 @@ void Jobs::on_report(Job& job, Envelope& reply) {
       job.misses = 0;
       await(job);
       return;
-    case State::replied: finish(job, {.is_reply = true, .reply = report.reply}); return;
+    case State::ready: fetch(job, report.reply_bytes()); return;
+    case State::replied:
+      job.result = std::move(booked);
+      finish(job, {.is_reply = true, .reply = report.reply});
+      return;
     case State::refused: finish(job, {.why = report.why, .code = report.code}); return;
     case State::too_large: finish(job, {.why = report.why, .reason = Reason::too_large}); return;
     case State::unknown: break;
@@ -449,6 +560,26 @@ void Jobs::try_again(Job& job, const RunReport& report) {
                   {has_begun ? FailureKind::attempt : FailureKind::not_begun, report.why});
   }
   resume(job);
+  if (job.activity == Activity::held && load_.paused > pausing_max_) {
+    hand_back(job);
+  }
+}
+
+/// Any number of jobs may pause for hours, and must take neither memory nor the place of others.
+void Jobs::hand_back(Job& job) {
+  if (!job.item->is_large()) {
+    entries_.hand_back(*job.item, job.item->entry.content.body);
+    return;
+  }
+  entries_.read_body(
+      *job.item, is_in_step(job),
+      [this, key = job.item->key()](const base::Bytes& body, const BookingQueue::Booked& booked) {
+        // A job whose message the store has lost stays where an operator sees it.
+        if (!body.empty()) {
+          context_.committer.call_when_stored([booked] {});
+          entries_.hand_back(*jobs_.at(key).item, body);
+        }
+      });
 }
 
 /// Tells the actor. If its handler throws, the job stays, and its report is asked for again.
@@ -467,15 +598,11 @@ void Jobs::finish(Job& job, const DeliveryEnd& end, std::optional<base::Bytes> b
     };
   };
   if (!body && OutboxEntries::needs_body(item, end)) {
-    entries_.large_bodies().read(
-        {.place = item.entry.place,
-         .is_wanted =
-             [this, key = item.key(), step = job.step] {
-               const auto at = jobs_.find(key);
-               return at != jobs_.end() && at->second.step == step;
-             },
-         .take = [this, key = item.key(),
-                  go_on = later()](base::Bytes read) { go_on(jobs_.at(key), std::move(read)); }});
+    entries_.read_body(item, is_in_step(job),
+                       [this, key = item.key(), go_on = later()](
+                           base::Bytes read, const BookingQueue::Booked& /*booked*/) {
+                         go_on(jobs_.at(key), std::move(read));
+                       });
     return;
   }
   reply_bytes_ = end.reply.size();
@@ -494,6 +621,57 @@ void Jobs::forget_run_when_stored(const OutboxEntry& entry) {
       context_.owner.request(runner, request_of(RunStep{RunStep::Verb::forget, run}),
                              offer_timeout(context_.owner.clock().coarse_now()), [](Envelope&&) {});
     });
+  }
+}
+
+// Sleep.
+
+bool Jobs::describe_wait(SenderWait& wait) const {
+  if (!running_.empty() || unstored_ends_ > 0 || !waiting_workers_.empty()) {
+    return false;
+  }
+  const base::Clock& clock = context_.owner.clock();
+  const base::TimePoint now = clock.now();
+  const base::WallTime wall_now = clock.wall_now();
+  for (const auto& [key, job] : jobs_) {
+    const OutboxEntry& entry = job.item->entry;
+    if (job.activity == Activity::offered && now < job.offered_at + offer_answer_time) {
+      return false;
+    }
+    const base::Duration pause = entries_.pause_left(*job.item);
+    if (job.activity == Activity::held && (pause == base::Duration{} || !job.item->is_stored())) {
+      return false;  // it is being stored, or it ends
+    }
+    if (job.activity == Activity::held && !waits_for_receiver(entry)) {
+      wait.add_time(wall_now + pause);
+    } else {
+      wait.add_receiver(job.queue->to, true, entry.terms.priority);
+    }
+  }
+  return true;
+}
+
+/// Each offer takes memory on both nodes for an hour.
+void Jobs::withdraw() {
+  WorkOwner& owner = context_.owner;
+  std::set<std::pair<const Queue*, std::string_view>> told;
+  for (const auto& [key, job] : jobs_) {
+    const OutboxEntry& entry = job.item->entry;
+    if (job.activity == Activity::offered &&
+        told.emplace(job.queue, entry.content.key.text).second) {
+      const JobOffer offer{.job = {.key = {.text = entry.content.key.text}},
+                           .sender = owner.ref(),
+                           .receiver = job.queue->to,
+                           .withdraws = true};
+      owner.request(entry.to, request_of(offer, owner.id()), std::chrono::minutes{1},
+                    [](Envelope&&) {});
+    }
+  }
+}
+
+void Jobs::stop() {
+  for (auto& [key, job] : jobs_) {
+    cancel_timer(job);
   }
 }
 

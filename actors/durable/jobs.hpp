@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <limits>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -15,6 +17,18 @@
 
 namespace troupe::actors {
 
+/// The jobs of one outbox, and the bytes of their messages in memory.
+struct JobLoad {
+  std::size_t all = 0;
+  std::size_t all_bytes = 0;
+  std::size_t fresh = 0;  ///< they have neither begun nor paused here
+  std::size_t fresh_bytes = 0;
+  std::size_t used = 0;  ///< the others
+  std::size_t used_bytes = 0;
+  std::size_t paused = 0;   ///< those of them that have paused
+  std::uint64_t begun = 0;  ///< runs, since the actor has started
+};
+
 /// Carries the entries of an outbox to receivers without state. It offers each job, lets one worker
 /// begin it, counts that, and waits for the end of the run.
 ///
@@ -25,7 +39,10 @@ class Jobs {
   /// answer meanwhile, so this is more than for other deliveries.
   static constexpr std::size_t jobs_max = 200'000;
 
-  Jobs(const WorkContext& context, OutboxEntries& entries) : context_(context), entries_(entries) {}
+  /// A larger reply stays with its runner until the node's budget has room for it.
+  static constexpr std::size_t pushed_reply_bytes_max = std::size_t{16} << 10U;
+
+  Jobs(const WorkContext& context, OutboxEntries& entries);
 
   /// It is offered after begin() or resume().
   void add(OutboxItem& item);
@@ -43,6 +60,15 @@ class Jobs {
   /// The job has ended, and its entry is about to be removed.
   void on_ended(const OutboxItem& item);
 
+  /// While more jobs have paused, each that pauses goes back to its TaggingSender.
+  void set_pausing_max(std::size_t count) { pausing_max_ = count; }
+  // See WorkTable.
+  [[nodiscard]] bool describe_wait(SenderWait& wait) const;
+  void withdraw();
+  void stop();
+
+  /// Without the figures that only the outbox knows.
+  [[nodiscard]] const JobLoad& load() const { return load_; }
   /// The job for this receiver that an operator wants to be rid of first, or null.
   [[nodiscard]] OutboxItem* worst_for(const std::string& to) const;
   /// Why the offers to its receiver fail. Empty if they do not, or if it does not wait for that.
@@ -58,20 +84,23 @@ class Jobs {
 
  private:
   using Key = OutboxItem::Key;
-  static constexpr std::size_t window_max = 512;
+  static constexpr std::size_t window_max = 2'048;
+  static constexpr std::size_t window_usual = 512;
   static constexpr std::size_t window_min = 8;
 
   /// The jobs for one receiver.
   struct Queue {
     std::string to;
-    std::size_t window = window_max;
-    std::set<std::pair<int, Key>> waiting;               ///< by the negated priority
-    std::map<int, std::size_t, std::greater<>> offered;  ///< how many, by priority
+    std::size_t window = window_usual;
+    base::Duration shortest_wait = base::Duration::max();  ///< of an offer for its worker
+    std::set<std::pair<int, Key>> waiting;                 ///< by the negated priority
+    std::map<int, std::size_t, std::greater<>> offered;    ///< how many, by priority
     std::size_t count = 0;
     std::uint32_t failures = 0;  ///< of offers, in a row
     std::string failure;
-    base::TimePoint tried_at;  ///< the end of the last pause
-    std::uint64_t pause = 0;   ///< its number; 0 unless the offers pause
+    base::TimePoint tried_at;    ///< the end of the last pause
+    std::uint64_t pause = 0;     ///< its number; 0 unless the offers pause
+    std::shared_ptr<void> turn;  ///< see WorkOwner::await_receiver()
   };
   /// What this actor does about a job. Unlike its WorkPhase, that does not outlive the actor.
   enum class Activity : std::uint8_t { queued, offered, awaited, held };
@@ -79,16 +108,26 @@ class Jobs {
     OutboxItem* item = nullptr;
     Queue* queue = nullptr;
     Activity activity = Activity::held;
+    bool is_fresh = true;
+    bool has_paused = false;
     std::uint32_t misses = 0;  ///< awaits in a row that did not find the run
     std::uint64_t step = 0;    ///< answers and timers of earlier steps do not count
     base::TimePoint offered_at{};
+    std::uint64_t timer = 0;
+    BookingQueue::Booked result{};  ///< while it is fetched
+  };
+  struct WaitingWorker {
+    RunStep step;
+    ReplyRight worker;
   };
 
   [[nodiscard]] Job* find(DeliverySerial serial);
   void enter(Job& job, Activity activity);
   [[nodiscard]] std::function<void()> in_step(const Job& job, std::function<void(Job&)> function);
-  void after(base::Duration delay, const Job& job, std::function<void(Job&)> function);
+  void after(base::Duration delay, Job& job, std::function<void(Job&)> function);
   [[nodiscard]] OnReply expect(const Job& job, void (Jobs::*take)(Job&, Envelope&));
+  void cancel_timer(Job& job);
+  void note_use(Job& job);
   void resume(Job& job);
   [[nodiscard]] static bool may_offer(const Queue& queue);
   void offer(Job& job);
@@ -96,8 +135,14 @@ class Jobs {
   void pause_offers(Queue& queue, bool is_absent);
   void end_pause(Queue& queue);
   [[nodiscard]] std::string_view offer_failure(const Queue& queue) const;
+  void fit_window(Queue& queue, base::Duration wait);
+  [[nodiscard]] bool is_behind_with_results(const RunStep& step) const;
+  void permit_waiting_workers();
   void send_body(const Key& key, const std::shared_ptr<ReplyRight>& worker);
-  void await(Job& job);
+  void await(Job& job, std::size_t reply_bytes_max = pushed_reply_bytes_max);
+  void fetch(Job& job, std::size_t bytes);
+  void hand_back(Job& job);
+  [[nodiscard]] std::function<bool()> is_in_step(const Job& job) const;
   void on_report(Job& job, Envelope& reply);
   void try_again(Job& job, const RunReport& report);
   void finish(Job& job, const DeliveryEnd& end, std::optional<base::Bytes> body = {});
@@ -109,6 +154,10 @@ class Jobs {
   std::map<std::string, Queue> queues_;   ///< by receiver_key()
   std::set<std::string> changed_queues_;  ///< since go_on()
   std::set<Key> running_;
+  BookingQueue results_;
+  std::list<WaitingWorker> waiting_workers_;  ///< until results are stored
+  JobLoad load_;
+  std::size_t pausing_max_ = std::numeric_limits<std::size_t>::max();
   std::size_t unstored_ends_ = 0;  ///< a large reply counts as several
   std::size_t reply_bytes_ = 0;    ///< of the job whose notice is being handled
   std::uint64_t last_pause_ = 0;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/message/trace_scope.hpp"
+#include "base/waiting_list.hpp"
 
 namespace troupe::actors {
 
@@ -13,6 +14,10 @@ namespace {
 constexpr base::Duration backoff_limit = std::chrono::days{365};
 /// From so many bytes of large bodies on their way to the store, the actor's mailbox waits.
 constexpr std::size_t unstored_bytes_max = std::size_t{32} << 20U;
+/// See DeliveryTraits::saves_memory.
+constexpr std::size_t small_body_bytes_max = std::size_t{4} << 10U;
+/// Work that goes on so soon after its sender has woken has found a receiver with room.
+constexpr base::Duration prompt_time = std::chrono::seconds{1};
 
 }  // namespace
 
@@ -79,7 +84,15 @@ base::Result<void> Outbox::load(std::string_view /*key*/, const base::Bytes& ent
   return entries_.load(entry);
 }
 
-base::Result<void> Outbox::on_loaded(const base::StateStore::State& /*opened*/) {
+base::Result<void> Outbox::on_loaded(const base::StateStore::State& opened) {
+  if (base::WaitingList::holds(opened.due)) {
+    list_ = base::WaitingList::at(opened.due).number;
+    woken_at_ = context_.owner.clock().coarse_now();
+    // Its pause was set by a calendar that was ahead, and so may those of the next senders.
+    if (entries_.is_changed()) {
+      context_.owner.wake_from_list(list_, 2);
+    }
+  }
   for (auto& [key, item] : entries_.items()) {
     hand_over(item);
   }
@@ -95,7 +108,7 @@ void Outbox::add(const AnyRef& to, const MessageBlock& message, const DeliveryOp
 }
 
 void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& options,
-                 const DeliveryTraits& traits) {
+                 const DeliveryTraits& traits, const JobPause* ended_pause) {
   WorkOwner& owner = context_.owner;
   if (context_.committer.store() != nullptr && to && to.address().name.empty()) {
     throw std::invalid_argument{"deliver() needs a reference from find()"};
@@ -133,7 +146,11 @@ void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& optio
        .is_job =
            traits.lacks_state || (traits.is_idempotent && jobs_ && jobs_->has_receiver(receiver)),
        .terms = std::move(terms),
-       .trace = TraceScope::current()});
+       .trace = TraceScope::current()},
+      traits.saves_memory ? small_body_bytes_max : LargeBody::inline_bytes_max);
+  if (ended_pause != nullptr) {
+    continue_after(item.entry, *ended_pause);
+  }
   if (item.is_large()) {
     added_large_bytes_ += bytes;
     context_.committer.call_when_stored([this, bytes, key = item.key()] {
@@ -228,6 +245,60 @@ void Outbox::begin() {
 void Outbox::go_on(bool has_room) {
   if (jobs_ && has_room && !deliveries_.is_full()) {
     jobs_->go_on();
+  }
+  if (room_mark_ && load_of_jobs().fresh <= *room_mark_) {
+    room_mark_.reset();
+    context_.owner.port().post(InTurn::while_running, [this] { context_.owner.tell_room(); });
+  }
+  if (list_ != base::WaitingList::only_time) {
+    pass_turn_on();
+  }
+}
+
+JobLoad Outbox::load_of_jobs() const {
+  JobLoad load = jobs_ ? jobs_->load() : JobLoad{};
+  load.all = size();
+  load.all_bytes = body_bytes();
+  load.fresh = load.all - load.used;
+  load.fresh_bytes = load.all_bytes - load.used_bytes;
+  return load;
+}
+
+// Sleep.
+
+/// A sender that leaves its list is replaced, and one that did not have to wait brings a further
+/// one. So the senders that are awake follow what the receiver takes.
+void Outbox::pass_turn_on() {
+  if (!deliveries_.has_reached_receiver() && !(jobs_ && jobs_->load().begun > 0)) {
+    return;
+  }
+  const bool is_prompt = !std::exchange(has_gone_on_, true) &&
+                         context_.owner.clock().coarse_now() < woken_at_ + prompt_time;
+  const bool is_over = size() == running_jobs();
+  if (is_prompt || is_over) {
+    context_.owner.wake_from_list(list_, is_prompt && is_over ? 2 : 1);
+  }
+  if (is_over) {
+    list_ = base::WaitingList::only_time;
+  }
+}
+
+bool Outbox::describe_wait(SenderWait& wait) const {
+  return !entries_.moves_body() && (!jobs_ || jobs_->describe_wait(wait)) &&
+         deliveries_.describe_wait(wait);
+}
+
+void Outbox::withdraw() {
+  if (jobs_) {
+    jobs_->withdraw();
+  }
+}
+
+/// A timer would keep its memory until the end of a pause.
+void Outbox::stop() {
+  deliveries_.stop();
+  if (jobs_) {
+    jobs_->stop();
   }
 }
 

@@ -45,8 +45,9 @@ class Outbox final : public WorkTable {
     std::uint32_t shape = 0;
     base::Bytes body{};
   };
+  /// With `ended_pause`, the job goes on with the attempts and the failure that it had.
   void add(const AnyRef& to, Encoded message, const DeliveryOptions& options,
-           const DeliveryTraits& traits);
+           const DeliveryTraits& traits, const JobPause* ended_pause = nullptr);
   /// Throws what add() throws for bad options.
   [[nodiscard]] static DeliveryTerms terms_of(const DeliveryOptions& options,
                                               const DeliveryTraits& traits);
@@ -73,6 +74,11 @@ class Outbox final : public WorkTable {
     jobs().answer_inquiry(step, std::move(runner));
   }
 
+  // For a TaggingSender; see TaggedOutbox.
+  [[nodiscard]] JobLoad load_of_jobs() const;
+  void set_pausing_max(std::size_t count) { jobs().set_pausing_max(count); }
+  void call_at(std::optional<std::size_t> fresh_jobs) { room_mark_ = fresh_jobs; }
+
   void describe(WaitingWork& work) const;
   [[nodiscard]] std::size_t size() const { return entries_.items().size(); }
   /// Of the messages in memory.
@@ -90,6 +96,9 @@ class Outbox final : public WorkTable {
   [[nodiscard]] WorkNeeds needs() const override;
   void begin() override;
   void go_on(bool has_room) override;
+  [[nodiscard]] bool describe_wait(SenderWait& wait) const override;
+  void withdraw() override;
+  void stop() override;
   /// Without a store, the messages become dead letters.
   void end() override;
 
@@ -100,6 +109,7 @@ class Outbox final : public WorkTable {
   void on_cancelled(OutboxItem& item);
   void on_changed(const OutboxItem& item);
   void report_size();
+  void pass_turn_on();
 
   const WorkContext& context_;
   OutboxEntries entries_;
@@ -109,6 +119,11 @@ class Outbox final : public WorkTable {
   std::int64_t reported_size_ = 0;
   std::size_t added_large_bytes_ = 0;  ///< by the running handler
   std::size_t unstored_large_bytes_ = 0;
+  std::optional<std::size_t> room_mark_;
+  /// The waiting list on which the actor has slept, until the next sender has got its turn.
+  std::uint32_t list_ = 0;
+  base::TimePoint woken_at_{};
+  bool has_gone_on_ = false;  ///< since then
   bool has_ended_ = false;
 };
 

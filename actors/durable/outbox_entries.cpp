@@ -43,11 +43,16 @@ DeliveryEnd cancelled_end(const OutboxEntry& entry) {
           .reason = Undelivered::Reason::cancelled};
 }
 
-BodyReader& OutboxEntries::large_bodies() {
+void OutboxEntries::read_body(const OutboxItem& item,
+                              decltype(BodyReader::Read::is_wanted) is_wanted,
+                              decltype(BodyReader::Read::take) take, std::size_t bytes_min) {
   if (!large_bodies_) {
     large_bodies_ = std::make_unique<BodyReader>(context_);
   }
-  return *large_bodies_;
+  const OutboxEntry& entry = item.entry;
+  large_bodies_->read({entry.place,
+                       std::max<std::size_t>(LargeBody::in(entry.content.body).bytes, bytes_min),
+                       entry.terms.priority, std::move(is_wanted), std::move(take)});
 }
 
 OutboxItem& OutboxEntries::insert(OutboxItem item) {
@@ -163,13 +168,15 @@ bool OutboxEntries::end_pause(OutboxItem& item) {
   return true;
 }
 
-void OutboxEntries::remove(OutboxItem& item, WorkOutcome outcome) {
+void OutboxEntries::remove(OutboxItem& item, std::optional<WorkOutcome> outcome) {
   // The last attempt of a job ends it without fail().
   if (item.entry.is_job &&
       (outcome == WorkOutcome::attempts_used || outcome == WorkOutcome::timed_out)) {
     item.ticket.note_failed_attempt();
   }
-  item.ticket.end(outcome);
+  if (outcome) {
+    item.ticket.end(*outcome);
+  }
   unsaved_[item.entry.key()] = {};
   if (item.is_large()) {
     DeferredValues::remove(unsaved_, BodyReader::key_of(item.entry.place),
@@ -178,11 +185,11 @@ void OutboxEntries::remove(OutboxItem& item, WorkOutcome outcome) {
   erase(item);
 }
 
-OutboxItem& OutboxEntries::add(OutboxEntry entry) {
+OutboxItem& OutboxEntries::add(OutboxEntry entry, std::size_t inline_bytes_max) {
   entry.place = next_place_++;
   const base::StateStore* const store = context_.committer.store();
   if (base::Bytes& body = entry.content.body;
-      body.size() > LargeBody::inline_bytes_max && store != nullptr && store->defers_entries()) {
+      body.size() > inline_bytes_max && store != nullptr && store->defers_entries()) {
     DeferredValues::put(added_bodies_, BodyReader::key_of(entry.place), body);
     body = LargeBody::of(body, entry.content.is_expected).wrapped();
   }
@@ -213,6 +220,13 @@ OutboxEntries::Told OutboxEntries::end(OutboxItem& item, DeliveryEnd ending, bas
   // A body that a damaged store has lost must not keep the one notice from coming (G19).
   whole.content.body = body.empty() ? LargeBody::in(whole.content.body).head : std::move(body);
   return tell(item, whole, std::move(ending));
+}
+
+void OutboxEntries::hand_back(OutboxItem& item, base::ByteView body) {
+  ended_ = &item;
+  outcome_.reset();
+  notice_ = Notice::none;  // if the handler throws, the job pauses here
+  owner_.tell_paused(item.entry, body);
 }
 
 OutboxEntries::Told OutboxEntries::tell(OutboxItem& item, const OutboxEntry& entry,

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -74,7 +75,11 @@ class OutboxEntries {
   [[nodiscard]] const Items& items() const { return items_; }
   /// Of the bodies in memory.
   [[nodiscard]] std::size_t body_bytes() const { return body_bytes_; }
-  [[nodiscard]] BodyReader& large_bodies();
+  /// Reads the body of a large item. See BodyReader::Read. Books at least `bytes_min`.
+  void read_body(const OutboxItem& item, decltype(BodyReader::Read::is_wanted) is_wanted,
+                 decltype(BodyReader::Read::take) take, std::size_t bytes_min = 0);
+  /// Whether a large body is being read, or is on its way.
+  [[nodiscard]] bool moves_body() const { return large_bodies_ && !large_bodies_->is_idle(); }
 
   // Book-keeping, which no roll-back undoes.
   void note_change(OutboxItem& item);
@@ -89,16 +94,20 @@ class OutboxEntries {
   /// Ends its pause. Returns false if it has none.
   bool end_pause(OutboxItem& item);
   /// For an entry that ends without a notice.
-  void remove(OutboxItem& item, WorkOutcome outcome = WorkOutcome::replied);
+  /// Without an outcome, it has only left the outbox.
+  void remove(OutboxItem& item, std::optional<WorkOutcome> outcome = WorkOutcome::replied);
 
   // The running handler.
   /// Sets the entry's place. A large body goes to the store, if that can keep it out of memory.
-  OutboxItem& add(OutboxEntry entry);
+  OutboxItem& add(OutboxEntry entry, std::size_t inline_bytes_max = LargeBody::inline_bytes_max);
   /// Recalls the entries of this type and key at the commit, unless they have ended.
   void cancel(std::uint32_t type_id, const std::string& key);
   /// Calls the handler of Replied or Undelivered, whose exception passes through. Once for each
   /// commit. `body` is what BodyReader has read, if the notice needs that.
   [[nodiscard]] Told end(OutboxItem& item, DeliveryEnd ending, base::Bytes body = {});
+  /// Gives a job that pauses back to its TaggingSender, whose exception passes through. It takes
+  /// the place of end() for this commit.
+  void hand_back(OutboxItem& item, base::ByteView body);
   [[nodiscard]] static bool needs_body(const OutboxItem& item, const DeliveryEnd& ending) {
     return item.is_large() && !(ending.is_reply && item.entry.terms.tag != 0);
   }
@@ -134,7 +143,7 @@ class OutboxEntries {
   WorkTable::Entries added_bodies_;
   BlockVector<OutboxItem::Key> cancelled_;
   OutboxItem* ended_ = nullptr;
-  WorkOutcome outcome_ = WorkOutcome::replied;
+  std::optional<WorkOutcome> outcome_;
   FailingNotice::Kind notice_ = FailingNotice::Kind::none;
 };
 

@@ -8,8 +8,10 @@
 
 #include "actors/ask.hpp"
 #include "actors/durable/reminders.hpp"
+#include "actors/durable/sender_wait.hpp"
 #include "actors/request/pending_requests.hpp"
 #include "base/log.hpp"
+#include "base/waiting_list.hpp"
 
 namespace troupe::actors {
 
@@ -27,6 +29,9 @@ constexpr base::Duration due_far = std::chrono::seconds{20};
 constexpr base::Duration alarm_delay_max = std::chrono::minutes{1};
 /// If only tidying waits, which may be late. So one alarm is enough to forget a sender.
 constexpr base::Duration lazy_alarm_delay_max = std::chrono::minutes{6};
+
+/// Most senders that were woken from a list save within this time anyway.
+constexpr base::Duration list_leaving_delay = std::chrono::seconds{1};
 
 constexpr WorkNeeds no_needs;
 
@@ -95,13 +100,48 @@ base::WallTime StateKeeper::due() const {
   if (is_erased() && is_blank()) {
     return is_gone_ ? never_due : WorkNeeds::overdue;
   }
-  return needs().due;
+  if (work_ && work_->due_on_list) {
+    return *work_->due_on_list;
+  }
+  // The time of a reminder may be any, and must not pass for a place on a list.
+  const base::WallTime time = needs().due;
+  return base::WaitingList::holds(time) ? base::WaitingList::first_due - base::Duration{1} : time;
+}
+
+/// The due time with which the actor could sleep although messages wait.
+std::optional<base::WallTime> StateKeeper::due_on_list() const {
+  // A node of 0.2.0 would take its outbox for empty, and let receivers forget it (G15).
+  if (needs().due != base::StateStore::due_at_once || state_.store == nullptr || state_.is_lost ||
+      has_backlog() || !work_->tables.requests().is_empty() || !owner_.has_waiting_lists()) {
+    return std::nullopt;
+  }
+  SenderWait wait;
+  bool may_sleep = true;
+  work_->tables.for_each([&, soon = owner_.clock().wall_now() + due_shortly](WorkTable& table) {
+    if (const WorkNeeds own = table.needs(); own.due == base::StateStore::due_at_once) {
+      may_sleep = may_sleep && table.describe_wait(wait);
+    } else {
+      may_sleep = may_sleep && !own.pins_actor && own.due > soon;
+      wait.add_time(own.due);
+    }
+  });
+  return may_sleep ? std::optional{wait.list().due()} : std::nullopt;
+}
+
+/// So a list has only senders that sleep, and the node need not pass over those that are awake.
+void StateKeeper::leave_list_soon() {
+  owner_.set_timer(list_leaving_delay, InTurn::always, [this] {
+    if (!has_finished_ && base::WaitingList::holds(saved_due_)) {
+      save_entries();
+    }
+  });
 }
 
 /// Waking too early does no harm. So renewing a reminder need not change the store's index.
 base::WallTime StateKeeper::due_to_save() const {
   const base::WallTime exact = due();
   const bool may_stay = !has_finished_ && exact != never_due && saved_due_ < exact &&
+                        !base::WaitingList::holds(saved_due_) &&
                         saved_due_ > owner_.clock().wall_now() + due_far;
   return may_stay ? saved_due_ : exact;
 }
@@ -160,6 +200,9 @@ bool StateKeeper::load(base::Result<base::StateStore::State>& opened) {
   state_.load(opened->version);
   values_.load(std::move(opened->fields));
   saved_due_ = opened->due;
+  if (base::WaitingList::holds(saved_due_)) {
+    leave_list_soon();
+  }
   let_output_out();  // the stored orders
   return true;
 }
@@ -182,6 +225,11 @@ void StateKeeper::finish(bool may_forget, bool sleeps) {
     has_finished_ = true;
     if (work_) {
       owner_.cancel_timer(work_->alarm);
+      // Asked again, because on_stop() may have delivered more.
+      work_->due_on_list = sleeps ? due_on_list() : std::nullopt;
+      if (work_->due_on_list) {
+        work_->tables.for_each([](WorkTable& table) { table.withdraw(); });
+      }
       work_->tables.for_each([](WorkTable& table) { table.stop(); });
     }
     if (state_.is_loaded() && !state_.is_lost) {

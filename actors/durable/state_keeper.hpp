@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -97,6 +98,8 @@ class StateKeeper final : public Committer {
   /// Whether this actor has erased its state, and has to end.
   [[nodiscard]] bool has_erased() const { return has_erased_; }
   [[nodiscard]] Status status() const;
+  /// Whether work waits, and all of it can wait in the store while the actor sleeps.
+  [[nodiscard]] bool only_waits() const { return due_on_list().has_value(); }
   /// Grows with each save.
   [[nodiscard]] std::uint64_t version() const { return state_.version(); }
   [[nodiscard]] base::StateStore* store() const override { return state_.store; }
@@ -113,6 +116,7 @@ class StateKeeper final : public Committer {
     WorkTables tables;
     base::WallTime alarm_at = base::StateStore::never_due;
     std::uint64_t alarm = 0;
+    std::optional<base::WallTime> due_on_list;  ///< from its last save on
     /// The running handler has refused or failed its request with this.
     Envelope failure;
     WorkTable::Savepoint savepoint;
@@ -129,6 +133,8 @@ class StateKeeper final : public Committer {
   [[nodiscard]] bool is_blank() const;
   [[nodiscard]] base::WallTime due() const;
   [[nodiscard]] base::WallTime due_to_save() const;
+  [[nodiscard]] std::optional<base::WallTime> due_on_list() const;
+  void leave_list_soon();
   void plan();
   void on_alarm();
   [[nodiscard]] bool takes_erasure(const Step& step);

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "base/waiting_list.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -22,7 +24,7 @@ bool is_settled(const base::Result<base::StateStore::EntryPage>& outbox,
     return outbox.error().code == base::Errc::not_found;
   }
   if (outbox->state.entries.empty()) {  // or the store cannot show them
-    return outbox->state.due != base::StateStore::due_at_once;
+    return !base::may_have_outbox(outbox->state.due);
   }
   return outbox->next.empty() && std::ranges::all_of(outbox->state.entries, [&](const auto& entry) {
            const auto head = base::from_wire<ForeignOutboxEntry>(entry.second);

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,10 @@
 #include "actors/state/work_entries.hpp"
 #include "base/random.hpp"
 #include "base/state_store.hpp"
+
+namespace troupe::base {
+class TransitBudget;
+}
 
 namespace troupe::actors {
 
@@ -88,9 +93,10 @@ class WorkOwner {
   /// Sends a request at once. Calls `on_reply` once, maybe before it returns.
   virtual void request(const AnyRef& to, Envelope message, base::Duration timeout,
                        OnReply on_reply) = 0;
-  /// No node has this name. Calls the function once, while the actor runs, when it is this actor's
-  /// turn to try again.
-  virtual void await_receiver(const std::string& name, std::function<void()> function) = 0;
+  /// The receiver is away. Calls the function once, while the actor runs, when it is this actor's
+  /// turn to try again. The actor keeps its place in that queue while the result lives.
+  [[nodiscard]] virtual std::shared_ptr<void> await_receiver(const std::string& name,
+                                                             std::function<void()> function) = 0;
   /// A number above `last`, and above those of all earlier actors of this process.
   [[nodiscard]] virtual std::uint64_t next_delivery_number(std::uint64_t last) = 0;
   /// See Names::hosts_message().
@@ -100,6 +106,13 @@ class WorkOwner {
   virtual void give_order(Names::Order order, const std::string& name,
                           std::function<void()> recorded) = 0;
 
+  // The node.
+  [[nodiscard]] virtual base::TransitBudget& budget() = 0;
+  /// Whether all members of the cluster know waiting lists, and the paused jobs of batches.
+  [[nodiscard]] virtual bool has_waiting_lists() const = 0;
+  /// The work of this actor goes on, so that of others on its list can.
+  virtual void wake_from_list(std::uint32_t list, std::uint32_t count) = 0;
+
   // The handlers of notices. Their exceptions pass through.
   [[nodiscard]] virtual bool has_replied_handler(std::uint32_t type_id) const = 0;
   /// Fails without calling it: with `malformed` if the reply does not fit its type, and with
@@ -107,6 +120,9 @@ class WorkOwner {
   [[nodiscard]] virtual base::Result<void> tell_replied(const OutboxEntry& entry,
                                                         base::ByteView reply) = 0;
   virtual void tell_undelivered(const OutboxEntry& entry, const DeliveryEnd& end) = 0;
+  /// For a TaggingSender.
+  virtual void tell_paused(const OutboxEntry& entry, base::ByteView body) = 0;
+  virtual void tell_room() = 0;
 
   // For operators.
   /// Outlives the actor.

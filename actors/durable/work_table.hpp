@@ -12,6 +12,7 @@
 namespace troupe::actors {
 
 class OpenRequests;
+class SenderWait;
 struct OpenRequest;
 
 /// What a table needs of its actor. StateKeeper adds these up, and reads nothing else to decide on
@@ -130,6 +131,11 @@ class WorkTable {
   virtual void go_on(bool /*has_room*/) {}
   /// Comes at the time of WorkNeeds::alarm, or earlier.
   virtual void on_alarm() {}
+  /// For a table that is due at once. Adds what its work waits for. Returns false if some of it is
+  /// under way, so that the actor has to stay awake.
+  [[nodiscard]] virtual bool describe_wait(SenderWait& /*wait*/) const { return false; }
+  /// The actor falls asleep on a waiting list. stop() follows.
+  virtual void withdraw() {}
   /// The actor ends. Its last save follows.
   virtual void stop() {}
   /// That save is over.

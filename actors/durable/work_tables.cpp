@@ -10,6 +10,7 @@ namespace troupe::actors {
 
 // A receiver forgets a sender only when no copy of its messages can be on its way.
 static_assert(3 * Deliveries::attempt_time <= Sweeper::copies_time);
+static_assert(Deliveries::large_attempt_time + Deliveries::attempt_time <= Sweeper::copies_time);
 
 template <class... Tables>
 base::Result<void> WorkTables::load_into(std::string_view key, const base::Bytes& entry) {

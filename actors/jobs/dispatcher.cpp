@@ -32,7 +32,20 @@ OfferQueue& Dispatcher::queue_for(const Envelope& offer, base::TimePoint now) {
   return early_;
 }
 
+void Dispatcher::set_budget(base::TransitBudget& budget) {
+  budget_ = &budget;
+  offers_.set_budget(budget_);
+}
+
 void Dispatcher::push(Envelope offer, base::TimePoint now) {
+  if (const auto& content = offer->as<JobOffer>(); content.withdraws) {
+    offers_.withdraw(content.job.key.text);
+    for (auto& [type, offers] : passed_over_) {
+      offers.withdraw(content.job.key.text);
+    }
+    refuse_offer(offer, base::Outcome::cancelled, "the offers are withdrawn");
+    return;
+  }
   OfferQueue& queue = queue_for(offer, now);
   queue.push(std::move(offer), now);
 }
@@ -118,7 +131,9 @@ Envelope Dispatcher::next(const Room& room, base::TimePoint now) {
     Envelope offer = queue->take_first();
     auto& content = offer->as<JobOffer>();
     if (const std::uint32_t type = content.job.type_id; !has_handler_for(room, type)) {
-      passed_over_[type].push(std::move(offer), now);
+      OfferQueue& others = passed_over_[type];
+      others.set_budget(budget_);
+      others.push(std::move(offer), now);
       continue;
     }
     content.is_early = room.is_early;

@@ -45,6 +45,8 @@ class Dispatcher {
   };
 
   void set_limits(JobLimits::Values limits) { limits_.set(limits); }
+  /// See OfferQueue::set_budget().
+  void set_budget(base::TransitBudget& budget);
   void push(Envelope offer, base::TimePoint now);
   /// For an offer that no worker has begun. It comes before the others of its priority.
   void give_back(Envelope offer, base::TimePoint now);
@@ -86,6 +88,7 @@ class Dispatcher {
   /// By type: the offers that a worker has passed over, because it lacks their handler.
   std::map<std::uint32_t, OfferQueue> passed_over_;
   JobLimits limits_;
+  base::TransitBudget* budget_ = nullptr;
   bool was_job_last_ = false;
   bool was_passed_over_last_ = false;
 

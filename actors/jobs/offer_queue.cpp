@@ -8,6 +8,7 @@
 #include "actors/jobs/run_permit.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/state/job_messages.hpp"
+#include "base/transit_budget.hpp"
 
 namespace troupe::actors {
 
@@ -16,6 +17,11 @@ namespace {
 /// What an offer takes besides its body, roughly.
 constexpr std::size_t offer_bytes = 512;
 constexpr base::Duration expired_offers_interval = std::chrono::minutes{1};
+
+/// The budget hears of so many bytes at a time, and not of each offer.
+constexpr std::size_t booked_offers_step = std::size_t{16} << 10U;
+/// So much a queue may have although other queues have filled the budget.
+constexpr std::size_t own_offers_bytes = std::size_t{512} << 10U;
 
 void give_early_run_up(const Envelope& offer) {
   if (const std::shared_ptr<EarlyRun> run = std::move(offer->as<JobOffer>().early_run)) {
@@ -60,8 +66,40 @@ void refuse_offer(const Envelope& offer, base::Outcome outcome, std::string why)
       {AskError::Kind::not_run, outcome, std::move(why)});
 }
 
+struct OfferQueue::Booked {
+  base::TransitBudget::Booking booking;
+};
+
+OfferQueue::OfferQueue(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+
 OfferQueue::~OfferQueue() {
   refuse_all("the actor has ended");
+}
+
+bool OfferQueue::has_room(const JobOffer& offer, std::size_t bytes) const {
+  const std::size_t wanted = bytes_ + bytes;
+  const bool is_booked = budget_ != nullptr && wanted > own_offers_bytes;
+  const std::size_t most = is_booked ? std::min(bytes_max_, budget_->limit() / 2) : bytes_max_;
+  if (wanted <= most / 2 &&
+      (!is_booked || budget_->has_room(base::TransitBudget::Use::offers, bytes))) {
+    return true;
+  }
+  const auto known = levels_.find(offer.terms.priority);
+  if (known != levels_.end() && known->second.lanes.contains(offer.job.key.text)) {
+    return false;
+  }
+  // The first offers of a million senders must not keep an urgent job out (G20).
+  return wanted <= most || (is_booked && (is_empty() || offer.terms.priority > first_priority()));
+}
+
+void OfferQueue::book() {
+  const std::size_t bytes = bytes_ - bytes_ % booked_offers_step;
+  if (!booked_ && budget_ != nullptr && bytes > 0) {
+    booked_ = std::make_unique<Booked>(Booked{budget_->take(base::TransitBudget::Use::offers)});
+  }
+  if (booked_) {
+    booked_->booking.resize(bytes);
+  }
 }
 
 void OfferQueue::push(Envelope offer, base::TimePoint now, bool is_first) {
@@ -73,13 +111,9 @@ void OfferQueue::push(Envelope offer, base::TimePoint now, bool is_first) {
     sweep_at_ = now + expired_offers_interval;
     drop_expired(now);
   }
-  if (bytes_ + bytes > bytes_max_ / 2) {
-    const auto known = levels_.find(content.terms.priority);
-    if (bytes_ + bytes > bytes_max_ ||
-        (known != levels_.end() && known->second.lanes.contains(sender))) {
-      refuse_offer(offer, base::Outcome::mailbox_full, "too many jobs wait at the receiver");
-      return;
-    }
+  if (!has_room(content, bytes)) {
+    refuse_offer(offer, base::Outcome::mailbox_full, "too many jobs wait at the receiver");
+    return;
   }
   Level& level = levels_[content.terms.priority];
   auto lane = level.lanes.find(sender);
@@ -105,6 +139,7 @@ void OfferQueue::push(Envelope offer, base::TimePoint now, bool is_first) {
     kept = offers.insert(offers.end(), {std::move(offer), bytes, now});
     ++size_;
     bytes_ += bytes;
+    book();
   } else {
     if (!is_first) {
       std::swap(offer, twin->message);
@@ -138,6 +173,7 @@ Envelope OfferQueue::take_first() {
   }
   --size_;
   bytes_ -= first.bytes;
+  book();
   return std::move(first.message);
 }
 
@@ -162,6 +198,24 @@ void OfferQueue::refuse_all(const std::string& why) {
   while (!is_empty()) {
     refuse_offer(take_first(), base::Outcome::stopped, why);
   }
+}
+
+void OfferQueue::withdraw(const std::string& sender) {
+  for (auto at = levels_.begin(); at != levels_.end();) {
+    Level& level = at->second;
+    if (const auto known = level.lanes.find(sender); known != level.lanes.end()) {
+      const auto lane = known->second;
+      level.lanes.erase(known);
+      for (const Offer& offer : lane->offers) {
+        --size_;
+        bytes_ -= offer.bytes;
+        refuse_offer(offer.message, base::Outcome::cancelled, "its sender has withdrawn it");
+      }
+      level.turns.erase(lane);
+    }
+    at = level.turns.empty() ? levels_.erase(at) : std::next(at);
+  }
+  book();
 }
 
 bool OfferQueue::has_one_since(base::TimePoint time) const {
@@ -193,6 +247,7 @@ void OfferQueue::drop_expired(base::TimePoint now) {
     });
     at = level.turns.empty() ? levels_.erase(at) : std::next(at);
   }
+  book();
 }
 
 }  // namespace troupe::actors

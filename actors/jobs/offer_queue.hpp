@@ -4,6 +4,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +14,10 @@
 #include "actors/message/envelope.hpp"
 #include "actors/request/ask_error.hpp"
 #include "base/clock.hpp"
+
+namespace troupe::base {
+class TransitBudget;
+}
 
 namespace troupe::actors {
 
@@ -35,11 +40,14 @@ class OfferQueue {
   /// still has room for an urgent job, and for another sender.
   static constexpr std::size_t bytes_max_default = std::size_t{512} << 20U;
 
-  explicit OfferQueue(std::size_t bytes_max = bytes_max_default) : bytes_max_(bytes_max) {}
+  explicit OfferQueue(std::size_t bytes_max = bytes_max_default);
   ~OfferQueue();
   OfferQueue(const OfferQueue&) = delete;
   OfferQueue& operator=(const OfferQueue&) = delete;
 
+  /// From now on the offers count in the node's budget, and take at most half of it. While that has
+  /// no room, the queue behaves as if it were half full.
+  void set_budget(base::TransitBudget* budget) { budget_ = budget; }
   /// For a decoded offer. With `is_first` it comes before the others of its priority.
   void push(Envelope offer, base::TimePoint now, bool is_first = false);
   /// Requires one. Returns whether the sender of the next offer had stopped waiting for its answer.
@@ -49,6 +57,8 @@ class OfferQueue {
   /// In their order. Gives their early runs up.
   [[nodiscard]] std::vector<Envelope> take_all();
   void refuse_all(const std::string& why);
+  /// Refuses the offers of this sender.
+  void withdraw(const std::string& sender);
 
   /// Whether an offer has waited since this time, or longer.
   [[nodiscard]] bool has_one_since(base::TimePoint time) const;
@@ -75,9 +85,15 @@ class OfferQueue {
     std::unordered_map<std::string_view, std::list<Lane>::iterator> lanes;
   };
 
+  struct Booked;
+
+  [[nodiscard]] bool has_room(const JobOffer& offer, std::size_t bytes) const;
+  void book();
   void drop_expired(base::TimePoint now);
 
   std::size_t bytes_max_;
+  base::TransitBudget* budget_ = nullptr;
+  std::unique_ptr<Booked> booked_;
   std::map<int, Level, std::greater<>> levels_;
   std::size_t size_ = 0;
   std::size_t bytes_ = 0;

@@ -4,6 +4,7 @@
 
 #include "actors/durable/testing/fake_owner.hpp"
 #include "actors/state/job_messages.hpp"
+#include "base/transit_budget.hpp"
 
 namespace troupe::actors {
 namespace {
@@ -82,6 +83,25 @@ TEST_F(OfferQueueTest, KeepsRoomForAnotherSenderAndAnUrgentJobWhenItIsFull) {
   push(queue, "c1");
   EXPECT_EQ(pop_all(queue), "a9 a1 b1 a2 ");
   EXPECT_EQ(senders.got.size(), 2U);
+}
+
+TEST_F(OfferQueueTest, TakesOnlyFirstOffersWhileOtherQueuesFillTheBudget) {
+  using Use = base::TransitBudget::Use;
+  base::TransitBudget budget;
+  const base::TransitBudget::Booking others = budget.take(Use::offers, budget.limit());
+  OfferQueue queue;
+  queue.set_budget(&budget);
+  for (int i = 0; i < 2'000; ++i) {
+    push(queue, "a" + std::to_string(i));
+  }
+  EXPECT_LT(queue.size(), 1'024U);
+  EXPECT_GT(budget.used(Use::offers), others.bytes() + 400'000);
+  push(queue, "b1");
+  push(queue, "a9", 9);
+  queue.withdraw("a");
+  EXPECT_EQ(senders.got.size(), 2'001U);
+  EXPECT_EQ(pop_all(queue), "b1 ");
+  EXPECT_EQ(budget.used(Use::offers), others.bytes());
 }
 
 TEST_F(OfferQueueTest, DropsExpiredOffersAlthoughNoWorkerTakesAny) {

@@ -5,6 +5,7 @@
 
 #include "actors/ask.hpp"
 #include "actors/durable/runtime_messages.hpp"
+#include "base/transit_budget.hpp"
 
 namespace troupe::actors {
 
@@ -14,6 +15,16 @@ namespace {
 constexpr base::Duration inquiry_time = std::chrono::minutes{1};
 /// In this time the owner of a cancelled run can tell a worker that gives signs.
 constexpr base::Duration telling_time = std::chrono::seconds{2};
+
+/// A smaller reply takes about as much as the entry of its run.
+constexpr std::size_t booked_reply_bytes_min = 1'024;
+
+RunReport report_within(const RunReport& report, std::uint64_t reply_bytes_max) {
+  if (reply_bytes_max == 0 || report.reply.size() <= reply_bytes_max) {
+    return report;
+  }
+  return {.state = RunReport::State::ready, .reply = base::to_wire(report.reply.size())};
+}
 
 bool has_ended(const RunReport& report) {
   return report.state != RunReport::State::running;
@@ -42,6 +53,11 @@ void RunBook::send_report(ReplyRight asker, RunReport report) const {
 
 void RunBook::note(std::uint64_t run, RunReport report, base::ActorId owner) {
   ReplyRight asker;
+  std::shared_ptr<void> booking;
+  if (links_.budget != nullptr && report.reply.size() >= booked_reply_bytes_min) {
+    booking = std::make_shared<base::TransitBudget::Booking>(
+        links_.budget->take(base::TransitBudget::Use::reports, report.reply.size()));
+  }
   {
     const base::MutexLock lock{mutex_};
     // A late result is dropped, also after the sender has forgotten the run.
@@ -52,11 +68,13 @@ void RunBook::note(std::uint64_t run, RunReport report, base::ActorId owner) {
     if (has_ended(known.report)) {
       return;
     }
-    known.report = report;
+    known.report = std::exchange(report, {});
+    known.booking.swap(booking);
     known.owner = owner;
     known.noted_at = clock_.coarse_now();
-    if (has_ended(report)) {
+    if (has_ended(known.report) && known.asker) {
       asker = std::move(known.asker);
+      report = report_within(known.report, known.reply_bytes_max);
     }
     look_later();
   }
@@ -242,6 +260,10 @@ std::size_t RunBook::left_threads() const {
   return left_threads_;
 }
 
+bool RunBook::lacks_room() const {
+  return links_.budget != nullptr && !links_.budget->has_room(base::TransitBudget::Use::reports, 0);
+}
+
 void RunBook::sample_progress() {
   const base::TimePoint now = clock_.now();
   const base::MutexLock lock{mutex_};
@@ -272,13 +294,15 @@ std::vector<RunningJob> RunBook::running() const {
   return jobs;
 }
 
-void RunBook::await(std::uint64_t run, ReplyRight asker) {
+void RunBook::await(std::uint64_t run, ReplyRight asker, std::uint64_t reply_bytes_max) {
   RunReport report{RunReport::State::unknown};
   {
     const base::MutexLock lock{mutex_};
     if (const auto known = runs_.find(run); known != runs_.end()) {
-      report = known->second.report;
+      report = report_within(known->second.report, reply_bytes_max);
+      known->second.was_awaited = true;
       if (!has_ended(report)) {
+        known->second.reply_bytes_max = reply_bytes_max;
         std::swap(asker, known->second.asker);
       }
     }
@@ -288,6 +312,7 @@ void RunBook::await(std::uint64_t run, ReplyRight asker) {
 
 void RunBook::forget(std::uint64_t run) {
   ReplyRight asker;
+  std::shared_ptr<void> booking;
   bool is_at_work = false;
   {
     const base::MutexLock lock{mutex_};
@@ -296,6 +321,7 @@ void RunBook::forget(std::uint64_t run) {
       if (known->second.outlives_forget) {
         known->second.sender = {};
       } else {
+        booking.swap(known->second.booking);
         runs_.erase(known);
       }
     }
@@ -368,13 +394,25 @@ void RunBook::look_later() {
 void RunBook::look() {
   std::vector<ReplyRight> askers;
   std::vector<std::pair<AnyRef, RunStep>> inquiries;
+  std::vector<std::shared_ptr<void>> bookings;
+  const bool is_full = lacks_room();
   {
     const base::MutexLock lock{mutex_};
     const base::TimePoint now = clock_.now();
     const auto is_old = [now](const Run& run) {
       return has_ended(run.report) && std::max(run.noted_at, run.inquired_at) + report_kept < now;
     };
-    std::erase_if(runs_, [&](const auto& run) { return is_old(run.second) && !run.second.sender; });
+    std::erase_if(runs_, [&](const auto& entry) {
+      const Run& run = entry.second;
+      // A worker may tell results of jobs that it never got. The sender of a true one asks at once.
+      const bool is_unwanted =
+          is_full && run.booking && !run.was_awaited && run.noted_at + report_awaited < now;
+      if (run.sender || !(is_old(run) || is_unwanted)) {
+        return false;
+      }
+      bookings.push_back(run.booking);
+      return true;
+    });
     for (auto& [number, run] : runs_) {
       // A sender that has cancelled takes any answer for the end, so the owner gets its time first.
       if (run.asker && (!run.owner || run.noted_at + telling_time <= now)) {

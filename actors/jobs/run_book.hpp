@@ -14,6 +14,10 @@
 #include "actors/state/job_messages.hpp"
 #include "base/mutex.hpp"
 
+namespace troupe::base {
+class TransitBudget;
+}
+
 namespace troupe::actors {
 
 /// A handler that is at work for a job, for operators.
@@ -40,6 +44,7 @@ struct RunLinks {
   /// Calls `on_reply` once, maybe at once.
   void (*send_request)(const AnyRef& to, Envelope message, base::Duration timeout,
                        std::function<void(Envelope&&)> on_reply) = nullptr;
+  base::TransitBudget* budget = nullptr;  ///< null: reports take nothing of it
 };
 
 /// The runs of jobs on this node, each until its sender has stored how it ended. So a result waits
@@ -93,8 +98,8 @@ class RunBook {
   [[nodiscard]] bool leave_thread(std::uint64_t run);
 
   // For the sender.
-  /// Answers with a RunReport.
-  void await(std::uint64_t run, ReplyRight asker);
+  /// Answers with a RunReport. See RunStep::reply_bytes_max.
+  void await(std::uint64_t run, ReplyRight asker, std::uint64_t reply_bytes_max = 0);
   /// See RunStep::keeps_place.
   void cancel(std::uint64_t run, bool keeps_place = false);
   /// Also stops a handler that still runs, because nobody wants its result.
@@ -111,6 +116,8 @@ class RunBook {
   /// begun.
   [[nodiscard]] std::size_t count_open(const std::string& receiver, base::Duration age) const;
   [[nodiscard]] std::size_t left_threads() const;
+  /// Whether the reports that no sender has fetched fill their part of the node's budget.
+  [[nodiscard]] bool lacks_room() const;
   /// The node was declared down, so no sender can reach its runs any more. Stops their handlers.
   void stop_all();
   /// The system ends.
@@ -127,6 +134,9 @@ class RunBook {
     DeliverySerial job{};
     base::TimePoint inquired_at{};
     bool outlives_forget = false;
+    bool was_awaited = false;
+    std::uint64_t reply_bytes_max = 0;  ///< for `asker`
+    std::shared_ptr<void> booking{};    ///< destroyed outside of the lock
   };
   struct Handler {
     RunningJob job;

@@ -87,6 +87,33 @@ TEST_F(RunBookTest, DropsAnOldReportForASenderThatIsGoneOrUnknown) {
   EXPECT_EQ(state_of(2), State::unknown);
 }
 
+TEST_F(RunBookTest, KeepsALargeReplyUntilItsSenderHasRoom) {
+  book.note_offer(1, offer);
+  EXPECT_EQ(report_of(1, 1'000).state, State::running);
+  book.note(1, {State::replied, {}, base::Bytes(5'000)});
+  EXPECT_EQ(sender.got.back()->as<RunReport>().state, State::ready);
+  EXPECT_EQ(report_of(1, 4'999).reply_bytes(), 5'000U);
+  EXPECT_EQ(report_of(1, 5'000).reply.size(), 5'000U);
+  EXPECT_EQ(report_of(1).reply.size(), 5'000U) << "for a sender of 0.2.0";
+  budget.set_limit(1'000);
+  EXPECT_TRUE(book.lacks_room());
+  book.forget(1);
+  EXPECT_FALSE(book.lacks_room());
+}
+
+TEST_F(RunBookTest, DropsTheResultsThatNoSenderAsksForWhenTheyFillTheBudget) {
+  budget.set_limit(1'000);
+  book.note_offer(1, offer);
+  for (const std::uint64_t run : {1, 2, 3}) {
+    book.note(run, {State::replied, {}, base::Bytes(5'000)});
+  }
+  EXPECT_EQ(report_of(2, 1).state, State::ready);
+  advance(RunBook::report_awaited + RunBook::await_time);
+  EXPECT_EQ(state_of(1), State::replied);
+  EXPECT_EQ(state_of(2), State::replied);
+  EXPECT_EQ(state_of(3), State::unknown);
+}
+
 TEST_F(RunBookTest, KeepsAResultThatCameInTime) {
   const JobContext job = begin(1, 1s);
   book.note(1, {State::replied});

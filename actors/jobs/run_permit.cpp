@@ -30,7 +30,8 @@ void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run
                      .runner = runner.ref,
                      .takes_body = true,
                      .attempt = offer.attempt,
-                     .shows_attempt = runner.shows_attempt};
+                     .shows_attempt = runner.shows_attempt,
+                     .lacks_room = runner.book->lacks_room()};
   const bool is_large = LargeBody::is_wrapped_in(offer.job.body);
   const std::uint64_t bytes = is_large ? LargeBody::in(offer.job.body).bytes : 0;
   runner.book->links().send_request(

@@ -54,6 +54,7 @@ PoolActor::PoolActor(std::shared_ptr<const PoolSetup> setup)
   }
   desk_->actor = this;
   dispatcher_.set_limits(setup_->limits);
+  dispatcher_.set_budget(system().core().budget());
   if (setup_->is_crew) {
     system().core().observer().add_crew(cell(), setup_->worker_type->kind);
   }

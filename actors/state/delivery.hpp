@@ -106,6 +106,7 @@ struct DeliveryTraits {
   bool lacks_state = false;  ///< that class
   int priority = 0;          ///< of the message
   std::uint64_t tag = 0;     ///< see TaggingSender
+  bool saves_memory = false;  ///< also a body of a few KiB stays in the store
 };
 
 /// With not_run: the receiver has no state, and takes the delivery as a job.
@@ -187,12 +188,19 @@ struct DeliveryEnd {
   base::Errc code = base::Errc::refused;
 };
 
+struct JobPause;
+
 /// An actor that delivers messages whose types its program lacks. It gives each a tag other than 0,
 /// and gets this call instead of Replied and Undelivered.
 class TaggingSender {
  public:
   /// `message` is its body, unless it has a reply.
   virtual void on_ended(std::uint64_t tag, base::ByteView message, const DeliveryEnd& end) = 0;
+  /// The job pauses, and leaves the outbox. Comes only after TaggedOutbox::set_pausing_max().
+  virtual void on_paused(std::uint64_t /*tag*/, base::ByteView /*message*/,
+                         const JobPause& /*pause*/) {}
+  /// See TaggedOutbox::call_at().
+  virtual void on_room() {}
 
  protected:
   ~TaggingSender() = default;

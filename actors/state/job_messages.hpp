@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -27,7 +28,9 @@ struct JobOffer {
   /// that.
   bool is_early = false;
   std::shared_ptr<EarlyRun> early_run{};  ///< from that crew to its worker
-  TROUPE_MESSAGE(JobOffer, job, sender, terms, attempt, receiver, is_early)
+  /// It is no job. Its sender falls asleep, and takes all its offers back. Release 0.2.0 gets none.
+  bool withdraws = false;
+  TROUPE_MESSAGE(JobOffer, job, sender, terms, attempt, receiver, is_early, withdraws)
 };
 
 /// The sender's reply to RunStep::Verb::begin, if the offer had a LargeBody.
@@ -51,6 +54,7 @@ struct RunReport {
     timed_out,
     cancelled,
     too_large,  ///< its reply
+    ready,      ///< it has replied with more than RunStep::reply_bytes_max. `reply` has the size
   };
 
   State state = State::running;
@@ -58,6 +62,11 @@ struct RunReport {
   base::Bytes reply{};
   base::Errc code = base::Errc::refused;  ///< of a refusal
   TROUPE_MESSAGE(RunReport, state, why, reply, code)
+
+  /// The size of the job's reply, also while that stays with the runner.
+  [[nodiscard]] std::size_t reply_bytes() const {
+    return state == State::ready ? base::from_wire<std::size_t>(reply).value_or(0) : reply.size();
+  }
 };
 
 /// A request that passes its receiver's mailbox.
@@ -73,6 +82,9 @@ struct RunStep {
     /// To the next holder of the name of external workers: the run was the answer to `request`,
     /// and its worker has not spoken of it. A node of 0.2.0 ignores it.
     inherit,
+    /// To the runner, which replies at once. It travels behind a large body, and so tells the
+    /// sender when that has arrived.
+    probe,
   };
 
   Verb verb = Verb::begin;
@@ -90,8 +102,12 @@ struct RunStep {
   /// limit.
   bool keeps_place = false;
   std::uint64_t request = 0;  ///< with inherit
+  /// With await: a larger reply stays with the runner until the sender has room. 0: any size.
+  std::uint64_t reply_bytes_max = 0;
+  /// With begin: the runner's node has no room for further results.
+  bool lacks_room = false;
   TROUPE_MESSAGE(RunStep, verb, run, job, runner, report, is_cancelled, takes_body, attempt,
-                 shows_attempt, keeps_place, request)
+                 shows_attempt, keeps_place, request, reply_bytes_max, lacks_room)
 };
 
 /// Why an attempt has failed whose time was over.

@@ -27,6 +27,15 @@ struct RetryState {
   base::Duration pause{};  ///< that ends at not_before, which a calendar may put far away
 };
 
+/// What a job that pauses outside of the outbox needs to go on there.
+struct JobPause {
+  std::uint32_t runs = 0;
+  std::int64_t added_ms = 0;
+  RetryState retry{};
+  TROUPE_MESSAGE(JobPause, runs, added_ms, retry.failures, retry.reason, retry.not_before,
+                 retry.pause)
+};
+
 /// Replied or Undelivered, if its handler has failed.
 struct FailingNotice {
   enum class Kind : std::uint8_t { none, replied, undelivered };

@@ -75,6 +75,14 @@ void begin_pause(RetryState& retry, base::WallTime now, base::Duration pause) {
   retry.not_before = now + pause;
 }
 
+void continue_after(OutboxEntry& entry, const JobPause& pause) {
+  TROUPE_CHECK(entry.is_job && entry.runs == 0, "only a new job can take the place of another");
+  entry.runs = pause.runs;
+  entry.added_ms = pause.added_ms;
+  entry.retry = pause.retry;
+  entry.retry.not_before = {};
+}
+
 void end_pause(OutboxEntry& entry) {
   entry.retry.not_before = {};
 }

@@ -60,6 +60,11 @@ template <class Ref>
 [[nodiscard]] std::uint32_t failure_count(const BasicOutboxEntry<Ref>& entry) {
   return entry.runs - (has_run(entry) && entry.runs != 0 ? 1 : 0) + entry.retry.failures;
 }
+/// Whether it pauses because its receiver did not take it, and not for a time that a handler or the
+/// sender has chosen.
+[[nodiscard]] inline bool waits_for_receiver(const OutboxEntry& entry) {
+  return entry.retry.failures > 0 && phase_of(entry) != WorkPhase::notice_fails;
+}
 /// The number that the job's next run gets.
 [[nodiscard]] inline std::uint32_t next_attempt(const OutboxEntry& entry) {
   return entry.runs + 1;
@@ -89,6 +94,8 @@ enum class RunEnd : std::uint8_t {
 void end_run(OutboxEntry& entry, RunEnd end);
 
 void begin_pause(RetryState& retry, base::WallTime now, base::Duration pause);
+/// For a new entry. It takes the place of a job whose pause has ended outside of the outbox.
+void continue_after(OutboxEntry& entry, const JobPause& pause);
 /// For an operator's retry.
 void end_pause(OutboxEntry& entry);
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/text/time_text.hpp"
+#include "base/waiting_list.hpp"
 #include "cli/payload/exact_json.hpp"
 
 namespace troupe::cli {
@@ -27,6 +28,10 @@ std::string fields_member(base::ByteView fields) {
 }
 
 std::string due_member(base::WallTime due) {
+  // An export has no waiting lists, so that people and every release can read it.
+  if (base::WaitingList::holds(due)) {
+    due = base::StateStore::due_at_once;
+  }
   return due == base::StateStore::never_due ? ""
                                             : fmt::format(R"("due":"{}",)", base::exact_text(due));
 }

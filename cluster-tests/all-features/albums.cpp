@@ -144,7 +144,7 @@ class Collector final : public actors::Actor {
   actors::Task<> make_album() {
     const bool is_burst = std::exchange(has_burst_, false);
     const Id count =
-        is_burst ? Id{node::BatchActor::window_jobs} + 300 : 2 + static_cast<Id>(random().below(8));
+        is_burst ? Id{node::BatchWindow::jobs_max} + 300 : 2 + static_cast<Id>(random().below(8));
     const Id album = std::exchange(next_id_, next_id_ + count);
     const std::string plan = random().chance(0.6) ? "-" : random().chance(0.5) ? "cancel" : "retry";
     history_.add({"album", album, count, "-", plan});

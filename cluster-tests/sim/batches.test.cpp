@@ -84,7 +84,7 @@ class Patron : public actors::Actor {
 class Batches : public WorldTest {
  protected:
   /// More than the outbox of a batch takes.
-  static constexpr int many = node::BatchActor::window_jobs + 300;
+  static constexpr int many = node::BatchWindow::jobs_max + 300;
 
   Batches() : WorldTest({.demo = false, .shares_store = true}) {}
   void SetUp() override {

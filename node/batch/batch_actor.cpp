@@ -18,7 +18,8 @@ namespace {
 constexpr std::size_t input_page_bytes = std::size_t{64} << 10U;
 /// The last page is written again with each save, so it is small.
 constexpr std::size_t result_page_bytes = 512;
-constexpr std::size_t pages_a_feed = 4;
+constexpr std::size_t pages_a_feed_min = 2;
+constexpr std::size_t pages_a_feed_max = 64;
 constexpr std::size_t pages_an_answer = 1'000;
 constexpr std::uint32_t results_an_answer = 10'000;
 constexpr std::size_t bytes_an_answer = std::size_t{2} << 20U;
@@ -56,6 +57,8 @@ std::vector<base::ByteView> records_from(const PagedLog::Page& page, std::uint64
 }
 
 }  // namespace
+
+BatchActor::BatchActor() : window_(system().core().budget()) {}
 
 /// The store may answer after a restart has replaced this object.
 PagedLog::Take BatchActor::in_this_life(PagedLog::Take take) const {
@@ -96,7 +99,9 @@ void BatchActor::look_for_obstacle() {
   }
   next_look_ = now() + obstacle_look_interval;
   const auto obstacle = outbox().obstacle();
-  if (!obstacle) {
+  if (!obstacle && paused_.size() > 0) {
+    obstacle_ = fmt::format("jobs that pause after a failure: {}", paused_.size());
+  } else if (!obstacle) {
     obstacle_.clear();
   } else if (obstacle->tag == 0) {
     obstacle_ = fmt::format("jobs wait for '{}': {}", status_.to, obstacle->reason);
@@ -113,6 +118,7 @@ void BatchActor::look_for_obstacle() {
 void BatchActor::on_start() {
   if (!status_.id.empty()) {
     feed();
+    set_reminder();
   }
 }
 
@@ -149,6 +155,7 @@ control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {
     check_same_options(part, terms_, key());
     look_for_obstacle();
   }
+  window_.note(outbox().load(), terms_.priority, now());
   for (std::size_t at = step.known; at < part.messages.size(); ++at) {
     const std::uint64_t index = status_.size++;
     if (paged_jobs() == 0 && has_room()) {
@@ -175,6 +182,7 @@ control::BatchStatus BatchActor::on(const control::CancelBatch& m) {
   if (!status_.is_over()) {
     status_.is_closed = status_.is_cancelled = true;
     retried_tags_.clear();
+    paused_.give_order(PausedJobs::Verb::cancel);
     outbox().cancel(status_.message, terms_.key);
     go_on();
   }
@@ -188,6 +196,9 @@ control::BatchStatus BatchActor::on(const control::RetryBatch& m) {
   retried_failures_ = failures_.end;
   retried_results_ = results_.end;
   retried_tags_ = outbox().cancelled();
+  if (status_.is_cancelled) {
+    paused_.give_order(PausedJobs::Verb::renew);
+  }
   status_.failed = 0;
   status_.failure.clear();
   status_.is_cancelled = false;
@@ -200,7 +211,17 @@ void BatchActor::on(const LookAtBatch& /*unused*/) {
     erase_state();
   } else if (status_.expires) {
     remind(*status_.expires, LookAtBatch{});
+  } else {
+    reminded_at_ = base::StateStore::never_due;
+    go_on();
   }
+}
+
+control::BatchStatus BatchActor::on(const SteerPausedJobs& m) {
+  require({}, {});
+  paused_.give_order(m.cancels ? PausedJobs::Verb::cancel : PausedJobs::Verb::resume, m.failure);
+  go_on();
+  return status();
 }
 
 // Jobs.
@@ -210,43 +231,88 @@ std::uint64_t BatchActor::paged_jobs() const {
 }
 
 bool BatchActor::has_room() const {
-  return outbox().size() < window_jobs && outbox().body_bytes() < window_bytes;
+  const actors::JobLoad load = outbox().load();
+  // Beside a node of 0.2.0, all jobs that pause stay in memory.
+  return window_.has_room(load) &&
+         (load.paused < BatchWindow::jobs_max || system().core().has_waiting_lists());
 }
 
-void BatchActor::give(std::uint64_t index, base::ByteView body) {
+void BatchActor::give(std::uint64_t index, base::ByteView body, const actors::JobPause* pause) {
   outbox().add(find<actors::Protocol<>>(status_.to),
                {.tag = index + 1,
                 .type = status_.message,
                 .body = {body.begin(), body.end()},
-                .is_typed = terms_.is_typed},
+                .is_typed = terms_.is_typed,
+                .saves_memory = window_.is_short(),
+                .ended_pause = pause},
                options_of(terms_));
 }
 
-/// Counts the jobs in pages as waiting, and reads the next ones if they can go on.
-void BatchActor::feed() {
-  values().set_has_work(paged_jobs() > 0);  // the outbox may be empty when the node dies (G19)
-  if (const std::uint64_t count = paged_jobs(); std::exchange(counted_jobs_, count) != count) {
+void BatchActor::count_stored_jobs() {
+  const auto count = [this](StoredCount& shown, std::uint64_t jobs, actors::WorkState state) {
+    if (std::exchange(shown.jobs, jobs) == jobs) {
+      return;
+    }
     constexpr std::uint64_t count_max = std::numeric_limits<std::uint32_t>::max();
-    paged_ticket_ = count == 0
-                        ? actors::WorkBook::Ticket{}
-                        : system().core().observer().work().open(
-                              status_.to, true,
-                              status_.created.time_since_epoch() / std::chrono::milliseconds{1},
-                              static_cast<std::uint32_t>(std::min(count, count_max)));
+    shown.ticket = jobs == 0
+                       ? actors::WorkBook::Ticket{}
+                       : system().core().observer().work().open(
+                             status_.to, true,
+                             status_.created.time_since_epoch() / std::chrono::milliseconds{1},
+                             static_cast<std::uint32_t>(std::min(jobs, count_max)));
+    shown.ticket.set(state);
+  };
+  count(paged_count_, paged_jobs(), actors::WorkState::waiting);
+  count(paused_count_, paused_.size(), actors::WorkState::failing);
+  // The outbox may be empty when the node dies (G19).
+  values().set_has_work(paged_jobs() + paused_.size() > 0);
+}
+
+/// Reads the next jobs from the store, if they can go on.
+void BatchActor::feed() {
+  count_stored_jobs();
+  const actors::JobLoad load = outbox().load();
+  window_.note(load, terms_.priority, now());
+  outbox().set_pausing_max(system().core().has_waiting_lists()
+                               ? window_.pausing_max(load)
+                               : std::numeric_limits<std::size_t>::max());
+  const base::WallTime time = paused_.size() > 0 ? wall_now() : base::WallTime{};
+  paused_.note_time(time);
+  const bool has_paused_jobs = paused_.has_next(time);
+  if (is_feeding_ || (paged_jobs() == 0 && !has_paused_jobs)) {
+    return;
   }
-  if (is_feeding_ || counted_jobs_ == 0 || !(status_.is_cancelled || has_room())) {
+  const bool may_cancel = status_.is_cancelled || paused_.may_cancel();
+  const bool has_places = load.fresh <= window_.low_mark(load) && has_room();
+  if (!has_places && !may_cancel) {
+    // The call also tells the node's budget of the jobs that have begun.
+    const std::size_t mark = window_.low_mark(load);
+    outbox().call_at(load.fresh > mark ? std::optional{mark} : std::nullopt);
     return;
   }
   is_feeding_ = true;
+  const std::size_t jobs = may_cancel ? BatchWindow::jobs_max : window_.room(load);
+  const bool has_pages = paged_jobs() > 0 && (has_places || status_.is_cancelled);
+  // They take turns, or jobs that fail again and again would keep all later ones out.
+  were_paused_jobs_last_ = has_paused_jobs && !(has_pages && were_paused_jobs_last_);
+  if (were_paused_jobs_last_) {
+    read_paused_jobs(jobs);
+  } else {
+    read_pages(jobs);
+  }
+}
+
+void BatchActor::read_pages(std::size_t jobs) {
   const bool is_retry = failures_.begin < retried_failures_;
   PagedLog& log = is_retry ? failures_ : inputs_;
-  log.read(values(), log.begin, pages_a_feed,
-           in_this_life([this, &log, until = is_retry ? retried_failures_ : inputs_.end](
-                            const std::vector<PagedLog::Page>& pages) {
-             is_feeding_ = false;
-             feed_from(log, until, pages);
-             go_on();
-           }));
+  const auto take = [this, &log, until = is_retry ? retried_failures_ : inputs_.end](
+                        const std::vector<PagedLog::Page>& pages) {
+    is_feeding_ = false;
+    feed_from(log, until, pages);
+    go_on();
+  };
+  const std::size_t pages = std::clamp(1 + jobs / jobs_a_page_, pages_a_feed_min, pages_a_feed_max);
+  log.read(values(), log.begin, pages, in_this_life(take), terms_.priority);
 }
 
 void BatchActor::feed_from(PagedLog& log, std::uint64_t until,
@@ -254,8 +320,15 @@ void BatchActor::feed_from(PagedLog& log, std::uint64_t until,
   if (pages.empty()) {
     throw_missing_page();
   }
+  window_.note(outbox().load(), terms_.priority, now());
+  if (pages.size() > 1) {
+    jobs_a_page_ = pages[1].end - pages[0].end;
+  }
   for (auto page = pages.begin(); page != pages.end() && log.begin < until; ++page) {
     for (const base::ByteView record : records_from(*page, log.begin)) {
+      if (!status_.is_cancelled && !has_room()) {
+        return;
+      }
       const PagedJob job = base::from_wire<PagedJob>(record).value();
       // A job that was cancelled while it waited never begins (G20).
       if (status_.is_cancelled) {
@@ -263,9 +336,45 @@ void BatchActor::feed_from(PagedLog& log, std::uint64_t until,
       } else {
         give(job.index, job.body);
       }
+      ++log.begin;
     }
     log.pop(values(), *page);
   }
+}
+
+void BatchActor::on_paused(std::uint64_t tag, base::ByteView message,
+                           const actors::JobPause& pause) {
+  paused_.add(values(), {tag - 1, {message.begin(), message.end()}, pause});
+  go_on();
+}
+
+void BatchActor::read_paused_jobs(std::size_t jobs) {
+  actors::DeferredValues::Query query = paused_.begin_read(jobs + 1);
+  query.priority = terms_.priority;
+  values().read(std::move(query), [this, life = std::weak_ptr{life_}](const auto& found) {
+    if (life.expired()) {
+      return;
+    }
+    is_feeding_ = false;
+    window_.note(outbox().load(), terms_.priority, now());
+    if (!paused_.take(values(), found, wall_now(),
+                      std::bind_front(&BatchActor::take_paused_job, this))) {
+      throw_missing_page();
+    }
+    go_on();
+  });
+}
+
+bool BatchActor::take_paused_job(const PausedJobs::Job& job, PausedJobs::Verb verb) {
+  if (status_.is_cancelled || verb == PausedJobs::Verb::cancel) {
+    add_result(job.index, job.body, {.reason = actors::Undelivered::Reason::cancelled});
+    return true;
+  }
+  if (!has_room()) {
+    return false;
+  }
+  give(job.index, job.body, verb == PausedJobs::Verb::renew ? nullptr : &job.pause);
+  return true;
 }
 
 void BatchActor::on_ended(std::uint64_t tag, base::ByteView message,
@@ -314,7 +423,19 @@ void BatchActor::go_on() {
     status_.expires = wall_now() + terms_.retention;
     remind(*status_.expires, LookAtBatch{});
   }
+  set_reminder();
   answer_readers();
+}
+
+/// For the first of the jobs that pause in the store. One whose time has come waits for room.
+void BatchActor::set_reminder() {
+  if (paused_.size() == 0) {
+    reminded_at_ = base::StateStore::never_due;
+  } else if (const base::WallTime next = paused_.next_time();
+             next != reminded_at_ && next > wall_now()) {
+    reminded_at_ = next;
+    remind(next, LookAtBatch{});
+  }
 }
 
 // Results.

@@ -10,13 +10,16 @@
 #include "actors/actor.hpp"
 #include "actors/cell/tagged_outbox.hpp"
 #include "actors/observe/work_book.hpp"
+#include "node/batch/batch_window.hpp"
 #include "node/batch/paged_log.hpp"
+#include "node/batch/paused_jobs.hpp"
+#include "node/batch/steer_paused_jobs.hpp"
 #include "node/batch/submission.hpp"
 #include "node/batch_protocol.hpp"
 
 namespace troupe::node {
 
-/// The reminder of a batch whose jobs have ended: it expires.
+/// The reminder of a batch: it expires, or the pause of a job in the store ends.
 struct LookAtBatch {
   TROUPE_MESSAGE(LookAtBatch)
 };
@@ -27,17 +30,16 @@ struct WakeBatchReaders {
 /// The actor "system/batch/ID": it delivers the jobs of a client, and keeps their results.
 ///
 /// Only a window of jobs is in its outbox. The others, the results, and the messages of failed jobs
-/// lie in the store, each in a PagedLog. A job moves from one place to the next in one save, so it
-/// has exactly one result.
+/// lie in the store, each in a PagedLog, and so do most jobs that pause. A job moves from one place
+/// to the next in one save, so it has exactly one result.
 class BatchActor final : public actors::Actor, public actors::TaggingSender {
  public:
-  using Protocol =
-      actors::Protocol<control::SubmitBatch, control::ShowBatch, control::ReadBatch,
-                       control::CancelBatch, control::RetryBatch, LookAtBatch, WakeBatchReaders>;
+  using Protocol = actors::Protocol<control::SubmitBatch, control::ShowBatch, control::ReadBatch,
+                                    control::CancelBatch, control::RetryBatch, LookAtBatch,
+                                    WakeBatchReaders, SteerPausedJobs>;
   static constexpr bool restores_on_start = true;
-  /// The outbox gets more jobs while it has fewer, and fewer bytes.
-  static constexpr std::size_t window_jobs = 2'048;
-  static constexpr std::size_t window_bytes = std::size_t{16} << 20U;
+
+  BatchActor();
 
   void on_start() override;
   control::BatchSubmitted on(const control::SubmitBatch& part);
@@ -47,12 +49,20 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   control::BatchStatus on(const control::RetryBatch& m);
   void on(const LookAtBatch& /*unused*/);
   void on(const WakeBatchReaders& /*unused*/);
+  control::BatchStatus on(const SteerPausedJobs& m);
+  void on_paused(std::uint64_t tag, base::ByteView message, const actors::JobPause& pause) override;
+  void on_room() override { go_on(); }
   void on_ended(std::uint64_t tag, base::ByteView message, const actors::DeliveryEnd& end) override;
 
  private:
   struct Reader {
     control::ReadBatch request;
     actors::ReplyTo<control::BatchResults> reply;
+  };
+  /// Shows jobs outside of the outbox in the node's metrics.
+  struct StoredCount {
+    actors::WorkBook::Ticket ticket;
+    std::uint64_t jobs = 0;
   };
 
   [[nodiscard]] actors::TaggedOutbox outbox() const { return actors::TaggedOutbox{cell()}; }
@@ -65,9 +75,14 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   void create(const control::SubmitBatch& part);
   [[nodiscard]] std::uint64_t paged_jobs() const;
   [[nodiscard]] bool has_room() const;
-  void give(std::uint64_t index, base::ByteView body);
+  void give(std::uint64_t index, base::ByteView body, const actors::JobPause* pause = nullptr);
+  void count_stored_jobs();
   void feed();
+  void read_pages(std::size_t jobs);
   void feed_from(PagedLog& log, std::uint64_t until, const std::vector<PagedLog::Page>& pages);
+  void read_paused_jobs(std::size_t jobs);
+  [[nodiscard]] bool take_paused_job(const PausedJobs::Job& job, PausedJobs::Verb verb);
+  void set_reminder();
   void add_result(std::uint64_t index, base::ByteView message, const actors::DeliveryEnd& end);
   void go_on();
 
@@ -85,16 +100,22 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   std::uint64_t retried_results_ = 0;   ///< the failures before this position are not shown
   /// The tags of the cancelled jobs that had not ended at the last retry. They run again.
   std::set<std::uint64_t> retried_tags_;
+  PausedJobs::Stored pauses_;
   TROUPE_STATE(status_, terms_, submission_, inputs_, results_, failures_, retried_failures_,
-               retried_results_, retried_tags_)
+               retried_results_, retried_tags_, pauses_)
 
   std::vector<Reader> readers_;  ///< that wait for a result
-  actors::WorkBook::Ticket paged_ticket_;
-  std::uint64_t counted_jobs_ = 0;  ///< by that ticket
+  BatchWindow window_;
+  PausedJobs paused_{pauses_, inputs_.name};
+  StoredCount paged_count_;
+  StoredCount paused_count_;
+  std::size_t jobs_a_page_ = PagedLog::page_records_max;      ///< at the last read
+  base::WallTime reminded_at_ = base::StateStore::never_due;  ///< for paused_
   const std::shared_ptr<void> life_ = std::make_shared<int>();
   std::string obstacle_;  ///< why jobs wait or are repeated
   base::TimePoint next_look_{};
   bool is_feeding_ = false;
+  bool were_paused_jobs_last_ = false;
   bool wakes_readers_ = false;
 };
 

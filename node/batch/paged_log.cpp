@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "actors/state/stored_value.hpp"
@@ -35,14 +36,18 @@ void PagedLog::append(actors::DeferredValues& values, base::ByteView record) {
 
 void PagedLog::flush(actors::DeferredValues& values) {
   if (paged < end) {
+    largest = std::max(largest, tail.size());
     values.put(key_of(end), std::exchange(tail, {}));
     paged = end;
   }
 }
 
 void PagedLog::read(actors::DeferredValues& values, std::uint64_t from, std::size_t count,
-                    Take take) const {
-  values.read({name, key_of(from + 1), count},
+                    Take take, int priority) const {
+  // The budget is spared the pages that do not exist. A large one has several parts.
+  const bool has_parts = largest == 0 || largest > actors::DeferredValues::part_bytes;
+  const std::size_t parts = has_parts ? count : std::min<std::uint64_t>(count, paged - from);
+  values.read({name, key_of(from + 1), parts, largest, priority},
               [take = std::move(take)](std::vector<actors::DeferredValues::Value> found) {
                 std::vector<Page> pages;
                 pages.reserve(found.size());

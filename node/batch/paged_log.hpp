@@ -33,7 +33,8 @@ struct PagedLog {
   std::uint64_t paged = 0;  ///< the records before this position lie in pages
   std::uint64_t end = 0;
   base::Bytes tail{};
-  TROUPE_MESSAGE(PagedLog, name, page_bytes, begin, paged, end, tail)
+  std::size_t largest = 0;  ///< of its pages; 0 if release 0.2.0 has written them
+  TROUPE_MESSAGE(PagedLog, name, page_bytes, begin, paged, end, tail, largest)
 
   static constexpr std::uint64_t page_records_max = 256;
 
@@ -42,8 +43,9 @@ struct PagedLog {
   void flush(actors::DeferredValues& values);
   /// Gives about `count` pages, beginning with the one that has the position `from`. That is below
   /// `paged`. `take` runs like a handler.
-  void read(actors::DeferredValues& values, std::uint64_t from, std::size_t count, Take take) const;
-  /// Removes the first page.
+  void read(actors::DeferredValues& values, std::uint64_t from, std::size_t count, Take take,
+            int priority = 0) const;
+  /// Removes the first page. Until then, `begin` may lie within it.
   void pop(actors::DeferredValues& values, const Page& page);
 
  private:

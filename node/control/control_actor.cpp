@@ -585,8 +585,14 @@ void ControlActor::on(const control::Recall& message, actors::ReplyTo<control::D
     const control::NameRow where = find_name(message.sender);
     if (!where.node.empty() && where.node != system().node().name) {
       actors::detail::relay(reply, peer(where.node), message);
-    } else {
+    } else if (where.actor != 0) {
       recall_delivery(system(), {where.actor}, message, std::move(reply));
+    } else {
+      auto shared = std::make_shared<actors::ReplyTo<control::DeliveryRow>>(std::move(reply));
+      core_->hosting().wake_listed(message.sender, [core = core_, &all = system(), message, shared] {
+        const base::ActorId sender{core->hosting().status(message.sender).row.actor};
+        recall_delivery(all, sender, message, std::move(*shared));
+      });
     }
   });
 }

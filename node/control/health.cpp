@@ -55,7 +55,8 @@ CapacityFigures NodeCore::note_capacity() {
                           .memory_bound = hosting_.evictor().bound(),
                           .memory_used = hosting_.evictor().used(),
                           .evictions = hosting_.evictor().evictions(),
-                          .moves_by_load = hosting_.moves_by_load()};
+                          .moves_by_load = hosting_.moves_by_load(),
+                          .waiting_lists = hosting_.waiting_lists()};
   for (std::size_t cause = 0; cause < signs.shed.size(); ++cause) {
     signs.shed.at(cause) = shedder.shed(static_cast<actors::LoadShedder::Cause>(cause));
     figures.shed[Overload::cause_names.at(cause)] = signs.shed.at(cause);

@@ -4,6 +4,7 @@
 
 #include "actors/cell/cell_parts.hpp"
 #include "base/log.hpp"
+#include "node/batch_protocol.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
 
@@ -261,7 +262,9 @@ bool Catalog::has_gated_actors() const {
 /// A name that goes on after a move passes, because nothing else remembers it.
 bool Catalog::passes_gate(const std::string& slot, const std::string& name, bool is_on_demand) {
   const Slot& held = slots_.at(slot);
-  if (gate_ == nullptr || !is_gated(held)) {
+  // A client can always reach its batch. But thousands of them may be due after a restart.
+  const bool is_due_batch = held.kind == control::batch_pattern && names_.parked_for(name) == 0;
+  if (gate_ == nullptr || !(is_gated(held) || is_due_batch)) {
     return true;
   }
   const End::Origin origin = origin_of(held, name);
@@ -459,7 +462,11 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
                    : exit.reason == ExitReason::stopped ? End::Cause::stopped
                                                         : End::Cause::failed,
           .failed_starts = count_failed_starts(name, exit.has_failed_start && !was_ordered)};
-  if (const base::WallTime now = system_.clock().wall_now(); exit.due <= now + due_soon) {
+  if (base::WaitingList::holds(exit.due)) {
+    if (on_listed_) {
+      on_listed_(base::WaitingList::at(exit.due));
+    }
+  } else if (const base::WallTime now = system_.clock().wall_now(); exit.due <= now + due_soon) {
     end.due_in = std::max(exit.due, now) - now;
   }
   const std::string why = end.failed_starts > 0 ? actors::failed_start_text(name, exit.text) : "";

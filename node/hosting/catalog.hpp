@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/rules/after_exit.hpp"
+#include "base/waiting_list.hpp"
 #include "node/control/past_ends.hpp"
 #include "node/hosting/activator.hpp"
 #include "node/hosting/claims.hpp"
@@ -95,6 +96,11 @@ class Catalog {
 
   /// Without a gate, all actors start at once.
   void set_gate(Gate& gate) { gate_ = &gate; }
+
+  /// The function learns of each actor that falls asleep on a waiting list.
+  void set_on_listed(std::function<void(base::WaitingList)> function) {
+    on_listed_ = std::move(function);
+  }
 
   // The life of a slot.
   /// This node holds the slot from now on. Nothing starts in it before open().
@@ -206,6 +212,7 @@ class Catalog {
   Supervision& supervision_;
   const std::function<void()> on_closed_;
   Gate* gate_ = nullptr;
+  std::function<void(base::WaitingList)> on_listed_;
   const Activator::OnExit on_exit_ = std::bind_front(&Catalog::on_exit, this);
   std::function<bool(const std::string&)> stays_open_;  ///< empty unless the node drains
   std::map<std::string, Slot> slots_;

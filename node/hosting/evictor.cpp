@@ -18,6 +18,7 @@ constexpr base::Duration eviction_round_max = std::chrono::milliseconds{250};
 constexpr base::Duration eviction_pause = std::chrono::milliseconds{2};
 constexpr base::Duration stuck_after = std::chrono::seconds{1};
 constexpr std::size_t evictions_a_round_max = 8'192;
+constexpr std::uint64_t room_min = std::uint64_t{1} << 20U;
 constexpr std::size_t untidy_entries_min = 1'024;
 
 }  // namespace
@@ -32,7 +33,9 @@ void Evictor::start() {
   if (meter_ != nullptr && !is_stopped_) {
     look();
     // The program's own memory is no room for work.
-    system_.core().budget().set_limit(base::TransitBudget::limit_for(bound() - own_));
+    if (const std::uint64_t room = bound() - own_; std::exchange(budgeted_, room) != room) {
+      system_.core().budget().set_limit(base::TransitBudget::limit_for(std::max(room, room_min)));
+    }
     run_after(system_, memory_look_interval, [this] { start(); });
   }
 }

@@ -40,6 +40,8 @@ class Evictor {
   [[nodiscard]] std::uint64_t bound() const;
   /// At the last look.
   [[nodiscard]] std::uint64_t used() const { return used_; }
+  /// Whether so much is free that actors may wake which nobody needs yet.
+  [[nodiscard]] bool has_room() const { return meter_ == nullptr || used_ < mark(7); }
   /// Whether the bound is reached, and no actor could sleep for a while.
   [[nodiscard]] bool is_stuck() const;
   [[nodiscard]] std::uint64_t evictions() const { return evictions_; }
@@ -62,7 +64,8 @@ class Evictor {
   std::vector<Entry> heap_;  ///< the oldest first; some of them have ended
   std::size_t tidied_size_ = 0;
   std::uint64_t used_ = 0;
-  std::uint64_t own_ = 0;  ///< the program's part of used_, if that raises the bound
+  std::uint64_t own_ = 0;       ///< the program's part of used_, if that raises the bound
+  std::uint64_t budgeted_ = 0;  ///< the memory from which the node's TransitBudget has its limit
   std::uint64_t evictions_ = 0;
   base::TimePoint next_round_at_{};
   base::TimePoint rests_until_{};  ///< so that giving memory back takes little of the time

@@ -9,7 +9,9 @@
 #include "actors/state/unknown_fields.hpp"
 #include "actors/state/work_entries.hpp"
 #include "base/log.hpp"
+#include "base/waiting_list.hpp"
 #include "node/hosting/name_pages.hpp"
+#include "node/hosting/run_after.hpp"
 #include "node/routing/options_codec.hpp"
 #include "registry/placement.hpp"
 #include "registry/slots.hpp"
@@ -41,6 +43,11 @@ Hosting::Hosting(Parts parts)
       drainer_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_, catalog_,
                parts_.crews) {
   parts_.names.set_starter(locator_);
+  catalog_.set_on_listed([this](base::WaitingList place) { waker_.lists().add(place); });
+  parts_.system.core().set_wake_from_list(
+      [this, &loop = parts_.loop](std::uint32_t list, std::uint32_t count) {
+        loop.post([this, list, count] { waker_.lists().wake_next(list, count); });
+      });
 }
 
 // Requests of programs and of the command line.
@@ -211,7 +218,7 @@ void Hosting::replace_now(const std::string& name, const base::Bytes& fields, co
           work.add(page->state);
         }
         const bool had_work =
-            !work.is_empty() || (page.ok() && page->state.due == base::StateStore::due_at_once);
+            !work.is_empty() || (page.ok() && base::may_have_outbox(page->state.due));
         loop.post([erase, had_work] { erase(had_work); });
       });
 }
@@ -232,6 +239,31 @@ void Hosting::set_fields(const std::string& name, base::Bytes fields,
       });
 }
 
+void Hosting::wake_listed(const std::string& name, const std::function<void()>& then) {
+  base::StateStore* const store = parts_.states().value_or(nullptr);
+  if (store == nullptr || catalog_.actor_of(name) || waiting_lists() == 0) {
+    then();
+    return;
+  }
+  store->read(name, [this, &loop = parts_.loop, name, then](const auto& state) {
+    loop.post([this, name, then, is_listed = state.ok() && base::WaitingList::holds(state->due)] {
+      constexpr int looks_a_second = 20;
+      await_start(name, is_listed && waker_.wake(name) ? looks_a_second : 0, then);
+    });
+  });
+}
+
+void Hosting::await_start(const std::string& name, int looks, const std::function<void()>& then) {
+  if (looks == 0) {
+    then();
+    return;
+  }
+  // An actor that has started needs a moment to load its state.
+  const int left = catalog_.actor_of(name) ? 0 : looks - 1;
+  run_after(parts_.system, std::chrono::milliseconds{50},
+            [this, name, left, then] { await_start(name, left, then); });
+}
+
 void Hosting::plan_moves(std::function<void(std::vector<control::MoveRow>)> done) {
   rebalancer_.plan([this, done = std::move(done)](const std::vector<control::MoveRow>& by_share) {
     balancer_.plan([done, by_share](std::vector<control::MoveRow> all) {
@@ -250,6 +282,10 @@ void Hosting::rebalance_now() {
 
 void Hosting::on_members(const std::vector<registry::Member>& members) {
   hosted_.add(members);
+  parts_.system.core().set_has_waiting_lists(
+      std::ranges::all_of(members, [](const registry::Member& member) {
+        return registry::is_dead(member) || member.labels.contains(registry::lists_label);
+      }));
   parts_.loop.post([this] { orders_.resume(); });
 }
 

@@ -90,7 +90,10 @@ class Hosting {
   /// The same, but with `fields` it replaces only those.
   void replace_state(const std::string& name, const base::Bytes& fields, const Erased& done);
   /// See Waker::wake().
-  void wake(const std::string& name) { waker_.wake(name); }
+  void wake(const std::string& name) { (void)waker_.wake(name); }
+  /// Wakes a sender that sleeps on a waiting list of this node. Calls `then` when it runs, after a
+  /// second, or when it is on no list.
+  void wake_listed(const std::string& name, const std::function<void()>& then);
   /// Tells what would move: to even out the shares, and by load.
   void plan_moves(std::function<void(std::vector<control::MoveRow>)> done);
   /// Begins those moves.
@@ -138,6 +141,8 @@ class Hosting {
   [[nodiscard]] const std::string& pins() const { return rebalancer_.pins(); }
   [[nodiscard]] std::uint64_t moves_by_load() const { return rebalancer_.moves_by_load(); }
   [[nodiscard]] const Evictor& evictor() const { return evictor_; }
+  /// See WaitingLists::size().
+  [[nodiscard]] std::size_t waiting_lists() const { return waker_.lists().size(); }
   /// See WakePacer::refusal().
   [[nodiscard]] std::string memory_refusal() const { return pacer_.refusal(); }
   /// The name of an actor of this node, or empty.
@@ -155,6 +160,7 @@ class Hosting {
   }
 
  private:
+  void await_start(const std::string& name, int looks, const std::function<void()>& then);
   void on_start_here(const registry::StartHere& order);
   void on_record(const registry::Record& record);
   void tell_pools_of_hosts();

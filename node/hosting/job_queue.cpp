@@ -66,7 +66,9 @@ JobQueue& queue_in_turn() {
 
 JobQueue::JobQueue()
     : runs_(system().core().runs(), system().core().clock(), cell().id()),
-      adopts_until_(now() + adoption_time) {}
+      adopts_until_(now() + adoption_time) {
+  dispatcher_.set_budget(system().core().budget());
+}
 
 JobQueue::~JobQueue() {
   for (auto& [number, job] : begun_) {

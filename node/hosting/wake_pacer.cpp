@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/cell/actor_cell.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/state/job_messages.hpp"
 #include "node/hosting/run_after.hpp"
@@ -18,6 +19,7 @@ namespace {
 
 constexpr base::Duration room_look_interval = std::chrono::milliseconds{1};
 constexpr base::Duration stuck_look_interval = std::chrono::milliseconds{50};
+constexpr base::Duration reserve_look_interval = std::chrono::milliseconds{10};
 
 /// Deliveries and jobs wait, and are never shed (G21).
 bool is_plain_ask(const actors::MessageBlock& request) {
@@ -41,6 +43,7 @@ WakePacer::WakePacer(ClusterLoop& loop, actors::ActorSystem& system, NameDirecto
 bool WakePacer::admit(const std::string& name, Wanted wanted) {
   const bool is_served = served_ != nullptr && served_->name == name;
   const bool has_messages = names_.parked_for(name) > 0;
+  is_next_in_reserve_ = false;
   if (wanted.is_started && !has_messages) {
     const bool may_pass = is_served || (started_.empty() && started_in_slice_ < slice);
     if (!may_pass || !has_room()) {
@@ -57,6 +60,10 @@ bool WakePacer::admit(const std::string& name, Wanted wanted) {
       names_.release(name);  // so that the next message asks again
       return false;
     }
+    if (!wanted.is_started && wanted.is_stored && may_use_reserve(name, had_messages)) {
+      is_next_in_reserve_ = true;
+      return true;
+    }
     if (!(is_served || demanded_.empty()) || !has_room()) {
       if (demanded_names_.insert(name).second) {
         demanded_.push_back({name, had_messages});
@@ -67,6 +74,55 @@ bool WakePacer::admit(const std::string& name, Wanted wanted) {
   }
   credit_ -= credit_ > 0 ? 1 : 0;
   return true;
+}
+
+void WakePacer::on_awake(base::ActorId actor) {
+  if (!std::exchange(is_next_in_reserve_, false)) {
+    evictor_.add(actor);
+    return;
+  }
+  reserve_.push_back(actor);
+  if (reserve_.size() == 1) {
+    run_after(system_, reserve_look_interval, [this] { look_at_reserve(); });
+  }
+}
+
+/// The memory may be full of senders that cannot sleep, and only their receivers can empty them
+/// (G19).
+bool WakePacer::may_use_reserve(const std::string& name, bool had_messages) {
+  // Those that are due may be senders too, and must leave places for their receivers.
+  if (!evictor_.is_stuck() || reserve_.size() >= (had_messages ? reserve_max : reserve_max / 2)) {
+    return false;
+  }
+  bool has_stored_work = !had_messages;
+  (void)names_.fail_requests(name, {}, [&](const actors::MessageBlock& request) {
+    has_stored_work = has_stored_work || !is_plain_ask(request);
+    return false;
+  });
+  return has_stored_work;
+}
+
+/// The Evictor does not see these actors. Their sleep would tell it that the node is not stuck.
+void WakePacer::look_at_reserve() {
+  std::erase_if(reserve_, [this](base::ActorId actor) {
+    if (system_.cell_of(actor) == nullptr) {
+      return true;
+    }
+    if (evictor_.used() < evictor_.bound()) {
+      evictor_.add(actor);
+      return true;
+    }
+    (void)system_.call(system_.ref_of(actor),
+                       [] { (void)actors::ActorCell::current()->sleep_early(base::time_never); });
+    return false;
+  });
+  if (!reserve_.empty()) {
+    run_after(system_, reserve_look_interval, [this] { look_at_reserve(); });
+  }
+}
+
+bool WakePacer::is_behind_by(std::size_t names) const {
+  return demanded_.size() >= names || (evictor_.is_stuck() && reserve_.size() >= reserve_max / 2);
 }
 
 bool WakePacer::has_room() {
@@ -87,7 +143,8 @@ bool WakePacer::has_room() {
 /// Fails the asks that could not be answered. Returns whether anything else wants the actor.
 bool WakePacer::is_worth_loading(const std::string& name, bool had_messages, bool is_stored) {
   if (!had_messages) {
-    return !evictor_.is_stuck();  // Waker finds it again
+    // Else Waker finds it again.
+    return !evictor_.is_stuck() || (is_stored && may_use_reserve(name, false));
   }
   if (evictor_.is_stuck()) {
     fail_asks(name, LoadShedder::Cause::memory,

@@ -15,6 +15,8 @@ constexpr base::Duration failed_query_delay = std::chrono::milliseconds{500};
 /// Reading one again takes about 30 microseconds. So they cost less than half a percent of a core.
 constexpr base::Duration rest_for_each_sender = std::chrono::milliseconds{8};
 constexpr std::uint64_t ticks_a_clearing = 36;
+/// The node learns at once of the lists on which its own senders sleep.
+constexpr std::uint64_t ticks_a_list_search = 6;
 /// Beside an old snapshot. Only a late commit of an earlier holder needs such a query.
 constexpr base::Duration whole_query_interval = std::chrono::minutes{5};
 constexpr base::WallTime unsaved_due = base::StateStore::unsaved_due;
@@ -29,7 +31,10 @@ void Waker::start() {
 void Waker::tick() {
   if (!is_stopped_) {
     want_all();
-    if (++ticks_ % ticks_a_clearing == 0 && wanted_.any()) {
+    if (++ticks_ % ticks_a_list_search == 0) {
+      lists_.discover(false);
+    }
+    if (ticks_ % ticks_a_clearing == 0 && wanted_.any()) {
       ask({.slots = wanted_, .until = unsaved_due, .after = {unsaved_due}, .count_max = page_size});
     }
     run_after(system_, interval, [this] { tick(); });
@@ -59,6 +64,7 @@ void Waker::want_all() {
       }
     }
   }
+  own_ = wanted_;
   wants_all_ = true;
   query_after(query_delay);
 }
@@ -73,6 +79,7 @@ void Waker::on_settled(const registry::Record& record) {
              is_stored(record.kind) &&
              std::exchange(epochs_[record.name], record.epoch) != record.epoch) {
     wanted_.set(registry::slot_number(record.name));
+    own_ |= wanted_;
     reads_senders_next_ = true;
     query_after(query_delay);
   }
@@ -85,6 +92,9 @@ void Waker::query_after(base::Duration delay) {
       const base::WallTime wall_now = system_.clock().wall_now();
       const base::WallTime mark = std::min(mark_, wall_now);
       const bool is_new = std::exchange(reads_senders_next_, false);
+      if (is_new) {
+        lists_.discover(true);
+      }
       const bool wants_all = std::exchange(wants_all_, false);
       // The mark may have passed an actor that was loading, and nothing else wakes it (G19).
       const bool has_failed = wants_all && back_offs_ != catalog_.back_offs() && has_old_snapshot();
@@ -111,7 +121,12 @@ bool Waker::has_old_snapshot() const {
 }
 
 void Waker::ask(const Query& query) {
-  if (pacer_.is_backed_up() && is_active() && query.after.time != base::StateStore::due_at_once) {
+  // Senders go on beside a stream of messages for sleeping actors, but no faster than memory
+  // allows.
+  const bool is_early = query.after.time == base::StateStore::due_at_once
+                            ? pacer_.is_behind_by(4 * page_size)
+                            : pacer_.is_backed_up();
+  if (is_early && is_active()) {
     run_after(system_, query_delay, [this, query] { ask(query); });  // the last page still waits
     return;
   }
@@ -135,6 +150,9 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
   }
   const base::WallTime now = system_.clock().wall_now();
   for (const Due& due : page.value()) {
+    if (base::WaitingList::holds(due.time)) {
+      continue;
+    }
     if (due.time == unsaved_due && claims_.place_of(due.name).is_single) {
       continue;  // its object would start
     }
@@ -153,7 +171,8 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
     }
   }
   if (page->size() == page_size) {
-    query.after = page->back();
+    const bool is_on_list = base::WaitingList::holds(page->back().time);
+    query.after = is_on_list ? Due{base::WaitingList::last_due + base::Duration{1}} : page->back();
     run_after(system_, query_delay, [this, query] { ask(query); });
   } else if (query.until != unsaved_due) {
     is_querying_ = false;
@@ -161,21 +180,44 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
   }
 }
 
-void Waker::wake(const std::string& name) {
+bool Waker::wake(const std::string& name) {
   if (!is_active() || catalog_.activations().contains(name) ||
       locator_.check_start(name) != base::Outcome::accepted) {
-    return;
+    return false;
   }
   // stop(name) frees such a name, so no Catalog keeps its pause.
   const auto freed = freed_.find(name);
   if (freed != freed_.end() &&
       system_.clock().now() < freed->second + actors::AfterExit::pause_max) {
-    return;
+    return false;
   }
   const Place place = claims_.place_of(name);
   const registry::Record* record = claims_.cluster().find(place.slot);
-  if (is_stored(place.kind) && (record == nullptr || record->holder == system_.node())) {
+  const bool is_own =
+      is_stored(place.kind) && (record == nullptr || record->holder == system_.node());
+  if (is_own) {
     locator_.reach(name);
+  }
+  return is_own;
+}
+
+void Waker::list(Query query, std::function<void(const WaitingLists::Page&)> done) {
+  base::StateStore* const store = is_active() ? states_().value_or(nullptr) : nullptr;
+  if (store == nullptr) {
+    // Without a table of names, the next start() searches again.
+    loop_.post([done = std::move(done)] { done(std::vector<Due>{}); });
+    return;
+  }
+  query.slots = own_;
+  store->list_due(std::move(query),
+                  [&loop = loop_, done = std::move(done)](const WaitingLists::Page& page) {
+                    loop.post([done, page] { done(page); });
+                  });
+}
+
+void Waker::call_after(base::Duration delay, std::function<void()> function) {
+  if (!is_stopped_) {
+    run_after(system_, delay, std::move(function));
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/state_store.hpp"
 #include "node/hosting/locator.hpp"
+#include "node/hosting/waiting_lists.hpp"
 #include "node/hosting/wake_pacer.hpp"
 
 namespace troupe::node {
@@ -20,7 +21,8 @@ namespace troupe::node {
 /// thread. One query runs at a time, page by page, and is repeated while the store fails.
 ///
 /// A sender whose jobs wait is always due. The more of these are awake, the less often they are
-/// read again: 30,000 every four minutes. A new slot is read whole.
+/// read again: 30,000 every four minutes. A new slot is read whole. WaitingLists has the senders
+/// that have fallen asleep.
 ///
 /// Beside an old snapshot, a database walks through all due times that have passed since. So a
 /// query then goes on from a mark, and begins at the start only every five minutes, or after a
@@ -28,7 +30,7 @@ namespace troupe::node {
 ///
 /// Now and then it also wakes the names whose actors have ended without any save. They get no
 /// object, and remove their rows.
-class Waker {
+class Waker final : private WaitingLists::Host {
  public:
   static constexpr base::Duration interval = std::chrono::seconds{5};
   /// So many actors start at once. The query for the next ones queues behind their loads.
@@ -43,19 +45,28 @@ class Waker {
         catalog_(catalog),
         locator_(locator),
         pacer_(pacer),
-        states_(std::move(states)) {}
+        states_(std::move(states)),
+        lists_(*this, system.clock()) {}
 
   /// The node knows the names of its cluster.
   void start();
   void stop() { is_stopped_ = true; }
   /// The record of a slot is bound or free, on any node.
   void on_settled(const registry::Record& record);
-  /// Starts the actor of a stored name, if this node holds its slot or nobody does.
-  void wake(const std::string& name);
+  /// Starts the actor of a stored name, if this node holds its slot or nobody does. Returns
+  /// whether it does.
+  bool wake(const std::string& name) override;
+  [[nodiscard]] WaitingLists& lists() { return lists_; }
+  [[nodiscard]] const WaitingLists& lists() const { return lists_; }
 
  private:
   using Query = base::StateStore::DueQuery;
   using Due = base::StateStore::Due;
+
+  void list(Query query, std::function<void(const WaitingLists::Page&)> done) override;
+  void call_after(base::Duration delay, std::function<void()> function) override;
+  [[nodiscard]] bool is_backed_up() const override { return pacer_.is_behind_by(page_size); }
+  [[nodiscard]] bool has_room() const override { return pacer_.has_much_room(); }
 
   void tick();
   void want_all();
@@ -75,6 +86,8 @@ class Waker {
   Locator& locator_;
   const WakePacer& pacer_;
   const OpenStates states_;
+  WaitingLists lists_;
+  decltype(Query::slots) own_;                    ///< those that this node holds or could claim
   decltype(Query::slots) wanted_;                 ///< for the next query
   std::map<std::string, std::uint64_t> epochs_;   ///< with which each slot of a pattern last came
   std::map<std::string, base::TimePoint> freed_;  ///< when each hosted name without "*" last ended

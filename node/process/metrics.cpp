@@ -121,6 +121,8 @@ void add_capacity(Families& to, const CapacityFigures& from) {
   to.value(from.memory_used);
   to.counter("troupe_evictions_total", "Actors that slept early, because memory was short.");
   to.value(from.evictions);
+  to.gauge("troupe_waiting_lists", "Groups of senders that sleep while their work waits.");
+  to.value(from.waiting_lists);
   to.counter("troupe_moves_by_load_total", "Slots that this node gave away for their load.");
   to.value(from.moves_by_load);
 }

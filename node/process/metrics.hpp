@@ -29,6 +29,7 @@ struct CapacityFigures {
   std::uint64_t memory_used = 0;
   std::uint64_t evictions = 0;
   std::uint64_t moves_by_load = 0;
+  std::uint64_t waiting_lists = 0;
 };
 
 /// Of one use of the base::TransitBudget.

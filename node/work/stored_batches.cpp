@@ -22,6 +22,10 @@ struct StoredBatchTerms {
   std::string key{};
   TROUPE_MESSAGE(StoredBatchTerms, priority, key)
 };
+struct StoredPauses {
+  std::uint64_t count = 0;
+  TROUPE_MESSAGE(StoredPauses, count)
+};
 /// Some stored fields of a BatchActor.
 struct StoredBatchFields {
   control::BatchStatus status{};
@@ -29,7 +33,8 @@ struct StoredBatchFields {
   StoredLogBounds inputs{};
   StoredLogBounds failures{};
   std::uint64_t retried_failures = 0;
-  TROUPE_MESSAGE(StoredBatchFields, status, terms, inputs, failures, retried_failures)
+  StoredPauses pauses{};
+  TROUPE_MESSAGE(StoredBatchFields, status, terms, inputs, failures, retried_failures, pauses)
 };
 
 /// A batch that cannot be read is listed too, with the reason as its failure.
@@ -47,9 +52,7 @@ std::optional<StoredBatches::Selected> selected_batch(const StoredBatchFields& b
                                                       const WorkSelection& selection) {
   const control::BatchStatus& status = batch.status;
   StoredBatches::Selected selected{.name = control::batch_prefix + status.id,
-                                   .open = status.size - status.ended(),
-                                   .paged = (batch.inputs.end - batch.inputs.begin) +
-                                            (batch.retried_failures - batch.failures.begin)};
+                                   .open = status.size - status.ended()};
   selected.row = {.kind = "job",
                   .state = "waiting",
                   .sender = selected.name,
@@ -59,7 +62,19 @@ std::optional<StoredBatches::Selected> selected_batch(const StoredBatchFields& b
                   .priority = batch.terms.priority,
                   .age_ms = selection.age_ms(status.created),
                   .is_cancelled = status.is_cancelled};
-  if (selected.open == 0 || selection.test(selected.row) != WorkSelection::Match::yes) {
+  selected.is_whole =
+      selection.wants_paged_jobs() && selection.test(selected.row) == WorkSelection::Match::yes;
+  if (selected.is_whole) {
+    selected.paged =
+        (batch.inputs.end - batch.inputs.begin) + (batch.retried_failures - batch.failures.begin);
+  }
+  control::WorkRow paused = selected.row;
+  paused.state = "failing";
+  paused.failure = selection.request().filter.failure;
+  if (selection.wants_paused_jobs() && selection.test(paused) == WorkSelection::Match::yes) {
+    selected.paused = batch.pauses.count;
+  }
+  if (selected.open == 0 || (!selected.is_whole && selected.paused == 0)) {
     return std::nullopt;
   }
   return selected;

@@ -21,9 +21,12 @@ class StoredBatches {
  public:
   struct Selected {
     std::string name;
-    std::uint64_t open = 0;   ///< its jobs that have not ended
-    std::uint64_t paged = 0;  ///< those of them that are not in its outbox yet
-    control::WorkRow row{};   ///< what each of the paged ones would show
+    std::uint64_t open = 0;  ///< its jobs that have not ended
+    /// Of the selected ones, those that are not in its outbox yet, and those that pause outside.
+    std::uint64_t paged = 0;
+    std::uint64_t paused = 0;
+    bool is_whole = false;   ///< the request selects its waiting jobs, and so all of them
+    control::WorkRow row{};  ///< what each of the paged ones would show
   };
 
   StoredBatches(actors::ActorSystem& system, std::weak_ptr<base::StateStore> store,
@@ -32,7 +35,7 @@ class StoredBatches {
 
   [[nodiscard]] actors::Task<base::Result<control::BatchList>> list(
       control::ListBatches request) const;
-  /// The batches among the senders whose waiting jobs the request selects, sorted. The arguments
+  /// The batches among the senders whose stored jobs the request selects, sorted. The arguments
   /// outlive the coroutine.
   [[nodiscard]] actors::Task<base::Result<std::vector<Selected>>> select(
       const std::vector<StoredSenders::Sender>& senders, const WorkSelection& selection) const;

@@ -6,6 +6,7 @@
 
 #include "actors/state/large_body.hpp"
 #include "actors/state/unknown_fields.hpp"
+#include "base/waiting_list.hpp"
 #include "node/work/store_answers.hpp"
 
 namespace troupe::node {
@@ -121,7 +122,7 @@ actors::Task<base::Result<std::vector<StoredSenders::Sender>>> StoredSenders::li
     has_more = page->value().size() == names_a_page;
     query.after = has_more ? page->value().back() : Store::Due{};
     for (Store::Due& due : page->value()) {
-      senders.push_back({std::move(due.name), due.time == Store::due_at_once, due.time});
+      senders.push_back({std::move(due.name), base::may_have_outbox(due.time), due.time});
     }
   }
   // A name that is saved between two pages may come twice.

@@ -10,6 +10,7 @@
 #include "base/json/json.hpp"
 #include "base/json/json_payload.hpp"
 #include "base/text/characters.hpp"
+#include "node/batch/steer_paused_jobs.hpp"
 
 namespace troupe::node {
 
@@ -169,7 +170,7 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
   }
   check_scan(request);
   // Batches come first, or they would fill the places of cancelled jobs with further ones.
-  auto cancelling = cancel_batches(request);
+  auto cancelling = change_batches(request);
   control::WorkChanged changed = co_await std::move(cancelling);
   auto surveying = survey(std::move(request));
   ScanResult result = co_await std::move(surveying);
@@ -184,12 +185,13 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
 // Their steps.
 
 /// Cancels the batches whose waiting jobs the request selects. Takes these batches out of the
-/// request, and the time that it has used, which is half at most.
-actors::Task<control::WorkChanged> WorkActor::cancel_batches(ScanWork& request) {
+/// request, and the time that it has used, which is half at most. Passes the request on to the jobs
+/// that pause outside of the outboxes of other batches.
+actors::Task<control::WorkChanged> WorkActor::change_batches(ScanWork& request) {
   const WorkDesk::View view = desk_->view();
   const WorkSelection selection{request, wall_now()};
   control::WorkChanged result;
-  if (!selection.wants_paged_jobs() || !view.has_store) {
+  if (!(selection.wants_paged_jobs() || selection.wants_paused_jobs()) || !view.has_store) {
     co_return result;
   }
   const base::TimePoint start = now();
@@ -205,19 +207,33 @@ actors::Task<control::WorkChanged> WorkActor::cancel_batches(ScanWork& request) 
     result.unknown.push_back(untold_batches(listed.ok() ? selected.error() : listed.error()));
   }
   std::vector<std::pair<const StoredBatches::Selected*, actors::Ask<control::BatchStatus>>> asks;
-  const auto note_change = [&result](const StoredBatches::Selected& batch) {
+  // How many of the paused jobs have that failure is known only when the batch has read them all.
+  const bool has_text = !request.filter.failure.empty();
+  const auto note_change = [&result, has_text](const StoredBatches::Selected& batch) {
+    if (!batch.is_whole) {
+      result.changed += has_text ? 0 : batch.paused;
+      return;
+    }
     result.changed += batch.open;
     result.batches.push_back(batch.name.substr(std::string_view{control::batch_prefix}.size()));
   };
   for (std::size_t at = 0; selected.ok() && at < selected->size(); ++at) {
     const StoredBatches::Selected& batch = (*selected)[at];
-    request.skipped.push_back(batch.name);
-    result.matched += batch.open;
+    if (batch.is_whole) {
+      request.skipped.push_back(batch.name);
+      result.matched += batch.open;
+    } else {
+      result.matched += has_text ? 0 : batch.paused;
+    }
     if (batch.row.is_cancelled) {
       continue;
     }
     if (request.is_dry_run) {
       note_change(batch);
+    } else if (!batch.is_whole) {
+      const SteerPausedJobs order{request.verb == WorkVerb::cancel, request.filter.failure};
+      asks.emplace_back(&batch,
+                        find<actors::Protocol<SteerPausedJobs>>(batch.name).ask(order, share));
     } else {
       const control::CancelBatch order{batch.row.receiver, batch.row.message};
       asks.emplace_back(&batch,
@@ -389,7 +405,8 @@ actors::Task<> WorkActor::read_other_senders(Survey& survey) {
 
 /// Only a window of a batch's jobs is in its outbox. The totals have the others too.
 actors::Task<> WorkActor::count_paged_jobs(Survey& survey) {
-  if (!survey.is_list() || !survey.stored || !survey.selection.wants_paged_jobs()) {
+  if (!survey.is_list() || !survey.stored ||
+      !(survey.selection.wants_paged_jobs() || survey.selection.wants_paused_jobs())) {
     co_return;
   }
   // Sleeping senders may have used up the time.
@@ -402,8 +419,8 @@ actors::Task<> WorkActor::count_paged_jobs(Survey& survey) {
     co_return;
   }
   for (const StoredBatches::Selected& batch : *selected) {
-    if (batch.paged > 0) {
-      survey.findings.count_waiting(batch.row, batch.paged);
+    if (batch.paged + batch.paused > 0) {
+      survey.findings.count_stored(batch.row, batch.paged, batch.paused);
     }
   }
 }

@@ -67,7 +67,7 @@ class WorkActor final : public actors::Actor {
   using Senders = std::vector<StoredSenders::Sender>;
 
   actors::Task<control::WorkChanged> change(ScanWork request, bool allows_all);
-  actors::Task<control::WorkChanged> cancel_batches(ScanWork& request);
+  actors::Task<control::WorkChanged> change_batches(ScanWork& request);
   actors::Task<ScanResult> survey(ScanWork request);
   actors::Task<> ask_nodes(Survey& survey, ScanWork request);
   actors::Task<Senders> list_other_senders(Survey& survey, const StoredSenders& store);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "actors/durable/retry.hpp"
 #include "actors/observe/work_book.hpp"
 
 namespace troupe::node {
@@ -120,11 +121,13 @@ void WorkFindings::count(const WorkId& id, const control::WorkRow& row) {
   }
 }
 
-void WorkFindings::count_waiting(const control::WorkRow& row, std::uint64_t count) {
-  counts_.matched += count;
+void WorkFindings::count_stored(const control::WorkRow& row, std::uint64_t waiting,
+                                std::uint64_t failing) {
+  counts_.matched += waiting + failing;
   add_total({.receiver = actors::WorkBook::group_of(row.receiver, true),
              .kind = row.kind,
-             .waiting = count,
+             .waiting = waiting,
+             .failing = failing,
              .oldest_ms = row.age_ms});
 }
 
@@ -144,7 +147,7 @@ void WorkFindings::add_total(const control::WorkTotal& total) {
 
 void WorkFindings::add_group(control::FailureGroup group) {
   const auto [at, is_new] =
-      groups_.try_emplace({group.receiver, group.message, failure_pattern(group.example)});
+      groups_.try_emplace({group.receiver, group.message, actors::failure_pattern(group.example)});
   if (!is_new) {
     at->second.count += group.count;
     if (at->second.text != group.text) {
@@ -155,7 +158,7 @@ void WorkFindings::add_group(control::FailureGroup group) {
   at->second = std::move(group);
   if (groups_.size() > 2 * groups_max) {
     for (control::FailureGroup& large : take_groups()) {
-      std::tuple key{large.receiver, large.message, failure_pattern(large.example)};
+      std::tuple key{large.receiver, large.message, actors::failure_pattern(large.example)};
       groups_.emplace(std::move(key), std::move(large));
     }
   }

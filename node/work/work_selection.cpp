@@ -1,12 +1,13 @@
 #include "node/work/work_selection.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
 #include "actors/durable/outbox.hpp"
+#include "actors/durable/retry.hpp"
 #include "actors/observe/work_book.hpp"
 #include "base/text/characters.hpp"
+#include "base/waiting_list.hpp"
 #include "node/batch_protocol.hpp"
 
 namespace troupe::node {
@@ -15,7 +16,6 @@ namespace {
 
 /// A reminder needs a moment to begin.
 constexpr std::int64_t overdue_after_ms = 1'000;
-constexpr std::size_t pattern_bytes_max = 200;
 /// A batch with jobs and an empty outbox has a reminder in a second, by the calendar of its node.
 constexpr base::Duration busy_batch_pause_max = std::chrono::seconds{5};
 
@@ -29,19 +29,6 @@ std::int64_t ms_between(base::WallTime from, base::WallTime to) {
 }
 
 }  // namespace
-
-std::string failure_pattern(std::string_view failure) {
-  const auto is_in_word = [](unsigned char c) { return c >= 0x80 || std::isalnum(c) != 0; };
-  std::string pattern;
-  while (!failure.empty() && pattern.size() < pattern_bytes_max) {
-    const auto length =
-        static_cast<std::size_t>(std::ranges::find_if_not(failure, is_in_word) - failure.begin());
-    const std::string_view word = failure.substr(0, std::max<std::size_t>(length, 1));
-    pattern += word.find_first_of("0123456789") == std::string_view::npos ? word : "#";
-    failure.remove_prefix(word.size());
-  }
-  return pattern;
-}
 
 std::string schedule_text(const actors::ReminderEntry& entry) {
   return entry.schedule ? entry.schedule->text + " (" + entry.schedule->zone + ")" : "";
@@ -131,7 +118,7 @@ actors::DeliverySerial WorkSelection::first_serial_of(const std::string& sender)
 base::WallTime WorkSelection::due_until() const {
   const control::WorkFilter& filter = request_.filter;
   const base::WallTime least =
-      wants_paged_jobs() ? busy_batches_due() : base::StateStore::due_at_once;
+      wants_paged_jobs() || wants_paused_jobs() ? busy_batches_due() : base::WaitingList::last_due;
   if (!wants_reminders()) {
     return least;
   }
@@ -143,16 +130,26 @@ base::WallTime WorkSelection::due_until() const {
 
 bool WorkSelection::wants_paged_jobs() const {
   const control::WorkFilter& filter = request_.filter;
+  return (request_.with_totals || request_.verb == WorkVerb::cancel) && wants_stored_jobs() &&
+         !filter.failing && filter.failure.empty();
+}
+
+bool WorkSelection::wants_paused_jobs() const {
+  // Only the batch can tell which of them have a failure with that text.
+  const bool may_count = request_.with_totals && request_.filter.failure.empty();
+  return (may_count || changes()) && wants_stored_jobs() && !request_.filter.waiting;
+}
+
+bool WorkSelection::wants_stored_jobs() const {
+  const control::WorkFilter& filter = request_.filter;
   const bool may_be_batch = is_batch_name(filter.sender) ||
                             std::string_view{control::batch_prefix}.starts_with(filter.sender);
-  return (request_.with_totals || request_.verb == WorkVerb::cancel) && may_be_batch &&
-         filter.ids.empty() && (filter.kind.empty() || filter.kind == "job") && !filter.running &&
-         !filter.failing && !filter.overdue && filter.failure.empty() && filter.running_ms == 0 &&
-         filter.quiet_ms == 0;
+  return may_be_batch && filter.ids.empty() && (filter.kind.empty() || filter.kind == "job") &&
+         !filter.running && !filter.overdue && filter.running_ms == 0 && filter.quiet_ms == 0;
 }
 
 base::WallTime WorkSelection::busy_batches_due() const {
-  return now_ + busy_batch_pause_max;
+  return std::max(now_ + busy_batch_pause_max, base::WaitingList::last_due);
 }
 
 std::int64_t WorkSelection::age_ms(base::WallTime since) const {
@@ -224,13 +221,10 @@ bool WorkSelection::has_wanted_texts(const control::WorkRow& row) const {
   const auto is_same = [](const std::string& wanted, const std::string& given) {
     return wanted.empty() || wanted == given;
   };
-  const auto has_failure = [&](const std::string& text) {
-    return text.find(filter.failure) != std::string::npos;
-  };
   return is_same(filter.kind, row.kind) && is_same(filter.key, row.key) &&
          is_same(filter.message, row.message) &&
          is_wanted_receiver(filter.receiver, row.receiver, row.kind == "job") &&
-         (has_failure(row.failure) || has_failure(failure_pattern(row.failure)));
+         actors::has_failure(row.failure, filter.failure);
 }
 
 WorkSelection::Match WorkSelection::test(const control::WorkRow& row) const {

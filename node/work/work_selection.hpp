@@ -13,8 +13,6 @@
 
 namespace troupe::node {
 
-/// The text with "#" in place of each word that has a digit, and cut short.
-[[nodiscard]] std::string failure_pattern(std::string_view failure);
 /// "0 3 * * * (Europe/Berlin)". Empty for a reminder that comes once.
 [[nodiscard]] std::string schedule_text(const actors::ReminderEntry& entry);
 /// See control::WorkFilter::receiver. Also true for the name of the receiver's group.
@@ -59,6 +57,8 @@ class WorkSelection {
   [[nodiscard]] base::WallTime due_until() const;
   /// Whether the jobs matter that batches have not put into their outboxes yet.
   [[nodiscard]] bool wants_paged_jobs() const;
+  /// The same for those that pause in the store.
+  [[nodiscard]] bool wants_paused_jobs() const;
   /// No batch that is due later has jobs.
   [[nodiscard]] base::WallTime busy_batches_due() const;
   [[nodiscard]] std::int64_t age_ms(base::WallTime since) const;
@@ -73,6 +73,7 @@ class WorkSelection {
   [[nodiscard]] bool would_change(const control::WorkRow& row) const;
 
  private:
+  [[nodiscard]] bool wants_stored_jobs() const;
   [[nodiscard]] bool has_wanted_texts(const control::WorkRow& row) const;
 
   const ScanWork request_;

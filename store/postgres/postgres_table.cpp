@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/name_hash.hpp"
+#include "base/waiting_list.hpp"
 #include "store/format/format.hpp"
 #include "store/format/packed_column.hpp"
 #include "store/postgres/postgres_connection.hpp"
@@ -97,9 +98,12 @@ constexpr const char* list_due_rows =
     " AND get_byte($4::bytea, 255-slot)<>ascii('0') ORDER BY due, name LIMIT $5::bigint";
 constexpr const char* keep_due_rows =
     "SELECT name FROM unnest($1::bytea[]) AS u(name)"
-    " WHERE (SELECT due FROM troupe_state s WHERE s.name=u.name)=$2::bigint";
+    " WHERE (SELECT due FROM troupe_state s WHERE s.name=u.name"
+    " AND (due=$2::bigint OR due BETWEEN $3::bigint AND $4::bigint)) IS NOT NULL";
 constexpr const char* list_rows_due_at =
-    "SELECT name FROM troupe_state WHERE due=$1::bigint LIMIT $2::bigint";
+    "(SELECT name FROM troupe_state WHERE due=$1::bigint LIMIT $2::bigint) UNION ALL"
+    " (SELECT name FROM troupe_state WHERE due BETWEEN $3::bigint AND $4::bigint"
+    " ORDER BY due LIMIT $2::bigint)";
 /// For fewer names, looking each one up is cheap enough.
 constexpr std::size_t names_to_list_min = 100;
 // Any role may see these columns. A transaction that has written holds back the snapshots of all
@@ -584,11 +588,13 @@ Result<std::vector<StateStore::Due>> PostgresTable::list_due(const StateStore::D
 Result<std::vector<std::string>> PostgresTable::keep_due_at_once(std::vector<std::string> names) {
   return connection_.guarded([&]() -> Result<std::vector<std::string>> {
     const std::string at_once = to_bigint(to_column(StateStore::due_at_once));
+    const std::string first = to_bigint(to_column(base::WaitingList::first_due));
+    const std::string last = to_bigint(to_column(base::WaitingList::last_due));
     // Mostly fewer states are due than there are names. But beside an old snapshot, a list would
     // walk through all that ever were.
     if (names.size() >= names_to_list_min && !*has_old_snapshot_) {
       const PostgresRows rows =
-          connection_.run(list_rows_due_at, std::array{at_once, to_bigint(names.size())});
+          connection_.run(list_rows_due_at, std::array{at_once, to_bigint(names.size()), first, last});
       // Only a whole list proves that the others have an empty outbox (G15).
       if (std::cmp_less(rows.size(), names.size())) {
         std::set<std::string> due;
@@ -603,7 +609,7 @@ Result<std::vector<std::string>> PostgresTable::keep_due_at_once(std::vector<std
     for (const std::string& name : names) {
       all.add(name);
     }
-    const PostgresRows rows = connection_.run(keep_due_rows, std::array{all.data(), at_once});
+    const PostgresRows rows = connection_.run(keep_due_rows, std::array{all.data(), at_once, first, last});
     names.clear();
     for (int i = 0; i < rows.size(); ++i) {
       names.push_back(rows.text(i, 0));

@@ -8,6 +8,7 @@
 
 #include "base/log.hpp"
 #include "base/name_hash.hpp"
+#include "base/waiting_list.hpp"
 #include "store/format/entry_merger.hpp"
 #include "store/local_folder.hpp"
 #include "store/process_lock.hpp"
@@ -490,7 +491,7 @@ bool SqliteTable::is_outdated(StateFile& file, const std::string& name) {
 bool SqliteTable::is_due_at_once(const std::string& name) {
   try {
     const StateHead head = folder_.newest(name).head;
-    return head.has_state() && head.due == StateStore::due_at_once;
+    return head.has_state() && base::may_have_outbox(head.due);
   } catch (const DamagedState&) {
     return true;
   } catch (const DamagedPage&) {

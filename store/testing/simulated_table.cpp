@@ -6,6 +6,7 @@
 
 #include "base/check.hpp"
 #include "base/name_hash.hpp"
+#include "base/waiting_list.hpp"
 #include "store/format/entry_merger.hpp"
 
 namespace troupe::store::testing {
@@ -198,7 +199,7 @@ class SimulatedTable final : public StateTable {
     return transact([&] {
       std::erase_if(names, [this](const std::string& name) {
         const auto at = database_.rows_.find(name);
-        return !has_state(at) || at->second.state.due != StateStore::due_at_once;
+        return !has_state(at) || !base::may_have_outbox(at->second.state.due);
       });
       return Result<std::vector<std::string>>{std::move(names)};
     });

@@ -12,6 +12,7 @@
 #include "actors/durable/work_tables.hpp"
 #include "actors/observe/work_book.hpp"
 #include "actors/request/pending_requests.hpp"
+#include "base/transit_budget.hpp"
 
 namespace troupe::actors::testing {
 
@@ -147,6 +148,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
     }
     time.passed = end.time_since_epoch();
   }
+  [[nodiscard]] std::size_t timers() const { return timers_.size(); }
   /// The oldest request that was sent.
   [[nodiscard]] Request take_request() {
     Request first = std::move(requests.at(0));
@@ -194,9 +196,19 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
                OnReply on_reply) override {
     requests.push_back({to.address().name, std::move(message), std::move(on_reply)});
   }
-  void await_receiver(const std::string& /*name*/, std::function<void()> function) override {
+  [[nodiscard]] std::shared_ptr<void> await_receiver(const std::string& /*name*/,
+                                                     std::function<void()> function) override {
     set_timer(std::chrono::seconds{1}, InTurn::while_running, std::move(function));
+    ++turns_awaited;
+    return {};
   }
+  [[nodiscard]] base::TransitBudget& budget() override { return node_budget; }
+  [[nodiscard]] bool has_waiting_lists() const override { return true; }
+  void wake_from_list(std::uint32_t /*list*/, std::uint32_t count) override { woken += count; }
+  void tell_paused(const OutboxEntry& entry, base::ByteView body) override {
+    tell("Paused: " + entry.retry.reason + ", " + std::to_string(body.size()) + " bytes");
+  }
+  void tell_room() override { tell("Room"); }
   [[nodiscard]] std::uint64_t next_delivery_number(std::uint64_t /*last*/) override {
     return ++last_delivery_;
   }
@@ -245,6 +257,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
 
   Time time;
   WorkBook book;
+  base::TransitBudget node_budget;
   mutable FakeStore disk;
   std::deque<Request> requests;
   std::vector<std::string> notices;  ///< whose handlers have begun
@@ -256,6 +269,8 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   std::string throwing;  ///< the handlers of notices that begin with it throw, unless it is empty
   WorkTable::Savepoint savepoint;  ///< of the next commit
   std::int64_t waiting = 0;
+  std::uint32_t woken = 0;  ///< senders of its list
+  int turns_awaited = 0;
   bool wants_replies = false;
   bool erased = false;
 

@@ -33,15 +33,16 @@ class RunTest : public ::testing::Test {
     timers.run_due(clock.now());
   }
   /// `running` if the book does not answer at once.
-  RunReport report_of(std::uint64_t run) {
+  RunReport report_of(std::uint64_t run, std::uint64_t reply_bytes_max = 0) {
     sender.got.clear();
-    book.await(run, {{&sender, {1}}, false, base::time_never});
+    book.await(run, {{&sender, {1}}, false, base::time_never}, reply_bytes_max);
     return sender.got.empty() ? RunReport{} : sender.got.back()->as<RunReport>();
   }
   State state_of(std::uint64_t run) { return report_of(run).state; }
 
   base::ManualClock clock;
   Timers timers;
+  base::TransitBudget budget;
   FakeSink sender{"sender"};
   RunBook book{
       clock,
@@ -49,7 +50,8 @@ class RunTest : public ::testing::Test {
       {[](const std::function<void()>& function) { function(); },
        [](const AnyRef& to, Envelope message, base::Duration, OnReply on_reply) {
          requests().push_back({to.address().name, std::move(message), std::move(on_reply)});
-       }}};
+       },
+       &budget}};
   Runner runner{.book = &book, .host = &sender};
   JobOffer offer{.job = {}, .sender = {sender, {1}}, .attempt = 2, .receiver = "pool"};
 };

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include "actors/durable/outbox.hpp"
+#include "base/clock.hpp"
+#include "base/transit_budget.hpp"
+
+namespace troupe::node {
+
+/// Decides how many jobs of one batch wait in memory for a worker. Jobs that run or pause count in
+/// the node's budget, but take no place in the window.
+///
+/// The batches of a node share the budget evenly. Those whose jobs begin go first, and then those
+/// with a higher priority. A batch always has one job in its window, and so learns of free workers.
+///
+/// Not thread-safe.
+class BatchWindow {
+ public:
+  static constexpr std::size_t jobs_max = 2'048;
+  static constexpr std::size_t bytes_max = std::size_t{16} << 20U;
+  /// What a job in an outbox takes besides its message.
+  static constexpr std::size_t job_bytes = 1'536;
+  /// So long after one of its jobs has begun, a batch goes before those that only wait.
+  static constexpr base::Duration active_time = std::chrono::seconds{10};
+
+  explicit BatchWindow(base::TransitBudget& budget)
+      : budget_(budget), booking_(budget.take(base::TransitBudget::Use::windows)) {}
+
+  /// Books the jobs. The other functions answer by the share that the batch has at this moment.
+  void note(const actors::JobLoad& load, int priority, base::TimePoint now);
+
+  /// Whether a further job fits.
+  [[nodiscard]] bool has_room(const actors::JobLoad& load) const;
+  /// About so many.
+  [[nodiscard]] std::size_t room(const actors::JobLoad& load) const;
+  /// With so many fresh jobs or fewer, it is worth reading more.
+  [[nodiscard]] std::size_t low_mark(const actors::JobLoad& load) const;
+  /// So many jobs may pause in memory, where operators see each of them.
+  [[nodiscard]] std::size_t pausing_max(const actors::JobLoad& load) const;
+  /// Whether the batches of this node fill half of their budget.
+  [[nodiscard]] bool is_short() const { return is_short_; }
+
+ private:
+  [[nodiscard]] std::size_t size(const actors::JobLoad& load) const;
+
+  base::TransitBudget& budget_;
+  base::TransitBudget::Booking booking_;
+  std::size_t share_ = 0;  ///< bytes, for fresh jobs
+  std::size_t capacity_ = 0;
+  std::uint64_t begun_ = 0;
+  base::TimePoint active_until_{};
+  bool is_short_ = false;
+};
+
+}  // namespace troupe::node

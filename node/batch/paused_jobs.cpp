@@ -1,0 +1,152 @@
+#include "node/batch/paused_jobs.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "actors/durable/retry.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+/// Calendars differ by so much although both are right.
+constexpr base::Duration calendar_slack = std::chrono::seconds{1};
+
+}  // namespace
+
+void PausedJobs::add(actors::DeferredValues& values, Job job) {
+  job.number = stored_.added++;
+  const auto end =
+      std::chrono::ceil<std::chrono::milliseconds>(job.pause.retry.not_before.time_since_epoch());
+  const std::string key = fmt::format("{}/{:013}-{:012}", folder(), end.count(), job.number);
+  const base::Bytes value = base::to_wire(job);
+  values.put(key, value);
+  stored_.first = stored_.count++ == 0 ? key : std::min(stored_.first, key);
+  lowest_added_ = lowest_added_.empty() ? key : std::min(lowest_added_, key);
+  stored_.largest = std::max(stored_.largest, value.size());
+  stored_.longest = std::max(stored_.longest, job.pause.retry.pause);
+}
+
+void PausedJobs::remove(actors::DeferredValues& values,
+                        const actors::DeferredValues::Value& value) {
+  values.remove(value.key, value.bytes.size());
+  if (--stored_.count == 0) {
+    stored_ = {.added = stored_.added};
+  }
+}
+
+void PausedJobs::give_order(Verb verb, std::string failure) {
+  if (stored_.count > 0) {
+    stored_.orders.push_back({verb, std::move(failure), stored_.added});
+    stored_.unordered.clear();
+    lacks_room_ = false;
+  }
+}
+
+void PausedJobs::note_time(base::WallTime now) {
+  if (stored_.count > 0 && stored_.orders.empty() &&
+      next_time() - now - calendar_slack > stored_.longest) {
+    give_order(Verb::shorten);
+  }
+}
+
+base::WallTime PausedJobs::time_in(const std::string& key) {
+  constexpr auto latest = std::chrono::floor<std::chrono::milliseconds>(base::Duration::max());
+  const std::chrono::milliseconds time{std::stoll(key.substr(key.rfind('/') + 1))};
+  return base::WallTime{std::min(time, latest)};
+}
+
+base::WallTime PausedJobs::next_time() const {
+  return stored_.count == 0 ? base::StateStore::never_due : time_in(stored_.first);
+}
+
+bool PausedJobs::has_next(base::WallTime now) const {
+  return stored_.count > 0 && (!stored_.orders.empty() || next_time() <= now);
+}
+
+bool PausedJobs::may_cancel() const {
+  return !lacks_room_ && std::ranges::count(stored_.orders, Verb::cancel, &Order::verb) > 0;
+}
+
+actors::DeferredValues::Query PausedJobs::begin_read(std::size_t jobs) {
+  orders_read_ = stored_.orders.size();
+  lowest_added_.clear();
+  lacks_room_ = false;
+  return {folder(),
+          stored_.orders.empty() ? stored_.first : std::max(stored_.first, stored_.unordered), jobs,
+          stored_.largest};
+}
+
+bool PausedJobs::take(actors::DeferredValues& values, const Values& found, base::WallTime now,
+                      const Leave& leave) {
+  if (orders_read_ != stored_.orders.size()) {
+    return true;  // the next read begins at the stored_.first job, for the new order
+  }
+  if (stored_.orders.empty()) {
+    return take_due(values, found, now, leave);
+  }
+  take_ordered(values, found, now, leave);
+  return true;
+}
+
+bool PausedJobs::take_due(actors::DeferredValues& values, const Values& found, base::WallTime now,
+                          const Leave& leave) {
+  if (found.empty()) {
+    return !lowest_added_.empty();
+  }
+  for (const actors::DeferredValues::Value& value : found) {
+    // The read may have missed what was added meanwhile.
+    stored_.first = lowest_added_.empty() ? value.key : std::min(value.key, lowest_added_);
+    const Job job = base::from_wire<Job>(value.bytes).value();
+    if (time_in(value.key) > now || !leave(job, Verb::resume)) {
+      break;
+    }
+    remove(values, value);
+  }
+  return true;
+}
+
+void PausedJobs::take_ordered(actors::DeferredValues& values, const Values& found,
+                              base::WallTime now, const Leave& leave) {
+  if (found.empty()) {
+    stored_.orders.clear();
+    stored_.unordered.clear();
+  }
+  for (const actors::DeferredValues::Value& value : found) {
+    Job job = base::from_wire<Job>(value.bytes).value();
+    const Order* const order = order_for(job);
+    const bool is_shortened = order != nullptr && order->verb == Verb::shorten;
+    const bool leaves = order != nullptr && !is_shortened;
+    if (leaves && !leave(job, order->verb)) {
+      lacks_room_ = true;
+      return;
+    }
+    stored_.unordered = value.key + '0';  // behind its parts
+    if (leaves) {
+      remove(values, value);
+    } else if (is_shortened && actors::bound_pause(job.pause.retry, now, {})) {
+      add(values, std::move(job));
+      remove(values, value);
+    }
+  }
+}
+
+/// The last one counts. A job that has failed again since is a new one, or a retry would never end.
+const PausedJobs::Order* PausedJobs::order_for(const Job& job) const {
+  const Order* chosen = nullptr;
+  for (const Order& order : stored_.orders) {
+    // As in the outbox, `work retry` takes no cancel back.
+    const bool stays =
+        chosen != nullptr && chosen->verb == Verb::cancel && order.verb != Verb::renew;
+    if (job.number < order.until && !stays &&
+        actors::has_failure(job.pause.retry.reason, order.failure)) {
+      chosen = &order;
+    }
+  }
+  return chosen;
+}
+
+}  // namespace troupe::node

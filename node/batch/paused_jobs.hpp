@@ -1,0 +1,96 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "actors/durable/deferred_values.hpp"
+#include "actors/state/work_entries.hpp"
+#include "base/wire/message.hpp"
+
+namespace troupe::node {
+
+/// The jobs of a batch that pause outside of its outbox. Each is one of the actor's
+/// DeferredValues, in the order in which their pauses end.
+///
+/// Belongs to the actor's turn. One read is open at a time.
+class PausedJobs {
+ public:
+  struct Job {
+    std::uint64_t index = 0;
+    base::Bytes body{};
+    actors::JobPause pause{};
+    std::uint64_t number = 0;  ///< set by add()
+    TROUPE_MESSAGE(Job, index, body, pause, number)
+  };
+  enum class Verb : std::uint8_t {
+    resume,   ///< its pause ends
+    cancel,   ///< it ends without a further attempt
+    renew,    ///< it gets new attempts
+    shorten,  ///< its pause ends no later than if it began now
+  };
+  /// It is applied to each job that was here when it was given.
+  struct Order {
+    Verb verb = Verb::resume;
+    std::string failure{};    ///< selects jobs as WorkFilter::failure does
+    std::uint64_t until = 0;  ///< the number of the next job
+    TROUPE_MESSAGE(Order, verb, failure, until)
+  };
+  /// Gets a job that leaves, but not for Verb::shorten. Returns false if it has no room for it.
+  using Leave = std::function<bool(const Job& job, Verb verb)>;
+  using Values = std::vector<actors::DeferredValues::Value>;
+
+  /// A field of the batch's state.
+  struct Stored {
+    std::uint64_t count = 0;
+    std::uint64_t added = 0;
+    std::string first{};  ///< no key is lower
+    std::size_t largest = 0;
+    base::Duration longest{};  ///< of the pauses
+    std::vector<Order> orders{};
+    std::string unordered{};  ///< the orders have reached the keys before it
+    TROUPE_MESSAGE(PausedJobs, count, added, first, largest, longest, orders, unordered)
+  };
+
+  /// Both outlive it. `life` tells the batch from an expired one with the same id.
+  PausedJobs(Stored& stored, const std::string& life) : stored_(stored), life_(life) {}
+
+  void add(actors::DeferredValues& values, Job job);
+  void give_order(Verb verb, std::string failure = {});
+  /// The calendar that has set the times may have been ahead.
+  void note_time(base::WallTime now);
+
+  [[nodiscard]] std::uint64_t size() const { return stored_.count; }
+  /// No pause ends before this time.
+  [[nodiscard]] base::WallTime next_time() const;
+  /// Whether a job may leave now.
+  [[nodiscard]] bool has_next(base::WallTime now) const;
+  /// Whether an order may end jobs, which needs no room in the outbox.
+  [[nodiscard]] bool may_cancel() const;
+  /// For about so many jobs. take() follows, with the query and its values.
+  [[nodiscard]] actors::DeferredValues::Query begin_read(std::size_t jobs);
+  /// Returns false if the store lacks jobs.
+  [[nodiscard]] bool take(actors::DeferredValues& values, const Values& found, base::WallTime now,
+                          const Leave& leave);
+
+ private:
+  [[nodiscard]] bool take_due(actors::DeferredValues& values, const Values& found,
+                              base::WallTime now, const Leave& leave);
+  void take_ordered(actors::DeferredValues& values, const Values& found, base::WallTime now,
+                    const Leave& leave);
+  [[nodiscard]] std::string folder() const { return "paused-" + life_; }
+  [[nodiscard]] static base::WallTime time_in(const std::string& key);
+  [[nodiscard]] const Order* order_for(const Job& job) const;
+  void remove(actors::DeferredValues& values, const actors::DeferredValues::Value& value);
+
+  Stored& stored_;
+  const std::string& life_;
+  // Of the last read.
+  std::size_t orders_read_ = 0;
+  std::string lowest_added_;  ///< since it began
+  bool lacks_room_ = false;   ///< it has stopped at a job for which there was none
+};
+
+}  // namespace troupe::node
