@@ -55,7 +55,7 @@ std::vector<std::string> Scenario::run(int late_handlers_max) {
     if (has_wrong_calendars_ && machines_.calendars() != nullptr && random_.chance(0.3)) {
       step_calendars(*machines_.calendars());
     }
-    if (machines_.capacity() != nullptr && random_.chance(0.25)) {
+    if (machines_.capacity() != nullptr && random_.chance(0.33)) {
       overload(*machines_.capacity());
     }
   }
@@ -126,8 +126,12 @@ std::vector<std::string> Scenario::read_and_audit(int late_handlers_max) {
 
 void Scenario::overload(Capacity& capacity) {
   const std::string node = nodes.at(random_.below(nodes.size()));
-  const std::uint64_t choice = random_.below(3);
-  if (choice == 0) {
+  const std::uint64_t choice = random_.below(4);
+  if (choice == 3) {
+    report("links slow", node);
+    capacity.set_bandwidth(node, 200'000 + random_.below(1'000'000));
+    mend_within(10s, [&capacity, node] { capacity.set_bandwidth(node, 0); });
+  } else if (choice == 0) {
     report("store slow");
     capacity.set_time_a_save(5ms + up_to(40ms));
     mend_within(6s, [&capacity] { capacity.set_time_a_save({}); });

@@ -38,6 +38,8 @@ class Capacity {
   virtual void set_time_a_save(base::Duration time) = 0;
   /// Of the node's bound, in percent, besides its actors. Does nothing unless it runs.
   virtual void set_other_memory(const std::string& node, std::uint64_t percent) = 0;
+  /// Of all its links. 0: no limit.
+  virtual void set_bandwidth(const std::string& node, std::uint64_t bytes_a_second) = 0;
   /// The stalls that this node has now want all its workers, wherever they go. Empty: none do.
   virtual void heat_stalls_of(const std::string& node) = 0;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iostream>
 
+#include "base/transit_budget.hpp"
 #include "cluster-tests/all-features/application.hpp"
 #include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/scenario.hpp"
@@ -40,6 +41,7 @@ class SimulatedMachines final : public Machines,
   void pass(base::Duration time) override {
     for (const base::TimePoint end = world.now() + time; world.now() < end;) {
       tend_freelancers();
+      watch_backlogs();
       world.run_for(std::min<base::Duration>(end - world.now(), std::chrono::milliseconds{250}));
     }
     for (const std::string& name : history_.phase() == Phase::load ? world.running() : Names{}) {
@@ -55,6 +57,7 @@ class SimulatedMachines final : public Machines,
   void start(Node node, ClientOptions client) override {
     client.has_agency = true;
     spawn_client(world.start(node, {.megabytes = megabytes}), history_, client);
+    set_other_memory(node, 0);
   }
   bool is_running(Node node) override { return world.is_running(node); }
   void kill(Node node) override { world.crash(node); }
@@ -107,7 +110,16 @@ class SimulatedMachines final : public Machines,
   void set_time_a_save(base::Duration time) override { world.states().time_a_save = time; }
   void set_other_memory(Node node, std::uint64_t percent) override {
     if (world.is_running(node)) {
-      world.set_other_megabytes(node, megabytes * percent / 100);
+      // From 90 % on, each actor sleeps as soon as it may, and so does each sender that only waits.
+      const std::uint64_t least = world.seed() % 13 < 3 ? 90 : 0;
+      world.set_other_megabytes(node, megabytes * std::max(percent, least) / 100);
+    }
+  }
+  void set_bandwidth(Node node, std::uint64_t bytes_a_second) override {
+    for (const char* other : {"n1", "n2", "n3", "n4"}) {
+      if (other != node) {
+        world.set_bandwidth(node, other, bytes_a_second);
+      }
     }
   }
   void heat_stalls_of(Node node) override {
@@ -133,6 +145,18 @@ class SimulatedMachines final : public Machines,
  private:
   using Names = std::vector<std::string>;
   static constexpr std::uint64_t megabytes = 2'000;
+
+  void watch_backlogs() {
+    const bool has_tiny_budget = world.seed() % 17 < 6;
+    for (const std::string& name : world.running()) {
+      base::TransitBudget& budget = world.node(name).system().core().budget();
+      if (has_tiny_budget) {
+        budget.set_limit(20'000);
+      }
+      met["senders that sleep"] += world.node(name).core().hosting().waiting_lists();
+    }
+    met["a tiny budget"] += has_tiny_budget ? 1 : 0;
+  }
 
   /// One that has lost its connection takes another node. With the harsh faults, some are killed.
   void tend_freelancers() {
@@ -196,6 +220,7 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
     for (const Event& event : history.events()) {
       machines.met["jobs of external workers"] +=
           event.what == "shot" && event.actor == agency ? 1 : 0;
+      machines.met["slow links"] += event.text == "links slow" ? 1 : 0;
       machines.met["a long outage of the store"] += event.text == "store away for long" ? 1 : 0;
     }
     for (const auto& [what, count] : machines.met) {
