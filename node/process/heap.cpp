@@ -13,6 +13,8 @@ extern "C" {
 [[gnu::weak]] int MallocExtension_GetNumericProperty(const char* name, std::size_t* value);
 [[gnu::weak]] void MallocExtension_ReleaseFreeMemory();
 [[gnu::weak]] void mi_collect(bool force);
+[[gnu::weak]] int mi_version();
+[[gnu::weak]] void mi_option_set(int option, long value);
 }
 // NOLINTEND(readability-identifier-naming)
 
@@ -34,6 +36,8 @@ struct OtherAllocators {
   void (*tcmalloc_purge)() = linked_or_loaded(&MallocExtension_ReleaseFreeMemory,
                                               "MallocExtension_ReleaseFreeMemory");
   void (*mimalloc_purge)(bool) = linked_or_loaded(&mi_collect, "mi_collect");
+  int (*mimalloc_version)() = linked_or_loaded(&mi_version, "mi_version");
+  void (*mimalloc_set)(int, long) = linked_or_loaded(&mi_option_set, "mi_option_set");
 };
 
 const OtherAllocators& other_allocators() {
@@ -69,6 +73,19 @@ FreeHeap free_heap_of_tcmalloc() {
           between_objects};
 }
 
+void purge_mimalloc() {
+  // mi_collect() does not reach the pages of other threads. So from now on each thread gives its
+  // pages back at once, or far more actors would sleep than the bound asks for.
+  constexpr int purge_delay = 15;  // the number of this option, from that version on
+  constexpr int version_min = 209;
+  const OtherAllocators& others = other_allocators();
+  if (others.mimalloc_version != nullptr && others.mimalloc_set != nullptr &&
+      others.mimalloc_version() >= version_min) {
+    others.mimalloc_set(purge_delay, 0);
+  }
+  others.mimalloc_purge(true);
+}
+
 }  // namespace
 
 FreeHeap count_free_heap() {
@@ -96,7 +113,7 @@ void purge_heap() {
     others.tcmalloc_purge();
   }
   if (others.mimalloc_purge != nullptr) {
-    others.mimalloc_purge(true);
+    purge_mimalloc();
   }
 #ifdef __GLIBC__
   ::malloc_trim(0);

@@ -19,6 +19,12 @@ int mallctl(const char* name, void* /*old_value*/, std::size_t* /*old_size*/, vo
 void MallocExtension_ReleaseFreeMemory() {
   purged_allocators |= 2U;
 }
+int mi_version() {
+  return 209;
+}
+void mi_option_set(int option, long value) {
+  purged_allocators |= option == 15 && value == 0 ? 8U : 0U;
+}
 void mi_collect(bool force) {
   purged_allocators |= force ? 4U : 0U;
 }
@@ -31,7 +37,7 @@ namespace {
 TEST(Heap, PurgesEachAllocatorThatTheProgramHas) {
   purged_allocators = 0;
   purge_heap();
-  EXPECT_EQ(purged_allocators, 7U);
+  EXPECT_EQ(purged_allocators, 15U);
 }
 
 }  // namespace
