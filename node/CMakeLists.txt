@@ -32,7 +32,7 @@ troupe_module(node
     work_protocol.hpp control/pool_why.hpp watch/job_watch.hpp
     work/awake_senders.hpp work/stored_senders.hpp work/work_actor.hpp work/work_findings.hpp
     batch_protocol.hpp batch/batch_actor.hpp batch/paged_log.hpp batch/submission.hpp
-    batch/batch_window.hpp batch/paused_jobs.hpp batch/steer_paused_jobs.hpp
+    batch/batch_window.hpp batch/paused_jobs.hpp batch/steer_paused_jobs.hpp batch/part_labels.hpp
     work/work_id.hpp work/work_scan.hpp work/work_selection.hpp
     work/store_answers.hpp work/stored_batches.hpp
     memory_meter.hpp witness_protocol.hpp control/overload.hpp watch/worker_load.hpp

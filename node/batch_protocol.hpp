@@ -53,7 +53,8 @@ struct BatchStatus {
 struct BatchSubmitted {
   std::string next{};  ///< `after` for the next part
   BatchStatus status{};
-  TROUPE_MESSAGE(BatchSubmitted, next, status)
+  bool knows_labels = false;  ///< see SubmitBatch::label
+  TROUPE_MESSAGE(BatchSubmitted, next, status, knows_labels)
 };
 /// One part of a batch's jobs, which are stored when the reply comes, and begin at once. The parts
 /// may be sent again from the first one on, and may then be cut differently. If the messages differ
@@ -78,8 +79,11 @@ struct SubmitBatch {
   /// A compiler has checked the messages. So they wait for workers that cannot read them yet,
   /// and are not refused.
   bool is_typed = false;
+  /// A unique text of up to 64 bytes. The next part need not wait for this one's reply: its `after`
+  /// may be "@" and this text. If that part fails in any way, send it again with `next`.
+  std::string label{};
   TROUPE_MESSAGE(SubmitBatch, to, message, messages, after, is_last, attempts, backoff, timeout,
-                 priority, key, retention, is_typed)
+                 priority, key, retention, is_typed, label)
 };
 
 /// Needs the role operate, whatever the patterns of the key.

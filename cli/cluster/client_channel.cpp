@@ -89,8 +89,6 @@ class ClientCluster final : public Cluster {
   }
 
  private:
-  static constexpr std::size_t together_bytes_max = std::size_t{4} << 20U;
-
   clients::Connection connection_;
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string>
@@ -31,6 +32,9 @@ using Answer = std::variant<base::Bytes, base::Outcome, Failure>;
 /// The cluster as a client sees it. Not thread-safe.
 class Cluster {
  public:
+  /// Requests with more bytes in all do not travel together, but one after the other.
+  static constexpr std::size_t together_bytes_max = std::size_t{4} << 20U;
+
   virtual ~Cluster() = default;
   /// Sends a request and waits for the answer. Connects first if necessary. An error means that
   /// nothing was sent. After sending, a timeout or a broken connection is a Failure with

@@ -85,6 +85,37 @@ Checked<base::Bytes> BatchAsker::request(Request request, bool is_idempotent) {
   }
 }
 
+std::vector<control::BatchSubmitted> BatchAsker::try_all(
+    const std::deque<control::SubmitBatch>& parts) {
+  std::vector<Request> requests;
+  std::size_t bytes = 0;
+  for (const control::SubmitBatch& part : parts) {
+    Request next = request_for(part);
+    bytes += next.body.size();
+    if (bytes > Cluster::together_bytes_max) {
+      break;
+    }
+    requests.push_back(std::move(next));
+    requests.back().timeout = timeout() * static_cast<int>(requests.size());  // they share the link
+  }
+  std::vector<control::BatchSubmitted> replies;
+  if (requests.empty()) {
+    return replies;
+  }
+  for (const Answer& answer : context_.cluster.request_all(requests).value_or({})) {
+    const auto* body = std::get_if<base::Bytes>(&answer);
+    if (body == nullptr) {
+      break;
+    }
+    auto reply = reply_in<control::BatchSubmitted>(*body);
+    if (!reply.ok()) {
+      break;
+    }
+    replies.push_back(std::move(*reply));
+  }
+  return replies;
+}
+
 base::Duration BatchAsker::timeout() const {
   const Settings& settings = context_.settings;
   return settings.timeout_given ? std::max(settings.timeout, batch_request_timeout_min)

@@ -1,10 +1,13 @@
 #pragma once
 
+#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "cli/context.hpp"
+#include "node/batch_protocol.hpp"
 
 namespace troupe::cli {
 
@@ -21,16 +24,23 @@ class BatchAsker {
 
   template <class Message>
   [[nodiscard]] Checked<typename Message::Reply> ask(const Message& message) {
-    return reply_in<typename Message::Reply>(request(
-        {.target = control::batch_prefix + id_,
-         .type = base::fnv1a(Message::troupe_message_name()),
-         .body = base::to_wire_by_name(message)},
-        requires { Message::idempotent; }));
+    return reply_in<typename Message::Reply>(
+        request(request_for(message), requires { Message::idempotent; }));
   }
+  /// Sends as many of the first parts as travel together, and once. Returns the replies up to the
+  /// first that has failed.
+  [[nodiscard]] std::vector<control::BatchSubmitted> try_all(
+      const std::deque<control::SubmitBatch>& parts);
 
   [[nodiscard]] const std::string& id() const { return id_; }
 
  private:
+  template <class Message>
+  [[nodiscard]] Request request_for(const Message& message) const {
+    return {.target = control::batch_prefix + id_,
+            .type = base::fnv1a(Message::troupe_message_name()),
+            .body = base::to_wire_by_name(message)};
+  }
   [[nodiscard]] Checked<base::Bytes> request(Request request, bool is_idempotent);
   [[nodiscard]] base::Duration patience_after(const base::Result<Answer>& answer,
                                               bool is_idempotent) const;

@@ -119,6 +119,24 @@ TEST(Work, RepeatsAPartWhoseAnswerIsLostButNoRetry) {
   EXPECT_EQ(sent.size(), 5U);
 }
 
+TEST(Work, SendsPartsTogetherAndAgainIfTheBatchHasForgottenALabel) {
+  Session session;
+  std::vector<std::string> afters;
+  session.cluster.on_message = [&](const Request& request) -> Answer {
+    afters.push_back(base::from_wire<control::SubmitBatch>(request.body).value().after.substr(0, 1));
+    if (afters.back() == "@") {
+      return testing::refusal(base::Errc::not_found, "forgotten");
+    }
+    return testing::reply_with(control::BatchSubmitted{.next = "n", .knows_labels = true});
+  };
+  const std::string line = R"({"text": ")" + std::string(530'000, 'x') + "\"}\n";
+  EXPECT_EQ(session.run({"work", "submit", "later", "Go", "--each-line", "--allow-unhosted"},
+                        line + line + line),
+            ExitCode::done);
+  EXPECT_EQ(afters, (std::vector<std::string>{"", "n", "@", "n"}));
+  EXPECT_EQ(session.cluster.requests_at_once_max, 2U);
+}
+
 /// A cluster whose batch fails in this way for ten minutes, and then stores the job.
 struct FailingSubmit : Session {
   ExitCode submit(const base::Result<Answer>& failure) {

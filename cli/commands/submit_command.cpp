@@ -132,15 +132,16 @@ Checked<base::Bytes> encode_job(const Receiver& pool, std::string_view text, boo
   return std::move(*body);
 }
 
-/// Collects jobs, and sends them in parts. It holds one part in memory.
+/// Collects jobs, and sends them in parts, several at a time. It holds those parts in memory.
 class PartSender {
  public:
-  PartSender(BatchAsker& batch, control::SubmitBatch terms)
-      : batch_(batch), parts_(std::move(terms)) {}
+  PartSender(BatchAsker& batch, control::SubmitBatch terms, const base::Clock& clock)
+      : batch_(batch), parts_(std::move(terms), new_batch_id(clock)) {}
 
   [[nodiscard]] Checked<void> add(base::Bytes body) {
     if (!parts_.has_room_for(body)) {
-      if (auto sent = send(false); !sent.ok()) {
+      parts_.cut(false);
+      if (auto sent = parts_.must_wait() ? send() : Checked<void>{}; !sent.ok()) {
         return sent;
       }
     }
@@ -148,25 +149,43 @@ class PartSender {
     return {};
   }
   [[nodiscard]] Checked<void> flush() {
-    if (parts_.count_held() == 0) {
-      return {};
+    if (parts_.count_held() > 0) {
+      parts_.cut(false);
     }
-    return send(false);
+    return send();
   }
-  [[nodiscard]] Checked<void> close() { return send(true); }
+  [[nodiscard]] Checked<void> close() {
+    parts_.cut(true);
+    return send();
+  }
 
   /// Empty until a part is stored.
   [[nodiscard]] const std::optional<control::BatchStatus>& status() const { return status_; }
 
  private:
-  Checked<void> send(bool is_last) {
-    auto stored = batch_.ask(parts_.cut(is_last));
-    if (!stored.ok()) {
-      return stored.error();
+  Checked<void> send() {
+    while (!parts_.open().empty()) {
+      const bool has_several = parts_.may_send_ahead() && parts_.open().size() > 1;
+      const auto replies =
+          has_several ? batch_.try_all(parts_.open()) : std::vector<control::BatchSubmitted>{};
+      for (const control::BatchSubmitted& reply : replies) {
+        note_stored(reply);
+      }
+      if (!replies.empty()) {
+        continue;
+      }
+      // A part that has failed in any way is sent again by itself. Only that error counts.
+      const auto stored = batch_.ask(parts_.open().front());
+      if (!stored.ok()) {
+        return stored.error();
+      }
+      note_stored(*stored);
     }
-    parts_.continue_after(stored->next);
-    status_ = stored->status;
     return {};
+  }
+  void note_stored(const control::BatchSubmitted& reply) {
+    parts_.note_stored(reply);
+    status_ = reply.status;
   }
 
   BatchAsker& batch_;
@@ -315,7 +334,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
   }
   terms->is_typed = pool->is_described;
   BatchAsker batch{id, context, true};
-  PartSender parts{batch, std::move(*terms)};
+  PartSender parts{batch, std::move(*terms), context.clock};
   const PartingNote parting;
   parting.renew([&] { return "\nthe batch may be incomplete: " + how_to_complete(id) + "\n"; });
   auto submitted = submit_payload(command, *pool, parts, context);

@@ -16,6 +16,8 @@ namespace {
 namespace control = node::control;
 
 constexpr base::Duration stuck_warning_interval = std::chrono::minutes{1};
+/// For the reply to a part, once those before it are answered. Then it is sent again.
+constexpr base::Duration part_time = std::chrono::seconds{20};
 
 std::string batch_failure(const std::string& id, std::string_view verb) {
   return fmt::format("cannot {} the batch '{}'", verb, id);
@@ -141,45 +143,87 @@ BatchStatus BatchLink::retry() {
 BatchWriter::BatchWriter(Session session, control::SubmitBatch first, const BatchOptions& options)
     : session_(std::move(session)),
       id_(options.id),
-      parts_(with_batch_options(std::move(first), options)) {
+      parts_(with_batch_options(std::move(first), options),
+             fmt::format("{:016x}", unique_number(session_.connection->clock()))) {
   if (id_.empty()) {
     id_ = fmt::format("{:016x}", unique_number(session_.connection->clock()));
   }
 }
 
 std::string BatchWriter::failure() const {
-  const std::uint64_t stored = parts_.count_cut();
+  const std::uint64_t stored = parts_.count_stored();
   return batch_failure(id_, "store") +
          (stored == 0 ? "" : fmt::format(" beyond its first {} jobs", stored));
 }
 
 void BatchWriter::add(base::Bytes message) {
   if (message.size() > control::batch_value_bytes_max) {
+    await_all();  // so that the error says what is stored
     throw ClientError{failure(), base::Errc::limit_exceeded,
                       fmt::format("message {} takes {} bytes, and may take {}: keep the data in a "
                                   "file or an object store, and pass its path or URL",
-                                  parts_.count_cut() + parts_.count_held(), message.size(),
-                                  control::batch_value_bytes_max)};
+                                  count_added_, message.size(), control::batch_value_bytes_max)};
   }
   if (!parts_.has_room_for(message)) {
-    store_part(false);
+    send_part(false);
   }
   parts_.add(std::move(message));
+  ++count_added_;
 }
 
-BatchStatus BatchWriter::store_part(bool is_last) {
-  // Both speak of the earlier parts, so they come before the cut.
-  std::string if_it_fails = failure();
-  const bool is_served = parts_.count_cut() > 0;
-  PatientAsk storing{session_, batch_request(id_, parts_.cut(is_last)), std::move(if_it_fails),
-                     is_served};
-  auto submitted = storing.get<control::BatchSubmitted>();
-  parts_.continue_after(std::move(submitted.next));
-  return std::move(submitted.status);
+void BatchWriter::send_part(bool is_last) {
+  const control::SubmitBatch& part = parts_.cut(is_last);
+  if (parts_.may_send_ahead()) {
+    Request request = batch_request(id_, part);
+    request.timeout = static_cast<int>(BatchParts::open_parts_max) * part_time;
+    calls_.push_back(session_.connection->start(std::move(request)));
+  }
+  // After a failure, each later part names one that the batch may not know. So all are sent again.
+  while (parts_.must_wait() || calls_.size() < parts_.open().size() ||
+         (!calls_.empty() && calls_.front()->is_done)) {
+    await_part();
+  }
+}
+
+std::optional<control::BatchSubmitted> BatchWriter::reply_to_call() {
+  if (calls_.empty()) {
+    return std::nullopt;
+  }
+  const SharedCall call = std::move(calls_.front());
+  calls_.pop_front();
+  Connection& connection = *session_.connection;
+  const base::Duration time = std::max(std::min(part_time, session_.patience), session_.timeout);
+  if (connection.wait(*call, base::later(connection.clock().now(), time)) && !call->answer.error) {
+    if (auto reply = read_value<control::BatchSubmitted>(call->answer.body); reply.ok()) {
+      return std::move(*reply);
+    }
+  }
+  calls_.clear();
+  return std::nullopt;
+}
+
+/// A part that has failed in any way is sent again by itself. Only that error counts.
+void BatchWriter::await_part() {
+  std::optional<control::BatchSubmitted> reply = reply_to_call();
+  if (!reply) {
+    reply = PatientAsk{session_, batch_request(id_, parts_.open().front()), failure(),
+                       parts_.count_stored() > 0}
+                .get<control::BatchSubmitted>();
+  }
+  parts_.note_stored(*reply);
+  status_ = std::move(reply->status);
+}
+
+void BatchWriter::await_all() {
+  while (!parts_.open().empty()) {
+    await_part();
+  }
 }
 
 std::shared_ptr<BatchLink> BatchWriter::finish() {
-  return std::make_shared<BatchLink>(session_, store_part(true), 0);
+  send_part(true);
+  await_all();
+  return std::make_shared<BatchLink>(session_, status_, 0);
 }
 
 }  // namespace troupe::clients

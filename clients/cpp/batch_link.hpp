@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <stop_token>
@@ -82,9 +83,9 @@ class BatchLink {
   std::string last_warning_;
 };
 
-/// Stores encoded messages, one part after the other.
+/// Stores encoded messages, in parts of which several are under way.
 ///
-/// Not thread-safe. It holds one part. Its functions block, and throw ClientError.
+/// Not thread-safe. It holds those parts. Its functions block, and throw ClientError.
 class BatchWriter {
  public:
   /// `first` names the pool and the message, and has the message's own priority.
@@ -94,12 +95,18 @@ class BatchWriter {
   [[nodiscard]] std::shared_ptr<BatchLink> finish();
 
  private:
-  BatchStatus store_part(bool is_last);
+  void send_part(bool is_last);
+  void await_part();
+  void await_all();
+  [[nodiscard]] std::optional<node::control::BatchSubmitted> reply_to_call();
   [[nodiscard]] std::string failure() const;
 
   Session session_;
   std::string id_;
   BatchParts parts_;
+  std::deque<SharedCall> calls_;  ///< of the open parts, as long as none of them has failed
+  std::uint64_t count_added_ = 0;
+  BatchStatus status_;
 };
 
 }  // namespace clients

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,32 +12,49 @@
 
 namespace troupe::clients {
 
-/// Cuts the encoded messages of a batch into parts. It sends nothing.
+/// Cuts the encoded messages of a batch into parts, and keeps each until it is stored. It sends
+/// nothing.
 ///
-/// Not thread-safe. It holds the messages of one part.
+/// Not thread-safe. It holds the part that is being filled, and the open ones: those that are cut,
+/// and not yet known to be stored.
 class BatchParts {
  public:
-  /// `terms` has what all parts share: the pool, the type of the messages and the options.
-  explicit BatchParts(node::control::SubmitBatch terms) : terms_(std::move(terms)) {}
+  static constexpr std::size_t open_parts_max = 8;
+  static constexpr std::size_t open_bytes_max = open_parts_max * node::control::batch_part_bytes;
+
+  /// `terms` has what all parts share: the pool, the type of the messages and the options. No other
+  /// submitter of the batch has this `name`.
+  BatchParts(node::control::SubmitBatch terms, std::string name)
+      : terms_(std::move(terms)), name_(std::move(name)) {}
 
   /// The part must have room for the message.
   void add(base::Bytes message);
-  /// Takes the messages out, as the next request.
-  [[nodiscard]] node::control::SubmitBatch cut(bool is_last);
-  /// The part that was cut last is stored. `next` comes from its reply.
-  void continue_after(std::string next) { terms_.after = std::move(next); }
+  /// Takes the messages out, as the last open part. It may be sent before the others are answered.
+  const node::control::SubmitBatch& cut(bool is_last);
+  /// The first open part is stored. From now on the next one may be sent by itself.
+  void note_stored(const node::control::BatchSubmitted& reply);
 
   /// An empty part has room for any message.
   [[nodiscard]] bool has_room_for(const base::Bytes& message) const;
+  [[nodiscard]] const std::deque<node::control::SubmitBatch>& open() const { return open_; }
+  /// Whether the last reply came from a node that takes parts before their turn.
+  [[nodiscard]] bool may_send_ahead() const { return may_send_ahead_; }
+  /// Whether a part has to be stored before another one is cut.
+  [[nodiscard]] bool must_wait() const;
   [[nodiscard]] std::size_t count_held() const { return messages_.size(); }
-  /// The messages of all parts that were cut.
-  [[nodiscard]] std::uint64_t count_cut() const { return count_cut_; }
+  /// The messages of all parts that are stored.
+  [[nodiscard]] std::uint64_t count_stored() const { return count_stored_; }
 
  private:
   node::control::SubmitBatch terms_;
+  std::string name_;
   std::vector<base::Bytes> messages_;
   std::size_t bytes_ = 0;
-  std::uint64_t count_cut_ = 0;
+  std::deque<node::control::SubmitBatch> open_;
+  std::size_t open_bytes_ = 0;
+  std::uint64_t parts_cut_ = 0;
+  std::uint64_t count_stored_ = 0;
+  bool may_send_ahead_ = false;
 };
 
 }  // namespace troupe::clients

@@ -148,7 +148,7 @@ control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {
   } else {
     require(part.to, part.message);
   }
-  const Submission::Step step = submission_.follow(part, status_.is_closed);
+  const Submission::Step step = submission_.follow(part, status_.is_closed, labels_);
   if (status_.id.empty()) {
     create(part);
   } else {
@@ -168,7 +168,8 @@ control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {
   inputs_.flush(values());
   status_.is_closed = status_.is_closed || part.is_last;
   go_on();
-  return {step.after.text(), status()};
+  labels_.note(part.label, step.after.text());
+  return {step.after.text(), status(), true};
 }
 
 control::BatchStatus BatchActor::on(const control::ShowBatch& /*unused*/) {

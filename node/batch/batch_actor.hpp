@@ -104,6 +104,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   TROUPE_STATE(status_, terms_, submission_, inputs_, results_, failures_, retried_failures_,
                retried_results_, retried_tags_, pauses_)
 
+  PartLabels labels_;
   std::vector<Reader> readers_;  ///< that wait for a result
   BatchWindow window_;
   PausedJobs paused_{pauses_, inputs_.name};

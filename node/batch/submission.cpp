@@ -96,8 +96,17 @@ std::string Submission::text() const {
   return fmt::format("{}-{:x}", size, hash);
 }
 
-Submission::Step Submission::follow(const control::SubmitBatch& part, bool is_closed) const {
-  Step step{.after = submission_in(part.after)};
+Submission::Step Submission::follow(const control::SubmitBatch& part, bool is_closed,
+                                    const PartLabels& labels) const {
+  // A label only stands for the `next` of a part that was accepted. So no part overtakes another,
+  // or follows one that was refused.
+  const std::optional<std::string> after =
+      part.after.starts_with('@') ? labels.next_of(part.after.substr(1)) : part.after;
+  if (!after) {
+    refuse_part("the part before this one is not known: send this one again with its `next`",
+                base::Errc::not_found);
+  }
+  Step step{.after = submission_in(*after)};
   if (step.after.size > size) {
     refuse_part(fmt::format("the size of the batch is {}, and this part follows {} messages: it "
                             "has expired, or `after` is of another batch. Submit it again from the "

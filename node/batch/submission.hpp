@@ -5,6 +5,7 @@
 #include <string>
 
 #include "actors/state/delivery.hpp"
+#include "node/batch/part_labels.hpp"
 #include "node/batch_protocol.hpp"
 
 namespace troupe::node {
@@ -20,7 +21,8 @@ struct Submission {
   /// What a part means.
   struct Step;
   /// Throws Refusal if the part does not continue or repeat this submission, or has a bad message.
-  [[nodiscard]] Step follow(const control::SubmitBatch& part, bool is_closed) const;
+  [[nodiscard]] Step follow(const control::SubmitBatch& part, bool is_closed,
+                            const PartLabels& labels = {}) const;
   /// For BatchSubmitted::next.
   [[nodiscard]] std::string text() const;
 };

@@ -35,6 +35,24 @@ TEST(SubmissionTest, TakesARepeatWithOtherCutsButNoOtherMessages) {
       << "expired";
 }
 
+TEST(SubmissionTest, TakesAPartAheadOfItsReplyOnlyBehindThePartThatItNames) {
+  const Submission stored = Submission{}.follow(part_of({1, 2}), false).after;
+  PartLabels labels;
+  labels.note("mine", stored.text());
+  labels.note("other", stored.follow(part_of({9}), false).after.text());
+  control::SubmitBatch ahead = part_of({3, 4});
+  ahead.after = "@mine";
+  EXPECT_EQ(stored.follow(ahead, false, labels).after.size, 4U);
+  for (const char* before : {"@other", "@lost"}) {
+    ahead.after = before;
+    EXPECT_THROW((void)stored.follow(ahead, false, labels), actors::Refusal) << before;
+  }
+  for (std::size_t i = 0; i < PartLabels::labels_max; ++i) {
+    labels.note(std::to_string(i), {});
+  }
+  EXPECT_FALSE(labels.next_of("other").has_value());
+}
+
 TEST(SubmissionTest, RefusesBadInput) {
   const std::vector<std::function<void(control::SubmitBatch&)>> mistakes{
       [](auto& part) { part.after = "7"; },

@@ -113,6 +113,22 @@ class BatchTest(WithNode):
             options = {"id": self.name, "attempts": 5, "key": "k"}
             self.cluster.submit("squares", "Square", numbers(100), **options)
 
+    def test_sends_parts_ahead_and_sends_them_again_if_the_batch_has_forgotten_a_label(self):
+        self.work(Square=lambda m: m["number"] ** 2)
+        start, afters = self.cluster._runner.start, []
+
+        def start_and_spoil(ask, seconds):
+            afters.append(ask.fields["after"])
+            if len(afters) == 12:
+                ask.fields["after"] = "@forgotten"
+            return start(ask, seconds)
+
+        self.cluster._runner = self.cluster._runner._replace(start=start_and_spoil)
+        with patch.object(submission, "PART_S", LONG_S):
+            self.assert_squares(list(self.cluster.submit(self.name, "Square", numbers(1000))), 1000)
+        self.assertEqual(len(afters), 24, "all but the first part")
+        self.assertEqual(sum(not after.startswith("@") for after in afters), 2)
+
     def test_the_order_of_fields_does_not_count_but_that_of_lists_does(self):
         self.work(Echo=lambda fields: fields)
         for job in (
@@ -321,7 +337,7 @@ class RepeatingTest(unittest.TestCase):
         with patch.object(steps, "RETRY_S", 0):
             call = steps.repeated(steps.Ask("system/batch/a", "ShowBatch", {}), **options)
             try:
-                return steps.Runner(ask, next_server).run(call), len(left)
+                return steps.Runner(ask, next_server, Mock(), Mock()).run(call), len(left)
             except troupe.TroupeError as error:
                 return f"{type(error).__name__}: {error}", len(left)
 

@@ -25,7 +25,7 @@ from troupe.exchange import Exchange, Request
 from troupe.schemas import AS_IS, Conversion, Schemas
 from troupe.servers import Servers
 from troupe.states import StateScan, StoredState
-from troupe.steps import REQUEST_S, Ask, AsyncRunner
+from troupe.steps import Ask, AsyncRunner
 from troupe.submission import Submission, terms_of
 from troupe.topics import Subscription
 from troupe.work_plan import WorkPlan
@@ -203,9 +203,9 @@ class AsyncClient:
             self._bulk_exchange = Exchange(self._servers.copy())
         return self._bulk_exchange
 
-    def _take_step(self, ask: Ask) -> asyncio.Future[Any]:
+    def _take_step(self, ask: Ask, timeout: float) -> asyncio.Future[Any]:
         exchange = self._bulk_exchange_of_loop()
-        number, deadline = next(self._numbers), deadline_after(REQUEST_S)
+        number, deadline = next(self._numbers), deadline_after(timeout)
         records = protocol.request(number, *ask, int(deadline * 1e6))
         request = Request(number, records, deadline, exchange.loop.create_future())
         exchange.submit(request)

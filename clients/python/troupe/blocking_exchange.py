@@ -16,6 +16,7 @@ from troupe.errors import MayHaveRun, NotConnected
 from troupe.servers import DIAL_STEP_S, Servers
 
 SIGN_OF_LIFE_S = 0.1  # between two looks for one, while an answer is awaited
+START_S = 5  # for a connection, if the request will be sent again without one
 
 
 def never() -> bool:
@@ -35,6 +36,7 @@ class BlockingExchange:
         self._read_at = time.monotonic()
         self._in_use = threading.RLock()
         self._last_request = 0
+        self._started: dict[int, tuple[int, bytes] | None] = {}  # the answers, by request
 
     def connect(self, deadline: float) -> Connection:
         with contextlib.closing(self._servers.dial()) as dial:
@@ -63,20 +65,49 @@ class BlockingExchange:
         """The wait for the answer also ends, with MayHaveRun, once `gives_up` says so."""
         self._notice_fork()
         with self._in_use:
-            self._last_request += 1
-            number = self._last_request
-            records = protocol.request(number, actor, message, fields, int(deadline * 1e6), kind)
-            connection = self._find_living_node(deadline)
-            connection.write([records])
-            while True:
-                for record in self._receive(connection, deadline):
-                    if protocol.answered_request(*record) == number:
-                        return protocol.read_answer(*record)
+            number = self._write(kind, (actor, message, fields), deadline, deadline)
+            return self._await(number, deadline, gives_up)
+
+    def start(self, ask: tuple[str, str, Any], timeout: float) -> int:
+        """Writes a request, and returns its number for `finish`. Others may follow meanwhile."""
+        self._notice_fork()
+        with self._in_use:
+            connected_by = deadline_after(min(timeout, START_S))
+            return self._write(protocol.REQUEST, ask, connected_by, deadline_after(timeout))
+
+    def finish(self, number: int, timeout: float) -> Any:
+        self._notice_fork()
+        with self._in_use:
+            return self._await(number, deadline_after(timeout), never)
+
+    def _write(
+        self, kind: int, ask: tuple[str, str, Any], connected_by: float, deadline: float
+    ) -> int:
+        self._last_request += 1
+        number = self._last_request
+        records = protocol.request(number, *ask, int(deadline * 1e6), kind)
+        self._find_living_node(connected_by).write([records])
+        self._started[number] = None
+        return number
+
+    def _await(self, number: int, deadline: float, gives_up: Callable[[], bool]) -> Any:
+        try:
+            if number not in self._started:
+                raise MayHaveRun("the connection has ended")
+            while (answer := self._started.get(number)) is None:
+                if (connection := self._connection) is None:
+                    raise MayHaveRun("the connection has ended")
+                self._receive(connection, deadline)
+                if self._started.get(number) is not None:
+                    continue
                 if reason := self._servers.reason_to_leave(connection, has_open_requests=True):
                     self.close()
                     raise MayHaveRun(reason)
                 if time.monotonic() >= deadline or gives_up():
                     raise MayHaveRun("no answer came in time")
+            return protocol.read_answer(*answer)
+        finally:
+            self._started.pop(number, None)
 
     def next_server(self) -> int:
         """Leaves the present node. Returns the number of servers."""
@@ -89,6 +120,7 @@ class BlockingExchange:
         if self._connection is not None:
             self._connection.close()
             self._connection = None
+        self._started.clear()
 
     def _notice_fork(self) -> None:
         """The connection stays the parent's, and so does the thread that may hold the lock."""
@@ -96,11 +128,12 @@ class BlockingExchange:
             self._process = os.getpid()
             self._connection = None
             self._in_use = threading.RLock()
+            self._started.clear()
 
     def _find_living_node(self, deadline: float) -> Connection:
         """A request that is not yet written can still go to another node."""
         if self._connection is not None:
-            self._connection.read()
+            self._read(self._connection)
             if time.monotonic() > self._connection.said_at + IDLE_S:
                 self.close()
             elif time.monotonic() > self._read_at + FRESH_S:
@@ -116,10 +149,15 @@ class BlockingExchange:
                 self._receive(self._connection, deadline)
         return self._connection
 
-    def _receive(self, connection: Connection, deadline: float) -> list[tuple[int, bytes]]:
-        """The records that arrive next; none if the node stays quiet for a moment."""
+    def _receive(self, connection: Connection, deadline: float) -> None:
+        """Takes the records that arrive next; none if the node stays quiet for a moment."""
         connection.probe()
         seconds = min(deadline - time.monotonic(), SIGN_OF_LIFE_S)
         connection.socket.poll(max(0, int(seconds * 1000) + 1))
         self._read_at = time.monotonic()
-        return connection.read()
+        self._read(connection)
+
+    def _read(self, connection: Connection) -> None:
+        for record in connection.read():
+            if (number := protocol.answered_request(*record)) in self._started:
+                self._started[number] = record

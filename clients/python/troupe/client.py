@@ -36,7 +36,9 @@ class Client:
         self._servers = Servers(servers, cluster, keys)
         self._schemas = Schemas() if check else None
         self._exchange = BlockingExchange(self._servers)
-        self._runner = Runner(self._take_step, self._exchange.next_server)
+        self._runner = Runner(
+            self._take_step, self._exchange.next_server, self._exchange.start, self._exchange.finish
+        )
         self._is_work_finished = False
         self._exchange.connect(float("inf"))
 

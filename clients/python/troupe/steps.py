@@ -9,7 +9,7 @@ import asyncio
 import logging
 import math
 import time
-from collections.abc import Awaitable, Callable, Generator
+from collections.abc import Callable, Generator
 from enum import Enum, auto
 from typing import Any, NamedTuple, TypeVar
 
@@ -31,6 +31,19 @@ class Ask(NamedTuple):
     fields: dict[str, Any]
 
 
+class Start(NamedTuple):
+    """Sends a request. The reply is a handle for Finish."""
+
+    ask: Ask
+    seconds: float
+
+
+class Finish(NamedTuple):
+    """Waits for the answer to a request of Start, for at most REQUEST_S."""
+
+    handle: Any
+
+
 class Pause(NamedTuple):
     seconds: float
 
@@ -40,7 +53,7 @@ class NextServer:
 
 
 T = TypeVar("T")
-Steps = Generator["Ask | Pause | NextServer", Any, T]
+Steps = Generator["Ask | Start | Finish | Pause | NextServer", Any, T]
 
 
 class Repetition(Enum):
@@ -111,6 +124,8 @@ class Runner(NamedTuple):
 
     ask: Callable[[Ask], Any]
     next_server: Callable[[], int]
+    start: Callable[[Ask, float], int]
+    finish: Callable[[int, float], Any]
 
     def run(self, steps: Steps[T]) -> T:
         reply: Any = None
@@ -125,16 +140,20 @@ class Runner(NamedTuple):
             except TroupeError as error:
                 reply = error
 
-    def _take(self, step: Ask | Pause | NextServer) -> Any:
+    def _take(self, step: Ask | Start | Finish | Pause | NextServer) -> Any:
         if isinstance(step, Pause):
             return time.sleep(step.seconds)
+        if isinstance(step, Start):
+            return self.start(*step)
+        if isinstance(step, Finish):
+            return self.finish(step.handle, REQUEST_S)
         return self.ask(step) if isinstance(step, Ask) else self.next_server()
 
 
 class AsyncRunner(NamedTuple):
     """Takes steps for an asyncio client. A call fails if the client is closed meanwhile."""
 
-    ask: Callable[[Ask], Awaitable[Any]]
+    ask: Callable[[Ask, float], asyncio.Future[Any]]
     next_server: Callable[[], int]
     count_closings: Callable[[], int]
 
@@ -154,7 +173,17 @@ class AsyncRunner(NamedTuple):
             if self.count_closings() != closings:
                 raise MayHaveRun("the client was closed")
 
-    async def _take(self, step: Ask | Pause | NextServer) -> Any:
+    async def _take(self, step: Ask | Start | Finish | Pause | NextServer) -> Any:
+        if isinstance(step, Start):
+            answer = self.ask(*step)
+            # An error is no news if nobody waits for the answer any more.
+            answer.add_done_callback(lambda done: done.cancelled() or done.exception())
+            await asyncio.sleep(0)  # it leaves now, although the caller may not await for long
+            return answer
+        if isinstance(step, Finish):
+            if not (await asyncio.wait([step.handle], timeout=REQUEST_S))[0]:
+                raise MayHaveRun("no answer came in time")
+            return step.handle.result()
         if isinstance(step, Pause):
             return await asyncio.sleep(step.seconds)
-        return await self.ask(step) if isinstance(step, Ask) else self.next_server()
+        return await self.ask(step, REQUEST_S) if isinstance(step, Ask) else self.next_server()

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import reprlib
 import secrets
 import time
+from collections import deque
 from datetime import timedelta
-from typing import Any
+from typing import Any, NamedTuple
 
 from troupe import protocol
 from troupe.arguments import check_message
@@ -14,12 +16,14 @@ from troupe.batches import actor_of
 from troupe.errors import Mistyped, NotRun, Refused, TroupeError
 from troupe.jobs import seconds_of
 from troupe.schemas import AS_IS, Schemas, hint
-from troupe.steps import Ask, Steps, repeated
+from troupe.steps import REQUEST_S, Ask, Finish, Start, Steps, repeated
 
 VALUE_BYTES_MAX = 16 * 1024 * 1024 - 4096
 PART_MESSAGES = 10_000
 PART_BYTES = 1024 * 1024
 PART_S = 1  # after which the next message ends a part, so that jobs of a slow source begin
+OPEN_PARTS_MAX = 8  # that are under way at once
+OPEN_BYTES_MAX = OPEN_PARTS_MAX * PART_BYTES
 
 
 def whole_number(value: object, option: str, least: int, most: int) -> int:
@@ -56,8 +60,15 @@ def terms_of(
     }
 
 
+class OpenPart(NamedTuple):
+    """It is cut, and not yet known to be stored."""
+
+    fields: dict[str, Any]  # those of `SubmitBatch` that are its own
+    size: int
+
+
 class Submission:
-    """One call of `submit`. It holds one part, and one message beyond it.
+    """One call of `submit`. It holds the parts under way, the next one, and one message beyond it.
 
     Take the steps of `begin`. Then `add` each message, and take the steps of `send_part` whenever
     that returns True. `finish` returns the status of the batch.
@@ -83,7 +94,13 @@ class Submission:
         self._part_bytes = 0
         self._part_ends_at = 0.0
         self._held = b""  # the first message of the next part
-        self._sent = 0
+        self._bad_message: Exception | None = None
+        self._open: deque[OpenPart] = deque()
+        self._handles: deque[Any] = deque()  # of the open parts, as long as none has failed
+        self._may_send_ahead = False
+        self._status: dict[str, Any] = {}
+        self._added = 0
+        self._sent = 0  # and stored
 
     def begin(self) -> Steps[None]:
         if self._schemas is None:
@@ -110,12 +127,13 @@ class Submission:
                 )
 
     def add(self, fields: object) -> bool:
-        """Returns whether a part is full."""
+        """Returns whether a part is full. For a bad message, `send_part` then raises."""
         try:
             body = self._encode(fields)
         except (Mistyped, TypeError, ValueError, OverflowError) as error:
-            error.args = (f"message {self._sent + len(self._part)}: {error}{self._what_is_left()}",)
-            raise
+            self._bad_message = error
+            return True
+        self._added += 1
         if self._part and (
             len(self._part) == PART_MESSAGES
             or self._part_bytes + len(body) > PART_BYTES
@@ -127,12 +145,18 @@ class Submission:
         return False
 
     def send_part(self) -> Steps[None]:
+        if error := self._bad_message:
+            yield from self._await_all()  # so that the error says what is stored
+            error.args = (f"message {self._added}: {error}{self._what_is_left()}",)
+            raise error
         yield from self._send(is_last=False)
         self._append(self._held)
         self._held = b""
 
     def finish(self) -> Steps[dict[str, Any]]:
-        return self._send(is_last=True)
+        yield from self._send(is_last=True)
+        yield from self._await_all()
+        return self._status
 
     def _encode(self, fields: object) -> bytes:
         if not isinstance(fields, dict):
@@ -153,22 +177,56 @@ class Submission:
         self._part.append(body)
         self._part_bytes += len(body)
 
-    def _send(self, is_last: bool) -> Steps[dict[str, Any]]:
-        fields = {**self._fields, "messages": self._part, "is_last": is_last}
-        ask = Ask(self._actor, "SubmitBatch", fields)
+    def _send(self, is_last: bool) -> Steps[None]:
+        own = {"messages": self._part, "is_last": is_last, "label": secrets.token_hex(8)}
+        before = {"after": "@" + self._open[-1].fields["label"]} if self._open else {}
+        self._open.append(OpenPart(own, self._part_bytes))
+        self._part, self._part_bytes = [], 0
+        if self._may_send_ahead:
+            ask = Ask(self._actor, "SubmitBatch", {**self._fields, **own, **before})
+            with contextlib.suppress(TroupeError):
+                self._handles.append((yield Start(ask, OPEN_PARTS_MAX * REQUEST_S)))
+        while self._must_wait():
+            yield from self._await_part()
+
+    def _must_wait(self) -> bool:
+        # After a failure, each later part names one that the batch may not know.
+        return len(self._handles) < len(self._open) or (
+            len(self._open) >= OPEN_PARTS_MAX
+            or sum(part.size for part in self._open) >= OPEN_BYTES_MAX
+            # A slow source gains nothing by it, and a part that has failed would wait for the next.
+            or (bool(self._open) and time.monotonic() > self._part_ends_at)
+        )
+
+    def _await_all(self) -> Steps[None]:
+        while self._open:
+            yield from self._await_part()
+
+    def _await_part(self) -> Steps[None]:
+        reply = None
+        if self._handles:
+            try:
+                reply = yield Finish(self._handles.popleft())
+            except TroupeError:
+                self._handles.clear()
+        if reply is None:
+            reply = yield from self._send_alone(self._open[0])
+        self._sent += len(self._open.popleft().fields["messages"])
+        self._fields["after"] = reply["next"]
+        self._may_send_ahead = reply.get("knows_labels", False)
+        self._status = reply["status"]
+
+    def _send_alone(self, part: OpenPart) -> Steps[Any]:
+        """Also for a part that has failed in any way. Only this error counts."""
+        ask = Ask(self._actor, "SubmitBatch", {**self._fields, **part.fields})
         try:
-            reply = yield from repeated(ask, is_served=self._sent > 0)
+            return (yield from repeated(ask, is_served=self._sent > 0))
         except Refused:
             raise
         except TroupeError as error:
             unsure = "" if isinstance(error, NotRun) else f"; the batch '{self._id}' may exist"
             error.args = (f"{error}{self._what_is_left() or unsure}",)
             raise
-        self._fields["after"] = reply["next"]
-        self._sent += len(self._part)
-        self._part, self._part_bytes = [], 0
-        status: dict[str, Any] = reply["status"]
-        return status
 
     def _what_is_left(self) -> str:
         if not self._sent:
