@@ -284,8 +284,8 @@ void Outbox::pass_turn_on() {
 }
 
 bool Outbox::describe_wait(SenderWait& wait) const {
-  return !entries_.moves_body() && (!jobs_ || jobs_->describe_wait(wait)) &&
-         deliveries_.describe_wait(wait);
+  return !entries_.moves_body() && deliveries_.describe_wait(wait) &&
+         (!jobs_ || jobs_->describe_wait(wait));
 }
 
 void Outbox::withdraw() {

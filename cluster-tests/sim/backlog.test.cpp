@@ -275,6 +275,15 @@ TEST_F(Backlog, OneBatchKeepsMoreWorkersBusyThanItsWindowHasJobs) {
   EXPECT_EQ(yard_.running, 300);
 }
 
+TEST_F(Backlog, BatchesThatAreOverTakeNothingOfTheBudget) {
+  add_workers(2);
+  submit("short", 3);
+  ASSERT_TRUE(run_until_begun(3));
+  world.run_for(1s);
+  EXPECT_EQ(status("short").replied, 3U);
+  EXPECT_EQ(budget("n1").used(Use::windows) + budget("hands").used(Use::windows), 0U);
+}
+
 /// Each second job of 200 has failed once, and pauses for about ten minutes.
 class PausingBacklog : public Backlog {
  protected:

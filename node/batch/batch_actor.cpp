@@ -272,7 +272,9 @@ void BatchActor::count_stored_jobs() {
 /// Reads the next jobs from the store, if they can go on.
 void BatchActor::feed() {
   count_stored_jobs();
-  const actors::JobLoad load = outbox().load();
+  // The job that ends the batch is still in the outbox.
+  const actors::JobLoad load =
+      status_.ended() < status_.size ? outbox().load() : actors::JobLoad{};
   window_.note(load, terms_.priority, now());
   outbox().set_pausing_max(system().core().has_waiting_lists()
                                ? window_.pausing_max(load)
@@ -280,7 +282,11 @@ void BatchActor::feed() {
   const base::WallTime time = paused_.size() > 0 ? wall_now() : base::WallTime{};
   paused_.note_time(time);
   const bool has_paused_jobs = paused_.has_next(time);
-  if (is_feeding_ || (paged_jobs() == 0 && !has_paused_jobs)) {
+  if (paged_jobs() == 0 && !has_paused_jobs) {
+    window_.rest();
+    return;
+  }
+  if (is_feeding_) {
     return;
   }
   const bool may_cancel = status_.is_cancelled || paused_.may_cancel();
@@ -476,7 +482,9 @@ void BatchActor::answer(Reader reader) {
     return;
   }
   const auto held = std::make_shared<Reader>(std::move(reader));
-  results_.read(values(), held->request.from, pages_an_answer,
+  const std::size_t limit = held->request.limit;
+  results_.read(values(), held->request.from,
+                limit == 0 ? pages_an_answer : std::min(limit, pages_an_answer),
                 in_this_life([this, held](const std::vector<PagedLog::Page>& pages) {
                   if (pages.empty()) {
                     throw_missing_page();

@@ -29,9 +29,6 @@ void BatchWindow::note(const actors::JobLoad& load, int priority, base::TimePoin
   booking_.resize(weight_of_jobs(load.all, load.all_bytes));
   booking_.set_rank(priority + (is_active ? active_rank : 0));
   const std::size_t rivals = booking_.rivals();
-  if (load.all == 0) {
-    booking_.set_rank(std::nullopt);  // it may be over, and stay awake for minutes
-  }
   capacity_ = budget_.capacity(Use::windows);
   const std::size_t used = budget_.used(Use::windows);
   is_short_ = used > capacity_ / 2;

@@ -32,6 +32,9 @@ class BatchWindow {
   /// Books the jobs. The other functions answer by the share that the batch has at this moment.
   void note(const actors::JobLoad& load, int priority, base::TimePoint now);
 
+  /// The batch has no further jobs for now, so the others need not share with it.
+  void rest() { booking_.set_rank(std::nullopt); }
+
   /// Whether a further job fits.
   [[nodiscard]] bool has_room(const actors::JobLoad& load) const;
   /// About so many.

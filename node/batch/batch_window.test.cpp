@@ -57,6 +57,15 @@ TEST_F(BatchWindowTest, LeavesHalfOfTheBudgetForBatchesWhoseJobsBegin) {
   EXPECT_EQ(serve(batches.back()).load.fresh, BatchWindow::jobs_max);
 }
 
+TEST_F(BatchWindowTest, SharesWithNoBatchThatHasNoFurtherJobs) {
+  for (int i = 0; i < 1'000; ++i) {
+    Batch& ended = batches.emplace_back(Batch{BatchWindow{budget}});
+    ended.window.note({.begun = 1}, 0, now);
+    ended.window.rest();
+  }
+  EXPECT_EQ(add().load.fresh, BatchWindow::jobs_max);
+}
+
 TEST_F(BatchWindowTest, SharesEvenlyAndPrefersAHigherPriority) {
   for (int i = 0; i < 40; ++i) {
     add();
