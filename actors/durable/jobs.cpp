@@ -659,10 +659,11 @@ void Jobs::withdraw() {
     const OutboxEntry& entry = job.item->entry;
     if (job.activity == Activity::offered &&
         told.emplace(job.queue, entry.content.key.text).second) {
-      const JobOffer offer{.job = {.key = {.text = entry.content.key.text}},
-                           .sender = owner.ref(),
-                           .receiver = job.queue->to,
-                           .withdraws = true};
+      JobOffer offer;
+      offer.job.key.text = entry.content.key.text;
+      offer.sender = owner.ref();
+      offer.receiver = job.queue->to;
+      offer.withdraws = true;
       owner.request(entry.to, request_of(offer, owner.id()), std::chrono::minutes{1},
                     [](Envelope&&) {});
     }
