@@ -170,6 +170,9 @@ if(TROUPE_TESTS AND NOT TROUPE_SANITIZE STREQUAL "thread")
       testing/model/explorer.test.cpp
     LINKS troupe::actors troupe::model_checker troupe::test_kit
     LONG *Model.*)
+  # They run millions of schedules, which takes longer than to optimise them.
+  target_compile_options(model-tests PRIVATE -O1)
+  target_compile_options(troupe_model_checker PRIVATE -O1)
   # Clang does not know the explorer's mutex.
   target_compile_options(model-tests PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-thread-safety>)
 endif()

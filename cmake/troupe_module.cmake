@@ -8,9 +8,12 @@
 include(GoogleTest)
 
 # Each batch instantiates the same templates again. So where only a build from nothing counts, Clang
-# gets a whole library at once, and needs less than half the time.
+# gets a whole library at once, and needs less than half the time. GCC gets large batches.
 if(TROUPE_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   set(troupe_sources_a_batch 0)
+  set(troupe_tests_a_batch 32)
+elseif(TROUPE_PRECOMPILE)
+  set(troupe_sources_a_batch 64)
   set(troupe_tests_a_batch 32)
 else()
   set(troupe_sources_a_batch 16)
