@@ -8,8 +8,10 @@
 #include <deque>
 #include <iostream>
 #include <sstream>
+#include <string_view>
 #include <thread>
 
+#include "bench/app/backlog.hpp"
 #include "bench/app/load.hpp"
 #include "bench/app/offer.hpp"
 #include "registry/slots.hpp"
@@ -154,6 +156,9 @@ void serve(troupe::Node& node) {
 }  // namespace app
 
 int main(int argc, char** argv) {
+  if (argc > 1 && std::string_view{argv[1]} == "backlog") {
+    return app::run_backlog(argc - 2, argv + 2);
+  }
   const troupe::Config config = troupe::Config::from_command_line(argc, argv);
   const bool is_guest = std::ranges::count(config.arguments, "guest") > 0;  // it only asks
   troupe::Node node{config};
