@@ -27,7 +27,7 @@ FIRST = 100  # a weight with which the first node keeps its batches when others 
 
 flags = argparse.ArgumentParser("troupe-bench backlog", add_help=False)
 flags.add_argument("--scale", type=float, default=1, metavar="F", help="F times as much work")
-flags.add_argument("--bound", type=int, default=BOUND_MIB, metavar="MIB", help="of memory [%(default)s]")
+flags.add_argument("--bound", type=int, default=BOUND_MIB, metavar="MIB", help="of memory [256]")
 flags.add_argument("--pause", type=int, metavar="S", help="when deliveries can end [30 + 900 F]")
 options = flags.parse_known_args()[0]
 
