@@ -197,13 +197,14 @@ void serve(const std::function<void(std::istream&)>& obey) {
   std::_Exit(0);
 }
 
-/// The arguments say what it hosts: senders, producer, consumer, or a number of workers.
+/// The arguments say what it hosts: senders, wallets, producer, consumer, or a number of workers.
 int run_node(const troupe::Config& config) {
   troupe::Node node{config};
   for (const std::string& word : config.arguments) {
     if (word == "senders") {
       node.host<Sender>("sender/*");
       node.host<Wallet>("counter/*");
+    } else if (word == "wallets") {
       node.host<Wallet>("wallet/*");
     } else if (word == "producer") {
       node.host<Producer>("producer");

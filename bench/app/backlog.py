@@ -23,6 +23,7 @@ from troupe.async_worker import AsyncWorker
 
 BOUND_MIB = 256
 WORKERS = 64
+OWN_TRIES_SECONDS = 100  # so long each sender tries its receiver by itself
 FIRST = 100  # a weight with which the first node keeps its batches when others join
 
 flags = argparse.ArgumentParser("troupe-bench backlog", add_help=False)
@@ -55,7 +56,7 @@ def hold_backlog(
 ) -> Iterator[Row]:
     """One node takes a backlog, holds it, is killed, holds it again, and works it off."""
     with rig() as cluster:
-        cluster.add("senders", memory=f"{options.bound}M", weight=FIRST)
+        cluster.add("senders", "wallets", memory=f"{options.bound}M", weight=FIRST)
         memory = Memory(cluster.nodes)
         others = Bystander(cluster.addresses[0], pause=0.5, timeout=5, actors=10**9)
         with in_background(memory.sample):
@@ -131,19 +132,38 @@ def senders(waits_for: str) -> Iterator[Row]:
     yield Row("  asks to senders that were told not_run", repeats[0], None)
 
 
-def pauses() -> Iterator[Row]:
+def away() -> Iterator[Row]:
+    """Each sender has a receiver of its own, and the only node that can host those has died."""
+    count = scaled(100_000)
+    with rig() as cluster:
+        cluster.add("senders", memory=f"{options.bound}M")
+        cluster.add("wallets")
+        cluster.nodes.pop().kill()
+        cluster.client().ask(f"begin {count} 0 0 0 0")
+        time.sleep(OWN_TRIES_SECONDS)
+        share = share_of_a_core(cluster)
+        began = time.monotonic()
+        cluster.add("wallets")
+        cluster.reach("replies", count)
+        draining = time.monotonic() - began
+    yield Row(f"{count:,} senders whose receivers are away: % of a core", share, 2)
+    yield Row("  seconds until all have ended", draining, None)
+
+
+def pauses(length_us: int, gate: float | None) -> Iterator[Row]:
     good = scaled(500_000)
     rates = []
-    for batch in Batch("alone", good), Batch("mixed", 2 * good, half_pause=1):
+    for batch in Batch("alone", good, length_us), Batch("mixed", 2 * good, length_us, half_pause=1):
         with rig() as cluster:
-            cluster.add(16)
+            cluster.add(WORKERS)
             began = time.monotonic()
             cluster.run(batch)
             rates.append(good / (time.monotonic() - began))
             cluster.reach("runs", batch.jobs)
             require(cluster.total("runs") == batch.jobs, "a job has run twice")
     alone, mixed = rates
-    yield Row(f"{good:,} jobs beside as many that pause: rate ÷ alone", mixed / alone, 0.5, True)
+    title = f"{good:,} jobs of {length_us // 1000} ms beside as many that pause: rate ÷ alone"
+    yield Row(title, mixed / alone, gate, True)
     yield Row("  jobs a second, alone", alone, None)
 
 
@@ -271,7 +291,9 @@ WORKS: dict[str, Callable[[], Iterator[Row]]] = {
     "batches": batches,
     "senders job": partial(senders, "job"),
     "senders delivery": partial(senders, "delivery"),
-    "pauses": pauses,
+    "away": away,
+    "pauses sleeping": partial(pauses, 10_000, 0.5),
+    "pauses empty": partial(pauses, 0, None),
     "busy many": partial(busy, 8, 8000, 0),
     "busy large": partial(busy, 4, 512, 60_000),
     "bodies": bodies,
