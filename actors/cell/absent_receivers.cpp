@@ -2,11 +2,20 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
+
+#include "actors/observe/work_book.hpp"
 
 namespace troupe::actors {
 
-std::shared_ptr<void> AbsentReceivers::wait(const std::string& receiver,
+namespace {
+
+constexpr std::size_t released_senders_max = 4'096;
+/// For each receiver that is back, so many others of its pattern are tried at once.
+constexpr std::size_t turns_for_a_find = 4;
+
+}  // namespace
+
+std::shared_ptr<void> AbsentReceivers::wait(const std::string& receiver, bool is_job,
                                             std::function<void()> try_again) {
   auto place = std::make_shared<std::function<void()>>(std::move(try_again));
   const base::MutexLock lock{mutex_};
@@ -18,37 +27,121 @@ std::shared_ptr<void> AbsentReceivers::wait(const std::string& receiver,
   }
   absent.senders.emplace_back(place);
   absent.was_missed = true;
+  absent.is_job = is_job;
   if (is_new) {
-    release_later(receiver, pause_min);
+    begin_round(receiver, absent, pause_min);
   }
   return place;
 }
 
-void AbsentReceivers::release_later(const std::string& receiver, base::Duration pause) {
-  (void)timers_.add(clock_.now() + pause, [this, receiver] { release(receiver); });
+void AbsentReceivers::note_found(const std::string& receiver, bool is_job) {
+  const std::string group = WorkBook::group_of(receiver, is_job);
+  const base::MutexLock lock{mutex_};
+  if (const auto at = receivers_.find(receiver); at != receivers_.end()) {
+    Receiver& absent = at->second;
+    if (!std::exchange(absent.was_found, true) && absent.batch == 1) {
+      begin_round(receiver, absent, {});
+    }
+  }
+  if (groups_.contains(group)) {
+    (void)timers_.add(clock_.now(), [this, group] { give_turns(group, false); });
+  }
 }
 
-void AbsentReceivers::release(const std::string& receiver) {
-  constexpr std::size_t batch_max = 4'096;
-  std::vector<std::shared_ptr<const std::function<void()>>> released;
+AbsentReceivers::Receiver* AbsentReceivers::find(const Turn& turn) {
+  const auto at = receivers_.find(turn.receiver);
+  if (at == receivers_.end() || at->second.round != turn.round) {
+    return nullptr;
+  }
+  auto& senders = at->second.senders;
+  while (!senders.empty() && senders.front().expired()) {
+    senders.pop_front();
+  }
+  if (senders.empty()) {
+    receivers_.erase(at);
+    return nullptr;
+  }
+  return &at->second;
+}
+
+void AbsentReceivers::begin_round(const std::string& receiver, Receiver& absent,
+                                  base::Duration pause) {
+  absent.round = ++last_round_;
+  (void)timers_.add(clock_.now() + pause,
+                    [this, turn = Turn{receiver, absent.round}] { end_round(turn); });
+}
+
+void AbsentReceivers::end_round(const Turn& turn) {
+  Released released;
   {
     const base::MutexLock lock{mutex_};
-    Receiver& absent = receivers_.at(receiver);
-    if (absent.senders.empty()) {
-      receivers_.erase(receiver);
+    Receiver* const absent = find(turn);
+    if (absent == nullptr) {
       return;
     }
     // An offer that finds its receiver has no answer until a worker is free. So silence is success.
-    const bool was_missed = std::exchange(absent.was_missed, false);
-    absent.batch = was_missed ? 1 : std::min(8 * absent.batch, batch_max);
-    absent.pause = was_missed ? std::min(2 * absent.pause, pause_max) : pause_min;
-    while (released.size() < absent.batch && !absent.senders.empty()) {
-      if (auto sender = absent.senders.front().lock()) {
-        released.push_back(std::move(sender));
+    // A delivery is silent while it waits for the name's next holder.
+    const bool is_back = absent->was_found || (absent->is_job && !absent->was_missed);
+    absent->batch = is_back ? std::min(8 * absent->batch, released_senders_max) : 1;
+    absent->pause = is_back ? pause_min : std::min(2 * absent->pause, pause_max);
+    if (is_back) {
+      release(turn.receiver, *absent, released);
+    } else {
+      const std::string name = WorkBook::group_of(turn.receiver, absent->is_job);
+      const auto [at, is_new] = groups_.try_emplace(name);
+      Group& group = at->second;
+      group.turns.push_back(turn);
+      if (is_new) {
+        (void)timers_.add(clock_.now(), [this, name] { give_turns(name, true); });
       }
-      absent.senders.pop_front();
     }
-    release_later(receiver, absent.pause);
+  }
+  for (const auto& try_again : released) {
+    (*try_again)();
+  }
+}
+
+void AbsentReceivers::release(const std::string& receiver, Receiver& absent, Released& released) {
+  for (std::size_t left = absent.batch; left > 0 && !absent.senders.empty();
+       absent.senders.pop_front()) {
+    if (auto sender = absent.senders.front().lock()) {
+      released.push_back(std::move(sender));
+      --left;
+    }
+  }
+  absent.was_missed = absent.was_found = false;
+  begin_round(receiver, absent, absent.pause);
+}
+
+void AbsentReceivers::give_turns(const std::string& group, bool is_regular) {
+  Released released;
+  {
+    const base::MutexLock lock{mutex_};
+    const auto at = groups_.find(group);
+    if (at == groups_.end()) {
+      return;
+    }
+    std::deque<Turn>& turns = at->second.turns;
+    // Senders may fall asleep faster than their turns come.
+    if (turns.size() > 2 * at->second.tidied_size) {
+      for (Turn& turn : std::exchange(turns, {})) {
+        if (find(turn) != nullptr) {
+          turns.push_back(std::move(turn));
+        }
+      }
+      at->second.tidied_size = turns.size();
+    }
+    const std::size_t count = is_regular ? 1 : turns_for_a_find;
+    for (; released.size() < count && !turns.empty(); turns.pop_front()) {
+      if (Receiver* const absent = find(turns.front())) {
+        release(turns.front().receiver, *absent, released);
+      }
+    }
+    if (is_regular && released.empty()) {
+      groups_.erase(at);
+    } else if (is_regular) {
+      (void)timers_.add(clock_.now() + group_pause, [this, group] { give_turns(group, true); });
+    }
   }
   for (const auto& try_again : released) {
     (*try_again)();

@@ -99,11 +99,15 @@ void CellOwner::request(const AnyRef& to, Envelope message, base::Duration timeo
   send_request(to, std::move(message), timeout, std::move(on_reply));
 }
 
-std::shared_ptr<void> CellOwner::await_receiver(const std::string& name,
+std::shared_ptr<void> CellOwner::await_receiver(const std::string& name, bool is_job,
                                                 std::function<void()> function) {
   return cell_.system().absent_receivers().wait(
-      name,
+      name, is_job,
       [to = port(), function = std::move(function)] { to.post(InTurn::while_running, function); });
+}
+
+void CellOwner::note_found_receiver(const std::string& name, bool is_job) {
+  cell_.system().absent_receivers().note_found(name, is_job);
 }
 
 std::uint64_t CellOwner::next_delivery_number(std::uint64_t last) {

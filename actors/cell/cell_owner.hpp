@@ -33,8 +33,9 @@ class CellOwner final : public WorkOwner {
   [[nodiscard]] const void* decode_context() const override;
   void request(const AnyRef& to, Envelope message, base::Duration timeout,
                OnReply on_reply) override;
-  [[nodiscard]] std::shared_ptr<void> await_receiver(const std::string& name,
+  [[nodiscard]] std::shared_ptr<void> await_receiver(const std::string& name, bool is_job,
                                                      std::function<void()> function) override;
+  void note_found_receiver(const std::string& name, bool is_job) override;
   [[nodiscard]] std::uint64_t next_delivery_number(std::uint64_t last) override;
   [[nodiscard]] std::optional<bool> hosts_message(const std::string& name,
                                                   std::uint32_t type_id) const override;

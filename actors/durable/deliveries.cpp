@@ -120,7 +120,8 @@ void Deliveries::end_pause(const std::string& to, Queue& queue) {
     begin_round(to, queue);
     return;
   }
-  queue.turn = context_.owner.await_receiver(to, [this, to, round = queue.round] {
+  queue.has_awaited = true;
+  queue.turn = context_.owner.await_receiver(to, false, [this, to, round = queue.round] {
     if (Queue* rested = find(to, round)) {
       begin_round(to, *rested);
     }
@@ -253,7 +254,11 @@ void Deliveries::on_answer(Queue& queue, Message& message, const std::optional<A
   message.error = error;
   message.reply = reply;
   message.is_answered = !error || error->kind == AskError::Kind::refusal;
-  has_reached_receiver_ |= message.is_answered || (error && error->is_exception());
+  const bool has_reached = message.is_answered || (error && error->is_exception());
+  has_reached_receiver_ |= has_reached;
+  if (has_reached && std::exchange(queue.has_awaited, false)) {
+    context_.owner.note_found_receiver(receiver_key(message.item->entry.to), false);
+  }
   if (error && !message.is_answered) {
     message.item->entry.may_have_arrived |= error->kind == AskError::Kind::may_have_run;
     queue.has_failed = true;
@@ -423,6 +428,11 @@ OutboxItem* Deliveries::first_for(const std::string& to) const {
   const auto at = queues_.find(to);
   return at == queues_.end() || at->second.messages.empty() ? nullptr
                                                             : at->second.messages.front().item;
+}
+
+bool Deliveries::awaits_turn(const OutboxItem& item) const {
+  const auto at = queues_.find(receiver_key(item.entry.to));
+  return at != queues_.end() && at->second.turn && at->second.messages.front().item == &item;
 }
 
 void Deliveries::on_changed(const OutboxItem& item) {

@@ -38,6 +38,8 @@ class Deliveries {
   void on_ended(const OutboxItem& item);
   /// The first message to this receiver, or null.
   [[nodiscard]] OutboxItem* first_for(const std::string& to) const;
+  /// Whether its pause is over, and other senders try its receiver first.
+  [[nodiscard]] bool awaits_turn(const OutboxItem& item) const;
   /// It was recalled, or its pause has ended early.
   void on_changed(const OutboxItem& item);
 
@@ -80,6 +82,7 @@ class Deliveries {
     bool is_pausing = false;  ///< a timer begins that round
     std::uint64_t timer = 0;
     std::shared_ptr<void> turn{};  ///< see WorkOwner::await_receiver()
+    bool has_awaited = false;      ///< since the receiver's last answer
     /// A message has come back. The receiver must not forget that before it is stored here.
     bool is_held = false;
     /// The actor has had their replies. The receiver must keep them until that is stored.

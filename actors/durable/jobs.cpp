@@ -304,7 +304,7 @@ void Jobs::pause_offers(Queue& queue, bool is_absent) {
     }
   };
   if (is_absent) {
-    queue.turn = owner.await_receiver(queue.to, go_on);
+    queue.turn = owner.await_receiver(queue.to, true, go_on);
   } else {
     owner.set_timer(backoff_after(FailureKind::not_begun).delay(queue.failures, owner.random()),
                     InTurn::while_running, go_on);
@@ -378,7 +378,9 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
     fit_window(*job.queue, context_.owner.clock().now() - job.offered_at);
   }
   ++load_.begun;
-  job.queue->failures = 0;
+  if (std::exchange(job.queue->failures, 0) > 0) {
+    context_.owner.note_found_receiver(job.queue->to, true);
+  }
   job.queue->failure.clear();
   job.misses = 0;
   begin_run(entry, step.runner, step.run);

@@ -358,7 +358,7 @@ bool Outbox::retry(const OutboxItem::Key& key) {
   if (at == entries_.items().end() || !at->second.is_stored()) {
     return false;
   }
-  const bool has_paused = entries_.end_pause(at->second);
+  const bool has_paused = entries_.end_pause(at->second) || deliveries_.awaits_turn(at->second);
   if (has_paused) {
     on_changed(at->second);
   }

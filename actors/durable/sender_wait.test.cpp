@@ -99,6 +99,10 @@ TEST_F(WaitingSender, MaySleepBetweenTheTriesOfADeliveryAndTakesTurnsWithOthers)
     owner.run_for(3s);
   }
   EXPECT_EQ(owner.turns_awaited, 5);
+  EXPECT_EQ(owner.finds, 0);
+  owner.take_request().reply();
+  owner.run_for({});
+  EXPECT_EQ(owner.finds, 1);
 }
 
 TEST_F(WaitingSender, WakesOneMoreIfItHadToWaitAndTwoIfNot) {

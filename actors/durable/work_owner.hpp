@@ -95,8 +95,10 @@ class WorkOwner {
                        OnReply on_reply) = 0;
   /// The receiver is away. Calls the function once, while the actor runs, when it is this actor's
   /// turn to try again. The actor keeps its place in that queue while the result lives.
-  [[nodiscard]] virtual std::shared_ptr<void> await_receiver(const std::string& name,
+  [[nodiscard]] virtual std::shared_ptr<void> await_receiver(const std::string& name, bool is_job,
                                                              std::function<void()> function) = 0;
+  /// The actor has reached a receiver that it had awaited. So others may try too.
+  virtual void note_found_receiver(const std::string& name, bool is_job) = 0;
   /// A number above `last`, and above those of all earlier actors of this process.
   [[nodiscard]] virtual std::uint64_t next_delivery_number(std::uint64_t last) = 0;
   /// See Names::hosts_message().

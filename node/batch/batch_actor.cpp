@@ -273,8 +273,7 @@ void BatchActor::count_stored_jobs() {
 void BatchActor::feed() {
   count_stored_jobs();
   // The job that ends the batch is still in the outbox.
-  const actors::JobLoad load =
-      status_.ended() < status_.size ? outbox().load() : actors::JobLoad{};
+  const actors::JobLoad load = status_.ended() < status_.size ? outbox().load() : actors::JobLoad{};
   window_.note(load, terms_.priority, now());
   outbox().set_pausing_max(system().core().has_waiting_lists()
                                ? window_.pausing_max(load)

@@ -196,12 +196,13 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
                OnReply on_reply) override {
     requests.push_back({to.address().name, std::move(message), std::move(on_reply)});
   }
-  [[nodiscard]] std::shared_ptr<void> await_receiver(const std::string& /*name*/,
+  [[nodiscard]] std::shared_ptr<void> await_receiver(const std::string& /*name*/, bool /*is_job*/,
                                                      std::function<void()> function) override {
     set_timer(std::chrono::seconds{1}, InTurn::while_running, std::move(function));
     ++turns_awaited;
     return {};
   }
+  void note_found_receiver(const std::string& /*name*/, bool /*is_job*/) override { ++finds; }
   [[nodiscard]] base::TransitBudget& budget() override { return node_budget; }
   [[nodiscard]] bool has_waiting_lists() const override { return true; }
   void wake_from_list(std::uint32_t /*list*/, std::uint32_t count) override { woken += count; }
@@ -271,6 +272,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   std::int64_t waiting = 0;
   std::uint32_t woken = 0;  ///< senders of its list
   int turns_awaited = 0;
+  int finds = 0;
   bool wants_replies = false;
   bool erased = false;
 
