@@ -55,8 +55,8 @@ std::string replaced(std::string text, std::string_view from, std::string_view t
 /// As one word of a shell, which no program takes for an option.
 std::string shell_path(const std::string& path) {
   const std::string word = path.starts_with('-') ? "./" + path : path;
-  const std::string plain = std::string{lower_case} + "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./";
-  return word.find_first_not_of(plain) == std::string::npos
+  const std::string bare = std::string{lower_case} + "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./";
+  return word.find_first_not_of(bare) == std::string::npos
              ? word
              : "'" + replaced(word, "'", "'\\''") + "'";
 }
