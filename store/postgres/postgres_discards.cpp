@@ -63,12 +63,14 @@ bool has_discarded_entries(PostgresConnection& connection) {
 }
 
 bool delete_some_discarded_entries(PostgresConnection& connection) {
-  // Reads wait for it, and 4 MB take some 20 ms.
+  // Reads wait for it, and 4 MB take some 20 ms. It has its pages written at once: otherwise the
+  // next checkpoint would sync them all together, and each commit would wait behind that.
   static const std::string sql =
       "WITH deleted AS (DELETE FROM troupe_entry WHERE ctid=ANY(ARRAY(SELECT place FROM"
       " (SELECT place, sum(size) OVER (ROWS UNBOUNDED PRECEDING)-size AS bytes_before FROM"
       " (SELECT ctid AS place, pg_column_size(value) AS size FROM troupe_entry WHERE name=" +
       std::string{discarded_name} +
+      " AND (SELECT set_config('backend_flush_after', '256kB', true))<>''"
       " LIMIT 256 FOR UPDATE SKIP LOCKED) locked) counted WHERE bytes_before<4000000))"
       " RETURNING 1) SELECT count(*) FROM deleted";
   return connection.run(sql.c_str()).number(0, 0) > 0;
