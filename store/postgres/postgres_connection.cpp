@@ -32,6 +32,12 @@ constexpr const char* set_the_rest =
     " set_config('enable_tidscan', 'on', true),"
     " set_config('plan_cache_mode', 'force_generic_plan', true)";
 
+// The default, pglz, takes most of the server's time for images and other values that do not shrink.
+// An administrator's choice stays.
+constexpr const char* describe_server =
+    "SELECT pg_backend_pid(), (SELECT count(*) FROM pg_settings WHERE source='default'"
+    " AND name='default_toast_compression' AND 'lz4'=ANY(enumvals))";
+
 // A node may freeze, or lose its network, when all but the last bytes of a request have arrived.
 // No timeout of the server ends that transaction. So the node that it blocks does.
 constexpr const char* request_tag = "/*troupe*/";
@@ -170,9 +176,12 @@ void PostgresConnection::connect() {
   };
   PQsetNoticeReceiver(connection_.get(), on_notice, &is_unconfirmed_);
   choose_schema();
+  const PostgresRows server = run(describe_server);
   // A pooler makes up a number of its own.
-  is_direct_ = std::cmp_equal(run("SELECT pg_backend_pid()").number(0, 0),
-                              PQbackendPID(connection_.get()));
+  is_direct_ = std::cmp_equal(server.number(0, 0), PQbackendPID(connection_.get()));
+  if (server.number(0, 1) > 0) {
+    settings_ += ", set_config('default_toast_compression', 'lz4', true)";
+  }
   if (std::exchange(was_blocked_, false)) {
     run(end_stalled_requests);
   }

@@ -135,6 +135,12 @@ State state_with_noise(std::uint64_t version) {
   return state;
 }
 
+TEST_P(PostgresRequests, HaveLargeValuesCompressedWithLz4) {
+  ASSERT_EQ(save(1, testing::state_with_values(2, 1, 100'000)), "saved");
+  EXPECT_EQ(sql("SELECT pg_column_compression(value) FROM troupe_entry WHERE length(value)>9999"),
+            "lz4");
+}
+
 class EntryCounter final : public StoreVisitor {
  public:
   void on_begin(std::uint64_t /*states*/) override {}
