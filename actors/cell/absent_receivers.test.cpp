@@ -7,7 +7,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class AbsentReceiversTest : public testing::Test {
+class AbsentReceiversTest : public ::testing::Test {
  protected:
   void run_for(base::Duration time) {
     for (const base::TimePoint end = clock_.now() + time; clock_.now() < end;
