@@ -226,16 +226,17 @@ void Jobs::go_on() {
 }
 
 /// Offers of a lower priority do not count, so an urgent job passes a full window.
-bool Jobs::may_offer(const Queue& queue) {
-  if (queue.pause != 0 || queue.waiting.empty()) {
-    return false;
-  }
+std::size_t Jobs::offers_ahead(const Queue& queue) {
   const int priority = -queue.waiting.begin()->first;
   std::size_t ahead = 0;
   for (auto at = queue.offered.begin(); at != queue.offered.end() && at->first >= priority; ++at) {
     ahead += at->second;
   }
-  return ahead < queue.window;
+  return ahead;
+}
+
+bool Jobs::may_offer(const Queue& queue) {
+  return queue.pause == 0 && !queue.waiting.empty() && offers_ahead(queue) < queue.window;
 }
 
 void Jobs::offer(Job& job) {
@@ -278,6 +279,13 @@ void Jobs::on_offer_ended(Job& job, Envelope& reply) {
   const base::TimePoint now = context_.owner.clock().now();
   if (error.outcome == base::Outcome::expired && now - job.offered_at > offer_time / 2) {
     return;  // a long queue is no failure
+  }
+  // The start of one of those offers tells of room. Thousands of senders that tried by the clock
+  // would take the time in which the jobs could run.
+  if (const std::size_t ahead = offers_ahead(queue);
+      error.outcome == base::Outcome::mailbox_full && ahead > 0) {
+    queue.window = std::min(queue.window, ahead);
+    return;
   }
   queue.failure = is_absent ? "no node hosts this name: start its workers, or check its spelling"
                   : error.outcome == base::Outcome::accepted

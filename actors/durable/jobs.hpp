@@ -129,6 +129,8 @@ class Jobs {
   void cancel_timer(Job& job);
   void note_use(Job& job);
   void resume(Job& job);
+  /// Before the first job that waits, of which there is one.
+  [[nodiscard]] static std::size_t offers_ahead(const Queue& queue);
   [[nodiscard]] static bool may_offer(const Queue& queue);
   void offer(Job& job);
   void on_offer_ended(Job& job, Envelope& reply);

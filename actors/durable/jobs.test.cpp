@@ -35,6 +35,24 @@ TEST_F(JobsTest, OneThatPausesHoldsUpNoOther) {
   EXPECT_TRUE(begin_job());
 }
 
+TEST_F(JobsTest, ThatAFullPoolRefusesAreOfferedAgainWhenAnotherOneBegins) {
+  for (int i = 0; i < 5; ++i) {
+    deliver({}, true);
+  }
+  ASSERT_EQ(owner.requests.size(), 5U);
+  for (; owner.requests.size() > 1; owner.requests.pop_back()) {
+    owner.requests.back().fail({AskError::Kind::not_run, base::Outcome::mailbox_full});
+  }
+  owner.run_for(1min);
+  ASSERT_EQ(owner.requests.size(), 1U);
+  ASSERT_TRUE(begin_job());
+  owner.run_for({});
+  const auto is_offer = [](const auto& each) {
+    return each.message->type == &message_type<JobOffer>;
+  };
+  EXPECT_EQ(std::ranges::count_if(owner.requests, is_offer), 2);
+}
+
 TEST_F(JobsTest, EachRecallTakesAnotherOne) {
   deliver({}, true);
   deliver({}, true);
