@@ -86,6 +86,7 @@ class ProcessMeter final : public MemoryMeter {
     // Each thread's heap reserves addresses that later allocations use.
     const std::uint64_t addresses = data + std::min(mapped - data, bounds_.addresses / 4);
     const std::uint64_t shared = size_in_status(status, "\nRssShmem:");
+    size_ = resident + data;
     return std::max({scaled(resident_in_use(resident, data + shared), bounds_.resident),
                      scaled(without_free_heap(data, bounds_.data), bounds_.data),
                      scaled(without_free_heap(addresses, bounds_.addresses), bounds_.addresses)});
@@ -95,7 +96,7 @@ class ProcessMeter final : public MemoryMeter {
     if (bounds_.resident != 0) {
       purge_heap();
     }
-    counts_heap_at_ = {};
+    counting_time_ = {};
   }
 
  private:
@@ -139,12 +140,17 @@ class ProcessMeter final : public MemoryMeter {
     return resident - std::min({resident, unused, uncounted_max_});
   }
 
-  /// Counting walks through the heap, so it gets a tenth of the time at most. Callers ask only near
-  /// a bound.
+  /// Counting walks through the heap, so it gets a tenth of the time at most. A process that keeps
+  /// its size cannot pass its bound, and may rest near it for days: then it gets a thousandth.
   FreeHeap free_heap() {
-    if (const base::TimePoint began = clock_.now(); began >= counts_heap_at_) {
+    const bool has_changed =
+        std::max(size_, counted_size_) - std::min(size_, counted_size_) > bound_ / 256;
+    if (const base::TimePoint began = clock_.now();
+        began >= counted_at_ + (has_changed ? 10 : 1'000) * counting_time_) {
       free_heap_ = count_free_heap();
-      counts_heap_at_ = began + 10 * (clock_.now() - began);
+      counted_size_ = size_;
+      counted_at_ = began;
+      counting_time_ = clock_.now() - began;
     }
     return free_heap_;
   }
@@ -156,7 +162,10 @@ class ProcessMeter final : public MemoryMeter {
   const base::Clock& clock_;
   const int file_;
   FreeHeap free_heap_;
-  base::TimePoint counts_heap_at_{};
+  std::uint64_t size_ = 0;
+  std::uint64_t counted_size_ = 0;
+  base::TimePoint counted_at_{};
+  base::Duration counting_time_{};
 };
 
 }  // namespace
