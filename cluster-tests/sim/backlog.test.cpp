@@ -318,7 +318,10 @@ TEST_F(PausingBacklog, JobsThatPauseLeaveMemoryAndKeepTheirAttemptsAndTimes) {
 
 TEST_F(PausingBacklog, ARetryAndACancelReachTheJobsInTheStore) {
   submit_and_fail(70'000);
-  (void)change<control::CancelWork>({.failure = "no font"});
+  const auto page = ask(control::actor_name, control::ListWork{.with_totals = true}).value();
+  ASSERT_EQ(page.failures.size(), 2U);
+  EXPECT_EQ(page.failures[1].count, 50U);
+  EXPECT_EQ(change<control::CancelWork>({.failure = "no font"}).changed, 50U);
   world.run_for(3s);
   EXPECT_EQ(status("film").failed, 50U);
   yard_.odd_chores_fail = false;

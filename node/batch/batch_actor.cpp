@@ -263,8 +263,9 @@ void BatchActor::count_stored_jobs() {
                              static_cast<std::uint32_t>(std::min(jobs, count_max)));
     shown.ticket.set(state);
   };
-  count(paged_count_, paged_jobs(), actors::WorkState::waiting);
-  count(paused_count_, paused_.size(), actors::WorkState::failing);
+  const std::uint64_t failing = pauses_.tally.failing();
+  count(paged_count_, paged_jobs() + paused_.size() - failing, actors::WorkState::waiting);
+  count(paused_count_, failing, actors::WorkState::failing);
   // The outbox may be empty when the node dies (G19).
   values().set_has_work(paged_jobs() + paused_.size() > 0);
 }
@@ -374,6 +375,8 @@ void BatchActor::read_paused_jobs(std::size_t jobs) {
 bool BatchActor::take_paused_job(const PausedJobs::Job& job, PausedJobs::Verb verb) {
   if (status_.is_cancelled || verb == PausedJobs::Verb::cancel) {
     add_result(job.index, job.body, {.reason = actors::Undelivered::Reason::cancelled});
+    actors::WorkBook& book = system().core().observer().work();
+    book.open(status_.to, true, job.pause.added_ms).end(actors::WorkOutcome::cancelled);
     return true;
   }
   if (!has_room()) {

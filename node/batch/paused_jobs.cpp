@@ -19,6 +19,7 @@ constexpr base::Duration calendar_slack = std::chrono::seconds{1};
 
 void PausedJobs::add(actors::DeferredValues& values, Job job) {
   job.number = stored_.added++;
+  job.kind = stored_.tally.add(job.pause);
   const auto end =
       std::chrono::ceil<std::chrono::milliseconds>(job.pause.retry.not_before.time_since_epoch());
   const std::string key = fmt::format("{}/{:013}-{:012}", folder(), end.count(), job.number);
@@ -30,9 +31,10 @@ void PausedJobs::add(actors::DeferredValues& values, Job job) {
   stored_.longest = std::max(stored_.longest, job.pause.retry.pause);
 }
 
-void PausedJobs::remove(actors::DeferredValues& values,
-                        const actors::DeferredValues::Value& value) {
+void PausedJobs::remove(actors::DeferredValues& values, const actors::DeferredValues::Value& value,
+                        std::uint32_t kind) {
   values.remove(value.key, value.bytes.size());
+  stored_.tally.remove(kind);
   if (--stored_.count == 0) {
     stored_ = {.added = stored_.added};
   }
@@ -104,7 +106,7 @@ bool PausedJobs::take_due(actors::DeferredValues& values, const Values& found, b
     if (time_in(value.key) > now || !leave(job, Verb::resume)) {
       break;
     }
-    remove(values, value);
+    remove(values, value, job.kind);
   }
   return true;
 }
@@ -126,10 +128,10 @@ void PausedJobs::take_ordered(actors::DeferredValues& values, const Values& foun
     }
     stored_.unordered = value.key + '0';  // behind its parts
     if (leaves) {
-      remove(values, value);
+      remove(values, value, job.kind);
     } else if (is_shortened && actors::bound_pause(job.pause.retry, now, {})) {
-      add(values, std::move(job));
-      remove(values, value);
+      add(values, job);
+      remove(values, value, job.kind);
     }
   }
 }

@@ -9,6 +9,7 @@
 #include "actors/durable/deferred_values.hpp"
 #include "actors/state/work_entries.hpp"
 #include "base/wire/message.hpp"
+#include "node/batch/pause_tally.hpp"
 
 namespace troupe::node {
 
@@ -23,7 +24,8 @@ class PausedJobs {
     base::Bytes body{};
     actors::JobPause pause{};
     std::uint64_t number = 0;  ///< set by add()
-    TROUPE_MESSAGE(Job, index, body, pause, number)
+    std::uint32_t kind = 0;    ///< the same
+    TROUPE_MESSAGE(Job, index, body, pause, number, kind)
   };
   enum class Verb : std::uint8_t {
     resume,   ///< its pause ends
@@ -51,7 +53,8 @@ class PausedJobs {
     base::Duration longest{};  ///< of the pauses
     std::vector<Order> orders{};
     std::string unordered{};  ///< the orders have reached the keys before it
-    TROUPE_MESSAGE(PausedJobs, count, added, first, largest, longest, orders, unordered)
+    PauseTally tally{};
+    TROUPE_MESSAGE(PausedJobs, count, added, first, largest, longest, orders, unordered, tally)
   };
 
   /// Both outlive it. `life` tells the batch from an expired one with the same id.
@@ -83,7 +86,8 @@ class PausedJobs {
   [[nodiscard]] std::string folder() const { return "paused-" + life_; }
   [[nodiscard]] static base::WallTime time_in(const std::string& key);
   [[nodiscard]] const Order* order_for(const Job& job) const;
-  void remove(actors::DeferredValues& values, const actors::DeferredValues::Value& value);
+  void remove(actors::DeferredValues& values, const actors::DeferredValues::Value& value,
+              std::uint32_t kind);
 
   Stored& stored_;
   const std::string& life_;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string_view>
 
+#include "node/batch/pause_tally.hpp"
 #include "node/work/store_answers.hpp"
 
 namespace troupe::node {
@@ -23,8 +24,8 @@ struct StoredBatchTerms {
   TROUPE_MESSAGE(StoredBatchTerms, priority, key)
 };
 struct StoredPauses {
-  std::uint64_t count = 0;
-  TROUPE_MESSAGE(StoredPauses, count)
+  PauseTally tally{};
+  TROUPE_MESSAGE(StoredPauses, tally)
 };
 /// Some stored fields of a BatchActor.
 struct StoredBatchFields {
@@ -68,13 +69,21 @@ std::optional<StoredBatches::Selected> selected_batch(const StoredBatchFields& b
     selected.paged =
         (batch.inputs.end - batch.inputs.begin) + (batch.retried_failures - batch.failures.begin);
   }
-  control::WorkRow paused = selected.row;
-  paused.state = "failing";
-  paused.failure = selection.request().filter.failure;
-  if (selection.wants_paused_jobs() && selection.test(paused) == WorkSelection::Match::yes) {
-    selected.paused = batch.pauses.count;
+  // The tally may lack the wanted text although some jobs have it. A change must reach those too.
+  bool may_have_paused = false;
+  for (const PauseTally::Kind& kind : batch.pauses.tally.kinds) {
+    control::WorkRow row = selected.row;
+    row.state = kind.is_failing ? "failing" : "waiting";
+    const auto is_selected = [&](const std::string& failure) {
+      row.failure = failure;
+      return selection.wants_paused_jobs() && selection.test(row) == WorkSelection::Match::yes;
+    };
+    may_have_paused = is_selected(selection.request().filter.failure + ' ') || may_have_paused;
+    if (is_selected(kind.text.empty() ? "other failures" : kind.text)) {
+      selected.paused.emplace_back(row, kind.count);
+    }
   }
-  if (selected.open == 0 || (!selected.is_whole && selected.paused == 0)) {
+  if (selected.open == 0 || (!selected.is_whole && !may_have_paused)) {
     return std::nullopt;
   }
   return selected;

@@ -21,12 +21,20 @@ class StoredBatches {
  public:
   struct Selected {
     std::string name;
-    std::uint64_t open = 0;  ///< its jobs that have not ended
-    /// Of the selected ones, those that are not in its outbox yet, and those that pause outside.
-    std::uint64_t paged = 0;
-    std::uint64_t paused = 0;
+    std::uint64_t open = 0;   ///< its jobs that have not ended
+    std::uint64_t paged = 0;  ///< of the selected ones, those that are not in its outbox yet
+    /// The selected ones that pause outside of it: what each of a kind would show, and how many.
+    std::vector<std::pair<control::WorkRow, std::uint64_t>> paused{};
     bool is_whole = false;   ///< the request selects its waiting jobs, and so all of them
     control::WorkRow row{};  ///< what each of the paged ones would show
+
+    [[nodiscard]] std::uint64_t count_paused() const {
+      std::uint64_t all = 0;
+      for (const auto& kind : paused) {
+        all += kind.second;
+      }
+      return all;
+    }
   };
 
   StoredBatches(actors::ActorSystem& system, std::weak_ptr<base::StateStore> store,

@@ -207,11 +207,9 @@ actors::Task<control::WorkChanged> WorkActor::change_batches(ScanWork& request) 
     result.unknown.push_back(untold_batches(listed.ok() ? selected.error() : listed.error()));
   }
   std::vector<std::pair<const StoredBatches::Selected*, actors::Ask<control::BatchStatus>>> asks;
-  // How many of the paused jobs have that failure is known only when the batch has read them all.
-  const bool has_text = !request.filter.failure.empty();
-  const auto note_change = [&result, has_text](const StoredBatches::Selected& batch) {
+  const auto note_change = [&result](const StoredBatches::Selected& batch) {
     if (!batch.is_whole) {
-      result.changed += has_text ? 0 : batch.paused;
+      result.changed += batch.count_paused();
       return;
     }
     result.changed += batch.open;
@@ -223,7 +221,7 @@ actors::Task<control::WorkChanged> WorkActor::change_batches(ScanWork& request) 
       request.skipped.push_back(batch.name);
       result.matched += batch.open;
     } else {
-      result.matched += has_text ? 0 : batch.paused;
+      result.matched += batch.count_paused();
     }
     if (batch.row.is_cancelled) {
       continue;
@@ -419,8 +417,11 @@ actors::Task<> WorkActor::count_paged_jobs(Survey& survey) {
     co_return;
   }
   for (const StoredBatches::Selected& batch : *selected) {
-    if (batch.paged + batch.paused > 0) {
-      survey.findings.count_stored(batch.row, batch.paged, batch.paused);
+    if (batch.paged > 0) {
+      survey.findings.count_stored(batch.row, batch.paged);
+    }
+    for (const auto& [row, count] : batch.paused) {
+      survey.findings.count_stored(row, count);
     }
   }
 }

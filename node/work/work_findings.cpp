@@ -121,14 +121,18 @@ void WorkFindings::count(const WorkId& id, const control::WorkRow& row) {
   }
 }
 
-void WorkFindings::count_stored(const control::WorkRow& row, std::uint64_t waiting,
-                                std::uint64_t failing) {
-  counts_.matched += waiting + failing;
-  add_total({.receiver = actors::WorkBook::group_of(row.receiver, true),
+void WorkFindings::count_stored(const control::WorkRow& row, std::uint64_t count) {
+  const std::string receiver = actors::WorkBook::group_of(row.receiver, true);
+  const std::uint64_t failing = row.state == "failing" ? count : 0;
+  counts_.matched += count;
+  add_total({.receiver = receiver,
              .kind = row.kind,
-             .waiting = waiting,
+             .waiting = count - failing,
              .failing = failing,
              .oldest_ms = row.age_ms});
+  if (!row.failure.empty()) {
+    add_group({receiver, row.message, row.failure, row.failure, count});
+  }
 }
 
 void WorkFindings::add_total(const control::WorkTotal& total) {

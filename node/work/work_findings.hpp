@@ -36,8 +36,8 @@ class WorkFindings {
 
   /// Tests the row, which has no id yet. Returns whether the request selects it.
   bool offer(const WorkId& id, control::WorkRow row);
-  /// Counts so many selected jobs that wait like this one, and have no rows.
-  void count_stored(const control::WorkRow& row, std::uint64_t waiting, std::uint64_t failing);
+  /// Counts so many selected jobs that are like this one, and have no rows.
+  void count_stored(const control::WorkRow& row, std::uint64_t count);
   /// Whether the request wants the body of what it selects.
   [[nodiscard]] bool wants_body() const { return selection_->request().filter.ids.size() == 1; }
   void set_body(base::Bytes body) { counts_.body = std::move(body); }

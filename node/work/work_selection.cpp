@@ -135,9 +135,8 @@ bool WorkSelection::wants_paged_jobs() const {
 }
 
 bool WorkSelection::wants_paused_jobs() const {
-  // Only the batch can tell which of them have a failure with that text.
-  const bool may_count = request_.with_totals && request_.filter.failure.empty();
-  return (may_count || changes()) && wants_stored_jobs() && !request_.filter.waiting;
+  // An order to the batch selects them by their failure, and not by their state.
+  return (changes() ? !request_.filter.waiting : request_.with_totals) && wants_stored_jobs();
 }
 
 bool WorkSelection::wants_stored_jobs() const {
