@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/durable/jobs.hpp"
 #include "actors/testing/memory_store.hpp"
 #include "actors/testing/test_system.hpp"
 
