@@ -31,7 +31,7 @@ Scenario::Scenario(std::uint64_t seed, Machines& machines, History& history)
       history_(history),
       random_(seed),
       is_gentle_(seed % 2 == 0),
-      has_bursts_(seed % 16 < 2),
+      has_bursts_(has_bursts(seed)),
       has_wrong_calendars_(seed % 3 == 1),
       has_long_outage_(seed % 11 < 2 && machines.can_skip_minutes()) {}
 

@@ -85,6 +85,8 @@ class Machines {
 /// faults. Even seeds have only gentle ones, under which nothing at all may be lost.
 class Scenario {
  public:
+  [[nodiscard]] static bool has_bursts(std::uint64_t seed) { return seed % 16 < 2; }
+
   Scenario(std::uint64_t seed, Machines& machines, History& history);
 
   /// Returns the broken promises. See AuditOptions for the argument.

@@ -151,7 +151,8 @@ class SimulatedMachines final : public Machines,
     for (const std::string& name : world.running()) {
       base::TransitBudget& budget = world.node(name).system().core().budget();
       if (has_tiny_budget) {
-        budget.set_limit(20'000);
+        // With 20 KB a window has one job. The batch of a burst would then outlast the run.
+        budget.set_limit(Scenario::has_bursts(world.seed()) ? 400'000 : 20'000);
       }
       met["senders that sleep"] += world.node(name).core().hosting().waiting_lists();
     }
