@@ -11,7 +11,11 @@ class AnswerRoomTest : public ::testing::Test {
  protected:
   static constexpr std::size_t mib = std::size_t{1} << 20U;
 
-  AnswerRoomTest() { budget_.set_limit(48 * mib); }  // answers may have 28 MiB
+  /// Answers may have 28 MiB. The rest is kept for the other uses.
+  AnswerRoomTest() {
+    constexpr std::size_t uses = base::TransitBudget::use_names.size();
+    budget_.set_limit(28 * mib * 2 * uses / (uses + 1));
+  }
 
   /// A client that gets an answer of this size as soon as it has room.
   std::shared_ptr<FakeExchange> request(const std::string& source, std::size_t bytes) {
