@@ -225,7 +225,7 @@ void Catalog::finish_if_empty(const std::string& slot) {
 Catalog::Slot Catalog::take(const std::string& slot) {
   Slot taken = std::move(slots_.extract(slot).mapped());
   singles_ -= taken.is_single ? 1 : 0;
-  forget_later(taken.last_actor);
+  forget_later(taken.last_actor, slot);
   return taken;
 }
 
@@ -351,7 +351,7 @@ void Catalog::begin(const std::string& slot, const std::string& name, const Star
   if (held.is_single) {
     base::log(LogLevel::info, "node", "started '{}' of {}, epoch {}", name,
               held.kind.empty() ? "no kind" : "kind " + held.kind, held.epoch);
-    forget_later(std::exchange(held.last_actor, actor->id()));
+    forget_later(std::exchange(held.last_actor, actor->id()), name);
     if (order.has_successor) {
       (void)router_.successor_of(actor->id(), name);  // for what other nodes send after its end
     }
@@ -623,11 +623,17 @@ void Catalog::remove(const std::string& name) {
 }
 
 /// One timer serves all, because actors may fall asleep by the million.
-void Catalog::forget_later(base::ActorId actor) {
+void Catalog::forget_later(base::ActorId actor, const std::string& single) {
   if (!actor) {
     return;
   }
-  ended_.emplace_back(system_.clock().now() + Router::moved_kept, actor);
+  // Other nodes send to this number for as long as the table has it: through any outage of the
+  // store.
+  const registry::Record* record = single.empty() ? nullptr : claims_.cluster().find(single);
+  const bool is_recorded =
+      record != nullptr && record->holder == system_.node() && record->actor == actor;
+  ended_.push_back(
+      {system_.clock().now() + Router::moved_kept, actor, is_recorded ? single : std::string{}});
   if (ended_.size() == 1) {
     run_after(system_, Router::moved_kept, [this] { forget_old_actors(); });
   }
@@ -635,11 +641,16 @@ void Catalog::forget_later(base::ActorId actor) {
 
 void Catalog::forget_old_actors() {
   const base::TimePoint now = system_.clock().now();
-  for (; !ended_.empty() && ended_.front().first <= now; ended_.pop_front()) {
-    router_.forget_moved(ended_.front().second);
+  for (; !ended_.empty() && ended_.front().kept_until <= now; ended_.pop_front()) {
+    const Ended& ended = ended_.front();
+    if (ended.recorded_as.empty()) {
+      router_.forget_moved(ended.actor);
+    } else {
+      forget_later(ended.actor, ended.recorded_as);
+    }
   }
   if (!ended_.empty()) {
-    run_after(system_, std::max(ended_.front().first - now, forget_interval),
+    run_after(system_, std::max(ended_.front().kept_until - now, forget_interval),
               [this] { forget_old_actors(); });
   }
 }

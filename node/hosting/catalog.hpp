@@ -170,6 +170,12 @@ class Catalog {
     std::function<void(base::ActorId)> prepare{};
     bool is_on_demand = false;  ///< for a message, or because its state is due
   };
+  /// See Router::moved_kept.
+  struct Ended {
+    base::TimePoint kept_until;
+    base::ActorId actor;
+    std::string recorded_as;  ///< the name for which the table still had this actor, or empty
+  };
   struct FailedStarts {
     std::uint32_t count = 0;
     base::TimePoint last{};
@@ -198,7 +204,7 @@ class Catalog {
   void shut(Slot& slot, Slot::State state);
   void finish_if_empty(const std::string& slot);
   Slot take(const std::string& slot);
-  void forget_later(base::ActorId actor);
+  void forget_later(base::ActorId actor, const std::string& single = {});
   void forget_old_actors();
   void proceed(const std::string& name, base::ActorId only = {});
   [[nodiscard]] End::Origin origin_of(const Slot& slot, const std::string& name) const;
@@ -222,7 +228,7 @@ class Catalog {
   std::map<std::string, LockedWork> wanted_locks_;  ///< for actors that are stopping
   /// Ended actors whose names are not free yet, with the functions that tell their watchers.
   std::multimap<std::string, std::pair<base::ActorId, std::function<void()>>> releasing_;
-  std::deque<std::pair<base::TimePoint, base::ActorId>> ended_;  ///< see Router::moved_kept
+  std::deque<Ended> ended_;
   std::vector<std::string> not_resumed_;
   std::size_t singles_ = 0;
   std::uint64_t last_timer_ = 0;

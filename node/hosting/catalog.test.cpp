@@ -18,6 +18,22 @@ TEST_F(CatalogTest, KeepsTheSlotOfAPatternButFreesASingleName) {
   EXPECT_EQ(claims.record_of("solo"), nullptr);
 }
 
+TEST_F(CatalogTest, MessagesFollowAnEndedActorForAsLongAsTheTableHasItsNumber) {
+  ASSERT_EQ(add("solo"), 1);
+  const base::ActorId actor = catalog.actor_of("solo");
+  is_registry_away = true;
+  (void)find("solo").tell(Quit{});
+  run_for(2 * Router::moved_kept - 1s);
+  ASSERT_EQ(cluster.find("solo")->actor, actor);
+  EXPECT_EQ(router.moved_name(actor), "solo");
+  is_registry_away = false;
+  run_for(Router::moved_kept - 1s);
+  ASSERT_EQ(cluster.find("solo"), nullptr);
+  EXPECT_EQ(router.moved_name(actor), "solo");
+  run_for(2 * Router::moved_kept);
+  EXPECT_EQ(router.moved_name(actor), "");
+}
+
 TEST_F(CatalogTest, HoldsANameUntilItsTreePermitsTheStart) {
   tree.next = Supervision::Permit::later;
   EXPECT_EQ(add("solo"), -1);

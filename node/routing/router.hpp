@@ -77,6 +77,8 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   /// forget_moved().
   [[nodiscard]] actors::AnyRef successor_of(base::ActorId actor, const std::string& name);
   void forget_moved(base::ActorId actor);
+  /// The name to which messages for this number follow. Empty if there is none.
+  [[nodiscard]] std::string moved_name(base::ActorId actor) const;
   /// As to_successor(), for an actor whose label is the name. It allocates nothing.
   [[nodiscard]] actors::LeftHook to_own_successor();
   /// For SpawnOptions::on_left: what an ended actor leaves in its mailbox goes to the next holder
@@ -126,7 +128,6 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   /// Tells the sender of a request that it was not accepted.
   void refuse(const Source& from, std::uint64_t request, base::Outcome outcome, std::string why);
   base::Outcome deliver(const Source& from, actors::Envelope& envelope, std::string_view name);
-  std::string moved_name(base::ActorId actor) const;
 
   actors::SystemCore& system_;
   NameDirectory& names_;
