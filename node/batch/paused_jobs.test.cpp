@@ -65,7 +65,8 @@ TEST_F(PausedJobsTest, MissNoJobThatComesDuringARead) {
   add(2, 3h);
   owner.run_for(1h);
   PausedJobs::Values found;
-  owner.handle([&] { values().read(jobs.begin_read(9), [&](auto read) { found = std::move(read); }); });
+  owner.handle(
+      [&] { values().read(jobs.begin_read(9), [&](auto read) { found = std::move(read); }); });
   add(3, 1s);
   owner.handle([&] {
     EXPECT_TRUE(jobs.take(values(), found, owner.time.wall_now(), [](auto&&...) { return true; }));
