@@ -1,8 +1,10 @@
 """Batches and the scan of states, with real nodes."""
 
 import asyncio
+import dataclasses
 import hashlib
 import itertools
+import json
 import math
 import os
 import re
@@ -13,11 +15,14 @@ import tempfile
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from datetime import date
+from decimal import Decimal
 from pathlib import Path
 from unittest.mock import Mock, patch
 
 import troupe
 from test_client import BIN, Node, own_address
+from test_wire_forms import Array
 from test_worker import LONG_S, eventually
 from troupe import protocol, states, steps, submission
 
@@ -57,6 +62,90 @@ class WithNode(unittest.TestCase):
         self.assertEqual([done.position for done in results], list(range(count)))
         replies = {done.index: done.reply for done in results}
         self.assertEqual(replies, {number: number**2 for number in range(count)})
+
+
+@dataclasses.dataclass
+class Square:
+    number: object
+
+
+class ValuesAndFailuresTest(WithNode):
+    def setUp(self):
+        super().setUp()
+        self.enterContext(patch("traceback.print_exc"))
+        self.enterContext(patch.object(troupe.worker, "HANDOVER_S", 0.05))
+
+    def test_takes_dataclasses_and_numbers_of_numpy_as_jobs(self):
+        for jobs in (Square(Array(3)), [Square(3)], [{"number": Array(3)}]):
+            (done,) = self.cluster.submit("squares", "Square", jobs)
+            self.assertEqual(done.reply, 9)
+
+    def test_each_reply_gives_a_result_after_one_run(self):
+        circle = []
+        circle.append(circle)
+        good = [{("to", "be"): Decimal("1.5"), 404: date(2026, 1, 2)}]
+        bad = [object(), circle, 2**64, "\udcff", (n for n in ())]
+        runs = []
+        self.work(Get=lambda job: runs.append(job["at"]) or (good + bad)[job["at"]])
+        batch = self.cluster.submit(self.name, "Get", ({"at": at} for at in range(6)))
+        first, *others = sorted(batch, key=lambda done: done.index)
+        self.assertEqual(first.reply, {("to", "be"): "1.5", 404: "2026-01-02"})
+        for done in others:
+            self.assertEqual(done.reason, "too_large")
+            self.assertIn("the reply cannot travel", done.why)
+        self.assertEqual(sorted(runs), list(range(6)))
+
+    def test_a_loop_outlives_a_reply_that_it_cannot_read(self):
+        self.enterContext(patch.object(protocol, "body", lambda reply: reply))
+        self.work(Get=lambda job: job["bytes"])
+        jobs = [{"bytes": b"\xd4\xff\x00"}, {"bytes": b"\x07"}]
+        results = {done.index: done for done in self.cluster.submit(self.name, "Get", jobs)}
+        self.assertEqual((results[0].reason, results[1].reply), ("reply_dropped", 7))
+
+    def test_a_failure_names_its_place_also_with_a_long_text(self):
+        def parse(job):
+            return json.loads("{") if job["is_json"] else {}["x" * 5000]
+
+        self.work(Parse=parse)
+        place = f"{__file__}:{parse.__code__.co_firstlineno + 1} in parse)"
+        for is_json, start in ((True, "JSONDecodeError: "), (False, "KeyError: ")):
+            (done,) = self.cluster.submit(self.name, "Parse", {"is_json": is_json}, attempts=1)
+            self.assertIn(start, done.why)
+            self.assertIn(("called from " if is_json else "(at ") + place, done.why)
+
+    def test_names_a_missing_function(self):
+        self.work(Resize=print)
+        batch = self.cluster.submit(self.name, "Rezise", {})
+        eventually(lambda: batch.progress().failure.endswith("has a function for Rezise"))
+        with self.assertRaisesRegex(troupe.Refused, "no function for this message: Rezise"):
+            self.cluster.ask(self.name, "Rezise")
+        self.assertNotIn("Rezise", batch.cancel().failure)
+
+    def test_waits_for_a_first_worker_on_request(self):
+        with self.assertRaisesRegex(troupe.NotRun, "no worker came within 0.01 s"):
+            self.cluster.submit(self.name, "Get", {}, wait_for_worker=0.01)
+
+        async def submit():
+            async with troupe.AsyncClient(self.address) as cluster:
+                batch = await cluster.submit(self.name, "Get", {}, wait_for_worker=True)
+                return [done.reply async for done in batch]
+
+        self.enterContext(patch.object(steps, "QUIET_S", 0))
+        with self.assertLogs("troupe") as logged, ThreadPoolExecutor(1) as submitter:
+            replies = submitter.submit(asyncio.run, submit())
+            eventually(lambda: logged.output or replies.done())
+            self.work(Get=lambda _: 7)
+            self.assertEqual(replies.result(LONG_S), [7])
+
+    def test_reads_the_environment_only_on_request(self):
+        with patch.dict(os.environ, TROUPE_SERVER=self.address.removeprefix("tcp://")):
+            with troupe.Client(use_environment=True) as cluster:
+                self.assertEqual(cluster.ask("echo", "Say", {"text": "a"}), "a")
+            self.assertEqual(troupe.AsyncClient()._servers._addresses, ["tcp://127.0.0.1:7400"])
+        with patch.dict(os.environ, TROUPE_SERVER="a:b"):
+            troupe.Client(self.address, use_environment=True).close()
+            with self.assertRaisesRegex(ValueError, "TROUPE_SERVER"):
+                troupe.AsyncClient(use_environment=True)
 
 
 class ReadmeTest(unittest.TestCase):

@@ -193,6 +193,42 @@ class ContextTest(WithSender):
             self.go.set()
             self.assertEqual(self.end_of("good"), "done")
 
+    def test_raises_when_it_can_take_no_more_jobs(self):
+        start = """
+import asyncio, concurrent.futures, signal, time
+from troupe import async_worker, work_plan, worker
+work_plan.STOP_GRACE_S, work_plan.LEFT_MAX = 0, 2
+for module in (async_worker, worker):
+    module.SIGN_S, module.FULL_S, module.LEFT_MAX = 0.02, 0.05, 2
+signal.signal(signal.SIGTERM, print)
+def block(message):
+    time.sleep(600)
+async def ignore(message):
+    while True:
+        try:
+            await asyncio.sleep(600)
+        except asyncio.CancelledError:
+            pass
+"""
+        aside = "concurrent.futures.ThreadPoolExecutor().submit"
+        processes = []
+        for call in (
+            "cluster.work(name, Render=block)",
+            "cluster.work(name, Render=block, concurrency=3)",
+            "cluster.work(name, Render=block, Other=ignore)",
+            "cluster.work(name, Render=ignore, concurrency=2)",
+            f"{aside}(cluster.work, name, Render=block, concurrency=2).result()",
+        ):
+            self.name += "+"
+            processes.append((call, self.start(start + call, stderr=subprocess.PIPE)))
+            for job in "abcd":
+                self.order(job, timeout="20ms", attempts=1)
+        for call, process in processes:
+            with self.subTest(call):
+                last_line = process.communicate(timeout=LONG_S)[1].splitlines()[-1]
+                self.assertRegex(last_line, "TroupeError: .* can take no more jobs")
+                self.assertEqual(process.returncode, 1)
+
     def test_ends_a_job_whose_reply_is_too_large(self):
         runs = []
         self.work(Render=lambda message: runs.append(1) or "x" * 17_000_000)

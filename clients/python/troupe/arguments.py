@@ -1,4 +1,4 @@
-"""What callers pass to a client: its checks, and its form for the nodes."""
+"""What callers pass to a client: its checks, and the full form of addresses."""
 
 from __future__ import annotations
 
@@ -6,10 +6,7 @@ import math
 import numbers
 import reprlib
 import time
-from collections.abc import Iterable, Set
-from datetime import datetime, timedelta
-
-import msgpack
+from collections.abc import Iterable
 
 DEFAULT_PORT = 7400
 
@@ -48,19 +45,3 @@ def check_message(name: object, message: object, fields: object) -> None:
         )
     if isinstance(fields, (str, bytes)) and fields:
         raise TypeError("the fields are a dictionary, not a text; json.loads() reads JSON")
-
-
-def wire_form(value: object) -> str | list[object]:
-    """A duration, a time or a set as nodes read it. Raises for all else that MessagePack lacks."""
-    if isinstance(value, Set):
-        # Each process iterates in its own order, but a repeated batch must have the same bytes.
-        return sorted(value, key=msgpack.Packer(default=wire_form).pack)
-    if isinstance(value, timedelta):
-        return f"{value // timedelta(microseconds=1)}us"
-    if isinstance(value, datetime):
-        if value.utcoffset() is None:
-            raise TypeError(f"the time {value} needs a time zone; astimezone() adds the local one")
-        return value.isoformat()
-    if isinstance(value, int):
-        raise OverflowError("an integer has at most 64 bits")
-    raise TypeError(f"a message cannot hold a {type(value).__name__}")

@@ -6,7 +6,7 @@ import asyncio
 import itertools
 import time
 from collections import deque
-from collections.abc import AsyncIterable, AsyncIterator, Iterable
+from collections.abc import AsyncIterable, AsyncIterator
 from datetime import timedelta
 from typing import Any, NamedTuple
 
@@ -18,16 +18,19 @@ from troupe.errors import (
     Mistyped,
     NotConnected,
     NotRun,
+    Refused,
     TroupeError,
     UnknownFieldWarning,
 )
 from troupe.exchange import Exchange, Request
+from troupe.missing_functions import name_in_refusal
 from troupe.schemas import AS_IS, Conversion, Schemas
 from troupe.servers import Servers
 from troupe.states import StateScan, StoredState
 from troupe.steps import Ask, AsyncRunner
 from troupe.submission import Submission, terms_of
 from troupe.topics import Subscription
+from troupe.wire_forms import is_record
 from troupe.work_plan import WorkPlan
 
 ENTER_S = 30  # longer than dialing takes, whose error names each server
@@ -47,7 +50,8 @@ class Held(NamedTuple):
         """Raises ValueError if the message has become too long."""
         request = self.request._replace(convert=convert.reply)
         fields = convert.fields(self.fields)
-        if fields is self.fields or fields == self.fields:
+        pack = protocol.PACKERS.pack  # arrays cannot be compared with ==
+        if fields is self.fields or pack(fields) == pack(self.fields):
             return request
         deadline = int(request.deadline * 1e6)
         return request._replace(
@@ -70,8 +74,9 @@ class AsyncClient:
         cluster: str = "",
         keys: str | None = None,
         check: bool = True,
+        use_environment: bool = False,
     ) -> None:
-        self._servers = Servers(servers, cluster, keys)
+        self._servers = Servers(servers, cluster, keys, use_environment)
         self._check = check
         self._schemas = Schemas()
         self._numbers = itertools.count(1)
@@ -106,7 +111,11 @@ class AsyncClient:
         self, actor: str, message: str, fields: dict[str, Any] | None = None, timeout: float = 5
     ) -> Any:
         """Sends a message and returns the reply; see `Client.ask`. A cancelled ask may have run."""
-        return await self._begin(protocol.REQUEST, actor, message, fields, timeout, self._check)
+        try:
+            return await self._begin(protocol.REQUEST, actor, message, fields, timeout, self._check)
+        except Refused as refused:
+            name_in_refusal(refused, message)
+            raise
 
     async def send(
         self, actor: str, message: str, fields: dict[str, Any] | None = None, timeout: float = 5
@@ -129,7 +138,7 @@ class AsyncClient:
         self,
         pool: str,
         message: str,
-        jobs: Iterable[dict[str, Any]] | AsyncIterable[dict[str, Any]] | dict[str, Any],
+        jobs: Any,
         *,
         id: str | None = None,
         attempts: int = 0,
@@ -138,17 +147,18 @@ class AsyncClient:
         priority: int = 0,
         key: str = "",
         retention: float | timedelta = 24 * 3600,
+        wait_for_worker: bool | float | timedelta = False,
     ) -> batches.AsyncBatch:
         """Like `Client.submit`. The jobs may also come from an asynchronous iterable."""
         terms = terms_of(attempts, backoff, timeout, priority, key, retention)
         submission = Submission(pool, message, id, terms, self._schemas if self._check else None)
-        await self._runner.run(submission.begin())
+        await self._runner.run(submission.begin(wait_for_worker))
         if isinstance(jobs, AsyncIterable):
             async for fields in jobs:
                 if submission.add(fields):
                     await self._runner.run(submission.send_part())
         else:
-            for fields in [jobs] if isinstance(jobs, dict) else jobs:
+            for fields in [jobs] if is_record(jobs) else jobs:
                 if submission.add(fields):
                     await self._runner.run(submission.send_part())
         status = await self._runner.run(submission.finish())
@@ -259,7 +269,7 @@ class AsyncClient:
                         description = await self._control("Describe", {"name": actor}, left)
                         convert = self._schemas.check(description, actor, message, fields)
                     request = held[0].converted(convert)
-            except (Mistyped, NotConnected, UnknownFieldWarning, ValueError) as error:
+            except (Mistyped, NotConnected, UnknownFieldWarning, TypeError, ValueError) as error:
                 request.fail(error)
             except MayHaveRun:
                 continue  # the node was lost, or the time is over

@@ -17,16 +17,17 @@ from troupe import handler_tasks, protocol, termination
 from troupe.arguments import deadline_after
 from troupe.errors import TroupeError
 from troupe.exchange import TICK_S, Exchange, Request
+from troupe.failure_texts import HandlerExit
 from troupe.servers import Servers
 from troupe.work_plan import (
     ANSWER_S,
+    FULL_S,
     HANDOVER_S,
     LEFT_MAX,
     REPORT_S,
     SIGN_S,
     WORK_S,
     Fields,
-    HandlerExit,
     Requests,
     Run,
     WorkPlan,
@@ -43,7 +44,7 @@ async def call_in_thread(run: Run) -> Any:
         try:
             outcome.set_result(run.call())
         except StopIteration as error:  # which no future of asyncio takes
-            outcome.set_exception(RuntimeError(repr(error)))
+            outcome.set_exception(RuntimeError(repr(error)).with_traceback(error.__traceback__))
         except Exception as error:
             outcome.set_exception(error)
         except BaseException as error:  # which asyncio would take for an end of its own
@@ -80,7 +81,8 @@ class AsyncWorker:
         self._servers = servers.copy()
         self._plan = plan
         self._numbers = itertools.count(1)
-        self._left: set[asyncio.Future[Any]] = set()
+        self._left: set[asyncio.Task[Any]] = set()
+        self._blocked_since: dict[int, float] = {}  # by place: it waits for a left handler
         self._has_warned = False
         self._requests = {1 + i: Requests() for i in range(plan.concurrency)}  # by place
 
@@ -99,6 +101,9 @@ class AsyncWorker:
                     if self._plan.is_finishing() and not self._finishing.done():
                         self._finishing.set_result(None)
                         self._has_places.set()
+                    if self._is_full():
+                        self._end_left_tasks()
+                        raise self._plan.full_error(len(self._left))
                     await asyncio.wait([ended], timeout=TICK_S)
                 ended.result()
             finally:
@@ -106,6 +111,19 @@ class AsyncWorker:
                     task.cancel()
                 await asyncio.gather(ended, *places, return_exceptions=True)
                 await self._exchange.close()
+
+    def _is_full(self) -> bool:
+        places = self._requests if self._has_places.is_set() else [1]
+        since = max(self._blocked_since.get(place, math.inf) for place in places)
+        return time.monotonic() > since + FULL_S and not self._finishing.done()
+
+    def _end_left_tasks(self) -> None:
+        """They ignore a cancel, so asyncio.run() would wait for them instead of raising."""
+        for task in self._left:
+            task.add_done_callback(lambda done: done.cancelled() or done.exception())
+            work: Any = task.get_coro()
+            with contextlib.suppress(Exception):  # from a handler that ignores even this
+                work.close()
 
     def _ask(self, fields: Fields, timeout: float) -> asyncio.Future[Any]:
         number, deadline = next(self._numbers), deadline_after(timeout)
@@ -206,6 +224,8 @@ class AsyncWorker:
         self._left.add(task)
         task.add_done_callback(self._left.discard)
         await self._report(place, run.leave(self._plan.name, len(self._left)))
+        self._blocked_since[place] = time.monotonic()
         while len(self._left) >= LEFT_MAX and not self._finishing.done():
             await asyncio.wait([*self._left, self._finishing], return_when=asyncio.FIRST_COMPLETED)
+        del self._blocked_since[place]
         return {}

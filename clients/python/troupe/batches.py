@@ -13,6 +13,7 @@ from typing import Any
 from troupe import protocol, steps
 from troupe.conversions import Convert
 from troupe.errors import Refused, TroupeError
+from troupe.missing_functions import failure_of
 from troupe.schemas import AS_IS, Conversion, Kind
 from troupe.steps import Ask, AsyncRunner, Runner, Steps, repeated
 
@@ -72,7 +73,10 @@ def result_of(row: dict[str, Any], convert: Convert) -> BatchResult:
     if reason := row["reason"]:
         code = protocol.word(protocol.CODES, row["code"]) if reason == "refused" else ""
         return BatchResult(row["index"], row["position"], None, reason, row["why"], code)
-    reply = convert(protocol.read(row["reply"])) if row["reply"] else None
+    try:
+        reply = convert(protocol.read(row["reply"])) if row["reply"] else None
+    except (ValueError, RecursionError) as error:  # the loop goes on with the other results
+        return BatchResult(row["index"], row["position"], None, "reply_dropped", str(error))
     return BatchResult(row["index"], row["position"], reply)
 
 
@@ -135,8 +139,10 @@ class BatchReader:
                 self._rows.extend(page["results"])
                 self._next, self._is_last_page = page["next"], page["is_over"]
             is_quiet = not page["results"] and not page["is_over"]
-            if is_quiet and time.monotonic() >= warns_from and self._warn(page["status"]):
-                warns_from = time.monotonic() + steps.REMINDER_S
+            if is_quiet and time.monotonic() >= warns_from:
+                failure = yield from failure_of(page["status"])
+                if self._warn({**page["status"], "failure": failure}):
+                    warns_from = time.monotonic() + steps.REMINDER_S
 
     def _warn(self, status: dict[str, Any]) -> bool:
         """Logs why no result comes, unless that is unknown or was told. Returns whether it has."""
@@ -166,6 +172,8 @@ class BatchReader:
                 self._next, self._is_last_page = self.position, False
                 self._rows.clear()
         self._check_life(status)
+        if message == "ShowBatch":
+            status["failure"] = yield from failure_of(status)
         return BatchProgress(*(status[name] for name in BatchProgress.__dataclass_fields__))
 
 

@@ -3,7 +3,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from datetime import timedelta
 from typing import Any
 
@@ -12,11 +12,13 @@ from troupe.arguments import check_message, deadline_after
 from troupe.async_worker import AsyncWorker
 from troupe.blocking_exchange import BlockingExchange
 from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
+from troupe.missing_functions import name_in_refusal
 from troupe.schemas import AS_IS, Schemas
 from troupe.servers import Servers
 from troupe.states import StateScan, StoredState
 from troupe.steps import REQUEST_S, Ask, Runner
 from troupe.submission import Submission, terms_of
+from troupe.wire_forms import is_record
 from troupe.work_plan import WorkPlan
 from troupe.worker import Worker
 
@@ -27,13 +29,14 @@ class Client:
     `servers` are addresses of nodes, such as "tcp://127.0.0.1:7400". The first one that answers is
     used. `keys` is a folder of `troupe keys`, or one of its files NAME.key. A broken connection is
     opened again by the next call, as is one from before fork(). A silent node is left for the next
-    one. With `check`, a message that does not fit its actor raises Mistyped.
+    one. With `check`, a message that does not fit its actor raises Mistyped. With
+    `use_environment`, TROUPE_SERVER, TROUPE_CLUSTER and TROUPE_KEYS stand in for missing arguments.
 
     Not thread-safe: give each thread a client of its own.
     """
 
-    def __init__(self, *servers, cluster="", keys=None, check=True):
-        self._servers = Servers(servers, cluster, keys)
+    def __init__(self, *servers, cluster="", keys=None, check=True, use_environment=False):
+        self._servers = Servers(servers, cluster, keys, use_environment)
         self._schemas = Schemas() if check else None
         self._exchange = BlockingExchange(self._servers)
         self._runner = Runner(
@@ -54,7 +57,11 @@ class Client:
         `message` is the name of the struct, `fields` a dictionary; missing fields have their
         default. `timeout` is in seconds. Raises Refused, NotRun or MayHaveRun.
         """
-        return self._checked_request(protocol.REQUEST, actor, message, fields, timeout)
+        try:
+            return self._checked_request(protocol.REQUEST, actor, message, fields, timeout)
+        except Refused as refused:
+            name_in_refusal(refused, message)
+            raise
 
     def send(self, actor, message, fields=None, timeout=5):
         """Sends a message, and returns when it is in the actor's mailbox."""
@@ -76,7 +83,7 @@ class Client:
         self,
         pool: str,
         message: str,
-        jobs: Iterable[dict[str, Any]] | dict[str, Any],
+        jobs: Any,
         *,
         id: str | None = None,
         attempts: int = 0,
@@ -85,14 +92,17 @@ class Client:
         priority: int = 0,
         key: str = "",
         retention: float | timedelta = 24 * 3600,
+        wait_for_worker: bool | float | timedelta = False,
     ) -> batches.Batch:
         """Gives a batch of jobs to a pool, and returns when all are stored.
 
             for done in cluster.submit("squares", "Square", ({"number": n} for n in range(1000))):
                 print(done.index, done.reply if done.ok else done.why)
 
-        Each dictionary has the fields of one job. They are taken and sent in parts, and their jobs
-        begin at once. With an `id` the call can be repeated, also after a break in the middle.
+        Each dictionary or dataclass has the fields of one job. They are taken and sent in parts, and
+        their jobs begin at once. With an `id` the call can be repeated, also after a break in the
+        middle. A pool that has never had a worker raises NotRun, unless `wait_for_worker` is True
+        or a time to wait for one.
 
         The other options are those of `deliver`: `timeout` is for each attempt, and 0 means no
         limit, as it does for `attempts`. The batch stays for `retention` after its last job. Times
@@ -100,8 +110,8 @@ class Client:
         """
         terms = terms_of(attempts, backoff, timeout, priority, key, retention)
         submission = Submission(pool, message, id, terms, self._schemas)
-        self._runner.run(submission.begin())
-        for fields in [jobs] if isinstance(jobs, dict) else jobs:
+        self._runner.run(submission.begin(wait_for_worker))
+        for fields in [jobs] if is_record(jobs) else jobs:
             if submission.add(fields):
                 self._runner.run(submission.send_part())
         status = self._runner.run(submission.finish())
@@ -141,6 +151,7 @@ class Client:
         on if a node leaves meanwhile.
 
         Raises Refused if the name belongs to an actor, and NotRun if the key may not work for it.
+        Raises TroupeError if handlers that ignore a stop have left it no place for 10 s.
         Other reasons for getting no work go to the logger "troupe".
         """
         plan = WorkPlan(name, handlers, lambda: self._is_work_finished)

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import Any
 
+from troupe.wire_forms import unwrapped
+
 Convert = Callable[[Any], Any]
 Structs = dict[str, dict[str, str]]  # the type of each field, by struct
 
@@ -26,7 +28,8 @@ def with_floats(structs: Structs, wanted: str) -> Convert:
 def integer_keys_to_texts(value: Any) -> Any:
     if not isinstance(value, dict):
         return value
-    return {str(int(key)) if isinstance(key, int) else key: item for key, item in value.items()}
+    pairs = ((unwrapped(key), item) for key, item in value.items())
+    return {str(int(key)) if isinstance(key, int) else key: item for key, item in pairs}
 
 
 def integer_to_float(value: Any) -> Any:
@@ -67,6 +70,7 @@ def converter(structs: Structs, wanted: str, targets: Collection[str], change: C
         if not is_affected[one]:
             return value
         outer, inner = parts_of(one)
+        value = unwrapped(value)
         if outer == "optional":
             return convert(inner, value)
         if outer == "list" and isinstance(value, (list, tuple)):

@@ -11,7 +11,8 @@ import contextvars
 from collections.abc import Awaitable, Iterator
 from typing import Any
 
-from troupe.work_plan import HandlerExit, Run
+from troupe.failure_texts import HandlerExit
+from troupe.work_plan import Run
 
 # Tasks inherit it from the handler that starts them.
 current_run: contextvars.ContextVar[Run] = contextvars.ContextVar("troupe.current_run")

@@ -7,13 +7,39 @@ The first two must end the worker, and the last must not. Only the traceback sho
 
 from __future__ import annotations
 
+import contextlib
 import dis
 import functools
 import inspect
 import signal
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from types import CodeType, FrameType, TracebackType
+
+
+@contextlib.contextmanager
+def interruptible(listener: Callable[[], None]) -> Iterator[Callable[[], None]]:
+    """Yields a function by which any thread runs `listener` in this one, even while it blocks.
+
+    That function does nothing unless this is the main thread. Call it only inside the block.
+    """
+    # Python cannot see the handlers of libraries in C, and those rarely take a real-time signal.
+    numbers = [signal.SIGRTMAX - 3] if hasattr(signal, "SIGRTMAX") else []
+    numbers += [signal.SIGURG] if hasattr(signal, "SIGURG") else []
+    free = [number for number in numbers if signal.getsignal(number) is signal.SIG_DFL]
+    if not free or threading.current_thread() is not threading.main_thread():
+        yield lambda: None
+        return
+
+    def on_signal(*_: object) -> None:
+        listener()
+
+    signal.signal(free[0], on_signal)
+    try:
+        yield functools.partial(signal.pthread_kill, threading.get_ident(), free[0])
+    finally:
+        if signal.getsignal(free[0]) is on_signal:
+            signal.signal(free[0], signal.SIG_DFL)
 
 
 def is_interruption(error: BaseException) -> bool:

@@ -5,12 +5,15 @@ Nothing here does input or output. Frames and bodies are `bytes`, times are micr
 import functools
 import struct
 import threading
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 import msgpack
 
-from troupe.arguments import check_message, wire_form
+from troupe.arguments import check_message
 from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
+from troupe.failure_texts import describe
+from troupe.wire_forms import wire_form, wire_form_with_zone
 
 VERSION = 2
 DATA_LANE = 1
@@ -98,7 +101,8 @@ def request(number, actor, message, fields, deadline, kind=REQUEST):
 def publication(topic, message, fields):
     """The fields of `Publish`."""
     check_message(topic, message, fields)
-    return {"topic": topic, "message": message, "body": PACKERS.pack(fields or {})}
+    packed = msgpack.packb(fields or {}, default=wire_form_with_zone)
+    return {"topic": topic, "message": message, "body": packed}
 
 
 def fill_frames(requests):
@@ -129,19 +133,43 @@ def split(records):
 
 
 def read(body):
-    """The value of a body; a dictionary for a struct."""
-    return msgpack.unpackb(body, strict_map_key=False, unicode_errors="surrogateescape")
+    """The value of a body; a dictionary for a struct. Raises ValueError if it is unreadable."""
+    try:
+        try:
+            return msgpack.unpackb(body, strict_map_key=False, unicode_errors="surrogateescape")
+        except TypeError:  # a key is a list or a map. That is rare, and the hook is slow
+            return msgpack.unpackb(body, strict_map_key=False, unicode_errors="surrogateescape",
+                                   object_pairs_hook=with_hashable_keys)
+    except (ValueError, TypeError, OverflowError, RecursionError) as error:
+        raise ValueError(f"Python cannot read this MessagePack: {error!r}") from error
 
 
-class ReplyTooLarge(ValueError):
-    """No request can carry the reply."""
+def with_hashable_keys(pairs: Iterable[tuple[object, object]]) -> dict[object, object]:
+    return {hashable(key): item for key, item in pairs}
+
+
+def hashable(key: object) -> object:
+    """A list as a tuple, and a dictionary as a tuple of its pairs."""
+    if isinstance(key, dict):
+        return tuple((name, hashable(item)) for name, item in key.items())
+    return tuple(map(hashable, key)) if isinstance(key, list) else key
+
+
+class ReplyCannotTravel(ValueError):
+    """No request can carry the reply, so another run of its handler cannot help."""
 
 
 def body(reply):
-    """The body of a reply; empty for None. Raises ReplyTooLarge."""
-    packed = b"" if reply is None else msgpack.packb(reply, default=wire_form)
+    """The body of a reply; empty for None. Raises ReplyCannotTravel."""
+    try:
+        packed = b"" if reply is None else msgpack.packb(reply, default=wire_form)
+    except MemoryError:
+        raise  # another attempt may have more
+    except Exception as error:  # also from the reply's own code, such as its tolist()
+        raise ReplyCannotTravel(f"the reply cannot travel: {describe(error)}") from error
     if len(packed) > REPLY_BYTES_MAX:
-        raise ReplyTooLarge(f"a reply has at most {REPLY_BYTES_MAX} bytes, this one {len(packed)}")
+        raise ReplyCannotTravel(
+            f"a reply has at most {REPLY_BYTES_MAX} bytes, this one {len(packed)}")
     return packed
 
 

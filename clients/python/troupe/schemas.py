@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from troupe.conversions import Convert, unchanged, with_floats, with_text_keys
 from troupe.errors import Mistyped, UnknownFieldWarning
+from troupe.wire_forms import check_zone, unwrapped
 
 KINDS_MAX = 4096
 WARNINGS_MAX = 4096
@@ -90,6 +91,11 @@ class Kind:
 
     def _misfit(self, wanted: str, value: Any, ignored: set[str]) -> str:
         """The path inside `value` and its fault, or empty. Types with their own codec pass."""
+        given, value = value, unwrapped(value)
+        if wanted == "time":
+            check_zone(value)
+            if isinstance(value, str):
+                value = given  # a text that was made of it, as of NumPy's times, has no zone
         if wanted in RANGES:
             low, end = RANGES[wanted]
             fits = isinstance(value, int) and type(value) is not bool and low <= value < end
@@ -103,7 +109,7 @@ class Kind:
         else:
             outer, _, inner = wanted[:-1].partition("<")
             if outer == "optional":
-                return "" if value is None else self._misfit(inner, value, ignored)
+                return "" if value is None else self._misfit(inner, given, ignored)
             if outer not in ("list", "map"):
                 return ""
             fits = isinstance(value, dict if outer == "map" else (list, tuple, Set))
@@ -113,7 +119,7 @@ class Kind:
                         return f"[{reprlib.repr(key)}]{misfit}"
         if fits:
             return ""
-        return f" must be {wanted}, not {reprlib.repr(value)}{FORMS.get(wanted, '')}"
+        return f" must be {wanted}, not {reprlib.repr(given)}{FORMS.get(wanted, '')}"
 
     def _misfit_of_fields(self, struct: str, fields: dict[str, Any], ignored: set[str]) -> str:
         types = self._structs[struct]

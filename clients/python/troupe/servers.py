@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import os
 import re
 import time
 from collections.abc import Generator, Sequence
@@ -21,12 +22,29 @@ def is_host_name(address: str) -> bool:
     return bool(re.fullmatch(r"tcp://(?![\d.]+:)[^:]+:\d+", address))
 
 
+def addresses_of_environment() -> list[str]:
+    text = os.environ.get("TROUPE_SERVER", "").strip()
+    addresses = addresses_of([part for part in text.split(",") if part.strip()])
+    for address in addresses:
+        if not re.fullmatch(r"tcp://[^\s/]+:\d{1,5}|(?!tcp:)\w+://\S+", address):
+            raise ValueError(f"TROUPE_SERVER is {text!r}; write it as a:7400,b:7400")
+    return addresses
+
+
 class Servers:
     """The addresses of a client, the most promising first."""
 
     def __init__(
-        self, addresses: Sequence[str | list[str]], cluster: str, keys: str | None
+        self,
+        addresses: Sequence[str | list[str]],
+        cluster: str,
+        keys: str | None,
+        use_environment: bool = False,
     ) -> None:
+        if use_environment:
+            addresses = addresses_of(addresses) or addresses_of_environment()
+            cluster = cluster or os.environ.get("TROUPE_CLUSTER", "")
+            keys = keys or os.environ.get("TROUPE_KEYS")
         self._addresses = list(dict.fromkeys(addresses_of(addresses))) or ["tcp://127.0.0.1:7400"]
         self._cluster = cluster
         self._keys = Keys(keys) if keys else None

@@ -23,7 +23,10 @@ class StoredState:
 def state_of(row: dict[str, Any]) -> StoredState:
     if row["damage"]:
         return StoredState(row["name"], None, row["damage"])
-    return StoredState(row["name"], protocol.read(row["fields"]))
+    try:
+        return StoredState(row["name"], protocol.read(row["fields"]))
+    except ValueError as error:
+        return StoredState(row["name"], None, str(error))
 
 
 class StateScan:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import math
 import reprlib
 import secrets
 import time
@@ -10,13 +11,14 @@ from collections import deque
 from datetime import timedelta
 from typing import Any, NamedTuple
 
-from troupe import protocol
+from troupe import protocol, steps
 from troupe.arguments import check_message
 from troupe.batches import actor_of
 from troupe.errors import Mistyped, NotRun, Refused, TroupeError
 from troupe.jobs import seconds_of
 from troupe.schemas import AS_IS, Schemas, hint
-from troupe.steps import REQUEST_S, Ask, Finish, Start, Steps, repeated
+from troupe.steps import REQUEST_S, Ask, Finish, Pause, Start, Steps, repeated
+from troupe.wire_forms import unwrapped
 
 VALUE_BYTES_MAX = 16 * 1024 * 1024 - 4096
 PART_MESSAGES = 10_000
@@ -102,16 +104,16 @@ class Submission:
         self._added = 0
         self._sent = 0  # and stored
 
-    def begin(self) -> Steps[None]:
+    def begin(self, wait_for_worker: bool | float | timedelta = False) -> Steps[None]:
+        patience = (
+            math.inf
+            if wait_for_worker is True
+            else duration(wait_for_worker, "wait_for_worker") / 1e9
+        )
+        if self._schemas or patience:
+            self._description = yield from self._describe(patience)
         if self._schemas is None:
             return
-        try:
-            ask = Ask(protocol.CONTROL, "Describe", {"name": self._pool})
-            self._description = yield from repeated(ask)
-        except Refused as refused:
-            error = NotRun(f"{refused}; start its workers before you submit")
-            error.outcome = "no_such_actor" if refused.code == "not_found" else "refused"
-            raise error from None
         rows = self._description["kind"]["messages"]
         jobs = [row["name"] for row in rows if row["is_idempotent"]]
         if jobs and all(row["name"] != self._message for row in rows):
@@ -158,9 +160,34 @@ class Submission:
         yield from self._await_all()
         return self._status
 
-    def _encode(self, fields: object) -> bytes:
+    def _describe(self, patience: float) -> Steps[Any]:
+        """A pool exists from its first worker on. Waits `patience` seconds for that."""
+        ask = Ask(protocol.CONTROL, "Describe", {"name": self._pool})
+        began = time.monotonic()
+        log_at = began + steps.QUIET_S
+        while True:
+            try:
+                return (yield from repeated(ask))
+            except Refused as refused:
+                is_absent = refused.code == "not_found"
+                if not is_absent or time.monotonic() >= began + patience:
+                    advice = (
+                        f"no worker came within {patience:g} s"
+                        if patience and is_absent
+                        else "start its workers before you submit, or pass wait_for_worker=True"
+                    )
+                    error = NotRun(f"{refused}; {advice}")
+                    error.outcome = "no_such_actor" if is_absent else "refused"
+                    raise error from None
+            if time.monotonic() >= log_at:
+                log_at += steps.REMINDER_S
+                steps.log.warning("submit waits for the first worker of '%s'", self._pool)
+            yield Pause(steps.RETRY_S)
+
+    def _encode(self, job: object) -> bytes:
+        fields = unwrapped(job)
         if not isinstance(fields, dict):
-            raise TypeError(f"a job is a dictionary with its fields, not {reprlib.repr(fields)}")
+            raise TypeError(f"a job is a dictionary with its fields, not {reprlib.repr(job)}")
         if self._schemas and not self._schemas.known_fit(self._pool, self._message, fields):
             self._schemas.check(self._description, self._pool, self._message, fields)
         body: bytes = protocol.PACKERS.pack(self.conversion.fields(fields))

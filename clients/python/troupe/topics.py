@@ -41,7 +41,13 @@ def items_of(reply: dict[str, Any]) -> Iterator[Published | Missed]:
     if reply["missed"]:
         yield Missed(reply["missed"] if reply["missed"] > 0 else None)
     for heard in reply["messages"]:
-        yield Published(heard["message"], protocol.read(heard["body"]))
+        try:
+            fields = protocol.read(heard["body"])
+        except ValueError as error:  # one faulty publisher must not end each subscriber's loop
+            log.warning("a published %s is skipped: %s", heard["message"], error)
+            yield Missed(1)
+        else:
+            yield Published(heard["message"], fields)
 
 
 def is_lasting(error: TroupeError) -> bool:

@@ -19,8 +19,10 @@ from typing import Any
 
 from troupe import protocol, termination
 from troupe.errors import NotRun, Refused, TroupeError
+from troupe.failure_texts import describe, text_of
 from troupe.interruptions import is_interruption
 from troupe.jobs import JobContext, RetryAfter, seconds_of
+from troupe.missing_functions import NO_FUNCTION
 
 STORED_JOB = 1 << 63  # in the number of a job of `deliver`
 NO_JOB = 1  # as `running`: the worker has no job, and wants none
@@ -31,6 +33,7 @@ ANSWER_S = 2  # for the answer to a sign
 REPORT_S = 30  # for the answer to a result, and for all tries of a worker that finishes
 STOP_GRACE_S = 2  # in which a handler has to return once it is asked to stop
 LEFT_MAX = 4  # handlers that have not, and still run
+FULL_S = 10  # in which a worker without a place waits for one of them, as after a batch's cancel
 STALL_S = 10  # without a sign of life, from which on the log names the cause
 RETRY_S, RETRY_MAX_S = 0.1, 1
 QUIET_S = 3  # of trouble that is not logged, as while a name moves
@@ -41,8 +44,6 @@ REASON_LETTERS_MAX = 16 * 1024
 UNANSWERED_MAX = 8  # requests for work that a place names
 UNANSWERED_S = 60  # for which it names them once a node answers, because the name may still move
 RIDING_BYTES_MAX = 256 * 1024  # of a reply that travels with the next request for work
-# Nodes know this text: they let the job wait for another worker.
-NO_FUNCTION = "the worker has no function for this message"
 
 Fields = dict[str, Any]
 log = logging.getLogger("troupe")
@@ -83,25 +84,6 @@ class Handler:
         self.is_async = any(map(inspect.iscoroutinefunction, (function, type(function).__call__)))
 
 
-class HandlerExit(Exception):
-    """Carries a handler's SystemExit, or the like, through a future or a task."""
-
-    def __str__(self) -> str:
-        return describe(self.args[0])
-
-
-def describe(error: BaseException) -> str:
-    text = text_of(error)
-    return text if isinstance(error, HandlerExit) else f"{type(error).__name__}: {text}"
-
-
-def text_of(value: object) -> str:
-    try:
-        return str(value)
-    except Exception:  # a faulty __str__ must not end the worker
-        return f"<a {type(value).__name__} whose text cannot be made>"
-
-
 class Run:
     """One message in the hands of a worker."""
 
@@ -123,7 +105,10 @@ class Run:
     def call(self) -> Any:
         if self._handler is None:
             raise Refused("not_found", NO_FUNCTION)
-        fields = protocol.read(self._job["body"])
+        try:
+            fields = protocol.read(self._job["body"])
+        except ValueError as error:  # another attempt cannot help
+            raise Refused("malformed", str(error)) from error
         if self._handler.wants_context:
             return self._handler.function(fields, self.context)
         return self._handler.function(fields)
@@ -151,7 +136,7 @@ class Run:
                 raise
             with contextlib.suppress(OSError, ValueError):  # standard error may be broken or closed
                 traceback.print_exc()
-            if is_stored and isinstance(error, protocol.ReplyTooLarge):
+            if is_stored and isinstance(error, protocol.ReplyCannotTravel):
                 code = protocol.code("limit_exceeded")  # which ends the job on older nodes too
                 return self.failure(str(error), code=code, is_too_large=True)
             return self.failure(describe(error))
@@ -229,7 +214,7 @@ class Run:
         if left >= LEFT_MAX:
             log.error(
                 "this worker of '%s' replaces no more handlers until one of them returns; "
-                "restart it, and let its handlers look at stop_requested",
+                "let its handlers look at stop_requested",
                 name,
             )
         return self.failure("its handler was asked to stop, and went on")
@@ -284,6 +269,13 @@ class WorkPlan:
 
     def is_finishing(self) -> bool:
         return termination.is_requested or self._is_finished()
+
+    def full_error(self, left: int) -> TroupeError:
+        """Ends a worker that has had no place for FULL_S, so that its supervisor restarts it."""
+        return TroupeError(
+            f"the worker of '{self.name}' can take no more jobs: {left} handlers were asked to "
+            "stop, and still run. Restart its process, and let its handlers look at stop_requested"
+        )
 
     def begin(self, job: Fields) -> Run:
         stall_s = self._fields.get("silence_max", 0) / 1e9 or STALL_S

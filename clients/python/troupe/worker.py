@@ -11,9 +11,11 @@ from collections.abc import Callable
 from troupe import termination
 from troupe.blocking_exchange import BlockingExchange
 from troupe.errors import TroupeError
+from troupe.interruptions import interruptible
 from troupe.servers import Servers
 from troupe.work_plan import (
     ANSWER_S,
+    FULL_S,
     HANDOVER_S,
     LEFT_MAX,
     REPORT_S,
@@ -144,6 +146,7 @@ class Worker:
 
     A new thread replaces a place whose handler is left, unless LEFT_MAX handlers are. When the
     calling thread returns from such a handler, it takes a place back: handlers may rely on it.
+    If no place has remained for FULL_S, the calling thread is interrupted, and raises.
     """
 
     def __init__(self, servers: Servers, plan: WorkPlan) -> None:
@@ -155,12 +158,18 @@ class Worker:
         self._own: Place | None = None
         self._has_ended = False
         self._error: BaseException | None = None
+        self._full_since = math.inf
+        self._interrupt: Callable[[], None] = lambda: None
 
     def run(self) -> None:
         try:
             # A left handler has no place, so it does not keep the process either.
             awaited = termination.awaited(lambda: bool(self._places))
-            with termination.handled(self._on_signal), awaited:
+            interruption = interruptible(self._abandon_if_full)
+            with termination.handled(self._on_signal), awaited, interruption as self._interrupt:
+                is_main = threading.current_thread() is threading.main_thread()
+                if not is_main and self._plan.concurrency > 1:
+                    self._supervise()
                 while not self._is_finishing():
                     self._serve(self._take_own_place())
                 with self._changed:
@@ -185,6 +194,34 @@ class Worker:
         if self._own in self._left and not self._places:
             self._own = None
             raise Abandoned
+
+    def _is_full(self) -> bool:
+        return not self._places and time.monotonic() >= self._full_since + FULL_S
+
+    def _supervise(self) -> None:
+        """Serves no place: nothing could interrupt this thread in a handler, to let it raise."""
+        with self._changed:
+            self._fill()
+            while not self._is_finishing():
+                if self._is_full():
+                    raise self._plan.full_error(len(self._left))
+                self._changed.wait(SIGN_S)
+
+    def _abandon_if_full(self) -> None:
+        """Runs inside a signal's handler, so it takes no lock."""
+        if self._own in self._left and self._is_full():
+            # It is set first, because the handler may catch the interruption and return.
+            self._error = self._error or self._plan.full_error(len(self._left))
+            self._has_ended = True
+            raise Abandoned
+
+    def _watch_while_full(self) -> None:
+        with self._changed:
+            # Again and again, because a handler may catch the interruption and block once more.
+            while not self._changed.wait_for(
+                lambda: self._places or self._own not in self._left, FULL_S
+            ):
+                self._interrupt()
 
     def _take_own_place(self) -> Place:
         with self._changed:
@@ -212,6 +249,9 @@ class Worker:
             threading.Thread(
                 target=self._serve_aside, args=[self._add_place()], daemon=True
             ).start()
+        if not self._places:
+            self._full_since = time.monotonic()
+            threading.Thread(target=self._watch_while_full, daemon=True).start()
 
     def _serve(self, place: Place) -> None:
         try:
