@@ -228,6 +228,7 @@ void Engine::on_batch(const ConnectionId& connection, Inbound& inbound, base::By
         return;
       }
       if (!records->empty()) {
+        const base::Bytes behind_records = peer.chunks[header.lane].release();
         count(counters_.records_received, records->data() == batch->records.data()
                                               ? batch->record_count
                                               : count_records(*records).value_or(0));

@@ -38,7 +38,6 @@ base::Result<base::ByteView> Chunks::take(base::ByteView records) {
   const bool is_part =
       base::RecordReader{records.subspan(head_bytes)}.next(part) && part.kind == RecordKind::chunk;
   if (!is_part && missing_ == 0) {
-    parts_ = {};
     return records;
   }
   std::uint32_t missing = 0;

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <functional>
+#include <utility>
 
 #include "base/bytes.hpp"
 #include "base/errors.hpp"
@@ -25,6 +26,11 @@ class Chunks {
   /// Takes the records of a frame. Returns the records that are complete, which may be none. The
   /// view is valid until the next call. Fails with malformed if the parts do not fit together.
   [[nodiscard]] base::Result<base::ByteView> take(base::ByteView records);
+  /// Hands over the memory behind that view, unless parts are missing. Otherwise each of a thousand
+  /// idle connections would keep room for its largest record.
+  [[nodiscard]] base::Bytes release() {
+    return missing_ == 0 ? std::exchange(parts_, base::Bytes{}) : base::Bytes{};
+  }
 
  private:
   base::Bytes parts_;

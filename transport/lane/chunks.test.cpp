@@ -42,6 +42,18 @@ TEST(Chunks, PutTheRecordsTogether) {
   EXPECT_EQ(chunks.take(small).value().data(), small.data());
 }
 
+TEST(Chunks, KeepNoMemoryForRecordsThatAreComplete) {
+  const std::vector<base::Bytes> frames = split(large_records(2));
+  Chunks chunks;
+  EXPECT_TRUE(chunks.take(frames[0]).ok());
+  EXPECT_EQ(chunks.release().capacity(), 0U);
+  const base::ByteView whole = chunks.take(frames[1]).value();
+  const base::Bytes released = chunks.release();
+  EXPECT_EQ(released.data(), whole.data());
+  EXPECT_EQ(released, large_records(2));
+  EXPECT_EQ(chunks.release().capacity(), 0U);
+}
+
 TEST(Chunks, RefuseWhatDoesNotFitTogether) {
   const std::vector<base::Bytes> frames = split(large_records(4));
   const base::Bytes other = large_records(1);

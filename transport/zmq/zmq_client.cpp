@@ -324,6 +324,7 @@ void ZmqClient::on_batch(base::ByteView frame) {
       fail(base::Errc::malformed, records.error().context);
       return;
     }
+    const base::Bytes behind_records = chunks_[batch->header.lane].release();
     base::RecordReader reader{*records};
     for (base::Record record; reader.next(record);) {
       base::append_record(received_.emplace_back(), record.kind, record.content);

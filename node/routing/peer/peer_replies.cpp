@@ -18,6 +18,7 @@ namespace {
 
 /// Failures and receipts are always smaller.
 constexpr std::size_t small_bytes = 4096;
+constexpr std::size_t reply_bytes_kept = std::size_t{256} << 10U;
 
 const std::string link_is_full = "the link to the asker is full";
 
@@ -55,7 +56,11 @@ void encode_reply(const actors::MessageBlock& reply, base::Bytes& record) {
 Outcome PeerReplies::send(const actors::MessageBlock& reply, transport::Link& link) {
   thread_local base::Bytes record;
   encode_reply(reply, record);
-  return send(record, &reply, link);
+  const Outcome outcome = send(record, &reply, link);
+  if (record.capacity() > reply_bytes_kept) {
+    record = base::Bytes{};  // or each thread would keep room for its largest reply
+  }
+  return outcome;
 }
 
 Outcome PeerReplies::send(base::Bytes& record, const actors::MessageBlock* reply,
