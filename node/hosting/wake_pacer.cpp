@@ -64,9 +64,10 @@ bool WakePacer::admit(const std::string& name, Wanted wanted) {
       is_next_in_reserve_ = true;
       return true;
     }
-    if (!(is_served || demanded_.empty()) || !has_room()) {
+    if ((!is_served && is_backed_up()) || !has_room()) {
       if (demanded_names_.insert(name).second) {
-        demanded_.push_back({name, had_messages});
+        const bool is_asked = has_messages && has_request(name, is_plain_ask);
+        (is_asked ? asked_ : demanded_).push_back({name, had_messages});
       }
       serve_after({});
       return false;
@@ -94,12 +95,16 @@ bool WakePacer::may_use_reserve(const std::string& name, bool had_messages) {
   if (!evictor_.is_stuck() || reserve_.size() >= (had_messages ? reserve_max : reserve_max / 2)) {
     return false;
   }
-  bool has_stored_work = !had_messages;
+  return !had_messages || has_request(name, std::not_fn(is_plain_ask));
+}
+
+bool WakePacer::has_request(const std::string& name, const Verdict& fits) {
+  bool is_found = false;
   (void)names_.fail_requests(name, {}, [&](const actors::MessageBlock& request) {
-    has_stored_work = has_stored_work || !is_plain_ask(request);
+    is_found = is_found || fits(request);
     return false;
   });
-  return has_stored_work;
+  return is_found;
 }
 
 /// The Evictor does not see these actors. Their sleep would tell it that the node is not stuck.
@@ -122,7 +127,8 @@ void WakePacer::look_at_reserve() {
 }
 
 bool WakePacer::is_behind_by(std::size_t names) const {
-  return demanded_.size() >= names || (evictor_.is_stuck() && reserve_.size() >= reserve_max / 2);
+  return demanded_names_.size() >= names ||
+         (evictor_.is_stuck() && reserve_.size() >= reserve_max / 2);
 }
 
 bool WakePacer::has_room() {
@@ -195,16 +201,18 @@ void WakePacer::serve_after(base::Duration delay) {
 }
 
 void WakePacer::serve() {
-  const auto waits = [this] { return !demanded_.empty() || !started_.empty(); };
+  const auto waits = [this] { return is_backed_up() || !started_.empty(); };
   std::uint32_t served = 0;
   for (; served < slice && waits() && has_room(); ++served) {
-    retry(demanded_.empty() ? started_ : demanded_);
+    retry(next_queue());
   }
   const bool is_stuck = evictor_.is_stuck();
-  for (std::size_t left = is_stuck ? demanded_.size() : 0; left > 0; --left) {
-    retry(demanded_);  // which fails its asks
+  for (std::deque<Waiting>* queue : {&demanded_, &asked_}) {
+    for (std::size_t left = is_stuck ? queue->size() : 0; left > 0; --left) {
+      retry(*queue);  // which fails its asks
+    }
   }
-  if (!demanded_.empty()) {
+  if (is_backed_up()) {
     names_.extend_waits();  // a tell that was accepted must not be lost meanwhile
   }
   if (waits()) {
@@ -214,15 +222,27 @@ void WakePacer::serve() {
   }
 }
 
+/// An ask has a deadline, and must not wait behind a backlog that has none. But that backlog may be
+/// what frees the memory, so the two take turns.
+std::deque<WakePacer::Waiting>& WakePacer::next_queue() {
+  was_asked_served_ = !asked_.empty() && (demanded_.empty() || !was_asked_served_);
+  if (was_asked_served_) {
+    return asked_;
+  }
+  return demanded_.empty() ? started_ : demanded_;
+}
+
 /// The Catalog calls admit(), unless the name no longer starts here.
 void WakePacer::retry(std::deque<Waiting>& queue) {
   const Waiting next = std::move(queue.front());
   queue.pop_front();
-  if (&queue == &demanded_) {
-    demanded_names_.erase(next.name);
-  }
   served_ = &next;
-  &queue == &demanded_ ? catalog_.activate(next.name) : catalog_.activate_if_started(next.name);
+  if (&queue == &started_) {
+    catalog_.activate_if_started(next.name);
+  } else {
+    demanded_names_.erase(next.name);
+    catalog_.activate(next.name);
+  }
   served_ = nullptr;
 }
 

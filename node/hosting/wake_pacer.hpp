@@ -14,8 +14,9 @@
 namespace troupe::node {
 
 /// Lets the actors of patterns start as fast as the memory, the store and the cluster thread can
-/// take them. The others wait here, those with messages first. It fails the asks that would wait in
-/// vain. At the bound, a few actors still start for stored work, and sleep again at once.
+/// take them. The others wait here, those with messages first, and those with asks in a line of
+/// their own. It fails the asks that would wait in vain. At the bound, a few actors still start for
+/// stored work, and sleep again at once.
 ///
 /// Owned by the cluster thread. It is the Catalog's gate.
 class WakePacer final : public Catalog::Gate {
@@ -36,7 +37,7 @@ class WakePacer final : public Catalog::Gate {
   void on_awake(base::ActorId actor) override;
 
   /// Whether names wait for which messages have come, or whose states are due.
-  [[nodiscard]] bool is_backed_up() const { return !demanded_.empty(); }
+  [[nodiscard]] bool is_backed_up() const { return !demanded_names_.empty(); }
   /// Whether so many wait that a further name would only take memory, or would be turned away.
   [[nodiscard]] bool is_behind_by(std::size_t names) const;
   /// See Evictor::has_room().
@@ -54,11 +55,13 @@ class WakePacer final : public Catalog::Gate {
   [[nodiscard]] bool has_room();
   [[nodiscard]] bool is_worth_loading(const std::string& name, bool had_messages, bool is_stored);
   [[nodiscard]] bool may_use_reserve(const std::string& name, bool had_messages);
+  [[nodiscard]] bool has_request(const std::string& name, const Verdict& fits);
   void look_at_reserve();
   void fail_asks(const std::string& name, actors::LoadShedder::Cause cause,
                  const actors::AskError& error, const Verdict& is_lost);
   void serve_after(base::Duration delay);
   void serve();
+  [[nodiscard]] std::deque<Waiting>& next_queue();
   void retry(std::deque<Waiting>& queue);
 
   ClusterLoop& loop_;
@@ -67,8 +70,9 @@ class WakePacer final : public Catalog::Gate {
   Catalog& catalog_;
   Evictor& evictor_;
   const OpenStates states_;
-  std::deque<Waiting> demanded_;
-  std::set<std::string> demanded_names_;
+  std::deque<Waiting> asked_;
+  std::deque<Waiting> demanded_;          ///< by other messages, or because their states are due
+  std::set<std::string> demanded_names_;  ///< of both
   std::deque<Waiting> started_;
   const Waiting* served_ = nullptr;  ///< whose turn it is
   std::uint64_t credit_ = 0;         ///< of starts, until the next look at the memory
@@ -76,6 +80,7 @@ class WakePacer final : public Catalog::Gate {
   std::vector<base::ActorId> reserve_;
   bool is_next_in_reserve_ = false;
   bool will_serve_ = false;
+  bool was_asked_served_ = false;
 };
 
 }  // namespace troupe::node

@@ -26,6 +26,30 @@ TEST_F(WakePacerTest, AnswersABurstOfTenTimesTheBoundWithinIt) {
   }
 }
 
+TEST_F(WakePacerTest, LetsAsksAndOtherWorkTakeTurns) {
+  constexpr int backlog = 2'000;
+  for (int job = 0; job < backlog; ++job) {
+    ASSERT_EQ(find("job/told " + std::to_string(job)).tell(Add{}), base::Outcome::accepted);
+  }
+  for (int step = 0; step < 20'000 && starts.size() < 200; ++step) {
+    run_for(1ms);
+  }
+  ASSERT_TRUE(pacer.is_behind_by(backlog / 2));
+  const std::size_t before = starts.size();
+  std::vector<actors::Ask<std::int64_t>> asks;
+  asks.reserve(300);
+  for (int job = 0; job < 300; ++job) {
+    asks.push_back(ask(job));
+  }
+  for (int step = 0; step < 20'000 && !asks.back().is_ready(); ++step) {
+    run_for(1ms);
+  }
+  EXPECT_EQ(asks.back().get().value_or(-1), 1);
+  const std::size_t others = starts.size() - before - asks.size();
+  EXPECT_GT(others, 200U);
+  EXPECT_LT(others, 500U);
+}
+
 TEST_F(WakePacerTest, RefusesAsksWithTheReasonAndKeepsTellsIfNobodyMaySleep) {
   other_megabytes = 150;
   run_for(200ms);
