@@ -30,6 +30,9 @@ troupe_module(cli INTERNAL
     commands/batch_commands.cpp commands/batch_asker.cpp commands/parting_note.cpp
     commands/receiver.cpp commands/submit_command.cpp payload/wire_json.cpp
     witness/run_command.cpp witness/witness.cpp
+    payload/cell_parser.cpp payload/input_form.cpp payload/json_splitter.cpp
+    payload/payload_reader.cpp payload/row_splitter.cpp payload/table_columns.cpp
+    payload/text_encoding.cpp payload/utf8_buffer.cpp
   TESTS
     arguments.test.cpp completion.test.cpp output.test.cpp problem.test.cpp
     cluster/client_channel.test.cpp
@@ -39,6 +42,9 @@ troupe_module(cli INTERNAL
     payload/json.test.cpp payload/json_payload.test.cpp payload/text.test.cpp
     payload/exact_json.test.cpp testing/fake_cluster.cpp
     new/new_command.test.cpp
+    payload/cell_parser.test.cpp payload/json_splitter.test.cpp payload/payload_reader.test.cpp
+    payload/row_splitter.test.cpp payload/table_columns.test.cpp payload/text_encoding.test.cpp
+    payload/utf8_buffer.test.cpp
   LINKS troupe::base
   PRIVATE_LINKS troupe::client troupe::registry troupe::store troupe::transport
     nlohmann_json::nlohmann_json CLI11::CLI11 troupe_asio)

@@ -216,7 +216,7 @@ class Parser {
     place(sub, "TYPE", command.message, "The message's type")->required();
     place(sub, "JSON", command.payload, "The message's fields: JSON, @FILE or -");
     auto* lines = sub.add_flag("--each-line", command.each_line,
-                               "Send one message for each line of the input");
+                               "Send one message for each line of the input: JSON, CSV or plain");
     if (command.wants_reply) {
       sub.add_flag("--trace", command.is_traced, "Also show the handlers that the message leads to")
           ->excludes(lines);
@@ -365,7 +365,7 @@ class Parser {
     place(submit, "POOL", submit_.pool, "The name of the pool or of the workers")->required();
     place(submit, "TYPE", submit_.message, "The message's type")->required();
     place(submit, "JSON", submit_.payload, "The message's fields: JSON, @FILE or -. {} for none");
-    submit.add_flag("--each-line", submit_.each_line, "One job for each line of the input");
+    submit.add_flag("--each-line", submit_.each_line, "One job for each line of the input: JSON, CSV or plain");
     submit.add_flag("--wait", submit_.waits, "Then print the results, as 'troupe work wait' does");
     text_option(submit, "--id", submit_.id, "The batch's id (a new one). A repeat adds no job twice")
         ->type_name("TEXT");

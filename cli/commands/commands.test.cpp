@@ -137,6 +137,16 @@ TEST(Work, SendsPartsTogetherAndAgainIfTheBatchHasForgottenALabel) {
   EXPECT_EQ(session.cluster.requests_at_once_max, 2U);
 }
 
+TEST(Work, SubmitsNothingOfATableWithABadRow) {
+  Session session;
+  EXPECT_EQ(session.run({"work", "submit", "later", "Go", "--each-line", "--allow-unhosted"},
+                        "file,width:int\na,1\nb,wide\n"),
+            ExitCode::payload);
+  EXPECT_TRUE(contains(session.err, "line 3: width: expected int, got 'wide'")) << session.err;
+  EXPECT_TRUE(contains(session.err, "nothing was submitted")) << session.err;
+  EXPECT_TRUE(session.cluster.messages.empty());
+}
+
 /// A cluster whose batch fails in this way for ten minutes, and then stores the job.
 struct FailingSubmit : Session {
   ExitCode submit(const base::Result<Answer>& failure) {

@@ -12,7 +12,7 @@
 #include "cli/commands/receiver.hpp"
 #include "cli/payload/duration.hpp"
 #include "cli/payload/json.hpp"
-#include "cli/payload/payload_lines.hpp"
+#include "cli/payload/payload_reader.hpp"
 #include "cli/payload/payload_source.hpp"
 #include "node/stream_protocol.hpp"
 
@@ -57,11 +57,30 @@ class LetterWriter {
     return &(receivers_[found->is_pattern ? pattern : actor] = *found);
   }
 
-  Checked<Letter> write(std::string_view text) {
+  /// What the reader of --each-line needs to know. It calls this writer.
+  InputTerms terms_of_lines() {
+    const std::string source = command_.payload.value_or("-");
+    InputTerms terms = input_terms(known_receiver(), source, context_.output);
+    terms.key = command_.name_from;
+    terms.takes_any_json = terms.key.empty() && !known_receiver().is_described;
+    terms.fields_for = [this](const std::string& key) -> Checked<KnownFields> {
+      const auto actor = name_in(Value::Object{{command_.name_from, key}});
+      const Checked<const Receiver*> found = actor.ok() ? receiver_of(*actor) : actor.error();
+      if (!found.ok()) {
+        return found.error();
+      }
+      return input_terms(**found, {}, context_.output).fields;
+    };
+    return terms;
+  }
+
+  /// Undescribed unless all messages so far have had one receiver.
+  [[nodiscard]] const Receiver& known_receiver() const {
     static const Receiver unknown;
-    const std::string& fits = (receivers_.size() == 1 ? receivers_.begin()->second : unknown).fits;
-    auto payload = command_.each_line ? parse_payload_line(text, fits)
-                                      : parse_payload(text, "the payload", fits);
+    return receivers_.size() == 1 ? receivers_.begin()->second : unknown;
+  }
+
+  Checked<Letter> write(Checked<Value> payload) {
     const Checked<std::string> actor = payload.ok() ? name_in(*payload) : payload.error();
     const Checked<const Receiver*> found = actor.ok() ? receiver_of(*actor) : actor.error();
     if (!found.ok()) {
@@ -218,19 +237,19 @@ Done print_answer(const Letter& letter, Context& context) {
   return ExitCode::done;
 }
 
-using NumberedLetters = std::vector<std::pair<std::size_t, Checked<Letter>>>;
+using PlacedLetters = std::vector<std::pair<std::string, Checked<Letter>>>;
 
 /// Waits for one line, and adds those that have arrived behind it.
-NumberedLetters read_batch(PayloadLines& lines, LetterWriter& writer, std::size_t count_max) {
-  NumberedLetters batch;
+PlacedLetters read_batch(PayloadReader& lines, LetterWriter& writer, std::size_t count_max) {
+  PlacedLetters batch;
   for (std::size_t bytes = 0; batch.size() < count_max && bytes < batch_bytes_max;) {
-    const auto line = lines.next(batch.empty() ? PayloadLines::Wait::yes : PayloadLines::Wait::no);
+    auto line = lines.next(batch.empty() ? PayloadReader::Wait::yes : PayloadReader::Wait::no);
     if (!line) {
       break;
     }
-    bytes += line->ok() ? line->value().size() : 0;
     const Checked<Letter>& letter =
-        batch.emplace_back(lines.number(), line->ok() ? writer.write(**line) : line->error()).second;
+        batch.emplace_back(lines.place(), writer.write(std::move(*line))).second;
+    bytes += letter.ok() ? letter->posting.request.body.size() : 0;
     if (letter.ok() ? letter->is_stream || letter->holds_next_line
                     : letter.error().code == ExitCode::unreachable) {
       break;
@@ -243,18 +262,18 @@ NumberedLetters read_batch(PayloadLines& lines, LetterWriter& writer, std::size_
 /// lost.
 Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::istream& input,
                    Context& context) {
-  PayloadLines lines{input};
+  PayloadReader lines{input, writer.terms_of_lines()};
   OrderedSender sender{context, OrderedSender::WhenFull::wait};
   const std::size_t window_max = command.in_flight > 0 ? command.in_flight : lines_in_flight_default;
   std::size_t delivered = 0;
   ExitCode failed = ExitCode::done;
   for (std::size_t window = 1; failed != ExitCode::unreachable;) {
-    NumberedLetters batch = read_batch(lines, writer, window);
+    PlacedLetters batch = read_batch(lines, writer, window);
     if (batch.empty()) {
       break;
     }
     std::vector<Posting*> postings;
-    for (auto& [number, letter] : batch) {
+    for (auto& [place, letter] : batch) {
       if (letter.ok()) {
         postings.push_back(&letter->posting);
       }
@@ -265,19 +284,19 @@ Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::ist
     const bool is_quick = context.clock.now() - start < context.settings.timeout / 16;
     window = std::clamp<std::size_t>(is_quick ? std::max(window, 2 * postings.size()) : window / 2, 1,
                                      window_max);
-    for (const auto& [number, letter] : batch) {
+    for (const auto& [place, letter] : batch) {
       const Done done = letter.ok() ? print_answer(*letter, context) : letter.error();
       if (done.ok()) {
         ++delivered;
       } else {
-        context.output.problem(done.error(), "line " + std::to_string(number));
+        context.output.problem(done.error(), place);
         failed = done.error().code;
       }
     }
     context.output.flush();
   }
   if (input.bad()) {
-    return Problem{ExitCode::input_file, "cannot read line " + std::to_string(lines.number() + 1),
+    return Problem{ExitCode::input_file, "cannot read line " + std::to_string(lines.lines_read() + 1),
                    std::strerror(errno), "give a file or a pipe with one JSON object on each line"};
   }
   return failed == ExitCode::done || delivered == 0 ? failed : ExitCode::partly_done;
@@ -311,7 +330,7 @@ Done run_command(const MessageCommand& command, Context& context) {
     return deliver_lines(command, writer, file.is_open() ? file : streams ? context.input : given,
                          context);
   }
-  auto letter = writer.write(*text);
+  auto letter = writer.write(parse_payload(*text, "the payload", writer.known_receiver().fits));
   if (!letter.ok()) {
     return letter.error();
   }

@@ -280,6 +280,16 @@ TEST(Send, ContinuesAfterALineThatFailed) {
   EXPECT_EQ(session.run({"send", "hits", "Increment", "--each-line"}, "x\ny\n"), ExitCode::payload);
 }
 
+TEST(Send, TakesATableAndPlainLines) {
+  Session session;
+  EXPECT_EQ(session.run({"send", "hits", "Increment", "--each-line"}, "1\n2\n"), ExitCode::done);
+  EXPECT_EQ(session.run({"send", "people", "Create", "--each-line"}, "Name;Email\r\n007;a@b\r\n"),
+            ExitCode::done);
+  ASSERT_EQ(session.cluster.messages.size(), 3U);
+  EXPECT_EQ(sent_json(session, 1), R"({"by":2})");
+  EXPECT_EQ(sent_json(session, 2), R"({"name":"007","email":"a@b"})");
+}
+
 TEST(Send, EndsWhenTheConnectionIsLost) {
   Session session;
   session.cluster.on_message = [&](const Request&) -> base::Result<Answer> {

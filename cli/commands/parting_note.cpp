@@ -21,7 +21,7 @@ struct Parting {
   std::array<char, 4'096> text{};
   std::size_t size = 0;
 };
-Parting parting;  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
+Parting parting_state;  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
 
 void end_by_signal(int signal) {
   (void)std::signal(signal, SIG_DFL);
@@ -29,12 +29,13 @@ void end_by_signal(int signal) {
 }
 
 void part_by_signal(int signal) {
-  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, parting.text.data(), parting.size);
+  [[maybe_unused]] const auto written =
+      ::write(STDERR_FILENO, parting_state.text.data(), parting_state.size);
   end_by_signal(signal);
 }
 
 void on_parting_signal(int signal) {
-  const int before = parting.state.exchange(signal);
+  const int before = parting_state.state.exchange(signal);
   if (before == Parting::is_idle) {
     part_by_signal(signal);
   } else if (before != Parting::is_renewing) {
@@ -45,7 +46,7 @@ void on_parting_signal(int signal) {
 }  // namespace
 
 PartingNote::PartingNote() {
-  parting.size = 0;
+  parting_state.size = 0;
   struct sigaction action{};
   action.sa_handler = on_parting_signal;
   action.sa_flags = SA_RESTART;
@@ -66,13 +67,13 @@ PartingNote::~PartingNote() {
 // NOLINTNEXTLINE(readability-convert-member-functions-to-static): it needs the handlers
 void PartingNote::renew(const std::function<std::string()>& step) const {
   int state = Parting::is_idle;
-  while (!parting.state.compare_exchange_strong(state, Parting::is_renewing)) {
+  while (!parting_state.state.compare_exchange_strong(state, Parting::is_renewing)) {
     pause();  // another thread is ending the program
     state = Parting::is_idle;
   }
-  parting.size = step().copy(parting.text.data(), parting.text.size());
+  parting_state.size = step().copy(parting_state.text.data(), parting_state.text.size());
   state = Parting::is_renewing;
-  if (!parting.state.compare_exchange_strong(state, Parting::is_idle)) {
+  if (!parting_state.state.compare_exchange_strong(state, Parting::is_idle)) {
     part_by_signal(state);
   }
 }

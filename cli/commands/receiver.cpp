@@ -76,4 +76,16 @@ Checked<Receiver> receiver_in(const control::KindRow& kind, const std::string& a
                   is_pool(kind)};
 }
 
+InputTerms input_terms(const Receiver& receiver, const std::string& source, Output& output) {
+  InputTerms terms{.file = source.starts_with('@') ? source.substr(1) : "",
+                   .fits = receiver.fits,
+                   .note = [&output](const std::string& text) { output.note(text); }};
+  for (const base::StructSchema& schema : receiver.structs) {
+    if (schema.name == receiver.message.name) {
+      terms.fields = schema.fields;
+    }
+  }
+  return terms;
+}
+
 }  // namespace troupe::cli

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "cli/context.hpp"
+#include "cli/payload/input_form.hpp"
 
 namespace troupe::cli {
 
@@ -24,5 +25,8 @@ struct Receiver {
 /// Fails with unknown if the kind does not take the message.
 [[nodiscard]] Checked<Receiver> receiver_in(const control::KindRow& kind, const std::string& actor,
                                             const std::string& message);
+/// For reading the payloads of --each-line from `source`, which is JSON, @FILE or -.
+[[nodiscard]] InputTerms input_terms(const Receiver& receiver, const std::string& source,
+                                     Output& output);
 
 }  // namespace troupe::cli

@@ -15,7 +15,7 @@
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/receiver.hpp"
 #include "cli/commands/work_text.hpp"
-#include "cli/payload/payload_lines.hpp"
+#include "cli/payload/payload_reader.hpp"
 #include "cli/payload/payload_source.hpp"
 #include "cli/store/progress_bar.hpp"
 #include "clients/cpp/batch_parts.hpp"
@@ -108,9 +108,7 @@ Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context
   return pool;
 }
 
-Checked<base::Bytes> encode_job(const Receiver& pool, std::string_view text, bool is_line) {
-  const auto payload =
-      is_line ? parse_payload_line(text, pool.fits) : parse_payload(text, "the payload", pool.fits);
+Checked<base::Bytes> encode_job(const Receiver& pool, const Checked<Value>& payload) {
   if (!payload.ok()) {
     return payload.error();
   }
@@ -193,26 +191,27 @@ class PartSender {
   std::optional<control::BatchStatus> status_;
 };
 
-/// Gives `take` the message of each line. Calls `on_pause`, if given, before it waits for a line.
-Checked<void> read_jobs(std::istream& input, const Receiver& pool,
+/// Gives `take` the message of each payload. Calls `on_pause`, if given, before it waits for a
+/// line.
+Checked<void> read_jobs(std::istream& input, const InputTerms& terms, const Receiver& pool,
                         const std::function<Checked<void>(base::Bytes)>& take,
                         const std::function<Checked<void>()>& on_pause = {}) {
-  PayloadLines lines{input};
+  PayloadReader lines{input, terms};
   for (;;) {
-    auto line = on_pause ? lines.next(PayloadLines::Wait::no) : std::nullopt;
+    auto line = on_pause ? lines.next(PayloadReader::Wait::no) : std::nullopt;
     if (!line) {
       if (auto paused = on_pause ? on_pause() : Checked<void>{}; !paused.ok()) {
         return paused;
       }
-      line = lines.next(PayloadLines::Wait::yes);
+      line = lines.next(PayloadReader::Wait::yes);
     }
     if (!line) {
       break;
     }
-    auto body = line->ok() ? encode_job(pool, **line, true) : line->error();
+    auto body = encode_job(pool, *line);
     if (!body.ok()) {
       Problem problem = body.error();
-      problem.what = fmt::format("line {}: {}", lines.number(), problem.what);
+      problem.what = lines.place() + ": " + problem.what;
       return problem;
     }
     if (auto taken = take(std::move(*body)); !taken.ok()) {
@@ -220,7 +219,7 @@ Checked<void> read_jobs(std::istream& input, const Receiver& pool,
     }
   }
   if (input.bad()) {
-    return Problem{ExitCode::input_file, fmt::format("cannot read line {}", lines.number() + 1),
+    return Problem{ExitCode::input_file, fmt::format("cannot read line {}", lines.lines_read() + 1),
                    std::generic_category().message(errno),
                    "give a file or a pipe with one JSON object on each line"};
   }
@@ -228,14 +227,19 @@ Checked<void> read_jobs(std::istream& input, const Receiver& pool,
 }
 
 /// An input that can be read twice is checked first, so that a bad line leaves no half of a batch.
-Checked<void> submit_lines(std::istream& input, const Receiver& pool, PartSender& parts,
-                           const Context& context) {
+Checked<void> submit_lines(std::istream& input, const std::string& source, const Receiver& pool,
+                           PartSender& parts, const Context& context) {
   ProgressBar bar{context.output.terminal(), context.clock};
+  InputTerms terms = input_terms(pool, source, context.output);
+  terms.note = [&](const std::string& text) {
+    bar.clear();
+    context.output.note(text);
+  };
   std::uint64_t count = 0;
   const std::istream::pos_type start = input.tellg();
   const bool is_file = start != std::istream::pos_type{-1};
   if (is_file) {
-    auto checked = read_jobs(input, pool, [&](const base::Bytes& /*unused*/) {
+    auto checked = read_jobs(input, terms, pool, [&](const base::Bytes& /*unused*/) {
       bar.show(++count, "lines checked");
       return Checked<void>{};
     });
@@ -244,6 +248,7 @@ Checked<void> submit_lines(std::istream& input, const Receiver& pool, PartSender
       return checked;
     }
     bar.expect(std::exchange(count, 0));
+    terms.note = {};
     input.clear();
     input.seekg(start);
   }
@@ -252,8 +257,8 @@ Checked<void> submit_lines(std::istream& input, const Receiver& pool, PartSender
     return parts.add(std::move(body));
   };
   // The jobs of a slow pipe begin as they come.
-  auto read = is_file ? read_jobs(input, pool, add)
-                      : read_jobs(input, pool, add, [&] { return parts.flush(); });
+  auto read = is_file ? read_jobs(input, terms, pool, add)
+                      : read_jobs(input, terms, pool, add, [&] { return parts.flush(); });
   bar.clear();
   return read;
 }
@@ -269,11 +274,11 @@ Checked<void> submit_payload(const SubmitCommand& command, const Receiver& pool,
                              const Context& context) {
   const std::string source = command.payload.value_or("-");
   if (command.each_line && source == "-") {
-    return submit_lines(context.input, pool, parts, context);
+    return submit_lines(context.input, source, pool, parts, context);
   }
   if (command.each_line && source.starts_with('@')) {
     if (std::ifstream file{source.substr(1), std::ios::binary}; file.is_open()) {
-      return submit_lines(file, pool, parts, context);
+      return submit_lines(file, source, pool, parts, context);
     }
   }
   const auto text = read_payload(command.payload, context.input);
@@ -282,9 +287,9 @@ Checked<void> submit_payload(const SubmitCommand& command, const Receiver& pool,
   }
   if (command.each_line) {
     std::istringstream given{*text};
-    return submit_lines(given, pool, parts, context);
+    return submit_lines(given, source, pool, parts, context);
   }
-  auto body = encode_job(pool, *text, false);
+  auto body = encode_job(pool, parse_payload(*text, "the payload", pool.fits));
   if (!body.ok() && has_json_lines(*text)) {
     return Problem{ExitCode::payload, "the payload has several lines of JSON",
                    "without --each-line, it is one job", "add --each-line for one job a line"};

@@ -1,36 +1,32 @@
 #include "cli/payload/payload_lines.hpp"
 
-#include <istream>
 #include <utility>
 
-#include "base/text/characters.hpp"
 #include "cli/payload/payload_source.hpp"
 
 namespace troupe::cli {
 
-PayloadLines::PayloadLines(std::istream& input) : lines_(input, payload_bytes_max + 1) {}
+PayloadLines::PayloadLines(std::istream& input)
+    : input_(input), buffer_(input), lines_(decoded_, payload_bytes_max + 1) {}
 
 std::optional<Checked<std::string>> PayloadLines::next(Wait wait) {
-  while (auto read = is_unreadable_ ? std::nullopt : lines_.next(wait)) {
-    ++number_;
-    std::string line = std::move(read->text);
-    if (auto problem = number_ == 1 ? problem_of_encoding(line, "the input") : std::nullopt) {
-      is_unreadable_ = true;
-      return std::move(*problem);
-    }
-    if (read->is_endless) {
-      return Problem{ExitCode::payload, "the line has no end, so the rest is not read",
-                     "a message has at most 16 MiB", "write one JSON object on each line"};
-    }
-    if (line.size() > payload_bytes_max) {
-      return Problem{ExitCode::payload, "the line is too long", "a message has at most 16 MiB",
-                     "write one JSON object on each line; for more data, pass a path or URL"};
-    }
-    if (base::without_bom(line).find_first_not_of(" \t") != std::string::npos) {
-      return line;
-    }
+  auto read = lines_.next(wait);
+  // A line that an error of the input has cut short must not become a message.
+  if (!read || (decoded_.eof() && input_.bad())) {
+    return std::nullopt;
   }
-  return std::nullopt;
+  ++number_;
+  if (read->is_endless) {
+    return Problem{ExitCode::payload, "the line has no end, so the rest is not read",
+                   "a message has at most 16 MiB", "write one JSON object on each line"};
+  }
+  if (read->text.size() > payload_bytes_max) {
+    return Problem{ExitCode::payload, "the line is too long", "a message has at most 16 MiB",
+                   read->text.starts_with('[')
+                       ? "write one JSON object on each line, as jq -c '.[]' does"
+                       : "write one JSON object on each line; for more data, pass a path or URL"};
+  }
+  return std::move(read->text);
 }
 
 }  // namespace troupe::cli

@@ -13,6 +13,18 @@ namespace troupe::cli {
 
 namespace {
 
+/// The problem of a text that begins like UTF-16, with or without a byte order mark.
+std::optional<Problem> problem_of_encoding(std::string_view text, const std::string& name) {
+  using namespace std::string_view_literals;
+  for (const std::string_view start : {"\xFF\xFE"sv, "\xFE\xFF"sv, "{\0"sv, "\0{"sv}) {
+    if (text.starts_with(start)) {
+      return Problem{ExitCode::payload, name + " is in UTF-16", "JSON must be in UTF-8",
+                     "save it as UTF-8, or convert it with 'iconv -f UTF-16 -t UTF-8'"};
+    }
+  }
+  return std::nullopt;
+}
+
 Checked<std::string> read_all(std::istream& from, const std::string& name) {
   std::string text;
   char buffer[4096];
@@ -33,17 +45,6 @@ Checked<std::string> read_all(std::istream& from, const std::string& name) {
 }
 
 }  // namespace
-
-std::optional<Problem> problem_of_encoding(std::string_view text, const std::string& name) {
-  using namespace std::string_view_literals;
-  for (const std::string_view start : {"\xFF\xFE"sv, "\xFE\xFF"sv, "{\0"sv, "\0{"sv}) {
-    if (text.starts_with(start)) {
-      return Problem{ExitCode::payload, name + " is in UTF-16", "JSON must be in UTF-8",
-                     "save it as UTF-8, or convert it with 'iconv -f UTF-16 -t UTF-8'"};
-    }
-  }
-  return std::nullopt;
-}
 
 Checked<std::string> read_payload(const std::optional<std::string>& argument, std::istream& input) {
   if (!argument) {

@@ -17,10 +17,6 @@ inline constexpr std::size_t payload_bytes_max = std::size_t{16} << 20U;  ///< a
 [[nodiscard]] Checked<std::string> read_payload(const std::optional<std::string>& argument,
                                                 std::istream& input);
 
-/// The problem of a text that begins like UTF-16, with or without a byte order mark.
-[[nodiscard]] std::optional<Problem> problem_of_encoding(std::string_view text,
-                                                         const std::string& name);
-
 /// Reads JSON. Fails with payload. The problem uses `name` for the text and `fits` for the expected
 /// form.
 [[nodiscard]] Checked<Value> parse_payload(std::string_view text, const std::string& name,

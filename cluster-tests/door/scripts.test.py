@@ -75,11 +75,11 @@ class ScriptsTest(StoreTest):
         self.assertRegex(errors, r"(?s)2: .*is missing.*3: .*is empty.*4: .*at column 1.*line 5")
         self.assertNotIn("nothing was sent", errors)
         for encoding in ["utf-16", "utf-16-le", "utf-16-be"]:
-            Path("lines").write_text("{}\n{}\n", encoding)
-            for words in [ask, ["ask", "desk/a", "Note", "@lines"]]:
-                done = door.command(*words)
-                self.assertEqual((done.returncode, done.stderr.count("error:")), (65, 1))
-                self.assertIn("is in UTF-16", done.stderr)
+            Path("lines").write_text('{"text": "é"}\n', encoding)
+            self.assertEqual(json.loads(door.command(*ask).stdout)["text"], "é")
+            done = door.command("ask", "desk/a", "Note", "@lines")
+            self.assertEqual((done.returncode, done.stderr.count("error:")), (65, 1))
+            self.assertIn("is in UTF-16", done.stderr)
 
     def test_a_limited_key_is_listed_as_such(self):
         keys("init")

@@ -1,0 +1,91 @@
+#include "cli/payload/json_splitter.hpp"
+
+#include <string_view>
+#include <utility>
+
+#include "base/text/characters.hpp"
+#include "cli/payload/payload_source.hpp"
+
+namespace troupe::cli {
+
+void JsonSplitter::add(std::string line, std::size_t number) {
+  line_ = std::move(line) + '\n';
+  at_ = 0;
+  number_ = number;
+}
+
+std::optional<Checked<std::string>> JsonSplitter::next() {
+  while (at_ < line_.size()) {
+    const char c = line_[at_];
+    if (value_.empty()) {
+      if (skip_between(c)) {
+        ++at_;
+        continue;
+      }
+      begun_ = number_;
+      if (place_ == Place::outside
+              ? c != '{'
+              : place_ == Place::after_element || c == ',' || c == ']' || c == '}') {
+        const char* expected = place_ == Place::outside         ? "an object or an array"
+                               : place_ == Place::after_element ? "',' or ']'"
+                                                                : "a value";
+        return Problem{ExitCode::payload, "the input is not JSON, so the rest is not read",
+                       std::string{"expected "} + expected + ", got '" +
+                           base::abridged(line_.substr(at_, line_.size() - at_ - 1), 40) + "'",
+                       "correct it"};
+      }
+    }
+    if (take(c)) {
+      place_ = place_ == Place::outside ? place_ : Place::after_element;
+      return std::exchange(value_, {});
+    }
+    if (value_.size() > payload_bytes_max) {
+      return Problem{ExitCode::payload, "the value is too long, so the rest is not read",
+                     "a message has at most 16 MiB", "look for a missing bracket or quote"};
+    }
+  }
+  return std::nullopt;
+}
+
+bool JsonSplitter::skip_between(char c) {
+  if (c == '[' && place_ == Place::outside) {
+    place_ = Place::before_first;
+    begun_ = number_;
+  } else if (c == ',' && place_ == Place::after_element) {
+    place_ = Place::before_element;
+  } else if (c == ']' && (place_ == Place::before_first || place_ == Place::after_element)) {
+    place_ = Place::outside;
+  } else {
+    return c == ' ' || c == '\t' || c == '\n';
+  }
+  return true;
+}
+
+bool JsonSplitter::take(char c) {
+  const bool is_bare = depth_ == 0 && !is_in_text_;
+  if (is_bare && !value_.empty() && std::string_view{",] \t\n"}.find(c) != std::string_view::npos) {
+    return true;  // the end of a number or a word belongs to the array
+  }
+  value_ += c;
+  ++at_;
+  if (is_in_text_) {
+    is_in_text_ = is_escaped_ || c != '"';
+    is_escaped_ = !is_escaped_ && c == '\\';
+    return !is_in_text_ && depth_ == 0;
+  }
+  is_in_text_ = c == '"';
+  depth_ += c == '{' || c == '[' ? 1 : 0;
+  return (c == '}' || c == ']') && depth_ > 0 && --depth_ == 0;
+}
+
+std::optional<Problem> JsonSplitter::problem_of_end() const {
+  if (value_.empty() && place_ == Place::outside) {
+    return std::nullopt;
+  }
+  return Problem{ExitCode::payload,
+                 value_.empty() ? "the array has no end" : "the value that begins here has no end",
+                 "the input ends before its closing bracket or quote",
+                 "check that the file is whole"};
+}
+
+}  // namespace troupe::cli

@@ -1,0 +1,137 @@
+#include "cli/payload/table_columns.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/text/characters.hpp"
+#include "base/text/suggest.hpp"
+
+namespace troupe::cli {
+
+namespace {
+
+const base::FieldSchema* field_of_column(const std::string& name,
+                                         const std::vector<base::FieldSchema>& fields) {
+  const base::FieldSchema* similar = nullptr;
+  std::size_t count = 0;
+  for (const base::FieldSchema& field : fields) {
+    if (field.name == name) {
+      return &field;
+    }
+    if (folded_name(field.name) == folded_name(name)) {
+      similar = &field;
+      ++count;
+    }
+  }
+  return count == 1 ? similar : nullptr;
+}
+
+Problem unknown_column(const std::string& name, const std::vector<base::FieldSchema>& fields) {
+  std::vector<std::string> names;
+  std::string list;
+  for (const base::FieldSchema& field : fields) {
+    names.push_back(field.name);
+    list += (list.empty() ? "" : ", ") + field.name;
+  }
+  const std::string shown = base::abridged(name, 40);
+  const std::string hint = base::did_you_mean(folded_name(shown), names);
+  return {ExitCode::payload, "the column '" + shown + "' is no field of the message",
+          "its fields are: " + (list.empty() ? "none" : list),
+          hint + (hint.empty() ? "rename" : " Rename") + " the column, or remove it"};
+}
+
+}  // namespace
+
+ColumnTitle::ColumnTitle(std::string_view cell) : name(without_blanks(cell)) {
+  const std::size_t colon = name.rfind(':');
+  if (colon == std::string::npos) {
+    return;
+  }
+  auto parsed = parse_type(without_blanks(std::string_view{name}.substr(colon + 1)));
+  if (parsed.ok() && parsed->kind != TypeText::Kind::structure) {
+    type = std::move(*parsed);
+    name = std::string{without_blanks(std::string_view{name}.substr(0, colon))};
+  }
+}
+
+Checked<TableColumns> TableColumns::bind(const Cells& header, const KnownFields& fields,
+                                         const std::string& key) {
+  const TypeText text{.kind = TypeText::Kind::text};
+  TableColumns table;
+  std::set<std::string> taken;
+  std::optional<Problem> unknown;
+  for (const std::string& cell : header) {
+    const ColumnTitle title{cell};
+    Column& column = table.columns_.emplace_back(Column{title.name, title.type.value_or(text)});
+    if (title.name.empty()) {
+      continue;
+    }
+    if (const auto* field = fields ? field_of_column(title.name, *fields) : nullptr) {
+      column = {field->name, parse_type(field->type).value_or(text)};
+    } else if (folded_name(title.name) == folded_name(key)) {
+      column.field = key;
+    } else if (fields) {
+      unknown = unknown ? unknown : unknown_column(title.name, *fields);
+      column.is_unused = true;
+      table.unused_names_ += (table.unused_names_.empty() ? "" : ", ") + title.name;
+      continue;
+    } else if (!title.type) {
+      table.untyped_names_ += (table.untyped_names_.empty() ? "" : ", ") + title.name;
+    }
+    if (!taken.insert(column.field).second) {
+      return Problem{ExitCode::payload,
+                     "two columns are named '" + base::abridged(column.field, 40) + "'",
+                     "a field has one value", "remove or rename one of them"};
+    }
+  }
+  const auto has_column = [&](const base::FieldSchema& field) {
+    return taken.contains(field.name);
+  };
+  if (unknown && fields && !std::all_of(fields->begin(), fields->end(), has_column)) {
+    return std::move(*unknown);
+  }
+  while (!table.columns_.empty() && table.columns_.back().field.empty()) {
+    table.columns_.pop_back();
+  }
+  return table;
+}
+
+Checked<Value> TableColumns::payload_of(const Cells& row, CellParser& parser) const {
+  if (row.size() < columns_.size()) {
+    return Problem{ExitCode::payload,
+                   fmt::format("the row has {} of {} cells", row.size(), columns_.size()),
+                   "it may be cut off, or have another separator than the header",
+                   "give it a cell for each column, also an empty one, or remove it"};
+  }
+  Value::Object payload;
+  for (std::size_t at = 0; at < row.size(); ++at) {
+    const bool is_empty = without_blanks(row[at]).empty();
+    if (at >= columns_.size() || columns_[at].field.empty()) {
+      if (is_empty) {
+        continue;
+      }
+      return Problem{
+          ExitCode::payload,
+          fmt::format("cell {}, '{}', has no column", at + 1, base::abridged(row[at], 40)),
+          "the header has no name at this place",
+          "put a cell that contains the separator between quotes, or name or remove the column"};
+    }
+    const Column& column = columns_[at];
+    if (column.is_unused || (is_empty && column.type.kind != TypeText::Kind::text)) {
+      continue;
+    }
+    auto value = parser.parse(row[at], column.type);
+    if (!value.ok()) {
+      Problem problem = value.error();
+      problem.what = column.field + ": " + problem.what;
+      return problem;
+    }
+    payload.push_back({column.field, std::move(*value)});
+  }
+  return Value{std::move(payload)};
+}
+
+}  // namespace troupe::cli
