@@ -70,23 +70,33 @@ void Locator::claim(const Place& place) {
   if (claiming_.insert(place.slot).second) {
     claims_.claim_slot(place, "spread", [this, slot = place.slot](const auto& result) {
       claiming_.erase(slot);
-      if (!result.ok() && result.error().code != base::Errc::refused) {
-        release_later(slot, claim_interval);
+      // One timer serves all names of the slot. With one for each, their number would multiply.
+      if (!result.ok() && result.error().code != base::Errc::refused &&
+          pausing_.insert(slot).second) {
+        run_after(system_, claim_interval, [this, slot] {
+          pausing_.erase(slot);
+          claim_again(slot);
+        });
       }
     });
   }
 }
 
-/// Claims the slot again if messages still wait then. Otherwise the next message does.
-void Locator::release_later(const std::string& slot, base::Duration delay) {
-  run_after(system_, delay, [this, slot] {
-    const registry::Cluster& cluster = claims_.cluster();
-    if (!claims_.is_closed() && cluster.has_table() && cluster.find(slot) == nullptr) {
-      for (const std::string& name : names_of(slot)) {
-        names_.release(name);
-      }
+/// If messages still wait. Otherwise the next message claims the slot.
+void Locator::claim_again(const std::string& slot) {
+  const registry::Cluster& cluster = claims_.cluster();
+  if (claims_.is_closed() || !cluster.has_table() || cluster.find(slot) != nullptr) {
+    return;
+  }
+  bool is_wanted = false;
+  for (const std::string& name : names_of(slot)) {
+    const bool waits = names_.parked_for(name) > 0;
+    // The first name that waits claims for all.
+    if (!waits || !is_wanted) {
+      is_wanted = is_wanted || (waits && check_start(name) == base::Outcome::accepted);
+      names_.release(name);
     }
-  });
+  }
 }
 
 void Locator::follow(const registry::Record& slot, bool is_news) {
@@ -100,7 +110,7 @@ void Locator::follow(const registry::Record& slot, bool is_news) {
   }
   if (is_free && slot.failures > 0 && check_start(slot.name) == base::Outcome::accepted) {
     names_.refuse(slot.name, actors::failed_start_text(slot.name, slot.text), false);
-    release_later(slot.name, failed_claim_interval);
+    run_after(system_, failed_claim_interval, [this, name = slot.name] { claim_again(name); });
     return;
   }
   if (!is_bound || is_single(slot.name)) {

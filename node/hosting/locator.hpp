@@ -42,7 +42,7 @@ class Locator final : public NameStarter {
 
  private:
   void claim(const Place& place);
-  void release_later(const std::string& slot, base::Duration delay);
+  void claim_again(const std::string& slot);
 
   ClusterLoop& loop_;
   actors::ActorSystem& system_;
@@ -53,6 +53,7 @@ class Locator final : public NameStarter {
   Catalog& catalog_;
   const Supervision& supervision_;
   std::set<std::string> claiming_;
+  std::set<std::string> pausing_;  ///< slots whose claim has failed, until claim_again()
   std::map<std::string, std::uint64_t> followed_;  ///< the epochs of bound slots
 };
 

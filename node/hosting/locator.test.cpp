@@ -5,7 +5,15 @@
 namespace troupe::node::lone {
 namespace {
 
-using LocatorTest = WithCatalog;
+class LocatorTest : public WithCatalog {
+ protected:
+  void on_event(const registry::Event& event) override {
+    claims_done += std::holds_alternative<registry::ClaimDone>(event) ? 1 : 0;
+    WithCatalog::on_event(event);
+  }
+
+  int claims_done = 0;
+};
 
 TEST_F(LocatorTest, SaysWhetherAMessageMayStartAName) {
   EXPECT_EQ(locator.check_start("job/Ada Lovelace"), base::Outcome::accepted);
@@ -22,6 +30,27 @@ TEST_F(LocatorTest, ClaimsAgainUntilANodeHostsTheName) {
   carry_out(cluster.set_hosts({"job/*"}, clock.now()));
   run_for(500ms);
   EXPECT_EQ(starts["job/1"], 1);
+}
+
+TEST_F(LocatorTest, ClaimsOnceForAllNamesOfASlotThatWait) {
+  carry_out(cluster.set_hosts({}, clock.now()));
+  std::vector<std::string> waiting;
+  for (int key = 0; waiting.size() < 20; ++key) {
+    const std::string name = "job/" + std::to_string(key);
+    if (locator.slot_of(name) == locator.slot_of("job/0")) {
+      waiting.push_back(name);
+    }
+  }
+  for (const std::string& name : waiting) {
+    ASSERT_EQ(find(name).tell(Add{}), base::Outcome::accepted);
+    run_for(5ms);
+  }
+  claims_done = 0;
+  run_for(3s);
+  EXPECT_LE(claims_done, 10);
+  carry_out(cluster.set_hosts({"job/*"}, clock.now()));
+  run_for(500ms);
+  EXPECT_EQ(starts.size(), waiting.size());
 }
 
 TEST_F(LocatorTest, TellsAskersWhyNoNodeCouldMakeTheActor) {
