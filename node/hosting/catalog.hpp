@@ -81,6 +81,8 @@ class Catalog {
     [[nodiscard]] virtual bool admit(const std::string& name, Wanted wanted) = 0;
     /// An actor has started that may sleep.
     virtual void on_awake(base::ActorId actor) = 0;
+    /// See Evictor::has_room().
+    [[nodiscard]] virtual bool has_much_room() const = 0;
   };
 
   /// `on_closed` is called after the end of each slot.
@@ -96,6 +98,9 @@ class Catalog {
 
   /// Without a gate, all actors start at once.
   void set_gate(Gate& gate) { gate_ = &gate; }
+  [[nodiscard]] bool is_short_of_memory() const {
+    return gate_ != nullptr && !gate_->has_much_room();
+  }
 
   /// The function learns of each actor that falls asleep on a waiting list.
   void set_on_listed(std::function<void(base::WaitingList)> function) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/state/delivery.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
 
@@ -15,6 +16,11 @@ namespace {
 constexpr base::Duration claim_interval = std::chrono::milliseconds{300};
 /// The same if no node could make the actor.
 constexpr base::Duration failed_claim_interval = std::chrono::seconds{2};
+
+bool is_stored_delivery(const actors::MessageBlock& request) {
+  return request.type_id == actors::message_type<actors::StoredDelivery>.id ||
+         request.type_id == actors::message_type<actors::UrgentDelivery>.id;
+}
 
 }  // namespace
 
@@ -90,6 +96,13 @@ void Locator::claim_again(const std::string& slot) {
   }
   bool is_wanted = false;
   for (const std::string& name : names_of(slot)) {
+    // A sender cannot sleep while its delivery waits here. Many would keep out all other actors.
+    if (catalog_.is_short_of_memory()) {
+      (void)names_.fail_requests(name,
+                                 {actors::AskError::Kind::not_run, base::Outcome::expired,
+                                  "no node can start '" + name + "' now"},
+                                 is_stored_delivery);
+    }
     const bool waits = names_.parked_for(name) > 0;
     // The first name that waits claims for all.
     if (!waits || !is_wanted) {

@@ -40,8 +40,7 @@ class WakePacer final : public Catalog::Gate {
   [[nodiscard]] bool is_backed_up() const { return !demanded_names_.empty(); }
   /// Whether so many wait that a further name would only take memory, or would be turned away.
   [[nodiscard]] bool is_behind_by(std::size_t names) const;
-  /// See Evictor::has_room().
-  [[nodiscard]] bool has_much_room() const { return evictor_.has_room(); }
+  [[nodiscard]] bool has_much_room() const override { return evictor_.has_room(); }
   /// Why no actor starts, as a sentence. Empty if they do.
   [[nodiscard]] std::string refusal() const;
 

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "actors/state/delivery.hpp"
 #include "node/hosting/testing/bounded_node.hpp"
 
 namespace troupe::node::lone {
@@ -48,6 +49,23 @@ TEST_F(WakePacerTest, LetsAsksAndOtherWorkTakeTurns) {
   const std::size_t others = starts.size() - before - asks.size();
   EXPECT_GT(others, 200U);
   EXPECT_LT(others, 500U);
+}
+
+TEST_F(WakePacerTest, ADeliveryWaitsForAHostOnlyWhileThereIsMemory) {
+  using Receiver = actors::Protocol<actors::StoredDelivery>;
+  carry_out(cluster.set_hosts({}, clock.now()));
+  auto delivered =
+      actors::ActorRef<Receiver>{names.ref("job/1")}.ask(actors::StoredDelivery{}, 20s);
+  auto asked = ask(1);
+  run_for(2s);
+  EXPECT_FALSE(delivered.is_ready());
+  other_megabytes = 75;
+  run_for(500ms);
+  ASSERT_TRUE(delivered.is_ready());
+  EXPECT_EQ(delivered.get().error().kind, actors::AskError::Kind::not_run);
+  carry_out(cluster.set_hosts({"job/*"}, clock.now()));
+  run_for(500ms);
+  EXPECT_EQ(asked.get().value_or(-1), 1);
 }
 
 TEST_F(WakePacerTest, RefusesAsksWithTheReasonAndKeepsTellsIfNobodyMaySleep) {
