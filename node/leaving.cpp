@@ -96,6 +96,10 @@ void NodeCore::await_answers() {
   const bool has_awaited_result =
       system_.core().runs().has_fresh_report() &&
       (!is_last || std::ranges::any_of(cluster_->records(), may_be_sender));
+  // Members without waiting lists know no inquiry either, and would seem to need no result.
+  if (has_awaited_result && system_.core().has_waiting_lists()) {
+    system_.core().runs().inquire_after_fresh_reports();
+  }
   const bool has_work = crews_.is_busy() || has_awaited_result ||
                         hosting_.is_handing_over() ||
                         names_.open_relays() > 0 || std::ranges::any_of(awaited, can_arrive);

@@ -13,6 +13,8 @@ namespace {
 
 /// A sender that does not answer in this time is asked again after RunBook::report_kept.
 constexpr base::Duration inquiry_time = std::chrono::minutes{1};
+/// In this time nearly every sender confirms a report by itself.
+constexpr base::Duration confirming_time = std::chrono::seconds{1};
 /// In this time the owner of a cancelled run can tell a worker that gives signs.
 constexpr base::Duration telling_time = std::chrono::seconds{2};
 
@@ -361,6 +363,34 @@ bool RunBook::has_fresh_report() const {
     return has_ended(run.report) && !run.owner &&
            now < run.noted_at + (has_begun ? report_awaited : await_time);
   });
+}
+
+void RunBook::inquire_after_fresh_reports() {
+  std::vector<std::pair<AnyRef, RunStep>> inquiries;
+  {
+    const base::TimePoint now = clock_.now();
+    const base::MutexLock lock{mutex_};
+    for (auto& [number, run] : runs_) {
+      // The permit of a run that has not begun may still be on its way to the sender.
+      const bool has_run = has_ended(run.report) && run.report.state != RunReport::State::not_begun;
+      const base::TimePoint due = run.inquired_at > run.noted_at ? run.inquired_at + await_time
+                                                                 : run.noted_at + confirming_time;
+      if (has_run && run.sender && !run.owner && due <= now &&
+          now < run.noted_at + report_awaited) {
+        run.inquired_at = now;
+        inquiries.emplace_back(run.sender, RunStep{RunStep::Verb::inquire, number, run.job});
+      }
+    }
+  }
+  for (const auto& [sender, step] : inquiries) {
+    // Any failure keeps the report: its sender may be on its way to another node (G19).
+    links_.send_request(sender, request_of(step), await_time,
+                        [this, run = step.run](Envelope&& answer) {
+                          if (answer->kind == BlockKind::reply) {
+                            forget(run);
+                          }
+                        });
+  }
 }
 
 void RunBook::stop_all() {

@@ -109,6 +109,10 @@ class RunBook {
   [[nodiscard]] std::map<std::uint64_t, RunReport> take_all(base::ActorId owner);
   /// Whether a run has just ended, and its sender has not stored that.
   [[nodiscard]] bool has_fresh_report() const;
+  /// For a node that leaves: asks the senders of these reports whether they still need them. One
+  /// that has died meanwhile may not know the run any more, and would never say so by itself.
+  /// Requires senders of 0.3.0 or later.
+  void inquire_after_fresh_reports();
   /// Notes whose progress has changed since the last call, so that handlers need no clock.
   void sample_progress();
   [[nodiscard]] std::vector<RunningJob> running() const;

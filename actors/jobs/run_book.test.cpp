@@ -77,6 +77,26 @@ TEST_F(RunBookTest, KeepsAReportUntilItsSenderHasNoMoreNeedOfIt) {
   EXPECT_EQ(state_of(1), State::unknown);
 }
 
+TEST_F(RunBookTest, LetsANodeLeaveOnceNoSenderNeedsItsFreshReports) {
+  requests().clear();
+  (void)begin(1);
+  book.note(1, {State::replied});
+  book.inquire_after_fresh_reports();
+  EXPECT_TRUE(requests().empty());
+  advance(1s);
+  for (const base::Outcome outcome : {base::Outcome::mailbox_full, base::Outcome::no_such_actor}) {
+    book.inquire_after_fresh_reports();
+    book.inquire_after_fresh_reports();
+    ASSERT_EQ(requests().size(), 1U);
+    answer(AskError{AskError::Kind::not_run, outcome});
+    EXPECT_TRUE(book.has_fresh_report());
+    advance(RunBook::await_time);
+  }
+  book.inquire_after_fresh_reports();
+  answer();
+  EXPECT_FALSE(book.has_fresh_report());
+}
+
 TEST_F(RunBookTest, DropsAnOldReportForASenderThatIsGoneOrUnknown) {
   (void)begin(1);
   book.note(1, {State::replied});
