@@ -75,7 +75,11 @@ bool JsonSplitter::take(char c) {
   }
   is_in_text_ = c == '"';
   depth_ += c == '{' || c == '[' ? 1 : 0;
-  return (c == '}' || c == ']') && depth_ > 0 && --depth_ == 0;
+  if ((c != '}' && c != ']') || depth_ == 0) {
+    return false;
+  }
+  --depth_;
+  return depth_ == 0;
 }
 
 std::optional<Problem> JsonSplitter::problem_of_end() const {
