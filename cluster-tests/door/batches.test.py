@@ -60,7 +60,6 @@ class BatchesTest(StoreTest):
         messages = [{"file": str(self.folder / name)} for name in names]
         return {"pool": "python", "message": "Wait", "messages": messages, **options}
 
-    @unittest.skipIf("TROUPE_SANITIZED" in os.environ, "a sanitizer needs more than the bound")
     def test_stalled_readers_stay_within_the_budget_and_hold_up_nobody(self):
         door = self.door("--memory", "256M")
         self.start_worker(door)
