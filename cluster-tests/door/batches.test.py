@@ -1,6 +1,5 @@
 """Batches by HTTP: submitting, reading, steering, large values, and who may."""
 
-import os
 import re
 import subprocess
 import sys
