@@ -63,6 +63,11 @@ base::Result<AnyRef> ActorSystem::spawn_any(const ActorType& type, MakerPtr make
   if (is_stopping_.load(std::memory_order_acquire)) {
     return base::Error{base::Errc::closed, "the actor system is stopping"};
   }
+  if (options.own_process && has_own_threads_) {
+    return base::Error{base::Errc::invalid_argument,
+                       "spawn() cannot give an actor a process of its own: use host() with "
+                       ".workers and .own_process, or spawn it with .own_thread"};
+  }
   if (options.workers > 0) {
     maker = detail::pool_maker(type, std::move(maker), options);
     return spawn_any(detail::pool_type(type), std::move(maker), std::move(options), parent);

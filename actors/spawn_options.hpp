@@ -89,6 +89,14 @@ struct SpawnOptions {
   std::uint32_t running_jobs_max = 0;
   /// For a pool: how many jobs may begin in a second, evenly, in the whole cluster. 0: no limit.
   double jobs_per_second = 0;
+  /// For a pool of Node::host(): each worker is a child process of its node, where it may block,
+  /// crash or leak. That process is this program again, whose main() runs up to the call of host().
+  /// It is no node, so find() throws there. In a simulation, workers run as with `own_thread`.
+  bool own_process = false;
+  /// With `own_process`: a worker is killed if it and its children have more memory. 0: no bound.
+  std::uint64_t process_bytes_max = 0;
+  /// With `own_process`: a worker is replaced after so many messages. 0: never.
+  std::uint64_t process_jobs_max = 0;
 
   static constexpr RestartPolicy restart_default{.restart = Restart::transient};
   static constexpr base::Duration stop_timeout_default = std::chrono::seconds{5};

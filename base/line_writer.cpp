@@ -41,9 +41,9 @@ class NoSignalsOfWriting {
   bool has_failed_ = false;
 };
 
-bool takes_more(int descriptor) {
+bool takes_more(int descriptor, bool waits) {
   pollfd asked{.fd = descriptor, .events = POLLOUT, .revents = 0};
-  return TEMP_FAILURE_RETRY(::poll(&asked, 1, 0)) == 1 &&
+  return TEMP_FAILURE_RETRY(::poll(&asked, 1, waits ? -1 : 0)) == 1 &&
          (asked.revents & (POLLERR | POLLNVAL)) == 0;
 }
 
@@ -55,7 +55,8 @@ bool LineWriter::write(std::string_view line) {
     while (!text.empty()) {
       // A pipe accepts this many bytes at once, or none.
       const std::size_t size = std::min<std::size_t>(text.size(), PIPE_BUF);
-      const ssize_t written = takes_more(descriptor_) ? ::write(descriptor_, text.data(), size) : 0;
+      const ssize_t written =
+          takes_more(descriptor_, waits_) ? ::write(descriptor_, text.data(), size) : 0;
       if (written < 0 && errno == EINTR) {
         continue;
       }

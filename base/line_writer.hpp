@@ -15,9 +15,12 @@ class LineWriter {
   /// `line` ends in a line feed. False if some of it was not written, because the reader is slow or
   /// gone, or the disk is full.
   [[nodiscard]] bool write(std::string_view line);
+  /// From now on write() does wait for a slow reader.
+  void wait_for_reader() { waits_ = true; }
 
  private:
   const int descriptor_;
+  bool waits_ = false;
   bool is_within_line_ = false;
 };
 

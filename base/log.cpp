@@ -116,6 +116,10 @@ class Output {
     is_json_ = dynamic_cast<JsonFormatter*>(formatter.get()) != nullptr;
     formatter_ = std::move(formatter);
   }
+  void wait_for_reader() {
+    MutexLock lock{mutex_};
+    writer_.wait_for_reader();
+  }
   void write(const spdlog::details::log_msg& message, Fields fields) {
     MutexLock lock{mutex_};
     if (missing_ > 0) {
@@ -179,6 +183,10 @@ void Log::configure(LogLevel level, LogFormat format, std::string_view node) {
   output().set_formatter(format == LogFormat::json
                              ? std::make_unique<JsonFormatter>(std::string{node})
                              : text_formatter(node));
+}
+
+void Log::wait_for_reader() {
+  output().wait_for_reader();
 }
 
 bool Log::enabled(LogLevel level) {

@@ -16,6 +16,8 @@ namespace troupe::base {
 struct Log {
   /// Sets the level, the format, and the node's name in each line. The default format is text.
   static void configure(LogLevel level, LogFormat format, std::string_view node);
+  /// From now on no line is dropped because its reader is slow. For a process whose reader is a node.
+  static void wait_for_reader();
   [[nodiscard]] static bool enabled(LogLevel level);
   /// `part` is the folder that logs, such as "transport".
   static void write(LogLevel level, std::string_view part, std::string_view message);

@@ -115,6 +115,8 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
       end({RunReport::State::not_begun, state ? "too many asks are open" : "it was cancelled"});
       return;
     }
+    job_ = state;
+    shared_job_ = state.get();
     if (offer_.terms.timeout > base::Duration{}) {
       system.runs().limit_time(number_, offer_.terms.timeout, worker_);
     }
@@ -146,13 +148,15 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
       (void)run->cell_.system().requests().deliver(std::move(failure));
     });
     if (!keeps_place) {
-      leave_later();
+      // A handler that waits for the end of its child process has obeyed, and leaves no thread.
+      const detail::JobState* const job = shared_job_;
+      leave_later(stop_grace + (job != nullptr ? job->process_stop_time.load() : base::Duration{}));
     }
   }
 
-  void leave_later() {
+  void leave_later(base::Duration delay = stop_grace) {
     SystemCore& system = cell_.system();
-    (void)system.timers().add(system.clock().now() + stop_grace, [weak = weak_from_this()] {
+    (void)system.timers().add(system.clock().now() + delay, [weak = weak_from_this()] {
       const std::shared_ptr<ActorRun> run = weak.lock();
       if (!run || run->has_ended_) {
         return;
@@ -193,6 +197,8 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
       offer_.early_run ? offer_.early_run->number() : new_run_number(cell_);
   const base::TraceContext trace_;
   base::ActorId request_;
+  std::shared_ptr<detail::JobState> job_;
+  std::atomic<const detail::JobState*> shared_job_{nullptr};  ///< the same, for other threads
   // These two belong to the thread that sets is_place_free_.
   ReplyRight place_;
   std::shared_ptr<void> work_ = cell_.late_work();  ///< a drain waits for it

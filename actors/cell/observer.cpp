@@ -65,6 +65,11 @@ void Observer::note_failure(const ActorCell& cell, std::uint32_t message_type,
   ++figures_[cell.kind()].failures;
 }
 
+void Observer::note_replaced_workers(KindId kind, std::string_view cause, std::uint64_t count) {
+  const base::MutexLock lock{mutex_};
+  figures_[kind].replaced[std::string{cause}] += count;
+}
+
 void Observer::note_dead_letter(DeadLetter& letter) {
   const bool has_name = !letter.receiver.empty();
   const KindId kind = has_name ? kind_of_name(letter.receiver) : kind_of(letter.target);

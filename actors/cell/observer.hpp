@@ -49,6 +49,7 @@ class Observer {
                     std::uint32_t weight);
   void note_busy(KindId kind, base::Duration time);
   void note_http_request(KindId kind, int status);
+  void note_replaced_workers(KindId kind, std::string_view cause, std::uint64_t count);
   /// Adds an event about this actor.
   void note(const ActorCell& cell, Incident incident);
   /// A message of deliver() does not get through.

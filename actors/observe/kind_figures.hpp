@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <string>
 
 #include "actors/message/kind_table.hpp"
 #include "base/histogram.hpp"
@@ -23,6 +24,7 @@ struct KindFigures {
   ByOutcome failed_asks{};                              ///< from them
   std::map<std::uint32_t, base::Histogram> handlers{};  ///< by the type of the message
   std::map<int, std::uint64_t> http_requests{};         ///< by status
+  std::map<std::string, std::uint64_t> replaced{};      ///< processes of workers, by cause
 };
 
 using FiguresByKind = std::map<KindId, KindFigures>;

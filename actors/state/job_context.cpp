@@ -18,6 +18,10 @@ std::string retry_after_text(base::Duration delay, std::string_view why) {
 
 }  // namespace
 
+detail::JobState* detail::state_of_job(const JobContext& job) {
+  return job.state_.get();
+}
+
 RetryAfter::RetryAfter(base::Duration delay, std::string_view why)
     : std::runtime_error(retry_after_text(delay, why)) {}
 

@@ -14,6 +14,8 @@
 
 namespace troupe::actors {
 
+class JobContext;
+
 namespace detail {
 
 /// What a job's handler shares with the node that watches its run.
@@ -24,7 +26,12 @@ struct JobState {
   std::uint32_t attempt = 1;
   std::string key{};
   std::atomic<bool> keeps_place{false};  ///< after a stop; see RunStep
+  /// While the handler waits for a child process: how long that may take to end after a stop.
+  std::atomic<base::Duration> process_stop_time{base::Duration{}};
 };
+
+/// Null if the message is no job.
+[[nodiscard]] JobState* state_of_job(const JobContext& job);
 
 }  // namespace detail
 
@@ -58,6 +65,8 @@ class JobContext {
   [[nodiscard]] std::string key() const { return state_ ? state_->key : std::string{}; }
 
  private:
+  friend detail::JobState* detail::state_of_job(const JobContext& job);
+
   std::shared_ptr<detail::JobState> state_;
 };
 
