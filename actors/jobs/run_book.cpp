@@ -180,6 +180,10 @@ void RunBook::stop(std::uint64_t run, RunReport report, bool keeps_place) {
     bool is_first_cancel = false;
     if (const auto known = handlers_.find(run); known != handlers_.end()) {
       Handler& handler = known->second;
+      if (report.state == RunReport::State::timed_out &&
+          handler.state->process_stop_time.load() != base::Duration{}) {
+        report.why += ", so its process got SIGTERM";
+      }
       is_first_cancel = !handler.job.is_stopped && report.state == RunReport::State::cancelled;
       // A time limit or a cancel also frees the worker of a handler that a recall has stopped
       // (G20).
