@@ -38,6 +38,7 @@ nav:
       - sending.md
       - durable-work.md
       - workers.md
+      - isolation.md
       - C++ client: client.md
       - Guarantees: guarantees.md
       - Failure model: failure-model.md

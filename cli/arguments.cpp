@@ -563,6 +563,12 @@ class Parser {
     dev.add_option("--port", dev_.port, "Port of the first node (7400, or free ones)")
         ->check(CLI::Range(1, 65535))
         ->option_text("PORT");
+    dev.add_option("--pool", dev_.pools, "A pool of commands on each node; may be repeated")
+        ->allow_extra_args(false)
+        ->option_text("NAME=COMMAND");
+    dev.add_option("--pool-option", dev_.pool_options, "An option of such a pool; may be repeated")
+        ->allow_extra_args(false)
+        ->option_text("NAME.KEY=VALUE");
     add("run", "Run the node after --, and tell its cluster at once if it dies",
         [this] { return RunCommand{dev_.arguments}; })
         .footer("Example: troupe run -- trouped --config trouped.toml\n"

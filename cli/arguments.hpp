@@ -178,6 +178,8 @@ struct DevCommand {
   int port = 0;  ///< of the first node; 0: 7400 and the next ones, or free ports if one is in use
   std::optional<std::string> program{};  ///< none: trouped
   std::vector<std::string> arguments{};  ///< for each node
+  std::vector<std::string> pools{};
+  std::vector<std::string> pool_options{};
 };
 struct RunCommand {
   std::vector<std::string> words{};  ///< the program and its arguments

@@ -146,6 +146,11 @@ TEST(Arguments, OfTheOthers) {
   EXPECT_EQ(own.nodes, 2);
   EXPECT_EQ(own.arguments, (std::vector<std::string>{"--workers", "1", "a,b", "[c]"}));
   EXPECT_FALSE(std::get<DevCommand>(parse({"dev", "--", "--no-demo"})->command).program);
+  const auto pools = std::get<DevCommand>(
+      parse({"dev", "--pool", "a=cut -f1,2", "--pool-option", "a.workers=1", "./shop"})->command);
+  EXPECT_EQ(pools.pools, (std::vector<std::string>{"a=cut -f1,2"}));
+  EXPECT_EQ(pools.pool_options, (std::vector<std::string>{"a.workers=1"}));
+  EXPECT_EQ(pools.program, "./shop");
 }
 
 TEST(Arguments, GiveAdviceOnMistakes) {

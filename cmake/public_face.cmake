@@ -2,7 +2,8 @@
 # <troupe/actor.hpp>, for files that only define actors, is node/actor.hpp; for tests
 # troupe::testing, where <troupe/testing.hpp> is actors/testing/testing.hpp; for handlers that await
 # Asio's operations troupe::asio, where <troupe/asio.hpp> is node/asio.hpp. troupe::client has
-# <troupe/client.hpp>, which is clients/cpp/client.hpp. The forwarding headers
+# <troupe/client.hpp>, which is clients/cpp/client.hpp. <troupe/program.hpp> is node/program.hpp.
+# The forwarding headers
 # make the same includes work in this tree, from add_subdirectory and from an installed copy.
 if(NOT TARGET troupe_node OR TARGET troupe_troupe)
   return()
@@ -34,6 +35,7 @@ else()
   troupe_face(troupe_troupe troupe node/troupe.hpp troupe::node)
 endif()
 troupe_face_header(troupe_troupe actor node/actor.hpp)
+troupe_face_header(troupe_troupe program node/program.hpp)
 troupe_face_header(troupe_client client clients/cpp/client.hpp)
 include(headers_hash)
 troupe_face(troupe_asio_face asio node/asio.hpp troupe::node troupe_asio)

@@ -38,6 +38,10 @@ troupe_module(node
     memory_meter.hpp witness_protocol.hpp control/overload.hpp watch/worker_load.hpp
     hosting/evictor.hpp hosting/load_balancer.hpp hosting/relief_plan.hpp hosting/wake_pacer.hpp
     process/process_memory.hpp process/witness_link.hpp process/stop_signals.hpp
+    program.hpp config/pool_settings.hpp child/child_process.hpp child/command_template.hpp
+    child/command_worker.hpp child/descriptor.hpp child/environment.hpp child/group_keeper.hpp
+    child/launch.hpp child/memory_of_tree.hpp child/output_end.hpp child/own_program.hpp
+    child/process_worker.hpp child/worker_channel.hpp child/worker_loop.hpp
   SOURCES
     cluster_loop.cpp cluster_thread.cpp demo_actors.cpp leaving.cpp node.cpp node_core.cpp
     rejoining.cpp
@@ -75,6 +79,10 @@ troupe_module(node
     work/stored_batches.cpp control/overload.cpp watch/worker_load.cpp
     hosting/evictor.cpp hosting/load_balancer.cpp hosting/relief_plan.cpp hosting/wake_pacer.cpp
     process/process_memory.cpp process/witness_link.cpp process/stop_signals.cpp process/heap.cpp
+    program.cpp config/pool_settings.cpp child/child_process.cpp child/command_template.cpp
+    child/command_worker.cpp child/environment.cpp child/group_keeper.cpp child/launch.cpp
+    child/memory_of_tree.cpp child/output_end.cpp child/own_program.cpp child/process_worker.cpp
+    child/worker_channel.cpp child/worker_loop.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp
@@ -98,6 +106,8 @@ troupe_module(node
     gateway/access.test.cpp gateway/event_text.test.cpp gateway/openapi.test.cpp
     gateway/answer_room.test.cpp gateway/converter.test.cpp
     gateway/route.test.cpp watch/otlp_settings.test.cpp watch/otlp_verdict.test.cpp
+    program.test.cpp config/pool_settings.test.cpp child/child_process.test.cpp
+    child/command_template.test.cpp child/worker_channel.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry
     troupe::store
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_beast> troupe_prometheus troupe_toml

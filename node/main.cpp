@@ -3,6 +3,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <csignal>
+
 #ifdef TROUPE_MIMALLOC
 #include <mimalloc-new-delete.h>
 #endif
@@ -26,6 +28,7 @@ void open_standard_streams() {
 
 int main(int argc, char** argv) {
   open_standard_streams();
+  (void)std::signal(SIGCHLD, SIG_DFL);  // if it is ignored, the exit codes of commands are lost
   using troupe::node::Config;
   troupe::node::Node node{Config::from_command_line(argc, argv, Config::Program::trouped)};
   return node.run();

@@ -8,13 +8,19 @@
 #include <cstdlib>
 #include <iostream>
 #include <optional>
+#include <stop_token>
 #include <utility>
 
 #include "actors/patterns/watchdog.hpp"
+#include "actors/scheduler/step_scheduler.hpp"
 #include "actors/scheduler/usable_cores.hpp"
 #include "actors/scheduler/worker_pool.hpp"
 #include "base/log.hpp"
 #include "base/mutex.hpp"
+#include "node/child/command_worker.hpp"
+#include "node/child/own_program.hpp"
+#include "node/child/process_worker.hpp"
+#include "node/child/worker_loop.hpp"
 #include "node/cluster_thread.hpp"
 #include "node/config/shared_flags.hpp"
 #include "node/demo_actors.hpp"
@@ -184,6 +190,8 @@ struct Node::Real {
   /// run() was called, so the program ends with the node.
   bool is_program = false;
   Arrival<std::string> end_reason;
+  /// Stops the child processes that still work, also for asks, which have no stop token.
+  std::stop_source child_stop;
 
   SignalWait& catch_signals() {
     base::MutexLock lock{signals_mutex};
@@ -209,6 +217,7 @@ struct Node::Real {
   /// not wait for handlers that do not return.
   void stop(NodeCore& core) {
     http.reset();
+    child_stop.request_stop();
     auto stopped = std::make_shared<Arrival<bool>>();
     core.stop_actors([stopped] { stopped->set(true); });
     has_left_actors = !stopped->wait_for(stop_timeout);
@@ -235,15 +244,25 @@ struct Node::Real {
   }
 };
 
+/// The parts of a Node in the process of a worker. None of them is ever started.
+struct Node::Idle {
+  base::SteadyClock clock;
+  actors::StepScheduler scheduler{base::Random{1}};
+  std::unique_ptr<transport::Transport> transport = transport::make_zmq_transport({}, clock);
+};
+
 Node::Node(Config config) {
   if (auto completed = config.complete(); !completed.ok()) {
     incomplete_ = completed.error();
   }
+  if (OwnProgram::get().order() != nullptr) {
+    become_worker_later(std::move(config));
+    return;
+  }
   const bool is_read_by_a_person = ::isatty(STDERR_FILENO) != 0;
-  base::Log::configure(config.log_level,
-                       config.log_format.value_or(is_read_by_a_person ? base::LogFormat::text
-                                                                      : base::LogFormat::json),
-                       config.name);
+  const base::LogFormat log_format = config.log_format.value_or(
+      is_read_by_a_person ? base::LogFormat::text : base::LogFormat::json);
+  base::Log::configure(config.log_level, log_format, config.name);
   for (const std::string& warning : detail::unclaimed_shared_flags(config)) {
     base::log(LogLevel::warn, "node", "{}", warning);
   }
@@ -284,9 +303,31 @@ Node::Node(Config config) {
   parts.open_states = [&store](const auto& of) { return store.open_states(of); };
   core_ = std::make_unique<NodeCore>(std::move(config), std::move(parts));
   system().set_names(this);
+  kinds().set_isolation([this, log_format](Kind& kind) {
+    ProcessWorker::take_over(kind, {.pool = kind.name, .node = id().name, .log_format = log_format},
+                             real_->child_stop.get_token());
+  });
   if (core_->config().demo) {
     bring_demo();
   }
+}
+
+/// The node of this process's parent has the address, the folders and the store. None is touched.
+void Node::become_worker_later(Config config) {
+  const WorkerOrder& order = *OwnProgram::get().order();
+  base::Log::configure(config.log_level, order.log_format, order.node);
+  base::Log::wait_for_reader();
+  incomplete_.reset();  // a folder that only the node needs may have gone since
+  idle_ = std::make_unique<Idle>();
+  core_ = std::make_unique<NodeCore>(
+      std::move(config),
+      NodeParts{.clock = idle_->clock, .transport = *idle_->transport, .scheduler = idle_->scheduler});
+  system().set_names(this);
+  kinds().set_isolation([&order](Kind& kind) {
+    if (kind.name == order.pool) {
+      WorkerLoop::serve(kind, order.node);
+    }
+  });
 }
 
 Node::Node(Config config, NodeParts parts) {
@@ -334,6 +375,19 @@ base::Result<void> Node::start_now() {
   for (const std::string& path : core_->config().plugins) {
     if (auto loaded = load_plugin(path, kinds()); !loaded.ok()) {
       return loaded;
+    }
+  }
+  if (idle_) {
+    return Error{Errc::refused,
+                 "this process is a worker of '" + OwnProgram::get().order()->pool +
+                     "', but has not hosted that pool"
+                     "\n  why: a worker with .own_process runs main() again, up to its call of host()"
+                     "\n  try: call host() in each run of the program, and before any node starts"};
+  }
+  for (const auto& [name, pool] : core_->config().pools) {
+    const std::stop_token stop = real_ ? real_->child_stop.get_token() : std::stop_token{};
+    if (auto hosted = CommandWorker::host(kinds(), name, pool, stop); !hosted.ok()) {
+      return hosted;
     }
   }
   return real_ ? start_real() : core_->start();
@@ -394,14 +448,16 @@ base::Result<void> Node::start_real() {
 }
 
 int Node::run() {
-  SignalWait& signals = real_->catch_signals();  // before start(), so that no signal is lost
+  if (real_) {
+    real_->catch_signals();  // before start(), so that no signal is lost
+  }
   if (auto started = start(); !started.ok()) {
     const StartFailure failure = failure_of_start(started.error());
     std::cerr << program_invocation_short_name << ": cannot start: " << failure.text << '\n';
     return failure.exit_code;
   }
   real_->is_program = true;
-  signals.wait();
+  real_->catch_signals().wait();
   if (const auto reason = real_->end_reason.wait_for(base::Duration{0})) {
     base::log(LogLevel::info, "node", "ending: {}", *reason);
     end(false);

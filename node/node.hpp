@@ -90,6 +90,9 @@ class Node : public actors::Names {
   ///
   /// Call it before start(). All nodes that host a name must do so with the same class. Throws
   /// WrongResult if this node hosts the same name or pattern already.
+  ///
+  /// With SpawnOptions::own_process, each worker runs main() again. There this call serves jobs, and
+  /// never returns.
   template <class A, class... Given>
   void host(const std::string& names, actors::SpawnOptions options = {}, Given... given) {
     kinds().host<A>(names, std::move(options), std::move(given)...).value();
@@ -183,6 +186,8 @@ class Node : public actors::Names {
 
  private:
   struct Real;
+  struct Idle;
+  void become_worker_later(Config config);
   base::Result<void> start_now();
   base::Result<void> start_real();
   void end(bool leaves);
@@ -198,6 +203,7 @@ class Node : public actors::Names {
   std::atomic<bool> is_started_{false};
   std::atomic<bool> has_ended_{false};
   std::unique_ptr<Real> real_;
+  std::unique_ptr<Idle> idle_;
   std::unique_ptr<NodeCore> core_;
 };
 

@@ -89,6 +89,19 @@ std::string why_not_program(const std::string& path) {
   return std::filesystem::is_regular_file(path, ignored) ? "" : "it is no file";
 }
 
+std::vector<std::string> arguments_of_nodes(const DevCommand& command) {
+  const std::string flag = command.program ? "--troupe-pool" : "--pool";
+  std::vector<std::string> words;
+  for (const std::string& pool : command.pools) {
+    words.insert(words.end(), {flag, pool});
+  }
+  for (const std::string& option : command.pool_options) {
+    words.insert(words.end(), {flag + "-option", option});
+  }
+  words.insert(words.end(), command.arguments.begin(), command.arguments.end());
+  return words;
+}
+
 void tell_ended(Children& children, Output& output) {
   for (const auto& end : children.take_ended()) {
     output.note(end.name + " ended: " + end.how);
@@ -153,7 +166,7 @@ Done run_dev(const DevCommand& command, const Settings& settings, Output& output
   Children children;
   for (const auto& node :
        plan_nodes({command.program.value_or(world.program), own.cluster, folder.path(), *ports,
-                   own.keys, http_ports, command.arguments})) {
+                   own.keys, http_ports, arguments_of_nodes(command)})) {
     const auto started = children.start(node);
     if (!started.ok()) {
       return Problem{ExitCode::configuration, "cannot start a node", started.error().context,

@@ -46,6 +46,23 @@ add_test(NAME key-rotation COMMAND /usr/bin/python3
 set_tests_properties(key-rotation PROPERTIES TIMEOUT 300
   ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/clients/python;PYTHONDONTWRITEBYTECODE=1")
 
+# One source serves as a program and as a plugin.
+add_library(isolated-workers OBJECT harness/isolated_workers.cpp)
+set_target_properties(isolated-workers PROPERTIES POSITION_INDEPENDENT_CODE ON)
+target_link_libraries(isolated-workers PUBLIC troupe::troupe)
+troupe_warnings(isolated-workers)
+add_executable(isolated-node)
+target_link_libraries(isolated-node PRIVATE isolated-workers)
+add_library(isolated-plugin MODULE $<TARGET_OBJECTS:isolated-workers>)
+set_target_properties(isolated-plugin PROPERTIES PREFIX "" LINKER_LANGUAGE CXX
+  LIBRARY_OUTPUT_DIRECTORY $<TARGET_FILE_DIR:trouped>)
+target_link_libraries(isolated-plugin PRIVATE fmt::fmt)
+foreach(name own_process command_pools)
+  add_test(NAME isolation.${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
+  set_tests_properties(isolation.${name} PROPERTIES TIMEOUT 600 ENVIRONMENT
+    "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/../stores;TROUPE_BIN=$<TARGET_FILE_DIR:troupe>")
+endforeach()
+
 # Takes minutes, so that ctest does not run it.
 add_executable(endurance-tests endurance.test.cpp
   ${PROJECT_SOURCE_DIR}/store/testing/postgres_server.cpp)

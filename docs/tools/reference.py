@@ -36,6 +36,7 @@ HEADERS = (
         "Client ClientOptions ClientRef ClientAsk ClientStream ClientSubscription ClientError "
         "ClientBatch BatchOptions BatchResult node::control::BatchStatus StateScan ScannedState",
     ),
+    Header("program", "node/program.hpp"),
     Header("asio", "node/asio.hpp"),
     Header(
         "testing",

@@ -11,6 +11,7 @@
 
 #include "base/text/time_text.hpp"
 #include "node/config/config_sources.hpp"
+#include "node/config/pool_settings.hpp"
 #include "node/config/shared_flags.hpp"
 #include "registry/member.hpp"
 #include "transport/address.hpp"
@@ -82,24 +83,29 @@ Config::Parsed parse_as(const std::string& program, const std::vector<std::strin
   config.arguments = std::move(flags->rest);
   for (const auto& setting : detail::settings()) {
     const std::string key{setting.key};
-    const auto take = [&](const Given& given) { return detail::apply(setting, given, config); };
     if (!flags->given.contains(key)) {
       if (auto shared = detail::claim_shared_flag(setting, config)) {
         flags->given[key] = *std::move(shared);
       }
     }
-    base::Result<void, Mistake> taken;
-    int exit_code = exit_configuration;
-    if (const auto flag = flags->given.find(key); flag != flags->given.end()) {
-      exit_code = exit_usage;
-      taken = take(flag->second);
-    } else if (const auto value = variable(environment, detail::variable_of(key))) {
-      taken = take({{*value}, Source::environment, detail::variable_of(key)});
-    } else if (const auto line = in_file.find(key); line != in_file.end()) {
-      taken = take(line->second);
+    std::vector<Given> sources;  // the weakest first
+    if (const auto line = in_file.find(key); line != in_file.end()) {
+      sources.push_back(line->second);
     }
-    if (!taken.ok()) {
-      return failed(program, exit_code, taken.error());
+    if (const auto value = variable(environment, detail::variable_of(key))) {
+      sources.push_back({{*value}, Source::environment, detail::variable_of(key)});
+    }
+    if (const auto flag = flags->given.find(key); flag != flags->given.end()) {
+      sources.push_back(flag->second);
+    }
+    if (setting.kind != detail::ValueKind::lines && !sources.empty()) {
+      sources.erase(sources.begin(), sources.end() - 1);
+    }
+    for (const Given& given : sources) {
+      if (const auto taken = detail::apply(setting, given, config); !taken.ok()) {
+        return failed(program, given.source == Source::flag ? exit_usage : exit_configuration,
+                      taken.error());
+      }
     }
   }
   if (auto completed = config.complete(); !completed.ok()) {
@@ -175,6 +181,9 @@ base::Result<void> Config::complete() {
     if (!result.ok()) {
       return result;
     }
+  }
+  if (const auto pools_fit = detail::check_pools(*this); !pools_fit.ok()) {
+    return refuse(pools_fit.error());
   }
   if (http.empty() && (gateway || !http_pages.empty())) {
     return refuse({fmt::format("{}: there is no HTTP port", gateway ? "gateway" : "http-pages"),

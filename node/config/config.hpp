@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/spawn_options.hpp"
 #include "base/clock.hpp"
 #include "base/errors.hpp"
 #include "base/log_level.hpp"
@@ -75,6 +76,24 @@ struct Config {
   std::uint32_t weight = 1;
   /// Whether this node gives busy slots away while it is overloaded, and takes those of others.
   bool rebalance_by_load = true;
+
+  /// A pool whose workers run a program for each message `Run`; see docs/isolation.md.
+  struct CommandPool {
+    /// The program and its arguments. `{from}` or `{width:int}` stands for a field of the message.
+    std::vector<std::string> command{};
+    /// Those of any pool, and `process_bytes_max`. Without `workers`, there is one for each core.
+    actors::SpawnOptions options{};
+    /// Further fields, which only standard input has: "NAME" or "NAME:TYPE".
+    std::vector<std::string> fields{};
+    /// Further variables: "NAME=VALUE", or "NAME" for that of the node.
+    std::vector<std::string> environment{};
+    std::string folder{};  ///< empty: that of the node
+    base::Duration grace = std::chrono::seconds{1};  ///< between SIGTERM and SIGKILL
+    std::vector<int> refusal_codes{65};              ///< exit codes that end a job for good
+    std::vector<int> later_codes{75};                ///< those after which it comes again
+    base::Duration later_delay = std::chrono::seconds{10};
+  };
+  std::map<std::string, CommandPool> pools{};
 
   /// The program that reads its command line: `trouped`, or one with its own flags.
   enum class Program { trouped, users };

@@ -7,7 +7,10 @@
 #include <sstream>
 
 #include "base/text/suggest.hpp"
+#include "node/child/command_template.hpp"
+#include "node/child/own_program.hpp"
 #include "node/config/config_sources.hpp"
+#include "node/config/pool_settings.hpp"
 
 namespace troupe::node::detail {
 
@@ -15,7 +18,7 @@ namespace {
 
 /// Reads the settings of a parsed file. Tables may group them: `level` in [log] is log-level,
 /// `timeout` in [drain] is drain-timeout, `listen` in [http] is http. [node] adds no prefix. Each
-/// key in [labels] is a label.
+/// key in [labels] is a label, and each table in [pools] is a pool of commands.
 class FileReader {
  public:
   explicit FileReader(std::string path) : path_(std::move(path)) {}
@@ -44,6 +47,9 @@ class FileReader {
     if (const toml::table* section = node.as_table()) {
       if (key == "labels" || key == "label" || key == "node-labels") {
         return read_labels(*section);
+      }
+      if (key == "pools") {
+        return read_pools(*section);
       }
       if (key == "node") {
         return read(*section);
@@ -88,11 +94,74 @@ class FileReader {
     return {};
   }
 
+  std::optional<Mistake> read_pools(const toml::table& pools) {
+    constexpr const char* todo = "[pools.thumbs] and below it command = \"convert {from} {to}\"";
+    for (const auto& [name, pool] : pools) {
+      if (!pool.is_table()) {
+        return Mistake{fmt::format("{}: {} is not allowed here",
+                                   place(name.source().begin.line, std::string{name.str()}),
+                                   type_of(pool)),
+                       "each pool is a table", todo};
+      }
+      for (const auto& [key, node] : *pool.as_table()) {
+        const std::string option = with_dashes(std::string{key.str()});
+        const std::string at = place(key.source().begin.line, option);
+        if (std::string why = read_pool_key(std::string{name.str()}, option, node, at);
+            !why.empty()) {
+          return Mistake{fmt::format("{} of the pool '{}' is not allowed", at, name.str()),
+                         std::move(why), "correct this line"};
+        }
+      }
+    }
+    return {};
+  }
+
+  /// Turns the key into values of `pool` or `pool-option`. Returns why it is not allowed, or nothing.
+  std::string read_pool_key(const std::string& pool, const std::string& key, const toml::node& node,
+                            const std::string& at) {
+    std::vector<std::string> texts;
+    if (!read_texts(node, texts)) {
+      return "its value is a string, a number, or an array of these";
+    }
+    const bool is_command = key == "command";
+    if (is_command && node.is_array()) {
+      texts = {join_command(texts)};
+    } else if (node.is_array() && key != "env" && key != "fields") {
+      texts = {fmt::format("{}", fmt::join(texts, ","))};
+    }
+    for (const std::string& text : texts) {
+      const std::string value = pool + (is_command ? "" : "." + key) + "=" + text;
+      Config trial;  // now, while the line is known
+      if (auto why = (is_command ? take_pool : take_pool_option)(value, trial); !why.empty()) {
+        return why;
+      }
+      given_.try_emplace(is_command ? "pool" : "pool-option", Given{{}, Source::file, at})
+          .first->second.values.push_back(value);
+    }
+    return {};
+  }
+
+  static bool read_texts(const toml::node& node, std::vector<std::string>& texts) {
+    if (const toml::array* array = node.as_array()) {
+      return std::all_of(array->begin(), array->end(), [&](const toml::node& one) {
+        return !one.is_array() && read_texts(one, texts);
+      });
+    }
+    if (node.is_integer()) {
+      texts.push_back(std::to_string(node.value_or(std::int64_t{0})));
+    } else if (node.is_floating_point()) {
+      texts.push_back(fmt::format("{}", node.value_or(0.0)));
+    } else if (node.is_string()) {
+      texts.push_back(node.value_or(std::string{}));
+    }
+    return node.is_number() || node.is_string();
+  }
+
   static bool read_values(const Setting& setting, const toml::node& node,
                           std::vector<std::string>& values) {
     if (const toml::array* array = node.as_array()) {
-      const bool takes_many = setting.kind == ValueKind::list || setting.kind == ValueKind::pairs;
-      return takes_many && std::all_of(array->begin(), array->end(), [&](const toml::node& one) {
+      return setting.takes_many() &&
+             std::all_of(array->begin(), array->end(), [&](const toml::node& one) {
                return !one.is_array() && read_values(setting, one, values);
              });
     }
@@ -130,7 +199,7 @@ class FileReader {
   Mistake unknown(const std::string& key, unsigned line, bool is_section) const {
     std::vector<std::string> known = setting_keys();
     if (is_section) {
-      known = {"node", "log", "drain", "http", "labels"};
+      known = {"node", "log", "drain", "http", "labels", "pools"};
     }
     const std::string closest = base::closest(key, known);
     return {fmt::format("{}: there is no {} '{}'", place(line), is_section ? "section" : "setting",
@@ -160,18 +229,33 @@ std::ptrdiff_t count_dots(const std::string& text) {
   return dots;
 }
 
-}  // namespace
-
-base::Result<GivenSettings, Mistake> read_file(const std::string& path) {
+/// A worker with a process of its own gets the text that its node has read, because a deployment
+/// may have replaced the file.
+std::optional<std::string> text_of_config_file(const std::string& path) {
+  if (const WorkerOrder* order = OwnProgram::get().order(); order && order->texts.contains(path)) {
+    return order->texts.at(path);
+  }
   std::ifstream in{path, std::ios::binary};
   std::string text(file_bytes_max + 1, '\0');
   in.read(text.data(), static_cast<std::streamsize>(text.size()));
   if (!in.eof() && in.fail()) {
+    return std::nullopt;
+  }
+  text.resize(static_cast<std::size_t>(in.gcount()));
+  OwnProgram::get().keep_text(path, text);
+  return text;
+}
+
+}  // namespace
+
+base::Result<GivenSettings, Mistake> read_file(const std::string& path) {
+  const std::optional<std::string> read = text_of_config_file(path);
+  if (!read) {
     return Mistake{fmt::format("the configuration file '{}' cannot be read", path),
                    "there is no such file, or this user may not read it",
                    "--config or TROUPE_CONFIG with the path of a TOML file"};
   }
-  text.resize(static_cast<std::size_t>(in.gcount()));
+  const std::string& text = *read;
   if (text.size() > file_bytes_max) {
     return Mistake{fmt::format("the configuration file '{}' is too large", path),
                    fmt::format("a configuration has at most {} bytes", file_bytes_max),

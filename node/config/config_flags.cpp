@@ -27,7 +27,7 @@ void add_option(CLI::App& app, const Setting& setting, Config::Program whose, Sl
   }
   slot.option = app.add_option(name, slot.values, std::string{setting.help});
   slot.option->option_text(std::string{setting.placeholder});
-  if (setting.kind == ValueKind::list || setting.kind == ValueKind::pairs) {
+  if (setting.takes_many()) {
     slot.option->allow_extra_args(false);
   } else {
     slot.option->expected(1)->allow_extra_args(false);

@@ -7,6 +7,7 @@
 
 #include "base/text/time_text.hpp"
 #include "node/config/config_sources.hpp"
+#include "node/config/pool_settings.hpp"
 #include "registry/member.hpp"
 #include "registry/options.hpp"
 #include "transport/address.hpp"
@@ -113,30 +114,24 @@ Taken take_lease(base::Duration& to, const std::string& value) {
   return {};
 }
 
-/// "512M", "1.5 GiB", "2gb", or bytes. The units are powers of 1024, as for Docker and systemd.
 Taken take_memory(std::uint64_t& to, const std::string& value) {
   constexpr Word<std::uint64_t> words[] = {{"auto", 0}, {"0", 0}, {"off", ~std::uint64_t{0}}};
   if (!take_word(words, to, value)) {
     return {};
   }
-  double number = 0;
-  const auto read = std::from_chars(value.data(), value.data() + value.size(), number);
-  std::string unit{read.ptr, value.data() + value.size()};
-  std::erase(unit, ' ');
-  std::ranges::transform(unit, unit.begin(), [](unsigned char c) { return std::tolower(c); });
-  const std::size_t power = unit.empty() ? std::string::npos : "kmgt"sv.find(unit.front());
-  if (power != std::string::npos) {
-    number *= static_cast<double>(std::uint64_t{1} << (10 * (power + 1)));
-    unit.erase(0, unit.starts_with(std::string{unit.front()} + "i") ? 2 : 1);
-  }
-  if (read.ec != std::errc{} || !(unit.empty() || unit == "b") || !(number < 1e18)) {
+  const std::optional<std::uint64_t> size = parse_size(value);
+  if (!size) {
     return Refused{};
   }
-  if (number < static_cast<double>(memory_min)) {
+  if (*size < memory_min) {
     return Refused{"a node needs at least 32M; a number without a unit counts bytes"};
   }
-  to = static_cast<std::uint64_t>(number);
+  to = *size;
   return {};
+}
+
+Taken refused_if(std::string why) {
+  return why.empty() ? Taken{} : Refused{std::move(why)};
 }
 
 Taken take(std::string_view key, const std::string& value, Config& config) {
@@ -162,6 +157,8 @@ Taken take(std::string_view key, const std::string& value, Config& config) {
   if (key == "lease") return take_lease(config.lease, value);
   if (key == "memory") return take_memory(config.memory, value);
   if (key == "rebalance") return take_word(rebalancings, config.rebalance_by_load, value);
+  if (key == "pool") return refused_if(take_pool(value, config));
+  if (key == "pool-option") return refused_if(take_pool_option(value, config));
   if (key == "weight") {
     const Taken taken = take_number(config.weight, value, registry::weight_max);
     return config.weight == 0 ? Refused{} : taken;
@@ -264,6 +261,11 @@ const std::vector<Setting>& settings() {
        "text or json [text on a terminal, else json]"},
       {"load", Kind::list, "FILE", "the path of a plugin (.so)", "./greeter.so",
        "load a plugin with actor kinds; may be repeated"},
+      {"pool", Kind::lines, "NAME=COMMAND", "NAME=COMMAND", "thumbs=convert {from} -resize 640 {to}",
+       "host a pool that runs the command for each message Run, whose fields fill the "
+       "{placeholders}; may be repeated"},
+      {"pool-option", Kind::lines, "NAME.KEY=VALUE", "NAME.KEY=VALUE", "thumbs.workers=4",
+       "an option of such a pool, such as workers, memory, env or folder; may be repeated"},
       {"label", Kind::pairs, "KEY=VALUE", "KEY=VALUE", "zone=a",
        "label that placement can ask for; may be repeated"},
       {"demo", Kind::flag, "", "true or false", "true",
@@ -324,12 +326,14 @@ std::string variable_of(std::string_view key) {
 std::string example(const Setting& setting, Source source) {
   const bool is_flag = setting.kind == ValueKind::flag;
   const bool is_bare = setting.kind == ValueKind::number || is_flag;
+  const std::string for_shell = setting.example.find(' ') == std::string_view::npos
+                                    ? std::string{setting.example}
+                                    : fmt::format("'{}'", setting.example);
   switch (source) {
     case Source::flag:
       return is_flag ? fmt::format("--{}", setting.key)
-                     : fmt::format("--{} {}", setting.key, setting.example);
-    case Source::environment:
-      return fmt::format("{}={}", variable_of(setting.key), setting.example);
+                     : fmt::format("--{} {}", setting.key, for_shell);
+    case Source::environment: return fmt::format("{}={}", variable_of(setting.key), for_shell);
     case Source::file: break;
   }
   const std::string quote = is_bare ? "" : "\"";
@@ -343,9 +347,11 @@ std::string Mistake::text() const {
 base::Result<void, Mistake> apply(const Setting& setting, const Given& given, Config& config) {
   std::vector<std::string> values;
   for (const auto& value : given.values) {
-    const bool is_split =
-        !given.is_whole && (setting.kind == ValueKind::list || setting.kind == ValueKind::pairs);
-    for (auto& part : is_split ? split(value) : std::vector<std::string>{value}) {
+    const bool has_lines = setting.kind == ValueKind::lines;
+    const bool is_split = has_lines ? given.source == Source::environment
+                                    : !given.is_whole && setting.takes_many();
+    for (auto& part :
+         is_split ? split(value, has_lines ? '\n' : ',') : std::vector<std::string>{value}) {
       values.push_back(std::move(part));
     }
   }
@@ -366,10 +372,10 @@ base::Result<void, Mistake> apply(const Setting& setting, const Given& given, Co
   return {};
 }
 
-std::vector<std::string> split(std::string_view list) {
+std::vector<std::string> split(std::string_view list, char separator) {
   std::vector<std::string> parts;
   while (!list.empty()) {
-    const std::size_t comma = std::min(list.find(','), list.size());
+    const std::size_t comma = std::min(list.find(separator), list.size());
     std::string_view part = list.substr(0, comma);
     while (part.starts_with(' ')) part.remove_prefix(1);
     while (part.ends_with(' ')) part.remove_suffix(1);
@@ -379,6 +385,23 @@ std::vector<std::string> split(std::string_view list) {
     list.remove_prefix(std::min(comma + 1, list.size()));
   }
   return parts;
+}
+
+std::optional<std::uint64_t> parse_size(const std::string& text) {
+  double number = 0;
+  const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
+  std::string unit{read.ptr, text.data() + text.size()};
+  std::erase(unit, ' ');
+  std::ranges::transform(unit, unit.begin(), [](unsigned char c) { return std::tolower(c); });
+  const std::size_t power = unit.empty() ? std::string::npos : "kmgt"sv.find(unit.front());
+  if (power != std::string::npos) {
+    number *= static_cast<double>(std::uint64_t{1} << (10 * (power + 1)));
+    unit.erase(0, unit.starts_with(std::string{unit.front()} + "i") ? 2 : 1);
+  }
+  if (read.ec != std::errc{} || !(unit.empty() || unit == "b") || !(number < 1e18)) {
+    return std::nullopt;
+  }
+  return static_cast<std::uint64_t>(std::max(number, 0.0));
 }
 
 std::string why_not_name(const std::string& name) {

@@ -12,7 +12,9 @@
 
 namespace troupe::node::detail {
 
-enum class ValueKind { text, number, flag, list, pairs, ratio };
+/// `lines` may be repeated like `list`, but commas belong to its values. A variable has one value a
+/// line, and the values of all sources add up.
+enum class ValueKind { text, number, flag, list, pairs, ratio, lines };
 
 /// A setting, for all sources.
 struct Setting {
@@ -22,6 +24,10 @@ struct Setting {
   std::string_view allowed;      ///< completes "KEY must be …"
   std::string_view example;      ///< a value that is allowed
   std::string_view help;
+
+  [[nodiscard]] bool takes_many() const {
+    return kind == ValueKind::list || kind == ValueKind::pairs || kind == ValueKind::lines;
+  }
 };
 
 [[nodiscard]] const std::vector<Setting>& settings();
@@ -83,7 +89,9 @@ inline constexpr std::size_t file_bytes_max = 1U << 20U;
                                                 Config& config);
 
 /// The parts of "a,b,c", without empty ones.
-[[nodiscard]] std::vector<std::string> split(std::string_view list);
+[[nodiscard]] std::vector<std::string> split(std::string_view list, char separator = ',');
+/// "512M", "1.5 GiB", "2gb", or bytes. The units are powers of 1024, as for Docker and systemd.
+[[nodiscard]] std::optional<std::uint64_t> parse_size(const std::string& text);
 
 /// Why a value is not allowed, or empty if it is. These checks depend on no other setting.
 [[nodiscard]] std::string why_not_name(const std::string& name);

@@ -128,7 +128,9 @@ void Hosting::check_class(const std::string& name, const actors::Names::Expected
   }
   const auto& has = kind->description.messages;
   for (const actors::MessageInfo& wanted : as.protocol().messages) {
-    if (std::ranges::none_of(has, [&](const auto& each) { return each.name == wanted.name; })) {
+    // A pool of commands that takes any fields does not describe its message.
+    if (!kind->type->understands(base::fnv1a(wanted.name)) &&
+        std::ranges::none_of(has, [&](const auto& each) { return each.name == wanted.name; })) {
       throw std::logic_error{"'" + name + "' is of the class " + std::string{kind->type->name} +
                              ", which has no message '" + std::string{wanted.name} + "' of " +
                              std::string{as.name}};

@@ -4,6 +4,26 @@
 
 namespace troupe::node {
 
+namespace {
+
+/// Empty if the kind's options for processes fit.
+std::string why_no_own_process(const Kind& kind) {
+  const actors::SpawnOptions& options = kind.options;
+  if (!options.own_process) {
+    return options.process_bytes_max != 0 || options.process_jobs_max != 0
+               ? "its limits for a process have no effect: add .own_process = true"
+               : "";
+  }
+  if (options.workers == 0) {
+    return "only the workers of a pool can have .own_process: add .workers = 1";
+  }
+  return kind.type->state != nullptr
+             ? "a worker with .own_process cannot store anything: remove TROUPE_STATE"
+             : "";
+}
+
+}  // namespace
+
 namespace detail {
 
 control::KindRow describe(std::string kind, const actors::ProtocolInfo& protocol) {
@@ -24,6 +44,15 @@ base::Result<void> Kinds::add(Kind kind) {
       (star != std::string::npos && (star < 2 || kind.name.find("/*") != kind.name.size() - 2))) {
     return base::Error{base::Errc::invalid_argument,
                        "'" + kind.name + "' is neither a name nor a pattern such as account/*"};
+  }
+  if (const std::string why = why_no_own_process(kind); !why.empty()) {
+    return base::Error{base::Errc::invalid_argument, "'" + kind.name + "' cannot be hosted: " + why};
+  }
+  if (std::exchange(kind.options.own_process, false)) {
+    kind.options.own_thread = true;
+    if (isolate_) {
+      isolate_(kind);
+    }
   }
   kind.counted_type = &actors::as_kind(*kind.type, kind.name);
   base::MutexLock lock{mutex_};

@@ -74,7 +74,7 @@ class Kinds {
  public:
   /// Adds an actor class. `given` goes to the constructor of each actor, and is copied for it.
   /// Fails with already_exists, or with invalid_argument if the name is neither a name nor a
-  /// pattern.
+  /// pattern, or if the class or the other options do not fit `own_process`.
   template <class A, class... Given>
   base::Result<void> host(const std::string& names, actors::SpawnOptions options, Given... given) {
     Kind entry = describe<A>(names, options.workers > 0);
@@ -114,6 +114,9 @@ class Kinds {
   }
 
   base::Result<void> add(Kind kind);
+  /// The function gets each kind with SpawnOptions::own_process before it is added, and may change
+  /// it. Without one, its workers get threads. Call it before add().
+  void set_isolation(std::function<void(Kind&)> isolate) { isolate_ = std::move(isolate); }
   /// New kinds may replace the present ones from now on.
   void let_all_give_way();
   [[nodiscard]] std::shared_ptr<const Kind> find(const std::string& kind) const;
@@ -137,6 +140,7 @@ class Kinds {
     return entry;
   }
 
+  std::function<void(Kind&)> isolate_;
   mutable base::Mutex mutex_;
   std::map<std::string, std::shared_ptr<const Kind>> kinds_ TROUPE_GUARDED_BY(mutex_);
   std::set<std::string, std::less<>> names_ TROUPE_GUARDED_BY(mutex_);

@@ -179,6 +179,12 @@ void add_kinds(Families& to, const actors::FiguresByKind& kinds) {
   by_kind(&Figures::starts);
   to.counter("troupe_failures_total", "Crashes of actors.");
   by_kind(&Figures::failures);
+  to.counter("troupe_workers_replaced_total", "Processes of workers that were replaced, by cause.");
+  for (const auto& [kind, figures] : kinds) {
+    for (const auto& [cause, count] : figures.replaced) {
+      to.value(count, {label(kind), {"cause", cause}});
+    }
+  }
   to.counter("troupe_kind_dead_letters_total", "Dead letters, by the kind of their receiver.");
   by_reason(&Figures::dead_letters);
   to.counter("troupe_asks_failed_total", "Asks without reply or refusal, by the asker's kind.");

@@ -9,6 +9,8 @@
 #include <fstream>
 #include <sstream>
 
+#include "node/child/own_program.hpp"
+
 namespace troupe::node {
 
 namespace {
@@ -81,14 +83,16 @@ std::string loader_error() {
 
 base::Result<void> load_plugin(const std::string& path, Kinds& kinds) {
   std::error_code ignored;
-  if (path.empty() || !std::filesystem::exists(path, ignored)) {
+  // A worker with a process of its own loads what its node has loaded, also if it was replaced.
+  const std::string file = OwnProgram::get().pin_file(path);
+  if (path.empty() || !std::filesystem::exists(file, ignored)) {
     return base::Error{base::Errc::not_found,
                        fmt::format("no plugin '{}': there is no such file\n"
                                    "  why: a plugin is named by its path, here relative to {}\n"
                                    "  try: the path of the .so file to --load",
                                    path, std::filesystem::current_path(ignored).string())};
   }
-  if (const std::string why = why_other_layout(path); !why.empty()) {
+  if (const std::string why = why_other_layout(file); !why.empty()) {
     return base::Error{
         base::Errc::version_mismatch,
         fmt::format("plugin '{}' was built for another layout of actors in memory\n"
@@ -97,7 +101,7 @@ base::Result<void> load_plugin(const std::string& path, Kinds& kinds) {
                     path, why)};
   }
   // Never closed, because its code may be in use until the process ends.
-  void* library = ::dlopen(as_path(path).c_str(), RTLD_NOW | RTLD_LOCAL);
+  void* library = ::dlopen(as_path(file).c_str(), RTLD_NOW | RTLD_LOCAL);
   if (library == nullptr) {
     return no_plugin(path, loader_error());
   }

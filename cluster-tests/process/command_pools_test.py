@@ -1,0 +1,175 @@
+"""Any program is a worker, and a client's fields stay text."""
+
+import csv
+import json
+import os
+import signal
+import subprocess
+import unittest
+from pathlib import Path
+
+from children import ChildrenTest
+from nodes import PROGRAMS, Node, eventually
+
+TEXTS = [
+    "a  b",
+    'it\'s "so"',
+    "two\nlines\r\n",
+    "$(touch hit); `touch hit` $HOME *",
+    "{to} \\",
+    "é",
+]
+STUBBORN = "stubborn=sh -c 'trap \"\" TERM; sleep 600 & wait'"
+
+
+class CommandPools(ChildrenTest):
+    def start(self, *pools, flags=(), **variables):
+        flags = [*flags, *(word for pool in pools for word in ("--pool", pool))]
+        return Node(self, "n1", *flags, **variables).ready()
+
+    def run_one(self, node, pool, *flags, **fields):
+        return self.submit(node, pool, "Run", [fields], "--attempts", "1", *flags)[0]
+
+    def test_fields_stay_text_and_begin_no_option(self):
+        node = self.start("bare=printf [%s] {from} x{to}", "ended=printf -- [%s] {from}")
+        with Path("jobs.csv").open("w", newline="", encoding="utf-8") as file:
+            csv.writer(file).writerows([("from", "to"), *((text, "-n") for text in TEXTS[:2])])
+        done = node.command("work", "submit", "bare", "Run", "--each-line", "@jobs.csv", "--wait")
+        replies = [result["reply"] for result in self.results(done, 2)]
+        self.assertEqual(replies, [f"[{text}][x-n]" for text in TEXTS[:2]])
+        texts = [*TEXTS, "", "--help", "-"]
+        results = self.submit(node, "ended", "Run", [{"from": text} for text in texts])
+        self.assertEqual([result["reply"] for result in results], [f"[{text}]" for text in texts])
+        self.assertFalse(Path("hit").exists())
+        for fields, why in (
+            ({"from": "--help", "to": ""}, "'from' begins with a dash"),
+            ({"from": "a"}, "lacks the field 'to'"),
+            ({"from": "a" * 3_000_000, "to": ""}, "too long for the arguments"),
+        ):
+            result = self.run_one(node, "bare", **fields)
+            self.assertEqual(result["reason"], "refused")
+            self.assertIn(why, result["why"])
+
+    def test_a_typo_is_caught_at_the_submit(self):
+        node = self.start("thumbs=echo {from} {width:int}")
+        Path("jobs.csv").write_text("form,width\na.png,640\n")
+        for words, why in (
+            (["Run", "--each-line", "@jobs.csv"], "did you mean 'from'"),
+            (["Run", '{"form": "a.png"}'], "did you mean 'from'"),
+            (["Run", '{"from": "a.png", "width": "wide"}'], "expected int"),
+            (["Rnu", "{}"], "Run"),
+        ):
+            done = node.command("work", "submit", "thumbs", *words)
+            self.assertIn(done.returncode, (65, 68), done.stderr)
+            self.assertIn(why, done.stderr)
+        asked = node.command("ask", "thumbs", "Run", '{"from": "a.png", "width": 640}')
+        self.assertIn("a.png 640", asked.stdout)
+
+    def test_a_script_reads_the_message_and_gets_no_secret(self):
+        Path("node.toml").write_text(
+            '[pools.env]\ncommand = "env"\nenv = ["GIVEN", "SET=1,2"]\n'
+            '[pools.folder]\ncommand = ["pwd"]\nfolder = "/usr"\nworkers = 1\n'
+        )
+        secrets = {"PGPASSWORD": "secret", "API_TOKEN": "secret", "TROUPE_CLUSTER": "secret"}
+        node = self.start(
+            "cat=cat",
+            flags=["--config", "node.toml"],
+            GIVEN="yes",
+            TROUPE_POOL="bytes=printf \\\\377",
+            **secrets,
+        )
+        message = {"rows": [1, 2.5, None], "large": "x" * 1_000_000}
+        self.assertEqual(json.loads(self.run_one(node, "cat", **message)["reply"]), message)
+        variables = self.run_one(node, "env")["reply"]
+        self.assertNotIn("secret", variables)
+        self.assertLessEqual({"GIVEN=yes", "SET=1,2"}, set(variables.splitlines()))
+        self.assertEqual(self.run_one(node, "folder")["reply"], "/usr\n")
+        self.assertEqual(self.run_one(node, "bytes")["reply"], "/w==")
+
+    def test_exit_codes_choose_between_failure_refusal_and_later(self):
+        script = 'echo why >&2; test -e seen && exit 0; touch "$2"; exit "$1"'
+        node = self.start(
+            f"exit=sh -c '{script}' sh {{code:int}} {{file}}",
+            flags=["--pool-option", "exit.later-delay=1ms"],
+        )
+        failed = self.run_one(node, "exit", code=1, file="other")
+        self.assertEqual(failed["reason"], "attempts_used")
+        self.assertIn("sh exited with 1: why", failed["why"])
+        node.says("a command of 'exit' has failed: sh exited with 1: why")
+        self.assertEqual(self.run_one(node, "exit", code=65, file="other")["reason"], "refused")
+        self.assertEqual(self.run_one(node, "exit", code=75, file="seen")["reply"], "")
+
+    def test_a_command_that_prints_without_end_is_cut_off(self):
+        node = self.start("output=yes", "errors=sh -c 'yes >&2'")
+        for pool, limit in (
+            ("output", "16 MB on standard output"),
+            ("errors", "256 MB on standard error"),
+        ):
+            result = self.run_one(node, pool)
+            self.assertEqual(result["reason"], "refused")
+            self.assertIn(limit, result["why"])
+
+    def test_no_process_outlives_its_job_or_its_node(self):
+        node = self.start(STUBBORN, flags=["--pool-option", "stubborn.grace=50ms"])
+        self.assertEqual(
+            self.run_one(node, "stubborn", "--attempt-timeout", "200ms")["reason"], "timed_out"
+        )
+        self.await_count("sleep", 0)
+        # The next command brings a new keeper.
+        os.kill(
+            next(p for p, name in self.processes().items() if name == "troupe-keeper"),
+            signal.SIGKILL,
+        )
+        self.await_count("troupe-keeper", 0)
+        node.command("work", "submit", "stubborn", "Run", "{}").check_returncode()
+        self.await_count("sleep", 1)
+        node.kill()
+        self.await_no_process()
+
+    def test_a_node_that_leaves_stops_the_command_of_an_ask(self):
+        node = self.start(
+            STUBBORN, flags=["--pool-option", "stubborn.grace=50ms", "--drain-timeout", "200ms"]
+        )
+        node.command("send", "stubborn", "Run", "{}").check_returncode()
+        self.await_count("sleep", 1)
+        node.stop()
+        self.assertIn("sh was stopped, and was ended by SIGKILL", node.log())
+        self.await_no_process()
+
+    def test_a_node_without_the_program_does_not_start(self):
+        refusal = Node(self, "n1", "--pool", "thumbs=convret {from}").refusal()
+        self.assertIn("there is no program 'convret'", refusal)
+
+    def test_troupe_dev_has_such_a_pool(self):
+        troupe = str(PROGRAMS / "troupe")
+        with Path("dev.log").open("w") as log:
+            words = [
+                troupe,
+                "dev",
+                "--pool",
+                "hello=echo {name}",
+                "--pool-option",
+                "hello.workers=1",
+            ]
+            dev = self.enterContext(subprocess.Popen(words, stdout=log, stderr=log))
+        self.addCleanup(dev.terminate)
+        greeting = eventually(
+            lambda: Path("dev.log").read_text().partition("is ready:\n")[2].split(), "the cluster"
+        )
+        submit = [
+            troupe,
+            "-s",
+            greeting[1],
+            "work",
+            "submit",
+            "hello",
+            "Run",
+            "--each-line",
+            "--wait",
+        ]
+        done = subprocess.run(submit, input="Ada\n", capture_output=True, text=True, check=False)
+        self.assertEqual(self.results(done, 1)[0]["reply"], "Ada\n")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,133 @@
+#include "node/child/child_process.hpp"
+
+#include <fcntl.h>
+#include <gtest/gtest.h>
+#include <poll.h>
+#include <pthread.h>
+#include <unistd.h>
+
+#include <array>
+#include <csignal>
+#include <string>
+
+#include "node/child/environment.hpp"
+
+namespace troupe::node {
+namespace {
+
+using namespace std::chrono_literals;
+
+class ChildProcessTest : public ::testing::Test {
+ protected:
+  /// The script's group holds a pipe as its descriptor 3.
+  void start(const std::string& script, ChildProcess::Options options = {}) {
+    std::array<int, 2> ends{};
+    ASSERT_EQ(::pipe2(ends.data(), O_CLOEXEC), 0);
+    life_ = Descriptor{ends[0]};
+    const Descriptor other_end{ends[1]};
+    options.launch = {.program = "/bin/sh",
+                      .arguments = {"sh", "-c", script},
+                      .environment = environment_without_secrets({}),
+                      .descriptors = {other_end.number()}};
+    child_ = ChildProcess::start(std::move(options), clock_).value();
+  }
+  std::string output_of(const std::string& script, ChildProcess::Options options = {}) {
+    start(script, std::move(options));
+    EXPECT_EQ(child_->wait(), ChildProcess::Event::ended);
+    return std::string{child_->output_end()};
+  }
+  /// Until the script writes a line to its descriptor 3.
+  void await_sign() {
+    ASSERT_EQ(child_->wait(base::time_never, life_.number(), POLLIN), ChildProcess::Event::ready);
+    char sign = 0;
+    ASSERT_EQ(::read(life_.number(), &sign, 1), 1);
+  }
+  [[nodiscard]] bool does_group_end() const {
+    pollfd polled{life_.number(), POLLIN, 0};
+    return ::poll(&polled, 1, 60'000) == 1 && (polled.revents & POLLHUP) != 0;
+  }
+
+  base::SteadyClock clock_;
+  Descriptor life_;
+  std::unique_ptr<ChildProcess> child_;
+};
+
+TEST_F(ChildProcessTest, TellsItsExitCodeOrItsSignal) {
+  (void)output_of("exit 3");
+  EXPECT_EQ(child_->end().text(), "exited with 3");
+  (void)output_of("kill -USR1 $$");
+  EXPECT_EQ(child_->end().text(), "was ended by SIGUSR1");
+  EXPECT_EQ(child_->end().exit_code, 128 + SIGUSR1);
+}
+
+TEST_F(ChildProcessTest, KeepsOnlyTheEndOfItsOutput) {
+  const std::string input = std::string(1'000'000, 'x') + "the end";
+  EXPECT_EQ(output_of("cat", {.input = input, .output_bytes_max = 9}), "xxthe end");
+  EXPECT_EQ(with_last_words("it failed", "one\r\n\ntwo\x01\n"), "it failed: one | two\\x01");
+  EXPECT_LT(with_last_words("it failed", std::string(5'000, '\1')).size(), 1'000U);
+}
+
+TEST_F(ChildProcessTest, InheritsNoDescriptorAndNoIgnoredOrBlockedSignal) {
+  const Descriptor leaky{::fcntl(STDERR_FILENO, F_DUPFD, 100)};
+  EXPECT_EQ(output_of("test -e /proc/$$/fd/" + std::to_string(leaky.number()) + " || echo closed"),
+            "closed\n");
+  sigset_t blocked{};
+  sigset_t mask{};
+  ::sigemptyset(&blocked);
+  ::sigaddset(&blocked, SIGUSR2);
+  ::pthread_sigmask(SIG_BLOCK, &blocked, &mask);
+  const auto handler = std::signal(SIGUSR2, SIG_IGN);
+  (void)output_of("kill -USR2 $$");
+  (void)std::signal(SIGUSR2, handler);
+  ::pthread_sigmask(SIG_SETMASK, &mask, nullptr);
+  EXPECT_EQ(child_->end().signal, SIGUSR2);
+}
+
+TEST_F(ChildProcessTest, TakesItsGroupAlongWhenItEnds) {
+  EXPECT_EQ(output_of("sleep 600 & echo done"), "done\n");
+  EXPECT_TRUE(does_group_end());
+}
+
+TEST_F(ChildProcessTest, TakesItsGroupAlongWhenItIsDestroyed) {
+  start("sleep 600 & echo >&3; wait");
+  await_sign();
+  child_.reset();
+  EXPECT_TRUE(does_group_end());
+}
+
+TEST_F(ChildProcessTest, KillsAGroupThatIgnoresAStop) {
+  start("trap '' TERM; sleep 600 & echo >&3; wait", {.grace = 1ms});
+  await_sign();
+  child_->stop();
+  EXPECT_EQ(child_->wait(), ChildProcess::Event::ended);
+  EXPECT_EQ(child_->end().signal, SIGKILL);
+  EXPECT_TRUE(does_group_end());
+}
+
+TEST_F(ChildProcessTest, LeavesTheGraceToAGrandchildWhoseParentHasEnded) {
+  // It cleans up only when the leader has gone.
+  start(
+      "(trap 'while kill -0 $$ 2>&-; do :; done; echo clean; exit' TERM; echo >&3; "
+      "while :; do :; done) & wait",
+      {.grace = 10s});
+  await_sign();
+  child_->stop();
+  while (child_->output_end().empty() &&
+         child_->wait(clock_.now() + 10ms) != ChildProcess::Event::ended) {
+  }
+  EXPECT_EQ(child_->output_end(), "clean\n");
+}
+
+TEST_F(ChildProcessTest, IsKilledForTheMemoryOfAGrandchild) {
+  (void)output_of("(a=x; while :; do a=$a$a; done); :", {.memory_bytes_max = 8U << 20U});
+  EXPECT_EQ(child_->end().text(), "used more than its 8 MiB of memory, and was ended by SIGKILL");
+}
+
+TEST_F(ChildProcessTest, TellsWhyItCouldNotStart) {
+  child_ = ChildProcess::start({.launch = {.program = "/", .arguments = {"/"}}}, clock_).value();
+  EXPECT_EQ(child_->wait(), ChildProcess::Event::ended);
+  EXPECT_EQ(child_->end().text(), "could not start: Permission denied");
+}
+
+}  // namespace
+}  // namespace troupe::node

@@ -1,0 +1,260 @@
+#include "node/child/command_template.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/json/json.hpp"
+#include "base/json/type_text.hpp"
+#include "base/text/characters.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr std::string_view command_blanks = " \t\r\n";
+constexpr std::array<std::string_view, 4> placeholder_types{"string", "int", "float", "bool"};
+constexpr std::array<std::string_view, 6> shell_names{"sh", "bash", "dash", "ash", "ksh", "zsh"};
+
+base::Error wrong_command(std::string why) {
+  return {base::Errc::invalid_argument, std::move(why)};
+}
+
+/// `written` is a word with its quotes.
+bool is_shell_operator(std::string_view written) {
+  return written == "&" || written == "&&" || written == ";" || written.starts_with("2>") ||
+         written.starts_with("&>") || written.find_first_of("|<>") == 0;
+}
+
+/// Takes a word off the front of the text. False if a quote is never closed.
+bool take_command_word(std::string_view& text, std::string& word) {
+  char quote = 0;
+  for (; !text.empty(); text.remove_prefix(1)) {
+    const char letter = text.front();
+    if (quote == 0 && command_blanks.find(letter) != std::string_view::npos) {
+      break;
+    }
+    const bool escapes = letter == '\\' && text.size() > 1 &&
+                         (quote == 0 || (quote == '"' && (text[1] == '"' || text[1] == '\\')));
+    if (escapes) {
+      text.remove_prefix(1);
+      word += text.front();
+    } else if (quote == 0 && (letter == '\'' || letter == '"')) {
+      quote = letter;
+    } else if (quote != 0 && letter == quote) {
+      quote = 0;
+    } else {
+      word += letter;
+    }
+  }
+  return quote == 0;
+}
+
+bool is_field_name(std::string_view name) {
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  const auto fits = [&](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || is_digit(c);
+  };
+  return !name.empty() && !is_digit(name.front()) && std::ranges::all_of(name, fits);
+}
+
+/// What stands between the braces, if the text begins with a placeholder. Else empty.
+std::string_view placeholder_at(std::string_view text) {
+  const std::size_t end = text.find('}');
+  if (!text.starts_with('{') || end == std::string_view::npos) {
+    return {};
+  }
+  const std::string_view inside = text.substr(1, end - 1);
+  const std::size_t colon = inside.find(':');
+  const bool has_type = colon != std::string_view::npos;
+  return is_field_name(inside.substr(0, colon)) &&
+                 (!has_type || is_field_name(inside.substr(colon + 1)))
+             ? inside
+             : std::string_view{};
+}
+
+bool is_plain_type(const base::json::TypeText& type) {
+  using Kind = base::json::TypeText::Kind;
+  return type.kind != Kind::structure && type.kind != Kind::ref &&
+         std::ranges::all_of(type.inner, is_plain_type);
+}
+
+base::Result<std::string> text_of_field(const base::json::Value& message, const std::string& name) {
+  const base::json::Value* const value = message.find(name);
+  if (value == nullptr || value->is_null()) {
+    return wrong_command(fmt::format(
+        "the message lacks the field '{0}', which the command has as {{{0}}}. Add the field, or "
+        "write {{{{{0}}}}} in the command if that is text",
+        name));
+  }
+  std::string text = value->text() != nullptr ? *value->text() : base::json::to_json(*value);
+  if (text.find('\0') != std::string::npos) {
+    return wrong_command("the field '" + name + "' has a null byte, which no argument can have");
+  }
+  return text;
+}
+
+}  // namespace
+
+base::Result<std::vector<std::string>> split_command(std::string_view text) {
+  std::vector<std::string> words;
+  for (;;) {
+    text.remove_prefix(std::min(text.find_first_not_of(command_blanks), text.size()));
+    if (text.empty()) {
+      return words;
+    }
+    if (text.starts_with("\\\n")) {
+      text.remove_prefix(2);
+      continue;
+    }
+    const std::string_view before = text;
+    if (!take_command_word(text, words.emplace_back())) {
+      return wrong_command("a quote is never closed");
+    }
+    if (const auto written = before.substr(0, before.size() - text.size());
+        is_shell_operator(written)) {
+      return wrong_command(fmt::format(
+          "there is no shell, so {} would be an argument. Put it in quotes if it is one. Otherwise "
+          "give a shell the fields as arguments: sh -c 'sort \"$1\" > \"$2\"' sh {{from}} {{to}}",
+          written));
+    }
+  }
+}
+
+std::string join_command(const std::vector<std::string>& words) {
+  std::string text;
+  for (const std::string& word : words) {
+    text += text.empty() ? "'" : " '";
+    for (const char letter : word) {
+      text += letter == '\'' ? std::string{"'\\''"} : std::string{letter};
+    }
+    text += '\'';
+  }
+  return text;
+}
+
+base::Result<CommandTemplate> CommandTemplate::parse(
+    const std::vector<std::string>& words, const std::vector<std::string>& further_fields) {
+  if (words.empty() || words.front().empty()) {
+    return wrong_command("the command is empty");
+  }
+  CommandTemplate command;
+  for (const std::string& word : words) {
+    if (auto added = command.add_word(word); !added.ok()) {
+      return added.error();
+    }
+    if (command.words_.size() == 1 && !command.fields_.empty()) {
+      return wrong_command("a field cannot name the program, or any client could run any program");
+    }
+  }
+  for (const std::string& field : further_fields) {
+    if (auto added = command.add_field(field); !added.ok()) {
+      return added.error();
+    }
+  }
+  for (base::FieldSchema& field : command.fields_) {
+    field.type = field.type.empty() ? "string" : field.type;
+  }
+  return command;
+}
+
+base::Result<void> CommandTemplate::add_word(std::string_view text) {
+  Word& word = words_.emplace_back(Word{Part{}});
+  while (!text.empty()) {
+    const std::string_view inner = placeholder_at(text.substr(1));
+    const std::string_view field = placeholder_at(text);
+    std::size_t taken = 1;
+    if (!inner.empty() && text.starts_with('$')) {
+      taken = inner.size() + 3;
+      word.back().text += text.substr(0, taken);
+    } else if (!inner.empty() && text.starts_with('{') &&
+               text.substr(inner.size() + 3).starts_with('}')) {
+      taken = inner.size() + 4;
+      word.back().text += text.substr(1, taken - 2);
+    } else if (field.empty()) {
+      word.back().text += text.front();
+    } else {
+      const std::size_t colon = field.find(':');
+      if (colon != std::string_view::npos &&
+          std::ranges::count(placeholder_types, field.substr(colon + 1)) == 0) {
+        return wrong_command(
+            fmt::format("the type in {{{0}}} is not string, int, float or bool. If "
+                        "the braces are text, write {{{{{0}}}}}",
+                        field));
+      }
+      if (auto added = add_field(field); !added.ok()) {
+        return added;
+      }
+      taken = field.size() + 2;
+      word.push_back({std::string{field.substr(0, colon)}, true});
+      word.emplace_back();
+    }
+    text.remove_prefix(taken);
+  }
+  return {};
+}
+
+/// The type stays empty until one of the field's places names it.
+base::Result<void> CommandTemplate::add_field(std::string_view name_and_type) {
+  const std::size_t colon = name_and_type.find(':');
+  const bool has_type = colon != std::string_view::npos;
+  const std::string name{name_and_type.substr(0, colon)};
+  const std::string type{has_type ? name_and_type.substr(colon + 1) : std::string_view{}};
+  const auto parsed = base::json::parse_type(has_type ? type : "string");
+  if (!is_field_name(name) || !parsed.ok() || !is_plain_type(*parsed)) {
+    return wrong_command(fmt::format(
+        "'{}' is no field, such as from, width:int or tags:list<string>", name_and_type));
+  }
+  const auto known = std::ranges::find(fields_, name, &base::FieldSchema::name);
+  if (known == fields_.end()) {
+    fields_.push_back({name, type});
+  } else if (known->type.empty()) {
+    known->type = type;
+  } else if (has_type && known->type != type) {
+    return wrong_command(fmt::format("the field '{}' is both {} and {}", name, known->type, type));
+  }
+  return {};
+}
+
+base::Result<std::vector<std::string>> CommandTemplate::fill(
+    const base::json::Value& message) const {
+  std::vector<std::string> arguments;
+  bool have_options_ended = false;
+  for (const Word& word : words_) {
+    std::string& argument = arguments.emplace_back();
+    for (const Part& part : word) {
+      const auto text = part.is_field ? text_of_field(message, part.text) : part.text;
+      if (!text.ok()) {
+        return text.error();
+      }
+      if (part.is_field && argument.empty() && text->starts_with('-') && !have_options_ended) {
+        return wrong_command(fmt::format(
+            "the field '{0}' begins with a dash, so the program would take '{1}' for an option. "
+            "Begin a file's name with ./, or put the word -- before {{{0}}} in the command",
+            part.text, base::escaped(base::abridged(*text, 60))));
+      }
+      argument += *text;
+    }
+    have_options_ended = have_options_ended || (word.size() == 1 && argument == "--");
+  }
+  return arguments;
+}
+
+bool CommandTemplate::has_field_in_script() const {
+  bool has_shell = false;
+  bool is_script = false;
+  for (const Word& word : words_) {
+    if (is_script) {
+      return word.size() > 1;
+    }
+    const std::string_view text = word.front().text;
+    is_script =
+        has_shell && text.starts_with('-') && !text.starts_with("--") && text.ends_with('c');
+    has_shell = has_shell || std::ranges::count(shell_names, text.substr(text.rfind('/') + 1)) > 0;
+  }
+  return false;
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/errors.hpp"
+#include "base/json/value.hpp"
+#include "base/wire/schema.hpp"
+
+namespace troupe::node {
+
+/// Splits a command into words at blanks and line ends. Quotes and backslashes work as in a shell,
+/// but nothing is expanded. Fails with invalid_argument for an open quote, and for an operator such
+/// as `|`, which only a shell would obey.
+[[nodiscard]] base::Result<std::vector<std::string>> split_command(std::string_view text);
+/// The text that split_command() reads.
+[[nodiscard]] std::string join_command(const std::vector<std::string>& words);
+
+/// The command of a pool, whose words have places for the fields of a message.
+///
+/// `{from}` is a field of text, and `{width:int}` one of the type int, float or bool. `{{from}}`
+/// stands for the text `{from}`. All other braces are text, also those of `${HOME}`.
+///
+/// Immutable.
+class CommandTemplate {
+ public:
+  /// `further_fields` have no place: "NAME" or "NAME:TYPE". Fails with invalid_argument.
+  [[nodiscard]] static base::Result<CommandTemplate> parse(
+      const std::vector<std::string>& words, const std::vector<std::string>& further_fields = {});
+
+  /// One argument for each word, whatever the fields contain. Fails with invalid_argument if a
+  /// field is missing, has a null byte, or would begin an option.
+  [[nodiscard]] base::Result<std::vector<std::string>> fill(const base::json::Value& message) const;
+
+  [[nodiscard]] const std::vector<base::FieldSchema>& fields() const { return fields_; }
+  /// Whether a field lies in the script of `sh -c`, where the shell would run what it contains.
+  [[nodiscard]] bool has_field_in_script() const;
+
+ private:
+  struct Part {
+    std::string text;
+    bool is_field = false;  ///< then the text is its name
+  };
+  using Word = std::vector<Part>;
+
+  [[nodiscard]] base::Result<void> add_word(std::string_view text);
+  [[nodiscard]] base::Result<void> add_field(std::string_view name_and_type);
+
+  std::vector<Word> words_;
+  std::vector<base::FieldSchema> fields_;
+};
+
+}  // namespace troupe::node

@@ -1,0 +1,76 @@
+#include "node/child/command_template.hpp"
+
+#include <gtest/gtest.h>
+
+#include "base/json/json.hpp"
+
+namespace troupe::node {
+namespace {
+
+using Words = std::vector<std::string>;
+
+base::Result<CommandTemplate> command_of(std::string_view text, const Words& fields = {}) {
+  return CommandTemplate::parse(split_command(text).value(), fields);
+}
+
+base::Result<Words> filled(std::string_view text, std::string_view message) {
+  return command_of(text)->fill(base::json::parse_json(message).value());
+}
+
+TEST(CommandTemplate, SplitsWordsLikeAShellButExpandsNothing) {
+  const Words words{"a", "b c", "it's", "", "\"$HOME\"", "*", "|", "x y", "\\n"};
+  EXPECT_EQ(split_command(R"( a 'b c' "it's" '' "\"$HOME\"" * '|' x\ y "\n")").value(), words);
+  EXPECT_EQ(split_command(join_command(words)).value(), words);
+  for (const char* wrong : {"a 'b", "a | b", "a >b", "a && b", "a 2>&1"}) {
+    EXPECT_FALSE(split_command(wrong).ok()) << wrong;
+  }
+}
+
+TEST(CommandTemplate, PutsEachFieldIntoOneArgument) {
+  EXPECT_EQ(
+      filled("p {a} {n:int}x{n} {b:bool}", R"({"a": "x {n} 'y'", "n": 7, "b": true})").value(),
+      (Words{"p", "x {n} 'y'", "7x7", "true"}));
+}
+
+TEST(CommandTemplate, TakesOtherBracesForText) {
+  EXPECT_EQ(filled(R"(p {} {{a}} ${a} '{"x":{"y":{a}}}' '{print $1}')", R"({"a": "1"})").value(),
+            (Words{"p", "{}", "{a}", "${a}", R"({"x":{"y":1}})", "{print $1}"}));
+}
+
+TEST(CommandTemplate, LetsNoFieldBeginAnOption) {
+  const char* const message = R"({"a": "-rf", "empty": "", "end": "--", "n": -1})";
+  for (const char* command :
+       {"p {a}", "p {empty}{a}", "p {a}.png", "p {n:int}", "p --{empty} {a}"}) {
+    EXPECT_FALSE(filled(command, message).ok()) << command;
+  }
+  EXPECT_EQ(filled("p --in={a} ./{a} -- {a}", message).value(),
+            (Words{"p", "--in=-rf", "./-rf", "--", "-rf"}));
+}
+
+TEST(CommandTemplate, RefusesAFieldThatIsMissingOrWouldBeCut) {
+  for (const char* message : {"{}", R"({"a": null})", R"({"a": "x\u0000y"})"}) {
+    EXPECT_FALSE(filled("p {a}", message).ok()) << message;
+  }
+}
+
+TEST(CommandTemplate, DescribesItsFields) {
+  const CommandTemplate command =
+      command_of("p {a} {n} {n:int}", {"tags:list<string>", "a"}).value();
+  std::string fields;
+  for (const base::FieldSchema& field : command.fields()) {
+    fields += field.name + ":" + field.type + " ";
+  }
+  EXPECT_EQ(fields, "a:string n:int tags:list<string> ");
+  for (const char* wrong : {"", "{program} a", "./{x}", "p {a:integer}", "p {a:int} {a:bool}"}) {
+    EXPECT_FALSE(command_of(wrong).ok()) << wrong;
+  }
+}
+
+TEST(CommandTemplate, NoticesAFieldInTheScriptOfAShell) {
+  EXPECT_TRUE(command_of("nice /bin/bash -ec 'wc {file}'")->has_field_in_script());
+  EXPECT_FALSE(command_of("sh -c 'wc \"$1\"' sh {file}")->has_field_in_script());
+  EXPECT_FALSE(command_of("wc -c {file}")->has_field_in_script());
+}
+
+}  // namespace
+}  // namespace troupe::node

@@ -1,0 +1,246 @@
+#include "node/child/command_worker.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "actors/cell/observer.hpp"
+#include "actors/scheduler/usable_cores.hpp"
+#include "base/json/json.hpp"
+#include "base/json/json_payload.hpp"
+#include "base/log.hpp"
+#include "base/text/characters.hpp"
+#include "node/child/environment.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+namespace commands {
+
+/// Only its name counts: each pool has fields of its own.
+struct Run {
+  TROUPE_MESSAGE(Run)
+};
+
+}  // namespace commands
+
+constexpr const actors::MessageType& run_type = actors::message_type<commands::Run>;
+
+/// Without fields it describes no message, so that clients send a script whatever it reads.
+control::KindRow describe_command(const std::string& name, const CommandTemplate& command) {
+  if (command.fields().empty()) {
+    return detail::describe(name, {});
+  }
+  actors::ProtocolInfo protocol{{{std::string{run_type.name}, "string"}},
+                                {{std::string{run_type.name}, command.fields()}}};
+  actors::detail::add_message_info<actors::Resize>(protocol);
+  control::KindRow row = detail::describe(name, protocol);
+  row.messages.front().is_idempotent = true;
+  return row;
+}
+
+base::json::Value fields_of_run(const actors::MessageBlock& message, const void* context) {
+  if (base::Bytes body; actors::encode_by_name(message, body, context)) {
+    if (auto fields = base::json::decode_value(body); fields.ok() && fields->object() != nullptr) {
+      return std::move(fields).value();
+    }
+  }
+  throw actors::Refusal{
+      "the message for a command is an object of JSON's values, with named fields",
+      base::Errc::malformed};
+}
+
+bool is_utf8_output(std::string_view text) {
+  while (!text.empty()) {
+    const std::string_view two = text.substr(0, 2);
+    std::size_t length = base::printable_length(text);
+    if (static_cast<unsigned char>(text.front()) < 0x80) {
+      length = 1;
+    } else if (two >= "\xC2\x80" && two <= "\xC2\x9F") {  // control characters too
+      length = 2;
+    }
+    if (length == 0) {
+      return false;
+    }
+    text.remove_prefix(length);
+  }
+  return true;
+}
+
+/// Readers in Python and JSON cannot take other bytes for a text.
+actors::Envelope reply_of_output(std::string output) {
+  using actors::BlockKind;
+  if (is_utf8_output(output)) {
+    return actors::Envelope::of(BlockKind::reply, actors::message_type<std::string>,
+                                std::move(output));
+  }
+  const base::ByteView bytes = base::as_bytes(output);
+  return actors::Envelope::of(BlockKind::reply, actors::message_type<base::Bytes>,
+                              base::Bytes{bytes.begin(), bytes.end()});
+}
+
+}  // namespace
+
+const actors::ActorType& CommandWorker::type() {
+  // So that events and metrics have the message's name.
+  static const actors::ReadableType readable{run_type,
+                                             &actors::detail::write_by_name<commands::Run>};
+  static const actors::ActorType own = [] {
+    actors::ActorType type = actors::actor_type<CommandWorker>();
+    type.understands = [](std::uint32_t type_id) { return type_id == run_type.id; };
+    type.job_traits = [](const actors::MessageBlock& message, const void*) {
+      return actors::JobTraits{.is_known = message.type_id == run_type.id, .is_idempotent = true};
+    };
+    type.dispatch = [](actors::Actor& actor, actors::ActorCell&, actors::MessageBlock& message) {
+      if (message.type_id != run_type.id) {
+        return actors::Handled::not_understood;
+      }
+      static_cast<CommandWorker&>(actor).run(message);
+      return actors::Handled::done;
+    };
+    return type;
+  }();
+  return own;
+}
+
+base::Result<void> CommandWorker::host(Kinds& kinds, const std::string& name,
+                                       const Config::CommandPool& pool,
+                                       const std::stop_token& node_stop) {
+  auto command = CommandTemplate::parse(pool.command, pool.fields);
+  if (!command.ok()) {
+    return command.error();
+  }
+  const auto setup = std::make_shared<const Setup>(
+      Setup{name, pool, std::move(command).value(), environment_without_secrets(pool.environment),
+            node_stop});
+  // Otherwise this node would take jobs, only to fail them.
+  if (const auto program = find_program(pool.command.front(), setup->environment, pool.folder);
+      !program.ok()) {
+    return base::Error{
+        base::Errc::not_found,
+        fmt::format("the pool '{}' cannot run its command\n  why: {}\n  try: correct "
+                    "the pool's command or folder, or install the program",
+                    name, program.error().context)};
+  }
+  if (setup->command.has_field_in_script()) {
+    base::log(
+        base::LogLevel::warn, "node",
+        "the pool '{}' puts a field into the script of a shell, so whoever submits a job can "
+        "run any command; pass the field as an argument, as in: sh -c 'wc \"$1\"' sh {{file}}",
+        name);
+  }
+  Kind kind{
+      .name = name,
+      .type = &type(),
+      .prepare = [setup](base::ByteView) -> base::Result<actors::ActorFactory> {
+        return actors::ActorFactory{[setup] { return std::make_unique<CommandWorker>(setup); }};
+      },
+      .options = pool.options,
+      .description = describe_command(name, setup->command)};
+  actors::SpawnOptions& options = kind.options;
+  options.workers = options.workers != 0 ? options.workers : actors::usable_cores();
+  options.stop_timeout = std::max<base::Duration>(options.stop_timeout, 2 * pool.grace);
+  options.own_thread = true;
+  // Each command is a process already.
+  options.own_process = false;
+  options.process_bytes_max = options.process_jobs_max = 0;
+  return kinds.add(std::move(kind));
+}
+
+void CommandWorker::run(const actors::MessageBlock& message) {
+  const Config::CommandPool& pool = setup_->pool;
+  const base::json::Value fields = fields_of_run(message, cell().decode_context());
+  auto arguments = setup_->command.fill(fields);
+  if (!arguments.ok()) {
+    throw actors::Refusal{arguments.error().context, base::Errc::invalid_argument};
+  }
+  auto program = find_program(arguments->front(), setup_->environment, pool.folder);
+  if (!program.ok()) {
+    fail(program.error().context);
+    return;
+  }
+  Printed printed;
+  ChildProcess* running = nullptr;
+  const auto on_output = [&](ChildProcess::Stream stream, std::string_view part) {
+    if (stream == ChildProcess::Stream::errors) {
+      printed.error_bytes += part.size();
+    } else if (printed.excess.empty()) {
+      printed.output += part;
+    }
+    if (printed.output.size() > output_bytes_max) {
+      printed.excess = fmt::format("{} MB on standard output", output_bytes_max / 1'000'000);
+      running->stop();
+    } else if (printed.error_bytes > error_bytes_max) {
+      printed.excess = fmt::format("{} MB on standard error", error_bytes_max / 1'000'000);
+      running->stop();
+    }
+  };
+  // Also in a simulation, a process takes real time.
+  const base::SteadyClock clock;
+  const std::string input = base::json::to_json(fields) + "\n";
+  const auto child = ChildProcess::start({.launch = {.program = std::move(program).value(),
+                                                     .arguments = std::move(arguments).value(),
+                                                     .environment = setup_->environment,
+                                                     .folder = pool.folder},
+                                          .input = input,
+                                          .grace = pool.grace,
+                                          .memory_bytes_max = pool.options.process_bytes_max,
+                                          .on_output = on_output},
+                                         clock);
+  if (!child.ok()) {
+    fail(child.error().context);
+    return;
+  }
+  running = child->get();
+  const actors::JobContext job = cell().job_context();
+  const ChildProcess::Obedience obedience{*running, job, setup_->node_stop};
+  (void)running->wait();
+  answer(*running, std::move(printed));
+}
+
+void CommandWorker::answer(const ChildProcess& child, Printed printed) {
+  const Config::CommandPool& pool = setup_->pool;
+  const ChildProcess::End& end = child.end();
+  const std::string& program = pool.command.front();
+  // These two would be the same in each attempt.
+  if (!printed.excess.empty()) {
+    throw actors::Refusal{
+        fmt::format("{} was cut off, because it printed more than {}. Let it write "
+                    "to a file",
+                    program, printed.excess),
+        base::Errc::limit_exceeded};
+  }
+  if (end.start_error == E2BIG) {
+    throw actors::Refusal{"the fields are too long for the arguments of " + program +
+                              ". Let it read them from standard input",
+                          base::Errc::limit_exceeded};
+  }
+  // A command may answer SIGTERM with any exit code, although its work is not done.
+  if (end.exit_code == 0 && !child.was_stopped()) {
+    cell().reply(reply_of_output(std::move(printed.output)));
+    return;
+  }
+  const std::string why =
+      with_last_words(program + (child.was_stopped() ? " was stopped, and " : " ") + end.text(),
+                      child.output_end());
+  const bool has_chosen = end.signal == 0 && end.start_error == 0 && !child.was_stopped();
+  if (has_chosen && std::ranges::count(pool.refusal_codes, end.exit_code) > 0) {
+    throw actors::Refusal{why};
+  }
+  if (has_chosen && std::ranges::count(pool.later_codes, end.exit_code) > 0) {
+    throw actors::RetryAfter{pool.later_delay, why};
+  }
+  fail(why);
+}
+
+/// As an exception would, but this actor has no reason to restart.
+void CommandWorker::fail(const std::string& why) {
+  base::log(base::LogLevel::warn, "node", "a command of '{}' has failed: {}", setup_->name, why);
+  system().core().observer().note_failure(cell(), run_type.id, why);
+  cell().take_reply_right().fail(
+      actors::AskError::of_exception(actors::AskError::Kind::may_have_run, why));
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,164 @@
+#include "node/child/group_keeper.hpp"
+
+#include <fcntl.h>
+#include <link.h>
+#include <poll.h>
+#include <pthread.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
+#include <array>
+#include <csignal>
+#include <cstdint>
+#include <cstdlib>
+#include <new>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "node/child/own_program.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr const char* keeper_variable = "TROUPE_KEEPER";
+constexpr const char* keeper_name = "troupe-keeper";
+constexpr int keeper_pipe = 3;
+constexpr int keeper_table = 4;
+constexpr int parent_look_ms = 500;
+constexpr std::size_t group_table_bytes = GroupKeeper::places_max * sizeof(GroupPlace);
+
+GroupPlace* map_group_table(int table) {
+  void* const memory =
+      ::mmap(nullptr, group_table_bytes, PROT_READ | PROT_WRITE, MAP_SHARED, table, 0);
+  return memory != MAP_FAILED ? static_cast<GroupPlace*>(memory) : nullptr;
+}
+
+/// The whole life of the keeper.
+void keep_groups() {
+  // A signal to all processes of a service or a user must leave the node its time to end.
+  sigset_t all{};
+  ::sigfillset(&all);
+  ::pthread_sigmask(SIG_SETMASK, &all, nullptr);
+  (void)::prctl(PR_SET_NAME, keeper_name);
+  const pid_t parent = ::getppid();
+  // A copy of the node that fork() has made may hold the pipe open.
+  for (pollfd pipe{keeper_pipe, POLLIN, 0};
+       ::poll(&pipe, 1, parent_look_ms) <= 0 && ::getppid() == parent;) {
+  }
+  if (const GroupPlace* const places = map_group_table(keeper_table)) {
+    for (const GroupPlace& place : std::span{places, GroupKeeper::places_max}) {
+      if (const pid_t group = place.group; group > 1) {
+        ::kill(-group, SIGKILL);
+      }
+    }
+  }
+  ::syscall(SYS_exit_group, 0);
+}
+
+/// The keeper is this program again. None of its static objects is made, and main() never begins.
+[[gnu::constructor(101)]] void keep_groups_if_told() {
+  if (::secure_getenv(keeper_variable) != nullptr) {
+    keep_groups();
+  }
+}
+
+/// False if Troupe lies in a shared library, which another run of the program may never load.
+bool is_keeper_in_program() {
+  return ::dl_iterate_phdr(
+             [](dl_phdr_info* program, std::size_t, void*) {
+               const auto code =
+                   reinterpret_cast<std::uintptr_t>(&keep_groups) - program->dlpi_addr;
+               for (const auto& segment : std::span{program->dlpi_phdr, program->dlpi_phnum}) {
+                 if (segment.p_type == PT_LOAD && code - segment.p_vaddr < segment.p_memsz) {
+                   return 1;
+                 }
+               }
+               return 2;  // the program comes first, and the others do not count
+             },
+             nullptr) == 1;
+}
+
+}  // namespace
+
+GroupKeeper& GroupKeeper::of_this_process() {
+  static auto* const keeper = new GroupKeeper;  // threads may start children until the program ends
+  return *keeper;
+}
+
+base::Result<GroupPlace*> GroupKeeper::take_place() {
+  const base::MutexLock lock{mutex_};
+  // After a fork(), the table and its keeper are those of the parent.
+  if (owner_ != ::getpid()) {
+    if (auto made = make_table(); !made.ok()) {
+      return made.error();
+    }
+  }
+  // A new keeper finds the groups of one that was killed.
+  if (keeper_ == 0 || ::waitpid(keeper_, nullptr, WNOHANG) != 0) {
+    if (auto started = start_keeper(); !started.ok()) {
+      return started.error();
+    }
+  }
+  if (!free_.empty()) {
+    GroupPlace* const place = free_.back();
+    free_.pop_back();
+    return place;
+  }
+  if (used_ == places_max) {
+    return base::Error{base::Errc::limit_exceeded,
+                       "this process has " + std::to_string(places_max) + " children already"};
+  }
+  return new (places_ + used_++) GroupPlace;
+}
+
+void GroupKeeper::give_back(GroupPlace& place) {
+  place.group = 0;
+  place.start_error = 0;
+  const base::MutexLock lock{mutex_};
+  free_.push_back(&place);
+}
+
+base::Result<void> GroupKeeper::make_table() {
+  table_ = Descriptor{::memfd_create("troupe-groups", MFD_CLOEXEC)};
+  const bool has_size = table_ && ::ftruncate(table_.number(), group_table_bytes) == 0;
+  places_ = has_size ? map_group_table(table_.number()) : nullptr;
+  if (places_ == nullptr) {
+    return error_of_system("there is no table for child processes");
+  }
+  owner_ = ::getpid();
+  keeper_ = 0;
+  used_ = 0;
+  free_.clear();
+  return {};
+}
+
+base::Result<void> GroupKeeper::start_keeper() {
+  keeper_ = 0;
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
+    return error_of_system("there is no pipe for the keeper of child processes");
+  }
+  const Descriptor read_end{ends[0]};
+  pipe_ = Descriptor{ends[1]};
+  Launch keeper{.program = OwnProgram::path,
+                .arguments = {keeper_name},
+                .environment = OwnProgram::get().environment(),
+                .descriptors = {-1, -1, -1, read_end.number(), table_.number()}};
+  keeper.environment.push_back(std::string{keeper_variable} + "=1");
+  // A copy would hold on to the memory that the node has now, so it is only the second choice.
+  if (!is_keeper_in_program() || ::access(OwnProgram::path, X_OK) != 0) {
+    keeper.function = &keep_groups;
+  }
+  const base::Result<pid_t> started = launch(std::move(keeper));
+  if (!started.ok()) {
+    return started.error();
+  }
+  keeper_ = *started;
+  return {};
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,90 @@
+#include "node/program.hpp"
+
+#include <algorithm>
+#include <csignal>
+#include <stdexcept>
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "actors/cell/system_core.hpp"
+#include "node/child/child_process.hpp"
+#include "node/child/environment.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+void check_call_of_program(const std::vector<std::string>& command) {
+  // In a test without threads, the handler blocks only the test.
+  if (const actors::ActorCell* const cell = actors::ActorCell::current();
+      cell != nullptr && !cell->has_own_scheduler() &&
+      cell->system().scheduler().runs_by_itself()) {
+    throw std::logic_error{"run_program() in a handler of '" + std::string{cell->label()} +
+                           "' would block a thread that all actors share: give the actor "
+                           ".own_thread or .own_process"};
+  }
+  if (command.empty()) {
+    throw std::invalid_argument{"run_program() needs the name of a program"};
+  }
+  if (std::ranges::any_of(
+          command, [](const std::string& word) { return word.find('\0') != std::string::npos; })) {
+    throw std::invalid_argument{"an argument of run_program() has a null byte, which would cut it"};
+  }
+}
+
+}  // namespace
+
+ProgramResult run_program(const std::vector<std::string>& command, const actors::JobContext& job,
+                          const ProgramOptions& options) {
+  check_call_of_program(command);
+  const std::string& name = command.front();
+  if (job.stop_requested()) {
+    return {.exit_code = 128 + SIGTERM,
+            .signal = SIGTERM,
+            .was_stopped = true,
+            .summary = name + " was stopped before it began"};
+  }
+  Launch what{.arguments = command,
+              .environment = environment_without_secrets(options.environment),
+              .folder = options.folder};
+  const auto program = find_program(name, what.environment, what.folder);
+  if (!program.ok()) {
+    throw std::runtime_error{program.error().context};
+  }
+  what.program = *program;
+  OutputEnd standard_output{options.output_bytes_max};
+  const base::SteadyClock clock;
+  const auto started =
+      ChildProcess::start({.launch = std::move(what),
+                           .input = options.input,
+                           .grace = options.grace,
+                           .memory_bytes_max = options.memory_bytes_max,
+                           .output_bytes_max = options.output_bytes_max,
+                           .on_output =
+                               [&](ChildProcess::Stream stream, std::string_view part) {
+                                 if (stream == ChildProcess::Stream::output) {
+                                   standard_output.add(part);
+                                 }
+                               }},
+                          clock);
+  if (!started.ok()) {
+    throw std::runtime_error{name + " could not start: " + started.error().context};
+  }
+  ChildProcess& child = **started;
+  const ChildProcess::Obedience obedience{child, job};
+  (void)child.wait();
+  const ChildProcess::End& end = child.end();
+  if (end.start_error != 0) {
+    throw std::runtime_error{name + " " + end.text()};
+  }
+  const bool was_stopped = child.was_stopped();
+  return {.exit_code = end.exit_code,
+          .signal = end.signal,
+          .was_stopped = was_stopped,
+          .output = std::string{child.output_end()},
+          .standard_output = std::string{standard_output.text()},
+          .summary = with_last_words(name + (was_stopped ? " was stopped, and " : " ") + end.text(),
+                                     child.output_end())};
+}
+
+}  // namespace troupe::node
