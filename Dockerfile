@@ -11,11 +11,13 @@ RUN ./bootstrap build && cpack --config build/release/CPackConfig.cmake -B /pack
 
 FROM $BASE
 COPY --from=build /packages/troupe_*.deb /tmp/
+# The programs for pools of commands, such as imagemagick.
+ARG PACKAGES=""
 RUN apt-get update -qq \
-    && apt-get install -y -qq --no-install-recommends /tmp/troupe_*.deb \
+    && apt-get install -y -qq --no-install-recommends /tmp/troupe_*.deb $PACKAGES \
     && rm -rf /var/lib/apt/lists/* /tmp/troupe_*.deb \
     && useradd --system --uid 7400 --home-dir /var/lib/troupe --create-home troupe \
-    && install --directory --owner troupe --mode 0700 /var/lib/troupe-store /keys
+    && install --directory --owner troupe --mode 0700 /var/lib/troupe-store /keys /files
 USER troupe
 EXPOSE 7400
 # A node is told to leave by SIGTERM, and drains then.

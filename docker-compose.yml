@@ -5,6 +5,8 @@
 #                                         a batch; --scale adds workers in the middle of it
 # docker-compose up -d dashboard          one more node, which serves http://127.0.0.1:8400/
 # docker-compose run --rm troupe keys token admin    what that page asks for
+# TROUPE_POOL='sums=sha256sum /files/{name}' FILES=$PWD/docs docker-compose up -d
+#                                         a pool of commands; docs/isolation.md says more
 x-troupe: &troupe
   image: troupe:local
   init: true
@@ -12,14 +14,17 @@ x-troupe: &troupe
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   # All connections are encrypted. docs/security.md says how to let others in.
-  environment: {TROUPE_KEYS: /keys}
+  environment: &variables
+    TROUPE_KEYS: /keys
+    TROUPE_POOL: "${TROUPE_POOL-}"
+    TROUPE_POOL_OPTION: "${TROUPE_POOL_OPTION-}"
   volumes: ["keys:/keys:ro"]
 
 services:
   # Makes the keys of the cluster at the first start.
   keys:
     <<: *troupe
-    build: .
+    build: {context: ., args: {PACKAGES: "${PACKAGES-}"}}
     entrypoint: [troupe, keys, init]
     volumes: ["keys:/keys"]
 
@@ -35,8 +40,8 @@ services:
     deploy:
       replicas: 3
     tmpfs: ["/tmp", "/var/lib/troupe:uid=7400,mode=0700"]
-    # The state of actors, for all nodes of this machine.
-    volumes: ["keys:/keys:ro", "store:/var/lib/troupe-store"]
+    # The state of actors and the files of commands, for all nodes of this machine.
+    volumes: ["keys:/keys:ro", "store:/var/lib/troupe-store", "${FILES:-files}:/files"]
     healthcheck:
       test: [CMD, troupe, health, --ready, -q]
       interval: 2s
@@ -51,7 +56,7 @@ services:
   dashboard:
     <<: *node
     profiles: [dashboard]
-    environment: {TROUPE_KEYS: /keys, TROUPE_HTTP: "0.0.0.0:8400", TROUPE_GATEWAY: "true"}
+    environment: {<<: *variables, TROUPE_HTTP: "0.0.0.0:8400", TROUPE_GATEWAY: "true"}
     depends_on: {node: {condition: service_started}}
     deploy:
       replicas: 1
@@ -65,5 +70,6 @@ services:
     command: [status]
 
 volumes:
+  files:
   keys:
   store:

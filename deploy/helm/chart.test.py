@@ -282,6 +282,26 @@ class Chart(StoreTest):
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertEqual("no memory limit" in done.stdout, warns, limits)
 
+    def test_pools_of_commands_become_variables(self) -> None:
+        pools = {
+            "a": {"command": ["echo", "it's $(HOME)"], "workers": 2, "later-codes": [69, 75]},
+            "b": {"command": "wc {file}", "env": ["A=1,2", "B"]},
+        }
+        rendered = helm("template", "shop", pools=pools).stdout
+        found = dict(re.findall(r'name: (TROUPE_POOL\w*), value: (".*")', rendered))
+        self.assertEqual(
+            {name: json.loads(text).splitlines() for name, text in found.items()},
+            {
+                "TROUPE_POOL": [r"a='echo' 'it'\''s $$(HOME)'", "b=wc {file}"],
+                "TROUPE_POOL_OPTION": [
+                    "a.later-codes=69,75",
+                    "a.workers=2",
+                    "b.env=A=1,2",
+                    "b.env=B",
+                ],
+            },
+        )
+
     def test_the_linter_finds_nothing(self):
         linted = helm("lint", "--strict", autoscaler=AUTOSCALER)
         self.assertEqual(linted.returncode, 0, linted.stdout)
@@ -297,6 +317,7 @@ class Chart(StoreTest):
             ("keyFiles", ["../admin.key"]),
             ("cluster", "my shop"),
             ("replica", 5),
+            ("pools", {"thumbs": {"workers": 2}}),
             ("autoscaler", {"pool": "renderers"}),
             ("autoscaler", AUTOSCALER | {"pool": "render/*"}),
             ("autoscaler", AUTOSCALER | {"replicasMax": 2}),

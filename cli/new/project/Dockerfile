@@ -4,11 +4,13 @@ ARG BASE=debian:bookworm-slim
 # The command line `troupe`, and the shared libraries that a node needs.
 FROM $BASE AS runtime
 COPY packages/troupe.deb /packages/
+# The programs for pools of commands, such as imagemagick.
+ARG PACKAGES=""
 RUN apt-get update -qq \
-    && apt-get install -y -qq --no-install-recommends /packages/troupe.deb \
+    && apt-get install -y -qq --no-install-recommends /packages/troupe.deb $PACKAGES \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 7400 --no-create-home troupe \
-    && install --directory --owner troupe --mode 0700 /keys
+    && install --directory --owner troupe --mode 0700 /keys /files
 
 FROM runtime AS build
 COPY packages/libtroupe-dev.deb /packages/

@@ -10,6 +10,9 @@ x-troupe: &troupe
     TROUPE_CLUSTER: "@NAME@"
     TROUPE_KEYS: /keys
     TROUPE_STORE: postgresql://troupe@db/troupe
+    # Pools of commands, such as: sums=sha256sum /files/{name}
+    TROUPE_POOL: "${TROUPE_POOL-}"
+    TROUPE_POOL_OPTION: "${TROUPE_POOL_OPTION-}"
   secrets: [db_password]
   volumes: ["keys:/keys:ro"]
   # Runs the command with the password, which `docker inspect` then does not show.
@@ -30,6 +33,7 @@ x-node: &node
     - --http=0.0.0.0:8400
     - --gateway
     - --label=version=${TAG:-dev}
+  volumes: ["keys:/keys:ro", "${FILES:-files}:/files"]
   depends_on:
     keys: {condition: service_completed_successfully}
     db: {condition: service_healthy}
@@ -66,7 +70,7 @@ services:
   # docker-compose run --rm keys add grafana observe
   keys:
     <<: *troupe
-    build: {context: ., args: {BASE: "${BASE:?run ./prepare first}"}}
+    build: {context: ., args: {BASE: "${BASE:?run ./prepare first}", PACKAGES: "${PACKAGES-}"}}
     entrypoint: [troupe, keys]
     command: [init]
     volumes: ["keys:/keys"]
@@ -82,5 +86,6 @@ secrets:
   db_password: {file: ./secrets/db_password}
 
 volumes:
+  files:
   keys:
   db:

@@ -25,6 +25,10 @@ drainSeconds: 20
 # How long a new pod must run before it is ready. A roll waits that long before it stops the next.
 pauseSeconds: 10
 
+# Pools of commands, with the keys of [pools.NAME]. The image must have their programs.
+#   pools: {thumbs: {command: "convert {from} -resize 640 {to}", workers: 2}}
+pools: {}
+
 # More arguments, such as --log-level=debug, and more variables in the form of Kubernetes.
 args: []
 env: []

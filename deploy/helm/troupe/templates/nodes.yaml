@@ -22,6 +22,33 @@
 {{- range $optionalFiles }}
 {{- $neededFiles = without $neededFiles . }}
 {{- end }}
+{{- /* Variables have the same name for trouped and for other programs. Each line is one value. */}}
+{{- $pools := list }}
+{{- $poolOptions := list }}
+{{- range $name, $pool := default dict .Values.pools }}
+{{- $command := $pool.command }}
+{{- if kindIs "slice" $command }}
+{{- $words := list }}
+{{- range $command }}
+{{- $words = append $words (toString . | replace "'" "'\\''" | printf "'%s'") }}
+{{- end }}
+{{- $command = join " " $words }}
+{{- end }}
+{{- if contains "\n" (trim $command) }}
+{{- fail (printf "the command of the pool %s has several lines; put them into a script in the image" $name) }}
+{{- end }}
+{{- $pools = append $pools (printf "%s=%s" $name (trim $command)) }}
+{{- range $key, $value := omit $pool "command" }}
+{{- if not (kindIs "slice" $value) }}
+{{- $value = list (ternary (toString $value) (toJson $value) (kindIs "string" $value)) }}
+{{- else if ne $key "env" }}
+{{- $value = list (join "," $value) }}
+{{- end }}
+{{- range $value }}
+{{- $poolOptions = append $poolOptions (printf "%s.%s=%s" $name $key .) }}
+{{- end }}
+{{- end }}
+{{- end }}
 # A StatefulSet replaces one pod at a time, and a node keeps its name. The state is in the database.
 apiVersion: apps/v1
 kind: StatefulSet
@@ -93,6 +120,12 @@ spec:
               value: {{ required "set store to postgresql://USER@HOST/DATABASE" .Values.store | quote }}
             {{- with .Values.passwordSecret }}
             - {name: PGPASSWORD, valueFrom: {secretKeyRef: {name: {{ quote . }}, key: password}}}
+            {{- end }}
+            {{- /* Kubernetes would expand $(NAME), and takes $$ for $. */}}
+            {{- range $name, $lines := dict "TROUPE_POOL" $pools "TROUPE_POOL_OPTION" $poolOptions }}
+            {{- if $lines }}
+            - {name: {{ $name }}, value: {{ join "\n" $lines | replace "$" "$$" | toJson }}}
+            {{- end }}
             {{- end }}
             {{- range .Values.env }}
             - {{ toJson . }}
