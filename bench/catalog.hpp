@@ -27,6 +27,8 @@ inline constexpr auto catalog = std::to_array<CatalogEntry>({
      "stored jobs in C++ and Python, against Celery"},
     {"ray", "app/batches.py", "RAY [TASKS] [--skip-later]",
      "a stored batch in C++ and Python, against Ray"},
+    {"isolation", "app/isolation.py", "[--help]",
+     "own processes and commands, against Ray, xargs and GNU parallel"},
     {"backup", "app/backup.py", "STORE [STATES]", "time and memory of export and import"},
     {"in-turn", "app/in_turn.py", "OTHER [JOBS [ROUNDS]]",
      "processor time of short jobs, against another build"},
