@@ -330,16 +330,19 @@ bool read_integer(base::WireReader& in, Value& value) {
   return true;
 }
 
-bool read_value(base::WireReader& in, Value& value);
+/// What a map may have as its keys.
+enum class MapKeys : std::uint8_t { texts, any };
 
-bool read_list(base::WireReader& in, Value& value) {
+bool read_value(base::WireReader& in, Value& value, MapKeys keys);
+
+bool read_list(base::WireReader& in, Value& value, MapKeys keys) {
   std::uint32_t count = 0;
   if (!in.enter_array(count)) {
     return false;
   }
   Value::List list;
   for (std::uint32_t i = 0; i < count; ++i) {
-    if (!read_value(in, list.emplace_back())) {
+    if (!read_value(in, list.emplace_back(), keys)) {
       return in.fail_inside(std::to_string(i));
     }
   }
@@ -348,19 +351,25 @@ bool read_list(base::WireReader& in, Value& value) {
   return true;
 }
 
-bool read_map(base::WireReader& in, Value& value) {
+bool read_map(base::WireReader& in, Value& value, MapKeys keys) {
   std::uint32_t count = 0;
   if (!in.enter_map(count)) {
     return false;
   }
   Value::Object fields;
   for (std::uint32_t i = 0; i < count; ++i) {
-    std::string_view name;
-    if (!in.text(name)) {
+    auto& field = fields.emplace_back();
+    if (std::string_view name; keys == MapKeys::texts || in.peek() == base::WireReader::Kind::text) {
+      if (!in.text(name)) {
+        return false;
+      }
+      field.name = name;
+    } else if (Value key; read_value(in, key, MapKeys::texts)) {  // or escapes would double at each level
+      field.name = key.text() != nullptr ? *key.text() : to_json(key);
+    } else {
       return false;
     }
-    auto& field = fields.emplace_back(Value::Field{std::string{name}, Value{}});
-    if (!read_value(in, field.value)) {
+    if (!read_value(in, field.value, keys)) {
       return in.fail_inside(field.name);
     }
   }
@@ -369,7 +378,7 @@ bool read_map(base::WireReader& in, Value& value) {
   return true;
 }
 
-bool read_value(base::WireReader& in, Value& value) {
+bool read_value(base::WireReader& in, Value& value, MapKeys keys) {
   using Wire = base::WireReader::Kind;
   bool flag = false;
   double real = 0;
@@ -394,12 +403,25 @@ bool read_value(base::WireReader& in, Value& value) {
       if (!in.binary(bytes)) return false;
       value = Value{to_base64(bytes)};
       return true;
-    case Wire::array: return read_list(in, value);
-    case Wire::map: return read_map(in, value);
+    case Wire::array: return read_list(in, value, keys);
+    case Wire::map: return read_map(in, value, keys);
     case Wire::extension:
     case Wire::end: break;
   }
   return in.skip();
+}
+
+base::Result<Value> decode_whole(base::ByteView body, MapKeys keys) {
+  base::WireReader reader{body};
+  Value value;
+  if (!read_value(reader, value, keys)) {
+    return reader.error();
+  }
+  if (!reader.at_end()) {
+    return base::Error{base::Errc::malformed,
+                       std::to_string(reader.remaining_bytes()) + " bytes too many"};
+  }
+  return value;
 }
 
 std::string described(const Structs& structs, std::string_view name, int depth) {
@@ -471,16 +493,11 @@ base::Bytes encode_untyped(const Value& payload) {
 }
 
 base::Result<Value> decode_value(base::ByteView body) {
-  base::WireReader reader{body};
-  Value value;
-  if (!read_value(reader, value)) {
-    return reader.error();
-  }
-  if (!reader.at_end()) {
-    return base::Error{base::Errc::malformed,
-                       std::to_string(reader.remaining_bytes()) + " bytes too many"};
-  }
-  return value;
+  return decode_whole(body, MapKeys::texts);
+}
+
+base::Result<Value> decode_reply(base::ByteView body) {
+  return decode_whole(body, MapKeys::any);
 }
 
 std::string describe_struct(const Structs& structs, std::string_view name) {

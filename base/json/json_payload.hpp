@@ -29,6 +29,9 @@ using Structs = std::vector<base::StructSchema>;
 /// Any MessagePack value without extensions, as the bodies of replies are; bytes become base64, and
 /// the floats that JSON lacks the texts above.
 [[nodiscard]] base::Result<Value> decode_value(base::ByteView body);
+/// The same, but a key that is no text becomes its JSON, such as "404" or "[1,2]". Workers in other
+/// languages reply with such maps.
+[[nodiscard]] base::Result<Value> decode_reply(base::ByteView body);
 
 /// Empty unless the text is a decimal integer of at most 64 bits.
 [[nodiscard]] std::optional<Value> parse_integer(std::string_view text);

@@ -178,7 +178,7 @@ Problem unreadable_reply(const std::string& actor, const base::Error& error) {
 }
 
 Done print_reply(base::ByteView body, const std::string& actor, Output& output) {
-  const auto reply = decode_value(body);
+  const auto reply = decode_reply(body);
   if (!reply.ok()) {
     return unreadable_reply(actor, reply.error());
   }

@@ -9,7 +9,7 @@ namespace troupe::cli {
 namespace {
 
 void print_heard(const control::HeardMessage& heard, Output& output) {
-  const Value fields = decode_value(heard.body).value_or(Value{});
+  const Value fields = decode_reply(heard.body).value_or(Value{});
   Report report;
   report.headline = heard.message + " " + to_json(fields);
   report.names = {heard.message};

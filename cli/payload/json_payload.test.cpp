@@ -290,6 +290,8 @@ TEST(JsonPayload, RefusesRepliesThatAreNotMessagePack) {
   EXPECT_FALSE(decode_value(extension).ok());
   EXPECT_EQ(decode_value(twice).error().context, "1 bytes too many");
   EXPECT_FALSE(decode_value(number_as_key).ok());
+  const auto reply = decode_reply(base::as_bytes("\x83\xcd\x01\x94\x07\x92\xa1x\x01\xc3\xc0\x81\xc2\x02"));
+  EXPECT_EQ(to_json(reply.value()), R"({"404":7,"[\"x\",1]":true,"null":{"false":2}})");
   EXPECT_FALSE(decode_value({}).ok());
   EXPECT_FALSE(decode_value(base::Bytes(100, std::byte{0x91})).ok());
 }

@@ -95,7 +95,7 @@ base::Result<void> append_json(std::string& out, base::ByteView value) {
     return {};
   }
   out.resize(size);
-  const auto decoded = decode_value(value);
+  const auto decoded = decode_reply(value);
   if (!decoded.ok()) {
     return decoded.error();
   }

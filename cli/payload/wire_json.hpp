@@ -7,7 +7,7 @@
 
 namespace troupe::cli {
 
-/// Appends what to_json() makes of decode_value(), several times as fast. Appends nothing if it
+/// Appends what to_json() makes of decode_reply(), several times as fast. Appends nothing if it
 /// fails.
 [[nodiscard]] base::Result<void> append_json(std::string& out, base::ByteView value);
 

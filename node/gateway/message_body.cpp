@@ -186,7 +186,7 @@ Checked<MessageBody> encode_message(const control::KindRow& kind, const MessageT
 }
 
 Checked<std::string> reply_json(base::ByteView reply, bool has_states) {
-  auto value = json::decode_value(reply);
+  auto value = json::decode_reply(reply);
   if (!value.ok()) {
     return Problem{500, "undecodable", "the reply has no form in JSON: " + value.error().context,
                    "may_have_run"};

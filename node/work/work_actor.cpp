@@ -124,7 +124,7 @@ actors::Task<control::WorkDetails> WorkActor::on(control::ShowWork request) {
     refuse_work(base::Errc::unavailable,
                 fmt::format("'{}' is unknown: {}", id, fmt::join(page.unknown, "; ")));
   }
-  const auto body = base::json::decode_value(result.body);
+  const auto body = base::json::decode_reply(result.body);
   control::WorkDetails details{std::move(page.rows.front()),
                                body.ok() ? base::json::to_json(*body) : ""};
   co_return details;
