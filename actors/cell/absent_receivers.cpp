@@ -12,6 +12,9 @@ namespace {
 constexpr std::size_t released_senders_max = 4'096;
 /// For each receiver that is back, so many others of its pattern are tried at once.
 constexpr std::size_t turns_for_a_find = 4;
+/// So many receivers are away only if their whole pattern is, and any try finds that it is back.
+constexpr std::size_t large_group_size = 1'000;
+constexpr base::Duration large_group_pause = std::chrono::milliseconds{250};
 
 }  // namespace
 
@@ -140,7 +143,9 @@ void AbsentReceivers::give_turns(const std::string& group, bool is_regular) {
     if (is_regular && released.empty()) {
       groups_.erase(at);
     } else if (is_regular) {
-      (void)timers_.add(clock_.now() + group_pause, [this, group] { give_turns(group, true); });
+      const base::Duration pause =
+          turns.size() > large_group_size ? large_group_pause : group_pause;
+      (void)timers_.add(clock_.now() + pause, [this, group] { give_turns(group, true); });
     }
   }
   for (const auto& try_again : released) {

@@ -16,6 +16,8 @@ constexpr base::Duration failed_list_pause = std::chrono::milliseconds{500};
 constexpr base::Duration list_horizon = std::chrono::minutes{1};
 constexpr std::size_t list_page_min = 16;
 constexpr std::size_t list_page_max = 256;
+/// In this time each list gets a probe. A probe costs a start, a failed try and a save.
+constexpr std::size_t probe_round_seconds = 4;
 constexpr std::uint32_t turns_max = 1'024;
 
 WaitingLists::Due before_list(std::uint32_t number) {
@@ -61,7 +63,8 @@ void WaitingLists::tick() {
   }
   host_.call_after(list_tick, [this] { tick(); });
   if (++ticks_ % list_ticks_a_second == 0) {
-    for (std::size_t left = std::clamp(lists_.size(), probes_min, probes_max); left > 0; --left) {
+    const std::size_t due = (lists_.size() + probe_round_seconds - 1) / probe_round_seconds;
+    for (std::size_t left = std::clamp(due, probes_min, probes_max); left > 0; --left) {
       auto next = lists_.upper_bound(last_probed_);
       next = next == lists_.end() ? lists_.begin() : next;
       last_probed_ = next->first;

@@ -43,8 +43,8 @@ class WaitingLists {
     ~Host() = default;
   };
 
-  /// Each second, so many senders wake although nothing says that they can go on: one for each
-  /// list, within these bounds.
+  /// Each second, so many senders wake although nothing says that they can go on: one for
+  /// every four lists, within these bounds.
   static constexpr std::size_t probes_min = 2;
   static constexpr std::size_t probes_max = 16;
 
