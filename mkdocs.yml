@@ -39,6 +39,7 @@ nav:
       - durable-work.md
       - workers.md
       - isolation.md
+      - bad-jobs.md
       - C++ client: client.md
       - Guarantees: guarantees.md
       - Failure model: failure-model.md

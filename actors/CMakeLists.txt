@@ -56,6 +56,7 @@ troupe_module(actors
     jobs/run_permit.hpp durable/body_reader.hpp durable/deferred_values.hpp state/large_body.hpp
     cell/load_shedder.hpp jobs/dispatcher.hpp cell/tagged_outbox.hpp
     durable/booking_queue.hpp durable/sender_wait.hpp
+    durable/setbacks.hpp jobs/lone_jobs.hpp jobs/quarantine.hpp
   SOURCES
     actor.cpp actor_ref.cpp actor_system.cpp ask.cpp reply_right.cpp send.cpp
     cell/actor_cell.cpp cell/cell_parts.cpp cell/cell_table.cpp cell/errands.cpp cell/failures.cpp
@@ -95,6 +96,7 @@ troupe_module(actors
     jobs/run_permit.cpp durable/body_reader.cpp durable/deferred_values.cpp state/large_body.cpp
     cell/load_shedder.cpp request/coded_reason.cpp state/work_phase.cpp jobs/dispatcher.cpp
     durable/booking_queue.cpp durable/sender_wait.cpp
+    durable/setbacks.cpp jobs/lone_jobs.cpp jobs/quarantine.cpp
     cell/tagged_outbox.cpp
   TESTS
     actor.test.cpp actor_ref.test.cpp actor_system.test.cpp ask.test.cpp
@@ -147,6 +149,7 @@ if(TROUPE_TESTS)
       request/coded_reason.test.cpp state/work_phase.test.cpp jobs/dispatcher.test.cpp
       jobs/run_permit.test.cpp state/job_messages.test.cpp
       durable/booking_queue.test.cpp durable/sender_wait.test.cpp
+      durable/setbacks.test.cpp jobs/lone_jobs.test.cpp jobs/quarantine.test.cpp
     LINKS troupe::actors)
   troupe_tests(state-tests
     SOURCES pool/blocked_workers.test.cpp state/remind.test.cpp state/stored_values.test.cpp

@@ -14,6 +14,7 @@ troupe_module(node
     hosting/pools.hpp hosting/rebalancer.hpp hosting/run_after.hpp hosting/supervision.hpp
     hosting/tree_supervisor.hpp hosting/waker.hpp hosting/waiting_lists.hpp
     hosting/place_index.hpp hosting/unheard_runs.hpp hosting/worker_roster.hpp hosting/worker_runs.hpp
+    hosting/worker_sites.hpp
     names/death_book.hpp names/store_identity.hpp
     process/http.hpp process/incarnation.hpp process/metrics.hpp process/node_keys.hpp
     process/http_exchange.hpp process/plugin.hpp stream_protocol.hpp
@@ -54,7 +55,7 @@ troupe_module(node
     control/conditions.cpp process/build_id.cpp
     hosting/handover.cpp hosting/hosting.cpp hosting/locator.cpp hosting/orders.cpp
     hosting/pools.cpp hosting/rebalancer.cpp hosting/tree_supervisor.cpp hosting/waker.cpp
-    hosting/unheard_runs.cpp hosting/worker_roster.cpp hosting/worker_runs.cpp
+    hosting/unheard_runs.cpp hosting/worker_roster.cpp hosting/worker_runs.cpp hosting/worker_sites.cpp
     names/cluster_store.cpp names/names_access.cpp names/shared_names.cpp names/store_identity.cpp
     names/death_book.cpp names/death_note.cpp process/death_watch.cpp process/fatal_signals.cpp
     process/incarnation.cpp process/metrics.cpp process/node_keys.cpp
@@ -164,7 +165,7 @@ if(TARGET node-tests)
       hosting/locator.test.cpp hosting/orders.test.cpp hosting/tree_supervisor.test.cpp
       hosting/waiting_lists.test.cpp
       hosting/waker.test.cpp hosting/worker_roster.test.cpp hosting/worker_runs.test.cpp
-      hosting/place_index.test.cpp hosting/unheard_runs.test.cpp
+      hosting/place_index.test.cpp hosting/unheard_runs.test.cpp hosting/worker_sites.test.cpp
       hosting/evictor.test.cpp hosting/wake_pacer.test.cpp
     LINKS troupe::cluster_test_kit)
   target_link_libraries(node-tests PRIVATE troupe::test_kit)

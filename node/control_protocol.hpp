@@ -220,9 +220,14 @@ struct Work {
   /// The last such requests that ended without an answer, up to 8. A job that was on its way to one
   /// of them uses no attempt.
   std::vector<std::uint64_t> unanswered{};
+  /// The same on all connections of the worker's process, and different from that of any other one:
+  /// a name for people, "#", and a random part. Empty: each connection counts as a process.
+  std::string process{};
+  /// The jobs of deliver() whose handlers have lost their places in that process, and still run.
+  std::vector<std::uint64_t> left{};
   TROUPE_MESSAGE(Work, name, done, reply, reason, code, running, place, types, retry_after,
                  is_too_large, ticket, age, progress_done, progress_total, silence_max,
-                 running_jobs_max, jobs_per_second, request, unanswered)
+                 running_jobs_max, jobs_per_second, request, unanswered, process, left)
 };
 
 /// The kinds of all nodes, sorted. Where they differ, the asked node's own description counts.

@@ -92,7 +92,7 @@ void NodeCore::join_again() {
   }
   hosting_.reset();
   // Their senders begin these jobs again elsewhere, and no cancel would ever reach them here (G20).
-  system_.core().runs().stop_all();
+  system_.core().runs().stop_all("its node was declared down");
   names_.expect_all();  // again, because actors have stopped since
   names_access_.leave();
   departed_.clear();

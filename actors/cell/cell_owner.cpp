@@ -181,7 +181,7 @@ void CellOwner::tell_undelivered(const OutboxEntry& entry, const DeliveryEnd& en
 
 void CellOwner::tell_paused(const OutboxEntry& entry, base::ByteView body) {
   dynamic_cast<TaggingSender&>(cell_.object())
-      .on_paused(entry.terms.tag, body, {entry.runs, entry.added_ms, entry.retry});
+      .on_paused(entry.terms.tag, body, {entry.runs, entry.added_ms, entry.retry, entry.setbacks});
 }
 
 void CellOwner::tell_room() {

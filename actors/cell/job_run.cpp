@@ -105,18 +105,20 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
            .code = base::Errc::invalid_argument});
       return;
     }
-    auto state = system.runs().begin(number_, offer_, [weak = weak_from_this()](bool keeps_place) {
+    if (offer_.terms.timeout > base::Duration{}) {
+      times_out_at_ = base::later(system.clock().now(), offer_.terms.timeout);
+    }
+    job_ = system.runs().begin(number_, offer_, [weak = weak_from_this()](bool keeps_place) {
       if (const std::shared_ptr<ActorRun> run = weak.lock()) {
         run->stop(keeps_place);
       }
     });
-    request_ = state ? system.requests().open(base::time_never) : base::ActorId{};
+    request_ = job_ ? system.requests().open(base::time_never) : base::ActorId{};
     if (!request_) {
-      end({RunReport::State::not_begun, state ? "too many asks are open" : "it was cancelled"});
+      end({RunReport::State::not_begun, job_ ? "too many asks are open" : "it was cancelled"});
       return;
     }
-    job_ = state;
-    shared_job_ = state.get();
+    shared_job_ = job_.get();
     if (offer_.terms.timeout > base::Duration{}) {
       system.runs().limit_time(number_, offer_.terms.timeout, worker_);
     }
@@ -134,7 +136,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
     content->by_name = true;
     content->set_reply({&system.requests(), request_});
     cell_.parts().use_rare().job_request = request_;
-    cell_.parts().use_rare().job = JobContext{std::move(state)};
+    cell_.parts().use_rare().job = JobContext{job_};
     cell_.parts().use_stash().put_first(std::move(content));
   }
 
@@ -174,13 +176,17 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
       return;
     }
     RunBook& book = cell_.system().runs();
+    RunReport::State state = report.state;
+    if (has_begun && job_->stop.stop_requested()) {
+      state = cell_.system().clock().now() >= times_out_at_ ? RunReport::State::timed_out
+                                                            : RunReport::State::cancelled;
+    }
     if (report.state == RunReport::State::unknown) {
       book.drop(number_);
     } else {
       book.note(number_, std::move(report));
     }
-    free_place(has_begun ? Envelope::of(BlockKind::reply, message_type<Done>, Done{})
-                         : not_begun_answer());
+    free_place(has_begun ? answer_after_run(state) : not_begun_answer());
   }
 
   void free_place(Envelope answer) {
@@ -199,6 +205,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
   base::ActorId request_;
   std::shared_ptr<detail::JobState> job_;
   std::atomic<const detail::JobState*> shared_job_{nullptr};  ///< the same, for other threads
+  base::TimePoint times_out_at_ = base::time_never;
   // These two belong to the thread that sets is_place_free_.
   ReplyRight place_;
   std::shared_ptr<void> work_ = cell_.late_work();  ///< a drain waits for it
@@ -212,6 +219,9 @@ void tell_sender(ActorCell& cell, const RunStep& step, ReplyRight asker) {
     Outbox& outbox = cell.parts().stored->keeper().tables().get<Outbox>();
     if (step.verb == RunStep::Verb::begin) {
       outbox.permit(step, std::move(asker));
+    } else if (step.verb == RunStep::Verb::explain) {
+      outbox.note_explanation(step);
+      answer_done(asker);
     } else {
       outbox.answer_inquiry(step, std::move(asker));
     }
@@ -257,6 +267,25 @@ Envelope not_begun_answer() {
       {AskError::Kind::refusal, base::Outcome::accepted, "its worker could not reach the sender"});
 }
 
+Envelope answer_after_run(RunReport::State state) {
+  return state == RunReport::State::replied
+             ? Envelope::of(BlockKind::reply, message_type<Done>, Done{})
+             : Envelope::of(BlockKind::reply, message_type<RunReport>, RunReport{state});
+}
+
+RunReport::State state_in_answer(MessageBlock& answer) {
+  if (answer.type == &message_type<Done>) {
+    return RunReport::State::replied;
+  }
+  // Done from another node reads as a report without fields.
+  const RunReport::State state = value_in<RunReport>(answer).value_or({}).state;
+  return state == RunReport::State::running ? RunReport::State::replied : state;
+}
+
+Envelope answer_to_find(bool is_at_work) {
+  return answer_after_run(is_at_work ? RunReport::State::timed_out : RunReport::State::replied);
+}
+
 void run_offered_job(ActorCell& cell, Envelope offer) {
   if (cell.parts().deferred) {
     refuse_offer(offer, base::Outcome::stopped, "its node is leaving");
@@ -275,6 +304,7 @@ void take_run_step(ActorCell& cell, Envelope message) {
   RunBook& book = cell.system().runs();
   switch (step->verb) {
     case RunStep::Verb::begin:
+    case RunStep::Verb::explain:
     case RunStep::Verb::inquire: tell_sender(cell, step.value(), std::move(asker)); return;
     case RunStep::Verb::await:
       if (step->is_cancelled) {
@@ -283,8 +313,20 @@ void take_run_step(ActorCell& cell, Envelope message) {
       book.await(step->run, std::move(asker), step->reply_bytes_max);
       return;
     case RunStep::Verb::probe: break;
-    case RunStep::Verb::forget: book.forget(step->run); break;
-    case RunStep::Verb::adopt: book.note(step->run, std::move(step->report), cell.id()); break;
+    case RunStep::Verb::forget:
+      book.forget(step->run, cell.type().passes_jobs_on ? cell.id() : base::ActorId{});
+      break;
+    case RunStep::Verb::adopt: book.adopt(step->run, std::move(step->report), cell.id()); break;
+    case RunStep::Verb::find:
+      if (!cell.type().passes_jobs_on) {
+        ActorCell::call_outside([&] { asker.send(answer_to_find(book.is_at_work(step->run))); });
+      } else if (cell.is_running() && cell.has_object()) {
+        asker.move_into(*message);  // only the actor knows what its workers have told
+        cell.type().unhandled(cell.object(), std::move(message));
+      } else {
+        asker.fail({AskError::Kind::not_run, base::Outcome::stopped, "the runner does not run"});
+      }
+      return;
     case RunStep::Verb::inherit:
       if (cell.type().passes_jobs_on && cell.is_running() && cell.has_object()) {
         message->set_reply({});  // it is answered below

@@ -24,6 +24,12 @@ struct ActorType;
 
 /// The answer to an offer whose job did not begin. It uses up no start of a pool's rate.
 [[nodiscard]] Envelope not_begun_answer();
+/// The answer to an offer whose run has ended in this state.
+[[nodiscard]] Envelope answer_after_run(RunReport::State state);
+/// Reads such an answer. Nodes of 0.2.0 give the same one for all states, which reads as `replied`.
+[[nodiscard]] RunReport::State state_in_answer(MessageBlock& answer);
+/// See RunStep::Verb::find.
+[[nodiscard]] Envelope answer_to_find(bool is_at_work);
 
 /// In the cell's turn: has its actor handle the job of this decoded offer next, if the sender
 /// agrees. Answers the offer when the actor is free again, or has lost its place.

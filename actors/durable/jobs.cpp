@@ -6,6 +6,7 @@
 
 #include "actors/ask.hpp"
 #include "actors/durable/sender_wait.hpp"
+#include "actors/durable/setbacks.hpp"
 #include "actors/request/coded_reason.hpp"
 
 namespace troupe::actors {
@@ -120,6 +121,7 @@ void Jobs::enter(Job& job, Activity activity) {
     changed_queues_.insert(job.queue->to);
   }
   job.activity = activity;
+  job.is_explained = false;
   ++job.step;
   cancel_timer(job);
 }
@@ -204,9 +206,42 @@ void Jobs::resume(Job& job) {
     context_.owner.port().post(InTurn::while_running, in_step(job, [this](Job& same) {
                                  finish(same, cancelled_end(same.item->entry));
                                }));
+  } else if (entry.setbacks.stopped.size() >= left_handlers_max) {
+    await_left_handlers(job);
   } else {
     enter(job, Activity::queued);
   }
+}
+
+/// Each further attempt would cost another thread, until its workers have none (G20).
+void Jobs::await_left_handlers(Job& job) {
+  enter(job, Activity::held);
+  note_use(job);
+  const auto returned = std::make_shared<std::vector<std::uint64_t>>();
+  const auto go_on = in_step(job, [this, returned](Job& same) {
+    OutboxEntry& entry = same.item->entry;
+    if (returned->empty()) {
+      if (std::string why = left_handlers_text(entry); entry.retry.reason != why) {
+        context_.owner.note_failed_delivery(same.queue->to, entry.type, why);
+        entry.retry.reason = std::move(why);
+        entries_.note_change(*same.item);
+      }
+      after(miss_interval, same, [this](Job& again) { resume(again); });
+      return;
+    }
+    std::erase_if(entry.setbacks.stopped, [&](const JobSetbacks::StoppedRun& stopped) {
+      return std::ranges::count(*returned, stopped.run) != 0;
+    });
+    entry.retry.reason = timed_out_text(entry.terms.timeout);
+    entries_.note_change(*same.item);
+    resume(same);
+  });
+  find_returned_handlers(
+      context_.owner, job.item->entry.setbacks,
+      [port = context_.owner.port(), returned, go_on](std::vector<std::uint64_t> runs) {
+        *returned = std::move(runs);
+        port.post(InTurn::while_running, go_on);
+      });
 }
 
 // Before a run.
@@ -244,9 +279,16 @@ void Jobs::offer(Job& job) {
   const OutboxEntry& entry = job.item->entry;
   enter(job, Activity::offered);
   job.offered_at = owner.clock().now();
-  Envelope request = request_of(
-      JobOffer{entry.content, owner.ref(), entry.terms, next_attempt(entry), job.queue->to},
-      owner.id());
+  Envelope request =
+      request_of(JobOffer{.job = entry.content,
+                          .sender = owner.ref(),
+                          .terms = entry.terms,
+                          .attempt = next_attempt(entry),
+                          .receiver = job.queue->to,
+                          .message = entry.type,
+                          .failed_at = entry.setbacks.failed_at,
+                          .losses = entry.setbacks.was_lost ? entry.setbacks.losses : 0},
+                 owner.id());
   if (entry.trace) {
     add_trace(request, entry.trace, owner.clock());
   }
@@ -296,6 +338,13 @@ void Jobs::on_offer_ended(Job& job, Envelope& reply) {
     context_.owner.note_failed_delivery(queue.to, entry.type, queue.failure);
     // Whatever keeps a receiver away for long, its senders must not all poll it.
     pause_offers(queue, is_absent ? waits_for_name : queue.failures >= own_pauses_max);
+  }
+}
+
+void Jobs::note_explanation(const RunStep& step) {
+  if (Job* const job = find(step.job); job != nullptr && job->activity == Activity::offered) {
+    job->queue->explanation = cut_reason(step.report.why);
+    job->is_explained = true;
   }
 }
 
@@ -538,11 +587,11 @@ void Jobs::on_report(Job& job, Envelope& reply) {
   if (++job.misses <= (has_client ? client_misses_max : misses_max)) {
     after(miss_interval, job, [this](Job& same) { await(same); });
   } else {
-    try_again(job, {State::failed, report.why.empty() ? "its worker was lost" : report.why});
+    try_again(job, {State::failed, report.why.empty() ? "its worker was lost" : report.why}, true);
   }
 }
 
-void Jobs::try_again(Job& job, const RunReport& report) {
+void Jobs::try_again(Job& job, const RunReport& report, bool is_lost) {
   OutboxEntry& entry = job.item->entry;
   if (entry.content.is_recalled) {
     finish(job, cancelled_end(entry));
@@ -557,6 +606,13 @@ void Jobs::try_again(Job& job, const RunReport& report) {
                  .reason = has_timed_out ? Reason::timed_out : Reason::attempts_used});
     return;
   }
+  FailedTry failure{FailureKind::not_begun, report.why};
+  if (is_lost) {
+    const base::TimePoint now = context_.owner.clock().coarse_now();
+    failure = note_lost_run(entry, report.why, now - std::min(now, job.item->running_since));
+  } else if (has_begun) {
+    failure = note_failed_run(entry, report);
+  }
   forget_run_when_stored(entry);
   end_run(entry, has_begun ? RunEnd::failed : RunEnd::not_begun);
   // The reason of a run that has begun is its handler's text, which steers nothing.
@@ -566,8 +622,7 @@ void Jobs::try_again(Job& job, const RunReport& report) {
   } else if (coded.code == ReasonCode::retry_after) {
     entries_.fail(*job.item, {FailureKind::postponed, report.why, coded.delay});
   } else {
-    entries_.fail(*job.item,
-                  {has_begun ? FailureKind::attempt : FailureKind::not_begun, report.why});
+    entries_.fail(*job.item, failure);
   }
   resume(job);
   if (job.activity == Activity::held && load_.paused > pausing_max_) {
@@ -714,13 +769,17 @@ std::string_view Jobs::offer_failure(const Queue& queue) const {
 
 std::string_view Jobs::offer_failure(const OutboxItem& item) const {
   const Job& job = jobs_.at(item.key());
+  if (job.is_explained) {
+    return job.queue->explanation;
+  }
   const bool waits = job.activity == Activity::queued || job.activity == Activity::offered;
   return waits ? offer_failure(*job.queue) : std::string_view{};
 }
 
 bool Jobs::offer_again(const OutboxItem& item) {
-  Queue& queue = *jobs_.at(item.key()).queue;
-  const bool has_paused = !offer_failure(item).empty();
+  const Job& job = jobs_.at(item.key());
+  Queue& queue = *job.queue;
+  const bool has_paused = !job.is_explained && !offer_failure(item).empty();
   if (has_paused && queue.pause != 0) {
     end_pause(queue);
   }

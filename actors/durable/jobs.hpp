@@ -57,6 +57,8 @@ class Jobs {
   void permit(const RunStep& step, ReplyRight worker);
   /// Between handlers: answers a runner that has kept a report for long.
   void answer_inquiry(const RunStep& step, ReplyRight runner);
+  /// Between handlers: a runner tells why an offer waits.
+  void note_explanation(const RunStep& step);
   /// The job has ended, and its entry is about to be removed.
   void on_ended(const OutboxItem& item);
 
@@ -98,6 +100,7 @@ class Jobs {
     std::size_t count = 0;
     std::uint32_t failures = 0;  ///< of offers, in a row
     std::string failure;
+    std::string explanation;     ///< the last one; see Job::is_explained
     base::TimePoint tried_at;    ///< the end of the last pause
     std::uint64_t pause = 0;     ///< its number; 0 unless the offers pause
     std::shared_ptr<void> turn;  ///< see WorkOwner::await_receiver()
@@ -110,8 +113,9 @@ class Jobs {
     Activity activity = Activity::held;
     bool is_fresh = true;
     bool has_paused = false;
-    std::uint32_t misses = 0;  ///< awaits in a row that did not find the run
-    std::uint64_t step = 0;    ///< answers and timers of earlier steps do not count
+    bool is_explained = false;  ///< its receiver has told why its offer waits
+    std::uint32_t misses = 0;   ///< awaits in a row that did not find the run
+    std::uint64_t step = 0;     ///< answers and timers of earlier steps do not count
     base::TimePoint offered_at{};
     std::uint64_t timer = 0;
     BookingQueue::Booked result{};  ///< while it is fetched
@@ -146,7 +150,8 @@ class Jobs {
   void hand_back(Job& job);
   [[nodiscard]] std::function<bool()> is_in_step(const Job& job) const;
   void on_report(Job& job, Envelope& reply);
-  void try_again(Job& job, const RunReport& report);
+  void try_again(Job& job, const RunReport& report, bool is_lost = false);
+  void await_left_handlers(Job& job);
   void finish(Job& job, const DeliveryEnd& end, std::optional<base::Bytes> body = {});
   void forget_run_when_stored(const OutboxEntry& entry);
 

@@ -73,6 +73,8 @@ class Outbox final : public WorkTable {
   void answer_inquiry(const RunStep& step, ReplyRight runner) {
     jobs().answer_inquiry(step, std::move(runner));
   }
+  /// See Jobs::note_explanation().
+  void note_explanation(const RunStep& step) { jobs().note_explanation(step); }
 
   // For a TaggingSender; see TaggedOutbox.
   [[nodiscard]] JobLoad load_of_jobs() const;

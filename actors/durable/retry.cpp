@@ -94,7 +94,7 @@ void note_failure(OutboxEntry& entry, const FailedTry& failure, base::WallTime n
     // The receiver was reached, so the row of other failures ends. Only attempts lengthen the
     // backoff that the sender has chosen, and waiting does not (G19).
     retry.failures = 0;
-    begin_pause(retry, now, backoff.delay(entry.runs, random));
+    begin_pause(retry, now, std::max(backoff.delay(entry.runs, random), failure.delay));
   } else {
     begin_pause(retry, now, backoff.delay(++retry.failures, random));
   }

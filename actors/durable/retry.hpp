@@ -40,7 +40,7 @@ enum class AfterFailure : std::uint8_t {
 struct FailedTry {
   FailureKind kind = FailureKind::attempt;
   std::string reason{};
-  base::Duration delay{};  ///< if it is postponed
+  base::Duration delay{};  ///< if it is postponed. After an attempt, the shortest pause
 };
 /// Decodes the error of a delivery.
 [[nodiscard]] FailedTry failed_try(const AskError& error, const OutboxEntry& entry);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 #include "actors/message/readable_types.hpp"
@@ -13,8 +14,16 @@ namespace troupe::actors {
 
 namespace {
 
+/// The waits of Quarantine and LoneJobs end without an event.
+constexpr base::Duration sites_look_interval = std::chrono::seconds{1};
+
 bool has_handler_for(const Dispatcher::Room& room, std::uint32_t type) {
   return !room.takes || room.takes(type);
+}
+
+/// Whether a job that runs alone still waits for a site without jobs.
+bool is_patient(const JobOffer& offer, base::TimePoint since, base::TimePoint now) {
+  return now < base::later(since, LoneJobs::patience_of(offer));
 }
 
 }  // namespace
@@ -25,11 +34,31 @@ OfferQueue& Dispatcher::queue_for(const Envelope& offer, base::TimePoint now) {
   if (is_empty()) {
     overdue_at_ = now + overdue_time;
   }
-  if (!offer->as<JobOffer>().early_run) {
+  const auto& content = offer->as<JobOffer>();
+  if (content.losses > 0) {
+    return siding_for(content);
+  }
+  if (!content.early_run) {
     return offers_;
   }
   early_watched_since_ = std::min(early_watched_since_, now);
   return early_;
+}
+
+Dispatcher::Sort Dispatcher::sort_of(const JobOffer& offer) {
+  return {offer.job.type_id, LoneJobs::degree_of(offer), !offer.failed_at.empty(),
+          offer.is_last_attempt()};
+}
+
+OfferQueue& Dispatcher::siding_for(const JobOffer& offer) {
+  OfferQueue& offers = passed_over_[sort_of(offer)].offers;
+  offers.set_budget(budget_);
+  return offers;
+}
+
+void Dispatcher::remove_site(const std::string& site, base::TimePoint now) {
+  quarantine_.remove_site(site, now);
+  lone_jobs_.release(site);
 }
 
 void Dispatcher::set_budget(base::TransitBudget& budget) {
@@ -40,8 +69,8 @@ void Dispatcher::set_budget(base::TransitBudget& budget) {
 void Dispatcher::push(Envelope offer, base::TimePoint now) {
   if (const auto& content = offer->as<JobOffer>(); content.withdraws) {
     offers_.withdraw(content.job.key.text);
-    for (auto& [type, offers] : passed_over_) {
-      offers.withdraw(content.job.key.text);
+    for (auto& [sort, siding] : passed_over_) {
+      siding.offers.withdraw(content.job.key.text);
     }
     refuse_offer(offer, base::Outcome::cancelled, "the offers are withdrawn");
     return;
@@ -58,15 +87,15 @@ void Dispatcher::give_back(Envelope offer, base::TimePoint now) {
 void Dispatcher::refuse_all(const std::string& why) {
   early_.refuse_all(why);
   offers_.refuse_all(why);
-  for (auto& [type, offers] : passed_over_) {
-    offers.refuse_all(why);
+  for (auto& [sort, siding] : passed_over_) {
+    siding.offers.refuse_all(why);
   }
 }
 
 std::size_t Dispatcher::size() const {
   std::size_t count = offers_.size() + early_.size();
-  for (const auto& [type, offers] : passed_over_) {
-    count += offers.size();
+  for (const auto& [sort, siding] : passed_over_) {
+    count += siding.offers.size();
   }
   return count;
 }
@@ -80,79 +109,175 @@ bool Dispatcher::limits_allow(const Room& room, base::TimePoint now) const {
 /// The queue whose first offer is looked at next, or null. A higher priority always goes first
 /// (G20).
 template <class Self>
-auto* Dispatcher::next_queue(Self& self, const Room& room) {
-  auto* best = self.offers_.is_empty() ? nullptr : &self.offers_;
+auto Dispatcher::choose(Self& self, const Room& room, base::TimePoint now) {
+  using Queue = std::remove_reference_t<decltype((self.offers_))>;
+  const auto is_open = [&](const OfferQueue& offers) {
+    return !offers.is_empty() &&
+           (self.quarantine_.is_empty() ||
+            !self.quarantine_.is_between_probes(room.site, offers.first().job.type_id, now));
+  };
+  Queue* best = is_open(self.offers_) ? &self.offers_ : nullptr;
   if (room.is_early) {
-    return best;
+    return Choice<Queue>{best};
   }
-  for (auto& [type, offers] : self.passed_over_) {
-    if (offers.is_empty() || !has_handler_for(room, type)) {
+  Queue* lone = nullptr;
+  std::optional<int> waiting_lone;  // the highest priority
+  for (auto& [sort, siding] : self.passed_over_) {
+    Queue& offers = siding.offers;
+    if (offers.is_empty() || !has_handler_for(room, sort.type) ||
+        !self.quarantine_.admits(room.site, offers.first(), offers.first_since(), now)) {
       continue;
     }
-    // They take turns with the others, or a worker that has all handlers would serve only one
-    // queue.
-    if (best == nullptr || offers.first_priority() > best->first_priority() ||
-        (offers.first_priority() == best->first_priority() && !self.was_passed_over_last_)) {
-      best = &offers;
+    const int priority = offers.first_priority();
+    if (sort.lone_degree == 0) {
+      // They take turns with the others, or a worker that has all handlers would serve only one
+      // queue.
+      if (best == nullptr || priority > best->first_priority() ||
+          (priority == best->first_priority() && !self.was_passed_over_last_)) {
+        best = &offers;
+      }
+    } else if (!room.site.empty() && room.has_jobs() &&
+               is_patient(offers.first(), std::max(offers.first_since(), siding.seen_at), now)) {
+      waiting_lone = std::max(waiting_lone.value_or(priority), priority);
+    } else if (lone == nullptr || priority >= lone->first_priority()) {
+      lone = &offers;
     }
   }
   // An early offer came before those of its priority that still wait.
   auto& early = self.early_;
-  if (!early.is_empty() && has_handler_for(room, early.first().job.type_id) &&
+  if (is_open(early) && has_handler_for(room, early.first().job.type_id) &&
       (best == nullptr || early.first_priority() >= best->first_priority())) {
     best = &early;
   }
-  return best;
+  // The site may have been cleared for it.
+  if (lone != nullptr && (best == nullptr || lone->first_priority() >= best->first_priority())) {
+    return Choice<Queue>{lone};
+  }
+  return Choice<Queue>{
+      best, waiting_lone && (best == nullptr || *waiting_lone >= best->first_priority())};
+}
+
+bool Dispatcher::is_held(const Room& room, base::TimePoint now) const {
+  return lone_jobs_.has_holds() && lone_jobs_.is_held(room.site, now) && room.has_jobs();
+}
+
+bool Dispatcher::is_unseen(const Sort& sort, const Siding& siding, const Room& room) {
+  return sort.lone_degree > 0 && siding.seen_at == base::time_never && !siding.offers.is_empty() &&
+         !room.site.empty() && has_handler_for(room, sort.type);
+}
+
+/// The patience of a job that runs alone begins only now. Its workers may have been away for long.
+void Dispatcher::look_from(const Room& room, base::TimePoint now) {
+  std::erase_if(passed_over_, [](const auto& entry) { return entry.second.offers.is_empty(); });
+  bool has_lone_job = false;
+  for (auto& [sort, siding] : passed_over_) {
+    has_lone_job = has_lone_job || sort.lone_degree > 0;
+    if (is_unseen(sort, siding, room)) {
+      siding.seen_at = now;
+    }
+  }
+  if (!has_lone_job) {
+    lone_jobs_.end_clearing();
+  }
+  if (lone_jobs_.has_holds() && !room.site.empty() && !lone_jobs_.is_being_cleared(room.site) &&
+      !is_held(room, now)) {
+    lone_jobs_.release(room.site);
+  }
 }
 
 /// Its sender counts an early job as begun while it waits.
-bool Dispatcher::may_be_early(const JobOffer& offer, const Room& room) const {
-  // The death of the workers' node must not end a job that has never run (G19).
-  const bool is_last_attempt = offer.job.attempts != 0 && offer.attempt >= offer.job.attempts;
+bool Dispatcher::may_be_early(const JobOffer& offer, const Room& room, base::TimePoint now) const {
   // Limits count the jobs that begin. Messages, and jobs that were passed over, keep their turns.
   const bool would_overtake = limits_.is_limited() || room.has_messages || !passed_over_.empty();
-  // A large body would be read in vain if the offer came back.
-  return !is_last_attempt && !would_overtake && !LargeBody::is_wrapped_in(offer.job.body) &&
-         has_handler_for(room, offer.job.type_id);
+  // Without a site, any worker may get it, also one at which it has failed.
+  const bool suits_site = room.site.empty() ? offer.failed_at.empty() || quarantine_.sites() < 2
+                                            : quarantine_.admits(room.site, offer, now, now);
+  // The death of the workers' node must not end a job that has never run (G19). A large body would
+  // be read in vain if the offer came back.
+  return !offer.is_last_attempt() && !would_overtake && suits_site &&
+         !LargeBody::is_wrapped_in(offer.job.body) && has_handler_for(room, offer.job.type_id);
 }
 
 Envelope Dispatcher::next(const Room& room, base::TimePoint now) {
   if (!limits_allow(room, now)) {
     return {};
   }
-  std::erase_if(passed_over_, [](const auto& entry) { return entry.second.is_empty(); });
-  while (OfferQueue* const queue = next_queue(*this, room)) {
+  look_from(room, now);
+  if (is_held(room, now)) {
+    return {};
+  }
+  while (true) {
+    const auto [queue, wants_clearing] = choose(*this, room, now);
+    if ((wants_clearing && lone_jobs_.try_to_clear(room.site, now)) || queue == nullptr) {
+      return {};
+    }
     if (queue->drop_first_if_expired(now)) {
       continue;
     }
-    if (room.is_early && !may_be_early(queue->first(), room)) {
+    if (room.is_early && !may_be_early(queue->first(), room, now)) {
       return {};
     }
+    const base::TimePoint since = queue->first_since();
     Envelope offer = queue->take_first();
     auto& content = offer->as<JobOffer>();
-    if (const std::uint32_t type = content.job.type_id; !has_handler_for(room, type)) {
-      OfferQueue& others = passed_over_[type];
-      others.set_budget(budget_);
-      others.push(std::move(offer), now);
+    const bool has_handler = has_handler_for(room, content.job.type_id);
+    if (!has_handler || (queue == &offers_ && !quarantine_.admits(room.site, content, now, now))) {
+      if (!has_handler && room.on_lack) {
+        room.on_lack(content);
+      }
+      siding_for(content).push(std::move(offer), now);
       continue;
     }
     content.is_early = room.is_early;
-    limits_.note_start(now);
-    overdue_at_ = now + overdue_time;
-    was_job_last_ = true;
+    note_start(content, room, since, now);
     was_passed_over_last_ = queue != &offers_ && queue != &early_;
     return offer;
   }
-  return {};
+}
+
+void Dispatcher::note_start(const JobOffer& offer, const Room& room, base::TimePoint waits_since,
+                            base::TimePoint now) {
+  limits_.note_start(now);
+  overdue_at_ = now + overdue_time;
+  was_job_last_ = true;
+  quarantine_.note_start(room.site, offer, now);
+  if (offer.losses == 0 || room.site.empty()) {
+    return;
+  }
+  lone_jobs_.end_clearing();
+  // Once their patience is over, the jobs of a dead node do not go on one after the other.
+  const base::TimePoint since = std::max(waits_since, passed_over_.at(sort_of(offer)).seen_at);
+  if (!room.has_jobs() && is_patient(offer, since, now)) {
+    lone_jobs_.hold(room.site, now + LoneJobs::patience_of(offer));
+  }
 }
 
 bool Dispatcher::may_have_next(const Room& room, base::TimePoint now) const {
-  return limits_allow(room, now) && next_queue(*this, room) != nullptr;
+  if (!limits_allow(room, now)) {
+    return false;
+  }
+  const auto is_new = [&](const auto& entry) { return is_unseen(entry.first, entry.second, room); };
+  const auto [queue, wants_clearing] = choose(*this, room, now);
+  return std::ranges::any_of(passed_over_, is_new) ||
+         (queue != nullptr && !is_held(room, now) &&
+          !(wants_clearing && lone_jobs_.is_being_cleared(room.site)));
+}
+
+bool Dispatcher::has_rules_for_sites() const {
+  return !quarantine_.is_empty() || lone_jobs_.has_holds() ||
+         std::ranges::any_of(passed_over_, [](const auto& entry) {
+           const auto& [sort, siding] = entry;
+           return (sort.is_retry || sort.lone_degree > 0) && !siding.offers.is_empty();
+         });
+}
+
+bool Dispatcher::tells_sites_apart(const Room& room, base::TimePoint now) const {
+  return limits_allow(room, now) && has_rules_for_sites();
 }
 
 /// Asks have deadlines, so a backlog of jobs must not starve them. Nor may they starve the jobs.
 bool Dispatcher::is_turn_of_jobs(std::optional<int> priority_of_message) const {
-  const OfferQueue* const queue = next_queue(*this, {});
+  const OfferQueue* const queue = choose(*this, {}, {}).queue;
   if (queue == nullptr) {
     return false;
   }
@@ -175,6 +300,9 @@ std::optional<base::TimePoint> Dispatcher::take_alarm() {
   }
   if (!early_.is_empty()) {
     time = std::min(time, early_watched_since_ + early_time);
+  }
+  if (quarantine_.sites() > 0 && has_rules_for_sites()) {
+    time = std::min(time, rang_at_ + sites_look_interval);
   }
   if (!alarms_.empty() && alarms_.back() <= time) {
     return std::nullopt;
@@ -205,14 +333,28 @@ Dispatcher::Alarm Dispatcher::on_alarm(base::TimePoint now) {
   return alarm;
 }
 
+std::string Dispatcher::lack_text(const JobOffer& offer) {
+  return "no connected worker has a function for " +
+         (offer.message.empty() ? message_name(offer.job.type_id) : offer.message);
+}
+
+std::string Dispatcher::lone_text() const {
+  std::size_t count = 0;
+  for (const auto& [sort, siding] : passed_over_) {
+    count += sort.lone_degree > 0 ? siding.offers.size() : 0;
+  }
+  return count == 0 ? ""
+                    : fmt::format("jobs that wait to run alone after a lost worker: {}", count);
+}
+
 std::string Dispatcher::obstacle(const Room& room, base::TimePoint now) const {
-  for (const auto& [type, offers] : passed_over_) {
-    if (!offers.is_empty() && !has_handler_for(room, type)) {
-      return "no connected worker has a function for " + message_name(type);
+  for (const auto& [sort, siding] : passed_over_) {
+    if (!siding.offers.is_empty() && !has_handler_for(room, sort.type)) {
+      return lack_text(siding.offers.first());
     }
   }
   if (is_empty() || limits_allow(room, now)) {
-    return {};
+    return lone_text();
   }
   return limits_.next_start() > now
              ? fmt::format("jobs_per_second is {}", limits_.values().per_second)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -11,12 +12,15 @@
 #include <vector>
 
 #include "actors/jobs/job_limits.hpp"
+#include "actors/jobs/lone_jobs.hpp"
 #include "actors/jobs/offer_queue.hpp"
+#include "actors/jobs/quarantine.hpp"
 
 namespace troupe::actors {
 
 /// Decides which job begins next: for a pool, a crew, a plain actor, and workers that are no
-/// actors. It applies priorities, turns, limits and the rule for early permits.
+/// actors. It applies priorities, turns, limits, the rule for early permits, and those of
+/// Quarantine and LoneJobs.
 ///
 /// Not thread-safe. Owns the offers that wait, which decode_offer() has made; see OfferQueue. It
 /// has no timer and asks no sender: its owner sets the alarms that it asks for.
@@ -36,6 +40,12 @@ class Dispatcher {
     bool has_messages = false;  ///< asks or tells wait for the same workers
     /// Whether the worker has a handler for a message, by its type. Empty: for all.
     std::function<bool(std::uint32_t)> takes{};
+    /// Called for each offer that is put aside because the worker lacks its handler.
+    std::function<void(const JobOffer&)> on_lack{};
+    /// Where the worker is; see Quarantine. Empty: the job may go to any worker.
+    std::string_view site{};
+    /// Whether jobs of this dispatcher are at that site. Required with a site.
+    std::function<bool()> has_jobs{};
   };
   struct Alarm {
     /// Offers have waited for `overdue_time`, in which no job has begun, and not for the rate.
@@ -57,6 +67,9 @@ class Dispatcher {
   /// An ask or a tell has had its turn.
   void note_message() { was_job_last_ = false; }
   void refuse_all(const std::string& why);
+  /// Its owner tells it the sites, and how their runs end.
+  [[nodiscard]] Quarantine& quarantine() { return quarantine_; }
+  void remove_site(const std::string& site, base::TimePoint now);
 
   /// When on_alarm() has to be called, once, unless an alarm that is set comes early enough. Ask
   /// after each change, and call next() after each alarm.
@@ -70,23 +83,60 @@ class Dispatcher {
   [[nodiscard]] bool is_turn_of_jobs(std::optional<int> priority_of_message = {}) const;
   /// For operators: why jobs wait although there is this room. Empty if nothing is in their way.
   [[nodiscard]] std::string obstacle(const Room& room, base::TimePoint now) const;
+  /// The obstacle of jobs that run alone. Empty if none waits.
+  [[nodiscard]] std::string lone_text() const;
+  /// The obstacle of an offer for which all workers lack the handler.
+  [[nodiscard]] static std::string lack_text(const JobOffer& offer);
   [[nodiscard]] const JobLimits& limits() const { return limits_; }
   [[nodiscard]] bool is_empty() const { return size() == 0; }
   [[nodiscard]] std::size_t size() const;
+  /// Whether next() may have a job for one site, and none for another.
+  [[nodiscard]] bool tells_sites_apart(const Room& room, base::TimePoint now) const;
   /// Those that are permitted early.
   [[nodiscard]] std::size_t early_size() const { return early_.size(); }
 
  private:
+  /// Offers that the same workers may take, so that none waits long behind another one.
+  struct Sort {
+    std::uint32_t type = 0;
+    std::uint8_t lone_degree = 0;
+    bool is_retry = false;
+    bool is_last_attempt = false;
+    auto operator<=>(const Sort&) const = default;
+  };
+  struct Siding {
+    OfferQueue offers;
+    base::TimePoint seen_at = base::time_never;  ///< when a worker was first free for them
+  };
+  template <class Queue>
+  struct Choice {
+    Queue* queue = nullptr;
+    /// A job that runs alone would come before that one, but the site has other jobs.
+    bool wants_clearing = false;
+  };
+
   [[nodiscard]] OfferQueue& queue_for(const Envelope& offer, base::TimePoint now);
+  [[nodiscard]] static Sort sort_of(const JobOffer& offer);
+  [[nodiscard]] OfferQueue& siding_for(const JobOffer& offer);
   [[nodiscard]] bool limits_allow(const Room& room, base::TimePoint now) const;
   template <class Self>
-  [[nodiscard]] static auto* next_queue(Self& self, const Room& room);
-  [[nodiscard]] bool may_be_early(const JobOffer& offer, const Room& room) const;
+  [[nodiscard]] static auto choose(Self& self, const Room& room, base::TimePoint now);
+  [[nodiscard]] bool has_rules_for_sites() const;
+  [[nodiscard]] bool is_held(const Room& room, base::TimePoint now) const;
+  [[nodiscard]] static bool is_unseen(const Sort& sort, const Siding& siding, const Room& room);
+  void look_from(const Room& room, base::TimePoint now);
+  [[nodiscard]] bool may_be_early(const JobOffer& offer, const Room& room,
+                                  base::TimePoint now) const;
+  void note_start(const JobOffer& offer, const Room& room, base::TimePoint waits_since,
+                  base::TimePoint now);
 
   OfferQueue offers_;
   OfferQueue early_;  ///< the offers with an EarlyRun
-  /// By type: the offers that a worker has passed over, because it lacks their handler.
-  std::map<std::uint32_t, OfferQueue> passed_over_;
+  /// The offers that some worker may not take: it lacks their handler, they have failed at its
+  /// site, or they run alone.
+  std::map<Sort, Siding> passed_over_;
+  Quarantine quarantine_;
+  LoneJobs lone_jobs_;
   JobLimits limits_;
   base::TransitBudget* budget_ = nullptr;
   bool was_job_last_ = false;

@@ -158,6 +158,10 @@ const JobOffer& OfferQueue::first() const {
   return levels_.begin()->second.turns.front().offers.front().message->as<JobOffer>();
 }
 
+base::TimePoint OfferQueue::first_since() const {
+  return levels_.begin()->second.turns.front().offers.front().since;
+}
+
 Envelope OfferQueue::take_first() {
   Level& level = levels_.begin()->second;
   Lane& lane = level.turns.front();

@@ -64,6 +64,8 @@ class OfferQueue {
   [[nodiscard]] bool has_one_since(base::TimePoint time) const;
   /// Requires one.
   [[nodiscard]] const JobOffer& first() const;
+  /// Since when that offer waits here. Requires one.
+  [[nodiscard]] base::TimePoint first_since() const;
   /// That of the next offer. Requires one.
   [[nodiscard]] int first_priority() const { return levels_.begin()->first; }
   [[nodiscard]] bool is_empty() const { return size_ == 0; }

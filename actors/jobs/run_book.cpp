@@ -154,8 +154,31 @@ void RunBook::resume_time(base::ActorId worker) {
   }
 }
 
-void RunBook::time_out(std::uint64_t run, base::Duration limit) {
-  stop(run, {RunReport::State::timed_out, timed_out_text(limit)});
+void RunBook::time_out(std::uint64_t run, base::Duration limit, std::string_view site) {
+  RunReport report{RunReport::State::timed_out, timed_out_text(limit)};
+  report.set_site(site);
+  stop(run, std::move(report));
+}
+
+void RunBook::adopt(std::uint64_t run, RunReport report, base::ActorId owner) {
+  // The last holder may have stopped the run without reaching its worker. That comes here before or
+  // after this report, and must be stopped either way (G20).
+  const bool may_go_on = report.state == RunReport::State::cancelled ||
+                         report.state == RunReport::State::timed_out ||
+                         report.state == RunReport::State::failed;
+  if (may_go_on && is_at_work(run)) {
+    stop(run, std::move(report));
+    return;
+  }
+  note(run, std::move(report), owner);
+  if (may_go_on) {
+    keep_stopped(run, owner);
+  }
+}
+
+bool RunBook::is_at_work(std::uint64_t run) const {
+  const base::MutexLock lock{mutex_};
+  return handlers_.contains(run);
 }
 
 bool RunBook::end_handler(std::uint64_t run) {
@@ -316,13 +339,15 @@ void RunBook::await(std::uint64_t run, ReplyRight asker, std::uint64_t reply_byt
   send_report(std::move(asker), std::move(report));
 }
 
-void RunBook::forget(std::uint64_t run) {
+void RunBook::forget(std::uint64_t run, base::ActorId owner) {
   ReplyRight asker;
   std::shared_ptr<void> booking;
-  bool is_at_work = false;
+  bool goes_on = false;
+  bool is_known = false;
   {
     const base::MutexLock lock{mutex_};
     if (const auto known = runs_.find(run); known != runs_.end()) {
+      is_known = true;
       asker = std::move(known->second.asker);
       if (known->second.outlives_forget) {
         known->second.sender = {};
@@ -332,10 +357,13 @@ void RunBook::forget(std::uint64_t run) {
       }
     }
     const auto handler = handlers_.find(run);
-    is_at_work = handler != handlers_.end() && !handler->second.job.is_stopped;
+    goes_on = handler != handlers_.end() && !handler->second.job.is_stopped;
+    is_known = is_known || handler != handlers_.end();
   }
-  if (is_at_work) {
+  if (goes_on) {
     cancel(run);
+  } else if (owner && !is_known) {
+    keep_stopped(run, owner);  // its worker may come later, and no sender would stop it then (G20)
   }
   send_report(std::move(asker), {RunReport::State::unknown});
 }
@@ -397,19 +425,27 @@ void RunBook::inquire_after_fresh_reports() {
   }
 }
 
-void RunBook::stop_all() {
-  std::vector<std::uint64_t> open;
+std::map<std::string, std::uint32_t> RunBook::stop_all(const std::string& why) {
+  std::map<std::string, std::uint32_t> begun;
+  std::vector<std::pair<std::uint64_t, RunReport::State>> open;
   {
     const base::MutexLock lock{mutex_};
     for (const auto& [number, run] : runs_) {
       if (!has_ended(run.report) && !run.owner) {
-        open.push_back(number);
+        // One that still waits for its permit or its worker uses no attempt (G19).
+        const bool has_begun = handlers_.contains(number);
+        open.emplace_back(number,
+                          has_begun ? RunReport::State::failed : RunReport::State::not_begun);
+        if (has_begun) {
+          ++begun[run.receiver];
+        }
       }
     }
   }
-  for (const std::uint64_t run : open) {
-    stop(run, {RunReport::State::failed, "its node was declared down"});
+  for (const auto& [run, state] : open) {
+    stop(run, {state, why});
   }
+  return begun;
 }
 
 void RunBook::clear() {

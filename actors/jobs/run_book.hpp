@@ -87,8 +87,10 @@ class RunBook {
   /// The actor gets no turns until resume_time(), so that time does not count against its limits.
   void pause_time(base::ActorId worker);
   void resume_time(base::ActorId worker);
-  /// Its handler has run for longer than this limit.
-  void time_out(std::uint64_t run, base::Duration limit);
+  /// Its handler has run for longer than this limit. See RunReport::site().
+  void time_out(std::uint64_t run, base::Duration limit, std::string_view site = {});
+  /// Takes a report from the last holder of the owner's name.
+  void adopt(std::uint64_t run, RunReport report, base::ActorId owner);
   /// The run has lost its worker, or was not permitted. Nothing of it stays.
   void drop(std::uint64_t run);
   /// A stopped run has lost its worker, which may come back without having heard of the stop. So it
@@ -102,8 +104,11 @@ class RunBook {
   void await(std::uint64_t run, ReplyRight asker, std::uint64_t reply_bytes_max = 0);
   /// See RunStep::keeps_place.
   void cancel(std::uint64_t run, bool keeps_place = false);
-  /// Also stops a handler that still runs, because nobody wants its result.
-  void forget(std::uint64_t run);
+  /// Also stops a handler that still runs, because nobody wants its result. With an `owner`, that
+  /// also holds for a run of which its worker has not told yet.
+  void forget(std::uint64_t run, base::ActorId owner = {});
+  /// Whether the run has a handler that has not returned.
+  [[nodiscard]] bool is_at_work(std::uint64_t run) const;
 
   /// Forgets the runs of an owner, and returns the reports of those that have ended.
   [[nodiscard]] std::map<std::uint64_t, RunReport> take_all(base::ActorId owner);
@@ -122,8 +127,9 @@ class RunBook {
   [[nodiscard]] std::size_t left_threads() const;
   /// Whether the reports that no sender has fetched fill their part of the node's budget.
   [[nodiscard]] bool lacks_room() const;
-  /// The node was declared down, so no sender can reach its runs any more. Stops their handlers.
-  void stop_all();
+  /// Ends the runs of this node's actors as failed, and stops their handlers. Returns how many had
+  /// begun, by their receiver.
+  std::map<std::string, std::uint32_t> stop_all(const std::string& why);
   /// The system ends.
   void clear();
 

@@ -61,6 +61,36 @@ TEST_F(RunBookTest, LeavesARecalledHandlerItsPlaceUntilItsTimeIsOver) {
   EXPECT_EQ(stops, "kf");
 }
 
+TEST_F(RunBookTest, StopsAnExternalRunThatHasEndedInWhateverOrderTheNewsComes) {
+  constexpr base::ActorId owner{3};
+  std::uint64_t run = 0;
+  for (const std::string_view order : {"afw", "awf", "faw", "fwa", "waf", "wfa", "fw"}) {
+    ++run;
+    std::shared_ptr<detail::JobState> state;
+    for (const char news : order) {
+      if (news == 'a') {
+        book.adopt(run, {State::cancelled}, owner);
+      } else if (news == 'f') {
+        book.forget(run, owner);
+      } else {  // its worker tells of it
+        book.note(run, {}, owner);
+        state = book.begin(run, offer, {});
+      }
+    }
+    EXPECT_TRUE(!state || state->stop.stop_requested()) << order;
+  }
+}
+
+TEST_F(RunBookTest, StopsAllRunsButCountsNoAttemptOfOneThatHasNotBegun) {
+  const JobContext job = begin(1);
+  book.note_offer(2, offer);
+  EXPECT_EQ(book.stop_all("a drain"), (std::map<std::string, std::uint32_t>{{"pool", 1}}));
+  EXPECT_TRUE(job.stop_requested());
+  EXPECT_EQ(std::pair(state_of(1), state_of(2)), std::pair(State::failed, State::not_begun));
+  EXPECT_EQ(report_of(1).why, "a drain");
+  EXPECT_TRUE(book.is_at_work(1));
+}
+
 TEST_F(RunBookTest, KeepsAReportUntilItsSenderHasNoMoreNeedOfIt) {
   using Kind = AskError::Kind;
   (void)begin(1);

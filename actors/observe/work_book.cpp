@@ -141,6 +141,20 @@ void WorkBook::add_pool(std::string_view name) {
   account.figures.gets_jobs = true;
 }
 
+void WorkBook::set_quarantined(const std::string& pool, const std::string& sites) {
+  const base::MutexLock lock{mutex_};
+  if (sites.empty()) {
+    quarantined_.erase(pool);
+  } else {
+    quarantined_[pool] = sites;
+  }
+}
+
+std::map<std::string, std::string> WorkBook::quarantined() const {
+  const base::MutexLock lock{mutex_};
+  return quarantined_;
+}
+
 std::vector<WorkFigures> WorkBook::figures() const {
   std::vector<WorkFigures> all;
   const base::MutexLock lock{mutex_};

@@ -115,6 +115,11 @@ class WorkBook {
   /// Lists a pool before its first job.
   void add_pool(std::string_view name);
 
+  /// For a pool whose actor runs on this node; see Quarantine::text(). Empty: there are none.
+  void set_quarantined(const std::string& pool, const std::string& sites);
+  /// By pool.
+  [[nodiscard]] std::map<std::string, std::string> quarantined() const;
+
   /// Sorted by receiver. One that had work stays.
   [[nodiscard]] std::vector<WorkFigures> figures() const;
 
@@ -125,6 +130,7 @@ class WorkBook {
   std::array<std::atomic<Account*>, kinds_max> by_kind_{};
   mutable base::Mutex mutex_;
   std::map<std::string, std::unique_ptr<Account>> accounts_ TROUPE_GUARDED_BY(mutex_);
+  std::map<std::string, std::string> quarantined_ TROUPE_GUARDED_BY(mutex_);
   std::size_t strangers_ TROUPE_GUARDED_BY(mutex_) = 0;
 };
 

@@ -129,7 +129,7 @@ void PoolActor::job_failed(const Job& job, Envelope reply) {
     // It ends when its handler returns. Nothing waits for that, and go_on() starts another one.
     SystemCore::stop(job->worker->ref);
     remove_worker(job->worker->ref);
-    job->answer(Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
+    job->answer(answer_after_run(RunReport::State::timed_out));
     go_on();
     return;
   }
@@ -157,6 +157,15 @@ void PoolActor::job_failed(const Job& job, Envelope reply) {
   go_on();
 }
 
+void PoolActor::run_ended(const std::string& site, const std::vector<std::string>& failed_at,
+                          RunReport::State state) {
+  dispatcher_.quarantine().note_end(site, failed_at, state, now());
+}
+
+std::string PoolActor::obstacle() const {
+  return dispatcher_.lone_text();
+}
+
 void PoolActor::end_when_done() {
   is_ending_ = true;
   workers_wanted_ = 0;
@@ -175,6 +184,15 @@ std::uint32_t PoolActor::unfinished_jobs() const {
     jobs += worker->jobs.load(std::memory_order_seq_cst);
   }
   return jobs;
+}
+
+std::uint32_t PoolActor::unfinished_messages() const {
+  std::uint32_t messages = 0;
+  for (const auto& worker : retired_) {
+    const std::uint32_t all = worker->jobs.load(std::memory_order_seq_cst);
+    messages += all - std::min(all, worker->offers.load(std::memory_order_seq_cst));
+  }
+  return messages;
 }
 
 // Waiting.
@@ -300,52 +318,86 @@ bool PoolActor::has_room_for_offer(const PoolWorker& worker, bool is_early) cons
          taken < places * worker.offers_a_worker.load(std::memory_order_relaxed);
 }
 
-bool PoolActor::has_room_for_offer(bool is_early) {
+bool PoolActor::has_room_for_offer() {
   if (const RoomIndex* const rooms = index()) {
-    return !is_early && rooms->choose(RoomIndex::For::offer, 0).has_value();  // only crews take early ones
+    return rooms->choose(RoomIndex::For::offer, 0).has_value();
   }
-  return std::ranges::any_of(workers_,
-                             [&](const auto& one) { return has_room_for_offer(*one, is_early); });
+  return std::ranges::any_of(workers_, [&](const auto& one) { return has_room_for_offer(*one); });
 }
 
 /// False: none waits, or none may begin now.
 bool PoolActor::give_offer() {
   // Those that wait for the worker of their key must not fill the pool.
-  if (dispatcher_.is_empty() || 2 * bound_ >= setup_->waiting_max) {
+  if (dispatcher_.is_empty() || 2 * bound_ >= setup_->waiting_max || workers_.empty()) {
     return false;
   }
-  const bool is_early = !has_room_for_offer(false);
+  if (!workers_.front()->is_pool) {
+    return has_room_for_offer() && give_offer_to(nullptr, false);
+  }
   // An early job might come back, and lose its place in the order of its key.
-  if (is_early && (setup_->routing == Routing::by_key || !has_room_for_offer(true))) {
+  return give_offer_to_a_crew(false) ||
+         (setup_->routing != Routing::by_key && give_offer_to_a_crew(true));
+}
+
+/// The routing chooses the crew that is tried first. Which job it may have depends on its site.
+bool PoolActor::give_offer_to_a_crew(bool is_early) {
+  const std::size_t next_before = next_;
+  const std::shared_ptr<PoolWorker> first = choose(true, is_early);
+  if (first == nullptr) {
     return false;
   }
+  if (give_offer_to(first, is_early)) {
+    return true;
+  }
+  for (std::size_t i = 0; i + 1 < workers_.size(); ++i) {
+    const std::size_t at = (next_ + i) % workers_.size();
+    if (has_room_for_offer(*workers_[at], is_early) && give_offer_to(workers_[at], is_early)) {
+      next_ = at + 1;
+      return true;
+    }
+  }
+  next_ = next_before;
+  return false;
+}
+
+/// Without a crew, the routing chooses a worker afterwards.
+bool PoolActor::give_offer_to(const std::shared_ptr<PoolWorker>& crew, bool is_early) {
   if (dispatcher_.limits().has_rate()) {
     for (std::uint32_t unused = desk_->unused_starts.exchange(0); unused > 0; --unused) {
       dispatcher_.take_start_back();
     }
   }
   const base::TimePoint time = now();
-  Envelope offer =
-      dispatcher_.next({.running = earlier_jobs_ + desk_->offers.load(std::memory_order_seq_cst),
+  Dispatcher::Room room{.running = earlier_jobs_ + desk_->offers.load(std::memory_order_seq_cst),
                         .is_early = is_early,
-                        .has_messages = waiting() > 0},
-                       time);
+                        .has_messages = waiting() > 0};
+  if (crew != nullptr) {
+    room.site = crew->site;
+    // Read once, because a job may end on another thread while the dispatcher chooses.
+    room.has_jobs = [has = crew->earlier_offers + crew->offers.load(std::memory_order_seq_cst) > 0] {
+      return has;
+    };
+  }
+  Envelope offer = dispatcher_.next(room, time);
   if (!offer) {
     return false;
   }
   const auto job = std::make_shared<PoolJob>();
   job->is_early = is_early;
   job->offered_at = time;
+  job->crew = crew;
+  job->failed_at = offer->as<JobOffer>().failed_at;
   job->asker = ReplyRight{offer->take_reply(), offer->by_name, offer->deadline};
   job->message = std::move(offer);
   job->is_offer = true;
   job->counted_at = desk_;
   desk_->offers.fetch_add(1, std::memory_order_seq_cst);
-  if (!route(job)) {
+  const bool is_routed = route(job);
+  job->crew.reset();  // the crew may own the job now
+  if (!is_routed) {
     wait_again(job);
-    return false;
   }
-  return true;
+  return is_routed;
 }
 
 /// For a message that no worker has begun, or that may begin again.
@@ -466,13 +518,12 @@ bool PoolActor::route_now(const Job& job) {
   if (setup_->routing == Routing::by_key && traits.has_key) {
     return route_by_key(job, traits.key);
   }
-  const std::shared_ptr<PoolWorker> worker = choose(job.get());
+  const std::shared_ptr<PoolWorker> worker = job->crew ? job->crew : choose(job->is_offer);
   return worker != nullptr && give(worker, job);
 }
 
 /// A worker that has room, or null.
-std::shared_ptr<PoolWorker> PoolActor::choose(const PoolJob* job) {
-  const bool is_offer = job != nullptr && job->is_offer;
+std::shared_ptr<PoolWorker> PoolActor::choose(bool is_offer, bool is_early) {
   const std::size_t count = workers_.size();
   const std::size_t first =
       setup_->routing == Routing::random && count > 0 ? random().below(count) : next_;
@@ -488,7 +539,7 @@ std::shared_ptr<PoolWorker> PoolActor::choose(const PoolJob* job) {
   std::size_t best = count;
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t at = (first + i) % count;
-    if (is_offer ? !has_room_for_offer(*workers_[at], job->is_early) : !workers_[at]->has_room()) {
+    if (is_offer ? !has_room_for_offer(*workers_[at], is_early) : !workers_[at]->has_room()) {
       continue;
     }
     if (best == count || workers_[at]->jobs < workers_[best]->jobs) {
@@ -580,7 +631,7 @@ void PoolActor::give_or_bind(const std::shared_ptr<PoolWorker>& worker, const Jo
 bool PoolActor::route_by_key(const Job& job, std::uint64_t key) {
   std::shared_ptr<PoolKey>& place = keys_[key];
   if (place == nullptr || place->jobs.load(std::memory_order_seq_cst) == 0) {
-    const std::shared_ptr<PoolWorker> worker = choose_for(key);
+    const std::shared_ptr<PoolWorker> worker = job->crew ? job->crew : choose_for(key);
     if (worker == nullptr) {
       return false;
     }
@@ -635,11 +686,25 @@ void PoolActor::apply_size() {
 void PoolActor::add_worker(std::shared_ptr<PoolWorker> worker) {
   watch(worker->ref);
   drop_index();
+  add_site(*worker);
   workers_.push_back(std::move(worker));
+}
+
+void PoolActor::add_site(const PoolWorker& crew) {
+  if (!crew.site.empty()) {
+    dispatcher_.quarantine().add_site(crew.site);
+  }
+}
+
+void PoolActor::remove_site(const PoolWorker& crew) {
+  if (!crew.site.empty()) {
+    dispatcher_.remove_site(crew.site, now());
+  }
 }
 
 void PoolActor::retire_worker(std::size_t at) {
   drop_index();
+  remove_site(*workers_[at]);
   workers_[at]->is_retired.store(true, std::memory_order_seq_cst);
   retired_.push_back(std::move(workers_[at]));
   workers_.erase(workers_.begin() + static_cast<std::ptrdiff_t>(at));
@@ -653,6 +718,7 @@ std::shared_ptr<PoolWorker> PoolActor::take_worker_back(const AnyRef& ref) {
   drop_index();
   workers_.push_back(std::move(*at));
   retired_.erase(at);
+  add_site(*workers_.back());
   workers_.back()->is_retired.store(false, std::memory_order_seq_cst);
   return workers_.back();
 }
@@ -690,6 +756,9 @@ void PoolActor::remove_worker(const AnyRef& gone) {
     });
     if (ended != group->end()) {
       drop_index();
+      if (group == &workers_) {
+        remove_site(**ended);
+      }
       (*ended)->is_alive = false;
       bound_ -= (*ended)->bound.size();
       for (const Job& job : std::exchange((*ended)->bound, {})) {

@@ -60,16 +60,23 @@ class PoolActor : public Actor {
   virtual void go_on();
   /// A worker did not answer the job.
   void job_failed(const std::shared_ptr<PoolJob>& job, Envelope reply);
+  /// See Quarantine::note_end().
+  void run_ended(const std::string& site, const std::vector<std::string>& failed_at,
+                 RunReport::State state);
   /// From now on the pool takes no messages. It ends when its workers have done what they have.
   void end_when_done();
   /// The same, unless it has messages or jobs.
   void end_if_idle();
   /// The messages that retired workers have not finished.
   [[nodiscard]] std::uint32_t unfinished_jobs() const;
+  /// The same without the jobs of deliver().
+  [[nodiscard]] std::uint32_t unfinished_messages() const;
   /// The messages that wait outside of the mailbox, without the jobs of deliver().
   [[nodiscard]] std::size_t waiting() const;
   /// Those, and all messages and jobs that workers have.
   [[nodiscard]] std::size_t open_messages() const;
+  /// See Dispatcher::lone_text().
+  [[nodiscard]] std::string obstacle() const;
 
  protected:
   using Workers = std::vector<std::shared_ptr<PoolWorker>>;
@@ -98,6 +105,7 @@ class PoolActor : public Actor {
   }
   /// So many jobs run that an earlier actor of this name has given out.
   void set_earlier_jobs(std::uint64_t count) { earlier_jobs_ = count; }
+  [[nodiscard]] Dispatcher& dispatcher() { return dispatcher_; }
 
  private:
   using Job = std::shared_ptr<PoolJob>;
@@ -110,9 +118,11 @@ class PoolActor : public Actor {
   void give_bound(const std::shared_ptr<PoolWorker>& worker);
   bool give_message();
   bool give_offer();
+  bool give_offer_to_a_crew(bool is_early);
+  bool give_offer_to(const std::shared_ptr<PoolWorker>& crew, bool is_early);
   [[nodiscard]] bool is_turn_of_offers() const;
   [[nodiscard]] bool has_room_for_offer(const PoolWorker& worker, bool is_early = false) const;
-  [[nodiscard]] bool has_room_for_offer(bool is_early);
+  [[nodiscard]] bool has_room_for_offer();
   void take_offer(Envelope message);
   void wait_again(const Job& job);
   void set_alarm();
@@ -126,7 +136,7 @@ class PoolActor : public Actor {
   bool route_now(const Job& job);
   bool give(const std::shared_ptr<PoolWorker>& worker, const Job& job);
   void give_or_bind(const std::shared_ptr<PoolWorker>& worker, const Job& job);
-  [[nodiscard]] std::shared_ptr<PoolWorker> choose(const PoolJob* job = nullptr);
+  [[nodiscard]] std::shared_ptr<PoolWorker> choose(bool is_offer = false, bool is_early = false);
   [[nodiscard]] bool takes_least_loaded() const;
   [[nodiscard]] const RoomIndex* index();
   void note_room(const PoolWorker& worker);
@@ -135,6 +145,8 @@ class PoolActor : public Actor {
   bool give_to_all(const Job& job);
 
   [[nodiscard]] std::shared_ptr<PoolWorker> start_worker();
+  void add_site(const PoolWorker& crew);
+  void remove_site(const PoolWorker& crew);
   void remove_worker(const AnyRef& gone);
   void let_retired_end();
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
+#include "actors/cell/job_run.hpp"
 #include "actors/pool/pool_actor.hpp"
 
 namespace troupe::actors::detail {
@@ -47,6 +48,28 @@ struct Return {
   Envelope reply;
 };
 
+/// Tells the pool how a run at a crew has ended. Most successes would change nothing there, and cost
+/// it a turn each.
+void tell_end_of_run(PoolDesk& desk, PoolJob& job, MessageBlock& answer) {
+  constexpr base::Duration success_interval = std::chrono::seconds{1};
+  const RunReport::State state = state_in_answer(answer);
+  std::atomic<base::TimePoint>& tells_at = job.worker->tells_success_at;
+  if (state == RunReport::State::replied) {
+    const base::TimePoint now = desk.system->clock().coarse_now();
+    if (job.failed_at.empty() && now < tells_at.load(std::memory_order_relaxed)) {
+      return;
+    }
+    tells_at.store(now + success_interval, std::memory_order_relaxed);
+  } else if (state == RunReport::State::failed || state == RunReport::State::timed_out) {
+    tells_at.store(base::TimePoint::min(), std::memory_order_relaxed);
+  } else {
+    return;
+  }
+  desk.call([crew = job.worker, failed_at = std::move(job.failed_at), state](PoolActor& pool) {
+    pool.run_ended(crew->site, failed_at, state);
+  });
+}
+
 /// On the thread that ends the job: the worker's, or another one if the worker's node was lost.
 void end_job(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJob>& job,
              Envelope&& reply) {
@@ -58,6 +81,9 @@ void end_job(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJo
     const int before = worker.offers_a_worker.load(std::memory_order_relaxed);
     worker.offers_a_worker.store(is_answered ? offers_a_worker_after(time, before) : 1,
                                  std::memory_order_relaxed);
+  }
+  if (job->is_offer && !worker.site.empty() && reply->kind == BlockKind::reply) {
+    tell_end_of_run(*desk, *job, *reply);
   }
   if (is_answered) {
     job->answer(std::move(reply));

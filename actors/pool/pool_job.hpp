@@ -49,6 +49,9 @@ struct PoolWorker {
   std::uint32_t room = 1;  ///< how many jobs it may have at once
   /// It is a pool itself, perhaps on another node. So its jobs keep their messages.
   bool is_pool = false;
+  std::string site{};  ///< of a crew; see Quarantine
+  /// Until then the pool need not hear of a further success there.
+  std::atomic<base::TimePoint> tells_success_at{base::TimePoint::min()};
   std::atomic<std::uint32_t> jobs{0};
   std::atomic<std::uint32_t> offers{0};  ///< those of its jobs that are a JobOffer
   /// Its workers have so many jobs of an earlier actor of the pool's name.
@@ -102,6 +105,8 @@ struct PoolJob {
   bool is_offer = false;
   bool is_early = false;  ///< see JobOffer
   base::TimePoint offered_at{};
+  std::shared_ptr<PoolWorker> crew;    ///< for which the dispatcher has chosen this offer
+  std::vector<std::string> failed_at;  ///< see JobOffer
   bool is_idempotent = false;
   bool may_have_run = false;
   std::uint32_t attempts = 0;

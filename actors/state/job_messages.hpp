@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "actors/state/delivery.hpp"
 #include "base/text/time_text.hpp"
@@ -16,8 +18,8 @@ namespace troupe::actors {
 class EarlyRun;
 
 /// Passes its receiver's mailbox, and waits for a worker in an OfferQueue. Its answer only frees
-/// its place, and is a refusal if the job did not begin. A second offer of the same job does no
-/// harm.
+/// its place: Done if the job has replied, a refusal if it did not begin, and else a RunReport
+/// with its state. A second offer of the same job does no harm.
 struct JobOffer {
   StoredDelivery job;
   AnyRef sender;
@@ -30,7 +32,15 @@ struct JobOffer {
   std::shared_ptr<EarlyRun> early_run{};  ///< from that crew to its worker
   /// It is no job. Its sender falls asleep, and takes all its offers back. Release 0.2.0 gets none.
   bool withdraws = false;
-  TROUPE_MESSAGE(JobOffer, job, sender, terms, attempt, receiver, is_early, withdraws)
+  std::string message{};                 ///< the name of its type, which a runner may lack
+  std::vector<std::string> failed_at{};  ///< see JobSetbacks
+  std::uint32_t losses = 0;              ///< the same, but 0 unless its last run was lost
+  TROUPE_MESSAGE(JobOffer, job, sender, terms, attempt, receiver, is_early, withdraws, message,
+                 failed_at, losses)
+
+  [[nodiscard]] bool is_last_attempt() const {
+    return job.attempts != 0 && attempt >= job.attempts;
+  }
 };
 
 /// The sender's reply to RunStep::Verb::begin, if the offer had a LargeBody.
@@ -59,10 +69,16 @@ struct RunReport {
 
   State state = State::running;
   std::string why{};
+  /// If it has failed or timed out at a worker that is no actor, its site; see Quarantine.
   base::Bytes reply{};
   base::Errc code = base::Errc::refused;  ///< of a refusal
   TROUPE_MESSAGE(RunReport, state, why, reply, code)
 
+  void set_site(std::string_view site) {
+    const base::ByteView bytes = base::as_bytes(site);
+    reply.assign(bytes.begin(), bytes.end());
+  }
+  [[nodiscard]] std::string site() const { return std::string{base::as_text(reply)}; }
   /// The size of the job's reply, also while that stays with the runner.
   [[nodiscard]] std::size_t reply_bytes() const {
     return state == State::ready ? base::from_wire<std::size_t>(reply).value_or(0) : reply.size();
@@ -85,6 +101,11 @@ struct RunStep {
     /// To the runner, which replies at once. It travels behind a large body, and so tells the
     /// sender when that has arrived.
     probe,
+    /// To the runner of a run that has timed out. It replies with a RunReport of that state while
+    /// the handler has not returned, and else with Done.
+    find,
+    /// To the sender: its offer waits for the reason in `report`. A node of 0.2.0 ignores it.
+    explain,
   };
 
   Verb verb = Verb::begin;

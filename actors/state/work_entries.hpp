@@ -27,13 +27,33 @@ struct RetryState {
   base::Duration pause{};  ///< that ends at not_before, which a calendar may put far away
 };
 
+/// What the failed attempts of a job mean for its next one. See durable/setbacks.hpp.
+struct JobSetbacks {
+  struct StoppedRun {
+    base::Bytes runner{};  ///< an encoded reference
+    std::uint64_t run = 0;
+    TROUPE_MESSAGE(StoppedRun, runner, run)
+  };
+
+  std::vector<std::string> failed_at{};  ///< the last sites at which it has failed; see Quarantine
+  std::vector<StoppedRun> stopped{};     ///< they have timed out, and their handlers may still run
+  std::uint32_t losses = 0;              ///< of its workers
+  bool was_lost = false;                 ///< its last attempt
+  TROUPE_MESSAGE(JobSetbacks, failed_at, stopped, losses, was_lost)
+
+  [[nodiscard]] bool is_empty() const {
+    return failed_at.empty() && stopped.empty() && losses == 0;
+  }
+};
+
 /// What a job that pauses outside of the outbox needs to go on there.
 struct JobPause {
   std::uint32_t runs = 0;
   std::int64_t added_ms = 0;
   RetryState retry{};
+  JobSetbacks setbacks{};
   TROUPE_MESSAGE(JobPause, runs, added_ms, retry.failures, retry.reason, retry.not_before,
-                 retry.pause)
+                 retry.pause, setbacks)
 };
 
 /// Replied or Undelivered, if its handler has failed.
@@ -83,15 +103,19 @@ struct BasicOutboxEntry {
   bool is_cancelled_by_sender = false;  ///< with content.is_recalled
   base::TraceContext trace{};           ///< of the handler that has added it
   bool keeps_place = false;             ///< with content.is_recalled; see RunStep
+  JobSetbacks setbacks{};
   TROUPE_MESSAGE(OutboxEntry, to, content, place, may_have_arrived, type, added_ms, backoff, is_job,
                  runs, runner, run, retry.not_before, retry.reason, retry.failures, retry.pause,
                  notice, terms, is_cancelled_by_sender, trace.span, trace.trace_high,
-                 trace.trace_low, trace.depth, keeps_place)
+                 trace.trace_low, trace.depth, keeps_place, setbacks)
 
   [[nodiscard]] std::string key() const { return std::string{prefix} + std::to_string(place); }
   [[nodiscard]] base::Bytes bytes() const { return first_fields_to_wire(*this, used_fields()); }
   /// So many of its fields are stored. The others have their defaults.
   [[nodiscard]] std::size_t used_fields() const {
+    if (!setbacks.is_empty()) {
+      return 24;
+    }
     if (keeps_place) {
       return 23;
     }

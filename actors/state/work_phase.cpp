@@ -81,6 +81,7 @@ void continue_after(OutboxEntry& entry, const JobPause& pause) {
   entry.added_ms = pause.added_ms;
   entry.retry = pause.retry;
   entry.retry.not_before = {};
+  entry.setbacks = pause.setbacks;
 }
 
 void end_pause(OutboxEntry& entry) {

@@ -1,6 +1,7 @@
 #include "cluster-tests/all-features/audit.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 #include <sstream>
@@ -42,6 +43,7 @@ class Audit {
     check_tabs();
     check_chimes();
     check_films();
+    check_lost_freelancers();
     check_albums();
     check_canvases();
     check_limit_of(studio);
@@ -260,6 +262,7 @@ class Audit {
                  shots <= (plot == Plot::cut_at_once ? 0 : filmed * take_attempts),
              "a job begins at most as often as its sender says, and not once it is cancelled",
              *film);
+      expect((count("developed", film->id) > 0) == (filmed > 0), "a bad node fails no job", *film);
       check_cut(*film);
       check_attempts(*film);
       const Event* end = first("take_ended", film->id);
@@ -277,6 +280,34 @@ class Audit {
       expect(end->text == expected || has_timed_out ||
                  (end->text == "attempts_used" && !options_.is_gentle),
              "a job's notice has its true reason, and a late result is dropped", *end);
+    }
+  }
+
+  /// A queue that has just moved does not know all runs yet. So this looks only at those that begin
+  /// well after the faults.
+  void check_lost_freelancers() {
+    Events steps = all("hired");
+    steps.insert(steps.end(), all("dismissed").begin(), all("dismissed").end());
+    steps.insert(steps.end(), all("fault").begin(), all("fault").end());
+    std::ranges::sort(steps, std::less{});
+    const Id calm_ms = all("calm").empty() ? 0 : all("calm").front()->id * 1'000 - 12'000;
+    std::map<std::string, std::set<Id>> running;  // by process
+    std::set<Id> lost;
+    for (const Event* step : steps) {
+      std::set<Id>& own = running[step->actor];
+      if (step->what == "dismissed") {
+        own.erase(step->id);
+      } else if (step->what == "hired") {
+        const bool was_lost = lost.erase(step->id) > 0;
+        expect(!was_lost || own.empty() || std::stoll(step->text) < calm_ms,
+               "a job whose worker was lost begins alone", *step);
+        own.insert(step->id);
+      } else if (step->text == "kill a worker") {
+        // The time limit of a job that hangs may have ended its attempt before.
+        std::ranges::copy_if(own, std::inserter(lost, lost.end()), [this](Id id) {
+          return static_cast<Plot>(std::stoi(first("film", id)->text)) != Plot::hangs;
+        });
+      }
     }
   }
 

@@ -26,6 +26,11 @@ struct Review {
   base::Duration time{};
   TROUPE_MESSAGE(Review, id, time)
 };
+struct Develop {
+  static constexpr bool idempotent = true;
+  Id id = 0;
+  TROUPE_MESSAGE(Develop, id)
+};
 struct CutTake {
   Id id = 0;
   TROUPE_MESSAGE(CutTake, id)
@@ -103,6 +108,25 @@ class Darkroom final : public actors::Actor {
   Count running_;
 };
 
+/// That of one node fails every job.
+class Lab final : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Develop>;
+  explicit Lab(History& history) : history_(history) {}
+
+  actors::Task<> on(Develop m) {
+    if (system().node().name == "n3") {
+      history_.add({"spoilt", m.id});
+      throw std::runtime_error{"no chemicals"};
+    }
+    co_await delay(50ms);
+    history_.add({"developed", m.id});
+  }
+
+ private:
+  History& history_;
+};
+
 /// Hears of a cancel only when that is stored, like any receiver.
 class Critic final : public actors::Actor {
  public:
@@ -130,6 +154,7 @@ class Director final : public actors::Actor {
              .timeout = time_limit_of(m.plot),
              .priority = static_cast<int>(random().below(3)),
              .key = key});
+    deliver(find<Lab>("labs"), Develop{m.id}, {.backoff = 100ms});
     if (m.plot == Plot::cut_at_once) {
       cut(m.id);
     } else if (m.plot == Plot::cut_later) {
@@ -173,17 +198,19 @@ void host_films(node::Node& node, History& history, const actors::SpawnOptions& 
                     std::ref(history));
   node.host<Darkroom>("darkrooms", {.workers = 1}, std::ref(history),
                       std::make_shared<std::atomic<int>>());
+  node.host<Lab>("labs", {.workers = 2}, std::ref(history));
   node.host<Critic>("critics", {.workers = 4}, std::ref(history));
   node.host<Critic>("critic/*", {}, std::ref(history));
   node.host<Director>("director/*", options, std::ref(history));
 }
 
 std::unique_ptr<harness::ExternalWorker> make_freelancer(History& history, base::Random& random,
-                                                         bool has_limit) {
+                                                         bool has_limit, std::string process) {
   node::control::Work request{.name = agency, .types = {actors::message_type<Take>.id}};
+  request.process = process;
   request.running_jobs_max = has_limit ? studio_jobs_max : 0;
-  const auto handler = [&history, &random](const node::control::Job& job,
-                                           const actors::JobContext& /*unused*/) {
+  const auto handler = [&history, &random, process = std::move(process)](
+                           const node::control::Job& job, const actors::JobContext& /*unused*/) {
     const Take take = base::from_wire<Take>(job.body).value();
     harness::ExternalWorker::Plan plan;
     if (is_postponed(take, history, random)) {
@@ -193,7 +220,12 @@ std::unique_ptr<harness::ExternalWorker> make_freelancer(History& history, base:
     // Brief jobs make the queue permit the next ones early.
     plan.time = take.plot == Plot::replies ? base::Duration{1ms} : length_of(take);
     plan.result.reply = base::to_wire(false);
-    plan.guard = shoot(history, agency, take.id, job.attempt);
+    history.add({"hired", take.id, 1, process, true_ms(history)});
+    plan.guard = {nullptr, [&history, process, id = take.id,
+                            wrap = shoot(history, agency, take.id, job.attempt)](void*) mutable {
+                    wrap.reset();
+                    history.add({"dismissed", id, 1, process});
+                  }};
     return plan;
   };
   return std::make_unique<harness::ExternalWorker>(std::move(request), handler);

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "cluster-tests/all-features/history.hpp"
 #include "cluster-tests/harness/external_worker.hpp"
@@ -10,6 +11,7 @@
 
 /// Jobs with time limits, priorities and keys, for a pool with limits and for workers that are no
 /// actors. Some hang, some ask for a retry, some outlast an outage, and their senders cancel some.
+/// Each film also has a job for a pool with a bad node.
 namespace troupe::all_features {
 
 inline constexpr std::uint32_t take_attempts = 2;
@@ -50,9 +52,11 @@ struct ShowFilms {
 };
 
 void host_films(node::Node& node, History& history, const actors::SpawnOptions& options);
-/// One worker of the agency. With `has_limit`, it asks for the limit of the studio.
+/// One worker of the agency. With `has_limit`, it asks for the limit of the studio. Workers with
+/// the same `process` die together.
 [[nodiscard]] std::unique_ptr<harness::ExternalWorker> make_freelancer(History& history,
                                                                        base::Random& random,
-                                                                       bool has_limit);
+                                                                       bool has_limit,
+                                                                       std::string process);
 
 }  // namespace troupe::all_features

@@ -4,6 +4,7 @@
 
 #include "cluster-tests/all-features/application.hpp"
 #include "node/watch_protocol.hpp"
+#include "node/work_protocol.hpp"
 
 namespace troupe::all_features {
 
@@ -20,6 +21,7 @@ class Lookout final : public actors::Actor {
   using Top = node::control::Top;
   using Events = node::control::Events;
   using Listen = node::control::Listen;
+  using RetryWork = node::control::RetryWork;
 
   Lookout(node::Node* node, History* history) : control_(node->control()), history_(*history) {}
 
@@ -29,6 +31,12 @@ class Lookout final : public actors::Actor {
       co_await look(listen_);
       co_await look(events_);
       co_await look(top_);
+    } else if (history_.phase() == Phase::quiet && system().node().name == "n1") {
+      // The pause of a job that has met three deaths would outlast the run.
+      RetryWork retry;
+      retry.filter.failure = "its worker was lost # times";
+      auto retrying = control_.ask(retry);
+      (void)co_await std::move(retrying);
     }
   }
 
@@ -68,7 +76,7 @@ class Lookout final : public actors::Actor {
     }
   }
 
-  const actors::ActorRef<actors::Protocol<Top, Events, Listen>> control_;
+  const actors::ActorRef<actors::Protocol<Top, Events, Listen, RetryWork>> control_;
   History& history_;
   Listen listen_{"daily news"};
   Events events_;

@@ -33,8 +33,8 @@ class SimulatedMachines final : public Machines,
     if (has_limit) {
       history.add({"limited", 0, 1, agency});
     }
-    for (int i = 0; i < 3; ++i) {
-      freelancers_.push_back(make_freelancer(history, world.random(), has_limit));
+    for (const char* process : {"pair#1", "pair#1", "single#1"}) {
+      freelancers_.emplace(process, make_freelancer(history, world.random(), has_limit, process));
     }
   }
 
@@ -45,7 +45,9 @@ class SimulatedMachines final : public Machines,
       world.run_for(std::min<base::Duration>(end - world.now(), std::chrono::milliseconds{250}));
     }
     for (const std::string& name : history_.phase() == Phase::load ? world.running() : Names{}) {
-      const node::CapacityFigures figures = world.node(name).core().metrics_snapshot().capacity;
+      const node::MetricsSnapshot metrics = world.node(name).core().metrics_snapshot();
+      const node::CapacityFigures& figures = metrics.capacity;
+      met["a node in quarantine"] += metrics.conditions.at("quarantine") ? 1 : 0;
       for (const auto& [cause, asks] : figures.shed) {
         met["asks shed for " + cause] += asks;
       }
@@ -164,10 +166,12 @@ class SimulatedMachines final : public Machines,
     const Names nodes = world.running();
     const bool is_harsh =
         world.seed() % 2 != 0 && history_.phase() == Phase::load && !history_.is_in_long_outage;
-    for (const auto& freelancer : freelancers_) {
+    for (const auto& [process, freelancer] : freelancers_) {
       if (is_harsh && world.random().chance(0.005)) {
-        history_.add({"fault", 0, 1, agency, "kill a worker"});
-        freelancer->kill();
+        history_.add({"fault", 0, 1, process, "kill a worker"});
+        for (auto [at, end] = freelancers_.equal_range(process); at != end; ++at) {
+          at->second->kill();
+        }
       }
       if (!nodes.empty()) {
         freelancer->connect(world.node(nodes[world.random().below(nodes.size())]));
@@ -192,7 +196,8 @@ class SimulatedMachines final : public Machines,
   }
 
   History& history_;
-  std::vector<std::unique_ptr<harness::ExternalWorker>> freelancers_;
+  std::multimap<std::string, std::unique_ptr<harness::ExternalWorker>>
+      freelancers_;  ///< by process
 };
 
 /// The row of an erased actor leaves at a date, which a calendar that was ahead may have chosen.

@@ -42,8 +42,8 @@ struct ExternalWorker::Process {
   Work request;
   Handler handler;
   std::unique_ptr<Run> run{};
-  std::vector<std::shared_ptr<void>> left{};  ///< the guards of handlers without a place
-  std::unique_ptr<Work> result{};             ///< until a node has answered it
+  std::vector<Run> left{};         ///< handlers without a place
+  std::unique_ptr<Work> result{};  ///< until a node has answered it
   actors::AnyRef connection{};
   bool is_dead = false;
   std::uint64_t open_request = 0;  ///< for a job
@@ -99,6 +99,13 @@ class ExternalWorker::Connection final : public actors::Actor {
       process_->unanswered.push_back(last);
     }
     work.unanswered = process_->unanswered;
+    work.process = process_->request.process;
+    std::erase_if(process_->left, [this](const Process::Run& run) {
+      return now() >= base::later(run.began, run.plan.time);
+    });
+    for (const Process::Run& run : process_->left) {
+      work.left.push_back(run.job.number);
+    }
     work.types = process_->request.types;
     work.silence_max = process_->request.silence_max;
     work.running_jobs_max = process_->request.running_jobs_max;
@@ -175,12 +182,12 @@ class ExternalWorker::Connection final : public actors::Actor {
   void end_run() {
     const base::Duration age = end_of_run() - process_->run->began;
     Process::Run run = std::move(*std::exchange(process_->run, nullptr));
-    if (age < run.plan.time) {
-      process_->left.push_back(std::move(run.plan.guard));
-    }
     run.plan.result.done = run.job.number;
     run.plan.result.age = age;
     process_->result = std::make_unique<Work>(std::move(run.plan.result));
+    if (age < run.plan.time) {
+      process_->left.push_back(std::move(run));
+    }
   }
 
   const std::shared_ptr<Process> process_;

@@ -14,9 +14,10 @@ namespace troupe::node {
 namespace {
 
 /// In the order of Conditions::Code.
-constexpr std::array<std::string_view, 12> condition_codes{
-    "hanging",       "leaving",    "joining", "paused",     "store_failing", "workers_stuck",
-    "store_damaged", "store_slow", "pinned",  "jobs_stuck", "overloaded",    "old_snapshot"};
+constexpr std::array<std::string_view, 13> condition_codes{
+    "hanging",       "leaving",       "joining",    "paused", "store_failing",
+    "workers_stuck", "store_damaged", "store_slow", "pinned", "jobs_stuck",
+    "overloaded",    "old_snapshot",  "quarantine"};
 
 std::string_view code_text(Conditions::Code code) {
   return condition_codes.at(static_cast<std::size_t>(code));
@@ -35,6 +36,7 @@ base::LogLevel level_of(Conditions::Code code) {
     case Conditions::Code::jobs_stuck:
     case Conditions::Code::overloaded:
     case Conditions::Code::old_snapshot:
+    case Conditions::Code::quarantine:
     case Conditions::Code::pinned: return base::LogLevel::warn;
     default: return base::LogLevel::error;
   }
@@ -56,6 +58,7 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
   add_store(symptoms.store);
   add_workers(symptoms);
   add_left_threads(symptoms.left_threads);
+  add_quarantine(symptoms.quarantined);
   add(Code::pinned, {now, symptoms.pins});
   // It stays ready: a balancer would only send the same requests by way of another node. But a
   // node that stays stuck at its bound should take on no clients. It stays live, because a restart
@@ -113,6 +116,17 @@ void Conditions::add_left_threads(std::size_t count) {
   if (count >= count_max) {
     add(Code::hanging,
         {now_, "too many handlers of stopped jobs do not return; restart the node", true});
+  }
+}
+
+void Conditions::add_quarantine(const std::map<std::string, std::string>& sites_by_pool) {
+  std::string text;
+  for (const auto& [pool, sites] : sites_by_pool) {
+    text += fmt::format("jobs of '{}' fail at {}, and succeed elsewhere; ", pool, sites);
+  }
+  if (!text.empty()) {
+    add(Code::quarantine, {now_, text + "only probes run there until one succeeds. The log of "
+                                        "those workers has their errors"});
   }
 }
 

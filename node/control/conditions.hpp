@@ -30,6 +30,7 @@ struct Symptoms {
   std::string overload{};        ///< see Overload::text()
   /// Since then it has been at its bound of memory, and no actor could sleep.
   base::TimePoint stuck_since = base::time_never;
+  std::map<std::string, std::string> quarantined{};  ///< see WorkBook::quarantined()
 };
 
 /// What keeps a node from doing all its work, at one moment. Commands, probes, metrics and the log
@@ -49,6 +50,7 @@ class Conditions {
     jobs_stuck,
     overloaded,
     old_snapshot,
+    quarantine,
   };
   struct Condition {
     base::TimePoint since{};
@@ -84,6 +86,7 @@ class Conditions {
   void add(Code code, Condition condition);
   void add_store(const base::StateStore::Health& store);
   void add_left_threads(std::size_t count);
+  void add_quarantine(const std::map<std::string, std::string>& sites_by_pool);
   void add_workers(const Symptoms& symptoms);
 
   base::TimePoint now_{};

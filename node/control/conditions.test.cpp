@@ -18,6 +18,7 @@ TEST(Conditions, FollowFromTheSymptoms) {
       {{}, "live ready"},
       {{.joining = "not joined yet"}, "live joining"},
       {{.left_threads = 31}, "live ready jobs_stuck"},
+      {{.quarantined = {{"renderers", "n2"}}}, "live ready quarantine"},
       {{.left_threads = 32}, " hanging jobs_stuck"},
       {{.is_leaving = true, .pause = "away"}, "live leaving paused"},
       {{.store = {.oldest_since = judged_at - 900ms}}, "live ready"},

@@ -73,7 +73,8 @@ void NodeCore::note_conditions() {
                     .pins = hosting_.pins(),
                     .heartbeat = ending_ ? base::time_never : clock_.now(),
                     .left_threads = system_.core().runs().left_threads(),
-                    .overload = overload_.text()};
+                    .overload = overload_.text(),
+                    .quarantined = system_.core().observer().work().quarantined()};
   if (watchdog_ != nullptr) {
     symptoms.busy = watchdog_->busy();
     symptoms.workers = watchdog_->workers();

@@ -28,6 +28,11 @@ constexpr std::uint32_t pool_store_wait_ms = 500;
 
 using PoolQuestions = actors::Protocol<control::WorkLoad, control::RunningJobs, control::ListWork>;
 
+struct PoolView {
+  std::size_t messages = 0;
+  std::string obstacle{};
+};
+
 std::uint64_t open_jobs(const control::ReceiverLoad& load) {
   return load.waiting + load.running + load.failing;
 }
@@ -100,19 +105,24 @@ actors::Task<control::WhyReply> add_pool_messages(actors::ActorSystem& system,
   if (reply.type != "Pool" || reply.state != "idle") {
     co_return reply;
   }
-  const actors::Channel<std::size_t> told{1};
+  const actors::Channel<PoolView> told{1};
   (void)system.call(system.ref_of({reply.where.actor}), [told] {
     const auto* pool =
         dynamic_cast<const actors::detail::PoolActor*>(&actors::ActorCell::current()->object());
-    (void)told.try_send(pool != nullptr ? pool->open_messages() : 0);
+    (void)told.try_send(pool != nullptr ? PoolView{pool->open_messages(), pool->obstacle()}
+                                        : PoolView{});
   });
   (void)system.timers().add(system.clock().now() + pool_turn_wait_max, [told] { told.close(); });
-  const auto count = co_await told.receive();
-  if (!count) {
+  const auto view = co_await told.receive();
+  if (!view) {
     detail::note_unknown(reply, "the pool has not told what its workers have");
-  } else if (*count > 0) {
+  } else if (!view->obstacle.empty()) {
+    reply.state = "busy";
+    reply.verdict = view->obstacle;
+  } else if (view->messages > 0) {
     reply.state = "working";
-    reply.verdict = fmt::format("messages that its workers have or that wait for one: {}", *count);
+    reply.verdict =
+        fmt::format("messages that its workers have or that wait for one: {}", view->messages);
   }
   co_return reply;
 }

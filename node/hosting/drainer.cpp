@@ -5,6 +5,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/suspects.hpp"
 #include "actors/durable/outbox.hpp"
 #include "base/log.hpp"
 #include "node/batch_protocol.hpp"
@@ -82,12 +83,7 @@ void Drainer::start(base::Duration time, std::function<void()> leave) {
   began_at_ = system_.clock().now();
   ends_at_ = base::later(began_at_, time);
   leave_ = std::move(leave);
-  run_after(system_, time, [this] {
-    crews_.end_all();
-    crews_.cut_off([this](const std::string& crew, std::uint32_t jobs) {
-      loop_.post([this, crew, jobs] { note_cut_off(crew, {.handlers = jobs}); });
-    });
-  });
+  run_after(system_, time, [this] { cut_off_workers(); });
   bool is_only_host = false;
   for (const auto& kind : kinds_.all()) {
     if (has_other_host(kind->name)) {
@@ -122,6 +118,21 @@ void Drainer::start(base::Duration time, std::function<void()> leave) {
     // the slots that arrive from now on work until it leaves.
     working_on_.merge(stored_kinds_of_leavers(kinds_, claims_.cluster().members()));
     run_round();
+  });
+}
+
+/// A job begins again elsewhere. Without its stop token, its handler and the programs that it has
+/// started would run beside that attempt.
+void Drainer::cut_off_workers() {
+  const std::string why =
+      "the drain of the node " + system_.node().name + " ran out of time, and stopped it";
+  for (const auto& [receiver, jobs] : system_.core().runs().stop_all(why)) {
+    note_cut_off(crews_.has(receiver) ? receiver + std::string{actors::crew_suffix} : receiver,
+                 {.handlers = jobs});
+  }
+  crews_.end_all();
+  crews_.cut_off([this](const std::string& crew, std::uint32_t messages) {
+    loop_.post([this, crew, messages] { note_cut_off(crew, {.handlers = messages}); });
   });
 }
 

@@ -88,6 +88,7 @@ class Drainer {
   void inspect(const std::string& name, const Round& round, bool is_new);
   void on_inspected(const std::string& name, Progress progress,
                     const std::vector<base::ActorId>& children);
+  void cut_off_workers();
   void note_cut_off(const std::string& name, const Progress& progress);
   void leave_if_done();
   [[nodiscard]] bool only_passes_on(const std::string& kind) const;

@@ -30,6 +30,7 @@ namespace {
 /// So long workers need to tell which jobs they run, after the name or their connection has moved.
 constexpr base::Duration adoption_time = std::chrono::seconds{2};
 constexpr base::Duration runs_look_interval = std::chrono::seconds{1};
+constexpr base::Duration explanation_time = std::chrono::seconds{10};
 /// As many jobs are permitted early as have ended in this time.
 constexpr base::Duration early_span = std::chrono::milliseconds{20};
 constexpr std::size_t early_jobs_max = 64;
@@ -65,9 +66,17 @@ JobQueue& queue_in_turn() {
 }  // namespace
 
 JobQueue::JobQueue()
-    : runs_(system().core().runs(), system().core().clock(), cell().id()),
+    : runs_(system().core().runs(), system().core().clock(), cell().id(),
+            [this](const std::string& site, const std::vector<std::string>& failed_at,
+                   RunReport::State state) {
+              dispatcher_.quarantine().note_end(site, failed_at, state, now());
+            }),
       adopts_until_(now() + adoption_time) {
   dispatcher_.set_budget(system().core().budget());
+  dispatcher_.quarantine().set_listener(
+      [&book = system().core().observer().work(), pool = name()](const std::string& sites) {
+        book.set_quarantined(pool, sites);
+      });
 }
 
 JobQueue::~JobQueue() {
@@ -126,10 +135,7 @@ void JobQueue::on_unhandled(Envelope&& message) {
       dispatcher_.push(std::move(message), now());
     }
   } else if (message->type_id == actors::message_type<actors::RunStep>.id) {
-    const auto step = actors::value_in<actors::RunStep>(*message, cell().decode_context());
-    if (step.ok()) {
-      runs_.inherit(step->request, step->run);
-    }
+    take_step(message);
   } else if (!wait(message, 0)) {
     throw actors::Refusal{"this node does not know the fields of the message",
                           base::Errc::malformed};
@@ -137,9 +143,24 @@ void JobQueue::on_unhandled(Envelope&& message) {
   go_on();
 }
 
+void JobQueue::take_step(Envelope& message) {
+  const auto step = actors::value_in<actors::RunStep>(*message, cell().decode_context());
+  if (step.ok() && step->verb == actors::RunStep::Verb::inherit) {
+    runs_.inherit(step->request, step->run);
+  } else if (step.ok() && step->verb == actors::RunStep::Verb::find) {
+    // Workers that have not told their handlers yet may have this one.
+    take_asker(*message).send(actors::answer_to_find(
+        now() < adopts_until_ || system().core().runs().is_at_work(step->run) ||
+        sites_.has_left_handler(step->run, now())));
+  }
+}
+
 void JobQueue::serve(const control::Work& work, const actors::AnyRef& worker, Answer answer) {
   if (roster_.note(worker, work) && worker) {
     watch(worker);
+  }
+  if (const std::string site = site_of(worker, work); sites_.note(worker, site, work, now())) {
+    dispatcher_.quarantine().add_site(site, work.types);
   }
   dispatcher_.set_limits(roster_.limits());
   runs_.note_unanswered(work);
@@ -194,6 +215,9 @@ bool JobQueue::is_awaited(const WorkRequest& request) const {
 
 void JobQueue::on(const actors::Terminated& ended) {
   roster_.remove(ended.actor);
+  if (const std::optional<std::string> site = sites_.remove(ended.actor, now())) {
+    dispatcher_.remove_site(*site, now());
+  }
   dispatcher_.set_limits(roster_.limits());
   if (runs_.lose_worker(ended.actor)) {
     adopts_until_ = now() + adoption_time;  // it may go on, through another node
@@ -228,7 +252,8 @@ void JobQueue::go_on() {
                  return roster_.handles(worker, next.message->type_id);
                });
       },
-      waiting_.size() + dispatcher_.size(), time);
+      waiting_.size() + dispatcher_.size(), time,
+      dispatcher_.tells_sites_apart({.running = running_jobs()}, time));
   set_timers();
 }
 
@@ -377,7 +402,27 @@ std::uint64_t JobQueue::running_jobs() const {
 actors::Dispatcher::Room JobQueue::room_of(const actors::AnyRef& worker) const {
   return {.running = running_jobs(),
           .has_messages = !waiting_.empty(),
-          .takes = [this, &worker](std::uint32_t type) { return roster_.handles(worker, type); }};
+          .takes = [this, &worker](std::uint32_t type) { return roster_.handles(worker, type); },
+          .on_lack = [this](const actors::JobOffer& offer) { explain_lack(offer); },
+          .site = sites_.site(worker),
+          .has_jobs = [this, &worker] { return has_jobs_at_site_of(worker); }};
+}
+
+bool JobQueue::has_jobs_at_site_of(const actors::AnyRef& worker) const {
+  return std::ranges::any_of(sites_.connections(worker), [this](const actors::AnyRef& each) {
+    return start_places_.has(each) || runs_.has_run_at(each);
+  });
+}
+
+/// An offer has no answer while it waits. So a mistyped message would wait in silence.
+void JobQueue::explain_lack(const actors::JobOffer& offer) const {
+  if (roster_.all_lack(offer.job.type_id)) {
+    const actors::RunStep step{.verb = actors::RunStep::Verb::explain,
+                               .job = offer.job.key.serial(),
+                               .report = {.why = actors::Dispatcher::lack_text(offer)}};
+    system().core().runs().links().send_request(offer.sender, actors::request_of(step),
+                                                explanation_time, [](Envelope&&) {});
+  }
 }
 
 /// The sender asks this name, which outlives the node.
@@ -420,6 +465,7 @@ bool JobQueue::give_job(const WorkRequest& request, base::Duration silence_max) 
 void JobQueue::ask_early(const actors::AnyRef& worker) {
   actors::Dispatcher::Room room = room_of(worker);
   room.is_early = true;
+  room.site = {};  // any worker may get it
   while (dispatcher_.early_size() + 1 < recent_ends_.size()) {
     Envelope message = dispatcher_.next(room, now());
     if (!message) {
@@ -443,7 +489,7 @@ void JobQueue::begin_run(std::uint64_t number, actors::Permit permit, base::Byte
   control::Job job;
   if (permit == actors::Permit::given && is_wanted) {
     job = runs_.begin(number, start.offer, start.request.worker, start.request.place,
-                      start.silence_max, start.request.id);
+                      start.silence_max, start.request.id, sites_.site(start.request.worker));
   }
   if (job.number != 0) {
     start.offer_right.send(done_reply());

@@ -14,6 +14,7 @@
 #include "node/control_protocol.hpp"
 #include "node/hosting/worker_roster.hpp"
 #include "node/hosting/worker_runs.hpp"
+#include "node/hosting/worker_sites.hpp"
 
 namespace troupe::node {
 
@@ -107,7 +108,10 @@ class JobQueue : public actors::Actor {
 
   // Jobs.
   [[nodiscard]] actors::Dispatcher::Room room_of(const actors::AnyRef& worker) const;
+  [[nodiscard]] bool has_jobs_at_site_of(const actors::AnyRef& worker) const;
   [[nodiscard]] std::uint64_t running_jobs() const;
+  void take_step(actors::Envelope& message);
+  void explain_lack(const actors::JobOffer& offer) const;
   [[nodiscard]] actors::Runner runner();
   [[nodiscard]] bool give_job(const WorkRequest& request, base::Duration silence_max);
   void ask_early(const actors::AnyRef& worker);
@@ -123,6 +127,7 @@ class JobQueue : public actors::Actor {
   void look_at_woken();
 
   WorkerRoster roster_;
+  WorkerSites sites_;
   WorkerRuns runs_;
   std::deque<Waiting> waiting_;
   std::map<std::uint64_t, Begun> begun_;

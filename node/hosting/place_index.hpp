@@ -31,6 +31,11 @@ class PlaceIndex {
     entries_.erase({key_of_worker(worker), place, number});
   }
 
+  [[nodiscard]] bool has(const actors::AnyRef& worker) const {
+    const WorkerKey key = key_of_worker(worker);
+    const auto first = entries_.lower_bound({key, 0, 0});
+    return first != entries_.end() && std::get<WorkerKey>(*first) == key;
+  }
   /// Without a place: those of all its places.
   [[nodiscard]] std::vector<std::uint64_t> of(const actors::AnyRef& worker,
                                               std::optional<std::uint32_t> place = {}) const {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/observer.hpp"
 #include "node/control_protocol.hpp"
 
 namespace troupe::node {
@@ -142,7 +143,8 @@ void Crews::cut_off(const std::function<void(const std::string&, std::uint32_t)>
     const actors::AnyRef& crew = entry.crew.ref;
     (void)system_.call(crew, [report] {
       const actors::ActorCell& cell = *actors::ActorCell::current();
-      report(std::string{cell.label()}, static_cast<PoolActor&>(cell.object()).unfinished_jobs());
+      report(std::string{cell.label()},
+             static_cast<PoolActor&>(cell.object()).unfinished_messages());
     });
     system_.stop(crew);
   }
@@ -156,6 +158,10 @@ bool Crews::is_busy() const {
 // The pool's actor.
 
 void PoolOfCrews::on_start() {
+  dispatcher().quarantine().set_listener(
+      [&book = system().core().observer().work(), pool = name()](const std::string& sites) {
+        book.set_quarantined(pool, sites);
+      });
   // The crews have gone on with their jobs. Until a node has answered, it may run all that are allowed.
   for (const base::NodeId& node : hosted_.members_with(kind_)) {
     earlier_jobs_at_[node] = unknown_count;
@@ -308,6 +314,7 @@ void PoolOfCrews::take(const base::NodeId& node, const actors::AskResult<Crew>& 
       known = std::make_shared<PoolWorker>();
       known->ref = crew.ref;
       known->is_pool = true;
+      known->site = node.text();
       add_worker(known);
     }
     known->is_alive = true;

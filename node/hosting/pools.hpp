@@ -65,8 +65,10 @@ class Crews {
   [[nodiscard]] base::Result<Crew> find(const FindCrew& wanted);
   /// The node leaves: lets the crews finish what they have.
   void end_all();
-  /// After end_all(): stops the crews now. Each calls `report` in its turn.
-  void cut_off(const std::function<void(const std::string& crew, std::uint32_t jobs)>& report);
+  /// After end_all(): stops the crews now. Each calls `report` in its turn, with the asks and tells
+  /// that its workers have not finished.
+  void cut_off(const std::function<void(const std::string& crew, std::uint32_t messages)>& report);
+  [[nodiscard]] bool has(const std::string& pool) const { return crews_.contains(pool); }
   /// Whether a crew still runs.
   [[nodiscard]] bool is_busy() const;
 

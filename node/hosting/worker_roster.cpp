@@ -132,7 +132,7 @@ void WorkerRoster::update_turn(Worker& worker) {
 }
 
 void WorkerRoster::wake(const std::function<bool(const actors::AnyRef&)>& has_work,
-                        std::size_t waiting, base::TimePoint now) {
+                        std::size_t waiting, base::TimePoint now, bool asks_each) {
   // A worker that is dead or hangs strands nothing: two others are woken in its stead.
   while (next_look() <= now) {
     forget_wake(woken_.find(woken_since_.begin()->second));
@@ -143,7 +143,7 @@ void WorkerRoster::wake(const std::function<bool(const actors::AnyRef&)>& has_wo
   }
   for (std::size_t left = wakes_an_event + silent_;
        left > 0 && woken_.size() < waiting + silent_;) {
-    Worker* const next = next_to_wake(has_work);
+    Worker* const next = next_to_wake(has_work, asks_each);
     if (next == nullptr) {
       return;
     }
@@ -152,12 +152,19 @@ void WorkerRoster::wake(const std::function<bool(const actors::AnyRef&)>& has_wo
 }
 
 WorkerRoster::Worker* WorkerRoster::next_to_wake(
-    const std::function<bool(const actors::AnyRef&)>& has_work) const {
+    const std::function<bool(const actors::AnyRef&)>& has_work, bool asks_each) const {
   Worker* next = nullptr;
   for (const auto& [abilities, team] : teams_) {
-    Worker* const first = team.free.empty() ? nullptr : team.free.begin()->second;
-    if (first != nullptr && (next == nullptr || first->turn < next->turn) && has_work(first->ref)) {
-      next = first;
+    for (const auto& [turn, worker] : team.free) {
+      if (next != nullptr && next->turn < turn) {
+        break;
+      }
+      if (has_work(worker->ref)) {
+        next = worker;
+      }
+      if (!asks_each) {
+        break;
+      }
     }
   }
   return next;

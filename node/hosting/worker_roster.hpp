@@ -53,9 +53,9 @@ class WorkerRoster {
   void let_wait(WorkRequest request, base::TimePoint now);
   /// Follows each event. Tells places for which there is work to ask again, but no more of them
   /// than messages and jobs are `waiting`. A message is not given to a request that waits, because
-  /// its worker may have been killed since.
+  /// its worker may have been killed since. Unless `asks_each`, one worker stands for its team.
   void wake(const std::function<bool(const actors::AnyRef&)>& has_work, std::size_t waiting,
-            base::TimePoint now);
+            base::TimePoint now, bool asks_each = false);
 
   /// When wake() has to be called, although nothing has happened.
   [[nodiscard]] base::TimePoint next_look() const;
@@ -94,8 +94,8 @@ class WorkerRoster {
   void leave(Worker& worker);
   void change_team(Worker& worker, Abilities abilities);
   void update_turn(Worker& worker);
-  [[nodiscard]] Worker* next_to_wake(
-      const std::function<bool(const actors::AnyRef&)>& has_work) const;
+  [[nodiscard]] Worker* next_to_wake(const std::function<bool(const actors::AnyRef&)>& has_work,
+                                     bool asks_each) const;
   [[nodiscard]] bool wake_place(Worker& worker, base::TimePoint now);
   void forget_wake(std::map<Place, base::TimePoint>::iterator woken);
 

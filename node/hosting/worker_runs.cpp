@@ -5,6 +5,7 @@
 
 #include "actors/request/coded_reason.hpp"
 #include "base/check.hpp"
+#include "node/hosting/worker_sites.hpp"
 
 namespace troupe::node {
 
@@ -49,6 +50,12 @@ actors::RunReport report_of_work(const control::Work& work, const RunTicket& tic
   return {State::replied, {}, has_reply ? work.reply : base::to_wire(std::optional<int>{})};
 }
 
+actors::RunReport::State state_after_stop(const control::Work& work, const RunTicket& ticket) {
+  const base::Duration limit = ticket.terms.timeout;
+  return limit > base::Duration{} && work.age > limit ? actors::RunReport::State::timed_out
+                                                      : actors::RunReport::State::cancelled;
+}
+
 /// The worker hears of a stop now, or needs none any more. So the sender may hear of it too.
 void confirm_stop(actors::RunBook& book, std::uint64_t number,
                   const std::shared_ptr<actors::detail::JobState>& state) {
@@ -61,7 +68,8 @@ void confirm_stop(actors::RunBook& book, std::uint64_t number,
 
 control::Job WorkerRuns::begin(std::uint64_t number, const actors::JobOffer& offer,
                                const actors::AnyRef& worker, std::uint32_t place,
-                               base::Duration silence_max, std::uint64_t request) {
+                               base::Duration silence_max, std::uint64_t request,
+                               std::string_view site) {
   auto state = book_.begin(number, offer, {});
   if (!state) {
     return {};
@@ -73,6 +81,8 @@ control::Job WorkerRuns::begin(std::uint64_t number, const actors::JobOffer& off
   if (request != 0 && requests_.emplace(request, number).second) {
     run.request = request;
   }
+  run.site = site;
+  run.failed_at = offer.failed_at;
   run.began_at = run.heard_at;
   run.tells_age = place != 0;  // clients learnt both in the same release
   return {.number = number,
@@ -104,6 +114,7 @@ WorkerRuns::Run& WorkerRuns::find_or_adopt(const actors::AnyRef& worker,
   auto known = runs_.find(work.running);
   if (known == runs_.end()) {
     known = runs_.emplace(work.running, adopt(work)).first;
+    known->second.site = site_of(worker, work);
   }
   Run& run = known->second;
   requests_.erase(std::exchange(run.request, 0));
@@ -138,7 +149,7 @@ void WorkerRuns::hear(std::uint64_t number, Run& run, const actors::AnyRef& work
 void WorkerRuns::judge_time(std::uint64_t number, const Run& run, base::Duration age) {
   if (const base::Duration limit = run.ticket.terms.timeout;
       run.state && limit > base::Duration{} && age > limit) {
-    book_.time_out(number, limit);
+    book_.time_out(number, limit, run.site);
   }
 }
 
@@ -167,15 +178,20 @@ control::Job WorkerRuns::note_sign(const actors::AnyRef& worker, const control::
 
 std::optional<std::uint32_t> WorkerRuns::end(const control::Work& work) {
   const bool is_known = runs_.contains(work.done);  // else it is of an earlier holder of the name
-  RunTicket ticket;
-  if (is_known) {
-    Run run = take(work.done);
-    judge_time(work.done, run, work.age);  // it may have ended between two signs
-    confirm_stop(book_, work.done, run.state);
-    ticket = std::move(run.ticket);
-  }
+  const Run run = is_known ? take(work.done) : Run{};
+  judge_time(work.done, run, work.age);  // it may have ended between two signs
+  confirm_stop(book_, work.done, run.state);
+  const RunTicket& ticket = run.ticket;
   const actors::ReasonCode code = code_of(work, ticket);
-  book_.note(work.done, report_of_work(work, ticket, code), owner_);
+  actors::RunReport report = report_of_work(work, ticket, code);
+  if (report.state == actors::RunReport::State::failed) {
+    report.set_site(run.site);
+  }
+  if (on_end_ && run.state) {
+    on_end_(run.site, run.failed_at,
+            run.state->stop.stop_requested() ? state_after_stop(work, ticket) : report.state);
+  }
+  book_.note(work.done, std::move(report), owner_);
   const bool is_lacking = is_known && code == actors::ReasonCode::no_function && ticket.is_expected;
   return is_lacking ? std::optional{ticket.type_id} : std::nullopt;
 }
@@ -185,6 +201,7 @@ void WorkerRuns::put_off_end(const actors::AnyRef& worker, const control::Work& 
   sign.name = work.name;
   sign.running = work.done;
   sign.place = work.place;
+  sign.process = work.process;
   // Its sender finds it running, and so does not give it up. A large result takes long to come
   // again, so only the end of the connection loses it.
   find_or_adopt(worker, sign).has_returned = true;

@@ -3,10 +3,13 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "actors/jobs/run_book.hpp"
 #include "node/control_protocol.hpp"
@@ -41,14 +44,21 @@ class WorkerRuns {
   /// A worker gives signs more often than this, while it can.
   static constexpr base::Duration sign_interval_max = std::chrono::seconds{2};
 
-  WorkerRuns(actors::RunBook& book, const base::Clock& clock, base::ActorId owner)
-      : book_(book), clock_(clock), owner_(owner) {}
+  /// Gets what Quarantine::note_end() takes.
+  using OnEnd =
+      std::function<void(const std::string& site, const std::vector<std::string>& failed_at,
+                         actors::RunReport::State state)>;
+
+  WorkerRuns(actors::RunBook& book, const base::Clock& clock, base::ActorId owner,
+             OnEnd on_end = {})
+      : book_(book), clock_(clock), owner_(owner), on_end_(std::move(on_end)) {}
 
   /// The sender has agreed to a run that the book has. Returns the job for the worker. Its number
   /// is 0 if the run was cancelled meanwhile. `request` is Work::request.
   [[nodiscard]] control::Job begin(std::uint64_t number, const actors::JobOffer& offer,
                                    const actors::AnyRef& worker, std::uint32_t place,
-                                   base::Duration silence_max, std::uint64_t request = 0);
+                                   base::Duration silence_max, std::uint64_t request = 0,
+                                   std::string_view site = {});
   /// Takes Work::running. Returns the answer, which says whether the worker should stop that job.
   [[nodiscard]] control::Job note_sign(const actors::AnyRef& worker, const control::Work& work);
   /// Takes Work::done. Returns the job's type if the worker lacks it, and the job waits for
@@ -73,6 +83,7 @@ class WorkerRuns {
   void look(base::Duration deaf);
 
   [[nodiscard]] std::size_t size() const { return runs_.size(); }
+  [[nodiscard]] bool has_run_at(const actors::AnyRef& worker) const { return places_.has(worker); }
   /// Whether this name has given the run to a worker. Any other number is only a worker's word.
   [[nodiscard]] bool has_given(std::uint64_t number) const;
   [[nodiscard]] const UnheardRuns& unheard() const { return unheard_; }
@@ -90,6 +101,8 @@ class WorkerRuns {
     bool is_adopted = false;
     bool has_returned = false;  ///< its handler; see put_off_end()
     std::uint64_t request = 0;  ///< that it answers. 0 once its worker has spoken of it
+    std::string site{};
+    std::vector<std::string> failed_at{};  ///< see JobOffer
   };
 
   [[nodiscard]] Run adopt(const control::Work& work);
@@ -104,6 +117,7 @@ class WorkerRuns {
   actors::RunBook& book_;
   const base::Clock& clock_;
   base::ActorId owner_;
+  OnEnd on_end_;
   std::map<std::uint64_t, Run> runs_;
   PlaceIndex places_;                                ///< of runs_
   std::map<std::uint64_t, std::uint64_t> requests_;  ///< the numbers of runs_, by their `request`

@@ -82,6 +82,15 @@ groups:
             Each keeps a thread, and /livez fails when these reach their limit. 'troupe status' says
             how many there are, and 'troupe why' of their pool names them. Restart the node, and make
             the handler check JobContext::stop_requested().
+      - alert: TroupeWorkersInQuarantine
+        expr: troupe_condition{code="quarantine"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A node or a worker fails jobs that succeed elsewhere"
+          description: >-
+            It gets only probes until one succeeds. 'troupe status' names it and its pool, and its
+            log has the errors.
       # The node of a sender counts its work, so these rules add up the nodes of a cluster. They name
       # the labels to keep, because Kubernetes gives each pod several of its own.
       - alert: TroupeWorkOld

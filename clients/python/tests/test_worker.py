@@ -1,6 +1,7 @@
 """Workers with the jobs of a real node: their context, their end, and their keys."""
 
 import asyncio
+import ctypes
 import functools
 import multiprocessing
 import os
@@ -184,14 +185,38 @@ class ContextTest(WithSender):
             ):
                 self.work(Render=render, **more)
                 self.go = self.gate()
-                self.order("hang", timeout="20ms", attempts=work_plan.LEFT_MAX)
-                self.assertEqual(self.end_of("hang"), "timed_out")
+                for _ in range(work_plan.LEFT_MAX // 2):
+                    self.order("hang", timeout="20ms", attempts=2)
+                    self.assertEqual(self.end_of("hang"), "timed_out")
                 eventually(lambda: logs.output)
             self.order("good")
             self.await_why("1 message waits")
             self.assertEqual(len(set(threads)), work_plan.LEFT_MAX)
             self.go.set()
             self.assertEqual(self.end_of("good"), "done")
+
+    def test_a_job_with_three_left_handlers_waits_until_one_returns(self):
+        for kind, more in (("blocking", {}), ("asyncio", {"Other": asyncio.sleep})):
+            self.name += kind
+            runs, go = [], self.gate()
+
+            def render(message, runs=runs, go=go):
+                runs.append(message["text"])
+                return "done" if message["text"] != "hang" else go.wait(LONG_S) and "late"
+
+            with patch.object(work_plan, "STOP_GRACE_S", 0), self.assertLogs("troupe") as logs:
+                self.work(Render=render, **more)
+                self.await_why("1 worker is connected")
+                batch = self.cluster.submit(
+                    self.name, "Render", {"text": "hang"}, timeout=0.1, backoff=0.2
+                )
+                eventually(lambda logs=logs: len(logs.output) == 3)
+                eventually(lambda batch=batch: "handlers still run" in batch.progress().failure)
+            self.order("good")
+            self.assertEqual(self.end_of("good"), "done")
+            self.assertEqual(runs, ["hang", "hang", "hang", "good"])
+            go.set()
+            self.assertEqual([result.reply for result in batch], ["late"])
 
     def test_raises_when_it_can_take_no_more_jobs(self):
         start = """
@@ -569,7 +594,9 @@ cluster.work(name)"""
         worker = self.start(program, stderr=subprocess.PIPE)
         self.order("hang", timeout="20ms")
         self.assertIn("was asked to stop, and goes on", worker.stderr.readline())
-        worker.terminate()
+        # To the main thread. One that is just starting could take a signal for the whole process,
+        # and Python would then not wake the main one.
+        ctypes.CDLL(None).tgkill(worker.pid, worker.pid, signal.SIGTERM)
         self.assertEqual(worker.communicate(timeout=LONG_S)[0], "returned\n")
 
     def test_does_not_keep_the_signal_from_child_processes(self):

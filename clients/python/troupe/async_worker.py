@@ -32,6 +32,7 @@ from troupe.work_plan import (
     Run,
     WorkPlan,
     is_large,
+    left_runs,
     log,
 )
 
@@ -84,6 +85,7 @@ class AsyncWorker:
         self._left: set[asyncio.Task[Any]] = set()
         self._blocked_since: dict[int, float] = {}  # by place: it waits for a left handler
         self._has_warned = False
+        self._has_ended = False
         self._requests = {1 + i: Requests() for i in range(plan.concurrency)}  # by place
 
     async def run(self) -> None:
@@ -107,6 +109,7 @@ class AsyncWorker:
                     await asyncio.wait([ended], timeout=TICK_S)
                 ended.result()
             finally:
+                self._has_ended = True
                 for task in [*places, *self._left]:
                     task.cancel()
                 await asyncio.gather(ended, *places, return_exceptions=True)
@@ -222,10 +225,20 @@ class AsyncWorker:
     async def _leave(self, place: int, run: Run, task: asyncio.Task[Any]) -> Fields:
         """Returns when the place may take the next message."""
         self._left.add(task)
-        task.add_done_callback(self._left.discard)
+        left_runs.add(run.number)
+        task.add_done_callback(lambda _: self._note_return(run, task))
         await self._report(place, run.leave(self._plan.name, len(self._left)))
         self._blocked_since[place] = time.monotonic()
         while len(self._left) >= LEFT_MAX and not self._finishing.done():
             await asyncio.wait([*self._left, self._finishing], return_when=asyncio.FIRST_COMPLETED)
         del self._blocked_since[place]
         return {}
+
+    def _note_return(self, run: Run, task: asyncio.Task[Any]) -> None:
+        """Its job may wait for the left handler. Any later request says the same."""
+        self._left.discard(task)
+        left_runs.discard(run.number)
+        if self._has_places.is_set() and not self._has_ended:
+            spare_place = self._plan.concurrency + 1  # a word of another one would end its job
+            answer = self._ask(self._plan.report(spare_place, {}), ANSWER_S)
+            answer.add_done_callback(lambda done: done.cancelled() or done.exception())

@@ -13,7 +13,6 @@ from typing import Any
 from troupe import protocol, steps
 from troupe.conversions import Convert
 from troupe.errors import Refused, TroupeError
-from troupe.missing_functions import failure_of
 from troupe.schemas import AS_IS, Conversion, Kind
 from troupe.steps import Ask, AsyncRunner, Runner, Steps, repeated
 
@@ -139,10 +138,8 @@ class BatchReader:
                 self._rows.extend(page["results"])
                 self._next, self._is_last_page = page["next"], page["is_over"]
             is_quiet = not page["results"] and not page["is_over"]
-            if is_quiet and time.monotonic() >= warns_from:
-                failure = yield from failure_of(page["status"])
-                if self._warn({**page["status"], "failure": failure}):
-                    warns_from = time.monotonic() + steps.REMINDER_S
+            if is_quiet and time.monotonic() >= warns_from and self._warn(page["status"]):
+                warns_from = time.monotonic() + steps.REMINDER_S
 
     def _warn(self, status: dict[str, Any]) -> bool:
         """Logs why no result comes, unless that is unknown or was told. Returns whether it has."""
@@ -172,8 +169,6 @@ class BatchReader:
                 self._next, self._is_last_page = self.position, False
                 self._rows.clear()
         self._check_life(status)
-        if message == "ShowBatch":
-            status["failure"] = yield from failure_of(status)
         return BatchProgress(*(status[name] for name in BatchProgress.__dataclass_fields__))
 
 

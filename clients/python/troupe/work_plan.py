@@ -11,6 +11,7 @@ import logging
 import math
 import os
 import secrets
+import socket
 import time
 import traceback
 from collections import deque
@@ -47,6 +48,10 @@ RIDING_BYTES_MAX = 256 * 1024  # of a reply that travels with the next request f
 
 Fields = dict[str, Any]
 log = logging.getLogger("troupe")
+_LIFE = secrets.token_hex(4)  # containers may have the same name and the same process id
+left_runs: set[int] = set()  # those of this process whose handlers have lost their places, and go on
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=left_runs.clear)
 
 
 def nanoseconds(seconds: float) -> int:
@@ -91,6 +96,7 @@ class Run:
         self.context = JobContext(
             job.get("attempt", 0), job.get("key", ""), job.get("traceparent", "")
         )
+        self.number: int = job["number"]
         self.message = handler.message if handler else "a message"
         self.is_async = handler is None or handler.is_async
         self.ends_work_with: tuple[type[BaseException], ...] = ()  # if the handler raises one
@@ -264,6 +270,7 @@ class WorkPlan:
             for message, function in keywords.items()
         }
         self._types = list(self.handlers)
+        self._fields["process"] = f"{socket.gethostname()[:64]}:{os.getpid()}#{_LIFE}"
         self._is_finished = is_finished
         self.trouble = Trouble(name)
 
@@ -284,7 +291,8 @@ class WorkPlan:
     def request(self, place: int, fields: Fields) -> Fields:
         """Asks for the next message, unless `fields` has `running`."""
         types = [] if is_large(fields) else self._types  # the largest reply leaves no room
-        return {**self._fields, "place": place, "types": types, **fields}
+        left = {"left": list(left_runs)} if left_runs else {}
+        return {**self._fields, "place": place, "types": types, **left, **fields}
 
     def report(self, place: int, result: Fields) -> Fields:
         """Tells a result, if there is one, and asks for nothing. It is answered at once."""

@@ -26,6 +26,7 @@ from troupe.work_plan import (
     Run,
     WorkPlan,
     is_large,
+    left_runs,
     log,
 )
 
@@ -62,6 +63,8 @@ class Place:
                 result = self._handle(job) if job.get("number") else {}
             if not self.is_left:
                 self._report(result)
+            elif not self._plan.is_finishing():
+                self._tell_return()
         finally:
             has_ended.set()
             with self._lock:
@@ -116,6 +119,12 @@ class Place:
         finally:
             with self._lock:
                 self._run = None
+                left_runs.discard(run.number)
+
+    def _tell_return(self) -> None:
+        """Its job may wait for the left handler. Any later request says the same."""
+        with contextlib.suppress(TroupeError):
+            self._exchange.control("Work", self._plan.report(PLACE, {}), ANSWER_S)
 
     def _give_signs(self, has_ended: threading.Event) -> None:
         while not self.is_left and not has_ended.wait(SIGN_S):
@@ -130,6 +139,7 @@ class Place:
 
     def _leave(self, run: Run) -> None:
         self.is_left = True
+        left_runs.add(run.number)
         try:
             request = self._plan.report(PLACE, self._on_left(self, run))
             self._exchange.control("Work", request, ANSWER_S)

@@ -1,0 +1,108 @@
+#include "actors/durable/setbacks.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "actors/ask.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+/// A job remembers the last so many sites at which it has failed.
+constexpr std::size_t failed_sites_max = 8;
+constexpr base::Duration loss_pause_min = std::chrono::minutes{1};
+/// With six doublings, the pause is about an hour.
+constexpr std::uint32_t loss_doublings_max = 6;
+constexpr base::Duration handler_search_time = std::chrono::seconds{5};
+
+/// Whether the answer of a runner to RunStep::Verb::find says that the handler is gone.
+bool has_handler_returned(Envelope& answer, const AnyRef& runner) {
+  if (answer->kind == BlockKind::reply) {
+    return answer->type == &message_type<Done> ||
+           value_in<RunReport>(*answer).value_or({}).state != RunReport::State::timed_out;
+  }
+  const base::Outcome outcome = detail::error_of(answer).outcome;
+  // The threads of a node end with it. Workers that are no actors outlive the holder of their name.
+  return outcome == base::Outcome::no_such_actor ||
+         (runner.address().name.empty() && outcome != base::Outcome::expired &&
+          outcome != base::Outcome::mailbox_full);
+}
+
+}  // namespace
+
+FailedTry note_failed_run(OutboxEntry& entry, const RunReport& report) {
+  JobSetbacks& setbacks = entry.setbacks;
+  setbacks.was_lost = false;
+  const ActorAddress runner = entry.runner.address();
+  const bool is_node = runner.name.empty() && !runner.node.name.empty();
+  if (const std::string site = is_node ? runner.node.text() : report.site(); !site.empty()) {
+    std::erase(setbacks.failed_at, site);
+    if (setbacks.failed_at.size() >= failed_sites_max) {
+      setbacks.failed_at.erase(setbacks.failed_at.begin());
+    }
+    setbacks.failed_at.push_back(site);
+  }
+  if (report.state == RunReport::State::timed_out) {
+    setbacks.stopped.push_back({base::to_wire(entry.runner), entry.run});
+  }
+  return {FailureKind::attempt, report.why};
+}
+
+FailedTry note_lost_run(OutboxEntry& entry, const std::string& why, base::Duration age) {
+  JobSetbacks& setbacks = entry.setbacks;
+  setbacks.was_lost = true;
+  setbacks.losses = age >= proven_run_time ? 1 : setbacks.losses + 1;
+  if (setbacks.losses < quick_losses_max) {
+    return {FailureKind::attempt, why};
+  }
+  const std::uint32_t doublings = std::min(setbacks.losses - quick_losses_max, loss_doublings_max);
+  return {FailureKind::attempt,
+          "its worker was lost " + std::to_string(setbacks.losses) +
+              " times, so the job may be what ends the process, as by a crash or for lack of "
+              "memory. It pauses ever longer; `troupe work retry` ends the pause",
+          loss_pause_min * (1U << doublings)};
+}
+
+void find_returned_handlers(WorkOwner& owner, const JobSetbacks& setbacks,
+                            std::function<void(std::vector<std::uint64_t>)> then) {
+  struct Search {
+    std::vector<std::uint64_t>
+        returned;  ///< each answer has a place, which stays 0 or gets its run
+    std::atomic<std::size_t> open{0};
+    std::function<void(std::vector<std::uint64_t>)> then;
+  };
+  const auto search = std::make_shared<Search>();
+  search->returned.resize(setbacks.stopped.size());
+  search->open = setbacks.stopped.size();
+  search->then = std::move(then);
+  for (std::size_t at = 0; at < setbacks.stopped.size(); ++at) {
+    const std::uint64_t run = setbacks.stopped[at].run;
+    const auto end = [search, at, run](bool has_returned) {
+      search->returned[at] = has_returned ? run : 0;
+      if (search->open.fetch_sub(1) == 1) {
+        std::erase(search->returned, std::uint64_t{0});
+        search->then(std::move(search->returned));
+      }
+    };
+    const AnyRef runner =
+        base::from_wire<AnyRef>(setbacks.stopped[at].runner, owner.decode_context()).value_or({});
+    if (!runner) {
+      end(true);
+      continue;
+    }
+    owner.request(runner, request_of(RunStep{RunStep::Verb::find, run}), handler_search_time,
+                  [end, runner](Envelope&& answer) { end(has_handler_returned(answer, runner)); });
+  }
+}
+
+std::string left_handlers_text(const OutboxEntry& entry) {
+  return timed_out_text(entry.terms.timeout) + ", and " + std::to_string(left_handlers_max) +
+         " of its handlers still run. It waits until one returns: cancel it, or restart its "
+         "workers";
+}
+
+}  // namespace troupe::actors

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "actors/durable/retry.hpp"
+#include "actors/durable/work_owner.hpp"
+#include "actors/state/job_messages.hpp"
+
+// What a job's failed attempts have cost, and what follows for its next one. A job that hangs or
+// ends its process must not take all workers, one attempt after the other.
+
+namespace troupe::actors {
+
+/// With so many handlers that ignore their time limit and still run, a job waits.
+inline constexpr std::size_t left_handlers_max = 3;
+/// From so many lost workers on, a job pauses ever longer.
+inline constexpr std::uint32_t quick_losses_max = 3;
+/// A run that has lasted so long begins the count of losses anew. Each job of days meets deaths.
+inline constexpr base::Duration proven_run_time = std::chrono::hours{1};
+
+/// The runner has reported that the job's run has failed or timed out. Precedes end_run().
+[[nodiscard]] FailedTry note_failed_run(OutboxEntry& entry, const RunReport& report);
+/// The worker of the job's run was lost, after the run had lasted for `age`.
+[[nodiscard]] FailedTry note_lost_run(OutboxEntry& entry, const std::string& why,
+                                      base::Duration age);
+
+/// Asks the runners of the job's stopped runs whose handlers have returned. Calls `then` once with
+/// those runs, on any thread.
+void find_returned_handlers(WorkOwner& owner, const JobSetbacks& setbacks,
+                            std::function<void(std::vector<std::uint64_t>)> then);
+/// Why the job waits if none has.
+[[nodiscard]] std::string left_handlers_text(const OutboxEntry& entry);
+
+}  // namespace troupe::actors

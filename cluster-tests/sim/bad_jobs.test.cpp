@@ -1,0 +1,258 @@
+// A bad job, a bad node and a short drain cost only themselves.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cluster-tests/harness/external_worker.hpp"
+#include "cluster-tests/harness/fixture.hpp"
+#include "node/batch/batch_actor.hpp"
+#include "node/node_core.hpp"
+#include "node/work_protocol.hpp"
+
+namespace troupe::harness::bad_jobs {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::HasSubstr;
+
+struct Forge {
+  static constexpr bool idempotent = true;
+  base::Duration time{};
+  bool is_deadly = false;
+  TROUPE_MESSAGE(Forge, time, is_deadly)
+};
+
+/// What the workers do, on nodes and in other processes alike.
+struct Smithy {
+  std::set<std::string> bad_sites;
+  std::set<std::string> doomed_sites;  ///< they run a deadly job
+  std::map<std::string, int> runs;     ///< by site
+  std::vector<actors::JobContext> contexts;
+
+  /// Returns whether the run fails at once.
+  bool begin(const std::string& site, const Forge& job, const actors::JobContext& context) {
+    ++runs[site];
+    contexts.push_back(context);
+    if (job.is_deadly) {
+      doomed_sites.insert(site);
+    }
+    return bad_sites.contains(site);
+  }
+};
+
+class Smith : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<Forge>;
+  explicit Smith(Smithy& smithy) : smithy_(smithy) {}
+  actors::Task<> on(Forge m, actors::JobContext job) {
+    if (smithy_.begin(system().node().name, m, job)) {
+      throw std::runtime_error{"no font"};
+    }
+    co_await delay(m.time);
+  }
+
+ private:
+  Smithy& smithy_;
+};
+
+/// Three sites have four workers each: nodes, or processes that are none.
+class BadJobs : public WorldTest, public ::testing::WithParamInterface<const char*> {
+ protected:
+  BadJobs() : WorldTest({.demo = false, .shares_store = true}) {}
+  void SetUp() override {
+    world.prepare = [this](node::Node& node) {
+      node.host<Smith>("nodes", {.workers = 4}, std::ref(smithy_));
+    };
+    ASSERT_TRUE(world.start_all()) << world.differences();
+    for (const char* site : {"n1", "n2", "n3"}) {
+      hire(site);
+    }
+    submit("start", {{}}, 0);
+    world.run_for(3s);  // the pool has all its workers
+    smithy_ = {};
+  }
+  [[nodiscard]] static bool is_external() { return std::string_view{GetParam()} == "external"; }
+
+  void hire(const std::string& site) {
+    node::control::Work request{.name = "external"};
+    request.process = site + "#" + std::to_string(++lives_);
+    const auto handler = [this, site](const node::control::Job& job,
+                                      const actors::JobContext& context) {
+      const Forge forge = base::from_wire<Forge>(job.body).value();
+      ExternalWorker::Plan plan;
+      if (smithy_.begin(site, forge, context)) {
+        plan.result.reason = "no font";
+      } else {
+        plan.time = forge.time;
+        plan.ignores_stop = true;
+      }
+      return plan;
+    };
+    externals_[site].clear();
+    while (is_external() && externals_[site].size() < places_) {
+      externals_[site].push_back(std::make_unique<ExternalWorker>(request, handler));
+      externals_[site].back()->connect(world.node(site));
+    }
+  }
+  template <class M>
+  auto ask(const std::string& name, const M& message) {
+    const actors::ActorRef<actors::Protocol<M>> to{
+        world.node(world.running().front()).find_any(name)};
+    return world.finish(to.ask(message, 30s));
+  }
+  void submit(const std::string& id, const std::vector<Forge>& jobs, std::uint32_t attempts,
+              base::Duration timeout = {}) {
+    node::control::SubmitBatch part{.to = GetParam(), .message = "Forge", .is_last = true};
+    part.attempts = attempts;
+    part.timeout = timeout;
+    for (const Forge& job : jobs) {
+      part.messages.push_back(base::to_wire_by_name(job));
+    }
+    ASSERT_TRUE(ask("system/batch/" + id, part).ok());
+  }
+  node::control::BatchStatus status(const std::string& id) {
+    return ask("system/batch/" + id, node::control::ShowBatch{}).value_or({});
+  }
+  /// Meanwhile each site with a deadly job dies, and a supervisor starts it again.
+  node::control::BatchStatus await_end(const std::string& id, base::Duration time) {
+    for (const base::TimePoint end = world.now() + time; world.now() < end;) {
+      world.run_for(500ms);
+      for (const std::string& site : std::exchange(smithy_.doomed_sites, {})) {
+        ++deaths_;
+        if (is_external()) {
+          hire(site);
+        } else {
+          world.crash(site);
+          world.start(site);
+          world.run_for(2s);
+        }
+      }
+      if (status(id).is_over()) {
+        break;
+      }
+    }
+    return status(id);
+  }
+  std::string quarantines() {
+    std::string texts;
+    for (const std::string& name : world.running()) {
+      const node::Conditions conditions = world.node(name).core().conditions();
+      if (const auto* found = conditions.find(node::Conditions::Code::quarantine)) {
+        texts += found->text;
+      }
+    }
+    return texts;
+  }
+
+  Smithy smithy_;
+  std::map<std::string, std::vector<std::unique_ptr<ExternalWorker>>> externals_;
+  std::size_t places_ = 4;  ///< of an external process
+  int lives_ = 0;
+  int deaths_ = 0;
+};
+INSTANTIATE_TEST_SUITE_P(At, BadJobs, ::testing::Values("nodes", "external"),
+                         [](const auto& each) { return std::string{each.param}; });
+
+TEST_P(BadJobs, ABadSiteFailsNoBatchIsNamedAndComesBack) {
+  smithy_.bad_sites = {"n2"};
+  submit("first", std::vector(300, Forge{200ms}), 3);
+  EXPECT_EQ(await_end("first", 20s).replied, 300U);
+  EXPECT_THAT(quarantines(), HasSubstr("jobs of '" + std::string{GetParam()} + "' fail at n2, "));
+
+  smithy_.runs.clear();
+  submit("second", std::vector(100, Forge{200ms}), 2);
+  EXPECT_EQ(await_end("second", 20s).replied, 100U);
+  EXPECT_LE(smithy_.runs["n2"], 3);
+
+  smithy_.bad_sites.clear();
+  world.run_for(30s);
+  smithy_.runs.clear();
+  submit("third", std::vector(100, Forge{200ms}), 3);
+  EXPECT_EQ(await_end("third", 20s).replied, 100U);
+  EXPECT_GE(smithy_.runs["n2"], 20);
+  world.run_for(2s);
+  EXPECT_EQ(quarantines(), "");
+}
+
+TEST_P(BadJobs, AllSitesWorkOnThroughAFailureOfAll) {
+  smithy_.bad_sites = {"n1", "n2", "n3"};
+  submit("all", std::vector(60, Forge{1s}), 0);
+  world.run_for(5s);
+  smithy_.runs.clear();
+  world.run_for(10s);
+  EXPECT_EQ(smithy_.runs.size(), 3U);
+  smithy_.bad_sites.clear();
+  EXPECT_EQ(await_end("all", 25s).replied, 60U);
+}
+
+TEST_P(BadJobs, OneThatEndsItsProcessFailsNoOther) {
+  std::vector<Forge> jobs(200, Forge{4s});
+  jobs[5].is_deadly = true;
+  submit("b", jobs, 3);
+  const auto ended = await_end("b", 5min);
+  EXPECT_EQ(std::pair(ended.replied, ended.failed),
+            std::pair(std::uint64_t{199}, std::uint64_t{1}));
+  EXPECT_EQ(deaths_, 3);
+  EXPECT_LE(std::ranges::count(smithy_.contexts, 2U, &actors::JobContext::attempt), 4);
+  EXPECT_EQ(std::ranges::count(smithy_.contexts, 3U, &actors::JobContext::attempt), 1);
+}
+
+TEST_P(BadJobs, OneThatEndsThreeProcessesPausesUntilARetry) {
+  submit("b", {{1h, true}}, 0);
+  EXPECT_THAT(await_end("b", 70s).failure, HasSubstr("its worker was lost 3 times"));
+  EXPECT_EQ(deaths_, 3);
+  ASSERT_TRUE(ask(node::control::actor_name, node::control::RetryWork{.all = true}).ok());
+  await_end("b", 2s);
+  EXPECT_EQ(deaths_, 4);
+}
+
+TEST_P(BadJobs, TheLongJobsOfADeadSiteDoNotGoOnOneAfterTheOther) {
+  submit("b", std::vector(8, Forge{1h}), 0);
+  world.run_for(2s);
+  smithy_.doomed_sites = {"n2"};
+  EXPECT_EQ(await_end("b", 80s).running, 8U);
+  EXPECT_GT(smithy_.contexts.size(), 8U);
+}
+
+/// Each ExternalWorker knows only its own left handlers.
+class BadExternalJobs : public BadJobs {
+ protected:
+  BadExternalJobs() { places_ = 1; }
+};
+INSTANTIATE_TEST_SUITE_P(At, BadExternalJobs, ::testing::Values("external"));
+
+TEST_P(BadExternalJobs, OneThatHangsLeavesThreeHandlersAndWaitsForOne) {
+  submit("b", {{3min}}, 0, 1s);
+  EXPECT_THAT(await_end("b", 2min).failure, HasSubstr("3 of its handlers still run"));
+  EXPECT_EQ(smithy_.contexts.size(), 3U);
+  hire("n1");  // its threads end with it
+  world.run_for(5s);
+  EXPECT_EQ(smithy_.contexts.size(), 4U);
+}
+
+class BadJobsOnNodes : public BadJobs {};
+INSTANTIATE_TEST_SUITE_P(At, BadJobsOnNodes, ::testing::Values("nodes"));
+
+TEST_P(BadJobsOnNodes, ADrainThatRunsOutOfTimeStopsThemAndSaysSo) {
+  submit("b", std::vector(3, Forge{1h}), 1);
+  world.run_for(2s);
+  const std::string batch_node =
+      ask(node::control::actor_name, node::control::Describe{"system/batch/b"}).value().where.node;
+  const std::string leaver = batch_node == "n2" ? "n3" : "n2";
+  std::uint32_t lost = 0;
+  world.node(leaver).leave([&](const node::control::DrainReply& reply) { lost = reply.lost; });
+  world.run_for(1min);
+  EXPECT_EQ(std::ranges::count_if(smithy_.contexts, &actors::JobContext::stop_requested), 1);
+  EXPECT_THAT(status("b").failure,
+              HasSubstr("the drain of the node " + leaver + " ran out of time"));
+  EXPECT_EQ(lost, 1U);
+}
+
+}  // namespace
+}  // namespace troupe::harness::bad_jobs
