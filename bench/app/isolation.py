@@ -2,7 +2,8 @@
 
 `process`: a stored batch of empty jobs with three attempts, on four workers of one node. Ray stores
 nothing, and gets the number of workers with which it is fastest.
-`commands`: four workers that run `true`. xargs and GNU parallel also run four at a time.
+`commands`: a stored batch with the default options, on four workers that run `true`. xargs and GNU
+parallel also run four at a time.
 `crash`: the time from an ask that crashes the only worker to the reply to the next one.
 
 Troupe's time is that of `troupe work submit --each-line --wait`, with a folder as the store.
@@ -58,10 +59,10 @@ def timed_lines(count: int, *words: object) -> tuple[float, str]:
     return count / (time.monotonic() - began), done.stdout
 
 
-def batch_rate(address: str, pool: str, message: str, count: int) -> float:
+def batch_rate(address: str, pool: str, message: str, count: int, *flags: str) -> float:
     submit = ["troupe", "-s", address, "work", "submit", pool, message, "--each-line", "--wait"]
-    timed_lines(max(count // 10, 1), *submit, "--attempts", 3)  # to warm up
-    rate, results = timed_lines(count, *submit, "--attempts", 3)
+    timed_lines(max(count // 10, 1), *submit, *flags)  # to warm up
+    rate, results = timed_lines(count, *submit, *flags)
     replies = {one["index"]: one["reply"] for one in map(json.loads, results.splitlines())}
     expected = {number: number**2 if message == "Square" else "" for number in range(count)}
     require(replies == expected, "a result of Troupe is wrong")
@@ -70,7 +71,7 @@ def batch_rate(address: str, pool: str, message: str, count: int) -> float:
 
 def pool_rate(pool: str, count: int) -> float:
     with node("bench-isolation") as address:
-        return batch_rate(address, pool, "Square", count)
+        return batch_rate(address, pool, "Square", count, "--attempts", "3")
 
 
 def ray_rate(folder: str, workers: int, count: int) -> float:
