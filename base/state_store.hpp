@@ -56,6 +56,8 @@ class StateStore {
     /// Further entries, which hide those with the same keys; see PackedEntries. Each save replaces
     /// all of them, and only open() gives them back in this form. Empty unless keeps_packed().
     Bytes packed{};
+    /// Nothing stands still until this save is done. So it may wait some milliseconds for others.
+    bool can_wait = false;
 
     /// Makes this the state after a later save.
     void apply(State save) {

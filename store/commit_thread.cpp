@@ -42,6 +42,20 @@ CommitThread::~CommitThread() {
   thread_.join();
 }
 
+void CommitThread::let_saves_gather(const base::Clock& clock) {
+  for (base::TimePoint until = commits_.gathers_until(); until != base::TimePoint{};
+       until = commits_.gathers_until()) {
+    const base::Duration left = until - clock.now();
+    base::MutexLock lock(mutex_);
+    if (left <= base::Duration{} || is_stopping_) {
+      return;
+    }
+    if (!std::exchange(has_work_, false)) {
+      changed_.wait_for(lock, left);
+    }
+  }
+}
+
 void CommitThread::run(const base::Clock& clock) {
   base::Duration pause{};  // after a failure
   base::TimePoint next_tidy = clock.now();  // so that the table connects before the first request
@@ -59,6 +73,7 @@ void CommitThread::run(const base::Clock& clock) {
     if (is_last) {
       commits_.hurry();
     }
+    let_saves_gather(clock);
     if (commits_.last_batch() >= busy_batch_min) {
       std::this_thread::yield();  // if cores are short, the workers fill the batch meanwhile
     }

@@ -24,6 +24,7 @@ class CommitThread {
 
  private:
   void run(const base::Clock& clock);
+  void let_saves_gather(const base::Clock& clock);
 
   base::Mutex mutex_;
   std::condition_variable_any changed_;

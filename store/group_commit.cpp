@@ -119,10 +119,12 @@ void GroupCommit::open(std::string name, std::uint64_t epoch, Callback<State> do
 void GroupCommit::save(std::string name, std::uint64_t epoch, State state, Callback<void> done) {
   // The first page of list_due() begins with due_at_once.
   state.due = state.due == unsaved_due ? never_due : std::max(state.due, due_at_once);
-  add(bit_of(name), [&](Requests& next) {
+  const bool can_wait = std::exchange(state.can_wait, false);
+  const auto add_save = [&](Requests& next) {
     next.add({.name = std::move(name), .epoch = epoch, .state = std::move(state)},
              {std::move(done)});
-  });
+  };
+  add(bit_of(name), add_save, can_wait);
 }
 
 void GroupCommit::read(std::string name, Callback<State> done) {
@@ -183,7 +185,7 @@ void GroupCommit::read_entries(EntryQuery query, Callback<EntryPage> done) {
     } else {
       free = std::move(read);
     }
-    is_first = !free && !std::exchange(is_woken_, true);
+    is_first = !free && end_gathering();
   }
   if (free) {
     reader_->gather(std::move(*free));
@@ -379,13 +381,18 @@ void GroupCommit::ask_reader(Callback<T> done, Call call) {
 }
 
 template <class Add>
-void GroupCommit::add(std::size_t bit, Add add_to) {
+void GroupCommit::add(std::size_t bit, Add add_to, bool can_wait) {
   bool is_first = false;
   {
     base::MutexLock lock(mutex_);
-    is_first = !std::exchange(is_woken_, true);
     if (next_.size() == 0) {
       next_.since = clock_.now();
+    }
+    if (!can_wait) {
+      is_first = end_gathering();
+    } else if (!std::exchange(is_woken_, true)) {
+      is_first = true;
+      gathers_until_ = next_.since + gathering_time;
     }
     add_to(next_);
     next_names_[bit] = true;
@@ -394,6 +401,16 @@ void GroupCommit::add(std::size_t bit, Add add_to) {
   if (is_first) {
     wake_();
   }
+}
+
+bool GroupCommit::end_gathering() {
+  const bool has_gathered = std::exchange(gathers_until_, {}) != base::TimePoint{};
+  return !std::exchange(is_woken_, true) || has_gathered;
+}
+
+base::TimePoint GroupCommit::gathers_until() const {
+  base::MutexLock lock(mutex_);
+  return is_settled_ ? gathers_until_ : base::TimePoint{};
 }
 
 base::Duration GroupCommit::commit() {
@@ -407,6 +424,7 @@ base::Duration GroupCommit::commit() {
     next_.save_callbacks.reserve(next_.saves.capacity());
     next_.save_index.reserve(next_.saves.capacity());
     is_woken_ = false;
+    gathers_until_ = {};
     under_way_ += requests.size();
     saves_under_way_ = requests.saves.size();
     opens_under_way_ = requests.opens.size();

@@ -33,6 +33,10 @@ namespace troupe::store {
 /// It has no thread. CommitThread, or a simulation, calls commit() and answer() in turn.
 class GroupCommit final : public StateStore {
  public:
+  /// So long saves that can wait gather, unless another request comes. A commit takes as much
+  /// processor time as a short job.
+  static constexpr base::Duration gathering_time = std::chrono::milliseconds{5};
+
   /// `wake` is called on the thread of a caller when there is something to do again. Lists and
   /// read_entries() go to `reader`, if there is one. A list waits for no large save, and
   /// read_entries() only for the earlier calls of its name.
@@ -63,6 +67,9 @@ class GroupCommit final : public StateStore {
   base::Duration commit();
   /// When commit() has to be called although no request has come. time_never: it has not.
   [[nodiscard]] base::TimePoint next_turn() const;
+  /// Before this time commit() need not be called for the requests that have come. `wake` follows if
+  /// it gets earlier.
+  [[nodiscard]] base::TimePoint gathers_until() const;
   /// How many requests the last commit() has found.
   [[nodiscard]] std::size_t last_batch() const { return last_batch_; }
   /// The next commit() postpones nothing.
@@ -84,7 +91,9 @@ class GroupCommit final : public StateStore {
   void ask_reader(Callback<T> done, Call call);
   /// `bit` is that of the request's name.
   template <class Add>
-  void add(std::size_t bit, Add add_to);
+  void add(std::size_t bit, Add add_to, bool can_wait = false);
+  /// Returns whether `wake` has to be called.
+  [[nodiscard]] bool end_gathering() TROUPE_REQUIRES(mutex_);
   [[nodiscard]] std::size_t bit_of(const std::string& name) const;
   [[nodiscard]] Requests::Query query_for(EntryReads::Read read);
   [[nodiscard]] std::vector<EntryReads::Read> take_free_reads(Requests& requests)
@@ -138,6 +147,7 @@ class GroupCommit final : public StateStore {
   bool is_settled_ TROUPE_GUARDED_BY(mutex_) = true;
   std::size_t queries_left_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< by it, at the front of `next_`
   bool is_woken_ TROUPE_GUARDED_BY(mutex_) = false;
+  base::TimePoint gathers_until_ TROUPE_GUARDED_BY(mutex_){};
   std::size_t under_way_ TROUPE_GUARDED_BY(mutex_) = 0;
   base::TimePoint under_way_since_ TROUPE_GUARDED_BY(mutex_) = base::time_never;
   std::map<std::string, std::string> damages_ TROUPE_GUARDED_BY(mutex_);  ///< by name

@@ -179,6 +179,25 @@ TEST(GroupCommit, SplitsBatchesThatFailRepeatsAReadAndTellsOfDamage) {
   EXPECT_EQ(commits.health().damage, "a damaged index");
 }
 
+TEST(GroupCommit, LetsSavesGatherThatCanWaitUntilAnotherRequestComes) {
+  const base::ManualClock clock;
+  int wakes = 0;
+  GroupCommit commits{std::make_unique<SmallTable>(), clock, base::Random{1}, [&] { ++wakes; }};
+  const auto save = [&](const char* name, bool can_wait) {
+    commits.save(name, 1, {.version = 1, .can_wait = can_wait}, [](const base::Result<void>&) {});
+    return commits.gathers_until() > clock.now();
+  };
+  EXPECT_TRUE(save("batch", true));
+  EXPECT_TRUE(save("batch", true));
+  EXPECT_FALSE(save("account", false));
+  EXPECT_FALSE(save("batch", true));
+  EXPECT_EQ(wakes, 2);
+  (void)commits.commit();
+  EXPECT_TRUE(save("batch", true));
+  commits.read("batch", [](const auto&) {});
+  EXPECT_LE(commits.gathers_until(), clock.now());
+}
+
 TEST(CommitThread, SavesWhileAListIsUnderWay) {
   const base::SteadyClock clock;
   std::promise<void> may_list;

@@ -29,6 +29,10 @@ constexpr base::Duration offer_answer_time = std::chrono::milliseconds{250};
 /// From so many ends on their way to the store, no job is offered.
 constexpr std::size_t unstored_ends_max = 512;
 
+/// With so many jobs that wait, a batch's rate counts, and not the time of one result. With so many
+/// ends on their way, a commit is worth its cost.
+constexpr std::size_t full_commit_jobs = 64;
+
 using Reason = Undelivered::Reason;
 
 /// Offers expire together, because each expiry looks at all open requests of the node.
@@ -73,6 +77,7 @@ void Jobs::add(OutboxItem& item) {
 
 void Jobs::on_ended(const OutboxItem& item) {
   forget_run_when_stored(item.entry);
+  can_save_wait_ = can_wait_for_store(item);
   const std::size_t weight = 1 + std::exchange(reply_bytes_, 0) / LargeBody::inline_bytes_max;
   unstored_ends_ += weight;
   const auto ended = jobs_.extract(item.key());
@@ -91,6 +96,12 @@ void Jobs::on_ended(const OutboxItem& item) {
   if (--queue.count == 0) {
     queues_.erase(std::string{queue.to});
   }
+}
+
+/// Only for a batch. Any other sender may have askers, whose replies wait for the same save.
+bool Jobs::can_wait_for_store(const OutboxItem& item) const {
+  return item.entry.terms.tag != 0 && !item.is_large() &&
+         jobs_.size() - load_.used >= full_commit_jobs && unstored_ends_ < full_commit_jobs;
 }
 
 // Steps.
@@ -456,6 +467,7 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
     context_.committer.call_when_stored(agree);
   } else {
     context_.owner.call_outside(agree);
+    can_save_wait_ = can_wait_for_store(*job.item);
   }
   await(job);
   context_.committer.save_entries();

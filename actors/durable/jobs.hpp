@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "actors/durable/outbox_entries.hpp"
 #include "actors/reply_right.hpp"
@@ -61,6 +62,9 @@ class Jobs {
   void note_explanation(const RunStep& step);
   /// The job has ended, and its entry is about to be removed.
   void on_ended(const OutboxItem& item);
+
+  /// For the save that is being made; see StateStore::State::can_wait.
+  [[nodiscard]] bool take_patience() { return std::exchange(can_save_wait_, false); }
 
   /// While more jobs have paused, each that pauses goes back to its TaggingSender.
   void set_pausing_max(std::size_t count) { pausing_max_ = count; }
@@ -132,6 +136,7 @@ class Jobs {
   [[nodiscard]] OnReply expect(const Job& job, void (Jobs::*take)(Job&, Envelope&));
   void cancel_timer(Job& job);
   void note_use(Job& job);
+  [[nodiscard]] bool can_wait_for_store(const OutboxItem& item) const;
   void resume(Job& job);
   /// Before the first job that waits, of which there is one.
   [[nodiscard]] static std::size_t offers_ahead(const Queue& queue);
@@ -168,6 +173,7 @@ class Jobs {
   std::size_t unstored_ends_ = 0;  ///< a large reply counts as several
   std::size_t reply_bytes_ = 0;    ///< of the job whose notice is being handled
   std::uint64_t last_pause_ = 0;
+  bool can_save_wait_ = false;
 };
 
 }  // namespace troupe::actors

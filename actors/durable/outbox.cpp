@@ -207,6 +207,7 @@ void Outbox::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
         }
       },
       [this](OutboxItem& item) { on_cancelled(item); });
+  save.can_wait = jobs_ && jobs_->take_patience();
   unstored_large_bytes_ += std::exchange(added_large_bytes_, 0);
   report_size();
 }
