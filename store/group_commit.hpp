@@ -35,7 +35,7 @@ class GroupCommit final : public StateStore {
  public:
   /// So long saves that can wait gather, unless another request comes. A commit takes as much
   /// processor time as a short job.
-  static constexpr base::Duration gathering_time = std::chrono::milliseconds{5};
+  static constexpr base::Duration gathering_time = std::chrono::milliseconds{10};
 
   /// `wake` is called on the thread of a caller when there is something to do again. Lists and
   /// read_entries() go to `reader`, if there is one. A list waits for no large save, and
