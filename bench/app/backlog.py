@@ -180,20 +180,26 @@ def busy(nodes: int, workers: int, size: int) -> Iterator[Row]:
     yield Row(f"jobs of 5 s and {size:,} bytes: % busy of {workers:,} workers", share, 90, True)
 
 
-def bodies(length_ms: int, gate: float | None) -> Iterator[Row]:
+def bodies(is_stored_first: bool) -> Iterator[Row]:
     """The batch, the client's server and the workers are three nodes."""
     with rig(on_postgres=True, round_trip_ms=2) as cluster:
         cluster.add(weight=FIRST)
         cluster.add()
-        cluster.add(500)
-        cluster.run(Batch("warm", 64))
-        batch = Batch("large", scaled(10_000), 1000 * length_ms, 100_000, attempts=3)
-        middle = cluster.run(batch, node=1)
+        batch = Batch("large", scaled(10_000), 1_000_000, 100_000, attempts=3)
+        if not is_stored_first:
+            cluster.add(500)
+        client, began = cluster.client(1), time.monotonic()
+        client.ask(f"submit {batch}")
+        submitting = time.monotonic() - began
+        if is_stored_first:
+            cluster.add(500)
+        middle = client.ask(f"read {batch}")
         require(cluster.holder("system/batch/large") == "n0", "the batch lies on another node")
-        require(cluster.total("runs") == 64 + batch.jobs, "a job has run twice")
+        require(cluster.total("runs") == batch.jobs, "a job has run twice")
     rate = middle["begun"] / middle["length_us"] * 1e6
-    yield Row(f"jobs of 100 KB and {length_ms} ms that begin each second", rate, gate, True)
-    yield Row("  jobs that are submitted each second", batch.jobs / middle["submit_s"], None)
+    when = "after their submit" if is_stored_first else "during their submit"
+    yield Row(f"jobs of 100 KB and 1 s that begin each second, {when}", rate, 400, True)
+    yield Row("  jobs that are submitted each second", batch.jobs / submitting, None)
 
 
 def link() -> Iterator[Row]:
@@ -296,8 +302,8 @@ WORKS: dict[str, Callable[[], Iterator[Row]]] = {
     "pauses empty": partial(pauses, 0, None),
     "busy many": partial(busy, 8, 8000, 0),
     "busy large": partial(busy, 4, 512, 60_000),
-    "bodies short": partial(bodies, 100, 400),
-    "bodies long": partial(bodies, 1000, None),
+    "bodies stored": partial(bodies, True),
+    "bodies arriving": partial(bodies, False),
     "link": link,
     "expiry": expiry,
     "python": python,

@@ -112,10 +112,8 @@ class Rig:
 
     def run(self, batch: Batch, node: int = 0) -> Answer:
         client = self.client(node)
-        began = time.monotonic()
         client.ask(f"submit {batch}")
-        submitting = time.monotonic() - began
-        return {**client.ask(f"read {batch}"), "submit_s": submitting}
+        return client.ask(f"read {batch}")
 
     def holder(self, name: str) -> str:
         where = output("troupe", "where", name, "-o", "json", "--server", self.addresses[0])

@@ -10,6 +10,7 @@
 #include "actors/actor_system.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/durable/retry.hpp"
+#include "actors/state/large_body.hpp"
 
 namespace troupe::node {
 
@@ -158,7 +159,8 @@ control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {
   window_.note(outbox().load(), terms_.priority, now());
   for (std::size_t at = step.known; at < part.messages.size(); ++at) {
     const std::uint64_t index = status_.size++;
-    if (paged_jobs() == 0 && has_room()) {
+    if (paged_jobs() == 0 &&
+        has_room(part.messages[at].size() > actors::LargeBody::inline_bytes_max)) {
       give(index, part.messages[at]);
     } else {
       inputs_.append(values(), paged_job(index, part.messages[at]));
@@ -231,10 +233,10 @@ std::uint64_t BatchActor::paged_jobs() const {
   return (inputs_.end - inputs_.begin) + (retried_failures_ - failures_.begin);
 }
 
-bool BatchActor::has_room() const {
+bool BatchActor::has_room(bool is_large) const {
   const actors::JobLoad load = outbox().load();
   // Beside a node of 0.2.0, all jobs that pause stay in memory.
-  return window_.has_room(load) &&
+  return window_.has_room(load, is_large) &&
          (load.paused < BatchWindow::jobs_max || system().core().has_waiting_lists());
 }
 

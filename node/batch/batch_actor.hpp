@@ -74,7 +74,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
 
   void create(const control::SubmitBatch& part);
   [[nodiscard]] std::uint64_t paged_jobs() const;
-  [[nodiscard]] bool has_room() const;
+  [[nodiscard]] bool has_room(bool is_large = false) const;
   void give(std::uint64_t index, base::ByteView body, const actors::JobPause* pause = nullptr);
   void count_stored_jobs();
   void feed();

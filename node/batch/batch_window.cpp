@@ -41,8 +41,9 @@ void BatchWindow::note(const actors::JobLoad& load, int priority, base::TimePoin
   share_ = std::min(most / rivals, std::max(most - std::min(most, others), least));
 }
 
-bool BatchWindow::has_room(const actors::JobLoad& load) const {
-  return load.fresh == 0 || (load.fresh < jobs_max && load.fresh_bytes < bytes_max &&
+bool BatchWindow::has_room(const actors::JobLoad& load, bool is_large) const {
+  const std::size_t most = is_large ? large_jobs_max : jobs_max;
+  return load.fresh == 0 || (load.fresh < most && load.fresh_bytes < bytes_max &&
                              weight_of_jobs(load.fresh + 1, load.fresh_bytes) <= share_);
 }
 

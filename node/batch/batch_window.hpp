@@ -20,6 +20,8 @@ namespace troupe::node {
 class BatchWindow {
  public:
   static constexpr std::size_t jobs_max = 2'048;
+  /// For messages that stay in the store. One that waits in a page is written and read twice.
+  static constexpr std::size_t large_jobs_max = 16'384;
   static constexpr std::size_t bytes_max = std::size_t{16} << 20U;
   /// What a job in an outbox takes besides its message.
   static constexpr std::size_t job_bytes = 1'536;
@@ -35,8 +37,9 @@ class BatchWindow {
   /// The batch has no further jobs for now, so the others need not share with it.
   void rest() { booking_.set_rank(std::nullopt); }
 
-  /// Whether a further job fits.
-  [[nodiscard]] bool has_room(const actors::JobLoad& load) const;
+  /// Whether a further job fits. `is_large`: it is being submitted, and its message stays in the
+  /// store.
+  [[nodiscard]] bool has_room(const actors::JobLoad& load, bool is_large = false) const;
   /// About so many.
   [[nodiscard]] std::size_t room(const actors::JobLoad& load) const;
   /// With so many fresh jobs or fewer, it is worth reading more.

@@ -39,6 +39,13 @@ class BatchWindowTest : public ::testing::Test {
   base::TimePoint now{std::chrono::hours{1}};
 };
 
+TEST_F(BatchWindowTest, TakesFurtherLargeJobsAsFarAsTheBudgetAllows) {
+  Batch& batch = add();
+  EXPECT_FALSE(batch.window.has_room(batch.load));
+  EXPECT_TRUE(batch.window.has_room(batch.load, true));
+  EXPECT_FALSE(batch.window.has_room({.all = 8'000, .fresh = 8'000}, true));
+}
+
 TEST_F(BatchWindowTest, CountsNoJobThatRuns) {
   Batch& batch = add();
   EXPECT_EQ(batch.load.fresh, BatchWindow::jobs_max);
