@@ -29,6 +29,9 @@ namespace {
 constexpr const char* receiver_lacks_state =
     "only actors with TROUPE_STATE get messages of deliver() that are not idempotent";
 
+/// So long a job waits at a worker that is still starting. Then its pool chooses again.
+constexpr base::Duration worker_start_patience = std::chrono::seconds{2};
+
 /// For an actor without a pool. Frees the dispatcher when no offer waits any more.
 void watch_own_offers(ActorCell& cell) {
   const auto look = [&cell] {
@@ -533,6 +536,13 @@ void ActorCell::take_offer(Envelope offer) {
     offers->push(std::move(offer), system().clock().coarse_now());
     if (!has_pool) {
       watch_own_offers(*this);
+    } else if (!is_running() || parts().holds > 0) {
+      // Its start may fail or hang on this node alone, while workers elsewhere are free.
+      (void)system().timers().add(system().clock().now() + worker_start_patience, in_turn([this] {
+        if (const auto& waiting = parts().rare().offers) {
+          waiting->refuse_all(text_of(ReasonCode::crew_stays_busy));
+        }
+      }));
     }
   }
 }

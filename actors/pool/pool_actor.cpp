@@ -314,8 +314,10 @@ bool PoolActor::has_room_for_offer(const PoolWorker& worker, bool is_early) cons
   if (!is_early) {
     return worker.has_room() && taken < places;
   }
-  return worker.is_alive && worker.takes_early_offers &&
-         taken < places * worker.offers_a_worker.load(std::memory_order_relaxed);
+  // A worker that a long ask keeps has no offer, and is no reason for an early one.
+  const std::uint8_t offers_max = worker.offers_a_worker.load(std::memory_order_relaxed);
+  return worker.is_alive && worker.takes_early_offers && offers_max > 1 &&
+         taken < places * offers_max;
 }
 
 bool PoolActor::has_room_for_offer() {

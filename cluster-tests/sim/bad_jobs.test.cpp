@@ -50,6 +50,11 @@ class Smith : public actors::Actor {
  public:
   using Protocol = actors::Protocol<Forge>;
   explicit Smith(Smithy& smithy) : smithy_(smithy) {}
+  void on_start() override {
+    if (system().node().name == "n4") {
+      throw std::runtime_error{"no licence"};
+    }
+  }
   actors::Task<> on(Forge m, actors::JobContext job) {
     if (smithy_.begin(system().node().name, m, job)) {
       throw std::runtime_error{"no font"};
@@ -238,6 +243,13 @@ TEST_P(BadExternalJobs, OneThatHangsLeavesThreeHandlersAndWaitsForOne) {
 
 class BadJobsOnNodes : public BadJobs {};
 INSTANTIATE_TEST_SUITE_P(At, BadJobsOnNodes, ::testing::Values("nodes"));
+
+TEST_P(BadJobsOnNodes, WorkersThatCannotStartKeepNoJob) {
+  world.start("n4");
+  world.run_for(1min);
+  submit("b", std::vector(100, Forge{200ms}), 1);
+  EXPECT_EQ(await_end("b", 10s).replied, 100U);
+}
 
 TEST_P(BadJobsOnNodes, ADrainThatRunsOutOfTimeStopsThemAndSaysSo) {
   submit("b", std::vector(3, Forge{1h}), 1);
