@@ -87,7 +87,7 @@ class CommandPools(ChildrenTest):
         self.assertEqual(self.run_one(node, "bytes")["reply"], "/w==")
 
     def test_exit_codes_choose_between_failure_refusal_and_later(self):
-        script = 'echo why >&2; test -e seen && exit 0; touch "$2"; exit "$1"'
+        script = 'echo why >&2; test -e seen && exit 0; seq 9999; touch "$2"; exit "$1"'
         node = self.start(
             f"exit=sh -c '{script}' sh {{code:int}} {{file}}",
             flags=["--pool-option", "exit.later-delay=1ms"],
@@ -135,6 +135,13 @@ class CommandPools(ChildrenTest):
         node.stop()
         self.assertIn("sh was stopped, and was ended by SIGKILL", node.log())
         self.await_no_process()
+
+    def test_the_command_of_an_ask_ends_at_its_deadline(self):
+        node = self.start("nap=sleep {time}", flags=["--pool-option", "nap.workers=1"])
+        node.command("ask", "nap", "Run", '{"time": "0"}').check_returncode()
+        asked = node.command("ask", "nap", "Run", '{"time": "600"}', "--timeout", "500ms")
+        self.assertNotEqual(asked.returncode, 0)
+        self.assertEqual(self.run_one(node, "nap", time="0")["reply"], "")
 
     def test_a_node_without_the_program_does_not_start(self):
         refusal = Node(self, "n1", "--pool", "thumbs=convret {from}").refusal()

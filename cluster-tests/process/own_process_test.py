@@ -116,6 +116,8 @@ class OwnProcess(ChildrenTest):
         node.says("is replaced: the worker's process was ended by SIGTERM")
         self.assertEqual(self.do(node, "echo", text="next"), "next")
         self.assertEqual(self.replaced(node, "stop"), 1)
+        node.command("ask", "lone", "Do", '{"what": "obey"}', "--timeout", "500ms")
+        self.assertEqual(self.do(node, "echo", text="after an ask"), "after an ask")
 
     def test_a_worker_that_is_used_up_or_killed_while_idle_costs_no_attempt(self):
         node = self.start()

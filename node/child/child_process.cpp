@@ -78,7 +78,8 @@ std::string ChildProcess::End::text() const {
   if (start_error != 0) {
     const bool is_script = start_error == ENOEXEC || start_error == ENOENT;
     return "could not start: " + std::generic_category().message(start_error) +
-           (is_script ? " (the first line of a script names its interpreter, as in #!/bin/sh)"
+           (is_script ? " (the first line of a script names its interpreter, as in #!/bin/sh, "
+                        "and must not end in CR LF)"
                       : "");
   }
   if (passed_memory_bytes != 0) {
@@ -219,12 +220,14 @@ void ChildProcess::keep_limits(base::TimePoint now, base::TimePoint memory_due) 
   if (stage_ == Stage::running && was_stopped_) {
     stage_ = Stage::terminated;
     kill_at_ = now + grace_;
+    find_other_groups();
     signal_group(SIGTERM);
   }
   if (now >= kill_at_) {
     kill_group();
   } else if (now >= memory_due && has_too_much_memory()) {
     end_.passed_memory_bytes = memory_bytes_max_;
+    find_other_groups();
     kill_group();
   }
 }
@@ -247,7 +250,19 @@ void ChildProcess::plan_memory_look(std::uint64_t used) {
   }
 }
 
+/// `timeout` and shells with job control put what they run into a group of its own.
+void ChildProcess::find_other_groups() {
+  for (const pid_t process : processes_of_tree(id_)) {
+    if (process != id_ && ::getpgid(process) == process) {
+      other_groups_.push_back(process);
+    }
+  }
+}
+
 void ChildProcess::signal_group(int signal) const {
+  for (const pid_t group : other_groups_) {
+    ::kill(-group, signal);
+  }
   // Where vfork() does not wait, as under ThreadSanitizer, the group may not exist yet.
   if (::kill(-id_, signal) != 0 && !is_reaped_) {
     ::kill(id_, signal);
@@ -302,11 +317,17 @@ void ChildProcess::reap_leader() {
   end_.start_error = place_->start_error;
 }
 
-bool ChildProcess::is_group_over() const {
+bool ChildProcess::is_group_over() {
   // As process 1 of a container, this process inherits the orphans, and nobody else reaps them.
   while (::waitpid(-id_, nullptr, stage_ == Stage::killed ? 0 : WNOHANG) > 0) {
   }
-  return stage_ == Stage::killed || ::kill(-id_, 0) != 0;
+  // The number of a group that is over may be given to another process.
+  std::erase_if(other_groups_, [this](pid_t group) {
+    while (::waitpid(-group, nullptr, stage_ == Stage::killed ? 0 : WNOHANG) > 0) {
+    }
+    return ::kill(-group, 0) != 0;
+  });
+  return stage_ == Stage::killed || (::kill(-id_, 0) != 0 && other_groups_.empty());
 }
 
 void ChildProcess::finish() {

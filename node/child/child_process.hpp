@@ -11,6 +11,7 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "actors/state/job_context.hpp"
 #include "base/clock.hpp"
@@ -107,12 +108,13 @@ class ChildProcess {
   [[nodiscard]] base::Result<void> begin(Launch what, std::string_view input);
   void keep_limits(base::TimePoint now, base::TimePoint memory_due);
   void plan_memory_look(std::uint64_t used);
+  void find_other_groups();
   void signal_group(int signal) const;
   void kill_group();
   void read_output(Stream stream);
   [[nodiscard]] bool has_leader_ended() const;
   void reap_leader();
-  [[nodiscard]] bool is_group_over() const;
+  [[nodiscard]] bool is_group_over();
   void finish();
 
   const base::Clock& clock_;
@@ -122,8 +124,9 @@ class ChildProcess {
   OutputEnd output_end_;
   GroupPlace* place_ = nullptr;
   pid_t id_ = 0;
-  Descriptor process_;  ///< a pidfd, unless the kernel has none
-  Descriptor bell_;     ///< of stop()
+  std::vector<pid_t> other_groups_;  ///< of its descendants, when it was stopped
+  Descriptor process_;               ///< a pidfd, unless the kernel has none
+  Descriptor bell_;                  ///< of stop()
   std::array<Descriptor, 2> streams_;
   std::atomic<bool> was_stopped_{false};
   Stage stage_ = Stage::running;

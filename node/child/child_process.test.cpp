@@ -104,6 +104,14 @@ TEST_F(ChildProcessTest, KillsAGroupThatIgnoresAStop) {
   EXPECT_TRUE(does_group_end());
 }
 
+TEST_F(ChildProcessTest, StopsADescendantThatHasAGroupOfItsOwn) {
+  start("timeout 600 sh -c 'trap \"\" TERM; echo >&3; sleep 600'; :", {.grace = 1ms});
+  await_sign();
+  child_->stop();
+  EXPECT_EQ(child_->wait(), ChildProcess::Event::ended);
+  EXPECT_TRUE(does_group_end());
+}
+
 TEST_F(ChildProcessTest, LeavesTheGraceToAGrandchildWhoseParentHasEnded) {
   // It cleans up only when the leader has gone.
   start(

@@ -55,9 +55,11 @@ bool take_command_word(std::string_view& text, std::string& word) {
 bool is_field_name(std::string_view name) {
   const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
   const auto fits = [&](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || is_digit(c);
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '-' ||
+           is_digit(c) || static_cast<unsigned char>(c) >= 0x80;
   };
-  return !name.empty() && !is_digit(name.front()) && std::ranges::all_of(name, fits);
+  return !name.empty() && !is_digit(name.front()) && name.front() != '-' &&
+         std::ranges::all_of(name, fits);
 }
 
 /// What stands between the braces, if the text begins with a placeholder. Else empty.
@@ -222,6 +224,7 @@ base::Result<std::vector<std::string>> CommandTemplate::fill(
     const base::json::Value& message) const {
   std::vector<std::string> arguments;
   bool have_options_ended = false;
+  bool follows_option = false;
   for (const Word& word : words_) {
     std::string& argument = arguments.emplace_back();
     for (const Part& part : word) {
@@ -229,7 +232,15 @@ base::Result<std::vector<std::string>> CommandTemplate::fill(
       if (!text.ok()) {
         return text.error();
       }
-      if (part.is_field && argument.empty() && text->starts_with('-') && !have_options_ended) {
+      // As in `-rotate {degrees:int}`, where neither ./ nor -- can help.
+      const auto is_value_of_option = [&] {
+        const std::string& type =
+            std::ranges::find(fields_, part.text, &base::FieldSchema::name)->type;
+        return follows_option && (type == "int" || type == "float") &&
+               message.find(part.text)->text() == nullptr;
+      };
+      if (part.is_field && argument.empty() && text->starts_with('-') && !have_options_ended &&
+          !is_value_of_option()) {
         return wrong_command(fmt::format(
             "the field '{0}' begins with a dash, so the program would take '{1}' for an option. "
             "Begin a file's name with ./, or put the word -- before {{{0}}} in the command",
@@ -237,6 +248,7 @@ base::Result<std::vector<std::string>> CommandTemplate::fill(
       }
       argument += *text;
     }
+    follows_option = word.size() == 1 && argument.starts_with('-');
     have_options_ended = have_options_ended || (word.size() == 1 && argument == "--");
   }
   return arguments;

@@ -30,6 +30,8 @@ TEST(CommandTemplate, PutsEachFieldIntoOneArgument) {
   EXPECT_EQ(
       filled("p {a} {n:int}x{n} {b:bool}", R"({"a": "x {n} 'y'", "n": 7, "b": true})").value(),
       (Words{"p", "x {n} 'y'", "7x7", "true"}));
+  EXPECT_EQ(filled("p {my-file} {größe}", R"({"my-file": "a", "größe": "b"})").value(),
+            (Words{"p", "a", "b"}));
 }
 
 TEST(CommandTemplate, TakesOtherBracesForText) {
@@ -39,12 +41,13 @@ TEST(CommandTemplate, TakesOtherBracesForText) {
 
 TEST(CommandTemplate, LetsNoFieldBeginAnOption) {
   const char* const message = R"({"a": "-rf", "empty": "", "end": "--", "n": -1})";
-  for (const char* command :
-       {"p {a}", "p {empty}{a}", "p {a}.png", "p {n:int}", "p --{empty} {a}"}) {
+  for (const char* command : {"p {a}", "p {empty}{a}", "p {a}.png", "p {n:int}", "p --{empty} {a}",
+                              "p -x {a:int}", "p -x {n}"}) {
     EXPECT_FALSE(filled(command, message).ok()) << command;
   }
   EXPECT_EQ(filled("p --in={a} ./{a} -- {a}", message).value(),
             (Words{"p", "--in=-rf", "./-rf", "--", "-rf"}));
+  EXPECT_EQ(filled("p -rotate {n:int}", message).value(), (Words{"p", "-rotate", "-1"}));
 }
 
 TEST(CommandTemplate, RefusesAFieldThatIsMissingOrWouldBeCut) {

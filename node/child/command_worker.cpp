@@ -166,6 +166,7 @@ void CommandWorker::run(const actors::MessageBlock& message) {
   const auto on_output = [&](ChildProcess::Stream stream, std::string_view part) {
     if (stream == ChildProcess::Stream::errors) {
       printed.error_bytes += part.size();
+      printed.errors.add(part);
     } else if (printed.excess.empty()) {
       printed.output += part;
     }
@@ -196,6 +197,12 @@ void CommandWorker::run(const actors::MessageBlock& message) {
   running = child->get();
   const actors::JobContext job = cell().job_context();
   const ChildProcess::Obedience obedience{*running, job, setup_->node_stop};
+  // Nobody could see or cancel the command of an ask that has timed out.
+  if (message.deadline != base::time_never &&
+      running->wait(base::later(clock.now(), message.deadline - now())) !=
+          ChildProcess::Event::ended) {
+    running->stop();
+  }
   (void)running->wait();
   answer(*running, std::move(printed));
 }
@@ -224,7 +231,7 @@ void CommandWorker::answer(const ChildProcess& child, Printed printed) {
   }
   const std::string why =
       with_last_words(program + (child.was_stopped() ? " was stopped, and " : " ") + end.text(),
-                      child.output_end());
+                      printed.error_bytes > 0 ? printed.errors.text() : child.output_end());
   const bool has_chosen = end.signal == 0 && end.start_error == 0 && !child.was_stopped();
   if (has_chosen && std::ranges::count(pool.refusal_codes, end.exit_code) > 0) {
     throw actors::Refusal{why};

@@ -50,7 +50,8 @@ class CommandWorker final : public actors::Actor {
   struct Printed {
     std::string output;
     std::uint64_t error_bytes = 0;
-    std::string excess;  ///< not empty: the limit that it has passed
+    OutputEnd errors{4'096};  ///< later standard output must not hide them
+    std::string excess;       ///< not empty: the limit that it has passed
   };
 
   [[nodiscard]] static const actors::ActorType& type();

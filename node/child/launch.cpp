@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <pthread.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -26,7 +27,14 @@ constexpr int exit_not_started = 127;
 struct LaunchVectors {
   std::vector<char*> arguments;
   std::vector<char*> environment;
+  int terminal = -1;
 };
+
+/// That of this process, or -1.
+int controlling_terminal() {
+  static const int terminal = ::open("/dev/tty", O_RDWR | O_CLOEXEC | O_NONBLOCK);
+  return terminal;
+}
 
 std::vector<char*> pointers_to(std::vector<std::string>& texts) {
   std::vector<char*> pointers;
@@ -65,11 +73,13 @@ bool arrange_descriptors(std::vector<int>& descriptors) {
   return true;
 }
 
-/// execve() alone would keep the mask, and each signal that is ignored.
+/// execve() alone would keep the mask, and each signal that is ignored. It is enough for real-time
+/// signals, which programs handle but do not ignore, and which no terminal sends before it.
 void reset_all_signals() {
+  constexpr int standard_signals_end = 32;
   struct sigaction action{};
   action.sa_handler = SIG_DFL;
-  for (int number = 1; number < NSIG; ++number) {
+  for (int number = 1; number < standard_signals_end; ++number) {
     (void)::sigaction(number, &action, nullptr);
   }
   sigset_t none{};
@@ -86,6 +96,10 @@ void offer_to_memory_killer() {
 
 [[gnu::noinline]] void become_child(Launch& what, const LaunchVectors& vectors) {
   (void)::setpgid(0, 0);
+  // A prompt for a password would freeze the child in silence. Without a terminal it fails.
+  if (vectors.terminal >= 0) {
+    (void)::ioctl(vectors.terminal, TIOCNOTTY);
+  }
   if (what.place != nullptr) {
     // While this process still holds the keeper's pipe open, so the keeper cannot miss it.
     what.place->group = ::getpid();
@@ -119,7 +133,8 @@ void offer_to_memory_killer() {
 }  // namespace
 
 base::Result<pid_t> launch(Launch what) {
-  const LaunchVectors vectors{pointers_to(what.arguments), pointers_to(what.environment)};
+  const LaunchVectors vectors{pointers_to(what.arguments), pointers_to(what.environment),
+                              controlling_terminal()};
   // No handler of this process may run in the child.
   sigset_t all{};
   sigset_t before{};

@@ -26,20 +26,26 @@ std::uint64_t memory_of_process(const std::filesystem::path& process) {
 
 }  // namespace
 
-std::uint64_t memory_of_tree(pid_t root) {
-  std::uint64_t bytes = 0;
+std::vector<pid_t> processes_of_tree(pid_t root) {
   std::vector<pid_t> processes{root};
   for (std::size_t at = 0; at < processes.size() && at < tree_processes_max; ++at) {
-    const std::filesystem::path process = "/proc/" + std::to_string(processes[at]);
-    bytes += memory_of_process(process);
+    const std::filesystem::path threads = "/proc/" + std::to_string(processes[at]) + "/task";
     std::error_code gone;
-    for (std::filesystem::directory_iterator thread{process / "task", gone}, end;
-         !gone && thread != end; thread.increment(gone)) {
+    for (std::filesystem::directory_iterator thread{threads, gone}, end; !gone && thread != end;
+         thread.increment(gone)) {
       std::ifstream children{thread->path() / "children"};
       for (pid_t child = 0; children >> child;) {
         processes.push_back(child);
       }
     }
+  }
+  return processes;
+}
+
+std::uint64_t memory_of_tree(pid_t root) {
+  std::uint64_t bytes = 0;
+  for (const pid_t process : processes_of_tree(root)) {
+    bytes += memory_of_process("/proc/" + std::to_string(process));
   }
   return bytes;
 }

@@ -263,11 +263,14 @@ std::optional<WorkerNews> ProcessWorker::exchange(const actors::MessageBlock& me
   const ChildProcess::Obedience obedience{*process_->child, job, setup_->node_stop};
   process_->child->forget_output();
   process_->channel.queue(request_for(message, job));
-  while (std::optional<WorkerNews> news = next_news(base::time_never)) {
+  while (std::optional<WorkerNews> news = next_news(message.deadline)) {
     job.progress(news->done, news->total);
     if (news->what != WorkerNews::What::progress) {
       return news;
     }
+  }
+  if (now() >= message.deadline) {
+    process_->child->stop();  // nobody could see or cancel an ask that has timed out
   }
   (void)await_end();  // here, because the job's run must know that it waits for a process
   return std::nullopt;
