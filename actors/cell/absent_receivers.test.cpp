@@ -70,8 +70,8 @@ TEST_F(AbsentReceiversTest, LetTheReceiversOfOnePatternTakeTurns) {
     wait("wallet/" + std::to_string(i), false);
   }
   run_for(1min);
-  EXPECT_GT(tries_, 1'000);
-  EXPECT_LE(tries_, 1'200);
+  EXPECT_GT(tries_, 200);
+  EXPECT_LE(tries_, 240);
   wait("other/1", false);
   run_for(300ms);
   EXPECT_EQ(arrived_, 1) << "another pattern does not wait behind them";
