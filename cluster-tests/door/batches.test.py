@@ -18,6 +18,7 @@ def wait(fields, job):
         pass
     return job.key
 troupe.Client(sys.argv[1]).work("python", Wait=wait, Odd=lambda _: {1: 2}, Quiet=lambda _: None,
+                                Deep=lambda _: [[[[[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]]]]],
                                 Large=lambda _: "x" * 12_000_000)"""
 
 
@@ -201,7 +202,11 @@ class BatchesTest(StoreTest):
         Path("go").touch()
         self.assertEqual(door.fetch(f"{path}/retry{PATIENT}", b"").value["failed"], 0)
         self.assertEqual([done["reply"] for done in read_all(door, path)], ["k"] * 2)
-        for message, field, value in [("Odd", "reason", "undecodable"), ("Quiet", "reply", None)]:
+        for message, field, value in [
+            ("Deep", "reason", "undecodable"),
+            ("Odd", "reply", {"1": 2}),
+            ("Quiet", "reply", None),
+        ]:
             (done,) = read_all(door, self.submit(door, self.waiting("go", message=message)))
             self.assertEqual(done[field], value)
 
