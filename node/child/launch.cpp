@@ -122,6 +122,7 @@ void offer_to_memory_killer() {
 }
 
 [[gnu::noinline]] pid_t share_memory_until_exec(Launch& what, const LaunchVectors& vectors) {
+  // NOLINTNEXTLINE(bugprone-unsafe-functions): see the head of this file
   const pid_t child = ::vfork();
   if (child == 0) {
     become_child(what, vectors);

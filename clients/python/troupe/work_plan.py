@@ -49,7 +49,7 @@ RIDING_BYTES_MAX = 256 * 1024  # of a reply that travels with the next request f
 Fields = dict[str, Any]
 log = logging.getLogger("troupe")
 _LIFE = secrets.token_hex(4)  # containers may have the same name and the same process id
-left_runs: set[int] = set()  # those of this process whose handlers have lost their places, and go on
+left_runs: set[int] = set()  # of this process: their handlers have lost their places, and go on
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=left_runs.clear)
 
