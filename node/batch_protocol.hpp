@@ -12,11 +12,13 @@
 #include "base/errors.hpp"
 #include "base/wire/message.hpp"
 
-// The messages of a batch, which is the stored actor "system/batch/ID".
+// The messages of a batch, which is the stored actor "system/batch/ID", and those of a schedule,
+// which is "system/schedule/NAME".
 //
 // Those that begin with `to` and `message` need the rights of an ask to that pool with that
-// message. A key without patterns may leave both empty, except in SubmitBatch. Each is refused with
-// not_found if there is no such batch, and with already_exists if the two do not fit it.
+// message. A key without patterns may leave both empty, except where it submits. Each is refused
+// with not_found if there is no such batch or schedule, and with already_exists if the two do not
+// fit it.
 
 namespace troupe::node::control {
 
@@ -29,6 +31,16 @@ inline constexpr std::size_t batch_value_bytes_max = (std::size_t{16} << 20U) - 
 inline constexpr std::size_t batch_part_messages = 10'000;
 inline constexpr std::size_t batch_part_bytes = std::size_t{1} << 20U;
 inline constexpr base::Duration batch_retention_default = std::chrono::hours{24};
+/// For BatchPlan::after: so many ids, of so many bytes together.
+inline constexpr std::size_t batch_after_max = 10'000;
+inline constexpr std::size_t batch_after_bytes_max = std::size_t{256} << 10U;
+
+inline constexpr const char* schedule_prefix = "system/schedule/";
+inline constexpr const char* schedule_pattern = "system/schedule/*";
+inline constexpr std::size_t schedule_name_bytes_max = 200;
+/// For the messages of one schedule together.
+inline constexpr std::size_t schedule_bytes_max = std::size_t{512} << 10U;
+inline constexpr base::Duration schedule_retention_default = std::chrono::days{7};
 
 struct NodeFailures {
   std::string node{};  ///< see JobAttempt. Empty: unknown, or all further ones
@@ -47,6 +59,38 @@ struct JobFailures {
   std::vector<NodeFailures> nodes{};  ///< the attempts by node, the most first
   base::WallTime last{};
   TROUPE_MESSAGE(JobFailures, to, message, text, example, job, attempts, jobs, nodes, last)
+};
+
+/// When the jobs of a batch may begin, and how many at a time. Each time is up to 10 years.
+struct BatchPlan {
+  base::Duration delay{};                    ///< from its first submit
+  std::optional<base::WallTime> start_at{};  ///< instead of a delay
+  /// A job that has not begun so long after the batch's start ends as "not_started". 0: no limit.
+  base::Duration start_within{};
+  std::uint32_t running_max = 0;  ///< 0: no limit
+  /// The ids of batches that exist. It starts when all of their jobs have replied.
+  std::vector<std::string> after{};
+
+  bool operator==(const BatchPlan&) const = default;
+  TROUPE_MESSAGE(BatchPlan, delay, start_at, start_within, running_max, after)
+};
+struct AwaitedBatch {
+  std::string id{};
+  /// working, failed (one of its jobs has), cancelled, or expired
+  std::string state{};
+  TROUPE_MESSAGE(AwaitedBatch, id, state)
+};
+/// How far a batch has got with its BatchPlan.
+struct BatchStart {
+  /// blocked (it waits for other batches), scheduled (only for its time), or started. A batch that
+  /// was cancelled before its start keeps one of the first two.
+  std::string state{};
+  std::optional<base::WallTime> time{};      ///< of its delay; once it has started, of that
+  std::optional<base::WallTime> deadline{};  ///< the end of `start_within`, once that is known
+  std::uint32_t running_max = 0;
+  std::uint64_t awaited_count = 0;      ///< the batches before it that have not succeeded
+  std::vector<AwaitedBatch> awaited{};  ///< up to 20 of them, those first that need a person
+  TROUPE_MESSAGE(BatchStart, state, time, deadline, running_max, awaited_count, awaited)
 };
 
 struct BatchStatus {
@@ -69,19 +113,21 @@ struct BatchStatus {
   std::uint64_t progress_total = 0;
   /// Only for ShowBatch and in a BatchList: up to 17 groups, the largest first.
   std::vector<JobFailures> failures{};
+  std::optional<BatchStart> start{};  ///< only if it has a BatchPlan
 
   [[nodiscard]] std::uint64_t ended() const { return replied + failed; }
   [[nodiscard]] bool is_over() const { return is_closed && ended() == size; }
   TROUPE_MESSAGE(BatchStatus, id, to, message, size, replied, failed, running, is_closed,
                  is_cancelled, failure, created, expires, is_paused, progress_done, progress_total,
-                 failures)
+                 failures, start)
 };
 
 struct BatchSubmitted {
   std::string next{};  ///< `after` for the next part
   BatchStatus status{};
   bool knows_labels = false;  ///< see SubmitBatch::label
-  TROUPE_MESSAGE(BatchSubmitted, next, status, knows_labels)
+  bool was_over = false;      ///< before this part came, so no job runs for it
+  TROUPE_MESSAGE(BatchSubmitted, next, status, knows_labels, was_over)
 };
 /// One part of a batch's jobs, which are stored when the reply comes, and begin at once. The parts
 /// may be sent again from the first one on, and may then be cut differently. If the messages differ
@@ -111,6 +157,20 @@ struct SubmitBatch {
   std::string label{};
   TROUPE_MESSAGE(SubmitBatch, to, message, messages, after, is_last, attempts, backoff, timeout,
                  priority, key, retention, is_typed, label)
+};
+/// The first part of a batch that has a plan. Its further parts are SubmitBatch. A node of 0.2.0
+/// lacks this message, and so cannot take the jobs and ignore the plan.
+///
+/// Refused as SubmitBatch is. Also with not_found if a batch of `after` does not exist, with
+/// unavailable if one does not answer, and with version_mismatch beside a node of 0.2.0.
+struct PlanBatch {
+  using Reply = BatchSubmitted;
+  static constexpr bool idempotent = true;
+  std::string to{};
+  std::string message{};
+  BatchPlan plan{};
+  SubmitBatch part{};  ///< its own `to` and `message` are ignored
+  TROUPE_MESSAGE(PlanBatch, to, message, plan, part)
 };
 
 /// Needs the role operate, whatever the patterns of the key.
@@ -148,10 +208,28 @@ struct ReadBatch {
   std::uint64_t from = 0;
   std::uint32_t limit = 0;  ///< 0, or more than 10,000: 10,000
   bool waits = false;       ///< for a result, for at most a second
-  TROUPE_MESSAGE(ReadBatch, to, message, from, limit, waits)
+  /// The id of the job that waits for these results, if a job does. So `troupe why` finds deadlocks.
+  std::string job{};
+  TROUPE_MESSAGE(ReadBatch, to, message, from, limit, waits, job)
+};
+/// The results in the order of the messages: from the index `from` on, up to the first job that has
+/// not ended. BatchResults::next is an index too. The bounds are those of ReadBatch. Refused with
+/// invalid_argument if `from` is above the size of the batch.
+struct ReadBatchInOrder {
+  using Reply = BatchResults;
+  static constexpr bool idempotent = true;
+  std::string to{};
+  std::string message{};
+  std::uint64_t from = 0;
+  std::uint32_t limit = 0;
+  /// For the end of the batch, for at most a second. Until that end, the reply has no results.
+  bool waits = false;
+  std::string job{};  ///< as in ReadBatch
+  TROUPE_MESSAGE(ReadBatchInOrder, to, message, from, limit, waits, job)
 };
 
-/// Closes the batch, and cancels its jobs as Actor::cancel() does. Their results follow.
+/// Closes the batch, and cancels its jobs as Actor::cancel() does. Their results follow. The batches
+/// that wait for it are cancelled too.
 struct CancelBatch {
   using Reply = BatchStatus;
   static constexpr bool idempotent = true;
@@ -198,8 +276,9 @@ struct JobAttempt {
 };
 struct JobStatus {
   std::string id{};  ///< "BATCH/INDEX", or as in WorkRow for a job of Actor::deliver()
-  /// waiting, running, failing (it has failed, and will be tried again), paused (its batch or its
-  /// pool is), or, once it has ended: succeeded, failed or cancelled.
+  /// scheduled or blocked (see BatchStart), waiting, running, failing (it has failed, and will be
+  /// tried again), paused (its batch or its pool is), or, once it has ended: succeeded, failed or
+  /// cancelled.
   std::string state{};
   std::string to{};
   std::string message{};  ///< its type
@@ -209,7 +288,7 @@ struct JobStatus {
   std::string node{};                         ///< of the attempt that runs, or else of the last one
   std::optional<base::WallTime> began{};      ///< that attempt
   std::optional<base::WallTime> ended{};      ///< the job. Empty if 0.2.0 has ended it
-  std::optional<base::WallTime> next_time{};  ///< the end of its backoff or its RetryAfter
+  std::optional<base::WallTime> next_time{};  ///< the end of its delay, backoff or RetryAfter
   std::uint64_t done = 0;                     ///< see BatchStatus::progress_done
   std::uint64_t total = 0;
   bool is_cancelled = false;  ///< but it has not ended yet
@@ -223,13 +302,15 @@ struct JobStatus {
   base::Bytes input{};
   bool is_input_cut = false;  ///< it is large, and only its small fields are here
   base::Bytes reply{};        ///< as in BatchResult
+  /// Of what it has given to JobContext::checkpoint(). 0 while it is in no outbox.
+  std::uint64_t checkpoint_bytes = 0;
 
   [[nodiscard]] bool has_ended() const {
     return state == "succeeded" || state == "failed" || state == "cancelled";
   }
   TROUPE_MESSAGE(JobStatus, id, state, to, message, key, attempt, attempts_max, node, began, ended,
                  next_time, done, total, is_cancelled, reason, why, code, attempts,
-                 omitted_attempts, input, is_input_cut, reply)
+                 omitted_attempts, input, is_input_cut, reply, checkpoint_bytes)
 };
 /// One job of the batch, in any state. Also refused with not_found if the batch has no such job.
 struct ShowJob {
@@ -279,6 +360,131 @@ struct ListBatches {
   /// open jobs, and the last ones that have ended after failures. Ignores `after` and `limit`.
   bool is_overview = false;
   TROUPE_MESSAGE(ListBatches, prefix, after, limit, is_overview)
+};
+
+// Schedules.
+
+/// One occurrence of a schedule.
+struct ScheduleRun {
+  base::WallTime due{};
+  /// working, succeeded, failed or cancelled, as its batch is. Or skipped (the last run was not
+  /// over), refused (its submit was), or unknown (its batch was removed before its end).
+  std::string outcome{};
+  std::string batch{};  ///< its id, "schedule/NAME/TIME". Empty if it was skipped
+  std::string why{};    ///< for a person: the reason, or the last failure of a job
+  std::optional<base::WallTime> ended{};
+  bool is_run_by_operator = false;
+  TROUPE_MESSAGE(ScheduleRun, due, outcome, batch, why, ended, is_run_by_operator)
+};
+/// What each batch of a schedule gets; see SubmitBatch and BatchPlan.
+struct ScheduleOptions {
+  std::uint32_t attempts = 0;
+  base::Duration backoff = std::chrono::seconds{1};
+  base::Duration timeout{};
+  int priority = 0;
+  std::string key{};
+  base::Duration retention = schedule_retention_default;
+  base::Duration start_within{};
+  std::uint32_t running_max = 0;
+  bool overlaps = false;  ///< an occurrence is submitted although the last one is not over
+  bool is_typed = false;
+
+  bool operator==(const ScheduleOptions&) const = default;
+  TROUPE_MESSAGE(ScheduleOptions, attempts, backoff, timeout, priority, key, retention,
+                 start_within, running_max, overlaps, is_typed)
+};
+struct ScheduleStatus {
+  std::string name{};
+  std::string to{};
+  std::string message{};  ///< its type
+  std::string cron{};
+  std::string zone{};
+  ScheduleOptions options{};
+  std::uint64_t size = 0;  ///< the jobs of each batch
+  bool is_paused = false;
+  std::optional<base::WallTime> next_time{};  ///< empty while it is paused
+  std::vector<ScheduleRun> runs{};  ///< the last 20, the latest first. In a ScheduleList, the last 5
+  std::uint64_t skipped = 0;        ///< occurrences since it last submitted one
+  base::WallTime created{};
+  TROUPE_MESSAGE(ScheduleStatus, name, to, message, cron, zone, options, size, is_paused, next_time,
+                 runs, skipped, created)
+};
+struct ScheduleChanged {
+  ScheduleStatus status{};  ///< afterwards. Of a removed one, as it was
+  bool is_new = false;
+  bool is_changed = false;
+  TROUPE_MESSAGE(ScheduleChanged, status, is_new, is_changed)
+};
+/// Creates or changes a schedule. It keeps its runs, its pause, and an occurrence that is overdue.
+/// `to` and `message` cannot change. Refused with invalid_argument or limit_exceeded for bad input,
+/// and with version_mismatch beside a node of 0.2.0.
+struct SetSchedule {
+  using Reply = ScheduleChanged;
+  static constexpr bool idempotent = true;
+  std::string to{};
+  std::string message{};
+  std::string cron{};  ///< see CronSchedule
+  std::string zone = "UTC";
+  std::vector<base::Bytes> messages{};  ///< as in SubmitBatch: 1 to 10,000
+  ScheduleOptions options{};
+  TROUPE_MESSAGE(SetSchedule, to, message, cron, zone, messages, options)
+};
+/// Needs the role operate, whatever the patterns of the key.
+struct ShowSchedule {
+  using Reply = ScheduleStatus;
+  static constexpr bool idempotent = true;
+  TROUPE_MESSAGE(ShowSchedule)
+};
+struct ScheduleMessages {
+  std::vector<base::Bytes> messages{};
+  TROUPE_MESSAGE(ScheduleMessages, messages)
+};
+struct ReadSchedule {
+  using Reply = ScheduleMessages;
+  static constexpr bool idempotent = true;
+  std::string to{};
+  std::string message{};
+  TROUPE_MESSAGE(ReadSchedule, to, message)
+};
+/// Submits a batch now, also while the schedule is paused. The first of the reply's runs names it.
+/// The next time stays. Refused with already_exists while the last run is not over, unless runs may
+/// overlap.
+struct RunSchedule {
+  using Reply = ScheduleChanged;
+  std::string to{};
+  std::string message{};
+  TROUPE_MESSAGE(RunSchedule, to, message)
+};
+/// The occurrences during a pause are left out. Batches that were submitted go on.
+struct PauseSchedule {
+  using Reply = ScheduleChanged;
+  static constexpr bool idempotent = true;
+  std::string to{};
+  std::string message{};
+  bool resumes = false;
+  TROUPE_MESSAGE(PauseSchedule, to, message, resumes)
+};
+/// Its batches stay, and go on.
+struct RemoveSchedule {
+  using Reply = ScheduleChanged;
+  std::string to{};
+  std::string message{};
+  TROUPE_MESSAGE(RemoveSchedule, to, message)
+};
+
+struct ScheduleList {
+  std::vector<ScheduleStatus> schedules{};  ///< by name; may be few, or none, although more follow
+  std::string next{};                       ///< as in BatchList
+  std::vector<std::string> unknown{};       ///< those that cannot be read, as sentences
+  TROUPE_MESSAGE(ScheduleList, schedules, next, unknown)
+};
+/// For "system/control": the schedules as they are stored. None wakes.
+struct ListSchedules {
+  using Reply = ScheduleList;
+  std::string prefix{};  ///< of their names
+  std::string after{};
+  std::uint32_t limit = 0;  ///< 0, or more than 200: 200
+  TROUPE_MESSAGE(ListSchedules, prefix, after, limit)
 };
 
 }  // namespace troupe::node::control

@@ -181,8 +181,9 @@ struct Job {
   /// The job's time limit, so that a worker can stop it while no node answers. 0: none.
   std::int64_t timeout_ms = 0;
   std::string id{};  ///< see JobContext::id()
+  base::Bytes checkpoint{};  ///< the last one of its earlier attempts, as MessagePack. Empty: none
   TROUPE_MESSAGE(Job, number, type, body, place, is_stop_requested, attempt, key, traceparent,
-                 ticket, keeps_place, timeout_ms, id)
+                 ticket, keeps_place, timeout_ms, id, checkpoint)
 };
 /// A worker that is no actor, such as a program in Python, asks for the next message to `name`, and
 /// tells how the last one ended. Starts the name unless it runs; its messages wait for workers.
@@ -226,9 +227,12 @@ struct Work {
   std::string process{};
   /// The jobs of deliver() whose handlers have lost their places in that process, and still run.
   std::vector<std::uint64_t> left{};
+  /// With `running` or `done`: a new checkpoint of that job, as MessagePack of up to 64 KiB. Empty:
+  /// the last one stays.
+  base::Bytes checkpoint{};
   TROUPE_MESSAGE(Work, name, done, reply, reason, code, running, place, types, retry_after,
                  is_too_large, ticket, age, progress_done, progress_total, silence_max,
-                 running_jobs_max, jobs_per_second, request, unanswered, process, left)
+                 running_jobs_max, jobs_per_second, request, unanswered, process, left, checkpoint)
 };
 
 /// The kinds of all nodes, sorted. Where they differ, the asked node's own description counts.
@@ -279,8 +283,9 @@ struct ReceiverLoad {
   std::vector<ReasonCount> outcomes{};
   std::uint64_t paused = 0;  ///< their batch is. Those of a paused pool count as waiting
   std::optional<PoolRule> rule{};
+  std::uint64_t scheduled = 0;  ///< jobs of deliver() whose delay is not over
   TROUPE_MESSAGE(ReceiverLoad, receiver, is_pool, waiting, running, failing, oldest_ms,
-                 failed_attempts, outcomes, paused, rule)
+                 failed_attempts, outcomes, paused, rule, scheduled)
 };
 /// A job that a worker has begun, as the worker's node sees it.
 struct RunningJob {

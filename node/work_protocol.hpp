@@ -31,7 +31,9 @@ struct RunningJobsReply {
   std::vector<RunningJob> jobs{};  ///< the longest first
   std::uint64_t total = 0;
   std::vector<std::string> unanswered{};
-  TROUPE_MESSAGE(RunningJobsReply, jobs, total, unanswered)
+  /// The ids of up to 1,000 jobs from each node that wait for batches of the named receiver.
+  std::vector<std::string> awaiting{};
+  TROUPE_MESSAGE(RunningJobsReply, jobs, total, unanswered, awaiting)
 };
 struct RunningJobs {
   using Reply = RunningJobsReply;
@@ -50,7 +52,7 @@ struct WorkFilter {
   std::string key{};
   std::string message{};  ///< its type
   std::string failure{};  ///< a part of the last failure, or of FailureGroup::text
-  bool waiting = false;
+  bool waiting = false;  ///< not scheduled or blocked
   bool running = false;
   bool failing = false;  ///< it has a last failure, also if it runs again
   bool overdue = false;
@@ -119,7 +121,11 @@ struct WorkTotal {
   std::uint64_t overdue = 0;  ///< they count in one of the three, too
   std::int64_t oldest_ms = 0;
   std::uint64_t paused = 0;  ///< their batch or pool is. They count as waiting or failing, too
-  TROUPE_MESSAGE(WorkTotal, receiver, kind, waiting, running, failing, overdue, oldest_ms, paused)
+  // See BatchStart. They count in none of the others.
+  std::uint64_t scheduled = 0;
+  std::uint64_t blocked = 0;
+  TROUPE_MESSAGE(WorkTotal, receiver, kind, waiting, running, failing, overdue, oldest_ms, paused,
+                 scheduled, blocked)
 };
 /// The selected work whose last failures differ only in their numbers.
 struct FailureGroup {
@@ -272,6 +278,9 @@ struct RetryWork {
 };
 /// The same, but cancels jobs and deliveries, and removes reminders. A filter that selects the
 /// waiting jobs of a batch cancels the whole batch.
+///
+/// If the filter has only a sender that begins with "system/batch/", it also cancels the batches of
+/// that prefix that jobs submit meanwhile, and answers when all are over.
 struct CancelWork {
   using Reply = WorkChanged;
   WorkFilter filter{};

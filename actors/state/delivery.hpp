@@ -29,6 +29,13 @@ struct DeliveryOptions {
   std::optional<int> priority{};
   /// For Actor::cancel() and `troupe work`. Many messages may have the same one. Up to 1,024 bytes.
   std::optional<std::string> key{};
+  /// For a job: it is scheduled, and does not begin before so much time has passed. Up to 10 years.
+  base::Duration delay{};
+  /// The same until a time of the calendar, instead of a delay.
+  std::optional<base::WallTime> start_at{};
+  /// For a job: if no attempt has begun so long after its delay, it comes back as Undelivered with
+  /// Reason::not_started. 0: no limit. Beside a node of 0.2.0, deliver() throws RetryAfter for it.
+  base::Duration start_within{};
 };
 
 /// What is stored of the later DeliveryOptions, and what a worker learns of them.
@@ -107,6 +114,7 @@ struct DeliveryTraits {
   int priority = 0;          ///< of the message
   std::uint64_t tag = 0;     ///< see TaggingSender
   bool saves_memory = false;  ///< also a body of a few KiB stays in the store
+  base::WallTime start_by{};  ///< instead of DeliveryOptions::start_within
 };
 
 /// With not_run: the receiver has no state, and takes the delivery as a job.
@@ -132,6 +140,7 @@ class Undelivered {
     too_large,      ///< the reply of a job cannot travel
     no_receiver,
     reply_dropped,  ///< it was handled, but its reply is unreadable, or an operator has dropped it
+    not_started,    ///< see DeliveryOptions::start_within. Only that option gives this reason
   };
 
   Undelivered(AnyRef receiver, std::string text, const StoredDelivery& delivery,
@@ -174,7 +183,7 @@ class Undelivered {
 /// The name of the enumerator.
 [[nodiscard]] constexpr std::string_view to_string(Undelivered::Reason reason) {
   constexpr std::string_view names[] = {"refused",   "attempts_used", "timed_out",    "cancelled",
-                                        "too_large", "no_receiver",   "reply_dropped"};
+                                        "too_large", "no_receiver",   "reply_dropped", "not_started"};
   return names[static_cast<std::size_t>(reason)];
 }
 
@@ -189,6 +198,7 @@ struct DeliveryEnd {
   // For a TaggingSender.
   base::ByteView attempts{};  ///< an AttemptLog, with the attempt that has just ended
   std::uint32_t runs = 0;     ///< the attempts that count
+  base::ByteView checkpoint{};
 };
 
 struct JobPause;

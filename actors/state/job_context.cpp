@@ -31,6 +31,36 @@ std::string detail::JobState::output() const {
   return output_;
 }
 
+void detail::JobState::set_checkpoint(base::Bytes value) {
+  if (value.size() > checkpoint_bytes_max) {
+    throw std::length_error{
+        "a checkpoint may take " + std::to_string(checkpoint_bytes_max) + " bytes, and this one " +
+        std::to_string(value.size()) + ": keep the data in a file, and store its path"};
+  }
+  {
+    const base::MutexLock lock{mutex_};
+    checkpoint_ = {checkpoint_.number + 1, std::move(value)};
+  }
+  if (host) {
+    host->on_checkpoint(*this);
+  }
+}
+
+void detail::JobState::inherit_checkpoint(base::Bytes value) {
+  const base::MutexLock lock{mutex_};
+  checkpoint_.value = std::move(value);
+}
+
+detail::JobState::Checkpoint detail::JobState::checkpoint() const {
+  const base::MutexLock lock{mutex_};
+  return checkpoint_;
+}
+
+std::uint64_t detail::JobState::checkpoint_number() const {
+  const base::MutexLock lock{mutex_};
+  return checkpoint_.number;
+}
+
 detail::JobState* detail::state_of_job(const JobContext& job) {
   return job.state_.get();
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -12,6 +13,11 @@
 
 #include "base/clock.hpp"
 #include "base/mutex.hpp"
+#include "base/wire/message.hpp"
+
+namespace troupe::clients {
+class JobClient;
+}
 
 namespace troupe::actors {
 
@@ -19,8 +25,38 @@ class JobContext;
 
 namespace detail {
 
+struct JobState;
+
+/// How the jobs of a process reach their cluster as a client.
+struct ClusterAccess {
+  std::string server{};  ///< HOST:PORT of their node. Empty: it has none, as in a test
+  std::string cluster{};
+  std::string keys{};  ///< see ClientOptions
+  base::Mutex mutex{};
+  /// What the first JobContext::client() has connected, for all later ones.
+  std::shared_ptr<void> connection TROUPE_GUARDED_BY(mutex){};
+};
+
+/// What a node, or its child process, does for the handlers of its jobs. Thread-safe. It stays
+/// valid after its node has ended.
+class JobHost {
+ public:
+  virtual ~JobHost() = default;
+  /// The job has a new checkpoint. Called outside of its lock.
+  virtual void on_checkpoint(const JobState& job) = 0;
+  /// Null if jobs cannot reach the cluster from here.
+  [[nodiscard]] virtual std::shared_ptr<ClusterAccess> access() const = 0;
+};
+
 /// What a job's handler shares with the node that watches its run.
 struct JobState {
+  static constexpr std::size_t checkpoint_bytes_max = std::size_t{64} << 10U;
+
+  struct Checkpoint {
+    std::uint64_t number = 0;  ///< changes with each one. 0: it is that of an earlier attempt
+    base::Bytes value{};       ///< MessagePack, with structs as maps by field name. Empty: none
+  };
+
   std::stop_source stop{};
   std::atomic<std::uint64_t> done{0};
   std::atomic<std::uint64_t> total{0};
@@ -30,6 +66,15 @@ struct JobState {
   /// While the handler waits for a child process: how long that may take to end after a stop.
   std::atomic<base::Duration> process_stop_time{base::Duration{}};
   std::string id{};
+  std::shared_ptr<JobHost> host{};
+  std::uint64_t run = 0;  ///< for `host`
+
+  /// Tells `host`. Throws std::length_error above `checkpoint_bytes_max`.
+  void set_checkpoint(base::Bytes value);
+  /// Before the handler begins.
+  void inherit_checkpoint(base::Bytes value);
+  [[nodiscard]] Checkpoint checkpoint() const;
+  [[nodiscard]] std::uint64_t checkpoint_number() const;
 
   /// The job's child processes have printed this. Only the end is kept, for the job's history.
   void add_output(std::string_view part);
@@ -38,6 +83,7 @@ struct JobState {
  private:
   mutable base::Mutex mutex_;
   std::string output_ TROUPE_GUARDED_BY(mutex_);
+  Checkpoint checkpoint_ TROUPE_GUARDED_BY(mutex_);
 };
 
 /// Null if the message is no job.
@@ -76,6 +122,32 @@ class JobContext {
   /// As `troupe work show` takes it: "BATCH/INDEX" for the job of a batch. It is the same in each
   /// attempt. Empty if the message is no job.
   [[nodiscard]] std::string id() const { return state_ ? state_->id : std::string{}; }
+
+  /// Stores a value with the job, so that its next attempt can go on from there. It does not wait
+  /// for the store: the death of a node may lose the values of the last moments. After
+  /// stop_requested(), and for a message that is no job, nothing is stored.
+  ///
+  /// Throws std::length_error if the encoded value takes more than 64 KiB.
+  template <base::Serialisable T>
+  void checkpoint(const T& value) const {
+    if (state_) {
+      state_->set_checkpoint(base::to_wire_by_name(value));
+    }
+  }
+  /// The last checkpoint of this attempt or of an earlier one. Empty if there is none, or if it is
+  /// no T, as after a change of the program.
+  template <base::Serialisable T>
+  [[nodiscard]] std::optional<T> last_checkpoint() const {
+    auto value = base::from_wire<T>(state_ ? state_->checkpoint().value : base::Bytes{});
+    return value.ok() ? std::optional<T>{std::move(value).value()} : std::nullopt;
+  }
+
+  /// A troupe::Client for the job's own cluster, to submit further jobs or to read results. It
+  /// needs <troupe/client.hpp>, and blocks, so the pool needs `.own_thread` or `.own_process`.
+  template <class C = clients::JobClient>
+  [[nodiscard]] C client() const {
+    return C{*this};
+  }
 
  private:
   friend detail::JobState* detail::state_of_job(const JobContext& job);
