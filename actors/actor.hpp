@@ -293,7 +293,7 @@ class Actor {
   /// - This actor needs TROUPE_STATE. To outlive their nodes, both actors need a name, and the
   ///   reference must be one from find().
   /// - For a pool, or another receiver without TROUPE_STATE, the message must be `idempotent`. Such
-  ///   a job runs at least once, and may have a time limit and a priority. It waits for a name
+  ///   a job runs at least once, and may have a time limit, a priority and a delay. It waits for a name
   ///   that no node has yet, if the reference names the class.
   /// - A Refusal undoes what the receiver's handler has changed and sent. So does any other error
   ///   with which it answers, and that counts as a failed attempt.

@@ -40,7 +40,9 @@ troupe_module(node
     batch/job_ends.hpp batch/job_listing.hpp batch/job_lookup.hpp batch/job_status.hpp
     batch/job_story.hpp batch/result_readers.hpp history/history_actor.hpp hosting/rule_keeper.hpp
     work/ended_jobs.hpp work/job_views.hpp work/named_jobs.hpp work/stored_histories.hpp
-    work/stored_values.hpp
+    work/stored_values.hpp work/stored_schedules.hpp
+    batch/batch_gate.hpp batch/batch_standing.hpp batch/followers.hpp batch/job_feeder.hpp
+    batch/ordered_results.hpp schedule/schedule_actor.hpp schedule/schedule_fields.hpp
     memory_meter.hpp witness_protocol.hpp control/overload.hpp watch/worker_load.hpp
     hosting/evictor.hpp hosting/load_balancer.hpp hosting/relief_plan.hpp hosting/wake_pacer.hpp
     process/process_memory.hpp process/witness_link.hpp process/stop_signals.hpp
@@ -93,7 +95,9 @@ troupe_module(node
     batch/job_ends.cpp batch/job_listing.cpp batch/job_lookup.cpp batch/job_status.cpp
     batch/result_readers.cpp history/history_actor.cpp hosting/rule_keeper.cpp
     work/ended_jobs.cpp work/job_views.cpp work/named_jobs.cpp work/stored_histories.cpp
-    work/stored_values.cpp
+    work/stored_values.cpp work/stored_schedules.cpp
+    batch/batch_gate.cpp batch/followers.cpp batch/job_feeder.cpp batch/ordered_results.cpp
+    schedule/schedule_actor.cpp schedule/schedule_fields.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp

@@ -302,7 +302,8 @@ struct JobStatus {
   base::Bytes input{};
   bool is_input_cut = false;  ///< it is large, and only its small fields are here
   base::Bytes reply{};        ///< as in BatchResult
-  /// Of what it has given to JobContext::checkpoint(). 0 while it is in no outbox.
+  /// Of what it has given to JobContext::checkpoint(). Known for the jobs of a batch that are in
+  /// memory, such as those that run.
   std::uint64_t checkpoint_bytes = 0;
 
   [[nodiscard]] bool has_ended() const {

@@ -16,6 +16,7 @@
 #include "node/hosting/job_queue.hpp"
 #include "node/names/death_note.hpp"
 #include "node/names/store_identity.hpp"
+#include "node/schedule/schedule_actor.hpp"
 #include "transport/address.hpp"
 
 namespace troupe::node {
@@ -162,6 +163,7 @@ base::Result<void> NodeCore::start() {
   if (!keeps_store_ || !config_.store.empty() || (address.ok() && address->is_loopback())) {
     (void)kinds_.host<BatchActor>(control::batch_pattern, {});
     (void)kinds_.host<HistoryActor>(actors::history_pattern, {});
+    (void)kinds_.host<ScheduleActor>(control::schedule_pattern, {});
     system_.core().set_keeps_history();
   }
   cluster_.emplace(self(), cluster_options_, base::Random{system_.core().seed() ^ 0x5EED});

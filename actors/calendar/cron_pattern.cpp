@@ -17,12 +17,16 @@ struct CronField {
   unsigned min = 0;
   unsigned max = 0;
   std::string_view words{};  ///< of three letters each, for the values from `min` on
+  bool has_last = false;     ///< it takes L
 };
+
+/// Among the days, it stands for the last one of each month.
+constexpr unsigned last_day_bit = 32;
 
 constexpr std::array<CronField, 5> cron_fields{{
     {"a minute", 0, 59},
     {"an hour", 0, 23},
-    {"a day of the month", 1, 31},
+    {"a day of the month", 1, 31, {}, true},
     {"a month", 1, 12, "janfebmaraprmayjunjulaugsepoctnovdec"},
     {"a day of the week", 0, 7, "sunmontuewedthufrisatsun"},
 }};
@@ -99,6 +103,10 @@ class CronReader {
 
   std::optional<std::uint64_t> range(const CronField& field) {
     const std::size_t start = at_;
+    if (field.has_last && token() == "l") {
+      return std::uint64_t{1} << last_day_bit;
+    }
+    at_ = start;
     std::optional<unsigned> first = field.min;
     std::optional<unsigned> last = field.max;
     if (!take('*')) {
@@ -142,8 +150,10 @@ class CronReader {
     if (read.ec == std::errc{} && read.ptr == end && number >= field.min && number <= field.max) {
       return number;
     }
-    const std::string example =
-        field.words.empty() ? "" : ", or a name such as " + std::string{field.words.substr(0, 3)};
+    std::string example = field.has_last ? ", or L for the last one" : "";
+    if (!field.words.empty()) {
+      example = ", or a name such as " + std::string{field.words.substr(0, 3)};
+    }
     return fail(start, "expected " + std::string{field.name} + " from " +
                            std::to_string(field.min) + " to " + std::to_string(field.max) +
                            example);
@@ -234,12 +244,14 @@ bool CronPattern::has_any_date() const {
       return true;
     }
   }
-  return takes_either_day_;
+  return takes_either_day_ || has_bit(days_, last_day_bit);
 }
 
 bool CronPattern::has_day(std::chrono::local_days day) const {
   const std::chrono::year_month_day date{day};
-  const bool has_number = has_bit(days_, unsigned{date.day()});
+  const bool is_last = date.day() == (date.year() / date.month() / std::chrono::last).day();
+  const bool has_number =
+      has_bit(days_, unsigned{date.day()}) || (is_last && has_bit(days_, last_day_bit));
   const bool has_weekday = has_bit(weekdays_, std::chrono::weekday{day}.c_encoding());
   return has_bit(months_, unsigned{date.month()}) &&
          (takes_either_day_ ? has_number || has_weekday : has_number && has_weekday);

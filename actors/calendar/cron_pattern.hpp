@@ -11,7 +11,7 @@ namespace troupe::actors {
 /// The readings of a clock that a cron expression matches. It knows no time zone.
 ///
 /// Follows crontab(5): if both fields of days are restricted, a day has to match only one of them.
-/// A field that begins with `*` is not restricted.
+/// A field that begins with `*` is not restricted. `L` is the last day of a month.
 class CronPattern {
  public:
   using LocalMinutes = std::chrono::local_time<std::chrono::minutes>;

@@ -114,7 +114,7 @@ class ActorCell final : public Inbox {
   /// For logs and traces: the job for which user code runs now, also in a coroutine. Else null.
   [[nodiscard]] const detail::JobState* job_in_hand() const;
   /// Replaces SpawnOptions::idle, unless the actor must not sleep.
-  void set_idle_time(base::Duration time);
+  void set_idle_time(base::Duration time, bool sleeps_while_waiting = false);
   void reply(Envelope value);
   [[nodiscard]] ReplyRight take_reply_right();
   template <class R>
@@ -278,6 +278,8 @@ class ActorCell final : public Inbox {
   void look_again_after(base::Duration delay);
   void rest_if_idle();
   [[nodiscard]] bool is_kept_awake();
+  /// Whether it is kept awake only by stored work that could wait on a list.
+  [[nodiscard]] bool only_waits();
   void fall_asleep();
   void note_work();
   void move_if_free();

@@ -133,6 +133,10 @@ base::TransitBudget& CellOwner::budget() {
   return cell_.system().budget();
 }
 
+bool CellOwner::has_old_members() const {
+  return cell_.system().has_old_members();
+}
+
 bool CellOwner::has_waiting_lists() const {
   return cell_.system().has_waiting_lists();
 }
@@ -178,6 +182,7 @@ void CellOwner::tell_undelivered(const OutboxEntry& entry, const DeliveryEnd& en
     DeliveryEnd whole = end;
     whole.attempts = entry.setbacks.attempts;
     whole.runs = entry.runs;
+    whole.checkpoint = entry.setbacks.checkpoint;
     dynamic_cast<TaggingSender&>(cell_.object())
         .on_ended(entry.terms.tag, entry.content.body, whole);
     return;
@@ -195,7 +200,7 @@ void CellOwner::tell_undelivered(const OutboxEntry& entry, const DeliveryEnd& en
 
 void CellOwner::tell_paused(const OutboxEntry& entry, base::ByteView body) {
   dynamic_cast<TaggingSender&>(cell_.object())
-      .on_paused(entry.terms.tag, body, {entry.runs, entry.added_ms, entry.retry, entry.setbacks});
+      .on_paused(entry.terms.tag, body, {entry.runs, entry.added_ms, entry.retry, entry.setbacks, entry.start_by});
 }
 
 void CellOwner::tell_room() {

@@ -122,6 +122,7 @@ struct ActorCell::Parts {
   std::unique_ptr<SuspendedCoroutines> suspended;
   /// The actor ends after so much time without work.
   base::Duration idle_max = base::Duration::max();
+  bool sleeps_while_waiting = false;  ///< on a waiting list, although memory is not short
   base::TimePoint worked_at;
   Timers::Id idle_timer = 0;
 };

@@ -315,7 +315,7 @@ void take_run_step(ActorCell& cell, Envelope message) {
       if (step->is_cancelled) {
         book.cancel(step->run, step->keeps_place);
       }
-      book.await(step->run, std::move(asker), step->reply_bytes_max);
+      book.await(step->run, std::move(asker), step->reply_bytes_max, step->known_checkpoint);
       return;
     case RunStep::Verb::probe: break;
     case RunStep::Verb::forget:

@@ -60,8 +60,9 @@ void ActorCell::watch_idle_time() {
   }
 }
 
-void ActorCell::set_idle_time(base::Duration time) {
-  if (parts().idle_max != base::Duration::max() && std::exchange(parts_->idle_max, time) != time) {
+void ActorCell::set_idle_time(base::Duration time, bool sleeps_while_waiting) {
+  parts().sleeps_while_waiting = sleeps_while_waiting;
+  if (parts_->idle_max != base::Duration::max() && std::exchange(parts_->idle_max, time) != time) {
     watch_idle_time();
   }
 }
@@ -92,7 +93,7 @@ void ActorCell::rest_if_idle() {
     look_again_after(left);
   } else if (is_busy()) {
     look_again_after(idle_time());
-  } else if (is_kept_awake()) {
+  } else if (is_kept_awake() && !(mine.sleeps_while_waiting && only_waits())) {
     look_again_after(std::max(idle_time(), tied_look_min));
   } else {
     fall_asleep();
@@ -104,6 +105,11 @@ bool ActorCell::is_kept_awake() {
          parts_->stored->keeper().status().stays_awake;
 }
 
+bool ActorCell::only_waits() {
+  return type().state != nullptr && !has_children() && parts_->tie(false, true) == Tie::none &&
+         parts_->stored->keeper().only_waits();
+}
+
 void ActorCell::fall_asleep() {
   parts_->idle_timer = 0;
   parts_->sleeps = true;
@@ -112,10 +118,6 @@ void ActorCell::fall_asleep() {
 
 std::optional<base::TimePoint> ActorCell::sleep_early(base::TimePoint idle_since) {
   // Its work waits in the store then. Or senders could keep out the receivers that they wait for.
-  const auto only_waits = [this] {
-    return type().state != nullptr && !has_children() && parts_->tie(false, true) == Tie::none &&
-           parts_->stored->keeper().only_waits();
-  };
   if (!parts_ || parts_->idle_timer == 0 || is_busy() || (is_kept_awake() && !only_waits())) {
     return system().clock().coarse_now();
   }

@@ -99,7 +99,12 @@ class SystemCore {
   [[nodiscard]] bool has_waiting_lists() const {
     return has_waiting_lists_.load(std::memory_order_relaxed);
   }
+  /// See WorkOwner::has_old_members().
+  [[nodiscard]] bool has_old_members() const {
+    return has_old_members_.load(std::memory_order_relaxed);
+  }
   void set_has_waiting_lists(bool has_them) {
+    has_old_members_.store(!has_them, std::memory_order_relaxed);
     has_waiting_lists_.store(has_them, std::memory_order_relaxed);
   }
   /// Whether the cluster keeps the failed jobs of each pool; see FailureNote.
@@ -200,6 +205,7 @@ class SystemCore {
   std::atomic<std::uint64_t> last_delivery_number_{0};
   std::atomic<std::uint32_t> loading_{0};
   std::atomic<bool> has_waiting_lists_{false};
+  std::atomic<bool> has_old_members_{false};
   std::atomic<bool> keeps_history_{false};
   WakeFromList wake_from_list_;
 };

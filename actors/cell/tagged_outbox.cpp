@@ -26,7 +26,8 @@ void TaggedOutbox::add(const AnyRef& to, Job job, const DeliveryOptions& options
                 .knows_class = job.is_typed,
                 .lacks_state = true,
                 .tag = job.tag,
-                .saves_memory = job.saves_memory},
+                .saves_memory = job.saves_memory,
+                .start_by = job.start_by},
                job.ended_pause);
 }
 
@@ -55,8 +56,12 @@ void TaggedOutbox::note(FailureNote note) {
   }
 }
 
-void TaggedOutbox::set_idle_time(base::Duration time) {
-  cell_.set_idle_time(time);
+void TaggedOutbox::set_running_max(std::size_t count) {
+  outbox().set_running_max(count);
+}
+
+void TaggedOutbox::set_idle_time(base::Duration time, bool sleeps_while_waiting) {
+  cell_.set_idle_time(time, sleeps_while_waiting);
 }
 
 bool TaggedOutbox::has_values() const {

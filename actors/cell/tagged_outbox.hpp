@@ -36,6 +36,7 @@ class TaggedOutbox {
     bool is_typed = false;
     bool saves_memory = false;              ///< see DeliveryTraits
     const JobPause* ended_pause = nullptr;  ///< what TaggingSender::on_paused() has got
+    base::WallTime start_by{};              ///< see OutboxEntry
   };
   /// Why jobs do not end.
   struct Obstacle {
@@ -67,8 +68,11 @@ class TaggedOutbox {
   void set_paused(bool is_paused);
   /// Goes to the history of its pool, if the cluster keeps one.
   void note(FailureNote note);
-  /// See SpawnOptions::idle.
-  void set_idle_time(base::Duration time);
+  /// No more jobs are offered or run at a time. 0: no limit. on_start() has to tell this again.
+  void set_running_max(std::size_t count);
+  /// See SpawnOptions::idle. With `sleeps_while_waiting`, work that only waits does not keep it
+  /// awake.
+  void set_idle_time(base::Duration time, bool sleeps_while_waiting = false);
 
   /// Calls TaggingSender::on_room() once, when so many fresh jobs or fewer are left. Empty: never.
   void call_at(std::optional<std::size_t> fresh_jobs);

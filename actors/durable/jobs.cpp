@@ -33,6 +33,9 @@ constexpr std::size_t unstored_ends_max = 512;
 /// ends on their way, a commit is worth its cost.
 constexpr std::size_t full_commit_jobs = 64;
 
+/// The calendar may jump, and timers do not follow it.
+constexpr base::Duration deadline_look_max = std::chrono::minutes{1};
+
 using Reason = Undelivered::Reason;
 
 /// Offers expire together, because each expiry looks at all open requests of the node.
@@ -73,6 +76,9 @@ void Jobs::add(OutboxItem& item) {
   ++queue.count;
   TROUPE_CHECK(item.entry.is_job, "deliveries have a protocol of their own");
   count_history(jobs_.emplace_hint(jobs_.end(), item.key(), Job{&item, &queue})->second);
+  if (item.entry.start_by != base::WallTime{}) {
+    deadlines_.emplace(item.entry.start_by, item.key());
+  }
 }
 
 void Jobs::on_ended(const OutboxItem& item) {
@@ -80,6 +86,7 @@ void Jobs::on_ended(const OutboxItem& item) {
   can_save_wait_ = can_wait_for_store(item);
   const std::size_t weight = 1 + std::exchange(reply_bytes_, 0) / LargeBody::inline_bytes_max;
   unstored_ends_ += weight;
+  deadlines_.erase({item.entry.start_by, item.key()});
   const auto ended = jobs_.extract(item.key());
   Job& job = ended.mapped();
   if (job.result) {
@@ -205,9 +212,17 @@ void Jobs::hold(const OutboxItem& item) {
 }
 
 void Jobs::resume(Job& job) {
-  const OutboxEntry& entry = job.item->entry;
+  OutboxEntry& entry = job.item->entry;
   job.result.reset();
-  if (const base::Duration pause = entries_.pause_left(*job.item); pause > base::Duration{}) {
+  const bool is_late = has_missed_start(entry);
+  watch_deadlines();
+  const base::Duration pause = entries_.pause_left(*job.item);
+  if (pause == base::Duration{} && is_scheduled(entry)) {
+    entry.retry = {};
+    entries_.count(*job.item);
+  }
+  // The pause after a notice that has failed holds for a late job too.
+  if (pause > base::Duration{} && (!is_late || phase_of(entry) == WorkPhase::notice_fails)) {
     enter(job, Activity::held);
     note_use(job);
     load_.paused += std::exchange(job.has_paused, true) ? 0 : 1;
@@ -215,15 +230,57 @@ void Jobs::resume(Job& job) {
   } else if (has_run(entry)) {
     await(job);
   } else if (entry.content.is_recalled) {
-    enter(job, Activity::held);
-    context_.owner.port().post(InTurn::while_running, in_step(job, [this](Job& same) {
-                                 finish(same, cancelled_end(same.item->entry));
-                               }));
+    finish_soon(job, cancelled_end(entry));
+  } else if (is_late) {
+    finish_soon(job, not_started_end());
   } else if (entry.setbacks.stopped.size() >= left_handlers_max) {
     await_left_handlers(job);
   } else {
     enter(job, Activity::queued);
   }
+}
+
+/// Each notice needs a commit of its own.
+void Jobs::finish_soon(Job& job, DeliveryEnd end) {
+  enter(job, Activity::held);
+  context_.owner.port().post(
+      InTurn::while_running,
+      in_step(job, [this, end = std::move(end)](Job& same) { finish(same, end); }));
+}
+
+bool Jobs::has_missed_start(const OutboxEntry& entry) const {
+  return entry.start_by != base::WallTime{} && !has_run(entry) &&
+         entry.start_by <= context_.owner.clock().wall_now();
+}
+
+void Jobs::watch_deadlines() {
+  if (deadlines_.empty() || deadlines_.begin()->first >= deadline_timer_at_) {
+    return;
+  }
+  WorkOwner& owner = context_.owner;
+  if (deadline_timer_ != 0) {
+    owner.cancel_timer(deadline_timer_);
+  }
+  const base::WallTime now = owner.clock().wall_now();
+  deadline_timer_at_ = deadlines_.begin()->first;
+  deadline_timer_ =
+      owner.set_timer(std::min(std::max(deadline_timer_at_, now) - now, deadline_look_max),
+                      InTurn::while_running, [this] { end_late_jobs(); });
+}
+
+void Jobs::end_late_jobs() {
+  deadline_timer_ = 0;
+  deadline_timer_at_ = base::WallTime::max();
+  const base::WallTime now = context_.owner.clock().wall_now();
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
+    Job& job = jobs_.at(deadlines_.extract(deadlines_.begin()).value().second);
+    // Each of the others passes resume() again before it can begin.
+    if (job.item->is_stored() && !has_run(job.item->entry)) {
+      resume(job);
+    }
+  }
+  watch_deadlines();
+  context_.committer.skip_comparison();
 }
 
 /// Each further attempt would cost another thread, until its workers have none (G20).
@@ -298,8 +355,9 @@ std::size_t Jobs::offers_ahead(const Queue& queue) {
   return ahead;
 }
 
-bool Jobs::may_offer(const Queue& queue) {
-  return queue.pause == 0 && !queue.waiting.empty() && offers_ahead(queue) < queue.window;
+bool Jobs::may_offer(const Queue& queue) const {
+  return queue.pause == 0 && !queue.waiting.empty() && offers_ahead(queue) < queue.window &&
+         (running_max_ == 0 || running_.size() + offers_ahead(queue) < running_max_);
 }
 
 void Jobs::offer(Job& job) {
@@ -436,8 +494,10 @@ void Jobs::permit_waiting_workers() {
 void Jobs::permit(const RunStep& step, ReplyRight worker) {
   Job* const found = find(step.job);
   // A job that was cancelled while it waited never begins, nor does one of a paused batch (G20).
+  // An offer of an earlier holder of the name may come beyond the limit, and any offer too late.
   const bool waits = found != nullptr && !found->item->entry.content.is_recalled &&
-                     !entries_.is_paused() &&
+                     !entries_.is_paused() && !has_missed_start(found->item->entry) &&
+                     (running_max_ == 0 || running_.size() < running_max_) &&
                      (found->activity == Activity::offered || found->activity == Activity::queued);
   // An offer of an earlier attempt would tell its handler a wrong number, and could have the last
   // attempt permitted early. A worker that has stopped waiting might die with an attempt that it
@@ -469,20 +529,25 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   }
   job.queue->failure.clear();
   job.misses = 0;
+  job.checkpoint = 0;
   set_details(job, step.details ? std::make_unique<RunDetails>(*step.details) : nullptr);
   begin_run(entry, step.runner, step.run);
   entries_.note_change(*job.item);
-  const auto agree = [this, is_large, key = job.item->key(),
+  const auto agree = [this, is_large, key = job.item->key(), checkpoint = entry.setbacks.checkpoint,
                       held = std::make_shared<ReplyRight>(std::move(worker))] {
     if (is_large) {
       send_body(key, held);
+    } else if (!checkpoint.empty()) {
+      held->send(Envelope::of(BlockKind::reply, message_type<JobBody>, JobBody{{}, checkpoint}));
     } else {
       held->send(Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
     }
   };
-  // An attempt that a death forgets breaks no promise, unless attempts are limited or the handler
-  // sees their number (G19). And no further results may pile up before a slow store.
-  if (entry.content.attempts > 0 || step.shows_attempt || unstored_ends_ >= unstored_ends_max) {
+  // An attempt that a death forgets breaks no promise, unless attempts or runs are limited, the
+  // handler sees their number (G19), or the job could then end as not started. And no further
+  // results may pile up before a slow store.
+  if (entry.content.attempts > 0 || step.shows_attempt || running_max_ != 0 ||
+      entry.start_by != base::WallTime{} || unstored_ends_ >= unstored_ends_max) {
     context_.committer.call_when_stored(agree);
   } else {
     context_.owner.call_outside(agree);
@@ -504,7 +569,7 @@ void Jobs::send_body(const Key& key, const std::shared_ptr<ReplyRight>& worker) 
     } else {
       context_.owner.call_outside([&] {
         worker->send(
-            Envelope::of(BlockKind::reply, message_type<JobBody>, JobBody{std::move(body)}));
+            Envelope::of(BlockKind::reply, message_type<JobBody>, JobBody{std::move(body), job.item->entry.setbacks.checkpoint}));
       });
       if (const OutboxEntry& entry = job.item->entry; has_run(entry)) {
         context_.owner.request(entry.runner, request_of(RunStep{RunStep::Verb::probe}),
@@ -536,7 +601,8 @@ void Jobs::await(Job& job, std::size_t reply_bytes_max) {
                      .run = entry.run,
                      .is_cancelled = entry.content.is_recalled && job.item->is_stored(),
                      .keeps_place = entry.keeps_place,
-                     .reply_bytes_max = reply_bytes_max};
+                     .reply_bytes_max = reply_bytes_max,
+                     .known_checkpoint = job.checkpoint};
   // The loss of the runner's node ends the request. With a short timeout, a result on a slow link
   // would come too late, and be sent again behind itself.
   context_.owner.request(entry.runner, request_of(step),
@@ -598,6 +664,7 @@ void Jobs::on_report(Job& job, Envelope& reply) {
                                     " bytes: keep the data in a file or an object store, and reply "
                                     "with its path or URL"};
   }
+  const bool has_checkpoint = take_checkpoint(job, report.details);
   const bool has_client = !entry.runner.address().name.empty();
   if (report.state != State::running && report.state != State::ready &&
       report.state != State::unknown) {
@@ -609,7 +676,17 @@ void Jobs::on_report(Job& job, Envelope& reply) {
       if (report.details.ran >= base::Duration{}) {
         set_details(job, std::make_unique<RunDetails>(std::move(report.details)));
       }
-      await(job);
+      if (!has_checkpoint) {
+        await(job);
+        return;
+      }
+      // So a handler that makes them in a loop sends no more than the store takes.
+      context_.committer.call_when_stored(
+          [this, key = job.item->key(), is_same = is_in_step(job)] {
+            if (is_same()) {
+              await(jobs_.at(key));
+            }
+          });
       return;
     case State::ready: fetch(job, report.reply_bytes()); return;
     case State::replied:
@@ -667,9 +744,23 @@ void Jobs::note_end_of_run(Job& job, RunReport& report) {
   count_history(job);
 }
 
+/// Only the report of the job's present run comes here. So an earlier attempt that still runs
+/// cannot overwrite the checkpoint of a later one.
+bool Jobs::take_checkpoint(Job& job, RunDetails& details) {
+  if (details.checkpoint_number == 0) {
+    return false;
+  }
+  job.checkpoint = details.checkpoint_number;
+  job.item->entry.setbacks.checkpoint = std::exchange(details.checkpoint, {});
+  entries_.note_change(*job.item);
+  count_history(job);
+  return true;
+}
+
 void Jobs::count_history(Job& job) {
+  const JobSetbacks& setbacks = job.item->entry.setbacks;
   load_.history_bytes -= job.history_bytes;
-  job.history_bytes = job.item->entry.setbacks.attempts.size();
+  job.history_bytes = setbacks.attempts.size() + setbacks.checkpoint.size();
   load_.history_bytes += job.history_bytes;
 }
 
@@ -699,6 +790,9 @@ void Jobs::try_again(Job& job, const RunReport& report, bool is_lost) {
   end_run(entry, has_begun ? RunEnd::failed : RunEnd::not_begun);
   // The reason of a run that has begun is its handler's text, which steers nothing.
   const CodedReason coded = has_begun ? CodedReason{} : CodedReason::in(report.why);
+  if (has_begun || coded.code == ReasonCode::retry_after) {
+    deadlines_.erase({std::exchange(entry.start_by, {}), job.item->key()});
+  }
   if (coded.code == ReasonCode::crew_stays_busy) {
     entries_.note_change(*job.item);  // no failure, so the last real one stays
   } else if (coded.code == ReasonCode::retry_after) {
@@ -707,7 +801,7 @@ void Jobs::try_again(Job& job, const RunReport& report, bool is_lost) {
     entries_.fail(*job.item, failure);
   }
   resume(job);
-  if (job.activity == Activity::held && load_.paused > pausing_max_) {
+  if (job.activity == Activity::held && load_.paused > pausing_max_ && !has_missed_start(entry)) {
     hand_back(job);
   }
 }
@@ -782,6 +876,9 @@ bool Jobs::describe_wait(SenderWait& wait) const {
   const base::WallTime wall_now = clock.wall_now();
   for (const auto& [key, job] : jobs_) {
     const OutboxEntry& entry = job.item->entry;
+    if (entry.start_by != base::WallTime{} && phase_of(entry) != WorkPhase::notice_fails) {
+      wait.add_time(entry.start_by);
+    }
     if (job.activity == Activity::offered && now < job.offered_at + offer_answer_time) {
       return false;
     }
@@ -821,6 +918,9 @@ void Jobs::withdraw() {
 }
 
 void Jobs::stop() {
+  if (deadline_timer_ != 0) {
+    context_.owner.cancel_timer(std::exchange(deadline_timer_, 0));
+  }
   for (auto& [key, job] : jobs_) {
     cancel_timer(job);
   }

@@ -31,7 +31,7 @@ struct JobLoad {
   // The sums of what the jobs that run have told JobContext::progress().
   std::uint64_t progress_done = 0;
   std::uint64_t progress_total = 0;
-  std::size_t history_bytes = 0;  ///< of their AttemptLogs
+  std::size_t history_bytes = 0;  ///< of their AttemptLogs and checkpoints
 };
 
 /// Carries the entries of an outbox to receivers without state. It offers each job, lets one worker
@@ -74,6 +74,8 @@ class Jobs {
   void set_pausing_max(std::size_t count) { pausing_max_ = count; }
   /// While it is set, no job is offered or begins. Requires WorkOwner::has_waiting_lists().
   void set_paused(bool is_paused);
+  /// 0: no limit.
+  void set_running_max(std::size_t count) { running_max_ = count; }
   // See WorkTable.
   [[nodiscard]] bool describe_wait(SenderWait& wait) const;
   void withdraw();
@@ -135,6 +137,7 @@ class Jobs {
     BookingQueue::Booked result{};  ///< while it is fetched
     std::unique_ptr<RunDetails> details{};
     std::size_t history_bytes = 0;  ///< as counted in load_
+    std::uint64_t checkpoint = 0;   ///< the number of the last one of its run
   };
   struct WaitingWorker {
     RunStep step;
@@ -152,7 +155,11 @@ class Jobs {
   void resume(Job& job);
   /// Before the first job that waits, of which there is one.
   [[nodiscard]] static std::size_t offers_ahead(const Queue& queue);
-  [[nodiscard]] static bool may_offer(const Queue& queue);
+  [[nodiscard]] bool may_offer(const Queue& queue) const;
+  [[nodiscard]] bool has_missed_start(const OutboxEntry& entry) const;
+  void watch_deadlines();
+  void end_late_jobs();
+  void finish_soon(Job& job, DeliveryEnd end);
   void offer(Job& job);
   void on_offer_ended(Job& job, Envelope& reply);
   void pause_offers(Queue& queue, bool is_absent);
@@ -170,6 +177,7 @@ class Jobs {
   void set_details(Job& job, std::unique_ptr<RunDetails> details);
   void note_end_of_run(Job& job, RunReport& report);
   void count_history(Job& job);
+  bool take_checkpoint(Job& job, RunDetails& details);
   void try_again(Job& job, const RunReport& report, bool is_lost = false);
   void await_left_handlers(Job& job);
   void finish(Job& job, const DeliveryEnd& end, std::optional<base::Bytes> body = {});
@@ -181,6 +189,10 @@ class Jobs {
   std::map<std::string, Queue> queues_;   ///< by receiver_key()
   std::set<std::string> changed_queues_;  ///< since go_on()
   std::set<Key> running_;
+  std::size_t running_max_ = 0;
+  std::set<std::pair<base::WallTime, Key>> deadlines_;  ///< by OutboxEntry::start_by
+  base::WallTime deadline_timer_at_ = base::WallTime::max();
+  std::uint64_t deadline_timer_ = 0;
   BookingQueue results_;
   std::list<WaitingWorker> waiting_workers_;  ///< until results are stored
   JobLoad load_;

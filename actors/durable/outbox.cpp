@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/message/trace_scope.hpp"
+#include "actors/state/job_context.hpp"
 #include "base/waiting_list.hpp"
 
 namespace troupe::actors {
@@ -18,6 +19,27 @@ constexpr std::size_t unstored_bytes_max = std::size_t{32} << 20U;
 constexpr std::size_t small_body_bytes_max = std::size_t{4} << 10U;
 /// Work that goes on so soon after its sender has woken has found a receiver with room.
 constexpr base::Duration prompt_time = std::chrono::seconds{1};
+
+bool plans_start(const DeliveryOptions& options) {
+  return options.delay != base::Duration{} || options.start_at ||
+         options.start_within != base::Duration{};
+}
+
+void check_start(const DeliveryOptions& options, bool may_be_job) {
+  for (const base::Duration time : {options.delay, options.start_within}) {
+    if (time < base::Duration{} || time > Outbox::delay_max) {
+      throw std::invalid_argument{"a delay, and start_within, are from 0 to 10 years"};
+    }
+  }
+  if (options.start_at && options.delay != base::Duration{}) {
+    throw std::invalid_argument{"give either a delay or start_at, but not both"};
+  }
+  if (!may_be_job) {
+    throw std::invalid_argument{
+        "delay, start_at and start_within of deliver() are for jobs. A receiver with TROUPE_STATE "
+        "handles its messages in their order: deliver it from a reminder"};
+  }
+}
 
 }  // namespace
 
@@ -41,6 +63,9 @@ DeliveryTerms Outbox::terms_of(const DeliveryOptions& options, const DeliveryTra
     throw std::invalid_argument{
         "the timeout and the priority of deliver() are for jobs. A receiver with TROUPE_STATE "
         "handles its messages in their order, and to their end: give such work to a pool"};
+  }
+  if (plans_start(options)) {
+    check_start(options, may_be_job);
   }
   return {options.timeout, may_be_job ? priority : 0, options.key.value_or(""), traits.tag};
 }
@@ -114,6 +139,14 @@ void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& optio
     throw std::invalid_argument{"deliver() needs a reference from find()"};
   }
   DeliveryTerms terms = terms_of(options, traits);
+  if (options.start_at && *options.start_at > owner.clock().wall_now() + delay_max) {
+    throw std::invalid_argument{"start_at may lie up to 10 years ahead"};
+  }
+  // If this actor moved there, its job would begin late. Such a node does keep a delay.
+  if (options.start_within != base::Duration{} && owner.has_old_members()) {
+    throw RetryAfter{std::chrono::seconds{10},
+                     "a node of 0.2.0 would ignore start_within: upgrade all nodes first"};
+  }
   if (size() >= messages_limit) {
     throw std::length_error{
         std::to_string(messages_limit) +
@@ -143,13 +176,17 @@ void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& optio
        .type = std::move(message.type),
        .added_ms = owner.clock().wall_now().time_since_epoch() / std::chrono::milliseconds{1},
        .backoff = options.backoff,
-       .is_job =
-           traits.lacks_state || (traits.is_idempotent && jobs_ && jobs_->has_receiver(receiver)),
+       .is_job = traits.lacks_state || plans_start(options) ||
+           (traits.is_idempotent && jobs_ && jobs_->has_receiver(receiver)),
        .terms = std::move(terms),
-       .trace = TraceScope::current()},
+       .trace = TraceScope::current(),
+       .start_by = traits.start_by},
       traits.saves_memory ? small_body_bytes_max : LargeBody::inline_bytes_max);
   if (ended_pause != nullptr) {
     continue_after(item.entry, *ended_pause);
+  }
+  if (plans_start(options)) {
+    plan_start(item, options);
   }
   if (item.is_large()) {
     added_large_bytes_ += bytes;
@@ -160,6 +197,24 @@ void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& optio
   }
   // No receiver gets a message that the death of this node could take back (G15).
   context_.committer.call_when_stored([this, key = item.key()] { release(key); });
+}
+
+/// A delay is stored as a pause, which each release keeps.
+void Outbox::plan_start(OutboxItem& item, const DeliveryOptions& options) {
+  const base::Clock& clock = context_.owner.clock();
+  const base::WallTime now = clock.wall_now();
+  const base::WallTime start =
+      std::max(options.start_at.value_or(now + options.delay), base::WallTime{});
+  OutboxEntry& entry = item.entry;
+  if (start > now) {
+    begin_pause(entry.retry, now, start - now);
+    item.resume_at = clock.now() + (start - now);
+    // Alerts and the autoscaler go by the age of the oldest job, and this one does not wait yet.
+    entry.added_ms = start.time_since_epoch() / std::chrono::milliseconds{1};
+  }
+  if (options.start_within != base::Duration{}) {
+    entry.start_by = start + options.start_within;
+  }
 }
 
 void Outbox::release(const OutboxItem::Key& key) {

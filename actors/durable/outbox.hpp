@@ -23,6 +23,8 @@ class Outbox final : public WorkTable {
   /// The handler that fills the outbox goes on, up to this.
   static constexpr std::size_t messages_limit = 1'000'000;
   static constexpr std::size_t key_bytes_max = 1'024;
+  /// For a delay, and for DeliveryOptions::start_within.
+  static constexpr base::Duration delay_max = std::chrono::years{10};
 
   explicit Outbox(const WorkContext& context);
   ~Outbox() override;
@@ -79,6 +81,7 @@ class Outbox final : public WorkTable {
   // For a TaggingSender; see TaggedOutbox.
   [[nodiscard]] JobLoad load_of_jobs() const;
   void set_pausing_max(std::size_t count) { jobs().set_pausing_max(count); }
+  void set_running_max(std::size_t count) { jobs().set_running_max(count); }
   void set_paused(bool is_paused) { jobs().set_paused(is_paused); }
   [[nodiscard]] bool is_paused() const { return entries_.is_paused(); }
   /// See Jobs::details().
@@ -112,6 +115,7 @@ class Outbox final : public WorkTable {
 
  private:
   [[nodiscard]] Jobs& jobs();
+  void plan_start(OutboxItem& item, const DeliveryOptions& options);
   void hand_over(OutboxItem& item);
   void release(const OutboxItem::Key& key);
   void on_cancelled(OutboxItem& item);

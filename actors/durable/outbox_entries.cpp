@@ -31,6 +31,7 @@ constexpr WorkOutcome outcome_of(Undelivered::Reason reason) {
     case Undelivered::Reason::cancelled: return WorkOutcome::cancelled;
     case Undelivered::Reason::too_large: return WorkOutcome::too_large;
     case Undelivered::Reason::no_receiver: return WorkOutcome::no_receiver;
+    case Undelivered::Reason::not_started: return WorkOutcome::not_started;
     case Undelivered::Reason::reply_dropped: break;
   }
   return WorkOutcome::reply_dropped;
@@ -42,6 +43,11 @@ DeliveryEnd cancelled_end(const OutboxEntry& entry) {
   return {.why = entry.is_cancelled_by_sender ? "its sender has cancelled it"
                                               : text_of(ReasonCode::recalled),
           .reason = Undelivered::Reason::cancelled};
+}
+
+DeliveryEnd not_started_end() {
+  return {.why = "no worker has begun it in the time that start_within allows",
+          .reason = Undelivered::Reason::not_started};
 }
 
 void OutboxEntries::read_body(const OutboxItem& item,

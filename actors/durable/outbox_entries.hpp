@@ -47,6 +47,9 @@ template <class Ref>
   if (is_at_worker(entry)) {
     return WorkState::running;
   }
+  if (is_scheduled(entry)) {
+    return WorkState::scheduled;
+  }
   // A job may wait long for its turn after a retry. A delivery fails again at once, or has ended.
   const bool is_retried = entry.is_job && phase_of(entry) == WorkPhase::retried;
   return failure_count(entry) > 0 && !is_retried ? WorkState::failing : WorkState::waiting;
@@ -54,6 +57,9 @@ template <class Ref>
 
 /// What its sender is told of an entry that was recalled or cancelled.
 [[nodiscard]] DeliveryEnd cancelled_end(const OutboxEntry& entry);
+
+/// The same for a job that has missed its OutboxEntry::start_by.
+[[nodiscard]] DeliveryEnd not_started_end();
 
 /// The entries `to/` of one actor, and all that happens to them whoever the receiver is: they fail,
 /// pause, are recalled, and end with one notice. Deliveries and Jobs carry them to their receivers.

@@ -115,6 +115,8 @@ class WorkOwner {
   /// Whether all members of the cluster are of 0.3.0 or later. Those know waiting lists, the
   /// ExpiryList, and all that a batch stores.
   [[nodiscard]] virtual bool has_waiting_lists() const = 0;
+  /// The opposite, but false in a system that is no member of a cluster.
+  [[nodiscard]] virtual bool has_old_members() const = 0;
   /// The work of this actor goes on, so that of others on its list can.
   virtual void wake_from_list(std::uint32_t list, std::uint32_t count) = 0;
 

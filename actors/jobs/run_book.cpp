@@ -49,6 +49,47 @@ bool may_come_back(const AskError& error, const AnyRef& sender) {
 
 }  // namespace
 
+/// Handlers share it, and one that ignores its stop token may outlive the book.
+class RunBook::Host final : public detail::JobHost {
+ public:
+  explicit Host(RunBook& book) : book_(&book) {}
+
+  void on_checkpoint(const detail::JobState& job) override {
+    const base::MutexLock lock{mutex_};
+    if (book_ != nullptr) {
+      book_->tell_checkpoint(job.run);
+    }
+  }
+  [[nodiscard]] std::shared_ptr<detail::ClusterAccess> access() const override {
+    const base::MutexLock lock{mutex_};
+    return access_;
+  }
+  void set_access(std::shared_ptr<detail::ClusterAccess> access) {
+    const base::MutexLock lock{mutex_};
+    access_.swap(access);
+  }
+  void detach() {
+    const base::MutexLock lock{mutex_};
+    book_ = nullptr;
+  }
+
+ private:
+  mutable base::Mutex mutex_;
+  RunBook* book_ TROUPE_GUARDED_BY(mutex_);
+  std::shared_ptr<detail::ClusterAccess> access_ TROUPE_GUARDED_BY(mutex_);
+};
+
+RunBook::RunBook(const base::Clock& clock, Timers& timers, RunLinks links)
+    : clock_(clock), timers_(timers), links_(links), host_(std::make_shared<Host>(*this)) {}
+
+RunBook::~RunBook() {
+  host_->detach();
+}
+
+void RunBook::set_access(std::shared_ptr<detail::ClusterAccess> access) {
+  host_->set_access(std::move(access));
+}
+
 void RunBook::send_report(ReplyRight asker, RunReport report) const {
   if (asker) {
     links_.call_outside([&] {
@@ -73,6 +114,44 @@ void RunBook::add_details(std::uint64_t run, RunReport& report) const {
     details.done = std::min(handler.state->done.load(std::memory_order_relaxed), details.total);
   } else if (report.state != RunReport::State::replied || handler.state->attempt > 1) {
     details.output = handler.state->output();
+  }
+  if (has_ended(report) ? report.state != RunReport::State::replied : has_new_checkpoint(run)) {
+    if (detail::JobState::Checkpoint last = handler.state->checkpoint(); last.number != 0) {
+      details.checkpoint_number = last.number;
+      details.checkpoint = std::move(last.value);
+    }
+  }
+}
+
+/// A stopped run has none: its sender may have begun the next attempt, and one that has cancelled
+/// would take the sign for the end of the run.
+bool RunBook::has_new_checkpoint(std::uint64_t run) const {
+  const auto handler = handlers_.find(run);
+  const auto known = runs_.find(run);
+  if (handler == handlers_.end() || handler->second.job.is_stopped || known == runs_.end()) {
+    return false;
+  }
+  const std::uint64_t number = handler->second.state->checkpoint_number();
+  return number != 0 && number != known->second.known_checkpoint.value_or(number);
+}
+
+void RunBook::tell_checkpoint(std::uint64_t run) {
+  ReplyRight asker;
+  RunReport sign;
+  {
+    const base::MutexLock lock{mutex_};
+    if (has_new_checkpoint(run) && runs_.at(run).asker) {
+      asker = std::move(runs_.at(run).asker);
+      add_details(run, sign);
+    }
+  }
+  send_report(std::move(asker), std::move(sign));
+}
+
+void RunBook::inherit_checkpoint(std::uint64_t run, base::Bytes checkpoint) {
+  const base::MutexLock lock{mutex_};
+  if (const auto known = runs_.find(run); known != runs_.end()) {
+    known->second.inherited_checkpoint = std::move(checkpoint);
   }
 }
 
@@ -131,10 +210,14 @@ std::shared_ptr<detail::JobState> RunBook::begin(std::uint64_t run, const JobOff
   state->id = job_id(offer.job.key.text, offer.job.key.serial(), offer.terms.tag);
   state->attempt = offer.attempt;
   state->key = offer.terms.key;
+  state->host = host_;
+  state->run = run;
   const base::MutexLock lock{mutex_};
-  if (const auto known = runs_.find(run); known == runs_.end() || has_ended(known->second.report)) {
+  const auto known = runs_.find(run);
+  if (known == runs_.end() || has_ended(known->second.report)) {
     return nullptr;
   }
+  state->inherit_checkpoint(std::exchange(known->second.inherited_checkpoint, {}));
   (void)end_handler(run);
   Handler& handler = handlers_[run] = {{run, offer.receiver, offer.job.key.text, offer.job.type_id},
                                        clock_.now() - age,
@@ -368,8 +451,10 @@ std::vector<RunningJob> RunBook::running() const {
   return jobs;
 }
 
-void RunBook::await(std::uint64_t run, ReplyRight asker, std::uint64_t reply_bytes_max) {
+void RunBook::await(std::uint64_t run, ReplyRight asker, std::uint64_t reply_bytes_max,
+                    std::optional<std::uint64_t> known_checkpoint) {
   RunReport report{RunReport::State::unknown};
+  bool has_checkpoint = false;
   {
     const base::MutexLock lock{mutex_};
     if (const auto known = runs_.find(run); known != runs_.end()) {
@@ -377,6 +462,8 @@ void RunBook::await(std::uint64_t run, ReplyRight asker, std::uint64_t reply_byt
       known->second.was_awaited = true;
       if (!has_ended(report)) {
         known->second.reply_bytes_max = reply_bytes_max;
+        known->second.known_checkpoint = known_checkpoint;
+        has_checkpoint = has_new_checkpoint(run);
         std::swap(asker, known->second.asker);
       } else {
         report.details.since_end += std::max(clock_.coarse_now() - known->second.noted_at, {});
@@ -384,6 +471,9 @@ void RunBook::await(std::uint64_t run, ReplyRight asker, std::uint64_t reply_byt
     }
   }
   send_report(std::move(asker), std::move(report));
+  if (has_checkpoint) {
+    tell_checkpoint(run);
+  }
 }
 
 void RunBook::forget(std::uint64_t run, base::ActorId owner) {
@@ -496,6 +586,8 @@ std::map<std::string, std::uint32_t> RunBook::stop_all(const std::string& why) {
 }
 
 void RunBook::clear() {
+  host_->detach();
+  host_->set_access(nullptr);
   std::map<std::uint64_t, Run> dropped;
   const base::MutexLock lock{mutex_};
   dropped.swap(runs_);

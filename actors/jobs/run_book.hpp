@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -71,8 +72,13 @@ class RunBook {
   /// one without it may follow.
   using OnStop = std::function<void(bool keeps_place)>;
 
-  RunBook(const base::Clock& clock, Timers& timers, RunLinks links)
-      : clock_(clock), timers_(timers), links_(links) {}
+  RunBook(const base::Clock& clock, Timers& timers, RunLinks links);
+  ~RunBook();
+  RunBook(const RunBook&) = delete;
+  RunBook& operator=(const RunBook&) = delete;
+
+  /// For JobContext::client().
+  void set_access(std::shared_ptr<detail::ClusterAccess> access);
 
   [[nodiscard]] const RunLinks& links() const { return links_; }
   /// A runner begins no job of a paused pool.
@@ -84,6 +90,8 @@ class RunBook {
   void note(std::uint64_t run, RunReport report, base::ActorId owner = {});
   /// A runner has taken this offer, and asks its sender.
   void note_offer(std::uint64_t run, const JobOffer& offer, base::ActorId owner = {});
+  /// The last checkpoint of earlier attempts, which the sender's permit has brought.
+  void inherit_checkpoint(std::uint64_t run, base::Bytes checkpoint);
   /// The sender has agreed to a noted run. Returns null if the run was cancelled meanwhile, and
   /// must not begin. A run that began at another node has an `age`.
   [[nodiscard]] std::shared_ptr<detail::JobState> begin(std::uint64_t run, const JobOffer& offer,
@@ -107,8 +115,9 @@ class RunBook {
   [[nodiscard]] bool leave_thread(std::uint64_t run);
 
   // For the sender.
-  /// Answers with a RunReport. See RunStep::reply_bytes_max.
-  void await(std::uint64_t run, ReplyRight asker, std::uint64_t reply_bytes_max = 0);
+  /// Answers with a RunReport. See RunStep for the last two.
+  void await(std::uint64_t run, ReplyRight asker, std::uint64_t reply_bytes_max = 0,
+             std::optional<std::uint64_t> known_checkpoint = {});
   /// See RunStep::keeps_place.
   void cancel(std::uint64_t run, bool keeps_place = false);
   /// Also stops a handler that still runs, because nobody wants its result. With an `owner`, that
@@ -142,6 +151,7 @@ class RunBook {
   void clear();
 
  private:
+  class Host;
   struct Run {
     RunReport report;
     base::ActorId owner;
@@ -155,6 +165,8 @@ class RunBook {
     bool was_awaited = false;
     std::uint64_t reply_bytes_max = 0;  ///< for `asker`
     std::shared_ptr<void> booking{};    ///< destroyed outside of the lock
+    std::optional<std::uint64_t> known_checkpoint{};  ///< to `asker`
+    base::Bytes inherited_checkpoint{};               ///< until its handler begins
   };
   struct Handler {
     RunningJob job;
@@ -173,6 +185,8 @@ class RunBook {
   void stop(std::uint64_t run, RunReport report, bool keeps_place = false);
   void send_report(ReplyRight asker, RunReport report) const;
   void add_details(std::uint64_t run, RunReport& report) const TROUPE_REQUIRES(mutex_);
+  [[nodiscard]] bool has_new_checkpoint(std::uint64_t run) const TROUPE_REQUIRES(mutex_);
+  void tell_checkpoint(std::uint64_t run);
   void set_timer(Handler& handler) TROUPE_REQUIRES(mutex_);
   /// Returns whether the handler had been stopped.
   bool end_handler(std::uint64_t run) TROUPE_REQUIRES(mutex_);
@@ -183,6 +197,7 @@ class RunBook {
   const base::Clock& clock_;
   Timers& timers_;
   const RunLinks links_;
+  const std::shared_ptr<Host> host_;
   PoolRules rules_;
   mutable base::Mutex mutex_;
   std::map<std::uint64_t, Run> runs_ TROUPE_GUARDED_BY(mutex_);

@@ -16,9 +16,12 @@ constexpr base::Duration permit_time = std::chrono::seconds{30};
 /// A permit that brings a large body has further time, which is enough at 1 Mbit/s.
 constexpr base::Duration time_a_byte = std::chrono::microseconds{8};
 
-base::Bytes large_body_in(MessageBlock& reply) {
-  return reply.type == &message_type<JobBody> ? std::move(reply.as<JobBody>().body)
-                                              : value_in<JobBody>(reply).value_or({}).body;
+/// Empty for a plain permit.
+JobBody body_in_permit(MessageBlock& reply) {
+  if (reply.type == &message_type<JobBody>) {
+    return std::move(reply.as<JobBody>());
+  }
+  return reply.type == &message_type<Done> ? JobBody{} : value_in<JobBody>(reply).value_or({});
 }
 
 }  // namespace
@@ -40,16 +43,19 @@ void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run
   runner.book->links().send_request(
       offer.sender, request_of(std::move(step)),
       permit_time + static_cast<std::int64_t>(bytes) * time_a_byte,
-      [then = std::move(then), is_large](Envelope&& reply) {
+      [then = std::move(then), is_large, run, book = runner.book](Envelope&& reply) {
         if (reply->kind != BlockKind::reply) {
           const bool is_open = detail::error_of(reply).kind == AskError::Kind::may_have_run;
           then(is_open ? Permit::unheard : Permit::denied, {});
           return;
         }
+        JobBody given = body_in_permit(*reply);
+        if (!given.checkpoint.empty()) {
+          book->inherit_checkpoint(run, std::move(given.checkpoint));
+        }
         // A sender on a node of an earlier release agrees without the body.
-        base::Bytes body = is_large ? large_body_in(*reply) : base::Bytes{};
-        const Permit permit = is_large && body.empty() ? Permit::unheard : Permit::given;
-        then(permit, std::move(body));
+        const Permit permit = is_large && given.body.empty() ? Permit::unheard : Permit::given;
+        then(permit, std::move(given.body));
       });
 }
 

@@ -155,6 +155,31 @@ std::map<std::string, std::string> WorkBook::quarantined() const {
   return quarantined_;
 }
 
+void WorkBook::note_awaiting(const std::string& pool, const std::string& job, base::TimePoint now) {
+  constexpr base::Duration counts_for = std::chrono::seconds{3};
+  constexpr std::size_t pools_max = 16;
+  const base::MutexLock lock{mutex_};
+  if (now >= awaiting_pruned_at_ + counts_for) {
+    awaiting_pruned_at_ = now;
+    std::erase_if(awaiting_, [now](const auto& each) { return each.second <= now; });
+  }
+  if (awaiting_.size() < pools_max * awaiting_max || awaiting_.contains({pool, job})) {
+    awaiting_[{pool, job}] = now + counts_for;
+  }
+}
+
+std::vector<std::string> WorkBook::awaiting(const std::string& pool, base::TimePoint now) const {
+  std::vector<std::string> jobs;
+  const base::MutexLock lock{mutex_};
+  for (auto at = awaiting_.lower_bound({pool, {}});
+       at != awaiting_.end() && at->first.first == pool && jobs.size() < awaiting_max; ++at) {
+    if (at->second > now) {
+      jobs.push_back(at->first.second);
+    }
+  }
+  return jobs;
+}
+
 std::vector<WorkFigures> WorkBook::figures() const {
   std::vector<WorkFigures> all;
   const base::MutexLock lock{mutex_};

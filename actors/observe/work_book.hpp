@@ -9,17 +9,20 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <utility>
 #include <vector>
 
 #include "actors/message/kind_table.hpp"
+#include "base/clock.hpp"
 #include "base/mutex.hpp"
 
 namespace troupe::actors {
 
 /// `failing`: it has failed, and waits for its next attempt. `paused`: its batch is.
-enum class WorkState : std::uint8_t { waiting, running, failing, paused };
+/// `scheduled`: its delay is not over.
+enum class WorkState : std::uint8_t { waiting, running, failing, paused, scheduled };
 [[nodiscard]] constexpr std::string_view to_string(WorkState state) {
-  constexpr std::array<std::string_view, 4> names{"waiting", "running", "failing", "paused"};
+  constexpr std::array<std::string_view, 5> names{"waiting", "running", "failing", "paused", "scheduled"};
   return names.at(static_cast<std::size_t>(state));
 }
 /// Replied, and then each Undelivered::Reason.
@@ -32,16 +35,17 @@ enum class WorkOutcome : std::uint8_t {
   too_large,
   no_receiver,
   reply_dropped,
+  not_started,
 };
-inline constexpr std::array<std::string_view, 8> work_outcome_names{
+inline constexpr std::array<std::string_view, 9> work_outcome_names{
     "replied",   "refused",   "attempts_used", "timed_out",
-    "cancelled", "too_large", "no_receiver",   "reply_dropped"};
+    "cancelled", "too_large", "no_receiver",   "reply_dropped", "not_started"};
 
 /// The jobs and deliveries of one node for one receiver.
 struct WorkFigures {
   std::string receiver{};
   bool gets_jobs = false;
-  std::array<std::uint64_t, 4> by_state{};
+  std::array<std::uint64_t, 5> by_state{};
   /// Since 1970; 0 without work. It may be that of one that was added in the same second.
   std::int64_t oldest_added_ms = 0;
   std::uint64_t failed_attempts = 0;
@@ -65,6 +69,7 @@ class WorkBook {
 
  public:
   static constexpr std::size_t strangers_max = 128;
+  static constexpr std::size_t awaiting_max = 1'000;
 
   /// One entry, which counts while the ticket lives. Not thread-safe. An empty one does nothing.
   class Ticket {
@@ -119,6 +124,13 @@ class WorkBook {
   /// By pool.
   [[nodiscard]] std::map<std::string, std::string> quarantined() const;
 
+  /// A job waits for the results of jobs that get no worker of this pool. It counts for some
+  /// seconds, because its client asks again each second.
+  void note_awaiting(const std::string& pool, const std::string& job, base::TimePoint now);
+  /// The ids of such jobs, up to `awaiting_max`.
+  [[nodiscard]] std::vector<std::string> awaiting(const std::string& pool,
+                                                  base::TimePoint now) const;
+
   /// Sorted by receiver. One that had work stays.
   [[nodiscard]] std::vector<WorkFigures> figures() const;
 
@@ -130,6 +142,9 @@ class WorkBook {
   mutable base::Mutex mutex_;
   std::map<std::string, std::unique_ptr<Account>> accounts_ TROUPE_GUARDED_BY(mutex_);
   std::map<std::string, std::string> quarantined_ TROUPE_GUARDED_BY(mutex_);
+  /// Until when each counts, by pool and job.
+  std::map<std::pair<std::string, std::string>, base::TimePoint> awaiting_ TROUPE_GUARDED_BY(mutex_);
+  base::TimePoint awaiting_pruned_at_ TROUPE_GUARDED_BY(mutex_){};
   std::size_t strangers_ TROUPE_GUARDED_BY(mutex_) = 0;
 };
 

@@ -45,10 +45,12 @@ struct JobOffer {
   }
 };
 
-/// The sender's reply to RunStep::Verb::begin, if the offer had a LargeBody.
+/// The sender's reply to RunStep::Verb::begin, if the offer had a LargeBody, or the job has a
+/// checkpoint. An offer may be older than the last checkpoint, so it cannot carry that.
 struct JobBody {
   base::Bytes body{};
-  TROUPE_MESSAGE(JobBody, body)
+  base::Bytes checkpoint{};
+  TROUPE_MESSAGE(JobBody, body, checkpoint)
 };
 
 /// A runner answers RunStep::Verb::await after this time at the latest, as a sign of life.
@@ -68,7 +70,11 @@ struct RunDetails {
   std::string output{};        ///< see detail::JobState
   std::uint64_t done = 0;      ///< see JobContext::progress()
   std::uint64_t total = 0;
-  TROUPE_MESSAGE(RunDetails, site, ran, since_end, output, done, total)
+  /// See detail::JobState::Checkpoint. 0 if the sender has the run's last one, or needs none.
+  std::uint64_t checkpoint_number = 0;
+  base::Bytes checkpoint{};
+  TROUPE_MESSAGE(RunDetails, site, ran, since_end, output, done, total, checkpoint_number,
+                 checkpoint)
 
   [[nodiscard]] std::string_view worker() const { return name_of_site(site); }
 };
@@ -154,8 +160,12 @@ struct RunStep {
   bool lacks_room = false;
   /// With adopt: those of the report. With begin: the site, if it is known by then.
   std::optional<RunDetails> details{};
+  /// With await: the runner answers as soon as it has a checkpoint with another number. Empty from
+  /// a sender of 0.2.0, which takes none.
+  std::optional<std::uint64_t> known_checkpoint{};
   TROUPE_MESSAGE(RunStep, verb, run, job, runner, report, is_cancelled, takes_body, attempt,
-                 shows_attempt, keeps_place, request, reply_bytes_max, lacks_room, details)
+                 shows_attempt, keeps_place, request, reply_bytes_max, lacks_room, details,
+                 known_checkpoint)
 
   [[nodiscard]] static RunStep adoption(std::uint64_t number, RunReport whole) {
     return {.verb = Verb::adopt,

@@ -40,10 +40,12 @@ struct JobSetbacks {
   std::uint32_t losses = 0;              ///< of its workers
   bool was_lost = false;                 ///< its last attempt
   base::Bytes attempts{};                ///< an AttemptLog
-  TROUPE_MESSAGE(JobSetbacks, failed_at, stopped, losses, was_lost, attempts)
+  base::Bytes checkpoint{};              ///< see JobContext::checkpoint()
+  TROUPE_MESSAGE(JobSetbacks, failed_at, stopped, losses, was_lost, attempts, checkpoint)
 
   [[nodiscard]] bool is_empty() const {
-    return failed_at.empty() && stopped.empty() && losses == 0 && attempts.empty();
+    return failed_at.empty() && stopped.empty() && losses == 0 && attempts.empty() &&
+           checkpoint.empty();
   }
 };
 
@@ -53,8 +55,9 @@ struct JobPause {
   std::int64_t added_ms = 0;
   RetryState retry{};
   JobSetbacks setbacks{};
+  base::WallTime start_by{};
   TROUPE_MESSAGE(JobPause, runs, added_ms, retry.failures, retry.reason, retry.not_before,
-                 retry.pause, setbacks)
+                 retry.pause, setbacks, start_by)
 };
 
 /// Replied or Undelivered, if its handler has failed.
@@ -91,7 +94,7 @@ struct BasicOutboxEntry {
   /// Whether a receiver may have handled it, or may still get it.
   bool may_have_arrived = false;
   std::string type{};
-  std::int64_t added_ms = 0;  ///< since 1970
+  std::int64_t added_ms = 0;  ///< since 1970. Of a job with a delay, the end of that
   base::Duration backoff = DeliveryOptions{}.backoff;
   bool is_job = false;  ///< its receiver has no state
   /// Of a job, the attempts that have begun. Of another delivery, those that have failed.
@@ -105,15 +108,20 @@ struct BasicOutboxEntry {
   base::TraceContext trace{};           ///< of the handler that has added it
   bool keeps_place = false;             ///< with content.is_recalled; see RunStep
   JobSetbacks setbacks{};
+  /// See DeliveryOptions::start_within. Zero without that option, and once a handler has begun.
+  base::WallTime start_by{};
   TROUPE_MESSAGE(OutboxEntry, to, content, place, may_have_arrived, type, added_ms, backoff, is_job,
                  runs, runner, run, retry.not_before, retry.reason, retry.failures, retry.pause,
                  notice, terms, is_cancelled_by_sender, trace.span, trace.trace_high,
-                 trace.trace_low, trace.depth, keeps_place, setbacks)
+                 trace.trace_low, trace.depth, keeps_place, setbacks, start_by)
 
   [[nodiscard]] std::string key() const { return std::string{prefix} + std::to_string(place); }
   [[nodiscard]] base::Bytes bytes() const { return first_fields_to_wire(*this, used_fields()); }
   /// So many of its fields are stored. The others have their defaults.
   [[nodiscard]] std::size_t used_fields() const {
+    if (start_by != base::WallTime{}) {
+      return 25;
+    }
     if (!setbacks.is_empty()) {
       return 24;
     }

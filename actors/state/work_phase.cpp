@@ -82,6 +82,7 @@ void continue_after(OutboxEntry& entry, const JobPause& pause) {
   entry.retry = pause.retry;
   entry.retry.not_before = {};
   entry.setbacks = pause.setbacks;
+  entry.start_by = pause.start_by;
 }
 
 void end_pause(OutboxEntry& entry) {

@@ -21,7 +21,7 @@ namespace troupe::actors {
 enum class WorkPhase : std::uint8_t {
   waiting,       ///< for its receiver, or for a worker
   running,       ///< a job whose sender has permitted a run
-  pausing,       ///< it has failed or was postponed, and waits again from `retry.not_before` on
+  pausing,       ///< it has failed, was postponed or has a delay, until `retry.not_before`
   retried,       ///< an operator has ended that pause
   cancelling,    ///< it never begins again. A run that it has is being stopped
   notice_fails,  ///< it has ended, but its sender's Replied or Undelivered has failed
@@ -59,6 +59,12 @@ template <class Ref>
 template <class Ref>
 [[nodiscard]] std::uint32_t failure_count(const BasicOutboxEntry<Ref>& entry) {
   return entry.runs - (has_run(entry) && entry.runs != 0 ? 1 : 0) + entry.retry.failures;
+}
+/// Whether its pause is the delay that its sender has chosen. Any other pause has a reason.
+template <class Ref>
+[[nodiscard]] bool is_scheduled(const BasicOutboxEntry<Ref>& entry) {
+  return entry.is_job && phase_of(entry) == WorkPhase::pausing && failure_count(entry) == 0 &&
+         entry.retry.reason.empty();
 }
 /// Whether it pauses because its receiver did not take it, and not for a time that a handler or the
 /// sender has chosen.

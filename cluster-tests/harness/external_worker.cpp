@@ -161,6 +161,7 @@ class ExternalWorker::Connection final : public actors::Actor {
     sign.age = now() - process_->run->began;
     sign.progress_done = process_->run->state->done;
     sign.progress_total = process_->run->state->total;
+    sign.checkpoint = process_->run->state->checkpoint().value;
     ask(std::move(sign), answer_time, [this](const Job& answer) {
       if (answer.is_stop_requested) {
         stop_run(answer);

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <limits>
+#include <deque>
 #include <utility>
 
 #include "actors/actor_system.hpp"
@@ -11,7 +11,6 @@
 #include "actors/jobs/run_book.hpp"
 #include "actors/state/failure_note.hpp"
 #include "actors/state/job_id.hpp"
-#include "actors/state/large_body.hpp"
 #include "base/text/characters.hpp"
 #include "node/batch/end_recorder.hpp"
 #include "node/batch/job_status.hpp"
@@ -23,8 +22,6 @@ namespace {
 constexpr std::size_t input_page_bytes = std::size_t{64} << 10U;
 /// The last page is written again with each save, so it is small.
 constexpr std::size_t result_page_bytes = 512;
-constexpr std::size_t pages_a_feed_min = 2;
-constexpr std::size_t pages_a_feed_max = 64;
 constexpr base::Duration reader_wait = std::chrono::seconds{1};
 /// A look visits the whole outbox.
 constexpr base::Duration obstacle_look_interval = std::chrono::milliseconds{200};
@@ -32,6 +29,12 @@ constexpr std::size_t failure_text_bytes_max = 300;
 /// A batch that is over leaves memory so soon. A service may submit thousands in each second, and
 /// they take a fifth less time if the next ones find that memory still in the processor's caches.
 constexpr base::Duration ended_batch_idle_time = std::chrono::milliseconds{50};
+/// The same for one that waits for its start. In a chain, the batch before it often ends meanwhile.
+constexpr base::Duration held_batch_idle_time = std::chrono::seconds{1};
+/// For another batch or a schedule, whose node may have died just now.
+constexpr base::Duration neighbour_answer_time = std::chrono::seconds{20};
+/// Each of them wakes a batch.
+constexpr std::size_t open_follows_max = 256;
 /// A job that moves during so many searches is shown as waiting.
 constexpr std::uint32_t job_lookups_max = 4;
 
@@ -45,16 +48,11 @@ void check_room_for_mark(std::size_t marks, const char* what_else) {
 
 }  // namespace
 
-BatchActor::BatchActor() : window_(system().core().budget()) {}
-
-/// The store may answer after a restart has replaced this object.
-PagedLog::Take BatchActor::in_this_life(PagedLog::Take take) const {
-  return [life = std::weak_ptr{life_}, take = std::move(take)](std::vector<PagedLog::Page> pages) {
-    if (!life.expired()) {
-      take(std::move(pages));
-    }
-  };
-}
+BatchActor::BatchActor()
+    : feeder_(fields_, system().core(), outbox(),
+              {[this] { return actors::AnyRef{find<actors::Protocol<>>(status_.to)}; },
+               [this] { go_on(); }}),
+      behind_(followers_, {std::bind_front(&BatchActor::tell_follower, this), [this] { go_on(); }}) {}
 
 void BatchActor::require(const std::string& to, const std::string& message) const {
   if (status_.id.empty()) {
@@ -70,11 +68,21 @@ void BatchActor::require(const std::string& to, const std::string& message) cons
   }
 }
 
-/// It would go on with a paused batch, and run a job again that was retried by itself.
+/// It would ignore a plan, go on with a paused batch, and run a job again that was retried by itself.
 void BatchActor::require_new_nodes() const {
   if (!system().core().has_waiting_lists()) {
     throw actors::Refusal{"a node of 0.2.0 would ignore this: upgrade all nodes first",
                           base::Errc::version_mismatch};
+  }
+}
+
+void BatchActor::require_retryable() const {
+  if (const auto id = gate_ ? gate_->expired_batch() : std::nullopt) {
+    throw actors::Refusal{
+        fmt::format("it would wait for ever, because the batch '{}' before it has expired without "
+                    "success: submit both anew",
+                    *id),
+        base::Errc::invalid_argument};
   }
 }
 
@@ -102,6 +110,8 @@ void BatchActor::look_for_obstacle() {
   const auto obstacle = outbox().obstacle();
   if (fields_.is_paused()) {
     obstacle_ = "the batch is paused";
+  } else if (fields_.is_held()) {
+    obstacle_.clear();
   } else if (system().core().runs().rules().is_paused(status_.to)) {
     obstacle_ = fmt::format("jobs wait for '{}': an operator has paused it", status_.to);
   } else if (!obstacle && paused_.size() > 0) {
@@ -121,14 +131,16 @@ void BatchActor::look_for_obstacle() {
 // Requests.
 
 void BatchActor::on_start() {
-  tell_cell();
-  if (!status_.id.empty()) {
-    feed();
-    set_reminder();
+  if (status_.id.empty()) {
+    tell_cell();
+    return;
   }
+  // So a look at a batch that is over costs no save.
+  reminded_at_ = behind_.are_told() ? status_.expires : std::nullopt;
+  go_on();
 }
 
-void BatchActor::create(const control::SubmitBatch& part) {
+void BatchActor::create(const control::SubmitBatch& part, const control::BatchPlan& plan) {
   status_ = {.id = key(), .to = part.to, .message = part.message, .created = wall_now()};
   terms_ = {.attempts = part.attempts,
             .backoff = part.backoff,
@@ -142,10 +154,14 @@ void BatchActor::create(const control::SubmitBatch& part) {
   inputs_ = {fmt::format("in-{:x}", life), input_page_bytes};
   results_ = {fmt::format("out-{:x}", life), result_page_bytes};
   failures_ = {fmt::format("failed-{:x}", life), result_page_bytes};
+  if (plan != control::BatchPlan{}) {
+    gate_ = BatchGate::of(plan, status_.created);
+  }
 }
 
-control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {
-  // A refusal undoes nothing, so all checks come before the first change.
+/// A refusal undoes nothing, so all checks come before the first change.
+Submission::Step BatchActor::check(const control::SubmitBatch& part,
+                                   const control::BatchPlan& plan) const {
   if (!outbox().has_values()) {
     throw actors::Refusal{"the store of this cluster cannot keep batches"};
   }
@@ -155,28 +171,130 @@ control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {
     require(part.to, part.message);
   }
   const Submission::Step step = submission_.follow(part, status_.is_closed, labels_);
+  if (!status_.id.empty()) {
+    check_same_options(part, terms_, key(), plan, gate_ ? gate_->plan : control::BatchPlan{});
+  }
+  return step;
+}
+
+/// `before` tells how the batches of the plan stand.
+control::BatchSubmitted BatchActor::submit(const control::SubmitBatch& part,
+                                           const control::BatchPlan& plan,
+                                           const std::vector<BatchNews>& before) {
+  const Submission::Step step = check(part, plan);
+  const bool was_over = !status_.id.empty() && fields_.is_finished();
+  bool is_cancelled = false;
   if (status_.id.empty()) {
-    create(part);
+    create(part, plan);
   } else {
-    check_same_options(part, terms_, key());
     look_for_obstacle();
   }
-  window_.note(outbox().load(), terms_.priority, now());
-  for (std::size_t at = step.known; at < part.messages.size(); ++at) {
-    const std::uint64_t index = status_.size++;
-    if (fields_.paged_jobs() == 0 &&
-        has_room(part.messages[at].size() > actors::LargeBody::inline_bytes_max)) {
-      give(index, part.messages[at]);
-    } else {
-      inputs_.append(values(), base::to_wire(PagedJob{index, part.messages[at]}));
+  if (gate_ && !status_.is_cancelled) {
+    for (const BatchNews& news : before) {
+      is_cancelled = gate_->note(news, false, wall_now()) || is_cancelled;
     }
+    gate_->open_if_due(wall_now());
+  }
+  feeder_.add(part.messages, step.known);
+  if (step.known < part.messages.size()) {
     submission_ = step.after;
   }
-  inputs_.flush(values());
   status_.is_closed = status_.is_closed || part.is_last;
+  if (is_cancelled) {
+    cancel_all();
+  }
   go_on();
   labels_.note(part.label, step.after.text());
-  return {step.after.text(), status(), true};
+  return {step.after.text(), status(), true, was_over};
+}
+
+control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {
+  return submit(part, {});
+}
+
+actors::Task<control::BatchSubmitted> BatchActor::on(control::PlanBatch m) {
+  if (!m.part.after.empty()) {
+    throw actors::Refusal{"only the first part of a batch has its plan", base::Errc::invalid_argument};
+  }
+  m.part.to = m.to;
+  m.part.message = m.message;
+  const control::BatchPlan plan = checked_plan(std::move(m.plan), key(), wall_now());
+  std::vector<BatchNews> before;
+  if (status_.id.empty()) {
+    require_new_nodes();
+  }
+  if (status_.id.empty() && !plan.after.empty()) {
+    (void)check(m.part, plan);
+    // The mailbox waits meanwhile. So the news that follow these replies find the batch created.
+    auto following = follow_all(plan.after);
+    before = co_await std::move(following);
+  }
+  co_return submit(m.part, plan, before);
+}
+
+/// Each of them exists before this batch does, so there is no circle.
+actors::Task<std::vector<BatchNews>> BatchActor::follow_all(std::vector<std::string> ids) {
+  const FollowBatch request{name()};
+  std::vector<BatchNews> all;
+  std::deque<actors::Ask<BatchStanding>> asks;
+  while (all.size() < ids.size()) {
+    while (asks.size() < open_follows_max && all.size() + asks.size() < ids.size()) {
+      asks.push_back(
+          find<actors::Protocol<FollowBatch>>(control::batch_prefix + ids[all.size() + asks.size()])
+              .ask(request, neighbour_answer_time));
+    }
+    auto asking = std::move(asks.front());
+    asks.pop_front();
+    auto told = co_await std::move(asking);
+    const std::string& id = ids[all.size()];
+    if (told.ok()) {
+      all.push_back({id, std::move(told).value()});
+    } else if (told.error().kind == actors::AskError::Kind::refusal) {
+      throw actors::Refusal{
+          fmt::format("`after` names the batch '{}', which was never submitted, or has expired: "
+                      "submit that one first",
+                      id),
+          base::Errc::not_found};
+    } else {
+      throw actors::Refusal{
+          fmt::format("the batch '{}' of `after` does not answer: {}", id, told.error().text()),
+          base::Errc::unavailable};
+    }
+  }
+  co_return all;
+}
+
+BatchStanding BatchActor::on(const SubmitOccurrence& m) {
+  (void)submit(m.batch.part, m.batch.plan);
+  return on(FollowBatch{m.follower});
+}
+
+BatchStanding BatchActor::on(const FollowBatch& m) {
+  require({}, {});
+  BatchStanding present = behind_.add(values(), m.follower, fields_.standing_at(wall_now()),
+                                      fields_.life(), status_.created);
+  go_on();
+  return present;
+}
+
+BatchNewsTaken BatchActor::on(const BatchNews& m) {
+  if (!gate_ || !gate_->follows(m.id)) {
+    return {};
+  }
+  if (gate_->note(m, fields_.is_finished(), wall_now())) {
+    cancel_all();
+  }
+  go_on();
+  return {.needs_batch = !fields_.is_finished()};
+}
+
+void BatchActor::tell_follower(const std::string& follower, const BatchStanding& standing,
+                               Followers::OnAnswer take) {
+  pipe(find<actors::Protocol<BatchNews>>(follower).ask(BatchNews{status_.id, standing},
+                                                       neighbour_answer_time),
+       [take = std::move(take)](const actors::AskResult<BatchNewsTaken>& answer) {
+         take(answer.ok() ? std::optional{answer.value()} : std::nullopt);
+       });
 }
 
 control::BatchStatus BatchActor::on(const control::ShowBatch& /*unused*/) {
@@ -187,13 +305,17 @@ control::BatchStatus BatchActor::on(const control::ShowBatch& /*unused*/) {
   return whole;
 }
 
+void BatchActor::cancel_all() {
+  status_.is_closed = status_.is_cancelled = true;
+  retried_tags_.clear();
+  paused_.give_order(PausedJobs::Verb::cancel);
+  outbox().cancel(status_.message, terms_.key);
+}
+
 control::BatchStatus BatchActor::on(const control::CancelBatch& m) {
   require(m.to, m.message);
-  if (!status_.is_over()) {
-    status_.is_closed = status_.is_cancelled = true;
-    retried_tags_.clear();
-    paused_.give_order(PausedJobs::Verb::cancel);
-    outbox().cancel(status_.message, terms_.key);
+  if (!fields_.is_finished()) {
+    cancel_all();
     go_on();
   }
   return status();
@@ -201,6 +323,7 @@ control::BatchStatus BatchActor::on(const control::CancelBatch& m) {
 
 control::BatchStatus BatchActor::on(const control::RetryBatch& m) {
   require(m.to, m.message);
+  require_retryable();
   look_for_obstacle();
   failures_.flush(values());
   retried_failures_ = failures_.end;
@@ -235,13 +358,16 @@ control::BatchStatus BatchActor::on(const control::PauseBatch& m) {
 }
 
 void BatchActor::on(const LookAtBatch& /*unused*/) {
-  if (status_.expires && *status_.expires <= wall_now()) {
+  if (status_.id.empty()) {
+    return;
+  }
+  reminded_at_.reset();
+  behind_.hurry();
+  go_on();
+  // It stays for the batches behind it, whose jobs may read its results.
+  if (status_.expires && *status_.expires <= wall_now() && behind_.are_told() &&
+      (!followers_ || followers_->standing.is_expiring)) {
     erase_state();
-  } else if (status_.expires) {
-    remind(*status_.expires, LookAtBatch{});
-  } else {
-    reminded_at_ = base::StateStore::never_due;
-    go_on();
   }
 }
 
@@ -254,196 +380,10 @@ control::BatchStatus BatchActor::on(const SteerPausedJobs& m) {
 
 // Jobs.
 
-bool BatchActor::has_room(bool is_large) const {
-  const actors::JobLoad load = outbox().load();
-  // Beside a node of 0.2.0, all jobs that pause stay in memory.
-  return window_.has_room(load, is_large) &&
-         (load.paused < BatchWindow::jobs_max || system().core().has_waiting_lists());
-}
-
-void BatchActor::give(std::uint64_t index, base::ByteView body, const actors::JobPause* pause) {
-  outbox().add(find<actors::Protocol<>>(status_.to),
-               {.tag = index + 1,
-                .type = status_.message,
-                .body = {body.begin(), body.end()},
-                .is_typed = terms_.is_typed,
-                .saves_memory = window_.is_short(),
-                .ended_pause = pause},
-               options_of(terms_));
-}
-
-/// With new attempts, and the history of the earlier ones.
-void BatchActor::give_anew(std::uint64_t index, base::ByteView body, base::Bytes attempts) {
-  if (attempts.empty()) {
-    give(index, body);
-    return;
-  }
-  const actors::JobPause start{
-      .added_ms = wall_now().time_since_epoch() / std::chrono::milliseconds{1},
-      .setbacks = {.attempts = std::move(attempts)}};
-  give(index, body, &start);
-}
-
-void BatchActor::count_stored_jobs() {
-  const auto count = [this](StoredCount& shown, std::uint64_t jobs, actors::WorkState state) {
-    state = fields_.is_paused() ? actors::WorkState::paused : state;
-    if (std::exchange(shown.jobs, jobs) == jobs) {
-      shown.ticket.set(state);
-      return;
-    }
-    constexpr std::uint64_t count_max = std::numeric_limits<std::uint32_t>::max();
-    shown.ticket = jobs == 0
-                       ? actors::WorkBook::Ticket{}
-                       : system().core().observer().work().open(
-                             status_.to, true,
-                             status_.created.time_since_epoch() / std::chrono::milliseconds{1},
-                             static_cast<std::uint32_t>(std::min(jobs, count_max)));
-    shown.ticket.set(state);
-  };
-  const std::uint64_t failing = pauses_.tally.failing();
-  count(paged_count_, fields_.paged_jobs() + paused_.size() - failing, actors::WorkState::waiting);
-  count(paused_count_, failing, actors::WorkState::failing);
-  // The outbox may be empty when the node dies (G19).
-  values().set_has_work(fields_.paged_jobs() + paused_.size() > 0);
-}
-
-/// Reads the next jobs from the store, if they can go on.
-void BatchActor::feed() {
-  count_stored_jobs();
-  // The job that ends the batch is still in the outbox.
-  const actors::JobLoad load = status_.open() > 0 ? outbox().load() : actors::JobLoad{};
-  window_.note(load, terms_.priority, now());
-  outbox().set_pausing_max(system().core().has_waiting_lists()
-                               ? window_.pausing_max(load)
-                               : std::numeric_limits<std::size_t>::max());
-  const base::WallTime time = paused_.size() > 0 ? wall_now() : base::WallTime{};
-  paused_.note_time(time);
-  const bool has_paused_jobs = paused_.has_next(time);
-  const bool may_cancel = status_.is_cancelled || paused_.may_cancel();
-  if ((fields_.paged_jobs() == 0 && !has_paused_jobs) || (fields_.is_paused() && !may_cancel)) {
-    window_.rest();
-    return;
-  }
-  if (is_feeding_) {
-    return;
-  }
-  const bool has_places = load.fresh <= window_.low_mark(load) && has_room();
-  if (!has_places && !may_cancel) {
-    // The call also tells the node's budget of the jobs that have begun.
-    const std::size_t mark = window_.low_mark(load);
-    outbox().call_at(load.fresh > mark ? std::optional{mark} : std::nullopt);
-    return;
-  }
-  is_feeding_ = true;
-  const std::size_t jobs = may_cancel ? BatchWindow::jobs_max : window_.room(load);
-  const bool has_pages = fields_.paged_jobs() > 0 && (has_places || status_.is_cancelled);
-  // They take turns, or jobs that fail again and again would keep all later ones out.
-  were_paused_jobs_last_ = has_paused_jobs && !(has_pages && were_paused_jobs_last_);
-  if (were_paused_jobs_last_) {
-    read_paused_jobs(jobs);
-  } else {
-    read_pages(jobs);
-  }
-}
-
-void BatchActor::read_pages(std::size_t jobs) {
-  const bool is_retry = failures_.begin < retried_failures_;
-  PagedLog& log = is_retry ? failures_ : inputs_;
-  const auto take = [this, &log, until = is_retry ? retried_failures_ : inputs_.end](
-                        const std::vector<PagedLog::Page>& pages) {
-    is_feeding_ = false;
-    feed_from(log, until, pages);
-    go_on();
-  };
-  const std::size_t pages = std::clamp(1 + jobs / jobs_a_page_, pages_a_feed_min, pages_a_feed_max);
-  log.read(values(), log.begin, pages, in_this_life(take), terms_.priority);
-}
-
-void BatchActor::feed_from(PagedLog& log, std::uint64_t until,
-                           const std::vector<PagedLog::Page>& pages) {
-  if (pages.empty()) {
-    PagedLog::throw_missing_page();
-  }
-  window_.note(outbox().load(), terms_.priority, now());
-  if (pages.size() > 1) {
-    jobs_a_page_ = pages[1].end - pages[0].end;
-  }
-  for (auto page = pages.begin(); page != pages.end() && log.begin < until; ++page) {
-    for (const base::ByteView record : page->records_from(log.begin)) {
-      if (!take_paged_job(log, base::from_wire<FailedJob>(record).value())) {
-        return;
-      }
-      ++log.begin;
-    }
-    log.pop(values(), *page);
-  }
-}
-
-/// The first job of the log. Returns false if there is no room for it.
-bool BatchActor::take_paged_job(const PagedLog& log, const FailedJob& job) {
-  // A job that was retried by itself has left already, and must not run twice (G19).
-  if (&log == &failures_ && trouble_ && trouble_->retried.erase(log.begin) > 0) {
-    return true;
-  }
-  const bool is_cancelled =
-      (trouble_ && trouble_->cancelled.erase(job.index) > 0) || status_.is_cancelled;
-  if (!is_cancelled && !has_room()) {
-    return false;
-  }
-  base::Bytes attempts = record_retry(fields_, values(), job);
-  // A job that was cancelled while it waited never begins (G20).
-  if (is_cancelled) {
-    add_result(job.index, job.body,
-               {.reason = actors::Undelivered::Reason::cancelled, .attempts = attempts});
-  } else {
-    give_anew(job.index, job.body, std::move(attempts));
-  }
-  return true;
-}
-
 void BatchActor::on_paused(std::uint64_t tag, base::ByteView message,
                            const actors::JobPause& pause) {
   paused_.add(values(), {tag - 1, {message.begin(), message.end()}, pause});
   go_on();
-}
-
-void BatchActor::read_paused_jobs(std::size_t jobs) {
-  actors::DeferredValues::Query query = paused_.begin_read(jobs + 1);
-  query.priority = terms_.priority;
-  values().read(std::move(query), [this, life = std::weak_ptr{life_}](const auto& found) {
-    if (life.expired()) {
-      return;
-    }
-    is_feeding_ = false;
-    window_.note(outbox().load(), terms_.priority, now());
-    if (!paused_.take(values(), found, wall_now(),
-                      std::bind_front(&BatchActor::take_paused_job, this))) {
-      PagedLog::throw_missing_page();
-    }
-    go_on();
-  });
-}
-
-bool BatchActor::take_paused_job(const PausedJobs::Job& job, PausedJobs::Verb verb) {
-  if (status_.is_cancelled || verb == PausedJobs::Verb::cancel) {
-    add_result(job.index, job.body,
-               {.reason = actors::Undelivered::Reason::cancelled,
-                .attempts = job.pause.setbacks.attempts,
-                .runs = job.pause.runs});
-    actors::WorkBook& book = system().core().observer().work();
-    book.open(status_.to, true, job.pause.added_ms).end(actors::WorkOutcome::cancelled);
-    return true;
-  }
-  if (!has_room()) {
-    return false;
-  }
-  if (verb == PausedJobs::Verb::renew) {
-    give_anew(job.index, job.body,
-              record_retry(fields_, values(), {.attempts = job.pause.setbacks.attempts}));
-  } else {
-    give(job.index, job.body, &job.pause);
-  }
-  return true;
 }
 
 void BatchActor::on_ended(std::uint64_t tag, base::ByteView message,
@@ -454,32 +394,43 @@ void BatchActor::on_ended(std::uint64_t tag, base::ByteView message,
   // are.
   if (is_retried && !end.is_reply && end.reason == actors::Undelivered::Reason::cancelled &&
       !status_.is_cancelled) {
-    const FailedJob job{.attempts = {end.attempts.begin(), end.attempts.end()}};
-    give_anew(tag - 1, message, record_retry(fields_, values(), job));
+    feeder_.give_anew({.index = tag - 1,
+                       .attempts = {end.attempts.begin(), end.attempts.end()},
+                       .checkpoint = {end.checkpoint.begin(), end.checkpoint.end()}},
+                      message);
   } else {
-    add_result(tag - 1, message, end);
+    record_end(fields_, values(), tag - 1, message, end, wall_now());
   }
   go_on();
 }
 
-void BatchActor::add_result(std::uint64_t index, base::ByteView message,
-                            const actors::DeliveryEnd& end) {
-  record_end(fields_, values(), index, message, end, wall_now());
-}
-
 /// After each change.
 void BatchActor::go_on() {
+  if (gate_ && !status_.is_cancelled) {
+    gate_->cancelled_by.clear();
+    if (!gate_->is_open) {
+      gate_->open_if_due(wall_now());
+    }
+  }
+  feeder_.feed();
   if (status_.is_over() && trouble_) {
     trouble_->is_paused = false;  // nobody would expect it after a retry
   }
-  tell_cell();
-  feed();
-  if (status_.open() > 0 && status_.expires) {
+  const bool has_work = status_.open() > 0 || fields_.awaits_start();
+  if (has_work) {
     status_.expires.reset();
-    cancel_reminder<LookAtBatch>();  // each save would write it again
-  } else if (status_.open() == 0 && !status_.expires) {
+  } else if (!status_.expires) {
     note_rest();
   }
+  if (gate_ && fields_.is_finished() && std::exchange(gate_->keeps_others, false)) {
+    for (const std::string& id : gate_->plan.after) {
+      (void)find<actors::Protocol<LookAtBatch>>(control::batch_prefix + id).tell(LookAtBatch{});
+    }
+  }
+  if (followers_) {
+    behind_.go_on(values(), fields_.standing_at(wall_now()), wall_now());
+  }
+  tell_cell();
   set_reminder();
   readers_.answer_all(values());
 }
@@ -492,7 +443,6 @@ void BatchActor::note_rest() {
   const base::WallTime expires =
       std::chrono::ceil<std::chrono::milliseconds>(time + terms_.retention);
   status_.expires = expires;
-  remind(expires, LookAtBatch{});
   // From now on only the history of its pool leads views to its failures.
   if (status_.failed > 0 || (trouble_ && !trouble_->tally.groups.empty())) {
     const bool has_failed = trouble_ && trouble_->tally.has_failed_jobs();
@@ -506,19 +456,35 @@ void BatchActor::note_rest() {
 
 /// What follows from the fields, and is not stored with the outbox.
 void BatchActor::tell_cell() {
-  const bool rests = status_.id.empty() || status_.is_over();
-  outbox().set_idle_time(rests ? ended_batch_idle_time : actors::SpawnOptions::idle_default);
-  outbox().set_paused(fields_.is_paused());
-  values().set_only_expires(status_.open() == 0);
+  if (fields_.awaits_start()) {
+    outbox().set_idle_time(held_batch_idle_time, true);
+  } else if (status_.id.empty() || status_.is_over()) {
+    outbox().set_idle_time(ended_batch_idle_time);
+  } else {
+    outbox().set_idle_time(actors::SpawnOptions::idle_default);
+  }
+  // A job that was retried by itself is in the outbox, and must not begin early either.
+  outbox().set_paused(fields_.is_paused() || fields_.is_held());
+  if (gate_) {
+    outbox().set_running_max(gate_->plan.running_max);
+  }
+  values().set_only_expires(status_.expires && behind_.are_told());
 }
 
-/// For the first of the jobs that pause in the store. One whose time has come waits for room.
 void BatchActor::set_reminder() {
-  if (paused_.size() == 0) {
-    reminded_at_ = base::StateStore::never_due;
-  } else if (const base::WallTime next = paused_.next_time();
-             next != reminded_at_ && next > wall_now()) {
-    reminded_at_ = next;
+  base::WallTime next = std::min(feeder_.next_time(), behind_.next_time());
+  if (gate_ && fields_.awaits_start() && !gate_->is_blocked()) {
+    next = std::min(next, gate_->time);
+  }
+  if (status_.expires && (behind_.are_told() || *status_.expires > wall_now())) {
+    next = std::min(next, *status_.expires);
+  }
+  if (std::exchange(reminded_at_, next) == next) {
+    return;
+  }
+  if (next == base::StateStore::never_due) {
+    cancel_reminder<LookAtBatch>();  // each save would write it again
+  } else {
     remind(next, LookAtBatch{});
   }
 }
@@ -532,15 +498,39 @@ void BatchActor::on(const control::ReadBatch& m, actors::ReplyTo<control::BatchR
                                       results_.end, m.from),
                           base::Errc::invalid_argument};
   }
+  add_reader({m, std::move(reply)});
+}
+
+void BatchActor::on(const control::ReadBatchInOrder& m,
+                    actors::ReplyTo<control::BatchResults> reply) {
+  require(m.to, m.message);
+  if (m.from > status_.size) {
+    throw actors::Refusal{fmt::format("the batch has {} jobs, which count from 0, and no job {}",
+                                      status_.size, m.from),
+                          base::Errc::invalid_argument};
+  }
+  add_reader({{m.to, m.message, m.from, m.limit, m.waits, m.job}, std::move(reply), true});
+}
+
+void BatchActor::add_reader(ResultReaders::Reader reader) {
   look_for_obstacle();
-  if (readers_.add(values(), {m, std::move(reply)}) && !std::exchange(wakes_readers_, true)) {
+  if (readers_.add(values(), std::move(reader)) && !std::exchange(wakes_readers_, true)) {
+    begun_at_last_wake_ = outbox().load().begun;
     (void)after(reader_wait, WakeBatchReaders{});
   }
 }
 
 void BatchActor::on(const WakeBatchReaders& /*unused*/) {
   wakes_readers_ = false;
-  readers_.answer_all(values());
+  // If such jobs hold all workers of the pool, that is a deadlock, which `why` names.
+  if (const actors::JobLoad load = outbox().load(); load.begun == begun_at_last_wake_ &&
+                                                    load.fresh > 0 && outbox().running() == 0 &&
+                                                    !fields_.is_paused() && !fields_.is_held()) {
+    for (const std::string& job : readers_.waiting_jobs()) {
+      system().core().observer().work().note_awaiting(status_.to, job, now());
+    }
+  }
+  readers_.answer_all(values(), true);
 }
 
 // Single jobs.
@@ -557,25 +547,14 @@ void BatchActor::find_job(std::uint64_t index, const TakeJob& take, std::uint32_
   } else if (tries >= job_lookups_max) {
     (void)take(std::nullopt, {.job = status_of(fields_, index)});
   } else {
-    go_on_finding(std::make_shared<JobLookup>(fields_, index), index, take, tries);
-  }
-}
-
-void BatchActor::go_on_finding(const std::shared_ptr<JobLookup>& lookup, std::uint64_t index,
-                               const TakeJob& take, std::uint32_t tries) {
-  if (const std::optional<JobLookup::Query>& query = lookup->wanted()) {
-    values().read(*query, [=, this, life = std::weak_ptr{life_}](JobLookup::Values found) {
-      if (!life.expired()) {
-        lookup->take(std::move(found));
-        go_on_finding(lookup, index, take, tries);
+    const auto lookup = std::make_shared<JobLookup>(fields_, index);
+    BatchReading::serve(lookup, values(), life_, [this, lookup, index, take, tries] {
+      JobLookup::Found found = lookup->take_found();
+      if (found.place == JobLookup::Place::unknown || outbox().find(index + 1) ||
+          !take(std::nullopt, std::move(found))) {
+        find_job(index, take, tries + 1);
       }
     });
-    return;
-  }
-  JobLookup::Found found = lookup->take_found();
-  if (found.place == JobLookup::Place::unknown || outbox().find(index + 1) ||
-      !take(std::nullopt, std::move(found))) {
-    find_job(index, take, tries + 1);
   }
 }
 
@@ -583,6 +562,7 @@ void BatchActor::on(const control::ShowJob& m, actors::ReplyTo<control::JobStatu
   require(m.to, m.message);
   const auto held = std::make_shared<actors::ReplyTo<control::JobStatus>>(std::move(reply));
   const auto answer = [this, held](const std::optional<OpenJob>& /*open*/, JobLookup::Found found) {
+    note_plan(fields_, found.job);
     if (fields_.is_paused() || system().core().runs().rules().is_paused(status_.to)) {
       note_pause(found.job);
     }
@@ -614,6 +594,7 @@ void BatchActor::on(const control::SteerJob& m, actors::ReplyTo<control::JobStee
       held->fail(refusal.error());
       return true;
     }
+    note_plan(fields_, found.job);
     hide_contents(found.job);
     held->send({std::move(found.job), is_changed});
     return true;
@@ -659,6 +640,7 @@ void BatchActor::retry_job(const JobLookup::Found& found) {
     throw actors::Refusal{"the batch is being cancelled: try again when it is over",
                           base::Errc::unavailable};
   }
+  require_retryable();
   if (!found.failure) {
     throw actors::Refusal{"the store lacks the message of this job", base::Errc::malformed};
   }
@@ -673,7 +655,7 @@ void BatchActor::retry_job(const JobLookup::Found& found) {
     status_.failure.clear();
   }
   status_.is_cancelled = false;
-  give_anew(found.record.index, found.record.body, record_retry(fields_, values(), found.record));
+  feeder_.give_anew(found.record, found.record.body);
 }
 
 }  // namespace troupe::node

@@ -10,9 +10,8 @@
 
 #include "actors/actor.hpp"
 #include "actors/cell/tagged_outbox.hpp"
-#include "actors/observe/work_book.hpp"
 #include "node/batch/batch_fields.hpp"
-#include "node/batch/batch_window.hpp"
+#include "node/batch/job_feeder.hpp"
 #include "node/batch/job_lookup.hpp"
 #include "node/batch/paged_log.hpp"
 #include "node/batch/paused_jobs.hpp"
@@ -23,7 +22,8 @@
 
 namespace troupe::node {
 
-/// The reminder of a batch: it expires, or the pause of a job in the store ends.
+/// The reminder of a batch, for the first of its times: its start, the end of a pause or of
+/// start_within, a further word to its followers, and its expiry. A follower sends it when it is over.
 struct LookAtBatch {
   TROUPE_MESSAGE(LookAtBatch)
 };
@@ -41,15 +41,22 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   using Protocol =
       actors::Protocol<control::SubmitBatch, control::ShowBatch, control::ReadBatch,
                        control::CancelBatch, control::RetryBatch, LookAtBatch, WakeBatchReaders,
-                       SteerPausedJobs, control::PauseBatch, control::ShowJob, control::SteerJob>;
+                       SteerPausedJobs, control::PauseBatch, control::ShowJob, control::SteerJob,
+                       control::PlanBatch, control::ReadBatchInOrder, FollowBatch, SubmitOccurrence,
+                       BatchNews>;
   static constexpr bool restores_on_start = true;
 
   BatchActor();
 
   void on_start() override;
   control::BatchSubmitted on(const control::SubmitBatch& part);
+  actors::Task<control::BatchSubmitted> on(control::PlanBatch m);
+  BatchStanding on(const SubmitOccurrence& m);
+  BatchStanding on(const FollowBatch& m);
+  BatchNewsTaken on(const BatchNews& m);
   control::BatchStatus on(const control::ShowBatch& /*unused*/);
   void on(const control::ReadBatch& m, actors::ReplyTo<control::BatchResults> reply);
+  void on(const control::ReadBatchInOrder& m, actors::ReplyTo<control::BatchResults> reply);
   control::BatchStatus on(const control::CancelBatch& m);
   control::BatchStatus on(const control::RetryBatch& m);
   control::BatchStatus on(const control::PauseBatch& m);
@@ -67,40 +74,31 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   /// Gets a job of the outbox, or else what a JobLookup has found. Runs like a handler. Returns
   /// false if the job has left that place meanwhile, so that it is looked for again.
   using TakeJob = std::function<bool(const std::optional<OpenJob>& open, JobLookup::Found found)>;
-  /// Shows jobs outside of the outbox in the node's metrics.
-  struct StoredCount {
-    actors::WorkBook::Ticket ticket;
-    std::uint64_t jobs = 0;
-  };
 
   [[nodiscard]] actors::TaggedOutbox outbox() const { return actors::TaggedOutbox{cell()}; }
   [[nodiscard]] actors::DeferredValues& values() const { return outbox().values(); }
-  [[nodiscard]] PagedLog::Take in_this_life(PagedLog::Take take) const;
   void require(const std::string& to, const std::string& message) const;
   [[nodiscard]] control::BatchStatus status() const;
   void look_for_obstacle();
   void require_new_nodes() const;
+  void require_retryable() const;
 
-  void create(const control::SubmitBatch& part);
-  [[nodiscard]] bool has_room(bool is_large = false) const;
-  void give(std::uint64_t index, base::ByteView body, const actors::JobPause* pause = nullptr);
-  void give_anew(std::uint64_t index, base::ByteView body, base::Bytes attempts);
-  void count_stored_jobs();
-  void feed();
-  void read_pages(std::size_t jobs);
-  void feed_from(PagedLog& log, std::uint64_t until, const std::vector<PagedLog::Page>& pages);
-  [[nodiscard]] bool take_paged_job(const PagedLog& log, const FailedJob& job);
-  void read_paused_jobs(std::size_t jobs);
-  [[nodiscard]] bool take_paused_job(const PausedJobs::Job& job, PausedJobs::Verb verb);
+  [[nodiscard]] Submission::Step check(const control::SubmitBatch& part,
+                                       const control::BatchPlan& plan) const;
+  actors::Task<std::vector<BatchNews>> follow_all(std::vector<std::string> ids);
+  control::BatchSubmitted submit(const control::SubmitBatch& part, const control::BatchPlan& plan,
+                                 const std::vector<BatchNews>& before = {});
+  void create(const control::SubmitBatch& part, const control::BatchPlan& plan);
+  void cancel_all();
+  void add_reader(ResultReaders::Reader reader);
+  void tell_follower(const std::string& follower, const BatchStanding& standing,
+                     Followers::OnAnswer take);
   void set_reminder();
-  void add_result(std::uint64_t index, base::ByteView message, const actors::DeliveryEnd& end);
   void go_on();
   void note_rest();
   void tell_cell();
 
   void find_job(std::uint64_t index, const TakeJob& take, std::uint32_t tries = 0);
-  void go_on_finding(const std::shared_ptr<JobLookup>& lookup, std::uint64_t index,
-                     const TakeJob& take, std::uint32_t tries);
   [[nodiscard]] bool steer(const control::SteerJob& m, const JobLookup::Found& found);
   void retry_job(const JobLookup::Found& found);
 
@@ -118,22 +116,21 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   PausedJobs::Stored& pauses_ = fields_.pauses;
   JobEnds& ends_ = fields_.ends;
   std::optional<BatchTrouble>& trouble_ = fields_.trouble;
+  std::optional<BatchGate>& gate_ = fields_.gate;
+  std::optional<Followers::Stored>& followers_ = fields_.followers;
   TROUPE_STATE(status_, terms_, submission_, inputs_, results_, failures_, retried_failures_,
-               retried_results_, retried_tags_, pauses_, ends_, trouble_)
+               retried_results_, retried_tags_, pauses_, ends_, trouble_, gate_, followers_)
 
   PartLabels labels_;
   ResultReaders readers_{fields_, [this] { return status(); }};
-  BatchWindow window_;
-  PausedJobs paused_{pauses_, inputs_.name};
-  StoredCount paged_count_;
-  StoredCount paused_count_;
-  std::size_t jobs_a_page_ = PagedLog::page_records_max;      ///< at the last read
-  base::WallTime reminded_at_ = base::StateStore::never_due;  ///< for paused_
+  JobFeeder feeder_;
+  PausedJobs& paused_ = feeder_.paused();
+  Followers behind_;
+  std::optional<base::WallTime> reminded_at_ = base::StateStore::never_due;  ///< empty: unknown
   const std::shared_ptr<void> life_ = std::make_shared<int>();
   std::string obstacle_;  ///< why jobs wait or are repeated
   base::TimePoint next_look_{};
-  bool is_feeding_ = false;
-  bool were_paused_jobs_last_ = false;
+  std::uint64_t begun_at_last_wake_ = 0;  ///< see JobLoad::begun
   bool wakes_readers_ = false;
 };
 

@@ -1,6 +1,7 @@
 #include "node/batch/batch_fields.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace troupe::node {
 
@@ -17,8 +18,30 @@ BatchFields::Standing BatchFields::standing_of(std::uint64_t position,
   return failure && *failure >= failures.begin ? Standing::awaits_retry : Standing::is_past;
 }
 
+void BatchFields::reveal_inputs() {
+  if (gate && gate->hides_inputs) {
+    inputs.begin = 0;
+    gate->hides_inputs = false;
+  }
+}
+
+BatchStanding BatchFields::standing_at(base::WallTime now) const {
+  BatchStanding present{.is_over = is_finished(),
+                        .is_expiring = status.expires && *status.expires <= now};
+  // A cancel may have closed it before all its jobs were submitted, so it never counts as success.
+  if (status.is_cancelled) {
+    present.state = BatchStanding::State::cancelled;
+  } else if (status.failed > 0) {
+    present.state = BatchStanding::State::failed;
+    present.failure = status.failure;
+  } else if (present.is_over) {
+    present.state = BatchStanding::State::succeeded;
+  }
+  return present;
+}
+
 control::BatchStatus BatchFields::stored_status() const {
-  return {.id = status.id,
+  control::BatchStatus shown{.id = status.id,
           .to = status.to,
           .message = status.message,
           .size = status.size,
@@ -30,6 +53,16 @@ control::BatchStatus BatchFields::stored_status() const {
           .created = status.created,
           .expires = status.expires,
           .is_paused = is_paused()};
+  if (!gate) {
+    return shown;
+  }
+  shown.start = gate->start();
+  if (status.is_cancelled && !gate->cancelled_by.empty()) {
+    shown.failure = "the batch '" + gate->cancelled_by + "' before it was cancelled";
+  } else if (std::string obstacle = gate->obstacle(); !status.is_cancelled && !obstacle.empty()) {
+    shown.failure = std::move(obstacle);
+  }
+  return shown;
 }
 
 std::vector<control::JobFailures> BatchFields::failure_groups() const {

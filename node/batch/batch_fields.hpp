@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -7,7 +8,9 @@
 #include <set>
 #include <string>
 
+#include "node/batch/batch_gate.hpp"
 #include "node/batch/failure_tally.hpp"
+#include "node/batch/followers.hpp"
 #include "node/batch/job_ends.hpp"
 #include "node/batch/paged_log.hpp"
 #include "node/batch/paused_jobs.hpp"
@@ -28,7 +31,8 @@ struct FailedJob {
   base::Bytes body{};
   base::Bytes attempts{};                ///< an AttemptLog, which goes on after a retry
   std::optional<std::uint64_t> story{};  ///< the position in the key of its JobStory
-  TROUPE_MESSAGE(FailedJob, index, body, attempts, story)
+  base::Bytes checkpoint{};
+  TROUPE_MESSAGE(FailedJob, index, body, attempts, story, checkpoint)
 };
 
 /// What most batches never need.
@@ -83,21 +87,41 @@ struct BatchFields {
   PausedJobs::Stored pauses{};
   JobEnds ends{};
   std::optional<BatchTrouble> trouble{};
+  std::optional<BatchGate> gate{};
+  std::optional<Followers::Stored> followers{};
   TROUPE_MESSAGE(BatchFields, status, terms, submission, inputs, results, failures,
-                 retried_failures, retried_results, retried_tags, pauses, ends, trouble)
+                 retried_failures, retried_results, retried_tags, pauses, ends, trouble, gate,
+                 followers)
 
   /// Tells the batch from an expired one with the same id, whose values may still be in the store.
   [[nodiscard]] const std::string& life() const { return inputs.name; }
   [[nodiscard]] BatchTrouble& use_trouble() { return trouble ? *trouble : trouble.emplace(); }
   [[nodiscard]] bool is_paused() const { return trouble && trouble->is_paused; }
-  /// The jobs from this index on are among the inputs.
-  [[nodiscard]] std::uint64_t first_input() const {
-    return status.size - (inputs.end - inputs.begin);
+  /// Whether its plan lets no job begin yet.
+  [[nodiscard]] bool is_held() const { return gate && !gate->is_open; }
+  [[nodiscard]] bool awaits_start() const { return is_held() && !status.is_cancelled; }
+  /// A batch without jobs waits for its start too, or a chain could be passed through it.
+  [[nodiscard]] bool is_finished() const { return status.is_over() && !awaits_start(); }
+  [[nodiscard]] base::WallTime deadline() const { return gate ? gate->deadline() : base::WallTime{}; }
+  /// From then on its jobs could begin.
+  [[nodiscard]] base::WallTime waits_since() const {
+    return gate ? std::max({status.created, gate->time, gate->unblocked}) : status.created;
   }
+
+  /// The position of the first of the inputs; see BatchGate::hides_inputs.
+  [[nodiscard]] std::uint64_t inputs_begin() const {
+    return gate && gate->hides_inputs ? 0 : inputs.begin;
+  }
+  void reveal_inputs();
+  [[nodiscard]] std::uint64_t input_jobs() const { return inputs.end - inputs_begin(); }
+  /// The jobs from this index on are among the inputs.
+  [[nodiscard]] std::uint64_t first_input() const { return status.size - input_jobs(); }
   /// Those, and the failed ones that wait for their retry.
   [[nodiscard]] std::uint64_t paged_jobs() const {
-    return (inputs.end - inputs.begin) + (retried_failures - failures.begin);
+    return input_jobs() + (retried_failures - failures.begin);
   }
+  /// Without its rounds.
+  [[nodiscard]] BatchStanding standing_at(base::WallTime now) const;
   [[nodiscard]] Standing standing_of(std::uint64_t position,
                                      std::optional<std::uint64_t> failure) const;
   /// Without what only the actor knows, and without its failures.

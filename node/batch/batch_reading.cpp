@@ -36,6 +36,23 @@ void BatchReading::take(Values values) {
   std::exchange(then_, {})(std::move(values));
 }
 
+void BatchReading::serve(const std::shared_ptr<BatchReading>& search,
+                         actors::DeferredValues& values, std::weak_ptr<void> life,
+                         std::function<void()> then) {
+  const std::optional<Query>& query = search->wanted();
+  if (!query) {
+    then();
+    return;
+  }
+  values.read(*query,
+              [search, &values, life = std::move(life), then = std::move(then)](Values found) {
+                if (!life.expired()) {
+                  search->take(std::move(found));
+                  serve(search, values, life, then);
+                }
+              });
+}
+
 void BatchReading::read(Query query, std::function<void(Values)> then) {
   wanted_ = std::move(query);
   then_ = std::move(then);

@@ -63,6 +63,7 @@ void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_
 
   if (!end.is_reply) {
     FailedJob failed{index, {message.begin(), message.end()}, log.bytes()};
+    failed.checkpoint.assign(end.checkpoint.begin(), end.checkpoint.end());
     if (brief.has_story) {
       failed.story = result.position;
     }

@@ -25,7 +25,7 @@ JobLookup::JobLookup(BatchFields fields, std::uint64_t index)
 }
 
 void JobLookup::find_input() {
-  const std::uint64_t position = batch().inputs.begin + (index_ - batch().first_input());
+  const std::uint64_t position = batch().inputs_begin() + (index_ - batch().first_input());
   const auto take_input = [this](std::uint64_t /*position*/, base::ByteView record) {
     found_.place = Place::inputs;
     set_input(found_.job, base::from_wire<PagedJob>(record).value().body);

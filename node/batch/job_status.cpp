@@ -87,6 +87,17 @@ void note_pause(control::JobStatus& job) {
   }
 }
 
+void note_plan(const BatchFields& batch, control::JobStatus& job) {
+  if (!batch.gate || batch.gate->is_open || job.state != "waiting") {
+    return;
+  }
+  job.state = batch.gate->state();
+  job.why = batch.gate->obstacle();
+  if (!batch.gate->is_blocked()) {
+    job.next_time = batch.gate->time;
+  }
+}
+
 control::JobStatus status_of(const BatchFields& batch, std::uint64_t index) {
   const bool is_marked = batch.trouble && batch.trouble->cancelled.contains(index);
   return {.id = actors::BatchJobId{batch.status.id, index}.text(),
@@ -151,6 +162,7 @@ control::JobStatus status_of(const BatchFields& batch, const actors::TaggedOutbo
   set_attempts(job, actors::AttemptLog::in(entry.setbacks.attempts));
   set_input(job, entry.content.body);
   job.attempt = entry.runs;
+  job.checkpoint_bytes = entry.setbacks.checkpoint.size();
   job.is_cancelled = entry.content.is_recalled;
   job.why = open.offer_failure.empty() ? entry.retry.reason : std::string{open.offer_failure};
   if (!actors::is_at_worker(entry)) {

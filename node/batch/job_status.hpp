@@ -27,6 +27,8 @@ void set_input(control::JobStatus& job, base::ByteView body);
 void hide_contents(control::JobStatus& job);
 /// A job that could begin has the state `paused` instead.
 void note_pause(control::JobStatus& job);
+/// Before the start of its batch, a job that waits is `scheduled` or `blocked`.
+void note_plan(const BatchFields& batch, control::JobStatus& job);
 
 /// A job that waits, of which nothing else is known.
 [[nodiscard]] control::JobStatus status_of(const BatchFields& batch, std::uint64_t index);

@@ -10,7 +10,7 @@
 
 namespace troupe::node {
 
-/// Answers the ReadBatch of one batch, and keeps those that wait for a result.
+/// Answers the ReadBatch and ReadBatchInOrder of one batch, and keeps those that wait for a result.
 ///
 /// Belongs to the actor's turn. A reply waits for the store like any other, so a reader sees no
 /// result that a death could undo.
@@ -21,6 +21,7 @@ class ResultReaders {
   struct Reader {
     control::ReadBatch request;
     actors::ReplyTo<control::BatchResults> reply;
+    bool is_in_order = false;  ///< `request` stands for a ReadBatchInOrder
   };
 
   /// `batch` outlives it.
@@ -29,10 +30,14 @@ class ResultReaders {
 
   /// Returns whether the reader waits for answer_all().
   bool add(actors::DeferredValues& values, Reader reader);
-  void answer_all(actors::DeferredValues& values);
+  /// Until `is_time_over`, a reader in order goes on waiting for the end of the batch.
+  void answer_all(actors::DeferredValues& values, bool is_time_over = false);
+  /// The ids of the jobs that wait as readers.
+  [[nodiscard]] std::vector<std::string> waiting_jobs() const;
 
  private:
   void answer(actors::DeferredValues& values, Reader reader);
+  void answer_in_order(actors::DeferredValues& values, Reader reader);
   void answer_from(Reader& reader, const std::vector<PagedLog::Page>& pages) const;
 
   const BatchFields& batch_;

@@ -1,11 +1,14 @@
 #include "node/batch/submission.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <charconv>
 #include <stdexcept>
 
 #include "actors/durable/outbox.hpp"
+#include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/record.hpp"
 
@@ -138,8 +141,44 @@ Submission::Step Submission::follow(const control::SubmitBatch& part, bool is_cl
   return step;
 }
 
+control::BatchPlan checked_plan(control::BatchPlan plan, const std::string& id,
+                                base::WallTime now) {
+  try {
+    (void)actors::Outbox::terms_of(
+        {.delay = plan.delay, .start_at = plan.start_at, .start_within = plan.start_within},
+        {.is_idempotent = true, .lacks_state = true});
+  } catch (const std::logic_error& wrong) {
+    refuse_part(wrong.what());
+  }
+  if (plan.start_at && *plan.start_at > now + actors::Outbox::delay_max) {
+    refuse_part("start_at may lie up to 10 years ahead");
+  }
+  std::ranges::sort(plan.after);
+  plan.after.erase(std::unique(plan.after.begin(), plan.after.end()), plan.after.end());
+  std::size_t bytes = 0;
+  for (const std::string& before : plan.after) {
+    if (before.empty() || before.size() > control::batch_id_bytes_max) {
+      refuse_part(fmt::format("`after` has the ids of batches, each of 1 to {} bytes",
+                              control::batch_id_bytes_max));
+    }
+    if (before == id) {
+      refuse_part("a batch cannot wait for itself: take its own id out of `after`");
+    }
+    bytes += before.size();
+  }
+  if (plan.after.size() > control::batch_after_max || bytes > control::batch_after_bytes_max) {
+    refuse_part(fmt::format("`after` may have {} ids of {} bytes together, and has {} of {}: let "
+                            "several batches wait for a part each, and this one for those",
+                            control::batch_after_max, control::batch_after_bytes_max,
+                            plan.after.size(), bytes),
+                base::Errc::limit_exceeded);
+  }
+  return plan;
+}
+
 void check_same_options(const control::SubmitBatch& part, const control::SubmitBatch& stored,
-                        const std::string& id) {
+                        const std::string& id, const control::BatchPlan& plan,
+                        const control::BatchPlan& stored_plan) {
   if (!part.after.empty()) {
     return;
   }
@@ -156,6 +195,21 @@ void check_same_options(const control::SubmitBatch& part, const control::SubmitB
   compare("priority", std::to_string(stored.priority), std::to_string(part.priority));
   compare("key", "'" + stored.key + "'", "'" + (part.key.empty() ? id : part.key) + "'");
   compare("retention", base::exact_text(stored.retention), base::exact_text(part.retention));
+  const auto time_text = [](const control::BatchPlan& of) {
+    return of.start_at ? base::exact_text(*of.start_at) : std::string{"none"};
+  };
+  compare("delay", base::exact_text(stored_plan.delay), base::exact_text(plan.delay));
+  compare("start_at", time_text(stored_plan), time_text(plan));
+  compare("start_within", base::exact_text(stored_plan.start_within),
+          base::exact_text(plan.start_within));
+  compare("running_max", std::to_string(stored_plan.running_max), std::to_string(plan.running_max));
+  if (stored_plan.after != plan.after) {
+    const auto ids_text = [](const control::BatchPlan& of) {
+      return base::abridged(fmt::format("{} batches [{}]", of.after.size(), fmt::join(of.after, ", ")));
+    };
+    differences += fmt::format("{}after {}, not {}", differences.empty() ? "" : "; ",
+                               ids_text(stored_plan), ids_text(plan));
+  }
   if (!differences.empty()) {
     refuse_part(fmt::format("a batch with this id has other options ({}), which cannot change. "
                             "Repeat its options, retry its failed jobs, or choose another id",

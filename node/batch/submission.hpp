@@ -34,9 +34,14 @@ struct Submission::Step {
 
 /// Throws Refusal if the receiver, the type or an option of a batch's first part is not valid.
 void check_first_part(const control::SubmitBatch& part);
+/// The plan of the batch `id`, with `after` sorted and each id once. Throws Refusal if it is not
+/// valid.
+[[nodiscard]] control::BatchPlan checked_plan(control::BatchPlan plan, const std::string& id,
+                                              base::WallTime now);
 /// Throws Refusal if a submission begins anew with other options than the batch `id` has stored.
 void check_same_options(const control::SubmitBatch& part, const control::SubmitBatch& stored,
-                        const std::string& id);
+                        const std::string& id, const control::BatchPlan& plan = {},
+                        const control::BatchPlan& stored_plan = {});
 [[nodiscard]] actors::DeliveryOptions options_of(const control::SubmitBatch& part);
 
 }  // namespace troupe::node

@@ -48,7 +48,7 @@ class ControlActor final : public actors::Actor {
                        control::ShowWork, control::RetryWork, control::CancelWork, ScanWork,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
                        CountJobs, control::ListBatches, control::ReportDeath, control::ListEndedJobs,
-                       control::OutlineWork, control::SteerPool, AwaitRules,
+                       control::OutlineWork, control::SteerPool, AwaitRules, control::ListSchedules,
                        AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames>;
   /// It answers other requests while it waits for other nodes.
   static constexpr bool reentrant = true;

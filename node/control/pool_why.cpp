@@ -91,6 +91,21 @@ void conclude_from_jobs(control::WhyReply& reply, const control::ReceiverLoad& w
   }
 }
 
+/// Waiting jobs get no worker, because each of those waits for one of them.
+void conclude_deadlock(control::WhyReply& reply, const control::RunningJobsReply& runs) {
+  const std::set<std::string> awaiting{runs.awaiting.begin(), runs.awaiting.end()};
+  const auto awaits = [&](const control::RunningJob& run) { return awaiting.contains(run.job); };
+  if (reply.state == "paused" || runs.jobs.empty() || !std::ranges::all_of(runs.jobs, awaits)) {
+    return;
+  }
+  reply.state = "deadlock";
+  reply.verdict = fmt::format(
+      "each of its running jobs, such as {}, waits for jobs of this same pool, which get no worker: "
+      "submit the rest of the work with `after` instead of waiting, or give those jobs to another "
+      "pool; {}",
+      runs.jobs.front().job, reply.verdict);
+}
+
 void conclude_from_rule(control::WhyReply& reply, const control::PoolRule& rule) {
   const auto limit_text = [](auto limit) {
     return limit == 0 ? std::string{"no limit"} : fmt::format("{}", limit);
@@ -123,6 +138,9 @@ void detail::conclude_pool(control::WhyReply& reply) {
   }
   if (work.paused > 0) {
     reply.verdict += fmt::format("; jobs of paused batches: {}", work.paused);
+  }
+  if (work.scheduled > 0) {
+    reply.verdict += fmt::format("; scheduled jobs: {}", work.scheduled);
   }
   if (work.rule) {
     conclude_from_rule(reply, *work.rule);
@@ -200,6 +218,9 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
   }
   reply.work = std::move(work);
   detail::conclude_pool(reply);
+  if (runs.ok() && silent.empty()) {
+    conclude_deadlock(reply, *runs);
+  }
   reply.running_jobs.resize(std::min(reply.running_jobs.size(), running_jobs_shown));
   co_return reply;
 }

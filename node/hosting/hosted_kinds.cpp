@@ -61,7 +61,8 @@ bool HostedKinds::contains(const std::string& kind) const {
 std::string HostedKinds::host_of(const std::string& name) const {
   if (name.size() > base::record_name_bytes_max ||
       (name.starts_with("system/") && !name.starts_with(topic_prefix) &&
-       !name.starts_with(control::batch_prefix) && !name.starts_with(actors::history_prefix))) {
+       !name.starts_with(control::batch_prefix) && !name.starts_with(actors::history_prefix) &&
+       !name.starts_with(control::schedule_prefix))) {
     return {};
   }
   base::MutexLock lock{mutex_};

@@ -71,6 +71,19 @@ void confirm_stop(actors::RunBook& book, std::uint64_t number,
   }
 }
 
+/// The workers refuse a larger one themselves, with the reason.
+bool has_checkpoint(const control::Work& work) {
+  return !work.checkpoint.empty() &&
+         work.checkpoint.size() <= actors::detail::JobState::checkpoint_bytes_max;
+}
+
+void take_checkpoint(const control::Work& work,
+                     const std::shared_ptr<actors::detail::JobState>& state) {
+  if (state && has_checkpoint(work)) {
+    state->set_checkpoint(work.checkpoint);
+  }
+}
+
 }  // namespace
 
 control::Job WorkerRuns::begin(std::uint64_t number, const actors::JobOffer& offer,
@@ -100,7 +113,8 @@ control::Job WorkerRuns::begin(std::uint64_t number, const actors::JobOffer& off
           .key = offer.terms.key,
           .ticket = base::to_wire(run.ticket),
           .timeout_ms = std::chrono::ceil<std::chrono::milliseconds>(offer.terms.timeout).count(),
-          .id = run.state->id};
+          .id = run.state->id,
+          .checkpoint = run.state->checkpoint().value};
 }
 
 /// The run began at an earlier holder of the name, or was lost.
@@ -177,6 +191,7 @@ control::Job WorkerRuns::note_sign(const actors::AnyRef& worker, const control::
   }
   run.state->total = work.progress_total;
   run.state->done = work.progress_done;
+  take_checkpoint(work, run.state);
   run.tells_age = work.age > base::Duration{};
   if (run.tells_age) {
     run.began_at = run.heard_at - work.age;
@@ -191,6 +206,7 @@ control::Job WorkerRuns::note_sign(const actors::AnyRef& worker, const control::
 std::optional<std::uint32_t> WorkerRuns::end(const control::Work& work) {
   const bool is_known = runs_.contains(work.done);  // else it is of an earlier holder of the name
   const Run run = is_known ? take(work.done) : Run{};
+  take_checkpoint(work, run.state);
   judge_time(work.done, run, work.age);  // it may have ended between two signs
   confirm_stop(book_, work.done, run.state);
   const RunTicket& ticket = run.ticket;
@@ -198,6 +214,10 @@ std::optional<std::uint32_t> WorkerRuns::end(const control::Work& work) {
   actors::RunReport report = report_of_work(work, ticket, code);
   report.details.site = is_known ? run.site : actors::cut_reason(work.process, process_bytes_max);
   report.details.ran = told_age(work).value_or(report.details.ran);
+  if (!is_known && has_checkpoint(work)) {
+    report.details.checkpoint_number = 1;
+    report.details.checkpoint = work.checkpoint;
+  }
   if (on_end_ && run.state) {
     on_end_(run.site, run.failed_at,
             run.state->stop.stop_requested() ? state_after_stop(work, ticket) : report.state);

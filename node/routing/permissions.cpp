@@ -26,7 +26,7 @@ bool is_one_of(std::uint32_t type) {
   return ((base::fnv1a(Messages::troupe_message_name()) == type) || ...);
 }
 
-/// The first fields of a message to a batch.
+/// The first fields of a message to a batch or a schedule.
 struct BatchReceiver {
   std::string to;
   std::string message;
@@ -37,7 +37,13 @@ Role least_role(std::string_view name, std::uint32_t type) {
   using namespace control;
   if (name.starts_with(batch_prefix)) {
     return is_one_of<SubmitBatch, ShowBatch, ReadBatch, CancelBatch, RetryBatch, PauseBatch, ShowJob,
-                     SteerJob>(type)
+                     SteerJob, PlanBatch, ReadBatchInOrder>(type)
+               ? Role::operate
+               : Role::member;
+  }
+  if (name.starts_with(schedule_prefix)) {
+    return is_one_of<SetSchedule, ShowSchedule, ReadSchedule, RunSchedule, PauseSchedule,
+                     RemoveSchedule>(type)
                ? Role::operate
                : Role::member;
   }
@@ -76,11 +82,11 @@ bool has_pattern_for_topic(const transport::PeerInfo& client, std::uint32_t type
   return message.ok() && has_pattern_for(client, message->topic, type);
 }
 
-/// The batch refuses a message that names another receiver than its own.
+/// The batch or schedule refuses a message that names another receiver than its own.
 bool has_pattern_for_batch(const transport::PeerInfo& client, std::uint32_t type,
                            base::ByteView body) {
   const BatchReceiver receiver = base::from_wire<BatchReceiver>(body).value_or({});
-  return is_one_of<control::ShowBatch>(type) ||
+  return is_one_of<control::ShowBatch, control::ShowSchedule>(type) ||
          (!receiver.to.empty() && has_pattern_for(client, receiver.to, base::fnv1a(receiver.message)));
 }
 
@@ -88,8 +94,10 @@ std::optional<std::string> refusal_by_patterns(const transport::PeerInfo& client
                                                std::string_view name, std::uint32_t type,
                                                base::ByteView body) {
   // A pattern such as *:Read must not open the batches of all pools.
+  const bool names_pool =
+      name.starts_with(control::batch_prefix) || name.starts_with(control::schedule_prefix);
   if (client.patterns.empty() ||
-      (name.starts_with(control::batch_prefix) ? has_pattern_for_batch(client, type, body)
+      (names_pool ? has_pattern_for_batch(client, type, body)
                                                : has_pattern_for(client, name, type)) ||
       (name == control::actor_name &&
        (has_pattern_for_topic<control::Listen>(client, type, body) ||
@@ -131,7 +139,7 @@ const std::vector<Permission>& control_permissions() {
     add<Types, Describe, Why, Ledger>(all, Role::observe);
     add<Top, Events, History, Spans>(all, Role::observe);
     add<WorkLoad, RunningJobs, ListWork, ListBatches>(all, Role::observe);
-    add<ListEndedJobs, OutlineWork>(all, Role::observe);
+    add<ListEndedJobs, OutlineWork, ListSchedules>(all, Role::observe);
     add<ShowWork, RetryWork, CancelWork, SteerPool>(all, Role::operate);
     add<States, ReadState, ReadStream, Listen, Publish>(all, Role::operate);
     add<Spawn, Work, Start, Stop, EraseState, Recall, Drain, Cordon, Rebalance>(all, Role::admin);

@@ -21,7 +21,7 @@ struct Permission {
 
 /// Why a client may not send a message of this type to `name`. Empty if it may. The `body` of
 /// Listen and Publish names the topic, which the patterns of a key may allow. That of Work
-/// has the name to work for, and that of a message to a batch names its pool.
+/// has the name to work for, and that of a message to a batch or a schedule names its pool.
 [[nodiscard]] std::optional<std::string> refusal_for(const transport::PeerInfo& client,
                                                      std::string_view name, std::uint32_t type,
                                                      base::ByteView body = {});

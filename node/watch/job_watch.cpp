@@ -22,6 +22,7 @@ void add_receiver_load(control::ReceiverLoad& sum, const control::ReceiverLoad& 
   sum.running += row.running;
   sum.failing += row.failing;
   sum.paused += row.paused;
+  sum.scheduled += row.scheduled;
   if (row.rule) {
     sum.rule = row.rule;
   }
@@ -53,6 +54,7 @@ control::WorkLoadReply own_work_load(actors::ActorSystem& system) {
                               figures.oldest_ms(now_ms),
                               figures.failed_attempts};
     row.paused = figures.count(WorkState::paused);
+    row.scheduled = figures.count(WorkState::scheduled);
     for (std::size_t i = 0; i < figures.by_outcome.size(); ++i) {
       if (const std::uint64_t count = figures.by_outcome.at(i); count > 0) {
         row.outcomes.push_back({std::string{actors::work_outcome_names.at(i)}, count});
@@ -89,6 +91,7 @@ control::RunningJobsReply own_running_jobs(actors::ActorSystem& system,
     }
   }
   reply.total = reply.jobs.size();
+  reply.awaiting = system.core().observer().work().awaiting(receiver, system.clock().now());
   return reply;
 }
 
@@ -111,6 +114,7 @@ control::RunningJobsReply merge_running_jobs(std::vector<control::RunningJobsRep
   control::RunningJobsReply all;
   for (control::RunningJobsReply& part : parts) {
     all.total += part.total;
+    std::ranges::move(part.awaiting, std::back_inserter(all.awaiting));
     std::ranges::move(part.jobs, std::back_inserter(all.jobs));
   }
   std::ranges::stable_sort(all.jobs, std::greater{}, &control::RunningJob::running_ms);

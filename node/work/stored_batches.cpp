@@ -6,6 +6,7 @@
 #include <optional>
 #include <string_view>
 
+#include "base/waiting_list.hpp"
 #include "node/batch/batch_fields.hpp"
 #include "node/work/store_answers.hpp"
 #include "node/work/stored_histories.hpp"
@@ -42,13 +43,13 @@ std::optional<StoredBatches::Selected> selected_batch(const BatchFields& batch,
   StoredBatches::Selected selected{.name = control::batch_prefix + status.id,
                                    .open = status.open()};
   selected.row = {.kind = "job",
-                  .state = "waiting",
+                  .state = batch.gate && batch.is_held() ? batch.gate->state() : "waiting",
                   .sender = selected.name,
                   .receiver = status.to,
                   .message = status.message,
                   .key = batch.terms.key,
                   .priority = batch.terms.priority,
-                  .age_ms = selection.age_ms(status.created),
+                  .age_ms = batch.is_held() ? 0 : selection.age_ms(batch.waits_since()),
                   .is_cancelled = status.is_cancelled,
                   .is_batch_paused = batch.is_paused()};
   selected.is_whole =
@@ -70,7 +71,7 @@ std::optional<StoredBatches::Selected> selected_batch(const BatchFields& batch,
       selected.paused.emplace_back(row, kind.count);
     }
   }
-  if (selected.open == 0 || (!selected.is_whole && !may_have_paused)) {
+  if ((selected.open == 0 && !batch.awaits_start()) || (!selected.is_whole && !may_have_paused)) {
     return std::nullopt;
   }
   return selected;
@@ -103,13 +104,28 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::list(
 }
 
 actors::Task<base::Result<std::vector<std::string>>> StoredBatches::busy_ids(
-    std::string prefix) const {
+    std::string prefix, bool is_by_urgency) const {
   const StoredSenders senders{system_, store_, deadline_};
   auto listing =
       senders.list(busy_batches_due(system_.clock().wall_now()), control::batch_prefix + prefix);
-  const auto listed = co_await std::move(listing);
+  auto listed = co_await std::move(listing);
   if (!listed.ok()) {
     co_return listed.error();
+  }
+  // A hundred thousand batches that wait for their time must not hide those that work. And one that
+  // waits for other batches has no time, and may need a person.
+  const auto rank = [](const StoredSenders::Sender& sender) {
+    if (!base::WaitingList::holds(sender.due)) {
+      return base::WallTime::min();
+    }
+    const base::WaitingList place = base::WaitingList::at(sender.due);
+    if (place.number != base::WaitingList::only_time) {
+      return base::WallTime::min();
+    }
+    return place.time == base::WallTime::max() ? base::WallTime{} : place.time;
+  };
+  if (is_by_urgency) {
+    std::ranges::stable_sort(listed.value(), {}, rank);
   }
   std::vector<std::string> ids;
   for (const StoredSenders::Sender& sender : *listed) {
@@ -131,7 +147,7 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::overview(std::stri
                                       .count = overview_failed_max};
   auto reading = histories.read(latest);
   const auto failed = co_await std::move(reading);
-  auto finding = busy_ids(prefix);
+  auto finding = busy_ids(prefix, true);
   auto ids = co_await std::move(finding);
   if (!failed.ok() || !ids.ok()) {
     co_return failed.ok() ? ids.error() : failed.error();
@@ -185,7 +201,7 @@ actors::Task<base::Result<void>> StoredBatches::add_by_ids(std::vector<std::stri
     const BatchFields batch = state->ok()
                                   ? base::from_wire<BatchFields>(state->value().fields).value_or({})
                                   : BatchFields{};
-    if (batch.status.open() > 0 || batch.status.failed > 0) {
+    if (batch.status.open() > 0 || batch.status.failed > 0 || batch.awaits_start()) {
       list.batches.push_back(listed_status(batch));
     }
   }

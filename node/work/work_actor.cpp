@@ -17,6 +17,7 @@
 #include "node/work/ended_jobs.hpp"
 #include "node/work/job_views.hpp"
 #include "node/work/named_jobs.hpp"
+#include "node/work/stored_schedules.hpp"
 
 namespace troupe::node {
 
@@ -35,6 +36,7 @@ constexpr base::Duration scan_answer_time = std::chrono::seconds{2};
 constexpr base::Duration listed_senders_kept = std::chrono::seconds{30};
 constexpr base::Duration paged_jobs_wait_min = milliseconds{250};
 constexpr base::Duration waking_interval = milliseconds{50};
+constexpr base::Duration late_batches_interval = milliseconds{100};
 constexpr std::size_t woken_at_once_max = 1'000;
 
 [[noreturn]] void refuse_work(base::Errc code, const std::string& text) {
@@ -184,8 +186,16 @@ actors::Task<control::WorkChanged> WorkActor::on(control::RetryWork request) {
 }
 
 actors::Task<control::WorkChanged> WorkActor::on(control::CancelWork request) {
-  auto changing = change(change_of(request, WorkVerb::cancel), request.all);
-  co_return co_await std::move(changing);
+  const ScanWork scan = change_of(request, WorkVerb::cancel);
+  const base::TimePoint deadline = now() + milliseconds{scan.wait_ms};
+  auto changing = change(scan, request.all);
+  control::WorkChanged changed = co_await std::move(changing);
+  const control::WorkFilter only_sender{.sender = request.filter.sender};
+  if (!request.is_dry_run && is_batch_name(request.filter.sender) && request.filter == only_sender) {
+    auto cancelling = cancel_late_batches(scan, deadline, changed);
+    co_await std::move(cancelling);
+  }
+  co_return changed;
 }
 
 actors::Task<control::BatchList> WorkActor::on(control::ListBatches request) {
@@ -201,6 +211,24 @@ actors::Task<control::BatchList> WorkActor::on(control::ListBatches request) {
   auto list = co_await std::move(listing);
   if (!list.ok()) {
     refuse_work(base::Errc::unavailable, untold_batches(list.error()));
+  }
+  co_return std::move(list).value();
+}
+
+actors::Task<control::ScheduleList> WorkActor::on(control::ListSchedules request) {
+  const WorkDesk::View view = desk_->view();
+  if (!view.store_failure.empty()) {
+    refuse_work(base::Errc::unavailable, "the store cannot be opened: " + view.store_failure);
+  }
+  if (!view.has_store) {
+    co_return control::ScheduleList{};
+  }
+  auto listing = list_stored_schedules(
+      system(), view.store, now() + milliseconds{store_wait_default_ms}, std::move(request));
+  auto list = co_await std::move(listing);
+  if (!list.ok()) {
+    refuse_work(base::Errc::unavailable,
+                "the store has not told the schedules: " + list.error().context);
   }
   co_return std::move(list).value();
 }
@@ -350,7 +378,7 @@ actors::Task<ScanResult> WorkActor::survey_with_named_jobs(ScanWork request) {
 void WorkActor::add_pauses(control::WorkPage& page, const control::WorkFilter& filter) const {
   const actors::PoolRules& rules = system().core().runs().rules();
   for (control::WorkRow& row : page.rows) {
-    if (row.kind == "job" && row.state != "running" &&
+    if (row.kind == "job" && row.state != "running" && !is_held_state(row.state) &&
         (row.is_batch_paused || rules.is_paused(row.receiver))) {
       row.state = "paused";
     }
@@ -438,6 +466,34 @@ actors::Task<control::WorkChanged> WorkActor::change_batches(ScanWork& request) 
   request.wait_ms -= static_cast<std::uint32_t>(std::min<base::Duration>(now() - start, 2 * share) /
                                                 milliseconds{1});
   co_return result;
+}
+
+/// A job that runs may submit further batches until it has heard of the cancel. So this ends only
+/// when the store has no open batch of the prefix. `changed` outlives the coroutine.
+actors::Task<> WorkActor::cancel_late_batches(ScanWork request, base::TimePoint deadline,
+                                              control::WorkChanged& changed) {
+  for (bool was_quiet = false; changed.matched > 0;) {
+    co_await delay(late_batches_interval);
+    if (now() + late_batches_interval >= deadline) {
+      changed.unknown.emplace_back(
+          "not all of these batches were over in time, so their jobs may have submitted further "
+          "ones: cancel them again");
+      co_return;
+    }
+    ScanWork again = request;
+    again.wait_ms = static_cast<std::uint32_t>((deadline - now()) / milliseconds{1});
+    auto cancelling = change_batches(again);
+    control::WorkChanged more = co_await std::move(cancelling);
+    changed.matched += more.changed;
+    changed.changed += more.changed;
+    changed.jobs += more.changed;
+    std::ranges::move(more.batches, std::back_inserter(changed.batches));
+    // Twice, because a submit of the last job may have been on its way.
+    const bool is_quiet = again.skipped.empty() && more.unknown.empty();
+    if (std::exchange(was_quiet, is_quiet) && is_quiet) {
+      co_return;
+    }
+  }
 }
 
 actors::Task<ScanResult> WorkActor::survey(ScanWork request) {

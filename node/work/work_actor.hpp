@@ -53,7 +53,7 @@ class WorkActor final : public actors::Actor {
  public:
   using Protocol = actors::Protocol<control::ListWork, control::ShowWork, control::RetryWork,
                                     control::CancelWork, control::ListBatches, ScanWork,
-                                    control::ListEndedJobs, control::OutlineWork>;
+                                    control::ListEndedJobs, control::OutlineWork, control::ListSchedules>;
   static constexpr bool reentrant = true;
 
   explicit WorkActor(std::shared_ptr<const WorkDesk> desk) : desk_(std::move(desk)) {}
@@ -65,6 +65,7 @@ class WorkActor final : public actors::Actor {
   actors::Task<control::WorkChanged> on(control::RetryWork request);
   actors::Task<control::WorkChanged> on(control::CancelWork request);
   actors::Task<control::BatchList> on(control::ListBatches request);
+  actors::Task<control::ScheduleList> on(control::ListSchedules request);
   actors::Task<ScanResult> on(ScanWork request);
 
  private:
@@ -80,6 +81,8 @@ class WorkActor final : public actors::Actor {
   void add_pauses(control::WorkPage& page, const control::WorkFilter& filter) const;
   actors::Task<control::WorkChanged> change(ScanWork request, bool allows_all);
   actors::Task<control::WorkChanged> change_batches(ScanWork& request);
+  actors::Task<> cancel_late_batches(ScanWork request, base::TimePoint deadline,
+                                     control::WorkChanged& changed);
   actors::Task<ScanResult> survey(ScanWork request);
   actors::Task<> ask_nodes(Survey& survey, ScanWork request);
   actors::Task<Senders> list_other_senders(Survey& survey, const StoredSenders& store);

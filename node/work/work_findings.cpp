@@ -133,7 +133,8 @@ void WorkFindings::count(const WorkId& id, const control::WorkRow& row) {
   const auto one_if = [](bool is_so) { return is_so ? 1U : 0U; };
   add_total({receiver, row.kind, one_if(row.state == "waiting"), one_if(row.state == "running"),
              one_if(row.state == "failing"), one_if(row.is_overdue), row.age_ms,
-             one_if(row.is_batch_paused && row.state != "running")});
+             one_if(row.is_batch_paused && row.state != "running"),
+             one_if(row.state == "scheduled")});
   if (!row.failure.empty()) {
     control::FailureGroup group{receiver, row.message, row.failure, row.failure,
                                 1,        id.text(),   row.job};
@@ -155,14 +156,16 @@ void WorkFindings::count(const WorkId& id, const control::WorkRow& row) {
 
 void WorkFindings::count_stored(const control::WorkRow& row, std::uint64_t count) {
   const std::string receiver = actors::WorkBook::group_of(row.receiver, true);
-  const std::uint64_t failing = row.state == "failing" ? count : 0;
+  const auto count_if = [&](std::string_view state) { return row.state == state ? count : 0; };
   counts_.matched += count;
   add_total({.receiver = receiver,
              .kind = row.kind,
-             .waiting = count - failing,
-             .failing = failing,
+             .waiting = count_if("waiting"),
+             .failing = count_if("failing"),
              .oldest_ms = row.age_ms,
-             .paused = row.is_batch_paused ? count : 0});
+             .paused = row.is_batch_paused && !is_held_state(row.state) ? count : 0,
+             .scheduled = count_if("scheduled"),
+             .blocked = count_if("blocked")});
   if (!row.failure.empty()) {
     add_group({receiver, row.message, row.failure, row.failure, count});
   }
@@ -180,6 +183,8 @@ void WorkFindings::add_total(const control::WorkTotal& total) {
   sum.failing += total.failing;
   sum.overdue += total.overdue;
   sum.paused += total.paused;
+  sum.scheduled += total.scheduled;
+  sum.blocked += total.blocked;
   sum.oldest_ms = std::max(sum.oldest_ms, total.oldest_ms);
 }
 

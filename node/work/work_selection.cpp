@@ -54,6 +54,10 @@ bool is_batch_name(std::string_view name) {
   return name.starts_with(control::batch_prefix);
 }
 
+bool is_held_state(std::string_view state) {
+  return state == "scheduled" || state == "blocked";
+}
+
 std::string check_selection(const control::WorkFilter& filter, const std::string& after) {
   if (!filter.kind.empty() && filter.kind != "job" && filter.kind != "delivery" &&
       filter.kind != "reminder") {
@@ -166,7 +170,10 @@ std::int64_t WorkSelection::age_ms(base::WallTime since) const {
 template <class Entry>
 control::WorkRow WorkSelection::row_of(const WorkId& id, const std::string& receiver,
                                        const Entry& entry) const {
-  const actors::WorkState state = actors::work_state_of(entry);
+  actors::WorkState state = actors::work_state_of(entry);
+  if (state == actors::WorkState::scheduled && entry.retry.not_before <= now_) {
+    state = actors::WorkState::waiting;  // the end of a delay is not worth a save
+  }
   control::WorkRow row{
       .kind = entry.is_job ? "job" : "delivery",
       .state = std::string{actors::to_string(state)},
@@ -277,6 +284,10 @@ bool WorkSelection::would_change(const control::WorkRow& row) const {
   if (row.kind == "reminder") {
     return row.next_ms > 0 &&
            (row.state == "failing" || (request_.verb == WorkVerb::run && row.state == "waiting"));
+  }
+  // A retry of all that fails must not start a job before its time.
+  if (is_held_state(row.state)) {
+    return false;
   }
   const bool has_paused_offers =
       row.state == "waiting" && row.failures == 0 && !row.failure.empty();

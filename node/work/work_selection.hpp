@@ -21,6 +21,8 @@ namespace troupe::node {
 /// No batch that is due later has jobs.
 [[nodiscard]] base::WallTime busy_batches_due(base::WallTime now);
 [[nodiscard]] bool is_batch_name(std::string_view name);
+/// Whether a job in this state may not begin yet: it is scheduled or blocked.
+[[nodiscard]] bool is_held_state(std::string_view state);
 /// Why a node refuses the filter or the cursor. Empty if it takes them.
 [[nodiscard]] std::string check_selection(const control::WorkFilter& filter,
                                           const std::string& after);

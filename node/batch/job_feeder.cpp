@@ -1,0 +1,312 @@
+#include "node/batch/job_feeder.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <utility>
+
+#include "actors/cell/observer.hpp"
+#include "actors/cell/system_core.hpp"
+#include "actors/state/large_body.hpp"
+#include "node/batch/end_recorder.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr std::size_t pages_a_feed_min = 2;
+constexpr std::size_t pages_a_feed_max = 64;
+/// A batch that waits for its start keeps so much of messages among its fields. So a single delayed
+/// job is one row of the store, and begins without a read.
+constexpr std::size_t unpaged_input_bytes_max = 1'024;
+
+std::int64_t ms_since_1970(base::WallTime time) {
+  return time.time_since_epoch() / std::chrono::milliseconds{1};
+}
+
+}  // namespace
+
+JobFeeder::JobFeeder(BatchFields& batch, actors::SystemCore& system, actors::TaggedOutbox outbox,
+                     Links links)
+    : batch_(batch),
+      system_(system),
+      outbox_(outbox),
+      links_(std::move(links)),
+      window_(system.budget()) {}
+
+base::WallTime JobFeeder::wall_now() const {
+  return system_.clock().wall_now();
+}
+
+void JobFeeder::note_load(const actors::JobLoad& load) {
+  window_.note(load, batch_.terms.priority, system_.clock().now());
+}
+
+bool JobFeeder::has_room(bool is_large) const {
+  const actors::JobLoad load = outbox_.load();
+  // Beside a node of 0.2.0, all jobs that pause stay in memory.
+  return window_.has_room(load, is_large) &&
+         (load.paused < BatchWindow::jobs_max || system_.has_waiting_lists());
+}
+
+bool JobFeeder::is_late() const {
+  return batch_.deadline() != base::WallTime{} && batch_.deadline() <= wall_now();
+}
+
+/// Then they need no room, and wait neither for the batch's start nor for the end of its pause.
+bool JobFeeder::ends_all_inputs() const {
+  const std::uint64_t count = batch_.input_jobs();
+  if (count == 0 || is_late()) {
+    return count > 0;
+  }
+  if (!batch_.trouble || batch_.trouble->cancelled.size() < count) {
+    return false;
+  }
+  const std::set<std::uint64_t>& marks = batch_.trouble->cancelled;
+  return std::cmp_equal(std::distance(marks.lower_bound(batch_.first_input()), marks.end()), count);
+}
+
+void JobFeeder::add(const std::vector<base::Bytes>& messages, std::size_t first) {
+  PagedLog& inputs = batch_.inputs;
+  note_load(outbox_.load());
+  for (std::size_t at = first; at < messages.size(); ++at) {
+    const std::uint64_t index = batch_.status.size++;
+    if (batch_.paged_jobs() == 0 && !batch_.is_held() && !is_late() &&
+        has_room(messages[at].size() > actors::LargeBody::inline_bytes_max)) {
+      give(index, messages[at]);
+    } else {
+      inputs.append(values(), base::to_wire(PagedJob{index, messages[at]}));
+    }
+  }
+  if (!batch_.is_held() || inputs.paged > 0 || inputs.tail.size() > unpaged_input_bytes_max) {
+    inputs.flush(values());
+  }
+  if (batch_.gate && (batch_.gate->hides_inputs || (batch_.is_held() && inputs.begin == 0)) &&
+      !is_feeding_) {
+    batch_.gate->hides_inputs = true;
+    inputs.begin = inputs.end;
+  }
+}
+
+void JobFeeder::give(std::uint64_t index, base::ByteView body, const actors::JobPause* pause) {
+  outbox_.add(links_.pool(),
+              {.tag = index + 1,
+               .type = batch_.status.message,
+               .body = {body.begin(), body.end()},
+               .is_typed = batch_.terms.is_typed,
+               .saves_memory = window_.is_short(),
+               .ended_pause = pause,
+               .start_by = batch_.deadline()},
+              options_of(batch_.terms));
+}
+
+/// It has no deadline: whoever retries a job wants it to run.
+void JobFeeder::give_anew(const FailedJob& job, base::ByteView body) {
+  const actors::JobPause start{.added_ms = ms_since_1970(wall_now()),
+                               .setbacks = {.attempts = record_retry(batch_, values(), job),
+                                            .checkpoint = job.checkpoint}};
+  give(job.index, body, &start);
+}
+
+void JobFeeder::count_stored_jobs() {
+  const auto count = [this](StoredCount& shown, std::uint64_t jobs, actors::WorkState state) {
+    state = batch_.is_paused() ? actors::WorkState::paused : state;
+    if (std::exchange(shown.jobs, jobs) == jobs) {
+      shown.ticket.set(state);
+      return;
+    }
+    constexpr std::uint64_t count_max = std::numeric_limits<std::uint32_t>::max();
+    shown.ticket = jobs == 0 ? actors::WorkBook::Ticket{}
+                             : system_.observer().work().open(
+                                   batch_.status.to, true, ms_since_1970(batch_.waits_since()),
+                                   static_cast<std::uint32_t>(std::min(jobs, count_max)));
+    shown.ticket.set(state);
+  };
+  const std::uint64_t stored = batch_.paged_jobs() + paused_.size();
+  const std::uint64_t failing = batch_.pauses.tally.failing();
+  // Alerts and the autoscaler must not take jobs that may not begin for a backlog.
+  count(paged_count_, batch_.is_held() ? 0 : stored - failing, actors::WorkState::waiting);
+  count(paused_count_, failing, actors::WorkState::failing);
+  // The outbox may be empty when the node dies (G19). And views find only batches with work.
+  values().set_has_work(stored > 0 || batch_.awaits_start());
+}
+
+void JobFeeder::feed() {
+  const bool is_stopped = batch_.is_paused() || batch_.is_held();
+  if (batch_.inputs.paged == 0 && batch_.inputs.end > 0 &&
+      (!is_stopped || batch_.status.is_cancelled || ends_all_inputs())) {
+    feed_unpaged_inputs();
+  }
+  count_stored_jobs();
+  // The job that ends the batch is still in the outbox.
+  const actors::JobLoad load = batch_.status.open() > 0 ? outbox_.load() : actors::JobLoad{};
+  note_load(load);
+  outbox_.set_pausing_max(system_.has_waiting_lists() ? window_.pausing_max(load)
+                                                      : std::numeric_limits<std::size_t>::max());
+  const base::WallTime time = paused_.size() > 0 ? wall_now() : base::WallTime{};
+  paused_.note_time(time);
+  const bool has_paused_jobs = paused_.has_next(time);
+  const bool ends_inputs = ends_all_inputs();
+  const bool ends_pages = batch_.status.is_cancelled || ends_inputs;
+  const bool may_end_jobs = ends_pages || paused_.may_cancel();
+  if ((batch_.paged_jobs() == 0 && !has_paused_jobs) || (is_stopped && !may_end_jobs)) {
+    window_.rest();
+    return;
+  }
+  if (is_feeding_) {
+    return;
+  }
+  const bool has_places = load.fresh <= window_.low_mark(load) && has_room();
+  if (!has_places && !may_end_jobs) {
+    // The call also tells the node's budget of the jobs that have begun.
+    const std::size_t mark = window_.low_mark(load);
+    outbox_.call_at(load.fresh > mark ? std::optional{mark} : std::nullopt);
+    return;
+  }
+  is_feeding_ = true;
+  const std::size_t jobs = may_end_jobs ? BatchWindow::jobs_max : window_.room(load);
+  const bool has_pages = batch_.paged_jobs() > 0 && (has_places || ends_pages);
+  // They take turns, or jobs that fail again and again would keep all later ones out.
+  were_paused_jobs_last_ = has_paused_jobs && !(has_pages && were_paused_jobs_last_);
+  if (were_paused_jobs_last_) {
+    read_paused_jobs(jobs);
+  } else {
+    read_pages(jobs, batch_.failures.begin < batch_.retried_failures && !ends_inputs);
+  }
+}
+
+/// Those that find no room become the first page.
+void JobFeeder::feed_unpaged_inputs() {
+  PagedLog& inputs = batch_.inputs;
+  batch_.reveal_inputs();
+  note_load(outbox_.load());
+  const PagedLog::Page all{std::exchange(inputs.end, 0), std::exchange(inputs.tail, {})};
+  for (const base::ByteView record : all.records()) {
+    if (inputs.end > 0 || !take_paged_job(inputs, base::from_wire<FailedJob>(record).value())) {
+      inputs.append(values(), record);
+    }
+  }
+  inputs.flush(values());
+}
+
+void JobFeeder::read_pages(std::size_t jobs, bool is_retry) {
+  batch_.reveal_inputs();
+  PagedLog& log = is_retry ? batch_.failures : batch_.inputs;
+  const auto take = [this, &log, until = is_retry ? batch_.retried_failures : log.end,
+                     life = std::weak_ptr{life_}](const std::vector<PagedLog::Page>& pages) {
+    if (!life.expired()) {
+      is_feeding_ = false;
+      feed_from(log, until, pages);
+      links_.on_change();
+    }
+  };
+  const std::size_t pages = std::clamp(1 + jobs / jobs_a_page_, pages_a_feed_min, pages_a_feed_max);
+  log.read(values(), log.begin, pages, take, batch_.terms.priority);
+}
+
+void JobFeeder::feed_from(PagedLog& log, std::uint64_t until,
+                          const std::vector<PagedLog::Page>& pages) {
+  if (pages.empty()) {
+    PagedLog::throw_missing_page();
+  }
+  note_load(outbox_.load());
+  if (pages.size() > 1) {
+    jobs_a_page_ = pages[1].end - pages[0].end;
+  }
+  for (auto page = pages.begin(); page != pages.end() && log.begin < until; ++page) {
+    for (const base::ByteView record : page->records_from(log.begin)) {
+      if (!take_paged_job(log, base::from_wire<FailedJob>(record).value())) {
+        return;
+      }
+      ++log.begin;
+    }
+    log.pop(values(), *page);
+  }
+}
+
+/// The first job of the log. Returns false if it has to stay there.
+bool JobFeeder::take_paged_job(const PagedLog& log, const FailedJob& job) {
+  std::optional<BatchTrouble>& trouble = batch_.trouble;
+  const bool is_retry = &log == &batch_.failures;
+  // A job that was retried by itself has left already, and must not run twice (G19).
+  if (is_retry && trouble && trouble->retried.erase(log.begin) > 0) {
+    return true;
+  }
+  // A job that was cancelled while it waited never begins (G20).
+  if ((trouble && trouble->cancelled.erase(job.index) > 0) || batch_.status.is_cancelled) {
+    const base::Bytes attempts = record_retry(batch_, values(), job);
+    record_end(batch_, values(), job.index, job.body,
+               {.reason = actors::Undelivered::Reason::cancelled,
+                .attempts = attempts,
+                .checkpoint = job.checkpoint},
+               wall_now());
+  } else if (!is_retry && is_late()) {
+    record_end(batch_, values(), job.index, job.body, actors::not_started_end(), wall_now());
+    system_.observer()
+        .work()
+        .open(batch_.status.to, true, ms_since_1970(batch_.waits_since()))
+        .end(actors::WorkOutcome::not_started);
+  } else if (!has_room() || batch_.is_held()) {
+    return false;
+  } else if (is_retry) {
+    give_anew(job, job.body);
+  } else {
+    give(job.index, job.body);
+  }
+  return true;
+}
+
+void JobFeeder::read_paused_jobs(std::size_t jobs) {
+  actors::DeferredValues::Query query = paused_.begin_read(jobs + 1);
+  query.priority = batch_.terms.priority;
+  values().read(std::move(query), [this, life = std::weak_ptr{life_}](const auto& found) {
+    if (life.expired()) {
+      return;
+    }
+    is_feeding_ = false;
+    note_load(outbox_.load());
+    if (!paused_.take(values(), found, wall_now(),
+                      std::bind_front(&JobFeeder::take_paused_job, this))) {
+      PagedLog::throw_missing_page();
+    }
+    links_.on_change();
+  });
+}
+
+bool JobFeeder::take_paused_job(const PausedJobs::Job& job, PausedJobs::Verb verb) {
+  const actors::JobSetbacks& setbacks = job.pause.setbacks;
+  if (batch_.status.is_cancelled || verb == PausedJobs::Verb::cancel) {
+    record_end(batch_, values(), job.index, job.body,
+               {.reason = actors::Undelivered::Reason::cancelled,
+                .attempts = setbacks.attempts,
+                .runs = job.pause.runs,
+                .checkpoint = setbacks.checkpoint},
+               wall_now());
+    actors::WorkBook& book = system_.observer().work();
+    book.open(batch_.status.to, true, job.pause.added_ms).end(actors::WorkOutcome::cancelled);
+    return true;
+  }
+  if (!has_room()) {
+    return false;
+  }
+  if (verb == PausedJobs::Verb::renew) {
+    give_anew({.index = job.index, .attempts = setbacks.attempts, .checkpoint = setbacks.checkpoint},
+              job.body);
+  } else {
+    give(job.index, job.body, &job.pause);
+  }
+  return true;
+}
+
+base::WallTime JobFeeder::next_time() const {
+  base::WallTime next = base::StateStore::never_due;
+  if (paused_.size() > 0 && paused_.next_time() > wall_now()) {
+    next = paused_.next_time();
+  }
+  if (batch_.deadline() != base::WallTime{} && batch_.input_jobs() > 0 && !is_late()) {
+    next = std::min(next, batch_.deadline());
+  }
+  return next;
+}
+
+}  // namespace troupe::node

@@ -1,0 +1,113 @@
+#include "node/schedule/schedule_fields.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/check.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+bool has_batch(const ScheduleFields::Run& run) {
+  return !run.shown.batch.empty();
+}
+
+}  // namespace
+
+base::WallTime ScheduleFields::latest_due(const actors::CronTimes& times,
+                                          base::WallTime now) const {
+  TROUPE_CHECK(course.next && *course.next <= now, "an occurrence is due");
+  base::WallTime due = course.next.value_or(now);
+  // It looks back ever further, because an outage may have covered a million occurrences.
+  for (base::Duration back = std::chrono::minutes{1}; back / 2 <= now - due; back *= 2) {
+    if (base::WallTime next = times.next_after(std::max(now - back, due)); next <= now) {
+      for (; next <= now; next = times.next_after(next)) {
+        due = next;
+      }
+      break;
+    }
+  }
+  return due;
+}
+
+void ScheduleFields::add(control::ScheduleRun run) {
+  std::vector<Run>& runs = course.runs;
+  course.skipped = run.batch.empty() ? course.skipped + 1 : 0;
+  runs.insert(runs.begin(), {std::move(run)});
+  if (runs.size() > runs_max) {
+    const bool is_last_batch = std::ranges::find_if(runs, has_batch) == runs.end() - 1;
+    runs.erase(runs.end() - (is_last_batch ? 2 : 1));
+  }
+}
+
+ScheduleFields::Run* ScheduleFields::run_of(const std::string& batch) {
+  const auto at = std::ranges::find_if(
+      course.runs, [&batch](const Run& run) { return run.shown.batch == batch; });
+  return at == course.runs.end() ? nullptr : &*at;
+}
+
+const ScheduleFields::Run* ScheduleFields::open_run() const {
+  const auto at = std::ranges::find_if(course.runs, has_batch);
+  return at != course.runs.end() && at->is_open() ? &*at : nullptr;
+}
+
+std::string ScheduleFields::batch_id(base::WallTime due, bool is_run_by_operator) const {
+  using std::chrono::floor;
+  const auto day = floor<std::chrono::days>(due);
+  const std::chrono::year_month_day date{day};
+  const std::chrono::hh_mm_ss time{floor<std::chrono::milliseconds>(due - day)};
+  std::string id = fmt::format("schedule/{}/{:04}-{:02}-{:02}T{:02}:{:02}", course.name,
+                               int{date.year()}, unsigned{date.month()}, unsigned{date.day()},
+                               time.hours().count(), time.minutes().count());
+  if (is_run_by_operator) {
+    id += fmt::format(":{:02}.{:03}", time.seconds().count(), time.subseconds().count());
+  }
+  return id + 'Z';
+}
+
+control::PlanBatch ScheduleFields::batch_at(base::WallTime due) const {
+  const control::ScheduleOptions& options = terms.options;
+  control::PlanBatch batch{
+      .to = terms.to,
+      .message = terms.message,
+      .plan = {.start_within = options.start_within, .running_max = options.running_max},
+      .part = {.to = terms.to,
+               .message = terms.message,
+               .messages = terms.messages,
+               .attempts = options.attempts,
+               .backoff = options.backoff,
+               .timeout = options.timeout,
+               .priority = options.priority,
+               .key = options.key,
+               .retention = options.retention,
+               .is_typed = options.is_typed}};
+  // So an occurrence that an outage has made too late does not run.
+  if (options.start_within != base::Duration{}) {
+    batch.plan.start_at = due;
+  }
+  return batch;
+}
+
+control::ScheduleStatus ScheduleFields::status(std::size_t runs) const {
+  control::ScheduleStatus shown{.name = course.name,
+                                .to = terms.to,
+                                .message = terms.message,
+                                .cron = terms.cron,
+                                .zone = terms.zone,
+                                .options = terms.options,
+                                .size = terms.messages.size(),
+                                .is_paused = !course.next,
+                                .next_time = course.next,
+                                .skipped = course.skipped,
+                                .created = course.created};
+  for (std::size_t at = 0; at < std::min(runs, course.runs.size()); ++at) {
+    shown.runs.push_back(course.runs[at].shown);
+  }
+  return shown;
+}
+
+}  // namespace troupe::node

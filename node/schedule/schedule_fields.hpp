@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "actors/calendar/cron_times.hpp"
+#include "node/batch/batch_standing.hpp"
+
+namespace troupe::node {
+
+/// The stored fields of a ScheduleActor. Views read them from the store, without the actor.
+struct ScheduleFields {
+  static constexpr std::size_t runs_max = 20;
+
+  struct Run {
+    control::ScheduleRun shown{};
+    std::uint64_t round = 0;  ///< of its BatchStanding. 0 while its submit is on its way
+    TROUPE_MESSAGE(Run, shown, round)
+
+    [[nodiscard]] bool is_open() const { return shown.outcome == "working"; }
+  };
+  /// All but the terms, in one field.
+  struct Course {
+    std::string name{};
+    base::WallTime created{};
+    std::optional<base::WallTime> next{};  ///< empty while it is paused
+    base::WallTime last{};                 ///< no later occurrence has come
+    std::vector<Run> runs{};               ///< the latest first
+    std::uint64_t skipped = 0;
+    TROUPE_MESSAGE(Course, name, created, next, last, runs, skipped)
+  };
+
+  control::SetSchedule terms{};
+  Course course{};
+  TROUPE_MESSAGE(ScheduleFields, terms, course)
+
+  /// Of the occurrences that are due, the latest. Requires one.
+  [[nodiscard]] base::WallTime latest_due(const actors::CronTimes& times, base::WallTime now) const;
+  /// Keeps the last run that has a batch, however many are skipped after it.
+  void add(control::ScheduleRun run);
+  /// Null if it has none, or does not remember it.
+  [[nodiscard]] Run* run_of(const std::string& batch);
+  /// The last run that has a batch, unless that is over.
+  [[nodiscard]] const Run* open_run() const;
+  /// The same for each attempt to submit that occurrence.
+  [[nodiscard]] std::string batch_id(base::WallTime due, bool is_run_by_operator) const;
+  [[nodiscard]] control::PlanBatch batch_at(base::WallTime due) const;
+  [[nodiscard]] control::ScheduleStatus status(std::size_t runs = runs_max) const;
+};
+
+}  // namespace troupe::node

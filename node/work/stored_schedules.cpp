@@ -1,0 +1,53 @@
+#include "node/work/stored_schedules.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "node/schedule/schedule_fields.hpp"
+#include "node/work/store_answers.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+constexpr std::uint32_t schedules_a_page = 200;
+constexpr std::size_t listed_runs = 5;
+
+}  // namespace
+
+actors::Task<base::Result<control::ScheduleList>> list_stored_schedules(
+    actors::ActorSystem& system, std::weak_ptr<base::StateStore> store, base::TimePoint deadline,
+    control::ListSchedules request) {
+  const StoreAnswers<base::Result<base::StateStore::Page>> answers{system, deadline};
+  if (const auto open = store.lock()) {
+    open->list_page(
+        {control::schedule_prefix + request.prefix, request.after,
+         request.limit == 0 ? schedules_a_page : std::min(request.limit, schedules_a_page), true},
+        [to = answers.channel](auto page) { (void)to.try_send(std::move(page)); });
+  } else {
+    co_return closed_store();
+  }
+  auto page = co_await answers.channel.receive();
+  if (!page || !page->ok()) {
+    co_return page ? page->error() : late_store();
+  }
+  control::ScheduleList list{.next = page->value().next};
+  for (const base::StateStore::Row& row : page->value().rows) {
+    // One that was removed has no fields, while its last batch is on its way.
+    if (row.damage.empty() && row.fields.empty()) {
+      continue;
+    }
+    const auto fields = base::from_wire<ScheduleFields>(row.fields);
+    if (!row.damage.empty() || !fields.ok()) {
+      list.unknown.push_back(fmt::format("the state of '{}' cannot be read: {}", row.name,
+                                         row.damage.empty() ? fields.error().context : row.damage));
+    } else if (!fields->course.name.empty()) {
+      list.schedules.push_back(fields->status(listed_runs));
+    }
+  }
+  co_return list;
+}
+
+}  // namespace troupe::node
