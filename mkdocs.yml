@@ -1,6 +1,6 @@
 # `docs/build` installs the tools and runs `mkdocs build --strict`.
 site_name: Troupe
-site_description: Durable virtual actors for C++20
+site_description: Background jobs and durable virtual actors for C++20
 site_dir: build/site
 use_directory_urls: false  # so that the site also works from a folder
 hooks: [docs/tools/hooks.py]
@@ -26,25 +26,31 @@ markdown_extensions:
 nav:
   - What Troupe is: README.md
   - Install: install.md
-  - Learn:
+  - Learn actors:
       - tutorial/1-account.md
       - tutorial/2-durable-state.md
       - tutorial/3-three-nodes.md
       - tutorial/4-transfer.md
       - tutorial/5-background-work.md
       - tutorial/6-testing.md
-  - Understand:
-      - actor-life.md
-      - sending.md
-      - durable-work.md
-      - workers.md
+  - Jobs:
+      - Workers and batches: workers.md
+      - retries.md
+      - Delays and schedules: schedules.md
+      - Stages: stages.md
       - isolation.md
       - bad-jobs.md
       - history.md
-      - C++ client: client.md
+  - Actors:
+      - actor-life.md
+      - state.md
+      - sending.md
+      - durable-work.md
+      - supervision.md
+  - Understand:
       - Guarantees: guarantees.md
       - Failure model: failure-model.md
-      - Coming from other systems: coming-from.md
+      - coming-from.md
   - Operate:
       - Deploy: deploy.md
       - operating.md
@@ -62,6 +68,7 @@ nav:
       - reference.md
       - Command line: commands.md
       - HTTP: gateway.md
+      - C++ client: client.md
       - python.md
       - Wire protocol: wire-protocol.md
       - Store format: store-format.md
