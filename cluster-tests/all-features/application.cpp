@@ -9,6 +9,7 @@
 #include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
+#include "cluster-tests/all-features/serials.hpp"
 #include "cluster-tests/all-features/tabs.hpp"
 
 namespace troupe::all_features {
@@ -172,6 +173,7 @@ void host_application(node::Node& node, History& history) {
   node.host<Account>("stall/*", {.idle = 1h}, std::ref(history));
   host_orders(node, history, account);
   host_albums(node, history, account);
+  host_serials(node, history, account);
   host_films(node, history, account);
   host_mishaps(node, history, account);
   host_tabs(node, history, account);

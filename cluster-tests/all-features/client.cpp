@@ -12,6 +12,7 @@
 #include "cluster-tests/all-features/lookout.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
+#include "cluster-tests/all-features/serials.hpp"
 #include "cluster-tests/all-features/tabs.hpp"
 
 namespace troupe::all_features {
@@ -407,6 +408,7 @@ void spawn_client(node::Node& node, History& history, ClientOptions options) {
       .spawn<Client>({.mailbox_messages_max = 1'000'000}, &node, &history, options)
       .value();
   spawn_collector(node, history, options);
+  spawn_producer(node, history, options);
   spawn_lookout(node, history);
 }
 

@@ -226,6 +226,9 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
     for (const Event& event : history.events()) {
       machines.met["jobs of external workers"] +=
           event.what == "shot" && event.actor == agency ? 1 : 0;
+      machines.met["jobs that go on from a checkpoint"] +=
+          event.what == "aired" && event.text != "0" ? 1 : 0;
+      machines.met["occurrences of a client's schedule"] += event.what == "broadcast" ? 1 : 0;
       machines.met["slow links"] += event.text == "links slow" ? 1 : 0;
       machines.met["a long outage of the store"] += event.text == "store away for long" ? 1 : 0;
     }
