@@ -19,6 +19,9 @@ struct WaitingList {
   static constexpr std::uint32_t number_max = (1U << number_bits) - 1;
   /// The list of the senders that wait for no receiver.
   static constexpr std::uint32_t only_time = 0;
+  /// The list of the batches that wait for their start. Only their time or a message wakes them. It
+  /// is the last one, so a view that reads only some senders finds all others first.
+  static constexpr std::uint32_t unstarted = number_max;
   static constexpr WallTime first_due{Duration{std::int64_t{1} << (number_bits + time_bits)}};
   static constexpr WallTime last_due{2 * first_due.time_since_epoch() - Duration{1}};
 

@@ -6,6 +6,8 @@
 #include <memory>
 #include <utility>
 
+#include "actors/durable/sender_wait.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -106,6 +108,13 @@ void DeferredValues::read(Query query, Take take) {
   context_.committer.call_when_stored([this, bytes, priority, read_now = std::move(read_now)] {
     bookings_.push({.bytes = bytes, .priority = priority, .then = read_now});
   });
+}
+
+bool DeferredValues::describe_wait(SenderWait& wait) const {
+  if (is_unstarted_) {
+    wait.set_unstarted();
+  }
+  return reading_.use_count() == 1;
 }
 
 void DeferredValues::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {

@@ -71,6 +71,8 @@ class DeferredValues final : public WorkTable {
   /// While values are work that waits, the state is due at once. So the cluster starts the actor
   /// after a death, whatever its calendars say. on_start() has to tell this again.
   void set_has_work(bool has_work) { has_work_ = has_work; }
+  /// That work may not begin yet. The same holds for on_start().
+  void set_unstarted(bool is_unstarted) { is_unstarted_ = is_unstarted; }
   /// The values only wait for the reminder that erases them. The same holds for on_start().
   void set_only_expires(bool only_expires) { only_expires_ = only_expires; }
 
@@ -87,9 +89,7 @@ class DeferredValues final : public WorkTable {
             .only_expires = only_expires_};
   }
   /// The values go on when the outbox or a reminder does.
-  [[nodiscard]] bool describe_wait(SenderWait& /*wait*/) const override {
-    return reading_.use_count() == 1;
-  }
+  [[nodiscard]] bool describe_wait(SenderWait& wait) const override;
 
  private:
   const WorkContext& context_;
@@ -98,6 +98,7 @@ class DeferredValues final : public WorkTable {
   const std::shared_ptr<void> reading_ = std::make_shared<int>();  ///< each open read shares it
   Entries changes_;
   bool only_expires_ = false;
+  bool is_unstarted_ = false;
   bool has_work_ = false;
   bool had_work_ = false;  ///< before the running handler
 };

@@ -112,6 +112,9 @@ base::Result<void> Outbox::load(std::string_view /*key*/, const base::Bytes& ent
 base::Result<void> Outbox::on_loaded(const base::StateStore::State& opened) {
   if (base::WaitingList::holds(opened.due)) {
     list_ = base::WaitingList::at(opened.due).number;
+    if (list_ == base::WaitingList::unstarted) {
+      list_ = base::WaitingList::only_time;  // its start says nothing of the others
+    }
     woken_at_ = context_.owner.clock().coarse_now();
     // Its pause was set by a calendar that was ahead, and so may those of the next senders.
     if (entries_.is_changed()) {

@@ -32,13 +32,13 @@ void SenderWait::add_receiver(std::string_view receiver, bool is_job, int priori
 
 base::WaitingList SenderWait::list() const {
   if (groups_.empty()) {
-    return {base::WaitingList::only_time, time_};
+    return {list_without_receiver_, time_};
   }
   std::string all;
   for (const auto& [name, group] : groups_) {
     all += fmt::format("{} {} {}\n", name, group.part, group.priority);
   }
-  return {1 + base::fnv1a(all) % base::WaitingList::number_max, time_};
+  return {1 + base::fnv1a(all) % (base::WaitingList::unstarted - 1), time_};
 }
 
 }  // namespace troupe::actors

@@ -19,6 +19,8 @@ class SenderWait {
   void add_time(base::WallTime time);
   /// Work waits until this receiver, or one of its workers, takes it.
   void add_receiver(std::string_view receiver, bool is_job, int priority);
+  /// See base::WaitingList::unstarted.
+  void set_unstarted() { list_without_receiver_ = base::WaitingList::unstarted; }
 
   [[nodiscard]] base::WaitingList list() const;
 
@@ -30,6 +32,7 @@ class SenderWait {
 
   std::map<std::string, Group> groups_;  ///< by WorkBook::group_of()
   base::WallTime time_ = base::WallTime::max();
+  std::uint32_t list_without_receiver_ = base::WaitingList::only_time;
 };
 
 }  // namespace troupe::actors

@@ -468,6 +468,7 @@ void BatchActor::tell_cell() {
   if (gate_) {
     outbox().set_running_max(gate_->plan.running_max);
   }
+  values().set_unstarted(fields_.awaits_start());
   values().set_only_expires(status_.expires && behind_.are_told());
 }
 

@@ -68,7 +68,7 @@ void WaitingLists::tick() {
       auto next = lists_.upper_bound(last_probed_);
       next = next == lists_.end() ? lists_.begin() : next;
       last_probed_ = next->first;
-      if (next->second.turns < probes_max) {
+      if (next->second.turns < probes_max && next->first != WaitingList::unstarted) {
         ++next->second.turns;
       }
     }
@@ -148,7 +148,7 @@ void WaitingLists::search() {
       const WaitingList place = WaitingList::at(due.time);
       number = place.number;
       List& list = note(place);
-      if (fills_room) {
+      if (fills_room && number != WaitingList::unstarted) {
         list.fills_room = true;
         list.after = before_list(number);
       }

@@ -104,7 +104,7 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::list(
 }
 
 actors::Task<base::Result<std::vector<std::string>>> StoredBatches::busy_ids(
-    std::string prefix, bool is_by_urgency) const {
+    std::string prefix, bool with_unstarted) const {
   const StoredSenders senders{system_, store_, deadline_};
   auto listing =
       senders.list(busy_batches_due(system_.clock().wall_now()), control::batch_prefix + prefix);
@@ -112,20 +112,21 @@ actors::Task<base::Result<std::vector<std::string>>> StoredBatches::busy_ids(
   if (!listed.ok()) {
     co_return listed.error();
   }
-  // A hundred thousand batches that wait for their time must not hide those that work. And one that
-  // waits for other batches has no time, and may need a person.
-  const auto rank = [](const StoredSenders::Sender& sender) {
-    if (!base::WaitingList::holds(sender.due)) {
-      return base::WallTime::min();
-    }
-    const base::WaitingList place = base::WaitingList::at(sender.due);
-    if (place.number != base::WaitingList::only_time) {
-      return base::WallTime::min();
-    }
-    return place.time == base::WallTime::max() ? base::WallTime{} : place.time;
+  const auto has_started = [](const StoredSenders::Sender& sender) {
+    return !base::WaitingList::holds(sender.due) ||
+           base::WaitingList::at(sender.due).number != base::WaitingList::unstarted;
   };
-  if (is_by_urgency) {
-    std::ranges::stable_sort(listed.value(), {}, rank);
+  // A hundred thousand batches that wait for their time must not hide those that work. One that
+  // waits for other batches has no time, and may need a person.
+  const auto urgency = [](const StoredSenders::Sender& sender) {
+    const base::WallTime time = base::WaitingList::at(sender.due).time;
+    return time == base::WallTime::max() ? base::WallTime{} : time;
+  };
+  const auto unstarted = std::ranges::stable_partition(listed.value(), has_started);
+  if (with_unstarted) {
+    std::ranges::stable_sort(unstarted, {}, urgency);
+  } else {
+    listed->erase(unstarted.begin(), unstarted.end());
   }
   std::vector<std::string> ids;
   for (const StoredSenders::Sender& sender : *listed) {

@@ -46,10 +46,10 @@ class StoredBatches {
       control::ListBatches request) const;
   /// See control::ListBatches::is_overview.
   [[nodiscard]] actors::Task<base::Result<control::BatchList>> overview(std::string prefix) const;
-  /// The ids with this prefix of the batches that may have open jobs: sorted, or with those
-  /// last that wait for a time.
+  /// The ids with this prefix of the batches that may have open jobs: sorted. Those that sleep until
+  /// their start follow only `with_unstarted`.
   [[nodiscard]] actors::Task<base::Result<std::vector<std::string>>> busy_ids(
-      std::string prefix, bool is_by_urgency = false) const;
+      std::string prefix, bool with_unstarted = false) const;
   /// The batches among the senders whose stored jobs the request selects, sorted. The arguments
   /// outlive the coroutine.
   [[nodiscard]] actors::Task<base::Result<std::vector<Selected>>> select(
