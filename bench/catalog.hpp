@@ -31,6 +31,7 @@ inline constexpr auto catalog = std::to_array<CatalogEntry>({
      "own processes and commands, against Ray, xargs and GNU parallel"},
     {"history", "app/history.py", "[--help]",
      "views among many finished batches, and the bytes of a job's history"},
+    {"plans", "app/plans.py", "[--help]", "chains, delayed batches, and checkpoints in a drain"},
     {"backup", "app/backup.py", "STORE [STATES]", "time and memory of export and import"},
     {"in-turn", "app/in_turn.py", "OTHER [JOBS [ROUNDS]]",
      "processor time of short jobs, against another build"},

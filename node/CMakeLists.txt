@@ -115,6 +115,7 @@ troupe_module(node
     routing/peer/room_waits.test.cpp config/shared_flags.test.cpp
     batch/paged_log.test.cpp batch/submission.test.cpp
     batch/batch_window.test.cpp batch/pause_tally.test.cpp batch/paused_jobs.test.cpp
+    batch/batch_gate.test.cpp batch/followers.test.cpp schedule/schedule_fields.test.cpp
     batch/batch_reading.test.cpp batch/failure_tally.test.cpp
     control/overload.test.cpp hosting/relief_plan.test.cpp watch/worker_load.test.cpp
     process/process_memory.test.cpp process/witness_link.test.cpp process/stop_signals.test.cpp

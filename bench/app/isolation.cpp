@@ -1,7 +1,10 @@
-// bench-isolation: the node of isolation.py. Its pools differ only in where their workers run.
+// bench-isolation: the node of isolation.py and plans.py. The pools of Squarer differ only in where
+// their workers run.
 
+#include <chrono>
 #include <csignal>
 #include <cstdint>
+#include <thread>
 #include <troupe/troupe.hpp>
 
 namespace {
@@ -23,6 +26,25 @@ struct Squarer : troupe::Actor {
   void on(const Crash&) { (void)std::raise(SIGSEGV); }
 };
 
+struct Count {
+  using Reply = std::uint32_t;  ///< the attempt that has finished
+  static constexpr bool idempotent = true;
+  int seconds = 0;
+  TROUPE_MESSAGE(Count, seconds)
+};
+
+struct Counter : troupe::Actor {
+  using Protocol = troupe::Protocol<Count>;
+  std::uint32_t on(const Count& m, const troupe::JobContext& job) {
+    for (int done = job.last_checkpoint<int>().value_or(0);
+         done < m.seconds && !job.stop_requested();) {
+      std::this_thread::sleep_for(std::chrono::seconds{1});
+      job.checkpoint(++done);
+    }
+    return job.attempt();
+  }
+};
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -30,5 +52,6 @@ int main(int argc, char** argv) {
   node.host<Squarer>("threads", {.own_thread = true, .workers = 4});
   node.host<Squarer>("processes", {.workers = 4, .own_process = true});
   node.host<Squarer>("lone", {.workers = 1, .own_process = true});
+  node.host<Counter>("counters", {.own_thread = true, .workers = 1});
   return node.run();
 }

@@ -93,6 +93,28 @@ TEST(Permissions, OfABatchAreThoseOfAnAskToItsPool) {
   EXPECT_FALSE(may(control::SubmitBatch{"renderers", "Erase"}));
   EXPECT_FALSE(may(control::ReadBatch{"mailers", "Render"}));
   EXPECT_FALSE(may(control::ReadBatch{}));
+  EXPECT_TRUE(may(control::PlanBatch{"renderers", "Render"}));
+  EXPECT_FALSE(may(control::PlanBatch{"mailers", "Render", {}, {"renderers", "Render"}}));
+  EXPECT_FALSE(may(control::ReadBatchInOrder{}));
+}
+
+TEST(Permissions, OfAScheduleAreThoseOfItsSubmit) {
+  PeerInfo client{.is_client = true};
+  const auto may = [&]<class M>(const M& message) {
+    return !refusal_for(client, "system/schedule/night", base::fnv1a(M::troupe_message_name()),
+                        base::to_wire_by_name(message));
+  };
+  client.role = Role::observe;
+  EXPECT_FALSE(may(control::SetSchedule{"renderers", "Render"}));
+  client.role = Role::admin;
+  EXPECT_FALSE(may(control::Status{})) << "no message of a schedule";
+  client.role = Role::operate;
+  client.patterns = {"renderers:Render", "*:SetSchedule"};
+  EXPECT_TRUE(may(control::SetSchedule{"renderers", "Render"}));
+  EXPECT_TRUE(may(control::ShowSchedule{}));
+  EXPECT_FALSE(may(control::SetSchedule{"mailers", "Render"}));
+  EXPECT_FALSE(may(control::ReadSchedule{}));
+  EXPECT_FALSE(may(control::RemoveSchedule{}));
 }
 
 TEST(Permissions, LetTheRoleWorkOnlyWorkForItsNames) {

@@ -1,0 +1,39 @@
+#include "node/schedule/schedule_fields.hpp"
+
+#include <gtest/gtest.h>
+
+namespace troupe::node {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr base::WallTime new_year{std::chrono::sys_days{std::chrono::year{2027} / 1 / 1}};
+
+TEST(ScheduleFields, FindsTheLatestOccurrenceThatAnOutageHasCovered) {
+  const auto latest = [](const char* cron, base::Duration outage) {
+    const ScheduleFields schedule{.course = {.next = new_year}};
+    return schedule.latest_due(actors::CronTimes::of(cron, "UTC").value(), new_year + outage) -
+           new_year;
+  };
+  EXPECT_EQ(latest("* * * * *", 0s), 0s);
+  EXPECT_EQ(latest("* * * * *", 90'000h + 59s), 90'000h);
+  EXPECT_EQ(latest("@daily", 23h), 0s);
+  EXPECT_EQ(latest("@daily", 95h), 72h);
+  EXPECT_EQ(latest("0,1,2 0 * * *", 23h), 2min);
+}
+
+TEST(ScheduleFields, KeepsTheRunThatIsNotOverHoweverManyAreSkipped) {
+  ScheduleFields schedule{.course = {.name = "night"}};
+  schedule.add({.outcome = "working", .batch = schedule.batch_id(new_year + 3h, false)});
+  for (int i = 0; i < 50; ++i) {
+    schedule.add({.outcome = "skipped"});
+  }
+  ASSERT_NE(schedule.open_run(), nullptr);
+  EXPECT_EQ(schedule.open_run()->shown.batch, "schedule/night/2027-01-01T03:00Z");
+  EXPECT_EQ(std::tuple(schedule.status().runs.size(), schedule.status().skipped),
+            std::tuple(ScheduleFields::runs_max, 50U));
+  EXPECT_EQ(schedule.batch_id(new_year + 1'005ms, true), "schedule/night/2027-01-01T00:00:01.005Z");
+}
+
+}  // namespace
+}  // namespace troupe::node
