@@ -28,6 +28,7 @@ constexpr base::WallTime unsaved_due = base::StateStore::unsaved_due;
 
 void Waker::start() {
   reads_senders_next_ = true;
+  ticks_at_start_ = ticks_;
   std::exchange(is_ticking_, true) ? want_all() : tick();
 }
 
@@ -49,6 +50,9 @@ void Waker::want_all() {
     const registry::Record* record = claims_.cluster().find(slot);
     if (record == nullptr || record->holder == system_.node()) {
       wanted_.set(number);
+    }
+    if (record != nullptr && reads_senders_next_) {
+      ever_held_.insert(slot);
     }
   };
   auto kinds = kinds_.all();
@@ -74,13 +78,17 @@ void Waker::want_all() {
 
 void Waker::on_settled(const registry::Record& record) {
   const bool is_free = record.state == registry::NameState::released;
+  // The queries since the start have covered a slot that nobody held, and nothing has been saved
+  // there since. A further query would pass over all senders of the other slots.
+  const bool is_covered = !is_single(record.name) && is_stored(record.kind) &&
+                          ever_held_.insert(record.name).second && ticks_ > ticks_at_start_ + 2;
   if (is_free && is_stored(record.name)) {
     freed_[record.name] = system_.clock().now();
     // No Catalog starts it again after its pause, so the next query has to find it.
     run_after(system_, actors::AfterExit::pause_max, [this] { reads_senders_next_ = true; });
   } else if (!is_free && record.holder == system_.node() && !is_single(record.name) &&
              is_stored(record.kind) &&
-             std::exchange(epochs_[record.name], record.epoch) != record.epoch) {
+             std::exchange(epochs_[record.name], record.epoch) != record.epoch && !is_covered) {
     wanted_.set(registry::slot_number(record.name));
     own_ |= wanted_;
     reads_senders_next_ = true;

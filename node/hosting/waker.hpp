@@ -91,6 +91,7 @@ class Waker final : private WaitingLists::Host {
   decltype(Query::slots) wanted_;                 ///< for the next query
   std::map<std::string, std::uint64_t> epochs_;   ///< with which each slot of a pattern last came
   std::map<std::string, base::TimePoint> freed_;  ///< when each hosted name without "*" last ended
+  std::set<std::string> ever_held_;               ///< the slots of which it has seen a record
   std::set<Due> planned_;                         ///< with a timer
   base::TimePoint senders_read_at_;               ///< when those that are due at once are read next
   base::TimePoint whole_query_at_;
@@ -100,6 +101,7 @@ class Waker final : private WaitingLists::Host {
   bool reads_senders_next_ = false;
   bool reads_expiries_ = false;  ///< after the present query; see base::ExpiryList
   std::uint64_t ticks_ = 0;
+  std::uint64_t ticks_at_start_ = 0;
   bool is_querying_ = false;
   bool is_ticking_ = false;
   bool is_stopped_ = false;
