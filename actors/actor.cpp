@@ -137,7 +137,11 @@ void Actor::give_order(Names::Order order, const std::string& name) const {
   if (StoredActor* stored = ActorCell::current_stored()) {
     stored->keeper().tables().get<NameOrders>().add(order, name);
   } else {
-    order == Names::Order::start ? all.start_any(name) : all.stop(name);
+    if (order == Names::Order::start) {
+      all.start_any(name);
+    } else {
+      all.stop(name);
+    }
   }
 }
 

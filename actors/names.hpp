@@ -127,7 +127,11 @@ class Names {
   /// this node or can have no effect. It does not wait until an actor has started or ended. Never
   /// calls it if the node ends first. The orders for one name take effect in sequence.
   virtual void give_order(Order order, const std::string& name, std::function<void()> recorded) {
-    order == Order::start ? start_any(name) : stop(name);
+    if (order == Order::start) {
+      start_any(name);
+    } else {
+      stop(name);
+    }
     recorded();
   }
   [[nodiscard]] virtual base::Outcome publish_any(const std::string& topic, Envelope&& message) = 0;

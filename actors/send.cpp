@@ -108,7 +108,11 @@ bool WaitingSend::attempt_remote() {
     } else if (end->kind == BlockKind::receipt) {
       how = detail::read_receipt(end);
     }
-    how == base::Outcome::mailbox_full ? self->attempt_later(pause_min) : self->finish(how);
+    if (how == base::Outcome::mailbox_full) {
+      self->attempt_later(pause_min);
+    } else {
+      self->finish(how);
+    }
   });
   return true;
 }

@@ -44,7 +44,13 @@ class Part : public Actor {
   void on_stop(ExitReason) override { *diary_ += "-" + name(); }
   void on(const Crash&) { throw std::runtime_error{"crash"}; }
   void on(const Finish&) { stop(); }
-  void on(const Tie& m) { m.is_linked ? link(m.other) : unlink(m.other); }
+  void on(const Tie& m) {
+    if (m.is_linked) {
+      link(m.other);
+    } else {
+      unlink(m.other);
+    }
+  }
   AnyRef on(const Who&) { return self(); }
   Task<> on(Nap) { co_await delay(seconds{1}); }
   void on(const Terminated&) { *diary_ += "!" + name(); }

@@ -101,7 +101,11 @@ base::Result<void> Supervisor::spawn_child(std::uint64_t place, Child& entry) {
       });
       proceed();
     };
-    hook ? hook(reason, tell) : tell();
+    if (hook) {
+      hook(reason, tell);
+    } else {
+      tell();
+    }
   };
   const auto spawned =
       system().spawn_any(*entry.spec.type, entry.spec.maker(), std::move(options), &cell());

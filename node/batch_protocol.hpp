@@ -208,7 +208,8 @@ struct ReadBatch {
   std::uint64_t from = 0;
   std::uint32_t limit = 0;  ///< 0, or more than 10,000: 10,000
   bool waits = false;       ///< for a result, for at most a second
-  /// The id of the job that waits for these results, if a job does. So `troupe why` finds deadlocks.
+  /// The id of the job that waits for these results, if a job does. So `troupe why` finds
+  /// deadlocks.
   std::string job{};
   TROUPE_MESSAGE(ReadBatch, to, message, from, limit, waits, job)
 };
@@ -228,8 +229,8 @@ struct ReadBatchInOrder {
   TROUPE_MESSAGE(ReadBatchInOrder, to, message, from, limit, waits, job)
 };
 
-/// Closes the batch, and cancels its jobs as Actor::cancel() does. Their results follow. The batches
-/// that wait for it are cancelled too.
+/// Closes the batch, and cancels its jobs as Actor::cancel() does. Their results follow. The
+/// batches that wait for it are cancelled too.
 struct CancelBatch {
   using Reply = BatchStatus;
   static constexpr bool idempotent = true;
@@ -404,8 +405,9 @@ struct ScheduleStatus {
   std::uint64_t size = 0;  ///< the jobs of each batch
   bool is_paused = false;
   std::optional<base::WallTime> next_time{};  ///< empty while it is paused
-  std::vector<ScheduleRun> runs{};  ///< the last 20, the latest first. In a ScheduleList, the last 5
-  std::uint64_t skipped = 0;        ///< occurrences since it last submitted one
+  std::vector<ScheduleRun>
+      runs{};                 ///< the last 20, the latest first. In a ScheduleList, the last 5
+  std::uint64_t skipped = 0;  ///< occurrences since it last submitted one
   base::WallTime created{};
   TROUPE_MESSAGE(ScheduleStatus, name, to, message, cron, zone, options, size, is_paused, next_time,
                  runs, skipped, created)

@@ -52,7 +52,7 @@ struct WorkFilter {
   std::string key{};
   std::string message{};  ///< its type
   std::string failure{};  ///< a part of the last failure, or of FailureGroup::text
-  bool waiting = false;  ///< not scheduled or blocked
+  bool waiting = false;   ///< not scheduled or blocked
   bool running = false;
   bool failing = false;  ///< it has a last failure, also if it runs again
   bool overdue = false;

@@ -210,7 +210,11 @@ class TreeWorld {
       auto at = node.objects.begin();
       std::advance(at, static_cast<std::ptrdiff_t>(random_.below(node.objects.size())));
       const std::string name = at->first;
-      dice < 9 ? fail(id, name) : move(id, name);
+      if (dice < 9) {
+        fail(id, name);
+      } else {
+        move(id, name);
+      }
     } else if (dice == 11 && !is_stopped_ && clock_ > 20 && random_.below(4) == 0) {
       is_stopped_ = true;
       write(id, {.kind = Kind::stop, .name = "p"});

@@ -48,8 +48,11 @@ struct Outgoing {
     if (trace != nullptr) {
       base::append_record(records, base::RecordKind::trace, {}, *trace);
     }
-    kind == base::RecordKind::message ? base::append_record(records, kind, body)
-                                      : base::append_record(records, kind, body, request);
+    if (kind == base::RecordKind::message) {
+      base::append_record(records, kind, body);
+    } else {
+      base::append_record(records, kind, body, request);
+    }
   }
 };
 

@@ -300,7 +300,11 @@ void ActorCell::wait_for_room(const std::shared_ptr<WaitingSend>& sender) {
   if (handled == Handled::done) [[likely]] {
     asker_ = nullptr;
     message.drop();
-    counters != nullptr ? counters->count_handled() : system().ledger().count_handled(type().kind);
+    if (counters != nullptr) {
+      counters->count_handled();
+    } else {
+      system().ledger().count_handled(type().kind);
+    }
   } else {
     finish_message(message, handled);
   }

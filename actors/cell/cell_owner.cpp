@@ -200,7 +200,8 @@ void CellOwner::tell_undelivered(const OutboxEntry& entry, const DeliveryEnd& en
 
 void CellOwner::tell_paused(const OutboxEntry& entry, base::ByteView body) {
   dynamic_cast<TaggingSender&>(cell_.object())
-      .on_paused(entry.terms.tag, body, {entry.runs, entry.added_ms, entry.retry, entry.setbacks, entry.start_by});
+      .on_paused(entry.terms.tag, body,
+                 {entry.runs, entry.added_ms, entry.retry, entry.setbacks, entry.start_by});
 }
 
 void CellOwner::tell_room() {

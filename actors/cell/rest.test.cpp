@@ -103,7 +103,11 @@ TEST_F(Rest, WaitsWhileTheActorHasAnythingToLose) {
   for (const Case& c : cases) {
     bool has_begun = false;
     const auto actor =
-        sleeper([&](Sleeper& me) { std::exchange(has_begun, true) ? c.end(me) : c.begin(me); });
+        sleeper([&](Sleeper& me) { if (std::exchange(has_begun, true)) {
+          c.end(me);
+        } else {
+          c.begin(me);
+        } });
     EXPECT_EQ(tie_of(actor), Tie::none);
     EXPECT_EQ(actor.tell(Do{}), base::Outcome::accepted);
     advance(60s);

@@ -180,8 +180,11 @@ bool StoredActor::begin_once(OnceRequest once, const MessageBlock& message) {
     Envelope again = put_back(copy_message(message, Answerable::yes), asker);
     // Stored work comes again by itself if the actor ends, and may have to pass a full outbox.
     // Other messages go on to the next actor, as those in the mailbox do.
-    is_stored ? table.put_first(std::move(again))
-              : own.parts_->use_stash().put_first(std::move(again));
+    if (is_stored) {
+      table.put_first(std::move(again));
+    } else {
+      own.parts_->use_stash().put_first(std::move(again));
+    }
   }
   keeper_.skip_comparison();
   return false;

@@ -163,7 +163,11 @@ class FailingHandler : public StoredWorkTest,
   template <class Send>
   void with_message(const Send& send) {
     const auto& [how, waits] = GetParam();
-    how == "return" ? send(Charge{how, waits}) : send(Chore{how, waits});
+    if (how == "return") {
+      send(Charge{how, waits});
+    } else {
+      send(Chore{how, waits});
+    }
   }
   /// G15: an exception undoes only the changes since the last co_await.
   [[nodiscard]] static Int kept_by_each_failure() {

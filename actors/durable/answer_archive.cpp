@@ -211,8 +211,11 @@ void AnswerArchive::drop(const Run& run, Entries& save) {
   for (std::uint32_t i = 0; i < run.segments; ++i) {
     save[segment_key(run.first_segment + i)] = {};
   }
-  run.size < run_size ? index_.drop_open_run(save)
-                      : index_.drop_closed_run(run.first_segment, save);
+  if (run.size < run_size) {
+    index_.drop_open_run(save);
+  } else {
+    index_.drop_closed_run(run.first_segment, save);
+  }
 }
 
 void AnswerArchive::note_change(base::StateStore::State& save) {

@@ -264,7 +264,11 @@ void Deduplicator::validate() const {
 
 void Deduplicator::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
   for (StoredAnswer& answer : std::exchange(noted_, {})) {
-    answer.key.number != 0 ? senders_.add(std::move(answer)) : answers_.add(std::move(answer));
+    if (answer.key.number != 0) {
+      senders_.add(std::move(answer));
+    } else {
+      answers_.add(std::move(answer));
+    }
   }
   has_answered_stored_work_ = wants_commit_ = false;
   senders_.commit(save.entries);
@@ -312,7 +316,11 @@ void Deduplicator::on_alarm() {
   wants_commit_ = answers_.archive_time() <= now;
   sweeper_.note_time(now);
   if (!sweeper_.is_sweeping() && sweeper_.due() <= now) {
-    unread_senders_ && !unread_senders_->has_all() ? unread_senders_->read_all() : sweeper_.begin();
+    if (unread_senders_ && !unread_senders_->has_all()) {
+      unread_senders_->read_all();
+    } else {
+      sweeper_.begin();
+    }
   }
 }
 

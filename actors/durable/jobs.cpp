@@ -568,8 +568,8 @@ void Jobs::send_body(const Key& key, const std::shared_ptr<ReplyRight>& worker) 
       entries_.tell_failure(job.item->entry, "the store has lost its message; cancel the job");
     } else {
       context_.owner.call_outside([&] {
-        worker->send(
-            Envelope::of(BlockKind::reply, message_type<JobBody>, JobBody{std::move(body), job.item->entry.setbacks.checkpoint}));
+        worker->send(Envelope::of(BlockKind::reply, message_type<JobBody>,
+                                  JobBody{std::move(body), job.item->entry.setbacks.checkpoint}));
       });
       if (const OutboxEntry& entry = job.item->entry; has_run(entry)) {
         context_.owner.request(entry.runner, request_of(RunStep{RunStep::Verb::probe}),
@@ -681,12 +681,11 @@ void Jobs::on_report(Job& job, Envelope& reply) {
         return;
       }
       // So a handler that makes them in a loop sends no more than the store takes.
-      context_.committer.call_when_stored(
-          [this, key = job.item->key(), is_same = is_in_step(job)] {
-            if (is_same()) {
-              await(jobs_.at(key));
-            }
-          });
+      context_.committer.call_when_stored([this, key = job.item->key(), is_same = is_in_step(job)] {
+        if (is_same()) {
+          await(jobs_.at(key));
+        }
+      });
       return;
     case State::ready: fetch(job, report.reply_bytes()); return;
     case State::replied:

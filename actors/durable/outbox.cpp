@@ -180,7 +180,7 @@ void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& optio
        .added_ms = owner.clock().wall_now().time_since_epoch() / std::chrono::milliseconds{1},
        .backoff = options.backoff,
        .is_job = traits.lacks_state || plans_start(options) ||
-           (traits.is_idempotent && jobs_ && jobs_->has_receiver(receiver)),
+                 (traits.is_idempotent && jobs_ && jobs_->has_receiver(receiver)),
        .terms = std::move(terms),
        .trace = TraceScope::current(),
        .start_by = traits.start_by},

@@ -22,10 +22,13 @@ class AnyOutboxEntry : public testing::OutboxTest, public ::testing::WithParamIn
       return;
     }
     const auto request = owner.take_request();
-    state == RunReport::State::replied ? request.reply()
-    : state == RunReport::State::failed
-        ? request.fail(AskError::of_exception(AskError::Kind::may_have_run, why))
-        : request.fail(Refusal{why}.error());
+    if (state == RunReport::State::replied) {
+      request.reply();
+    } else if (state == RunReport::State::failed) {
+      request.fail(AskError::of_exception(AskError::Kind::may_have_run, why));
+    } else {
+      request.fail(Refusal{why}.error());
+    }
     owner.run_for({});
   }
   void recall() {

@@ -179,7 +179,11 @@ void StateKeeper::on_alarm() {
   }
   work_->alarm_at = never_due;
   work_->tables.for_each([](WorkTable& table) { table.on_alarm(); });
-  needs().is_changed ? save_entries() : plan();
+  if (needs().is_changed) {
+    save_entries();
+  } else {
+    plan();
+  }
 }
 
 // The actor's life.
@@ -219,7 +223,11 @@ void StateKeeper::restore(Actor& actor) {
 
 void StateKeeper::begin() {
   if (work_) {
-    work_->tables.for_each([this](WorkTable& table) { has_begun_ ? void() : table.begin(); });
+    work_->tables.for_each([this](WorkTable& table) {
+      if (!has_begun_) {
+        table.begin();
+      }
+    });
   }
   has_begun_ = true;
 }

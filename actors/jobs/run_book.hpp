@@ -163,8 +163,8 @@ class RunBook {
     base::TimePoint inquired_at{};
     bool outlives_forget = false;
     bool was_awaited = false;
-    std::uint64_t reply_bytes_max = 0;  ///< for `asker`
-    std::shared_ptr<void> booking{};    ///< destroyed outside of the lock
+    std::uint64_t reply_bytes_max = 0;                ///< for `asker`
+    std::shared_ptr<void> booking{};                  ///< destroyed outside of the lock
     std::optional<std::uint64_t> known_checkpoint{};  ///< to `asker`
     base::Bytes inherited_checkpoint{};               ///< until its handler begins
   };

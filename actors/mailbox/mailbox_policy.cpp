@@ -29,7 +29,11 @@ void PolicyLane::configure(const MailboxPolicy& policy, PriorityOf priority_of) 
 MessageBlock* PolicyLane::take(Levels::iterator level, bool is_first) {
   std::deque<Queued>& messages = level->second.messages;
   const Queued taken = is_first ? messages.front() : messages.back();
-  is_first ? messages.pop_front() : messages.pop_back();
+  if (is_first) {
+    messages.pop_front();
+  } else {
+    messages.pop_back();
+  }
   level->second.bytes -= taken.bytes;
   bytes_ -= taken.bytes;
   if (messages.empty()) {

@@ -35,7 +35,11 @@ class AtomicRef {
   bool compare_exchange_strong(Ref& expected, const Ref& ref, auto... /*orders*/) {
     const base::MutexLock lock{mutex_};
     const bool is_expected = ref_ == expected;
-    (is_expected ? ref_ : expected) = is_expected ? ref : ref_;
+    if (is_expected) {
+      ref_ = ref;
+    } else {
+      expected = ref_;
+    }
     return is_expected;
   }
   bool compare_exchange_weak(Ref& expected, const Ref& ref, auto... /*orders*/) {

@@ -9,7 +9,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <utility>
 #include <vector>
 
 #include "actors/message/kind_table.hpp"
@@ -22,7 +21,8 @@ namespace troupe::actors {
 /// `scheduled`: its delay is not over.
 enum class WorkState : std::uint8_t { waiting, running, failing, paused, scheduled };
 [[nodiscard]] constexpr std::string_view to_string(WorkState state) {
-  constexpr std::array<std::string_view, 5> names{"waiting", "running", "failing", "paused", "scheduled"};
+  constexpr std::array<std::string_view, 5> names{"waiting", "running", "failing", "paused",
+                                                  "scheduled"};
   return names.at(static_cast<std::size_t>(state));
 }
 /// Replied, and then each Undelivered::Reason.
@@ -38,8 +38,8 @@ enum class WorkOutcome : std::uint8_t {
   not_started,
 };
 inline constexpr std::array<std::string_view, 9> work_outcome_names{
-    "replied",   "refused",   "attempts_used", "timed_out",
-    "cancelled", "too_large", "no_receiver",   "reply_dropped", "not_started"};
+    "replied",   "refused",     "attempts_used", "timed_out",  "cancelled",
+    "too_large", "no_receiver", "reply_dropped", "not_started"};
 
 /// The jobs and deliveries of one node for one receiver.
 struct WorkFigures {
@@ -143,7 +143,8 @@ class WorkBook {
   std::map<std::string, std::unique_ptr<Account>> accounts_ TROUPE_GUARDED_BY(mutex_);
   std::map<std::string, std::string> quarantined_ TROUPE_GUARDED_BY(mutex_);
   /// Until when each counts, by pool and job.
-  std::map<std::pair<std::string, std::string>, base::TimePoint> awaiting_ TROUPE_GUARDED_BY(mutex_);
+  std::map<std::pair<std::string, std::string>, base::TimePoint> awaiting_
+      TROUPE_GUARDED_BY(mutex_);
   base::TimePoint awaiting_pruned_at_ TROUPE_GUARDED_BY(mutex_){};
   std::size_t strangers_ TROUPE_GUARDED_BY(mutex_) = 0;
 };

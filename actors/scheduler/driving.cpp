@@ -57,7 +57,11 @@ Runnable* WorkerPool::drive(Worker& me) {
 
 void WorkerPool::wake(Worker& worker) {
   // A worker that has just stopped driving sees in time why it was woken.
-  worker.is_driving.load(std::memory_order_relaxed) ? driver_->wake() : worker.wake.notify_one();
+  if (worker.is_driving.load(std::memory_order_relaxed)) {
+    driver_->wake();
+  } else {
+    worker.wake.notify_one();
+  }
 }
 
 // What many short turns have sent leaves in one batch. During a long turn, a patrol sends it.

@@ -41,7 +41,11 @@ class BasicRunQueue {
 
   /// Adds a runnable behind all others. For one that has just run.
   void push_last(Runnable& runnable) {
-    overflow_size_.load(std::memory_order_relaxed) == 0 ? push(runnable) : overflow(runnable);
+    if (overflow_size_.load(std::memory_order_relaxed) == 0) {
+      push(runnable);
+    } else {
+      overflow(runnable);
+    }
   }
 
   /// Returns null only if the queue is empty.

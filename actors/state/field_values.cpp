@@ -222,7 +222,11 @@ bool FieldValues::note_changes(Actor& actor, bool is_waiting) {
 }
 
 void FieldValues::adopt() {
-  rare_ && !rare_->merged.empty() ? load(rare_->merged) : good_.reset();
+  if (rare_ && !rare_->merged.empty()) {
+    load(rare_->merged);
+  } else {
+    good_.reset();
+  }
   if (rare_) {
     for (const std::string& name : std::exchange(rare_->dropped_maps, {})) {
       map_of(name).erase_all(rare_->unsaved);

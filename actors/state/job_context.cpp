@@ -33,9 +33,9 @@ std::string detail::JobState::output() const {
 
 void detail::JobState::set_checkpoint(base::Bytes value) {
   if (value.size() > checkpoint_bytes_max) {
-    throw std::length_error{
-        "a checkpoint may take " + std::to_string(checkpoint_bytes_max) + " bytes, and this one " +
-        std::to_string(value.size()) + ": keep the data in a file, and store its path"};
+    throw std::length_error{"a checkpoint may take " + std::to_string(checkpoint_bytes_max) +
+                            " bytes, and this one " + std::to_string(value.size()) +
+                            ": keep the data in a file, and store its path"};
   }
   {
     const base::MutexLock lock{mutex_};

@@ -118,8 +118,11 @@ TEST_F(Remind, SmallAndLargeOnesReplaceEachOtherThroughSleep) {
     const std::string key = std::to_string(random.below(3));
     const std::string text = model[key] = std::string(200 * random.below(3), key[0]);
     act([&](Bell& bell) {
-      text.empty() ? bell.cancel_reminder<Ring>(key)
-                   : bell.remind(base::WallTime{(i / 10 + 1) * 1h}, Ring{text}, key);
+      if (text.empty()) {
+        bell.cancel_reminder<Ring>(key);
+      } else {
+        bell.remind(base::WallTime{(i / 10 + 1) * 1h}, Ring{text}, key);
+      }
       bell.heard.clear();
     });
     system_.advance(random.below(2) * 10s);

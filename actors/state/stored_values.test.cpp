@@ -324,7 +324,11 @@ TEST_F(StoredValues, AStoredMapIsAMapThroughThrowsAndSleep) {
     step = [&](Texts& map) {
       ASSERT_EQ(PlainTexts(map.begin(), map.end()), model) << "step " << i;
       change_at_random(map, choices);
-      throws ? throw std::runtime_error{"a bug"} : change_at_random(model, choices);
+      if (throws) {
+        throw std::runtime_error{"a bug"};
+      } else {
+        change_at_random(model, choices);
+      }
     };
     ASSERT_NE(system.ask(system.find<Holder<Texts>>("a/1"), Use{}).ok(), throws);
     system.advance(random.chance(0.2) ? 10s : 6s);

@@ -134,7 +134,11 @@ class FieldMerger {
     if (stored.size() > before.size() ||
         !std::equal(stored.begin(), stored.end(), before.begin(), may_be_same_element)) {
       // A set, which has put its elements into another order.
-      is_same_value(change.before, change.after) ? out.raw(change.stored) : refuse();
+      if (is_same_value(change.before, change.after)) {
+        out.raw(change.stored);
+      } else {
+        refuse();
+      }
       return;
     }
     std::map<std::string_view, Equals> groups;

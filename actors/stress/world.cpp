@@ -109,7 +109,11 @@ class Laborer : public Actor {
     }
   }
   std::uint64_t on(const Query& m) {
-    is_shared_ ? world_.evidence.note_shared(m.question) : world_.evidence.note_handled(m.question);
+    if (is_shared_) {
+      world_.evidence.note_shared(m.question);
+    } else {
+      world_.evidence.note_handled(m.question);
+    }
     if (random().below(50) == 0) {
       on(Fail{});
     }

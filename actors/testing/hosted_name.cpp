@@ -19,7 +19,11 @@ HostedName::HostedName(actors::ActorSystem& actors, Host host)
                         actors::ExitReason reason, const std::function<void()>& proceed) {
     const actors::ExitReport exit = actors::ActorCell::current()->exit_report();
     actors::ActorCell::call_outside([&] { on_exit(exit); });
-    users ? users(reason, proceed) : proceed();
+    if (users) {
+      users(reason, proceed);
+    } else {
+      proceed();
+    }
   };
   if (!options.on_left) {
     options.on_left = [this](Envelope&& message) {

@@ -36,13 +36,19 @@ void MemoryStore::save(std::string name, std::uint64_t, State state, Callback<vo
 
 void MemoryStore::read(std::string name, Callback<State> done) {
   const auto found = states_.find(name);
-  found == states_.end()
-      ? done(no_state(name))
-      : done(State{found->second.version, found->second.fields, {}, found->second.due});
+  if (found == states_.end()) {
+    done(no_state(name));
+  } else {
+    done(State{found->second.version, found->second.fields, {}, found->second.due});
+  }
 }
 
 void MemoryStore::erase(std::string name, Callback<void> done) {
-  states_.erase(name) == 0 ? done(no_state(name)) : done({});
+  if (states_.erase(name) == 0) {
+    done(no_state(name));
+  } else {
+    done({});
+  }
 }
 
 void MemoryStore::list(std::string prefix, Callback<std::vector<Row>> done) {

@@ -235,7 +235,11 @@ void wire_encode(WireWriter& out, const T& value) {
     }
   } else {
     constexpr auto names = T::troupe_field_names();
-    out.by_name ? out.map(names.size()) : out.array(names.size());
+    if (out.by_name) {
+      out.map(names.size());
+    } else {
+      out.array(names.size());
+    }
     value.troupe_fields()([&](const auto&... fields) {
       std::size_t i = 0;
       ((out.by_name ? out.text(names[i++]) : void(), wire_encode(out, fields)), ...);

@@ -25,7 +25,11 @@ bool read_ns(WireReader& in, Value& value, Parse parse, std::string_view expecte
 }  // namespace
 
 void write_duration(WireWriter& out, Duration value) {
-  out.by_name ? out.text(exact_text(value)) : out.signed_integer(value.count());
+  if (out.by_name) {
+    out.text(exact_text(value));
+  } else {
+    out.signed_integer(value.count());
+  }
 }
 
 bool read_duration(WireReader& in, Duration& value) {
@@ -33,7 +37,11 @@ bool read_duration(WireReader& in, Duration& value) {
 }
 
 void write_time(WireWriter& out, WallTime value) {
-  out.by_name ? out.text(exact_text(value)) : out.signed_integer(value.time_since_epoch().count());
+  if (out.by_name) {
+    out.text(exact_text(value));
+  } else {
+    out.signed_integer(value.time_since_epoch().count());
+  }
 }
 
 bool read_time(WireReader& in, WallTime& value) {

@@ -182,8 +182,16 @@ void write_random(Random& random, int depth, WireWriter& ours, Library& library)
   }
   const std::uint32_t count = size % 20;
   const bool is_map = random.chance(0.5);
-  is_map ? ours.map(count) : ours.array(count);
-  is_map ? library.pack_map(count) : library.pack_array(count);
+  if (is_map) {
+    ours.map(count);
+  } else {
+    ours.array(count);
+  }
+  if (is_map) {
+    library.pack_map(count);
+  } else {
+    library.pack_array(count);
+  }
   for (std::uint32_t i = 0; i < (is_map ? 2 * count : count); ++i) {
     write_random(random, depth - 1, ours, library);
   }

@@ -63,7 +63,11 @@ void WireWriter::nil() {
 
 void WireWriter::boolean(bool value) {
   reserve(header_bytes_max);
-  value ? Packer{*this}.pack_true() : Packer{*this}.pack_false();
+  if (value) {
+    Packer{*this}.pack_true();
+  } else {
+    Packer{*this}.pack_false();
+  }
 }
 
 void WireWriter::unsigned_integer(std::uint64_t value) {

@@ -132,8 +132,11 @@ class Broker final : public Agent {
   Id on(const Engage& m) {
     const base::WallTime long_ago{1s};  // due by every calendar
     const std::string key = std::to_string(m.id);
-    needs_coroutine(m.errand) ? remind(long_ago, Haggle{m.errand}, key)
-                              : remind(long_ago, Refer{m.errand}, key);
+    if (needs_coroutine(m.errand)) {
+      remind(long_ago, Haggle{m.errand}, key);
+    } else {
+      remind(long_ago, Refer{m.errand}, key);
+    }
     facts_[m.id].emplace_back("engaged");
     return m.id;
   }
@@ -165,10 +168,18 @@ class Principal final : public actors::Actor {
     };
     if (m.way == Way::job) {
       const auto to = find<Agent>(random().chance(0.5) ? "agents" : "agent/1");
-      needs_coroutine(m.errand) ? send(to, HaggleJob{m.errand}) : send(to, ReferJob{m.errand});
+      if (needs_coroutine(m.errand)) {
+        send(to, HaggleJob{m.errand});
+      } else {
+        send(to, ReferJob{m.errand});
+      }
     } else {
       const auto to = find<Broker>("broker/1");
-      needs_coroutine(m.errand) ? send(to, Haggle{m.errand}) : send(to, Refer{m.errand});
+      if (needs_coroutine(m.errand)) {
+        send(to, Haggle{m.errand});
+      } else {
+        send(to, Refer{m.errand});
+      }
     }
     facts_[m.id].emplace_back("engaged");
     return m.id;

@@ -44,7 +44,11 @@ class RealDisk final : public Disk {
   RealDisk& operator=(const RealDisk&) = delete;
 
   void set_syncs_failing(bool is_failing) override {
-    is_failing ? disk_.fail_syncs() : disk_.mend_syncs();
+    if (is_failing) {
+      disk_.fail_syncs();
+    } else {
+      disk_.mend_syncs();
+    }
   }
   void cut_power() override {
     disk_.cut_power();
@@ -184,7 +188,13 @@ TEST_F(AllFeaturesInProcesses, KeepTheirPromisesWithAFolder) {
   if (!disk.is_there()) {
     GTEST_SKIP() << "no file system can be mounted";
   }
-  run(harness::seed(3), {folder, [&](bool is_away) { is_away ? disk.fill() : disk.empty(); }});
+  run(harness::seed(3), {folder, [&](bool is_away) {
+                           if (is_away) {
+                             disk.fill();
+                           } else {
+                             disk.empty();
+                           }
+                         }});
 }
 
 TEST_F(AllFeaturesInProcesses, KeepAllConfirmedWorkThroughPowerCuts) {
@@ -202,8 +212,13 @@ TEST_F(AllFeaturesInProcesses, KeepTheirPromisesWithPostgres) {
   if (server == nullptr) {
     GTEST_SKIP() << "PostgreSQL is not installed";
   }
-  run(harness::seed(5), {"postgresql://troupe@" + ip + "/postgres",
-                         [&](bool is_away) { is_away ? server->stop() : server->start_again(); }});
+  run(harness::seed(5), {"postgresql://troupe@" + ip + "/postgres", [&](bool is_away) {
+                           if (is_away) {
+                             server->stop();
+                           } else {
+                             server->start_again();
+                           }
+                         }});
 }
 
 }  // namespace

@@ -347,7 +347,8 @@ class Producer final : public actors::Actor {
       expect(result.reason == reason, id, "a planned job ends for the right reason");
       expect(!reason.empty() || result.reply == base::to_wire(id), id,
              "results come in order, and a batch stays for those behind it");
-      expect(reason.empty() || !credits.aired.contains(id), id, "a job that was ended never begins");
+      expect(reason.empty() || !credits.aired.contains(id), id,
+             "a job that was ended never begins");
     }
   }
 
@@ -367,13 +368,13 @@ class Producer final : public actors::Actor {
     const auto shown = co_await std::move(showing);
     const std::vector<node::control::ScheduleRun> runs = shown.value_or({}).runs;
     const Id last_minute = (now - 10) / 60 * 60;
-    expect(shown.ok() &&
-               (last_minute <= set->id || (!runs.empty() && seconds_of(runs[0].due) >= last_minute)),
+    expect(shown.ok() && (last_minute <= set->id ||
+                          (!runs.empty() && seconds_of(runs[0].due) >= last_minute)),
            0, "a schedule loses no occurrence");
     for (const node::control::ScheduleRun& run : runs) {
-      expect(run.outcome == "succeeded" || run.outcome == "skipped" ||
-                 seconds_of(run.due) > now - 10,
-             0, "a schedule knows how its runs have ended");
+      expect(
+          run.outcome == "succeeded" || run.outcome == "skipped" || seconds_of(run.due) > now - 10,
+          0, "a schedule knows how its runs have ended");
     }
   }
 

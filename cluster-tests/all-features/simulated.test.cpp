@@ -72,7 +72,11 @@ class SimulatedMachines final : public Machines,
     world.leave(node);
   }
   void set_frozen(Node node, bool is_frozen) override {
-    is_frozen ? world.freeze(node) : world.thaw(node);
+    if (is_frozen) {
+      world.freeze(node);
+    } else {
+      world.thaw(node);
+    }
   }
   void cut(Node from, Node to) override {
     world.network().partition(world.address(from), world.address(to),

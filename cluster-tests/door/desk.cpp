@@ -67,7 +67,11 @@ class Desk : public troupe::Actor {
         co_return;
       }
     }
-    m.refusal.empty() ? out.finish() : out.refuse(m.refusal);
+    if (m.refusal.empty()) {
+      out.finish();
+    } else {
+      out.refuse(m.refusal);
+    }
   }
 
  private:

@@ -173,7 +173,11 @@ void Chaos::ask_pool(const std::string& at) {
 void Chaos::talk() {
   for (const std::string& name : nodes_) {
     if (world_->is_running(name) && name != frozen_ && random_.chance(0.3)) {
-      faults_.pool&& random_.chance(0.2) ? ask_pool(name) : ask(name);
+      if (faults_.pool&& random_.chance(0.2)) {
+        ask_pool(name);
+      } else {
+        ask(name);
+      }
     }
   }
 }

@@ -64,7 +64,11 @@ class Account : public troupe::Actor {
         co_return;
       }
     }
-    m.to < 0 ? to.refuse("it cannot count down") : to.finish();
+    if (m.to < 0) {
+      to.refuse("it cannot count down");
+    } else {
+      to.finish();
+    }
   }
 
  private:

@@ -91,8 +91,11 @@ class Desk : public Renderer {
   explicit Desk(Seen& seen) : Renderer(seen) { ++seen.objects; }
   void on(Submit m) {
     for (int i = 0; i < m.count; ++i, ++m.job.number) {
-      m.to == "pool" ? deliver(find<Renderer>(m.to), m.job, {.attempts = m.attempts})
-                     : deliver(find<Renderer::Protocol>(m.to), m.job, {.attempts = m.attempts});
+      if (m.to == "pool") {
+        deliver(find<Renderer>(m.to), m.job, {.attempts = m.attempts});
+      } else {
+        deliver(find<Renderer::Protocol>(m.to), m.job, {.attempts = m.attempts});
+      }
     }
   }
   void on(const actors::Replied<Render>& r) {
@@ -110,7 +113,11 @@ class Desk : public Renderer {
   Results on(const Fetch&) const { return results_; }
   void on(const Forget& m) {
     seen_.forgotten += m.after == 0s ? 1 : 0;
-    m.after == 0s ? erase_state() : remind(m.after, Forget{});
+    if (m.after == 0s) {
+      erase_state();
+    } else {
+      remind(m.after, Forget{});
+    }
   }
   TROUPE_STATE(results_)
 };
@@ -146,7 +153,11 @@ class DurableWork : public WorldTest {
       node.host<Desk>("desk/*", {.idle = 1s}, std::ref(seen_));
       node.host<Desk>("office", {}, std::ref(seen_));
       node.host<Desk>(name + "/*", {.idle = 1s}, std::ref(seen_));
-      name == older_ ? node.host<OlderDesk>("shop") : node.host<Desk>("shop", {}, std::ref(seen_));
+      if (name == older_) {
+        node.host<OlderDesk>("shop");
+      } else {
+        node.host<Desk>("shop", {}, std::ref(seen_));
+      }
       node.host<Renderer>("pool", {.workers = 4}, std::ref(seen_));
       node.host<Renderer>("narrow", {.mailbox_messages_max = 8, .workers = 1}, std::ref(seen_));
       node.host<Renderer>("plain", {}, std::ref(seen_));

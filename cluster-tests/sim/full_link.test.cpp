@@ -136,7 +136,11 @@ TEST_F(FullLink, ReportsToTheCurrentWatchersOnly) {
   const auto change_minds = [&] {
     for (int change = 0; change < 2000; ++change) {
       const std::size_t pair = world.random().below(pairs);
-      is_watching[pair] ? unwatch(pair) : watch(pair);
+      if (is_watching[pair]) {
+        unwatch(pair);
+      } else {
+        watch(pair);
+      }
       is_watching[pair] = !is_watching[pair];
     }
     world.run_for(milliseconds{50});

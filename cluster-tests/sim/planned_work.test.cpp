@@ -205,7 +205,8 @@ class Planned : public WorldTest {
       std::size_t bytes = 0;
       for (const control::BatchResult& result : page.results) {
         EXPECT_EQ(result.index, all.size());
-        const std::string reply = base::from_wire<std::string>(result.reply).value_or(result.reason);
+        const std::string reply =
+            base::from_wire<std::string>(result.reply).value_or(result.reason);
         all.push_back(reply.substr(0, reply.find(' ')));
         bytes += result.reply.size();
       }
@@ -246,8 +247,11 @@ TEST_F(Planned, ADelayedBatchSleepsAndBeginsAtItsTimeAfterAllNodesHaveRestarted)
   EXPECT_EQ(std::tuple(job("cart").state, job("cart").next_time), std::tuple("scheduled", time));
   EXPECT_EQ(base::from_wire<Sew>(job("many", 299).input).value().seam, 299);
   world.run_for(5s);
-  EXPECT_TRUE(ask_control(control::List{.prefix = control::batch_prefix, .limit = 9}).value().names.empty());
-  EXPECT_EQ(std::tuple(total().scheduled, total().waiting, total().oldest_ms), std::tuple(301U, 0U, 0));
+  EXPECT_TRUE(ask_control(control::List{.prefix = control::batch_prefix, .limit = 9})
+                  .value()
+                  .names.empty());
+  EXPECT_EQ(std::tuple(total().scheduled, total().waiting, total().oldest_ms),
+            std::tuple(301U, 0U, 0));
   EXPECT_EQ(ask_control(control::RetryWork{.all = true}).value().changed, 0U);
   EXPECT_FALSE(ask_batch("cart", control::SteerJob{}).value().is_changed);
 
@@ -268,8 +272,8 @@ TEST_F(Planned, ABadPlanOrAnotherOneIsRefused) {
     return answer.ok() ? std::pair{base::Errc::refused, std::string{}}
                        : std::pair{answer.error().code, answer.error().reason};
   };
-  using ::testing::Pair;
   using base::Errc;
+  using ::testing::Pair;
   EXPECT_THAT(refusal("cart", {.delay = 2h}), Pair(Errc::already_exists, HasSubstr("delay 3600s")));
   EXPECT_THAT(refusal("cart", {}), Pair(Errc::already_exists, HasSubstr("delay 3600s")));
   EXPECT_THAT(refusal("b", {.delay = -1s}), Pair(Errc::invalid_argument, HasSubstr("10 years")));
@@ -278,7 +282,8 @@ TEST_F(Planned, ABadPlanOrAnotherOneIsRefused) {
   EXPECT_THAT(refusal("b", {.delay = 1s, .start_at = base::WallTime{}}),
               Pair(Errc::invalid_argument, HasSubstr("not both")));
   EXPECT_THAT(refusal("b", {.after = {"b"}}), Pair(Errc::invalid_argument, HasSubstr("itself")));
-  EXPECT_THAT(refusal("b", {.after = {"cart", "typo"}}), Pair(Errc::not_found, HasSubstr("'typo'")));
+  EXPECT_THAT(refusal("b", {.after = {"cart", "typo"}}),
+              Pair(Errc::not_found, HasSubstr("'typo'")));
   EXPECT_FALSE(exists("b"));
   for (const std::string& name : world.running()) {
     world.node(name).system().core().set_has_waiting_lists(false);
@@ -299,7 +304,8 @@ TEST_F(Planned, ACancelEndsAScheduledJobAtOnce) {
   ASSERT_TRUE(ask_batch("whole", control::RetryBatch{}).ok());
   EXPECT_TRUE(ask_batch("one", control::SteerJob{}).value().is_changed);
   world.run_for(5s);
-  EXPECT_EQ(std::tuple(job("whole", 7).state, job("one").state), std::tuple("scheduled", "scheduled"));
+  EXPECT_EQ(std::tuple(job("whole", 7).state, job("one").state),
+            std::tuple("scheduled", "scheduled"));
   EXPECT_TRUE(shop.starts.empty());
   set_calendars(1h);
   EXPECT_TRUE(world.run_until([&] { return shop.starts.size() == 301; }, 70s));
@@ -307,7 +313,8 @@ TEST_F(Planned, ACancelEndsAScheduledJobAtOnce) {
 
 TEST_F(Planned, StartWithinEndsOnlyTheJobsThatHaveNotBegun) {
   const int count = static_cast<int>(node::BatchWindow::jobs_max) + 500;
-  control::PlanBatch batch = planned(seams(count, {.time = 8s, .tears = true}), {.start_within = 3s});
+  control::PlanBatch batch =
+      planned(seams(count, {.time = 8s, .tears = true}), {.start_within = 3s});
   batch.part.attempts = 2;
   ASSERT_TRUE(ask_batch("late", batch).ok());
   world.run_for(5s);

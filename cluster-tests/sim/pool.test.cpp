@@ -274,8 +274,11 @@ class JobsWithKills {
         (result.ok() ? done_ : unknown_).insert(number);
       }
     };
-    is_idempotent(number) ? pool.ask(Convert{number}, seconds{20}).then(end)
-                          : pool.ask(Charge{number}, seconds{20}).then(end);
+    if (is_idempotent(number)) {
+      pool.ask(Convert{number}, seconds{20}).then(end);
+    } else {
+      pool.ask(Charge{number}, seconds{20}).then(end);
+    }
   }
   void fail_something() {
     const std::string name = "n" + std::to_string(1 + world_.random().below(4));

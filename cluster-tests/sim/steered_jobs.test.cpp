@@ -140,8 +140,11 @@ class Director : public actors::Actor {
 
   explicit Director(Set& set) : set_(set) {}
   void shoot(const std::string& to, Shot shot, const actors::DeliveryOptions& options = {}) {
-    to == "archive" ? deliver(find<Archive>(to), std::move(shot), options)
-                    : deliver(find<Camera>(to), std::move(shot), options);
+    if (to == "archive") {
+      deliver(find<Archive>(to), std::move(shot), options);
+    } else {
+      deliver(find<Camera>(to), std::move(shot), options);
+    }
   }
   void on(const Direct& /*unused*/) { set_.direction(*this); }
   void on(const Remember& /*unused*/) {

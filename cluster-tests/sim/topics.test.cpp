@@ -394,7 +394,11 @@ class Party {
     } else if (frozen_.empty() && world_.random().chance(0.3)) {
       world_.freeze(frozen_ = name);
     } else if (world_.running().size() == 4 && frozen_.empty()) {
-      world_.random().chance(0.5) ? world_.crash(name) : world_.leave(name);
+      if (world_.random().chance(0.5)) {
+        world_.crash(name);
+      } else {
+        world_.leave(name);
+      }
     }
   }
   void end_faults() {

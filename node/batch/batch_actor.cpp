@@ -52,7 +52,8 @@ BatchActor::BatchActor()
     : feeder_(fields_, system().core(), outbox(),
               {[this] { return actors::AnyRef{find<actors::Protocol<>>(status_.to)}; },
                [this] { go_on(); }}),
-      behind_(followers_, {std::bind_front(&BatchActor::tell_follower, this), [this] { go_on(); }}) {}
+      behind_(followers_,
+              {std::bind_front(&BatchActor::tell_follower, this), [this] { go_on(); }}) {}
 
 void BatchActor::require(const std::string& to, const std::string& message) const {
   if (status_.id.empty()) {
@@ -68,7 +69,8 @@ void BatchActor::require(const std::string& to, const std::string& message) cons
   }
 }
 
-/// It would ignore a plan, go on with a paused batch, and run a job again that was retried by itself.
+/// It would ignore a plan, go on with a paused batch, and run a job again that was retried by
+/// itself.
 void BatchActor::require_new_nodes() const {
   if (!system().core().has_waiting_lists()) {
     throw actors::Refusal{"a node of 0.2.0 would ignore this: upgrade all nodes first",
@@ -214,7 +216,8 @@ control::BatchSubmitted BatchActor::on(const control::SubmitBatch& part) {
 
 actors::Task<control::BatchSubmitted> BatchActor::on(control::PlanBatch m) {
   if (!m.part.after.empty()) {
-    throw actors::Refusal{"only the first part of a batch has its plan", base::Errc::invalid_argument};
+    throw actors::Refusal{"only the first part of a batch has its plan",
+                          base::Errc::invalid_argument};
   }
   m.part.to = m.to;
   m.part.message = m.message;

@@ -23,7 +23,8 @@
 namespace troupe::node {
 
 /// The reminder of a batch, for the first of its times: its start, the end of a pause or of
-/// start_within, a further word to its followers, and its expiry. A follower sends it when it is over.
+/// start_within, a further word to its followers, and its expiry. A follower sends it when it is
+/// over.
 struct LookAtBatch {
   TROUPE_MESSAGE(LookAtBatch)
 };

@@ -42,17 +42,17 @@ BatchStanding BatchFields::standing_at(base::WallTime now) const {
 
 control::BatchStatus BatchFields::stored_status() const {
   control::BatchStatus shown{.id = status.id,
-          .to = status.to,
-          .message = status.message,
-          .size = status.size,
-          .replied = status.replied,
-          .failed = status.failed,
-          .is_closed = status.is_closed,
-          .is_cancelled = status.is_cancelled,
-          .failure = status.failure,
-          .created = status.created,
-          .expires = status.expires,
-          .is_paused = is_paused()};
+                             .to = status.to,
+                             .message = status.message,
+                             .size = status.size,
+                             .replied = status.replied,
+                             .failed = status.failed,
+                             .is_closed = status.is_closed,
+                             .is_cancelled = status.is_cancelled,
+                             .failure = status.failure,
+                             .created = status.created,
+                             .expires = status.expires,
+                             .is_paused = is_paused()};
   if (!gate) {
     return shown;
   }

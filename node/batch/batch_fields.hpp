@@ -102,7 +102,9 @@ struct BatchFields {
   [[nodiscard]] bool awaits_start() const { return is_held() && !status.is_cancelled; }
   /// A batch without jobs waits for its start too, or a chain could be passed through it.
   [[nodiscard]] bool is_finished() const { return status.is_over() && !awaits_start(); }
-  [[nodiscard]] base::WallTime deadline() const { return gate ? gate->deadline() : base::WallTime{}; }
+  [[nodiscard]] base::WallTime deadline() const {
+    return gate ? gate->deadline() : base::WallTime{};
+  }
   /// From then on its jobs could begin.
   [[nodiscard]] base::WallTime waits_since() const {
     return gate ? std::max({status.created, gate->time, gate->unblocked}) : status.created;

@@ -132,14 +132,16 @@ std::string BatchGate::obstacle() const {
                        *id);
   }
   if (const std::string* const id = first(AwaitedState::failed)) {
-    return fmt::format("it waits for the batch '{}', in which jobs have failed: retry that batch, "
-                       "or cancel this one",
-                       *id);
+    return fmt::format(
+        "it waits for the batch '{}', in which jobs have failed: retry that batch, "
+        "or cancel this one",
+        *id);
   }
   if (const std::string* const id = first(AwaitedState::cancelled)) {
-    return fmt::format("it waits for the batch '{}', which was cancelled: retry that batch, or "
-                       "cancel this one",
-                       *id);
+    return fmt::format(
+        "it waits for the batch '{}', which was cancelled: retry that batch, or "
+        "cancel this one",
+        *id);
   }
   return {};
 }

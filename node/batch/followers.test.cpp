@@ -42,10 +42,12 @@ class FollowersTest : public ::testing::Test {
   std::set<std::string> silent;
   std::set<std::string> needy;
   std::optional<Followers::Stored> stored;
-  Followers followers{stored,
-                      {[this](const std::string& name, const BatchStanding& /*unused*/,
-                              Followers::OnAnswer take) { open.emplace_back(name, std::move(take)); },
-                       [this] { go_on(); }}};
+  Followers followers{
+      stored,
+      {[this](const std::string& name, const BatchStanding& /*unused*/, Followers::OnAnswer take) {
+         open.emplace_back(name, std::move(take));
+       },
+       [this] { go_on(); }}};
 };
 
 TEST_F(FollowersTest, OneThatIsSilentHoldsUpNoOtherAndIsToldAgain) {

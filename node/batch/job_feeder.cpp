@@ -102,9 +102,9 @@ void JobFeeder::give(std::uint64_t index, base::ByteView body, const actors::Job
 
 /// It has no deadline: whoever retries a job wants it to run.
 void JobFeeder::give_anew(const FailedJob& job, base::ByteView body) {
-  const actors::JobPause start{.added_ms = ms_since_1970(wall_now()),
-                               .setbacks = {.attempts = record_retry(batch_, values(), job),
-                                            .checkpoint = job.checkpoint}};
+  const actors::JobPause start{
+      .added_ms = ms_since_1970(wall_now()),
+      .setbacks = {.attempts = record_retry(batch_, values(), job), .checkpoint = job.checkpoint}};
   give(job.index, body, &start);
 }
 
@@ -290,8 +290,9 @@ bool JobFeeder::take_paused_job(const PausedJobs::Job& job, PausedJobs::Verb ver
     return false;
   }
   if (verb == PausedJobs::Verb::renew) {
-    give_anew({.index = job.index, .attempts = setbacks.attempts, .checkpoint = setbacks.checkpoint},
-              job.body);
+    give_anew(
+        {.index = job.index, .attempts = setbacks.attempts, .checkpoint = setbacks.checkpoint},
+        job.body);
   } else {
     give(job.index, job.body, &job.pause);
   }

@@ -205,7 +205,8 @@ void check_same_options(const control::SubmitBatch& part, const control::SubmitB
   compare("running_max", std::to_string(stored_plan.running_max), std::to_string(plan.running_max));
   if (stored_plan.after != plan.after) {
     const auto ids_text = [](const control::BatchPlan& of) {
-      return base::abridged(fmt::format("{} batches [{}]", of.after.size(), fmt::join(of.after, ", ")));
+      return base::abridged(
+          fmt::format("{} batches [{}]", of.after.size(), fmt::join(of.after, ", ")));
     };
     differences += fmt::format("{}after {}, not {}", differences.empty() ? "" : "; ",
                                ids_text(stored_plan), ids_text(plan));

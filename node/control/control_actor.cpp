@@ -680,7 +680,11 @@ void ControlActor::on(const AskNames& message, actors::ReplyTo<registry::StoreAn
 void ControlActor::on(const SyncNames& /*message*/, actors::ReplyTo<std::uint64_t> reply) {
   auto shared = std::make_shared<actors::ReplyTo<std::uint64_t>>(std::move(reply));
   const bool is_asked = core_->names_access().sync_for_member([shared](const auto& boot) {
-    boot ? shared->send(boot.value()) : shared->refuse(boot.error().text(), Errc::unavailable);
+    if (boot) {
+      shared->send(boot.value());
+    } else {
+      shared->refuse(boot.error().text(), Errc::unavailable);
+    }
   });
   if (!is_asked) {
     shared->refuse("this node cannot reach the store of names", Errc::unavailable);

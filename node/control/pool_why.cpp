@@ -100,7 +100,8 @@ void conclude_deadlock(control::WhyReply& reply, const control::RunningJobsReply
   }
   reply.state = "deadlock";
   reply.verdict = fmt::format(
-      "each of its running jobs, such as {}, waits for jobs of this same pool, which get no worker: "
+      "each of its running jobs, such as {}, waits for jobs of this same pool, which get no "
+      "worker: "
       "submit the rest of the work with `after` instead of waiting, or give those jobs to another "
       "pool; {}",
       runs.jobs.front().job, reply.verdict);

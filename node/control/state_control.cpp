@@ -199,8 +199,11 @@ void read_stored_state(NodeCore& core, const std::string& name,
   };
   read_pending(**store, name, core.clock().wall_now(),
                [&loop = core.loop(), read_fields, done = std::move(done)](const auto& pending) {
-                 pending ? loop.post([read_fields, pending] { read_fields(*pending); })
-                         : done(pending.error());
+                 if (pending) {
+                   loop.post([read_fields, pending] { read_fields(*pending); });
+                 } else {
+                   done(pending.error());
+                 }
                });
 }
 

@@ -67,7 +67,11 @@ void DrainPacer::step() {
     last_closed_.clear();
     slice_ = std::make_shared<bool>();
     const std::vector<std::string> names = next_slice();
-    names.empty() ? end_turn() : put_to_sleep(names);
+    if (names.empty()) {
+      end_turn();
+    } else {
+      put_to_sleep(names);
+    }
   }
   run_after(system_, pace_interval, [this] { step(); });
 }

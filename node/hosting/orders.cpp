@@ -92,8 +92,11 @@ bool Orders::pass_to_tree(const Order& order) {
     return false;
   }
   trees_.stop(order.name, [this, order](const auto& result) {
-    result.ok() && order.verb == Verb::stop_and_wait ? trees_.await_end(order.name, order)
-                                                     : order(result);
+    if (result.ok() && order.verb == Verb::stop_and_wait) {
+      trees_.await_end(order.name, order);
+    } else {
+      order(result);
+    }
   });
   return true;
 }
@@ -118,12 +121,20 @@ void Orders::stop(const std::string& name, Verb verb) {
   if (place.slot.empty()) {
     done(Error{Errc::not_found, "no name '" + name + "'"});
   } else if (place.is_single) {
-    verb == Verb::stop ? claims_.keep(place, {name, false}, done) : claims_.withdraw(name, done);
+    if (verb == Verb::stop) {
+      claims_.keep(place, {name, false}, done);
+    } else {
+      claims_.withdraw(name, done);
+    }
   } else {
     const registry::Record* slot = claims_.cluster().find(place.slot);
     const bool was_kept = slot != nullptr && registry::kept_names(*slot).contains(name);
     claims_.keep(place, {name, false}, [this, name, was_kept](const auto& result) {
-      result.ok() ? end_activation(name, was_kept) : finish(name, result);
+      if (result.ok()) {
+        end_activation(name, was_kept);
+      } else {
+        finish(name, result);
+      }
     });
   }
 }
@@ -139,9 +150,11 @@ void Orders::end_activation(const std::string& name, bool was_kept) {
                              catalog_.actor_of(name).value,
                              catalog_.actor_of(name) ? "running" : "stopped"};
   const auto answer = [this, row, was_kept](bool was_active) {
-    was_active || was_kept
-        ? finish(row.name, row)
-        : finish(row.name, Error{Errc::not_found, "'" + row.name + "' does not run"});
+    if (was_active || was_kept) {
+      finish(row.name, row);
+    } else {
+      finish(row.name, Error{Errc::not_found, "'" + row.name + "' does not run"});
+    }
   };
   if (is_held && slot->holder == system_.node() && catalog_.find_slot(place.slot) == nullptr) {
     finish(name, Error{Errc::unavailable, "its slot moves"});  // and may resume it elsewhere
@@ -183,7 +196,11 @@ void Orders::finish(const std::string& name, const base::Result<control::NameRow
                                                   result.error().code == Errc::closed);
   if (may_succeed_later && !claims_.is_closed()) {
     run_after(system_, order_interval, [this, name, result] {
-      claims_.cluster().has_table() ? carry_out(name) : finish(name, result);
+      if (claims_.cluster().has_table()) {
+        carry_out(name);
+      } else {
+        finish(name, result);
+      }
     });
     return;
   }

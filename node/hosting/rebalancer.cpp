@@ -148,7 +148,11 @@ void Rebalancer::end_move(const std::string& slot, base::Duration pause) {
     return;
   }
   const auto go_on = [this] { move_next(); };
-  pause > base::Duration{} ? run_after(system_, pause, go_on) : loop_.post(go_on);
+  if (pause > base::Duration{}) {
+    run_after(system_, pause, go_on);
+  } else {
+    loop_.post(go_on);
+  }
 }
 
 /// Work pins no actor, because it comes to an end.

@@ -427,7 +427,11 @@ void TreeSupervisor::claim(const std::string& name) {
   }
   const Claims::Done done = [this, name](const auto& result) {
     claiming_.erase(name);
-    result.ok() ? reconcile_soon(name) : reconcile_later(begin_again_after);
+    if (result.ok()) {
+      reconcile_soon(name);
+    } else {
+      reconcile_later(begin_again_after);
+    }
   };
   claims_.claim_slot(place, "any", done);
 }

@@ -197,7 +197,11 @@ void WakePacer::serve_after(base::Duration delay) {
     will_serve_ = false;
     serve();
   };
-  delay > base::Duration{} ? run_after(system_, delay, serve_now) : loop_.post(serve_now);
+  if (delay > base::Duration{}) {
+    run_after(system_, delay, serve_now);
+  } else {
+    loop_.post(serve_now);
+  }
 }
 
 void WakePacer::serve() {

@@ -29,7 +29,11 @@ constexpr base::WallTime unsaved_due = base::StateStore::unsaved_due;
 void Waker::start() {
   reads_senders_next_ = true;
   ticks_at_start_ = ticks_;
-  std::exchange(is_ticking_, true) ? want_all() : tick();
+  if (std::exchange(is_ticking_, true)) {
+    want_all();
+  } else {
+    tick();
+  }
 }
 
 void Waker::tick() {

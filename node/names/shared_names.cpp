@@ -175,7 +175,11 @@ void SharedNames::begin_sync(std::vector<Synced> waiting, const base::Result<voi
       done(synced ? base::Result<std::uint64_t>{boot} : synced.error());
     }
   };
-  read ? log_->sync(tell) : tell(read);
+  if (read) {
+    log_->sync(tell);
+  } else {
+    tell(read);
+  }
 }
 
 base::Result<void> SharedNames::sync_before_answers(const std::vector<Request>& requests) {

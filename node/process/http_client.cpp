@@ -67,7 +67,11 @@ class HttpPost::Transfer {
       if (!error) {
         socket_.async_connect(address->endpoint(), [this, address](ErrorCode result) {
           error = result;
-          result ? connect(std::next(address)) : write();
+          if (result) {
+            connect(std::next(address));
+          } else {
+            write();
+          }
         });
         return;
       }

@@ -33,7 +33,11 @@ TEST(NameIndex, FindsWhatWasAddedAndNotErased) {
   for (int step = 0; step < 100'000; ++step) {
     const std::size_t i = random.below(all.size());
     ASSERT_EQ(index.find(all[i].name()), is_in[i] ? &all[i] : nullptr) << step;
-    is_in[i] ? index.erase(all[i]) : index.add(all[i]);
+    if (is_in[i]) {
+      index.erase(all[i]);
+    } else {
+      index.add(all[i]);
+    }
     is_in[i] = !is_in[i];
     count += is_in[i] ? 1 : -1;
     ASSERT_EQ(index.size(), count);

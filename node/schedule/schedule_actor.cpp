@@ -284,10 +284,9 @@ void ScheduleActor::tell_operators(const control::ScheduleRun& run) {
     count(AttemptEnd::succeeded);
   } else if (run.outcome != "cancelled") {
     count(run.outcome == "failed" ? AttemptEnd::failed : AttemptEnd::refused);
-    observer.note(cell(), {.what = "reminder",
-                           .message = terms_.message,
-                           .reason = run.outcome,
-                           .text = run.why});
+    observer.note(
+        cell(),
+        {.what = "reminder", .message = terms_.message, .reason = run.outcome, .text = run.why});
     base::log(base::LogLevel::warn, "node", "a run of the schedule '{}' {} {}: {}", course_.name,
               run.outcome == "failed" ? "has" : "is", run.outcome, base::escaped(run.why));
   }

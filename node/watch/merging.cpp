@@ -71,7 +71,11 @@ control::TopReply merge_top(const std::vector<control::TopReply>& parts,
     }
     for (const control::ActorLoad& row : part.actors) {
       const auto [place, is_new] = places.try_emplace({row.name, row.node}, all.actors.size());
-      is_new ? all.actors.push_back(row) : add_actor_load(all.actors[place->second], row);
+      if (is_new) {
+        all.actors.push_back(row);
+      } else {
+        add_actor_load(all.actors[place->second], row);
+      }
     }
   }
   for (auto& [kind, row] : kinds) {

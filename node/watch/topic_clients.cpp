@@ -115,9 +115,11 @@ void TopicClients::publish(const control::Publish& request,
   actors::send_request(topics_.actor_of(request.topic),
                        actors::Envelope::encoded(actors::BlockKind::message, type, 0, body),
                        timeout, [asker, topic = request.topic](actors::Envelope&& end) {
-                         end->kind == actors::BlockKind::reply
-                             ? asker->send({topic})
-                             : asker->fail(actors::detail::error_of(end));
+                         if (end->kind == actors::BlockKind::reply) {
+                           asker->send({topic});
+                         } else {
+                           asker->fail(actors::detail::error_of(end));
+                         }
                        });
 }
 

@@ -91,7 +91,11 @@ void TopicListener::on_unhandled(actors::Envelope&& message) {
   if (message->type != nullptr) {
     names_.try_emplace(type, message->type->name);
   }
-  names_.contains(type) ? add(type, std::move(body)) : add_when_named(type, std::move(body));
+  if (names_.contains(type)) {
+    add(type, std::move(body));
+  } else {
+    add_when_named(type, std::move(body));
+  }
 }
 
 /// Later messages wait in the mailbox.

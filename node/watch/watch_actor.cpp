@@ -51,8 +51,11 @@ actors::Task<std::vector<typename Request::Reply>> WatchActor::ask_nodes(
   std::vector<typename Request::Reply> replies;
   for (std::size_t i = 0; i < peers.size(); ++i) {
     auto told = co_await std::move(asks[i]);
-    told.ok() ? replies.push_back(std::move(told).value())
-              : unanswered.push_back(peers[i].node.name);
+    if (told.ok()) {
+      replies.push_back(std::move(told).value());
+    } else {
+      unanswered.push_back(peers[i].node.name);
+    }
   }
   co_return replies;
 }

@@ -122,11 +122,11 @@ actors::Task<base::Result<std::vector<std::string>>> StoredBatches::busy_ids(
     const base::WallTime time = base::WaitingList::at(sender.due).time;
     return time == base::WallTime::max() ? base::WallTime{} : time;
   };
-  const auto unstarted = std::ranges::stable_partition(listed.value(), has_started);
+  const auto unstarted = std::stable_partition(listed->begin(), listed->end(), has_started);
   if (with_unstarted) {
-    std::ranges::stable_sort(unstarted, {}, urgency);
+    std::ranges::stable_sort(unstarted, listed->end(), {}, urgency);
   } else {
-    listed->erase(unstarted.begin(), unstarted.end());
+    listed->erase(unstarted, listed->end());
   }
   std::vector<std::string> ids;
   for (const StoredSenders::Sender& sender : *listed) {

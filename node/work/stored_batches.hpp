@@ -46,8 +46,8 @@ class StoredBatches {
       control::ListBatches request) const;
   /// See control::ListBatches::is_overview.
   [[nodiscard]] actors::Task<base::Result<control::BatchList>> overview(std::string prefix) const;
-  /// The ids with this prefix of the batches that may have open jobs: sorted. Those that sleep until
-  /// their start follow only `with_unstarted`.
+  /// The ids with this prefix of the batches that may have open jobs: sorted. Those that sleep
+  /// until their start follow only `with_unstarted`.
   [[nodiscard]] actors::Task<base::Result<std::vector<std::string>>> busy_ids(
       std::string prefix, bool with_unstarted = false) const;
   /// The batches among the senders whose stored jobs the request selects, sorted. The arguments

@@ -164,7 +164,11 @@ actors::Task<StoredSenders::Outcome> StoredSenders::read(const std::vector<Sende
       (void)to.try_send(Answer{at, std::move(page)});
     };
     const auto store = store_.lock();
-    store ? store->read_entries(open.at(at).query, tell) : tell(closed_store());
+    if (store) {
+      store->read_entries(open.at(at).query, tell);
+    } else {
+      tell(closed_store());
+    }
   };
   Outcome outcome;
   for (std::size_t next = 0;;) {

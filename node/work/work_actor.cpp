@@ -191,7 +191,8 @@ actors::Task<control::WorkChanged> WorkActor::on(control::CancelWork request) {
   auto changing = change(scan, request.all);
   control::WorkChanged changed = co_await std::move(changing);
   const control::WorkFilter only_sender{.sender = request.filter.sender};
-  if (!request.is_dry_run && is_batch_name(request.filter.sender) && request.filter == only_sender) {
+  if (!request.is_dry_run && is_batch_name(request.filter.sender) &&
+      request.filter == only_sender) {
     auto cancelling = cancel_late_batches(scan, deadline, changed);
     co_await std::move(cancelling);
   }
@@ -456,7 +457,11 @@ actors::Task<control::WorkChanged> WorkActor::change_batches(ScanWork& request) 
   std::vector<std::string> silent;
   for (auto& open : asks) {
     const auto told = co_await std::move(open.second);
-    told.ok() ? note_change(*open.first) : silent.push_back(open.first->name);
+    if (told.ok()) {
+      note_change(*open.first);
+    } else {
+      silent.push_back(open.first->name);
+    }
   }
   if (!silent.empty()) {
     result.unknown.push_back(

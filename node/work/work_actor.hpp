@@ -51,9 +51,10 @@ class WorkDesk {
 /// while jobs block all workers.
 class WorkActor final : public actors::Actor {
  public:
-  using Protocol = actors::Protocol<control::ListWork, control::ShowWork, control::RetryWork,
-                                    control::CancelWork, control::ListBatches, ScanWork,
-                                    control::ListEndedJobs, control::OutlineWork, control::ListSchedules>;
+  using Protocol =
+      actors::Protocol<control::ListWork, control::ShowWork, control::RetryWork,
+                       control::CancelWork, control::ListBatches, ScanWork, control::ListEndedJobs,
+                       control::OutlineWork, control::ListSchedules>;
   static constexpr bool reentrant = true;
 
   explicit WorkActor(std::shared_ptr<const WorkDesk> desk) : desk_(std::move(desk)) {}

@@ -20,8 +20,12 @@ bool gives_way(const Member& self, const Member& other, const std::vector<Member
   if (self.leaving || other.leaving) {
     return false;  // the link is soon not needed
   }
-  const bool may_go = is_replaceable(self, members);
-  return may_go != is_replaceable(other, members) ? may_go : is_older(other.id, self.id);
+  // Both ends of the broken link decide this alone, and exactly one of them must leave.
+  const bool is_self_replaceable = is_replaceable(self, members);
+  if (is_self_replaceable != is_replaceable(other, members)) {
+    return is_self_replaceable;  // the only host of a kind stays
+  }
+  return is_older(other.id, self.id);
 }
 
 }  // namespace

@@ -32,7 +32,11 @@ void NameTable::count(const Record& record, bool added) {
   digest_ ^= hash_of(record);
   if (is_held(record.state)) {
     std::uint64_t& load = loads_[record.holder];
-    added ? ++load : --load;
+    if (added) {
+      ++load;
+    } else {
+      --load;
+    }
     if (load == 0) {
       loads_.erase(record.holder);
     }

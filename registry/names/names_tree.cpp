@@ -31,6 +31,9 @@ std::optional<Record> Names::write_tree(const std::string& name) const {
         return each.event.kind == TreeEvent::Kind::start &&
                each.event.strategy == TreeStrategy::one_for_one && !present.find(each.event.name);
       });
+  // The table's tree must stay as it is until the store has taken the new record. But a copy for
+  // each start would make a large tree slow. So names that are only appended go into the table's
+  // own tree, and are cut off again below.
   Tree copy = only_grows ? Tree{} : present;
   Tree& tree = only_grows ? present : copy;
   bool is_changed = false;
@@ -44,6 +47,7 @@ std::optional<Record> Names::write_tree(const std::string& name) const {
   next.name = name;
   next.state = NameState::noted;
   next.args = only_grows ? encode_grown(tree, row->args, known) : base::to_wire(tree);
+  // They come back with the store's answer.
   present.truncate(known);
   present.orders = orders;
   return next;

@@ -166,7 +166,11 @@ std::optional<Record> Names::write_kept(const Record* row, const Waiting& waitin
       const bool keeps = wish.kind == Wish::Kind::keep;
       const auto place = std::ranges::lower_bound(names, std::string_view{wish.name});
       if (keeps != (place != names.end() && *place == wish.name)) {
-        keeps ? names.insert(place, wish.name) : names.erase(place);
+        if (keeps) {
+          names.insert(place, wish.name);
+        } else {
+          names.erase(place);
+        }
         is_changed = true;
       }
       is_changed |= !keeps && std::erase(next.resumed, wish.name) > 0;

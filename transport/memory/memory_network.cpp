@@ -370,7 +370,11 @@ void MemoryNetwork::deliver_to_process(const Event& event, ProcessId id) {
       process.tick_at = base::time_never;
     }
     if (transport != nullptr) {
-      event.kind == EventKind::attend ? transport->attend() : transport->tick();
+      if (event.kind == EventKind::attend) {
+        transport->attend();
+      } else {
+        transport->tick();
+      }
     }
     return;
   }

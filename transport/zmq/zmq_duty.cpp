@@ -84,6 +84,8 @@ void ZmqDuty::patrol() {
     if (quiet < quiet_patrols_max) {
       changed_.wait_for(mutex_, neglect_max);
     } else {
+      // A worker waits for the sockets, and nothing happens. An idle node should not wake for
+      // patrols, so that worker wakes this thread when it leaves.
       is_asleep_.store(true, std::memory_order_seq_cst);
       // pairs with end()
       if (holder_.load(std::memory_order_seq_cst) == Holder::worker &&
@@ -97,7 +99,10 @@ void ZmqDuty::patrol() {
       wake();  // a worker may have begun to wait after the first time
     }
     const std::uint64_t rounds = rounds_.load(std::memory_order_relaxed);
-    const bool is_quiet = rounds == std::exchange(seen, rounds);
+    // If no thread has looked after the sockets since the last patrol, all workers may be stuck in
+    // handlers. Then this thread takes over, so that heartbeats go on.
+    const bool is_quiet = rounds == seen;
+    seen = rounds;
     Holder before = Holder::nobody;
     if ((is_quiet || is_for_good_.load(std::memory_order_relaxed)) &&
         holder_.compare_exchange_strong(before, Holder::transport, std::memory_order_seq_cst)) {

@@ -52,8 +52,11 @@ void ZmqStrangers::take_events(base::TimePoint now) {
     }
     std::memcpy(&kind, event.data(), sizeof kind);
     std::memcpy(&descriptor, event.data<std::byte>() + sizeof kind, sizeof descriptor);
-    kind == ZMQ_EVENT_ACCEPTED ? opened(static_cast<Descriptor>(descriptor), now)
-                               : closed(static_cast<Descriptor>(descriptor));
+    if (kind == ZMQ_EVENT_ACCEPTED) {
+      opened(static_cast<Descriptor>(descriptor), now);
+    } else {
+      closed(static_cast<Descriptor>(descriptor));
+    }
   }
 }
 

@@ -51,8 +51,11 @@ class FakeStore final : public base::StateStore {
     const Entries& all = query.name == "own" ? state.entries : others;
     for (auto at = all.lower_bound(std::max(query.prefix, query.from));
          at != all.end() && at->first.starts_with(query.prefix) && page.next.empty(); ++at) {
-      page.state.entries.size() < query.count_max ? void(page.state.entries.insert(*at))
-                                                  : void(page.next = at->first);
+      if (page.state.entries.size() < query.count_max) {
+        page.state.entries.insert(*at);
+      } else {
+        page.next = at->first;
+      }
     }
     done(is_away ? base::Result<EntryPage>{base::Error{base::Errc::unavailable, "away"}} : page);
   }

@@ -36,7 +36,11 @@ void BriefFlows::look(std::size_t count, const std::function<void(const base::Cr
       continue;
     }
     looks_.push_back(target);
-    if (std::exchange(flow.seen, flow.came) == flow.came) {
+    // No ask has come since the last look. The sender is told, so that both ends can forget the
+    // flow: otherwise a million names would stay in memory for ever.
+    const bool is_idle = flow.seen == flow.came;
+    flow.seen = flow.came;
+    if (is_idle) {
       tell({target, flow.came, base::Credit::idle});
     }
   }
