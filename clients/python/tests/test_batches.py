@@ -25,7 +25,7 @@ import troupe
 from test_client import BIN, Node, own_address
 from test_wire_forms import Array
 from test_worker import LONG_S, eventually
-from troupe import old_nodes, protocol, states, steps, submission
+from troupe import job_encoder, old_nodes, protocol, states, steps, submission
 
 VECTORS = Path(__file__).parents[3] / "docs/repeat-vectors.txt"
 
@@ -366,7 +366,7 @@ class BatchTest(WithNode):
 
     def test_workers_take_and_answer_the_largest_values(self):
         self.work(Echo=lambda fields: fields, Grow=lambda _: bytes(2**24))
-        job = {"data": os.urandom(submission.VALUE_BYTES_MAX - 11)}
+        job = {"data": os.urandom(job_encoder.VALUE_BYTES_MAX - 11)}
         (done,) = self.cluster.submit(self.name, "Echo", job, key="k" * 1024, attempts=1)
         self.assertEqual((done.reason, done.why), ("", ""))
         self.assertEqual(*(hashlib.sha256(one["data"]).digest() for one in (job, done.reply)))

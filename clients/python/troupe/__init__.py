@@ -7,17 +7,20 @@
         print(cluster.ask("counter/hits", "Get"))
 """
 from troupe.async_client import AsyncClient
-from troupe.batches import AsyncBatch, Batch, BatchProgress, BatchResult
+from troupe.batches import (AsyncBatch, AwaitedBatch, Batch, BatchProgress, BatchResult,
+                            BatchStart, JobFailed)
 from troupe.client import Client
 from troupe.errors import (MayHaveRun, Mistyped, NotConnected, NotRun, Refused, TroupeError,
                            UnknownFieldWarning)
 from troupe.job_status import JobAttempt, JobFailures, JobStatus
 from troupe.jobs import JobContext, RetryAfter
 from troupe.pools import PoolRule
+from troupe.schedules import ScheduleRun, ScheduleStatus
 from troupe.states import StoredState
 from troupe.topics import Missed, Published
 
 __all__ = ["AsyncBatch", "AsyncClient", "Batch", "BatchProgress", "BatchResult", "Client",
            "JobAttempt", "JobContext", "JobFailures", "JobStatus", "MayHaveRun", "Missed", "Mistyped",
            "NotConnected", "NotRun", "PoolRule", "Published", "Refused", "RetryAfter", "StoredState",
-           "TroupeError", "UnknownFieldWarning"]
+           "TroupeError", "UnknownFieldWarning", "AwaitedBatch", "BatchStart", "JobFailed",
+           "ScheduleRun", "ScheduleStatus"]

@@ -7,12 +7,13 @@ import itertools
 import time
 from collections import deque
 from collections.abc import AsyncIterable, AsyncIterator
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
-from troupe import batches, pools, protocol
+from troupe import batches, pools, protocol, schedules
 from troupe.arguments import check_message, deadline_after
 from troupe.async_worker import AsyncWorker
+from troupe.caller import Caller, caller_of_process
 from troupe.errors import (
     MayHaveRun,
     Mistyped,
@@ -23,12 +24,15 @@ from troupe.errors import (
     UnknownFieldWarning,
 )
 from troupe.exchange import Exchange, Request
+from troupe.job_encoder import JobEncoder
 from troupe.missing_functions import name_in_refusal
+from troupe.schedules import ScheduleStatus
 from troupe.schemas import AS_IS, Conversion, Schemas
 from troupe.servers import Servers
 from troupe.states import StateScan, StoredState
 from troupe.steps import Ask, AsyncRunner
-from troupe.submission import Submission, terms_of
+from troupe.submission import Submission
+from troupe.terms import limits_of, plan_of, terms_of
 from troupe.topics import Subscription
 from troupe.wire_forms import is_record
 from troupe.work_plan import WorkPlan
@@ -76,7 +80,11 @@ class AsyncClient:
         check: bool = True,
         use_environment: bool = False,
     ) -> None:
-        self._servers = Servers(servers, cluster, keys, use_environment)
+        self._attach(Servers(servers, cluster, keys, use_environment), check, caller_of_process())
+
+    def _attach(self, servers: Servers, check: bool, caller: Caller) -> None:
+        self._servers = servers
+        self._caller = caller
         self._check = check
         self._schemas = Schemas()
         self._numbers = itertools.count(1)
@@ -89,6 +97,7 @@ class AsyncClient:
             self._take_step,
             lambda: self._bulk_exchange_of_loop().next_server(),
             lambda: self._closings,
+            caller,
         )
         # Requests that wait for a description, by the first part of the name. So one description
         # serves all names of a pattern, and other kinds do not wait for it.
@@ -126,7 +135,7 @@ class AsyncClient:
     async def subscribe(self, topic: str, timeout: float = 5) -> Subscription:
         """Like `Client.subscribe`, for `async for`. The loop ends when the client is closed."""
         after = (await self._control("Listen", {"topic": topic}, timeout))["next"]
-        return Subscription(self._control, topic, after, lambda: self._exchange is None)
+        return Subscription(self._listen, topic, after, self._is_closed)
 
     async def publish(
         self, topic: str, message: str, fields: dict[str, Any] | None = None, timeout: float = 5
@@ -148,27 +157,96 @@ class AsyncClient:
         key: str = "",
         retention: float | timedelta = 24 * 3600,
         wait_for_worker: bool | float | timedelta = False,
+        delay: float | timedelta = 0,
+        start_at: datetime | None = None,
+        start_within: float | timedelta = 0,
+        running_max: int = 0,
+        after: Any = None,
     ) -> batches.AsyncBatch:
         """Like `Client.submit`. The jobs may also come from an asynchronous iterable."""
         terms = terms_of(attempts, backoff, timeout, priority, key, retention)
-        submission = Submission(pool, message, id, terms, self._schemas if self._check else None)
-        await self._runner.run(submission.begin(wait_for_worker))
-        if isinstance(jobs, AsyncIterable):
-            async for fields in jobs:
-                if submission.add(fields):
-                    await self._runner.run(submission.send_part())
-        else:
-            for fields in [jobs] if is_record(jobs) else jobs:
-                if submission.add(fields):
-                    await self._runner.run(submission.send_part())
-        status = await self._runner.run(submission.finish())
-        return batches.AsyncBatch(self._runner, status, 0, submission.conversion.reply)
+        plan = plan_of(delay, start_at, start_within, running_max, after)
+        encoder = JobEncoder(pool, message, self._schemas if self._check else None)
+        submission = Submission(encoder, id, terms, plan, self._caller)
+        with submission.naming_the_batch():
+            await self._runner.run(submission.begin(wait_for_worker))
+            if isinstance(jobs, AsyncIterable):
+                async for fields in jobs:
+                    if submission.add(fields):
+                        await self._runner.run(submission.send_part())
+            else:
+                for fields in [jobs] if is_record(jobs) else jobs:
+                    if submission.add(fields):
+                        await self._runner.run(submission.send_part())
+            status = await self._runner.run(submission.finish())
+        batch = batches.AsyncBatch(self._runner, status, 0, encoder.conversion.reply)
+        batch.was_over = submission.was_over
+        return batch
 
     async def batch(self, id: str, position: int = 0) -> batches.AsyncBatch:
         """See `Client.batch`."""
         status = await self._runner.run(batches.find(id, position))
         convert = await self._runner.run(batches.conversion_of(status)) if self._check else AS_IS
         return batches.AsyncBatch(self._runner, status, position, convert.reply)
+
+    async def cancel_batches(self, prefix: str) -> list[str]:
+        """See `Client.cancel_batches`."""
+        return await self._runner.run(batches.cancel_all(prefix))
+
+    async def set_schedule(
+        self,
+        name: str,
+        cron: str,
+        pool: str,
+        message: str,
+        jobs: Any,
+        *,
+        zone: str = "UTC",
+        overlap: bool = False,
+        attempts: int = 0,
+        backoff: float | timedelta = 1,
+        timeout: float | timedelta = 0,
+        priority: int = 0,
+        key: str = "",
+        retention: float | timedelta = 7 * 24 * 3600,
+        start_within: float | timedelta = 0,
+        running_max: int = 0,
+        wait_for_worker: bool | float | timedelta = False,
+    ) -> ScheduleStatus:
+        """See `Client.set_schedule`."""
+        options = terms_of(attempts, backoff, timeout, priority, key, retention)
+        options |= limits_of(start_within, running_max) | {"overlaps": bool(overlap)}
+        encoder = JobEncoder(pool, message, self._schemas if self._check else None)
+        self._caller.check()
+        setting = schedules.set_up(name, cron, zone, encoder, jobs, options, wait_for_worker)
+        return await self._runner.run(setting)
+
+    async def schedule(self, name: str) -> ScheduleStatus:
+        """See `Client.schedule`."""
+        return await self._runner.run(schedules.show(name))
+
+    async def schedules(self, prefix: str = "") -> AsyncIterator[ScheduleStatus]:
+        """See `Client.schedules`."""
+        scan = schedules.ScheduleScan(prefix)
+        while not scan.is_over:
+            for status in await self._runner.run(scan.read_page()):
+                yield status
+
+    async def run_schedule(self, name: str) -> ScheduleStatus:
+        """See `Client.run_schedule`."""
+        self._caller.check()
+        return await self._runner.run(schedules.steer(name, "RunSchedule"))
+
+    async def pause_schedule(self, name: str) -> ScheduleStatus:
+        """See `Client.pause_schedule`."""
+        return await self._runner.run(schedules.steer(name, "PauseSchedule", resumes=False))
+
+    async def resume_schedule(self, name: str) -> ScheduleStatus:
+        return await self._runner.run(schedules.steer(name, "PauseSchedule", resumes=True))
+
+    async def remove_schedule(self, name: str) -> ScheduleStatus:
+        """See `Client.remove_schedule`."""
+        return await self._runner.run(schedules.steer(name, "RemoveSchedule"))
 
     async def pause_pool(self, pool: str) -> pools.PoolRule:
         """See `Client.pause_pool`."""
@@ -200,8 +278,12 @@ class AsyncClient:
 
         Cancelling this call cancels the handlers, and their jobs count as lost.
         """
+        from troupe.job_clients import JobClients  # which imports both clients
+
         plan = WorkPlan(name, handlers, lambda: self._is_work_finished)
-        await AsyncWorker(self._servers, plan).run()
+        clients = JobClients(self._servers, self._check, plan.client_keys)
+        plan.lend_client = clients.lend
+        await AsyncWorker(self._servers, plan, clients).run()
 
     def finish_work(self) -> None:
         """See `Client.finish_work`."""
@@ -218,6 +300,13 @@ class AsyncClient:
             request.fail(NotRun("the client was closed"))
         await exchange.close()
         await bulk_exchange.close()
+
+    def _is_closed(self) -> bool:
+        return self._exchange is None
+
+    def _listen(self, message: str, fields: Any, timeout: float) -> asyncio.Future[Any]:
+        self._caller.check()
+        return self._control(message, fields, timeout)
 
     def _exchange_of_loop(self) -> Exchange:
         if self._exchange is None or self._exchange.loop is not asyncio.get_running_loop():

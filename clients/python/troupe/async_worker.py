@@ -11,7 +11,7 @@ import itertools
 import math
 import threading
 import time
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from troupe import handler_tasks, protocol, termination
 from troupe.arguments import deadline_after
@@ -24,6 +24,7 @@ from troupe.work_plan import (
     FULL_S,
     HANDOVER_S,
     LEFT_MAX,
+    PROMPT_S,
     REPORT_S,
     SIGN_S,
     WORK_S,
@@ -35,6 +36,9 @@ from troupe.work_plan import (
     left_runs,
     log,
 )
+
+if TYPE_CHECKING:
+    from troupe.job_clients import JobClients
 
 
 async def call_in_thread(run: Run) -> Any:
@@ -71,6 +75,32 @@ async def reply_of(run: Run) -> Any:
     return await reply if inspect.isawaitable(reply) else reply
 
 
+class SignAlarm:
+    """Tells when the next sign of a run is due, which a checkpoint brings forward."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        self._loop = loop
+        self._news: asyncio.Future[bool] = loop.create_future()
+
+    def ring(self) -> None:
+        """Any thread may call it."""
+        with contextlib.suppress(RuntimeError):  # a thread of the handler has outlived the loop
+            self._loop.call_soon_threadsafe(self._note_news)
+
+    async def wait(self, task: asyncio.Task[Any]) -> bool:
+        """Returns whether the handler's task still runs."""
+        began = time.monotonic()
+        await asyncio.wait([task, self._news], timeout=SIGN_S, return_when=asyncio.FIRST_COMPLETED)
+        if self._news.done() and not task.done():
+            await asyncio.wait([task], timeout=began + PROMPT_S - time.monotonic())
+            self._news = self._loop.create_future()
+        return not task.done()
+
+    def _note_news(self) -> None:
+        if not self._news.done():
+            self._news.set_result(True)
+
+
 class AsyncWorker:
     """Has `concurrency` places on one connection, each of which handles one message at a time.
 
@@ -78,8 +108,9 @@ class AsyncWorker:
     So only the first place asks, until an answer repeats its number. Belongs to one event loop.
     """
 
-    def __init__(self, servers: Servers, plan: WorkPlan) -> None:
+    def __init__(self, servers: Servers, plan: WorkPlan, clients: JobClients) -> None:
         self._servers = servers.copy()
+        self._clients = clients
         self._plan = plan
         self._numbers = itertools.count(1)
         self._left: set[asyncio.Task[Any]] = set()
@@ -89,6 +120,10 @@ class AsyncWorker:
         self._requests = {1 + i: Requests() for i in range(plan.concurrency)}  # by place
 
     async def run(self) -> None:
+        async with self._clients:
+            await self._keep_places()
+
+    async def _keep_places(self) -> None:
         self._exchange = Exchange(self._servers)
         self._finishing: asyncio.Future[None] = self._exchange.loop.create_future()
         self._has_places = asyncio.Event()
@@ -202,9 +237,11 @@ class AsyncWorker:
 
     async def _handle(self, place: int, job: Fields) -> Fields:
         run = self._plan.begin(job)
+        alarm = SignAlarm(self._exchange.loop)
+        run.checkpoints.on_news = alarm.ring
         task = asyncio.create_task(call(run))
         try:
-            while not (await asyncio.wait([task], timeout=SIGN_S))[0]:
+            while await alarm.wait(task):
                 if run.must_leave(self._plan.is_finishing()):
                     return await self._leave(place, run, task)
                 if run.stop_if_overdue():  # also while no node answers

@@ -12,8 +12,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from troupe import protocol, steps
+from troupe.caller import Caller
 from troupe.conversions import Convert
-from troupe.errors import Refused, TroupeError
+from troupe.errors import MayHaveRun, Refused, TroupeError
 from troupe.job_status import JobFailures, JobStatus, failures_of, job_of, outcome_of
 from troupe.old_nodes import asked_of_new_node
 from troupe.schemas import AS_IS, Conversion, Kind
@@ -45,6 +46,39 @@ class BatchResult:
         return not self.reason
 
 
+class JobFailed(TroupeError):
+    """A job has no reply, because it has failed or was cancelled. `result` says how."""
+
+    def __init__(self, result: BatchResult) -> None:
+        super().__init__(result)
+        self.result = result
+
+    def __str__(self) -> str:
+        return f"the job '{self.result.id}' has ended as {self.result.reason}: {self.result.why}"
+
+
+@dataclass(frozen=True)
+class AwaitedBatch:
+    id: str
+    state: str  # "working", "failed" (one of its jobs has), "cancelled" or "expired"
+
+
+@dataclass(frozen=True)
+class BatchStart:
+    """How far a batch has got with `delay`, `start_at`, `after` and the other options of its plan.
+
+    `state` is "blocked" (it waits for other batches), "scheduled" (only for its time) or "started".
+    The times are texts of ISO 8601, so that json.dumps() takes asdict() of any progress.
+    """
+
+    state: str
+    time: str | None  # the end of its delay; once it has started, the time of that
+    deadline: str | None  # the end of `start_within`, once that is known
+    running_max: int
+    awaited_count: int  # the batches before it that have not succeeded
+    awaited: tuple[AwaitedBatch, ...]  # up to 20 of them, those first that need a person
+
+
 @dataclass(frozen=True)
 class BatchProgress:
     """Counts of jobs. `failed` includes the cancelled ones.
@@ -64,6 +98,7 @@ class BatchProgress:
     progress_done: int = field(default=0, compare=False)
     progress_total: int = field(default=0, compare=False)
     failures: tuple[JobFailures, ...] = field(default=(), compare=False)  # only from progress()
+    start: BatchStart | None = field(default=None, compare=False)  # only if it has a plan
 
     @property
     def is_over(self) -> bool:
@@ -93,7 +128,32 @@ def progress_of(status: dict[str, Any]) -> BatchProgress:
     # A node of 0.2.0 lacks the fields that have defaults.
     fields = {name: status[name] for name in BatchProgress.__dataclass_fields__ if name in status}
     fields["failures"] = tuple(map(failures_of, status.get("failures", ())))
+    fields["start"] = start_of(status["start"]) if status.get("start") else None
     return BatchProgress(**fields)
+
+
+def start_of(row: dict[str, Any]) -> BatchStart:
+    fields = {name: row[name] for name in BatchStart.__dataclass_fields__}
+    fields["awaited"] = tuple(AwaitedBatch(one["id"], one["state"]) for one in row["awaited"])
+    return BatchStart(**fields)
+
+
+def cancel_all(prefix: str) -> Steps[list[str]]:
+    if not isinstance(prefix, str):
+        raise TypeError(f"the prefix of ids is a text, not {reprlib.repr(prefix)}")
+    if not prefix:
+        raise ValueError("an empty prefix would cancel all batches of the cluster; give one")
+    ask = Ask(protocol.CONTROL, "CancelWork", {"filter": {"sender": PREFIX + prefix}})
+    ids: set[str] = set()
+    while True:
+        done = yield from repeated(ask)
+        ids.update(done["batches"])
+        gaps = [*(f"{node} did not answer" for node in done["unanswered"]), *done["unknown"]]
+        if not gaps:
+            return sorted(ids)
+        # A large tree of batches may need several requests. Without progress, none would help.
+        if not done["changed"]:
+            raise MayHaveRun(f"some batches of '{prefix}' may go on; try again: {'; '.join(gaps)}")
 
 
 def find(batch_id: str, position: int) -> Steps[dict[str, Any]]:
@@ -116,10 +176,15 @@ def conversion_of(status: dict[str, Any]) -> Steps[Conversion]:
 class BatchReader:
     """What both kinds of batches share. It holds one page of results."""
 
-    def __init__(self, status: dict[str, Any], position: int, convert: Convert) -> None:
+    def __init__(
+        self, status: dict[str, Any], position: int, convert: Convert, caller: Caller
+    ) -> None:
         self.id: str = status["id"]
         self.pool: str = status["to"]
         self.message: str = status["message"]
+        # Its submit has found the id finished, so no job runs, and the results are the old ones.
+        self.was_over = False
+        self._caller = caller
         self._created = status["created"]
         self._convert = convert
         self._rows: deque[dict[str, Any]] = deque()
@@ -143,20 +208,58 @@ class BatchReader:
         if status["created"] != self._created:
             raise Refused("not_found", f"the batch '{self.id}' has expired, and another has its id")
 
-    def _read_page(self) -> Steps[None]:
+    def _wait_for(
+        self, message: str, fields: dict[str, Any], peeks: bool = False
+    ) -> Steps[dict[str, Any]]:
+        """Asks until a page has results, or the batch is over.
+
+        A read in order that waits has no results before that end. With `peeks`, every second read
+        does not wait.
+        """
+        job = {"job": self._caller.job_id} if self._caller.job_id else {}
         warns_from = time.monotonic() + steps.QUIET_S
+        waits = not peeks
+        page: dict[str, Any]
+        while True:
+            self._caller.check()
+            ask = self._ask(message, waits=waits, **fields, **job)
+            if message == "ReadBatch":
+                page = yield from repeated(ask, math.inf, is_served=True)
+            else:
+                page = yield from asked_of_new_node(ask, patience=math.inf)
+            self._check_life(page["status"])
+            if page["results"] or page["is_over"]:
+                return page
+            if time.monotonic() >= warns_from and self._warn(page["status"]):
+                warns_from = time.monotonic() + steps.REMINDER_S
+            waits = not (peeks and waits)
+
+    def _read_page(self) -> Steps[None]:
         while not self._rows and not self._is_last_page:
             start = self._next
-            page = yield from repeated(
-                self._ask("ReadBatch", waits=True, **{"from": start}), math.inf, is_served=True
-            )
-            self._check_life(page["status"])
+            page = yield from self._wait_for("ReadBatch", {"from": start})
             if start == self._next:  # else another task has read this page meanwhile
                 self._rows.extend(page["results"])
                 self._next, self._is_last_page = page["next"], page["is_over"]
-            is_quiet = not page["results"] and not page["is_over"]
-            if is_quiet and time.monotonic() >= warns_from and self._warn(page["status"]):
-                warns_from = time.monotonic() + steps.REMINDER_S
+
+    def _read_in_order(self, start: int) -> Steps[tuple[list[dict[str, Any]], int | None]]:
+        """One page, and the index of the next one if there is one."""
+        page = yield from self._wait_for("ReadBatchInOrder", {"from": start})
+        return page["results"], page["next"] if page["next"] < page["status"]["size"] else None
+
+    def _read_reply(self, index: int) -> Steps[Any]:
+        fields = {"from": checked_index(index), "limit": 1}
+        page = yield from self._wait_for("ReadBatchInOrder", fields, peeks=True)
+        if not page["results"]:
+            size = page["status"]["size"]
+            raise Refused("not_found", f"the batch '{self.id}' has {size} jobs, and no job {index}")
+        return self._reply_of(page["results"][0])
+
+    def _reply_of(self, row: dict[str, Any]) -> Any:
+        result = result_of(self.id, row, self._convert)
+        if not result.ok:
+            raise JobFailed(result)
+        return result.reply
 
     def _warn(self, status: dict[str, Any]) -> bool:
         """Logs why no result comes, unless that is unknown or was told. Returns whether it has."""
@@ -221,7 +324,7 @@ class Batch(BatchReader, Iterator[BatchResult]):
     def __init__(
         self, runner: Runner, status: dict[str, Any], position: int, convert: Convert
     ) -> None:
-        super().__init__(status, position, convert)
+        super().__init__(status, position, convert, runner.caller)
         self._run = runner.run
 
     def __next__(self) -> BatchResult:
@@ -231,11 +334,25 @@ class Batch(BatchReader, Iterator[BatchResult]):
             raise StopIteration
         return result
 
+    def replies(self, start: int = 0) -> Iterator[Any]:
+        """Waits for the end of the batch, and gives the replies in the order of the messages.
+
+        Holds one page at a time, and leaves `position` alone. Raises JobFailed at a failed job.
+        """
+        following: int | None = checked_index(start)
+        while following is not None:
+            rows, following = self._run(self._read_in_order(following))
+            yield from map(self._reply_of, rows)
+
+    def reply(self, index: int = 0) -> Any:
+        """Waits for the end of one job, and returns its reply. Raises JobFailed."""
+        return self._run(self._read_reply(index))
+
     def progress(self) -> BatchProgress:
         return self._run(self._order("ShowBatch"))
 
     def cancel(self) -> BatchProgress:
-        """Cancels the jobs that have not ended. Their results follow."""
+        """Cancels the jobs that have not ended, and the batches that wait for this one."""
         return self._run(self._order("CancelBatch"))
 
     def retry(self) -> BatchProgress:
@@ -271,7 +388,7 @@ class AsyncBatch(BatchReader, AsyncIterator[BatchResult]):
     def __init__(
         self, runner: AsyncRunner, status: dict[str, Any], position: int, convert: Convert
     ) -> None:
-        super().__init__(status, position, convert)
+        super().__init__(status, position, convert, runner.caller)
         self._run = runner.run
 
     async def __anext__(self) -> BatchResult:
@@ -280,6 +397,16 @@ class AsyncBatch(BatchReader, AsyncIterator[BatchResult]):
         if (result := self._take_result()) is None:
             raise StopAsyncIteration
         return result
+
+    async def replies(self, start: int = 0) -> AsyncIterator[Any]:
+        following: int | None = checked_index(start)
+        while following is not None:
+            rows, following = await self._run(self._read_in_order(following))
+            for row in rows:
+                yield self._reply_of(row)
+
+    async def reply(self, index: int = 0) -> Any:
+        return await self._run(self._read_reply(index))
 
     async def progress(self) -> BatchProgress:
         return await self._run(self._order("ShowBatch"))

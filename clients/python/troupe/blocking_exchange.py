@@ -75,10 +75,10 @@ class BlockingExchange:
             connected_by = deadline_after(min(timeout, START_S))
             return self._write(protocol.REQUEST, ask, connected_by, deadline_after(timeout))
 
-    def finish(self, number: int, timeout: float) -> Any:
+    def finish(self, number: int, timeout: float, gives_up: Callable[[], bool] = never) -> Any:
         self._notice_fork()
         with self._in_use:
-            return self._await(number, deadline_after(timeout), never)
+            return self._await(number, deadline_after(timeout), gives_up)
 
     def _write(
         self, kind: int, ask: tuple[str, str, Any], connected_by: float, deadline: float

@@ -4,20 +4,23 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Iterator
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Any
 
-from troupe import batches, pools, protocol, topics
+from troupe import batches, pools, protocol, schedules, topics
 from troupe.arguments import check_message, deadline_after
 from troupe.async_worker import AsyncWorker
-from troupe.blocking_exchange import BlockingExchange
+from troupe.caller import Caller, caller_of_process
 from troupe.errors import MayHaveRun, NotConnected, NotRun, Refused
+from troupe.exchange_pool import ExchangePool
+from troupe.job_encoder import JobEncoder
 from troupe.missing_functions import name_in_refusal
+from troupe.schedules import ScheduleStatus
 from troupe.schemas import AS_IS, Schemas
 from troupe.servers import Servers
 from troupe.states import StateScan, StoredState
-from troupe.steps import REQUEST_S, Ask, Runner
-from troupe.submission import Submission, terms_of
+from troupe.submission import Submission
+from troupe.terms import limits_of, plan_of, terms_of
 from troupe.wire_forms import is_record
 from troupe.work_plan import WorkPlan
 from troupe.worker import Worker
@@ -32,18 +35,25 @@ class Client:
     one. With `check`, a message that does not fit its actor raises Mistyped. With
     `use_environment`, TROUPE_SERVER, TROUPE_CLUSTER and TROUPE_KEYS stand in for missing arguments.
 
-    Not thread-safe: give each thread a client of its own.
+    Thread-safe: calls that overlap get a connection each. Only one thread may loop over a batch.
     """
 
     def __init__(self, *servers, cluster="", keys=None, check=True, use_environment=False):
-        self._servers = Servers(servers, cluster, keys, use_environment)
-        self._schemas = Schemas() if check else None
-        self._exchange = BlockingExchange(self._servers)
-        self._runner = Runner(
-            self._take_step, self._exchange.next_server, self._exchange.start, self._exchange.finish
-        )
+        known = Servers(servers, cluster, keys, use_environment)
+        schemas = Schemas() if check else None
+        self._attach(known, schemas, ExchangePool(known), caller_of_process())
+        with self._exchanges.lent() as exchange:
+            exchange.connect(float("inf"))
+
+    def _attach(
+        self, servers: Servers, schemas: Schemas | None, exchanges: ExchangePool, caller: Caller
+    ) -> None:
+        self._servers = servers
+        self._schemas = schemas
+        self._exchanges = exchanges
+        self._caller = caller
+        self._runner = exchanges.runner(caller)
         self._is_work_finished = False
-        self._exchange.connect(float("inf"))
 
     def __enter__(self):
         return self
@@ -73,7 +83,7 @@ class Client:
         It has what is published from now on, and goes on when a node is lost.
         """
         after = self._control("Listen", {"topic": topic}, timeout)["next"]
-        return topics.follow(self._control, topic, after)
+        return topics.follow(self._listen, topic, after)
 
     def publish(self, topic, message, fields=None, timeout=5):
         """Sends a message to the subscribers of a topic. Its fields are not checked."""
@@ -93,6 +103,11 @@ class Client:
         key: str = "",
         retention: float | timedelta = 24 * 3600,
         wait_for_worker: bool | float | timedelta = False,
+        delay: float | timedelta = 0,
+        start_at: datetime | None = None,
+        start_within: float | timedelta = 0,
+        running_max: int = 0,
+        after: Any = None,
     ) -> batches.Batch:
         """Gives a batch of jobs to a pool, and returns when all are stored.
 
@@ -107,21 +122,101 @@ class Client:
         The other options are those of `deliver`: `timeout` is for each attempt, and 0 means no
         limit, as it does for `attempts`. The batch stays for `retention` after its last job. Times
         are seconds or timedeltas.
+
+        The batch starts after `delay` or at `start_at`, and once all jobs of `after` have replied:
+        a batch, an id, or several of them. A job that has not begun `start_within` after that start
+        ends as "not_started". At most `running_max` jobs of the batch run at a time.
         """
         terms = terms_of(attempts, backoff, timeout, priority, key, retention)
-        submission = Submission(pool, message, id, terms, self._schemas)
-        self._runner.run(submission.begin(wait_for_worker))
-        for fields in [jobs] if is_record(jobs) else jobs:
-            if submission.add(fields):
-                self._runner.run(submission.send_part())
-        status = self._runner.run(submission.finish())
-        return batches.Batch(self._runner, status, 0, submission.conversion.reply)
+        plan = plan_of(delay, start_at, start_within, running_max, after)
+        encoder = JobEncoder(pool, message, self._schemas)
+        submission = Submission(encoder, id, terms, plan, self._caller)
+        # The parts that are under way stay on one connection.
+        with self._exchanges.lent(), submission.naming_the_batch():
+            self._runner.run(submission.begin(wait_for_worker))
+            for fields in [jobs] if is_record(jobs) else jobs:
+                if submission.add(fields):
+                    self._runner.run(submission.send_part())
+            status = self._runner.run(submission.finish())
+        batch = batches.Batch(self._runner, status, 0, encoder.conversion.reply)
+        batch.was_over = submission.was_over
+        return batch
 
     def batch(self, id: str, position: int = 0) -> batches.Batch:
         """A batch that any program has submitted. Raises Refused if there is none."""
         status = self._runner.run(batches.find(id, position))
         convert = self._runner.run(batches.conversion_of(status)) if self._schemas else AS_IS
         return batches.Batch(self._runner, status, position, convert.reply)
+
+    def cancel_batches(self, prefix: str) -> list[str]:
+        """Cancels the batches whose ids begin with `prefix`, also those that their jobs still add.
+
+        Returns their ids. Raises MayHaveRun if some may go on; call it again then.
+        """
+        return self._runner.run(batches.cancel_all(prefix))
+
+    def set_schedule(
+        self,
+        name: str,
+        cron: str,
+        pool: str,
+        message: str,
+        jobs: Any,
+        *,
+        zone: str = "UTC",
+        overlap: bool = False,
+        attempts: int = 0,
+        backoff: float | timedelta = 1,
+        timeout: float | timedelta = 0,
+        priority: int = 0,
+        key: str = "",
+        retention: float | timedelta = 7 * 24 * 3600,
+        start_within: float | timedelta = 0,
+        running_max: int = 0,
+        wait_for_worker: bool | float | timedelta = False,
+    ) -> ScheduleStatus:
+        """Creates or changes a schedule, which submits the jobs as a batch at each occurrence.
+
+            cluster.set_schedule("nightly", "0 3 * * *", "reports", "Report", {}, zone="Asia/Tokyo")
+
+        An occurrence is skipped while the last one's batch is not over, unless `overlap` is set.
+        The other options are those of `submit`. Its pool and its message cannot change.
+        """
+        options = terms_of(attempts, backoff, timeout, priority, key, retention)
+        options |= limits_of(start_within, running_max) | {"overlaps": bool(overlap)}
+        encoder = JobEncoder(pool, message, self._schemas)
+        self._caller.check()
+        setting = schedules.set_up(name, cron, zone, encoder, jobs, options, wait_for_worker)
+        return self._runner.run(setting)
+
+    def schedule(self, name: str) -> ScheduleStatus:
+        """With its last 20 runs. Raises Refused if there is no such schedule."""
+        return self._runner.run(schedules.show(name))
+
+    def schedules(self, prefix: str = "") -> Iterator[ScheduleStatus]:
+        """Those whose names begin with `prefix`, sorted, each with its last 5 runs."""
+        scan = schedules.ScheduleScan(prefix)
+        while not scan.is_over:
+            yield from self._runner.run(scan.read_page())
+
+    def run_schedule(self, name: str) -> ScheduleStatus:
+        """Submits its batch now, which `runs[0].batch` names. The next time stays.
+
+        Raises Refused while the last run is not over, unless runs may overlap.
+        """
+        self._caller.check()
+        return self._runner.run(schedules.steer(name, "RunSchedule"))
+
+    def pause_schedule(self, name: str) -> ScheduleStatus:
+        """The occurrences until it is resumed are left out. Its batches go on."""
+        return self._runner.run(schedules.steer(name, "PauseSchedule", resumes=False))
+
+    def resume_schedule(self, name: str) -> ScheduleStatus:
+        return self._runner.run(schedules.steer(name, "PauseSchedule", resumes=True))
+
+    def remove_schedule(self, name: str) -> ScheduleStatus:
+        """Returns it as it was. Its batches stay, and go on."""
+        return self._runner.run(schedules.steer(name, "RemoveSchedule"))
 
     def pause_pool(self, pool: str) -> pools.PoolRule:
         """No further job of a pool, or of a pattern such as "render/*", begins until it is resumed."""
@@ -166,6 +261,7 @@ class Client:
           handlers run in the calling thread.
         - `running_jobs_max`, `jobs_per_second`: limits for the jobs of all workers of the name.
         - `silence_max`: the seconds without a sign of life after which this worker counts as lost.
+        - `client_keys`: the key of `job.client`, given as `keys` is. By default, the worker's.
 
         If the worker dies, its asker gets MayHaveRun at once, unless the message is idempotent: then
         the next worker handles it. A job of `deliver` is begun again as its sender has said, and goes
@@ -175,12 +271,17 @@ class Client:
         Raises TroupeError if handlers that ignore a stop have left it no place for 10 s.
         Other reasons for getting no work go to the logger "troupe".
         """
+        from troupe.job_clients import JobClients  # which imports both clients
+
         plan = WorkPlan(name, handlers, lambda: self._is_work_finished)
+        clients = JobClients(self._servers, self._schemas is not None, plan.client_keys)
+        plan.lend_client = clients.lend
         self.close()  # the worker has connections of its own
         if any(handler.is_async for handler in plan.handlers.values()):
-            asyncio.run(AsyncWorker(self._servers, plan).run())
+            asyncio.run(AsyncWorker(self._servers, plan, clients).run())
         else:
-            Worker(self._servers, plan).run()
+            with clients:
+                Worker(self._servers, plan).run()
 
     def finish_work(self):
         """Lets `work` finish the messages that it has begun, and return. Later calls return at once.
@@ -191,13 +292,19 @@ class Client:
 
     def close(self):
         """Ends the connection. The next call opens another one."""
-        self._exchange.close()
+        self._exchanges.close()
 
     def _control(self, message, fields, timeout):
-        return self._exchange.control(message, fields, timeout)
+        deadline = deadline_after(timeout)
+        return self._request(protocol.REQUEST, protocol.CONTROL, message, fields, deadline)
 
-    def _take_step(self, ask: Ask) -> Any:
-        return self._exchange.request(protocol.REQUEST, *ask, deadline_after(REQUEST_S))
+    def _listen(self, message: str, fields: Any, timeout: float) -> Any:
+        self._caller.check()
+        return self._control(message, fields, timeout)
+
+    def _request(self, kind: int, actor: str, message: str, fields: Any, deadline: float) -> Any:
+        with self._exchanges.lent() as exchange:
+            return exchange.request(kind, actor, message, fields, deadline, self._caller.gives_up())
 
     def _checked_request(self, kind, actor, message, fields, timeout):
         check_message(actor, message, fields)
@@ -208,7 +315,7 @@ class Client:
             if description := self._describe(actor, deadline):
                 convert = self._schemas.check(description, actor, message, fields)
         fields = convert.fields(fields)
-        return convert.reply(self._exchange.request(kind, actor, message, fields, deadline))
+        return convert.reply(self._request(kind, actor, message, fields, deadline))
 
     def _describe(self, actor, deadline):
         while (left := deadline - time.monotonic()) > 0:

@@ -35,9 +35,10 @@ class JobAttempt:
 class JobStatus:
     """One job of a batch, in any state.
 
-    `state` is "waiting", "running", "failing" (it will be tried again) or "paused", and at the end
-    "succeeded", "failed" or "cancelled". `node` and `began` are those of the attempt that runs, or
-    else of the last one. `reply`, `reason`, `why` and `code` are as in `BatchResult`.
+    `state` is "scheduled" or "blocked" (see `BatchStart`), "waiting", "running", "failing" (it will
+    be tried again) or "paused", and at the end "succeeded", "failed" or "cancelled". `node` and
+    `began` are those of the attempt that runs, or else of the last one. `reply`, `reason`, `why`
+    and `code` are as in `BatchResult`.
     """
 
     id: str
@@ -48,7 +49,7 @@ class JobStatus:
     node: str
     began: datetime | None
     ended: datetime | None
-    next_time: datetime | None  # the end of its backoff
+    next_time: datetime | None  # the end of its delay or backoff
     progress_done: int
     progress_total: int
     is_cancelled: bool  # but it has not ended yet
@@ -60,6 +61,7 @@ class JobStatus:
     reason: str
     why: str
     code: str
+    checkpoint_bytes: int = 0
 
     @property
     def has_ended(self) -> bool:
@@ -111,6 +113,7 @@ def attempt_of(row: dict[str, Any]) -> JobAttempt:
 
 def job_of(row: dict[str, Any], convert: Convert) -> JobStatus:
     fields = row | outcome_of(row, convert)
+    fields.setdefault("checkpoint_bytes", 0)
     fields |= {name: time_or_none(row[name]) for name in ("began", "ended", "next_time")}
     fields |= {"progress_done": row["done"], "progress_total": row["total"]}
     fields["attempts"] = tuple(map(attempt_of, row["attempts"]))

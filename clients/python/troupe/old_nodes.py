@@ -6,19 +6,25 @@ from typing import Any
 
 from troupe import protocol
 from troupe.errors import NotRun, Refused
-from troupe.steps import Ask, NextServer, Steps, repeated
+from troupe.steps import PATIENCE_S, Ask, NextServer, Steps, repeated
 
 
-def asked_of_new_node(ask: Ask, may_run_twice: bool = True) -> Steps[Any]:
+def asked_of_new_node(
+    ask: Ask, may_run_twice: bool = True, *, patience: float = PATIENCE_S, is_served: bool = True
+) -> Steps[Any]:
     """Like `repeated`, but passes over old nodes. Raises Refused if only those can answer."""
     old_nodes = 0
     while True:
         try:
-            return (yield from repeated(ask, may_run_twice=may_run_twice, is_served=True))
+            return (yield from repeated(ask, patience, may_run_twice, is_served))
         except NotRun as error:
             # An old node refuses an unknown message as it does a key that lacks the right. A new
             # node passes it on, perhaps to a batch on an old one, which cannot decode it.
-            is_old = error.outcome == "refused" and (yield from is_old_node())
+            # An old node also hosts no schedule.
+            is_suspect = error.outcome == "refused" or (
+                error.outcome == "no_such_actor" and not is_served
+            )
+            is_old = is_suspect and (yield from is_old_node())
             if not is_old and error.outcome != "undecodable":
                 raise
             old_nodes += 1

@@ -32,7 +32,7 @@ def addresses_of_environment() -> list[str]:
 
 
 class Servers:
-    """The addresses of a client, the most promising first."""
+    """The addresses of a client, the most promising first. Thread-safe."""
 
     def __init__(
         self,
@@ -51,10 +51,18 @@ class Servers:
         self._prefers_ipv6 = False  # for host names: the last one has answered that way
 
     def copy(self) -> Servers:
-        """For another thread."""
+        """With an order of its own."""
         other = copy.copy(self)
         other._addresses = list(self._addresses)
         return other
+
+    def with_keys(self, keys: str) -> Servers:
+        other = self.copy()
+        other._keys = Keys(keys)
+        return other
+
+    def has_keys(self) -> bool:
+        return self._keys is not None
 
     def dial(self) -> Generator[Connection | None, None, None]:
         """Yields None while the caller should wait DIAL_STEP_S, then the first welcome connection.
@@ -71,7 +79,7 @@ class Servers:
                     connection.read()
                     if connection.is_welcome and not connection.problem:
                         tried.remove(connection)
-                        self._addresses.sort(key=connection.server.__ne__)
+                        self._addresses = sorted(self._addresses, key=connection.server.__ne__)
                         if is_host_name(connection.server):
                             self._prefers_ipv6 = connection.uses_ipv6
                         yield connection
@@ -126,4 +134,5 @@ class Servers:
         return [(address, keys, ipv6) for address, ipv6 in first + second for keys in pairs]
 
     def _try_last(self, address: str) -> None:
-        self._addresses.sort(key=address.__eq__)
+        # Not in place: other threads would find the list empty meanwhile.
+        self._addresses = sorted(self._addresses, key=address.__eq__)

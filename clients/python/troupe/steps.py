@@ -6,6 +6,7 @@ Such a call is a generator. It yields what it wants done, and gets the reply or 
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
 import math
 import time
@@ -13,6 +14,7 @@ from collections.abc import Callable, Generator
 from enum import Enum, auto
 from typing import Any, NamedTuple, TypeVar
 
+from troupe.caller import Caller, JobStopped
 from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
 
 REQUEST_S = 30
@@ -73,7 +75,7 @@ def repetition_after(error: TroupeError, *, may_run_twice: bool, is_served: bool
         return Repetition.PATIENTLY if may_pass else Repetition.NEVER
     if isinstance(error, MayHaveRun) and not may_run_twice:
         return Repetition.NEVER
-    if error.outcome in ("refused", "undecodable"):
+    if error.outcome in ("refused", "undecodable") or isinstance(error, JobStopped):
         return Repetition.NEVER
     if error.is_exception:
         return Repetition.BRIEFLY
@@ -116,7 +118,12 @@ def repeated(
             if time.monotonic() >= log_at:
                 log_at += REMINDER_S
                 log.warning("'%s' does not answer; trying on: %s", ask.actor, error)
-        yield Pause(RETRY_S)
+        try:
+            yield Pause(RETRY_S)
+        except JobStopped as stopped:
+            if may_have_run:
+                raise MayHaveRun(str(stopped)) from stopped
+            raise
 
 
 class Runner(NamedTuple):
@@ -126,8 +133,15 @@ class Runner(NamedTuple):
     next_server: Callable[[], int]
     start: Callable[[Ask, float], int]
     finish: Callable[[int, float], Any]
+    caller: Caller = Caller()
+    # Keeps one connection for the thread: NextServer and Finish mean that of the step before them.
+    hold: Callable[[], contextlib.AbstractContextManager[object]] = contextlib.nullcontext
 
     def run(self, steps: Steps[T]) -> T:
+        with self.hold():
+            return self._run(steps)
+
+    def _run(self, steps: Steps[T]) -> T:
         reply: Any = None
         while True:
             try:
@@ -138,10 +152,12 @@ class Runner(NamedTuple):
             try:
                 reply = self._take(step)
             except TroupeError as error:
+                self.caller.add_advice(error)
                 reply = error
 
     def _take(self, step: Ask | Start | Finish | Pause | NextServer) -> Any:
         if isinstance(step, Pause):
+            self.caller.check()
             return time.sleep(step.seconds)
         if isinstance(step, Start):
             return self.start(*step)
@@ -156,6 +172,7 @@ class AsyncRunner(NamedTuple):
     ask: Callable[[Ask, float], asyncio.Future[Any]]
     next_server: Callable[[], int]
     count_closings: Callable[[], int]
+    caller: Caller = Caller()
 
     async def run(self, steps: Steps[T]) -> T:
         closings = self.count_closings()
@@ -169,6 +186,7 @@ class AsyncRunner(NamedTuple):
             try:
                 reply = await self._take(step)
             except TroupeError as error:
+                self.caller.add_advice(error)
                 reply = error
             if self.count_closings() != closings:
                 raise MayHaveRun("the client was closed")
@@ -185,5 +203,6 @@ class AsyncRunner(NamedTuple):
                 raise MayHaveRun("no answer came in time")
             return step.handle.result()
         if isinstance(step, Pause):
+            self.caller.check()
             return await asyncio.sleep(step.seconds)
         return await self.ask(step, REQUEST_S) if isinstance(step, Ask) else self.next_server()

@@ -19,11 +19,12 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any
 
-from troupe import protocol, termination
+from troupe import checkpoints, protocol, termination
+from troupe.caller import JobStopped
 from troupe.errors import NotRun, Refused, TroupeError
 from troupe.failure_texts import describe, text_of
 from troupe.interruptions import is_interruption
-from troupe.jobs import JobContext, RetryAfter, seconds_of
+from troupe.jobs import JobContext, RetryAfter, no_client, seconds_of
 from troupe.missing_functions import NO_FUNCTION
 
 STORED_JOB = 1 << 63  # in the number of a job of `deliver`
@@ -31,6 +32,7 @@ NO_JOB = 1  # as `running`: the worker has no job, and wants none
 WORK_S = 60  # how long a worker waits for a message before it asks again
 HANDOVER_S = 1  # after a request for work, in which a message may be on its way
 SIGN_S = 0.5  # between two signs of life while a handler runs
+PROMPT_S = 0.1  # the least time between two signs that checkpoints have brought forward
 ANSWER_S = 2  # for the answer to a sign
 REPORT_S = 30  # for the answer to a result, and for all tries of a worker that finishes
 STOP_GRACE_S = 2  # in which a handler has to return once it is asked to stop
@@ -82,7 +84,7 @@ class Handler:
         if not callable(function):
             raise TypeError(
                 f"'{message}' is no option of work(), and {function!r} is no handler; the options "
-                "are concurrency, running_jobs_max, jobs_per_second and silence_max"
+                "are concurrency, running_jobs_max, jobs_per_second, silence_max and client_keys"
             )
         self.message = message
         self.function = function
@@ -105,7 +107,11 @@ class Run:
         self.context = JobContext(
             job.get("attempt", 0), job.get("key", ""), job.get("traceparent", ""), job.get("id", "")
         )
+        self.context.last_checkpoint = checkpoints.unpack(job.get("checkpoint", b""))
         self.number: int = job["number"]
+        # An ask has no next attempt, so the checkpoints of its context go nowhere.
+        is_stored = self.number & STORED_JOB
+        self.checkpoints = self.context._checkpoints if is_stored else checkpoints.Checkpoints()
         # For the log. The id is quoted, because that of a batch may have any characters.
         self.title = handler.message if handler else "a message"
         if self.context.id:
@@ -149,6 +155,8 @@ class Run:
                 reason = text_of(retry.reason) or "RetryAfter"
                 return self.failure(reason, retry_after=nanoseconds(retry.seconds))
             return self.failure(text_of(retry), code=protocol.code("unavailable"))
+        except JobStopped as stopped:  # no fault of the handler, so it gets no traceback
+            return self.failure(str(stopped))
         except BaseException as error:  # also SystemExit: the worker goes on
             if not isinstance(error, Exception) and self.must_pass_on(error):
                 raise
@@ -170,7 +178,7 @@ class Run:
     def failure(self, reason: str, **more: Any) -> Fields:
         # Escapes what is no UTF-8, as in some names of files.
         reason = reason[:REASON_LETTERS_MAX].encode(errors="backslashreplace").decode()
-        return self._end(reason=reason, **more)
+        return self._end(reason=reason, **self.checkpoints.for_end(), **more)
 
     def _end(self, **fields: Any) -> Fields:
         if self._job["number"] & STORED_JOB:  # the node cannot tell it from a delay on the way
@@ -196,10 +204,12 @@ class Run:
             "age": nanoseconds(now - self._began_at),
             "progress_done": done,
             "progress_total": total,
+            **self.checkpoints.for_sign(now),
         }
 
     def take_answer(self, answer: Fields) -> bool:
         """Takes the answer to a sign. Returns whether it is the first one that asks to stop."""
+        self.checkpoints.note_answer()
         if not answer.get("is_stop_requested"):
             return False
         if not answer.get("keeps_place"):
@@ -278,6 +288,8 @@ class WorkPlan:
         self.concurrency = (
             1 if concurrency is None else count_of(concurrency, "concurrency", CONCURRENCY_MAX)
         )
+        self.client_keys: str | None = take_option(keywords, "client_keys")
+        self.lend_client: Callable[[JobContext], Any] = no_client
         self._fields: Fields = {"name": name, **limits_of(keywords)}
         self.handlers = {
             protocol.type_number(message): Handler(message, function)
@@ -300,7 +312,9 @@ class WorkPlan:
 
     def begin(self, job: Fields) -> Run:
         stall_s = self._fields.get("silence_max", 0) / 1e9 or STALL_S
-        return Run(job, self.handlers.get(job["type"]), stall_s)
+        run = Run(job, self.handlers.get(job["type"]), stall_s)
+        run.context._lend_client = self.lend_client
+        return run
 
     def request(self, place: int, fields: Fields) -> Fields:
         """Asks for the next message, unless `fields` has `running`."""

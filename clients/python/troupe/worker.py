@@ -18,6 +18,7 @@ from troupe.work_plan import (
     FULL_S,
     HANDOVER_S,
     LEFT_MAX,
+    PROMPT_S,
     REPORT_S,
     SIGN_S,
     WORK_S,
@@ -52,6 +53,7 @@ class Place:
         self._run: Run | None = None
         self._asked_at = 0.0
         self._requests = Requests()
+        self._has_news = threading.Event()  # for the thread that gives the signs
 
     def serve(self) -> None:
         has_ended = threading.Event()
@@ -67,6 +69,7 @@ class Place:
                 self._tell_return()
         finally:
             has_ended.set()
+            self._has_news.set()
             with self._lock:
                 self._exchange.close()
 
@@ -111,6 +114,7 @@ class Place:
 
     def _handle(self, job: Fields) -> Fields:
         run = self._run = self._plan.begin(job)
+        run.checkpoints.on_news = self._has_news.set
         if self._plan.concurrency == 1:
             # Programs that are older than finish_work() leave work() this way.
             run.ends_work_with = (KeyboardInterrupt,)
@@ -127,7 +131,7 @@ class Place:
             self._exchange.control("Work", self._plan.report(PLACE, {}), ANSWER_S)
 
     def _give_signs(self, has_ended: threading.Event) -> None:
-        while not self.is_left and not has_ended.wait(SIGN_S):
+        while not self.is_left and self._await_sign(has_ended):
             # The next sign may find a node, and the next request for work raises a refusal.
             with self._lock, contextlib.suppress(TroupeError):
                 if self._run and self._run.must_leave(self._plan.is_finishing()):
@@ -136,6 +140,14 @@ class Place:
                     run.stop_if_overdue()  # also while no node answers
                     request = self._plan.request(PLACE, run.sign())
                     run.take_answer(self._exchange.control("Work", request, ANSWER_S))
+
+    def _await_sign(self, has_ended: threading.Event) -> bool:
+        """Until the next sign is due, or a checkpoint comes. Returns whether the place goes on."""
+        began = time.monotonic()
+        if self._has_news.wait(SIGN_S):
+            has_ended.wait(began + PROMPT_S - time.monotonic())
+            self._has_news.clear()
+        return not has_ended.is_set()
 
     def _leave(self, run: Run) -> None:
         self.is_left = True
