@@ -60,6 +60,18 @@ export const card = (page, name) => page.getByRole("region", { name, exact: true
 /** Waits until a part of the page has this text. */
 export const shows = (part, hasText) => part.filter({ hasText }).first().waitFor();
 
+const dialog = (page) => page.getByRole("dialog");
+export const rowOf = (part, hasText) => part.locator("tbody tr").filter({ hasText }).first();
+
+/** Presses a button, confirms the dialog that has `question`, and closes the one that has `result`. */
+export async function order(page, part, name, question, result) {
+  await part.getByRole("button", { name }).first().click();
+  await shows(dialog(page), question);
+  await dialog(page).getByRole("button").last().click();
+  await shows(dialog(page), result);
+  await dialog(page).getByRole("button", { name: "Close" }).click();
+}
+
 export async function tabTo(page, target) {
   for (let presses = 0; !(await target.evaluate((one) => one === document.activeElement)); ++presses) {
     assert(presses < 30, "the Tab key does not reach it");

@@ -104,6 +104,9 @@ class Browser(StoreTest):
             node.stop()
         browse("history.test.js", start()[0])
 
+    def test_plans(self):
+        browse("plans.test.js", Node(self, "n1", "--store", "store", *HTTP))
+
     def test_auction(self):
         def start(name, *flags):
             return Node(self, name, "--store", "store", *flags, program="examples/auction").ready()

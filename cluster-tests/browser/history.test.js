@@ -1,18 +1,7 @@
 import assert from "node:assert/strict";
-import { ask, card, given, inBrowser, MARKUP, review, shows } from "./browser.js";
+import { ask, card, given, inBrowser, MARKUP, order, review, rowOf, shows } from "./browser.js";
 
 const LATELY = "Failures of jobs in the last 24 hours";
-const dialog = (page) => page.getByRole("dialog");
-const rowOf = (part, hasText) => part.locator("tbody tr").filter({ hasText }).first();
-
-/** Presses a button, confirms the dialog that has `question`, and closes the one that has `result`. */
-async function order(page, part, name, question, result) {
-  await part.getByRole("button", { name }).first().click();
-  await shows(dialog(page), question);
-  await dialog(page).getByRole("button").last().click();
-  await shows(dialog(page), result);
-  await dialog(page).getByRole("button", { name: "Close" }).click();
-}
 
 inBrowser("After a restart of all nodes, the dashboard", {
   async "names the one node that has failed jobs, and lists them after a click"(page) {

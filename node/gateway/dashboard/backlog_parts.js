@@ -5,7 +5,7 @@ import { lineChart } from "./history_chart.js";
 import { address, banner, buttons, note, table, workBadge, workTone } from "./parts.js";
 import { limitText, poolButton } from "./work_pools.js";
 /** @import { Backlog } from "./backlog.js" */
-/** @import { FailureGroup } from "./protocol.js" */
+/** @import { FailureGroup, WorkTotal } from "./protocol.js" */
 
 const ROWS_MAX = 20;
 const FAILURES_MAX = 3;
@@ -72,8 +72,16 @@ function outcomes({ load, isPartial, endedPerSecond }) {
   return ends.length > 0 && h("p", { class: "quiet" }, `Ended: ${ends.join(", ")}.${rate}`);
 }
 
-/** @param {Backlog} backlog @param {FailureGroup[]} groups its failures, the largest first */
-export function backlogCard(backlog, groups = []) {
+/** Such as "3 scheduled, 1 blocked". These jobs are no backlog yet. @param {WorkTotal[]} totals @param {boolean} isPartial */
+export function laterText(totals, isPartial) {
+  return /** @type {const} */ (["scheduled", "blocked"]).map((state) => {
+    const jobs = totals.reduce((sum, total) => sum + total[state], 0);
+    return jobs > 0 && `${atLeast(jobs, isPartial)} ${state}`;
+  }).filter(Boolean).join(", ");
+}
+
+/** @param {Backlog} backlog @param {FailureGroup[]} groups its failures, the largest first @param {string} later see laterText */
+export function backlogCard(backlog, groups = [], later = "") {
   const { load, isPartial, history } = backlog;
   const figures = FIGURES.map(([figure, tone]) => h("div", {},
     h("dt", {}, h("span", { class: `swatch ${tone}` }), figure),
@@ -88,6 +96,6 @@ export function backlogCard(backlog, groups = []) {
     h("div", { class: "backlog padded" },
       h("div", { class: "stack" },
         h("dl", {}, figures, h("div", {}, h("dt", {}, "oldest"), h("dd", { class: "figure" }, oldest(backlog)))),
-        causeList(backlog, groups), limits(backlog), outcomes(backlog)),
+        causeList(backlog, groups), limits(backlog), later && h("p", {}, `Later: ${later}.`), outcomes(backlog)),
       lineChart(lines, "Waiting, running and failing work since this page was opened")));
 }

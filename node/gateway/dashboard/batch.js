@@ -1,11 +1,13 @@
 // The screen of one batch.
 import { gapsOf, isReceiver } from "./backlog.js";
 import { incomplete } from "./backlog_parts.js";
+import { awaitedCard, isHeld, startFacts, waitOf, waitText } from "./batch_start.js";
+import { scheduleOfBatch } from "./client_schedules.js";
 import { h } from "./dom.js";
 import { clock, command, count } from "./format.js";
 import { control, Failure } from "./gateway.js";
 import { list, Listing } from "./listing.js";
-import { actorLink, address, banner, buttons, card, facts, note } from "./parts.js";
+import { actorLink, address, banner, buttons, card, facts, jobLink, note } from "./parts.js";
 import { selectionButtons } from "./work_actions.js";
 import { askBatch, batchButtons, isOver, openJobs, stateBadge } from "./work_batches.js";
 import { canRetry, endedFailureTable, endedGaps, endedListing, endedTable, nodeTable } from "./work_ended.js";
@@ -34,7 +36,7 @@ function nowCard(batch, running, isPoolPaused) {
   /** @type {[string, number, string][]} */
   const figures = [
     ["succeeded", replied, "good"], ["failed or cancelled", failed, "bad"], ["running", running, "accent"],
-    ["waiting", Math.max(openJobs(batch) - running, 0), "quiet"],
+    [waitOf(batch) || "waiting", Math.max(openJobs(batch) - running, 0), "quiet"],
   ];
   let before = 0;
   const shares = figures.slice(0, -1).map(([, jobs, tone]) => {
@@ -47,12 +49,16 @@ function nowCard(batch, running, isPoolPaused) {
     h("svg", { class: "span", "aria-hidden": "true" }, shares),
     h("dl", {}, figures.map(([name, jobs, tone]) => h("div", {},
       h("dt", {}, h("span", { class: `swatch ${tone}` }), name), h("dd", { class: "figure" }, count(jobs))))),
-    batch.failure && (!isOver(batch) || batch.failures.length === 0) && banner("warn", batch.failure),
+    waitOf(batch) && banner(isHeld(batch) ? "bad" : "accent", ...waitText(batch)),
+    !waitOf(batch) && batch.failure && (!isOver(batch) || batch.failures.length === 0) && banner("warn", batch.failure),
     batch.to && facts([
       ["Pool", actorLink(batch.to)],
       ["Message", h("span", { class: "name" }, batch.message)],
       ["Progress of the running jobs", total > 0 && `${count(done)} of ${count(total)}`],
       ["Created", clock(Date.parse(batch.created))],
+      ["First job", waitOf(batch) && size > 0 && jobLink(`${batch.id}/0`)],
+      ...startFacts(batch),
+      ["Schedule", scheduleOfBatch(batch.id)],
       ["Expires", batch.expires && clock(Date.parse(batch.expires))],
     ])),
   buttons(batchButtons(batch)));
@@ -116,9 +122,11 @@ export function batchScreen({ id = "" }) {
         work && incomplete(gapsOf(work)),
         ...ruleBanners(rules),
         nowCard(batch, running, rules.some((rule) => rule.paused_since)),
+        awaitedCard(batch),
         ...failureCards(batch, work?.failures ?? []),
         batch.failures.some((group) => group.jobs > 0) && endedCard("Failed jobs", failed, { batch: id, state: "failed" }),
-        hasOpen && openCard(open, id),
+        // The jobs of a batch that has not started have no rows, and "Now" says all about them.
+        hasOpen && !waitOf(batch) && openCard(open, id),
         batch.replied + batch.failed > 0 && endedCard("Ended jobs", ended, { batch: id, state: "ended" }),
       ];
     },

@@ -1,6 +1,7 @@
 // The screen of the nodes, their history and their backlog.
 import { loadBacklogs } from "./backlog.js";
 import { backlogTable } from "./backlog_parts.js";
+import { clientScheduleCard, clientScheduleListing } from "./client_schedules.js";
 import { h } from "./dom.js";
 import { command, count, duration } from "./format.js";
 import { control, Failure, orFailure } from "./gateway.js";
@@ -52,18 +53,19 @@ function trees(reply) {
 
 /** @returns {import("./parts.js").Screen} */
 export function clusterScreen() {
-  const [failures, schedules] = [latelyListing(), scheduleListing()];
+  const [failures, schedules, clientSchedules] = [latelyListing(), scheduleListing(), clientScheduleListing()];
   return {
     title: "Cluster",
     command: command("status"),
     async load(status) {
       const [{ members }, history, tree, work] = await Promise.all([
         status, orFailure(control("History")), orFailure(control("Tree")), orFailure(loadBacklogs()),
-        failures.refresh(), schedules.refresh(),
+        failures.refresh(), schedules.refresh(), clientSchedules.refresh(),
       ]);
       return [
         history instanceof Failure ? card("History", note(history.message)) : charts(history.points),
         latelyCard(failures),
+        clientScheduleCard(clientSchedules, { onlyTroubled: true }),
         scheduleCard(schedules, { onlyTroubled: true }),
         card("Backlog", backlog(work), h("a", { href: address("work") }, "Show the work")),
         card("Nodes", nodes(members)),

@@ -1,7 +1,7 @@
 // The screen of one job, delivery, reminder or schedule.
 import { timeLine } from "./attempts.js";
 import { h } from "./dom.js";
-import { clock, command, count, duration, indented, words } from "./format.js";
+import { clock, command, count, duration, indented, plural, words } from "./format.js";
 import { control, Failure } from "./gateway.js";
 import { Listing } from "./listing.js";
 import { actorLink, address, banner, batchLink, buttons, card, facts, note, workBadge, workTone } from "./parts.js";
@@ -21,6 +21,7 @@ const hasEnded = (job) => ["succeeded", "failed", "cancelled"].includes(job?.sta
 /** @param {WorkRow} row @param {JobStatus | null} job */
 function actionsOf(row, job) {
   if (job && hasEnded(job)) return canRetry(job) ? ["r"] : [];
+  if (["scheduled", "blocked"].includes(row.state)) return ["c"]; // a retry does not start it early
   return row.kind === "reminder" && row.state === "waiting" ? ["run", "c"] : ["r", "c"];
 }
 
@@ -44,6 +45,7 @@ function nowCard({ row, job }) {
       row.state === "running" && row.total > 0 && h("span", {}, progress(row))),
     cause && banner(["quiet", "warn"].includes(workTone(state)) ? workTone(state) : "bad", cause),
     pauseBanner(row),
+    row.state === "blocked" && banner("accent", "Its batch ", batchLink(batch), " waits for other batches."),
     facts([
       ["Message", h("span", { class: "name" }, row.message)],
       [isReminder ? "Actor" : job ? "Pool" : "Receiver", actorLink(row.receiver)],
@@ -53,6 +55,7 @@ function nowCard({ row, job }) {
       ["Attempts", !isReminder && count(row.attempts) + (row.attempts_max > 0 ? ` of ${row.attempts_max}` : "")],
       ["Time limit", row.timeout_ms > 0 && duration(row.timeout_ms)],
       ["Priority", row.priority !== 0 && String(row.priority)],
+      ["Checkpoint", job?.checkpoint_bytes ? plural(job.checkpoint_bytes, "byte") : ""],
       ["Age", !isReminder && row.age_ms > 0 && duration(row.age_ms)],
       ["Next", (isReminder || row.next_ms > 0) && dueText(row)],
       ["Ended", job?.ended && clock(Date.parse(job.ended))],

@@ -1,6 +1,7 @@
 // The frame around the screens: navigation, refreshing, conditions, the key and the theme.
 import { actorScreen } from "./actor.js";
 import { batchScreen } from "./batch.js";
+import { scheduleScreen } from "./client_schedules.js";
 import { clusterScreen } from "./cluster.js";
 import { h, show } from "./dom.js";
 import { clock, duration, words } from "./format.js";
@@ -23,7 +24,7 @@ const SCREENS = [
   { path: "work", label: "Work", open: workScreen },
 ];
 /** They lie below Work, and have no tab. */
-const DETAILS = new Map([["batch", batchScreen], ["job", jobScreen], ["schedules", schedulesScreen]]);
+const DETAILS = new Map([["batch", batchScreen], ["job", jobScreen], ["schedule", scheduleScreen], ["schedules", schedulesScreen]]);
 
 /** @param {string} id */
 const part = (id) => /** @type {HTMLElement} */ (document.getElementById(id));

@@ -1,4 +1,5 @@
 // The screen of the events.
+import { clientScheduleCard, clientScheduleListing } from "./client_schedules.js";
 import { h } from "./dom.js";
 import { clock, command, count, words } from "./format.js";
 import { control } from "./gateway.js";
@@ -85,17 +86,18 @@ export function eventTable(events) {
 /** @param {Record<string, string>} options @returns {import("./parts.js").Screen} */
 export function problemsScreen({ what = "" }) {
   // Events end with their node, but the store remembers the last run of a schedule.
-  const schedules = scheduleListing();
+  const [schedules, clientSchedules] = [scheduleListing(), clientScheduleListing()];
   return {
     title: "Problems",
     command: command("events"),
     async load() {
-      const [{ events }] = await Promise.all([control("Events"), schedules.refresh()]);
+      const [{ events }] = await Promise.all([control("Events"), schedules.refresh(), clientSchedules.refresh()]);
       const sorts = [...new Set(["", what, ...events.map((row) => row.what)])].sort();
       const tabs = sorts.map((one) =>
         tab(words(one) || "all", address("problems", { what: one }), one === what));
       const shown = events.filter((row) => !what || row.what === what);
       return [
+        !what && clientScheduleCard(clientSchedules, { onlyTroubled: true }),
         ["", "reminder"].includes(what) && scheduleCard(schedules, { onlyTroubled: true }),
         card("Events", eventTable(shown), h("nav", { "aria-label": "Filter" }, tabs)),
       ];

@@ -64,7 +64,7 @@ export interface JobAttempt {
 export interface JobStatus {
   id: string; state: string; to: string; attempt: number; node: string; began: string | null;
   ended: string | null; reason: string; why: string; attempts: JobAttempt[]; omitted_attempts: number;
-  is_input_cut: boolean;
+  is_input_cut: boolean; checkpoint_bytes: number;
 }
 export interface EndedFilter {
   batch?: string; receiver?: string; sender?: string; key?: string; message?: string; state?: string;
@@ -79,7 +79,21 @@ export interface BatchStatus {
   id: string; to: string; message: string; size: number; replied: number; failed: number;
   is_closed: boolean; is_cancelled: boolean; failure: string; created: string; expires: string | null;
   running: number; is_paused: boolean; progress_done: number; progress_total: number; failures: JobFailures[];
+  start: BatchStart | null;
 }
+export interface AwaitedBatch { id: string; state: string }
+export interface BatchStart {
+  state: string; time: string | null; deadline: string | null; running_max: number;
+  awaited_count: number; awaited: AwaitedBatch[];
+}
+export interface ScheduleRun {
+  due: string; outcome: string; batch: string; why: string; ended: string | null; is_run_by_operator: boolean;
+}
+export interface ScheduleStatus {
+  name: string; to: string; message: string; cron: string; zone: string; options: { overlaps: boolean };
+  size: number; is_paused: boolean; next_time: string | null; runs: ScheduleRun[]; skipped: number;
+}
+export interface WorkTotal { receiver: string; kind: string; running: number; scheduled: number; blocked: number }
 interface Gaps { unanswered: string[]; unknown: string[] }
 interface WorkChange extends Gaps {
   matched: number; changed: number; examples: WorkRow[]; batches: string[];
@@ -111,11 +125,12 @@ export interface Replies {
   WorkLoad: { receivers: ReceiverLoad[]; unanswered: string[] };
   RunningJobs: { jobs: RunningJob[]; total: number; unanswered: string[] };
   ListWork: Gaps & {
-    rows: WorkRow[]; next: string; total: number; receivers: { receiver: string; kind: string; running: number }[];
+    rows: WorkRow[]; next: string; total: number; receivers: WorkTotal[];
     failures: FailureGroup[]; longest: WorkRow[]; rules: PoolRule[]; is_partial: boolean;
   };
   ListEndedJobs: { jobs: JobStatus[]; next: string; failures: JobFailures[]; unknown: string[]; omitted: string[] };
   ListBatches: { batches: BatchStatus[]; next: string; omitted: string[] };
+  ListSchedules: { schedules: ScheduleStatus[]; next: string; unknown: string[] };
   ShowWork: WorkDetails;
   OutlineWork: WorkDetails;
   SteerPool: { after: PoolRule; unanswered: string[] };

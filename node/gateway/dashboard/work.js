@@ -1,6 +1,7 @@
 // The screen of jobs, deliveries and reminders.
 import { gapsOf, loadBacklogs, QUIET_MS } from "./backlog.js";
-import { atLeast, backlogCard, backlogTable, incomplete } from "./backlog_parts.js";
+import { atLeast, backlogCard, backlogTable, incomplete, laterText } from "./backlog_parts.js";
+import { clientScheduleCard, clientScheduleListing } from "./client_schedules.js";
 import { h } from "./dom.js";
 import { clock, count } from "./format.js";
 import { Failure } from "./gateway.js";
@@ -39,9 +40,12 @@ function receivers(backlogs, list, isOneReceiver) {
   const charted = backlogs.filter(({ load }) => load.is_pool || isOneReceiver).slice(0, CHARTS_MAX);
   const others = backlogs.filter((one) => !charted.includes(one) && (one.load.is_pool || one.state !== "idle"));
   const groups = Map.groupBy(list?.failures ?? [], (group) => group.receiver);
+  /** @param {Backlog} backlog */
+  const later = ({ load }) => list &&
+    laterText(list.receivers.filter((row) => row.receiver === load.receiver), list.is_partial || gapsOf(list).length > 0);
   return {
     charts: charted.length > 0 && h("div", { class: "backlogs", "data-key": "pools" },
-      charted.map((one) => backlogCard(one, groups.get(one.load.receiver)))),
+      charted.map((one) => backlogCard(one, groups.get(one.load.receiver), later(one)))),
     others: others.length > 0 && card("Other receivers", backlogTable(others)),
   };
 }
@@ -79,14 +83,17 @@ function listCard(list, options, after) {
   const filter = filterOf(options);
   const isPartial = gapsOf(list).length > 0;
   const isFiltered = Object.keys(filter).length > 0;
-  const none = list.next || after ? "This page is empty." : "No job, delivery or reminder fits.";
+  const later = laterText(list.receivers, isPartial || list.is_partial);
+  const noRows = later ? `Only jobs that begin later: ${later}. Their batches say when.` : "No job, delivery or reminder fits.";
+  const none = list.next || after ? "This page is empty." : noRows;
   return card("List", [
     workTable(list.rows, isPartial ? "Unknown: the list is incomplete." : none),
     list.is_partial && note(`Of the senders that sleep, only the ${count(SLEEPING_MAX)} that are due first were read. `,
       h("a", { href: address("work", { ...options, read: "all" }) }, "Read all")),
     pageLinks(options, after, list.next),
   ], list.rows.length > 0 && buttons(
-    list.total > 0 && h("span", { class: "quiet" }, `${count(list.rows.length)} of ${atLeast(list.total, isPartial || list.is_partial)}`),
+    list.total > 0 && h("span", { class: "quiet" }, `${count(list.rows.length)} of ${atLeast(list.total, isPartial || list.is_partial)}`,
+      later && ` (${later})`),
     selectionButtons(),
     isFiltered && canChangeAll(filter) && list.total > 0 && actionButtons("all that fit", { ...kindOf(list), ...filter })));
 }
@@ -151,6 +158,7 @@ export function workScreen({ id = "", after = "", ...options }) {
   const listing = new Listing(() => askList("ListWork", request));
   const batches = new Listing(() => loadBatches(receiver), BATCHES_PAUSE_MIN_MS);
   const schedules = scheduleListing(receiver);
+  const clientSchedules = clientScheduleListing(receiver);
   const ended = !(after || options.state || options.older) && (filter.kind ?? "job") === "job" && endedJobs(options, "");
   return {
     title: "Work",
@@ -158,7 +166,7 @@ export function workScreen({ id = "", after = "", ...options }) {
     async load() {
       const [now] = await Promise.all([
         isOverview && loadBacklogs(receiver), listing.refresh(), isOverview && batches.refresh(),
-        isOverview && schedules.refresh(), ended && ended.listing.refresh(),
+        isOverview && schedules.refresh(), isOverview && clientSchedules.refresh(), ended && ended.listing.refresh(),
       ]);
       const { reply, repliedAt, value: list } = listing;
       if (reply instanceof Failure && (reply.status === 401 || reply.status === 0) && !now) throw reply;
@@ -176,6 +184,7 @@ export function workScreen({ id = "", after = "", ...options }) {
         showsFailures && (list ? failureCard(list, options, time) : card("Failures", note(pending))),
         endedFailures,
         batches.reply && batchCard(batches.reply, now ? now.backlogs.map((one) => one.load) : []),
+        clientScheduleCard(clientSchedules),
         scheduleCard(schedules),
         endedList,
         now && runningCard(now.running, receiver),

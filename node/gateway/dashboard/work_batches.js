@@ -1,5 +1,6 @@
 // The batches on the screen Work: their progress, and the buttons that steer them.
 import { isReceiver } from "./backlog.js";
+import { isHeld, waitOf, waitText } from "./batch_start.js";
 import { Dialog } from "./dialog.js";
 import { h } from "./dom.js";
 import { count, duration, plural } from "./format.js";
@@ -48,18 +49,23 @@ const ACTIONS = {
   Cancel: {
     message: "CancelBatch", past: "Cancelled", jobs: openJobs, fits: isActive,
     effect: "Waiting jobs never begin, running ones are asked to stop, and the batch takes no further jobs. " +
-      "Its results stay.",
+      "Its results stay. Batches that wait for it are cancelled too.",
   },
 };
 
+/** Many batches that only wait for their start must not hide one that has failed. @param {BatchStatus} batch */
+function rank(batch) {
+  if (isOver(batch)) return batch.failed > 0 && !batch.is_cancelled ? 2 : 4;
+  if (isHeld(batch)) return 0;
+  return waitOf(batch) ? 3 : 1;
+}
+
 /**
- * Those that are not over come first, then those with failed jobs, and then the newest.
+ * By their rank, and then the newest first.
  * @param {string} receiver a filter @returns {Promise<Batches>}
  */
 export async function loadBatches(receiver) {
   const { batches, omitted } = await control("ListBatches", { is_overview: true });
-  /** @param {BatchStatus} batch */
-  const rank = (batch) => (isOver(batch) ? 1 + Number(batch.failed === 0 || batch.is_cancelled) : 0);
   const fitting = batches.filter(({ to }) => isReceiver(to, receiver));
   fitting.sort((a, b) => rank(a) - rank(b) || Date.parse(b.created) - Date.parse(a.created));
   return { batches: fitting, omitted };
@@ -71,6 +77,7 @@ export function stateBadge(batch, isPoolPaused) {
   if (batch.is_cancelled) return isOver(batch) ? badge("cancelled", "quiet") : badge("cancelling");
   if (isOver(batch)) return batch.failed > 0 ? badge("failed", "bad") : badge("done", "good");
   if (batch.is_paused || isPoolPaused) return badge("paused", "warn");
+  if (waitOf(batch)) return badge(waitOf(batch), isHeld(batch) ? "bad" : "quiet");
   return badge(batch.is_closed ? "working" : "open", "accent");
 }
 
@@ -98,7 +105,7 @@ export function batchCard(reply, pools) {
     ["State", (batch) => stateBadge(batch, Boolean(ruleOf(batch)?.paused_since))],
     ["Ended", progress],
     ["Failed", (batch) => trouble(batch.failed), "number"],
-    ["Last failure", (batch) => batch.failure, "text"],
+    ["Cause", (batch) => (waitOf(batch) ? waitText(batch) : batch.failure), "text"],
     ["Pool", (batch) => [actorLink(batch.to), ...ruleBadges(ruleOf(batch))]],
     ["Age", (batch) => batch.to && span(Date.now() - Date.parse(batch.created)), "number"],
     ["Whole batch", batchButtons, "actions"],
@@ -106,7 +113,7 @@ export function batchCard(reply, pools) {
   return batches.length + omitted.length > 0 && card("Batches", [
     rows,
     batches.length > ROWS_MAX && note(`${ROWS_MAX} of ${count(batches.length)}: ` +
-      "those that are not over, then those with failed jobs, then the newest."),
+      "those that are held or work, then those with failed jobs, then those that start later, then the newest."),
     omitted.length > 0 && note(`There are many batches: ${omitted.join("; ")}. The filter finds a batch by its id.`),
   ]);
 }

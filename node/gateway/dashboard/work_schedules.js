@@ -1,5 +1,6 @@
 // Schedules, with the outcome of their last runs.
 import { gapsOf } from "./backlog.js";
+import { clientScheduleCard, clientScheduleListing } from "./client_schedules.js";
 import { h } from "./dom.js";
 import { count, duration } from "./format.js";
 import { list, Listing, SLEEPING_MAX } from "./listing.js";
@@ -99,12 +100,13 @@ export function scheduleCard(listing, { onlyTroubled = false, rowsMax = ROWS_MAX
 /** @returns {import("./parts.js").Screen} */
 export function schedulesScreen() {
   const listing = scheduleListing("", true);
+  const ofClients = clientScheduleListing("", true);
   return {
     title: "Schedules",
     command: "troupe work ls --kind reminder",
     async load() {
-      await listing.refresh();
-      return [scheduleCard(listing, { rowsMax: SEARCH_ROWS_MAX }) ||
+      await Promise.all([listing.refresh(), ofClients.refresh()]);
+      return [clientScheduleCard(ofClients, { showsAll: true }), scheduleCard(listing, { rowsMax: SEARCH_ROWS_MAX }) ||
         card("Schedules", note(listing.value ? "No actor has a schedule." : "Reading all reminders …"))];
     },
   };
