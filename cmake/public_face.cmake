@@ -2,8 +2,8 @@
 # <troupe/actor.hpp>, for files that only define actors, is node/actor.hpp; for tests
 # troupe::testing, where <troupe/testing.hpp> is actors/testing/testing.hpp; for handlers that await
 # Asio's operations troupe::asio, where <troupe/asio.hpp> is node/asio.hpp. troupe::client has
-# <troupe/client.hpp>, which is clients/cpp/client.hpp. <troupe/program.hpp> is node/program.hpp.
-# The forwarding headers
+# <troupe/client.hpp>, which is clients/cpp/client.hpp. troupe::troupe includes it, for
+# JobContext::client(). <troupe/program.hpp> is node/program.hpp. The forwarding headers
 # make the same includes work in this tree, from add_subdirectory and from an installed copy.
 if(NOT TARGET troupe_node OR TARGET troupe_troupe)
   return()
@@ -30,9 +30,9 @@ function(troupe_face target name header)
 endfunction()
 
 if(TARGET troupe_compat)
-  troupe_face(troupe_troupe troupe compat/troupe.hpp troupe::compat troupe::node)
+  troupe_face(troupe_troupe troupe compat/troupe.hpp troupe::compat troupe::node troupe::client)
 else()
-  troupe_face(troupe_troupe troupe node/troupe.hpp troupe::node)
+  troupe_face(troupe_troupe troupe node/troupe.hpp troupe::node troupe::client)
 endif()
 troupe_face_header(troupe_troupe actor node/actor.hpp)
 troupe_face_header(troupe_troupe program node/program.hpp)

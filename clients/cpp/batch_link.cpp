@@ -3,17 +3,20 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <stdexcept>
+#include <typeinfo>
 #include <utility>
 
 #include "base/log.hpp"
 #include "clients/cpp/connection.hpp"
 #include "clients/cpp/dialer.hpp"
+#include "clients/cpp/old_nodes.hpp"
 
 namespace troupe::clients {
 
-namespace {
-
 namespace control = node::control;
+
+namespace {
 
 constexpr base::Duration stuck_warning_interval = std::chrono::minutes{1};
 /// For the reply to a part, once those before it are answered. Then it is sent again.
@@ -43,16 +46,50 @@ control::SubmitBatch with_batch_options(control::SubmitBatch terms, const BatchO
   return terms;
 }
 
+/// Only these types have nothing but their text, so that a copy with another text loses nothing.
+template <class... Standard>
+void throw_with_note(const std::exception& error, const std::string& note) {
+  const auto throw_if_same = [&]<class One>() {
+    if (typeid(error) == typeid(One)) {
+      throw One{error.what() + ("; " + note)};
+    }
+  };
+  (throw_if_same.template operator()<Standard>(), ...);
+}
+
 }  // namespace
 
-BatchLink::BatchLink(Session session, const BatchStatus& status, std::uint64_t position)
+StuckWarning::StuckWarning(const Session& session)
+    : warns_from_(base::later(session.connection->clock().now(), session.timeout)) {}
+
+void StuckWarning::note(const Session& session, const BatchStatus& status, bool has_news) {
+  const base::TimePoint now = session.connection->clock().now();
+  if (has_news) {
+    warns_from_ = std::max(warns_from_, base::later(now, session.timeout));
+    return;
+  }
+  const std::string why = !status.is_closed && status.ended() == status.size
+                              ? "it is open; if its submitter has ended, submit it again with its "
+                                "id, or cancel it"
+                              : status.failure;
+  if (now >= warns_from_ && !why.empty() && std::exchange(last_warning_, why) != why) {
+    warns_from_ = now + stuck_warning_interval;
+    base::log(base::LogLevel::warn, "client", "the batch '{}' has no new result: {}", status.id,
+              why);
+  }
+}
+
+BatchLink::BatchLink(Session session, const BatchStatus& status, std::uint64_t position,
+                     bool was_over)
     : session_(std::move(session)),
       id_(status.id),
       to_(status.to),
       message_(status.message),
+      created_(status.created),
+      was_over_(was_over),
       position_(position),
       page_{.next = position},
-      warns_from_(base::later(session_.connection->clock().now(), session_.timeout)) {}
+      warning_(session_) {}
 
 std::shared_ptr<BatchLink> BatchLink::find(const Session& session, const std::string& id,
                                            std::string_view message, std::uint64_t position) {
@@ -83,7 +120,7 @@ std::optional<control::BatchResult> BatchLink::next(base::Duration timeout,
       if (!reading) {
         retries_before_page_ = retries_;
         const control::ReadBatch read{
-            .to = to_, .message = message_, .from = page_.next, .waits = true};
+            .to = to_, .message = message_, .from = page_.next, .waits = true, .job = session_.job};
         reading = std::make_unique<PatientAsk>(session_, batch_request(id_, read),
                                                batch_failure(id_, "read"));
       }
@@ -94,27 +131,49 @@ std::optional<control::BatchResult> BatchLink::next(base::Duration timeout,
       }
       page_ = std::move(*page);
       taken_ = 0;
-      warn_if_stuck();
+      warning_.note(session_, page_.status, !page_.results.empty() || page_.is_over);
     } while (page_.results.empty());
   }
   position_ = page_.results[taken_].position + 1;
   return std::move(page_.results[taken_++]);
 }
 
-void BatchLink::warn_if_stuck() {
-  const base::TimePoint now = session_.connection->clock().now();
-  const BatchStatus& status = page_.status;
-  if (!page_.results.empty() || page_.is_over) {
-    warns_from_ = std::max(warns_from_, base::later(now, session_.timeout));
-    return;
+control::BatchResults BatchLink::read_in_order(std::uint64_t index, std::uint32_t limit,
+                                               bool waits) const {
+  const std::string failure = batch_failure(id_, "read");
+  const control::ReadBatchInOrder read{to_, message_, index, limit, waits, session_.job};
+  auto page = ask_new_nodes<control::BatchResults>(session_, batch_request(id_, read), failure);
+  // Otherwise a slow reader would join the replies of two batches.
+  if (page.status.created != created_) {
+    throw ClientError{failure, base::Errc::not_found,
+                      "it has expired, and its id now names another batch"};
   }
-  const std::string why = !status.is_closed && status.ended() == status.size
-                              ? "it is open; if its submitter has ended, submit it again with its "
-                                "id, or cancel it"
-                              : status.failure;
-  if (now >= warns_from_ && !why.empty() && std::exchange(last_warning_, why) != why) {
-    warns_from_ = now + stuck_warning_interval;
-    base::log(base::LogLevel::warn, "client", "the batch '{}' has no new result: {}", id_, why);
+  return page;
+}
+
+std::vector<control::BatchResult> BatchLink::page_in_order(std::uint64_t index) const {
+  for (StuckWarning warning{session_};;) {
+    control::BatchResults page = read_in_order(index, 0, true);
+    if (!page.results.empty() || (page.status.is_over() && index >= page.status.size)) {
+      return std::move(page.results);
+    }
+    warning.note(session_, page.status, false);
+  }
+}
+
+control::BatchResult BatchLink::result(std::uint64_t index) const {
+  StuckWarning warning{session_};
+  // A read that waits gives nothing before the end of the whole batch, so the two take turns.
+  for (bool waits = false;; waits = !waits) {
+    control::BatchResults page = read_in_order(index, 1, waits);
+    if (!page.results.empty()) {
+      return std::move(page.results.front());
+    }
+    if (page.status.is_closed && index >= page.status.size) {
+      throw ClientError{"cannot read the job '" + job_id(index) + "'", base::Errc::invalid_argument,
+                        fmt::format("the batch has {} jobs", page.status.size)};
+    }
+    warning.note(session_, page.status, false);
   }
 }
 
@@ -141,31 +200,29 @@ BatchStatus BatchLink::retry() {
 }
 
 BatchStatus BatchLink::pause(bool resumes) const {
-  return PatientAsk{session_, batch_request(id_, control::PauseBatch{to_, message_, resumes}),
-                    batch_failure(id_, resumes ? "resume" : "pause")}
-      .get<BatchStatus>();
+  return ask_new_nodes<BatchStatus>(session_,
+                                    batch_request(id_, control::PauseBatch{to_, message_, resumes}),
+                                    batch_failure(id_, resumes ? "resume" : "pause"));
 }
 
 control::JobStatus BatchLink::job(std::uint64_t index) const {
-  return PatientAsk{session_, batch_request(id_, control::ShowJob{to_, message_, index}),
-                    "cannot read the job '" + job_id(index) + "'"}
-      .get<control::JobStatus>();
+  return ask_new_nodes<control::JobStatus>(
+      session_, batch_request(id_, control::ShowJob{to_, message_, index}),
+      "cannot read the job '" + job_id(index) + "'");
 }
 
 bool BatchLink::cancel_job(std::uint64_t index) const {
-  return PatientAsk{session_, batch_request(id_, control::SteerJob{to_, message_, index, true}),
-                    "cannot cancel the job '" + job_id(index) + "'"}
-      .get<control::JobSteered>()
+  return ask_new_nodes<control::JobSteered>(
+             session_, batch_request(id_, control::SteerJob{to_, message_, index, true}),
+             "cannot cancel the job '" + job_id(index) + "'")
       .is_changed;
 }
 
 bool BatchLink::retry_job(std::uint64_t index) {
   // A repeat would give the job new attempts again, if it has failed since the first request.
-  const auto steered =
-      PatientAsk{session_,
-                 batch_request(id_, control::SteerJob{to_, message_, index}, Repeat::if_not_run),
-                 "cannot retry the job '" + job_id(index) + "'"}
-          .get<control::JobSteered>();
+  const auto steered = ask_new_nodes<control::JobSteered>(
+      session_, batch_request(id_, control::SteerJob{to_, message_, index}, Repeat::if_not_run),
+      "cannot retry the job '" + job_id(index) + "'");
   if (steered.is_changed) {
     ++retries_;
     is_over_ = false;
@@ -180,6 +237,8 @@ std::string BatchLink::job_id(std::uint64_t index) const {
 BatchWriter::BatchWriter(Session session, control::SubmitBatch first, const BatchOptions& options)
     : session_(std::move(session)),
       id_(options.id),
+      plan_{options.delay, options.start_at, options.start_within, options.running_max,
+            options.after},
       parts_(with_batch_options(std::move(first), options),
              fmt::format("{:016x}", unique_number(session_.connection->clock()))) {
   if (id_.empty()) {
@@ -194,6 +253,7 @@ std::string BatchWriter::failure() const {
 }
 
 void BatchWriter::add(base::Bytes message) {
+  is_adding_ = true;
   if (message.size() > control::batch_value_bytes_max) {
     await_all();  // so that the error says what is stored
     throw ClientError{failure(), base::Errc::limit_exceeded,
@@ -206,6 +266,32 @@ void BatchWriter::add(base::Bytes message) {
   }
   parts_.add(std::move(message));
   ++count_added_;
+  is_adding_ = false;
+}
+
+void BatchWriter::rethrow_naming_batch() {
+  // The errors of add() name the batch, and before the first part there is no batch.
+  if (is_adding_ || !has_stored_part_) {
+    throw;
+  }
+  try {
+    await_all();  // so that the text says what is stored
+  } catch (const ClientError& error) {
+    base::log(base::LogLevel::warn, "client", "{}", error.what());
+  }
+  const std::string note = fmt::format(
+      "the batch '{}' stays open, and its first {} jobs run: submit it again with this id, or "
+      "cancel it",
+      id_, parts_.count_stored());
+  base::log(base::LogLevel::error, "client", "an exception has ended a submit; {}", note);
+  try {
+    throw;
+  } catch (const std::exception& error) {
+    throw_with_note<std::runtime_error, std::range_error, std::overflow_error, std::underflow_error,
+                    std::logic_error, std::invalid_argument, std::domain_error, std::length_error,
+                    std::out_of_range>(error, note);
+    throw;
+  }
 }
 
 void BatchWriter::send_part(bool is_last) {
@@ -213,6 +299,7 @@ void BatchWriter::send_part(bool is_last) {
   if (parts_.may_send_ahead()) {
     Request request = batch_request(id_, part);
     request.timeout = static_cast<int>(BatchParts::open_parts_max) * part_time;
+    request.stop = session_.stop;
     calls_.push_back(session_.connection->start(std::move(request)));
   }
   // After a failure, each later part names one that the batch may not know. So all are sent again.
@@ -239,13 +326,26 @@ std::optional<control::BatchSubmitted> BatchWriter::reply_to_call() {
   return std::nullopt;
 }
 
+control::BatchSubmitted BatchWriter::store_first_open_part() const {
+  const control::SubmitBatch& part = parts_.open().front();
+  // Without a plan the message stays one that nodes of 0.2.0 know.
+  if (has_stored_part_ || plan_ == control::BatchPlan{}) {
+    return PatientAsk{session_, batch_request(id_, part), failure(), has_stored_part_}
+        .get<control::BatchSubmitted>();
+  }
+  return ask_new_nodes<control::BatchSubmitted>(
+      session_, batch_request(id_, control::PlanBatch{part.to, part.message, plan_, part}),
+      failure(), false);
+}
+
 /// A part that has failed in any way is sent again by itself. Only that error counts.
 void BatchWriter::await_part() {
   std::optional<control::BatchSubmitted> reply = reply_to_call();
   if (!reply) {
-    reply = PatientAsk{session_, batch_request(id_, parts_.open().front()), failure(),
-                       parts_.count_stored() > 0}
-                .get<control::BatchSubmitted>();
+    reply = store_first_open_part();
+  }
+  if (!std::exchange(has_stored_part_, true)) {
+    was_over_ = reply->was_over;
   }
   parts_.note_stored(*reply);
   status_ = std::move(reply->status);
@@ -260,7 +360,7 @@ void BatchWriter::await_all() {
 std::shared_ptr<BatchLink> BatchWriter::finish() {
   send_part(true);
   await_all();
-  return std::make_shared<BatchLink>(session_, status_, 0);
+  return std::make_shared<BatchLink>(session_, status_, 0, was_over_);
 }
 
 }  // namespace troupe::clients

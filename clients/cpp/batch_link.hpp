@@ -10,6 +10,7 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "clients/cpp/batch_parts.hpp"
 #include "clients/cpp/client_options.hpp"
@@ -37,16 +38,39 @@ struct BatchOptions {
   std::string key{};
   /// How long the results stay after the last job has ended.
   base::Duration retention = node::control::batch_retention_default;
+  /// No job begins before so much time has passed since the first submit. Up to 10 years.
+  base::Duration delay{};
+  /// The same until a time of the wall clock, instead of a delay.
+  std::optional<base::WallTime> start_at{};
+  /// A job that has not begun so long after the batch's start fails as not_started. 0: no limit.
+  base::Duration start_within{};
+  /// How many of its jobs may run at a time. 0: no limit.
+  std::uint32_t running_max = 0;
+  /// The ids of batches that exist. This one starts when all of their jobs have replied.
+  std::vector<std::string> after{};
 };
 
 namespace clients {
+
+/// Logs why a batch gives its reader no result, after the session's timeout. Not thread-safe.
+class StuckWarning {
+ public:
+  explicit StuckWarning(const Session& session);
+  /// `has_news`: the last read has brought results, or the end.
+  void note(const Session& session, const BatchStatus& status, bool has_news);
+
+ private:
+  base::TimePoint warns_from_;
+  std::string last_warning_;
+};
 
 /// Steers a stored batch, and reads its encoded results.
 ///
 /// One thread at a time may call next(). All else is thread-safe. All throw ClientError.
 class BatchLink {
  public:
-  BatchLink(Session session, const BatchStatus& status, std::uint64_t position);
+  BatchLink(Session session, const BatchStatus& status, std::uint64_t position,
+            bool was_over = false);
   /// Blocks. Refuses a batch whose messages have another name than `message`.
   [[nodiscard]] static std::shared_ptr<BatchLink> find(const Session& session,
                                                        const std::string& id,
@@ -56,6 +80,11 @@ class BatchLink {
   /// Blocks. Empty if the batch is over, or after `timeout`.
   [[nodiscard]] std::optional<node::control::BatchResult> next(base::Duration timeout,
                                                                const std::stop_token& stop = {});
+  /// Blocks until the batch is over. Then returns the results from this index on, up to a page.
+  /// They are none only at the end of the batch.
+  [[nodiscard]] std::vector<node::control::BatchResult> page_in_order(std::uint64_t index) const;
+  /// Blocks until the job of this index has ended.
+  [[nodiscard]] node::control::BatchResult result(std::uint64_t index) const;
   [[nodiscard]] BatchStatus progress() const;
   BatchStatus cancel() const;
   BatchStatus retry();
@@ -70,14 +99,19 @@ class BatchLink {
   [[nodiscard]] std::uint64_t position() const { return position_; }
   /// Whether the last next() has found the end.
   [[nodiscard]] bool is_over() const { return is_over_; }
+  /// Whether the submit has found the batch over.
+  [[nodiscard]] bool was_over() const { return was_over_; }
 
  private:
-  void warn_if_stuck();
+  [[nodiscard]] node::control::BatchResults read_in_order(std::uint64_t index, std::uint32_t limit,
+                                                          bool waits) const;
 
   const Session session_;
   const std::string id_;
   const std::string to_;
   const std::string message_;
+  const base::WallTime created_;
+  const bool was_over_;
   std::atomic<std::uint64_t> position_;
   std::atomic<std::uint64_t> retries_{0};
   std::atomic<bool> is_over_{false};
@@ -85,8 +119,7 @@ class BatchLink {
   std::uint64_t retries_before_page_ = 0;
   node::control::BatchResults page_;
   std::size_t taken_ = 0;
-  base::TimePoint warns_from_;
-  std::string last_warning_;
+  StuckWarning warning_;
 };
 
 /// Stores encoded messages, in parts of which several are under way.
@@ -99,19 +132,27 @@ class BatchWriter {
 
   void add(base::Bytes message);
   [[nodiscard]] std::shared_ptr<BatchLink> finish();
+  /// For a catch block around the loop that makes and adds the messages. Throws the exception on,
+  /// with its type. If the batch stays open, the log names it, and so does a standard exception.
+  [[noreturn]] void rethrow_naming_batch();
 
  private:
   void send_part(bool is_last);
   void await_part();
   void await_all();
   [[nodiscard]] std::optional<node::control::BatchSubmitted> reply_to_call();
+  [[nodiscard]] node::control::BatchSubmitted store_first_open_part() const;
   [[nodiscard]] std::string failure() const;
 
   Session session_;
   std::string id_;
+  node::control::BatchPlan plan_;
   BatchParts parts_;
   std::deque<SharedCall> calls_;  ///< of the open parts, as long as none of them has failed
   std::uint64_t count_added_ = 0;
+  bool has_stored_part_ = false;
+  bool was_over_ = false;
+  bool is_adding_ = false;  ///< so an exception is this class's own
   BatchStatus status_;
 };
 

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
@@ -31,6 +32,8 @@ struct Request {
   Repeat repeat = Repeat::if_not_run;
   base::Duration delay{};        ///< before the first attempt, and before `timeout` begins
   std::uint64_t connection = 0;  ///< not 0: it may only leave on this one; see Answer
+  /// That of the job for which it is made. After a stop it does not leave, and no wait goes on.
+  std::stop_token stop{};
 };
 
 template <base::Message M>

@@ -1,21 +1,27 @@
 #include "clients/cpp/client.hpp"
 
-#include "clients/cpp/patient_ask.hpp"
+#include <algorithm>
+#include <iterator>
+
+#include "clients/cpp/job_session.hpp"
+#include "clients/cpp/old_nodes.hpp"
+#include "clients/cpp/schedule_link.hpp"
 #include "node/work_protocol.hpp"
 
 namespace troupe {
 
 namespace {
 
+/// Less than a PatientAsk waits for one attempt.
+constexpr std::uint32_t cancel_wait_ms = 15'000;
+
 Client::SteeredPool send_pool_order(clients::Session session, const node::control::SteerPool& order,
                                     const std::string& verb) {
   // An order that came minutes late could undo a later one of somebody else.
   session.patience = session.timeout;
-  auto steered = clients::PatientAsk{std::move(session),
-                                     clients::request_of(node::control::actor_name, order, {},
-                                                         clients::Repeat::always),
-                                     "cannot " + verb + " the pool '" + order.pool + "'"}
-                     .get<node::control::PoolSteered>();
+  auto steered = clients::ask_new_nodes<node::control::PoolSteered>(
+      session, clients::request_of(node::control::actor_name, order, {}, clients::Repeat::always),
+      "cannot " + verb + " the pool '" + order.pool + "'");
   const node::control::PoolRule& rule = steered.after;
   return {.is_paused = rule.paused_since.has_value(),
           .limits = {rule.running_jobs_max, rule.jobs_per_second},
@@ -24,6 +30,86 @@ Client::SteeredPool send_pool_order(clients::Session session, const node::contro
 }
 
 }  // namespace
+
+clients::JobClient::JobClient(const actors::JobContext& job) : Client(session_of_job(job)) {}
+
+std::vector<std::string> Client::cancel_batches(const std::string& prefix) const {
+  namespace control = node::control;
+  const std::string failure = "cannot cancel the batches that begin with '" + prefix + "'";
+  if (prefix.empty()) {
+    throw ClientError{failure, base::Errc::invalid_argument,
+                      "an empty prefix would cancel every batch; give the beginning of their ids"};
+  }
+  const control::CancelWork order{.filter = {.sender = control::batch_prefix + prefix},
+                                  .wait_ms = cancel_wait_ms};
+  std::vector<std::string> ids;
+  for (;;) {
+    auto done =
+        clients::PatientAsk{
+            session_, clients::request_of(control::actor_name, order, {}, clients::Repeat::always),
+            failure}
+            .get<control::WorkChanged>();
+    std::ranges::move(done.batches, std::back_inserter(ids));
+    if (done.unanswered.empty() && done.unknown.empty()) {
+      break;
+    }
+    // A large tree of batches may need more than one request. Without progress, none would help.
+    if (done.changed == 0) {
+      throw ClientError{failure, base::Errc::unavailable,
+                        (done.unknown.empty() ? done.unanswered.front() + " has not answered"
+                                              : done.unknown.front()) +
+                            "; some may go on, so cancel them again"};
+    }
+  }
+  std::ranges::sort(ids);
+  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+  return ids;
+}
+
+Client::ScheduleChanged Client::store_schedule(const std::string& name, const std::string& cron,
+                                               node::control::SubmitBatch jobs,
+                                               const ScheduleOptions& options) const {
+  return clients::ScheduleLink{session_, name}.set(
+      {.to = std::move(jobs.to),
+       .message = std::move(jobs.message),
+       .cron = cron,
+       .zone = options.zone,
+       .messages = std::move(jobs.messages),
+       .options = {.attempts = options.attempts,
+                   .backoff = options.backoff,
+                   .timeout = options.timeout,
+                   .priority = options.priority.value_or(jobs.priority),
+                   .key = options.key,
+                   .retention = options.retention,
+                   .start_within = options.start_within,
+                   .running_max = options.running_max,
+                   .overlaps = options.overlap,
+                   .is_typed = true}});
+}
+
+Client::ScheduleStatus Client::schedule(const std::string& name) const {
+  return clients::ScheduleLink{session_, name}.show();
+}
+
+std::vector<Client::ScheduleStatus> Client::schedules(const std::string& prefix) const {
+  return clients::ScheduleLink::list(session_, prefix);
+}
+
+Client::ScheduleStatus Client::run_schedule(const std::string& name) const {
+  return clients::ScheduleLink{session_, name}.run();
+}
+
+Client::ScheduleStatus Client::pause_schedule(const std::string& name) const {
+  return clients::ScheduleLink{session_, name}.pause(false);
+}
+
+Client::ScheduleStatus Client::resume_schedule(const std::string& name) const {
+  return clients::ScheduleLink{session_, name}.pause(true);
+}
+
+Client::ScheduleStatus Client::remove_schedule(const std::string& name) const {
+  return clients::ScheduleLink{session_, name}.remove();
+}
 
 Client::SteeredPool Client::pause_pool(const std::string& pool) const {
   return send_pool_order(session_, {.pool = pool, .pauses = true}, "pause");

@@ -8,6 +8,7 @@
 #include <functional>
 #include <iterator>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -21,6 +22,26 @@
 #include "node/actor.hpp"
 
 namespace troupe {
+
+namespace clients {
+
+/// For Client::set_schedule(). All but the first and the last are those of BatchOptions.
+struct ScheduleOptions {
+  /// In which the cron text is read, such as "Europe/Berlin".
+  std::string zone = "UTC";
+  std::uint32_t attempts = 0;
+  base::Duration backoff = std::chrono::seconds{1};
+  base::Duration timeout{};
+  std::optional<int> priority{};
+  std::string key{};
+  base::Duration retention = node::control::schedule_retention_default;
+  base::Duration start_within{};
+  std::uint32_t running_max = 0;
+  /// Submit an occurrence although the last one is not over. Otherwise it is skipped.
+  bool overlap = false;
+};
+
+}  // namespace clients
 
 /// Calls the actors of a cluster, without being one of its nodes. See docs/client.md.
 ///
@@ -46,6 +67,9 @@ class Client {
     bool is_known = false;
     std::vector<std::string> unanswered{};  ///< nodes that obey once they have read the store
   };
+  using ScheduleOptions = clients::ScheduleOptions;
+  using ScheduleStatus = node::control::ScheduleStatus;
+  using ScheduleChanged = node::control::ScheduleChanged;
 
   /// `servers` lists HOST or HOST:PORT with commas. Empty: TROUPE_SERVER, or else 127.0.0.1:7400.
   /// Throws ClientError for a wrong value.
@@ -53,7 +77,7 @@ class Client {
       : session_(clients::open_session(servers, options)) {}
   Client() : Client(std::string_view{}) {}
   ~Client() {
-    if (session_.connection) {
+    if (session_.connection && !session_.is_lent) {
       session_.connection->close();
     }
   }
@@ -109,15 +133,20 @@ class Client {
   /// stored.
   ///
   /// Throws ClientError. The jobs that were stored until then run, and a second submit with the
-  /// same id adds the others.
+  /// same id adds the others. So it is after an exception of the range, which keeps its type. The
+  /// log then names the batch, and so does the text of a standard exception.
   template <class Worker, std::ranges::input_range Messages>
     requires(!base::Message<std::remove_cvref_t<Messages>>)
   auto submit(const std::string& pool, Messages&& messages,
               const BatchOptions& options = {}) const {
     using M = std::ranges::range_value_t<Messages>;
     clients::BatchWriter writer = writer_for<Worker, M>(pool, options);
-    for (auto&& message : messages) {
-      writer.add(base::to_wire_by_name<M>(message));
+    try {
+      for (auto&& message : messages) {
+        writer.add(base::to_wire_by_name<M>(message));
+      }
+    } catch (...) {
+      writer.rethrow_naming_batch();
     }
     return ClientBatch<M>{writer.finish()};
   }
@@ -127,8 +156,12 @@ class Client {
               const BatchOptions& options = {}) const {
     using M = std::remove_cvref_t<std::invoke_result_t<Make&, std::size_t>>;
     clients::BatchWriter writer = writer_for<Worker, M>(pool, options);
-    for (std::size_t index = 0; index < count; ++index) {
-      writer.add(base::to_wire_by_name<M>(make(index)));
+    try {
+      for (std::size_t index = 0; index < count; ++index) {
+        writer.add(base::to_wire_by_name<M>(make(index)));
+      }
+    } catch (...) {
+      writer.rethrow_naming_batch();
     }
     return ClientBatch<M>{writer.finish()};
   }
@@ -148,6 +181,48 @@ class Client {
     return ClientBatch<M>{
         clients::BatchLink::find(session_, id, M::troupe_message_name(), position)};
   }
+
+  /// Cancels all batches whose ids begin with `prefix`, also those that their jobs submit
+  /// meanwhile. Blocks until they are over, and returns their ids. Needs the role operate. Throws
+  /// ClientError if some may go on, and for an empty prefix.
+  std::vector<std::string> cancel_batches(const std::string& prefix) const;
+
+  /// Stores a schedule that submits these messages as one batch at each time of `cron`, or changes
+  /// the schedule of this name. It has 1 to 10,000 messages, with 512 KiB together.
+  ///
+  /// This and the next seven block, and throw ClientError: with not_found if there is no such
+  /// schedule, and with version_mismatch beside a node of 0.2.0.
+  template <class Worker, std::ranges::input_range Messages>
+    requires(!base::Message<std::remove_cvref_t<Messages>>)
+  ScheduleChanged set_schedule(const std::string& name, const std::string& cron,
+                               const std::string& pool, Messages&& messages,
+                               const ScheduleOptions& options = {}) const {
+    using M = std::ranges::range_value_t<Messages>;
+    node::control::SubmitBatch jobs = terms_for<Worker, M>(pool);
+    for (auto&& message : messages) {
+      jobs.messages.push_back(base::to_wire_by_name<M>(message));
+    }
+    return store_schedule(name, cron, std::move(jobs), options);
+  }
+  /// The same for one message.
+  template <class Worker, base::Message M>
+  ScheduleChanged set_schedule(const std::string& name, const std::string& cron,
+                               const std::string& pool, const M& message,
+                               const ScheduleOptions& options = {}) const {
+    return set_schedule<Worker>(name, cron, pool, std::span{&message, 1}, options);
+  }
+  /// With its next time and its last 20 runs.
+  [[nodiscard]] ScheduleStatus schedule(const std::string& name) const;
+  /// Those whose names begin with `prefix`, by name, with their last 5 runs.
+  [[nodiscard]] std::vector<ScheduleStatus> schedules(const std::string& prefix = {}) const;
+  /// Submits a batch now, which `runs[0].batch` names. Refused with already_exists while the last
+  /// run is not over, unless runs may overlap.
+  ScheduleStatus run_schedule(const std::string& name) const;
+  /// The occurrences during a pause are left out.
+  ScheduleStatus pause_schedule(const std::string& name) const;
+  ScheduleStatus resume_schedule(const std::string& name) const;
+  /// Its batches stay, and go on. Returns it as it was.
+  ScheduleStatus remove_schedule(const std::string& name) const;
 
   /// The stored states of a pattern such as "account/*", behind the name `after`. No actor wakes.
   ///
@@ -170,6 +245,11 @@ class Client {
   /// Goes back to the limits of the pool's program.
   SteeredPool reset_pool_limits(const std::string& pool) const;
 
+ protected:
+  /// A template, so that it never competes with the public constructors for a pair of braces.
+  template <std::same_as<clients::Session> Lent>
+  explicit Client(Lent session) : session_(std::move(session)) {}
+
  private:
   static std::string_view text_of(std::string_view key) { return key; }
   static std::string text_of(std::integral auto key) { return std::to_string(key); }
@@ -177,20 +257,39 @@ class Client {
   template <class Worker, class M>
   [[nodiscard]] clients::BatchWriter writer_for(const std::string& pool,
                                                 const BatchOptions& options) const {
+    return {session_, terms_for<Worker, M>(pool), options};
+  }
+  template <class Worker, class M>
+  [[nodiscard]] static node::control::SubmitBatch terms_for(const std::string& pool) {
     clients::check_receiver<Worker, M>();
     static_assert(actors::is_idempotent<M>,
                   "A job runs again if its worker dies. If that is harmless, put "
                   "`static constexpr bool idempotent = true;` into the message.");
     static_assert(!actors::detail::IsStream<actors::ReplyOf<M>>::value,
                   "The result of a job is stored, so its Reply cannot be a Stream.");
-    return {session_,
-            {.to = pool,
-             .message = std::string{M::troupe_message_name()},
-             .priority = actors::detail::priority<M>()},
-            options};
+    return {.to = pool,
+            .message = std::string{M::troupe_message_name()},
+            .priority = actors::detail::priority<M>()};
   }
+  [[nodiscard]] ScheduleChanged store_schedule(const std::string& name, const std::string& cron,
+                                               node::control::SubmitBatch jobs,
+                                               const ScheduleOptions& options) const;
 
   clients::Session session_;
+};
+
+/// What JobContext::client() returns: a Client for the job's own cluster, with the key of its node.
+///
+///   job.client().submit<Encoder>("encoders", parts, {.id = job.id() + "/parts"});
+///
+/// It is cheap to make, because all jobs of a process share one connection. Its destructor leaves
+/// that open. Once the job is asked to stop, its blocking calls end as cancelled, and it sends
+/// nothing more.
+class clients::JobClient : public Client {
+ public:
+  /// Throws std::logic_error if the message is no job, if the pool has neither `own_thread` nor
+  /// `own_process`, and in a test kit.
+  explicit JobClient(const actors::JobContext& job);
 };
 
 }  // namespace troupe

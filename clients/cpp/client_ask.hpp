@@ -21,7 +21,7 @@ template <class Reply>
 struct ReplyReader {
   using Value = Reply;
   static actors::AskResult<Reply> read(const std::shared_ptr<Connection>& /*unused*/,
-                                       Answer&& answer) {
+                                       const std::stop_token& /*unused*/, Answer&& answer) {
     if constexpr (std::is_void_v<Reply>) {
       if (const auto outcome = answer.receipt; outcome && outcome != base::Outcome::accepted) {
         return actors::AskError{
@@ -40,8 +40,8 @@ template <class T>
 struct ReplyReader<actors::Stream<T>> {
   using Value = ClientStream<T>;
   static actors::AskResult<Value> read(const std::shared_ptr<Connection>& connection,
-                                       Answer&& answer) {
-    return Value{std::make_unique<StreamLink>(connection, std::move(answer.body))};
+                                       const std::stop_token& stop, Answer&& answer) {
+    return Value{std::make_unique<StreamLink>(connection, std::move(answer.body), stop)};
   }
 };
 
@@ -66,7 +66,7 @@ class [[nodiscard]] ClientAsk {
   [[nodiscard]] Result get() {
     const clients::SharedCall call = take_call();
     connection_->wait(*call);
-    return result_of(connection_, std::move(call->answer));
+    return result_of(connection_, call->request.stop, std::move(call->answer));
   }
 
   /// Calls back on a thread of the client, exactly once. The callback may block and use the client;
@@ -75,9 +75,8 @@ class [[nodiscard]] ClientAsk {
     const clients::SharedCall call = take_call();
     connection_->then(
         call,
-        [connection = connection_, callback = std::move(callback)](clients::Answer&& answer) {
-          callback(result_of(connection, std::move(answer)));
-        },
+        [connection = connection_, stop = call->request.stop, callback = std::move(callback)](
+            clients::Answer&& answer) { callback(result_of(connection, stop, std::move(answer))); },
         /*runs_user_code=*/true);
   }
 
@@ -87,9 +86,9 @@ class [[nodiscard]] ClientAsk {
     std::future<Result> future = promise->get_future();
     connection_->then(
         call,
-        [connection = connection_, promise](clients::Answer&& answer) {
+        [connection = connection_, stop = call->request.stop, promise](clients::Answer&& answer) {
           try {
-            promise->set_value(result_of(connection, std::move(answer)));
+            promise->set_value(result_of(connection, stop, std::move(answer)));
           } catch (...) {
             promise->set_exception(std::current_exception());  // of a user's WireCodec
           }
@@ -109,11 +108,11 @@ class [[nodiscard]] ClientAsk {
     return std::move(call_);
   }
   static Result result_of(const std::shared_ptr<clients::Connection>& connection,
-                          clients::Answer&& answer) {
+                          const std::stop_token& stop, clients::Answer&& answer) {
     if (answer.error) {
       return std::move(*answer.error);
     }
-    return clients::ReplyReader<Reply>::read(connection, std::move(answer));
+    return clients::ReplyReader<Reply>::read(connection, stop, std::move(answer));
   }
 
   std::shared_ptr<clients::Connection> connection_;

@@ -8,6 +8,7 @@
 #include <string>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "actors/message/protocol.hpp"
 #include "actors/state/delivery.hpp"
@@ -48,6 +49,9 @@ template <class Reply>
       return failed(reason, Kind::may_have_run, outcome);
     }
   }
+  if (stored.reason == to_string(Reason::not_started)) {
+    return failed(Reason::not_started, Kind::not_run, base::Outcome::expired);
+  }
   return failed(Reason::refused, Kind::refusal, base::Outcome::accepted);
 }
 
@@ -66,6 +70,55 @@ template <class Reply>
     return result;
   }
 }
+
+/// Throws ClientError if the job has failed, or if its reply cannot be read.
+template <class Reply>
+[[nodiscard]] Reply reply_of_job(const BatchLink& link, const node::control::BatchResult& stored) {
+  BatchResult<Reply> result = result_of_job<Reply>(stored);
+  if (!result.reply.ok()) {
+    throw ClientError{"the job '" + link.job_id(stored.index) + "' has no reply",
+                      result.reply.error()};
+  }
+  if constexpr (!std::is_void_v<Reply>) {
+    return std::move(*result.reply);
+  }
+}
+
+/// The replies of a batch in the order of its messages, as an input range. See
+/// ClientBatch::replies().
+///
+/// Not thread-safe. It holds one page of results, and may outlive its ClientBatch.
+template <class Reply>
+class BatchReplies {
+ public:
+  using Iterator = PullingIterator<BatchReplies, Reply>;
+
+  BatchReplies(std::shared_ptr<const BatchLink> link, std::uint64_t index)
+      : link_(std::move(link)), index_(index) {}
+
+  [[nodiscard]] Iterator begin() { return Iterator{*this}; }
+  [[nodiscard]] std::default_sentinel_t end() const { return {}; }
+
+ private:
+  friend Iterator;
+  std::optional<Reply> pull() {
+    if (taken_ == page_.size()) {
+      page_.clear();  // so that two pages are not held together
+      taken_ = 0;
+      page_ = link_->page_in_order(index_);
+    }
+    if (page_.empty()) {
+      return std::nullopt;
+    }
+    ++index_;
+    return std::optional<Reply>{std::in_place, reply_of_job<Reply>(*link_, page_[taken_++])};
+  }
+
+  std::shared_ptr<const BatchLink> link_;
+  std::uint64_t index_;
+  std::vector<node::control::BatchResult> page_;
+  std::size_t taken_ = 0;
+};
 
 }  // namespace clients
 
@@ -107,20 +160,43 @@ class ClientBatch {
     return result_of(*link_, *stored);
   }
 
-  /// Reads the remaining results on a thread of its own, and calls back for each. Exceptions of the
-  /// callback are logged.
-  ClientSubscription follow(std::function<void(Result)> callback) {
+  /// Reads the remaining results on a thread of its own, and calls back for each. If the reading
+  /// fails, as after the batch has expired, `on_failure` is the last callback, and the
+  /// subscription's wait() throws. Exceptions of the callbacks are logged.
+  ClientSubscription follow(std::function<void(Result)> callback,
+                            std::function<void(const ClientError&)> on_failure = {}) {
     return ClientSubscription{[link = link_, mask = clients::SignalMask::of_this_thread(),
-                               callback = std::move(callback)](const std::stop_token& stop) {
-      while (!stop.stop_requested()) {
-        const auto stored = link->next(base::Duration::max(), stop);
-        if (!stored) {
-          return;
+                               callback = std::move(callback),
+                               on_failure = std::move(on_failure)](const std::stop_token& stop) {
+      try {
+        while (!stop.stop_requested()) {
+          const auto stored = link->next(base::Duration::max(), stop);
+          if (!stored) {
+            return;
+          }
+          mask.apply_during(
+              [&] { clients::call_back([&] { callback(result_of(*link, *stored)); }); });
         }
-        mask.apply_during(
-            [&] { clients::call_back([&] { callback(result_of(*link, *stored)); }); });
+      } catch (const ClientError& error) {
+        if (on_failure && !stop.stop_requested()) {
+          mask.apply_during([&] { clients::call_back([&] { on_failure(error); }); });
+        }
+        throw;
       }
     }};
+  }
+
+  /// The replies in the order of the messages, from the index `from` on. A loop over them waits
+  /// until the batch is over, reads page by page, and throws ClientError at a job that has failed.
+  /// It does not move position().
+  [[nodiscard]] auto replies(std::uint64_t from = 0) const {
+    static_assert(!std::is_void_v<actors::ReplyOf<M>>,
+                  "This message has no Reply. To wait for its jobs, loop over the batch itself.");
+    return clients::BatchReplies<actors::ReplyOf<M>>{link_, from};
+  }
+  /// Waits for the job of the message with this index. Throws ClientError if it has failed.
+  actors::ReplyOf<M> reply(std::uint64_t index = 0) const {
+    return clients::reply_of_job<actors::ReplyOf<M>>(*link_, link_->result(index));
   }
 
   /// Asks the cluster how many jobs have ended, and what holds up the others.
@@ -161,6 +237,9 @@ class ClientBatch {
   [[nodiscard]] std::uint64_t position() const { return link_->position(); }
   /// Whether reading has come to the end: all jobs have ended, and no result is left.
   [[nodiscard]] bool is_over() const { return link_->is_over(); }
+  /// Whether submit() has found a finished batch of this id. Then no job runs for that submit, and
+  /// the results are the old ones.
+  [[nodiscard]] bool was_over() const { return link_->was_over(); }
 
  private:
   friend Iterator;

@@ -55,10 +55,18 @@ Session open_session(std::string_view servers, const ClientOptions& options) {
                       base::Errc::invalid_argument,
                       addresses.error().context + "; write it as a:7400,b:7400"};
   }
-  const auto both = std::make_shared<ClockedConnection>(
+  return open_session(
       DialerOptions{std::move(*addresses), given_or_variable(options.cluster, "TROUPE_CLUSTER"),
-                    given_or_variable(options.keys, "TROUPE_KEYS"), "cpp"});
-  return {{both, &both->connection}, timeout_of(options), options.patience};
+                    given_or_variable(options.keys, "TROUPE_KEYS"), "cpp"},
+      options);
+}
+
+Session open_session(const DialerOptions& servers, const ClientOptions& options) {
+  const auto both = std::make_shared<ClockedConnection>(servers);
+  return {{both, &both->connection},
+          timeout_of(options),
+          options.patience,
+          given_or_variable({}, "TROUPE_JOB_ID")};
 }
 
 }  // namespace troupe::clients

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
@@ -24,16 +25,22 @@ struct ClientOptions {
 namespace clients {
 
 class Connection;
+struct DialerOptions;
 
 /// What a Client shares with the references, asks and batches that it has made.
 struct Session {
   std::shared_ptr<Connection> connection;
   base::Duration timeout{};
   base::Duration patience{};
+  std::string job{};       ///< the id of the job for which it acts, if there is one
+  std::stop_token stop{};  ///< of that job
+  bool is_lent = false;    ///< others use the connection too, so the Client does not close it
 };
 
 /// Reads the environment. Throws ClientError for a wrong value. Does not connect.
 [[nodiscard]] Session open_session(std::string_view servers, const ClientOptions& options);
+/// The same, but takes only the times from `options`.
+[[nodiscard]] Session open_session(const DialerOptions& servers, const ClientOptions& options);
 
 }  // namespace clients
 }  // namespace troupe

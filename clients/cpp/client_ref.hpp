@@ -59,9 +59,11 @@ class ClientRef {
   [[nodiscard]] clients::Request request_for(const M& message,
                                              std::optional<base::Duration> timeout) const {
     clients::check_receiver<T, M>();
-    return clients::request_of(
+    clients::Request request = clients::request_of(
         name_, message, timeout.value_or(session_.timeout),
         actors::may_repeat(message) ? clients::Repeat::always : clients::Repeat::if_not_run);
+    request.stop = session_.stop;
+    return request;
   }
 
   clients::Session session_;

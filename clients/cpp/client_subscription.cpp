@@ -54,6 +54,15 @@ void ClientSubscription::stop() {
   }
 }
 
+bool ClientSubscription::is_over() const {
+  if (!state_) {
+    return true;
+  }
+  State& state = *state_;
+  const base::MutexLock lock{state.mutex};
+  return state.is_over;
+}
+
 void ClientSubscription::wait() const {
   if (!state_) {
     return;

@@ -27,6 +27,8 @@ class [[nodiscard]] ClientSubscription {
   /// Blocks until the batch is over, or stop() was called. Throws ClientError if it has ended for
   /// another reason. Thread-safe, but not for its own callback.
   void wait() const;
+  /// Whether it has ended, also by a failure. Then wait() does not block. Thread-safe.
+  [[nodiscard]] bool is_over() const;
 
  private:
   struct State;

@@ -27,6 +27,8 @@ constexpr std::size_t calls_a_frame = 96;
 /// Stands for "no timeout", which a node would take for a minute.
 constexpr base::Duration timeout_max = std::chrono::hours{24 * 365};
 
+constexpr const char* job_stop_text = "its job was asked to stop";
+
 Answer given_up(actors::AskError::Kind kind, base::Outcome outcome, const char* why) {
   return {.error = actors::AskError{kind, outcome, why}};
 }
@@ -88,6 +90,10 @@ void Connection::admit(const SharedCall& call) {
   if (is_closed_) {
     call->answer = given_up(not_run, base::Outcome::cancelled, "the client was closed");
     call->is_done = true;
+  } else if (call->request.stop.stop_requested()) {
+    // Otherwise a crawler that is cancelled could go on in the jobs that it submits now.
+    call->answer = given_up(not_run, base::Outcome::cancelled, job_stop_text);
+    call->is_done = true;
   } else if (open_calls_ + callbacks_->backlog() >= calls_max || open_bytes_ >= bytes_max) {
     call->answer = given_up(not_run, base::Outcome::mailbox_full,
                             "too many asks are open in this client: wait for some of them");
@@ -142,6 +148,8 @@ bool Connection::wait(Call& call, base::TimePoint until) {
   if (call.is_done) {
     return true;
   }
+  // It is destroyed after the lock is released, because that waits for the callback.
+  const std::stop_callback on_stop{call.request.stop, [&] { cancel(call, job_stop_text); }};
   const base::MutexLock lock{mutex_};
   ++turns_;
   while (!call.is_done) {
@@ -160,20 +168,21 @@ bool Connection::wait(Call& call, base::TimePoint until) {
 }
 
 bool Connection::wait(Call& call, base::TimePoint until, const std::stop_token& stop) {
-  const std::stop_callback cancel{stop, [&] {
-                                    const base::MutexLock lock{mutex_};
-                                    if (!call.is_done) {
-                                      call.answer =
-                                          given_up(actors::AskError::Kind::may_have_run,
-                                                   base::Outcome::cancelled, "it was stopped");
-                                      call.is_done = true;
-                                      interrupt_driver();
-                                      if (call.waiter != nullptr) {
-                                        call.waiter->notify_one();
-                                      }
-                                    }
-                                  }};
+  const std::stop_callback on_stop{stop, [&] { cancel(call, "it was stopped"); }};
   return wait(call, until);
+}
+
+void Connection::cancel(Call& call, const char* why) {
+  const base::MutexLock lock{mutex_};
+  if (call.is_done) {
+    return;
+  }
+  call.answer = given_up(actors::AskError::Kind::may_have_run, base::Outcome::cancelled, why);
+  call.is_done = true;
+  interrupt_driver();
+  if (call.waiter != nullptr) {
+    call.waiter->notify_one();
+  }
 }
 
 void Connection::follow(Call& call, base::TimePoint until) {

@@ -39,9 +39,10 @@ class Connection {
   [[nodiscard]] SharedCall start(Request&& request);
   /// The same for requests that must not be parted by a break that comes before they leave.
   [[nodiscard]] std::vector<SharedCall> start_all(std::vector<Request>&& requests);
-  /// Blocks, and returns whether the call is done. Only one thread may wait for a call.
+  /// Blocks, and returns whether the call is done. Only one thread may wait for a call. The stop of
+  /// its request ends the call as cancelled.
   bool wait(Call& call, base::TimePoint until = base::time_never);
-  /// The same, but a stop ends the call as cancelled.
+  /// The same with a second stop.
   bool wait(Call& call, base::TimePoint until, const std::stop_token& stop);
   [[nodiscard]] Answer ask(Request&& request);
   /// Instead of wait(). Unless it `runs_user_code`, `take` must neither block nor throw.
@@ -57,6 +58,7 @@ class Connection {
   [[nodiscard]] SharedCall call_of(Request&& request) const;
   void admit(const SharedCall& call) TROUPE_REQUIRES(mutex_);
   void send_soon(bool was_idle) TROUPE_REQUIRES(mutex_);
+  void cancel(Call& call, const char* why);
   void run();
   /// These three release the mutex meanwhile.
   void drive(base::TimePoint until, bool may_dial) TROUPE_REQUIRES(mutex_);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 
 #include "transport/address.hpp"
 #include "transport/client.hpp"
@@ -30,6 +31,26 @@ base::Result<std::string> parse_server(std::string_view text) {
                        "'" + std::string{text} + "' is not HOST or HOST:PORT"};
   }
   return address->text();
+}
+
+/// A node's folder need not have cluster.pub, and the node may get a key of its own at any time.
+base::Result<transport::ConnectionKeys> read_keys_of_node(const std::filesystem::path& file) {
+  using transport::KeyFolder;
+  const KeyFolder folder{file.parent_path()};
+  const auto cluster = folder.read_key(KeyFolder::cluster);
+  if (!cluster.ok()) {
+    return cluster.error();
+  }
+  const std::string node = file.stem();
+  const auto own = folder.has_key(node) ? folder.read_key(node) : cluster;
+  if (!own.ok()) {
+    return own.error();
+  }
+  const auto other = folder.read_other_cluster(cluster->public_key);
+  if (!other.ok()) {
+    return other.error();
+  }
+  return transport::ConnectionKeys{cluster->public_key, *own, *other};
 }
 
 }  // namespace
@@ -67,7 +88,8 @@ base::Result<std::unique_ptr<transport::Client>> Dialer::dial(
                                    .seed = unique_number(*clock_),
                                    .gives_up = gives_up};
   if (!options_.keys.empty()) {
-    auto keys = transport::read_client_keys(options_.keys);
+    auto keys = options_.has_keys_of_node ? read_keys_of_node(options_.keys)
+                                          : transport::read_client_keys(options_.keys);
     if (!keys.ok()) {
       return base::Error{base::Errc::not_found, keys.error().context};
     }

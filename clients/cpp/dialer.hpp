@@ -29,6 +29,9 @@ struct DialerOptions {
   std::string cluster;               ///< empty accepts any
   std::string keys;                  ///< a folder, or a key in it; empty: none
   std::string name;                  ///< in the nodes' logs, before the number of the process
+  /// `keys` is FOLDER/NODE.key, and the client shows the key that this node shows: that one, or
+  /// else that of the cluster.
+  bool has_keys_of_node = false;
 };
 
 /// Connects to the first server that answers. The next time it begins behind that one.

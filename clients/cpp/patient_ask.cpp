@@ -5,6 +5,7 @@
 
 #include "base/log.hpp"
 #include "clients/cpp/connection.hpp"
+#include "node/batch_protocol.hpp"
 #include "node/routing/failed_request.hpp"
 
 namespace troupe::clients {
@@ -31,6 +32,7 @@ void PatientAsk::attempt(base::Duration delay) {
   const base::Duration left = session_.patience - (connection.clock().now() - since_);
   Request request = request_;
   request.delay = delay;
+  request.stop = session_.stop;
   request.timeout = connection.has_been_connected()
                         ? std::max(std::min(attempt_time, left), session_.timeout)
                         : session_.timeout;
@@ -68,11 +70,13 @@ std::optional<base::Bytes> PatientAsk::wait_for_body(base::TimePoint until,
     // A short patience counts from its own first error, which may follow a long break.
     doubted_since_ =
         patience < session_.patience ? std::optional{doubted_since_.value_or(now)} : std::nullopt;
-    if (stop.stop_requested() || now - doubted_since_.value_or(since_) >= patience) {
+    if (stop.stop_requested() || session_.stop.stop_requested() ||
+        now - doubted_since_.value_or(since_) >= patience) {
       if (error.outcome == base::Outcome::no_such_actor && !is_served_) {
         error.code = base::Errc::version_mismatch;
-        error.reason =
-            "no node keeps batches: the nodes are too old, or were started without --store";
+        const bool is_schedule = request_.target.starts_with(node::control::schedule_prefix);
+        error.reason = std::string{"no node keeps "} + (is_schedule ? "schedules" : "batches") +
+                       ": the nodes are too old, or were started without --store";
       }
       throw ClientError{failure_, std::move(error)};
     }

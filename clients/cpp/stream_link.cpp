@@ -20,6 +20,7 @@ SharedCall StreamLink::start_read(bool closes) const {
   Request request =
       request_of(node::control::actor_name, read, std::chrono::seconds{30}, Repeat::never);
   request.connection = reader_connection_;  // on another node, the number is another actor's
+  request.stop = closes ? std::stop_token{} : stop_;
   return connection_->start(std::move(request));
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <utility>
 #include <vector>
 
@@ -18,9 +19,9 @@ class Connection;
 /// Not thread-safe. The destructor ends the stream. It fails when the connection breaks.
 class StreamLink {
  public:
-  /// `stream` is the body of the actor's reply.
-  StreamLink(std::shared_ptr<Connection> connection, base::Bytes stream)
-      : connection_(std::move(connection)), stream_(std::move(stream)) {}
+  /// `stream` is the body of the actor's reply. `stop` is as in Request.
+  StreamLink(std::shared_ptr<Connection> connection, base::Bytes stream, std::stop_token stop = {})
+      : connection_(std::move(connection)), stream_(std::move(stream)), stop_(std::move(stop)) {}
   ~StreamLink();
   StreamLink(const StreamLink&) = delete;
   StreamLink& operator=(const StreamLink&) = delete;
@@ -35,6 +36,7 @@ class StreamLink {
 
   std::shared_ptr<Connection> connection_;
   base::Bytes stream_;
+  std::stop_token stop_;
   std::uint64_t reader_ = 0;
   std::uint64_t reader_connection_ = 0;
   SharedCall call_;

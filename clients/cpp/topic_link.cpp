@@ -41,9 +41,11 @@ void give_heard(const node::control::ListenReply& reply, const TopicAddress& to,
 }  // namespace
 
 void publish_to(const Session& session, const TopicAddress& to, base::Bytes body) {
-  const Answer answer = session.connection->ask(request_of(
-      node::control::actor_name, node::control::Publish{to.topic, to.message, std::move(body)},
-      session.timeout, Repeat::if_not_run));
+  Request request = request_of(node::control::actor_name,
+                               node::control::Publish{to.topic, to.message, std::move(body)},
+                               session.timeout, Repeat::if_not_run);
+  request.stop = session.stop;
+  const Answer answer = session.connection->ask(std::move(request));
   if (answer.error) {
     throw ClientError{"cannot publish to '" + to.topic + "'", *answer.error};
   }

@@ -71,6 +71,6 @@ troupe_warnings(endurance-tests)
 
 # It is its own node, so it has a main().
 add_executable(cpp-client-tests client.test.cpp harness/process.cpp)
-target_link_libraries(cpp-client-tests PRIVATE troupe::client troupe::troupe GTest::gmock)
+target_link_libraries(cpp-client-tests PRIVATE troupe::troupe GTest::gmock)
 troupe_warnings(cpp-client-tests)
 gtest_discover_tests(cpp-client-tests DISCOVERY_TIMEOUT 120 PROPERTIES TIMEOUT 300)

@@ -100,6 +100,60 @@ class Squarer : public troupe::Actor {
   }
 };
 
+struct Lend {
+  using Reply = std::string;
+  static constexpr bool idempotent = true;
+  std::string what;
+  std::string text{};
+  troupe::Duration pause{};  ///< of a crawler, before each link
+  TROUPE_MESSAGE(Lend, what, text, pause)
+};
+
+std::string failure_of(const std::function<void()>& act);
+
+/// Uses the client of its job.
+class Borrower : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Lend>;
+
+  static std::string on(const Lend& m, const troupe::JobContext& job) {
+    const troupe::Client cluster = job.client();
+    if (m.what == "sum") {
+      return sum(job);
+    }
+    if (m.what == "crawl") {  // without end
+      for (const char* link : {"a", "b"}) {
+        cluster.submit<Borrower>("threads", Lend{"crawl", m.text + link, m.pause},
+                                 {.id = "crawl/" + m.text + link, .delay = m.pause});
+      }
+    } else if (m.what == "await") {  // a job of the pool `text`
+      return cluster.submit<Borrower>(m.text, Lend{}, {.id = job.id() + "/inner"}).reply();
+    } else if (m.what == "outlast") {
+      auto never = cluster.submit<Squarer>("nobody", Square{}, {.id = job.id() + "/never"});
+      troupe::log_info(job.id() + " waits");
+      troupe::log_info(failure_of([&] { never.reply(); }));
+      troupe::log_info(failure_of(
+          [&] { cluster.submit<Squarer>("squarers", Square{}, {.id = job.id() + "/late"}); }));
+    }
+    return m.text;
+  }
+
+ private:
+  /// Its first attempt fails after the submit.
+  static std::string sum(const troupe::JobContext& job) {
+    const std::vector<Square> numbers{{1}, {2}, {3}};
+    const auto parts = job.client().submit<Squarer>("squarers", numbers, {.id = job.id() + "/n"});
+    std::string text;
+    for (const std::int64_t square : parts.replies()) {
+      text += std::to_string(square) + " ";
+    }
+    if (job.attempt() == 1) {
+      throw std::runtime_error{"a test's"};
+    }
+    return text + (parts.was_over() ? "again" : "anew");
+  }
+};
+
 class OnlyDeclared;
 
 /// The text of the ClientError that `act` throws.
@@ -141,6 +195,24 @@ class CppClient : public ::testing::Test {
                        .directory = folder});
     ASSERT_TRUE(
         nodes[number]->wait_for_text(troupe::cluster_tests::Stream::errors, "ready: ", 30s));
+  }
+
+  /// Asks until the cluster says so.
+  static bool comes_true(const std::function<bool()>& claim) {
+    const auto end = troupe::cluster_tests::now() + 30s;
+    while (!claim()) {
+      if (troupe::cluster_tests::now() > end) {
+        return false;
+      }
+    }
+    return true;
+  }
+  bool logs(const std::string& text) {
+    return nodes[1]->wait_for_text(troupe::cluster_tests::Stream::errors, text, 30s);
+  }
+  template <class M>
+  typename M::Reply ask_control(const M& message) {
+    return cluster.find<OnlyDeclared>("system/control").ask(message).get().value();
   }
 
   std::string folder = std::filesystem::temp_directory_path() / "troupe-client-XXXXXX";
@@ -324,6 +396,186 @@ TEST_F(CppClient, PausesAndLimitsPoolsAndBatches) {
   EXPECT_THAT(failure_of([&] { cluster.pause_pool("a*"); }), HasSubstr("cannot pause the pool"));
 }
 
+TEST_F(CppClient, StartsBatchesLaterAndAfterOthers) {
+  start(1);
+  const troupe::BatchOptions in_an_hour{.id = "later", .delay = 1h, .running_max = 3};
+  const auto later = cluster.submit<Squarer>("squarers", Square{2}, in_an_hour);
+  EXPECT_FALSE(cluster.submit<Squarer>("squarers", Square{2}, in_an_hour).was_over());
+  EXPECT_EQ(later.job(0).status.state, "scheduled");
+  const auto start = later.progress().start.value_or(troupe::node::control::BatchStart{});
+  EXPECT_EQ(start.running_max, 3U);
+  const auto at = cluster.submit<Squarer>("squarers", Square{}, {.start_at = start.time});
+  EXPECT_EQ(at.job(0).status.next_time, start.time);
+
+  const auto first = cluster.submit<Squarer>("squarers", Square{3, folder + "/go"});
+  const std::vector<Square> two_parts(3, {1, "", std::string(400'000, 'x')});
+  const troupe::BatchOptions behind{.id = "second", .after = {first.id()}};
+  const auto second = cluster.submit<Squarer>("squarers", two_parts, behind);
+  EXPECT_EQ(second.job(2).status.state, "blocked");
+  std::filesystem::create_directory(folder + "/go");
+  EXPECT_EQ(std::ranges::distance(second.replies()), 3);
+  EXPECT_FALSE(second.was_over());
+  EXPECT_TRUE(cluster.submit<Squarer>("squarers", two_parts, behind).was_over());
+  EXPECT_THAT(
+      failure_of([&] { cluster.submit<Squarer>("squarers", Square{}, {.after = {"x-y"}}); }),
+      HasSubstr("x-y"));
+
+  auto unhosted = cluster.submit<Squarer>("nobody", Square{}, {.start_within = 1ms});
+  const auto ended = *unhosted.begin();
+  EXPECT_EQ(ended.reason, Reason::not_started);
+  EXPECT_EQ(ended.reply.error().kind, Fate::not_run);
+}
+
+TEST_F(CppClient, ReadsRepliesInOrderAndThrowsAtAFailedJob) {
+  start(1);
+  const std::vector<Square> four{{1, folder + "/go"}, {2}, {-1}, {4}};
+  const auto batch = cluster.submit<Squarer>("squarers", four, {.id = "four", .attempts = 1});
+  EXPECT_EQ(batch.reply(3), 16) << "before the batch is over";
+  std::filesystem::create_directory(folder + "/go");
+  std::vector<std::int64_t> replies;
+  EXPECT_THAT(failure_of([&] { std::ranges::copy(batch.replies(), std::back_inserter(replies)); }),
+              ::testing::AllOf(HasSubstr("the job 'four/2'"), HasSubstr("too small")));
+  std::ranges::copy(cluster.batch<Square>("four").replies(3), std::back_inserter(replies));
+  EXPECT_EQ(replies, (std::vector<std::int64_t>{1, 4, 16}));
+  EXPECT_THAT(failure_of([&] { batch.reply(2); }), HasSubstr("too small"));
+  EXPECT_THAT(failure_of([&] { batch.reply(4); }), HasSubstr("has 4 jobs"));
+  EXPECT_EQ(std::ranges::distance(batch.replies(4)), 0);
+
+  // These need several pages.
+  const auto make = [](std::size_t index) { return Lend{"", std::string(600'000 + index, 'x')}; };
+  std::size_t size = 600'000;
+  for (const std::string& text : cluster.submit<Borrower>("threads", 5, make).replies()) {
+    EXPECT_EQ(text.size(), size++);
+  }
+  EXPECT_EQ(size, 600'005U);
+}
+
+TEST_F(CppClient, NamesTheBatchThatAnExceptionLeavesOpen) {
+  start(1);
+  const auto submit = [&](const std::string& id, std::size_t count, const auto& error) {
+    const auto make = [&](std::size_t index) {
+      if (index == count) {
+        throw std::remove_cvref_t<decltype(error)>{error};
+      }
+      return Square{1, "", std::string(600'000, 'x')};
+    };
+    cluster.submit<Squarer>("squarers", count + 1, make, {.id = id});
+  };
+  using ::testing::StrEq;
+  using ::testing::ThrowsMessage;
+  const std::out_of_range standard{"no input"};
+  EXPECT_THAT([&] { submit("open", 3, standard); },
+              ThrowsMessage<std::out_of_range>(
+                  HasSubstr("no input; the batch 'open' stays open, and its first 2 jobs run")));
+  EXPECT_EQ(cluster.batch<Square>("open").progress().size, 2U);
+  EXPECT_THAT([&] { submit("none", 1, standard); },
+              ThrowsMessage<std::out_of_range>(StrEq("no input")));
+  ::testing::internal::CaptureStderr();
+  EXPECT_THROW(submit("own", 2, troupe::Refusal{"no input"}), troupe::Refusal);
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(), HasSubstr("the batch 'own' stays open"));
+}
+
+TEST_F(CppClient, TellsWhenFollowingFails) {
+  start(1);
+  auto batch = cluster.submit<Squarer>("squarers", Square{}, {.id = "brief", .retention = 1s});
+  ASSERT_TRUE(comes_true(
+      [&] { return failure_of([&] { (void)batch.progress(); }).starts_with("cannot read"); }));
+  std::promise<troupe::Errc> told;
+  const auto following =
+      batch.follow([](const auto&) {},
+                   [&](const troupe::ClientError& why) { told.set_value(why.cause().code); });
+  EXPECT_THAT(failure_of([&] { following.wait(); }), HasSubstr("'brief'"));
+  EXPECT_TRUE(following.is_over());
+  EXPECT_EQ(told.get_future().get(), troupe::Errc::not_found);
+}
+
+TEST_F(CppClient, SetsAndSteersSchedules) {
+  start(1);
+  const auto set = [&](const std::string& cron) {
+    return cluster.set_schedule<Squarer>("leap", cron, "squarers", Square{3},
+                                         {.zone = "Europe/Berlin", .attempts = 2});
+  };
+  EXPECT_TRUE(set("0 3 29 2 *").is_new);
+  EXPECT_FALSE(set("0 3 29 2 *").is_changed);
+  EXPECT_THAT(failure_of([&] { set("often"); }), HasSubstr("cannot set the schedule 'leap'"));
+  cluster.set_schedule<Squarer>("two", "0 3 L 2 *", "squarers", std::vector<Square>(2),
+                                {.overlap = true});
+  const auto all = cluster.schedules();
+  ASSERT_EQ(all.size(), 2U);
+  EXPECT_EQ(all[0].zone, "Europe/Berlin");
+  EXPECT_EQ(all[0].options.attempts, 2U);
+  EXPECT_TRUE(all[1].options.overlaps);
+  EXPECT_EQ(cluster.schedules("tw").at(0).size, 2U);
+
+  EXPECT_TRUE(cluster.pause_schedule("leap").is_paused);
+  const std::string id = cluster.run_schedule("leap").runs.at(0).batch;
+  EXPECT_EQ(cluster.batch<Square>(id).reply(), 9);
+  EXPECT_EQ(cluster.schedule("leap").runs.at(0).batch, id);
+  EXPECT_TRUE(cluster.resume_schedule("leap").next_time.has_value());
+  EXPECT_EQ(cluster.remove_schedule("leap").name, "leap");
+  EXPECT_THAT(failure_of([&] { cluster.run_schedule("leap"); }), HasSubstr("cannot run"));
+  EXPECT_THAT(failure_of([&] { (void)cluster.schedule(""); }), HasSubstr("a name has 1 to"));
+}
+
+TEST_F(CppClient, IsLentToJobsAndARepeatedAttemptAddsNothing) {
+  start(1);
+  for (const char* pool : {"threads", "processes"}) {
+    EXPECT_EQ(cluster.submit<Borrower>(pool, Lend{"sum"}, {.attempts = 2, .backoff = 1ms}).reply(),
+              "1 4 9 again");
+  }
+  EXPECT_THAT(
+      failure_of([&] { cluster.submit<Borrower>("shared", Lend{}, {.attempts = 1}).reply(); }),
+      HasSubstr("give the pool .own_thread"));
+  EXPECT_THAT(cluster.find<Borrower>("threads").ask(Lend{}).get().error().reason,
+              HasSubstr("needs a job"));
+  const troupe::JobContext in_test_kit{std::make_shared<troupe::actors::detail::JobState>()};
+  EXPECT_THAT([&] { (void)in_test_kit.client(); },
+              ::testing::ThrowsMessage<std::logic_error>(HasSubstr("test kit")));
+}
+
+TEST_F(CppClient, OfAJobEndsItsWaitAndSubmitsNothingAfterAStop) {
+  start(1);
+  for (const std::string pool : {"threads", "processes"}) {
+    const auto batch = cluster.submit<Borrower>(pool, Lend{"outlast"}, {.id = pool});
+    ASSERT_TRUE(logs(pool + "/0 waits"));
+    batch.cancel();
+    EXPECT_TRUE(logs("cannot read the batch '" + pool + "/0/never': its job was asked to stop"));
+    EXPECT_TRUE(logs("cannot store the batch '" + pool + "/0/late': its job was asked to stop"));
+    EXPECT_THAT(failure_of([&] { (void)cluster.batch<Square>(pool + "/0/late"); }),
+                HasSubstr("no batch"));
+  }
+}
+
+TEST_F(CppClient, EndsACrawlerByThePrefixOfItsIds) {
+  start(1);
+  const auto other = cluster.submit<Squarer>("nobody", Square{}, {.id = "crawler"});
+  cluster.submit<Borrower>("threads", Lend{"crawl", "-", 300ms}, {.id = "crawl/-"});
+  const auto listed = [&] {
+    return ask_control(troupe::node::control::ListBatches{.prefix = "crawl/"}).batches;
+  };
+  ASSERT_TRUE(comes_true([&] { return listed().size() >= 7; }));
+  EXPECT_FALSE(cluster.cancel_batches("crawl/").empty());
+  // The pool has one worker, so this job follows all that the crawler has left.
+  cluster.submit<Borrower>("threads", Lend{}, {.priority = -1}).reply();
+  for (const troupe::BatchStatus& status : listed()) {
+    EXPECT_TRUE(status.is_over()) << status.id;
+    EXPECT_LT(status.id.size(), 100U) << "only the limit of ids has ended it";
+  }
+  EXPECT_TRUE(cluster.cancel_batches("crawl/").empty());
+  EXPECT_FALSE(other.progress().is_cancelled);
+  EXPECT_THAT(failure_of([&] { cluster.cancel_batches(""); }), HasSubstr("every batch"));
+}
+
+TEST_F(CppClient, OfAJobLetsWhyNameADeadlock) {
+  start(1);
+  for (const std::string pool : {"threads", "processes"}) {
+    cluster.submit<Borrower>(pool, Lend{"await", pool}, {.id = pool});
+    EXPECT_TRUE(comes_true([&] {
+      return ask_control(troupe::node::control::Why{.name = pool}).state == "deadlock";
+    })) << pool;
+  }
+}
+
 TEST_F(CppClient, GetsEachResultOnceThroughRestartsOfTheCluster) {
   start(1);
   constexpr std::size_t count = 600;
@@ -391,6 +643,9 @@ int main(int argc, char** argv) {
     troupe::Node node{troupe::Config::from_command_line(argc, argv)};
     node.host<Account>("account/*");
     node.host<Squarer>("squarers", {.workers = 2});
+    node.host<Borrower>("shared", {.workers = 1});
+    node.host<Borrower>("threads", {.own_thread = true, .workers = 1});
+    node.host<Borrower>("processes", {.workers = 1, .own_process = true});
     return node.run();
   }
   ::testing::InitGoogleTest(&argc, argv);

@@ -34,7 +34,8 @@ HEADERS = (
         "client",
         "clients/cpp/client.hpp",
         "Client ClientOptions ClientRef ClientAsk ClientStream ClientSubscription ClientError "
-        "ClientBatch BatchOptions BatchResult node::control::BatchStatus StateScan ScannedState",
+        "ClientBatch BatchOptions BatchResult node::control::BatchStatus StateScan ScannedState "
+        "clients::ScheduleOptions clients::JobClient",
     ),
     Header("program", "node/program.hpp"),
     Header("asio", "node/asio.hpp"),
