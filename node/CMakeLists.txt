@@ -50,6 +50,7 @@ troupe_module(node
     child/command_worker.hpp child/descriptor.hpp child/environment.hpp child/group_keeper.hpp
     child/launch.hpp child/memory_of_tree.hpp child/output_end.hpp child/own_program.hpp
     child/process_worker.hpp child/worker_channel.hpp child/worker_loop.hpp
+    process/job_access.hpp
   SOURCES
     cluster_loop.cpp cluster_thread.cpp demo_actors.cpp leaving.cpp node.cpp node_core.cpp
     rejoining.cpp
@@ -90,7 +91,7 @@ troupe_module(node
     program.cpp config/pool_settings.cpp child/child_process.cpp child/command_template.cpp
     child/command_worker.cpp child/environment.cpp child/group_keeper.cpp child/launch.cpp
     child/memory_of_tree.cpp child/output_end.cpp child/own_program.cpp child/process_worker.cpp
-    child/worker_channel.cpp child/worker_loop.cpp
+    child/worker_channel.cpp child/worker_loop.cpp process/job_access.cpp
     batch/batch_fields.cpp batch/batch_reading.cpp batch/end_recorder.cpp batch/failure_tally.cpp
     batch/job_ends.cpp batch/job_listing.cpp batch/job_lookup.cpp batch/job_status.cpp
     batch/result_readers.cpp history/history_actor.cpp hosting/rule_keeper.cpp
@@ -124,7 +125,7 @@ troupe_module(node
     gateway/answer_room.test.cpp gateway/converter.test.cpp
     gateway/route.test.cpp watch/otlp_settings.test.cpp watch/otlp_verdict.test.cpp
     program.test.cpp config/pool_settings.test.cpp child/child_process.test.cpp
-    child/command_template.test.cpp child/worker_channel.test.cpp
+    child/command_template.test.cpp child/worker_channel.test.cpp process/job_access.test.cpp
   LINKS troupe::actors troupe::transport troupe::registry
     troupe::store
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_beast> troupe_prometheus troupe_toml
@@ -172,6 +173,9 @@ add_executable(trouped main.cpp)
 target_link_libraries(trouped PRIVATE troupe::node)
 troupe_warnings(trouped)
 troupe_loads_plugins(trouped)
+# For JobContext::client() in a plugin.
+target_link_libraries(trouped PRIVATE troupe::client)
+set_target_properties(trouped PROPERTIES LINK_LIBRARY_OVERRIDE_troupe_client WHOLE_ARCHIVE)
 
 if(TARGET node-tests)
   troupe_tests(hosting-tests

@@ -30,6 +30,7 @@
 #include "node/process/build_id.hpp"
 #include "node/process/death_watch.hpp"
 #include "node/process/incarnation.hpp"
+#include "node/process/job_access.hpp"
 #include "node/process/metrics.hpp"
 #include "node/process/node_keys.hpp"
 #include "node/process/plugin.hpp"
@@ -192,6 +193,17 @@ struct Node::Real {
   Arrival<std::string> end_reason;
   /// Stops the child processes that still work, also for asks, which have no stop token.
   std::stop_source child_stop;
+  /// Filled in before the cluster thread starts, and so before any job.
+  std::shared_ptr<actors::detail::ClusterAccess> access =
+      std::make_shared<actors::detail::ClusterAccess>();
+
+  /// Ends the waits of handlers in their JobContext::client().
+  void close_connection_of_jobs() const {
+    actors::detail::ClusterAccess& own = *access;
+    std::shared_ptr<void> connection;  // its end waits for callbacks, so it follows the lock's
+    const base::MutexLock lock{own.mutex};
+    connection.swap(own.connection);
+  }
 
   SignalWait& catch_signals() {
     base::MutexLock lock{signals_mutex};
@@ -218,6 +230,7 @@ struct Node::Real {
   void stop(NodeCore& core) {
     http.reset();
     child_stop.request_stop();
+    close_connection_of_jobs();
     auto stopped = std::make_shared<Arrival<bool>>();
     core.stop_actors([stopped] { stopped->set(true); });
     has_left_actors = !stopped->wait_for(stop_timeout);
@@ -386,7 +399,8 @@ base::Result<void> Node::start_now() {
   }
   for (const auto& [name, pool] : core_->config().pools) {
     const std::stop_token stop = real_ ? real_->child_stop.get_token() : std::stop_token{};
-    if (auto hosted = CommandWorker::host(kinds(), name, pool, stop); !hosted.ok()) {
+    const auto access = real_ ? real_->access : nullptr;
+    if (auto hosted = CommandWorker::host(kinds(), name, pool, stop, access); !hosted.ok()) {
       return hosted;
     }
   }
@@ -409,6 +423,10 @@ base::Result<void> Node::start_real() {
     real.death_watch.reset();
     return started;
   }
+  real.access->server = server_for_jobs(core_->config(), address());
+  real.access->cluster = core_->config().cluster;
+  real.access->keys = keys_for_jobs(core_->config());
+  system().core().runs().set_access(real.access);
   real.watchdog = std::make_unique<actors::Watchdog>(
       system(), real.workers,
       actors::WatchdogOptions{

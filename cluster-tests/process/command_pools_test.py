@@ -70,7 +70,7 @@ class CommandPools(ChildrenTest):
             '[pools.env]\ncommand = "env"\nenv = ["GIVEN", "SET=1,2"]\n'
             '[pools.folder]\ncommand = ["pwd"]\nfolder = "/usr"\nworkers = 1\n'
         )
-        secrets = {"PGPASSWORD": "secret", "API_TOKEN": "secret", "TROUPE_CLUSTER": "secret"}
+        secrets = {"PGPASSWORD": "secret", "API_TOKEN": "secret", "TROUPE_OUTPUT": "secret"}
         node = self.start(
             "cat=cat",
             flags=["--config", "node.toml"],
@@ -85,6 +85,35 @@ class CommandPools(ChildrenTest):
         self.assertLessEqual({"GIVEN=yes", "SET=1,2"}, set(variables.splitlines()))
         self.assertEqual(self.run_one(node, "folder")["reply"], "/usr\n")
         self.assertEqual(self.run_one(node, "bytes")["reply"], "/w==")
+
+    def test_a_command_finds_its_job_and_its_node_and_only_the_key_of_its_pool(self):
+        for words in ["init"], ["add", "looker", "observe"]:
+            subprocess.run([PROGRAMS / "troupe", "keys", *words, "--keys", "keys"], check=True)
+        options = ["own.env=TROUPE_SERVER=other", "keyed.keys=keys/looker.key", "keyed.folder=/"]
+        status = f"{PROGRAMS}/troupe status"
+        node = self.start(
+            "plain=env",
+            "own=env",
+            f"keyed={status}",
+            f"keyless={status}",
+            flags=["--cluster", "films", *(f"--pool-option={option}" for option in options)],
+            TROUPE_KEYS="keys",
+        )
+
+        def variables(pool):
+            lines = self.run_one(node, pool, "--keys", "keys", "--id", pool)["reply"].splitlines()
+            return sorted(line for line in lines if line.startswith("TROUPE_"))
+
+        server = node.address().removeprefix("tcp://")
+        self.assertEqual(
+            variables("plain"),
+            ["TROUPE_CLUSTER=films", "TROUPE_JOB_ID=plain/0", f"TROUPE_SERVER={server}"],
+        )
+        self.assertEqual(variables("own")[2:], ["TROUPE_SERVER=other"])
+        self.assertIn("n1", self.run_one(node, "keyed", "--keys", "keys")["reply"])
+        self.assertIn("--keys", self.run_one(node, "keyless", "--keys", "keys")["why"])
+        missing = Node(self, "n2", "--pool", "a=env", "--pool-option", "a.keys=none.key")
+        missing.says("cannot read its key none.key")
 
     def test_exit_codes_choose_between_failure_refusal_and_later(self):
         script = 'echo why >&2; test -e seen && exit 0; seq 9999; touch "$2"; exit "$1"'

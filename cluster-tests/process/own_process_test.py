@@ -5,6 +5,7 @@ import os
 import re
 import shutil
 import signal
+import subprocess
 import unittest
 import urllib.request
 from pathlib import Path
@@ -153,6 +154,37 @@ class OwnProcess(ChildrenTest):
             Path("new").replace(name)
         self.assertIn("SIGSEGV", self.do(node, "segfault"))
         self.assertEqual(self.do(node, "program", text="echo after"), "0 after\n")
+
+    def test_the_next_attempt_gets_the_checkpoint_made_just_before_a_crash(self):
+        node = self.start()
+        flags = ("--attempts", "3", "--backoff", "1ms")
+        for ending in "segfault", "throw", "grow":
+            self.assertEqual(self.do(node, "resume", *flags, text=ending), "2000", ending)
+        self.assertEqual(self.replaced(node, "memory"), 2)
+
+    def test_a_job_of_a_plugin_submits_with_the_key_that_its_node_shows(self):
+        def keys(*words):
+            line = [PROGRAMS / "troupe", "keys", *words, "--keys", "keys"]
+            subprocess.run(line, check=True, capture_output=True)
+
+        keys("init")
+        shutil.copytree("keys", "admin")
+        Path("keys/cluster.pub").unlink()  # only clients need it
+        plugin = str(PROGRAMS / "isolated-plugin.so")
+        node = self.start("n1", "--keys", "keys", "--load", plugin, program="trouped")
+
+        def submit(batch):
+            for pool in "lone", "threads":
+                flags = ("--keys", "admin", "--attempts", "3", "--id", f"{batch}-{pool}")
+                reply = self.do(node, "submit", *flags, text="shared", pool=pool)
+                self.assertEqual(reply, f"{batch}-{pool}/0")
+
+        submit("first")
+        shutil.copy("admin/cluster.pub", "keys")
+        keys("add", "n1", "member")
+        keys("revoke", "cluster")
+        node.says("the keys have changed")
+        submit("second")
 
     def test_run_program_obeys_its_job_and_ends_with_its_node(self):
         node = self.start()

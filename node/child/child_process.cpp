@@ -171,10 +171,11 @@ ChildProcess::~ChildProcess() {
   }
 }
 
-ChildProcess::Event ChildProcess::wait(base::TimePoint until, int descriptor, short events) {
+ChildProcess::Event ChildProcess::wait(base::TimePoint until, int descriptor, short events,
+                                       base::TimePoint began) {
   base::TimePoint now = clock_.now();
   // A short job is not killed for what earlier ones have leaked. Its caller looks afterwards.
-  const base::TimePoint first_memory_look = now + memory_interval_min;
+  const base::TimePoint first_memory_look = std::min(now, began) + memory_interval_min;
   while (!has_ended_) {
     keep_limits(now, first_memory_look);
     const bool is_running = stage_ == Stage::running;

@@ -87,7 +87,11 @@ class ChildProcess {
   enum class Event : std::uint8_t { ended, ready, time_over };
   /// Blocks until the child has ended, `descriptor` has one of the `events` of poll(), or the time
   /// has come. A descriptor that is ready comes before the end.
-  Event wait(base::TimePoint until = base::time_never, int descriptor = -1, short events = 0);
+  ///
+  /// A caller that waits many times for one job gives the time at which that `began`. Otherwise a
+  /// child that keeps the descriptor ready would escape its bound of memory.
+  Event wait(base::TimePoint until = base::time_never, int descriptor = -1, short events = 0,
+             base::TimePoint began = base::time_never);
   /// Thread-safe. wait() sends SIGTERM to the group, and SIGKILL to what is left after the grace.
   void stop();
   /// Whether the child has passed its bound of memory. Looks only if it may have since the last

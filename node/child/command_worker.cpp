@@ -1,9 +1,11 @@
 #include "node/child/command_worker.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <filesystem>
 
 #include "actors/cell/observer.hpp"
 #include "actors/scheduler/usable_cores.hpp"
@@ -105,16 +107,29 @@ const actors::ActorType& CommandWorker::type() {
   return own;
 }
 
-base::Result<void> CommandWorker::host(Kinds& kinds, const std::string& name,
-                                       const Config::CommandPool& pool,
-                                       const std::stop_token& node_stop) {
+base::Result<void> CommandWorker::host(
+    Kinds& kinds, const std::string& name, const Config::CommandPool& pool,
+    const std::stop_token& node_stop, std::shared_ptr<const actors::detail::ClusterAccess> access) {
   auto command = CommandTemplate::parse(pool.command, pool.fields);
   if (!command.ok()) {
     return command.error();
   }
-  const auto setup = std::make_shared<const Setup>(
-      Setup{name, pool, std::move(command).value(), environment_without_secrets(pool.environment),
-            node_stop});
+  std::vector<std::string> variables = pool.environment;
+  if (!pool.keys.empty()) {
+    if (::access(pool.keys.c_str(), R_OK) != 0) {
+      return base::Error{
+          base::Errc::not_found,
+          fmt::format("the pool '{}' cannot read its key {}\n  why: there is no such "
+                      "file, or this user may not read it\n  try: make it with "
+                      "troupe keys add, and copy it and cluster.pub to this node",
+                      name, pool.keys)};
+    }
+    std::error_code ignored;  // the command may have another working folder
+    variables.push_back("TROUPE_KEYS=" + std::filesystem::absolute(pool.keys, ignored).string());
+  }
+  const auto setup = std::make_shared<const Setup>(Setup{name, pool, std::move(command).value(),
+                                                         environment_without_secrets(variables),
+                                                         node_stop, std::move(access)});
   // Otherwise this node would take jobs, only to fail them.
   if (const auto program = find_program(pool.command.front(), setup->environment, pool.folder);
       !program.ok()) {
@@ -149,6 +164,23 @@ base::Result<void> CommandWorker::host(Kinds& kinds, const std::string& name,
   return kinds.add(std::move(kind));
 }
 
+std::vector<std::string> CommandWorker::environment_for(const actors::JobContext& job) const {
+  std::vector<std::string> all = setup_->environment;
+  // The pool's own `env` wins, so a command can be led to another cluster.
+  const auto add = [&](const std::string& start, const std::string& value) {
+    if (!value.empty() &&
+        std::ranges::none_of(all, [&](const std::string& one) { return one.starts_with(start); })) {
+      all.push_back(start + value);
+    }
+  };
+  add("TROUPE_JOB_ID=", job.id());
+  if (setup_->access) {
+    add("TROUPE_SERVER=", setup_->access->server);
+    add("TROUPE_CLUSTER=", setup_->access->cluster);
+  }
+  return all;
+}
+
 void CommandWorker::run(const actors::MessageBlock& message) {
   const Config::CommandPool& pool = setup_->pool;
   const base::json::Value fields = fields_of_run(message, cell().decode_context());
@@ -178,12 +210,13 @@ void CommandWorker::run(const actors::MessageBlock& message) {
       running->stop();
     }
   };
+  const actors::JobContext job = cell().job_context();
   // Also in a simulation, a process takes real time.
   const base::SteadyClock clock;
   const std::string input = base::json::to_json(fields) + "\n";
   const auto child = ChildProcess::start({.launch = {.program = std::move(program).value(),
                                                      .arguments = std::move(arguments).value(),
-                                                     .environment = setup_->environment,
+                                                     .environment = environment_for(job),
                                                      .folder = pool.folder},
                                           .input = input,
                                           .grace = pool.grace,
@@ -195,7 +228,6 @@ void CommandWorker::run(const actors::MessageBlock& message) {
     return;
   }
   running = child->get();
-  const actors::JobContext job = cell().job_context();
   const ChildProcess::Obedience obedience{*running, job, setup_->node_stop};
   // Nobody could see or cancel the command of an ask that has timed out.
   if (message.deadline != base::time_never &&

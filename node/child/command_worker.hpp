@@ -35,13 +35,15 @@ class CommandWorker final : public actors::Actor {
     CommandTemplate command;
     std::vector<std::string> environment;
     std::stop_token node_stop;
+    std::shared_ptr<const actors::detail::ClusterAccess> access;  ///< null in a simulation
   };
 
-  /// Fails with invalid_argument, already_exists, or not_found if the program or its folder is
-  /// missing.
-  [[nodiscard]] static base::Result<void> host(Kinds& kinds, const std::string& name,
-                                               const Config::CommandPool& pool,
-                                               const std::stop_token& node_stop);
+  /// Fails with invalid_argument, already_exists, or not_found if the program, its folder or its
+  /// key is missing.
+  [[nodiscard]] static base::Result<void> host(
+      Kinds& kinds, const std::string& name, const Config::CommandPool& pool,
+      const std::stop_token& node_stop,
+      std::shared_ptr<const actors::detail::ClusterAccess> access);
 
   explicit CommandWorker(std::shared_ptr<const Setup> setup) : setup_(std::move(setup)) {}
 
@@ -55,6 +57,7 @@ class CommandWorker final : public actors::Actor {
   };
 
   [[nodiscard]] static const actors::ActorType& type();
+  [[nodiscard]] std::vector<std::string> environment_for(const actors::JobContext& job) const;
   void run(const actors::MessageBlock& message);
   void answer(const ChildProcess& child, Printed printed);
   void fail(const std::string& why);

@@ -69,10 +69,16 @@ WorkerRequest request_for(const actors::MessageBlock& message, const actors::Job
                         .shape = message.shape(),
                         .is_stored = message.control == actors::MessageBlock::stored_mark};
   actors::encode_body(message, request.body, false);
-  if (actors::detail::state_of_job(job) != nullptr) {
+  if (const actors::detail::JobState* const state = actors::detail::state_of_job(job)) {
     request.attempt = job.attempt();
     request.key = job.key();
     request.job = job.id();
+    request.checkpoint = state->checkpoint().value;
+    if (const auto access = state->host ? state->host->access() : nullptr) {
+      request.server = access->server;
+      request.cluster = access->cluster;
+      request.keys = access->keys;
+    }
   }
   if (const base::TraceContext& trace = actors::TraceScope::current()) {
     request.traceparent = base::traceparent_text(trace);
@@ -164,7 +170,7 @@ void ProcessWorker::begin_process() {
 }
 
 void ProcessWorker::await_ready() {
-  const std::optional<WorkerNews> news = next_news(now() + process_look_interval);
+  const std::optional<WorkerNews> news = next_news(now(), now() + process_look_interval);
   if (news && news->what == WorkerNews::What::ready) {
     process_->is_ready = true;
     std::exchange(release_messages_, {})();
@@ -264,10 +270,15 @@ std::optional<WorkerNews> ProcessWorker::exchange(const actors::MessageBlock& me
   const ChildProcess::Obedience obedience{*process_->child, job, setup_->node_stop};
   process_->child->forget_output();
   process_->channel.queue(request_for(message, job));
-  while (std::optional<WorkerNews> news = next_news(message.deadline)) {
+  actors::detail::JobState* const state = actors::detail::state_of_job(job);
+  const base::TimePoint began = now();
+  while (std::optional<WorkerNews> news = next_news(began, message.deadline)) {
+    if (state != nullptr && news->what == WorkerNews::What::checkpoint) {
+      state->set_checkpoint(std::move(news->reply));
+      continue;
+    }
     job.progress(news->done, news->total);
-    if (auto* const state = actors::detail::state_of_job(job);
-        state != nullptr && news->what == WorkerNews::What::failure) {
+    if (state != nullptr && news->what == WorkerNews::What::failure) {
       (void)process_->child->wait(now());  // what it has printed last may be unread
       state->add_output(news->output);
     }
@@ -283,7 +294,7 @@ std::optional<WorkerNews> ProcessWorker::exchange(const actors::MessageBlock& me
 }
 
 /// Sends what is queued meanwhile. Empty if the time is over, or if no news will come any more.
-std::optional<WorkerNews> ProcessWorker::next_news(base::TimePoint until) {
+std::optional<WorkerNews> ProcessWorker::next_news(base::TimePoint began, base::TimePoint until) {
   WorkerChannel& channel = process_->channel;
   for (;;) {
     if (std::optional<WorkerNews> news = channel.take<WorkerNews>()) {
@@ -295,7 +306,8 @@ std::optional<WorkerNews> ProcessWorker::next_news(base::TimePoint until) {
       return std::nullopt;
     }
     const short events = channel.has_unsent() ? short{POLLIN | POLLOUT} : short{POLLIN};
-    if (process_->child->wait(until, channel.socket(), events) != ChildProcess::Event::ready) {
+    if (process_->child->wait(until, channel.socket(), events, began) !=
+        ChildProcess::Event::ready) {
       return std::nullopt;
     }
     channel.fill();

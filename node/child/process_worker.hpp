@@ -61,7 +61,7 @@ class ProcessWorker final : public actors::Actor {
 
   [[nodiscard]] actors::Handled handle(const actors::MessageBlock& message);
   [[nodiscard]] std::optional<WorkerNews> exchange(const actors::MessageBlock& message);
-  [[nodiscard]] std::optional<WorkerNews> next_news(base::TimePoint until);
+  [[nodiscard]] std::optional<WorkerNews> next_news(base::TimePoint began, base::TimePoint until);
   void answer(WorkerNews news, std::uint32_t type_id);
   void answer_for_ended_process(std::uint32_t type_id);
   [[nodiscard]] std::string await_end();

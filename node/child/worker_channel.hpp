@@ -27,8 +27,14 @@ struct WorkerRequest {
   std::uint32_t attempt = 0;  ///< 0: it is no job
   std::string key{};
   std::string traceparent{};
-  std::string job{};  ///< its id
-  TROUPE_MESSAGE(WorkerRequest, type_id, shape, is_stored, body, attempt, key, traceparent, job)
+  std::string job{};         ///< its id
+  base::Bytes checkpoint{};  ///< that of its earlier attempts
+  // See ClusterAccess.
+  std::string server{};
+  std::string cluster{};
+  std::string keys{};
+  TROUPE_MESSAGE(WorkerRequest, type_id, shape, is_stored, body, attempt, key, traceparent, job,
+                 checkpoint, server, cluster, keys)
 };
 
 /// What count_metric() has added since the last answer.
@@ -41,10 +47,10 @@ struct CountedMetric {
 
 struct WorkerNews {
   /// A `failure` before `ready` says why the actor cannot start.
-  enum class What : std::uint8_t { ready, progress, reply, failure };
+  enum class What : std::uint8_t { ready, progress, reply, failure, checkpoint };
 
   What what = What::ready;
-  base::Bytes reply{};
+  base::Bytes reply{};  ///< or the checkpoint
   actors::AskError error{};
   std::uint64_t done = 0;
   std::uint64_t total = 0;

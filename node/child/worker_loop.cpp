@@ -52,7 +52,8 @@ class NoCluster final : public actors::Names, public actors::RefResolver {
   [[noreturn]] static void refuse(const std::string& what) {
     throw std::logic_error{what +
                            " does not work in a worker with .own_process, whose process is no "
-                           "node: use a troupe::Client, or give the pool .own_thread instead"};
+                           "node: use a troupe::Client, such as job.client(), or give the pool "
+                           ".own_thread instead"};
   }
 };
 
@@ -127,6 +128,27 @@ bool replies_with_stream(const control::KindRow& kind, std::uint32_t type_id) {
 }
 
 }  // namespace
+
+/// Stands in for the node, towards the handlers of jobs.
+class WorkerLoop::Host final : public actors::detail::JobHost {
+ public:
+  /// All requests come from the same node, so the first one says how to reach it.
+  Host(WorkerLoop& loop, const WorkerRequest& first) : loop_(loop) {
+    access_->server = first.server;
+    access_->cluster = first.cluster;
+    access_->keys = first.keys;
+  }
+
+  void on_checkpoint(const actors::detail::JobState& job) override { loop_.send_checkpoint(job); }
+  [[nodiscard]] std::shared_ptr<actors::detail::ClusterAccess> access() const override {
+    return access_;
+  }
+
+ private:
+  WorkerLoop& loop_;
+  const std::shared_ptr<actors::detail::ClusterAccess> access_ =
+      std::make_shared<actors::detail::ClusterAccess>();
+};
 
 void WorkerLoop::serve(const Kind& kind, const std::string& node) {
   WorkerLoop loop{kind, node};
@@ -255,6 +277,11 @@ void WorkerLoop::begin_job(const WorkerRequest& request, base::ActorId number) {
   job->attempt = request.attempt;
   job->key = request.key;
   job->id = request.job;
+  job->inherit_checkpoint(request.checkpoint);
+  if (!host_) {
+    host_ = std::make_shared<Host>(*this, request);
+  }
+  job->host = host_;
   // Only this thread runs the cell.
   actors::ActorCell::Parts::Rare& rare = actor_.sink()->local_cell()->parts().use_rare();
   rare.job_request = number;
@@ -331,6 +358,19 @@ void WorkerLoop::watch_progress() {
     send({.what = WorkerNews::What::progress, .done = job_->done, .total = job_->total});
   }
   (void)system_.timers().add(clock_.now() + progress_interval, [this] { watch_progress(); });
+}
+
+/// The handler's own thread writes it. So it is in the socket before a crash can follow, and a loop
+/// of checkpoints waits for the node instead of filling memory.
+void WorkerLoop::send_checkpoint(const actors::detail::JobState& job) {
+  if (serving_process == 0) {
+    return;  // a child that a handler has forked has no channel
+  }
+  const base::MutexLock lock{job_mutex_};
+  // A thread that an earlier job has left behind must not write to the present one.
+  if (job_.get() == &job) {
+    send({.what = WorkerNews::What::checkpoint, .reply = job.checkpoint().value});
+  }
 }
 
 void WorkerLoop::await_stop_signal() {

@@ -32,6 +32,8 @@ class WorkerLoop final : private actors::Scheduler {
   [[noreturn]] static void serve(const Kind& kind, const std::string& node);
 
  private:
+  class Host;
+
   WorkerLoop(const Kind& kind, const std::string& node);
 
   void schedule(actors::Runnable& runnable) override;
@@ -43,6 +45,7 @@ class WorkerLoop final : private actors::Scheduler {
   void report();
   [[nodiscard]] std::vector<CountedMetric> new_metrics();
   void watch_progress();
+  void send_checkpoint(const actors::detail::JobState& job);
   void await_stop_signal();
   void send(const WorkerNews& news) TROUPE_REQUIRES(job_mutex_);
   void wake() const;
@@ -66,6 +69,7 @@ class WorkerLoop final : private actors::Scheduler {
   actors::ActorSystem system_;
   actors::TimerThread timers_{system_.timers(), clock_};
   std::thread stop_thread_;
+  std::shared_ptr<actors::detail::JobHost> host_;  ///< shared with the jobs
   actors::AnyRef actor_;
   actors::OwnMetrics::All told_metrics_;
   bool is_ready_ = false;

@@ -92,6 +92,8 @@ struct Config {
     std::vector<int> refusal_codes{65};              ///< exit codes that end a job for good
     std::vector<int> later_codes{75};                ///< those after which it comes again
     base::Duration later_delay = std::chrono::seconds{10};
+    /// The file NAME.key of a client, which the command gets as TROUPE_KEYS. Empty: none.
+    std::string keys{};
   };
   std::map<std::string, CommandPool> pools{};
 

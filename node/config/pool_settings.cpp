@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 #include <optional>
 #include <utility>
 
@@ -102,6 +103,11 @@ constexpr PoolOption pool_options[] = {
        const std::string name = text.substr(0, text.find('='));
        return !name.empty() && name.find_first_of(", ") == std::string::npos;
      }},
+    {"keys", "the file NAME.key of a client",
+     [](const std::string& text, CommandPool& pool) {
+       pool.keys = text;
+       return true;
+     }},
     {"fields", "names with or without a type, such as id,width:int,tags:list<string>",
      [](const std::string& text, CommandPool& pool) {
        const std::vector<std::string> fields = split(text);
@@ -136,6 +142,26 @@ std::string unknown_pool_option(const std::string& key) {
   keys.emplace_back("command");
   const std::string hint = key != "command" ? base::did_you_mean(key, keys) : "";
   return fmt::format("a pool has no option '{}'; {}", key, hint.empty() ? known : hint);
+}
+
+/// A command works on the input of clients, so it gets no more rights than were chosen for it.
+std::string why_not_keys_of_pool(const CommandPool& pool, const std::string& node) {
+  if (std::ranges::any_of(pool.environment, [](const std::string& variable) {
+        return variable.substr(0, variable.find('=')) == "TROUPE_KEYS";
+      })) {
+    return "its env has TROUPE_KEYS, but a command gets a key only by the option keys";
+  }
+  if (pool.keys.empty()) {
+    return {};
+  }
+  const std::filesystem::path file{pool.keys};
+  if (file.extension() != ".key") {
+    return fmt::format("its keys, '{}', are no file NAME.key", pool.keys);
+  }
+  if (file.stem() == "cluster" || file.stem() == node) {
+    return fmt::format("'{}' is the key of a node", pool.keys);
+  }
+  return {};
 }
 
 }  // namespace
@@ -187,6 +213,12 @@ base::Result<void, Mistake> check_pools(const Config& config) {
     }
     if (const auto command = CommandTemplate::parse(pool.command, pool.fields); !command.ok()) {
       return Mistake{what, command.error().context, "correct its command or its fields"};
+    }
+    if (std::string why = why_not_keys_of_pool(pool, config.name); !why.empty()) {
+      return Mistake{what, std::move(why),
+                     fmt::format("troupe keys add {0} operate --keys FOLDER, and then "
+                                 "--pool-option {0}.keys=FOLDER/{0}.key",
+                                 name)};
     }
     if (const auto both = std::ranges::find_first_of(pool.refusal_codes, pool.later_codes);
         both != pool.refusal_codes.end()) {

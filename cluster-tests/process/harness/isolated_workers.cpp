@@ -13,6 +13,7 @@
 #include <list>
 #include <stdexcept>
 #include <string>
+#include <troupe/client.hpp>
 #include <troupe/program.hpp>
 #include <troupe/troupe.hpp>
 
@@ -34,6 +35,12 @@ struct Nap {
 struct Count {
   using Reply = troupe::Stream<int>;
   TROUPE_MESSAGE(Count)
+};
+
+struct Place {
+  int count = 0;
+  std::string ballast{};
+  TROUPE_MESSAGE(Place, count, ballast)
 };
 
 [[noreturn]] void hang() {
@@ -68,6 +75,12 @@ class Daredevil : public troupe::Actor {
       const auto ended = troupe::run_program({"sh", "-c", m.text}, job);
       return std::to_string(ended.exit_code) + " " + ended.output;
     }
+    if (m.what == "submit") {
+      return job.client().submit<Daredevil>(m.text, Do{"echo", job.id()}).reply();
+    }
+    if (m.what == "resume") {
+      return resume(m.text, job);
+    }
     if (m.what == "pid" || m.what == "leak") {
       return std::to_string(::getpid());
     }
@@ -80,6 +93,28 @@ class Daredevil : public troupe::Actor {
   troupe::Task<> on(Count, troupe::StreamWriter<int>) { co_return; }
 
  private:
+  /// Two attempts each count 1,000 further, and then do `ending`.
+  std::string resume(const std::string& ending, const troupe::JobContext& job) {
+    const int first = job.last_checkpoint<Place>().value_or(Place{}).count;
+    if (job.attempt() == 3) {
+      return std::to_string(first);
+    }
+    // Together these are twice the worker's bound of memory.
+    Place place{first, std::string(64'000, 'x')};
+    while (++place.count <= first + 1'000) {
+      job.checkpoint(place);
+    }
+    // The checkpoints keep the node busy, and it must still find the growth.
+    for (std::size_t count = 1; ending == "grow"; ++count) {
+      job.checkpoint(Place{first + 1'000, ""});
+      if (count % 8 == 0 && leaked_.size() < 1'000) {
+        leaked_.emplace_back(std::size_t{64} << 10U, 'x');
+      }
+    }
+    misbehave(ending);
+    throw std::runtime_error{ending};
+  }
+
   void misbehave(const std::string& what) {
     if (what == "segfault") {
       (void)std::raise(SIGSEGV);
