@@ -5,12 +5,14 @@ import subprocess
 import sys
 import unittest
 from pathlib import Path
+from urllib.parse import quote
 
 from doors import PATIENT, Door, keys, next_event
 from nodes import StoreTest, eventually
 
 CLIENT = Path(__file__).resolve().parents[2] / "clients/python"
 BATCHES = "/v1/batches" + PATIENT
+SCHEDULES = "/v1/schedules" + PATIENT
 # A job of Wait ends once its file exists.
 WORKER = """import os, sys, troupe
 def wait(fields, job):
@@ -141,6 +143,14 @@ class BatchesTest(StoreTest):
             (squares([1], retention="0s"), 400, "from 1 s"),
             (squares([1], id=""), 400, "1 to 242 bytes"),
             (squares([1], after="1-2"), 400, "needs the id"),
+            (squares([1], id="b", after="parts"), 400, "give `after` a list"),
+            (squares([1], after=["none"]), 404, "none"),
+            (squares([1], after=[7]), 400, "after[0]"),
+            (squares([1], after=["a"] * 10_001), 413, "at most 10000 ids"),
+            (squares([1], delay="soon"), 400, "delay"),
+            (squares([1], delay="-1s"), 400, "delay"),
+            (squares([1], delay="1s", start_at="2033-01-04T03:00:00Z"), 400, "delay"),
+            (squares([1], running_max=-1), 400, "running_max"),
             (squares([1], key="k" * 2000), 400, "1024 bytes"),
             (squares([1], pool="sqares"), 404, "sqares"),
             (squares([1], message="Sqare"), 404, "did you mean 'Square'"),
@@ -277,6 +287,164 @@ class BatchesTest(StoreTest):
         results = [event[1], *results_in(stream)]
         self.assertEqual(sorted(done["index"] for done in results), list(range(6)))
 
+    def test_a_resumed_stream_notices_another_batch_under_its_id(self):
+        door = self.door()
+        path = self.submit(door, squares(range(3), id="a", retention="2s"))
+        ids = re.findall(r"^id: (\d+)$", door.fetch(f"{path}/events").text, re.MULTILINE)
+        self.assertEqual(ids[::2], ["0", "1", "2"])
+        first = ids[1]
+        for rest in (
+            door.open(f"{path}/events", Last_Event_ID=first),
+            door.open(f"{path}/events?from={int(first) + 1}"),
+        ):
+            self.assertEqual([done["position"] for done in results_in(rest)], [1, 2])
+        eventually(lambda: door.fetch(path).status == 404, "the end of the batch")
+        read_all(door, self.submit(door, squares(range(5), id="a")))
+        answer = door.fetch(f"{path}/events", Last_Event_ID=first)
+        self.assertEqual(answer.status, 404)
+        self.assertIn("another one has its id", answer.value["detail"])
+
+    def test_a_submit_says_that_its_id_has_finished(self):
+        door = self.door()
+        self.assertFalse(door.fetch(BATCHES, squares([1], id="a")).value["was_over"])
+        read_all(door, "/v1/batches/a")
+        self.assertTrue(door.fetch(BATCHES, squares([1], id="a")).value["was_over"])
+
+    def test_an_error_after_the_first_part_names_the_batch(self):
+        door = self.door()
+
+        def texts(letters):
+            messages = [{"text": letter * 600_000} for letter in letters]
+            return {"pool": "echo", "message": "Say", "id": "a", "messages": messages}
+
+        self.submit(door, texts("ab"))
+        answer = door.fetch(BATCHES, texts("ac"))
+        self.assertEqual((answer.status, answer.headers["Location"]), (422, "/v1/batches/a"))
+        self.assertIn("the batch a may be incomplete", answer.value["detail"])
+
+    def test_a_batch_waits_for_its_time_and_for_other_batches(self):
+        door = self.door("--pool", "exists=test -e {file}")
+        batch = {"pool": "exists", "message": "Run", "id": "parts", "attempts": 1}
+        parts = self.submit(door, batch | {"messages": [{"file": "go"}]})
+        # It takes two parts, of which only the first has the plan.
+        texts = [{"text": letter * 600_000} for letter in "ab"]
+        batch = {"pool": "echo", "message": "Say", "after": ["parts"], "running_max": 1}
+        join = self.submit(door, batch | {"messages": texts})
+        later = self.submit(door, squares([2], id="later", delay="1h", start_within="1m"))
+        self.submit(door, squares([2], id="later", delay="1h", start_within="1m"))
+        dated = self.submit(door, squares([2], start_at="2033-01-04T03:00:00+01:00"))
+
+        self.assertIsNone(door.fetch(parts).value["start"])
+        status = door.fetch(later).value
+        self.assertEqual((status["start"]["state"], status["failure"]), ("scheduled", ""))
+        self.assertEqual(door.fetch(dated).value["start"]["time"], "2033-01-04T02:00:00Z")
+        failed = [{"id": "parts", "state": "failed"}]
+        eventually(lambda: door.fetch(join).value["start"]["awaited"] == failed, "the failure")
+        schemas = door.fetch("/openapi.json").value["components"]["schemas"]
+        self.assertEqual(schemas["troupe.BatchStart"]["required"], list(status["start"]))
+        for path, state in [(later, "scheduled"), (join, "blocked")]:
+            self.assertEqual(door.fetch(f"{path}/jobs/0").value["state"], state)
+            self.assertIn(state, schemas["troupe.JobState"]["enum"])
+        totals = door.ask("system/control/ListWork", {"with_totals": True}).value["receivers"]
+        sums = [sum(one[key] for one in totals) for key in ("scheduled", "blocked", "failing")]
+        self.assertEqual(sums, [2, 2, 0])
+
+        Path("go").touch()
+        door.fetch(f"{parts}/retry", {})
+        self.assertEqual(len(read_all(door, join)), 2)
+        start = door.fetch(join).value["start"]
+        self.assertEqual((start["state"], start["running_max"]), ("started", 1))
+        door.fetch("/v1/pools/squares/pause", {})
+        (done,) = read_all(door, self.submit(door, squares([1], start_within="50ms")))
+        self.assertEqual(done["reason"], "not_started")
+
+    def test_replies_come_in_the_order_of_their_messages(self):
+        door = self.door()
+        numbers = [*range(9), 2**40, 10]
+        first = door.fetch(BATCHES, squares(numbers, id="a", is_last=False)).value
+        path = f"/v1/batches/a/replies{PATIENT}"
+        eventually(lambda: len(door.fetch(path).value["results"]) == 11, "the replies so far")
+        page = door.fetch(f"{path}&wait=true&job=join%2F0").value
+        self.assertEqual((page["results"], page["next"], page["is_over"]), ([], 0, False))
+        self.submit(door, squares([], id="a", after=first["next"]))
+        results = []
+        while not page["is_over"]:
+            page = door.fetch(f"{path}&wait=true&limit=4&from={page['next']}").value
+            results += page["results"]
+        self.assertEqual([done["index"] for done in results], list(range(11)))
+        self.assertEqual((results[9]["reason"], results[10]["reply"]), ("refused", 100))
+        self.assertEqual(door.fetch(f"{path}&from=3&limit=1").value["results"], [results[3]])
+        self.assertEqual(door.fetch(f"{path}&from=12").status, 400)
+        asked = door.ask("system/batch/a/ReadBatchInOrder", {"from": 2, "limit": 2}).value
+        self.assertEqual([done["index"] for done in asked["results"]], [2, 3])
+
+    def test_a_cancel_takes_a_prefix_and_no_unknown_field(self):
+        door = self.door()
+        for name in ("crawl/1", "crawl/2", "cancel"):
+            self.submit(door, squares([1], id=name, delay="1h"))
+        target = "/v1/batches/cancel" + PATIENT
+        for body in ({}, [], {"prefix": ""}, {"prefix": "crawl/", "dryrun": True}):
+            self.assertEqual(door.fetch(target, body).status, 400, body)
+        for verb in ("cancel", "retry"):
+            answer = door.fetch(f"/v1/batches/cancel/{verb}", {"dry_run": True})
+            self.assertEqual(answer.status, 400, verb)
+        for dry_run in (True, False):
+            self.assertFalse(door.fetch("/v1/batches/crawl%2F1").value["is_cancelled"])
+            done = door.fetch(target, {"prefix": "crawl/", "dry_run": dry_run}).value
+            self.assertEqual((sorted(done["batches"]), done["jobs"]), (["crawl/1", "crawl/2"], 2))
+        self.assertTrue(door.fetch("/v1/batches/crawl%2F1").value["is_cancelled"])
+        self.assertFalse(door.fetch("/v1/batches/cancel").value["is_cancelled"])
+
+    def test_a_schedule_is_set_run_paused_and_removed(self):
+        door = self.door()
+        nightly = squares([2, 3], name="a/b", cron="0 3 L * *", zone="Europe/Berlin", attempts=3)
+        answer = door.fetch(SCHEDULES, nightly)
+        path = answer.headers["Location"]
+        self.assertEqual((path, answer.value["is_new"]), ("/v1/schedules/a%2Fb", True))
+        self.assertFalse(door.fetch(SCHEDULES, nightly).value["is_changed"])
+        shown = door.fetch(path).value
+        self.assertEqual({key: shown[key] for key in nightly}, nightly)
+        (run,) = door.fetch(f"{path}/run", {}).value["status"]["runs"]
+        results = read_all(door, "/v1/batches/" + quote(run["batch"], safe=""))
+        self.assertEqual(sorted(done["reply"] for done in results), [4, 9])
+
+        def outcomes():
+            (listed,) = door.fetch(f"{SCHEDULES}&prefix=a/").value["schedules"]
+            return [one["outcome"] for one in listed["runs"]]
+
+        eventually(lambda: outcomes() == ["succeeded"], "the end of the run")
+        schemas = door.fetch("/openapi.json").value["components"]["schemas"]
+        self.assertEqual(list(schemas["troupe.ScheduleStatus"]["properties"]), list(shown))
+        self.assertEqual(schemas["troupe.ScheduleRun"]["required"], list(run))
+        self.assertIsNone(door.fetch(f"{path}/pause", {}).value["status"]["next_time"])
+        self.assertFalse(door.fetch(f"{path}/resume", b"").value["status"]["is_paused"])
+        for verb in ("run", "pause", "resume", "remove"):
+            self.assertEqual(door.fetch(f"{path}/{verb}", {"dry_run": True}).status, 400)
+        self.assertEqual(door.fetch(f"{path}/remove", {}).status, 200)
+        self.assertEqual(door.fetch(path).status, 404)
+        self.assertEqual(door.fetch(f"{path}/run", {}).status, 404)
+
+    def test_a_bad_schedule_is_explained_and_not_stored(self):
+        door = self.door()
+        large = {"pool": "echo", "message": "Say", "messages": [{"text": "x" * 600_000}]}
+        for change, status, detail in [
+            ({"cron": ""}, 400, "a schedule needs"),
+            ({"messages": []}, 400, "a schedule needs"),
+            ({"cron": "61 * * * *"}, 400, "61"),
+            ({"zone": "Mars/Olympus"}, 400, "Mars/Olympus"),
+            ({"name": "a/"}, 400, "1 to 200 bytes"),
+            ({"overlaps": True}, 400, "did you mean 'overlap'"),
+            ({"delay": "1h"}, 400, "delay"),
+            ({"messages": [{"number": "x"}]}, 400, "messages[0]: /number"),
+            ({"pool": "sqares"}, 404, "sqares"),
+            ({"pool": "counter/a", "message": "Increment"}, 400, "idempotent"),
+            (large, 413, "submits the others"),
+        ]:
+            answer = door.fetch(SCHEDULES, squares([1], name="a", cron="0 3 * * *") | change)
+            self.assertEqual(answer.status, status, answer.text)
+            self.assertIn(detail, answer.value["detail"])
+        self.assertEqual(door.fetch(SCHEDULES).value["schedules"], [])
+
     def test_events_end_when_their_batch_expires(self):
         door = self.door()
         stream = door.open(
@@ -296,12 +464,18 @@ class BatchesTest(StoreTest):
         for pool, message, allowed in [("squares", "Square", "all shop"), ("echo", "Say", "all")]:
             batch = {"pool": pool, "message": message, "messages": [{}], "id": pool}
             path = self.submit(door, batch, Authorization=tokens["all"])
+            nightly = {"name": pool, "cron": "0 3 1 1 *", "overlap": True}
+            nightly |= {"pool": pool, "message": message, "messages": [{}]}
             for target, body in [
                 ("/v1/batches", batch),
-                *((f"{path}/{what}", None) for what in ("results", "events", "jobs/0")),
+                *((f"{path}/{what}", None) for what in ("results", "replies", "events", "jobs/0")),
                 *((f"{path}/{what}", {}) for what in ("cancel", "retry", "pause", "resume")),
                 *((f"{path}/jobs/0/{what}", {}) for what in ("cancel", "retry")),
                 (f"/v1/ask/system/batch/{pool}/CancelBatch", {"to": pool, "message": message}),
+                ("/v1/batches", batch | {"id": f"{pool}-later", "delay": "1h"}),
+                ("/v1/schedules", nightly),
+                *((f"/v1/schedules/{pool}/{what}", {}) for what in ("run", "pause", "resume")),
+                (f"/v1/ask/system/schedule/{pool}/ReadSchedule", {"to": pool, "message": message}),
             ]:
                 for name, token in tokens.items():
                     wanted = [200, 202] if name in allowed.split() else [403 if token else 401]
@@ -310,6 +484,16 @@ class BatchesTest(StoreTest):
         for name, status in [("all", 200), ("shop", 403), ("eye", 403), ("none", 401)]:
             answer = door.fetch("/v1/pools/squares/resume", {}, Authorization=tokens[name])
             self.assertEqual(answer.status, status, name)
+            answer = door.fetch("/v1/batches/cancel", {"prefix": "x"}, Authorization=tokens[name])
+            self.assertEqual(answer.status, status, name)
+        self.assertEqual(door.fetch(SCHEDULES, Authorization=tokens["eye"]).status, 200)
+        for pool, is_hidden, status in [("squares", False, 200), ("echo", True, 403)]:
+            path, shop = f"/v1/schedules/{pool}", {"Authorization": tokens["shop"]}
+            self.assertEqual(door.fetch(path, **shop).value["messages"] is None, is_hidden)
+            self.assertEqual(door.fetch(path, Authorization=tokens["eye"]).status, 403)
+            self.assertEqual(door.fetch(f"{path}/remove", {}, **shop).status, status)
+        taken = door.fetch(SCHEDULES, squares([1], name="echo", cron="0 3 * * *"), **shop)
+        self.assertEqual((taken.status, taken.value["code"]), (422, "already_exists"))
         for name, to, status in [("all", "", 200), ("shop", "", 403), ("shop", "squares", 422)]:
             body = {"to": to, "message": to and "Square"}
             answer = door.ask("system/batch/echo/RetryBatch", body, Authorization=tokens[name])

@@ -8,10 +8,8 @@
 #include <vector>
 
 #include "base/json/json.hpp"
-#include "base/json/json_payload.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/record.hpp"
-#include "base/wire/schema.hpp"
 #include "node/gateway/job_json.hpp"
 #include "node/gateway/route.hpp"
 
@@ -36,8 +34,18 @@ struct NewBatch {
   std::int8_t priority = 0;
   std::string key{};
   base::Duration retention = control::batch_retention_default;
+  base::Duration delay{};
+  std::optional<base::WallTime> start_at{};
+  base::Duration start_within{};
+  std::uint32_t running_max = 0;
   TROUPE_MESSAGE(NewBatch, pool, message, messages, id, after, is_last, attempts, backoff, timeout,
-                 priority, key, retention)
+                 priority, key, retention, delay, start_at, start_within, running_max)
+};
+
+struct BatchesToCancel {
+  std::string prefix{};
+  bool dry_run = false;
+  TROUPE_MESSAGE(BatchesToCancel, prefix, dry_run)
 };
 
 Problem bad_batch(std::string why) {
@@ -60,18 +68,25 @@ std::size_t count_inner_values(std::string_view text) {
   return count;
 }
 
-Checked<NewBatch> read_new_batch(const Value& payload) {
-  static const json::Structs structs = [] {
-    json::Structs all;
-    (void)base::schema_of<NewBatch>(all);
-    return all;
-  }();
-  const auto bytes = json::encode_payload(structs, NewBatch::troupe_message_name(), payload);
-  auto fields = bytes.ok() ? base::from_wire<NewBatch>(*bytes) : bytes.error();
-  if (!fields.ok()) {
-    return bad_batch(fields.error().context);
+/// `ids` is the field `after`, if that is a list.
+Checked<control::BatchPlan> plan_of_batch(const NewBatch& fields, const Value::List& ids) {
+  control::BatchPlan plan{fields.delay, fields.start_at, fields.start_within, fields.running_max};
+  std::size_t bytes = 0;
+  for (const Value& id : ids) {
+    if (id.text() == nullptr || !check_batch_id(*id.text()).ok()) {
+      return bad_batch(fmt::format("after[{}]: it must be the id of a batch", plan.after.size()));
+    }
+    bytes += id.text()->size();
+    plan.after.push_back(*id.text());
   }
-  return std::move(*fields);
+  // The refusal of the batch would become 429, which tells a client to try again.
+  if (ids.size() > control::batch_after_max || bytes > control::batch_after_bytes_max) {
+    return Problem{413, "limit_exceeded",
+                   fmt::format("`after` has at most {} ids, of {} bytes together; let several "
+                               "batches wait for a part of them each",
+                               control::batch_after_max, control::batch_after_bytes_max)};
+  }
+  return plan;
 }
 
 Checked<std::string> id_of_batch(const NewBatch& fields, bool has_id, const MessageText& text) {
@@ -79,7 +94,8 @@ Checked<std::string> id_of_batch(const NewBatch& fields, bool has_id, const Mess
     if (fields.after.empty()) {
       return std::string{};
     }
-    return bad_batch("a part with `after` needs the id of its batch");
+    return bad_batch(std::string{"a part with `after` needs the id of its batch"} +
+                     after_as_list_advice);
   }
   std::string id{text.idempotency_key ? unquoted_key(*text.idempotency_key) : fields.id};
   if (has_id && id != fields.id) {
@@ -91,22 +107,85 @@ Checked<std::string> id_of_batch(const NewBatch& fields, bool has_id, const Mess
   return id;
 }
 
-Checked<base::Bytes> encode_job(const control::KindRow& pool, const std::string& message,
-                                const Value& fields) {
-  if (fields.object() == nullptr) {
-    return bad_batch("it must be an object with the message's fields");
+std::string batch_start_json(const control::BatchStart& start) {
+  Value::List awaited;
+  for (const control::AwaitedBatch& batch : start.awaited) {
+    awaited.emplace_back(Value::Object{{"id", batch.id}, {"state", batch.state}});
   }
-  auto bytes = encode_fields(pool, message, fields);
+  return json::to_json(Value::Object{{"state", start.state},
+                                     {"time", time_or_null(start.time)},
+                                     {"deadline", time_or_null(start.deadline)},
+                                     {"running_max", std::uint64_t{start.running_max}},
+                                     {"awaited_count", start.awaited_count},
+                                     {"awaited", std::move(awaited)}});
+}
+
+}  // namespace
+
+std::optional<Value::List> take_list(Value& payload, std::string_view name) {
+  auto* object = std::get_if<Value::Object>(&payload.data);
+  if (object == nullptr) {
+    return std::nullopt;
+  }
+  const auto field = std::ranges::find(*object, name, &Value::Field::name);
+  if (field == object->end() || field->value.list() == nullptr) {
+    return std::nullopt;
+  }
+  Value::List list = std::move(std::get<Value::List>(field->value.data));
+  object->erase(field);
+  return list;
+}
+
+Checked<void> check_job_message(const control::KindRow& pool, const std::string& message) {
+  const auto row = find_message(pool, message);
+  if (!row.ok()) {
+    // The answer lists only the messages that would do, if there are any.
+    control::KindRow jobs = pool;
+    std::erase_if(jobs.messages, [&](const auto& one) { return !may_be_job(pool, one); });
+    return jobs.messages.empty() ? row.error() : find_message(jobs, message).error();
+  }
+  if (*row != nullptr && !may_be_job(pool, **row)) {
+    return bad_batch(message +
+                     " cannot be a job: that may run again, so its message must be "
+                     "idempotent, and its reply no stream");
+  }
+  return {};
+}
+
+Checked<base::Bytes> encode_job(const control::KindRow& pool, const std::string& message,
+                                const Value& fields, std::size_t at) {
+  auto bytes = fields.object() != nullptr
+                   ? encode_fields(pool, message, fields)
+                   : bad_batch("it must be an object with the message's fields");
   if (bytes.ok() && bytes->size() > control::batch_value_bytes_max) {
-    return Problem{413, "limit_exceeded",
-                   fmt::format("it takes {} bytes, and may take {}: keep the data in a file or an "
-                               "object store, and pass its path or URL",
-                               bytes->size(), control::batch_value_bytes_max)};
+    bytes = Problem{413, "limit_exceeded",
+                    fmt::format("it takes {} bytes, and may take {}: keep the data in a file or an "
+                                "object store, and pass its path or URL",
+                                bytes->size(), control::batch_value_bytes_max)};
+  }
+  if (!bytes.ok()) {
+    Problem problem = bytes.error();
+    problem.detail.insert(0, fmt::format("messages[{}]: ", at));
+    return problem;
   }
   return bytes;
 }
 
-}  // namespace
+Checked<control::CancelWork> parse_cancel_of_prefix(std::string_view body) {
+  const auto payload = parse_body(body);
+  const auto fields = payload.ok() ? read_body_fields<BatchesToCancel>(*payload) : payload.error();
+  if (!fields.ok()) {
+    return fields.error();
+  }
+  // An empty one, as of a variable that is not set, would cancel every batch.
+  if (fields->prefix.empty() || fields->prefix.size() > control::batch_id_bytes_max) {
+    return bad_batch(fmt::format(
+        R"(give the beginning of the ids, in 1 to {} bytes, such as {{"prefix": "film-7/"}})",
+        control::batch_id_bytes_max));
+  }
+  return control::CancelWork{.filter = {.sender = control::batch_prefix + fields->prefix},
+                             .is_dry_run = fields->dry_run};
+}
 
 Checked<PostedBatch> parse_batch(const MessageText& text) {
   if (text.json.size() > batch_body_values_max &&
@@ -120,22 +199,14 @@ Checked<PostedBatch> parse_batch(const MessageText& text) {
   if (!payload.ok()) {
     return payload.error();
   }
-  PostedBatch batch;
-  bool has_messages = false;
-  if (auto* object = std::get_if<Value::Object>(&payload->data)) {
-    for (Value::Field& field : *object) {
-      auto* list = std::get_if<Value::List>(&field.value.data);
-      if (field.name == "messages" && list != nullptr) {
-        batch.messages.swap(*list);
-        has_messages = true;
-      }
-    }
-  }
-  const auto fields = has_messages ? read_new_batch(*payload) : NewBatch{};
+  auto messages = take_list(*payload, "messages");
+  // As a text, `after` names the part before this one. As a list, it names other batches.
+  const Value::List awaited = take_list(*payload, "after").value_or(Value::List{});
+  const auto fields = messages ? read_body_fields<NewBatch>(*payload) : NewBatch{};
   if (!fields.ok()) {
     return fields.error();
   }
-  if (fields->pool.empty() || fields->message.empty()) {
+  if (!messages || fields->pool.empty() || fields->message.empty()) {
     return bad_batch(
         "a batch needs a pool, a message and a list of messages, such as "
         R"({"pool": "squares", "message": "Square", "messages": [{"number": 3}]})");
@@ -147,7 +218,12 @@ Checked<PostedBatch> parse_batch(const MessageText& text) {
   if (!id.ok()) {
     return id.error();
   }
-  batch.id = std::move(*id);
+  auto plan = plan_of_batch(*fields, awaited);
+  if (!plan.ok()) {
+    return plan.error();
+  }
+  PostedBatch batch{
+      .id = std::move(*id), .messages = std::move(*messages), .plan = std::move(*plan)};
   batch.terms = {.to = fields->pool,
                  .message = fields->message,
                  .after = fields->after,
@@ -163,27 +239,16 @@ Checked<PostedBatch> parse_batch(const MessageText& text) {
 
 Checked<PostedParts> encode_batch(const control::KindRow& pool, const PostedBatch& batch) {
   control::SubmitBatch part = batch.terms;
-  const auto row = find_message(pool, part.message);
-  if (!row.ok()) {
-    // The answer lists only the messages that would do, if there are any.
-    control::KindRow jobs = pool;
-    std::erase_if(jobs.messages, [&](const auto& one) { return !may_be_job(pool, one); });
-    return jobs.messages.empty() ? row.error() : find_message(jobs, part.message).error();
-  }
-  if (*row != nullptr && !may_be_job(pool, **row)) {
-    return bad_batch(part.message +
-                     " cannot be a job: that may run again, so its message must be "
-                     "idempotent, and its reply no stream");
+  if (const auto checked = check_job_message(pool, part.message); !checked.ok()) {
+    return checked.error();
   }
   std::list<base::Bytes> parts;
   std::size_t bytes = 0;
   part.is_last = false;
   for (std::size_t at = 0; at < batch.messages.size(); ++at) {
-    auto job = encode_job(pool, part.message, batch.messages[at]);
+    auto job = encode_job(pool, part.message, batch.messages[at], at);
     if (!job.ok()) {
-      Problem problem = job.error();
-      problem.detail.insert(0, fmt::format("messages[{}]: ", at));
-      return problem;
+      return job.error();
     }
     if (part.messages.size() == control::batch_part_messages ||
         (!part.messages.empty() && bytes + job->size() > control::batch_part_bytes)) {
@@ -203,18 +268,27 @@ std::string batch_json(const control::BatchStatus& status) {
   return fmt::format(
       R"({{"id":{},"pool":{},"message":{},"size":{},"replied":{},"failed":{},"running":{},)"
       R"("is_closed":{},"is_cancelled":{},"is_over":{},"failure":{},"created":"{}","expires":{},)"
-      R"("is_paused":{},"progress_done":{},"progress_total":{},"failures":{}}})",
+      R"("is_paused":{},"progress_done":{},"progress_total":{},"failures":{},"start":{}}})",
       json::to_json(status.id), json::to_json(status.to), json::to_json(status.message),
       status.size, status.replied, status.failed, status.running, status.is_closed,
       status.is_cancelled, status.is_over(), json::to_json(status.failure),
       base::exact_text(status.created),
       status.expires ? '"' + base::exact_text(*status.expires) + '"' : "null", status.is_paused,
-      status.progress_done, status.progress_total, job_json(status.failures));
+      status.progress_done, status.progress_total, job_json(status.failures),
+      status.start ? batch_start_json(*status.start) : "null");
 }
 
 std::string batch_json(const control::BatchSubmitted& submitted) {
-  return fmt::format(R"({{"next":{},"status":{}}})", json::to_json(submitted.next),
-                     batch_json(submitted.status));
+  return fmt::format(R"({{"next":{},"status":{},"was_over":{}}})", json::to_json(submitted.next),
+                     batch_json(submitted.status), submitted.was_over);
+}
+
+std::string batch_json(const control::WorkChanged& cancelled) {
+  const auto list_of = [](const auto& texts) { return Value::List(texts.begin(), texts.end()); };
+  return json::to_json(Value::Object{{"batches", list_of(cancelled.batches)},
+                                     {"jobs", cancelled.changed},
+                                     {"unanswered", list_of(cancelled.unanswered)},
+                                     {"unknown", list_of(cancelled.unknown)}});
 }
 
 std::string batch_json(const control::BatchList& list) {

@@ -21,8 +21,30 @@ std::size_t bytes_of_page(const control::BatchResults& page) {
 }  // namespace
 
 void BatchReads::read(Call call, control::ReadBatch request, std::uint64_t ended, Got got) {
-  const base::Duration timeout = call.deadline - calls_.now();
-  Reader reader{std::move(call), std::move(request), std::move(got), timeout};
+  begin({std::move(call), std::move(request), std::move(got)}, ended);
+}
+
+void BatchReads::read(Call call, control::ReadBatchInOrder request, std::uint64_t ended, Got got) {
+  control::ReadBatch same{std::move(request.to), std::move(request.message),
+                          request.from,          request.limit,
+                          request.waits,         std::move(request.job)};
+  begin({std::move(call), std::move(same), std::move(got), true}, ended);
+}
+
+void BatchReads::ask(Call call, control::ReadBatch request, bool is_in_order,
+                     std::function<void(Checked<control::BatchResults>)> answered) {
+  if (!is_in_order) {
+    calls_.ask(std::move(call), std::move(request), std::move(answered));
+    return;
+  }
+  calls_.ask(std::move(call),
+             control::ReadBatchInOrder{request.to, request.message, request.from, request.limit,
+                                       request.waits, request.job},
+             std::move(answered));
+}
+
+void BatchReads::begin(Reader reader, std::uint64_t ended) {
+  reader.timeout = reader.call.deadline - calls_.now();
   if (reader.request.from < ended) {
     read_page(std::move(reader));
   } else {
@@ -33,7 +55,8 @@ void BatchReads::read(Call call, control::ReadBatch request, std::uint64_t ended
 void BatchReads::look_for_first(const std::shared_ptr<Reader>& reader) {
   control::ReadBatch request = reader->request;
   request.limit = 1;
-  const std::pair key{reader->call.name, std::string{base::as_text(base::to_wire(request))}};
+  const std::tuple key{reader->call.name, reader->is_in_order,
+                       std::string{base::as_text(base::to_wire(request))}};
   auto& readers = looking_[key];
   readers.push_back(reader);
   Call call = reader->call;
@@ -51,14 +74,15 @@ void BatchReads::look_for_first(const std::shared_ptr<Reader>& reader) {
     return;
   }
   call.client = nullptr;  // the others still want it if this one goes
-  calls_.ask(std::move(call), request, [this, key](const Checked<control::BatchResults>& first) {
-    const auto all = std::move(looking_.extract(key).mapped());
-    for (const auto& each : all) {
-      if (each->got) {
-        take_first(std::move(*each), first);
-      }
-    }
-  });
+  ask(std::move(call), request, reader->is_in_order,
+      [this, key](const Checked<control::BatchResults>& first) {
+        const auto all = std::move(looking_.extract(key).mapped());
+        for (const auto& each : all) {
+          if (each->got) {
+            take_first(std::move(*each), first);
+          }
+        }
+      });
 }
 
 void BatchReads::take_first(Reader reader, const Checked<control::BatchResults>& first) {
@@ -67,7 +91,7 @@ void BatchReads::take_first(Reader reader, const Checked<control::BatchResults>&
     return;
   }
   const bool is_all = first->results.empty() || first->is_over || reader.request.limit == 1 ||
-                      first->next == first->status.ended();
+                      (!reader.is_in_order && first->next == first->status.ended());
   const std::size_t bytes = bytes_of_page(*first);
   if (is_all && bytes <= AnswerRoom::small_bytes_max) {
     reader.got(Page{*first, bytes});
@@ -77,7 +101,8 @@ void BatchReads::take_first(Reader reader, const Checked<control::BatchResults>&
 }
 
 void BatchReads::read_page(Reader reader) {
-  reader.request.waits = false;
+  // A read in order that waits must stay empty if a retry has opened the batch again meanwhile.
+  reader.request.waits = reader.request.waits && reader.is_in_order;
   const std::string name = reader.call.name;
   room_.book(name, [this, reader = std::move(reader)](AnswerRoom::Booking booking) mutable {
     if (reader.call.client != nullptr && !reader.call.client->is_open()) {
@@ -85,17 +110,17 @@ void BatchReads::read_page(Reader reader) {
       return;
     }
     reader.call.deadline = calls_.now() + reader.timeout;
-    calls_.ask(std::move(reader.call), reader.request,
-               [booking = std::move(booking),
-                got = std::move(reader.got)](Checked<control::BatchResults> page) mutable {
-                 if (!page.ok()) {
-                   got(page.error());
-                   return;
-                 }
-                 const std::size_t bytes = bytes_of_page(*page);
-                 booking->resize(bytes);
-                 got(Page{std::move(*page), bytes, std::move(booking)});
-               });
+    ask(std::move(reader.call), reader.request, reader.is_in_order,
+        [booking = std::move(booking),
+         got = std::move(reader.got)](Checked<control::BatchResults> page) mutable {
+          if (!page.ok()) {
+            got(page.error());
+            return;
+          }
+          const std::size_t bytes = bytes_of_page(*page);
+          booking->resize(bytes);
+          got(Page{std::move(*page), bytes, std::move(booking)});
+        });
   });
 }
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 
 #include "node/batch_protocol.hpp"
 #include "node/gateway/answer_room.hpp"
@@ -32,15 +33,21 @@ class BatchReads {
   /// `ended`: the batch is known to have so many results. The wait for room does not count for the
   /// call's deadline.
   void read(Call call, control::ReadBatch request, std::uint64_t ended, Got got);
+  /// The same in the order of the messages.
+  void read(Call call, control::ReadBatchInOrder request, std::uint64_t ended, Got got);
 
  private:
   struct Reader {
     Call call;
     control::ReadBatch request;
-    Got got;  ///< empty: its time is over
+    Got got;                   ///< empty: its time is over
+    bool is_in_order = false;  ///< `request` is sent as a ReadBatchInOrder
     base::Duration timeout{};
   };
 
+  void begin(Reader reader, std::uint64_t ended);
+  void ask(Call call, control::ReadBatch request, bool is_in_order,
+           std::function<void(Checked<control::BatchResults>)> answered);
   void look_for_first(const std::shared_ptr<Reader>& reader);
   void take_first(Reader reader, const Checked<control::BatchResults>& first);
   void read_page(Reader reader);
@@ -48,8 +55,8 @@ class BatchReads {
   Calls& calls_;
   AnswerRoom& room_;
   const RunAfter run_after_;
-  /// By the name of the batch and the encoded request that they share.
-  std::map<std::pair<std::string, std::string>, std::list<std::shared_ptr<Reader>>> looking_;
+  /// By the name of the batch, the order, and the encoded request that they share.
+  std::map<std::tuple<std::string, bool, std::string>, std::list<std::shared_ptr<Reader>>> looking_;
 };
 
 }  // namespace troupe::node::gateway

@@ -2,11 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
+#include "node/gateway/event_cursor.hpp"
 #include "node/gateway/event_text.hpp"
 #include "node/gateway/feed.hpp"
+#include "node/gateway/job_json.hpp"
 
 namespace troupe::node::gateway {
 
@@ -58,15 +61,54 @@ void BatchRoutes::handle(const Request& request) {
           control::ListBatches{route.prefix, route.after, route.limit});
   } else if (route.what == Route::What::show_batch) {
     relay(request, call_to(request, route.name, true), control::ShowBatch{});
+  } else if (route.what == Route::What::cancel_batches) {
+    cancel_prefix(request);
+  } else if (route.what == Route::What::cancel_batch || route.what == Route::What::retry_batch) {
+    // A field such as "dry_run" must not lead to a real change.
+    const std::string_view body = request.http->body();
+    converter_.run(
+        body.size(), request.http, [body] { return check_no_fields(body); },
+        [this, request](const Checked<void>& checked) {
+          if (checked.ok()) {
+            find(request);
+          } else {
+            answer_batch(request, checked.error());
+          }
+        });
   } else {
-    // Only the batch knows its pool, by which the patterns of a key decide.
-    calls_.ask(call_to(request, route.name, true), control::ShowBatch{},
-               [this, request](const Checked<control::BatchStatus>& status) {
-                 const auto allowed =
-                     status.ok() ? request.check(status->to, status->message) : status.error();
-                 allowed.ok() ? use(request, *status) : answer_batch(request, allowed.error());
-               });
+    find(request);
   }
+}
+
+/// Only the batch knows its pool, by which the patterns of a key decide.
+void BatchRoutes::find(const Request& request) {
+  calls_.ask(call_to(request, request.route.name, true), control::ShowBatch{},
+             [this, request](const Checked<control::BatchStatus>& status) {
+               const auto allowed =
+                   status.ok() ? request.check(status->to, status->message) : status.error();
+               if (allowed.ok()) {
+                 use(request, *status);
+               } else {
+                 answer_batch(request, allowed.error());
+               }
+             });
+}
+
+void BatchRoutes::cancel_prefix(const Request& request) {
+  const std::string_view body = request.http->body();
+  converter_.run(
+      body.size(), request.http, [body] { return parse_cancel_of_prefix(body); },
+      [this, request](Checked<control::CancelWork> order) {
+        if (!order.ok()) {
+          answer_batch(request, order.error());
+          return;
+        }
+        // The service has to give up before this request does, or a partial answer would be lost.
+        const base::Duration timeout = request.route.timeout;
+        order->wait_ms = static_cast<std::uint32_t>(
+            std::max<std::int64_t>(timeout * 2 / 3 / std::chrono::milliseconds{1}, 1));
+        relay(request, {.name = control::actor_name, .deadline = calls_.now() + timeout}, *order);
+      });
 }
 
 void BatchRoutes::submit(const Request& request, const Schemas::Schema& fresh_schema) {
@@ -87,14 +129,14 @@ void BatchRoutes::encode(const Request& request, const Schemas::Schema& fresh_sc
   const control::SubmitBatch terms = batch.terms;
   const auto allowed = request.check(terms.to, terms.message);
   const auto schema = fresh_schema != nullptr ? fresh_schema : schemas_.recall(terms.to);
-  auto then = [this, request, terms, allowed, id = batch.id,
+  auto then = [this, request, terms, allowed, id = batch.id, plan = batch.plan,
                is_fresh = fresh_schema != nullptr](Checked<PostedParts> parts) {
     if (!allowed.ok()) {
       answer_batch(request, allowed.error());
     } else if (parts.ok()) {
       send_part(std::make_shared<Upload>(
           Upload{request, id.empty() ? fmt::format("http-{:016x}", random_.next()) : id,
-                 terms.after, std::move(*parts)}));
+                 terms.after, std::move(*parts), plan}));
     } else if (is_fresh) {
       answer_batch(request, parts.error());
     } else {
@@ -126,15 +168,7 @@ void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
   const auto take = [this, upload, is_last](const Checked<control::BatchSubmitted>& reply) {
     const HttpHeaders::value_type location{"Location", batch_path(upload->id)};
     if (!reply.ok()) {
-      Problem problem = reply.error();
-      if (upload->has_begun && problem.outcome == "not_run") {
-        problem.outcome = "may_have_run";
-      }
-      // A request without an id learns the one with which it can be repeated.
-      if (problem.outcome == "may_have_run") {
-        problem.headers.push_back(location);
-      }
-      answer_batch(upload->request, problem);
+      answer_batch(upload->request, problem_of_upload(reply.error(), *upload));
     } else if (is_last) {
       answer_batch(upload->request,
                    HttpResponse{202, batch_json(*reply) + "\n", "application/json", {location}});
@@ -144,7 +178,32 @@ void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
       send_part(upload);
     }
   };
-  calls_.ask(call_to(upload->request, upload->id, true), std::move(part), take);
+  Call call = call_to(upload->request, upload->id, true);
+  if (!part.after.empty() || upload->plan == control::BatchPlan{}) {
+    calls_.ask(std::move(call), std::move(part), take);
+    return;
+  }
+  control::PlanBatch first{.to = part.to, .message = part.message, .plan = upload->plan};
+  first.part = std::move(part);
+  calls_.ask(std::move(call), std::move(first), take);
+}
+
+Problem BatchRoutes::problem_of_upload(Problem problem, const Upload& upload) const {
+  if (upload.has_begun && problem.outcome == "not_run") {
+    problem.outcome = "may_have_run";
+  }
+  // A request without an id learns the one with which it can be repeated or cancelled.
+  if (upload.has_begun || problem.outcome == "may_have_run") {
+    problem.headers.emplace_back("Location", batch_path(upload.id));
+    problem.detail += fmt::format(
+        "; the batch {} may be incomplete: repeat the request with this id, or cancel it",
+        upload.id);
+  } else if (upload.after.empty()) {
+    return with_old_node_named(std::move(problem), calls_.has_old_nodes());
+  } else if (problem.status == 400 || problem.status == 404) {
+    problem.detail += after_as_list_advice;
+  }
+  return problem;
 }
 
 void BatchRoutes::use(const Request& request, const control::BatchStatus& status) {
@@ -154,7 +213,7 @@ void BatchRoutes::use(const Request& request, const control::BatchStatus& status
     relay(request, std::move(call), control::CancelBatch{status.to, status.message});
   } else if (route.what == Route::What::retry_batch) {
     relay(request, std::move(call), control::RetryBatch{status.to, status.message});
-  } else if (route.what == Route::What::read_batch) {
+  } else if (route.what == Route::What::read_batch || route.what == Route::What::read_replies) {
     read(request, status);
   } else {
     follow(request, status);
@@ -165,7 +224,7 @@ void BatchRoutes::read(const Request& request, const control::BatchStatus& statu
   const Route& route = request.route;
   const auto take = [this, request](Checked<BatchReads::Page> page) {
     if (!page.ok()) {
-      answer_batch(request, response_of(page.error()));
+      answer_batch(request, response_of(with_old_node_named(page.error(), calls_.has_old_nodes())));
       return;
     }
     converter_.run(
@@ -177,9 +236,20 @@ void BatchRoutes::read(const Request& request, const control::BatchStatus& statu
           answer(request, std::move(json), std::move(booking));
         });
   };
-  reads_.read(call_to(request, status.id, true),
-              {status.to, status.message, route.from, route.limit, route.waits}, status.ended(),
-              take);
+  Call call = call_to(request, status.id, true);
+  if (route.what == Route::What::read_replies) {
+    reads_.read(std::move(call),
+                control::ReadBatchInOrder{status.to, status.message, route.from, route.limit,
+                                          route.waits, route.job},
+                status.is_over() ? status.size : 0, take);
+  } else if (const auto from = position_in(status, route.from); from.ok()) {
+    reads_.read(
+        std::move(call),
+        control::ReadBatch{status.to, status.message, *from, route.limit, route.waits, route.job},
+        status.ended(), take);
+  } else {
+    answer_batch(request, from.error());
+  }
 }
 
 void BatchRoutes::follow(const Request& request, const control::BatchStatus& status) {
@@ -193,8 +263,16 @@ void BatchRoutes::follow(const Request& request, const control::BatchStatus& sta
     }
     from = *last + 1;
   }
+  const auto position = position_in(status, from);
+  if (!position.ok()) {
+    answer_batch(request, position.error());
+    return;
+  }
+  // A reader may come back to any node, and one of 0.2.0 would refuse a cursor.
+  const bool has_cursors = !calls_.has_old_nodes();
   auto check = [check = request.check, status] { return check(status.to, status.message); };
-  std::make_shared<Feed>(server_, room_, batch_source(calls_, reads_, converter_, status, from),
+  std::make_shared<Feed>(server_, room_,
+                         batch_source(calls_, reads_, converter_, status, *position, has_cursors),
                          Feed::Pace::wait)
       ->add({request.http, std::move(check), request.answered});
 }

@@ -55,12 +55,17 @@ class BatchRoutes {
     std::string id;
     std::string after;
     PostedParts parts;
+    control::BatchPlan plan;
     bool has_begun = false;
   };
 
   void submit(const Request& request, const Schemas::Schema& fresh_schema);
   void encode(const Request& request, const Schemas::Schema& fresh_schema, PostedBatch batch);
   void send_part(const std::shared_ptr<Upload>& upload);
+  /// Adds what has become of the batch.
+  [[nodiscard]] Problem problem_of_upload(Problem problem, const Upload& upload) const;
+  void cancel_prefix(const Request& request);
+  void find(const Request& request);
   void use(const Request& request, const control::BatchStatus& status);
   void read(const Request& request, const control::BatchStatus& status);
   void answer(const Request& request, std::string json, AnswerRoom::Booking booking = nullptr);

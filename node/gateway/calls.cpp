@@ -46,6 +46,10 @@ base::Result<base::Bytes, AskError> answer_of(const actors::Envelope& reply) {
 
 }  // namespace
 
+bool is_batch_or_schedule(std::string_view name) {
+  return name.starts_with(control::batch_prefix) || name.starts_with(control::schedule_prefix);
+}
+
 /// Collects answers from any thread, and wakes the HTTP thread once for all of them.
 class Calls::Inbox {
  public:
@@ -94,6 +98,10 @@ Calls::~Calls() {
 
 base::TimePoint Calls::now() const {
   return system_.clock().now();
+}
+
+bool Calls::has_old_nodes() const {
+  return !system_.has_waiting_lists();
 }
 
 void Calls::start(Call call, Answered answered) {
@@ -186,7 +194,7 @@ void Calls::finish(std::uint64_t number, Answer answer) {
   }
   const std::string& name = open.call.name;
   const Problem problem =
-      problem_of(error, name == control::actor_name || name.starts_with(control::batch_prefix));
+      problem_of(error, name == control::actor_name || is_batch_or_schedule(name));
   open_.extract(number).mapped().take(problem);
 }
 

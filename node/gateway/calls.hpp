@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <utility>
 
@@ -34,6 +35,9 @@ struct Call {
   std::string traceparent{};
   std::shared_ptr<HttpExchange> client{};  ///< if the server drops it, the call ends
 };
+
+/// Whether a batch or a schedule has this name. The body of a message to it names its pool.
+[[nodiscard]] bool is_batch_or_schedule(std::string_view name);
 
 /// Asks actors, as a client's connection does, and brings their answers to the HTTP thread. Repeats
 /// a call whose node was lost, if that is safe. A node that leaves waits for the open ones.
@@ -82,6 +86,8 @@ class Calls {
   }
 
   [[nodiscard]] base::TimePoint now() const;
+  /// Whether a node of 0.2.0 may be a member.
+  [[nodiscard]] bool has_old_nodes() const;
 
  private:
   /// Of a reply.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/gateway/batch_json.hpp"
+#include "node/gateway/event_cursor.hpp"
 #include "node/gateway/event_text.hpp"
 #include "node/gateway/message_body.hpp"
 #include "node/stream_protocol.hpp"
@@ -123,12 +124,13 @@ class StreamSource final : public EventSource {
 class BatchSource final : public EventSource {
  public:
   BatchSource(Calls& calls, BatchReads& reads, Converter& converter, control::BatchStatus batch,
-              std::uint64_t from)
+              std::uint64_t from, bool has_cursors)
       : calls_(calls),
         reads_(reads),
         converter_(converter),
         batch_(std::move(batch)),
-        request_{batch_.to, batch_.message, from} {}
+        request_{batch_.to, batch_.message, from},
+        has_cursors_(has_cursors) {}
 
   void next(Got got) override {
     const bool was_quick = calls_.now() - given_at_ < quick_page_time;
@@ -136,19 +138,18 @@ class BatchSource final : public EventSource {
                              AnswerRoom::page_bytes_max);
     request_.limit =
         static_cast<std::uint32_t>(std::max<std::size_t>(page_bytes_ / result_bytes_, 1));
-    reads_.read(
-        {.name = control::batch_prefix + batch_.id,
-         .deadline = calls_.now() + poll_timeout,
-         .may_repeat = true},
-        request_, batch_.ended(), [this, got = std::move(got)](auto page) {
-          if (!page.ok()) {
-            got(fail(page.error()));
-          } else if (page->results.status.created != batch_.created) {
-            got(fail({404, "not_found", "the batch has expired, and another one has its id"}));
-          } else {
-            take(std::move(*page), got);
-          }
-        });
+    reads_.read({.name = control::batch_prefix + batch_.id,
+                 .deadline = calls_.now() + poll_timeout,
+                 .may_repeat = true},
+                request_, batch_.ended(), [this, got = std::move(got)](auto page) {
+                  if (!page.ok()) {
+                    got(fail(page.error()));
+                  } else if (page->results.status.created != batch_.created) {
+                    got(fail(replaced_batch()));
+                  } else {
+                    take(std::move(*page), got);
+                  }
+                });
   }
 
  private:
@@ -174,11 +175,16 @@ class BatchSource final : public EventSource {
       last_event = event_text(page.is_over ? "end" : "status", status);
       last_status_ = std::move(status);
     }
-    auto convert = [page = std::move(page), last_event]() mutable {
+    auto convert = [page = std::move(page), last_event, has_cursors = has_cursors_]() mutable {
       EventBatch batch{.is_last = page.is_over};
       for (const control::BatchResult& result : std::exchange(page.results, {})) {
         batch.text += fmt::format("id: {}\n{}", result.position,
                                   event_text("result", batch_json(result, page.status.id)));
+        // The event keeps its position as its id. An id without data is no event, but it is the
+        // one that a reader sends when it connects again.
+        if (has_cursors) {
+          batch.text += fmt::format("id: {}\n\n", cursor_of(page.status, result.position));
+        }
       }
       batch.text += last_event;
       return batch;
@@ -204,6 +210,7 @@ class BatchSource final : public EventSource {
   Converter& converter_;
   control::BatchStatus batch_;
   control::ReadBatch request_;
+  const bool has_cursors_;
   std::size_t page_bytes_ = page_bytes_min;
   std::size_t result_bytes_ = AnswerRoom::page_bytes_max;  ///< on average, in the last page
   base::TimePoint given_at_{};
@@ -225,8 +232,10 @@ std::unique_ptr<EventSource> stream_source(Calls& calls, Converter& converter, b
 }
 
 std::unique_ptr<EventSource> batch_source(Calls& calls, BatchReads& reads, Converter& converter,
-                                          control::BatchStatus batch, std::uint64_t from) {
-  return std::make_unique<BatchSource>(calls, reads, converter, std::move(batch), from);
+                                          control::BatchStatus batch, std::uint64_t from,
+                                          bool has_cursors) {
+  return std::make_unique<BatchSource>(calls, reads, converter, std::move(batch), from,
+                                       has_cursors);
 }
 
 }  // namespace troupe::node::gateway

@@ -93,7 +93,8 @@ Gateway::Gateway(Parts parts)
       reads_(calls_, room_, on_http_thread()),
       converter_(on_http_thread()),
       batches_({server_, calls_, schemas_, room_, reads_, converter_}, random_of_life(parts_)),
-      jobs_(calls_, room_, converter_) {}
+      jobs_(calls_, room_, converter_),
+      schedules_(calls_, schemas_, room_, converter_) {}
 
 Gateway::~Gateway() {
   server_.stop();
@@ -172,6 +173,13 @@ void Gateway::handle(const std::shared_ptr<HttpExchange>& http) {
     case What::pause_pool:
     case What::resume_pool:
     case What::limit_pool: jobs_.handle(batch_request(request)); break;
+    case What::set_schedule:
+    case What::list_schedules:
+    case What::show_schedule:
+    case What::run_schedule:
+    case What::pause_schedule:
+    case What::resume_schedule:
+    case What::remove_schedule: schedules_.handle(batch_request(request)); break;
     default: batches_.handle(batch_request(request));
   }
 }
@@ -192,7 +200,7 @@ Checked<void> Gateway::admit(Request& request) {
       return checked;
     }
   }
-  if (route.name != control::actor_name || route.is_for_batches()) {
+  if (route.name != control::actor_name || route.is_for_batches() || route.is_for_schedules()) {
     return check_member();
   }
   if (is_for_connections(route.message)) {
@@ -217,6 +225,8 @@ Checked<void> Gateway::check_key(std::string_view authorization, const Route& ro
       case What::events: return refusal_of(control::Events{});
       case What::openapi: return refusal_of(control::Types{});
       case What::list_batches: return refusal_of(control::ListBatches{});
+      case What::cancel_batches: return refusal_of(control::CancelWork{});
+      case What::list_schedules: return refusal_of(control::ListSchedules{});
       default: break;
     }
     if (route.is_for_pools()) {
@@ -227,7 +237,11 @@ Checked<void> Gateway::check_key(std::string_view authorization, const Route& ro
       return refusal_for(**client, control::batch_prefix,
                          base::fnv1a(control::ShowBatch::troupe_message_name()));
     }
-    if (route.name.starts_with(control::batch_prefix)) {
+    if (route.is_for_schedules()) {
+      return refusal_for(**client, control::schedule_prefix,
+                         base::fnv1a(control::ShowSchedule::troupe_message_name()));
+    }
+    if (is_batch_or_schedule(route.name)) {
       return refusal_for({.is_client = true, .role = (*client)->role}, route.name,
                          base::fnv1a(route.message));
     }
@@ -236,13 +250,13 @@ Checked<void> Gateway::check_key(std::string_view authorization, const Route& ro
   return refusal ? Problem{403, "refused", *refusal} : Checked<void>{};
 }
 
-Checked<void> Gateway::check_batch_key(std::string_view authorization, std::uint32_t type,
-                                       base::ByteView body) {
+Checked<void> Gateway::check_batch_key(std::string_view authorization, std::string_view name,
+                                       std::uint32_t type, base::ByteView body) {
   const auto client = access_.identify(authorization);
   if (!client.ok()) {
     return client.error();
   }
-  const auto refusal = refusal_for(**client, control::batch_prefix, type, body);
+  const auto refusal = refusal_for(**client, name, type, body);
   return refusal ? Problem{403, "refused", *refusal} : Checked<void>{};
 }
 
@@ -302,8 +316,8 @@ void Gateway::encode(Request request, bool is_schema_fresh) {
 }
 
 void Gateway::call(Request request, MessageBody body) {
-  if (request.route.name.starts_with(control::batch_prefix)) {
-    const auto allowed = check_batch_key(request.http->header("Authorization"),
+  if (is_batch_or_schedule(request.route.name)) {
+    const auto allowed = check_batch_key(request.http->header("Authorization"), request.route.name,
                                          base::fnv1a(request.route.message), body.bytes);
     if (!allowed.ok()) {
       answer(request, allowed.error());
@@ -329,9 +343,13 @@ void Gateway::call(Request request, MessageBody body) {
                .may_repeat = body.may_repeat,
                .traceparent = std::string{request.http->header("traceparent")},
                .client = request.http};
-  if (is_ask && message.name.starts_with(control::batch_prefix) &&
-      request.route.message == control::ReadBatch::troupe_message_name()) {
-    read_batch(request, std::move(message));
+  const bool asks_batch = is_ask && message.name.starts_with(control::batch_prefix);
+  if (asks_batch && request.route.message == control::ReadBatch::troupe_message_name()) {
+    read_batch<control::ReadBatch>(request, std::move(message));
+    return;
+  }
+  if (asks_batch && request.route.message == control::ReadBatchInOrder::troupe_message_name()) {
+    read_batch<control::ReadBatchInOrder>(request, std::move(message));
     return;
   }
   auto answered = [this, request = std::move(request), has_reply = body.has_reply,
@@ -353,8 +371,9 @@ void Gateway::call(Request request, MessageBody body) {
   calls_.start(std::move(message), std::move(answered));
 }
 
+template <class Read>
 void Gateway::read_batch(const Request& request, Call message) {
-  auto read = base::from_wire<control::ReadBatch>(std::exchange(message.body, {}));
+  auto read = base::from_wire<Read>(std::exchange(message.body, {}));
   if (!read.ok()) {
     answer(request, Problem{400, "invalid_argument", read.error().context});
     return;
@@ -458,7 +477,8 @@ BatchRoutes::Request Gateway::batch_request(const Request& request) {
   auto check = [this, authorization = std::string{request.http->header("Authorization")}](
                    const std::string& pool, const std::string& message) {
     const Checked<void> allowed =
-        check_batch_key(authorization, base::fnv1a(control::ReadBatch::troupe_message_name()),
+        check_batch_key(authorization, control::batch_prefix,
+                        base::fnv1a(control::ReadBatch::troupe_message_name()),
                         base::to_wire(control::ReadBatch{pool, message}));
     return allowed.ok() ? check_member() : allowed;
   };

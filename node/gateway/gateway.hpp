@@ -13,6 +13,7 @@
 #include "node/gateway/job_routes.hpp"
 #include "node/gateway/message_body.hpp"
 #include "node/gateway/route.hpp"
+#include "node/gateway/schedule_routes.hpp"
 #include "node/gateway/schemas.hpp"
 #include "node/process/http.hpp"
 
@@ -57,9 +58,9 @@ class Gateway {
   void handle(const std::shared_ptr<HttpExchange>& http);
   [[nodiscard]] Checked<void> admit(Request& request);
   [[nodiscard]] Checked<void> check_key(std::string_view authorization, const Route& route);
-  /// For a message to a batch, whose body names the pool.
-  [[nodiscard]] Checked<void> check_batch_key(std::string_view authorization, std::uint32_t type,
-                                              base::ByteView body);
+  /// For a message to a batch or a schedule, whose body names the pool.
+  [[nodiscard]] Checked<void> check_batch_key(std::string_view authorization, std::string_view name,
+                                              std::uint32_t type, base::ByteView body);
   [[nodiscard]] std::size_t body_limit(const HttpExchange& http);
   [[nodiscard]] Checked<void> check_member() const;
 
@@ -68,6 +69,7 @@ class Gateway {
   /// Encodes the message by the request's schema, and sends it.
   void encode(Request request, bool is_schema_fresh);
   void call(Request request, MessageBody body);
+  template <class Read>
   void read_batch(const Request& request, Call message);
   void answer_json(Request request, base::Bytes reply);
   void publish(const Request& request, const control::TypesReply& types);
@@ -89,6 +91,7 @@ class Gateway {
   Converter converter_;
   BatchRoutes batches_;
   JobRoutes jobs_;
+  ScheduleRoutes schedules_;
   std::map<std::string, std::weak_ptr<Feed>> feeds_;  ///< by topic; "" for the cluster's events
 };
 

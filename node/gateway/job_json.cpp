@@ -5,9 +5,7 @@
 #include <utility>
 
 #include "base/json/json.hpp"
-#include "base/json/json_payload.hpp"
 #include "base/text/time_text.hpp"
-#include "base/wire/schema.hpp"
 #include "node/gateway/message_body.hpp"
 
 namespace troupe::node::gateway {
@@ -23,10 +21,6 @@ struct PoolLimits {
   bool reset = false;
   TROUPE_MESSAGE(PoolLimits, running_jobs_max, jobs_per_second, reset)
 };
-
-Value time_or_null(const std::optional<base::WallTime>& time) {
-  return time ? Value{base::exact_text(*time)} : Value{};
-}
 
 Value::List attempt_values(const std::vector<control::JobAttempt>& attempts) {
   Value::List all;
@@ -45,6 +39,10 @@ Value::List attempt_values(const std::vector<control::JobAttempt>& attempts) {
 
 }  // namespace
 
+Value time_or_null(const std::optional<base::WallTime>& time) {
+  return time ? Value{base::exact_text(*time)} : Value{};
+}
+
 Checked<void> check_no_fields(std::string_view body) {
   const auto payload = parse_body(body);
   if (!payload.ok()) {
@@ -57,19 +55,10 @@ Checked<void> check_no_fields(std::string_view body) {
 }
 
 Checked<control::SteerPool> parse_limits(std::string_view body) {
-  static const json::Structs structs = [] {
-    json::Structs all;
-    (void)base::schema_of<PoolLimits>(all);
-    return all;
-  }();
   const auto payload = parse_body(body);
-  if (!payload.ok()) {
-    return payload.error();
-  }
-  const auto bytes = json::encode_payload(structs, PoolLimits::troupe_message_name(), *payload);
-  const auto limits = bytes.ok() ? base::from_wire<PoolLimits>(*bytes) : bytes.error();
+  const auto limits = payload.ok() ? read_body_fields<PoolLimits>(*payload) : payload.error();
   if (!limits.ok()) {
-    return Problem{400, "invalid_argument", limits.error().context};
+    return limits.error();
   }
   if (!limits->running_jobs_max && !limits->jobs_per_second && !limits->reset) {
     return Problem{400, "invalid_argument",
@@ -107,6 +96,7 @@ std::string job_json(const control::JobStatus& job) {
       {"code", std::string{job.reason == "refused" ? base::to_string(job.code) : ""}},
       {"attempts", attempt_values(job.attempts)},
       {"omitted_attempts", std::uint64_t{job.omitted_attempts}},
+      {"checkpoint_bytes", job.checkpoint_bytes},
       {"is_input_cut", job.is_input_cut || !input.ok()}};
   std::string text = json::to_json(fields);
   text.pop_back();

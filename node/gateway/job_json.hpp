@@ -1,15 +1,19 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/json/value.hpp"
 #include "node/gateway/problem.hpp"
 #include "node/work_protocol.hpp"
 
 // The JSON of the routes that job_routes.hpp answers. openapi.cpp describes the same forms.
 
 namespace troupe::node::gateway {
+
+[[nodiscard]] base::json::Value time_or_null(const std::optional<base::WallTime>& time);
 
 /// Fails unless the body is empty, or an object without fields.
 [[nodiscard]] Checked<void> check_no_fields(std::string_view body);

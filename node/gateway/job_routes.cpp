@@ -19,15 +19,6 @@ Checked<control::SteerPool> order_in_body(Route::What what, std::string_view bod
   return control::SteerPool{.pauses = what == Route::What::pause_pool};
 }
 
-/// The gateway has encoded the message itself, so only a batch that lacks it cannot read it.
-Problem with_old_node_named(Problem problem) {
-  if (problem.code == base::to_string(base::Outcome::undecodable) && problem.outcome == "not_run") {
-    return {422, "version_mismatch", "the batch runs on a node of 0.2.0: upgrade all nodes first",
-            "refusal"};
-  }
-  return problem;
-}
-
 }  // namespace
 
 void JobRoutes::handle(const Request& request) {
@@ -128,7 +119,7 @@ void JobRoutes::steer_pool(const Request& request, control::SteerPool order) {
 void JobRoutes::answer(const Request& request, Checked<std::string> json,
                        AnswerRoom::Booking booking) {
   if (!json.ok()) {
-    const Problem problem = with_old_node_named(json.error());
+    const Problem problem = with_old_node_named(json.error(), calls_.has_old_nodes());
     request.answered(problem.status);
     request.http->respond(response_of(problem));
     return;

@@ -5,7 +5,9 @@
 #include <string_view>
 
 #include "base/bytes.hpp"
+#include "base/json/json_payload.hpp"
 #include "base/json/value.hpp"
+#include "base/wire/schema.hpp"
 #include "node/control_protocol.hpp"
 #include "node/gateway/problem.hpp"
 
@@ -30,6 +32,21 @@ struct MessageText {
 /// The header Idempotency-Key may have quotes.
 [[nodiscard]] std::string_view unquoted_key(std::string_view key);
 [[nodiscard]] Checked<base::json::Value> parse_body(std::string_view text);
+/// The body of one of the gateway's own routes. An unknown field is an error.
+template <class Fields>
+[[nodiscard]] Checked<Fields> read_body_fields(const base::json::Value& payload) {
+  static const base::json::Structs structs = [] {
+    base::json::Structs all;
+    (void)base::schema_of<Fields>(all);
+    return all;
+  }();
+  const auto bytes = base::json::encode_payload(structs, Fields::troupe_message_name(), payload);
+  auto fields = bytes.ok() ? base::from_wire<Fields>(*bytes) : bytes.error();
+  if (!fields.ok()) {
+    return Problem{400, "invalid_argument", fields.error().context};
+  }
+  return std::move(*fields);
+}
 
 /// Null for a kind without messages. It takes any, as the names of workers in other languages do.
 [[nodiscard]] Checked<const control::MessageRow*> find_message(const control::KindRow& kind,

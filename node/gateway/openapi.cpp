@@ -92,7 +92,8 @@ constexpr std::string_view batch_parts = R"({
         "202": {"description": "The jobs are stored",
           "headers": {"Location": {"description": "The path of the batch", "schema": {"type": "string"}}},
           "content": {"application/json": {"schema": {
-            "type": "object", "required": ["next", "status"], "properties": {
+            "type": "object", "required": ["next", "status", "was_over"], "properties": {
+              "was_over": {"type": "boolean", "description": "This id had finished before, so no job runs"},
               "next": {"type": "string", "description": "`after` for the next part"},
               "status": {"$ref": "#/components/schemas/troupe.BatchStatus"}}}}}},
         "default": {"$ref": "#/components/responses/Problem"}}},
@@ -117,46 +118,79 @@ constexpr std::string_view batch_parts = R"({
     "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/from"},
                    {"$ref": "#/components/parameters/limit"}, {"$ref": "#/components/parameters/timeout"},
                    {"name": "wait", "in": "query", "schema": {"type": "boolean"},
-                    "description": "Waits up to a second for a result"}],
+                    "description": "Waits up to a second for a result"}, {"$ref": "#/components/parameters/job"}],
+    "responses": {"200": {"$ref": "#/components/responses/Results"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/batches/{id}/replies": {"get": {
+    "operationId": "readReplies", "summary": "A page of results, in the order of the messages", "tags": ["batches"],
+    "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/from"},
+                   {"$ref": "#/components/parameters/limit"}, {"$ref": "#/components/parameters/timeout"},
+                   {"name": "wait", "in": "query", "schema": {"type": "boolean"},
+                    "description": "Gives no result before the end of the batch, and waits up to a second for it"},
+                   {"$ref": "#/components/parameters/job"}],
+    "responses": {"200": {"$ref": "#/components/responses/Results"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/batches/cancel": {"post": {
+    "operationId": "cancelBatches", "summary": "Cancel the batches whose ids have a prefix", "tags": ["batches"],
+    "parameters": [{"$ref": "#/components/parameters/timeout"}],
+    "requestBody": {"required": true, "content": {"application/json": {"schema": {
+      "type": "object", "required": ["prefix"], "additionalProperties": false, "properties": {
+        "prefix": {"type": "string", "minLength": 1}, "dry_run": {"type": "boolean"}}}}}},
     "responses": {
-      "200": {"description": "The page", "content": {"application/json": {"schema": {
-        "type": "object", "required": ["results", "next", "is_over", "status"], "properties": {
-          "results": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.BatchResult"}},
-          "next": {"type": "integer", "description": "`from` for the next page"},
-          "is_over": {"type": "boolean", "description": "No result follows"},
-          "status": {"$ref": "#/components/schemas/troupe.BatchStatus"}}}}}},
+      "200": {"description": "It is complete if `unanswered` and `unknown` are empty", "content": {"application/json": {
+        "schema": {"type": "object", "required": ["batches", "jobs", "unanswered", "unknown"], "properties": {
+          "batches": {"type": "array", "items": {"type": "string"}}, "jobs": {"type": "integer"},
+          "unanswered": {"type": "array", "items": {"type": "string"}},
+          "unknown": {"type": "array", "items": {"type": "string"}}}}}}},
       "default": {"$ref": "#/components/responses/Problem"}}}},
   "/v1/batches/{id}/events": {"get": {
     "operationId": "followBatch", "summary": "The events result and status, and then end", "tags": ["batches"],
     "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/from"},
                    {"name": "Last-Event-ID", "in": "header", "schema": {"type": "integer"},
-                    "description": "The position of the last result that was read"}],
+                    "description": "The last id that was read"}],
     "responses": {"200": {"$ref": "#/components/responses/Events"},
                   "default": {"$ref": "#/components/responses/Problem"}}}},
   "/v1/batches/{id}/cancel": {"post": {
     "operationId": "cancelBatch", "summary": "Cancel the jobs that have not ended", "tags": ["batches"],
     "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/timeout"}],
-    "requestBody": {"required": true, "content": {"application/json": {"schema": {"type": "object"}}}},
+    "requestBody": {"required": true, "content": {"application/json": {
+      "schema": {"type": "object", "additionalProperties": false}}}},
     "responses": {"200": {"$ref": "#/components/responses/Batch"},
                   "default": {"$ref": "#/components/responses/Problem"}}}},
   "/v1/batches/{id}/retry": {"post": {
     "operationId": "retryBatch", "summary": "Give failed and cancelled jobs new attempts", "tags": ["batches"],
     "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/timeout"}],
-    "requestBody": {"required": true, "content": {"application/json": {"schema": {"type": "object"}}}},
+    "requestBody": {"required": true, "content": {"application/json": {
+      "schema": {"type": "object", "additionalProperties": false}}}},
     "responses": {"200": {"$ref": "#/components/responses/Batch"},
                   "default": {"$ref": "#/components/responses/Problem"}}}}},
 "parameters": {
   "batch": {"name": "id", "in": "path", "required": true, "schema": {"type": "string"}},
   "from": {"name": "from", "in": "query", "schema": {"type": "integer", "minimum": 0}},
+  "job": {"name": "job", "in": "query", "schema": {"type": "string"},
+          "description": "The id of the job that reads, if a job does. So a deadlock is found"},
   "limit": {"name": "limit", "in": "query", "schema": {"type": "integer", "minimum": 0}}},
 "responses": {
+  "Results": {"description": "The page", "content": {"application/json": {"schema": {
+    "type": "object", "required": ["results", "next", "is_over", "status"], "properties": {
+      "results": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.BatchResult"}},
+      "next": {"type": "integer", "description": "`from` for the next page"},
+      "is_over": {"type": "boolean", "description": "No result follows"},
+      "status": {"$ref": "#/components/schemas/troupe.BatchStatus"}}}}}},
   "Batch": {"description": "The batch", "content": {"application/json": {
     "schema": {"$ref": "#/components/schemas/troupe.BatchStatus"}}}}},
 "schemas": {
   "troupe.BatchOptions": {"type": "object", "properties": {
     "id": {"type": "string", "description": "With an id, the request may be repeated"},
     "is_last": {"type": "boolean", "description": "False if another part follows"},
-    "after": {"type": "string", "description": "`next` of the part before"},
+    "after": {"oneOf": [
+      {"type": "string", "description": "`next` of the part before"},
+      {"type": "array", "items": {"type": "string"}, "description": "The batches that must succeed first"}]},
+    "delay": {"type": "string", "examples": ["1h"]},
+    "start_at": {"type": ["string", "null"], "format": "date-time", "description": "Instead of a delay"},
+    "start_within": {"type": "string", "examples": ["24h"],
+                     "description": "A job that has not begun so long after the start ends as not_started"},
+    "running_max": {"type": "integer", "minimum": 0, "maximum": 4294967295, "description": "0: no limit"},
     "attempts": {"type": "integer", "minimum": 0, "maximum": 4294967295},
     "backoff": {"type": "string", "examples": ["1s"]},
     "timeout": {"type": "string", "examples": ["10m"], "description": "For each attempt"},
@@ -166,7 +200,7 @@ constexpr std::string_view batch_parts = R"({
   "troupe.BatchStatus": {"type": "object",
     "required": ["id", "pool", "message", "size", "replied", "failed", "running", "is_closed",
                  "is_cancelled", "is_over", "failure", "created", "expires", "is_paused",
-                 "progress_done", "progress_total", "failures"],
+                 "progress_done", "progress_total", "failures", "start"],
     "properties": {
       "id": {"type": "string"}, "pool": {"type": "string"}, "message": {"type": "string"},
       "size": {"type": "integer"}, "replied": {"type": "integer"}, "failed": {"type": "integer"},
@@ -177,12 +211,25 @@ constexpr std::string_view batch_parts = R"({
       "progress_done": {"type": "integer", "description": "The sum over the running jobs"},
       "progress_total": {"type": "integer"},
       "failures": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.JobFailures"},
-                   "description": "Only showBatch and listBatches fill it"}}},
+                   "description": "Only showBatch and listBatches fill it"},
+      "start": {"anyOf": [{"$ref": "#/components/schemas/troupe.BatchStart"}, {"type": "null"}]}}},
+  "troupe.BatchStart": {"type": "object",
+    "required": ["state", "time", "deadline", "running_max", "awaited_count", "awaited"],
+    "properties": {
+      "state": {"type": "string", "enum": ["blocked", "scheduled", "started"]},
+      "time": {"type": ["string", "null"], "format": "date-time"},
+      "deadline": {"type": ["string", "null"], "format": "date-time", "description": "The end of start_within"},
+      "running_max": {"type": "integer"},
+      "awaited_count": {"type": "integer", "description": "The batches before it that have not succeeded"},
+      "awaited": {"type": "array", "description": "Up to 20 of them", "items": {
+        "type": "object", "required": ["id", "state"], "properties": {"id": {"type": "string"},
+          "state": {"type": "string", "examples": ["working", "failed", "cancelled", "expired"]}}}}}},
   "troupe.BatchResult": {"type": "object", "required": ["position", "index", "id"], "properties": {
     "position": {"type": "integer"}, "index": {"type": "integer"},
     "id": {"type": "string", "description": "Of the job: BATCH/INDEX"},
     "reply": {"$ref": "#/components/schemas/troupe.BatchReply"},
-    "reason": {"type": "string", "description": "Only a failure has it, and has no reply"},
+    "reason": {"type": "string", "description": "Only a failure has it, and has no reply",
+               "examples": ["refused", "attempts_used", "timed_out", "cancelled", "not_started"]},
     "why": {"type": "string"}, "code": {"type": "string", "description": "Of a refusal"}}}}
 })";
 
@@ -276,7 +323,7 @@ constexpr std::string_view job_parts = R"({
     "jobs_per_second": {"type": "number", "minimum": 0, "description": "0: no limit"},
     "reset": {"type": "boolean", "description": "First goes back to the program's values"}}},
   "troupe.JobState": {"type": "string",
-    "enum": ["waiting", "running", "failing", "paused", "succeeded", "failed", "cancelled"]},
+    "enum": ["waiting", "running", "failing", "paused", "succeeded", "failed", "cancelled", "scheduled", "blocked"]},
   "troupe.JobAttempt": {"type": "object",
     "required": ["number", "outcome", "node", "began", "ended", "why", "output", "is_before_retry"],
     "properties": {
@@ -289,7 +336,7 @@ constexpr std::string_view job_parts = R"({
   "troupe.JobStatus": {"type": "object",
     "required": ["id", "state", "pool", "message", "key", "attempt", "attempts_max", "node", "began", "ended",
                  "next_time", "progress_done", "progress_total", "is_cancelled", "reason", "why", "code",
-                 "attempts", "omitted_attempts", "is_input_cut", "input", "reply"],
+                 "attempts", "omitted_attempts", "checkpoint_bytes", "is_input_cut", "input", "reply"],
     "properties": {
       "id": {"type": "string", "description": "BATCH/INDEX"},
       "state": {"$ref": "#/components/schemas/troupe.JobState"},
@@ -304,7 +351,8 @@ constexpr std::string_view job_parts = R"({
       "code": {"type": "string", "description": "Of a refusal"},
       "attempts": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.JobAttempt"},
                    "description": "The first one and the last four that have ended"},
-      "omitted_attempts": {"type": "integer"}, "is_input_cut": {"type": "boolean"},
+      "omitted_attempts": {"type": "integer"}, "checkpoint_bytes": {"type": "integer"},
+      "is_input_cut": {"type": "boolean"},
       "input": {"type": ["object", "null"], "additionalProperties": true,
                 "description": "Its message. Null once it has succeeded"},
       "reply": {"anyOf": [{"$ref": "#/components/schemas/troupe.BatchReply"}, {"type": "null"}]}}},
@@ -318,6 +366,114 @@ constexpr std::string_view job_parts = R"({
       "nodes": {"type": "array", "items": {"type": "object", "required": ["node", "count"], "properties": {
         "node": {"type": "string"}, "count": {"type": "integer"}}}},
       "last": {"type": "string", "format": "date-time"}}}}
+})";
+
+/// The routes of schedule_routes.hpp.
+constexpr std::string_view schedule_parts = R"({
+"paths": {
+  "/v1/schedules": {
+    "post": {
+      "operationId": "setSchedule", "summary": "Create or change a schedule", "tags": ["schedules"],
+      "parameters": [{"$ref": "#/components/parameters/timeout"}],
+      "requestBody": {"required": true, "content": {"application/json": {"schema": {
+        "allOf": [{"$ref": "#/components/schemas/troupe.BatchJobs"},
+                  {"$ref": "#/components/schemas/troupe.ScheduleOptions"}],
+        "unevaluatedProperties": false}}}},
+      "responses": {"200": {"$ref": "#/components/responses/ScheduleChange"},
+                    "default": {"$ref": "#/components/responses/Problem"}}},
+    "get": {
+      "operationId": "listSchedules", "summary": "A page of the schedules, by name", "tags": ["schedules"],
+      "parameters": [{"name": "prefix", "in": "query", "schema": {"type": "string"}},
+                     {"name": "after", "in": "query", "schema": {"type": "string"}},
+                     {"$ref": "#/components/parameters/limit"}, {"$ref": "#/components/parameters/timeout"}],
+      "responses": {
+        "200": {"description": "The page", "content": {"application/json": {"schema": {
+          "type": "object", "required": ["schedules", "next", "unknown"], "properties": {
+            "schedules": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.ScheduleStatus"}},
+            "next": {"type": "string", "description": "`after` for the next page; empty at the end"},
+            "unknown": {"type": "array", "items": {"type": "string"}, "description": "What could not be read"}}}}}},
+        "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/schedules/{name}": {"get": {
+    "operationId": "showSchedule", "summary": "A schedule, with its runs and messages", "tags": ["schedules"],
+    "parameters": [{"$ref": "#/components/parameters/schedule"}, {"$ref": "#/components/parameters/timeout"}],
+    "responses": {"200": {"description": "The schedule", "content": {"application/json": {
+                    "schema": {"$ref": "#/components/schemas/troupe.ScheduleStatus"}}}},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/schedules/{name}/run": {"post": {
+    "operationId": "runSchedule", "summary": "Submit a batch of the schedule now", "tags": ["schedules"],
+    "parameters": [{"$ref": "#/components/parameters/schedule"}, {"$ref": "#/components/parameters/timeout"}],
+    "requestBody": {"required": true, "content": {"application/json": {
+      "schema": {"$ref": "#/components/schemas/troupe.NoFields"}}}},
+    "responses": {"200": {"$ref": "#/components/responses/ScheduleChange"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/schedules/{name}/pause": {"post": {
+    "operationId": "pauseSchedule", "summary": "Leave out the next occurrences", "tags": ["schedules"],
+    "parameters": [{"$ref": "#/components/parameters/schedule"}, {"$ref": "#/components/parameters/timeout"}],
+    "requestBody": {"required": true, "content": {"application/json": {
+      "schema": {"$ref": "#/components/schemas/troupe.NoFields"}}}},
+    "responses": {"200": {"$ref": "#/components/responses/ScheduleChange"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/schedules/{name}/resume": {"post": {
+    "operationId": "resumeSchedule", "summary": "End the pause of a schedule", "tags": ["schedules"],
+    "parameters": [{"$ref": "#/components/parameters/schedule"}, {"$ref": "#/components/parameters/timeout"}],
+    "requestBody": {"required": true, "content": {"application/json": {
+      "schema": {"$ref": "#/components/schemas/troupe.NoFields"}}}},
+    "responses": {"200": {"$ref": "#/components/responses/ScheduleChange"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/schedules/{name}/remove": {"post": {
+    "operationId": "removeSchedule", "summary": "Remove a schedule. Its batches stay", "tags": ["schedules"],
+    "parameters": [{"$ref": "#/components/parameters/schedule"}, {"$ref": "#/components/parameters/timeout"}],
+    "requestBody": {"required": true, "content": {"application/json": {
+      "schema": {"$ref": "#/components/schemas/troupe.NoFields"}}}},
+    "responses": {"200": {"$ref": "#/components/responses/ScheduleChange"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}}},
+"parameters": {
+  "schedule": {"name": "name", "in": "path", "required": true, "schema": {"type": "string", "minLength": 1}}},
+"responses": {
+  "ScheduleChange": {"description": "The order is stored", "content": {"application/json": {"schema": {
+    "type": "object", "required": ["is_new", "is_changed", "status"], "properties": {
+      "is_new": {"type": "boolean"}, "is_changed": {"type": "boolean"},
+      "status": {"$ref": "#/components/schemas/troupe.ScheduleStatus"}}}}}}},
+"schemas": {
+  "troupe.ScheduleOptions": {"type": "object", "required": ["name", "cron"], "properties": {
+    "name": {"type": "string", "minLength": 1},
+    "cron": {"type": "string", "examples": ["0 3 * * *"]},
+    "zone": {"type": "string", "examples": ["UTC", "Europe/Berlin"]},
+    "attempts": {"type": "integer", "minimum": 0, "maximum": 4294967295},
+    "backoff": {"type": "string", "examples": ["1s"]},
+    "timeout": {"type": "string", "examples": ["10m"], "description": "For each attempt"},
+    "priority": {"type": "integer", "minimum": -128, "maximum": 127},
+    "key": {"type": "string"},
+    "retention": {"type": "string", "examples": ["7d"]},
+    "start_within": {"type": "string", "examples": ["1h"]},
+    "running_max": {"type": "integer", "minimum": 0, "maximum": 4294967295},
+    "overlap": {"type": "boolean", "description": "A run begins although the last one is not over"}}},
+  "troupe.ScheduleStatus": {"type": "object",
+    "required": ["name", "cron", "zone", "pool", "message", "attempts", "backoff", "timeout", "priority", "key",
+                 "retention", "start_within", "running_max", "overlap", "size", "is_paused", "next_time",
+                 "skipped", "created", "runs"],
+    "properties": {
+      "name": {"type": "string"}, "cron": {"type": "string"}, "zone": {"type": "string"},
+      "pool": {"type": "string"}, "message": {"type": "string"}, "attempts": {"type": "integer"},
+      "backoff": {"type": "string"}, "timeout": {"type": "string"}, "priority": {"type": "integer"},
+      "key": {"type": "string"}, "retention": {"type": "string"}, "start_within": {"type": "string"},
+      "running_max": {"type": "integer"}, "overlap": {"type": "boolean"},
+      "size": {"type": "integer", "description": "The jobs of each batch"}, "is_paused": {"type": "boolean"},
+      "next_time": {"type": ["string", "null"], "format": "date-time"},
+      "skipped": {"type": "integer", "description": "The occurrences since it last submitted one"},
+      "created": {"type": "string", "format": "date-time"},
+      "runs": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.ScheduleRun"},
+               "description": "The latest first"},
+      "messages": {"type": ["array", "null"], "items": {"type": ["object", "null"], "additionalProperties": true},
+                   "description": "Only showSchedule has it. Null if the key may not submit them"}}},
+  "troupe.ScheduleRun": {"type": "object",
+    "required": ["due", "outcome", "batch", "why", "ended", "is_run_by_operator"],
+    "properties": {
+      "due": {"type": "string", "format": "date-time"},
+      "outcome": {"type": "string",
+                  "examples": ["working", "succeeded", "failed", "cancelled", "skipped", "refused", "unknown"]},
+      "batch": {"type": "string", "description": "Its id. Empty if it was skipped"}, "why": {"type": "string"},
+      "ended": {"type": ["string", "null"], "format": "date-time"}, "is_run_by_operator": {"type": "boolean"}}}}
 })";
 
 Value component(const std::string& path) {
@@ -457,7 +613,8 @@ void add_batches(const std::vector<control::KindRow>& kinds, const JsonSchemas& 
   components.push_back({"schemas", std::move(schemas)});
 
   static const List fixed{json::parse_json(batch_parts).value(),
-                          json::parse_json(job_parts).value()};
+                          json::parse_json(job_parts).value(),
+                          json::parse_json(schedule_parts).value()};
   const auto extend = [](Object& fields, const std::string& name) {
     for (const Value& parts : fixed) {
       if (const Value* more = parts.find(name)) {

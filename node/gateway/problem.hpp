@@ -28,6 +28,10 @@ using Checked = base::Result<T, Problem>;
 /// actors are 422.
 [[nodiscard]] Problem problem_of(const actors::AskError& error, bool is_control);
 
+/// For a message to a batch that is new in 0.3.0. The gateway has encoded it itself, so a batch
+/// that does not take it runs on an old node.
+[[nodiscard]] Problem with_old_node_named(Problem problem, bool has_old_nodes);
+
 /// By RFC 9457.
 [[nodiscard]] HttpResponse response_of(const Problem& problem);
 

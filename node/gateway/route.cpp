@@ -8,6 +8,7 @@
 #include <charconv>
 #include <limits>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "base/text/characters.hpp"
@@ -33,25 +34,37 @@ constexpr std::array<RouteForm, 6> route_forms{{{"POST", "/v1/ask/", Route::What
                                                 {"GET", "/openapi.json", Route::What::openapi}}};
 
 constexpr std::string_view batches_path = "/v1/batches";
+constexpr std::string_view schedules_path = "/v1/schedules";
 struct BatchRouteForm {
   std::string_view method;
-  std::string_view path;  ///< behind `batches_path`
+  std::string_view path;  ///< behind `batches_path` or `schedules_path`
   Route::What what;
   std::string_view parameters;  ///< each is followed by a blank
 };
-constexpr std::array<BatchRouteForm, 12> batch_route_forms{
+constexpr std::array<BatchRouteForm, 14> batch_route_forms{
     {{"POST", "", Route::What::submit_batch, "timeout= "},
      {"GET", "", Route::What::list_batches, "prefix= after= limit= timeout= "},
      {"GET", "/ID", Route::What::show_batch, "timeout= "},
-     {"GET", "/ID/results", Route::What::read_batch, "from= limit= wait= timeout= "},
+     {"GET", "/ID/results", Route::What::read_batch, "from= limit= wait= job= timeout= "},
+     {"GET", "/ID/replies", Route::What::read_replies, "from= limit= wait= job= timeout= "},
      {"GET", "/ID/events", Route::What::follow_batch, "from= timeout= "},
      {"POST", "/ID/cancel", Route::What::cancel_batch, "timeout= "},
+     {"POST", "/cancel", Route::What::cancel_batches, "timeout= "},
      {"POST", "/ID/retry", Route::What::retry_batch, "timeout= "},
      {"POST", "/ID/pause", Route::What::pause_batch, "timeout= "},
      {"POST", "/ID/resume", Route::What::resume_batch, "timeout= "},
      {"GET", "/ID/jobs/INDEX", Route::What::show_job, "timeout= "},
      {"POST", "/ID/jobs/INDEX/retry", Route::What::retry_job, "timeout= "},
      {"POST", "/ID/jobs/INDEX/cancel", Route::What::cancel_job, "timeout= "}}};
+
+constexpr std::array<BatchRouteForm, 7> schedule_route_forms{
+    {{"POST", "", Route::What::set_schedule, "timeout= "},
+     {"GET", "", Route::What::list_schedules, "prefix= after= limit= timeout= "},
+     {"GET", "/ID", Route::What::show_schedule, "timeout= "},
+     {"POST", "/ID/run", Route::What::run_schedule, "timeout= "},
+     {"POST", "/ID/pause", Route::What::pause_schedule, "timeout= "},
+     {"POST", "/ID/resume", Route::What::resume_schedule, "timeout= "},
+     {"POST", "/ID/remove", Route::What::remove_schedule, "timeout= "}}};
 
 constexpr std::string_view pools_path = "/v1/pools/";
 constexpr std::array<std::pair<std::string_view, Route::What>, 3> pool_route_forms{
@@ -143,6 +156,10 @@ std::string_view set_parameter(Route& route, std::string_view name, const std::s
     (name == "prefix" ? route.prefix : route.after) = value;
     return "";
   }
+  if (name == "job") {
+    route.job = value;
+    return "";
+  }
   const auto count = parse_count(value);
   if (count && name == "from") {
     route.from = *count;
@@ -174,8 +191,9 @@ Checked<Route> with_parameters(Route route, const BatchRouteForm& form, std::str
   return route;
 }
 
-/// `rest` follows `batches_path`. It is still encoded, because an id may have slashes.
-Checked<Route> batch_route(std::string_view method, std::string_view rest, std::string_view query) {
+/// `rest` follows the path of the forms. It is still encoded, because an id may have slashes.
+Checked<Route> route_among(std::span<const BatchRouteForm> forms, std::string_view method,
+                           std::string_view rest, std::string_view query) {
   const std::size_t id_end = std::min(rest.find('/', 1), rest.size());
   std::string path = rest.empty() ? "" : "/ID" + std::string{rest.substr(id_end)};
   std::optional<std::uint64_t> index = 0;
@@ -190,18 +208,23 @@ Checked<Route> batch_route(std::string_view method, std::string_view rest, std::
                    "/v1/batches/night/jobs/7"};
   }
   std::string allowed;
-  for (const BatchRouteForm& form : batch_route_forms) {
-    if (form.path == path && form.method == method) {
+  for (const BatchRouteForm& form : forms) {
+    // "/cancel" is a route for a POST, and the id of a batch for a GET.
+    const bool has_id = form.path.starts_with("/ID");
+    const bool has_path = form.path == (has_id ? std::string_view{path} : rest);
+    if (has_path && form.method == method) {
       Route route{.what = form.what, .index = *index};
-      if (!rest.empty()) {
+      if (has_id) {
         route.name = base::percent_decoded(rest.substr(1, id_end - 1)).value_or("");
-        if (const auto checked = check_batch_id(route.name); !checked.ok()) {
+        const auto checked =
+            route.is_for_schedules() ? check_schedule_name(route.name) : check_batch_id(route.name);
+        if (!checked.ok()) {
           return checked.error();
         }
       }
       return with_parameters(std::move(route), form, query);
     }
-    if (form.path == path) {
+    if (has_path) {
       add_allowed(allowed, form.method);
     }
   }
@@ -223,6 +246,14 @@ Checked<Route> pool_route(std::string_view method, std::string_view rest, std::s
   return missing_route("");
 }
 
+std::string path_below(std::string_view parent, std::string_view id) {
+  std::string path = std::string{parent} + "/";
+  for (const char c : url_encoded(id)) {
+    path += c == '/' ? "%2F" : std::string(1, c);
+  }
+  return path;
+}
+
 }  // namespace
 
 Checked<Route> parse_route(std::string_view method, std::string_view target) {
@@ -241,8 +272,12 @@ Checked<Route> parse_route(std::string_view method, std::string_view target) {
     method = "GET";  // the server leaves out the body (RFC 9110, 9.3.2)
   }
   const std::string_view query = target.substr(std::min(mark + 1, target.size()));
-  if (target.substr(0, std::min(mark, target.find('/', batches_path.size()))) == batches_path) {
-    return batch_route(method, target.substr(0, mark).substr(batches_path.size()), query);
+  const std::string_view encoded = target.substr(0, mark);
+  if (encoded.substr(0, encoded.find('/', batches_path.size())) == batches_path) {
+    return route_among(batch_route_forms, method, encoded.substr(batches_path.size()), query);
+  }
+  if (encoded.substr(0, encoded.find('/', schedules_path.size())) == schedules_path) {
+    return route_among(schedule_route_forms, method, encoded.substr(schedules_path.size()), query);
   }
   const std::string_view path = *decoded;
   if (path.starts_with(pools_path)) {
@@ -278,11 +313,22 @@ std::string url_encoded(std::string_view name) {
 }
 
 std::string batch_path(std::string_view id) {
-  std::string path = std::string{batches_path} + "/";
-  for (const char c : url_encoded(id)) {
-    path += c == '/' ? "%2F" : std::string(1, c);
+  return path_below(batches_path, id);
+}
+
+std::string schedule_path(std::string_view name) {
+  return path_below(schedules_path, name);
+}
+
+Checked<void> check_schedule_name(std::string_view name) {
+  if (name.empty() || name.size() > control::schedule_name_bytes_max || name.ends_with('/') ||
+      name == "." || name == "..") {
+    return Problem{400, "invalid_argument",
+                   fmt::format("the name of a schedule has 1 to {} bytes, does not end in a slash, "
+                               "and is neither . nor ..",
+                               control::schedule_name_bytes_max)};
   }
-  return path;
+  return {};
 }
 
 Checked<void> check_batch_id(std::string_view id) {

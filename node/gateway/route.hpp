@@ -24,8 +24,10 @@ struct Route {
     list_batches,
     show_batch,
     read_batch,
+    read_replies,
     follow_batch,
     cancel_batch,
+    cancel_batches,
     retry_batch,
     pause_batch,
     resume_batch,
@@ -35,9 +37,16 @@ struct Route {
     pause_pool,
     resume_pool,
     limit_pool,
+    set_schedule,
+    list_schedules,
+    show_schedule,
+    run_schedule,
+    pause_schedule,
+    resume_schedule,
+    remove_schedule,
   };
   What what = What::file;
-  std::string name{};  ///< of an actor, a topic, a pool or a file; the id of a batch
+  std::string name{};  ///< of an actor, a topic, a pool, a schedule or a file; the id of a batch
   std::string message{};
   base::Duration timeout = std::chrono::seconds{5};
   // As in control::ReadBatch and control::ListBatches.
@@ -47,11 +56,15 @@ struct Route {
   std::string prefix{};
   std::string after{};
   std::uint64_t index = 0;  ///< of a job
+  std::string job{};        ///< the id of the job that reads
 
   [[nodiscard]] bool is_for_batches() const {
-    return what >= What::submit_batch && !is_for_pools();
+    return what >= What::submit_batch && what < What::pause_pool;
   }
-  [[nodiscard]] bool is_for_pools() const { return what >= What::pause_pool; }
+  [[nodiscard]] bool is_for_pools() const {
+    return what >= What::pause_pool && !is_for_schedules();
+  }
+  [[nodiscard]] bool is_for_schedules() const { return what >= What::set_schedule; }
 };
 
 /// No part of a file's name begins with a dot, so it cannot leave its folder.
@@ -63,6 +76,9 @@ struct Route {
 /// The path of a batch. The slashes of its id are encoded.
 [[nodiscard]] std::string batch_path(std::string_view id);
 [[nodiscard]] Checked<void> check_batch_id(std::string_view id);
+/// The same two for a schedule.
+[[nodiscard]] std::string schedule_path(std::string_view name);
+[[nodiscard]] Checked<void> check_schedule_name(std::string_view name);
 
 /// Empty unless the text has only digits, and fits.
 [[nodiscard]] std::optional<std::uint64_t> parse_count(std::string_view text);

@@ -34,6 +34,31 @@ TEST(Route, ReadsTheIndexOfAJobAndTheNameOfAPool) {
   EXPECT_EQ(parse_route("GET", "/v1/pools/gpu/pause").error().status, 405);
 }
 
+TEST(Route, TellsTheCancelOfAPrefixFromABatchWithThatId) {
+  EXPECT_EQ(parse_route("POST", "/v1/batches/cancel")->what, Route::What::cancel_batches);
+  EXPECT_EQ(parse_route("GET", "/v1/batches/cancel")->name, "cancel");
+  EXPECT_EQ(parse_route("POST", "/v1/batches/cancel/cancel")->what, Route::What::cancel_batch);
+  EXPECT_EQ(parse_route("POST", "/v1/batches/other").error().status, 405);
+}
+
+TEST(Route, ReadsTheNameOfAScheduleAndTheJobOfAReader) {
+  const auto route = parse_route("POST", schedule_path("a/run") + "/remove");
+  ASSERT_TRUE(route.ok());
+  EXPECT_EQ(route->what, Route::What::remove_schedule);
+  EXPECT_EQ(route->name, "a/run");
+  EXPECT_FALSE(route->is_for_pools() || route->is_for_batches());
+  EXPECT_EQ(parse_route("GET", schedule_path(std::string(201, 'x'))).error().status, 400);
+  EXPECT_EQ(parse_route("GET", "/v1/batches/a/replies?job=join%2F0")->job, "join/0");
+}
+
+TEST(Route, TellsABatchOnAnOldNodeFromARefusedKey) {
+  const Problem unknown = problem_of(
+      {actors::AskError::Kind::not_run, base::Outcome::refused, "no such message"}, true);
+  EXPECT_EQ(with_old_node_named(unknown, true).code, "version_mismatch");
+  EXPECT_EQ(with_old_node_named(unknown, false).status, 503);
+  EXPECT_EQ(with_old_node_named({403, "refused"}, true).status, 403);
+}
+
 TEST(Route, RefusesDotsThatAClientWouldResolve) {
   for (const char* target : {"/v1/ask/a/./Get", "/v1/send/a/../Get", "/v1/ask/a/%2e%2E/Get",
                              "/v1/topics/./Line", "/v1/batches/../cancel"}) {

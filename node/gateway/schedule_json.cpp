@@ -1,0 +1,178 @@
+#include "node/gateway/schedule_json.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "base/json/json.hpp"
+#include "base/text/time_text.hpp"
+#include "base/wire/record.hpp"
+#include "node/gateway/batch_json.hpp"
+#include "node/gateway/job_json.hpp"
+#include "node/gateway/route.hpp"
+
+namespace troupe::node::gateway {
+
+namespace json = base::json;
+using json::Value;
+
+namespace {
+
+/// The fields of a request.
+struct NewSchedule {
+  std::string name{};
+  std::string cron{};
+  std::string zone = control::SetSchedule{}.zone;
+  std::string pool{};
+  std::string message{};
+  std::vector<std::string> messages{};  ///< only its name is used
+  std::uint32_t attempts = 0;
+  base::Duration backoff = control::ScheduleOptions{}.backoff;
+  base::Duration timeout{};
+  std::int8_t priority = 0;
+  std::string key{};
+  base::Duration retention = control::schedule_retention_default;
+  base::Duration start_within{};
+  std::uint32_t running_max = 0;
+  bool overlap = false;
+  TROUPE_MESSAGE(NewSchedule, name, cron, zone, pool, message, messages, attempts, backoff, timeout,
+                 priority, key, retention, start_within, running_max, overlap)
+};
+
+/// The options have the names and the forms that a request gives them.
+Value::Object schedule_fields(const control::ScheduleStatus& status) {
+  Value::List runs;
+  for (const control::ScheduleRun& run : status.runs) {
+    runs.emplace_back(Value::Object{{"due", base::exact_text(run.due)},
+                                    {"outcome", run.outcome},
+                                    {"batch", run.batch},
+                                    {"why", run.why},
+                                    {"ended", time_or_null(run.ended)},
+                                    {"is_run_by_operator", run.is_run_by_operator}});
+  }
+  const control::ScheduleOptions& options = status.options;
+  return {{"name", status.name},
+          {"cron", status.cron},
+          {"zone", status.zone},
+          {"pool", status.to},
+          {"message", status.message},
+          {"attempts", std::uint64_t{options.attempts}},
+          {"backoff", base::exact_text(options.backoff)},
+          {"timeout", base::exact_text(options.timeout)},
+          {"priority", options.priority},
+          {"key", options.key},
+          {"retention", base::exact_text(options.retention)},
+          {"start_within", base::exact_text(options.start_within)},
+          {"running_max", std::uint64_t{options.running_max}},
+          {"overlap", options.overlaps},
+          {"size", status.size},
+          {"is_paused", status.is_paused},
+          {"next_time", time_or_null(status.next_time)},
+          {"skipped", status.skipped},
+          {"created", base::exact_text(status.created)},
+          {"runs", std::move(runs)}};
+}
+
+}  // namespace
+
+Checked<PostedSchedule> parse_schedule(std::string_view body) {
+  auto payload = parse_body(body);
+  if (!payload.ok()) {
+    return payload.error();
+  }
+  Value::List messages = take_list(*payload, "messages").value_or(Value::List{});
+  const auto fields = read_body_fields<NewSchedule>(*payload);
+  if (!fields.ok()) {
+    return fields.error();
+  }
+  if (fields->name.empty() || fields->cron.empty() || fields->pool.empty() ||
+      fields->message.empty() || messages.empty()) {
+    return Problem{
+        400, "invalid_argument",
+        "a schedule needs a name, a cron text, a pool, a message and a list of messages, "
+        R"(such as {"name": "nightly", "cron": "0 3 * * *", "pool": "squares", )"
+        R"("message": "Square", "messages": [{"number": 3}]})"};
+  }
+  if (std::max(fields->pool.size(), fields->message.size()) > base::record_name_bytes_max) {
+    return Problem{400, "invalid_argument",
+                   fmt::format("a name has at most {} bytes", base::record_name_bytes_max)};
+  }
+  if (const auto checked = check_schedule_name(fields->name); !checked.ok()) {
+    return checked.error();
+  }
+  PostedSchedule schedule{.name = fields->name, .messages = std::move(messages)};
+  schedule.terms = {
+      .to = fields->pool, .message = fields->message, .cron = fields->cron, .zone = fields->zone};
+  schedule.terms.options = {.attempts = fields->attempts,
+                            .backoff = fields->backoff,
+                            .timeout = fields->timeout,
+                            .priority = fields->priority,
+                            .key = fields->key,
+                            .retention = fields->retention,
+                            .start_within = fields->start_within,
+                            .running_max = fields->running_max,
+                            .overlaps = fields->overlap};
+  return schedule;
+}
+
+Checked<control::SetSchedule> encode_schedule(const control::KindRow& pool,
+                                              const PostedSchedule& schedule) {
+  control::SetSchedule order = schedule.terms;
+  if (const auto checked = check_job_message(pool, order.message); !checked.ok()) {
+    return checked.error();
+  }
+  std::size_t bytes = 0;
+  for (const Value& fields : schedule.messages) {
+    auto job = encode_job(pool, order.message, fields, order.messages.size());
+    if (!job.ok()) {
+      return job.error();
+    }
+    bytes += job->size();
+    order.messages.push_back(std::move(*job));
+    // The refusal of the schedule would become 429, which tells a client to try again.
+    if (order.messages.size() > control::batch_part_messages ||
+        bytes > control::schedule_bytes_max) {
+      return Problem{413, "limit_exceeded",
+                     fmt::format("a schedule has at most {} messages, of {} bytes together; let it "
+                                 "run one job that submits the others",
+                                 control::batch_part_messages, control::schedule_bytes_max)};
+    }
+  }
+  return order;
+}
+
+std::string schedule_json(const control::ScheduleStatus& status,
+                          const control::ScheduleMessages* messages) {
+  std::string text = json::to_json(schedule_fields(status));
+  text.pop_back();
+  if (messages == nullptr) {
+    return text + R"(,"messages":null})";
+  }
+  std::string list;
+  for (const base::Bytes& message : messages->messages) {
+    list.append(list.empty() ? "" : ",").append(reply_json(message).value_or("null"));
+  }
+  return fmt::format(R"({},"messages":[{}]}})", text, list);
+}
+
+std::string schedule_json(const control::ScheduleChanged& changed) {
+  return json::to_json(Value::Object{{"is_new", changed.is_new},
+                                     {"is_changed", changed.is_changed},
+                                     {"status", schedule_fields(changed.status)}});
+}
+
+std::string schedule_json(const control::ScheduleList& list) {
+  Value::List schedules;
+  for (const control::ScheduleStatus& status : list.schedules) {
+    schedules.emplace_back(schedule_fields(status));
+  }
+  return json::to_json(
+      Value::Object{{"schedules", std::move(schedules)},
+                    {"next", list.next},
+                    {"unknown", Value::List(list.unknown.begin(), list.unknown.end())}});
+}
+
+}  // namespace troupe::node::gateway

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/json/value.hpp"
+#include "node/batch_protocol.hpp"
+#include "node/control_protocol.hpp"
+#include "node/gateway/problem.hpp"
+
+// The JSON of the routes /v1/schedules. openapi.cpp describes the same forms.
+
+namespace troupe::node::gateway {
+
+/// The body of POST /v1/schedules, before its messages are checked.
+struct PostedSchedule {
+  std::string name{};
+  control::SetSchedule terms{};  ///< without messages
+  base::json::Value::List messages{};
+};
+
+[[nodiscard]] Checked<PostedSchedule> parse_schedule(std::string_view body);
+[[nodiscard]] Checked<control::SetSchedule> encode_schedule(const control::KindRow& pool,
+                                                            const PostedSchedule& schedule);
+
+// Each of these is one line.
+/// `messages` is null for a key that may not read them.
+[[nodiscard]] std::string schedule_json(const control::ScheduleStatus& status,
+                                        const control::ScheduleMessages* messages);
+[[nodiscard]] std::string schedule_json(const control::ScheduleChanged& changed);
+[[nodiscard]] std::string schedule_json(const control::ScheduleList& list);
+
+}  // namespace troupe::node::gateway
