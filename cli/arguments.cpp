@@ -43,6 +43,7 @@ Problem wrong_value(const std::string& option, const std::string& variable, bool
 Checked<Settings> understand(Given given, const Environment& environment) {
   Settings settings;
   settings.quiet = given.quiet;
+  settings.job_id = environment("TROUPE_JOB_ID").value_or("");
   const auto take = [&](std::string& flag, const char* variable) {
     const bool from_flag = !flag.empty();
     if (!from_flag) {
@@ -105,6 +106,7 @@ class Parser {
     watch_commands();
     actor_commands();
     work_commands();
+    schedule_commands();
     cluster_commands();
     store_commands();
     keys_commands();
@@ -164,6 +166,7 @@ class Parser {
     if (!settings.ok()) {
       return settings.error();
     }
+    submit_.has_timeout_flag = schedule_.jobs.has_timeout_flag = !given_.timeout.empty();
     return Arguments{std::move(*settings), chosen_()};
   }
 
@@ -358,39 +361,90 @@ class Parser {
     });
   }
 
+  /// What a batch and a schedule share.
+  static void job_options(CLI::App& sub, SubmitCommand& jobs, const char* about_retention) {
+    place(sub, "POOL", jobs.pool, "The name of the pool or of the workers")->required();
+    place(sub, "TYPE", jobs.message, "The message's type")->required();
+    place(sub, "JSON", jobs.payload, "The message's fields: JSON, @FILE or -. {} for none");
+    sub.add_flag("--each-line", jobs.each_line,
+                 "One job for each line of the input: JSON, CSV or plain");
+    sub.add_option("--attempts", jobs.attempts,
+                   "How often each job may begin (no limit: a failing job is retried for ever)")
+        ->check(CLI::Range(0, 1'000'000'000))
+        ->option_text("COUNT");
+    text_option(sub, "--backoff", jobs.backoff,
+                "The pause after a job's first failure (1s). Later ones are longer")
+        ->type_name("TIME");
+    text_option(sub, "--attempt-timeout", jobs.attempt_timeout,
+                "How long each attempt may run (no limit)")
+        ->type_name("TIME");
+    text_option(sub, "--start-within", jobs.start_within,
+                "Fail the jobs that have not begun so long after the batch's start (no limit)")
+        ->type_name("TIME");
+    sub.add_option("--running-max", jobs.running_max,
+                   "So many jobs of the batch may run at a time (no limit)")
+        ->check(CLI::Range(0, 1'000'000'000))
+        ->option_text("COUNT");
+    sub.add_option("--priority", jobs.priority, "From -128 to 127. Higher ones begin first (0)")
+        ->check(CLI::Range(-128, 127))
+        ->option_text("NUMBER");
+    text_option(sub, "--key", jobs.key, "The key of the jobs, for filters (the batch's id)")
+        ->type_name("TEXT");
+    text_option(sub, "--retention", jobs.retention, about_retention)->type_name("TIME");
+    sub.add_flag("--allow-unhosted", jobs.allows_unhosted,
+                 "Go on also if nothing has the name POOL yet. The jobs wait, unchecked");
+  }
+
+  void schedule_commands() {
+    using What = ScheduleCommand::What;
+    CLI::App* schedule =
+        app_.add_subcommand("schedule", "Submit a batch each night, or by another cron text")
+            ->group("Commands");
+    schedule->require_subcommand(1);
+    const auto add_named = [&](const char* name, const char* text, What what) -> CLI::App& {
+      CLI::App& sub = add_to(schedule, name, text, schedule_, what);
+      place(sub, "SCHEDULE", schedule_.name, "The schedule's name")->required();
+      return sub;
+    };
+    auto& set = add_named("set", "Create or change a schedule. It keeps its runs", What::set);
+    place(set, "CRON", schedule_.cron,
+          "Minute, hour, day of the month (L: its last), month and weekday, in quotes")
+        ->required();
+    text_option(set, "--zone", schedule_.zone, "The time zone of CRON: Europe/Berlin (UTC)")
+        ->type_name("ZONE");
+    set.add_flag("--overlap", schedule_.overlaps,
+                 "Do not skip an occurrence while the last run is not over");
+    job_options(set, schedule_.jobs, "How long the results of each run stay (7d)");
+    place(add_to(schedule, "ls", "List the schedules, with their next times and last runs",
+                 schedule_, What::list),
+          "SCHEDULE", schedule_.name, "The beginning of the names");
+    add_named("show", "Show a schedule, with its messages and its last 20 runs", What::show);
+    add_named("run", "Submit a batch of a schedule now. Its next time stays", What::run);
+    add_named("pause", "Leave out the next occurrences. Submitted batches go on", What::pause);
+    add_named("resume", "End the pause of a schedule", What::resume);
+    add_named("rm", "Remove a schedule. Its batches stay, and go on", What::remove);
+  }
+
   void batch_commands(CLI::App* work) {
     auto& submit = add(
-        "submit", "Store a batch of jobs for a pool. It outlives this command and the nodes",
-        [this] {
-          submit_.has_timeout_flag = !given_.timeout.empty();
-          return submit_;
-        },
+        "submit", "Store a batch of jobs for a pool: for now, for later, or after other batches",
+        [this] { return submit_; },
         work);
-    place(submit, "POOL", submit_.pool, "The name of the pool or of the workers")->required();
-    place(submit, "TYPE", submit_.message, "The message's type")->required();
-    place(submit, "JSON", submit_.payload, "The message's fields: JSON, @FILE or -. {} for none");
-    submit.add_flag("--each-line", submit_.each_line, "One job for each line of the input: JSON, CSV or plain");
+    job_options(submit, submit_, "How long the results stay after the last job (24h)");
     submit.add_flag("--wait", submit_.waits, "Then print the results, as 'troupe work wait' does");
     text_option(submit, "--id", submit_.id, "The batch's id (a new one). A repeat adds no job twice")
         ->type_name("TEXT");
-    submit.add_option("--attempts", submit_.attempts, "How often each job may begin (no limit)")
-        ->check(CLI::Range(0, 1'000'000'000))
-        ->option_text("COUNT");
-    text_option(submit, "--backoff", submit_.backoff, "The pause after a job's first failure (1s)")
+    CLI::Option* delay =
+        text_option(submit, "--delay", submit_.delay, "Start so much later: 30s, 1h, 7d")
+            ->type_name("TIME");
+    text_option(submit, "--start-at", submit_.start_at,
+                "Start at this time of the wall clock: '2027-01-04 03:00' (UTC)")
+        ->excludes(delay)
         ->type_name("TIME");
-    text_option(submit, "--attempt-timeout", submit_.attempt_timeout,
-                "How long each attempt may run (no limit)")
-        ->type_name("TIME");
-    submit.add_option("--priority", submit_.priority, "From -128 to 127. Higher ones begin first (0)")
-        ->check(CLI::Range(-128, 127))
-        ->option_text("NUMBER");
-    text_option(submit, "--key", submit_.key, "The key of the jobs, for filters (the batch's id)")
-        ->type_name("TEXT");
-    text_option(submit, "--retention", submit_.retention,
-                "How long the results stay after the last job (24h)")
-        ->type_name("TIME");
-    submit.add_flag("--allow-unhosted", submit_.allows_unhosted,
-                    "Submit also if nothing has the name POOL yet. The jobs wait, unchecked");
+    text_option(submit, "--after", submit_.after,
+                "Start when all jobs of this batch have replied; may be repeated")
+        ->allow_extra_args(false)
+        ->type_name("BATCH");
 
     auto& wait = add(
         "wait", "Print the results of a batch as JSON lines, until all its jobs have ended",
@@ -399,6 +453,19 @@ class Parser {
     wait.add_option("--from", follow_.from, "Begin with the result at this position (0)")
         ->check(CLI::Range(std::int64_t{0}, std::int64_t{1'000'000'000'000}))
         ->option_text("POSITION");
+
+    auto& results = add(
+        "results", "Wait for the end of a batch, and print its results in the order of its jobs",
+        [this] { return results_; }, work);
+    place(results, "BATCH", results_.id, "The batch's id")->required();
+    results.add_option("--from", results_.from, "Begin with the job of this index (0)")
+        ->check(CLI::Range(std::int64_t{0}, std::int64_t{1'000'000'000'000}))
+        ->option_text("INDEX");
+    results.add_option("--limit", results_.limit, "Print only so many")
+        ->check(CLI::Range(std::int64_t{1}, std::int64_t{1'000'000'000'000}))
+        ->option_text("COUNT");
+    results.add_flag("--raw", results_.is_raw,
+                     "Print only the replies, and texts as they are. Stops at a failed job");
   }
 
   void work_filters(CLI::App& sub) {
@@ -411,7 +478,7 @@ class Parser {
     text("--key", work_.key, "TEXT", "Only with this key");
     text("--message", work_.message, "TEXT", "Only messages of this type");
     text("--failure", work_.failure, "TEXT", "Only if the last failure has this text");
-    sub.add_flag("--waiting", work_.waiting, "Only what has neither begun nor failed");
+    sub.add_flag("--waiting", work_.waiting, "Only what has neither begun nor failed, and is not scheduled or blocked");
     sub.add_flag("--running", work_.running, "Only what runs now");
     sub.add_flag("--failing", work_.failing, "Only what has failed, also if it runs again");
     sub.add_flag("--overdue", work_.overdue, "Only late reminders, and jobs that do not stop");
@@ -463,7 +530,7 @@ class Parser {
   void work_commands() {
     using What = WorkCommand::What;
     CLI::App* work =
-        app_.add_subcommand("work", "Submit batches; show and steer jobs, schedules and pools")
+        app_.add_subcommand("work", "Submit batches, read their results, and show and steer jobs and pools")
             ->group("Commands");
     work->require_subcommand(1);
     batch_commands(work);
@@ -487,11 +554,15 @@ class Parser {
     auto& cancel = add_to(work, "cancel",
                           "End the selected work as Undelivered, and remove reminders or schedules",
                           work_, What::cancel);
-    work_change_options(cancel, "Instead, cancel this whole batch");
+    work_change_options(cancel, "Instead, cancel this whole batch, and those that wait for it");
+    text_option(cancel, "--prefix", work_.prefix,
+                "Instead, cancel all batches whose ids begin so, also those that their jobs submit")
+        ->excludes("--batch")
+        ->type_name("BATCH");
     cancel.footer("Examples: troupe work cancel film-7/12\n"
                   "          troupe work cancel --kind job --waiting --dry-run");
 
-    auto& run = add_to(work, "run", "Run a schedule or reminder now. A schedule keeps its time",
+    auto& run = add_to(work, "run", "Run an actor's reminder or schedule now. A schedule keeps its time",
                        work_, What::run);
     place(run, "REMINDER", work_.ids, "Ids that 'troupe work ls --kind reminder' shows")
         ->required();
@@ -715,6 +786,7 @@ class Parser {
                                                       {"ID", Living::work},
                                                       {"POOL", Living::kinds},
 {"REMINDER", Living::reminders},
+{"SCHEDULE", Living::schedules},
                                                       {"BATCH", Living::batches},
                                                       {"TYPE", Living::messages}};
     if (const auto found = words.find(what); found != words.end()) {
@@ -729,7 +801,7 @@ class Parser {
     }
     if (const auto found = living.find(what); found != living.end()) {
       command.living = found->second;
-      command.actor = places.empty() ? "" : places.front();
+      command.actor = places.empty() ? "" : places.back();
     }
   }
 
@@ -796,6 +868,8 @@ class Parser {
   PoolCommand pool_;
   SubmitCommand submit_;
   FollowBatchCommand follow_;
+  ResultsCommand results_;
+  ScheduleCommand schedule_;
   TypesCommand types_;
   TopCommand top_;
   EventsCommand events_;

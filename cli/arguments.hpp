@@ -24,6 +24,7 @@ struct Settings {
   bool timeout_given = false;
   Format format = Format::table;
   bool quiet = false;
+  std::string job_id{};  ///< of the job whose process this is; empty: none
 };
 
 /// For `troupe send` and `troupe ask`.
@@ -102,6 +103,7 @@ struct WorkCommand {
   bool all = false;
   bool is_dry_run = false;
   std::string batch{};  ///< its id, instead of a filter
+  std::string prefix{};  ///< for `cancel`: of the ids of batches, instead of a filter
   // Only for `ls`. See control::EndedFilter.
   bool is_ended = false;
   std::string end_state{};  ///< not empty: only the jobs that have ended so
@@ -137,6 +139,30 @@ struct SubmitCommand {
   bool allows_unhosted = false;
   bool waits = false;
   bool has_timeout_flag = false;  ///< --timeout, which is easily taken for --attempt-timeout
+  // See control::BatchPlan.
+  std::string delay{};
+  std::string start_at{};
+  std::string start_within{};
+  std::uint32_t running_max = 0;
+  std::vector<std::string> after{};
+};
+/// For `troupe work results`.
+struct ResultsCommand {
+  std::string id;
+  std::uint64_t from = 0;
+  std::uint64_t limit = 0;  ///< 0: none
+  bool is_raw = false;
+};
+/// For `troupe schedule set`, `ls`, `show`, `run`, `pause`, `resume` and `rm`.
+struct ScheduleCommand {
+  enum class What { set, list, show, run, pause, resume, remove };
+  What what = What::list;
+  std::string name{};  ///< for `ls` the beginning of the names, or empty
+  // Only for `set`.
+  std::string cron{};
+  std::string zone = "UTC";
+  SubmitCommand jobs{};
+  bool overlaps = false;
 };
 /// For `troupe work wait`.
 struct FollowBatchCommand {
@@ -231,7 +257,7 @@ struct CompleteCommand {
   };
   /// Choices that the cluster has to tell.
   enum class Living {
-    nothing, actors, nodes, kinds, messages, receivers, work, batches, reminders
+    nothing, actors, nodes, kinds, messages, receivers, work, batches, reminders, schedules
   };
   std::string typed;  ///< the first letters of the last word
   std::vector<Choice> choices;
@@ -247,7 +273,7 @@ using Command =
                  LedgerCommand, DevCommand, KeysCommand, CompletionCommand, CompleteCommand,
                  VersionCommand, RecallCommand, StoreCommand, TopCommand, EventsCommand, SubCommand,
                  PubCommand, NewCommand, WorkCommand, SubmitCommand, FollowBatchCommand, RunCommand,
-                 PoolCommand>;
+                 PoolCommand, ResultsCommand, ScheduleCommand>;
 
 struct Arguments {
   Settings settings;

@@ -129,6 +129,12 @@ std::vector<Choice> living_choices(const CompleteCommand& command, const Asking&
             return Choice{row.id, name_text(row.message + " for " + row.to)};
           });
       break;
+    case Living::schedules:
+      add(ask_control(asking, control::ListSchedules{.prefix = command.typed}),
+          &control::ScheduleList::schedules, [](const auto& row) {
+            return Choice{row.name, name_text(row.cron + ": " + row.message + " for " + row.to)};
+          });
+      break;
     case Living::messages:
       if (const auto actor = ask_control(asking, control::Describe{.name = command.actor});
           actor.ok()) {

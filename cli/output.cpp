@@ -111,7 +111,7 @@ void Output::table(const Report& report) {
     columns.push_back(i);
     widths.push_back(width);
   }
-  const auto line = [&](const auto& cell_of) {
+  const auto row_text = [&](const auto& cell_of) {
     std::string text;
     for (std::size_t at = 0; at < columns.size(); ++at) {
       const std::string cell = cell_text(cell_of(columns[at]), report.columns[columns[at]].title);
@@ -125,14 +125,14 @@ void Output::table(const Report& report) {
   if (columns.empty()) {
     return;
   }
-  const std::string titles = line([&](std::size_t i) { return report.columns[i].title; });
+  const std::string titles = row_text([&](std::size_t i) { return report.columns[i].title; });
   if (options_.has_colored_data) {
     data_ << bold << titles << plain << '\n';
   } else {
     data_ << titles << '\n';
   }
   for (const auto& row : report.rows) {
-    data_ << line([&](std::size_t i) { return row.at(i); }) << '\n';
+    data_ << row_text([&](std::size_t i) { return row.at(i); }) << '\n';
   }
 }
 
@@ -141,9 +141,12 @@ void Output::reply(const Value& value) {
     data_ << to_json(value) << '\n';
   } else if (!structured(value) && !value.is_null()) {
     const auto* text = value.text();
-    const std::string shown = text ? *text : to_json(value);
-    data_ << (options_.is_terminal ? printable(shown, "\n\t") : shown) << '\n';
+    line(text ? *text : to_json(value));
   }
+}
+
+void Output::line(std::string_view text) {
+  data_ << (options_.is_terminal ? printable(text, "\n\t") : std::string{text}) << '\n';
 }
 
 void Output::done(std::string_view sentence, std::string_view name, const Value& value) {

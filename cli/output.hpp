@@ -65,6 +65,8 @@ class Output {
   void problem(const Problem& problem, std::string_view place = {});
   /// Prints a text unchanged, as a result.
   void text(std::string_view text);
+  /// Prints a text and a line end, as a result. A terminal gets no control characters.
+  void line(std::string_view text);
   /// Writes all buffered output.
   void flush();
   /// Writes results, too, to the stream of notes.

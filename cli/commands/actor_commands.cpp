@@ -3,8 +3,11 @@
 #include <algorithm>
 
 #include "base/text/suggest.hpp"
+#include "cli/commands/batch_commands.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/pending_text.hpp"
+#include "cli/commands/start_text.hpp"
+#include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
 #include "cli/payload/duration.hpp"
 #include "cli/payload/json.hpp"
@@ -54,10 +57,11 @@ Report why_report(const control::WhyReply& why) {
                            link.node.empty() ? "" : " on " + link.node, link.state, link.verdict));
   }
   if (const auto& work = why.work) {
-    add("jobs", fmt::format("{}{} waiting, {} running, {} failing{}",
+    add("jobs", fmt::format("{}{} waiting, {} running, {} failing{}{}",
                             why.unknown.empty() ? "" : "at least ", work->waiting, work->running,
                             work->failing,
-                            work->paused == 0 ? "" : fmt::format(", {} paused", work->paused)));
+                            work->paused == 0 ? "" : fmt::format(", {} paused", work->paused),
+ work->scheduled == 0 ? "" : fmt::format(", {} scheduled", work->scheduled)));
     if (work->waiting + work->running + work->failing + work->paused > 0) {
       add("oldest", uptime_text(work->oldest_ms));
       report.remarks = {"'troupe work ls --receiver " + name_text(where.name) +
@@ -236,7 +240,14 @@ Done run_command(const WhyCommand& command, Context& context) {
   if (!why.ok()) {
     return why.error();
   }
-  context.output.report(why_report(*why));
+  Report report = why_report(*why);
+  // The jobs of a batch that has not started are in none of the pool's counts.
+  if (why->work && why->unknown.empty() && context.output.options().has_tables()) {
+    const ListedBatches listed =
+        list_batches({.receiver = command.name}, context.asking(), BatchChoice::overview);
+    append_new(report.remarks, waiting_batch_lines(listed.batches, context.clock.wall_now()));
+  }
+  context.output.report(report);
   return report_unknown(why->unknown, context.output);
 }
 

@@ -19,10 +19,16 @@ constexpr base::Duration batch_request_timeout = std::chrono::seconds{30};
 constexpr base::Duration batch_request_timeout_min = std::chrono::seconds{2};
 constexpr base::Duration batch_repeat_pause = std::chrono::milliseconds{250};
 
-Problem problem_of_batch_refusal(const Failure& failure) {
-  Problem problem{ExitCode::negative, failure.text, "the batch refused the request", {}};
+Problem problem_of_batch_refusal(const Failure& failure, const BatchAsker::Subject& subject) {
+  Problem problem{ExitCode::negative,
+                  failure.text,
+                  fmt::format("the {} refused the request", subject.noun),
+                  {}};
   if (failure.code == base::Errc::not_found) {
-    problem = {ExitCode::unknown, failure.text, {}, "'troupe work ls' shows the batches"};
+    problem = {ExitCode::unknown,
+               failure.text,
+               {},
+               fmt::format("'{}' shows the {}", subject.list_command, subject.plural)};
   } else if (failure.code == base::Errc::invalid_argument) {
     problem.code = ExitCode::usage;
   } else if (failure.code == base::Errc::limit_exceeded) {
@@ -154,23 +160,24 @@ Problem BatchAsker::problem_of(const base::Result<Answer>& answer) const {
   const auto* failure = std::get_if<Failure>(&*answer);
   if (failure == nullptr) {
     return {ExitCode::internal,
-            "a receipt came instead of the batch's reply",
+            fmt::format("a receipt came instead of the {}'s reply", subject_.noun),
             {},
             "use the troupe program of the cluster's release"};
   }
   if (failure->kind == FailureKind::refusal && failure->code == base::Errc::unavailable) {
-    return {ExitCode::try_again, "the batch is not available", failure->text,
-            "try again; 'troupe status' shows which nodes are up"};
+    return {ExitCode::try_again, fmt::format("the {} is not available", subject_.noun),
+            failure->text, "try again; 'troupe status' shows which nodes are up"};
   }
   if (failure->kind == FailureKind::refusal) {
-    return problem_of_batch_refusal(*failure);
+    return problem_of_batch_refusal(*failure, subject_);
   }
   if (failure->outcome == base::Outcome::no_such_actor && !has_answered_) {
-    return {ExitCode::version, "the node at " + context_.asking().servers + " has no batches",
+    return {ExitCode::version,
+            "the node at " + context_.asking().servers + " has no " + subject_.plural,
             "it runs an older release, has not joined its cluster yet, or no node has --store",
             "ask another node with -s HOST:PORT, or upgrade the cluster"};
   }
-  return problem_of_failure(*failure, control::batch_prefix + id_);
+  return problem_of_failure(*failure, subject_.prefix + id_);
 }
 
 }  // namespace troupe::cli

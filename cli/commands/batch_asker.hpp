@@ -11,13 +11,25 @@
 
 namespace troupe::cli {
 
-/// Asks one batch. Once the cluster has answered, it waits for a cluster that is away: for ever,
-/// or until a given --timeout has passed. Not thread-safe.
+/// Asks one batch or schedule. Once the cluster has answered, it waits for a cluster that is away:
+/// for ever, or until a given --timeout has passed. Not thread-safe.
 class BatchAsker {
  public:
+  /// The kind of actor that it asks, and the words of its errors.
+  struct Subject {
+    const char* prefix;
+    const char* noun;
+    const char* plural;
+    const char* list_command;
+  };
+  static constexpr Subject batch{control::batch_prefix, "batch", "batches", "troupe work ls"};
+  static constexpr Subject schedule{control::schedule_prefix, "schedule", "schedules",
+                                    "troupe schedule ls"};
+
   /// `is_reached`: the cluster has answered this command before.
-  BatchAsker(std::string id, const Context& context, bool is_reached = false)
-      : id_(std::move(id)), context_(context), is_reached_(is_reached) {}
+  BatchAsker(std::string id, const Context& context, bool is_reached = false,
+             const Subject& subject = batch)
+      : id_(std::move(id)), context_(context), subject_(subject), is_reached_(is_reached) {}
 
   /// Empty if a batch can have this id.
   [[nodiscard]] static std::optional<Problem> problem_of_id(const std::string& id);
@@ -37,7 +49,7 @@ class BatchAsker {
  private:
   template <class Message>
   [[nodiscard]] Request request_for(const Message& message) const {
-    return {.target = control::batch_prefix + id_,
+    return {.target = subject_.prefix + id_,
             .type = base::fnv1a(Message::troupe_message_name()),
             .body = base::to_wire_by_name(message)};
   }
@@ -49,6 +61,7 @@ class BatchAsker {
 
   const std::string id_;
   const Context& context_;
+  const Subject subject_;
   bool is_reached_;
   bool has_answered_ = false;  ///< the batch itself, so the cluster is new enough
 };

@@ -8,63 +8,24 @@
 #include <tuple>
 
 #include "base/text/characters.hpp"
+#include "cli/commands/batch_wait_notes.hpp"
 #include "cli/commands/history_text.hpp"
 #include "cli/commands/work_advice.hpp"
 #include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
 #include "cli/payload/wire_json.hpp"
-#include "cli/store/progress_bar.hpp"
 
 namespace troupe::cli {
 
 namespace {
 
-constexpr base::Duration failure_note_interval = std::chrono::seconds{10};
 constexpr std::size_t failed_jobs_named = 5;
 /// A node of 0.2.0 has no overview, and gives all batches in pages.
 constexpr std::uint64_t batches_read_for_overview = 20'000;
 
-std::string batch_job_id(const std::string& batch, std::uint64_t index) {
-  return fmt::format("{}/{}", batch, index);
-}
-
-void append_result_line(std::string& out, const std::string& batch,
-                        const control::BatchResult& result) {
-  fmt::format_to(std::back_inserter(out), R"({{"index":{},"position":{},"id":{},)", result.index,
-                 result.position, to_json(batch_job_id(batch, result.index)));
-  if (!result.reason.empty()) {
-    out += R"("reason":)" + to_json(result.reason) + R"(,"why":)" + to_json(result.why);
-    if (result.reason == "refused") {
-      out += fmt::format(R"(,"code":"{}")", base::to_string(result.code));
-    }
-  } else {
-    out += R"("reply":)";
-    if (result.reply.empty()) {
-      out += "null";
-    } else if (!append_json(out, result.reply).ok()) {
-      out += R"(null,"messagepack":")" + to_base64(result.reply) + '"';
-    }
-  }
-  out += "}\n";
-}
-
 std::string how_to_follow(const std::string& id, std::uint64_t from) {
   return fmt::format("the batch goes on; for its other results: troupe work wait {}{}",
                      from == 0 ? "" : fmt::format("--from {} ", from), shell_operand(id));
-}
-
-/// `ids` are some of the jobs that have failed.
-void note_failed_jobs(const control::BatchStatus& status, const std::vector<std::string>& ids,
-                      Output& output) {
-  if (!status.failure.empty()) {
-    output.note("the last failure: " + status.failure);
-  }
-  if (!ids.empty()) {
-    output.note(fmt::format("failed: {}{}", fmt::join(ids, ", "),
-                            status.failed > ids.size() ? ", and others" : ""));
-    output.note("to see the attempts of one: troupe work show " + shell_operand(ids.front()));
-  }
-  output.note("to run these again: troupe work retry --batch=" + shell_word(status.id));
 }
 
 /// The message of a failed job often shows the cause, so the report has one.
@@ -122,37 +83,102 @@ Done cancel_batch(BatchAsker& batch, const control::BatchStatus& before, bool is
 }
 
 bool fits_work_filter(const control::BatchStatus& batch, const control::WorkFilter& filter) {
-  const std::string_view to = filter.receiver;
-  const bool has_receiver = to.ends_with('*') ? batch.to.starts_with(to.substr(0, to.size() - 1))
-                                              : to.empty() || to == batch.to;
-  return has_receiver && (filter.batch.empty() || filter.batch == batch.id) &&
-         (filter.message.empty() || filter.message == batch.message);
+  return has_receiver_and_message(filter, batch.to, batch.message) &&
+         (filter.batch.empty() || filter.batch == batch.id);
 }
 
 }  // namespace
 
+std::string batch_job_id(const std::string& batch, std::uint64_t index) {
+  return fmt::format("{}/{}", batch, index);
+}
+
+void append_result_line(std::string& out, const std::string& batch,
+                        const control::BatchResult& result) {
+  fmt::format_to(std::back_inserter(out), R"({{"index":{},"position":{},"id":{},)", result.index,
+                 result.position, to_json(batch_job_id(batch, result.index)));
+  if (!result.reason.empty()) {
+    out += R"("reason":)" + to_json(result.reason) + R"(,"why":)" + to_json(result.why);
+    if (result.reason == "refused") {
+      out += fmt::format(R"(,"code":"{}")", base::to_string(result.code));
+    }
+  } else {
+    out += R"("reply":)";
+    if (result.reply.empty()) {
+      out += "null";
+    } else if (!append_json(out, result.reply).ok()) {
+      out += R"(null,"messagepack":")" + to_base64(result.reply) + '"';
+    }
+  }
+  out += "}\n";
+}
+
+void note_failed_jobs(const control::BatchStatus& status, const std::vector<std::string>& ids,
+                      Output& output) {
+  if (!status.failure.empty()) {
+    output.note("the last failure: " + status.failure);
+  }
+  if (!ids.empty()) {
+    output.note(fmt::format("failed: {}{}", fmt::join(ids, ", "),
+                            status.failed > ids.size() ? ", and others" : ""));
+    output.note("to see the attempts of one: troupe work show " + shell_operand(ids.front()));
+  }
+  output.note("to run these again: troupe work retry --batch=" + shell_word(status.id));
+}
+
+void keep_failed_job(const std::string& batch, const control::BatchResult& result,
+                     std::vector<std::string>& ids) {
+  if (!result.reason.empty() && result.reason != "cancelled" && ids.size() < failed_jobs_named) {
+    ids.push_back(batch_job_id(batch, result.index));
+  }
+}
+
+Checked<control::BatchStatus> batch_to_read(BatchAsker& batch, const Context& context) {
+  if (auto problem = BatchAsker::problem_of_id(batch.id())) {
+    return std::move(*problem);
+  }
+  // A key with patterns must name the pool and the message to read results.
+  auto status = batch.ask(control::ShowBatch{});
+  if (!status.ok()) {
+    return with_advice_for_batch(status.error(), batch.id(), context);
+  }
+  if (status->is_paused && !status->is_over()) {
+    context.output.note("the batch is paused until: troupe work resume --batch=" +
+                        shell_word(batch.id()));
+  }
+  if (!status->is_closed) {
+    context.output.note(
+        "the batch is open: it ends only when its last job has been submitted, or "
+        "when it is cancelled");
+  }
+  return status;
+}
+
+Problem problem_of_replaced_batch(const std::string& id) {
+  return {ExitCode::unknown, "the batch " + id + " has expired, and another one has its id",
+          "its other results are gone", "give a batch a longer --retention, or an id of its own"};
+}
+
 Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t from,
                   const PartingNote& parting, Context& context) {
   Output& output = context.output;
-  ProgressBar bar{output.terminal(), context.clock};
-  control::ReadBatch request{
-      .to = status.to, .message = status.message, .from = from, .waits = true};
+  BatchWaitNotes notes{context};
+  control::ReadBatch request{.to = status.to,
+                             .message = status.message,
+                             .from = from,
+                             .waits = true,
+                             .job = context.settings.job_id};
   control::BatchResults page{.next = from};
   std::vector<std::string> failed_ids;
-  std::string noted_failure;
-  base::TimePoint notes_from{};
   for (;;) {
     parting.renew([&] {
       if (!page.results.empty() && output.options().is_terminal) {
-        bar.clear();
+        notes.clear();
       }
       std::string lines;
       for (const control::BatchResult& result : page.results) {
         append_result_line(lines, batch.id(), result);
-        if (!result.reason.empty() && result.reason != "cancelled" &&
-            failed_ids.size() < failed_jobs_named) {
-          failed_ids.push_back(batch_job_id(batch.id(), result.index));
-        }
+        keep_failed_job(batch.id(), result, failed_ids);
       }
       output.text(lines);
       output.flush();
@@ -161,30 +187,29 @@ Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t 
     if (page.is_over || !output.is_open()) {
       break;
     }
-    if (page.results.empty() && !status.is_over() && !status.failure.empty() &&
-        status.failure != noted_failure && context.clock.now() >= notes_from) {
-      noted_failure = status.failure;
-      notes_from = context.clock.now() + failure_note_interval;
-      bar.clear();
-      output.note("the last failure: " + status.failure);
+    if (page.results.empty()) {
+      notes.show(status);
+    } else {
+      notes.show_progress(status);
     }
-    bar.expect(status.size);
-    bar.show(status.ended(), fmt::format("of {} ended, {} failed, {} running", status.size,
-                                         status.failed, status.running));
     request.from = page.next;
     auto read = batch.ask(request);
     if (!read.ok()) {
-      bar.clear();
+      notes.clear();
       Problem problem = read.error();
       if (problem.code == ExitCode::unreachable || problem.code == ExitCode::try_again) {
         problem.todo = how_to_follow(batch.id(), request.from);
       }
       return problem;
     }
+    if (read->status.created != status.created) {
+      notes.clear();
+      return problem_of_replaced_batch(batch.id());
+    }
     page = std::move(*read);
     status = page.status;
   }
-  bar.clear();
+  notes.clear();
   if (!output.is_open()) {
     output.note(how_to_follow(batch.id(), request.from));
     return ExitCode::partly_done;
@@ -200,23 +225,10 @@ Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t 
 }
 
 Done run_command(const FollowBatchCommand& command, Context& context) {
-  if (auto problem = BatchAsker::problem_of_id(command.id)) {
-    return std::move(*problem);
-  }
   BatchAsker batch{command.id, context};
-  // A key with patterns must name the pool and the message to read results.
-  auto status = batch.ask(control::ShowBatch{});
+  auto status = batch_to_read(batch, context);
   if (!status.ok()) {
-    return with_advice_for_batch(status.error(), command.id, context);
-  }
-  if (status->is_paused && !status->is_over()) {
-    context.output.note("the batch is paused until: troupe work resume --batch=" +
-                        shell_word(command.id));
-  }
-  if (!status->is_closed) {
-    context.output.note(
-        "the batch is open: it ends only when its last job has been submitted, or "
-        "when it is cancelled");
+    return status.error();
   }
   const PartingNote parting;
   return follow_batch(batch, std::move(*status), command.from, parting, context);
@@ -265,9 +277,16 @@ Done pause_batch(const std::string& id, bool resumes, Context& context) {
   return ExitCode::done;
 }
 
+std::optional<control::BatchStatus> stored_batch(const std::string& id, const Context& context) {
+  auto found = ask_control(context.asking(), control::ListBatches{.prefix = id, .limit = 1});
+  if (!found.ok() || found->batches.empty() || found->batches.front().id != id) {
+    return std::nullopt;
+  }
+  return std::move(found->batches.front());
+}
+
 bool has_batch(const std::string& id, const Context& context) {
-  const auto found = ask_control(context.asking(), control::ListBatches{.prefix = id, .limit = 1});
-  return found.ok() && !found->batches.empty() && found->batches.front().id == id;
+  return stored_batch(id, context).has_value();
 }
 
 ListedBatches list_batches(const control::WorkFilter& filter, const Asking& asking,

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,22 @@
 // What the commands of `troupe work` do with a batch that exists.
 
 namespace troupe::cli {
+
+/// "BATCH/INDEX"
+[[nodiscard]] std::string batch_job_id(const std::string& batch, std::uint64_t index);
+/// One line of JSON.
+void append_result_line(std::string& out, const std::string& batch,
+                        const control::BatchResult& result);
+/// Adds the result's job to `ids`, if it is one of the first few that have failed.
+void keep_failed_job(const std::string& batch, const control::BatchResult& result,
+                     std::vector<std::string>& ids);
+/// Says how to look at these jobs, and how to run them again.
+void note_failed_jobs(const control::BatchStatus& status, const std::vector<std::string>& ids,
+                      Output& output);
+/// The status of a batch whose results a command will wait for. Notes what may keep it from ending.
+[[nodiscard]] Checked<control::BatchStatus> batch_to_read(BatchAsker& batch,
+                                                          const Context& context);
+[[nodiscard]] Problem problem_of_replaced_batch(const std::string& id);
 
 /// Prints the results from this position on, until every job has ended.
 [[nodiscard]] Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t from,
@@ -30,7 +47,9 @@ enum class BatchChoice { all, overview };
 /// Those that fit the filter's batch, receiver, message and sender.
 [[nodiscard]] ListedBatches list_batches(const control::WorkFilter& filter, const Asking& asking,
                                          BatchChoice choice);
-/// Also false if that is unknown. The batch does not wake.
+/// Also empty if that is unknown. The batch does not wake.
+[[nodiscard]] std::optional<control::BatchStatus> stored_batch(const std::string& id,
+                                                               const Context& context);
 [[nodiscard]] bool has_batch(const std::string& id, const Context& context);
 
 }  // namespace troupe::cli

@@ -30,6 +30,8 @@ ExitCode report_unknown(const std::vector<std::string>& sentences, Output& outpu
 [[nodiscard]] Done run_command(const PoolCommand& command, Context& context);
 [[nodiscard]] Done run_command(const SubmitCommand& command, Context& context);
 [[nodiscard]] Done run_command(const FollowBatchCommand& command, Context& context);
+[[nodiscard]] Done run_command(const ResultsCommand& command, Context& context);
+[[nodiscard]] Done run_command(const ScheduleCommand& command, Context& context);
 [[nodiscard]] Done run_command(const WhereCommand& command, Context& context);
 [[nodiscard]] Done run_command(const WhyCommand& command, Context& context);
 [[nodiscard]] Done run_command(const TypesCommand& command, Context& context);

@@ -78,6 +78,7 @@ template Checked<control::EndedJobs> ask_control(const Asking&, const control::L
 template Checked<control::WorkDetails> ask_control(const Asking&, const control::OutlineWork&);
 template Checked<control::RunningJobsReply> ask_control(const Asking&, const control::RunningJobs&);
 template Checked<control::PoolSteered> ask_control(const Asking&, const control::SteerPool&);
+template Checked<control::ScheduleList> ask_control(const Asking&, const control::ListSchedules&);
 template Checked<base::Bytes> ask_control_body(const Asking&, const control::ListWork&);
 
 template Value to_value(const control::TopReply&);
@@ -107,5 +108,6 @@ template Value to_value(const control::JobStatus&);
 template Value to_value(const control::JobAttempt&);
 template Value to_value(const control::PoolRule&);
 template Value to_value(const control::PoolSteered&);
+template Value to_value(const control::ScheduleStatus&);
 
 }  // namespace troupe::cli

@@ -3,9 +3,13 @@
 #include <algorithm>
 #include <map>
 
+#include "cli/commands/batch_commands.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/figure_text.hpp"
 #include "cli/commands/pool_rules.hpp"
+#include "cli/commands/start_text.hpp"
+#include "cli/commands/work_request.hpp"
+#include "cli/commands/work_text.hpp"
 #include "cli/payload/duration.hpp"
 
 namespace troupe::cli {
@@ -67,6 +71,36 @@ Report cluster_report(const control::StatusReply& status, const control::TopRepl
   return report;
 }
 
+/// The batches and jobs that wait for their start. They load no actor, so no table has them.
+class WaitingWork {
+ public:
+  void add_to(Report& report, const control::StatusReply& status, const Context& context) {
+    // The batches come from the store, which a redraw each second must not keep busy.
+    if (const base::TimePoint now = context.clock.now(); now >= next_read_) {
+      next_read_ = now + read_interval;
+      batches_ = status.unanswered.empty()
+                     ? list_batches({}, context.asking(), BatchChoice::overview).batches
+                     : std::vector<control::BatchStatus>{};
+      load_ = ask_control(context.asking(), control::WorkLoad{.here = !status.unanswered.empty()})
+                  .value_or({});
+    }
+    append_new(report.remarks, waiting_batch_lines(batches_, context.clock.wall_now()));
+    for (const control::ReceiverLoad& row : load_.receivers) {
+      if (row.scheduled > 0) {
+        report.remarks.push_back(fmt::format("{} has {} scheduled for later",
+                                             name_text(row.receiver), jobs_text(row.scheduled)));
+      }
+    }
+  }
+
+ private:
+  static constexpr base::Duration read_interval = std::chrono::seconds{5};
+
+  base::TimePoint next_read_ = base::TimePoint::min();
+  std::vector<control::BatchStatus> batches_;
+  control::WorkLoadReply load_;
+};
+
 Report kinds_report(const control::TopReply& top) {
   Report report;
   report.columns = {{"KIND"},      {"ACTORS", true},   {"MSG/S", true}, {"BUSY", true},
@@ -94,7 +128,8 @@ Report actors_report(const control::TopReply& top) {
   return report;
 }
 
-Done show_top(const TopCommand& command, Context& context, std::string_view first) {
+Done show_top(const TopCommand& command, WaitingWork& waiting, Context& context,
+              std::string_view first) {
   Output& output = context.output;
   const auto top =
       ask_control(context.asking(), control::Top{command.by, command.kind, command.limit});
@@ -109,6 +144,7 @@ Done show_top(const TopCommand& command, Context& context, std::string_view firs
     const std::vector<std::string> lost = lost_nodes(*status, context);
     Report cluster = cluster_report(*status, *top, lost);
     add_pool_rules(cluster, context);
+    waiting.add_to(cluster, *status, context);
     output.text(first);
     output.report(cluster);
     output.report(kinds_report(*top));
@@ -131,10 +167,11 @@ Done run_command(const TopCommand& command, Context& context) {
   Output& output = context.output;
   const bool redraws =
       output.options().is_terminal && output.options().has_tables() && !command.once;
-  Done first = show_top(command, context, redraws ? clear_screen : "");
+  WaitingWork waiting;
+  Done first = show_top(command, waiting, context, redraws ? clear_screen : "");
   while (redraws && first.ok() && output.is_open()) {
     context.cluster.pause(redraw_interval);
-    if (const Done next = show_top(command, context, clear_screen); !next.ok()) {
+    if (const Done next = show_top(command, waiting, context, clear_screen); !next.ok()) {
       output.text(clear_screen);
       output.problem(next.error());
     }

@@ -27,6 +27,7 @@ struct HistorySession : testing::Session {
       return found == handlers.end() ? Failure{FailureKind::not_run, base::Outcome::refused, ""}
                                      : found->second(request);
     };
+    cluster.on_message = [this](const Request& request) { return cluster.on_control(request); };
     answer<control::ListWork>({});
     answer<control::ListBatches>({});
   }
@@ -293,6 +294,227 @@ TEST(WorkPause, SaysThatANodeIsTooOld) {
     EXPECT_TRUE(shows(session.err, "n2 runs 0.2.0"));
   }
   EXPECT_EQ(session.type("work ls"), ExitCode::done);
+}
+
+control::BatchStatus blocked_join() {
+  control::BatchStatus batch{.id = "join", .to = "hits", .size = 1, .is_closed = true};
+  batch.failure = "retry that batch";
+  batch.start = {.state = "blocked", .awaited_count = 3, .awaited = {{"parts", "failed"}}};
+  return batch;
+}
+
+TEST(WorkSubmit, SendsAPlanOnlyWithTheFirstPartAndOnlyIfThereIsOne) {
+  HistorySession session;
+  control::BatchPlan plan;
+  session.on<control::PlanBatch>([&](const control::PlanBatch& request) {
+    plan = request.plan;
+    return control::BatchSubmitted{.next = "n"};
+  });
+  session.answer<control::SubmitBatch>({.status = blocked_join()});
+  const std::string line = R"({"text": ")" + std::string(530'000, 'x') + "\"}\n";
+  EXPECT_EQ(session.run({"work", "submit", "--after", "a", "later", "Go", "--each-line",
+                         "--after=b", "--allow-unhosted", "--start-at", "1970-01-02 01:00",
+                         "--start-within=1h", "--running-max=4"},
+                        line + line),
+            ExitCode::done);
+  EXPECT_EQ(plan, (control::BatchPlan{{}, base::WallTime{25h}, 1h, 4, {"a", "b"}}));
+  EXPECT_TRUE(shows(session.out, "is blocked: it waits for parts (failed) and 2 more"));
+  EXPECT_EQ(session.type("work submit later Go {} --allow-unhosted --delay 0s"), ExitCode::done);
+  std::vector<bool> are_plans;
+  for (const Request& request : session.cluster.messages) {
+    are_plans.push_back(request.type == base::fnv1a("PlanBatch"));
+  }
+  EXPECT_EQ(are_plans, (std::vector<bool>{true, false, false}));
+  for (const std::string wrong : {"--delay soon", "--delay=-1s", "--start-at 1h", "--after a/",
+                                  "--delay 1h --start-at 2027-01-04", "--running-max=-1"}) {
+    EXPECT_EQ(session.type("work submit later Go {} --allow-unhosted " + wrong), ExitCode::usage)
+        << wrong;
+  }
+}
+
+TEST(WorkSubmit, SaysThatItsIdHasFinished) {
+  HistorySession session;
+  session.answer<control::SubmitBatch>({.was_over = true});
+  const std::string submit = "work submit later Go {} --allow-unhosted --id night";
+  EXPECT_EQ(session.type(submit), ExitCode::done);
+  EXPECT_TRUE(shows(session.out, "night had already finished, so nothing runs"));
+  session.type(submit + " -o jsonl");
+  EXPECT_TRUE(shows(session.out, R"("was_over":true)"));
+  session.type(submit + " -o name");
+  EXPECT_EQ(session.out, "night\n");
+  EXPECT_TRUE(shows(session.err, "already finished"));
+}
+
+TEST(WorkSubmit, NamesTheBatchInAnyErrorAfterItsFirstPart) {
+  HistorySession session;
+  session.handlers[base::fnv1a("SubmitBatch")] = [&](const Request& /*unused*/) {
+    return session.cluster.messages.size() == 1
+               ? testing::reply_with(control::BatchSubmitted{.next = "n", .status = {.size = 1}})
+               : testing::refusal(base::Errc::already_exists, "it is closed");
+  };
+  const std::string line = R"({"text": ")" + std::string(530'000, 'x') + "\"}\n";
+  EXPECT_EQ(
+      session.run({"work", "submit", "later", "Go", "--each-line", "--allow-unhosted", "--id=a"},
+                  line + line),
+      ExitCode::negative);
+  EXPECT_TRUE(shows(session.err, "the batch a has 1 job so far"));
+}
+
+TEST(WorkList, ShowsWhatABatchWaitsFor) {
+  HistorySession session;
+  control::BatchStatus later{.id = "later", .to = "mailers", .size = 1, .is_closed = true};
+  later.start = {.state = "scheduled", .time = session.cluster.clock.wall_now() + 1h};
+  session.keep_batches({blocked_join(), later});
+  session.answer<control::ShowBatch>(blocked_join());
+  session.answer<control::ShowWork>({.row = {.kind = "job", .state = "blocked", .job = "join/0"}});
+  session.answer<control::ListWork>({.total = 2, .receivers = {{.scheduled = 1, .blocked = 1}}});
+  session.answer<control::Top>({});
+  session.cluster.why.work = control::ReceiverLoad{};
+  for (const char* line :
+       {"work ls", "work show --batch join", "work show join/0", "top", "why hits"}) {
+    EXPECT_EQ(session.type(line), ExitCode::done) << line;
+    EXPECT_TRUE(shows(session.out, "blocked")) << line;
+    EXPECT_TRUE(shows(session.out, "parts (failed) and 2 more")) << line;
+    EXPECT_FALSE(shows(session.out, "retry that batch")) << line;
+  }
+  session.type("work ls");
+  EXPECT_TRUE(shows(session.out, "Z, in 1h00m"));
+  EXPECT_TRUE(shows(session.out, "SCHEDULED  BLOCKED"));
+}
+
+TEST(WorkResults, WaitForTheEndAndComeInPagesForTheJobThatReads) {
+  HistorySession session;
+  session.environment["TROUPE_JOB_ID"] = "film/0";
+  session.answer<control::ShowBatch>(blocked_join());
+  int looks = 0;
+  session.on<control::ReadBatchInOrder>([&](const control::ReadBatchInOrder& request) {
+    EXPECT_EQ(request.job, "film/0");
+    EXPECT_TRUE(request.waits);
+    if (++looks < 3) {
+      return control::BatchResults{.status = blocked_join()};
+    }
+    const control::BatchResult result{.index = request.from,
+                                      .reply = base::to_wire(std::string{"a\n"}),
+                                      .reason = request.from == 2 ? "not_started" : ""};
+    return control::BatchResults{{result}, request.from + 1, request.from == 3};
+  });
+  EXPECT_EQ(session.type("work results join --from 1 --limit 1"), ExitCode::done);
+  EXPECT_EQ(session.out, R"({"index":1,"position":0,"id":"join/1","reply":"a\n"})"
+                         "\n");
+  EXPECT_EQ(session.err,
+            "the batch is blocked: it waits for parts (failed) and 2 more\n"
+            "it goes on once this has succeeded: troupe work retry --batch=parts\n");
+  EXPECT_EQ(session.type("work results join"), ExitCode::partly_done);
+  EXPECT_TRUE(shows(session.out, "join/3"));
+  EXPECT_EQ(session.type("work results join --raw"), ExitCode::partly_done);
+  EXPECT_EQ(session.out, "a\na\n");
+  EXPECT_TRUE(shows(session.err, "the job join/2 has no reply"));
+  session.on<control::ReadBatch>([](const control::ReadBatch& request) {
+    return control::BatchResults{.is_over = true,
+                                 .status = {.failed = request.job == "film/0" ? 0U : 1U}};
+  });
+  EXPECT_EQ(session.type("work wait join"), ExitCode::done);
+}
+
+TEST(WorkResults, NeverMixTwoBatchesOfOneId) {
+  HistorySession session;
+  session.answer<control::ShowBatch>({});
+  const control::BatchResults other{{{}}, 1, true, {.created = base::WallTime{1h}}};
+  session.answer<control::ReadBatchInOrder>(other);
+  session.answer<control::ReadBatch>(other);
+  for (const char* line : {"work results a", "work wait a"}) {
+    EXPECT_EQ(session.type(line), ExitCode::unknown) << line;
+    EXPECT_EQ(session.out, "");
+  }
+}
+
+TEST(WorkCancel, TakesAPrefixAlone) {
+  HistorySession session;
+  session.on<control::CancelWork>([](const control::CancelWork& request) {
+    EXPECT_EQ(request.filter, control::WorkFilter{.sender = "system/batch/crawl/"});
+    return control::WorkChanged{.changed = 5, .unanswered = {"n3"}, .batches = {"crawl/1"}};
+  });
+  EXPECT_EQ(session.type("work cancel --prefix crawl/"), ExitCode::partly_done);
+  EXPECT_EQ(session.out, "cancelled 5 jobs of 1 batch: crawl/1\n");
+  EXPECT_EQ(session.run({"work", "cancel", "--prefix", "", "--all"}), ExitCode::usage);
+  EXPECT_EQ(session.type("work cancel --prefix a --failing"), ExitCode::usage);
+}
+
+control::ScheduleStatus nightly_schedule(const std::string& outcome) {
+  return {.name = "nightly",
+          .to = "reports",
+          .message = "Report",
+          .cron = "0 3 * * *",
+          .runs = {{.outcome = outcome, .batch = "schedule/nightly/1", .why = "no paper"}}};
+}
+
+TEST(Schedule, IsSetWithTheOptionsOfASubmit) {
+  HistorySession session;
+  control::SetSchedule order;
+  session.on<control::SetSchedule>([&](const control::SetSchedule& request) {
+    order = request;
+    return control::ScheduleChanged{.is_new = true};
+  });
+  const auto set = [&](const std::string& input) {
+    return session.run(
+        {"schedule", "set", "nightly", "0 3 * * *", "--zone", "Europe/Berlin", "later", "Go",
+         "--each-line", "--allow-unhosted", "--attempts=3", "--overlap", "--start-within=1h"},
+        input);
+  };
+  EXPECT_EQ(set("{}\n{}\n"), ExitCode::done);
+  EXPECT_EQ(session.cluster.messages.at(0).target, "system/schedule/nightly");
+  EXPECT_EQ(order.cron + order.zone, "0 3 * * *Europe/Berlin");
+  EXPECT_EQ(order.messages.size(), 2U);
+  EXPECT_EQ(order.options,
+            (control::ScheduleOptions{.attempts = 3, .start_within = 1h, .overlaps = true}));
+  EXPECT_EQ(set(""), ExitCode::payload);
+  EXPECT_EQ(set(R"({"text": ")" + std::string(530'000, 'x') + "\"}\n"), ExitCode::payload);
+  for (const char* line : {"schedule set a @daily later Go", "schedule show a/",
+                           "schedule set a @daily later Go {} --delay 1h"}) {
+    EXPECT_EQ(session.type(line), ExitCode::usage) << line;
+  }
+  EXPECT_EQ(session.cluster.messages.size(), 1U);
+}
+
+TEST(Schedule, IsShownWithoutItsMessagesToALimitedKey) {
+  HistorySession session;
+  session.answer<control::ShowSchedule>(nightly_schedule("failed"));
+  EXPECT_EQ(session.type("schedule show nightly"), ExitCode::done);
+  EXPECT_TRUE(shows(session.out, "troupe work retry --batch=schedule/nightly/1"));
+  EXPECT_TRUE(shows(session.err, "hidden"));
+  EXPECT_EQ(session.type("schedule rm nightly"), ExitCode::not_allowed);
+}
+
+TEST(Schedule, StandsOutInTheListOfWorkAfterABadRun) {
+  HistorySession session;
+  for (const std::string outcome : {"failed", "refused", "skipped", "succeeded", "working"}) {
+    session.answer<control::ListSchedules>({{nightly_schedule(outcome)}});
+    session.type("work ls");
+    EXPECT_EQ(static_cast<bool>(shows(session.out, "no paper; see troupe schedule show nightly")),
+              outcome != "succeeded" && outcome != "working")
+        << outcome;
+    session.type("schedule ls");
+    EXPECT_TRUE(shows(session.out, outcome));
+  }
+  session.answer<control::RetryWork>({});
+  session.type("work run nightly");
+  EXPECT_TRUE(shows(session.err, "is the name of a schedule"));
+  session.type("__complete schedule run ni");
+  EXPECT_EQ(session.out, "nightly\t0 3 * * *: Report for reports\n");
+  session.type("__complete schedule set nightly @daily hits Inc");
+  EXPECT_TRUE(session.out.starts_with("Increment\t"));
+}
+
+TEST(Schedule, AndPlansSayThatANodeIsTooOld) {
+  HistorySession session;
+  session.cluster.status.members[1].version = "0.2.0";
+  session.answer<control::ShowBatch>({});
+  for (const char* line :
+       {"work submit later Go {} --allow-unhosted --delay 1h", "work results a",
+        "schedule set a @daily later Go {} --allow-unhosted", "schedule ls", "schedule run a"}) {
+    EXPECT_EQ(session.type(line), ExitCode::version) << line;
+    EXPECT_TRUE(shows(session.err, "n2 runs 0.2.0")) << line;
+  }
 }
 
 TEST(WorkIds, AreInEventsAndCompleted) {

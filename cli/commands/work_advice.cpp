@@ -8,6 +8,7 @@
 
 #include "base/text/suggest.hpp"
 #include "cli/commands/batch_commands.hpp"
+#include "cli/commands/schedule_text.hpp"
 #include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
 
@@ -102,6 +103,11 @@ Problem with_advice_for_id(Problem problem, const std::string& id, const Context
             fmt::format("write --batch={} instead, or {} for its first job", shell_word(id),
                         shell_word(id + "/0"))};
   }
+  if (has_schedule(id, context)) {
+    return {ExitCode::usage, "'" + id + "' is the name of a schedule",
+            "'troupe work' steers only the schedules of actors",
+            "use 'troupe schedule', as in: troupe schedule show " + shell_operand(id)};
+  }
   const std::string batch = batch_in_job_id(id);
   if (batch.empty() || id.find('@') != std::string::npos) {
     return problem;
@@ -134,7 +140,7 @@ std::string advice_for_receiver(const std::string& name, const Context& context)
   }
   for (const control::ReceiverLoad& row : load.receivers) {
     // A rule alone does not make a name right. The mistyped name may just have got one.
-    if (!row.rule || row.waiting + row.running + row.failing + row.paused > 0) {
+    if (!row.rule || row.waiting + row.running + row.failing + row.paused + row.scheduled > 0) {
       names.push_back(row.receiver);
     }
   }

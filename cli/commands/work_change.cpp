@@ -50,7 +50,8 @@ ChangeWords change_words(WorkVerb what) {
   if (what == WorkVerb::run) {
     return {"started", "would start", "are due, or run already"};
   }
-  return {"retried", "would retry", "run, have succeeded, or wait for their turn or time"};
+  return {"retried", "would retry",
+          "run, have succeeded, or wait for their turn, their time or another batch"};
 }
 
 std::string change_sentence(const WorkCommand& command, const control::WorkChanged& result) {
@@ -163,6 +164,33 @@ void advise_after_change(const WorkCommand& command, const control::WorkFilter& 
 }
 
 }  // namespace
+
+Done cancel_by_prefix(const WorkCommand& command, Context& context) {
+  const WorkAsking work{context};
+  const control::CancelWork request{.filter = {.sender = control::batch_prefix + command.prefix},
+                                    .is_dry_run = command.is_dry_run,
+                                    .wait_ms = work.wait_ms};
+  const auto result = ask_control(work.asking, request);
+  if (!result.ok()) {
+    return result.error();
+  }
+  const std::vector<std::string>& ids = result->batches;
+  Output& output = context.output;
+  if (output.options().format == Format::name) {
+    output.report({.names = ids});
+  } else if (ids.empty() && result->changed == 0) {
+    output.done(fmt::format("found no open batch whose id begins with '{}'", command.prefix), {},
+                to_value(*result));
+  } else {
+    output.done(
+        fmt::format("{} {} of {} {}: {}", command.is_dry_run ? "would cancel" : "cancelled",
+                    jobs_text(result->changed), ids.size(), ids.size() == 1 ? "batch" : "batches",
+                    base::abridged(fmt::format("{}", fmt::join(ids, ", ")))),
+        {}, to_value(*result));
+  }
+  output.flush();
+  return report_gaps(result->unanswered, result->unknown, output);
+}
 
 Done change_work(const WorkCommand& command, const control::WorkFilter& filter, Context& context) {
   if (filter == control::WorkFilter{} && !command.all) {

@@ -20,6 +20,13 @@ Done run_work_command(const WorkCommand& command, Context& context) {
                ? list_ended_jobs(command, context)
                : list_open_work(command, std::move(*filter), context);
   }
+  if (!command.prefix.empty() && (*filter != control::WorkFilter{} || command.all)) {
+    return Problem{ExitCode::usage, "--prefix takes no ids or filters", "it means whole batches",
+                   "leave them out; --dry-run shows the batches"};
+  }
+  if (!command.prefix.empty()) {
+    return cancel_by_prefix(command, context);
+  }
   if (!command.batch.empty() && (*filter != control::WorkFilter{} || command.all)) {
     return Problem{ExitCode::usage, "--batch takes no ids or filters", "it means the whole batch",
                    "for some of its jobs, give ids such as BATCH/7; 'troupe work ls --batch ID "

@@ -7,6 +7,7 @@
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/history_text.hpp"
 #include "cli/commands/pool_rules.hpp"
+#include "cli/commands/schedule_text.hpp"
 #include "cli/commands/work_advice.hpp"
 #include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_request.hpp"
@@ -135,6 +136,7 @@ Checked<control::WorkPage> read_pages(control::ListWork request, std::uint64_t l
 struct WorkSurroundings {
   std::optional<ListedBatches> batches;
   std::optional<control::EndedJobs> failed;
+  std::vector<std::string> schedules{};  ///< a sentence for each whose last run needs a person
 };
 
 /// Adds to `unknown` what it could not learn.
@@ -260,6 +262,10 @@ void add_open_tables(control::WorkPage page, const Context& context, std::vector
     page.longest.resize(std::min(page.longest.size(), longest_in_table));
     add("Running longest:", work_rows_report(page.longest));
   }
+  // The jobs of a batch that has not started are in the sums, but have no rows.
+  if (page.rows.empty()) {
+    return;
+  }
   add(is_cut ? fmt::format("{} {} of {}{}:", page.is_partial ? "Some" : "The first",
                            page.rows.size(), page.is_partial ? "at least " : "", page.total)
              : "",
@@ -271,6 +277,9 @@ void print_work_tables(const control::WorkPage& page, const WorkSurroundings& ar
   std::vector<Report> tables;
   if (!page.rules.empty()) {
     tables.push_back({.remarks = pool_rule_lines(page.rules, context.clock.wall_now())});
+  }
+  if (!around.schedules.empty()) {
+    tables.push_back({.remarks = around.schedules});
   }
   if (around.batches) {
     add_batch_table(*around.batches, context, tables);
@@ -366,7 +375,10 @@ Done list_open_work(const WorkCommand& command, control::WorkFilter filter, Cont
   if (!page.ok()) {
     return page.error();
   }
-  const WorkSurroundings around = surroundings_of(*request, page->unknown, context);
+  WorkSurroundings around = surroundings_of(*request, page->unknown, context);
+  if (has_tables && around.batches && request->filter.sender.empty()) {
+    around.schedules = troubled_schedule_lines(request->filter, context);
+  }
   if (has_tables) {
     print_work_tables(*page, around, context);
     output.flush();

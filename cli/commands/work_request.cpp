@@ -20,17 +20,12 @@ Problem wrong_work_option(std::string_view option, std::string why, std::string 
           std::move(todo)};
 }
 
-/// A duration counts back from now. A time may lack its zone, its seconds, or its time of day.
+/// A duration counts back from now.
 std::optional<base::WallTime> parse_moment(const std::string& text, base::WallTime now) {
   if (const auto ago = base::parse_duration(text)) {
     return *ago >= base::Duration{} ? std::optional{now - *ago} : std::nullopt;
   }
-  for (const char* const rest : {"", "Z", ":00Z", "T00:00:00Z"}) {
-    if (const auto time = base::parse_time(text + rest)) {
-      return time;
-    }
-  }
-  return std::nullopt;
+  return parse_wall_time(text);
 }
 
 /// In milliseconds first, because the time may be any.
@@ -40,6 +35,15 @@ std::int64_t ms_before(base::WallTime now, base::WallTime time) {
 }
 
 }  // namespace
+
+std::optional<base::WallTime> parse_wall_time(const std::string& text) {
+  for (const char* const rest : {"", "Z", ":00Z", "T00:00:00Z"}) {
+    if (const auto time = base::parse_time(text + rest)) {
+      return time;
+    }
+  }
+  return std::nullopt;
+}
 
 WorkAsking::WorkAsking(const Context& context) : asking(context.asking()) {
   if (context.settings.timeout_given) {
@@ -104,6 +108,14 @@ Checked<control::EndedFilter> ended_filter_of(const WorkCommand& command, base::
                              "--since 12h --until 8h means from 12 to 8 hours ago");
   }
   return filter;
+}
+
+bool has_receiver_and_message(const control::WorkFilter& filter, const std::string& receiver,
+                              const std::string& message) {
+  const std::string_view to = filter.receiver;
+  const bool has_receiver = to.ends_with('*') ? receiver.starts_with(to.substr(0, to.size() - 1))
+                                              : to.empty() || to == receiver;
+  return has_receiver && (filter.message.empty() || filter.message == message);
 }
 
 std::string option_for_open_work(const WorkCommand& command) {

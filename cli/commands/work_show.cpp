@@ -2,7 +2,9 @@
 #include <iterator>
 #include <utility>
 
+#include "cli/commands/batch_commands.hpp"
 #include "cli/commands/history_text.hpp"
+#include "cli/commands/start_text.hpp"
 #include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
@@ -40,6 +42,23 @@ void add_present_run(control::WorkRow& row, const Asking& asking) {
   }
 }
 
+/// Only its batch knows what a blocked job waits for.
+void add_awaited_batches(const control::WorkRow& row, const Context& context, Report& report) {
+  if (row.state != "blocked") {
+    return;
+  }
+  const control::BatchStatus batch =
+      stored_batch(row.job.substr(0, row.job.rfind('/')), context).value_or(control::BatchStatus{});
+  if (!batch.start) {
+    return;
+  }
+  const std::size_t names_max = batch.start->awaited.size();
+  report.rows.push_back({"waits for", batch_wait_text(batch, context.clock.wall_now(), names_max)});
+  if (std::string advice = advice_for_blocked_batch(batch); !advice.empty()) {
+    report.remarks.push_back(std::move(advice));
+  }
+}
+
 Value work_details_value(const control::WorkDetails& details) {
   Value::Object fields = fields_of(details.row);
   fields.push_back({"body", parse_json(details.body).value_or({})});
@@ -66,6 +85,7 @@ Done show_work(const std::string& id, Context& context) {
   add_present_run(details->row, asking);
   Output& output = context.output;
   Report report = work_details_report(*details, context.clock.wall_now());
+  add_awaited_batches(details->row, context, report);
   report.value = work_details_value(*details);
   output.report(report);
   const std::optional<control::JobStatus>& job = details->job;

@@ -10,6 +10,7 @@
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
 #include "cli/commands/pending_text.hpp"
+#include "cli/commands/start_text.hpp"
 #include "cli/payload/duration.hpp"
 
 namespace troupe::cli {
@@ -95,7 +96,7 @@ std::string work_message_text(const control::WorkDetails& details) {
   return details.row.message + " " + details.body + (is_cut ? " (without its large fields)" : "");
 }
 
-const char* batch_state(const control::BatchStatus& batch) {
+std::string batch_state(const control::BatchStatus& batch) {
   if (batch.to.empty()) {
     return "damaged";
   }
@@ -108,6 +109,9 @@ const char* batch_state(const control::BatchStatus& batch) {
   if (batch.is_paused) {
     return "paused";
   }
+  if (std::string state = batch_start_state(batch); !state.empty()) {
+    return state;
+  }
   return batch.is_closed ? "working" : "open";
 }
 
@@ -117,6 +121,32 @@ std::string batch_age_text(const control::BatchStatus& batch, base::WallTime now
 
 std::string batch_expiry_text(const control::BatchStatus& batch, base::WallTime now) {
   return batch.expires ? "in " + time_between_text(now, *batch.expires) : "";
+}
+
+/// A blocked batch has not failed. Its `failure` is about one of those that it waits for.
+std::string own_batch_failure(const control::BatchStatus& batch) {
+  return batch_start_state(batch) == "blocked" ? "" : batch.failure;
+}
+
+void add_batch_start(const control::BatchStatus& batch, base::WallTime now, Report& report) {
+  if (!batch.start) {
+    return;
+  }
+  const control::BatchStart& start = *batch.start;
+  if (!batch_start_state(batch).empty()) {
+    report.rows.push_back({"waits for", batch_wait_text(batch, now, start.awaited.size())});
+  } else if (start.state == "started") {
+    report.rows.push_back({"started", past_moment_text(start.time, now)});
+  }
+  if (start.deadline && !batch.is_over()) {
+    report.rows.push_back({"jobs begin by", coming_moment_text(*start.deadline, now)});
+  }
+  if (start.running_max > 0) {
+    report.rows.push_back({"running at most", std::to_string(start.running_max)});
+  }
+  if (std::string advice = advice_for_blocked_batch(batch); !advice.empty()) {
+    report.remarks.push_back(std::move(advice));
+  }
 }
 
 }  // namespace
@@ -151,15 +181,19 @@ std::string failure_nodes_text(const std::vector<control::NodeFailures>& nodes) 
 }
 
 Report batches_report(const std::vector<control::BatchStatus>& batches, base::WallTime now) {
+  const bool lacks_waits =
+      std::ranges::all_of(batches, [](auto& batch) { return batch_start_state(batch).empty(); });
   Report report;
-  report.columns = {{"BATCH"},        {"POOL"},      {"MESSAGE"}, {"STATE"},       {"DONE", true},
-                    {"FAILED", true}, {"AGE", true}, {"EXPIRES"}, {"LAST FAILURE"}};
+  report.columns = {{"BATCH"},       {"POOL"},       {"MESSAGE"},
+                    {"STATE"},       {"DONE", true}, {"FAILED", true},
+                    {"AGE", true},   {"EXPIRES"},    {"WAITS FOR", false, lacks_waits},
+                    {"LAST FAILURE"}};
   for (const control::BatchStatus& batch : batches) {
     report.rows.push_back({name_text(batch.id), name_text(batch.to), batch.message,
                            batch_state(batch), fmt::format("{}/{}", batch.ended(), batch.size),
                            std::to_string(batch.failed), batch_age_text(batch, now),
-                           batch_expiry_text(batch, now),
-                           base::abridged(batch.failure, note_bytes_max)});
+                           batch_expiry_text(batch, now), batch_wait_text(batch, now, 1),
+                           base::abridged(own_batch_failure(batch), note_bytes_max)});
   }
   return report;
 }
@@ -168,24 +202,27 @@ Report batch_details_report(const control::BatchStatus& batch, base::WallTime no
   Report report;
   report.headline = fmt::format("the batch {}: {}", name_text(batch.id), batch_state(batch));
   report.columns = {{"ABOUT"}, {"KNOWN"}};
+  const std::string start_state = batch_start_state(batch);
   report.rows = {{"pool", name_text(batch.to)},
                  {"message", batch.message},
                  {"jobs", std::to_string(batch.size)},
                  {"replied", std::to_string(batch.replied)},
                  {"failed", std::to_string(batch.failed)},
                  {"running", std::to_string(batch.running)},
-                 {"waiting", std::to_string(batch.size - batch.ended() - batch.running)},
+                 {start_state.empty() ? "waiting" : start_state,
+                  std::to_string(batch.size - batch.ended() - batch.running)},
                  {"age", batch_age_text(batch, now)},
                  {"expires", batch_expiry_text(batch, now)},
-                 {"last failure", batch.failure}};
+                 {"last failure", own_batch_failure(batch)}};
   if (batch.progress_total > 0) {
     const auto running =
         std::ranges::find(report.rows, "running", [](auto& row) { return row[0]; });
     running->back() += ", together at " + progress_text(batch.progress_done, batch.progress_total);
   }
+  add_batch_start(batch, now, report);
   if (batch.is_paused && !batch.is_over()) {
-    report.remarks = {"no further job begins until: troupe work resume --batch=" +
-                      shell_word(batch.id)};
+    report.remarks.push_back("no further job begins until: troupe work resume --batch=" +
+                             shell_word(batch.id));
   }
   report.names = {batch.id};
   return report;
@@ -222,18 +259,30 @@ std::string shell_operand(const std::string& text) {
 }
 
 Report work_totals_report(const std::vector<control::WorkTotal>& totals) {
-  const bool lacks_paused = std::ranges::all_of(totals, [](auto& one) { return one.paused == 0; });
+  const auto lacks = [&](std::uint64_t control::WorkTotal::* count) {
+    return std::ranges::all_of(totals, [count](auto& one) { return one.*count == 0; });
+  };
   Report report;
-  report.columns = {
-      {"RECEIVER"},      {"KIND"},          {"WAITING", true}, {"RUNNING", true},
-      {"FAILING", true}, {"OVERDUE", true}, {"OLDEST", true},  {"PAUSED", true, lacks_paused}};
+  report.columns = {{"RECEIVER"},
+                    {"KIND"},
+                    {"WAITING", true},
+                    {"RUNNING", true},
+                    {"FAILING", true},
+                    {"OVERDUE", true},
+                    {"OLDEST", true},
+                    {"PAUSED", true, lacks(&control::WorkTotal::paused)},
+                    {"SCHEDULED", true, lacks(&control::WorkTotal::scheduled)},
+                    {"BLOCKED", true, lacks(&control::WorkTotal::blocked)}};
   for (const control::WorkTotal& total : totals) {
-    const bool is_early = total.kind == "reminder" && total.oldest_ms == 0;
+    const bool is_early =
+        total.oldest_ms == 0 &&
+        (total.kind == "reminder" || total.waiting + total.running + total.failing == 0);
     report.rows.push_back({name_text(total.receiver), total.kind, std::to_string(total.waiting),
                            std::to_string(total.running), std::to_string(total.failing),
                            std::to_string(total.overdue),
                            is_early ? "" : uptime_text(total.oldest_ms),
-                           std::to_string(total.paused)});
+                           std::to_string(total.paused), std::to_string(total.scheduled),
+                           std::to_string(total.blocked)});
   }
   return report;
 }
@@ -316,6 +365,7 @@ Report work_details_report(const control::WorkDetails& details, base::WallTime n
   add("worker", row.worker);
   add("runs for", run_time_text(row, row.running_ms));
   add("progress", progress_text(row.done, row.total));
+  add("checkpoint", job.checkpoint_bytes == 0 ? "" : fmt::format("{} bytes", job.checkpoint_bytes));
   add("quiet for", run_time_text(row, row.quiet_ms));
   add("overdue", row.is_overdue && !is_reminder ? "it was asked to stop, and goes on" : "");
   add("next", next_text(row) + (row.next_ms > 0 && row.state != "running"
@@ -323,7 +373,7 @@ Report work_details_report(const control::WorkDetails& details, base::WallTime n
                                     : ""));
   add("paused",
       row.state != "paused" ? "" : (row.is_batch_paused ? "with its batch" : "with its pool"));
-  add("last failure", row.failure);
+  add("last failure", row.state == "blocked" ? "" : row.failure);
   if (const std::string last_run = last_run_text(row.last_outcome, row.last_ago_ms, row.last_why);
       !last_run.empty()) {
     report.headline += "; " + last_run;

@@ -5,6 +5,7 @@ OLD_NODE is roll_node.cpp, built with that release. OLD_PYTHON holds its Python 
 
 import contextlib
 import itertools
+import json
 import os
 import random
 import subprocess
@@ -14,6 +15,8 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from urllib.error import HTTPError
+from urllib.request import Request, urlopen
 
 import troupe
 from nodes import PROGRAMS, WAIT_SECONDS, Node, StoreTest, eventually
@@ -365,6 +368,37 @@ class OnAFolder(Promises, StoreTest):
 class OnPostgres(Promises, StoreTest):
     def store(self):
         return Server(self).url()
+
+
+class BesideAnOldNode(StoreTest):
+    def test_the_shell_and_http_refuse_what_it_would_ignore(self):
+        old = Node(self, "n1", "--store", "s", OLD, program=NODES[OLD]).ready()
+        flags = ["--store", "s", "--seeds", old.address(), "--http", "127.0.0.1:0"]
+        new = Node(self, "n2", *flags, NEW, program=NODES[NEW]).ready()
+        door = new.says(r"serving (http://[0-9.:]+)/")[1]
+        jobs = {"pool": "performers", "message": "Perform", "messages": [{}]}
+        words = ["performers", "Perform", "{}"]
+        # Some of these names fall to each node.
+        for name in "abcdef":
+            for node, line in itertools.product(
+                (old, new),
+                (
+                    ["work", "submit", *words, "--id", name, "--delay", "1h"],
+                    ["schedule", "set", name, "0 3 * * *", *words],
+                ),
+            ):
+                done = node.command(*line)
+                self.assertEqual(done.returncode, 76, done.stderr)
+            for route, fields in [
+                ("batches", {"id": name, "delay": "1h"}),
+                ("schedules", {"name": name, "cron": "0 3 * * *"}),
+            ]:
+                body, headers = json.dumps(jobs | fields), {"Content-Type": "application/json"}
+                with self.assertRaises(HTTPError) as refusal:
+                    urlopen(Request(f"{door}/v1/{route}?timeout=30s", body.encode(), headers))
+                with refusal.exception as answer:
+                    problem = json.load(answer)
+                self.assertEqual(problem["code"], "version_mismatch", problem)
 
 
 unittest.main()

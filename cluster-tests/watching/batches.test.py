@@ -151,6 +151,42 @@ class Batches(StoreTest):
         self.assertEqual({one["id"]: one.get("reply") for one in results}, {"a/0": None, "a/1": 1})
         self.assertIn("of its program", node.command("work", "limit", "squares", "--reset").stdout)
 
+    def table(self, node: Node) -> str:
+        return node.command("work", "ls").stdout
+
+    def test_a_scheduled_batch_is_not_failing_and_ends_with_its_prefix(self) -> None:
+        node = Node(self, "n1").ready()
+        for name, when in [("a/1", "--delay=1h"), ("a/2", "--start-at=2033-01-04 03:00")]:
+            done = node.command(*SQUARES, numbers(0, 2), "--id", name, when)
+            self.assertIn("has 2 jobs for squares, and is scheduled for", done.stdout)
+        self.assertRegex(self.table(node), r"a/2 .* scheduled .* 2033-01-04T03:00:00Z, in ")
+        self.assertRegex(self.table(node), r"SCHEDULED\nsquares +job +0 +0 +0 +0 +\S+ +4\n")
+        self.assertIn("the batch a/1 for squares is scheduled", node.command("top").stdout)
+        missing = node.command(*SQUARES, "{}", "--after", "a/3")
+        self.assertEqual(missing.returncode, 68, missing.stderr)
+        done = node.command("work", "cancel", "--prefix", "a/")
+        self.assertIn("cancelled 4 jobs of 2 batches", done.stdout)
+
+    def test_a_schedule_is_set_and_its_failed_run_stands_out(self) -> None:
+        node = Node(self, "n1", "--pool", "exists=test -e {file}").ready()
+        words = ["exists", "Run", '{"file": "none"}', "--attempts=1", "--zone=Europe/Berlin"]
+        for verb in ("created", "kept"):
+            done = node.command("schedule", "set", "nightly", "0 3 L * *", *words)
+            self.assertIn(f"{verb} the schedule nightly", done.stdout, done.stderr)
+        self.assertEqual(node.command("schedule", "set", "b", "0 25 * * *", *words).returncode, 64)
+        batch = node.command("schedule", "run", "nightly", "-o", "name").stdout.strip()
+        self.assertEqual(node.command("work", "wait", batch).returncode, 2)
+        eventually(lambda: "nightly: last run FAILED" in self.table(node), "the failed run")
+        self.assertIn(f"retry --batch={batch}", node.command("schedule", "show", "nightly").stdout)
+        shown = json.loads(node.command("schedule", "show", "nightly", "-o", "json").stdout)
+        self.assertEqual(shown["messages"], [{"file": "none"}])
+        node.command("schedule", "pause", "nightly").check_returncode()
+        self.assertRegex(node.command("schedule", "ls").stdout, r"nightly .* paused +failed")
+        self.assertIn("runs next at", node.command("schedule", "resume", "nightly").stdout)
+        self.assertIn("did you mean 'nightly'", node.command("schedule", "rm", "nigthly").stderr)
+        node.command("schedule", "rm", "nightly").check_returncode()
+        self.assertEqual(node.command("schedule", "show", "nightly").returncode, 68)
+
     def test_a_pipe_is_submitted_and_followed_across_a_restart(self) -> None:
         flags = ["--store", "store", "--listen", f"tcp://{free_address()}"]
         node = Node(self, "n1", *flags).ready()

@@ -1,0 +1,266 @@
+#include "cli/commands/job_input.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <fstream>
+#include <functional>
+#include <sstream>
+#include <system_error>
+#include <utility>
+
+#include "base/text/suggest.hpp"
+#include "base/text/time_text.hpp"
+#include "cli/commands/batch_asker.hpp"
+#include "cli/commands/work_request.hpp"
+#include "cli/payload/payload_reader.hpp"
+#include "cli/payload/payload_source.hpp"
+#include "cli/store/progress_bar.hpp"
+
+namespace troupe::cli {
+
+namespace {
+
+constexpr const char* pass_a_path =
+    "keep the data in a file or an object store, and pass its path or URL";
+
+/// A pool that has not started yet is only among the kinds.
+std::string similar_kind(const std::string& pool, const Context& context) {
+  const auto types = ask_control(context.asking(), control::Types{}).value_or({});
+  std::vector<std::string> names;
+  names.reserve(types.kinds.size());
+  for (const control::KindRow& kind : types.kinds) {
+    names.push_back(kind.kind);
+  }
+  return base::did_you_mean(pool, names);
+}
+
+/// For a message that the pool lacks, so that the advice names none that could not be a job.
+control::KindRow with_only_jobs(const control::KindRow& kind) {
+  control::KindRow jobs = kind;
+  std::erase_if(jobs.messages, [](const auto& message) { return !message.is_idempotent; });
+  return jobs.messages.empty() ? kind : jobs;
+}
+
+Checked<base::Bytes> encode_job(const Receiver& pool, const Checked<Value>& payload) {
+  if (!payload.ok()) {
+    return payload.error();
+  }
+  if (!pool.is_described && payload->object() == nullptr) {
+    return Problem{ExitCode::payload, "the payload is no JSON object",
+                   "a message has fields with names", R"(write it like {"number": 7})"};
+  }
+  auto body = pool.is_described ? encode_payload(pool.structs, pool.message.name, *payload)
+                                : encode_untyped(*payload);
+  if (!body.ok()) {
+    const bool is_bug = body.error().code == base::Errc::internal;
+    return Problem{is_bug ? ExitCode::internal : ExitCode::payload, body.error().context, pool.fits,
+                   is_bug ? "report this with the actor's kind" : "correct it"};
+  }
+  if (body->size() > control::batch_value_bytes_max) {
+    return Problem{ExitCode::payload, "the message is too large", "a message has at most 16 MiB",
+                   pass_a_path};
+  }
+  return std::move(*body);
+}
+
+/// Gives `take` the message of each payload. Calls `on_pause`, if given, before it waits for a
+/// line.
+Checked<void> read_jobs(std::istream& input, const InputTerms& terms, const Receiver& pool,
+                        const std::function<Checked<void>(base::Bytes)>& take,
+                        const std::function<Checked<void>()>& on_pause = {}) {
+  PayloadReader lines{input, terms};
+  for (;;) {
+    auto line = on_pause ? lines.next(PayloadReader::Wait::no) : std::nullopt;
+    if (!line) {
+      if (auto paused = on_pause ? on_pause() : Checked<void>{}; !paused.ok()) {
+        return paused;
+      }
+      line = lines.next(PayloadReader::Wait::yes);
+    }
+    if (!line) {
+      break;
+    }
+    auto body = encode_job(pool, *line);
+    if (!body.ok()) {
+      Problem problem = body.error();
+      problem.what = lines.place() + ": " + problem.what;
+      return problem;
+    }
+    if (auto taken = take(std::move(*body)); !taken.ok()) {
+      return taken;
+    }
+  }
+  if (input.bad()) {
+    return Problem{ExitCode::input_file, fmt::format("cannot read line {}", lines.lines_read() + 1),
+                   std::generic_category().message(errno),
+                   "give a file or a pipe with one JSON object on each line"};
+  }
+  return {};
+}
+
+/// An input that can be read twice is checked first, so that a bad line leaves no half of a batch.
+Checked<void> read_job_lines(std::istream& input, const std::string& source, const Receiver& pool,
+                             JobTaker& taker, const Context& context) {
+  ProgressBar bar{context.output.terminal(), context.clock};
+  InputTerms terms = input_terms(pool, source, context.output);
+  terms.note = [&](const std::string& text) {
+    bar.clear();
+    context.output.note(text);
+  };
+  std::uint64_t count = 0;
+  const std::istream::pos_type start = input.tellg();
+  const bool is_file = start != std::istream::pos_type{-1};
+  if (is_file) {
+    auto checked = read_jobs(input, terms, pool, [&](const base::Bytes& /*unused*/) {
+      bar.show(++count, "lines checked");
+      return Checked<void>{};
+    });
+    bar.clear();
+    if (!checked.ok()) {
+      return checked;
+    }
+    bar.expect(std::exchange(count, 0));
+    terms.note = {};
+    input.clear();
+    input.seekg(start);
+  }
+  const auto add = [&](base::Bytes body) {
+    bar.show(++count, "jobs submitted");
+    return taker.add(std::move(body));
+  };
+  // The jobs of a slow pipe begin as they come.
+  auto read = is_file ? read_jobs(input, terms, pool, add)
+                      : read_jobs(input, terms, pool, add, [&] { return taker.flush(); });
+  bar.clear();
+  return read;
+}
+
+/// Whether a whole JSON value fills the first line, and more follows.
+bool has_json_lines(std::string_view text) {
+  const std::size_t end = text.find('\n', text.find('{'));
+  return text.find_first_not_of(" \t\r\n", end) != std::string_view::npos &&
+         parse_payload_line(text.substr(0, end), {}).ok();
+}
+
+}  // namespace
+
+Checked<control::PlanBatch> terms_of_batch(const SubmitCommand& command, base::Duration retention) {
+  control::BatchPlan plan{.start_at = parse_wall_time(command.start_at),
+                          .running_max = command.running_max,
+                          .after = command.after};
+  control::SubmitBatch part{.to = command.pool,
+                            .message = command.message,
+                            .attempts = command.attempts,
+                            .priority = command.priority,
+                            .key = command.key,
+                            .retention = retention};
+  struct Time {
+    const char* option;
+    const std::string& text;
+    base::Duration& value;
+  };
+  for (const Time& time : {Time{"--backoff", command.backoff, part.backoff},
+                           Time{"--attempt-timeout", command.attempt_timeout, part.timeout},
+                           Time{"--retention", command.retention, part.retention},
+                           Time{"--delay", command.delay, plan.delay},
+                           Time{"--start-within", command.start_within, plan.start_within}}) {
+    const auto parsed = time.text.empty() ? time.value : base::parse_duration(time.text);
+    if (!parsed || *parsed < base::Duration{}) {
+      return Problem{ExitCode::usage, fmt::format("wrong value for {}", time.option),
+                     "'" + time.text + "' is not a time", "write it as 500ms, 30s, 10m, 2h or 7d"};
+    }
+    time.value = *parsed;
+  }
+  if (!command.start_at.empty() && !plan.start_at) {
+    return Problem{ExitCode::usage, "wrong value for --start-at",
+                   "'" + command.start_at + "' is not a date with a time",
+                   "write '2027-01-04 03:00' for UTC, or 2027-01-04T03:00:00+01:00. For a time "
+                   "from now, use --delay"};
+  }
+  for (const std::string& id : plan.after) {
+    if (auto problem = BatchAsker::problem_of_id(id)) {
+      problem->what.insert(0, "--after: ");
+      return std::move(*problem);
+    }
+  }
+  return control::PlanBatch{command.pool, command.message, std::move(plan), std::move(part)};
+}
+
+Checked<void> check_job_input(const SubmitCommand& command, const std::string& words) {
+  if (!command.payload && !command.each_line) {
+    return Problem{ExitCode::usage, words + " needs a payload, or --each-line",
+                   "it reads its input only when it is told to",
+                   "add --each-line for one job for each line of the input, - for one job from "
+                   "the input, or '{}' for one job with default fields"};
+  }
+  return {};
+}
+
+void note_timeout_flag(const SubmitCommand& command, Output& output) {
+  if (command.has_timeout_flag && command.attempt_timeout.empty()) {
+    output.note(
+        "--timeout is how long this command waits for a node; the time limit of a job is "
+        "--attempt-timeout");
+  }
+}
+
+Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context) {
+  const auto kind = find_kind(command.pool, context);
+  if (!kind.ok()) {
+    Problem problem = kind.error();
+    if (problem.code != ExitCode::unknown) {
+      return problem;
+    }
+    if (command.allows_unhosted) {
+      return Receiver{};
+    }
+    const std::string hint = problem.todo.starts_with("did you mean")
+                                 ? problem.todo
+                                 : similar_kind(command.pool, context);
+    return Problem{
+        ExitCode::unknown, "no node hosts '" + command.pool + "'",
+        "its jobs would wait until a node or a worker has this name",
+        hint + (hint.empty() ? "if" : " If") + " its workers start later, add --allow-unhosted"};
+  }
+  auto pool = receiver_in(*kind, command.pool, command.message);
+  if (!pool.ok()) {
+    return receiver_in(with_only_jobs(*kind), command.pool, command.message);
+  }
+  if (pool->is_described && !pool->message.is_idempotent) {
+    return Problem{ExitCode::payload, "'" + command.message + "' cannot be a job",
+                   "a job may run again, and this message is not idempotent",
+                   "give it 'static constexpr bool idempotent = true', or use 'troupe ask'"};
+  }
+  return pool;
+}
+
+Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool, JobTaker& taker,
+                             const Context& context) {
+  const std::string source = command.payload.value_or("-");
+  if (command.each_line && source == "-") {
+    return read_job_lines(context.input, source, pool, taker, context);
+  }
+  if (command.each_line && source.starts_with('@')) {
+    if (std::ifstream file{source.substr(1), std::ios::binary}; file.is_open()) {
+      return read_job_lines(file, source, pool, taker, context);
+    }
+  }
+  const auto text = read_payload(command.payload, context.input);
+  if (!text.ok()) {
+    return text.error();
+  }
+  if (command.each_line) {
+    std::istringstream given{*text};
+    return read_job_lines(given, source, pool, taker, context);
+  }
+  auto body = encode_job(pool, parse_payload(*text, "the payload", pool.fits));
+  if (!body.ok() && has_json_lines(*text)) {
+    return Problem{ExitCode::payload, "the payload has several lines of JSON",
+                   "without --each-line, it is one job", "add --each-line for one job a line"};
+  }
+  return body.ok() ? taker.add(std::move(*body)) : body.error();
+}
+
+}  // namespace troupe::cli

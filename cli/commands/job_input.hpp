@@ -1,0 +1,33 @@
+#pragma once
+
+#include <string>
+
+#include "cli/commands/receiver.hpp"
+#include "cli/context.hpp"
+
+// The jobs and options that `troupe work submit` and `troupe schedule set` read.
+
+namespace troupe::cli {
+
+/// Takes encoded messages in their order.
+class JobTaker {
+ public:
+  virtual ~JobTaker() = default;
+  [[nodiscard]] virtual Checked<void> add(base::Bytes body) = 0;
+  /// The input is a pipe, and has nothing more for now.
+  [[nodiscard]] virtual Checked<void> flush() { return {}; }
+};
+
+/// A first part without messages. Its retention is `retention` unless the command has one.
+[[nodiscard]] Checked<control::PlanBatch> terms_of_batch(const SubmitCommand& command,
+                                                         base::Duration retention);
+/// Fails if the command has no payload. `words` name the command.
+[[nodiscard]] Checked<void> check_job_input(const SubmitCommand& command, const std::string& words);
+/// Fails unless the pool can take the message as a job.
+[[nodiscard]] Checked<Receiver> find_pool(const SubmitCommand& command, const Context& context);
+/// Points to --attempt-timeout, if --timeout was probably taken for it.
+void note_timeout_flag(const SubmitCommand& command, Output& output);
+[[nodiscard]] Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool,
+                                           JobTaker& taker, const Context& context);
+
+}  // namespace troupe::cli

@@ -1,0 +1,259 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/text/characters.hpp"
+#include "base/text/suggest.hpp"
+#include "cli/commands/batch_asker.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/commands/job_input.hpp"
+#include "cli/commands/schedule_text.hpp"
+#include "cli/commands/work_request.hpp"
+#include "cli/commands/work_text.hpp"
+
+// `troupe schedule`.
+
+namespace troupe::cli {
+
+namespace {
+
+using ScheduleVerb = ScheduleCommand::What;
+
+/// Keeps the messages of a schedule, up to its limits.
+class ScheduleJobs final : public JobTaker {
+ public:
+  [[nodiscard]] Checked<void> add(base::Bytes body) override {
+    bytes_ += body.size();
+    if (messages.size() == control::batch_part_messages || bytes_ > control::schedule_bytes_max) {
+      return Problem{ExitCode::payload, "the messages are too many or too large for a schedule",
+                     fmt::format("it has at most {}, of {} KiB together",
+                                 control::batch_part_messages, control::schedule_bytes_max >> 10U),
+                     "let it run one job that submits the others"};
+    }
+    messages.push_back(std::move(body));
+    return {};
+  }
+
+  std::vector<base::Bytes> messages;
+
+ private:
+  std::size_t bytes_ = 0;
+};
+
+void print_schedule_change(const std::string& sentence, const std::string& name,
+                           const control::ScheduleChanged& change, Output& output) {
+  Value::Object fields = *to_value(change.status).object();
+  fields.push_back({"is_new", change.is_new});
+  fields.push_back({"is_changed", change.is_changed});
+  output.done(sentence, name, fields);
+  output.flush();
+}
+
+Done set_schedule(const ScheduleCommand& command, Context& context) {
+  const auto checked = check_job_input(command.jobs, "troupe schedule set");
+  const auto terms = checked.ok()
+                         ? terms_of_batch(command.jobs, control::schedule_retention_default)
+                         : checked.error();
+  const auto pool = terms.ok() ? find_pool(command.jobs, context) : terms.error();
+  if (!pool.ok()) {
+    return pool.error();
+  }
+  note_timeout_flag(command.jobs, context.output);
+  ScheduleJobs jobs;
+  if (const auto read = read_job_input(command.jobs, *pool, jobs, context); !read.ok()) {
+    return read.error();
+  }
+  if (jobs.messages.empty()) {
+    return Problem{ExitCode::payload, "the input has no job", "a schedule needs at least one",
+                   "check the file or the pipe; the schedule is unchanged"};
+  }
+  control::SetSchedule order{terms->to, terms->message, command.cron, command.zone,
+                             std::move(jobs.messages)};
+  order.options = {.attempts = terms->part.attempts,
+                   .backoff = terms->part.backoff,
+                   .timeout = terms->part.timeout,
+                   .priority = terms->part.priority,
+                   .key = terms->part.key,
+                   .retention = terms->part.retention,
+                   .start_within = terms->plan.start_within,
+                   .running_max = terms->plan.running_max,
+                   .overlaps = command.overlaps,
+                   .is_typed = pool->is_described};
+  const auto change = BatchAsker{command.name, context, true, BatchAsker::schedule}.ask(order);
+  if (!change.ok()) {
+    return change.error();
+  }
+  const char* const verb = change->is_new ? "created" : (change->is_changed ? "changed" : "kept");
+  print_schedule_change(fmt::format("{} the schedule {}, with {} for {}; {}", verb, command.name,
+                                    jobs_text(change->status.size), change->status.to,
+                                    schedule_next_text(change->status, context.clock.wall_now())),
+                        command.name, *change, context.output);
+  return ExitCode::done;
+}
+
+Done list_schedules(const std::string& prefix, Context& context) {
+  const WorkAsking work{context};
+  control::ListSchedules request{.prefix = prefix};
+  control::ScheduleList all;
+  do {
+    auto page = ask_control(work.asking, request);
+    if (!page.ok()) {
+      return page.error();
+    }
+    std::ranges::move(page->schedules, std::back_inserter(all.schedules));
+    append_new(all.unknown, page->unknown);
+    request.after = page->next;
+  } while (!request.after.empty());
+  Output& output = context.output;
+  Report report = schedules_report(all.schedules, context.clock.wall_now());
+  Value::List values;
+  for (const control::ScheduleStatus& schedule : all.schedules) {
+    report.names.push_back(schedule.name);
+    values.push_back(to_value(schedule));
+  }
+  report.value = std::move(values);
+  if (all.schedules.empty() && output.options().has_tables()) {
+    output.note(
+        "found no schedule; 'troupe schedule set' makes one, and 'troupe work ls --kind reminder' "
+        "lists those of actors");
+  } else {
+    output.report(report);
+  }
+  output.flush();
+  return report_unknown(all.unknown, output);
+}
+
+Done show_schedule(BatchAsker& schedule, const control::ScheduleStatus& status, Context& context) {
+  const auto read = schedule.ask(control::ReadSchedule{status.to, status.message});
+  // The status ignores the patterns of a key, and the messages do not.
+  if (!read.ok() && read.error().code != ExitCode::not_allowed) {
+    return read.error();
+  }
+  Value::List messages;
+  for (const base::Bytes& message : read.value_or({}).messages) {
+    messages.push_back(decode_reply(message).value_or({}));
+  }
+  Output& output = context.output;
+  Report report = schedule_details_report(status, messages, context.clock.wall_now());
+  Value::Object fields = *to_value(status).object();
+  fields.push_back({"messages", read.ok() ? Value{std::move(messages)} : Value{}});
+  report.value = std::move(fields);
+  output.report(report);
+  if (output.options().has_tables() && !status.runs.empty()) {
+    output.text("\n");
+    output.report(schedule_batches_report(status));
+  }
+  output.flush();
+  if (!read.ok()) {
+    output.note("the messages are hidden: they need a key that may submit them");
+  }
+  return ExitCode::done;
+}
+
+Done run_schedule(BatchAsker& schedule, const control::ScheduleStatus& before, Context& context) {
+  const auto change = schedule.ask(control::RunSchedule{before.to, before.message});
+  if (!change.ok()) {
+    Problem problem = change.error();
+    if (problem.code == ExitCode::negative || problem.code == ExitCode::try_again) {
+      problem.todo = "see its runs first: troupe schedule show " + shell_operand(schedule.id());
+    }
+    return problem;
+  }
+  const std::vector<control::ScheduleRun>& runs = change->status.runs;
+  const control::ScheduleRun run = runs.empty() ? control::ScheduleRun{} : runs.front();
+  if (run.outcome == "refused") {
+    return Problem{ExitCode::negative,
+                   "the batch of the schedule " + schedule.id() + " was refused", run.why,
+                   "correct it with 'troupe schedule set'"};
+  }
+  print_schedule_change(
+      fmt::format("the schedule {} has submitted the batch {}", schedule.id(), run.batch),
+      run.batch, *change, context.output);
+  context.output.note("for its results: troupe work wait " + shell_operand(run.batch));
+  return ExitCode::done;
+}
+
+Done pause_schedule(BatchAsker& schedule, const control::ScheduleStatus& before, bool resumes,
+                    Context& context) {
+  const auto change = schedule.ask(control::PauseSchedule{before.to, before.message, resumes});
+  if (!change.ok()) {
+    return change.error();
+  }
+  const std::string& name = schedule.id();
+  const std::string sentence =
+      resumes
+          ? fmt::format("{} the schedule {}; {}",
+                        before.is_paused ? "resumed" : "nobody has paused", name,
+                        schedule_next_text(change->status, context.clock.wall_now()))
+          : fmt::format("paused the schedule {}; the batches that it has submitted go on", name);
+  print_schedule_change(sentence, name, *change, context.output);
+  return ExitCode::done;
+}
+
+Done remove_schedule(BatchAsker& schedule, const control::ScheduleStatus& before,
+                     Context& context) {
+  const auto change = schedule.ask(control::RemoveSchedule{before.to, before.message});
+  if (!change.ok()) {
+    return change.error();
+  }
+  print_schedule_change("removed the schedule " + schedule.id() + "; its batches stay, and go on",
+                        schedule.id(), *change, context.output);
+  return ExitCode::done;
+}
+
+Problem with_similar_schedule(Problem problem, const std::string& name, const Context& context) {
+  if (problem.code != ExitCode::unknown) {
+    return problem;
+  }
+  const auto page = ask_control(context.asking(), control::ListSchedules{}).value_or({});
+  std::vector<std::string> names;
+  std::ranges::transform(page.schedules, std::back_inserter(names), &control::ScheduleStatus::name);
+  if (std::string hint = base::did_you_mean(name, names); !hint.empty()) {
+    problem.todo = std::move(hint);
+  }
+  return problem;
+}
+
+Done run_schedule_command(const ScheduleCommand& command, Context& context) {
+  const std::string& name = command.name;
+  if (command.what == ScheduleVerb::list) {
+    return list_schedules(name, context);
+  }
+  if (name.empty() || name.size() > control::schedule_name_bytes_max || name.ends_with('/')) {
+    return Problem{ExitCode::usage,
+                   "no schedule can have the name '" + base::abridged(name, 40) + "'",
+                   fmt::format("a name has 1 to {} bytes, and does not end with a slash",
+                               control::schedule_name_bytes_max),
+                   "choose one such as nightly"};
+  }
+  if (command.what == ScheduleVerb::set) {
+    return set_schedule(command, context);
+  }
+  // A key with patterns must name the pool and the message for all else.
+  BatchAsker schedule{name, context, false, BatchAsker::schedule};
+  const auto status = schedule.ask(control::ShowSchedule{});
+  if (!status.ok()) {
+    return with_similar_schedule(status.error(), name, context);
+  }
+  switch (command.what) {
+    case ScheduleVerb::run: return run_schedule(schedule, *status, context);
+    case ScheduleVerb::pause: return pause_schedule(schedule, *status, false, context);
+    case ScheduleVerb::resume: return pause_schedule(schedule, *status, true, context);
+    case ScheduleVerb::remove: return remove_schedule(schedule, *status, context);
+    default: return show_schedule(schedule, *status, context);
+  }
+}
+
+}  // namespace
+
+Done run_command(const ScheduleCommand& command, Context& context) {
+  Done done = run_schedule_command(command, context);
+  if (!done.ok()) {
+    return with_old_nodes(done.error(), "troupe schedule", context);
+  }
+  return done;
+}
+
+}  // namespace troupe::cli

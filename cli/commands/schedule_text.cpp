@@ -1,0 +1,188 @@
+#include "cli/commands/schedule_text.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text/characters.hpp"
+#include "base/text/time_text.hpp"
+#include "cli/commands/pending_text.hpp"
+#include "cli/commands/start_text.hpp"
+#include "cli/commands/work_request.hpp"
+#include "cli/commands/work_text.hpp"
+
+namespace troupe::cli {
+
+namespace {
+
+constexpr std::size_t schedule_why_bytes_max = 100;
+constexpr std::size_t schedule_messages_in_table = 5;
+constexpr std::size_t troubled_schedules_named = 10;
+/// `troupe work ls` is an overview, whose cost must not grow with the number of schedules.
+constexpr std::size_t schedule_pages_in_overview = 10;
+
+bool has_troubled_run(const control::ScheduleStatus& schedule) {
+  if (schedule.runs.empty()) {
+    return false;
+  }
+  const std::string& outcome = schedule.runs.front().outcome;
+  return outcome == "failed" || outcome == "refused" || outcome == "skipped";
+}
+
+std::string last_schedule_run_text(const control::ScheduleStatus& schedule, base::WallTime now) {
+  if (schedule.runs.empty()) {
+    return {};
+  }
+  const control::ScheduleRun& run = schedule.runs.front();
+  if (run.outcome == "working") {
+    return "last run began " + time_between_text(run.due, now) + " ago, and is not over";
+  }
+  const base::Duration ago = std::max(now - run.ended.value_or(run.due), base::Duration{});
+  return last_run_text(run.outcome, ago / std::chrono::milliseconds{1},
+                       base::abridged(run.why, schedule_why_bytes_max));
+}
+
+/// Empty for 0, which means no limit.
+std::string schedule_limit_text(base::Duration time) {
+  constexpr base::Duration zero{};
+  if (time == zero) {
+    return {};
+  }
+  if (time % std::chrono::days{1} == zero) {
+    return fmt::format("{}d", time / std::chrono::days{1});
+  }
+  return time % std::chrono::hours{1} == zero ? fmt::format("{}h", time / std::chrono::hours{1})
+                                              : base::exact_text(time);
+}
+
+}  // namespace
+
+Report schedules_report(const std::vector<control::ScheduleStatus>& schedules, base::WallTime now) {
+  Report report;
+  report.columns = {{"SCHEDULE"}, {"CRON"},       {"ZONE"}, {"POOL"},
+                    {"MESSAGE"},  {"JOBS", true}, {"NEXT"}, {"AT", false, true},
+                    {"LAST RUN"}, {"AGO", true},  {"WHY"}};
+  for (const control::ScheduleStatus& schedule : schedules) {
+    const bool has_run = !schedule.runs.empty();
+    const control::ScheduleRun run = has_run ? schedule.runs.front() : control::ScheduleRun{};
+    const std::string next =
+        schedule.next_time ? "in " + time_between_text(now, *schedule.next_time) : "";
+    report.rows.push_back({name_text(schedule.name), schedule.cron, schedule.zone,
+                           name_text(schedule.to), schedule.message, std::to_string(schedule.size),
+                           schedule.is_paused ? "paused" : next, moment_text(schedule.next_time),
+                           run.outcome,
+                           has_run ? time_between_text(run.ended.value_or(run.due), now) : "",
+                           base::abridged(run.why, schedule_why_bytes_max)});
+  }
+  return report;
+}
+
+Report schedule_details_report(const control::ScheduleStatus& schedule, const Value::List& messages,
+                               base::WallTime now) {
+  const control::ScheduleOptions& options = schedule.options;
+  const std::string last_run = last_schedule_run_text(schedule, now);
+  Report report;
+  report.headline = fmt::format("the schedule {} is {}; {}", name_text(schedule.name),
+                                schedule.is_paused ? "paused" : "active",
+                                last_run.empty() ? "it has not run yet" : last_run);
+  report.columns = {{"ABOUT"}, {"KNOWN"}};
+  const auto add = [&](const char* about, std::string known) {
+    if (!known.empty()) {
+      report.rows.push_back({about, std::move(known)});
+    }
+  };
+  add("cron", fmt::format("{} ({})", schedule.cron, schedule.zone));
+  add("next", schedule.next_time ? coming_moment_text(*schedule.next_time, now) : "");
+  add("pool", name_text(schedule.to));
+  add("jobs", fmt::format("{} in each run", schedule.size));
+  add("message", messages.empty() ? schedule.message : "");
+  const std::size_t shown = std::min(messages.size(), schedule_messages_in_table);
+  for (std::size_t at = 0; at < shown; ++at) {
+    add("message", schedule.message + " " + base::abridged(to_json(messages[at])));
+  }
+  add("and", shown == messages.size()
+                 ? ""
+                 : fmt::format("{} more; -o json has all", messages.size() - shown));
+  add("attempts", options.attempts == 0 ? "no limit" : std::to_string(options.attempts));
+  add("backoff", base::exact_text(options.backoff));
+  add("time limit", schedule_limit_text(options.timeout));
+  add("start within", schedule_limit_text(options.start_within));
+  add("running at most", options.running_max == 0 ? "" : std::to_string(options.running_max));
+  add("priority", options.priority == 0 ? "" : std::to_string(options.priority));
+  add("key", name_text(options.key));
+  add("retention", schedule_limit_text(options.retention));
+  add("overlap", options.overlaps ? "yes" : "no: it skips an occurrence while a run is not over");
+  add("skipped",
+      schedule.skipped == 0 ? "" : fmt::format("{} since its last batch", schedule.skipped));
+  report.names = {schedule.name};
+  return report;
+}
+
+Report schedule_batches_report(const control::ScheduleStatus& schedule) {
+  Report report;
+  report.headline = "Last runs:";
+  report.columns = {{"DUE"}, {"BY"}, {"OUTCOME"}, {"TOOK", true}, {"BATCH"}, {"WHY"}};
+  for (const control::ScheduleRun& run : schedule.runs) {
+    report.rows.push_back(
+        {moment_text(run.due), run.is_run_by_operator ? "request" : "cron", run.outcome,
+         run.ended && !run.batch.empty() ? time_between_text(run.due, *run.ended) : "",
+         name_text(run.batch), run.why});
+  }
+  const auto last =
+      std::ranges::find_if(schedule.runs, [](auto& run) { return run.outcome != "skipped"; });
+  if (last != schedule.runs.end() && last->outcome == "failed") {
+    report.remarks = {"to run the failed jobs again: troupe work retry --batch=" +
+                      shell_word(last->batch)};
+  } else if (last != schedule.runs.end() && last->outcome == "working" && schedule.skipped > 0) {
+    report.remarks = {"to see what holds it up: troupe work ls --batch=" + shell_word(last->batch)};
+  }
+  return report;
+}
+
+std::string schedule_next_text(const control::ScheduleStatus& schedule, base::WallTime now) {
+  if (schedule.is_paused) {
+    return "it is paused until: troupe schedule resume " + shell_operand(schedule.name);
+  }
+  return schedule.next_time ? "it runs next at " + coming_moment_text(*schedule.next_time, now)
+                            : "it has no next time";
+}
+
+std::vector<std::string> troubled_schedule_lines(const control::WorkFilter& filter,
+                                                 const Context& context) {
+  const WorkAsking work{context};
+  std::vector<std::string> lines;
+  control::ListSchedules request;
+  for (std::size_t pages = 0; pages < schedule_pages_in_overview; ++pages) {
+    // A node of 0.2.0 has no schedules, and its list is complete without them.
+    const auto page = ask_control(work.asking, request).value_or({});
+    for (const control::ScheduleStatus& schedule : page.schedules) {
+      if (!has_troubled_run(schedule) ||
+          !has_receiver_and_message(filter, schedule.to, schedule.message)) {
+        continue;
+      }
+      if (lines.size() == troubled_schedules_named) {
+        lines.emplace_back("and more; 'troupe schedule ls' shows all schedules");
+        return lines;
+      }
+      lines.push_back(fmt::format("the schedule {}: {}; see troupe schedule show {}",
+                                  name_text(schedule.name),
+                                  last_schedule_run_text(schedule, context.clock.wall_now()),
+                                  shell_operand(schedule.name)));
+    }
+    request.after = page.next;
+    if (request.after.empty()) {
+      return lines;
+    }
+  }
+  lines.emplace_back("only the first schedules were checked; 'troupe schedule ls' shows all");
+  return lines;
+}
+
+bool has_schedule(const std::string& name, const Context& context) {
+  const auto found =
+      ask_control(context.asking(), control::ListSchedules{.prefix = name, .limit = 1});
+  return found.ok() && !found->schedules.empty() && found->schedules.front().name == name;
+}
+
+}  // namespace troupe::cli
