@@ -12,7 +12,7 @@ troupe_module(cli INTERNAL
     payload/duration.hpp payload/json.hpp payload/line_reader.hpp
     payload/payload_source.hpp payload/yaml.hpp
   SOURCES
-    arguments.cpp completion.cpp output.cpp problem.cpp run.cpp servers.cpp
+    arguments.cpp completion.cpp help.cpp output.cpp problem.cpp run.cpp servers.cpp
     cluster/client_channel.cpp
     commands/actor_commands.cpp commands/cluster_commands.cpp commands/control.cpp
     commands/list_command.cpp
@@ -39,7 +39,7 @@ troupe_module(cli INTERNAL
     payload/payload_reader.cpp payload/row_splitter.cpp payload/table_columns.cpp
     payload/text_encoding.cpp payload/utf8_buffer.cpp
   TESTS
-    arguments.test.cpp completion.test.cpp output.test.cpp problem.test.cpp
+    arguments.test.cpp completion.test.cpp help.test.cpp output.test.cpp problem.test.cpp
     cluster/client_channel.test.cpp
     commands/commands.test.cpp commands/message_command.test.cpp commands/work.test.cpp
     dev/children.test.cpp dev/dev_command.test.cpp

@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <memory>
 #include <utility>
 
 #include "base/text/suggest.hpp"
+#include "cli/help.hpp"
 #include "cli/payload/duration.hpp"
 #include "cli/servers.hpp"
 
@@ -14,12 +16,25 @@ namespace troupe::cli {
 
 namespace {
 
-constexpr const char* footer =
-    "\nA payload is JSON, @FILE, or - for standard input. Variables: TROUPE_SERVER, TROUPE_CLUSTER,"
-    "\nTROUPE_KEYS, TROUPE_TIMEOUT, TROUPE_OUTPUT, NO_COLOR."
-    "\nExit codes: 0 done, 1 negative answer, 2 partly done, 64 usage, 65 payload, 66 input file,"
-    "\n68 unknown actor, node or type, 69 unreachable, 70 internal, 75 try again, 76 version,"
-    "\n77 not allowed, 78 configuration.";
+/// Lists the commands of the program in groups, and those of a command as the library does.
+class GroupingFormatter final : public CLI::Formatter {
+ public:
+  std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override {
+    if (app->get_parent() != nullptr) {
+      return CLI::Formatter::make_subcommands(app, mode);
+    }
+    // Scripts take the indented lines below this title for the commands. So the groups stay inside
+    // of one section, and a line between two of them has a blank.
+    std::string text = "\nCommands:\n";
+    for (const CommandGroup& group : command_groups()) {
+      text += (&group == &command_groups().front() ? " " : " \n ") + group.title + ":\n";
+      for (const std::string& name : group.commands) {
+        text += make_subcommand(app->get_subcommand(name));
+      }
+    }
+    return text;
+  }
+};
 
 /// The texts of the global options, before they are checked.
 struct Given {
@@ -92,11 +107,11 @@ Checked<Settings> understand(Given given, const Environment& environment) {
 class Parser {
  public:
   Parser()
-      : app_("Sends messages to the actors of a cluster, and shows and manages its nodes.",
+      : app_("Submits jobs and sends messages to a cluster, and shows and manages its nodes.",
              "troupe") {
     app_.fallthrough();
     app_.require_subcommand(1);  // only one, so that an actor may have the name of a command
-    app_.footer(footer);
+    app_.formatter(std::make_shared<GroupingFormatter>());
     app_.get_formatter()->label("SUBCOMMAND", "COMMAND");
     app_.get_formatter()->label("Positionals", "Arguments");
     app_.set_version_flag("--version", "", "The same as 'version'");
@@ -292,8 +307,7 @@ class Parser {
     place(start, "NAME", start_.name, "The actor's name")->required();
 
     auto& stop = add("stop",
-                     "Stop an actor, and first those that were started below it; a message or its "
-                     "parent's next start may start it again",
+                     "Stop an actor and those below it. A message or its parent may start it again",
                      [this] { return stop_; });
     place(stop, "NAME", stop_.name, "The actor's name")->required();
 
@@ -307,7 +321,7 @@ class Parser {
     auto& where = add("where", "Show where an actor lives", [this] { return where_; });
     place(where, "NAME", where_.name, "The actor's name")->required();
 
-    auto& why = add("why", "Show why an actor does not answer", [this] { return why_; });
+    auto& why = add("why", "Show why an actor or a pool does not answer, such as a deadlock", [this] { return why_; });
     place(why, "NAME", why_.name, "The actor's name")->required();
 
     state_commands();
@@ -516,8 +530,6 @@ class Parser {
                 "Only what has ended, or else was added, since: 12h, '2026-12-28 22:00' (UTC)")
         ->type_name("TIME");
     text_option(list, "--until", work_.until, "The same, up to this time")->type_name("TIME");
-    list.footer("Examples: troupe work ls --receiver renderers --failing\n"
-                "          troupe work ls --failed --node n2 --since 12h");
   }
 
   void work_change_options(CLI::App& sub, const char* about_batch) {
@@ -543,31 +555,25 @@ class Parser {
         ->expected(1)
         ->allow_extra_args(false);
     text_option(show, "--batch", work_.batch, "Show this batch instead")->type_name("BATCH");
-    show.footer("Examples: troupe work show film-7/12\n          troupe work show --batch film-7");
 
-    auto& retry = add_to(work, "retry", "Try failing work again now, or a failed job by its id",
+    auto& retry = add_to(work, "retry", "End the backoff of failing work, or run failed jobs again",
                          work_, What::retry);
     work_change_options(retry, "Instead, run the failed jobs of this batch again");
-    retry.footer("Examples: troupe work retry film-7/12\n"
-                 "          troupe work retry --failure 'disk # is full'");
 
     auto& cancel = add_to(work, "cancel",
-                          "End the selected work as Undelivered, and remove reminders or schedules",
+                          "Cancel jobs, batches and deliveries, and remove the reminders and schedules of actors",
                           work_, What::cancel);
     work_change_options(cancel, "Instead, cancel this whole batch, and those that wait for it");
     text_option(cancel, "--prefix", work_.prefix,
                 "Instead, cancel all batches whose ids begin so, also those that their jobs submit")
         ->excludes("--batch")
         ->type_name("BATCH");
-    cancel.footer("Examples: troupe work cancel film-7/12\n"
-                  "          troupe work cancel --kind job --waiting --dry-run");
 
     auto& run = add_to(work, "run", "Run an actor's reminder or schedule now. A schedule keeps its time",
                        work_, What::run);
     place(run, "REMINDER", work_.ids, "Ids that 'troupe work ls --kind reminder' shows")
         ->required();
     run.add_flag("--dry-run", work_.is_dry_run, "Only show what would run");
-    run.footer("Example: troupe work run nightly/export@Night/");
     pool_commands(work);
   }
 
@@ -582,8 +588,6 @@ class Parser {
       text_option(*sub, "--batch", pool_.batch, "This batch instead")
           ->excludes(pool)
           ->type_name("BATCH");
-      const std::string start = "troupe work " + sub->get_name();
-      sub->footer("Examples: " + start + " renderers\n          " + start + " --batch film-7");
     }
     auto& limit = add_to(work, "limit", "Set or show a pool's limits, which win over its program's",
                          pool_, What::limit);
@@ -594,8 +598,6 @@ class Parser {
     text_option(limit, "--per-second", pool_.per_second, "So many may begin a second. 0: no limit")
         ->type_name("RATE");
     limit.add_flag("--reset", pool_.resets, "Go back to the limits of the program");
-    limit.footer("Examples: troupe work limit renderers --running 4 --per-second 0.5\n"
-                 "          troupe work limit renderers --reset");
   }
 
   void store_commands() {
@@ -645,7 +647,7 @@ class Parser {
     add(
         "ls", "List the nodes", [] { return NodeListCommand{}; }, node);
     auto& drain = add(
-        "drain", "Move a node's actors to other nodes, then stop it", [this] { return drain_; },
+        "drain", "Shut a node down gracefully: move its actors away, then stop it", [this] { return drain_; },
         node);
     place(drain, "NODE", drain_.node, "The node's name")->required();
     const auto add_cordon = [&](const char* name, const char* text, bool is_cordoned) {
@@ -715,9 +717,7 @@ class Parser {
         ->allow_extra_args(false)
         ->option_text("NAME.KEY=VALUE");
     add("run", "Run the node after --, and tell its cluster at once if it dies",
-        [this] { return RunCommand{dev_.arguments}; })
-        .footer("Example: troupe run -- trouped --config trouped.toml\n"
-                "Signals go on to the program, and its exit code is that of this command.");
+        [this] { return RunCommand{dev_.arguments}; });
     auto& completion =
         add("completion", "Print the completion script of a shell", [this] { return completion_; });
     place(completion, "SHELL", completion_.shell, "bash or zsh")
@@ -727,7 +727,18 @@ class Parser {
     add("version", "Print the version", [] { return VersionCommand{}; });
   }
 
-  [[nodiscard]] std::string help_text() const { return app_.help(); }
+  /// For the innermost command of the line.
+  [[nodiscard]] std::string help_text() const {
+    const CLI::App* app = &app_;
+    std::string path;
+    while (!app->get_subcommands().empty()) {
+      app = app->get_subcommands().front();
+      path += (path.empty() ? "" : " ") + app->get_name();
+    }
+    std::string text = app_.help();
+    text.erase(text.find_last_not_of('\n') + 1);
+    return text + "\n\n" + help_footer(path);
+  }
 
   static const CLI::App* subcommand(const CLI::App& app, const std::string& name) {
     const auto found =

@@ -24,6 +24,8 @@ def sections_of(text):
         entry = re.fullmatch(r"  (\S.*?)(?:  +(.*))?", line)
         if title:
             sections.append((title[1], []))
+        elif sections and not after and re.fullmatch(r" (\w.*:)?", line):
+            continue  # the title of a group of commands
         elif sections and entry and not after:
             sections[-1][1].append((entry[1], entry[2] or ""))
         elif sections and line.startswith("    ") and sections[-1][1] and not after:
@@ -42,7 +44,7 @@ def commands_of(program, words, rows):
     out = ""
     for name, about in rows:
         path = [*words, name.split(",")[0]]  # without its other names
-        before, sections, _ = sections_of(help_of(program, path))
+        before, sections, after = sections_of(help_of(program, path))
         inner = dict(sections)
         if "Commands" in inner:
             out += commands_of(program, path, inner["Commands"])
@@ -51,6 +53,7 @@ def commands_of(program, words, rows):
         own = [row for row in inner.get("Options", []) if not row[0].startswith("-h,")]
         out += f".SS {escaped(usage[7:])}\n{escaped(about)}.\n"
         out += entries(inner.get("Arguments", []) + own)
+        out += ".PP\n.nf\n" + "".join(escaped(line) + "\n" for line in after) + ".fi\n"
     return out
 
 
