@@ -1,6 +1,8 @@
 """The command line submits, follows and steers batches."""
 
 import json
+import os
+import re
 import signal
 import subprocess
 import unittest
@@ -11,6 +13,17 @@ from nodes import PROGRAMS, Node, StoreTest, eventually
 from shop import Shop, free_address
 
 SQUARES = ("work", "submit", "squares", "Square", "--each-line")
+STAGES = """set -eu
+: "$TROUPE_SERVER"  # without it, troupe would ask the default port
+case $1 in
+  split)
+    parts=$TROUPE_JOB_ID/parts join=$TROUPE_JOB_ID/join
+    seq "$2" | troupe work submit part Run --each-line --id "$parts" --attempts 1 --running-max 2
+    echo "$parts" | troupe work submit join Run --each-line --id "$join" --after "$parts";;
+  part) [ "$2" != 3 ] || [ -e mended ]; echo "part $2";;
+  join) troupe work results --raw "$2";;
+esac
+"""
 
 
 def numbers(first: int, end: int) -> str:
@@ -150,6 +163,30 @@ class Batches(StoreTest):
         results = parsed(node.command("work", "wait", "a").stdout)
         self.assertEqual({one["id"]: one.get("reply") for one in results}, {"a/0": None, "a/1": 1})
         self.assertIn("of its program", node.command("work", "limit", "squares", "--reset").stdout)
+
+    def test_a_shell_script_splits_fans_out_and_joins(self) -> None:
+        Path("stage").write_text(STAGES)
+        pools = ["split=sh stage split {count}", "part=sh stage part {number}"]
+        pools += ["join=sh stage join {parts}"]
+        flags = [word for pool in pools for word in ("--pool", pool)]
+        node = Node(self, "n1", *flags, PATH=f"{PROGRAMS}:{os.environ['PATH']}").ready()
+        split = ["work", "submit", "split", "Run", '{"count": "4"}', "--id=film", "--attempts=1"]
+        done = node.command(*split, "--wait")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn("had already finished", node.command(*split).stdout)
+        eventually(
+            lambda: re.search(r"join .* blocked .* film/0/parts \(failed\)", self.table(node)),
+            "the join behind the failed part",
+        )
+        shown = node.command("work", "show", "film/0/join/0").stdout
+        self.assertRegex(shown, r"(?s)is blocked.*retry --batch=film/0/parts")
+        failed = node.command("work", "results", "film/0/parts", "--from=1", "--limit=2")
+        replies = [one.get("reply") for one in parsed(failed.stdout)]
+        self.assertEqual((failed.returncode, replies), (2, ["part 2\n", None]))
+        Path("mended").touch()
+        node.command("work", "retry", "--batch=film/0/parts").check_returncode()
+        film = node.command("work", "results", "film/0/join", "--raw")
+        self.assertEqual(film.stdout, "part 1\npart 2\npart 3\npart 4\n", film.stderr)
 
     def table(self, node: Node) -> str:
         return node.command("work", "ls").stdout
