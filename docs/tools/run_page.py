@@ -2,10 +2,14 @@
 
 The shell begins in an empty folder, with the FOLDERs on its PATH. Each command must print the lines
 that follow it on the page, and exit with 0. Blanks between words do not count, and `…` stands for
-any text within a line. A comment after a command changes the rule:
+any text within a line. A line that has only `…` stands for any number of lines. A comment after a
+command changes the rule:
 
     # exits with N      the exit code
     # a moment later    the command is repeated until its output fits
+
+A `python` block whose first line is a comment such as `# count.py` is saved under that name first,
+and finds the package of clients/python.
 
 Free ports take the place of 7400 to 7409, so that several pages can run at once.
 """
@@ -27,6 +31,7 @@ from typing import NamedTuple
 WAIT_SECONDS = 60
 PORT = re.compile(r"(?<=:)740\d\b")
 END = re.compile(r"(.*)\x1e(\d+)")
+SCRIPT = re.compile(r"^```python\n(# (\w+\.py)\n.*?)^```", re.DOTALL | re.MULTILINE)
 JOB_NOTICE = re.compile(r"bash: line \d+: +\d+ (Killed|Terminated)\b.*")
 
 
@@ -43,10 +48,15 @@ def steps_of(page: str) -> Iterator[Step]:
             yield Step(line, step[1], step[2].splitlines())
 
 
+def pattern_of(line: str) -> str:
+    if line.strip() == "…":
+        return r"(?:.*\n)*"
+    return ".*".join(map(re.escape, " ".join(line.split()).split("…"))) + r"\n"
+
+
 def fits(wanted: list[str], printed: list[str]) -> bool:
-    patterns = [".*".join(map(re.escape, " ".join(line.split()).split("…"))) for line in wanted]
-    lines = [" ".join(line.split()) for line in printed]
-    return len(patterns) == len(lines) and all(map(re.fullmatch, patterns, lines))
+    text = "".join(" ".join(line.split()) + "\n" for line in printed)
+    return re.fullmatch("".join(map(pattern_of, wanted)), text) is not None
 
 
 class Shell:
@@ -128,14 +138,20 @@ def main() -> int:
     page, *folders = map(Path, sys.argv[1:])
     with ExitStack() as stack:
         ports = {str(port): reserve_port(stack) for port in range(7400, 7410)}
-        steps = list(steps_of(PORT.sub(lambda port: ports[port[0]], page.read_text("utf-8"))))
+        text = PORT.sub(lambda port: ports[port[0]], page.read_text("utf-8"))
+        steps = list(steps_of(text))
         if not steps:
             print(f"{page}: there is no command in a `console` block")
             return 1
         work = stack.enter_context(tempfile.TemporaryDirectory())
+        for script, name in SCRIPT.findall(text):
+            Path(work, name).write_text(script, "utf-8")
+        folders.append(Path("/usr/bin"))  # Debian's own Python, for which its packages are
         default_address = f"tcp://127.0.0.1:{ports['7400']}"
         environment = {
             "PATH": os.pathsep.join([*(str(f.resolve()) for f in folders), os.environ["PATH"]]),
+            "PYTHONDONTWRITEBYTECODE": "1",
+            "PYTHONPATH": str(Path(__file__).resolve().parents[2] / "clients/python"),
             "TMPDIR": work,
             "TROUPE_TIMEOUT": f"{WAIT_SECONDS}s",
             "TROUPE_LISTEN": default_address,

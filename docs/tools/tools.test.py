@@ -9,10 +9,10 @@ from pathlib import Path
 from reference import comment_at, markdown_of
 
 
-def run_page(block):
+def run_page(block, before=""):
     with tempfile.TemporaryDirectory() as folder:
         page = Path(folder, "page.md")
-        page.write_text(f"# Title\n\n```console\n{block}```\n", "utf-8")
+        page.write_text(f"# Title\n\n{before}```console\n{block}```\n", "utf-8")
         script = Path(__file__).with_name("run_page.py")
         done = subprocess.run([sys.executable, script, page], capture_output=True, text=True)
         return done.returncode, done.stdout.replace(f"{folder}/", "")
@@ -31,6 +31,16 @@ class RunPage(unittest.TestCase):
     def test_fails_on_an_exit_code_on_more_output_and_without_commands(self):
         for block in ("$ false\n", "$ echo error >&2\n", ""):
             self.assertEqual(run_page(block)[0], 1, block)
+
+    def test_takes_a_line_of_dots_for_any_number_of_lines(self):
+        for wanted in ("…\n", "1\n…\n4\n", "…\n1\n…\n3\n…\n"):
+            self.assertEqual(run_page(f"$ seq 4\n{wanted}")[0], 0, wanted)
+        for wanted in ("…\n3\n", "2\n…\n", "…\n3\n…\n2\n…\n", "1…4\n"):
+            self.assertEqual(run_page(f"$ seq 4\n{wanted}")[0], 1, wanted)
+
+    def test_saves_a_python_block_that_names_its_file(self):
+        script = "```python\n# seven.py\nprint(7)\n```\n"
+        self.assertEqual(run_page("$ python3 seven.py\n7\n", script)[0], 0)
 
     def test_repeats_only_a_command_for_a_moment_later(self):
         self.assertEqual(run_page("$ echo $((++n))  # a moment later\n3\n")[0], 0)
