@@ -26,6 +26,12 @@ markdown_extensions:
 nav:
   - What Troupe is: README.md
   - Install: install.md
+  - Learn jobs:
+      - tutorial/jobs-1-commands.md
+      - tutorial/jobs-2-worker.md
+      - tutorial/jobs-3-failures.md
+      - tutorial/jobs-4-stages.md
+      - tutorial/jobs-5-schedule.md
   - Learn actors:
       - tutorial/1-account.md
       - tutorial/2-durable-state.md

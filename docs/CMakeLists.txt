@@ -1,10 +1,10 @@
-# The programs of the tutorial, and a test for each page that types the page's commands.
+# The programs of the tutorials, and a test for each page that types the page's commands.
 if(NOT TARGET troupe)
   return()
 endif()
 
 add_subdirectory(${PROJECT_SOURCE_DIR}/examples/tutorial tutorial)
-set(programs bank1 bank2 bank3 bank4 bank5 bank-test)
+set(programs bank1 bank2 bank3 bank4 bank5 bank-test wordcount)
 set_target_properties(${programs} PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/tutorial)
 foreach(program ${programs})
@@ -19,8 +19,12 @@ function(page_test name page)
 endfunction()
 
 page_test(readme ../README.md)
-foreach(chapter 1-account 2-durable-state 3-three-nodes 4-transfer 5-background-work 6-testing)
+foreach(chapter 1-account 2-durable-state 3-three-nodes 4-transfer 5-background-work 6-testing
+    jobs-1-commands jobs-2-worker jobs-3-failures jobs-4-stages jobs-5-schedule)
   page_test(${chapter} tutorial/${chapter}.md)
+endforeach()
+foreach(page retries schedules stages)
+  page_test(${page} ${page}.md)
 endforeach()
 
 add_test(NAME ${TROUPE_TEST_PREFIX}manual.tools

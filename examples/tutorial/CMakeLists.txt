@@ -1,4 +1,4 @@
-# The programs of the tutorial. This folder also builds alone, against an installed Troupe.
+# The programs of the tutorials. This folder also builds alone, against an installed Troupe.
 cmake_minimum_required(VERSION 3.25)
 project(bank LANGUAGES CXX)
 if(PROJECT_IS_TOP_LEVEL)
@@ -6,7 +6,7 @@ if(PROJECT_IS_TOP_LEVEL)
   find_package(GTest)
 endif()
 
-foreach(program bank1 bank2 bank3 bank4 bank5)
+foreach(program bank1 bank2 bank3 bank4 bank5 wordcount)
   add_executable(${program} ${program}.cpp)
   target_link_libraries(${program} PRIVATE troupe::troupe)
 endforeach()
