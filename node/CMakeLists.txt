@@ -41,7 +41,7 @@ troupe_module(node
     batch/job_story.hpp batch/result_readers.hpp history/history_actor.hpp hosting/rule_keeper.hpp
     work/ended_jobs.hpp work/job_views.hpp work/named_jobs.hpp work/stored_histories.hpp
     work/stored_values.hpp work/stored_schedules.hpp
-    batch/batch_gate.hpp batch/batch_standing.hpp batch/followers.hpp batch/job_feeder.hpp
+    batch/batch_fences.hpp batch/batch_gate.hpp batch/batch_standing.hpp batch/followers.hpp batch/job_feeder.hpp
     batch/ordered_results.hpp schedule/schedule_actor.hpp schedule/schedule_fields.hpp
     memory_meter.hpp witness_protocol.hpp control/overload.hpp watch/worker_load.hpp
     hosting/evictor.hpp hosting/load_balancer.hpp hosting/relief_plan.hpp hosting/wake_pacer.hpp
@@ -116,7 +116,7 @@ troupe_module(node
     routing/peer/room_waits.test.cpp config/shared_flags.test.cpp
     batch/paged_log.test.cpp batch/submission.test.cpp
     batch/batch_window.test.cpp batch/pause_tally.test.cpp batch/paused_jobs.test.cpp
-    batch/batch_gate.test.cpp batch/followers.test.cpp schedule/schedule_fields.test.cpp
+    batch/batch_fences.test.cpp batch/batch_gate.test.cpp batch/followers.test.cpp schedule/schedule_fields.test.cpp
     batch/batch_reading.test.cpp batch/failure_tally.test.cpp
     control/overload.test.cpp hosting/relief_plan.test.cpp watch/worker_load.test.cpp
     process/process_memory.test.cpp process/witness_link.test.cpp process/stop_signals.test.cpp

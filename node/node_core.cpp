@@ -161,7 +161,7 @@ base::Result<void> NodeCore::start() {
   // Without --store, a node on another machine reaches the names through others, but no state.
   const auto address = transport::parse_address(transport_.address());
   if (!keeps_store_ || !config_.store.empty() || (address.ok() && address->is_loopback())) {
-    (void)kinds_.host<BatchActor>(control::batch_pattern, {});
+    (void)kinds_.host<BatchActor>(control::batch_pattern, {}, batch_fences_);
     (void)kinds_.host<HistoryActor>(actors::history_pattern, {});
     (void)kinds_.host<ScheduleActor>(control::schedule_pattern, {});
     system_.core().set_keeps_history();

@@ -15,6 +15,7 @@
 #include "actors/patterns/topic.hpp"
 #include "actors/patterns/watchdog.hpp"
 #include "base/mutex.hpp"
+#include "node/batch/batch_fences.hpp"
 #include "node/cluster_loop.hpp"
 #include "node/config/config.hpp"
 #include "node/control/conditions.hpp"
@@ -125,6 +126,8 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] base::Result<base::StateStore*> states();
   /// That store, for other threads. Empty unless states() has opened it.
   [[nodiscard]] std::weak_ptr<base::StateStore> open_states() const;
+  /// Thread-safe.
+  [[nodiscard]] const std::shared_ptr<BatchFences>& batch_fences() const { return batch_fences_; }
   /// Whether this node is a member of a cluster.
   [[nodiscard]] bool has_joined() const { return has_joined_; }
   /// Whether this node has joined and knows the names of the cluster.
@@ -265,6 +268,7 @@ class NodeCore final : public RouterListener {
   Symptoms symptoms_ TROUPE_GUARDED_BY(mutex_);  ///< of the last note_conditions()
   CapacityFigures capacity_ TROUPE_GUARDED_BY(mutex_);  ///< of the same
   Conditions logged_ TROUPE_GUARDED_BY(mutex_);
+  const std::shared_ptr<BatchFences> batch_fences_ = std::make_shared<BatchFences>();
   std::shared_ptr<base::StateStore> states_ TROUPE_GUARDED_BY(mutex_);
   std::function<void(const std::string&)> end_request_ TROUPE_GUARDED_BY(mutex_);
   std::atomic<std::int64_t> messages_per_second_{0};

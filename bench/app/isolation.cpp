@@ -4,7 +4,6 @@
 #include <chrono>
 #include <csignal>
 #include <cstdint>
-#include <thread>
 #include <troupe/troupe.hpp>
 
 namespace {
@@ -35,13 +34,12 @@ struct Count {
 
 struct Counter : troupe::Actor {
   using Protocol = troupe::Protocol<Count>;
-  std::uint32_t on(const Count& m, const troupe::JobContext& job) {
-    for (int done = job.last_checkpoint<int>().value_or(0);
-         done < m.seconds && !job.stop_requested();) {
-      std::this_thread::sleep_for(std::chrono::seconds{1});
+  troupe::Task<std::uint32_t> on(Count m, troupe::JobContext job) {
+    for (int done = job.last_checkpoint<int>().value_or(0); done < m.seconds;) {
+      co_await delay(std::chrono::seconds{1});
       job.checkpoint(++done);
     }
-    return job.attempt();
+    co_return job.attempt();
   }
 };
 
@@ -52,6 +50,6 @@ int main(int argc, char** argv) {
   node.host<Squarer>("threads", {.own_thread = true, .workers = 4});
   node.host<Squarer>("processes", {.workers = 4, .own_process = true});
   node.host<Squarer>("lone", {.workers = 1, .own_process = true});
-  node.host<Counter>("counters", {.own_thread = true, .workers = 1});
+  node.host<Counter>("counters", {.workers = 1});
   return node.run();
 }

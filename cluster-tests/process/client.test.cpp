@@ -549,11 +549,11 @@ TEST_F(CppClient, OfAJobEndsItsWaitAndSubmitsNothingAfterAStop) {
 TEST_F(CppClient, EndsACrawlerByThePrefixOfItsIds) {
   start(1);
   const auto other = cluster.submit<Squarer>("nobody", Square{}, {.id = "crawler"});
-  cluster.submit<Borrower>("threads", Lend{"crawl", "-", 300ms}, {.id = "crawl/-"});
+  cluster.submit<Borrower>("threads", Lend{"crawl", "-"}, {.id = "crawl/-"});
   const auto listed = [&] {
     return ask_control(troupe::node::control::ListBatches{.prefix = "crawl/"}).batches;
   };
-  ASSERT_TRUE(comes_true([&] { return listed().size() >= 7; }));
+  ASSERT_TRUE(comes_true([&] { return listed().size() >= 20; }));
   EXPECT_FALSE(cluster.cancel_batches("crawl/").empty());
   // The pool has one worker, so this job follows all that the crawler has left.
   cluster.submit<Borrower>("threads", Lend{}, {.priority = -1}).reply();

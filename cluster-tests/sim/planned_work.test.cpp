@@ -464,9 +464,12 @@ TEST_F(Planned, APrefixCancelsAlsoTheBatchesThatComeMeanwhile) {
   world.run_for(80ms);
   submit("film/parts", seams(3, {.time = 5s}));
   const control::WorkChanged changed = world.finish(std::move(cancelling)).value();
-  EXPECT_THAT(changed.batches, ElementsAre("film/join", "film/split", "film/parts"));
+  EXPECT_THAT(changed.batches, ElementsAre("film/join", "film/split"));
   EXPECT_TRUE(changed.unknown.empty());
   EXPECT_TRUE(status("film/parts").is_over() && !status("other").is_cancelled);
+  submit("film/again", seams(1));
+  world.run_for(1s);
+  EXPECT_THAT(shop.jobs(), ElementsAre("film/split/0", "film/again/0"));
 }
 
 TEST_F(Planned, WhyNamesAPoolWhoseWorkersAllWaitForItsJobs) {

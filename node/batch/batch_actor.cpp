@@ -48,8 +48,9 @@ void check_room_for_mark(std::size_t marks, const char* what_else) {
 
 }  // namespace
 
-BatchActor::BatchActor()
-    : feeder_(fields_, system().core(), outbox(),
+BatchActor::BatchActor(std::shared_ptr<const BatchFences> fences)
+    : fences_(std::move(fences)),
+      feeder_(fields_, system().core(), outbox(),
               {[this] { return actors::AnyRef{find<actors::Protocol<>>(status_.to)}; },
                [this] { go_on(); }}),
       behind_(followers_,
@@ -188,6 +189,7 @@ control::BatchSubmitted BatchActor::submit(const control::SubmitBatch& part,
   bool is_cancelled = false;
   if (status_.id.empty()) {
     create(part, plan);
+    is_cancelled = fences_->covers(status_.id, now());
   } else {
     look_for_obstacle();
   }

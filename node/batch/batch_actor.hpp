@@ -10,6 +10,7 @@
 
 #include "actors/actor.hpp"
 #include "actors/cell/tagged_outbox.hpp"
+#include "node/batch/batch_fences.hpp"
 #include "node/batch/batch_fields.hpp"
 #include "node/batch/job_feeder.hpp"
 #include "node/batch/job_lookup.hpp"
@@ -47,7 +48,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
                        BatchNews>;
   static constexpr bool restores_on_start = true;
 
-  BatchActor();
+  explicit BatchActor(std::shared_ptr<const BatchFences> fences);
 
   void on_start() override;
   control::BatchSubmitted on(const control::SubmitBatch& part);
@@ -122,6 +123,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   TROUPE_STATE(status_, terms_, submission_, inputs_, results_, failures_, retried_failures_,
                retried_results_, retried_tags_, pauses_, ends_, trouble_, gate_, followers_)
 
+  const std::shared_ptr<const BatchFences> fences_;
   PartLabels labels_;
   ResultReaders readers_{fields_, [this] { return status(); }};
   JobFeeder feeder_;

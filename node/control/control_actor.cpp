@@ -626,6 +626,10 @@ actors::ActorRef<WorkActor> ControlActor::work_service() {
   return work_service_;
 }
 
+void ControlActor::on(const FenceBatches& message) {
+  core_->batch_fences()->set(message, now());
+}
+
 void ControlActor::wake(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     core_->hosting().wake(name);

@@ -10,6 +10,7 @@
 #include "actors/patterns/gather.hpp"
 #include "base/clock.hpp"
 #include "base/wire/message.hpp"
+#include "node/batch/batch_fences.hpp"
 #include "node/control_protocol.hpp"
 #include "node/hosting/hosting.hpp"
 #include "node/hosting/job_queue.hpp"
@@ -48,7 +49,7 @@ class ControlActor final : public actors::Actor {
                        control::ShowWork, control::RetryWork, control::CancelWork, ScanWork,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
                        CountJobs, control::ListBatches, control::ReportDeath, control::ListEndedJobs,
-                       control::OutlineWork, control::SteerPool, AwaitRules, control::ListSchedules,
+                       control::OutlineWork, control::SteerPool, AwaitRules, control::ListSchedules, FenceBatches,
                        AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames>;
   /// It answers other requests while it waits for other nodes.
   static constexpr bool reentrant = true;
@@ -87,6 +88,7 @@ class ControlActor final : public actors::Actor {
   base::Result<Crew> on(const FindCrew& message);
   JobCount on(const CountJobs& message) { return count_jobs(system(), message); }
   void on(const AskNames& message, actors::ReplyTo<registry::StoreAnswer> reply);
+  void on(const FenceBatches& message);
   void on(const SyncNames& message, actors::ReplyTo<std::uint64_t> reply);
   void on(const control::Listen& message, actors::ReplyTo<control::ListenReply> reply);
   void on(const control::Publish& message, actors::ReplyTo<control::Published> reply);

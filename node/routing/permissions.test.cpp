@@ -39,7 +39,7 @@ TEST(Permissions, CoverEveryMessageOfTheControlService) {
         message == "FindCrew" || message == "AskNames" || message == "WorkElsewhere" ||
         message == "PassMessages" || message == "HoldMessages" || message == "EndActivation" ||
         message == "NameMessage" || message == "SyncNames" || message == "ScanWork" ||
-        message == "CountJobs" || message == "AwaitRules";
+        message == "CountJobs" || message == "AwaitRules" || message == "FenceBatches";
     EXPECT_EQ(table.contains(message), !is_between_nodes) << message;
   }
 }

@@ -188,13 +188,26 @@ actors::Task<control::WorkChanged> WorkActor::on(control::RetryWork request) {
 actors::Task<control::WorkChanged> WorkActor::on(control::CancelWork request) {
   const ScanWork scan = change_of(request, WorkVerb::cancel);
   const base::TimePoint deadline = now() + milliseconds{scan.wait_ms};
+  const std::string& sender = request.filter.sender;
+  const control::WorkFilter only_sender{.sender = sender};
+  const bool is_by_prefix =
+      !request.is_dry_run && is_batch_name(sender) && request.filter == only_sender;
+  FenceBatches fence{random().next() ^
+                     static_cast<std::uint64_t>(wall_now().time_since_epoch().count())};
+  if (is_by_prefix) {
+    fence.prefix = sender.substr(std::string_view{control::batch_prefix}.size());
+    fence.time = milliseconds{scan.wait_ms};
+    auto fencing = set_fence(fence);
+    co_await std::move(fencing);
+  }
   auto changing = change(scan, request.all);
   control::WorkChanged changed = co_await std::move(changing);
-  const control::WorkFilter only_sender{.sender = request.filter.sender};
-  if (!request.is_dry_run && is_batch_name(request.filter.sender) &&
-      request.filter == only_sender) {
+  if (is_by_prefix) {
     auto cancelling = cancel_late_batches(scan, deadline, changed);
     co_await std::move(cancelling);
+    fence.time = {};
+    auto lifting = set_fence(fence);
+    co_await std::move(lifting);
   }
   co_return changed;
 }
@@ -473,11 +486,24 @@ actors::Task<control::WorkChanged> WorkActor::change_batches(ScanWork& request) 
   co_return result;
 }
 
+/// A node that does not answer goes without it, and cancel_late_batches() finds its new batches.
+actors::Task<> WorkActor::set_fence(FenceBatches fence) {
+  std::vector<actors::Ask<void>> asks;
+  const WorkDesk::View view = desk_->view();
+  for (const WorkDesk::Peer& peer : view.peers) {
+    asks.push_back(actors::ActorRef<actors::Protocol<FenceBatches>>{peer.control}.ask(
+        fence, scan_answer_time));
+  }
+  for (actors::Ask<void>& open : asks) {
+    (void)co_await std::move(open);
+  }
+}
+
 /// A job that runs may submit further batches until it has heard of the cancel. So this ends only
 /// when the store has no open batch of the prefix. `changed` outlives the coroutine.
 actors::Task<> WorkActor::cancel_late_batches(ScanWork request, base::TimePoint deadline,
                                               control::WorkChanged& changed) {
-  for (bool was_quiet = false; changed.matched > 0;) {
+  for (bool was_quiet = changed.matched == 0;;) {
     co_await delay(late_batches_interval);
     if (now() + late_batches_interval >= deadline) {
       changed.unknown.emplace_back(

@@ -9,6 +9,7 @@
 
 #include "actors/actor.hpp"
 #include "base/mutex.hpp"
+#include "node/batch/batch_fences.hpp"
 #include "node/work/awake_senders.hpp"
 #include "node/work/stored_batches.hpp"
 #include "node/work/stored_senders.hpp"
@@ -82,6 +83,7 @@ class WorkActor final : public actors::Actor {
   void add_pauses(control::WorkPage& page, const control::WorkFilter& filter) const;
   actors::Task<control::WorkChanged> change(ScanWork request, bool allows_all);
   actors::Task<control::WorkChanged> change_batches(ScanWork& request);
+  actors::Task<> set_fence(FenceBatches fence);
   actors::Task<> cancel_late_batches(ScanWork request, base::TimePoint deadline,
                                      control::WorkChanged& changed);
   actors::Task<ScanResult> survey(ScanWork request);
