@@ -46,7 +46,7 @@ DeliveryEnd cancelled_end(const OutboxEntry& entry) {
 }
 
 DeliveryEnd not_started_end() {
-  return {.why = "no worker has begun it in the time that start_within allows",
+  return {.why = "it has not begun in the time that start_within allows",
           .reason = Undelivered::Reason::not_started};
 }
 

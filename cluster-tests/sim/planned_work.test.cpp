@@ -324,6 +324,8 @@ TEST_F(Planned, StartWithinEndsOnlyTheJobsThatHaveNotBegun) {
   shop.is_mended = true;
   world.run_for(5s);
   EXPECT_EQ(std::tuple(status("late").replied, shop.starts.size()), std::tuple(6U, 6U));
+  submit("missed", seams(1), {.start_at = world.wall_now() - 2h, .start_within = 1h});
+  EXPECT_THAT(job("missed").why, HasSubstr("before it was submitted"));
   // A retry has no deadline.
   EXPECT_TRUE(ask_batch("late", control::SteerJob{.index = 100}).value().is_changed);
   world.run_for(10s);
@@ -589,6 +591,24 @@ TEST_F(Planned, AScheduleSubmitsOneBatchForEachOccurrenceAndSkipsWhileOneRuns) {
   ASSERT_TRUE(ask_batch(listed.runs[0].batch, control::RetryBatch{}).ok());
   world.run_for(1s);
   EXPECT_THAT(outcomes(), ElementsAre("succeeded", "skipped", "succeeded"));
+}
+
+TEST_F(Planned, AScheduleWaitsForAnEarlierRunThatWasRetriedAndTellsWhyItFails) {
+  control::SetSchedule order = schedule("@daily", {.tears = true});
+  order.options.attempts = 0;
+  ASSERT_TRUE(ask_schedule(order).ok());
+  const std::string first = ask_schedule(control::RunSchedule{}).value().status.runs.at(0).batch;
+  world.run_for(2s);
+  EXPECT_THAT(ask_schedule(control::ShowSchedule{}).value().runs.at(0).why,
+              HasSubstr("the cloth tears"));
+  ASSERT_TRUE(ask_batch(first, control::CancelBatch{}).ok());
+  ASSERT_TRUE(ask_schedule(schedule("@daily")).ok());
+  world.run_for(1s);
+  ASSERT_TRUE(ask_schedule(control::RunSchedule{}).ok());
+  ASSERT_TRUE(ask_batch(first, control::RetryBatch{}).ok());
+  world.run_for(1s);
+  EXPECT_THAT(outcomes(), ElementsAre("succeeded", "working"));
+  EXPECT_THAT(ask_schedule(control::RunSchedule{}).error().reason, HasSubstr(first));
 }
 
 TEST_F(Planned, AScheduleComesOnceAfterAnOutageAlsoIfItIsSetAnew) {

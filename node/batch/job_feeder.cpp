@@ -241,7 +241,11 @@ bool JobFeeder::take_paged_job(const PagedLog& log, const FailedJob& job) {
                 .checkpoint = job.checkpoint},
                wall_now());
   } else if (!is_retry && is_late()) {
-    record_end(batch_, values(), job.index, job.body, actors::not_started_end(), wall_now());
+    actors::DeliveryEnd end = actors::not_started_end();
+    if (batch_.deadline() <= batch_.status.created) {
+      end.why = "start_within counts from its start time, and was over before it was submitted";
+    }
+    record_end(batch_, values(), job.index, job.body, end, wall_now());
     system_.observer()
         .work()
         .open(batch_.status.to, true, ms_since_1970(batch_.waits_since()))

@@ -20,6 +20,7 @@ namespace {
 
 /// The batch's node may have died just now.
 constexpr base::Duration open_run_answer_time = std::chrono::seconds{30};
+constexpr base::Duration shown_run_answer_time = std::chrono::seconds{1};
 constexpr std::size_t run_why_bytes_max = 300;
 
 /// Throws Refusal.
@@ -116,9 +117,11 @@ control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
   return {fields_.status(), is_new, true};
 }
 
-control::ScheduleStatus ScheduleActor::on(const control::ShowSchedule& /*unused*/) {
+actors::Task<control::ScheduleStatus> ScheduleActor::on(control::ShowSchedule /*unused*/) {
   require({}, {});
-  return fields_.status();
+  auto checking = check_open_run(shown_run_answer_time);
+  co_await std::move(checking);
+  co_return fields_.status();
 }
 
 control::ScheduleMessages ScheduleActor::on(const control::ReadSchedule& m) {
@@ -128,12 +131,13 @@ control::ScheduleMessages ScheduleActor::on(const control::ReadSchedule& m) {
 
 actors::Task<control::ScheduleChanged> ScheduleActor::on(control::RunSchedule m) {
   require(m.to, m.message);
-  auto checking = check_open_run();
+  auto checking =
+      check_open_run(terms_.options.overlaps ? shown_run_answer_time : open_run_answer_time);
   co_await std::move(checking);
   if (const ScheduleFields::Run* const open = fields_.open_run();
       open != nullptr && !terms_.options.overlaps) {
     throw actors::Refusal{
-        fmt::format("its last run, the batch '{}', is not over: wait for it, or cancel it",
+        fmt::format("its run, the batch '{}', is not over: wait for it, or cancel it",
                     open->shown.batch),
         base::Errc::already_exists};
   }
@@ -174,7 +178,8 @@ void ScheduleActor::plan_next(const actors::CronTimes& times) {
 }
 
 actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
-  auto checking = check_open_run();
+  auto checking =
+      check_open_run(terms_.options.overlaps ? shown_run_answer_time : open_run_answer_time);
   co_await std::move(checking);
   if (!course_.next) {
     co_return;
@@ -194,7 +199,8 @@ actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
       open != nullptr && !terms_.options.overlaps) {
     fields_.add({.due = course_.last,
                  .outcome = "skipped",
-                 .why = fmt::format("the batch '{}' was not over", open->shown.batch)});
+                 .why = fmt::format("the batch '{}' was not over{}{}", open->shown.batch,
+                                    open->shown.why.empty() ? "" : ": ", open->shown.why)});
     tell_operators(course_.runs.front().shown);
   } else {
     submit(course_.last, false);
@@ -202,16 +208,17 @@ actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
   plan_next(times.value());
 }
 
-/// Its news may be on their way, or the batch may have been removed without any.
-actors::Task<> ScheduleActor::check_open_run() {
+/// Its news may be on their way, or the batch may have been removed without any. And a job that
+/// fails again and again makes no news.
+actors::Task<> ScheduleActor::check_open_run(base::Duration timeout) {
   const ScheduleFields::Run* const open = fields_.open_run();
-  if (open == nullptr || open->round == 0 || terms_.options.overlaps) {
+  if (open == nullptr || open->round == 0) {
     co_return;
   }
   const std::string id = open->shown.batch;
   const auto batch = find<actors::Protocol<control::ShowBatch>>(control::batch_prefix + id);
   const control::ShowBatch question{};
-  auto asking = batch.ask(question, open_run_answer_time);
+  auto asking = batch.ask(question, timeout);
   const auto told = co_await std::move(asking);
   ScheduleFields::Run* const run = fields_.run_of(id);
   if (run == nullptr || !run->is_open()) {
@@ -220,7 +227,9 @@ actors::Task<> ScheduleActor::check_open_run() {
   if (told.ok() && told->is_over()) {
     const char* const end = told->failed > 0 ? "failed" : "succeeded";
     end_run(*run, told->is_cancelled ? "cancelled" : end, told->failed > 0 ? told->failure : "");
-  } else if (!told.ok() && told.error().kind == actors::AskError::Kind::refusal &&
+  } else if (told.ok()) {
+    run->shown.why = base::abridged(told->failure, run_why_bytes_max);
+  } else if (told.error().kind == actors::AskError::Kind::refusal &&
              told.error().code == base::Errc::not_found) {
     end_run(*run, "unknown", "its batch was removed");
   }

@@ -24,7 +24,7 @@ class ScheduleActor final : public actors::Actor {
                        LookAtSchedule, BatchNews>;
 
   control::ScheduleChanged on(const control::SetSchedule& m);
-  control::ScheduleStatus on(const control::ShowSchedule& /*unused*/);
+  actors::Task<control::ScheduleStatus> on(control::ShowSchedule /*unused*/);
   control::ScheduleMessages on(const control::ReadSchedule& m);
   actors::Task<control::ScheduleChanged> on(control::RunSchedule m);
   control::ScheduleChanged on(const control::PauseSchedule& m);
@@ -37,7 +37,7 @@ class ScheduleActor final : public actors::Actor {
  private:
   void require(const std::string& to, const std::string& message) const;
   void plan_next(const actors::CronTimes& times);
-  actors::Task<> check_open_run();
+  actors::Task<> check_open_run(base::Duration timeout);
   void submit(base::WallTime due, bool is_run_by_operator);
   void note(const std::string& batch, const BatchStanding& standing);
   void end_run(ScheduleFields::Run& run, std::string outcome, std::string why);

@@ -39,8 +39,9 @@ void ScheduleFields::add(control::ScheduleRun run) {
   course.skipped = run.batch.empty() ? course.skipped + 1 : 0;
   runs.insert(runs.begin(), {std::move(run)});
   if (runs.size() > runs_max) {
-    const bool is_last_batch = std::ranges::find_if(runs, has_batch) == runs.end() - 1;
-    runs.erase(runs.end() - (is_last_batch ? 2 : 1));
+    const bool is_needed =
+        open_run() == &runs.back() || std::ranges::find_if(runs, has_batch) == runs.end() - 1;
+    runs.erase(runs.end() - (is_needed ? 2 : 1));
   }
 }
 
@@ -51,8 +52,8 @@ ScheduleFields::Run* ScheduleFields::run_of(const std::string& batch) {
 }
 
 const ScheduleFields::Run* ScheduleFields::open_run() const {
-  const auto at = std::ranges::find_if(course.runs, has_batch);
-  return at != course.runs.end() && at->is_open() ? &*at : nullptr;
+  const auto at = std::ranges::find_if(course.runs, &Run::is_open);
+  return at != course.runs.end() ? &*at : nullptr;
 }
 
 std::string ScheduleFields::batch_id(base::WallTime due, bool is_run_by_operator) const {

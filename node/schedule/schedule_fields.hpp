@@ -39,11 +39,11 @@ struct ScheduleFields {
 
   /// Of the occurrences that are due, the latest. Requires one.
   [[nodiscard]] base::WallTime latest_due(const actors::CronTimes& times, base::WallTime now) const;
-  /// Keeps the last run that has a batch, however many are skipped after it.
+  /// Keeps open_run() and the last run that has a batch, however many are skipped after it.
   void add(control::ScheduleRun run);
   /// Null if it has none, or does not remember it.
   [[nodiscard]] Run* run_of(const std::string& batch);
-  /// The last run that has a batch, unless that is over.
+  /// The latest run that is not over. An earlier one may have been retried.
   [[nodiscard]] const Run* open_run() const;
   /// The same for each attempt to submit that occurrence.
   [[nodiscard]] std::string batch_id(base::WallTime due, bool is_run_by_operator) const;
