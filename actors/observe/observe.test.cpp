@@ -9,19 +9,29 @@
 namespace troupe::actors {
 namespace {
 
+TEST(WorkBook, CountsAJobThatAwaitsAPoolOnlyWhileItsClientAsks) {
+  constexpr base::TimePoint now{std::chrono::hours{1}};
+  WorkBook book;
+  book.note_awaiting("a", "parent/0", now);
+  book.note_awaiting("b", "parent/1", now);
+  EXPECT_EQ(book.awaiting("a", now + std::chrono::seconds{2}),
+            std::vector<std::string>{"parent/0"});
+  EXPECT_TRUE(book.awaiting("a", now + std::chrono::seconds{3}).empty());
+}
+
 TEST(WorkBook, CountsAnEntryWhileItsTicketLives) {
   WorkBook book;
   WorkBook::Ticket first = book.open("painters", true, 5'500);
   {
     WorkBook::Ticket second = book.open("painters", true, 9'100);
     first.set(WorkState::running);
-    EXPECT_EQ(book.figures().at(0).by_state, (std::array<std::uint64_t, 4>{1, 1, 0, 0}));
+    EXPECT_EQ(book.figures().at(0).by_state, (std::array<std::uint64_t, 5>{1, 1, 0, 0, 0}));
     EXPECT_EQ(book.figures().at(0).oldest_ms(10'000), 4'500);
     first.end(WorkOutcome::timed_out);
     EXPECT_EQ(book.figures().at(0).oldest_ms(10'000), 900);
   }
   const WorkFigures figures = book.figures().at(0);
-  EXPECT_EQ(figures.by_state, (std::array<std::uint64_t, 4>{}));
+  EXPECT_EQ(figures.by_state, (std::array<std::uint64_t, 5>{}));
   EXPECT_EQ(figures.oldest_ms(10'000), 0);
   EXPECT_EQ(figures.by_outcome, (decltype(figures.by_outcome){0, 0, 0, 1}));
 }
