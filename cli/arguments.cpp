@@ -274,14 +274,15 @@ class Parser {
   void watch_commands() {
     auto& top = add("top", "Show the busiest kinds and actors", [this] { return top_; });
     top.add_option("--kind", top_.kind, "Only this kind")->type_name("KIND");
-    top.add_option("--by", top_.by, "busy, mailbox, waiting or failures (busy)")->type_name("ORDER");
+    top.add_option("--by", top_.by, "busy, mailbox, waiting or failures (busy)")
+        ->type_name("ORDER");
     top.add_option("--limit", top_.limit, "Number of actors (10)")
         ->check(CLI::Range(1, 100))
         ->option_text("COUNT");
     top.add_flag("--once", top_.once, "Do not redraw on a terminal");
 
-    auto& events = add("events", "Show failures, dead letters and other problems",
-                       [this] { return events_; });
+    auto& events =
+        add("events", "Show failures, dead letters and other problems", [this] { return events_; });
     place(events, "NAME", events_.actor, "Only those of this actor, prefix (cart/), kind or WHAT");
     events.add_flag("-f,--follow", events_.follows, "Go on printing new ones");
   }
@@ -306,9 +307,9 @@ class Parser {
         add("start", "Let the actor of a hosted name always run", [this] { return start_; });
     place(start, "NAME", start_.name, "The actor's name")->required();
 
-    auto& stop = add("stop",
-                     "Stop an actor and those below it. A message or its parent may start it again",
-                     [this] { return stop_; });
+    auto& stop =
+        add("stop", "Stop an actor and those below it. A message or its parent may start it again",
+            [this] { return stop_; });
     place(stop, "NAME", stop_.name, "The actor's name")->required();
 
     auto& list = add("ls", "List the named actors", [this] { return list_; });
@@ -321,7 +322,8 @@ class Parser {
     auto& where = add("where", "Show where an actor lives", [this] { return where_; });
     place(where, "NAME", where_.name, "The actor's name")->required();
 
-    auto& why = add("why", "Show why an actor or a pool does not answer, such as a deadlock", [this] { return why_; });
+    auto& why = add("why", "Show why an actor or a pool does not answer, such as a deadlock",
+                    [this] { return why_; });
     place(why, "NAME", why_.name, "The actor's name")->required();
 
     state_commands();
@@ -339,8 +341,8 @@ class Parser {
 
   void state_commands() {
     using What = StateCommand::What;
-    CLI::App* state = app_.add_subcommand("state", "Show, set and delete the state of actors")
-                          ->group("Commands");
+    CLI::App* state =
+        app_.add_subcommand("state", "Show, set and delete the state of actors")->group("Commands");
     state->require_subcommand(1);
     auto& list = add_to(state, "ls", "List what is stored; no actor wakes", state_, What::list);
     place(list, "NAME", state_.name, "The beginning of the names");
@@ -396,7 +398,7 @@ class Parser {
                 "Fail the jobs that have not begun so long after the batch's start (no limit)")
         ->type_name("TIME");
     sub.add_option("--running-max", jobs.running_max,
-                   "So many jobs of the batch may run at a time (no limit)")
+                   "So many jobs of the batch may run at a time (0: no limit)")
         ->check(CLI::Range(0, 1'000'000'000))
         ->option_text("COUNT");
     sub.add_option("--priority", jobs.priority, "From -128 to 127. Higher ones begin first (0)")
@@ -442,11 +444,11 @@ class Parser {
   void batch_commands(CLI::App* work) {
     auto& submit = add(
         "submit", "Store a batch of jobs for a pool: for now, for later, or after other batches",
-        [this] { return submit_; },
-        work);
+        [this] { return submit_; }, work);
     job_options(submit, submit_, "How long the results stay after the last job (24h)");
     submit.add_flag("--wait", submit_.waits, "Then print the results, as 'troupe work wait' does");
-    text_option(submit, "--id", submit_.id, "The batch's id (a new one). A repeat adds no job twice")
+    text_option(submit, "--id", submit_.id,
+                "The batch's id (a new one). A repeat adds no job twice")
         ->type_name("TEXT");
     CLI::Option* delay =
         text_option(submit, "--delay", submit_.delay, "Start so much later: 30s, 1h, 7d")
@@ -484,7 +486,9 @@ class Parser {
 
   void work_filters(CLI::App& sub) {
     const auto text = [&](const char* name, std::string& value, const char* type,
-                          const char* about) { text_option(sub, name, value, about)->type_name(type); };
+                          const char* about) {
+      text_option(sub, name, value, about)->type_name(type);
+    };
     place(sub, "ID", work_.ids, "Only the work with these ids");
     text("--kind", work_.kind, "WORK", "Only job, delivery or reminder");
     text("--receiver,--to", work_.receiver, "RECEIVER", "Only for this name, or a prefix and *");
@@ -492,7 +496,8 @@ class Parser {
     text("--key", work_.key, "TEXT", "Only with this key");
     text("--message", work_.message, "TEXT", "Only messages of this type");
     text("--failure", work_.failure, "TEXT", "Only if the last failure has this text");
-    sub.add_flag("--waiting", work_.waiting, "Only what has neither begun nor failed, and is not scheduled or blocked");
+    sub.add_flag("--waiting", work_.waiting,
+                 "Only what has neither begun nor failed, and is not scheduled or blocked");
     sub.add_flag("--running", work_.running, "Only what runs now");
     sub.add_flag("--failing", work_.failing, "Only what has failed, also if it runs again");
     sub.add_flag("--overdue", work_.overdue, "Only late reminders, and jobs that do not stop");
@@ -542,7 +547,8 @@ class Parser {
   void work_commands() {
     using What = WorkCommand::What;
     CLI::App* work =
-        app_.add_subcommand("work", "Submit batches, read their results, and show and steer jobs and pools")
+        app_.add_subcommand("work",
+                            "Submit batches, read their results, and show and steer jobs and pools")
             ->group("Commands");
     work->require_subcommand(1);
     batch_commands(work);
@@ -560,17 +566,19 @@ class Parser {
                          work_, What::retry);
     work_change_options(retry, "Instead, run the failed jobs of this batch again");
 
-    auto& cancel = add_to(work, "cancel",
-                          "Cancel jobs, batches and deliveries, and remove the reminders and schedules of actors",
-                          work_, What::cancel);
+    auto& cancel = add_to(
+        work, "cancel",
+        "Cancel jobs, batches and deliveries, and remove the reminders and schedules of actors",
+        work_, What::cancel);
     work_change_options(cancel, "Instead, cancel this whole batch, and those that wait for it");
     text_option(cancel, "--prefix", work_.prefix,
                 "Instead, cancel all batches whose ids begin so, also those that their jobs submit")
         ->excludes("--batch")
         ->type_name("BATCH");
 
-    auto& run = add_to(work, "run", "Run an actor's reminder or schedule now. A schedule keeps its time",
-                       work_, What::run);
+    auto& run =
+        add_to(work, "run", "Run an actor's reminder or schedule now. A schedule keeps its time",
+               work_, What::run);
     place(run, "REMINDER", work_.ids, "Ids that 'troupe work ls --kind reminder' shows")
         ->required();
     run.add_flag("--dry-run", work_.is_dry_run, "Only show what would run");
@@ -638,17 +646,17 @@ class Parser {
 
     add("ledger", "Count messages and dead letters", [] { return LedgerCommand{}; });
 
-    auto& rebalance = add("rebalance", "Move actors to new nodes, and away from overloaded ones, now",
-                          [this] { return rebalance_; });
+    auto& rebalance =
+        add("rebalance", "Move actors to new nodes, and away from overloaded ones, now",
+            [this] { return rebalance_; });
     rebalance.add_flag("--dry-run", rebalance_.is_dry_run, "Only show what would move");
 
     CLI::App* node = app_.add_subcommand("node", "Show, cordon and drain nodes")->group("Commands");
     node->require_subcommand(1);
-    add(
-        "ls", "List the nodes", [] { return NodeListCommand{}; }, node);
+    add("ls", "List the nodes", [] { return NodeListCommand{}; }, node);
     auto& drain = add(
-        "drain", "Shut a node down gracefully: move its actors away, then stop it", [this] { return drain_; },
-        node);
+        "drain", "Shut a node down gracefully: move its actors away, then stop it",
+        [this] { return drain_; }, node);
     place(drain, "NODE", drain_.node, "The node's name")->required();
     const auto add_cordon = [&](const char* name, const char* text, bool is_cordoned) {
       auto& cordon = add(
@@ -796,8 +804,8 @@ class Parser {
                                                       {"RECEIVER", Living::receivers},
                                                       {"ID", Living::work},
                                                       {"POOL", Living::kinds},
-{"REMINDER", Living::reminders},
-{"SCHEDULE", Living::schedules},
+                                                      {"REMINDER", Living::reminders},
+                                                      {"SCHEDULE", Living::schedules},
                                                       {"BATCH", Living::batches},
                                                       {"TYPE", Living::messages}};
     if (const auto found = words.find(what); found != words.end()) {
@@ -840,6 +848,13 @@ class Parser {
         for (const auto* sub : chosen.front()->get_subcommands(nullptr)) {
           inner += (inner.empty() ? "" : " or ") + sub->get_name();
         }
+      }
+      const std::string& cron = schedule_.cron;
+      if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError) && !cron.empty() &&
+          !cron.starts_with('@') && cron.find_first_of(" \t") == std::string::npos) {
+        return {ExitCode::usage, path + " set: the cron text is only '" + cron + "'",
+                "the shell splits a text without quotes, and puts the names of files for each *",
+                "put all five fields in quotes: '0 3 * * *'"};
       }
       return {ExitCode::usage,
               path + ": " + (inner.empty() ? error.what() : inner + " must follow"),

@@ -32,10 +32,15 @@ std::string holder_text(const control::NameRow& where) {
              : fmt::format("{}, epoch {}, actor {}", where.node, where.epoch, where.actor);
 }
 
+/// All other states are adjectives.
+std::string why_state_text(const std::string& state) {
+  return state == "deadlock" ? "in a deadlock" : state;
+}
+
 Report why_report(const control::WhyReply& why) {
   const control::NameRow& where = why.where;
   Report report;
-  report.headline = fmt::format("{} is {}: {}", where.name, why.state, why.verdict);
+  report.headline = fmt::format("{} is {}: {}", where.name, why_state_text(why.state), why.verdict);
   report.columns = {{"ABOUT"}, {"KNOWN"}};
   const auto add = [&](const char* about, std::string known) {
     report.rows.push_back({about, std::move(known)});
@@ -54,14 +59,16 @@ Report why_report(const control::WhyReply& why) {
   }
   for (const auto& link : why.chain) {
     add("and", fmt::format("{}{} is {}: {}", name_text(link.name),
-                           link.node.empty() ? "" : " on " + link.node, link.state, link.verdict));
+                           link.node.empty() ? "" : " on " + link.node, why_state_text(link.state),
+                           link.verdict));
   }
   if (const auto& work = why.work) {
-    add("jobs", fmt::format("{}{} waiting, {} running, {} failing{}{}",
-                            why.unknown.empty() ? "" : "at least ", work->waiting, work->running,
-                            work->failing,
-                            work->paused == 0 ? "" : fmt::format(", {} paused", work->paused),
- work->scheduled == 0 ? "" : fmt::format(", {} scheduled", work->scheduled)));
+    add("jobs",
+        fmt::format("{}{} waiting, {} running, {} failing{}{}",
+                    why.unknown.empty() ? "" : "at least ", work->waiting, work->running,
+                    work->failing,
+                    work->paused == 0 ? "" : fmt::format(", {} paused", work->paused),
+                    work->scheduled == 0 ? "" : fmt::format(", {} scheduled", work->scheduled)));
     if (work->waiting + work->running + work->failing + work->paused > 0) {
       add("oldest", uptime_text(work->oldest_ms));
       report.remarks = {"'troupe work ls --receiver " + name_text(where.name) +
@@ -272,10 +279,9 @@ Done run_command(const TypesCommand& command, Context& context) {
   if (!command.kind.empty()) {
     const auto* kind = find_kind(*types, command.kind);
     if (kind == nullptr) {
-      return Problem{
-          ExitCode::unknown, "there is no kind '" + command.kind + "'",
-          "the cluster has " + std::to_string(types->kinds.size()) + " kinds",
-          kind_hint(*types, command.kind)};
+      return Problem{ExitCode::unknown, "there is no kind '" + command.kind + "'",
+                     "the cluster has " + std::to_string(types->kinds.size()) + " kinds",
+                     kind_hint(*types, command.kind)};
     }
     types->kinds = {control::KindRow{*kind}};
   }

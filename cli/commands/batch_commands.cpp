@@ -10,6 +10,7 @@
 #include "base/text/characters.hpp"
 #include "cli/commands/batch_wait_notes.hpp"
 #include "cli/commands/history_text.hpp"
+#include "cli/commands/start_text.hpp"
 #include "cli/commands/work_advice.hpp"
 #include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
@@ -32,10 +33,11 @@ std::string how_to_follow(const std::string& id, std::uint64_t from) {
 void show_batch(const control::BatchStatus& status, const Context& context) {
   Output& output = context.output;
   const base::WallTime now = context.clock.wall_now();
-  Report report = batch_details_report(status, now);
+  Report report =
+      batch_details_report(with_awaited_states(status, awaited_batches(status, context)), now);
   report.value = to_value(status);
   output.report(report);
-  if (!output.options().has_tables() || status.failures.empty()) {
+  if (!output.options().has_tables() || !has_job_failures(status.failures)) {
     return;
   }
   Report failures = job_failures_report(status.failures, now, output.options().format);

@@ -12,8 +12,13 @@ constexpr base::Duration wait_note_interval = std::chrono::seconds{10};
 
 }  // namespace
 
-void BatchWaitNotes::show(const control::BatchStatus& status) {
+void BatchWaitNotes::show(const control::BatchStatus& told) {
   const base::TimePoint now = context_.clock.now();
+  if (now >= awaited_until_) {
+    awaited_ = awaited_batches(told, context_);
+    awaited_until_ = now + wait_note_interval;
+  }
+  const control::BatchStatus status = with_awaited_states(told, awaited_);
   // The time that is left changes with each look, and is no news.
   std::string news = batch_start_sentence(status, base::WallTime::max());
   const bool is_before_start = !news.empty();

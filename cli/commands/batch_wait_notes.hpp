@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "cli/context.hpp"
 #include "cli/store/progress_bar.hpp"
@@ -16,7 +17,7 @@ class BatchWaitNotes {
       : context_(context), bar_(context.output.terminal(), context.clock) {}
 
   /// For a look that has brought no result.
-  void show(const control::BatchStatus& status);
+  void show(const control::BatchStatus& told);
   void show_progress(const control::BatchStatus& status);
   /// Removes the progress bar, before other output.
   void clear() { bar_.clear(); }
@@ -27,6 +28,8 @@ class BatchWaitNotes {
   std::string noted_;
   std::string advice_;
   base::TimePoint notes_from_{};
+  std::vector<control::BatchStatus> awaited_;
+  base::TimePoint awaited_until_{};  ///< when they are read again
 };
 
 }  // namespace troupe::cli

@@ -65,12 +65,12 @@ void print_ended_tables(const WorkCommand& command, const control::EndedJobs& en
     output.note(ended.unknown.empty() ? "no " + state + " job matches"
                                       : "no match is known, but there may be some");
     note_similar_names(command, context);
-    if (state == "failed" && !ended.failures.empty()) {
+    if (state == "failed" && has_job_failures(ended.failures)) {
       output.note("other jobs have had failed attempts: write --ended --failing for --failed");
     }
     return;
   }
-  if (!ended.failures.empty()) {
+  if (has_job_failures(ended.failures)) {
     output.report(job_failures_report(ended.failures, now, output.options().format));
     output.text("\n");
   }

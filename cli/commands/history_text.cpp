@@ -28,6 +28,11 @@ std::string ran_text(const std::optional<base::WallTime>& began, base::WallTime 
   return ms == 0 ? "<1ms" : ms < 60'000 ? ms_text(static_cast<double>(ms)) : uptime_text(ms);
 }
 
+/// As after a retry of jobs that had failed without an attempt.
+bool is_emptied_failure_group(const control::JobFailures& group) {
+  return group.jobs == 0 && group.attempts == 0;
+}
+
 /// Each of them once, in the order of the attempts.
 std::string attempt_nodes_text(const control::JobStatus& job) {
   std::vector<std::string> nodes;
@@ -77,8 +82,13 @@ bool is_last_before_retry(const std::vector<control::JobAttempt>& attempts, std:
 
 }  // namespace
 
+bool has_job_failures(const std::vector<control::JobFailures>& groups) {
+  return !std::ranges::all_of(groups, is_emptied_failure_group);
+}
+
 Report job_failures_report(std::vector<control::JobFailures> groups, base::WallTime now,
                            Format format) {
+  std::erase_if(groups, is_emptied_failure_group);
   std::stable_partition(groups.begin(), groups.end(),
                         [](const auto& group) { return group.jobs > 0; });
   Report report;

@@ -16,5 +16,7 @@ namespace troupe::cli {
 /// With the attempt that runs. The output of the attempts is in its remarks.
 [[nodiscard]] Report attempts_report(const control::JobStatus& job, base::WallTime now);
 [[nodiscard]] Report schedule_runs_report(const std::vector<control::JobAttempt>& runs);
+/// Whether job_failures_report() would have a row.
+[[nodiscard]] bool has_job_failures(const std::vector<control::JobFailures>& groups);
 
 }  // namespace troupe::cli

@@ -173,10 +173,15 @@ Checked<control::PlanBatch> terms_of_batch(const SubmitCommand& command, base::D
     }
     time.value = *parsed;
   }
+  // On the wire 0 means no limit, which is the opposite of a time that has run out.
+  if (!command.start_within.empty() && plan.start_within == base::Duration{}) {
+    return Problem{ExitCode::usage, "wrong value for --start-within", "no job can begin in no time",
+                   "give a time above 0, or leave the option out for no limit"};
+  }
   if (!command.start_at.empty() && !plan.start_at) {
     return Problem{ExitCode::usage, "wrong value for --start-at",
                    "'" + command.start_at + "' is not a date with a time",
-                   "write '2027-01-04 03:00' for UTC, or 2027-01-04T03:00:00+01:00. For a time "
+                   "write '2027-01-04 03:00' for UTC, or 2027-01-04T03:00+01:00. For a time "
                    "from now, use --delay"};
   }
   for (const std::string& id : plan.after) {

@@ -22,7 +22,8 @@ std::string pool_rule_text(const control::PoolRule& rule, base::WallTime now) {
   if (rule.jobs_per_second) {
     parts.push_back(*rule.jobs_per_second == 0
                         ? "has no limit of its rate"
-                        : fmt::format("begins at most {} jobs a second", *rule.jobs_per_second));
+                        : fmt::format("begins at most {} {} a second", *rule.jobs_per_second,
+                                      *rule.jobs_per_second == 1 ? "job" : "jobs"));
   }
   if (parts.empty()) {
     parts.emplace_back("is not paused, and has the limits of its program");

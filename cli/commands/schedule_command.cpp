@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <utility>
+#include <variant>
 
 #include "base/text/characters.hpp"
 #include "base/text/suggest.hpp"
@@ -20,6 +21,9 @@ namespace troupe::cli {
 namespace {
 
 using ScheduleVerb = ScheduleCommand::What;
+
+/// Each of them wakes, and asks its batch.
+constexpr std::size_t schedules_asked_for_list = 20;
 
 /// Keeps the messages of a schedule, up to its limits.
 class ScheduleJobs final : public JobTaker {
@@ -93,6 +97,37 @@ Done set_schedule(const ScheduleCommand& command, Context& context) {
   return ExitCode::done;
 }
 
+/// The stored schedule does not know what holds up a run that is not over. The living one does.
+void add_reasons_of_open_runs(std::vector<control::ScheduleStatus>& schedules,
+                              const Context& context) {
+  const Asking asking = context.asking();
+  std::size_t asked = 0;
+  for (control::ScheduleStatus& schedule : schedules) {
+    if (schedule.runs.empty() || schedule.runs.front().outcome != "working") {
+      continue;
+    }
+    const auto answer =
+        asking.cluster.request({.target = control::schedule_prefix + schedule.name,
+                                .type = base::fnv1a(control::ShowSchedule::troupe_message_name()),
+                                .body = base::to_wire_by_name(control::ShowSchedule{}),
+                                .timeout = asking.timeout});
+    const auto* body = answer.ok() ? std::get_if<base::Bytes>(&*answer) : nullptr;
+    // A key that only observes is refused each time, and an outage would cost a timeout each time.
+    if (body == nullptr) {
+      return;
+    }
+    control::ScheduleRun& last = schedule.runs.front();
+    const auto shown = reply_in<control::ScheduleStatus>(*body).value_or({});
+    const auto run = std::ranges::find(shown.runs, last.batch, &control::ScheduleRun::batch);
+    if (run != shown.runs.end()) {
+      last = *run;
+    }
+    if (++asked == schedules_asked_for_list) {
+      return;
+    }
+  }
+}
+
 Done list_schedules(const std::string& prefix, Context& context) {
   const WorkAsking work{context};
   control::ListSchedules request{.prefix = prefix};
@@ -107,6 +142,9 @@ Done list_schedules(const std::string& prefix, Context& context) {
     request.after = page->next;
   } while (!request.after.empty());
   Output& output = context.output;
+  if (output.options().format != Format::name) {
+    add_reasons_of_open_runs(all.schedules, context);
+  }
   Report report = schedules_report(all.schedules, context.clock.wall_now());
   Value::List values;
   for (const control::ScheduleStatus& schedule : all.schedules) {

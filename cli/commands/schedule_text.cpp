@@ -36,7 +36,8 @@ std::string last_schedule_run_text(const control::ScheduleStatus& schedule, base
   }
   const control::ScheduleRun& run = schedule.runs.front();
   if (run.outcome == "working") {
-    return "last run began " + time_between_text(run.due, now) + " ago, and is not over";
+    return "last run was due " + time_between_text(run.due, now) + " ago, and is not over" +
+           (run.why.empty() ? "" : ": " + base::abridged(run.why, schedule_why_bytes_max));
   }
   const base::Duration ago = std::max(now - run.ended.value_or(run.due), base::Duration{});
   return last_run_text(run.outcome, ago / std::chrono::milliseconds{1},
@@ -52,8 +53,11 @@ std::string schedule_limit_text(base::Duration time) {
   if (time % std::chrono::days{1} == zero) {
     return fmt::format("{}d", time / std::chrono::days{1});
   }
-  return time % std::chrono::hours{1} == zero ? fmt::format("{}h", time / std::chrono::hours{1})
-                                              : base::exact_text(time);
+  if (time % std::chrono::hours{1} == zero) {
+    return fmt::format("{}h", time / std::chrono::hours{1});
+  }
+  return time % std::chrono::minutes{1} == zero ? fmt::format("{}m", time / std::chrono::minutes{1})
+                                                : base::exact_text(time);
 }
 
 }  // namespace
@@ -67,7 +71,7 @@ Report schedules_report(const std::vector<control::ScheduleStatus>& schedules, b
     const bool has_run = !schedule.runs.empty();
     const control::ScheduleRun run = has_run ? schedule.runs.front() : control::ScheduleRun{};
     const std::string next =
-        schedule.next_time ? "in " + time_between_text(now, *schedule.next_time) : "";
+        schedule.next_time ? "in " + time_until_text(now, *schedule.next_time) : "";
     report.rows.push_back({name_text(schedule.name), schedule.cron, schedule.zone,
                            name_text(schedule.to), schedule.message, std::to_string(schedule.size),
                            schedule.is_paused ? "paused" : next, moment_text(schedule.next_time),
@@ -105,7 +109,7 @@ Report schedule_details_report(const control::ScheduleStatus& schedule, const Va
                  ? ""
                  : fmt::format("{} more; -o json has all", messages.size() - shown));
   add("attempts", options.attempts == 0 ? "no limit" : std::to_string(options.attempts));
-  add("backoff", base::exact_text(options.backoff));
+  add("backoff", options.backoff == base::Duration{} ? "0s" : schedule_limit_text(options.backoff));
   add("time limit", schedule_limit_text(options.timeout));
   add("start within", schedule_limit_text(options.start_within));
   add("running at most", options.running_max == 0 ? "" : std::to_string(options.running_max));
@@ -122,12 +126,11 @@ Report schedule_details_report(const control::ScheduleStatus& schedule, const Va
 Report schedule_batches_report(const control::ScheduleStatus& schedule) {
   Report report;
   report.headline = "Last runs:";
-  report.columns = {{"DUE"}, {"BY"}, {"OUTCOME"}, {"TOOK", true}, {"BATCH"}, {"WHY"}};
+  report.columns = {{"DUE"}, {"BY"}, {"OUTCOME"}, {"ENDED"}, {"BATCH"}, {"WHY"}};
   for (const control::ScheduleRun& run : schedule.runs) {
-    report.rows.push_back(
-        {moment_text(run.due), run.is_run_by_operator ? "request" : "cron", run.outcome,
-         run.ended && !run.batch.empty() ? time_between_text(run.due, *run.ended) : "",
-         name_text(run.batch), run.why});
+    report.rows.push_back({moment_text(run.due), run.is_run_by_operator ? "request" : "cron",
+                           run.outcome, run.batch.empty() ? "" : moment_text(run.ended),
+                           name_text(run.batch), run.why});
   }
   const auto last =
       std::ranges::find_if(schedule.runs, [](auto& run) { return run.outcome != "skipped"; });

@@ -4,7 +4,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
+#include "cli/commands/batch_commands.hpp"
 #include "cli/commands/work_text.hpp"
 
 namespace troupe::cli {
@@ -33,7 +36,8 @@ std::string batch_wait_text(const control::BatchStatus& batch, base::WallTime no
   std::vector<std::string> names;
   for (const control::AwaitedBatch& awaited : start.awaited) {
     if (names.size() < names_max) {
-      names.push_back(fmt::format("{} ({})", name_text(awaited.id), awaited.state));
+      names.push_back(fmt::format("{} ({})", name_text(awaited.id),
+                                  awaited.state == "working" ? "not over" : awaited.state));
     }
   }
   std::string text = fmt::format("{}", fmt::join(names, ", "));
@@ -69,13 +73,66 @@ std::string advice_for_blocked_batch(const control::BatchStatus& batch) {
     if (awaited.state == "expired") {
       return "it can never start; to end it: troupe work cancel --batch=" + shell_word(batch.id);
     }
+    if (awaited.state == "open") {
+      return fmt::format(
+          "an open batch lacks its last jobs. If its submitter has died, submit all of it again "
+          "with --id={0}, or end both with: troupe work cancel --batch={0}",
+          shell_word(awaited.id));
+    }
+    if (awaited.state == "paused") {
+      return "the batch before it is paused until: troupe work resume --batch=" +
+             shell_word(awaited.id);
+    }
   }
   return {};
 }
 
-std::vector<std::string> waiting_batch_lines(std::vector<control::BatchStatus> batches,
+std::vector<control::BatchStatus> awaited_batches(const control::BatchStatus& batch,
+                                                  const Context& context) {
+  std::vector<control::BatchStatus> found;
+  if (!batch.start || batch_start_state(batch).empty()) {
+    return found;
+  }
+  const std::vector<control::AwaitedBatch>& awaited = batch.start->awaited;
+  for (std::size_t at = 0; at < std::min(awaited.size(), awaited_in_sentence); ++at) {
+    if (awaited[at].state != "working") {
+      continue;
+    }
+    if (auto stored = stored_batch(awaited[at].id, context)) {
+      found.push_back(std::move(*stored));
+    }
+  }
+  return found;
+}
+
+control::BatchStatus with_awaited_states(control::BatchStatus batch,
+                                         const std::vector<control::BatchStatus>& known) {
+  if (!batch.start) {
+    return batch;
+  }
+  for (control::AwaitedBatch& awaited : batch.start->awaited) {
+    const auto other = std::ranges::find(known, awaited.id, &control::BatchStatus::id);
+    // A damaged batch has no pool, and nothing else is known of it.
+    if (awaited.state != "working" || other == known.end() || other->to.empty() ||
+        other->is_over()) {
+      continue;
+    }
+    if (!other->is_closed) {
+      awaited.state = "open";
+    } else if (other->is_paused) {
+      awaited.state = "paused";
+    } else if (std::string state = batch_start_state(*other); !state.empty()) {
+      awaited.state = std::move(state);
+    }
+  }
+  return batch;
+}
+
+std::vector<std::string> waiting_batch_lines(const std::vector<control::BatchStatus>& all,
                                              base::WallTime now) {
-  std::erase_if(batches, [](const auto& batch) { return batch_start_state(batch).empty(); });
+  std::vector<control::BatchStatus> batches;
+  std::ranges::copy_if(all, std::back_inserter(batches),
+                       [](const auto& batch) { return !batch_start_state(batch).empty(); });
   // Those come first that need a person.
   std::stable_partition(batches.begin(), batches.end(),
                         [](const auto& batch) { return !batch.failure.empty(); });
@@ -86,13 +143,13 @@ std::vector<std::string> waiting_batch_lines(std::vector<control::BatchStatus> b
       break;
     }
     lines.push_back(fmt::format("the batch {} for {} {}", name_text(batch.id), name_text(batch.to),
-                                batch_start_sentence(batch, now)));
+                                batch_start_sentence(with_awaited_states(batch, all), now)));
   }
   return lines;
 }
 
 std::string coming_moment_text(base::WallTime time, base::WallTime now) {
-  return moment_text(time) + (time > now ? ", in " + time_between_text(now, time) : "");
+  return moment_text(time) + (time > now ? ", in " + time_until_text(now, time) : "");
 }
 
 }  // namespace troupe::cli

@@ -106,13 +106,26 @@ std::string how_to_complete(const std::string& id) {
       shell_word(id));
 }
 
+/// For a batch that a submit finds cancelled, although it was not over before.
+std::string cancelled_submit_sentence(const std::string& id, const control::BatchStatus& status) {
+  // Before a start, no job has failed, so the failure is about the cancel.
+  const bool has_cause =
+      status.start && status.start->state != "started" && !status.failure.empty();
+  return fmt::format(
+      "batch {} was cancelled at once, so no job begins: {}", id,
+      has_cause ? status.failure : "a cancel of its id, or of a prefix of it, is under way");
+}
+
 /// Adds what has become of the batch.
 Problem with_rest_of_batch(Problem problem, const std::string& id, const PartSender& parts) {
   const bool is_lost = problem.code == ExitCode::unreachable || problem.code == ExitCode::try_again;
   const bool is_input = problem.code == ExitCode::payload || problem.code == ExitCode::input_file;
   if (is_lost) {
     problem.todo = "the batch may be incomplete: " + how_to_complete(id);
-  } else if (const auto& status = parts.status()) {
+  } else if (const auto& status = parts.status(); status && status->is_cancelled) {
+    problem.todo = fmt::format("the batch {} was cancelled: see troupe work show --batch={}", id,
+                               shell_word(id));
+  } else if (status) {
     problem.todo +=
         fmt::format("{} batch {} has {} so far: {}", problem.todo.empty() ? "the" : ". The", id,
                     jobs_text(status->size), how_to_complete(id));
@@ -124,6 +137,15 @@ Problem with_rest_of_batch(Problem problem, const std::string& id, const PartSen
 
 std::string submit_sentence(const std::string& id, const control::BatchStatus& status,
                             bool was_over, const Context& context) {
+  if (was_over && status.is_cancelled) {
+    return fmt::format(
+        "batch {} was cancelled, so nothing runs: {} of {} replied. To run the others: troupe work "
+        "retry --batch={}",
+        id, status.replied, jobs_text(status.size), shell_word(id));
+  }
+  if (status.is_cancelled) {
+    return cancelled_submit_sentence(id, status);
+  }
   if (was_over) {
     return fmt::format(
         "batch {} had already finished, so nothing runs: {} of {} replied. To run them again, use "
@@ -133,6 +155,22 @@ std::string submit_sentence(const std::string& id, const control::BatchStatus& s
   const std::string start = batch_start_sentence(status, context.clock.wall_now());
   return fmt::format("batch {} has {} for {}{}{}", id, jobs_text(status.size), status.to,
                      start.empty() ? "" : ", and ", start);
+}
+
+/// A wrong date or zone would go unnoticed.
+void note_past_start(const control::BatchPlan& plan, const Context& context) {
+  const base::WallTime now = context.clock.wall_now();
+  if (!plan.start_at || *plan.start_at >= now) {
+    return;
+  }
+  const char* effect = "so the batch begins at once";
+  if (!plan.after.empty()) {
+    effect = "so the batch waits only for those of --after";
+  } else if (plan.start_within > base::Duration{} && *plan.start_at <= now - plan.start_within) {
+    effect = "and so has --start-within: the jobs that have not begun end as not_started";
+  }
+  context.output.note(
+      fmt::format("--start-at {} has passed, {}", moment_text(plan.start_at), effect));
 }
 
 }  // namespace
@@ -152,7 +190,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
   }
   note_timeout_flag(command, context.output);
   terms->part.is_typed = pool->is_described;
-  const bool has_plan = terms->plan != control::BatchPlan{};
+  const control::BatchPlan plan = terms->plan;
   BatchAsker batch{id, context, true};
   PartSender parts{batch, std::move(*terms), context.clock};
   const PartingNote parting;
@@ -160,7 +198,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
   auto submitted = read_job_input(command, *pool, parts, context);
   submitted = submitted.ok() ? parts.close() : submitted;
   if (!submitted.ok()) {
-    const bool is_plan_refused = has_plan && !parts.status();
+    const bool is_plan_refused = plan != control::BatchPlan{} && !parts.status();
     return with_rest_of_batch(
         is_plan_refused
             ? with_old_nodes(submitted.error(), "a batch that waits or has a limit", context)
@@ -168,7 +206,12 @@ Done run_command(const SubmitCommand& command, Context& context) {
         id, parts);
   }
   const control::BatchStatus status = parts.status().value_or(control::BatchStatus{});
-  const std::string sentence = submit_sentence(id, status, parts.was_over(), context);
+  const control::BatchStatus shown = with_awaited_states(status, awaited_batches(status, context));
+  const std::string sentence = submit_sentence(id, shown, parts.was_over(), context);
+  const bool runs_nothing = parts.was_over() || status.is_cancelled;
+  if (!runs_nothing) {
+    note_past_start(plan, context);
+  }
   if (command.waits) {
     context.output.note(sentence);
     return follow_batch(batch, status, 0, parting, context);
@@ -177,8 +220,11 @@ Done run_command(const SubmitCommand& command, Context& context) {
   fields.push_back({"was_over", parts.was_over()});
   context.output.done(sentence, id, fields);
   context.output.flush();
-  if (parts.was_over() && context.output.options().format == Format::name) {
+  if (runs_nothing && context.output.options().format == Format::name) {
     context.output.note(sentence);
+  }
+  if (const std::string advice = advice_for_blocked_batch(shown); !advice.empty()) {
+    context.output.note(advice);
   }
   context.output.note("for its results: troupe work wait " + shell_operand(id));
   return ExitCode::done;

@@ -382,6 +382,93 @@ TEST(WorkList, ShowsWhatABatchWaitsFor) {
   EXPECT_TRUE(shows(session.out, "SCHEDULED  BLOCKED"));
 }
 
+TEST(WorkSubmit, SaysWhatTheBatchBeforeItReallyDoes) {
+  HistorySession session;
+  control::BatchStatus join = blocked_join();
+  join.start = {.state = "blocked", .awaited_count = 1, .awaited = {{"parts", "working"}}};
+  session.answer<control::PlanBatch>({.status = join});
+  session.answer<control::ShowBatch>(join);
+  const std::string submit = "work submit later Go {} --allow-unhosted --after parts";
+  session.type(submit);
+  EXPECT_TRUE(shows(session.out, "parts (not over)"));
+  control::BatchStatus parts{.id = "parts", .to = "hits", .size = 1, .is_closed = true};
+  parts.start = {.state = "scheduled"};
+  session.keep_batches({join, parts});
+  for (const std::string line : {submit.c_str(), "work ls", "work show --batch join"}) {
+    session.type(line);
+    EXPECT_TRUE(shows(session.out, "parts (scheduled)")) << line;
+  }
+  parts.is_closed = false;
+  session.keep_batches({parts});
+  session.type(submit);
+  EXPECT_TRUE(shows(session.out, "parts (open)"));
+  EXPECT_TRUE(shows(session.err, "submit all of it again with --id=parts"));
+}
+
+TEST(WorkSubmit, SaysThatItsBatchIsCancelled) {
+  HistorySession session;
+  control::BatchStatus batch = blocked_join();
+  batch.is_cancelled = true;
+  batch.failure = "the one before";
+  const std::string submit = "work submit later Go {} --allow-unhosted --id join";
+  session.answer<control::SubmitBatch>({.status = batch});
+  session.type(submit);
+  EXPECT_TRUE(shows(session.out, "was cancelled at once, so no job begins: the one before"));
+  session.answer<control::SubmitBatch>({.status = {.is_cancelled = true}});
+  session.type(submit + " -o name");
+  EXPECT_TRUE(shows(session.err, "or of a prefix of it"));
+  session.answer<control::SubmitBatch>({.status = batch, .was_over = true});
+  session.type(submit);
+  EXPECT_TRUE(shows(session.out, "join was cancelled, so nothing runs"));
+}
+
+TEST(WorkSubmit, TakesATimeWithoutSecondsAndNotesThatItHasPassed) {
+  HistorySession session;
+  control::BatchPlan plan;
+  const base::WallTime soon = session.cluster.clock.wall_now() + 990ms;
+  session.on<control::PlanBatch>([&](const control::PlanBatch& request) {
+    plan = request.plan;
+    control::BatchSubmitted reply;
+    reply.status.start = {.state = "scheduled", .time = soon};
+    return reply;
+  });
+  const std::string submit = "work submit later Go {} --allow-unhosted ";
+  for (const char* time :
+       {"1970-01-02T01:00Z", "1970-01-02T02:00+01:00", "1970-01-02T00:00-01:00"}) {
+    EXPECT_EQ(session.type(submit + "--start-at " + time), ExitCode::done) << time;
+    EXPECT_EQ(plan.start_at, base::WallTime{25h}) << time;
+  }
+  EXPECT_TRUE(shows(session.out, ", in 1s"));
+  session.type(submit + "--start-at 1960-01-01");
+  EXPECT_TRUE(shows(session.err, "has passed, so the batch begins at once"));
+  session.type(submit + "--start-at 1960-01-01 --start-within 1h");
+  EXPECT_TRUE(shows(session.err, "not_started"));
+  session.type(submit + "--start-at 2200-01-01");
+  EXPECT_FALSE(shows(session.err, "has passed"));
+  EXPECT_EQ(session.type(submit + "--start-within 0s"), ExitCode::usage);
+}
+
+TEST(WorkList, LeavesOutFailuresThatARetryHasEmptied) {
+  HistorySession session;
+  control::EndedJobs ended;
+  ended.failures = {{.text = "too late"}};
+  session.answer<control::ListEndedJobs>(ended);
+  session.type("work ls");
+  EXPECT_FALSE(shows(session.out, "Failed jobs"));
+  ended.failures.push_back({.text = "busy", .attempts = 1});
+  session.answer<control::ListEndedJobs>(ended);
+  session.type("work ls");
+  EXPECT_TRUE(shows(session.out, "busy"));
+  EXPECT_FALSE(shows(session.out, "too late"));
+}
+
+TEST(WorkList, CallsADeadlockOne) {
+  HistorySession session;
+  session.cluster.why.state = "deadlock";
+  session.type("why hits");
+  EXPECT_TRUE(shows(session.out, " is in a deadlock: "));
+}
+
 TEST(WorkResults, WaitForTheEndAndComeInPagesForTheJobThatReads) {
   HistorySession session;
   session.environment["TROUPE_JOB_ID"] = "film/0";
@@ -483,6 +570,34 @@ TEST(Schedule, IsShownWithoutItsMessagesToALimitedKey) {
   EXPECT_TRUE(shows(session.out, "troupe work retry --batch=schedule/nightly/1"));
   EXPECT_TRUE(shows(session.err, "hidden"));
   EXPECT_EQ(session.type("schedule rm nightly"), ExitCode::not_allowed);
+}
+
+TEST(Schedule, TellsWhyARunDoesNotEnd) {
+  HistorySession session;
+  control::ScheduleStatus stored = nightly_schedule("working");
+  stored.runs.front().why.clear();
+  session.answer<control::ListSchedules>({std::vector<control::ScheduleStatus>(30, stored)});
+  EXPECT_EQ(session.type("schedule ls"), ExitCode::done);
+  EXPECT_EQ(session.err, "");
+  EXPECT_EQ(session.cluster.messages.size(), 1U);
+  control::ScheduleStatus living = nightly_schedule("working");
+  living.options.backoff = 10min;
+  session.answer<control::ShowSchedule>(living);
+  session.type("schedule ls");
+  EXPECT_TRUE(shows(session.out, "no paper"));
+  EXPECT_EQ(session.cluster.messages.size(), 21U);
+  session.type("schedule show nightly");
+  for (const char* part : {"is not over: no paper", " 10m\n", " 7d\n", "ENDED"}) {
+    EXPECT_TRUE(shows(session.out, part)) << part;
+  }
+}
+
+TEST(Schedule, AsksForQuotesAroundItsCronText) {
+  HistorySession session;
+  EXPECT_EQ(session.type("schedule set a 0 3 * * * later Go {}"), ExitCode::usage);
+  EXPECT_TRUE(shows(session.err, "in quotes"));
+  EXPECT_EQ(session.type("schedule set a @daily later Go {} more"), ExitCode::usage);
+  EXPECT_FALSE(shows(session.err, "in quotes"));
 }
 
 TEST(Schedule, StandsOutInTheListOfWorkAfterABadRun) {

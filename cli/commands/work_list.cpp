@@ -235,7 +235,7 @@ void add_batch_table(ListedBatches listed, const Context& context, std::vector<R
 void add_failed_tables(const control::EndedJobs& failed, const Context& context,
                        std::vector<Report>& tables) {
   const base::WallTime now = context.clock.wall_now();
-  if (!failed.failures.empty()) {
+  if (has_job_failures(failed.failures)) {
     tables.push_back(job_failures_report(failed.failures, now, context.output.options().format));
   }
   if (!failed.jobs.empty()) {

@@ -42,7 +42,12 @@ std::optional<base::WallTime> parse_wall_time(const std::string& text) {
       return time;
     }
   }
-  return std::nullopt;
+  // An offset may follow the minutes.
+  constexpr std::size_t minutes_end = std::string_view{"2027-01-04T03:00"}.size();
+  if (text.find_first_of("Zz+-", minutes_end) != minutes_end) {
+    return std::nullopt;
+  }
+  return base::parse_time(std::string{text}.insert(minutes_end, ":00"));
 }
 
 WorkAsking::WorkAsking(const Context& context) : asking(context.asking()) {

@@ -47,8 +47,9 @@ void add_awaited_batches(const control::WorkRow& row, const Context& context, Re
   if (row.state != "blocked") {
     return;
   }
-  const control::BatchStatus batch =
+  const control::BatchStatus stored =
       stored_batch(row.job.substr(0, row.job.rfind('/')), context).value_or(control::BatchStatus{});
+  const control::BatchStatus batch = with_awaited_states(stored, awaited_batches(stored, context));
   if (!batch.start) {
     return;
   }

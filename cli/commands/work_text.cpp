@@ -40,7 +40,9 @@ std::string next_text(const control::WorkRow& row) {
   if (row.next_ms < 0) {
     return uptime_text(-row.next_ms) + " overdue";
   }
-  return row.next_ms > 0 && row.state != "running" ? "in " + uptime_text(row.next_ms) : "";
+  return row.next_ms > 0 && row.state != "running"
+             ? "in " + uptime_text(std::max<std::int64_t>(row.next_ms, 1'000))
+             : "";
 }
 
 std::string work_note(const control::WorkRow& row) {
@@ -120,7 +122,7 @@ std::string batch_age_text(const control::BatchStatus& batch, base::WallTime now
 }
 
 std::string batch_expiry_text(const control::BatchStatus& batch, base::WallTime now) {
-  return batch.expires ? "in " + time_between_text(now, *batch.expires) : "";
+  return batch.expires ? "in " + time_until_text(now, *batch.expires) : "";
 }
 
 /// A blocked batch has not failed. Its `failure` is about one of those that it waits for.
@@ -153,6 +155,11 @@ void add_batch_start(const control::BatchStatus& batch, base::WallTime now, Repo
 
 std::string time_between_text(base::WallTime from, base::WallTime to) {
   return uptime_text(std::max(to - from, base::Duration{}) / std::chrono::milliseconds{1});
+}
+
+std::string time_until_text(base::WallTime now, base::WallTime time) {
+  const auto left = std::chrono::ceil<std::chrono::seconds>(std::max(time - now, base::Duration{}));
+  return uptime_text(left / std::chrono::milliseconds{1});
 }
 
 std::string moment_text(const std::optional<base::WallTime>& time) {
@@ -192,7 +199,8 @@ Report batches_report(const std::vector<control::BatchStatus>& batches, base::Wa
     report.rows.push_back({name_text(batch.id), name_text(batch.to), batch.message,
                            batch_state(batch), fmt::format("{}/{}", batch.ended(), batch.size),
                            std::to_string(batch.failed), batch_age_text(batch, now),
-                           batch_expiry_text(batch, now), batch_wait_text(batch, now, 1),
+                           batch_expiry_text(batch, now),
+                           batch_wait_text(with_awaited_states(batch, batches), now, 1),
                            base::abridged(own_batch_failure(batch), note_bytes_max)});
   }
   return report;

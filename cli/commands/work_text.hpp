@@ -20,6 +20,8 @@ namespace troupe::cli {
 [[nodiscard]] Report batch_details_report(const control::BatchStatus& batch, base::WallTime now);
 /// 0 if `to` comes first, as the calendars of this machine and of a node may differ.
 [[nodiscard]] std::string time_between_text(base::WallTime from, base::WallTime to);
+/// Rounded up, so that what is still to come is never "in 0s".
+[[nodiscard]] std::string time_until_text(base::WallTime now, base::WallTime time);
 /// To the second, in UTC. Empty without a time.
 [[nodiscard]] std::string moment_text(const std::optional<base::WallTime>& time);
 /// "2/3", or "2" without a limit.
