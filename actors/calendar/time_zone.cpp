@@ -22,9 +22,10 @@ namespace troupe::actors {
 namespace {
 
 base::Error unknown_zone(const std::string& name) {
-  return {base::Errc::invalid_argument,
-          "this node does not know the time zone '" + name +
-              "': check its spelling, and install or update the package tzdata"};
+  return {
+      base::Errc::invalid_argument,
+      "this node does not know the time zone '" + name +
+          "': check its spelling and its letter case, and install or update the package tzdata"};
 }
 
 }  // namespace
@@ -163,7 +164,8 @@ bool is_zone_name(std::string_view name) {
 base::Result<TimeZone> TimeZone::find(const std::string& name) {
   if (!is_zone_name(name)) {
     return base::Error{base::Errc::invalid_argument,
-                       "a schedule's time zone must be a name such as Europe/Berlin or UTC"};
+                       "a schedule's time zone must be a name such as Europe/Berlin or UTC, "
+                       "in that letter case"};
   }
   auto rules = Rules::find(name);
   if (!rules.ok()) {

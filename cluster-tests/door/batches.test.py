@@ -332,6 +332,7 @@ class BatchesTest(StoreTest):
         join = self.submit(door, batch | {"messages": texts})
         later = self.submit(door, squares([2], id="later", delay="1h", start_within="1m"))
         self.submit(door, squares([2], id="later", delay="1h", start_within="1m"))
+        self.assertEqual(door.fetch(BATCHES, squares([2], start_within="0s")).status, 400)
         dated = self.submit(door, squares([2], start_at="2033-01-04T03:00:00+01:00"))
 
         self.assertIsNone(door.fetch(parts).value["start"])
@@ -404,6 +405,11 @@ class BatchesTest(StoreTest):
         self.assertFalse(door.fetch(SCHEDULES, nightly).value["is_changed"])
         shown = door.fetch(path).value
         self.assertEqual({key: shown[key] for key in nightly}, nightly)
+        self.assertIsNone(shown["start_within"])
+        again = door.fetch(SCHEDULES, nightly | {"start_within": None})
+        self.assertFalse(again.value["is_changed"])
+        for unescaped in ("/v1/schedules/a/b", "/v1/batches/a/b"):
+            self.assertIn("%2F", door.fetch(unescaped).value["detail"])
         (run,) = door.fetch(f"{path}/run", {}).value["status"]["runs"]
         results = read_all(door, "/v1/batches/" + quote(run["batch"], safe=""))
         self.assertEqual(sorted(done["reply"] for done in results), [4, 9])
@@ -432,6 +438,9 @@ class BatchesTest(StoreTest):
             ({"messages": []}, 400, "a schedule needs"),
             ({"cron": "61 * * * *"}, 400, "61"),
             ({"zone": "Mars/Olympus"}, 400, "Mars/Olympus"),
+            ({"zone": "europe/berlin"}, 400, "letter case"),
+            ({"zone": "Europe/berlin"}, 400, "letter case"),
+            ({"start_within": "0s"}, 400, "leave it out"),
             ({"name": "a/"}, 400, "1 to 200 bytes"),
             ({"overlaps": True}, 400, "did you mean 'overlap'"),
             ({"delay": "1h"}, 400, "delay"),

@@ -36,7 +36,7 @@ struct NewBatch {
   base::Duration retention = control::batch_retention_default;
   base::Duration delay{};
   std::optional<base::WallTime> start_at{};
-  base::Duration start_within{};
+  std::optional<base::Duration> start_within{};
   std::uint32_t running_max = 0;
   TROUPE_MESSAGE(NewBatch, pool, message, messages, id, after, is_last, attempts, backoff, timeout,
                  priority, key, retention, delay, start_at, start_within, running_max)
@@ -70,7 +70,11 @@ std::size_t count_inner_values(std::string_view text) {
 
 /// `ids` is the field `after`, if that is a list.
 Checked<control::BatchPlan> plan_of_batch(const NewBatch& fields, const Value::List& ids) {
-  control::BatchPlan plan{fields.delay, fields.start_at, fields.start_within, fields.running_max};
+  const auto start_within = start_within_of(fields.start_within);
+  if (!start_within.ok()) {
+    return start_within.error();
+  }
+  control::BatchPlan plan{fields.delay, fields.start_at, *start_within, fields.running_max};
   std::size_t bytes = 0;
   for (const Value& id : ids) {
     if (id.text() == nullptr || !check_batch_id(*id.text()).ok()) {
@@ -121,6 +125,13 @@ std::string batch_start_json(const control::BatchStart& start) {
 }
 
 }  // namespace
+
+Checked<base::Duration> start_within_of(const std::optional<base::Duration>& field) {
+  if (field == base::Duration{}) {
+    return bad_batch("start_within: no job can begin in no time; for no limit, leave it out");
+  }
+  return field.value_or(base::Duration{});
+}
 
 std::optional<Value::List> take_list(Value& payload, std::string_view name) {
   auto* object = std::get_if<Value::Object>(&payload.data);

@@ -24,6 +24,10 @@ inline constexpr std::size_t batch_body_values_max = std::size_t{1} << 20U;
 inline constexpr const char* after_as_list_advice =
     R"(; to wait for other batches, give `after` a list, such as ["film-7/parts"])";
 
+/// The field `start_within` as the wire has it, where 0 means no limit. An explicit 0 is refused,
+/// because a time that has run out would do the opposite of what was meant.
+[[nodiscard]] Checked<base::Duration> start_within_of(const std::optional<base::Duration>& field);
+
 /// The body of POST /v1/batches, before its messages are checked.
 struct PostedBatch {
   std::string id{};              ///< empty: the request has none

@@ -228,7 +228,11 @@ Checked<Route> route_among(std::span<const BatchRouteForm> forms, std::string_vi
       add_allowed(allowed, form.method);
     }
   }
-  return missing_route(allowed);
+  Problem problem = missing_route(allowed);
+  if (allowed.empty() && id_end < rest.size()) {
+    problem.detail += ". In an id or a name, write each slash as %2F";
+  }
+  return problem;
 }
 
 /// `rest` follows `pools_path`, and is decoded. The name may have slashes, as that of an actor.

@@ -35,7 +35,7 @@ struct NewSchedule {
   std::int8_t priority = 0;
   std::string key{};
   base::Duration retention = control::schedule_retention_default;
-  base::Duration start_within{};
+  std::optional<base::Duration> start_within{};
   std::uint32_t running_max = 0;
   bool overlap = false;
   TROUPE_MESSAGE(NewSchedule, name, cron, zone, pool, message, messages, attempts, backoff, timeout,
@@ -65,7 +65,9 @@ Value::Object schedule_fields(const control::ScheduleStatus& status) {
           {"priority", options.priority},
           {"key", options.key},
           {"retention", base::exact_text(options.retention)},
-          {"start_within", base::exact_text(options.start_within)},
+          {"start_within", options.start_within == base::Duration{}
+                               ? Value{}
+                               : Value{base::exact_text(options.start_within)}},
           {"running_max", std::uint64_t{options.running_max}},
           {"overlap", options.overlaps},
           {"size", status.size},
@@ -103,6 +105,10 @@ Checked<PostedSchedule> parse_schedule(std::string_view body) {
   if (const auto checked = check_schedule_name(fields->name); !checked.ok()) {
     return checked.error();
   }
+  const auto start_within = start_within_of(fields->start_within);
+  if (!start_within.ok()) {
+    return start_within.error();
+  }
   PostedSchedule schedule{.name = fields->name, .messages = std::move(messages)};
   schedule.terms = {
       .to = fields->pool, .message = fields->message, .cron = fields->cron, .zone = fields->zone};
@@ -112,7 +118,7 @@ Checked<PostedSchedule> parse_schedule(std::string_view body) {
                             .priority = fields->priority,
                             .key = fields->key,
                             .retention = fields->retention,
-                            .start_within = fields->start_within,
+                            .start_within = *start_within,
                             .running_max = fields->running_max,
                             .overlaps = fields->overlap};
   return schedule;
