@@ -185,6 +185,10 @@ class BlockingTest(Promises, WithNode):
         for options, error, text in (
             ({"delay": -1}, ValueError, "negative"),
             ({"delay": "1h"}, TypeError, "seconds"),
+            ({"delay": True}, TypeError, "seconds"),
+            ({"start_within": True}, TypeError, "seconds"),
+            ({"start_within": 0}, ValueError, "None for no limit"),
+            ({"running_max": True}, TypeError, "whole number"),
             ({"delay": 1e12}, ValueError, "10 years"),
             ({"start_at": datetime(2030, 1, 1)}, TypeError, "time zone"),
             ({"start_at": 1e9}, TypeError, "datetime"),
@@ -197,6 +201,13 @@ class BlockingTest(Promises, WithNode):
             with self.subTest(options), self.assertRaisesRegex(error, text):
                 self.client.submit("squares", "Square", {}, id=self.name, **options)
         self.assertRaises(troupe.Refused, self.client.batch, self.name)
+
+    def test_a_schedule_takes_no_text_for_a_flag_and_no_deadline_of_0(self):
+        schedule = (self.name, "@daily", "squares", "Square", {})
+        with self.assertRaisesRegex(TypeError, "True or False"):
+            self.client.set_schedule(*schedule, overlap="no")
+        with self.assertRaisesRegex(ValueError, "None for no limit"):
+            self.client.set_schedule(*schedule, start_within=0)
 
     def test_the_largest_message_leaves_room_for_a_plan(self):
         before = self.client.submit("squares", "Square", {}, id="x" * 200, delay=HOUR)

@@ -111,7 +111,7 @@ class WireFormsTest(unittest.TestCase):
 
     def test_says_why_a_reply_cannot_travel(self):
         for value, text in (
-            (Point, "cannot hold a type"),
+            (Point, "cannot hold a value of the class type"),
             (Array(1, "m", "timedelta64[M]"), "astype"),
             (Array([], size=10**9), "pass its path"),
             (Array(2**64), "64 bits|out of range"),

@@ -32,7 +32,7 @@ from troupe.servers import Servers
 from troupe.states import StateScan, StoredState
 from troupe.steps import Ask, AsyncRunner
 from troupe.submission import Submission
-from troupe.terms import limits_of, plan_of, terms_of
+from troupe.terms import flag, limits_of, plan_of, terms_of
 from troupe.topics import Subscription
 from troupe.wire_forms import is_record
 from troupe.work_plan import WorkPlan
@@ -159,7 +159,7 @@ class AsyncClient:
         wait_for_worker: bool | float | timedelta = False,
         delay: float | timedelta = 0,
         start_at: datetime | None = None,
-        start_within: float | timedelta = 0,
+        start_within: float | timedelta | None = None,
         running_max: int = 0,
         after: Any = None,
     ) -> batches.AsyncBatch:
@@ -209,13 +209,13 @@ class AsyncClient:
         priority: int = 0,
         key: str = "",
         retention: float | timedelta = 7 * 24 * 3600,
-        start_within: float | timedelta = 0,
+        start_within: float | timedelta | None = None,
         running_max: int = 0,
         wait_for_worker: bool | float | timedelta = False,
     ) -> ScheduleStatus:
         """See `Client.set_schedule`."""
         options = terms_of(attempts, backoff, timeout, priority, key, retention)
-        options |= limits_of(start_within, running_max) | {"overlaps": bool(overlap)}
+        options |= limits_of(start_within, running_max) | {"overlaps": flag(overlap, "overlap")}
         encoder = JobEncoder(pool, message, self._schemas if self._check else None)
         self._caller.check()
         setting = schedules.set_up(name, cron, zone, encoder, jobs, options, wait_for_worker)

@@ -252,7 +252,8 @@ class BatchReader:
         page = yield from self._wait_for("ReadBatchInOrder", fields, peeks=True)
         if not page["results"]:
             size = page["status"]["size"]
-            raise Refused("not_found", f"the batch '{self.id}' has {size} jobs, and no job {index}")
+            jobs = "1 job" if size == 1 else f"{size} jobs"
+            raise Refused("not_found", f"the batch '{self.id}' has {jobs}, and no job {index}")
         return self._reply_of(page["results"][0])
 
     def _reply_of(self, row: dict[str, Any]) -> Any:

@@ -20,7 +20,7 @@ from troupe.schemas import AS_IS, Schemas
 from troupe.servers import Servers
 from troupe.states import StateScan, StoredState
 from troupe.submission import Submission
-from troupe.terms import limits_of, plan_of, terms_of
+from troupe.terms import flag, limits_of, plan_of, terms_of
 from troupe.wire_forms import is_record
 from troupe.work_plan import WorkPlan
 from troupe.worker import Worker
@@ -105,7 +105,7 @@ class Client:
         wait_for_worker: bool | float | timedelta = False,
         delay: float | timedelta = 0,
         start_at: datetime | None = None,
-        start_within: float | timedelta = 0,
+        start_within: float | timedelta | None = None,
         running_max: int = 0,
         after: Any = None,
     ) -> batches.Batch:
@@ -125,7 +125,7 @@ class Client:
 
         The batch starts after `delay` or at `start_at`, and once all jobs of `after` have replied:
         a batch, an id, or several of them. A job that has not begun `start_within` after that start
-        ends as "not_started". At most `running_max` jobs of the batch run at a time.
+        ends as "not_started". At most `running_max` jobs of the batch run at a time (0: no limit).
         """
         terms = terms_of(attempts, backoff, timeout, priority, key, retention)
         plan = plan_of(delay, start_at, start_within, running_max, after)
@@ -171,7 +171,7 @@ class Client:
         priority: int = 0,
         key: str = "",
         retention: float | timedelta = 7 * 24 * 3600,
-        start_within: float | timedelta = 0,
+        start_within: float | timedelta | None = None,
         running_max: int = 0,
         wait_for_worker: bool | float | timedelta = False,
     ) -> ScheduleStatus:
@@ -179,11 +179,11 @@ class Client:
 
             cluster.set_schedule("nightly", "0 3 * * *", "reports", "Report", {}, zone="Asia/Tokyo")
 
-        An occurrence is skipped while the last one's batch is not over, unless `overlap` is set.
+        An occurrence is skipped while an earlier one's batch is not over, unless `overlap` is set.
         The other options are those of `submit`. Its pool and its message cannot change.
         """
         options = terms_of(attempts, backoff, timeout, priority, key, retention)
-        options |= limits_of(start_within, running_max) | {"overlaps": bool(overlap)}
+        options |= limits_of(start_within, running_max) | {"overlaps": flag(overlap, "overlap")}
         encoder = JobEncoder(pool, message, self._schemas)
         self._caller.check()
         setting = schedules.set_up(name, cron, zone, encoder, jobs, options, wait_for_worker)

@@ -22,6 +22,12 @@ def whole_number(value: object, option: str, least: int, most: int) -> int:
     return int(value)
 
 
+def flag(value: object, option: str) -> bool:
+    if not isinstance(value, bool):
+        raise TypeError(f"{option} is True or False, not {reprlib.repr(value)}")
+    return value
+
+
 def duration(value: float | timedelta, option: str) -> int:
     seconds = seconds_of(value, option)
     if (value.total_seconds() if isinstance(value, timedelta) else value) < 0:
@@ -52,6 +58,8 @@ def terms_of(
 
 def span(value: float | timedelta, option: str) -> int:
     """Like `duration`, but a time that is too long is an error: a job must never begin early."""
+    if isinstance(value, bool):
+        raise TypeError(f"{option} is a number of seconds or a timedelta, not {value!r}")
     nanoseconds = duration(value, option)
     if (value.total_seconds() if isinstance(value, timedelta) else value) > SECONDS_MAX:
         raise ValueError(f"{option} is at most 10 years, in seconds or a timedelta, not {value!r}")
@@ -81,10 +89,16 @@ def ids_of(after: object) -> list[str]:
     return sorted(ids) if isinstance(after, Set) else ids
 
 
-def limits_of(start_within: float | timedelta, running_max: int) -> dict[str, Any]:
+def limits_of(start_within: float | timedelta | None, running_max: int) -> dict[str, Any]:
     """The fields that `BatchPlan` and `ScheduleOptions` share."""
+    within = 0 if start_within is None else span(start_within, "start_within")
+    # On the wire 0 means no limit, which is the opposite of a time that has run out.
+    if start_within is not None and within == 0:
+        raise ValueError(f"start_within is above 0, or None for no limit, not {start_within!r}")
+    if isinstance(running_max, bool):
+        raise TypeError(f"running_max is a whole number, not {running_max!r}")
     return {
-        "start_within": span(start_within, "start_within"),
+        "start_within": within,
         "running_max": whole_number(running_max, "running_max", 0, 2**32 - 1),
     }
 
@@ -92,7 +106,7 @@ def limits_of(start_within: float | timedelta, running_max: int) -> dict[str, An
 def plan_of(
     delay: float | timedelta,
     start_at: datetime | None,
-    start_within: float | timedelta,
+    start_within: float | timedelta | None,
     running_max: int,
     after: object,
 ) -> dict[str, Any]:

@@ -36,8 +36,8 @@ def wire_form(value: object) -> Any:
     if isinstance(plain, int):
         raise OverflowError("an integer has at most 64 bits")
     raise TypeError(
-        f"a message cannot hold a {type(plain).__name__}; convert it to a number, a text, bytes, "
-        "a list or a dictionary"
+        f"a message cannot hold a value of the class {type(plain).__name__}; convert it to a "
+        "number, a text, bytes, a list or a dictionary"
     )
 
 
