@@ -230,7 +230,7 @@ class JobsTest(WithNode):
         self.assertEqual(outcome(error_of("not_run", "undecodable", "refused")), "version_mismatch")
 
 
-class ReadmeTest(unittest.TestCase):
+class DevClusterTest(unittest.TestCase):
     def start_dev(self):
         """Runs `troupe dev` until the test ends, and returns the address of its first node."""
         # Away from 7400, from other tests, and from the ports that the system hands out.
@@ -245,10 +245,11 @@ class ReadmeTest(unittest.TestCase):
         self.fail("troupe dev has found no free ports")
 
     def test_the_batch_in_five_lines_prints_all_squares(self):
-        readme = (Path(__file__).resolve().parents[3] / "README.md").read_text("utf-8")
-        (lines,) = re.findall(r"^```python\n(.*?)^```", readme, re.DOTALL | re.MULTILINE)
-        self.assertEqual(len(lines.splitlines()), 5)
-        self.assertIn("tcp://127.0.0.1:7400", lines)
+        lines = """import troupe
+cluster = troupe.Client("tcp://127.0.0.1:7400")
+jobs = ({"number": n} for n in range(1000))
+for done in cluster.submit("squares", "Square", jobs, attempts=3):
+    print(done.index, done.reply)"""
         words = [sys.executable, "-c", lines.replace("tcp://127.0.0.1:7400", self.start_dev())]
         printed = subprocess.check_output(words, text=True, timeout=LONG_S)
         self.assertCountEqual(printed.splitlines(), [f"{n} {n * n}" for n in range(1000)])

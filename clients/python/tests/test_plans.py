@@ -123,7 +123,7 @@ class Promises:
     def test_a_submit_tells_that_its_id_was_over(self):
         for was_over in (False, True):
             batch = self.client.submit("squares", "Square", numbers(50), id=self.name)
-            self.assertEqual((batch.reply(7), batch.was_over), (49, was_over))
+            self.assertEqual((list(batch.replies())[7], batch.was_over), (49, was_over))
 
     def test_an_error_of_the_jobs_names_the_batch(self):
         def jobs(count, error):
