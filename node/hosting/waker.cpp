@@ -249,6 +249,9 @@ bool Waker::wake(const std::string& name) {
   const registry::Record* record = claims_.cluster().find(place.slot);
   const bool is_own =
       is_stored(place.kind) && (record == nullptr || record->holder == system_.node());
+  if (is_own && record == nullptr) {
+    ever_held_.insert(place.slot);  // reach() only claims it, and the query that follows wakes
+  }
   if (is_own) {
     locator_.reach(name);
   }
