@@ -57,7 +57,7 @@ TEST(Help, HasExamplesOfEachCommandThatAreRight) {
   for (std::size_t at = 0; at < paths.size(); ++at) {
     const std::string path = paths[at];
     for (const std::string& name : commands_below(path)) {
-      paths.push_back(path + " " + name);
+      paths.emplace_back(path).append(" ").append(name);
     }
     constexpr std::string_view start = "  troupe ";
     std::istringstream lines{help_of_path(path)};

@@ -82,7 +82,7 @@ class Fitter : public troupe::Actor {
 
 /// Writes points that lie around 2.5, 12.5, 22.5 and 32.5 in each dimension.
 void make(const std::string& path, std::size_t count) {
-  std::minstd_rand random{7};
+  std::minstd_rand random{7};  // NOLINT(bugprone-random-generator-seed): each run gives the same
   std::ofstream file{path, std::ios::binary};
   for (std::size_t i = 0; i < count * dimensions; ++i) {
     const double number =
@@ -96,7 +96,7 @@ void make(const std::string& path, std::size_t count) {
 
 /// Prints the first number of each centre of the best restart.
 void fit(const std::string& path, const std::string& id) {
-  std::minstd_rand random{7};
+  std::minstd_rand random{7};  // NOLINT(bugprone-random-generator-seed): each run gives the same
   std::vector<Step> steps(12, {std::filesystem::absolute(path), {}});
   for (Step& step : steps) {
     for (std::size_t centre = 0; centre < clusters; ++centre) {

@@ -321,6 +321,7 @@ TEST(WorkSubmit, SendsAPlanOnlyWithTheFirstPartAndOnlyIfThereIsOne) {
   EXPECT_TRUE(shows(session.out, "is blocked: it waits for parts (failed) and 2 more"));
   EXPECT_EQ(session.type("work submit later Go {} --allow-unhosted --delay 0s"), ExitCode::done);
   std::vector<bool> are_plans;
+  are_plans.reserve(session.cluster.messages.size());
   for (const Request& request : session.cluster.messages) {
     are_plans.push_back(request.type == base::fnv1a("PlanBatch"));
   }

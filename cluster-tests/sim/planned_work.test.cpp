@@ -58,6 +58,7 @@ struct Workshop {
 
   [[nodiscard]] std::vector<std::string> jobs() const {
     std::vector<std::string> ids;
+    ids.reserve(starts.size());
     for (const Start& start : starts) {
       ids.push_back(start.job);
     }
@@ -227,6 +228,7 @@ class Planned : public WorldTest {
   std::vector<std::string> outcomes() {
     std::vector<std::string> all;
     const control::ScheduleStatus shown = ask_schedule(control::ShowSchedule{}).value();
+    all.reserve(shown.runs.size());
     for (const control::ScheduleRun& run : shown.runs) {
       all.push_back(run.outcome);
     }
@@ -506,6 +508,7 @@ TEST_F(Planned, ResultsComeByIndexWhateverHasFailedOrWasSlow) {
   EXPECT_EQ(waited.results.empty(), !waited.status.is_over());
   world.run_for(3s);
   std::vector<std::string> expected;
+  expected.reserve(jobs.size());
   for (const Sew& each : jobs) {
     expected.push_back(each.tears ? "attempts_used" : std::to_string(each.seam));
   }

@@ -113,9 +113,7 @@ void BatchActor::look_for_obstacle() {
   const auto obstacle = outbox().obstacle();
   if (fields_.is_paused()) {
     obstacle_ = "the batch is paused";
-  } else if (fields_.is_held()) {
-    obstacle_.clear();
-  } else if (system().core().runs().rules().is_paused(status_.to)) {
+  } else if (!fields_.is_held() && system().core().runs().rules().is_paused(status_.to)) {
     obstacle_ = fmt::format("jobs wait for '{}': an operator has paused it", status_.to);
   } else if (!obstacle && paused_.size() > 0) {
     obstacle_ = fmt::format("jobs that pause after a failure: {}", paused_.size());

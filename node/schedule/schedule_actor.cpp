@@ -276,7 +276,7 @@ void ScheduleActor::note(const std::string& batch, const BatchStanding& standing
   }
 }
 
-void ScheduleActor::end_run(ScheduleFields::Run& run, std::string outcome, std::string why) {
+void ScheduleActor::end_run(ScheduleFields::Run& run, std::string outcome, const std::string& why) {
   run.shown.outcome = std::move(outcome);
   run.shown.why = base::abridged(why, run_why_bytes_max);
   run.shown.ended = wall_now();

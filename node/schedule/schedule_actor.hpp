@@ -40,7 +40,7 @@ class ScheduleActor final : public actors::Actor {
   actors::Task<> check_open_run(base::Duration timeout);
   void submit(base::WallTime due, bool is_run_by_operator);
   void note(const std::string& batch, const BatchStanding& standing);
-  void end_run(ScheduleFields::Run& run, std::string outcome, std::string why);
+  void end_run(ScheduleFields::Run& run, std::string outcome, const std::string& why);
   void tell_operators(const control::ScheduleRun& run);
 
   ScheduleFields fields_;

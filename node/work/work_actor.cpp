@@ -490,6 +490,7 @@ actors::Task<control::WorkChanged> WorkActor::change_batches(ScanWork& request) 
 actors::Task<> WorkActor::set_fence(FenceBatches fence) {
   std::vector<actors::Ask<void>> asks;
   const WorkDesk::View view = desk_->view();
+  asks.reserve(view.peers.size());
   for (const WorkDesk::Peer& peer : view.peers) {
     asks.push_back(actors::ActorRef<actors::Protocol<FenceBatches>>{peer.control}.ask(
         fence, scan_answer_time));
