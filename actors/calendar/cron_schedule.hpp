@@ -12,7 +12,7 @@ namespace troupe::actors {
 ///
 ///   CronSchedule{"0 3 * * mon-fri", "Europe/Berlin"}
 ///
-/// It may be a field of a message or of a state. docs/durable-work.md has the syntax, and the rules
+/// It may be a field of a message or of a state. docs/schedules.md has the syntax, and the rules
 /// for summer time.
 struct CronSchedule {
   /// Minute, hour, day of the month, month and day of the week, or a word such as "@daily".
