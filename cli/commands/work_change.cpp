@@ -168,6 +168,7 @@ void advise_after_change(const WorkCommand& command, const control::WorkFilter& 
 Done cancel_by_prefix(const WorkCommand& command, Context& context) {
   const WorkAsking work{context};
   const control::CancelWork request{.filter = {.sender = control::batch_prefix + command.prefix},
+                                    .all = true,
                                     .is_dry_run = command.is_dry_run,
                                     .wait_ms = work.wait_ms};
   const auto result = ask_control(work.asking, request);

@@ -40,8 +40,8 @@ std::vector<std::string> Client::cancel_batches(const std::string& prefix) const
     throw ClientError{failure, base::Errc::invalid_argument,
                       "an empty prefix would cancel every batch; give the beginning of their ids"};
   }
-  const control::CancelWork order{.filter = {.sender = control::batch_prefix + prefix},
-                                  .wait_ms = cancel_wait_ms};
+  const control::CancelWork order{
+      .filter = {.sender = control::batch_prefix + prefix}, .all = true, .wait_ms = cancel_wait_ms};
   std::vector<std::string> ids;
   for (;;) {
     auto done =

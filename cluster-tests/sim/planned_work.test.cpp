@@ -464,7 +464,9 @@ TEST_F(Planned, APrefixCancelsAlsoTheBatchesThatComeMeanwhile) {
   submit("other", seams(1), {.delay = 1h});
   const actors::ActorRef<actors::Protocol<control::CancelWork>> service{world.node("n1").control()};
   auto cancelling = service.ask(
-      control::CancelWork{.filter = {.sender = std::string{control::batch_prefix} + "film/"}}, 30s);
+      control::CancelWork{.filter = {.sender = std::string{control::batch_prefix} + "film/"},
+                          .all = true},
+      30s);
   world.run_for(80ms);
   submit("film/parts", seams(3, {.time = 5s}));
   const control::WorkChanged changed = world.finish(std::move(cancelling)).value();
@@ -474,6 +476,18 @@ TEST_F(Planned, APrefixCancelsAlsoTheBatchesThatComeMeanwhile) {
   submit("film/again", seams(1));
   world.run_for(1s);
   EXPECT_THAT(shop.jobs(), ElementsAre("film/split/0", "film/again/0"));
+}
+
+TEST_F(Planned, AFilterForTheSenderAloneLeavesLaterBatches) {
+  submit("film/split", seams(1, {.time = 5s}));
+  const actors::ActorRef<actors::Protocol<control::CancelWork>> service{world.node("n1").control()};
+  auto cancelling = service.ask(
+      control::CancelWork{.filter = {.sender = std::string{control::batch_prefix} + "film/"}}, 30s);
+  world.run_for(80ms);
+  submit("film/parts", seams(1));
+  ASSERT_TRUE(world.finish(std::move(cancelling)).ok());
+  world.run_for(1s);
+  EXPECT_EQ(status("film/parts").replied, 1U);
 }
 
 TEST_F(Planned, WhyNamesAPoolWhoseWorkersAllWaitForItsJobs) {

@@ -195,6 +195,7 @@ Checked<control::CancelWork> parse_cancel_of_prefix(std::string_view body) {
         control::batch_id_bytes_max));
   }
   return control::CancelWork{.filter = {.sender = control::batch_prefix + fields->prefix},
+                             .all = true,
                              .is_dry_run = fields->dry_run};
 }
 

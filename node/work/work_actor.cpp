@@ -190,8 +190,9 @@ actors::Task<control::WorkChanged> WorkActor::on(control::CancelWork request) {
   const base::TimePoint deadline = now() + milliseconds{scan.wait_ms};
   const std::string& sender = request.filter.sender;
   const control::WorkFilter only_sender{.sender = sender};
+  // Only on request: with that filter alone, a client of 0.2.0 cancels what is there, and no more.
   const bool is_by_prefix =
-      !request.is_dry_run && is_batch_name(sender) && request.filter == only_sender;
+      request.all && !request.is_dry_run && is_batch_name(sender) && request.filter == only_sender;
   FenceBatches fence{random().next() ^
                      static_cast<std::uint64_t>(wall_now().time_since_epoch().count())};
   if (is_by_prefix) {

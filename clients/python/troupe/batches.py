@@ -143,7 +143,7 @@ def cancel_all(prefix: str) -> Steps[list[str]]:
         raise TypeError(f"the prefix of ids is a text, not {reprlib.repr(prefix)}")
     if not prefix:
         raise ValueError("an empty prefix would cancel all batches of the cluster; give one")
-    ask = Ask(protocol.CONTROL, "CancelWork", {"filter": {"sender": PREFIX + prefix}})
+    ask = Ask(protocol.CONTROL, "CancelWork", {"filter": {"sender": PREFIX + prefix}, "all": True})
     ids: set[str] = set()
     while True:
         done = yield from repeated(ask)
