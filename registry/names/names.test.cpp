@@ -243,6 +243,26 @@ TEST_F(NamesOfThree, EndForAllWhenWithdrawn) {
   EXPECT_EQ(holder("hits"), "nobody");
 }
 
+TEST_F(NamesOfThree, AreWithdrawnOnlyAfterTheyHaveArrivedAtASuspect) {
+  simulation_.claim("n3", counter("hits", "node:n1"));
+  simulation_.run_for(milliseconds{200});
+  simulation_.freeze("n2", milliseconds{1'900});
+  simulation_.move_actor("n1", "hits", "n2");
+  const auto is_suspect = [](const Member& member) { return member.state == MemberState::suspect; };
+  for (int i = 0; i < 170 && std::ranges::none_of(simulation_.cluster("n3").members(), is_suspect);
+       ++i) {
+    simulation_.run_for(milliseconds{10});
+  }
+  ASSERT_EQ(std::ranges::count_if(simulation_.cluster("n3").members(), is_suspect), 1);
+  simulation_.withdraw("n3", "hits");
+  simulation_.run_for(milliseconds{100});
+  EXPECT_EQ(holder("hits"), "n2");
+  EXPECT_EQ(simulation_.cluster("n3").find("hits")->state, NameState::starting);
+  simulation_.run_for(seconds{5});
+  EXPECT_EQ(last_result(), "ok");
+  EXPECT_EQ(holder("hits"), "nobody");
+}
+
 TEST_F(NamesOfThree, ClaimsInFlightSurviveTheOldestNodesDeath) {
   for (int i = 0; i < 50; ++i) {
     simulation_.claim("n3", counter("a" + std::to_string(i), "spread"));
@@ -329,7 +349,8 @@ TEST_F(OneNode, ReadsWithoutACommitAndGainsNoLeaseByIt) {
 }
 
 TEST_F(OneNode, AsksAtOnceToEndItsEarlierLife) {
-  Cluster again{{.id = {"n1", 2}, .address = "tcp://n1", .labels = {}, .hosts = {}}, {}, base::Random{1}};
+  Cluster again{
+      {.id = {"n1", 2}, .address = "tcp://n1", .labels = {}, .hosts = {}}, {}, base::Random{1}};
   const StoreRequest first = again.start(now_).store.value();
   store_.apply(again.self().id, first);
   const Effects next = again.on_store(store_.answer(again.self().id, first), now_);

@@ -116,11 +116,15 @@ std::optional<Record> Names::place_again(Record record, bool is_wanted,
   return record;
 }
 
-/// Whether the new holder still gets the messages of the former one. A stop waits for that.
+/// Whether the new holder still gets the messages of the former one. A stop waits for that, or
+/// later messages would overtake them. A suspect or cordoned holder opens the slot too. One that
+/// leaves does not, and its drain may be waiting for this very stop.
 bool Names::is_arriving(const Record& row) const {
   return row.state == NameState::starting && row.failures == 0 && !row.former.name.empty() &&
          row.former != row.holder && !lives_.has_ended(row.former) &&
-         std::ranges::count(lives_.placeable(), row.holder, &Member::id) > 0;
+         std::ranges::any_of(lives_.staying(), [&row](const Member& member) {
+           return member.id == row.holder && !member.leaving;
+         });
 }
 
 std::optional<Record> Names::write_claim(const Record* row, const Waiting& waiting) const {

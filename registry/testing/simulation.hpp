@@ -82,6 +82,8 @@ class Simulation {
   void withdraw(const std::string& node, const std::string& name);
   /// The actor behind the name ends by itself.
   void end_actor(const std::string& name);
+  /// The node ends its actor of this name, and gives the name to another one.
+  void move_actor(const std::string& node, const std::string& name, const std::string& to);
   void run_for(base::Duration time);
 
   /// Runs random work and faults for `time`, then waits for `quiet` and calls check_converged().

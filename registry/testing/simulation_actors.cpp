@@ -201,6 +201,15 @@ void Simulation::end_actor(const std::string& name) {
   }
 }
 
+void Simulation::move_actor(const std::string& node_name, const std::string& name,
+                            const std::string& to) {
+  Node& node = nodes_.at(node_name);
+  const std::uint64_t epoch = node.actors.at(name).epoch;
+  remove_actor(node, name);
+  step(node, false,
+       [&](Cluster& c) { return c.give_away(name, epoch, local_now_, {}, nodes_.at(to).id); });
+}
+
 void Simulation::claim(const std::string& node_name, Claim claim) {
   Node& node = nodes_.at(node_name);
   claim.token = next_token_++;
