@@ -205,6 +205,9 @@ Result<void> SqliteTable::save_before(std::span<Save> batch, std::span<const Ope
 
 /// Returns false if the file's row refuses the save.
 bool write_save(StateFile& file, const StateTable::Save& save, StateHead head) {
+  if (head.is_bare_claim()) {
+    head.epoch = head.holder;  // take_over() has left that to the first save
+  }
   const bool is_holder = head.row != 0 && head.holder == save.epoch && head.epoch == save.epoch;
   if (save.state.is_gone && is_holder && head.is_tombstone()) {
     return true;  // it is repeated; nobody calls tidy() between two attempts
@@ -334,6 +337,11 @@ void SqliteTable::take_over(StateFile& file, Open& open) {
   open.state = {};
   open.is_refused = found.holder > open.epoch || found.file == nullptr;
   if (open.is_refused) {
+    return;
+  }
+  // So a new name needs no second commit. Every other process will see this claim, and no earlier
+  // holder has a row whose late save could outrank it (G15).
+  if (found.rows == 1 && found.file == &file && found.head.is_bare_claim()) {
     return;
   }
   open.state = found.file->read_opened(open.name, found.head);

@@ -225,7 +225,7 @@ TEST(SqliteTable, WritesNothingToWakeAnActorOfItsOwnFile) {
   EXPECT_EQ(state.entries.size(), 2U);
 }
 
-TEST(SqliteTable, OpensNewNamesWithOneCommitBehindASave) {
+TEST(SqliteTable, OpensNewNamesInTheCommitOfASave) {
   const TestFolder folder;
   const auto table = open_sqlite_table(folder.path()).value();
   const auto commits = [&] { return StateFile{folder.path() + "/state.1.db"}.progress().commits; };
@@ -237,7 +237,7 @@ TEST(SqliteTable, OpensNewNamesWithOneCommitBehindASave) {
   const std::uint64_t before = commits();
   ASSERT_TRUE(table->save_before(saves, opens).ok());
   ASSERT_TRUE(table->open(opens).ok());
-  EXPECT_EQ(commits(), before + 2);
+  EXPECT_EQ(commits(), before + 1);
   EXPECT_FALSE(saves[0].is_refused || opens[0].is_refused);
   EXPECT_TRUE(save(*table, "new", 2, {.version = 1, .fields = {}}));
 
@@ -246,6 +246,35 @@ TEST(SqliteTable, OpensNewNamesWithOneCommitBehindASave) {
     ASSERT_TRUE(table->save_before(saves, opens).ok());
     EXPECT_FALSE(saves[0].is_refused) << "its successor has not opened the name yet";
   }
+}
+
+TEST(SqliteTable, FencesTheHoldersOfANameThatWasNeverSaved) {
+  const TestFolder folder{testing::fast_folder()};
+  const auto first = open_sqlite_table(folder.path()).value();
+  const auto second = open_sqlite_table(folder.path()).value();
+  const State one{.version = 1, .fields = base::Bytes(1)};
+  State state;
+  ASSERT_TRUE(open(*first, "late", 2, state));
+  EXPECT_FALSE(open(*second, "late", 1, state));
+  (void)first->tidy();
+  (void)second->tidy();
+  EXPECT_TRUE(save(*first, "late", 2, one));
+
+  // The refused save lies in its file, and must not count when the next holder comes.
+  ASSERT_TRUE(open(*first, "taken", 1, state));
+  ASSERT_TRUE(open(*second, "taken", 2, state));
+  EXPECT_FALSE(save(*first, "taken", 1, one));
+  ASSERT_TRUE(open(*first, "taken", 3, state));
+  EXPECT_EQ(state.version, 0U);
+
+  ASSERT_TRUE(open(*first, "here", 1, state));
+  ASSERT_TRUE(open(*first, "here", 2, state));
+  EXPECT_FALSE(save(*first, "here", 1, one));
+
+  ASSERT_TRUE(open(*first, "set", 1, state));
+  ASSERT_TRUE(second->set_fields("set", base::Bytes(2)).ok());
+  EXPECT_FALSE(save(*first, "set", 1, one));
+  EXPECT_EQ(first->read("set").value().fields.size(), 2U);
 }
 
 TEST(SqliteTable, RemovesTheDueTimesThatMovedActorsLeftBehind) {

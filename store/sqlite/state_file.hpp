@@ -35,8 +35,12 @@ struct StateHead {
 
   [[nodiscard]] bool has_state() const { return version > 0; }
   [[nodiscard]] bool is_tombstone() const { return is_erased && version == 0; }
+  /// A holder has begun to open the name, and the row has nothing else.
+  [[nodiscard]] bool is_bare_claim() const { return row != 0 && rank() == StateHead{}.rank(); }
   /// Of the rows of several files, the one with the highest rank counts.
-  [[nodiscard]] auto rank() const { return std::tuple{epoch, generation, is_erased, version}; }
+  [[nodiscard]] std::tuple<std::uint64_t, std::uint64_t, bool, std::uint64_t> rank() const {
+    return {epoch, generation, is_erased, version};
+  }
 };
 
 /// The tables of one SQLite file, with their checksums. It knows nothing of the other files.
