@@ -279,8 +279,8 @@ struct RetryWork {
 /// The same, but cancels jobs and deliveries, and removes reminders. A filter that selects the
 /// waiting jobs of a batch cancels the whole batch.
 ///
-/// If the filter has only a sender that begins with "system/batch/", it also cancels the batches of
-/// that prefix that jobs submit meanwhile, and answers when all are over.
+/// With `all`, and a filter that has only a sender that begins with "system/batch/", it also
+/// cancels the batches of that prefix that jobs submit meanwhile, and answers when all are over.
 struct CancelWork {
   using Reply = WorkChanged;
   WorkFilter filter{};

@@ -74,8 +74,11 @@ class WorkPageTaker {
     }
     count += page->rows.size();
     for (control::WorkRow& row : std::exchange(page->rows, {})) {
-      output_.options().format == Format::name ? output_.done({}, row.id, {})
-                                               : rows.push_back(std::move(row));
+      if (output_.options().format == Format::name) {
+        output_.done({}, row.id, {});
+      } else {
+        rows.push_back(std::move(row));
+      }
     }
     return page;
   }

@@ -143,7 +143,11 @@ void BatchRoutes::encode(const Request& request, const Schemas::Schema& fresh_sc
       // A remembered schema refuses nothing. The body is parsed again afterwards, so that only one
       // request at a time holds parsed JSON.
       schemas_.describe(terms.to, [this, request](const Checked<Schemas::Schema>& described) {
-        described.ok() ? submit(request, *described) : answer_batch(request, described.error());
+        if (described.ok()) {
+          submit(request, *described);
+        } else {
+          answer_batch(request, described.error());
+        }
       });
     }
   };

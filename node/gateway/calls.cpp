@@ -106,7 +106,11 @@ bool Calls::has_old_nodes() const {
 
 void Calls::start(Call call, Answered answered) {
   begin({.call = std::move(call), .take = [answered = std::move(answered)](Checked<Content> got) {
-           got.ok() ? answered(std::move(got->body)) : answered(got.error());
+           if (got.ok()) {
+             answered(std::move(got->body));
+           } else {
+             answered(got.error());
+           }
          }});
 }
 

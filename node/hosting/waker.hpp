@@ -91,7 +91,7 @@ class Waker final : private WaitingLists::Host {
   decltype(Query::slots) wanted_;                 ///< for the next query
   std::map<std::string, std::uint64_t> epochs_;   ///< with which each slot of a pattern last came
   std::map<std::string, base::TimePoint> freed_;  ///< when each hosted name without "*" last ended
-  std::set<std::string> ever_held_;               ///< the slots of which it has seen a record
+  std::set<std::string> ever_held_;               ///< the slots that it has seen held, or claimed
   std::set<Due> planned_;                         ///< with a timer
   base::TimePoint senders_read_at_;               ///< when those that are due at once are read next
   base::TimePoint whole_query_at_;
