@@ -114,7 +114,7 @@ troupe_module(node
     routing/peer/peer_replies.test.cpp routing/peer/peer_watches.test.cpp
     routing/permissions.test.cpp routing/remote_sink.test.cpp
     routing/peer/room_waits.test.cpp config/shared_flags.test.cpp
-    batch/paged_log.test.cpp batch/submission.test.cpp
+    batch/paged_log.test.cpp batch/sparse_codec.test.cpp batch/submission.test.cpp
     batch/batch_window.test.cpp batch/pause_tally.test.cpp batch/paused_jobs.test.cpp
     batch/batch_fences.test.cpp batch/batch_gate.test.cpp batch/followers.test.cpp schedule/schedule_fields.test.cpp
     batch/batch_reading.test.cpp batch/failure_tally.test.cpp

@@ -64,6 +64,10 @@ void TaggedOutbox::set_idle_time(base::Duration time, bool sleeps_while_waiting)
   cell_.set_idle_time(time, sleeps_while_waiting);
 }
 
+void TaggedOutbox::skip_comparison() {
+  cell_.parts().stored->keeper().skip_comparison();
+}
+
 bool TaggedOutbox::has_values() const {
   const base::StateStore* const store = cell_.parts().stored->keeper().store();
   return store != nullptr && store->defers_entries();

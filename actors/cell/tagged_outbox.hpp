@@ -73,6 +73,8 @@ class TaggedOutbox {
   /// See SpawnOptions::idle. With `sleeps_while_waiting`, work that only waits does not keep it
   /// awake.
   void set_idle_time(base::Duration time, bool sleeps_while_waiting = false);
+  /// The running code changes none of the actor's fields, so they need not be compared.
+  void skip_comparison();
 
   /// Calls TaggingSender::on_room() once, when so many fresh jobs or fewer are left. Empty: never.
   void call_at(std::optional<std::size_t> fresh_jobs);

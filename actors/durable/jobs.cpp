@@ -203,8 +203,27 @@ void Jobs::begin() {
   }
 }
 
+/// An offer runs nothing, and the permit of a job with limited attempts waits for the store anyway.
+/// So a job that the death of this node takes back never begins (G15). A free worker asks so soon
+/// that the job and its first attempt mostly share a commit. Many jobs share their commits anyway.
+void Jobs::offer_early(const OutboxItem& item) {
+  const OutboxEntry& entry = item.entry;
+  // end_late_jobs() passes over a job that is not stored, so none with a deadline leaves early.
+  if (jobs_.size() == 1 && entry.terms.tag != 0 && entry.content.attempts > 0 && !item.is_large() &&
+      entry.start_by == base::WallTime{}) {
+    Job& job = jobs_.at(item.key());
+    job.is_early = true;
+    resume(job);
+  }
+}
+
 void Jobs::resume(const OutboxItem& item) {
-  resume(jobs_.at(item.key()));
+  Job& job = jobs_.at(item.key());
+  // One that was offered early is on its way, unless it was cancelled meanwhile.
+  if (!std::exchange(job.is_early, false) || job.activity == Activity::held ||
+      item.entry.content.is_recalled) {
+    resume(job);
+  }
 }
 
 void Jobs::hold(const OutboxItem& item) {

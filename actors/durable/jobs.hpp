@@ -51,6 +51,8 @@ class Jobs {
 
   /// It is offered after begin() or resume().
   void add(OutboxItem& item);
+  /// After add(), for a new job: offers it before it is stored, if that can spare a commit.
+  void offer_early(const OutboxItem& item);
   /// Takes the step that follows from the entry, which is stored.
   void resume(const OutboxItem& item);
   /// It is not offered or begun until resume().
@@ -129,6 +131,7 @@ class Jobs {
     Activity activity = Activity::held;
     bool is_fresh = true;
     bool has_paused = false;
+    bool is_early = false;      ///< it has left offer_early(), and has not been resumed
     bool is_explained = false;  ///< its receiver has told why its offer waits
     std::uint32_t misses = 0;   ///< awaits in a row that did not find the run
     std::uint64_t step = 0;     ///< answers and timers of earlier steps do not count

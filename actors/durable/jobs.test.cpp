@@ -27,6 +27,67 @@ TEST_F(JobsTest, BeginAsOftenAsTheirAttemptsAllow) {
   EXPECT_TRUE(owner.requests.empty());
 }
 
+/// The job of a batch, whose first save takes long.
+class UnstoredJob : public testing::OutboxTest {
+ protected:
+  void submit(const DeliveryOptions& options) {
+    owner.is_store_slow = true;
+    owner.handle([&] {
+      outbox().add(owner.find("b"), *testing::coin(7), options,
+                   {.is_idempotent = true, .lacks_state = true, .tag = 1});
+    });
+  }
+  void ask_to_begin() {
+    const DeliverySerial job = owner.take_request().message->as<JobOffer>().job.key.serial();
+    owner.handle([&] {
+      outbox().permit({RunStep::Verb::begin, 5, job, owner.find("runner")},
+                      {{&worker, {1}}, false, base::time_never});
+    });
+  }
+  void store() {
+    owner.is_store_slow = false;
+    owner.handle([] {});
+  }
+
+  testing::FakeSink& worker = owner.sink("worker");
+};
+
+TEST_F(UnstoredJob, IsOfferedButBeginsOnlyWhenItIsStored) {
+  submit({.attempts = 3});
+  ask_to_begin();
+  EXPECT_TRUE(worker.got.empty());
+  store();
+  ASSERT_EQ(worker.got.size(), 1U);
+  EXPECT_EQ(worker.got[0]->kind, BlockKind::reply);
+  EXPECT_EQ(owner.requests.size(), 1U) << "one await, and no second offer";
+  report(RunReport::State::replied);
+  EXPECT_EQ(owner.notices, std::vector<std::string>{"Replied"});
+}
+
+TEST_F(UnstoredJob, IsOfferedOnce) {
+  submit({.attempts = 3});
+  EXPECT_EQ(owner.requests.size(), 1U);
+  store();
+  EXPECT_EQ(owner.requests.size(), 1U);
+}
+
+TEST_F(UnstoredJob, IsNotOfferedIfItsPermitWouldNotWaitForTheStore) {
+  submit({});
+  EXPECT_TRUE(owner.requests.empty());
+  store();
+  EXPECT_EQ(owner.requests.size(), 1U);
+}
+
+TEST_F(UnstoredJob, NeverBeginsAfterACancel) {
+  submit({.attempts = 3});
+  const OutboxItem::Key key{owner.requests.at(0).message->as<JobOffer>().job.key.serial(), 0};
+  owner.handle([&] { EXPECT_TRUE(outbox().cancel(key)); });
+  ask_to_begin();
+  store();
+  EXPECT_EQ(worker.got.at(0)->kind, BlockKind::failure);
+  EXPECT_EQ(owner.reasons, std::vector{Undelivered::Reason::cancelled});
+}
+
 TEST_F(JobsTest, OneThatPausesHoldsUpNoOther) {
   deliver({.backoff = 1h}, true);
   ASSERT_TRUE(begin_job());

@@ -256,7 +256,13 @@ void Outbox::on_cancelled(OutboxItem& item) {
 
 void Outbox::commit(base::StateStore::State& save, Savepoint /*savepoint*/) {
   entries_.commit(
-      save.entries, [this](OutboxItem& item) { hand_over(item); },
+      save.entries,
+      [this](OutboxItem& item) {
+        hand_over(item);
+        if (item.entry.is_job) {
+          jobs_->offer_early(item);
+        }
+      },
       [this](const OutboxItem& item) {
         if (item.entry.is_job) {
           jobs_->on_ended(item);

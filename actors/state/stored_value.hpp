@@ -36,12 +36,16 @@ constexpr bool have_distinct_names() {
   return ((count(T::troupe_message_name()) == 1) && ...);
 }
 
+/// The base of those of Troupe's own codecs that can read back all that they write.
+struct SureCodec {};
+
 /// Whether every value of the type can be read back. That is not known for a type that contains
 /// itself, or has a user's codec. `Outer` are the structs that it is inside of.
 template <class T, class... Outer>
 constexpr bool is_always_readable() {
   if constexpr (base::HasWireCodec<T>) {
-    return IsTime<T>::value || std::is_base_of_v<AnyRef, T>;
+    return IsTime<T>::value || std::is_base_of_v<AnyRef, T> ||
+           std::is_base_of_v<SureCodec, base::WireCodec<T>>;
   } else if constexpr ((std::is_same_v<T, Outer> || ...)) {
     return false;
   } else if constexpr (base::detail::IsVariant<T>::value) {

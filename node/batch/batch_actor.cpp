@@ -134,6 +134,7 @@ void BatchActor::look_for_obstacle() {
 void BatchActor::on_start() {
   if (status_.id.empty()) {
     tell_cell();
+    outbox().skip_comparison();
     return;
   }
   // So a look at a batch that is over costs no save.
@@ -143,13 +144,13 @@ void BatchActor::on_start() {
 
 void BatchActor::create(const control::SubmitBatch& part, const control::BatchPlan& plan) {
   status_ = {.id = key(), .to = part.to, .message = part.message, .created = wall_now()};
-  terms_ = {.attempts = part.attempts,
-            .backoff = part.backoff,
-            .timeout = part.timeout,
-            .priority = part.priority,
-            .key = part.key.empty() ? key() : part.key,
-            .retention = part.retention,
-            .is_typed = part.is_typed};
+  terms_ = {{.attempts = part.attempts,
+             .backoff = part.backoff,
+             .timeout = part.timeout,
+             .priority = part.priority,
+             .key = part.key.empty() ? key() : part.key,
+             .retention = part.retention,
+             .is_typed = part.is_typed}};
   // Pages of an expired batch with this id may still lie in the store.
   const auto life = status_.created.time_since_epoch() / std::chrono::milliseconds{1};
   inputs_ = {fmt::format("in-{:x}", life), input_page_bytes};

@@ -51,6 +51,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   explicit BatchActor(std::shared_ptr<const BatchFences> fences);
 
   void on_start() override;
+  void on_stop(actors::ExitReason /*reason*/) override { outbox().skip_comparison(); }
   control::BatchSubmitted on(const control::SubmitBatch& part);
   actors::Task<control::BatchSubmitted> on(control::PlanBatch m);
   BatchStanding on(const SubmitOccurrence& m);
@@ -107,7 +108,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   BatchFields fields_;
   // TROUPE_STATE takes the names of members.
   BatchFields::Status& status_ = fields_.status;
-  control::SubmitBatch& terms_ = fields_.terms;
+  BatchFields::Terms& terms_ = fields_.terms;
   Submission& submission_ = fields_.submission;
   PagedLog& inputs_ = fields_.inputs;
   PagedLog& results_ = fields_.results;

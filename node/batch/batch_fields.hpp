@@ -14,6 +14,7 @@
 #include "node/batch/job_ends.hpp"
 #include "node/batch/paged_log.hpp"
 #include "node/batch/paused_jobs.hpp"
+#include "node/batch/sparse_codec.hpp"
 #include "node/batch/submission.hpp"
 #include "node/batch_protocol.hpp"
 
@@ -71,11 +72,13 @@ struct BatchFields {
     [[nodiscard]] std::uint64_t open() const { return size - replied - failed; }
     [[nodiscard]] bool is_over() const { return is_closed && open() == 0; }
   };
+  /// The first part, without its messages. A type of its own, because it has another codec.
+  struct Terms : control::SubmitBatch {};
   /// Of the end of a job that has failed or was cancelled.
   enum class Standing : std::uint8_t { holds, awaits_retry, is_past };
 
   Status status{};
-  control::SubmitBatch terms{};  ///< the first part, without its messages
+  Terms terms{};
   Submission submission{};
   PagedLog inputs{};
   PagedLog results{};
@@ -132,3 +135,10 @@ struct BatchFields {
 };
 
 }  // namespace troupe::node
+
+template <>
+struct troupe::base::WireCodec<troupe::node::BatchFields::Status>
+    : node::SparseCodec<node::BatchFields::Status> {};
+template <>
+struct troupe::base::WireCodec<troupe::node::BatchFields::Terms>
+    : node::SparseCodec<node::BatchFields::Terms> {};

@@ -52,7 +52,7 @@ struct JobEnds {
 
 /// A list without names, because a batch of one job has this field too.
 template <>
-struct troupe::base::WireCodec<troupe::node::JobEnds> {
+struct troupe::base::WireCodec<troupe::node::JobEnds> : actors::detail::SureCodec {
   static std::string_view schema() { return "list"; }
   static void encode(WireWriter& out, const node::JobEnds& ends);
   static bool decode(WireReader& in, node::JobEnds& ends);

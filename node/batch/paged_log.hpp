@@ -8,6 +8,7 @@
 
 #include "actors/durable/deferred_values.hpp"
 #include "base/wire/message.hpp"
+#include "node/batch/sparse_codec.hpp"
 
 namespace troupe::node {
 
@@ -59,3 +60,6 @@ struct PagedLog {
 };
 
 }  // namespace troupe::node
+
+template <>
+struct troupe::base::WireCodec<troupe::node::PagedLog> : node::SparseCodec<node::PagedLog> {};

@@ -11,6 +11,7 @@
 #include "actors/state/work_entries.hpp"
 #include "base/wire/message.hpp"
 #include "node/batch/pause_tally.hpp"
+#include "node/batch/sparse_codec.hpp"
 
 namespace troupe::node {
 
@@ -100,3 +101,7 @@ class PausedJobs {
 };
 
 }  // namespace troupe::node
+
+template <>
+struct troupe::base::WireCodec<troupe::node::PausedJobs::Stored>
+    : node::SparseCodec<node::PausedJobs::Stored> {};

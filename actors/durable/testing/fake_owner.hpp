@@ -286,6 +286,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   int finds = 0;
   bool wants_replies = false;
   bool erased = false;
+  bool is_store_slow = false;  ///< call_when_stored() waits for the first step after that
 
  private:
   MessageSink* sink_for(const ActorAddress& address) override {
@@ -313,8 +314,10 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
       save_entries();
     }
     tables_->for_each([this](WorkTable& table) { table.on_stored(disk.state.version); });
-    for (const std::function<void()>& call : std::exchange(when_stored_, {})) {
-      call();
+    if (!is_store_slow) {
+      for (const std::function<void()>& call : std::exchange(when_stored_, {})) {
+        call();
+      }
     }
     tables_->for_each([](WorkTable& table) { table.go_on(true); });
   }
