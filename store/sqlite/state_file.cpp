@@ -154,6 +154,7 @@ void StateFile::write_row(const std::string& name, const StateHead& head, const 
 /// Brings `head` up to date with the state, for the row that the caller writes.
 void StateFile::write_entries(const std::string& name, StateHead& head, const State& state,
                               const StateTable::Receipts& ahead) {
+  bool has_changed_last = false;
   for (const auto& [key, given] : state.entries) {
     const auto receipt = ahead.find(key);
     const base::Bytes& value = receipt == ahead.end() ? given : *receipt->second;
@@ -164,11 +165,15 @@ void StateFile::write_entries(const std::string& name, StateHead& head, const St
       }
       continue;
     }
-    if (add_entry(name, key, value)) {
-      ++head.entries;
+    // New entries and changed ones come in runs, so the first statement is mostly the right one.
+    if (has_changed_last && change_entry(name, key, value)) {
+      continue;
+    }
+    has_changed_last = !add_entry(name, key, value);
+    if (has_changed_last) {
+      change_entry(name, key, value);
     } else {
-      connection_.run("UPDATE entry SET checksum=?3, value=?4 WHERE name=?1 AND key=?2", name, blob,
-                      entry_checksum(name, key, value), value);
+      ++head.entries;
     }
   }
   head.version = state.version;
@@ -223,6 +228,12 @@ void StateFile::copy(const std::string& name, StateHead head, const State& state
 
 bool StateFile::add_entry(const std::string& name, const std::string& key, base::ByteView value) {
   return connection_.run("INSERT OR IGNORE INTO entry VALUES(?1,?2,?3,?4)", name,
+                         base::as_bytes(key), entry_checksum(name, key, value), value) != 0;
+}
+
+bool StateFile::change_entry(const std::string& name, const std::string& key,
+                             base::ByteView value) {
+  return connection_.run("UPDATE entry SET checksum=?3, value=?4 WHERE name=?1 AND key=?2", name,
                          base::as_bytes(key), entry_checksum(name, key, value), value) != 0;
 }
 

@@ -126,6 +126,8 @@ class StateFile {
  private:
   void write_entries(const std::string& name, StateHead& head, const State& state,
                      const StateTable::Receipts& ahead);
+  /// Returns false if the key has no row.
+  bool change_entry(const std::string& name, const std::string& key, base::ByteView value);
   void write_row(const std::string& name, const StateHead& head, const State& state);
   /// The entries that are not packed.
   void visit_rows(const std::string& name, const StateHead& head, const std::string& from,
