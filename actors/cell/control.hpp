@@ -33,6 +33,7 @@ enum class Control : std::uint8_t {
   answer,            ///< Envelope: the answer to one of OpenRequests
   move,              ///< MoveOrder
   work,              ///< Call of stored work: as `call`, but it waits for a restart
+  urgent,            ///< UrgentRequest; runs in every state
 };
 
 /// Makes the object of an actor, at its start and for each restart.
@@ -63,6 +64,14 @@ struct Wake {
 };
 struct Call {
   std::function<void()> function;
+};
+/// A request that passes the mailbox. If the actor ends first, it is answered as it is destroyed.
+struct UrgentRequest {
+  explicit UrgentRequest(Envelope request) : message(std::move(request)) {}
+  UrgentRequest(UrgentRequest&&) noexcept = default;
+  ~UrgentRequest();
+
+  Envelope message;
 };
 
 template <class T>

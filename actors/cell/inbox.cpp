@@ -151,18 +151,16 @@ base::Outcome Inbox::prospect(base::ActorId target) {
   return is_here ? base::Outcome::accepted : base::Outcome::stopped;
 }
 
+UrgentRequest::~UrgentRequest() {
+  if (message) {
+    ReplyRight{message->reply(), message->by_name, message->deadline}.fail(
+        {AskError::Kind::not_run, base::Outcome::stopped, "the actor has ended"});
+  }
+}
+
 [[gnu::noinline]] base::Outcome Inbox::pass_mailbox(Envelope&& urgent) {
-  // If the actor ends first, the function is only destroyed.
-  const std::shared_ptr<Envelope> held{new Envelope{std::move(urgent)}, [](Envelope* left) {
-    const std::unique_ptr<Envelope> owned{left};
-    if (const Envelope& message = *owned) {
-      ReplyRight{message->reply(), message->by_name, message->deadline}.fail(
-          {AskError::Kind::not_run, base::Outcome::stopped, "the actor has ended"});
-    }
-  }};
-  push_control(control_envelope(
-      Control::stored, (*held)->target,
-      Call{[cell = local_cell(), held] { cell->take_urgent(std::move(*held)); }}));
+  const base::ActorId target = urgent->target;
+  push_control(control_envelope(Control::urgent, target, UrgentRequest{std::move(urgent)}));
   return base::Outcome::accepted;
 }
 

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
@@ -301,16 +302,19 @@ void run_offered_job(ActorCell& cell, Envelope offer) {
 
 void take_run_step(ActorCell& cell, Envelope message) {
   ReplyRight asker{message->reply(), message->by_name, message->deadline};
-  auto step = value_in<RunStep>(*message, cell.decode_context());
-  if (!step.ok()) {
-    asker.fail({AskError::Kind::not_run, base::Outcome::undecodable, step.error().context});
+  // Each job takes three steps, so those of this node are not copied.
+  std::optional<base::Result<RunStep>> decoded;
+  if (message->type != &message_type<RunStep> &&
+      !decoded.emplace(value_in<RunStep>(*message, cell.decode_context())).ok()) {
+    asker.fail({AskError::Kind::not_run, base::Outcome::undecodable, decoded->error().context});
     return;
   }
+  RunStep* const step = decoded ? &decoded->value() : &message->as<RunStep>();
   RunBook& book = cell.system().runs();
   switch (step->verb) {
     case RunStep::Verb::begin:
     case RunStep::Verb::explain:
-    case RunStep::Verb::inquire: tell_sender(cell, step.value(), std::move(asker)); return;
+    case RunStep::Verb::inquire: tell_sender(cell, *step, std::move(asker)); return;
     case RunStep::Verb::await:
       if (step->is_cancelled) {
         book.cancel(step->run, step->keeps_place);

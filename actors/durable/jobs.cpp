@@ -167,15 +167,20 @@ std::function<bool()> Jobs::is_in_step(const Job& job) const {
   };
 }
 
-/// For the actor's turn. Does nothing if the job has gone on by then.
+/// In the actor's turn. Does nothing if the job has gone on since that step.
+template <class Function>
+void Jobs::call_in_step(const Key& key, std::uint64_t step, const Function& function) {
+  if (const auto at = jobs_.find(key); at != jobs_.end() && at->second.step == step) {
+    function(at->second);
+  }
+  if (!entries_.has_ended()) {
+    context_.committer.skip_comparison();
+  }
+}
+
 std::function<void()> Jobs::in_step(const Job& job, std::function<void(Job&)> function) {
   return [this, key = job.item->key(), step = job.step, function = std::move(function)] {
-    if (const auto at = jobs_.find(key); at != jobs_.end() && at->second.step == step) {
-      function(at->second);
-    }
-    if (!entries_.has_ended()) {
-      context_.committer.skip_comparison();
-    }
+    call_in_step(key, step, function);
   };
 }
 
@@ -186,12 +191,12 @@ void Jobs::after(base::Duration delay, Job& job, std::function<void(Job&)> funct
 }
 
 OnReply Jobs::expect(const Job& job, void (Jobs::*take)(Job&, Envelope&)) {
-  const auto held = std::make_shared<Envelope>();
-  return [port = context_.owner.port(), held, call = in_step(job, [this, take, held](Job& same) {
-                                                (this->*take)(same, *held);
-                                              })](Envelope&& reply) {
-    *held = std::move(reply);
-    port.post(InTurn::while_running, call);
+  return [this, take, port = context_.owner.port(), key = job.item->key(),
+          step = job.step](Envelope&& reply) {
+    port.post(InTurn::while_running,
+              [this, take, key, step, held = std::make_shared<Envelope>(std::move(reply))] {
+                call_in_step(key, step, [&](Job& same) { (this->*take)(same, *held); });
+              });
   };
 }
 
@@ -657,9 +662,11 @@ void Jobs::answer_inquiry(const RunStep& step, ReplyRight runner) {
 void Jobs::on_report(Job& job, Envelope& reply) {
   using State = RunReport::State;
   const OutboxEntry& entry = job.item->entry;
-  RunReport report{State::unknown, "its worker was lost"};
+  RunReport report{State::unknown};
   BookingQueue::Booked booked = std::move(job.result);
-  if (reply->kind == BlockKind::reply) {
+  if (reply->type == &message_type<RunReport>) {
+    report = std::move(reply->as<RunReport>());
+  } else if (reply->kind == BlockKind::reply) {
     report = value_in<RunReport>(*reply).value_or(report);
   } else if (const AskError error = detail::error_of(reply); is_delay(error)) {
     // That fails no job, however long it lasts. Only a cancel need not wait for its end.

@@ -149,6 +149,8 @@ class Jobs {
 
   [[nodiscard]] Job* find(DeliverySerial serial);
   void enter(Job& job, Activity activity);
+  template <class Function>
+  void call_in_step(const Key& key, std::uint64_t step, const Function& function);
   [[nodiscard]] std::function<void()> in_step(const Job& job, std::function<void(Job&)> function);
   void after(base::Duration delay, Job& job, std::function<void(Job&)> function);
   [[nodiscard]] OnReply expect(const Job& job, void (Jobs::*take)(Job&, Envelope&));

@@ -48,7 +48,11 @@ std::string_view to_string(AttemptEnd end) {
 }
 
 AttemptLog AttemptLog::in(base::ByteView bytes) {
-  return bytes.empty() ? AttemptLog{} : base::from_wire<AttemptLog>(bytes).value_or({});
+  if (bytes.empty()) {
+    return {};
+  }
+  base::Result<AttemptLog> log = base::from_wire<AttemptLog>(bytes);
+  return log.ok() ? std::move(log).value() : AttemptLog{};
 }
 
 base::Bytes AttemptLog::bytes() const {

@@ -1,6 +1,7 @@
 #include "actors/state/field_values.hpp"
 
 #include <algorithm>
+#include <array>
 #include <stdexcept>
 #include <utility>
 
@@ -9,6 +10,7 @@ namespace troupe::actors {
 namespace {
 
 constexpr std::string_view version_field = "$version";
+constexpr std::size_t stack_bytes = 2'048;
 
 base::ByteView value_of_field(const std::vector<EncodedField>& fields, std::string_view name) {
   const auto field = std::ranges::find(fields, name, &EncodedField::name);
@@ -42,14 +44,19 @@ void FieldValues::load_entry(std::string_view key, const base::Bytes& value) {
   map_of(MapEntries::field_of(key)).load(key, value);
 }
 
+void FieldValues::encode(const Actor& actor, base::WireWriter& out) const {
+  detail::write_as_stored(out);
+  fields_.encode(actor, out, fields_.version > 1 ? 1 : 0);
+  if (fields_.version > 1) {
+    out.text(version_field);
+    out.signed_integer(fields_.version);
+  }
+}
+
 base::Bytes FieldValues::encode(const Actor& actor) const {
-  return detail::stored_bytes([&](base::WireWriter& out) {
-    fields_.encode(actor, out, fields_.version > 1 ? 1 : 0);
-    if (fields_.version > 1) {
-      out.text(version_field);
-      out.signed_integer(fields_.version);
-    }
-  });
+  base::WireWriter out;
+  encode(actor, out);
+  return out.take();
 }
 
 // From the store into an object.
@@ -186,9 +193,15 @@ void FieldValues::check(const Actor& actor, base::ByteView all) const {
 }
 
 bool FieldValues::note_changes(Actor& actor, bool is_waiting) {
-  base::Bytes known = encode(actor);
+  // This follows each handler, and usually needs no new memory.
+  std::array<std::byte, stack_bytes> room;
+  base::WireWriter out{room.data(), room.size()};
+  encode(actor, out);
+  const base::ByteView known = out.written();
+  const bool fits = known.size() <= known_.capacity() && known.size() >= known_.capacity() / 2;
+  base::Bytes resized;
   base::Bytes merged;
-  const bool have_fields_changed = known != known_;
+  const bool have_fields_changed = base::as_text(known) != base::as_text(known_);
   if (have_fields_changed) {
     check(actor, known);
     if (rare_ && !rare_->merged.empty()) {
@@ -199,6 +212,9 @@ bool FieldValues::note_changes(Actor& actor, bool is_waiting) {
       throw std::length_error{"its state would take " + std::to_string(bytes) +
                               " bytes, and may take " + std::to_string(detail::stored_bytes_max) +
                               "; a troupe::StoredMap holds more"};
+    }
+    if (!fits) {
+      resized.assign(known.begin(), known.end());
     }
   }
   if (rare_) {
@@ -216,7 +232,11 @@ bool FieldValues::note_changes(Actor& actor, bool is_waiting) {
   if (!have_fields_changed && (!rare_ || rare_->unsaved.empty())) {
     return false;
   }
-  known_ = std::move(known);
+  if (have_fields_changed && fits) {
+    known_.assign(known.begin(), known.end());
+  } else if (have_fields_changed) {
+    known_ = std::move(resized);
+  }
   adopt();
   return true;
 }

@@ -66,6 +66,7 @@ class FieldValues {
 
   [[nodiscard]] Rare& rare();
   [[nodiscard]] MapEntries& map_of(std::string_view field);
+  void encode(const Actor& actor, base::WireWriter& out) const;
   [[nodiscard]] base::Bytes encode(const Actor& actor) const;
   [[nodiscard]] Reading begin_reading() const;
   void read_maps(Actor& actor, Reading& reading);

@@ -76,12 +76,16 @@ bool read_on_trial(base::WireReader& in) {
   }
 }
 
+inline void write_as_stored(base::WireWriter& out) {
+  out.by_name = true;
+  out.is_exact = true;
+}
+
 /// The bytes that `write` gives to a writer for stored values.
 template <class Write>
 base::Bytes stored_bytes(const Write& write) {
   base::WireWriter out;
-  out.by_name = true;
-  out.is_exact = true;
+  write_as_stored(out);
   write(out);
   return out.take();
 }

@@ -1,7 +1,5 @@
 #include "base/text/time_text.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -19,15 +17,15 @@ struct Unit {
   Duration length;
 };
 constexpr std::array<Unit, 10> units{{{"s", 1s},
-                                     {"ms", 1ms},
-                                     {"us", 1us},
-                                     {"ns", 1ns},
-                                     {"m", 1min},
-                                     {"h", 1h},
-                                     {"d", 24h},
-                                     {"\u00B5s", 1us},  // as Go prints it
-                                     {"\u03BCs", 1us},
-                                     {"", 1s}}};
+                                      {"ms", 1ms},
+                                      {"us", 1us},
+                                      {"ns", 1ns},
+                                      {"m", 1min},
+                                      {"h", 1h},
+                                      {"d", 24h},
+                                      {"\u00B5s", 1us},  // as Go prints it
+                                      {"\u03BCs", 1us},
+                                      {"", 1s}}};
 constexpr std::size_t exact_units = 4;  // the first ones, the longest first
 
 /// Takes a number with this many digits off the front, and then the text `end`.
@@ -105,7 +103,8 @@ std::string exact_text(Duration duration) {
   while (i + 1 < exact_units && duration % units[i].length != 0ns) {
     ++i;
   }
-  return fmt::format("{}{}", duration / units[i].length, units[i].name);
+  // Without fmt, as for a time below.
+  return std::to_string(duration / units[i].length).append(units[i].name);
 }
 
 std::optional<WallTime> parse_time(std::string_view text) {
