@@ -88,6 +88,17 @@ TEST_F(EntryReadsTest, FollowTheEarlierCallsOfTheirNameButNoLaterCommit) {
   EXPECT_EQ(answers_, "first 1 second 2 3 ");
 }
 
+TEST_F(EntryReadsTest, OfABodyWaitForNoSave) {
+  commits_->save("a", 1, {}, note("saved"));
+  commits_->read_entries({.name = "a", .prefix = "~value/to/7/"}, note("body"));
+  commits_->read_entries({.name = "a", .prefix = "~value/in-1/"}, note("page"));
+  turn(*reader_);
+  EXPECT_EQ(answers_, "body ");
+  turn(*commits_);
+  turn(*reader_);
+  EXPECT_EQ(answers_, "body saved page ");
+}
+
 TEST_F(EntryReadsTest, FollowALargeSaveThatTakesSeveralCommits) {
   State large{.version = 1, .fields = {}};
   for (const char* key : {"~value/1", "~value/2", "~value/3"}) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <optional>
+#include <string_view>
 
 #include "base/log.hpp"
 
@@ -29,6 +30,8 @@ constexpr base::Duration slow_commit_min = std::chrono::milliseconds{250};
 constexpr std::uint32_t slow_commits_min = 3;
 constexpr base::Duration slow_commit_kept = std::chrono::seconds{2};
 constexpr std::uint32_t skipped_tidies_max = 5;
+/// Of the large bodies of an outbox.
+constexpr std::string_view body_prefix = "~value/to/";
 
 std::size_t bytes_left_of(const StateTable::Save& save) {
   std::size_t bytes = save.state.fields.size() + save.state.packed.size();
@@ -168,6 +171,12 @@ void GroupCommit::read_entries(EntryQuery query, Callback<EntryPage> done) {
   if (reader_ == nullptr) {
     ask(query.name, std::move(done),
         with_second_try([query](StateTable& table) { return table.read_entries(query); }));
+    return;
+  }
+  // A body never changes, and is read only after its save was confirmed. Behind the later saves of
+  // a batch that is being submitted, it would keep its worker waiting.
+  if (query.prefix.starts_with(body_prefix)) {
+    reader_->gather({std::move(query), std::move(done)});
     return;
   }
   const std::size_t bit = bit_of(query.name);

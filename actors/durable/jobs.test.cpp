@@ -88,6 +88,25 @@ TEST_F(UnstoredJob, NeverBeginsAfterACancel) {
   EXPECT_EQ(owner.reasons, std::vector{Undelivered::Reason::cancelled});
 }
 
+TEST_F(JobsTest, ThatRunLetFewLargeBodiesQueueBeforeTheirSaves) {
+  const auto holds_mailbox_after_4_mib = [this] {
+    owner.is_store_slow = true;
+    owner.handle([this] {
+      outbox().add(owner.find("c"), {"Film", 1, 0, base::to_wire(base::Bytes(4U << 20U))}, {},
+                   {.is_idempotent = true, .lacks_state = true});
+    });
+    const bool holds = outbox().needs().holds_mailbox;
+    owner.is_store_slow = false;
+    owner.handle([] {});
+    EXPECT_FALSE(outbox().needs().holds_mailbox);
+    return holds;
+  };
+  deliver({}, true);
+  EXPECT_FALSE(holds_mailbox_after_4_mib());
+  ASSERT_TRUE(begin_job());
+  EXPECT_TRUE(holds_mailbox_after_4_mib());
+}
+
 TEST_F(JobsTest, OneThatPausesHoldsUpNoOther) {
   deliver({.backoff = 1h}, true);
   ASSERT_TRUE(begin_job());

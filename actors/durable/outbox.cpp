@@ -15,6 +15,9 @@ namespace {
 constexpr base::Duration backoff_limit = std::chrono::days{365};
 /// From so many bytes of large bodies on their way to the store, the actor's mailbox waits.
 constexpr std::size_t unstored_bytes_max = std::size_t{32} << 20U;
+/// The same while jobs run. Their attempts and ends are stored behind those bytes, and each attempt
+/// keeps a worker waiting.
+constexpr std::size_t unstored_bytes_beside_runs_max = std::size_t{3} << 20U;
 /// See DeliveryTraits::saves_memory.
 constexpr std::size_t small_body_bytes_max = std::size_t{4} << 10U;
 /// Work that goes on so soon after its sender has woken has found a receiver with room.
@@ -291,13 +294,15 @@ bool Outbox::roll_back(const std::string& reason, Savepoint /*savepoint*/) {
 }
 
 WorkNeeds Outbox::needs() const {
-  return {.due = size() > 0 ? base::StateStore::due_at_once : base::StateStore::never_due,
-          .is_changed = entries_.is_changed(),
-          .is_irreversible = entries_.has_orders(),
-          .has_entries = size() > 0,
-          .pins_actor = !deliveries_.is_idle(),  // a job goes on while its sender moves
-          .holds_mailbox = unstored_large_bytes_ >= unstored_bytes_max,
-          .is_backed_up = deliveries_.is_full() || (jobs_ && jobs_->size() >= Jobs::jobs_max)};
+  return {
+      .due = size() > 0 ? base::StateStore::due_at_once : base::StateStore::never_due,
+      .is_changed = entries_.is_changed(),
+      .is_irreversible = entries_.has_orders(),
+      .has_entries = size() > 0,
+      .pins_actor = !deliveries_.is_idle(),  // a job goes on while its sender moves
+      .holds_mailbox = unstored_large_bytes_ >=
+                       (running_jobs() > 0 ? unstored_bytes_beside_runs_max : unstored_bytes_max),
+      .is_backed_up = deliveries_.is_full() || (jobs_ && jobs_->size() >= Jobs::jobs_max)};
 }
 
 void Outbox::begin() {

@@ -61,6 +61,8 @@ constexpr const char* remove_rows_left_ahead =
     "DELETE FROM troupe_entry WHERE ctid=ANY(ARRAY(SELECT ctid FROM troupe_entry WHERE name=''"
     " AND generation<extract(epoch FROM now())::bigint-3600 LIMIT 8 FOR UPDATE SKIP LOCKED))"
     " RETURNING 1";
+/// Of the values in one such request. Three are under way together.
+constexpr std::size_t request_ahead_bytes = std::size_t{640} << 10U;
 /// Fewer deleted values have at most 8 MiB, and go with their commit.
 constexpr std::size_t values_discarded_min = 17;
 /// About a minute.
@@ -124,6 +126,7 @@ class PostgresTable final : public StateTable {
     connection_.keep_plan(open_rows);
     connection_.keep_plan(read_opened_rows);
     connection_.keep_plan(save_rows);
+    connection_.keep_plan(write_rows_ahead);
     connection_.keep_plan(discard_and_save_.c_str());
     connection_.keep_plan(read_entry_pages_sql);
   }
@@ -157,6 +160,7 @@ class PostgresTable final : public StateTable {
   }
   [[nodiscard]] bool keeps_packed() const override { return true; }
   [[nodiscard]] bool defers_entries() const override { return true; }
+  [[nodiscard]] std::size_t ahead_bytes() const override { return 3 * request_ahead_bytes; }
   /// A reader has no writer.
   std::unique_ptr<StateTable> make_reader() override {
     if (!writer_) {
@@ -184,6 +188,8 @@ class PostgresTable final : public StateTable {
   PostgresRows write(Position from, const char* sql, std::array<std::string, size> parameters) {
     return take(send(from, sql, std::move(parameters)));
   }
+  Write send_ahead(Position from, std::span<const Value> values, std::size_t bytes,
+                   std::vector<Receipt>& receipts);
   /// `begin` sends, and returns what takes the answers. Both throw.
   template <class Begin>
   Finish in_halves(Begin begin);
@@ -196,8 +202,8 @@ class PostgresTable final : public StateTable {
   PostgresConnection connection_;
   const std::shared_ptr<PostgresWriter> writer_;
   std::uint64_t request_ = 0;
-  std::uint64_t epochs_end_ = 0;  ///< above all that were opened
-  std::uint64_t epoch_min_ = 0;   ///< lower ones may know states that the database has lost
+  std::uint64_t epochs_end_ = 0;    ///< above all that were opened
+  std::uint64_t epoch_min_ = 0;     ///< lower ones may know states that the database has lost
   std::set<std::string> removing_;  ///< names whose removal has no answer yet
   std::uint32_t tidy_calls_ = 0;    ///< since the last one that has asked the server
   std::uint32_t all_tidy_calls_ = 0;
@@ -397,24 +403,44 @@ std::array<std::string, 17> parameters_with_ahead(const std::vector<StateTable::
   return all;
 }
 
+/// Appends their receipts.
+PostgresTable::Write PostgresTable::send_ahead(Position from, std::span<const Value> values,
+                                               std::size_t bytes, std::vector<Receipt>& receipts) {
+  PostgresArray keys{PostgresArray::bytea, values.size()};
+  PostgresArray contents{PostgresArray::bytea, values.size(), bytes};
+  PostgresArray sums{PostgresArray::bigint, values.size()};
+  for (const Value& each : values) {
+    // No other holder has this key, and a repeated save leaves no second copy.
+    const std::string key = to_bigint(from.id) + to_bigint(each.save->epoch) +
+                            to_bigint(each.save->name.size()) + each.save->name + *each.key;
+    const base::ByteView receipt = base::as_bytes(key);
+    receipts.push_back(std::make_shared<const base::Bytes>(receipt.begin(), receipt.end()));
+    keys.add(key);
+    contents.add(base::as_text(each.bytes));
+    sums.add(entry_checksum("", key, each.bytes));
+  }
+  return send<4>(from, write_rows_ahead, {"", keys.take(), contents.take(), sums.take()});
+}
+
+/// The server stores one request while the next one travels. A pooler takes one at a time.
 Result<void> PostgresTable::write_ahead(std::span<const Value> values) {
   return connection_.guarded([&]() -> Result<void> {
     const Position from = position();
-    PostgresArray keys{PostgresArray::bytea, values.size()};
-    PostgresArray contents{PostgresArray::bytea, values.size()};
-    PostgresArray sums{PostgresArray::bigint, values.size()};
     std::vector<Receipt> receipts;
-    for (const Value& each : values) {
-      // No other holder has this key, and a repeated save leaves no second copy.
-      const std::string key = to_bigint(from.id) + to_bigint(each.save->epoch) +
-                              to_bigint(each.save->name.size()) + each.save->name + *each.key;
-      const base::ByteView receipt = base::as_bytes(key);
-      receipts.push_back(std::make_shared<const base::Bytes>(receipt.begin(), receipt.end()));
-      keys.add(key);
-      contents.add(base::as_text(each.bytes));
-      sums.add(entry_checksum("", key, each.bytes));
+    std::vector<Write> writes;
+    while (receipts.size() < values.size()) {
+      const std::span<const Value> left = values.subspan(receipts.size());
+      std::size_t count = 0;
+      std::size_t bytes = 0;
+      for (; count < left.size() && (bytes < request_ahead_bytes || !connection_.is_direct());
+           ++count) {
+        bytes += left[count].bytes.size();
+      }
+      writes.push_back(send_ahead(from, left.first(count), bytes, receipts));
     }
-    write<4>(from, write_rows_ahead, {"", keys.data(), contents.data(), sums.data()});
+    for (const Write& each : writes) {
+      take(each);
+    }
     for (std::size_t i = 0; i < values.size(); ++i) {
       values[i].save->ahead[*values[i].key] = receipts[i];
     }
@@ -545,7 +571,8 @@ Result<void> PostgresTable::replace(const std::string& name, const base::Bytes* 
     if (fields == nullptr && version == 0) {
       return Error{Errc::not_found, "no state of '" + name + "'"};
     }
-    const State next = fields == nullptr ? State{} : State{version + 1, *fields, {}, seen.time(0, 3)};
+    const State next =
+        fields == nullptr ? State{} : State{version + 1, *fields, {}, seen.time(0, 3)};
     may_have_discarded_ = may_have_discarded_ || fields == nullptr;
     const PostgresRows replaced =
         write<8>(from, fields == nullptr ? discard_and_erase_.c_str() : replace_row,
@@ -573,10 +600,9 @@ Result<std::vector<StateStore::Row>> PostgresTable::list(const std::string& pref
 Result<std::vector<StateStore::Due>> PostgresTable::list_due(const StateStore::DueQuery& query) {
   return connection_.guarded([&]() -> Result<std::vector<StateStore::Due>> {
     const PostgresRows rows = connection_.run(
-        list_due_rows,
-        std::array{to_bigint(to_column(query.after.time)), query.after.name,
-                   to_bigint(to_column(query.until)), query.slots.to_string(),
-                   to_bigint(std::min<std::uint64_t>(query.count_max, INT64_MAX))});
+        list_due_rows, std::array{to_bigint(to_column(query.after.time)), query.after.name,
+                                  to_bigint(to_column(query.until)), query.slots.to_string(),
+                                  to_bigint(std::min<std::uint64_t>(query.count_max, INT64_MAX))});
     std::vector<StateStore::Due> page;
     for (int i = 0; i < rows.size(); ++i) {
       page.push_back({rows.time(i, 0), rows.text(i, 1)});
@@ -593,8 +619,8 @@ Result<std::vector<std::string>> PostgresTable::keep_due_at_once(std::vector<std
     // Mostly fewer states are due than there are names. But beside an old snapshot, a list would
     // walk through all that ever were.
     if (names.size() >= names_to_list_min && !*has_old_snapshot_) {
-      const PostgresRows rows =
-          connection_.run(list_rows_due_at, std::array{at_once, to_bigint(names.size()), first, last});
+      const PostgresRows rows = connection_.run(
+          list_rows_due_at, std::array{at_once, to_bigint(names.size()), first, last});
       // Only a whole list proves that the others have an empty outbox (G15).
       if (std::cmp_less(rows.size(), names.size())) {
         std::set<std::string> due;
@@ -609,7 +635,8 @@ Result<std::vector<std::string>> PostgresTable::keep_due_at_once(std::vector<std
     for (const std::string& name : names) {
       all.add(name);
     }
-    const PostgresRows rows = connection_.run(keep_due_rows, std::array{all.data(), at_once, first, last});
+    const PostgresRows rows =
+        connection_.run(keep_due_rows, std::array{all.data(), at_once, first, last});
     names.clear();
     for (int i = 0; i < rows.size(); ++i) {
       names.push_back(rows.text(i, 0));
