@@ -14,6 +14,7 @@
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "bench/figure.hpp"
 
@@ -31,6 +32,7 @@ inline void pass_with_delay(int from, int to, std::chrono::nanoseconds delay) {
   prctl(PR_SET_TIMERSLACK, 1);  // the default would add 50 µs each way
   std::deque<std::pair<Time::time_point, std::string>> held;
   std::string buffer(65'536, '\0');
+  std::vector<std::string> spare;  // new memory for each piece would cost page faults
   while (true) {
     const std::int64_t wait_ns =
         held.empty() ? 0 : std::max<std::int64_t>(0, (held.front().first - Time::now()).count());
@@ -40,10 +42,14 @@ inline void pass_with_delay(int from, int to, std::chrono::nanoseconds delay) {
       if (size <= 0) {
         break;
       }
-      held.emplace_back(Time::now() + delay, buffer.substr(0, static_cast<std::size_t>(size)));
+      spare.resize(std::max<std::size_t>(spare.size(), 1));
+      spare.back().assign(buffer.data(), static_cast<std::size_t>(size));
+      held.emplace_back(Time::now() + delay, std::move(spare.back()));
+      spare.pop_back();
     }
     for (; !held.empty() && held.front().first <= Time::now(); held.pop_front()) {
       send(to, held.front().second.data(), held.front().second.size(), MSG_NOSIGNAL);
+      spare.push_back(std::move(held.front().second));
     }
   }
   shutdown(to, SHUT_RDWR);
