@@ -42,10 +42,4 @@ base::WallTime CronTimes::next_after(base::WallTime time) const {
   }
 }
 
-bool CronTimes::is_too_far(base::WallTime next, base::WallTime now) const {
-  const base::WallTime tomorrow = now + std::chrono::days{1};
-  // The second day allows for a node whose rules of the zone differ.
-  return next > tomorrow && next - std::chrono::days{1} > next_after(tomorrow);
-}
-
 }  // namespace troupe::actors

@@ -22,9 +22,6 @@ class CronTimes {
 
   /// WallTime::max() if the next instant lies beyond that.
   [[nodiscard]] base::WallTime next_after(base::WallTime time) const;
-  /// Whether only a wall clock that was far ahead can have found `next` to be the next instant.
-  /// Clocks that differ by less than a day never do.
-  [[nodiscard]] bool is_too_far(base::WallTime next, base::WallTime now) const;
 
  private:
   CronTimes(const CronPattern& pattern, TimeZone zone)

@@ -22,13 +22,15 @@ std::string reminder_key(std::string_view type, std::string_view key) {
 }
 
 /// A calendar that was wrong may have put the next occurrence years away. This brings it back, and
-/// returns whether it has.
+/// returns whether it has. Clocks that differ by less than a day never repeat an occurrence.
 bool bound_occurrence(ReminderEntry& entry, base::WallTime now) {
-  if (!entry.schedule || entry.time <= now + std::chrono::days{1}) {
+  const base::WallTime tomorrow = now + std::chrono::days{1};
+  if (!entry.schedule || entry.time <= tomorrow) {
     return false;
   }
   const auto times = CronTimes::of(entry.schedule->text, entry.schedule->zone);
-  if (!times.ok() || !times->is_too_far(entry.time, now)) {
+  // The second day allows for a node whose rules of the zone differ.
+  if (!times.ok() || entry.time - std::chrono::days{1} <= times->next_after(tomorrow)) {
     return false;
   }
   entry.time = times->next_after(now);

@@ -638,18 +638,6 @@ TEST_F(Planned, AScheduleComesOnceAfterAnOutageAlsoIfItIsSetAnew) {
   EXPECT_THAT(shop.jobs(), ElementsAre("schedule/night/2027-01-18T07:45Z/0"));
 }
 
-TEST_F(Planned, AScheduleGoesOnAfterAClockThatWasFarAhead) {
-  set_calendars(24h * 365);
-  ASSERT_TRUE(ask_schedule(schedule("* * * * *")).ok());
-  ASSERT_TRUE(world.run_until([&] { return !shop.starts.empty(); }, 61s));
-  world.run_for(1s);
-  set_calendars(0h);
-  restart_all();
-  ASSERT_TRUE(ask_schedule(control::ShowSchedule{}).ok());
-  ASSERT_TRUE(world.run_until([&] { return shop.starts.size() > 1; }, 61s));
-  EXPECT_THAT(shop.jobs().back(), HasSubstr("night/2027-01-15"));
-}
-
 TEST_F(Planned, AScheduleIsRunPausedAndRemoved) {
   EXPECT_EQ(ask_schedule(control::RunSchedule{}).error().code, base::Errc::not_found);
   EXPECT_THAT(ask_schedule(schedule("61 * * * *")).error().reason, HasSubstr("a minute from 0"));

@@ -83,16 +83,6 @@ void ScheduleActor::require(const std::string& to, const std::string& message) c
   }
 }
 
-void ScheduleActor::on_start() {
-  if (!course_.next) {
-    return;
-  }
-  const base::Result<actors::CronTimes> times = actors::CronTimes::of(terms_.cron, terms_.zone);
-  if (times.ok() && times->is_too_far(*course_.next, wall_now())) {
-    plan_next(times.value());
-  }
-}
-
 // Requests.
 
 control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
@@ -180,12 +170,8 @@ control::ScheduleChanged ScheduleActor::on(const control::RemoveSchedule& m) {
 
 // Occurrences.
 
-/// A calendar that is set back brings no occurrence twice. But one that was far ahead must not stop
-/// the schedule until then.
+/// A calendar that is set back brings no occurrence twice.
 void ScheduleActor::plan_next(const actors::CronTimes& times) {
-  if (times.is_too_far(course_.last, wall_now())) {
-    course_.last = wall_now();
-  }
   const base::WallTime next = times.next_after(std::max(wall_now(), course_.last));
   course_.next = next;
   remind(next, LookAtSchedule{});

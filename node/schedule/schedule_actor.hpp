@@ -23,7 +23,6 @@ class ScheduleActor final : public actors::Actor {
                        control::RunSchedule, control::PauseSchedule, control::RemoveSchedule,
                        LookAtSchedule, BatchNews>;
 
-  void on_start() override;
   control::ScheduleChanged on(const control::SetSchedule& m);
   actors::Task<control::ScheduleStatus> on(control::ShowSchedule /*unused*/);
   control::ScheduleMessages on(const control::ReadSchedule& m);
