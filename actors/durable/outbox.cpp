@@ -23,6 +23,14 @@ constexpr std::size_t small_body_bytes_max = std::size_t{4} << 10U;
 /// Work that goes on so soon after its sender has woken has found a receiver with room.
 constexpr base::Duration prompt_time = std::chrono::seconds{1};
 
+/// More than the time for which Quarantine or LoneJobs may hold its offer back.
+base::Duration patience_of_pool(const OutboxEntry& entry) {
+  if (entry.setbacks.was_lost) {
+    return std::chrono::minutes{65};
+  }
+  return entry.setbacks.failed_at.empty() ? base::Duration{} : std::chrono::seconds{70};
+}
+
 bool plans_start(const DeliveryOptions& options) {
   return options.delay != base::Duration{} || options.start_at ||
          options.start_within != base::Duration{};
@@ -354,6 +362,17 @@ void Outbox::pass_turn_on() {
 }
 
 bool Outbox::describe_wait(SenderWait& wait) const {
+  // A pool may hold a retry back for a better worker, and counts that time from the offer. A sender
+  // that always slept before the end of it would withdraw its offer for ever (G19). Few senders
+  // have their turn from a list at a time, so only those stay.
+  if (list_ != base::WaitingList::only_time && !is_paused()) {
+    const base::Duration awake = context_.owner.clock().coarse_now() - woken_at_;
+    for (const auto& [key, item] : entries_.items()) {
+      if (awake < patience_of_pool(item.entry) && entries_.pause_left(item) == base::Duration{}) {
+        return false;
+      }
+    }
+  }
   return !entries_.moves_body() && deliveries_.describe_wait(wait) &&
          (!jobs_ || jobs_->describe_wait(wait));
 }

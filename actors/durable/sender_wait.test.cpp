@@ -80,6 +80,21 @@ TEST_F(WaitingSender, MaySleepWhileItsJobWaitsButNotWhileItRuns) {
   EXPECT_EQ(owner.timers(), 0U);
 }
 
+TEST_F(WaitingSender, StaysAtItsTurnWhileAPoolMayHoldItsRetryBack) {
+  deliver({.backoff = 1s}, true);
+  ASSERT_TRUE(begin_job());
+  owner.take_request().on_reply(
+      Envelope::of(BlockKind::reply, message_type<RunReport>,
+                   RunReport{.state = RunReport::State::failed, .details = {.site = "w#1"}}));
+  owner.run_for(5s);
+  EXPECT_EQ(place().number, list_for({"b"})) << "a million others may wait too";
+  wake_from_list();
+  owner.run_for(61s);
+  EXPECT_EQ(place().number, awake);
+  owner.run_for(10s);
+  EXPECT_EQ(place().number, list_for({"b"}));
+}
+
 TEST_F(WaitingSender, WithdrawsItsOffersWithOneRequest) {
   deliver({}, true);
   deliver({}, true);
