@@ -527,10 +527,11 @@ bool RunBook::has_fresh_report() const {
   const base::MutexLock lock{mutex_};
   return std::ranges::any_of(runs_, [now](const auto& entry) {
     const Run& run = entry.second;
-    // A sender that has not counted a run never asks for it.
-    const bool has_begun = run.report.state != RunReport::State::not_begun;
+    // A sender that has not counted a run never asks for it. One that has asked gets its attempt
+    // back only by this report (G19).
+    const bool is_counted = run.report.state != RunReport::State::not_begun || run.was_awaited;
     return has_ended(run.report) && !run.owner &&
-           now < run.noted_at + (has_begun ? report_awaited : await_time);
+           now < run.noted_at + (is_counted ? report_awaited : await_time);
   });
 }
 
@@ -540,11 +541,12 @@ void RunBook::inquire_after_fresh_reports() {
     const base::TimePoint now = clock_.now();
     const base::MutexLock lock{mutex_};
     for (auto& [number, run] : runs_) {
-      // The permit of a run that has not begun may still be on its way to the sender.
-      const bool has_run = has_ended(run.report) && run.report.state != RunReport::State::not_begun;
+      // Unless the sender has asked for a run that has not begun, it may yet give the permit.
+      const bool is_counted = has_ended(run.report) &&
+                              (run.report.state != RunReport::State::not_begun || run.was_awaited);
       const base::TimePoint due = run.inquired_at > run.noted_at ? run.inquired_at + await_time
                                                                  : run.noted_at + confirming_time;
-      if (has_run && run.sender && !run.owner && due <= now &&
+      if (is_counted && run.sender && !run.owner && due <= now &&
           now < run.noted_at + report_awaited) {
         run.inquired_at = now;
         inquiries.emplace_back(run.sender, RunStep{RunStep::Verb::inquire, number, run.job});

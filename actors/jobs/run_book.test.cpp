@@ -127,6 +127,19 @@ TEST_F(RunBookTest, LetsANodeLeaveOnceNoSenderNeedsItsFreshReports) {
   EXPECT_FALSE(book.has_fresh_report());
 }
 
+TEST_F(RunBookTest, KeepsALeavingNodeForASenderThatHasCountedARunWhichDidNotBegin) {
+  book.note_offer(1, offer);
+  book.note(1, {State::not_begun});
+  advance(RunBook::await_time);
+  EXPECT_FALSE(book.has_fresh_report()) << "no sender has asked for it";
+  EXPECT_EQ(state_of(1), State::not_begun);
+  EXPECT_TRUE(book.has_fresh_report()) << "its sender may move before it has stored that";
+  requests().clear();
+  book.inquire_after_fresh_reports();
+  answer();
+  EXPECT_FALSE(book.has_fresh_report());
+}
+
 TEST_F(RunBookTest, DropsAnOldReportForASenderThatIsGoneOrUnknown) {
   (void)begin(1);
   book.note(1, {State::replied});
