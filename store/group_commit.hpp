@@ -39,7 +39,7 @@ class GroupCommit final : public StateStore {
 
   /// `wake` is called on the thread of a caller when there is something to do again. Lists and
   /// read_entries() go to `reader`, if there is one. A list waits for no large save, and
-  /// read_entries() only for the earlier calls of its name.
+  /// read_entries() only for the earlier calls of its name; for an outbox's body, not even those.
   GroupCommit(std::unique_ptr<StateTable> table, const base::Clock& clock, base::Random random,
               std::function<void()> wake, GroupCommit* reader = nullptr);
   ~GroupCommit() override;
