@@ -349,8 +349,7 @@ TEST_F(OneNode, ReadsWithoutACommitAndGainsNoLeaseByIt) {
 }
 
 TEST_F(OneNode, AsksAtOnceToEndItsEarlierLife) {
-  Cluster again{
-      {.id = {"n1", 2}, .address = "tcp://n1", .labels = {}, .hosts = {}}, {}, base::Random{1}};
+  Cluster again{{.id = {"n1", 2}, .address = "tcp://n1", .labels = {}, .hosts = {}}, {}, base::Random{1}};
   const StoreRequest first = again.start(now_).store.value();
   store_.apply(again.self().id, first);
   const Effects next = again.on_store(store_.answer(again.self().id, first), now_);

@@ -202,8 +202,8 @@ class PostgresTable final : public StateTable {
   PostgresConnection connection_;
   const std::shared_ptr<PostgresWriter> writer_;
   std::uint64_t request_ = 0;
-  std::uint64_t epochs_end_ = 0;    ///< above all that were opened
-  std::uint64_t epoch_min_ = 0;     ///< lower ones may know states that the database has lost
+  std::uint64_t epochs_end_ = 0;  ///< above all that were opened
+  std::uint64_t epoch_min_ = 0;   ///< lower ones may know states that the database has lost
   std::set<std::string> removing_;  ///< names whose removal has no answer yet
   std::uint32_t tidy_calls_ = 0;    ///< since the last one that has asked the server
   std::uint32_t all_tidy_calls_ = 0;
@@ -571,8 +571,7 @@ Result<void> PostgresTable::replace(const std::string& name, const base::Bytes* 
     if (fields == nullptr && version == 0) {
       return Error{Errc::not_found, "no state of '" + name + "'"};
     }
-    const State next =
-        fields == nullptr ? State{} : State{version + 1, *fields, {}, seen.time(0, 3)};
+    const State next = fields == nullptr ? State{} : State{version + 1, *fields, {}, seen.time(0, 3)};
     may_have_discarded_ = may_have_discarded_ || fields == nullptr;
     const PostgresRows replaced =
         write<8>(from, fields == nullptr ? discard_and_erase_.c_str() : replace_row,
@@ -600,9 +599,10 @@ Result<std::vector<StateStore::Row>> PostgresTable::list(const std::string& pref
 Result<std::vector<StateStore::Due>> PostgresTable::list_due(const StateStore::DueQuery& query) {
   return connection_.guarded([&]() -> Result<std::vector<StateStore::Due>> {
     const PostgresRows rows = connection_.run(
-        list_due_rows, std::array{to_bigint(to_column(query.after.time)), query.after.name,
-                                  to_bigint(to_column(query.until)), query.slots.to_string(),
-                                  to_bigint(std::min<std::uint64_t>(query.count_max, INT64_MAX))});
+        list_due_rows,
+        std::array{to_bigint(to_column(query.after.time)), query.after.name,
+                   to_bigint(to_column(query.until)), query.slots.to_string(),
+                   to_bigint(std::min<std::uint64_t>(query.count_max, INT64_MAX))});
     std::vector<StateStore::Due> page;
     for (int i = 0; i < rows.size(); ++i) {
       page.push_back({rows.time(i, 0), rows.text(i, 1)});
@@ -619,8 +619,8 @@ Result<std::vector<std::string>> PostgresTable::keep_due_at_once(std::vector<std
     // Mostly fewer states are due than there are names. But beside an old snapshot, a list would
     // walk through all that ever were.
     if (names.size() >= names_to_list_min && !*has_old_snapshot_) {
-      const PostgresRows rows = connection_.run(
-          list_rows_due_at, std::array{at_once, to_bigint(names.size()), first, last});
+      const PostgresRows rows =
+          connection_.run(list_rows_due_at, std::array{at_once, to_bigint(names.size()), first, last});
       // Only a whole list proves that the others have an empty outbox (G15).
       if (std::cmp_less(rows.size(), names.size())) {
         std::set<std::string> due;
@@ -635,8 +635,7 @@ Result<std::vector<std::string>> PostgresTable::keep_due_at_once(std::vector<std
     for (const std::string& name : names) {
       all.add(name);
     }
-    const PostgresRows rows =
-        connection_.run(keep_due_rows, std::array{all.data(), at_once, first, last});
+    const PostgresRows rows = connection_.run(keep_due_rows, std::array{all.data(), at_once, first, last});
     names.clear();
     for (int i = 0; i < rows.size(); ++i) {
       names.push_back(rows.text(i, 0));
