@@ -159,8 +159,8 @@ std::string ActorCell::exit_text() const {
 }
 
 ExitReport ActorCell::exit_report() const {
-  const auto state =
-      parts_->stored ? parts_->stored->keeper().status() : StateKeeper::Status{.is_loaded = true};
+  const auto state = parts_->stored ? parts_->stored->keeper().status()
+                                    : StateKeeper::Status{.is_loaded = true};
   const bool has_no_state = !state.is_loaded && exit_reason() == ExitReason::killed;
   return {.actor = id(),
           .reason = exit_reason(),
@@ -230,8 +230,8 @@ void ActorCell::create_actor() {
     }
   });
   if (parts_) {
-    const bool would_end_again =
-        stop_requested_ || (parts_->stored && parts_->stored->keeper().status().has_erased_nothing);
+    const bool would_end_again = stop_requested_ ||
+                                 (parts_->stored && parts_->stored->keeper().status().has_erased_nothing);
     parts_->failed_starts = crashed_ || would_end_again ? parts_->failed_starts + 1 : 0;
   }
   if (parts_ && parts_->stored) {
@@ -430,8 +430,8 @@ void ActorCell::destroy_tasks(base::Outcome outcome, const char* why) {
   const auto untold =
       std::ranges::count_if(tasks, [](const RunningTask& task) { return !task.asker.to; });
   if (untold > 0 && parts_->epoch != 0) {
-    base::log(base::LogLevel::warn, "actors", "'{}' cuts off {} of its handlers: {}", label(),
-              untold, why);
+    base::log(base::LogLevel::warn, "actors", "'{}' cuts off {} of its handlers: {}", label(), untold,
+              why);
   }
   for (RunningTask& task : tasks) {
     ReplyRight{task.asker.to, task.asker.by_name, task.asker.deadline}.fail(
@@ -480,8 +480,7 @@ void ActorCell::pass_on(Envelope message) {
   // Stored work comes again by itself, and must not come twice.
   if (const ReplyAddress asker = message->reply();
       message->type_id == message_type<JobOffer>.id ||
-      (asker.sink == this && parts_ && parts_->stored &&
-       parts_->stored->is_stored_work(asker.request))) {
+      (asker.sink == this && parts_ && parts_->stored && parts_->stored->is_stored_work(asker.request))) {
     system().count_delivered();
     ReplyRight{asker, message->by_name, message->deadline}.fail(
         {AskError::Kind::not_run, base::Outcome::stopped, "the actor has ended"});

@@ -17,15 +17,15 @@ struct Unit {
   Duration length;
 };
 constexpr std::array<Unit, 10> units{{{"s", 1s},
-                                      {"ms", 1ms},
-                                      {"us", 1us},
-                                      {"ns", 1ns},
-                                      {"m", 1min},
-                                      {"h", 1h},
-                                      {"d", 24h},
-                                      {"\u00B5s", 1us},  // as Go prints it
-                                      {"\u03BCs", 1us},
-                                      {"", 1s}}};
+                                     {"ms", 1ms},
+                                     {"us", 1us},
+                                     {"ns", 1ns},
+                                     {"m", 1min},
+                                     {"h", 1h},
+                                     {"d", 24h},
+                                     {"\u00B5s", 1us},  // as Go prints it
+                                     {"\u03BCs", 1us},
+                                     {"", 1s}}};
 constexpr std::size_t exact_units = 4;  // the first ones, the longest first
 
 /// Takes a number with this many digits off the front, and then the text `end`.
