@@ -9,4 +9,7 @@ if(TARGET compat-tests)
 endif()
 
 # A plugin finds the whole library in the program that loads it.
-target_link_libraries(trouped PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,troupe_compat>)
+# This one goes before troupe_node, or CMake would name that twice, which GNU ld refuses.
+get_target_property(trouped_links trouped LINK_LIBRARIES)
+set_property(TARGET trouped PROPERTY LINK_LIBRARIES
+  $<LINK_LIBRARY:WHOLE_ARCHIVE,troupe_compat> ${trouped_links})
