@@ -26,7 +26,7 @@ troupe_module(store
     process_lock.test.cpp shared_log.test.cpp state_store.test.cpp
     format/format.test.cpp postgres/postgres_log.test.cpp postgres/postgres_schema.test.cpp
     postgres/postgres_table.test.cpp postgres/spare_connection.test.cpp
-    sqlite/failed_sync.test.cpp
+    sqlite/failed_sync.test.cpp sqlite/recent_heads.test.cpp
     sqlite/folder_model.test.cpp sqlite/sqlite_table.test.cpp sqlite/sqlite_upgrade.test.cpp
     sqlite/state_folder.test.cpp sqlite/state_sweeper.test.cpp copy/folder_export.test.cpp
     testing/postgres_server.cpp testing/simulated_store.cpp testing/simulated_table.cpp

@@ -24,7 +24,7 @@ constexpr std::size_t batch_bytes_max = std::size_t{16} << 20U;
 constexpr std::size_t bytes_like_a_request = std::size_t{16} << 10U;
 /// Saves that are stored do not wait longer for the further commits of a large batch.
 constexpr base::Duration answer_wait_max = std::chrono::milliseconds{100};
-constexpr std::size_t saves_reserved_max = 512;
+constexpr std::size_t requests_reserved_max = 512;
 constexpr std::size_t damages_max = 1'000;
 constexpr base::Duration slow_commit_min = std::chrono::milliseconds{250};
 constexpr std::uint32_t slow_commits_min = 3;
@@ -430,9 +430,11 @@ base::Duration GroupCommit::commit() {
     base::MutexLock lock(mutex_);
     std::swap(requests, next_);
     free_reads = take_free_reads(requests);
-    next_.saves.reserve(std::min(2 * requests.saves.size(), saves_reserved_max));
+    next_.saves.reserve(std::min(2 * requests.saves.size(), requests_reserved_max));
     next_.save_callbacks.reserve(next_.saves.capacity());
     next_.save_index.reserve(next_.saves.capacity());
+    next_.opens.reserve(std::min(2 * requests.opens.size(), requests_reserved_max));
+    next_.open_callbacks.reserve(next_.opens.capacity());
     is_woken_ = false;
     gathers_until_ = {};
     under_way_ += requests.size();

@@ -34,6 +34,19 @@ constexpr const char* add_writer =
 constexpr const char* open_rows = "SELECT troupe_state_open($1, $2, $3, $4)";
 constexpr const char* save_rows =
     "SELECT troupe_state_save($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)";
+// As save_rows, and then as open_rows for the names that have no row. It returns those too. It
+// passes over the others, because to lock them after the saved rows could end in a deadlock.
+constexpr const char* save_and_add_rows =
+    "WITH refused AS MATERIALIZED (SELECT troupe_state_save($1, $2, $3, $4, $5, $6, $7, $8, $9,"
+    " $10, $11, $12, $13) AS number),"
+    " added AS (INSERT INTO troupe_state(name, epoch, slot, version, fields, due)"
+    " SELECT *, 0, '', 9223372036854775806"
+    " FROM unnest($14::bytea[], $15::bigint[], $16::bigint[]) AS u(actor, its_epoch, its_slot)"
+    " WHERE (SELECT count(*) FROM refused)>=0"
+    " AND (SELECT 1 FROM troupe_state WHERE name=actor) IS NULL"
+    " ON CONFLICT(name) DO NOTHING RETURNING name, epoch)"
+    " SELECT number, NULL::bytea, NULL::bigint FROM refused"
+    " UNION ALL SELECT 0, name, epoch FROM added";
 // A value that is written ahead is an entry of the empty name, with its time in `generation`.
 constexpr const char* write_rows_ahead =
     "WITH admitted AS MATERIALIZED (SELECT troupe_admit($1::bigint[]))"
@@ -126,6 +139,8 @@ class PostgresTable final : public StateTable {
     connection_.keep_plan(open_rows);
     connection_.keep_plan(read_opened_rows);
     connection_.keep_plan(save_rows);
+    connection_.keep_plan(save_and_add_rows);
+    connection_.keep_plan(discard_save_and_add_.c_str());
     connection_.keep_plan(write_rows_ahead);
     connection_.keep_plan(discard_and_save_.c_str());
     connection_.keep_plan(read_entry_pages_sql);
@@ -133,8 +148,11 @@ class PostgresTable final : public StateTable {
 
   Result<void> open(std::span<Open> batch) override { return begin_open(batch)(); }
   Result<void> save(std::span<Save> batch) override { return begin_save(batch)(); }
+  Result<void> save_before(std::span<Save> batch, std::span<const Open> next) override {
+    return begin_save_before(batch, next)();
+  }
   Finish begin_open(std::span<Open> batch) override;
-  Finish begin_save(std::span<Save> batch) override;
+  Finish begin_save(std::span<Save> batch) override { return begin_save_before(batch, {}); }
   bool ping() override;
   [[nodiscard]] std::string old_snapshot() const override { return old_snapshot_; }
   Result<std::vector<std::string>> keep_due_at_once(std::vector<std::string> names) override;
@@ -188,6 +206,8 @@ class PostgresTable final : public StateTable {
   PostgresRows write(Position from, const char* sql, std::array<std::string, size> parameters) {
     return take(send(from, sql, std::move(parameters)));
   }
+  Finish begin_save_before(std::span<Save> batch, std::span<const Open> next);
+  Write send_saves(Position from, const std::vector<Save*>& saves, std::span<const Open> next);
   Write send_ahead(Position from, std::span<const Value> values, std::size_t bytes,
                    std::vector<Receipt>& receipts);
   /// `begin` sends, and returns what takes the answers. Both throw.
@@ -198,12 +218,15 @@ class PostgresTable final : public StateTable {
 
   const std::string discard_and_save_ = discarding_before_save(save_rows);
   const std::string discard_and_save_with_ahead_ = discarding_before_save(save_rows_with_ahead);
+  const std::string discard_save_and_add_ = discarding_before_save(save_and_add_rows);
   const std::string discard_and_erase_ = discarding_before_erasure(replace_row);
   PostgresConnection connection_;
   const std::shared_ptr<PostgresWriter> writer_;
   std::uint64_t request_ = 0;
   std::uint64_t epochs_end_ = 0;  ///< above all that were opened
   std::uint64_t epoch_min_ = 0;   ///< lower ones may know states that the database has lost
+  /// The rows that the last request has added for the open() behind it, with their epochs.
+  std::map<std::string, std::uint64_t> added_;
   std::set<std::string> removing_;  ///< names whose removal has no answer yet
   std::uint32_t tidy_calls_ = 0;    ///< since the last one that has asked the server
   std::uint32_t all_tidy_calls_ = 0;
@@ -233,6 +256,7 @@ PostgresTable::Write PostgresTable::send(Position from, const char* sql,
     ticket.add(part);
   }
   parameters[0] = ticket.data();
+  added_.clear();  // this request may change them
   return {{from.id, request_}, connection_.send(sql, parameters)};
 }
 
@@ -296,6 +320,18 @@ void answer_opens(const NewestOpens& opens, const PostgresRows& rows) {
   }
 }
 
+std::array<std::string, 3> parameters_of(const std::vector<const StateTable::Open*>& opens) {
+  PostgresArray names{PostgresArray::bytea, opens.size()};
+  PostgresArray epochs{PostgresArray::bigint, opens.size()};
+  PostgresArray slots{PostgresArray::bigint, opens.size()};
+  for (const StateTable::Open* each : opens) {
+    names.add(each->name);
+    epochs.add(each->epoch);
+    slots.add(base::slot_of_name(each->name));
+  }
+  return {names.take(), epochs.take(), slots.take()};
+}
+
 StateTable::Finish PostgresTable::begin_open(std::span<Open> batch) {
   return in_halves([&] {
     const Position from = position();
@@ -307,22 +343,28 @@ StateTable::Finish PostgresTable::begin_open(std::span<Open> batch) {
         first = first == nullptr || first->epoch < each.epoch ? &each : first;
       }
     }
-    PostgresArray names{PostgresArray::bytea, newest.size()};
-    PostgresArray epochs{PostgresArray::bigint, newest.size()};
-    PostgresArray slots{PostgresArray::bigint, newest.size()};
+    std::vector<const Open*> asked;
     for (const auto& [name, open] : newest) {
-      names.add(name);
-      epochs.add(open->epoch);
-      slots.add(base::slot_of_name(name));
+      // The row is committed with this epoch, and has no state. That spares two transactions.
+      const auto added = added_.find(name);
+      open->is_refused = added == added_.end() || added->second != open->epoch;
+      if (open->is_refused) {
+        asked.push_back(open);
+      }
     }
-    const Write opening = send<4>(from, open_rows, {"", names.data(), epochs.data(), slots.data()});
-    const std::array wanted{names.data(), epochs.data()};
+    const bool asks = !asked.empty() || added_.empty();
+    added_.clear();
+    const auto [names, epochs, slots] = parameters_of(asked);
+    const Write opening = asks ? send<4>(from, open_rows, {"", names, epochs, slots}) : Write{};
+    const std::array wanted{names, epochs};
     const std::uint64_t read =
-        connection_.is_direct() ? connection_.send(read_opened_rows, wanted) : 0;
-    return [this, batch, newest = std::move(newest), opening, wanted, read] {
-      take(opening);
-      answer_opens(newest,
-                   read != 0 ? connection_.take(read) : connection_.run(read_opened_rows, wanted));
+        asks && connection_.is_direct() ? connection_.send(read_opened_rows, wanted) : 0;
+    return [this, batch, newest = std::move(newest), asks, opening, wanted, read] {
+      if (asks) {
+        take(opening);
+        answer_opens(
+            newest, read != 0 ? connection_.take(read) : connection_.run(read_opened_rows, wanted));
+      }
       for (Open& each : batch) {
         epochs_end_ = std::max(epochs_end_, each.epoch + 1);
         const auto at = newest.find(each.name);
@@ -382,6 +424,13 @@ std::array<std::string, 13> parameters_of(const std::vector<StateTable::Save*>& 
           keys.take(),  values.take(), entry_sums.take()};
 }
 
+template <std::size_t first_size, std::size_t last_size>
+auto joined(std::array<std::string, first_size> first, std::array<std::string, last_size> last) {
+  std::array<std::string, first_size + last_size> all;
+  std::ranges::move(last, std::ranges::move(first, all.begin()).out);
+  return all;
+}
+
 std::array<std::string, 17> parameters_with_ahead(const std::vector<StateTable::Save*>& saves,
                                                   std::size_t count) {
   PostgresArray owners{PostgresArray::bigint, count};
@@ -396,11 +445,8 @@ std::array<std::string, 17> parameters_with_ahead(const std::vector<StateTable::
       sums.add(entry_checksum(saves[i]->name, key, saves[i]->state.entries.at(key)));
     }
   }
-  std::array<std::string, 13> first = parameters_of(saves);
-  std::array last{owners.data(), receipts.data(), keys.data(), sums.data()};
-  std::array<std::string, 17> all;
-  std::ranges::move(last, std::ranges::move(first, all.begin()).out);
-  return all;
+  return joined(parameters_of(saves),
+                std::array{owners.data(), receipts.data(), keys.data(), sums.data()});
 }
 
 /// Appends their receipts.
@@ -511,30 +557,55 @@ bool may_delete_much(const std::vector<StateTable::Save*>& saves) {
   return values >= values_discarded_min;
 }
 
-StateTable::Finish PostgresTable::begin_save(std::span<Save> batch) {
+/// `saves` is sorted by name.
+PostgresTable::Write PostgresTable::send_saves(Position from, const std::vector<Save*>& saves,
+                                               std::span<const Open> next) {
+  const bool discards = may_delete_much(saves);
+  may_have_discarded_ = may_have_discarded_ || discards;
+  std::size_t ahead = 0;
+  for (const Save* each : saves) {
+    ahead += each->ahead.size();
+  }
+  if (ahead > 0) {
+    return send(from, discards ? discard_and_save_with_ahead_.c_str() : save_rows_with_ahead,
+                parameters_with_ahead(saves, ahead));
+  }
+  std::vector<const Open*> opens;
+  for (const Open& each : next) {
+    // A removal that has to be repeated must not meet the row of its successor.
+    if (each.epoch >= epoch_min_ && !std::ranges::binary_search(saves, each.name, {}, &Save::name)) {
+      opens.push_back(&each);
+    }
+  }
+  if (opens.empty()) {
+    return send(from, discards ? discard_and_save_.c_str() : save_rows, parameters_of(saves));
+  }
+  std::ranges::sort(opens, {}, &Open::name);
+  return send(from, discards ? discard_save_and_add_.c_str() : save_and_add_rows,
+              joined(parameters_of(saves), parameters_of(opens)));
+}
+
+StateTable::Finish PostgresTable::begin_save_before(std::span<Save> batch,
+                                                    std::span<const Open> next) {
   Finish finish = in_halves([&] {
     const Position from = position();
     std::vector<Save*> saves;
-    std::size_t ahead = 0;
     for (Save& each : batch) {
       each.is_refused = each.epoch < epoch_min_;
       if (!each.is_refused) {
         saves.push_back(&each);
-        ahead += each.ahead.size();
       }
     }
     std::ranges::sort(saves, {}, &Save::name);  // all nodes lock rows in this order
-    const bool discards = may_delete_much(saves);
-    may_have_discarded_ = may_have_discarded_ || discards;
-    const Write saving =
-        ahead == 0
-            ? send(from, discards ? discard_and_save_.c_str() : save_rows, parameters_of(saves))
-            : send(from, discards ? discard_and_save_with_ahead_.c_str() : save_rows_with_ahead,
-                   parameters_with_ahead(saves, ahead));
+    const Write saving = send_saves(from, saves, next);
     return [this, saves = std::move(saves), saving] {
-      const PostgresRows refused = take(saving);
-      for (int i = 0; i < refused.size(); ++i) {
-        saves.at(refused.number(i, 0) - 1)->is_refused = true;
+      const PostgresRows rows = take(saving);
+      for (int i = 0; i < rows.size(); ++i) {
+        if (const std::uint64_t refused = rows.number(i, 0); refused != 0) {
+          saves.at(refused - 1)->is_refused = true;
+        } else {
+          added_.emplace(rows.text(i, 1), rows.number(i, 2));
+        }
       }
     };
   });

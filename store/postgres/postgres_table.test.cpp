@@ -88,6 +88,50 @@ INSTANTIATE_TEST_SUITE_P(Engines, PostgresRequests,
                                                  ? std::vector<bool>{true}
                                                  : std::vector<bool>{}));
 
+TEST_P(PostgresRequests, OpenNewNamesInTheCommitOfTheSavesBefore) {
+  const auto requests = [this] { return std::stoi(sql("SELECT max(number) FROM troupe_request")); };
+  std::vector<StateTable::Save> saves{{"a", 1, {.version = 2, .fields = {}}}, {"none", 1, {}}};
+  std::vector<StateTable::Open> opens{{"c", 3, {}}, {"b", 2, {}}};
+  const int before = requests();
+  ASSERT_TRUE(table_->save_before(saves, opens).ok() && table_->open(opens).ok());
+  EXPECT_EQ(requests(), before + 1);
+  EXPECT_FALSE(saves[0].is_refused || opens[0].is_refused || opens[1].is_refused);
+  EXPECT_TRUE(saves[1].is_refused);
+
+  const auto other = make_postgres_table(place_);
+  EXPECT_EQ(testing::opened(*other, "c", 2), "refused");
+  EXPECT_EQ(testing::opened(*other, "b", 3), "0:");
+  saves = {{"b", 2, testing::state_with_entry()}, {"c", 3, testing::state_with_entry()}};
+  ASSERT_TRUE(table_->save(saves).ok());
+  EXPECT_TRUE(saves[0].is_refused);
+  EXPECT_FALSE(saves[1].is_refused);
+  EXPECT_EQ(testing::opened(*table_, "c", 3), "1:6 key=1");
+}
+
+TEST_P(PostgresRequests, OpenOldNamesBesideNewOnesAsEver) {
+  ASSERT_TRUE(testing::put(*table_, "old", 1, testing::state_with_entry()));
+  ASSERT_TRUE(testing::put(*table_, "taken", 9, testing::state_with_entry()));
+  std::vector<StateTable::Save> saves{{"a", 1, removal_}};
+  std::vector<StateTable::Open> opens{{"old", 2, {}},   {"taken", 2, {}}, {"twice", 2, {}},
+                                      {"twice", 3, {}}, {"new", 2, {}},   {"a", 1, {}}};
+  for (int times = 0; times < 2; ++times) {  // as after an answer that was lost
+    ASSERT_TRUE(table_->save_before(saves, opens).ok());
+  }
+  ASSERT_TRUE(table_->open(opens).ok());
+  std::string answers;
+  for (const StateTable::Open& each : opens) {
+    answers += each.is_refused ? "refused " : std::to_string(each.state.version) + " ";
+  }
+  EXPECT_EQ(answers, "1 refused refused 0 0 0 ");
+
+  saves = {{"old", 2, {.version = 2, .fields = {}}}};
+  opens = {{"newer", 2, {}}, {"old", 3, {}}, {"taken", 2, {}}};
+  ASSERT_TRUE(table_->save_before(saves, opens).ok() && table_->open(opens).ok());
+  EXPECT_FALSE(opens[0].is_refused);
+  EXPECT_EQ(opens[1].state.version, 2U);
+  EXPECT_TRUE(opens[2].is_refused);
+}
+
 TEST_P(PostgresRequests, SaveAllValuesThatWereWrittenAheadOrNothing) {
   std::vector<StateTable::Save> batch{{"a", 1, testing::state_with_values(2, 3, 9'000)}};
   ASSERT_TRUE(testing::write_all_ahead(*table_, batch[0]).ok());

@@ -140,6 +140,12 @@ bool SqliteConnection::has_checksums() {
   return bytes == page_checksum_bytes;
 }
 
+std::uint32_t SqliteConnection::data_version() {
+  std::uint32_t version = 0;
+  sqlite3_file_control(database_, "main", SQLITE_FCNTL_DATA_VERSION, &version);
+  return version;
+}
+
 void SqliteConnection::use_write_ahead_log() {
   auto mode = query("PRAGMA journal_mode=WAL");
   if (!mode.next() || mode.text(0) != "wal" || mode.next()) {

@@ -97,6 +97,11 @@ class SqliteConnection {
   [[nodiscard]] bool has_checksums();
   /// Changes with each row that this connection writes.
   [[nodiscard]] int total_changes() { return sqlite3_total_changes(database_); }
+  [[nodiscard]] std::uint64_t last_inserted_row() {
+    return static_cast<std::uint64_t>(sqlite3_last_insert_rowid(database_));
+  }
+  /// Changes with each commit. One of another connection counts when the next transaction begins.
+  [[nodiscard]] std::uint32_t data_version();
 
  private:
   sqlite3_stmt* compiled(const char* sql);

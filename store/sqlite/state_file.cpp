@@ -72,7 +72,11 @@ bool StateFile::transact(const std::function<void()>& work) {
     work();
     return commit();
   } catch (const FailedSync&) {
+    is_writing_ = false;
     note_failed_sync();
+    throw;
+  } catch (...) {
+    is_writing_ = false;
     throw;
   }
 }
@@ -105,22 +109,33 @@ void StateFile::make_durable() {
 
 void StateFile::begin() {
   connection_.run("BEGIN IMMEDIATE");
+  // Another connection has written, or the last transaction has failed.
+  if (std::exchange(data_version_, std::nullopt) != connection_.data_version()) {
+    recent_.clear();
+  }
+  is_writing_ = true;
   changes_at_begin_ = connection_.total_changes();
   has_removed_ = false;
 }
 
 bool StateFile::commit() {
   if (connection_.total_changes() == changes_at_begin_) {
-    connection_.run("COMMIT");
+    end_transaction();
     return false;
   }
   connection_.run("UPDATE progress SET commits=commits+1, removals=removals+?1",
                   std::uint64_t{has_removed_});
   const std::uint64_t commits = progress().commits;
   GatheredFrames gathered;
-  connection_.run("COMMIT");
+  end_transaction();
   mark_.write({.position = commits});
   return true;
+}
+
+void StateFile::end_transaction() {
+  is_writing_ = false;
+  connection_.run("COMMIT");
+  data_version_ = connection_.data_version();
 }
 
 void StateFile::write_head(const std::string& name, const StateHead& head) {
@@ -133,22 +148,26 @@ void StateFile::write_head(const std::string& name, const StateHead& head) {
                 "UPDATE state SET holder=?1, epoch=?2, generation=?3, erased=?4, version=?5,"
                 " due=?6, entries=?7, checksum=?8, head_checksum=?9 WHERE rowid=?10",
                 name, head, head.row);
+  recent_.note(name, head);
 }
 
-void StateFile::write_row(const std::string& name, const StateHead& head, const State& state) {
+void StateFile::write_row(const std::string& name, StateHead head, const State& state) {
+  head.bytes = state.fields.size();
   to_packed_column(name, state.packed, column_);
   claims_.note(name, std::max(head.holder, head.epoch));
   if (head.row == 0) {
     run_with_head(connection_,
                   "INSERT INTO state VALUES(?10,?11,?1,?2,?3,?4,?5,?6,?7,?8,?9,?12,?13)", name,
                   head, name, std::uint64_t{base::slot_of_name(name)}, column_, state.fields);
-    return;
+    head.row = connection_.last_inserted_row();
+  } else {
+    run_with_head(connection_,
+                  "UPDATE state SET holder=?1, epoch=?2, generation=?3, erased=?4, version=?5,"
+                  " due=?6, entries=?7, checksum=?8, head_checksum=?9, packed=?11, fields=?12"
+                  " WHERE rowid=?10",
+                  name, head, head.row, column_, state.fields);
   }
-  run_with_head(connection_,
-                "UPDATE state SET holder=?1, epoch=?2, generation=?3, erased=?4, version=?5,"
-                " due=?6, entries=?7, checksum=?8, head_checksum=?9, packed=?11, fields=?12"
-                " WHERE rowid=?10",
-                name, head, head.row, column_, state.fields);
+  recent_.note(name, head);
 }
 
 /// Brings `head` up to date with the state, for the row that the caller writes.
@@ -201,6 +220,8 @@ void StateFile::update(const std::string& name, StateHead head, const State& sta
       " WHERE rowid=?7",
       head.version, head.entries, head.checksum, head_checksum(name, head), column_, state.fields,
       head.row);
+  head.bytes = state.fields.size();
+  recent_.note(name, head);
 }
 
 void StateFile::replace(const std::string& name, StateHead head, const State& state) {
@@ -240,6 +261,7 @@ bool StateFile::change_entry(const std::string& name, const std::string& key,
 void StateFile::remove(const std::string& name) {
   connection_.run("DELETE FROM entry WHERE name=?1", name);
   connection_.run("DELETE FROM state WHERE name=?1", name);
+  recent_.note(name, {});
   note_tidy(name);
   has_removed_ = true;
 }
@@ -281,6 +303,10 @@ std::uint64_t StateFile::format() {
 }
 
 StateHead StateFile::head(const std::string& name) {
+  // Only begin() learns whether another connection has written.
+  if (const StateHead* const known = is_writing_ ? recent_.find(name) : nullptr) {
+    return *known;
+  }
   auto rows = connection_.query(
       "SELECT rowid, holder, epoch, generation, erased, version, due, entries, checksum,"
       " length(fields), head_checksum FROM state WHERE name=?1",

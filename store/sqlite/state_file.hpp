@@ -2,13 +2,15 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include "store/format/progress_mark.hpp"
+#include "store/sqlite/recent_heads.hpp"
 #include "store/sqlite/slot_claims.hpp"
 #include "store/sqlite/sqlite_connection.hpp"
+#include "store/sqlite/state_head.hpp"
 #include "store/sqlite/value_rows.hpp"
 #include "store/state_table.hpp"
 
@@ -18,29 +20,6 @@ namespace troupe::store {
 class DamagedState : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
-};
-
-/// A file's row for a name, without the fields. The default stands for a missing row.
-struct StateHead {
-  std::uint64_t row = 0;         ///< SQLite's rowid
-  std::uint64_t holder = 0;      ///< the highest epoch that has begun to open the name here
-  std::uint64_t epoch = 0;       ///< of the holder that has the state
-  std::uint64_t generation = 0;  ///< grows when the state is erased or set, and at the next open
-  bool is_erased = false;        ///< or set: saves are refused until the name is opened
-  std::uint64_t version = 0;
-  base::WallTime due = StateStore::never_due;
-  std::uint64_t entries = 0;   ///< how many have rows
-  std::uint64_t checksum = 0;  ///< of the fields
-  std::uint64_t bytes = 0;     ///< of the fields
-
-  [[nodiscard]] bool has_state() const { return version > 0; }
-  [[nodiscard]] bool is_tombstone() const { return is_erased && version == 0; }
-  /// A holder has begun to open the name, and the row has nothing else.
-  [[nodiscard]] bool is_bare_claim() const { return row != 0 && rank() == StateHead{}.rank(); }
-  /// Of the rows of several files, the one with the highest rank counts.
-  [[nodiscard]] std::tuple<std::uint64_t, std::uint64_t, bool, std::uint64_t> rank() const {
-    return {epoch, generation, is_erased, version};
-  }
 };
 
 /// The tables of one SQLite file, with their checksums. It knows nothing of the other files.
@@ -128,7 +107,8 @@ class StateFile {
                      const StateTable::Receipts& ahead);
   /// Returns false if the key has no row.
   bool change_entry(const std::string& name, const std::string& key, base::ByteView value);
-  void write_row(const std::string& name, const StateHead& head, const State& state);
+  void write_row(const std::string& name, StateHead head, const State& state);
+  void end_transaction();
   /// The entries that are not packed.
   void visit_rows(const std::string& name, const StateHead& head, const std::string& from,
                   const VisitEntry& visit);
@@ -140,6 +120,10 @@ class StateFile {
   ValueRows values_{connection_, path_};
   ProgressMark mark_;
   base::Bytes column_;  ///< of packed entries; kept for its memory
+  RecentHeads recent_;
+  /// Of the file after the last commit. Empty from begin() until the next one has succeeded.
+  std::optional<std::uint32_t> data_version_;
+  bool is_writing_ = false;
   int changes_at_begin_ = 0;
   bool has_removed_ = false;  ///< in this transaction
 };

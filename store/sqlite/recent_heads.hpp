@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "store/sqlite/state_head.hpp"
+
+namespace troupe::store {
+
+/// A cache of the heads that one connection has written last. A short job opens its state and saves
+/// it twice within milliseconds, and each step would look the row up again.
+///
+/// Not thread-safe. A name has one place, and takes it from any other name.
+class RecentHeads {
+ public:
+  /// Several times as many as the names that one commit usually has.
+  static constexpr std::size_t places = 1'024;
+
+  /// Null if it is not known.
+  [[nodiscard]] const StateHead* find(const std::string& name) const {
+    if (known_.empty()) {
+      return nullptr;
+    }
+    const Known& known = known_[place_of(name)];
+    return known.head.row != 0 && known.name == name ? &known.head : nullptr;
+  }
+
+  /// With a head that has no row, it forgets the name.
+  void note(const std::string& name, const StateHead& head) {
+    known_.resize(places);
+    Known& known = known_[place_of(name)];
+    known.name = name;
+    known.head = head;
+  }
+
+  void clear() { known_.clear(); }
+
+ private:
+  struct Known {
+    std::string name;
+    StateHead head;
+  };
+
+  static std::size_t place_of(const std::string& name) {
+    return std::hash<std::string>{}(name) % places;
+  }
+
+  std::vector<Known> known_;
+};
+
+}  // namespace troupe::store
