@@ -26,11 +26,8 @@ void ClusterThread::start() {
 }
 
 void ClusterThread::stop() {
-  {
-    base::MutexLock lock{mutex_};
-    is_stopping_ = true;
-  }
-  changed_.notify_one();
+  is_stopping_ = true;
+  signal_.raise();
   if (thread_.joinable()) {
     TROUPE_CHECK(thread_.get_id() != std::this_thread::get_id(),
                  "the cluster thread cannot join itself");
@@ -39,33 +36,19 @@ void ClusterThread::stop() {
 }
 
 void ClusterThread::wake() {
-  {
-    base::MutexLock lock{mutex_};
-    if (is_woken_) {
-      return;
-    }
-    is_woken_ = true;
-  }
-  changed_.notify_one();
+  signal_.raise();
 }
 
 void ClusterThread::run() {
   for (;;) {
-    {
-      base::MutexLock lock{mutex_};
-      if (is_stopping_) {
-        return;
-      }
-      is_woken_ = false;  // the step below handles all earlier calls
+    signal_.take();  // the step below handles all earlier calls
+    if (is_stopping_) {
+      return;
     }
     const base::TimePoint due = step_();
-    base::MutexLock lock{mutex_};
-    while (!is_woken_ && !is_stopping_) {
-      const base::TimePoint now = clock_.now();
-      if (due <= now) {
-        break;
-      }
-      changed_.wait_for(lock, due < now + wait_max ? due - now : wait_max);
+    base::TimePoint now = clock_.now();
+    while (now < due && !signal_.wait_for(due < now + wait_max ? due - now : wait_max)) {
+      now = clock_.now();
     }
   }
 }

@@ -1,11 +1,11 @@
 #pragma once
 
-#include <condition_variable>
+#include <atomic>
 #include <functional>
 #include <thread>
 
 #include "base/clock.hpp"
-#include "base/mutex.hpp"
+#include "base/wake_signal.hpp"
 
 namespace troupe::node {
 
@@ -37,10 +37,8 @@ class ClusterThread {
 
   const Step step_;
   const base::Clock& clock_;
-  base::Mutex mutex_;
-  std::condition_variable_any changed_;
-  bool is_woken_ TROUPE_GUARDED_BY(mutex_) = false;
-  bool is_stopping_ TROUPE_GUARDED_BY(mutex_) = false;
+  base::WakeSignal signal_;
+  std::atomic<bool> is_stopping_ = false;
   std::thread thread_;
 };
 

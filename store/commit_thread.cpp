@@ -22,23 +22,14 @@ std::unique_ptr<CommitThread> start_reader(StateTable& table, const base::Clock&
 CommitThread::CommitThread(std::unique_ptr<StateTable> table, const base::Clock& clock,
                            base::Random random)
     : reader_(start_reader(*table, clock, random)),
-      commits_(std::move(table), clock, random,
-               [this] {
-                 {
-                   base::MutexLock lock(mutex_);
-                   has_work_ = true;
-                 }
-                 changed_.notify_one();
-               },
-               reader_ ? &reader_->commits_ : nullptr),
+      commits_(
+          std::move(table), clock, random, [this] { signal_.raise(); },
+          reader_ ? &reader_->commits_ : nullptr),
       thread_([this, &clock] { run(clock); }) {}
 
 CommitThread::~CommitThread() {
-  {
-    base::MutexLock lock(mutex_);
-    is_stopping_ = true;
-  }
-  changed_.notify_one();
+  is_stopping_ = true;
+  signal_.raise();
   thread_.join();
 }
 
@@ -46,13 +37,10 @@ void CommitThread::let_saves_gather(const base::Clock& clock) {
   for (base::TimePoint until = commits_.gathers_until(); until != base::TimePoint{};
        until = commits_.gathers_until()) {
     const base::Duration left = until - clock.now();
-    base::MutexLock lock(mutex_);
     if (left <= base::Duration{} || is_stopping_) {
       return;
     }
-    if (!std::exchange(has_work_, false)) {
-      changed_.wait_for(lock, left);
-    }
+    signal_.wait_for(left);
   }
 }
 
@@ -60,16 +48,14 @@ void CommitThread::run(const base::Clock& clock) {
   base::Duration pause{};  // after a failure
   base::TimePoint next_tidy = clock.now();  // so that the table connects before the first request
   for (bool is_last = false; !is_last;) {
-    {
-      base::MutexLock lock(mutex_);
-      if (pause > base::Duration{} && !is_stopping_) {
-        changed_.wait_for(lock, pause);
-      } else if (!has_work_ && !is_stopping_) {
-        changed_.wait_for(lock, std::min(next_tidy, commits_.next_turn()) - clock.now());
-      }
-      has_work_ = false;
-      is_last = is_stopping_;
+    const bool pauses = pause > base::Duration{};
+    if (pauses) {
+      signal_.take();  // requests that came during the failure do not shorten its pause
     }
+    if (!is_stopping_) {
+      signal_.wait_for(pauses ? pause : std::min(next_tidy, commits_.next_turn()) - clock.now());
+    }
+    is_last = is_stopping_;
     if (is_last) {
       commits_.hurry();
     }

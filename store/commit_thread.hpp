@@ -1,11 +1,11 @@
 #pragma once
 
-#include <condition_variable>
+#include <atomic>
 #include <memory>
 #include <thread>
 
-#include "base/mutex.hpp"
 #include "base/random.hpp"
+#include "base/wake_signal.hpp"
 #include "store/group_commit.hpp"
 
 namespace troupe::store {
@@ -26,10 +26,8 @@ class CommitThread {
   void run(const base::Clock& clock);
   void let_saves_gather(const base::Clock& clock);
 
-  base::Mutex mutex_;
-  std::condition_variable_any changed_;
-  bool has_work_ TROUPE_GUARDED_BY(mutex_) = false;
-  bool is_stopping_ TROUPE_GUARDED_BY(mutex_) = false;
+  base::WakeSignal signal_;
+  std::atomic<bool> is_stopping_ = false;
   const std::unique_ptr<CommitThread> reader_;
   GroupCommit commits_;
   std::thread thread_;
