@@ -34,6 +34,7 @@ troupe_module(node
     work/awake_senders.hpp work/stored_senders.hpp work/work_actor.hpp work/work_findings.hpp
     batch_protocol.hpp batch/batch_actor.hpp batch/paged_log.hpp batch/submission.hpp
     batch/batch_window.hpp batch/pause_tally.hpp batch/paused_jobs.hpp batch/steer_paused_jobs.hpp batch/part_labels.hpp
+    batch/spare_memory.hpp
     work/work_id.hpp work/work_scan.hpp work/work_selection.hpp
     work/store_answers.hpp work/stored_batches.hpp
     batch/batch_fields.hpp batch/batch_reading.hpp batch/end_recorder.hpp batch/failure_tally.hpp
@@ -117,7 +118,7 @@ troupe_module(node
     batch/paged_log.test.cpp batch/sparse_codec.test.cpp batch/submission.test.cpp
     batch/batch_window.test.cpp batch/pause_tally.test.cpp batch/paused_jobs.test.cpp
     batch/batch_fences.test.cpp batch/batch_gate.test.cpp batch/followers.test.cpp schedule/schedule_fields.test.cpp
-    batch/batch_reading.test.cpp batch/failure_tally.test.cpp
+    batch/batch_reading.test.cpp batch/failure_tally.test.cpp batch/spare_memory.test.cpp
     control/overload.test.cpp hosting/relief_plan.test.cpp watch/worker_load.test.cpp
     process/process_memory.test.cpp process/witness_link.test.cpp process/stop_signals.test.cpp
     process/heap.test.cpp

@@ -5,7 +5,6 @@
 #include <functional>
 #include <limits>
 #include <list>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -13,6 +12,7 @@
 #include <utility>
 
 #include "actors/durable/outbox_entries.hpp"
+#include "actors/message/block_allocator.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/state/job_messages.hpp"
 
@@ -113,8 +113,8 @@ class Jobs {
     std::string to;
     std::size_t window = window_usual;
     base::Duration shortest_wait = base::Duration::max();  ///< of an offer for its worker
-    std::set<std::pair<int, Key>> waiting;                 ///< by the negated priority
-    std::map<int, std::size_t, std::greater<>> offered;    ///< how many, by priority
+    BlockSet<std::pair<int, Key>> waiting;                 ///< by the negated priority
+    BlockMap<int, std::size_t, std::greater<>> offered;    ///< how many, by priority
     std::size_t count = 0;
     std::uint32_t failures = 0;  ///< of offers, in a row
     std::string failure;
@@ -190,10 +190,10 @@ class Jobs {
 
   const WorkContext& context_;
   OutboxEntries& entries_;
-  std::map<Key, Job> jobs_;
-  std::map<std::string, Queue> queues_;   ///< by receiver_key()
-  std::set<std::string> changed_queues_;  ///< since go_on()
-  std::set<Key> running_;
+  BlockMap<Key, Job> jobs_;
+  BlockMap<std::string, Queue> queues_;   ///< by receiver_key()
+  BlockSet<std::string> changed_queues_;  ///< since go_on()
+  BlockSet<Key> running_;
   std::size_t running_max_ = 0;
   std::set<std::pair<base::WallTime, Key>> deadlines_;  ///< by OutboxEntry::start_by
   base::WallTime deadline_timer_at_ = base::WallTime::max();

@@ -18,7 +18,9 @@ constexpr std::size_t field_bytes_max = 256;
 constexpr std::uint32_t traced_attempts_max = 8;
 
 std::string reminder_key(std::string_view type, std::string_view key) {
-  return std::string{ReminderEntry::prefix}.append(type).append("/").append(key);
+  std::string whole{ReminderEntry::prefix};
+  whole.append(type).append("/").append(key);
+  return whole;
 }
 
 /// A calendar that was wrong may have put the next occurrence years away. This brings it back, and

@@ -15,6 +15,7 @@
 #include "actors/durable/open_requests.hpp"
 #include "actors/durable/retry.hpp"
 #include "actors/durable/work_table.hpp"
+#include "actors/message/block_allocator.hpp"
 #include "actors/state/attempt_log.hpp"
 
 namespace troupe::actors {
@@ -110,12 +111,12 @@ class Reminders final : public WorkTable {
   std::set<std::string_view> unsettled_;
   std::string field_key_;
   base::Bytes field_;
-  std::map<std::string, bool> unsaved_;  ///< whether each has a row
+  BlockMap<std::string, bool> unsaved_;  ///< whether each has a row
   /// The reminders as they were before the handler of this savepoint.
   Savepoint savepoint_;
   std::map<std::string, std::optional<Reminder>> at_savepoint_;
   // Of the running handler.
-  std::map<std::string, std::optional<ReminderEntry>> noted_;
+  BlockMap<std::string, std::optional<ReminderEntry>> noted_;
   std::vector<std::string> answered_;
 };
 

@@ -121,7 +121,7 @@ void OfferQueue::push(Envelope offer, base::TimePoint now, bool is_first) {
     const auto added = level.turns.insert(level.turns.end(), Lane{sender});
     lane = level.lanes.emplace(added->sender, added).first;
   }
-  std::list<Offer>& offers = lane->second->offers;
+  BlockList<Offer>& offers = lane->second->offers;
   const DeliverySerial serial = content.job.key.serial();
   const auto serial_of = [](const Offer& each) {
     return each.message->as<JobOffer>().job.key.serial();

@@ -2,15 +2,13 @@
 
 #include <cstddef>
 #include <functional>
-#include <list>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
+#include "actors/message/block_allocator.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/request/ask_error.hpp"
 #include "base/clock.hpp"
@@ -79,12 +77,12 @@ class OfferQueue {
   };
   struct Lane {
     std::string sender;
-    std::list<Offer> offers{};
+    BlockList<Offer> offers{};
   };
   struct Level {
-    std::list<Lane> turns;
+    BlockList<Lane> turns;
     /// The texts are those of the lanes.
-    std::unordered_map<std::string_view, std::list<Lane>::iterator> lanes;
+    BlockHashMap<std::string_view, BlockList<Lane>::iterator> lanes;
   };
 
   struct Booked;
@@ -96,7 +94,7 @@ class OfferQueue {
   std::size_t bytes_max_;
   base::TransitBudget* budget_ = nullptr;
   std::unique_ptr<Booked> booked_;
-  std::map<int, Level, std::greater<>> levels_;
+  BlockMap<int, Level, std::greater<>> levels_;
   std::size_t size_ = 0;
   std::size_t bytes_ = 0;
   base::TimePoint sweep_at_{};

@@ -590,7 +590,7 @@ std::map<std::string, std::uint32_t> RunBook::stop_all(const std::string& why) {
 void RunBook::clear() {
   host_->detach();
   host_->set_access(nullptr);
-  std::map<std::uint64_t, Run> dropped;
+  BlockMap<std::uint64_t, Run> dropped;
   const base::MutexLock lock{mutex_};
   dropped.swap(runs_);
   handlers_.clear();

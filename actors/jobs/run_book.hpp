@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "actors/jobs/pool_rules.hpp"
+#include "actors/message/block_allocator.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/scheduler/timers.hpp"
 #include "actors/state/job_context.hpp"
@@ -200,8 +201,8 @@ class RunBook {
   const std::shared_ptr<Host> host_;
   PoolRules rules_;
   mutable base::Mutex mutex_;
-  std::map<std::uint64_t, Run> runs_ TROUPE_GUARDED_BY(mutex_);
-  std::map<std::uint64_t, Handler> handlers_ TROUPE_GUARDED_BY(mutex_);
+  BlockMap<std::uint64_t, Run> runs_ TROUPE_GUARDED_BY(mutex_);
+  BlockMap<std::uint64_t, Handler> handlers_ TROUPE_GUARDED_BY(mutex_);
   std::size_t left_threads_ TROUPE_GUARDED_BY(mutex_) = 0;
   bool will_look_ TROUPE_GUARDED_BY(mutex_) = false;
 };

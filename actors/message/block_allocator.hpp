@@ -5,6 +5,8 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <set>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -38,7 +40,12 @@ template <class T>
 using BlockDeque = std::deque<T, BlockAllocator<T>>;
 template <class T>
 using BlockList = std::list<T, BlockAllocator<T>>;
+template <class Key, class T, class Compare = std::less<>>
+using BlockMap = std::map<Key, T, Compare, BlockAllocator<std::pair<const Key, T>>>;
 template <class Key, class T>
-using BlockMap = std::map<Key, T, std::less<>, BlockAllocator<std::pair<const Key, T>>>;
+using BlockHashMap = std::unordered_map<Key, T, std::hash<Key>, std::equal_to<>,
+                                        BlockAllocator<std::pair<const Key, T>>>;
+template <class Key>
+using BlockSet = std::set<Key, std::less<Key>, BlockAllocator<Key>>;
 
 }  // namespace troupe::actors

@@ -14,6 +14,7 @@
 #include "base/text/characters.hpp"
 #include "node/batch/end_recorder.hpp"
 #include "node/batch/job_status.hpp"
+#include "node/batch/spare_memory.hpp"
 
 namespace troupe::node {
 
@@ -46,7 +47,21 @@ void check_room_for_mark(std::size_t marks, const char* what_else) {
   }
 }
 
+/// Never destroyed, because a static node may end later.
+SpareMemory<sizeof(BatchActor)>& spare_batches() {
+  static auto* const spares = new SpareMemory<sizeof(BatchActor)>;
+  return *spares;
+}
+
 }  // namespace
+
+void* BatchActor::operator new(std::size_t /*bytes*/) {
+  return spare_batches().take();
+}
+
+void BatchActor::operator delete(void* memory) {
+  spare_batches().give(memory);
+}
 
 BatchActor::BatchActor(std::shared_ptr<const BatchFences> fences)
     : fences_(std::move(fences)),

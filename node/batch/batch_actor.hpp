@@ -49,6 +49,9 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   static constexpr bool restores_on_start = true;
 
   explicit BatchActor(std::shared_ptr<const BatchFences> fences);
+  /// See SpareMemory.
+  static void* operator new(std::size_t bytes);
+  static void operator delete(void* memory);
 
   void on_start() override;
   void on_stop(actors::ExitReason /*reason*/) override { outbox().skip_comparison(); }

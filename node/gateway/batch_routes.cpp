@@ -52,10 +52,10 @@ void BatchRoutes::answer(const Request& request, std::string json, AnswerRoom::B
   answer_batch(request, HttpResponse{200, std::move(json), "application/json"});
 }
 
-void BatchRoutes::handle(const Request& request) {
+void BatchRoutes::handle(Request request) {
   const Route& route = request.route;
   if (route.what == Route::What::submit_batch) {
-    submit(request, nullptr);
+    submit(std::make_shared<Upload>(Upload{std::move(request)}));
   } else if (route.what == Route::What::list_batches) {
     relay(request, {.name = control::actor_name, .deadline = calls_.now() + route.timeout},
           control::ListBatches{route.prefix, route.after, route.limit});
@@ -111,42 +111,48 @@ void BatchRoutes::cancel_prefix(const Request& request) {
       });
 }
 
-void BatchRoutes::submit(const Request& request, const Schemas::Schema& fresh_schema) {
-  const MessageText text = message_text(*request.http, {});
+void BatchRoutes::submit(const std::shared_ptr<Upload>& upload) {
+  const MessageText text = message_text(*upload->request.http, {});
   converter_.run(
-      text.json.size(), request.http, [text] { return parse_batch(text); },
-      [this, request, fresh_schema](Checked<PostedBatch> batch) {
+      text.json.size(), upload->request.http, [text] { return parse_batch(text); },
+      [this, upload](Checked<PostedBatch> batch) {
         if (batch.ok()) {
-          encode(request, fresh_schema, std::move(*batch));
+          encode(upload, std::move(*batch));
         } else {
-          answer_batch(request, batch.error());
+          answer_batch(upload->request, batch.error());
         }
       });
 }
 
-void BatchRoutes::encode(const Request& request, const Schemas::Schema& fresh_schema,
-                         PostedBatch batch) {
-  const control::SubmitBatch terms = batch.terms;
-  const auto allowed = request.check(terms.to, terms.message);
-  const auto schema = fresh_schema != nullptr ? fresh_schema : schemas_.recall(terms.to);
-  auto then = [this, request, terms, allowed, id = batch.id, plan = batch.plan,
-               is_fresh = fresh_schema != nullptr](Checked<PostedParts> parts) {
+void BatchRoutes::encode(const std::shared_ptr<Upload>& upload, PostedBatch batch) {
+  const Request& request = upload->request;
+  upload->pool = batch.terms.to;
+  upload->id = std::move(batch.id);
+  upload->after = batch.terms.after;
+  upload->plan = std::move(batch.plan);
+  const auto allowed = request.check(upload->pool, batch.terms.message);
+  const auto schema =
+      upload->fresh_schema != nullptr ? upload->fresh_schema : schemas_.recall(upload->pool);
+  auto then = [this, upload, allowed](Checked<PostedParts> parts) {
     if (!allowed.ok()) {
-      answer_batch(request, allowed.error());
+      answer_batch(upload->request, allowed.error());
     } else if (parts.ok()) {
-      send_part(std::make_shared<Upload>(
-          Upload{request, id.empty() ? fmt::format("http-{:016x}", random_.next()) : id,
-                 terms.after, std::move(*parts), plan}));
-    } else if (is_fresh) {
-      answer_batch(request, parts.error());
+      if (upload->id.empty()) {
+        upload->id = fmt::format("http-{:016x}", random_.next());
+      }
+      upload->parts = std::move(*parts);
+      send_part(upload);
+    } else if (upload->fresh_schema != nullptr) {
+      answer_batch(upload->request, parts.error());
     } else {
       // A remembered schema refuses nothing. The body is parsed again afterwards, so that only one
       // request at a time holds parsed JSON.
-      schemas_.describe(terms.to, [this, request](const Checked<Schemas::Schema>& described) {
+      schemas_.describe(upload->pool, [this, upload](const Checked<Schemas::Schema>& described) {
         if (described.ok()) {
-          submit(request, *described);
+          upload->fresh_schema = *described;
+          submit(upload);
         } else {
-          answer_batch(request, described.error());
+          answer_batch(upload->request, described.error());
         }
       });
     }
@@ -169,13 +175,13 @@ void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
     earlier.pop_front();
   }
   part.after = upload->after;
-  const auto take = [this, upload, is_last](const Checked<control::BatchSubmitted>& reply) {
-    const HttpHeaders::value_type location{"Location", batch_path(upload->id)};
+  auto take = [this, upload, is_last](const Checked<control::BatchSubmitted>& reply) {
     if (!reply.ok()) {
       answer_batch(upload->request, problem_of_upload(reply.error(), *upload));
     } else if (is_last) {
-      answer_batch(upload->request,
-                   HttpResponse{202, batch_json(*reply) + "\n", "application/json", {location}});
+      HttpResponse accepted{202, batch_json(*reply) + "\n", "application/json"};
+      accepted.headers.emplace_back("Location", batch_path(upload->id));
+      answer_batch(upload->request, accepted);
     } else {
       upload->after = reply->next;
       upload->has_begun = true;
@@ -184,12 +190,12 @@ void BatchRoutes::send_part(const std::shared_ptr<Upload>& upload) {
   };
   Call call = call_to(upload->request, upload->id, true);
   if (!part.after.empty() || upload->plan == control::BatchPlan{}) {
-    calls_.ask(std::move(call), std::move(part), take);
+    calls_.ask(std::move(call), std::move(part), std::move(take));
     return;
   }
   control::PlanBatch first{.to = part.to, .message = part.message, .plan = upload->plan};
   first.part = std::move(part);
-  calls_.ask(std::move(call), std::move(first), take);
+  calls_.ask(std::move(call), std::move(first), std::move(take));
 }
 
 Problem BatchRoutes::problem_of_upload(Problem problem, const Upload& upload) const {

@@ -46,21 +46,23 @@ class BatchRoutes {
         converter_(parts.converter),
         random_(random) {}
 
-  void handle(const Request& request);
+  void handle(Request request);
 
  private:
-  /// The parts of one request that are not stored yet.
+  /// A request that submits a batch, with the parts that are not stored yet.
   struct Upload {
     Request request;
-    std::string id;
-    std::string after;
-    PostedParts parts;
-    control::BatchPlan plan;
+    Schemas::Schema fresh_schema{};  ///< null unless the pool was asked for this request
+    std::string pool{};
+    std::string id{};
+    std::string after{};
+    PostedParts parts{};
+    control::BatchPlan plan{};
     bool has_begun = false;
   };
 
-  void submit(const Request& request, const Schemas::Schema& fresh_schema);
-  void encode(const Request& request, const Schemas::Schema& fresh_schema, PostedBatch batch);
+  void submit(const std::shared_ptr<Upload>& upload);
+  void encode(const std::shared_ptr<Upload>& upload, PostedBatch batch);
   void send_part(const std::shared_ptr<Upload>& upload);
   /// Adds what has become of the batch.
   [[nodiscard]] Problem problem_of_upload(Problem problem, const Upload& upload) const;

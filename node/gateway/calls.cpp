@@ -1,8 +1,9 @@
 #include "node/gateway/calls.hpp"
 
-#include <vector>
+#include <utility>
 
 #include "actors/actor_system.hpp"
+#include "actors/message/block_allocator.hpp"
 #include "base/mutex.hpp"
 #include "base/traceparent.hpp"
 #include "node/batch_protocol.hpp"
@@ -77,7 +78,7 @@ class Calls::Inbox {
   }
 
  private:
-  using Answers = std::vector<std::pair<std::uint64_t, Answer>>;
+  using Answers = actors::BlockList<std::pair<std::uint64_t, Answer>>;
 
   Answers take() {
     const base::MutexLock lock{mutex_};

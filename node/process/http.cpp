@@ -40,6 +40,7 @@ using boost::beast::buffers_to_string;
 using boost::beast::iequals;
 
 constexpr std::size_t header_bytes_max = 16'384;
+constexpr std::size_t usual_answer_bytes = 768;
 constexpr std::size_t head_read_bytes = 4096;
 constexpr std::size_t body_read_bytes = 16'384;
 /// Of all bodies above `header_bytes_max`, from the arrival of their bytes until the answer. Those
@@ -108,8 +109,8 @@ void take_host_from_target(http::request_header<>& request) {
   request.target((rest[path] == '/' ? "" : "/") + rest.substr(path));
 }
 
-std::string text_of(const http::response_header<>& head) {
-  return buffers_to_string(http::fields::writer{head, head.version(), head.result_int()}.get());
+void add_header(std::string& head, std::string_view name, std::string_view value) {
+  head.append(name).append(": ").append(value).append("\r\n");
 }
 
 }  // namespace
@@ -128,8 +129,8 @@ class HttpServer::Server {
   [[nodiscard]] std::optional<HttpResponse> own_answer(const HttpExchange& request);
   [[nodiscard]] HttpResponse refusal(const HttpExchange& request, int status,
                                      const base::Error& why) const;
-  /// All but the framing of the body.
-  [[nodiscard]] http::response_header<> head_of(const HttpResponse& response, bool closes);
+  /// All but the framing of the body, and the empty line.
+  [[nodiscard]] std::string head_of(const HttpResponse& response, bool closes);
   /// Whether further bytes fit below a bound of `large_bodies_bytes`. Drops deserted requests for
   /// it.
   [[nodiscard]] bool make_room_for_body(std::size_t bytes, std::size_t bound);
@@ -243,11 +244,11 @@ class HttpServer::Connection final : public HttpExchange,
     }
     closes_ = response.closes || server_.is_stopping || !parser_->is_done() ||
               !parser_->keep_alive() || is_old_http();
-    auto head = server_.head_of(response, closes_);
+    std::string text = server_.head_of(response, closes_);
     if (response.status != 204) {
-      head.set(http::field::content_length, std::to_string(response.body.size()));
+      add_header(text, "Content-Length", std::to_string(response.body.size()));
     }
-    std::string text = text_of(head);
+    text += "\r\n";
     if (!is_head()) {
       text += response.body;
     }
@@ -263,12 +264,12 @@ class HttpServer::Connection final : public HttpExchange,
       return;
     }
     closes_ = true;
-    auto head = server_.head_of(
+    std::string head = server_.head_of(
         {.type = event_stream_type, .headers = {{"X-Accel-Buffering", "no"}}}, true);
     if (!is_old_http()) {
-      head.set(http::field::transfer_encoding, "chunked");
+      add_header(head, "Transfer-Encoding", "chunked");
     }
-    enqueue(text_of(head));
+    enqueue(head + "\r\n");
     if (is_head()) {
       enter(State::answering, request_time_max, server_.busy);
       write();
@@ -451,9 +452,7 @@ class HttpServer::Connection final : public HttpExchange,
     // A client of HTTP/1.0 would take it for the answer (RFC 9110, 10.1.1).
     if (input_.size() == 0 && !is_old_http() &&
         iequals(parser_->get()[http::field::expect], "100-continue")) {
-      http::response_header<> go_on;
-      go_on.result(http::status::continue_);
-      enqueue(text_of(go_on));
+      enqueue("HTTP/1.1 100 Continue\r\n\r\n");
       write();
     }
     return true;
@@ -667,22 +666,25 @@ void HttpServer::Server::tick() {
   }
 }
 
-http::response_header<> HttpServer::Server::head_of(const HttpResponse& response, bool closes) {
+std::string HttpServer::Server::head_of(const HttpResponse& response, bool closes) {
   const auto now = static_cast<std::time_t>(base::wall_clock_ms() / 1000);
   if (std::exchange(date_seconds_, now) != now) {
     date_ = date_text(now);
   }
-  http::response_header<> head;
-  head.result(static_cast<unsigned>(response.status));
-  head.insert(http::field::date, date_);
-  head.insert(http::field::content_type, beast_view(response.type));
-  head.insert(http::field::cache_control, "no-store");
-  head.insert("X-Content-Type-Options", "nosniff");
+  const auto reason = http::obsolete_reason(static_cast<http::status>(response.status));
+  std::string head;
+  head.reserve(usual_answer_bytes);
+  head.append("HTTP/1.1 ").append(std::to_string(response.status)).append(" ");
+  head.append(view_of(reason)).append("\r\n");
+  add_header(head, "Date", date_);
+  add_header(head, "Content-Type", response.type);
+  add_header(head, "Cache-Control", "no-store");
+  add_header(head, "X-Content-Type-Options", "nosniff");
   for (const auto& [name, value] : response.headers) {
-    head.insert(name, value);
+    add_header(head, name, value);
   }
   if (closes) {
-    head.insert(http::field::connection, "close");
+    add_header(head, "Connection", "close");
   }
   return head;
 }
