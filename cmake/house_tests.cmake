@@ -41,5 +41,7 @@ endif()
 
 # The same from Debian packages, in a clean container (skipped where no engine answers).
 house_test(debian-packages cmake/package_test/in_container)
-set_tests_properties(debian-packages PROPERTIES LABELS "compose;long" SKIP_RETURN_CODE 77 TIMEOUT 1200
-  RESOURCE_LOCK docker)
+# The README's commands and FetchContent, in such a container.
+house_test(readme-commands cmake/package_test/from_checkout)
+set_tests_properties(debian-packages readme-commands PROPERTIES LABELS "compose;long"
+  SKIP_RETURN_CODE 77 TIMEOUT 1800 RESOURCE_LOCK docker)

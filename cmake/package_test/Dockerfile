@@ -1,14 +1,17 @@
-# A user's machine: Troupe's Debian packages on a clean system, the programs beside this file, and
-# the bank.
+# A user's machine: Troupe's Debian packages on a clean system, the programs beside this file, the
+# bank, and the programs of the tutorials.
 ARG BASE
 ARG PACKAGES
 FROM $PACKAGES AS packages
 
 FROM $BASE
 COPY --from=packages /packages/*.deb /packages/
-RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends /packages/*.deb g++ cmake make python3
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends /packages/*.deb g++ cmake make python3 libgtest-dev
 RUN troupe --version && trouped --version
 COPY . /user
 RUN cmake -S /user -B /build -DBANK=/user/bank.cpp && cmake --build /build
 RUN /build/user-test && test "$(/build/user --listen tcp://127.0.0.1:0)" = 42
 RUN python3 /user/bank.test.py /build/bank troupe
+WORKDIR /user
+RUN for page in docs/tutorial/*.md; do sh -exc "$(./shell_lines "$page")" || exit; done \
+    && build/tutorial/bank-test && build/tutorial/wordcount --version
