@@ -112,9 +112,13 @@ TEST(ProcessMeter, CountsSharedMemoryButNoPagesOfAFile) {
   const auto meter = make_memory_meter(1'000 * megabyte, {}, clock);
   const auto growth_by = [&](int file, std::size_t bytes) {
     const std::uint64_t before = meter->used();
-    const int flags = MAP_SHARED | MAP_POPULATE | (file < 0 ? MAP_ANONYMOUS : 0);
+    const int flags = MAP_SHARED | (file < 0 ? MAP_ANONYMOUS : 0);
     void* const pages = ::mmap(nullptr, bytes, PROT_READ, flags, file, 0);
     EXPECT_NE(pages, MAP_FAILED);
+    // qemu-user ignores MAP_POPULATE.
+    for (std::size_t at = 0; pages != MAP_FAILED && at < bytes; at += 4'096) {
+      [[maybe_unused]] const char read = static_cast<const volatile char*>(pages)[at];
+    }
     const std::uint64_t after = meter->used();
     ::munmap(pages, bytes);
     return after - std::min(before, after);
