@@ -11,7 +11,7 @@ namespace troupe::node {
 
 /// Keeps the memory of some ended objects of one size for the next ones. For each allocation of
 /// more than 1 KiB, glibc first merges all small free blocks, which the next small allocations then
-/// have to split again. With a batch for each job, that took a twentieth of a node's time.
+/// have to split again. With a batch for each job, that would happen for each job.
 ///
 /// Thread-safe.
 template <std::size_t bytes>
