@@ -107,6 +107,14 @@ TEST(ProcessMeter, SeesWhatIsAllocated) {
   EXPECT_GE(meter->used(), before + 48 * megabyte) << filled.back();
 }
 
+// In place of MAP_POPULATE, which qemu-user ignores. ThreadSanitizer must not see the reads: it
+// would note each in a page of its own, which the meter rightly counts.
+[[gnu::no_sanitize_thread]] void read_each_page(const volatile char* pages, std::size_t bytes) {
+  for (std::size_t at = 0; at < bytes; at += 4'096) {
+    [[maybe_unused]] const char read = pages[at];
+  }
+}
+
 TEST(ProcessMeter, CountsSharedMemoryButNoPagesOfAFile) {
   const base::ManualClock clock;
   const auto meter = make_memory_meter(1'000 * megabyte, {}, clock);
@@ -115,9 +123,8 @@ TEST(ProcessMeter, CountsSharedMemoryButNoPagesOfAFile) {
     const int flags = MAP_SHARED | (file < 0 ? MAP_ANONYMOUS : 0);
     void* const pages = ::mmap(nullptr, bytes, PROT_READ, flags, file, 0);
     EXPECT_NE(pages, MAP_FAILED);
-    // qemu-user ignores MAP_POPULATE.
-    for (std::size_t at = 0; pages != MAP_FAILED && at < bytes; at += 4'096) {
-      [[maybe_unused]] const char read = static_cast<const volatile char*>(pages)[at];
+    if (pages != MAP_FAILED) {
+      read_each_page(static_cast<const char*>(pages), bytes);
     }
     const std::uint64_t after = meter->used();
     ::munmap(pages, bytes);
