@@ -121,8 +121,8 @@ Config Config::from_command_line(int argc, const char* const* argv, Program whos
   std::string program = argc > 0 ? argv[0] : "trouped";
   program = program.substr(program.find_last_of('/') + 1);
   const std::vector<std::string> arguments{argv + std::min(argc, 1), argv + argc};
-  const auto environment = [](const std::string& name) {
-    return static_cast<const char*>(std::getenv(name.c_str()));
+  const auto environment = [](const std::string& variable) {
+    return static_cast<const char*>(std::getenv(variable.c_str()));
   };
   Parsed parsed = parse_as(program, arguments, environment, whose);
   if (!parsed.config) {
