@@ -1,6 +1,7 @@
 troupe_module(base
   HEADERS
-    backoff.hpp bytes.hpp check.hpp clock.hpp driver.hpp errors.hpp ids.hpp line_writer.hpp log.hpp
+    backoff.hpp bytes.hpp check.hpp clock.hpp driver.hpp either.hpp errors.hpp ids.hpp
+    line_writer.hpp log.hpp
     log_level.hpp mutex.hpp name_hash.hpp outcome.hpp process_death.hpp random.hpp state_store.hpp
     json/base64.hpp json/json.hpp json/json_payload.hpp json/type_text.hpp json/value.hpp
     text/characters.hpp text/percent_encoding.hpp text/suggest.hpp text/time_text.hpp
@@ -15,7 +16,8 @@ troupe_module(base
     wire/former_fields.cpp wire/schema.cpp wire/time_wire.cpp wire/wire_reader.cpp wire/wire_writer.cpp
     json/base64.cpp json/type_text.cpp json/value.cpp json/json.cpp json/json_payload.cpp
   TESTS
-    backoff.test.cpp clock.test.cpp errors.test.cpp line_writer.test.cpp log.test.cpp mutex.test.cpp
+    backoff.test.cpp clock.test.cpp either.test.cpp errors.test.cpp
+    line_writer.test.cpp log.test.cpp mutex.test.cpp
     number_map.test.cpp packed_entries.test.cpp text/suggest.test.cpp text/time_text.test.cpp
     wire/former_fields.test.cpp wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp
     transit_budget.test.cpp wake_signal.test.cpp

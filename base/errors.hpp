@@ -6,9 +6,10 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
+#include <variant>  // programs may count on getting it from here
 
 #include "base/check.hpp"
+#include "base/either.hpp"
 
 namespace troupe::base {
 
@@ -75,22 +76,22 @@ class [[nodiscard]] Result {
   Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}
   Result(E error) : state_(std::in_place_index<1>, std::move(error)) {}
 
-  [[nodiscard]] bool ok() const { return state_.index() == 0; }
+  [[nodiscard]] bool ok() const { return state_.held == detail::Held::value; }
   explicit operator bool() const { return ok(); }
 
   /// Throws WrongResult if there is no value. Check ok() first.
-  T& value() & { return require_value(), std::get<0>(state_); }
-  const T& value() const& { return require_value(), std::get<0>(state_); }
+  T& value() & { return require_value(), state_.value; }
+  const T& value() const& { return require_value(), state_.value; }
   /// Not a reference, so that `for (auto& row : ask().value())` does not use a destroyed result.
-  T value() && { return require_value(), std::get<0>(std::move(state_)); }
-  [[nodiscard]] T value_or(T other) const& { return ok() ? std::get<0>(state_) : std::move(other); }
+  T value() && { return require_value(), std::move(state_.value); }
+  [[nodiscard]] T value_or(T other) const& { return ok() ? state_.value : std::move(other); }
 
   /// Throws WrongResult when there is a value.
   [[nodiscard]] const E& error() const {
-    if (ok()) [[unlikely]] {
+    if (state_.held != detail::Held::error) [[unlikely]] {
       detail::throw_no_error();
     }
-    return std::get<1>(state_);
+    return state_.error;
   }
 
   T& operator*() & { return value(); }
@@ -102,11 +103,11 @@ class [[nodiscard]] Result {
  private:
   void require_value() const {
     if (!ok()) [[unlikely]] {
-      detail::throw_no_value_but(std::get<1>(state_));
+      detail::throw_no_value_but(error());
     }
   }
 
-  std::variant<T, E> state_;
+  detail::Either<T, E> state_;
 };
 
 /// Success, or the error.

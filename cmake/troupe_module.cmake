@@ -134,7 +134,7 @@ function(troupe_leave_tests_to_asan variable)
     file(STRINGS ${path} reasons REGEX
       "co_(await|return|yield)|TROUPE_(MESSAGE|STATE)|__SANITIZE_|_sanitizer\\)|sanitizer_share")
     cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-    if(reasons OR path MATCHES "^base/(errors\\.|wire/)" OR NOT path MATCHES "\\.test\\.cpp$")
+    if(reasons OR path MATCHES "^base/(either\\.|errors\\.|wire/)" OR NOT path MATCHES "\\.test\\.cpp$")
       list(APPEND kept ${source})
     endif()
   endforeach()
