@@ -28,11 +28,13 @@ struct Either {
 
   Either(const Either& other)
     requires both<std::is_copy_constructible>
-      : held(other.held) {
-    if (held == Held::value) {
+  {
+    if (other.held == Held::value) {
       ::new (place()) T(other.value);
-    } else if (held == Held::error) {
+      held = Held::value;
+    } else if (other.held == Held::error) {
       ::new (place()) E(other.error);
+      held = Held::error;
     }
   }
 
@@ -87,14 +89,16 @@ struct Either {
   /// Both members of the union begin here.
   void* place() { return const_cast<std::remove_cv_t<T>*>(__builtin_addressof(value)); }
 
+  /// Each branch sets `held` last, so that the destructor finds nothing if the move has thrown.
+  /// With a copy of `other.held` there, GCC would warn users of uninitialised values.
   void take(Either& other) {
     if (other.held == Held::value) {
       ::new (place()) T(std::move(other.value));
+      held = Held::value;
     } else if (other.held == Held::error) {
       ::new (place()) E(std::move(other.error));
+      held = Held::error;
     }
-    // Last, so that the destructor finds nothing if the move has thrown.
-    held = other.held;
   }
 
   void clear() {
