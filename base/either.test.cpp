@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <memory>
-#include <mutex>
 #include <stdexcept>
 #include <string>
 #include <variant>
@@ -39,6 +39,10 @@ struct Brittle {
   Fate* fate;
 };
 
+struct Immovable {
+  std::atomic<int> number;
+};
+
 struct Unassignable {
   const std::string text;
 };
@@ -62,7 +66,7 @@ static_assert(is_like_a_variant<const std::string, Error>);
 static_assert(is_like_a_variant<std::unique_ptr<int>, Error>);
 static_assert(is_like_a_variant<Brittle, Error>);
 static_assert(is_like_a_variant<Unassignable, Error>);
-static_assert(is_like_a_variant<std::mutex, Error>);
+static_assert(is_like_a_variant<Immovable, Error>);
 
 TEST(Either, IsCopiedMovedAndAssignedBetweenAllStates) {
   const auto owner = std::make_shared<int>(7);
