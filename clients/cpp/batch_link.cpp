@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/log.hpp"
+#include "clients/cpp/batch_parts.hpp"
 #include "clients/cpp/connection.hpp"
 #include "clients/cpp/dialer.hpp"
 #include "clients/cpp/old_nodes.hpp"
@@ -239,15 +240,18 @@ BatchWriter::BatchWriter(Session session, control::SubmitBatch first, const Batc
       id_(options.id),
       plan_{options.delay, options.start_at, options.start_within, options.running_max,
             options.after},
-      parts_(with_batch_options(std::move(first), options),
-             fmt::format("{:016x}", unique_number(session_.connection->clock()))) {
+      parts_(std::make_unique<BatchParts>(
+          with_batch_options(std::move(first), options),
+          fmt::format("{:016x}", unique_number(session_.connection->clock())))) {
   if (id_.empty()) {
     id_ = fmt::format("{:016x}", unique_number(session_.connection->clock()));
   }
 }
 
+BatchWriter::~BatchWriter() = default;
+
 std::string BatchWriter::failure() const {
-  const std::uint64_t stored = parts_.count_stored();
+  const std::uint64_t stored = parts_->count_stored();
   return batch_failure(id_, "store") +
          (stored == 0 ? "" : fmt::format(" beyond its first {} jobs", stored));
 }
@@ -261,10 +265,10 @@ void BatchWriter::add(base::Bytes message) {
                                   "file or an object store, and pass its path or URL",
                                   count_added_, message.size(), control::batch_value_bytes_max)};
   }
-  if (!parts_.has_room_for(message)) {
+  if (!parts_->has_room_for(message)) {
     send_part(false);
   }
-  parts_.add(std::move(message));
+  parts_->add(std::move(message));
   ++count_added_;
   is_adding_ = false;
 }
@@ -282,7 +286,7 @@ void BatchWriter::rethrow_naming_batch() {
   const std::string note = fmt::format(
       "the batch '{}' stays open, and its first {} jobs run: submit it again with this id, or "
       "cancel it",
-      id_, parts_.count_stored());
+      id_, parts_->count_stored());
   base::log(base::LogLevel::error, "client", "an exception has ended a submit; {}", note);
   try {
     throw;
@@ -295,15 +299,15 @@ void BatchWriter::rethrow_naming_batch() {
 }
 
 void BatchWriter::send_part(bool is_last) {
-  const control::SubmitBatch& part = parts_.cut(is_last);
-  if (parts_.may_send_ahead()) {
+  const control::SubmitBatch& part = parts_->cut(is_last);
+  if (parts_->may_send_ahead()) {
     Request request = batch_request(id_, part);
     request.timeout = static_cast<int>(BatchParts::open_parts_max) * part_time;
     request.stop = session_.stop;
     calls_.push_back(session_.connection->start(std::move(request)));
   }
   // After a failure, each later part names one that the batch may not know. So all are sent again.
-  while (parts_.must_wait() || calls_.size() < parts_.open().size() ||
+  while (parts_->must_wait() || calls_.size() < parts_->open().size() ||
          (!calls_.empty() && calls_.front()->is_done)) {
     await_part();
   }
@@ -327,7 +331,7 @@ std::optional<control::BatchSubmitted> BatchWriter::reply_to_call() {
 }
 
 control::BatchSubmitted BatchWriter::store_first_open_part() const {
-  const control::SubmitBatch& part = parts_.open().front();
+  const control::SubmitBatch& part = parts_->open().front();
   // Without a plan the message stays one that nodes of 0.2.0 know.
   if (has_stored_part_ || plan_ == control::BatchPlan{}) {
     return PatientAsk{session_, batch_request(id_, part), failure(), has_stored_part_}
@@ -347,12 +351,12 @@ void BatchWriter::await_part() {
   if (!std::exchange(has_stored_part_, true)) {
     was_over_ = reply->was_over;
   }
-  parts_.note_stored(*reply);
+  parts_->note_stored(*reply);
   status_ = std::move(reply->status);
 }
 
 void BatchWriter::await_all() {
-  while (!parts_.open().empty()) {
+  while (!parts_->open().empty()) {
     await_part();
   }
 }

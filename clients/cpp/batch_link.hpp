@@ -12,7 +12,6 @@
 #include <string_view>
 #include <vector>
 
-#include "clients/cpp/batch_parts.hpp"
 #include "clients/cpp/client_options.hpp"
 #include "clients/cpp/patient_ask.hpp"
 #include "node/batch_protocol.hpp"
@@ -51,6 +50,8 @@ struct BatchOptions {
 };
 
 namespace clients {
+
+class BatchParts;
 
 /// Logs why a batch gives its reader no result, after the session's timeout. Not thread-safe.
 class StuckWarning {
@@ -129,6 +130,9 @@ class BatchWriter {
  public:
   /// `first` names the pool and the message, and has the message's own priority.
   BatchWriter(Session session, node::control::SubmitBatch first, const BatchOptions& options);
+  ~BatchWriter();
+  BatchWriter(const BatchWriter&) = delete;
+  BatchWriter& operator=(const BatchWriter&) = delete;
 
   void add(base::Bytes message);
   [[nodiscard]] std::shared_ptr<BatchLink> finish();
@@ -147,7 +151,7 @@ class BatchWriter {
   Session session_;
   std::string id_;
   node::control::BatchPlan plan_;
-  BatchParts parts_;
+  std::unique_ptr<BatchParts> parts_;
   std::deque<SharedCall> calls_;  ///< of the open parts, as long as none of them has failed
   std::uint64_t count_added_ = 0;
   bool has_stored_part_ = false;
