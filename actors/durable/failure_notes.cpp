@@ -15,6 +15,9 @@ namespace {
 
 constexpr std::string_view note_prefix = "failed/";
 constexpr std::size_t notes_a_request = 32;
+/// A request costs the history a commit, and this actor a save. So after one, notes gather this
+/// long.
+constexpr base::Duration note_gathering_time = std::chrono::milliseconds{20};
 constexpr base::Duration note_request_time = std::chrono::seconds{30};
 /// An hour or more. A history whose state is damaged must not keep its senders awake for ever.
 constexpr std::uint32_t note_failures_max = 1'000;
@@ -80,10 +83,24 @@ WorkNeeds FailureNotes::needs() const {
           .has_entries = has_notes};
 }
 
+bool FailureNotes::waits_for_more() {
+  const base::Duration left = gathers_until_ - context_.owner.clock().now();
+  if (left <= base::Duration{} || kept_.size() >= notes_a_request) {
+    return false;
+  }
+  if (!std::exchange(has_gathering_timer_, true)) {
+    context_.owner.set_timer(left, InTurn::always, [this] {
+      has_gathering_timer_ = false;
+      context_.committer.go_on();
+    });
+  }
+  return true;
+}
+
 void FailureNotes::go_on(bool /*has_room*/) {
   // The history must not tell of an end that the death of this node could take back.
   if (is_asking_ || kept_.empty() || kept_.begin()->second.version > stored_version_ ||
-      !context_.owner.is_running()) {
+      !context_.owner.is_running() || waits_for_more()) {
     return;
   }
   const std::string& receiver = kept_.begin()->second.note.receiver;
@@ -125,6 +142,7 @@ void FailureNotes::on_answer(const std::vector<std::uint64_t>& numbers, const En
     failures_ = 0;
   }
   is_asking_ = false;
+  gathers_until_ = owner.clock().now() + note_gathering_time;
   for (const std::uint64_t number : numbers) {
     if (kept_.erase(number) > 0) {
       removed_.push_back(key_of_note(number));

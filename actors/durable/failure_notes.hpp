@@ -43,6 +43,7 @@ class FailureNotes final : public WorkTable {
   };
 
   void make_room(Entries& save);
+  [[nodiscard]] bool waits_for_more();
   void on_answer(const std::vector<std::uint64_t>& numbers, const Envelope& answer);
 
   const WorkContext& context_;
@@ -51,8 +52,10 @@ class FailureNotes final : public WorkTable {
   std::vector<std::string> removed_;
   std::uint64_t last_number_ = 0;
   std::uint64_t stored_version_ = 0;
+  base::TimePoint gathers_until_{};
   std::uint32_t failures_ = 0;  ///< of requests, in a row
   bool is_asking_ = false;      ///< or pausing
+  bool has_gathering_timer_ = false;
 };
 
 }  // namespace troupe::actors

@@ -37,6 +37,34 @@ TEST_F(FailureNotesTest, KeepANoteUntilTheHistoryHasIt) {
   EXPECT_FALSE(owner.tables().needs().has_entries);
 }
 
+TEST_F(FailureNotesTest, GatherForAMomentAfterARequest) {
+  owner.handle([&] { add("first"); });
+  owner.take_request().reply();
+  owner.run_for({});
+  owner.handle([&] { add("second"); });
+  owner.handle([&] { add("third"); });
+  EXPECT_TRUE(owner.requests.empty());
+
+  owner.run_for(20ms);
+  auto request = owner.take_request();
+  EXPECT_EQ(value_in<KeepFailureNotes>(*request.message).value().notes.size(), 2U);
+  request.reply();
+  owner.run_for(20ms);
+  owner.handle([&] { add("after a calm"); });
+  EXPECT_EQ(owner.requests.size(), 1U);
+}
+
+TEST_F(FailureNotesTest, DoNotGatherWhenARequestIsFull) {
+  owner.handle([&] {
+    for (int i = 0; i < 100; ++i) {
+      add(std::to_string(i));
+    }
+  });
+  owner.take_request().reply();
+  owner.run_for({});
+  EXPECT_EQ(owner.requests.size(), 1U);
+}
+
 TEST_F(FailureNotesTest, TellNothingOfAHandlerThatThrows) {
   owner.handle([&] {
     add("a");
