@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "actors/durable/setbacks.hpp"
 #include "actors/message/trace_scope.hpp"
 #include "actors/state/job_context.hpp"
 #include "base/waiting_list.hpp"
@@ -23,12 +24,11 @@ constexpr std::size_t small_body_bytes_max = std::size_t{4} << 10U;
 /// Work that goes on so soon after its sender has woken has found a receiver with room.
 constexpr base::Duration prompt_time = std::chrono::seconds{1};
 
-/// More than the time for which Quarantine or LoneJobs may hold its offer back.
 base::Duration patience_of_pool(const OutboxEntry& entry) {
   if (entry.setbacks.was_lost) {
-    return std::chrono::minutes{65};
+    return lost_job_hold_max;
   }
-  return entry.setbacks.failed_at.empty() ? base::Duration{} : std::chrono::seconds{70};
+  return entry.setbacks.failed_at.empty() ? base::Duration{} : failed_job_hold_max;
 }
 
 bool plans_start(const DeliveryOptions& options) {

@@ -21,6 +21,10 @@ inline constexpr std::size_t left_handlers_max = 3;
 inline constexpr std::uint32_t quick_losses_max = 3;
 /// A run that has lasted so long begins the count of losses anew. Each job of days meets deaths.
 inline constexpr base::Duration proven_run_time = std::chrono::hours{1};
+/// More than a pool may hold back the offer of a job that has failed, or whose worker was lost.
+/// A sender that slept earlier would withdraw the offer each time, and its job would never begin.
+inline constexpr base::Duration failed_job_hold_max = std::chrono::seconds{70};
+inline constexpr base::Duration lost_job_hold_max = std::chrono::minutes{65};
 
 /// Adds the job's run to its AttemptLog, unless its handler has not begun. A lost one has the state
 /// `unknown`. Precedes end_run().

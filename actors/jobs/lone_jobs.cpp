@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "actors/durable/setbacks.hpp"
+
 namespace troupe::actors {
 
 namespace {
@@ -10,6 +12,7 @@ namespace {
 /// By degree.
 constexpr std::array<base::Duration, 4> lone_patience{
     base::Duration{}, std::chrono::seconds{30}, std::chrono::minutes{5}, std::chrono::hours{1}};
+static_assert(lone_patience.back() < lost_job_hold_max);
 
 }  // namespace
 

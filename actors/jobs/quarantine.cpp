@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/durable/setbacks.hpp"
+
 namespace troupe::actors {
 
 namespace {
 
 constexpr int failing_grade = 2;
 constexpr std::size_t named_sites_max = 8;
+static_assert(Quarantine::last_attempt_wait < failed_job_hold_max);
 
 bool has_failed_at(const std::vector<std::string>& failed_at, std::string_view site) {
   return std::ranges::find(failed_at, site) != failed_at.end();

@@ -36,6 +36,12 @@ bool has_ended(const RunReport& report) {
   return report.state != RunReport::State::running;
 }
 
+/// A sender that has not counted a run never asks for it. One that has asked gets its attempt back
+/// only by this report (G19).
+bool is_counted(const RunReport& report, bool was_awaited) {
+  return report.state != RunReport::State::not_begun || was_awaited;
+}
+
 /// Whether a sender that has not replied to an inquiry may still ask for its report.
 bool may_come_back(const AskError& error, const AnyRef& sender) {
   switch (error.outcome) {
@@ -527,11 +533,9 @@ bool RunBook::has_fresh_report() const {
   const base::MutexLock lock{mutex_};
   return std::ranges::any_of(runs_, [now](const auto& entry) {
     const Run& run = entry.second;
-    // A sender that has not counted a run never asks for it. One that has asked gets its attempt
-    // back only by this report (G19).
-    const bool is_counted = run.report.state != RunReport::State::not_begun || run.was_awaited;
     return has_ended(run.report) && !run.owner &&
-           now < run.noted_at + (is_counted ? report_awaited : await_time);
+           now < run.noted_at +
+                     (is_counted(run.report, run.was_awaited) ? report_awaited : await_time);
   });
 }
 
@@ -542,11 +546,10 @@ void RunBook::inquire_after_fresh_reports() {
     const base::MutexLock lock{mutex_};
     for (auto& [number, run] : runs_) {
       // Unless the sender has asked for a run that has not begun, it may yet give the permit.
-      const bool is_counted = has_ended(run.report) &&
-                              (run.report.state != RunReport::State::not_begun || run.was_awaited);
+      const bool is_needed = has_ended(run.report) && is_counted(run.report, run.was_awaited);
       const base::TimePoint due = run.inquired_at > run.noted_at ? run.inquired_at + await_time
                                                                  : run.noted_at + confirming_time;
-      if (is_counted && run.sender && !run.owner && due <= now &&
+      if (is_needed && run.sender && !run.owner && due <= now &&
           now < run.noted_at + report_awaited) {
         run.inquired_at = now;
         inquiries.emplace_back(run.sender, RunStep{RunStep::Verb::inquire, number, run.job});
