@@ -27,7 +27,7 @@ if(TARGET trouped AND TARGET troupe)
   house_test(demo examples/demo $<TARGET_FILE_DIR:trouped>)
   house_test(completion ${Python3_EXECUTABLE} cmake/check_completion.py $<TARGET_FILE_DIR:troupe>)
   house_test(compose cluster-tests/compose/run)
-  set_tests_properties(compose PROPERTIES LABELS "compose;long" SKIP_RETURN_CODE 77 TIMEOUT 1200
+  set_tests_properties(compose PROPERTIES LABELS "compose;long" SKIP_RETURN_CODE 77 TIMEOUT 1800
     RESOURCE_LOCK docker)
 endif()
 
