@@ -87,7 +87,9 @@ struct Either {
 
  private:
   /// Both members of the union begin here.
-  void* place() { return const_cast<std::remove_cv_t<T>*>(__builtin_addressof(value)); }
+  void* place() {
+    return static_cast<void*>(const_cast<std::remove_cv_t<T>*>(__builtin_addressof(value)));
+  }
 
   /// Each branch sets `held` last, so that the destructor finds nothing if the move has thrown.
   /// With a copy of `other.held` there, GCC would warn users of uninitialised values.
