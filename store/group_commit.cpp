@@ -430,11 +430,13 @@ base::Duration GroupCommit::commit() {
     base::MutexLock lock(mutex_);
     std::swap(requests, next_);
     free_reads = take_free_reads(requests);
-    next_.saves.reserve(std::min(2 * requests.saves.size(), requests_reserved_max));
-    next_.save_callbacks.reserve(next_.saves.capacity());
-    next_.save_index.reserve(next_.saves.capacity());
-    next_.opens.reserve(std::min(2 * requests.opens.size(), requests_reserved_max));
-    next_.open_callbacks.reserve(next_.opens.capacity());
+    // Large batches and small ones take turns. A caller that lacks room allocates with the lock.
+    reserved_ = std::min(std::max(2 * requests.size(), reserved_ * 7 / 8), requests_reserved_max);
+    next_.saves.reserve(reserved_);
+    next_.save_callbacks.reserve(reserved_);
+    next_.save_index.reserve(reserved_);
+    next_.opens.reserve(reserved_);
+    next_.open_callbacks.reserve(reserved_);
     is_woken_ = false;
     gathers_until_ = {};
     under_way_ += requests.size();

@@ -133,6 +133,7 @@ class GroupCommit final : public StateStore {
   DueLookups due_lookups_;
   EntryReads gathered_reads_;  ///< of a reader
   std::size_t last_batch_ = 0;
+  std::size_t reserved_ = 0;  ///< requests, for which the next batch has room
   std::uint32_t skipped_tidies_ = 0;
   bool hurries_ = false;
   std::uint32_t failures_ = 0;

@@ -5,7 +5,6 @@
 #include <set>
 #include <string_view>
 #include <tuple>
-#include <unordered_set>
 #include <utility>
 
 #include "base/log.hpp"
@@ -297,22 +296,35 @@ void SqliteTable::open_all(std::span<Open> batch) {
       }
     }
   };
-  file.transact([&] { for_all(claim); });
   const auto take = std::bind_front(&SqliteTable::take_over, this);
-  file.transact([&] { folder_.view([&] { for_all(take); }, &file); });
+  const auto take_all = [&] { folder_.view_listed([&] { for_all(take); }, file); };
+  // The other files are read only after the claims are committed (G15). Those of claim_early() are.
+  bool were_claimed = false;
+  file.transact([&] {
+    for_all(claim);
+    were_claimed = !file.has_changes();
+    if (were_claimed) {
+      take_all();
+    }
+  });
+  if (!were_claimed) {
+    file.transact(take_all);
+  }
 }
 
 /// So open_all() finds these claims committed, and needs one sync instead of two.
 void SqliteTable::claim_early(StateFile& file, std::span<const Save> saved,
                               std::span<const Open> next) {
-  std::unordered_set<std::string_view> names;
-  for (const Save& each : next.empty() ? std::span<const Save>{} : saved) {
-    names.insert(each.name);
+  if (next.empty()) {
+    return;
   }
+  std::vector<std::string_view> names(saved.size());
+  std::ranges::transform(saved, names.begin(), &Save::name);
+  std::ranges::sort(names);
   for (const Open& each : next) {
     try {
       // A save that has to be repeated must not meet the claim of its successor.
-      if (!names.contains(each.name)) {
+      if (!std::ranges::binary_search(names, std::string_view{each.name})) {
         claim(file, each);
       }
     } catch (const DamagedState&) {

@@ -248,6 +248,24 @@ TEST(SqliteTable, OpensNewNamesInTheCommitOfASave) {
   }
 }
 
+TEST(SqliteTable, NoticesWithAnOpenThatAFileHasCome) {
+  for (const bool is_claimed_early : {false, true}) {
+    const TestFolder folder{testing::fast_folder()};
+    const auto first = open_sqlite_table(folder.path()).value();
+    ASSERT_TRUE(testing::put(*first, "hits", 1, {1, {}}));
+    const auto second = open_sqlite_table(folder.path()).value();
+    ASSERT_TRUE(testing::put(*second, "moves", 1, {5, {}}));
+    std::vector<StateTable::Open> opens{{.name = "moves", .epoch = 2, .state = {}}};
+    if (is_claimed_early) {
+      std::vector<StateTable::Save> saves{{.name = "hits", .epoch = 1, .state = {2, {}}}};
+      ASSERT_TRUE(first->save_before(saves, opens).ok());
+    }
+    ASSERT_TRUE(first->open(opens).ok());
+    EXPECT_EQ(opens[0].state.version, 5U);
+    EXPECT_FALSE(save(*second, "moves", 1, {6, {}}));
+  }
+}
+
 TEST(SqliteTable, FencesTheHoldersOfANameThatWasNeverSaved) {
   const TestFolder folder{testing::fast_folder()};
   const auto first = open_sqlite_table(folder.path()).value();

@@ -119,7 +119,7 @@ void StateFile::begin() {
 }
 
 bool StateFile::commit() {
-  if (connection_.total_changes() == changes_at_begin_) {
+  if (!has_changes()) {
     end_transaction();
     return false;
   }

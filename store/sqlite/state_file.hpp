@@ -42,6 +42,8 @@ class StateFile {
   /// These two return whether anything was written.
   bool commit();
   bool transact(const std::function<void()>& work);
+  /// Since begin().
+  [[nodiscard]] bool has_changes() { return connection_.total_changes() != changes_at_begin_; }
   /// Brings all commits that a reader sees onto the disk. After a failed sync, it writes them anew
   /// and empties the log. Call it with the owner's lock, before the first transaction.
   void make_durable();

@@ -86,7 +86,10 @@ void StateFolder::add(const std::string& path) {
     check(*opened);
     opened->connection().run("PRAGMA synchronous=FULL");
     opened->connection().run("PRAGMA secure_delete=ON");
-    opened->connection().run("PRAGMA cache_size=-8000");
+    // After most commits that have split a page, SQLite visits its whole cache. That takes longer
+    // than a larger cache saves. But a large commit has to stay in memory; see GatheredFrames.
+    opened->connection().run("PRAGMA cache_size=-2000");
+    opened->connection().run("PRAGMA cache_spill=-8000");
     opened->connection().run("PRAGMA wal_autocheckpoint=16000");
     files_.push_back(opened.get());
     connected.file = std::move(opened);
