@@ -22,7 +22,7 @@ troupe_module(actors
     coroutine/task.hpp
     mailbox/intake.hpp mailbox/mailbox.hpp mailbox/mailbox_policy.hpp mailbox/message_in_hand.hpp
     mailbox/reservation.hpp
-    message/block_allocator.hpp
+    message/block_allocator.hpp message/block_function.hpp
     message/block_pool.hpp message/chain.hpp message/envelope.hpp message/ledger.hpp message/message_of.hpp
     message/message_sink.hpp message/message_type.hpp message/mistakes.hpp message/protocol.hpp message/readable_types.hpp
     message/repeatable.hpp message/sink_memory.hpp
@@ -112,7 +112,7 @@ troupe_module(actors
     mailbox/intake.test.cpp mailbox/mailbox.test.cpp mailbox/mailbox_policy.test.cpp
     mailbox/reservation.test.cpp
     message/block_pool.test.cpp message/chain.test.cpp message/message_of.test.cpp
-    message/readable_types.test.cpp
+    message/block_function.test.cpp message/readable_types.test.cpp
     patterns/asio_executor.test.cpp
     patterns/circuit_breaker.test.cpp patterns/pipeline.test.cpp patterns/reply_stream.test.cpp
     patterns/thrown_outside.test.cpp patterns/topic.test.cpp patterns/topic_history.test.cpp

@@ -2,7 +2,8 @@
 
 #include <array>
 #include <utility>
-#include <vector>
+
+#include "actors/message/block_allocator.hpp"
 
 namespace troupe::node {
 
@@ -15,11 +16,11 @@ constexpr std::size_t long_queue_min = 1'024;
 
 }  // namespace
 
-void ClusterLoop::post(std::function<void()> work) { push({nullptr, std::move(work)}, false); }
+void ClusterLoop::post(Function work) { push({nullptr, std::move(work)}, false); }
 
-void ClusterLoop::post_first(std::function<void()> work) { push({nullptr, std::move(work)}, true); }
+void ClusterLoop::post_first(Function work) { push({nullptr, std::move(work)}, true); }
 
-void ClusterLoop::schedule(actors::Runnable& runnable) { push({&runnable, nullptr}, false); }
+void ClusterLoop::schedule(actors::Runnable& runnable) { push({&runnable, {}}, false); }
 
 void ClusterLoop::set_waker(std::function<void()> waker) {
   base::MutexLock lock{mutex_};
@@ -52,7 +53,7 @@ void ClusterLoop::clear() {
 }
 
 bool ClusterLoop::run(const std::function<bool()>& is_time_over) {
-  std::vector<Work> batch;
+  actors::BlockVector<Work> batch;
   for (int round = 0; round < rounds_max; ++round) {
     {
       base::MutexLock lock{mutex_};

@@ -3,6 +3,7 @@
 #include <deque>
 #include <functional>
 
+#include "actors/message/block_function.hpp"
 #include "actors/scheduler/scheduler.hpp"
 #include "base/mutex.hpp"
 
@@ -14,10 +15,12 @@ namespace troupe::node {
 /// Thread-safe, but run() is called by one thread at a time.
 class ClusterLoop final : public actors::Scheduler {
  public:
-  void post(std::function<void()> work);
+  using Function = actors::BlockFunction<void()>;
+
+  void post(Function work);
   /// For what keeps the node a member: events of links, pings, and answers of the store of names.
   /// It runs before all that post() has queued.
-  void post_first(std::function<void()> work);
+  void post_first(Function work);
   void schedule(actors::Runnable& runnable) override;
   /// Calls `waker` when work arrives and the queue was empty. Holds no lock then.
   void set_waker(std::function<void()> waker);
@@ -31,7 +34,7 @@ class ClusterLoop final : public actors::Scheduler {
  private:
   struct Work {
     actors::Runnable* runnable = nullptr;
-    std::function<void()> function;
+    Function function;
   };
   void push(Work work, bool is_first);
 

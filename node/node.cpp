@@ -11,6 +11,7 @@
 #include <stop_token>
 #include <utility>
 
+#include "actors/jobs/run_book.hpp"
 #include "actors/patterns/watchdog.hpp"
 #include "actors/scheduler/step_scheduler.hpp"
 #include "actors/scheduler/usable_cores.hpp"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/jobs/run_book.hpp"
 #include "base/log.hpp"
 #include "node/names/store_identity.hpp"
 #include "node/node_core.hpp"

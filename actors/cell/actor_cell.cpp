@@ -10,6 +10,7 @@
 #include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/turn_clock.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "actors/send.hpp"
 #include "base/log.hpp"
@@ -259,13 +260,13 @@ bool ActorCell::is_held_up() const {
          (parts_->stored && parts_->stored->keeper().holds_mailbox());
 }
 
-std::function<void()> ActorCell::hold_messages() {
+BlockFunction<void()> ActorCell::hold_messages() {
   ++parts().holds;
   return in_turn(
       [this, object = object_number()] { parts_->holds -= parts_->object == object ? 1 : 0; });
 }
 
-std::function<void()> ActorCell::in_turn(std::function<void()> function) {
+BlockFunction<void()> ActorCell::in_turn(BlockFunction<void()> function) {
   return [this, actor = id(), function = std::move(function)] {
     if (exists()) {
       push_control(control_envelope(Control::stored, actor, Call{function}));

@@ -113,7 +113,8 @@ class ActorCell final : public Inbox {
   [[nodiscard]] JobContext job_context() const;
   /// For logs and traces: the job for which user code runs now, also in a coroutine. Else null.
   [[nodiscard]] const detail::JobState* job_in_hand() const;
-  /// Replaces SpawnOptions::idle, unless the actor must not sleep.
+  /// Replaces SpawnOptions::idle, unless the actor must not sleep. From then on it may sleep some
+  /// milliseconds late, together with others.
   void set_idle_time(base::Duration time, bool sleeps_while_waiting = false);
   void reply(Envelope value);
   [[nodiscard]] ReplyRight take_reply_right();
@@ -131,7 +132,7 @@ class ActorCell final : public Inbox {
   void request_stop() { stop_requested_ = true; }
   /// The actor's object handles no more messages until the returned function was called once, from
   /// any thread.
-  [[nodiscard]] std::function<void()> hold_messages();
+  [[nodiscard]] BlockFunction<void()> hold_messages();
   /// Ends the actor for good, unless one of its coroutines waits, or one of its streams is read.
   void stop_if_idle();
   /// Passes on a message that this actor will not handle. Without a successor or a hook, the message
@@ -183,7 +184,7 @@ class ActorCell final : public Inbox {
 
   /// Returns a function for any thread, which has `function` called in this actor's turn: also
   /// while it restarts or stops, but not after its end. `function` must not run user code.
-  [[nodiscard]] std::function<void()> in_turn(std::function<void()> function);
+  [[nodiscard]] BlockFunction<void()> in_turn(BlockFunction<void()> function);
   [[nodiscard]] base::Random& random();
   /// 1 for the actor's first object. Each restart makes another one.
   [[nodiscard]] std::uint64_t object_number();
@@ -275,6 +276,7 @@ class ActorCell final : public Inbox {
   static constexpr base::Duration tied_look_min = std::chrono::seconds{1};
   [[nodiscard]] base::Duration idle_time() const;
   void watch_idle_time();
+  [[nodiscard]] base::TimePoint time_of_look(base::TimePoint earliest) const;
   void look_again_after(base::Duration delay);
   void rest_if_idle();
   [[nodiscard]] bool is_kept_awake();

@@ -13,7 +13,7 @@ namespace troupe::actors {
 namespace {
 
 void post_to_cell(void* target, base::ActorId actor, InTurn when,
-                  std::function<void()>&& function) {
+                  BlockFunction<void()>&& function) {
   if (ActorCell& cell = *static_cast<ActorCell*>(target); cell.exists()) {
     cell.push_control(control_envelope(when == InTurn::always ? Control::stored : Control::work,
                                        actor, Call{std::move(function)}));

@@ -73,7 +73,6 @@ struct ActorCell::Parts {
     /// Gets the remaining messages if the actor is to move. Empty: it stays.
     AnyRef moves_to;
     LateWork late_work;
-    base::WallTime due = base::StateStore::never_due;  ///< see ExitReport
   };
   [[nodiscard]] Rare& use_rare();
   [[nodiscard]] const Rare& rare() const { return rare_part ? *rare_part : unused_rare(); }
@@ -115,6 +114,8 @@ struct ActorCell::Parts {
   bool is_resuming = false;
   /// The actor ends because it is idle.
   bool sleeps = false;
+  bool sleeps_while_waiting = false;  ///< on a waiting list, although memory is not short
+  bool sleeps_with_others = false;    ///< see set_idle_time()
   /// Objects in a row that ended before their first message.
   std::uint32_t failed_starts = 0;
   /// Counts the objects of this actor.
@@ -122,9 +123,10 @@ struct ActorCell::Parts {
   std::unique_ptr<SuspendedCoroutines> suspended;
   /// The actor ends after so much time without work.
   base::Duration idle_max = base::Duration::max();
-  bool sleeps_while_waiting = false;  ///< on a waiting list, although memory is not short
   base::TimePoint worked_at;
   Timers::Id idle_timer = 0;
+  base::TimePoint idle_timer_at;
+  base::WallTime due = base::StateStore::never_due;  ///< see ExitReport
 };
 
 /// Calls user code. Its exceptions are caught only here.

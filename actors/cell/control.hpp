@@ -6,6 +6,7 @@
 #include <string>
 
 #include "actors/actor_ref.hpp"
+#include "actors/message/block_function.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/rules/exit_reason.hpp"
 #include "actors/rules/supervision.hpp"
@@ -63,7 +64,7 @@ struct Wake {
   std::uint64_t token = 0;
 };
 struct Call {
-  std::function<void()> function;
+  BlockFunction<void()> function;
 };
 /// A request that passes the mailbox. If the actor ends first, it is answered as it is destroyed.
 struct UrgentRequest {

@@ -11,6 +11,7 @@
 #include "actors/cell/system_events.hpp"
 #include "actors/mailbox/intake.hpp"
 #include "actors/reply_right.hpp"
+#include "actors/state/job_messages.hpp"
 
 namespace troupe::actors {
 

@@ -8,6 +8,7 @@
 #include "actors/cell/cell_parts.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/retry.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "actors/request/coded_reason.hpp"
 
 namespace troupe::actors {
@@ -83,7 +84,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
   }
 
  private:
-  void in_turn(std::function<void()> function) const {
+  void in_turn(BlockFunction<void()> function) const {
     if (cell_.exists()) {
       cell_.push_control(control_envelope(Control::call, worker_, Call{std::move(function)}));
     }
@@ -297,7 +298,7 @@ void run_offered_job(ActorCell& cell, Envelope offer) {
     refuse_offer(offer, base::Outcome::stopped, "its node is leaving");
     return;
   }
-  std::make_shared<ActorRun>(cell, std::move(offer->as<JobOffer>()), *offer)->ask_sender();
+  make_shared_block<ActorRun>(cell, std::move(offer->as<JobOffer>()), *offer)->ask_sender();
 }
 
 void take_run_step(ActorCell& cell, Envelope message) {

@@ -168,7 +168,7 @@ ExitReport ActorCell::exit_report() const {
           .has_failed_start = parts_->failed_starts > 0 || has_no_state,
           .was_waiting = parts_->was_waiting,
           .is_handed_over = static_cast<bool>(parts_->rare().successor),
-          .due = parts_->rare().due,
+          .due = parts_->due,
           .is_outdated = has_no_state && state.is_outdated};
 }
 
@@ -362,7 +362,7 @@ void ActorCell::finish_stop() {
     if (exit_reason() != ExitReason::killed && !status.is_stored) {
       return;  // called again when the store has answered
     }
-    parts_->use_rare().due = status.due;
+    parts_->due = status.due;
     own_messages = keeper.end();
   }
   lease_life_ = 0;  // nothing is left that could act
@@ -386,11 +386,12 @@ void ActorCell::finish_stop() {
     push_control(control_envelope(Control::released, ended_id, Call{}));
   };
   bool has_thrown = true;
-  call_outside([&] {
+  const auto call_hook = [&] {
     current_ = this;  // for the hook
     hook(exit_reason(), proceed);
     has_thrown = false;
-  });
+  };
+  call_outside(std::ref(call_hook));
   if (has_thrown) {
     proceed();  // a second call does no harm
   }

@@ -11,6 +11,13 @@
 
 namespace troupe::actors {
 
+namespace {
+
+/// An actor that has set its own idle time sleeps at most so much later.
+constexpr base::Duration shared_look_interval = std::chrono::milliseconds{8};
+
+}  // namespace
+
 Tie ActorCell::tie() {
   if (family_) {
     family_->collect();
@@ -51,20 +58,40 @@ base::Duration ActorCell::idle_time() const {
 
 /// The actor runs. It may end once it has been idle for so long.
 void ActorCell::watch_idle_time() {
-  if (parts_ && parts_->idle_timer != 0) {
+  if (!parts_) {
+    return;
+  }
+  const bool may_sleep = !crashed_ && idle_time() < base::Duration::max();
+  if (may_sleep) {
+    parts_->worked_at = system().clock().coarse_now();
+  }
+  if (parts_->idle_timer != 0) {
+    // A look that comes too early only sets the next one. One that was due may have been dropped.
+    if (const base::TimePoint now = system().clock().now();
+        may_sleep && now < parts_->idle_timer_at &&
+        parts_->idle_timer_at <= time_of_look(base::later(now, idle_time()))) {
+      return;
+    }
     (void)system().timers().cancel(std::exchange(parts_->idle_timer, 0));
   }
-  if (parts_ && !crashed_ && idle_time() < base::Duration::max()) {
-    parts_->worked_at = system().clock().coarse_now();
+  if (may_sleep) {
     look_again_after(idle_time());
   }
 }
 
 void ActorCell::set_idle_time(base::Duration time, bool sleeps_while_waiting) {
   parts().sleeps_while_waiting = sleeps_while_waiting;
+  parts_->sleeps_with_others = true;
   if (parts_->idle_max != base::Duration::max() && std::exchange(parts_->idle_max, time) != time) {
     watch_idle_time();
   }
+}
+
+/// Each end passes from a timer to a worker, to the cluster thread and back. Ends at the same time
+/// share the waking of these threads.
+base::TimePoint ActorCell::time_of_look(base::TimePoint earliest) const {
+  const base::Duration past = earliest.time_since_epoch() % shared_look_interval;
+  return parts_->sleeps_with_others ? base::later(earliest, shared_look_interval - past) : earliest;
 }
 
 void ActorCell::look_again_after(base::Duration delay) {
@@ -72,7 +99,8 @@ void ActorCell::look_again_after(base::Duration delay) {
   const auto look = [this, owner = id()] {
     push_control(control_envelope(Control::call, owner, Call{[this] { rest_if_idle(); }}));
   };
-  parts_->idle_timer = system().timers().add(base::later(system().clock().now(), delay), look);
+  parts_->idle_timer_at = time_of_look(base::later(system().clock().now(), delay));
+  parts_->idle_timer = system().timers().add(parts_->idle_timer_at, look);
 }
 
 void ActorCell::stay_awake() {

@@ -2,7 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <cstddef>
 #include <functional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -77,6 +80,42 @@ TEST_F(Rest, EndsAnActorThatIsIdle) {
   EXPECT_TRUE(is_awake(actor));
   advance(2s);
   EXPECT_FALSE(is_awake(actor));
+}
+
+TEST_F(Rest, FollowsTheIdleTimeThatWasSetLast) {
+  base::Duration idle{};
+  const auto set_idle_time = [&](const ActorRef<Sleeper>& actor, base::Duration time) {
+    idle = time;
+    EXPECT_EQ(actor.tell(Do{}), base::Outcome::accepted);
+    run();
+  };
+  for (const auto& [first, last] : {std::pair{100ms, 900ms}, {900ms, 100ms}, {100ms, 90ms}}) {
+    const auto actor = sleeper([&](Sleeper&) { ActorCell::current()->set_idle_time(idle); });
+    set_idle_time(actor, first);
+    advance(50ms);
+    set_idle_time(actor, last);
+    advance(last - 1ms);
+    EXPECT_TRUE(is_awake(actor));
+    advance(10ms);
+    EXPECT_FALSE(is_awake(actor));
+  }
+}
+
+TEST_F(Rest, EndsActorsWithAnIdleTimeOfTheirOwnTogether) {
+  std::vector<ActorRef<Sleeper>> actors;
+  for (int i = 0; i < 40; ++i) {
+    actors.push_back(sleeper([](Sleeper&) { ActorCell::current()->set_idle_time(100ms); }));
+    EXPECT_EQ(actors.back().tell(Do{}), base::Outcome::accepted);
+    run();
+    advance(1ms);
+  }
+  std::set<std::ptrdiff_t> counts;
+  for (int i = 0; i < 110; ++i) {
+    counts.insert(std::ranges::count_if(actors, is_awake));
+    advance(1ms);
+  }
+  EXPECT_TRUE(counts.contains(40) && counts.contains(0));
+  EXPECT_LE(counts.size(), 8U);
 }
 
 TEST_F(Rest, SparesActorsWithoutANameInTheCluster) {

@@ -1,5 +1,6 @@
 #include "actors/cell/runtime_requests.hpp"
 
+#include <functional>
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
@@ -8,7 +9,7 @@
 namespace troupe::actors {
 
 void send_request(const AnyRef& to, Envelope message, base::Duration timeout, OnReply on_reply) {
-  ActorCell::call_outside([&] {
+  const auto send = [&] {
     PendingRequests* const requests = to.requests();
     if (const base::ActorId request = to.request(std::move(message), timeout)) {
       requests->call_when_ready(request, [on_reply = std::move(on_reply)](Envelope&& reply) {
@@ -21,7 +22,8 @@ void send_request(const AnyRef& to, Envelope message, base::Duration timeout, On
       on_reply(failure_envelope(
           {AskError::Kind::not_run, base::Outcome::mailbox_full, "too many asks are open"}));
     }
-  });
+  };
+  ActorCell::call_outside(std::ref(send));
 }
 
 }  // namespace troupe::actors

@@ -7,6 +7,7 @@
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/cell/system_events.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "base/log.hpp"
 #include "base/transit_budget.hpp"
 
@@ -24,7 +25,8 @@ SystemCore::SystemCore(ActorSystem& handle, Options options, const base::Clock& 
       options_(std::move(options)),
       requests_(std::make_unique<PendingRequests>(*this, clock, timers_)),
       errands_(scheduler),
-      runs_(clock, timers_, {&ActorCell::call_outside, &send_request, budget_.get()}) {
+      runs_(std::make_unique<RunBook>(
+          clock, timers_, RunLinks{&ActorCell::call_outside, &send_request, budget_.get()})) {
   set_node(options_.node);
   requests_->set_on_failure([this](base::ActorId asker, const Envelope& failure) {
     observer_->note_failed_ask(asker, failure);
@@ -107,7 +109,7 @@ void SystemCore::abandon() {
   requests_->close_all();
   cells_.visit([](ActorCell& cell) { cell.abandon(); });
   requests_->close_all();
-  runs_.clear();
+  runs_->clear();
 }
 
 }  // namespace troupe::actors

@@ -13,7 +13,6 @@
 #include "actors/cell/cell_table.hpp"
 #include "actors/cell/errands.hpp"
 #include "actors/cell/lease.hpp"
-#include "actors/jobs/run_book.hpp"
 #include "actors/cell/suspects.hpp"
 #include "actors/message/ledger.hpp"
 #include "actors/request/pending_requests.hpp"
@@ -31,6 +30,7 @@ namespace troupe::actors {
 class LoadShedder;
 class Names;
 class Observer;
+class RunBook;
 
 /// The part of an actor system that cells and sinks share: time, ledger, open asks and cells. Users
 /// see it through ActorSystem, which owns it.
@@ -76,7 +76,7 @@ class SystemCore {
   [[nodiscard]] Lease& lease() { return lease_; }
   [[nodiscard]] const Lease& lease() const { return lease_; }
   [[nodiscard]] Suspects& suspects() { return suspects_; }
-  [[nodiscard]] RunBook& runs() { return runs_; }
+  [[nodiscard]] RunBook& runs() { return *runs_; }
   [[nodiscard]] AbsentReceivers& absent_receivers() { return absent_receivers_; }
 
   static constexpr std::uint64_t delivery_numbers = 64;
@@ -200,7 +200,7 @@ class SystemCore {
   std::unique_ptr<PendingRequests> requests_;
   Errands errands_;
   Suspects suspects_;
-  RunBook runs_;
+  std::unique_ptr<RunBook> runs_;
   AbsentReceivers absent_receivers_{clock_, timers_};
   std::atomic<std::uint64_t> last_delivery_number_{0};
   std::atomic<std::uint32_t> loading_{0};

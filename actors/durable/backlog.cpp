@@ -15,7 +15,9 @@ Backlog::Backlog(WorkOwner& owner, std::function<void()> on_progress)
     : owner_(owner), on_progress_(std::move(on_progress)) {}
 
 Backlog::~Backlog() {
-  drop("its sender ended while it waited for room");
+  if (!lines_.empty()) {
+    drop("its sender ended while it waited for room");
+  }
 }
 
 void Backlog::send(const AnyRef& to, Envelope message) {
@@ -34,7 +36,7 @@ void Backlog::send(const AnyRef& to, Envelope message) {
 /// Returns false if the message has to wait. A request does not: its asker learns the outcome.
 bool Backlog::try_send(const AnyRef& to, Envelope& message) {
   if (message->kind == BlockKind::control) {
-    owner_.call_outside(message->as<HeldCall>().function);
+    owner_.call_outside(std::ref(message->as<HeldCall>().function));
     return true;
   }
   message->target = to.id();

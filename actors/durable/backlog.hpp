@@ -18,9 +18,9 @@ namespace troupe::actors {
 
 /// A function that runs in the place of a message.
 struct HeldCall {
-  std::function<void()> function;
+  BlockFunction<void()> function;
 };
-[[nodiscard]] inline Envelope held_call(std::function<void()> function) {
+[[nodiscard]] inline Envelope held_call(BlockFunction<void()> function) {
   return Envelope::of(BlockKind::control, local_type<HeldCall>, HeldCall{std::move(function)});
 }
 

@@ -32,6 +32,9 @@ void BookingQueue::begin(Request request) {
   const std::size_t bytes = request.bytes;
   const int priority = request.priority;
   const TurnPort port = context_.owner.port();
+  if (!life_) {
+    life_ = std::make_shared<int>();
+  }
   const std::weak_ptr<void> life = life_;
   ++begun_;
   begun_bytes_ += bytes;

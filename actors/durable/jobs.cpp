@@ -194,7 +194,7 @@ OnReply Jobs::expect(const Job& job, void (Jobs::*take)(Job&, Envelope&)) {
   return [this, take, port = context_.owner.port(), key = job.item->key(),
           step = job.step](Envelope&& reply) {
     port.post(InTurn::while_running,
-              [this, take, key, step, held = std::make_shared<Envelope>(std::move(reply))] {
+              [this, take, key, step, held = make_shared_block<Envelope>(std::move(reply))] {
                 call_in_step(key, step, [&](Job& same) { (this->*take)(same, *held); });
               });
   };
@@ -558,7 +558,7 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   begin_run(entry, step.runner, step.run);
   entries_.note_change(*job.item);
   const auto agree = [this, is_large, key = job.item->key(), checkpoint = entry.setbacks.checkpoint,
-                      held = std::make_shared<ReplyRight>(std::move(worker))] {
+                      held = make_shared_block<ReplyRight>(std::move(worker))] {
     if (is_large) {
       send_body(key, held);
     } else if (!checkpoint.empty()) {

@@ -1,10 +1,10 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <utility>
 
 #include "actors/actor_ref.hpp"
+#include "actors/message/block_function.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/state/delivery.hpp"
 
@@ -13,7 +13,7 @@
 namespace troupe::actors {
 
 /// Gets a reply or a failure, on any thread, and outside of any actor.
-using OnReply = std::function<void(Envelope&& reply)>;
+using OnReply = BlockFunction<void(Envelope&& reply)>;
 
 template <class M>
 [[nodiscard]] Envelope request_of(M message, base::ActorId sender = {}) {

@@ -61,6 +61,9 @@ WorkTables& StateKeeper::tables() {
 Backlog& StateKeeper::backlog() {
   if (!backlog_) {
     backlog_ = std::make_unique<Backlog>(owner_, [this] { go_on(); });
+    if (has_finished_) {
+      backlog_->hurry();
+    }
   }
   return *backlog_;
 }
@@ -253,14 +256,19 @@ void StateKeeper::finish(bool may_forget, bool sleeps) {
       }
     }
   }
-  backlog().hurry();
+  if (backlog_) {
+    backlog_->hurry();
+  }
 }
 
 std::vector<Envelope> StateKeeper::end() {
   if (work_) {
     work_->tables.for_each([](WorkTable& table) { table.end(); });
   }
-  backlog().drop("its sender ended while it waited for room");
+  if (!backlog_) {
+    return {};
+  }
+  backlog_->drop("its sender ended while it waited for room");
   return backlog_->take_own();
 }
 
@@ -281,7 +289,7 @@ base::Outcome StateKeeper::send_when_stored(const AnyRef& to, Envelope&& message
   return base::Outcome::accepted;
 }
 
-void StateKeeper::call_when_stored(std::function<void()> function, const AnyRef& behind) {
+void StateKeeper::call_when_stored(BlockFunction<void()> function, const AnyRef& behind) {
   state_.put({behind, held_call(std::move(function))});
 }
 
@@ -474,7 +482,7 @@ void StateKeeper::let_output_out() {
     }
     const BlockKind kind = output->message->kind;
     if (kind == BlockKind::control && !has_backlog()) {
-      owner_.call_outside(output->message->as<HeldCall>().function);
+      owner_.call_outside(std::ref(output->message->as<HeldCall>().function));
     } else if (kind == BlockKind::message || kind == BlockKind::control) {
       backlog().send(output->to, std::move(output->message));
     } else {  // refused: nobody waits for it

@@ -83,7 +83,7 @@ class StateKeeper final : public Committer {
   /// then waits for room. Returns mailbox_full if too many messages wait already, and other
   /// outcomes if they are known now.
   [[nodiscard]] base::Outcome send_when_stored(const AnyRef& to, Envelope&& message);
-  void call_when_stored(std::function<void()> function, const AnyRef& behind = {}) override;
+  void call_when_stored(BlockFunction<void()> function, const AnyRef& behind = {}) override;
   void skip_comparison() override { is_unchanged_ = true; }
   /// See Actor::erase_state().
   void erase() { wants_erasure_ = true; }

@@ -39,12 +39,12 @@ enum class InTurn : std::uint8_t {
 class TurnPort {
  public:
   using Post = void (*)(void* target, base::ActorId actor, InTurn when,
-                        std::function<void()>&& function);
+                        BlockFunction<void()>&& function);
 
   TurnPort(Post function, void* target, base::ActorId actor)
       : post_(function), target_(target), actor_(actor) {}
 
-  void post(InTurn when, std::function<void()> function) const {
+  void post(InTurn when, BlockFunction<void()> function) const {
     post_(target_, actor_, when, std::move(function));
   }
 

@@ -67,7 +67,7 @@ class Committer {
   [[nodiscard]] virtual bool is_erased() const = 0;
   /// Calls the function once the state after the running handler is stored, and after the earlier
   /// messages to `behind` have left. It belongs to no actor then.
-  virtual void call_when_stored(std::function<void()> function, const AnyRef& behind = {}) = 0;
+  virtual void call_when_stored(BlockFunction<void()> function, const AnyRef& behind = {}) = 0;
   /// No user code has run, or only a constant handler. So the fields need no comparison.
   virtual void skip_comparison() = 0;
   /// Between handlers: saves the entries that have changed. May destroy the caller.

@@ -212,7 +212,7 @@ std::size_t RunBook::count_open(const std::string& receiver, base::Duration age)
 std::shared_ptr<detail::JobState> RunBook::begin(std::uint64_t run, const JobOffer& offer,
                                                  OnStop on_stop, std::string_view site,
                                                  base::Duration age) {
-  auto state = std::make_shared<detail::JobState>();
+  auto state = make_shared_block<detail::JobState>();
   state->id = job_id(offer.job.key.text, offer.job.key.serial(), offer.terms.tag);
   state->attempt = offer.attempt;
   state->key = offer.terms.key;

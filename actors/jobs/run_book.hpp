@@ -11,6 +11,7 @@
 
 #include "actors/jobs/pool_rules.hpp"
 #include "actors/message/block_allocator.hpp"
+#include "actors/message/block_function.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/scheduler/timers.hpp"
 #include "actors/state/job_context.hpp"
@@ -48,7 +49,7 @@ struct RunLinks {
   void (*call_outside)(const std::function<void()>& function) = nullptr;
   /// Calls `on_reply` once, maybe at once.
   void (*send_request)(const AnyRef& to, Envelope message, base::Duration timeout,
-                       std::function<void(Envelope&&)> on_reply) = nullptr;
+                       BlockFunction<void(Envelope&&)> on_reply) = nullptr;
   base::TransitBudget* budget = nullptr;  ///< null: reports take nothing of it
 };
 
@@ -71,7 +72,7 @@ class RunBook {
 
   /// Called on any thread, after the stop token is set. After a call with `keeps_place`, another
   /// one without it may follow.
-  using OnStop = std::function<void(bool keeps_place)>;
+  using OnStop = BlockFunction<void(bool keeps_place)>;
 
   RunBook(const base::Clock& clock, Timers& timers, RunLinks links);
   ~RunBook();

@@ -69,7 +69,7 @@ void note_not_begun(const Runner& runner, std::uint64_t run, Permit permit) {
 
 std::shared_ptr<EarlyRun> EarlyRun::ask(const Runner& runner, const JobOffer& offer,
                                         std::uint64_t run) {
-  auto early = std::make_shared<EarlyRun>(runner, run);
+  auto early = make_shared_block<EarlyRun>(runner, run);
   ask_to_begin(runner, offer, run, [early](Permit permit, base::Bytes body) {
     early->on_permit(permit, std::move(body));
   });
@@ -121,7 +121,7 @@ void EarlyRun::on_permit(Permit permit, base::Bytes large_body) {
     const base::MutexLock lock{mutex_};
     permit_ = permit;
     is_given_up = state_ == State::given_up;
-    then.swap(then_);
+    then = std::move(then_);
     if (!then) {
       large_body_.swap(large_body);
     }

@@ -21,7 +21,7 @@ enum class Permit : std::uint8_t {
   unheard,  ///< it may have counted the run, and has to learn that it did not begin
 };
 /// Called once, on any thread. `large_body` replaces that of the offer, unless it is empty.
-using OnPermit = std::function<void(Permit permit, base::Bytes large_body)>;
+using OnPermit = BlockFunction<void(Permit permit, base::Bytes large_body)>;
 
 /// The side that has taken an offer.
 struct Runner {

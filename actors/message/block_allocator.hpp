@@ -5,6 +5,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <memory>
 #include <set>
 #include <unordered_map>
 #include <utility>
@@ -33,6 +34,11 @@ struct BlockAllocator {
   }
   bool operator==(const BlockAllocator&) const = default;
 };
+
+template <class T, class... Arguments>
+[[nodiscard]] std::shared_ptr<T> make_shared_block(Arguments&&... arguments) {
+  return std::allocate_shared<T>(BlockAllocator<T>{}, std::forward<Arguments>(arguments)...);
+}
 
 template <class T>
 using BlockVector = std::vector<T, BlockAllocator<T>>;

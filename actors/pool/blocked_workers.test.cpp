@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "actors/actor_system.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "actors/scheduler/worker_pool.hpp"
 
 // Jobs whose handlers block their threads, which no simulation can show.

@@ -10,6 +10,7 @@
 #include "actors/cell/job_run.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "actors/pool/room_index.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "actors/state/large_body.hpp"
@@ -386,7 +387,7 @@ bool PoolActor::give_offer_to(const std::shared_ptr<PoolWorker>& crew, bool is_e
   if (!offer) {
     return false;
   }
-  const auto job = std::make_shared<PoolJob>();
+  const auto job = make_shared_block<PoolJob>();
   job->is_early = is_early;
   job->offered_at = time;
   job->crew = crew;

@@ -87,7 +87,7 @@ struct PendingRequests::BlockedThread {
 struct PendingRequests::SlotTypes {
   using Reply = Envelope;
   using Suspension = actors::Suspension;
-  using Function = std::unique_ptr<Callback>;
+  using Function = Callback;
   using BlockedThread = PendingRequests::BlockedThread;
 };
 
@@ -303,14 +303,9 @@ bool PendingRequests::resume_when_ready(base::ActorId request, Suspension waitin
 
 void PendingRequests::call_when_ready(base::ActorId request, Callback callback) {
   Slot* slot = find(request);
-  if (!slot->is_ready()) {
-    auto function = std::make_unique<Callback>(std::move(callback));
-    if (slot->call_when_ready(Slot::generation_of(request), function)) {
-      return;
-    }
-    callback = std::move(*function);
+  if (slot->is_ready() || !slot->call_when_ready(Slot::generation_of(request), callback)) {
+    callback(take(request));
   }
-  callback(take(request));
 }
 
 bool PendingRequests::wait(base::ActorId request) {

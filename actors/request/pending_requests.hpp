@@ -7,6 +7,7 @@
 #include <string>
 
 #include "actors/coroutine/suspension.hpp"
+#include "actors/message/block_function.hpp"
 #include "actors/message/message_sink.hpp"
 #include "actors/request/ask_error.hpp"
 #include "actors/request/call_chain.hpp"
@@ -30,7 +31,7 @@ class PendingRequests final : public MessageSink {
   static constexpr std::uint64_t request_bit = std::uint64_t{1} << 63U;
 
   /// Gets a reply, failure or receipt block, on the thread that delivers it.
-  using Callback = std::function<void(Envelope&&)>;
+  using Callback = BlockFunction<void(Envelope&&)>;
 
   PendingRequests(SystemCore& system, const base::Clock& clock, Timers& timers);
   ~PendingRequests() override;

@@ -17,8 +17,8 @@ namespace troupe::actors {
 /// few instructions. The place owns the reply until it is taken. `release` is called at the end of
 /// a use. From then on, the place may be opened again.
 ///
-/// Types: Reply, movable; Suspension, which can be copied and has resume(); Function, a movable
-/// pointer to what is called with the reply; BlockedThread, with wake(), and with wake_closed() for
+/// Types: Reply, movable; Suspension, which can be copied and has resume(); Function, which is
+/// movable and is called with the reply; BlockedThread, with wake(), and with wake_closed() for
 /// a thread that gets no reply and must not look at the place again.
 ///
 /// Invariants
@@ -202,7 +202,7 @@ bool BasicReplySlot<Types, Atomics>::fill(std::uint32_t generation, Reply&& repl
       const Function function = std::move(function_);
       state_.store(with_status(state, Status::closed), std::memory_order_release);
       release();
-      (*function)(std::move(reply));
+      function(std::move(reply));
       break;
     }
     case Kind::thread: {

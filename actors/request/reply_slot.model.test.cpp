@@ -72,7 +72,10 @@ class Field {
 };
 
 using FieldReply = Field<const int>;
-using FieldFunction = Field<std::function<void(FieldReply&&)>>;
+struct FieldFunction : Field<std::function<void(FieldReply&&)>> {
+  using Field::Field;
+  void operator()(FieldReply&& reply) const { (**this)(std::move(reply)); }
+};
 struct FakeSuspension {
   Field<ModelAtomic<int>> resumed;
   void resume() const { (*resumed).fetch_add(1); }

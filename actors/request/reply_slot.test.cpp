@@ -1,3 +1,4 @@
+#include "actors/message/block_function.hpp"
 #include "actors/request/reply_slot.hpp"
 
 #include <gtest/gtest.h>
@@ -24,7 +25,7 @@ struct FakeThread {
 struct Types {
   using Reply = std::unique_ptr<std::uint32_t>;
   using Suspension = FakeSuspension;
-  using Function = std::unique_ptr<std::function<void(Reply&&)>>;
+  using Function = BlockFunction<void(Reply&&)>;
   using BlockedThread = FakeThread;
 };
 using Slot = BasicReplySlot<Types>;
@@ -86,15 +87,14 @@ TEST(ReplySlot, EndsEachUseOnceUnderRepliesAndCloses) {
       }
       case 2: {
         std::atomic<int> called{0};
-        auto function =
-            std::make_unique<std::function<void(Types::Reply &&)>>([&](Types::Reply&& reply) {
-              end(reply, generation);
-              called.fetch_add(1, std::memory_order_release);
-            });
+        Types::Function function = [&](Types::Reply&& reply) {
+          end(reply, generation);
+          called.fetch_add(1, std::memory_order_release);
+        };
         if (slot.call_when_ready(generation, function)) {
           await(called);
         } else {
-          (*function)(slot.take(release));
+          function(slot.take(release));
         }
         break;
       }

@@ -29,7 +29,7 @@ constexpr base::Duration obstacle_look_interval = std::chrono::milliseconds{200}
 constexpr std::size_t failure_text_bytes_max = 300;
 /// A batch that is over leaves memory so soon. A service may submit thousands in each second, and
 /// they take a fifth less time if the next ones find that memory still in the processor's caches.
-constexpr base::Duration ended_batch_idle_time = std::chrono::milliseconds{50};
+constexpr base::Duration ended_batch_idle_time = std::chrono::milliseconds{16};
 /// The same for one that waits for its start. In a chain, the batch before it often ends meanwhile.
 constexpr base::Duration held_batch_idle_time = std::chrono::seconds{1};
 /// For another batch or a schedule, whose node may have died just now.
@@ -163,7 +163,7 @@ void BatchActor::create(const control::SubmitBatch& part, const control::BatchPl
              .backoff = part.backoff,
              .timeout = part.timeout,
              .priority = part.priority,
-             .key = part.key.empty() ? key() : part.key,
+             .key = part.key.empty() ? status_.id : part.key,
              .retention = part.retention,
              .is_typed = part.is_typed}};
   // Pages of an expired batch with this id may still lie in the store.

@@ -5,6 +5,7 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/coroutine/channel.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "actors/observe/work_book.hpp"
 #include "base/text/suggest.hpp"
 #include "node/control/outbox_control.hpp"

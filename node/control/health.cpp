@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/cell/observer.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "base/transit_budget.hpp"
 #include "base/version.hpp"
 #include "node/node_core.hpp"

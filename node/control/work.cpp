@@ -6,6 +6,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/coroutine/channel.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "base/log.hpp"
 #include "node/control/control_actor.hpp"
 #include "node/control/why.hpp"

@@ -55,7 +55,7 @@ void BatchRoutes::answer(const Request& request, std::string json, AnswerRoom::B
 void BatchRoutes::handle(Request request) {
   const Route& route = request.route;
   if (route.what == Route::What::submit_batch) {
-    submit(std::make_shared<Upload>(Upload{std::move(request)}));
+    submit(actors::make_shared_block<Upload>(Upload{std::move(request)}));
   } else if (route.what == Route::What::list_batches) {
     relay(request, {.name = control::actor_name, .deadline = calls_.now() + route.timeout},
           control::ListBatches{route.prefix, route.after, route.limit});

@@ -5,9 +5,10 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 
+#include "actors/message/block_allocator.hpp"
+#include "actors/message/block_function.hpp"
 #include "actors/message/envelope.hpp"
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
@@ -57,7 +58,7 @@ class Calls {
   /// The type and the body of `call` do not count. Nothing is encoded for an actor on this node.
   template <class Message>
   void ask(Call call, Message message,
-           std::function<void(Checked<typename Message::Reply>)> answered) {
+           actors::BlockFunction<void(Checked<typename Message::Reply>)> answered) {
     using Reply = typename Message::Reply;
     Open open{.call = std::move(call)};
     open.reply_type = &actors::message_type<Reply>;
@@ -100,7 +101,7 @@ class Calls {
   struct Open {
     Call call;
     std::function<actors::Envelope()> make{};  ///< empty: `call` has the message
-    std::function<void(Checked<Content>)> take{};
+    actors::BlockFunction<void(Checked<Content>)> take{};
     const actors::MessageType* reply_type = nullptr;
     std::shared_ptr<void> relay{};
     bool may_have_run = false;
@@ -116,7 +117,7 @@ class Calls {
   NameDirectory& names_;
   HttpServer& server_;
   std::shared_ptr<Inbox> inbox_;  ///< shared with the open requests
-  std::unordered_map<std::uint64_t, Open> open_;
+  actors::BlockHashMap<std::uint64_t, Open> open_;
   std::uint64_t last_number_ = 0;
 };
 

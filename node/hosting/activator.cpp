@@ -69,17 +69,20 @@ base::Result<OwnActor> Activator::actor_of_kind(const Order& order) const {
 }
 
 actors::ExitHook Activator::exit_hook(const Order& order, actors::ExitHook users) {
-  const auto report_for = [&loop = loop_, on_exit = order.on_exit](const auto& proceed) {
+  const auto report_for = [on_exit = order.on_exit](const auto& proceed) {
     const actors::ActorCell& cell = *actors::ActorCell::current();
-    return [&loop, on_exit, proceed, name = std::string{cell.label()}, exit = cell.exit_report()] {
-      loop.post([=] { (*on_exit)(name, exit, proceed); });
+    return [on_exit, proceed, name = std::string{cell.label()}, exit = cell.exit_report()] {
+      (*on_exit)(name, exit, proceed);
     };
   };
   if (!users) {  // small enough to need no memory of its own
-    return [report_for](actors::ExitReason, const auto& proceed) { report_for(proceed)(); };
+    return [&loop = loop_, report_for](actors::ExitReason, const auto& proceed) {
+      loop.post(report_for(proceed));
+    };
   }
-  return [report_for, users = std::move(users)](actors::ExitReason reason, const auto& proceed) {
-    const auto report = report_for(proceed);
+  return [&loop = loop_, report_for, users = std::move(users)](actors::ExitReason reason,
+                                                               const auto& proceed) {
+    const auto report = [&loop, work = report_for(proceed)] { loop.post(work); };
     try {
       users(reason, report);
     } catch (...) {

@@ -32,8 +32,8 @@ class Activator {
   using OnExit = std::function<void(const std::string& name, const actors::ExitReport&,
                                     const std::function<void()>& proceed)>;
   struct Order {
-    std::string name{};
-    std::string kind{};
+    const std::string& name;
+    const std::string& kind;
     std::uint64_t epoch = 0;
     base::ByteView args{};
     base::ByteView options{};       ///< as in registry::Record; empty: those of the kind
@@ -42,7 +42,7 @@ class Activator {
     /// What the actor leaves in its mailbox goes to the next one, unless the user gave `on_left`.
     bool has_successor = false;
     /// Has the last word on the options. May be empty.
-    std::function<void(actors::SpawnOptions&)> adjust{};
+    actors::BlockFunction<void(actors::SpawnOptions&)> adjust{};
     const OnExit* on_exit = nullptr;  ///< outlives the actor
   };
 

@@ -504,11 +504,11 @@ void Catalog::follow_table(const std::string& slot, const std::string& name, End
                            const std::string& why) {
   end.origin = origin_of(slots_.at(slot), name);
   const AfterExit after = actors::after_exit(end);
-  const auto go_on = [this, slot, name, end, after] {
+  const auto go_on = [this, end, after](const std::string& its_slot, const std::string& its_name) {
     if (after.next == AfterExit::Next::after_pause) {
-      pause(slot, name, end, after.pause - after.back_off);
+      pause(its_slot, its_name, end, after.pause - after.back_off);
     } else {
-      await_message(slot, name);
+      await_message(its_slot, its_name);
     }
   };
   if (after.next == AfterExit::Next::name_is_free) {
@@ -516,9 +516,10 @@ void Catalog::follow_table(const std::string& slot, const std::string& name, End
   } else if (after.back_off > base::Duration{0}) {
     names_.refuse(name, why, after.drops_messages);
     ++back_offs_;
-    wait_in(slot, name, Activation::State::backing_off, after.back_off, go_on);
+    wait_in(slot, name, Activation::State::backing_off, after.back_off,
+            std::bind_front(go_on, slot, name));
   } else {
-    go_on();
+    go_on(slot, name);
   }
 }
 

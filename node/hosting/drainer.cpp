@@ -8,6 +8,7 @@
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/suspects.hpp"
 #include "actors/durable/outbox.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 

@@ -10,6 +10,7 @@
 #include "actors/cell/load_shedder.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "base/check.hpp"

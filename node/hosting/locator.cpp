@@ -42,7 +42,7 @@ std::string Locator::slot_of(const std::string& name) const {
 }
 
 void Locator::start_for_message(const std::string& name) {
-  loop_.post([this, name] { reach(name); });
+  loop_.post([this, own = name] { reach(own); });
 }
 
 void Locator::locate(const std::string& name, Found found) {

@@ -6,6 +6,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/observer.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "node/control_protocol.hpp"
 
 namespace troupe::node {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/durable/retry.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "base/check.hpp"
 #include "node/hosting/worker_sites.hpp"

@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "actors/durable/testing/fake_owner.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "actors/testing/test_actors.hpp"
 #include "actors/testing/test_system.hpp"

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/message/block_allocator.hpp"
 #include "node/routing/name_sink.hpp"
 
 namespace troupe::node {
@@ -152,7 +153,7 @@ class NameDirectory {
   mutable std::vector<Part> parts_{registry::slots_of_a_pattern};
   std::size_t next_untidy_ = 0;
   mutable base::Mutex waiting_mutex_;
-  std::set<NameSink*> waiting_ TROUPE_GUARDED_BY(waiting_mutex_);
+  actors::BlockSet<NameSink*> waiting_ TROUPE_GUARDED_BY(waiting_mutex_);
 };
 
 }  // namespace troupe::node

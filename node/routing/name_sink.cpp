@@ -421,7 +421,7 @@ void NameSink::expect() {
 void NameSink::release() {
   const Outcome start = check_start();
   bool is_starting = start == Outcome::accepted;
-  std::vector<Parked> ended;
+  Queue ended;
   {
     base::MutexLock lock{mutex()};
     is_starting = is_starting && waiting_ && !waiting_->is_empty();
@@ -446,7 +446,7 @@ void NameSink::release() {
 }
 
 std::size_t NameSink::close() {
-  std::vector<Parked> ended;
+  Queue ended;
   {
     base::MutexLock lock{mutex()};
     ended = take_waiting();
@@ -473,7 +473,7 @@ std::size_t NameSink::close() {
 
 std::size_t NameSink::fail_requests(const AskError& error,
                                     const std::function<bool(const actors::MessageBlock&)>& fits) {
-  std::vector<Parked> ended;
+  Queue ended;
   {
     base::MutexLock lock{mutex()};
     ended = take_waiting(
@@ -486,7 +486,7 @@ std::size_t NameSink::fail_requests(const AskError& error,
 }
 
 void NameSink::refuse(const std::string& why, bool drops_messages) {
-  std::vector<Parked> ended;
+  Queue ended;
   {
     base::MutexLock lock{mutex()};
     waiting().failure = why;
@@ -500,11 +500,11 @@ void NameSink::refuse(const std::string& why, bool drops_messages) {
 }
 
 /// Those that fit, or else all, in the order of sending.
-std::vector<NameSink::Parked> NameSink::take_waiting(
+NameSink::Queue NameSink::take_waiting(
     const std::function<bool(const Parked&)>& fits) {
-  std::vector<Parked> taken;
+  Queue taken;
   if (waiting_) {
-    for (std::vector<Parked>& queue : waiting_->queues) {
+    for (Queue& queue : waiting_->queues) {
       for (Parked& parked : std::exchange(queue, {})) {
         (!fits || fits(parked) ? taken : queue).push_back(std::move(parked));
       }
@@ -515,8 +515,8 @@ std::vector<NameSink::Parked> NameSink::take_waiting(
 }
 
 /// Before those that have come meanwhile.
-void NameSink::put_back(std::vector<Parked> messages) {
-  std::vector<Parked> later = take_waiting();
+void NameSink::put_back(Queue messages) {
+  Queue later = take_waiting();
   const base::TimePoint expires = system().clock().now() + parked_time_max;
   for (auto* some : {&messages, &later}) {
     for (Parked& each : *some) {
@@ -528,7 +528,7 @@ void NameSink::put_back(std::vector<Parked> messages) {
 
 /// Stops at the first message that has to wait on, and returns why. It stays in `messages`, with
 /// those behind it.
-Outcome NameSink::give_all(const actors::AnyRef& to, std::vector<Parked>& messages) {
+Outcome NameSink::give_all(const actors::AnyRef& to, Queue& messages) {
   for (auto at = messages.begin(); at != messages.end(); ++at) {
     Envelope& envelope = at->message;
     const Outcome outcome = give(to, envelope);
@@ -553,7 +553,7 @@ Outcome NameSink::give_all(const actors::AnyRef& to, std::vector<Parked>& messag
 void NameSink::flush() {
   const NameDirectory::User sending{*this};
   for (;;) {
-    std::vector<Parked> messages;
+    Queue messages;
     actors::AnyRef to;
     {
       base::MutexLock lock{mutex()};
@@ -599,7 +599,7 @@ void NameSink::check_waiting(base::TimePoint planned) {
   const base::TimePoint now = system().clock().now();
   const base::TimePoint extended = directory_.waits_until_.load();
   base::TimePoint next = base::time_never;
-  std::vector<Parked> expired;
+  Queue expired;
   {
     base::MutexLock lock{mutex()};
     if (!waiting_ || waiting_->checks_at != planned) {
@@ -624,7 +624,7 @@ void NameSink::check_waiting(base::TimePoint planned) {
 
 bool NameSink::has_waiting(const std::function<bool(const actors::MessageBlock&)>& fits) const {
   base::MutexLock lock{mutex()};
-  return waiting_ && std::ranges::any_of(waiting_->queues, [&](const std::vector<Parked>& queue) {
+  return waiting_ && std::ranges::any_of(waiting_->queues, [&](const Queue& queue) {
            return std::ranges::any_of(queue, [&](const Parked& each) { return fits(*each.message); });
          });
 }

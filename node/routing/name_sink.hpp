@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "actors/actor_ref.hpp"
+#include "actors/message/block_allocator.hpp"
 #include "actors/message/message_sink.hpp"
 #include "base/clock.hpp"
 #include "base/mutex.hpp"
@@ -100,6 +101,7 @@ class NameSink final : public actors::CountedSink {
     base::TimePoint expires;  ///< here; what is passed on keeps its own deadline
     Origin origin;
   };
+  using Queue = actors::BlockVector<Parked>;
   struct Waiting {
     actors::AnyRef holder;
     bool is_noted = false;  ///< in the directory, as a sink with messages
@@ -108,8 +110,8 @@ class NameSink final : public actors::CountedSink {
     base::TimePoint checks_at = base::time_never;
     std::uint64_t check_timer = 0;
     std::string failure;  ///< see refuse()
-    std::array<std::vector<Parked>, 3> queues;
-    [[nodiscard]] std::vector<Parked>& queue(Origin of) {
+    std::array<Queue, 3> queues;
+    [[nodiscard]] Queue& queue(Origin of) {
       return queues[static_cast<std::size_t>(of)];
     }
     [[nodiscard]] std::size_t size() const {
@@ -128,10 +130,10 @@ class NameSink final : public actors::CountedSink {
   [[nodiscard]] Waiting& waiting();
   void settle();
   [[nodiscard]] bool can_pass() const;
-  [[nodiscard]] std::vector<Parked> take_waiting(
+  [[nodiscard]] Queue take_waiting(
       const std::function<bool(const Parked&)>& fits = nullptr);
   void park(actors::Envelope&& envelope, Origin origin);
-  void put_back(std::vector<Parked> messages);
+  void put_back(Queue messages);
 
   /// Whether a new sink would serve as well.
   [[nodiscard]] bool is_dispensable() const;
@@ -150,7 +152,7 @@ class NameSink final : public actors::CountedSink {
   base::Outcome after_refusal(base::Outcome outcome, const actors::AnyRef& holder,
                               actors::Envelope&& envelope, Origin origin);
   base::Outcome give(const actors::AnyRef& holder, actors::Envelope& envelope);
-  base::Outcome give_all(const actors::AnyRef& holder, std::vector<Parked>& messages);
+  base::Outcome give_all(const actors::AnyRef& holder, Queue& messages);
   [[nodiscard]] bool has_waiting(
       const std::function<bool(const actors::MessageBlock&)>& fits) const;
   void check_later(base::TimePoint time);

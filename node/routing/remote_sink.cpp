@@ -8,6 +8,7 @@
 #include "actors/actor_system.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/message/readable_types.hpp"
+#include "actors/state/job_messages.hpp"
 #include "base/log.hpp"
 #include "base/wire/record.hpp"
 #include "node/control_protocol.hpp"

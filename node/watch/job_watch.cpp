@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/cell/observer.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "actors/message/readable_types.hpp"
 #include "node/work/job_views.hpp"
 #include "node/work/work_selection.hpp"

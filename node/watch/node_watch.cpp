@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/cell/observer.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
 #include "node/watch/merging.hpp"

@@ -31,7 +31,12 @@ bool Stash::add(Envelope& message) {
 
 void Stash::put_first(Envelope message) {
   bytes_ += counted_bytes_of(*message);
-  messages_.push_front(std::move(message));
+  // An empty deque would allocate for its front, and free that again with the message.
+  if (messages_.empty()) {
+    messages_.push_back(std::move(message));
+  } else {
+    messages_.push_front(std::move(message));
+  }
   ++next_;
 }
 

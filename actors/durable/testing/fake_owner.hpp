@@ -179,7 +179,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   [[nodiscard]] const base::Clock& clock() const override { return time; }
   [[nodiscard]] base::Random& random() override { return random_; }
   [[nodiscard]] TurnPort port() override {
-    return {[](void* owner, base::ActorId, InTurn, std::function<void()>&& function) {
+    return {[](void* owner, base::ActorId, InTurn, BlockFunction<void()>&& function) {
               static_cast<FakeOwner*>(owner)->calls_.push_back(std::move(function));
             },
             this, id()};
@@ -253,7 +253,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   // Committer.
   [[nodiscard]] base::StateStore* store() const override { return &disk; }
   [[nodiscard]] bool is_erased() const override { return erased; }
-  void call_when_stored(std::function<void()> function, const AnyRef& /*behind*/ = {}) override {
+  void call_when_stored(BlockFunction<void()> function, const AnyRef& /*behind*/ = {}) override {
     when_stored_.push_back(std::move(function));
   }
   void skip_comparison() override {}
