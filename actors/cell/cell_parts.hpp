@@ -112,10 +112,10 @@ struct ActorCell::Parts {
   bool was_waiting = false;
   /// The code that runs is a coroutine after a co_await. Only for an actor with TROUPE_STATE.
   bool is_resuming = false;
-  /// The actor ends because it is idle.
-  bool sleeps = false;
-  bool sleeps_while_waiting = false;  ///< on a waiting list, although memory is not short
-  bool sleeps_with_others = false;    ///< see set_idle_time()
+  // These share a byte, because one more would cost each named actor 16.
+  bool sleeps : 1 = false;                ///< the actor ends because it is idle
+  bool sleeps_while_waiting : 1 = false;  ///< on a waiting list, although memory is not short
+  bool sleeps_with_others : 1 = false;    ///< see set_idle_time()
   /// Objects in a row that ended before their first message.
   std::uint32_t failed_starts = 0;
   /// Counts the objects of this actor.
