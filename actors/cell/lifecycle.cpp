@@ -391,7 +391,7 @@ void ActorCell::finish_stop() {
     hook(exit_reason(), proceed);
     has_thrown = false;
   };
-  call_outside(std::ref(call_hook));
+  call_outside(std::ref(call_hook));  // a copy of the closure would allocate
   if (has_thrown) {
     proceed();  // a second call does no harm
   }

@@ -23,7 +23,7 @@ void send_request(const AnyRef& to, Envelope message, base::Duration timeout, On
           {AskError::Kind::not_run, base::Outcome::mailbox_full, "too many asks are open"}));
     }
   };
-  ActorCell::call_outside(std::ref(send));
+  ActorCell::call_outside(std::ref(send));  // a copy of the closure would allocate
 }
 
 }  // namespace troupe::actors

@@ -15,9 +15,7 @@ Backlog::Backlog(WorkOwner& owner, std::function<void()> on_progress)
     : owner_(owner), on_progress_(std::move(on_progress)) {}
 
 Backlog::~Backlog() {
-  if (!lines_.empty()) {
-    drop("its sender ended while it waited for room");
-  }
+  drop("its sender ended while it waited for room");
 }
 
 void Backlog::send(const AnyRef& to, Envelope message) {

@@ -10,7 +10,6 @@
 
 #include "actors/actor.hpp"
 #include "actors/cell/tagged_outbox.hpp"
-#include "actors/message/block_allocator.hpp"
 #include "node/batch/batch_fences.hpp"
 #include "node/batch/batch_fields.hpp"
 #include "node/batch/job_feeder.hpp"
@@ -135,7 +134,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   PausedJobs& paused_ = feeder_.paused();
   Followers behind_;
   std::optional<base::WallTime> reminded_at_ = base::StateStore::never_due;  ///< empty: unknown
-  const std::shared_ptr<void> life_ = actors::make_shared_block<int>();
+  const std::shared_ptr<void> life_ = std::make_shared<int>();
   std::string obstacle_;  ///< why jobs wait or are repeated
   base::TimePoint next_look_{};
   std::uint64_t begun_at_last_wake_ = 0;  ///< see JobLoad::begun

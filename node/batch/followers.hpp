@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "actors/message/block_allocator.hpp"
 #include "node/batch/batch_standing.hpp"
 #include "node/batch/paged_log.hpp"
 
@@ -83,7 +82,7 @@ class Followers {
   base::Duration pause_ = pause_min;
   base::WallTime pauses_until_{};
   base::WallTime looks_at_{};
-  const std::shared_ptr<void> life_ = actors::make_shared_block<int>();
+  const std::shared_ptr<void> life_ = std::make_shared<int>();
 };
 
 }  // namespace troupe::node

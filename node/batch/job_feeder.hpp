@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "actors/cell/tagged_outbox.hpp"
-#include "actors/message/block_allocator.hpp"
 #include "actors/observe/work_book.hpp"
 #include "node/batch/batch_fields.hpp"
 #include "node/batch/batch_window.hpp"
@@ -79,7 +78,7 @@ class JobFeeder {
   StoredCount paused_count_;
   std::size_t jobs_a_page_ = PagedLog::page_records_max;  ///< at the last read
   /// The store may answer after a restart has replaced this object.
-  const std::shared_ptr<void> life_ = actors::make_shared_block<int>();
+  const std::shared_ptr<void> life_ = std::make_shared<int>();
   bool is_feeding_ = false;
   bool were_paused_jobs_last_ = false;
 };

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "actors/actor.hpp"
-#include "actors/message/block_allocator.hpp"
 #include "node/batch/batch_fields.hpp"
 
 namespace troupe::node {
@@ -44,7 +43,7 @@ class ResultReaders {
   const BatchFields& batch_;
   const std::function<control::BatchStatus()> status_;
   std::vector<Reader> waiting_;
-  const std::shared_ptr<void> life_ = actors::make_shared_block<int>();
+  const std::shared_ptr<void> life_ = std::make_shared<int>();
 };
 
 }  // namespace troupe::node

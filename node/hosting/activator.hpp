@@ -31,6 +31,7 @@ class Activator {
   /// Runs on the cluster thread, after the user's hook. `proceed` tells the watchers.
   using OnExit = std::function<void(const std::string& name, const actors::ExitReport&,
                                     const std::function<void()>& proceed)>;
+  /// Valid only during activate(), because it refers to the values of its caller.
   struct Order {
     const std::string& name;
     const std::string& kind;

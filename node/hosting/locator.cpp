@@ -42,6 +42,7 @@ std::string Locator::slot_of(const std::string& name) const {
 }
 
 void Locator::start_for_message(const std::string& name) {
+  // A plain capture would be const, and each move of the closure would copy it.
   loop_.post([this, own = name] { reach(own); });
 }
 
