@@ -1,8 +1,8 @@
 # Tests with more than one node: simulated ones, and real processes.
-foreach(folder harness sim process all-features door fuzz releases stores watching)
+foreach(folder harness sim places process all-features door fuzz releases stores watching)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
-    if(NOT folder MATCHES "^(harness|sim)$")
+    if(NOT folder MATCHES "^(harness|sim|places)$")
       set_property(DIRECTORY ${folder} APPEND PROPERTY LABELS long)  # for ./bootstrap test-long
     endif()
   endif()
