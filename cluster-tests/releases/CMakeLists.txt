@@ -98,7 +98,7 @@ function(release_example variable release name)
     target_link_libraries(${target} PRIVATE troupe::testing GTest::gtest_main)
     release_test(${release}.${name} ${target})
   elseif(NOT name MATCHES
-      "^(auction|bank|chat|compute|fleet|jobs|orders|plugin|sql_table|tiles|worker|tutorial-.*)$")
+      "^(auction|bank|chat|compute|fleet|jobs|kmeans|media|orders|plugin|senders|sql_table|tiles|worker|tutorial-.*)$")
     # The others do not end by themselves.
     release_test(${release}.${name} ${target} --name ${name} --listen tcp://127.0.0.1:0)
   endif()
@@ -173,15 +173,21 @@ release_test(40a0e1f.interface release-40a0e1f-fixture interface --name reader
 set_tests_properties(release.40a0e1f.interface PROPERTIES
   ENVIRONMENT_MODIFICATION PATH=path_list_prepend:$<TARGET_FILE_DIR:troupe>)
 
+pin_release(dc6bdce 2ba9d4eab46b705a9cb1e831eb4111f2ff36d67a4218c07ec38a3c18b9b38cf7)
+release_test(dc6bdce.interface ${CMAKE_CURRENT_SOURCE_DIR}/open_store empty
+  ${CMAKE_CURRENT_BINARY_DIR}/dc6bdce $<TARGET_FILE:release-dc6bdce-fixture> $<TARGET_FILE:troupe>)
+
 function(release_python name package program)
   release_test(${name} /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/python_package.test.py
     ${package} ${program})
   set_tests_properties(release.${name} PROPERTIES ENVIRONMENT
     "PYTHONPATH=${PROJECT_SOURCE_DIR}/cluster-tests/stores;TROUPE_BIN=$<TARGET_FILE_DIR:trouped>")
 endfunction()
-set(folder ${CMAKE_CURRENT_BINARY_DIR}/40a0e1f)
-release_python(40a0e1f.python ${PROJECT_SOURCE_DIR}/clients/python ${folder}/fixture.py)
-release_python(40a0e1f.python-client ${folder}/python ${folder}/fixture.py)
+foreach(release 40a0e1f dc6bdce)
+  set(folder ${CMAKE_CURRENT_BINARY_DIR}/${release})
+  release_python(${release}.python ${PROJECT_SOURCE_DIR}/clients/python ${folder}/fixture.py)
+  release_python(${release}.python-client ${folder}/python ${folder}/fixture.py)
+endforeach()
 
 # For `./bootstrap roll`.
 add_executable(roll-node roll_node.cpp)

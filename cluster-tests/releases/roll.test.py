@@ -15,7 +15,6 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
 import troupe
@@ -371,7 +370,7 @@ class OnPostgres(Promises, StoreTest):
 
 
 class BesideAnOldNode(StoreTest):
-    def test_the_shell_and_http_refuse_what_it_would_ignore(self):
+    def test_the_shell_and_http_take_delays_and_schedules(self):
         old = Node(self, "n1", "--store", "s", OLD, program=NODES[OLD]).ready()
         flags = ["--store", "s", "--seeds", old.address(), "--http", "127.0.0.1:0"]
         new = Node(self, "n2", *flags, NEW, program=NODES[NEW]).ready()
@@ -388,17 +387,15 @@ class BesideAnOldNode(StoreTest):
                 ),
             ):
                 done = node.command(*line)
-                self.assertEqual(done.returncode, 76, done.stderr)
+                self.assertEqual(done.returncode, 0, done.stderr)
             for route, fields in [
-                ("batches", {"id": name, "delay": "1h"}),
-                ("schedules", {"name": name, "cron": "0 3 * * *"}),
+                ("batches", {"id": f"web-{name}", "delay": "1h"}),
+                ("schedules", {"name": f"web-{name}", "cron": "0 3 * * *"}),
             ]:
                 body, headers = json.dumps(jobs | fields), {"Content-Type": "application/json"}
-                with self.assertRaises(HTTPError) as refusal:
-                    urlopen(Request(f"{door}/v1/{route}?timeout=30s", body.encode(), headers))
-                with refusal.exception as answer:
-                    problem = json.load(answer)
-                self.assertEqual(problem["code"], "version_mismatch", problem)
+                request = Request(f"{door}/v1/{route}?timeout=30s", body.encode(), headers)
+                with urlopen(request) as answer:
+                    self.assertIn(f"web-{name}", answer.read().decode())
 
 
 unittest.main()

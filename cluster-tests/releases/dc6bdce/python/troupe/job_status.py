@@ -1,0 +1,130 @@
+"""What the cluster tells of one job, and of the failures of a batch."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+from datetime import datetime, timezone
+from typing import Any
+
+from troupe import protocol
+from troupe.conversions import Convert
+
+UTC = timezone.utc  # noqa: UP017, because Python 3.9 has no datetime.UTC
+
+
+@dataclass(frozen=True)
+class JobAttempt:
+    """One attempt that has ended.
+
+    `outcome` is "succeeded", "failed", "refused", "timed_out", "lost" or "cancelled". `node` may
+    also be the process of a worker in Python. `output` is the end of what a command has printed.
+    """
+
+    number: int  # from 1, and again after a retry
+    outcome: str
+    node: str
+    began: datetime | None
+    ended: datetime
+    why: str
+    output: str
+    is_before_retry: bool
+
+
+@dataclass(frozen=True)
+class JobStatus:
+    """One job of a batch, in any state.
+
+    `state` is "scheduled" or "blocked" (see `BatchStart`), "waiting", "running", "failing" (it will
+    be tried again) or "paused", and at the end "succeeded", "failed" or "cancelled". `node` and
+    `began` are those of the attempt that runs, or else of the last one. `reply`, `reason`, `why`
+    and `code` are as in `BatchResult`.
+    """
+
+    id: str
+    state: str
+    key: str
+    attempt: int
+    attempts_max: int  # 0: no limit
+    node: str
+    began: datetime | None
+    ended: datetime | None
+    next_time: datetime | None  # the end of its delay or backoff
+    progress_done: int
+    progress_total: int
+    is_cancelled: bool  # but it has not ended yet
+    attempts: tuple[JobAttempt, ...]  # the first one and the last four
+    omitted_attempts: int
+    input: Any  # the fields of its message; None once it has succeeded
+    is_input_cut: bool  # its large fields are left out
+    reply: Any
+    reason: str
+    why: str
+    code: str
+    checkpoint_bytes: int = 0
+
+    @property
+    def has_ended(self) -> bool:
+        return self.state in ("succeeded", "failed", "cancelled")
+
+
+@dataclass(frozen=True)
+class JobFailures:
+    """The failed attempts of a batch's ended jobs whose texts differ at most in their numbers."""
+
+    text: str  # with "#" for the numbers, if they differ
+    example: str
+    job: str  # the id of the example
+    attempts: int
+    jobs: int  # that have failed for good with it
+    last: str  # a time of ISO 8601. As a text, it lets json.dumps() take asdict() of a progress
+    nodes: dict[str, int] = field(hash=False)  # the attempts by node, the most first
+
+
+def time_of(text: str) -> datetime:
+    """Nodes write UTC with up to nine decimals, which older Pythons do not read."""
+    *whole, decimals = [*re.findall(r"\d+", text), ""][:7]
+    year, month, day, hour, minute, second = map(int, whole)
+    micros = int(decimals.ljust(6, "0")[:6])
+    return datetime(year, month, day, hour, minute, second, micros, UTC)
+
+
+def time_or_none(text: str | None) -> datetime | None:
+    return time_of(text) if text else None
+
+
+def outcome_of(row: dict[str, Any], convert: Convert) -> dict[str, Any]:
+    """The fields that a result and a job share."""
+    reason, why, reply = row["reason"], row["why"], None
+    try:
+        if row["reply"] and not reason:
+            reply = convert(protocol.read(row["reply"]))
+    except (ValueError, RecursionError) as error:  # a loop goes on with the other results
+        reason, why = "reply_dropped", str(error)
+    code = protocol.word(protocol.CODES, row["code"]) if reason == "refused" else ""
+    return {"reply": reply, "reason": reason, "why": why, "code": code}
+
+
+def attempt_of(row: dict[str, Any]) -> JobAttempt:
+    fields = {name: row[name] for name in JobAttempt.__dataclass_fields__}
+    fields["began"], fields["ended"] = time_or_none(row["began"]), time_of(row["ended"])
+    return JobAttempt(**fields)
+
+
+def job_of(row: dict[str, Any], convert: Convert) -> JobStatus:
+    fields = row | outcome_of(row, convert)
+    fields.setdefault("checkpoint_bytes", 0)
+    fields |= {name: time_or_none(row[name]) for name in ("began", "ended", "next_time")}
+    fields |= {"progress_done": row["done"], "progress_total": row["total"]}
+    fields["attempts"] = tuple(map(attempt_of, row["attempts"]))
+    try:
+        fields["input"] = protocol.read(row["input"]) if row["input"] else None
+    except ValueError:  # that may be why the job has failed, so its attempts must still be shown
+        fields |= {"input": None, "is_input_cut": True}
+    return JobStatus(**{name: fields[name] for name in JobStatus.__dataclass_fields__})
+
+
+def failures_of(row: dict[str, Any]) -> JobFailures:
+    fields = {name: row[name] for name in JobFailures.__dataclass_fields__}
+    fields["nodes"] = {one["node"]: one["count"] for one in row["nodes"]}
+    return JobFailures(**fields)

@@ -1,0 +1,181 @@
+"""Checks messages against what the cluster says about their receivers."""
+
+from __future__ import annotations
+
+import difflib
+import reprlib
+import warnings
+from collections.abc import Collection, Set
+from datetime import datetime, timedelta
+from typing import Any, NamedTuple
+
+from troupe.conversions import Convert, unchanged, with_floats, with_text_keys
+from troupe.errors import Mistyped, UnknownFieldWarning
+from troupe.wire_forms import check_zone, unwrapped
+
+KINDS_MAX = 4096
+WARNINGS_MAX = 4096
+TYPO_LIKENESS_MIN = 0.75  # of difflib: two swapped letters in a word of four
+
+RANGES = {"int": (-(2**63), 2**63)}
+RANGES.update({f"int{bits}": (-(2 ** (bits - 1)), 2 ** (bits - 1)) for bits in (8, 16, 32)})
+RANGES.update({f"uint{bits}": (0, 2**bits) for bits in (8, 16, 32, 64)})
+CLASSES: dict[str, tuple[type, ...]] = {
+    "bool": (bool,),
+    "float": (float, int),
+    "float32": (float, int),
+    "string": (str,),
+    "bytes": (bytes, bytearray, memoryview),
+    "duration": (str, int, timedelta),
+    "time": (str, int, datetime),
+}
+FORMS = {
+    "duration": "; give a timedelta, a text such as '10m', or an int of nanoseconds",
+    "time": "; give an aware datetime, '2026-12-03T12:25:35Z', or an int of nanoseconds since 1970",
+}
+
+
+def closest(word: object, choices: Collection[str], likeness_min: float = 0.6) -> str:
+    """The choice that is most like the word, in any case; empty if none is like enough."""
+    by_lower_case = {choice.lower(): choice for choice in choices}
+    close = difflib.get_close_matches(str(word).lower(), by_lower_case, 1, likeness_min)
+    return by_lower_case[close[0]] if close else ""
+
+
+def hint(word: object, choices: Collection[str]) -> str:
+    if close := closest(word, choices):
+        return f"did you mean '{close}'?"
+    return f"it has {', '.join(choices) or 'none'}"
+
+
+class Conversion(NamedTuple):
+    """What the fields of a message need before they are sent, and its reply after it has come."""
+
+    fields: Convert = unchanged
+    reply: Convert = unchanged
+
+
+AS_IS = Conversion()
+
+
+class Kind:
+    """The messages of a kind of actors. One without messages, such as a worker, takes anything."""
+
+    def __init__(self, row: dict[str, Any]) -> None:
+        self._messages = {one["name"]: one.get("reply", "") for one in row.get("messages", ())}
+        self._conversions: dict[str, Conversion] = {}
+        self._structs = {
+            struct["name"]: {field["name"]: field["type"] for field in struct["fields"]}
+            for struct in row.get("structs", ())
+        }
+
+    def conversion(self, message: str) -> Conversion:
+        if message not in self._conversions and message in self._messages:
+            self._conversions[message] = Conversion(
+                with_text_keys(self._structs, message),
+                with_floats(self._structs, self._messages[message]),
+            )
+        return self._conversions.get(message, AS_IS)
+
+    def mistake(self, actor: str, message: str, fields: object, ignored: set[str]) -> str:
+        """What is wrong with a message; empty if it fits.
+
+        Adds a text to `ignored` for each unknown field that is no typo.
+        """
+        if message in self._messages:
+            mistake = self._misfit(message, fields, ignored) if fields else ""
+            return mistake and message + mistake
+        if self._messages:
+            return f"'{actor}' has no message '{message}'; {hint(message, self._messages)}"
+        return ""
+
+    def _misfit(self, wanted: str, value: Any, ignored: set[str]) -> str:
+        """The path inside `value` and its fault, or empty. Types with their own codec pass."""
+        given, value = value, unwrapped(value)
+        if wanted == "time":
+            check_zone(value)
+            if isinstance(value, str):
+                value = given  # a text that was made of it, as of NumPy's times, has no zone
+        if wanted in RANGES:
+            low, end = RANGES[wanted]
+            fits = isinstance(value, int) and type(value) is not bool and low <= value < end
+        elif wanted in CLASSES:
+            fits = isinstance(value, CLASSES[wanted])
+            fits = fits and (type(value) is bool) == (wanted == "bool")
+        elif wanted in self._structs:
+            if isinstance(value, dict):
+                return self._misfit_of_fields(wanted, value, ignored)
+            fits = isinstance(value, (list, tuple))  # fields by position
+        else:
+            outer, _, inner = wanted[:-1].partition("<")
+            if outer == "optional":
+                return "" if value is None else self._misfit(inner, given, ignored)
+            if outer not in ("list", "map"):
+                return ""
+            fits = isinstance(value, dict if outer == "map" else (list, tuple, Set))
+            if fits:
+                for key, item in value.items() if outer == "map" else enumerate(value):
+                    if misfit := self._misfit(inner, item, ignored):
+                        return f"[{reprlib.repr(key)}]{misfit}"
+        if fits:
+            return ""
+        return f" must be {wanted}, not {reprlib.repr(given)}{FORMS.get(wanted, '')}"
+
+    def _misfit_of_fields(self, struct: str, fields: dict[str, Any], ignored: set[str]) -> str:
+        types = self._structs[struct]
+        for name, value in fields.items():
+            if name not in types:
+                # Nodes skip unknown fields, and released programs send whole records. Only a typo
+                # does harm: the field that it stands for would get its default.
+                lack = f" has no field {reprlib.repr(name)}"
+                if meant := closest(name, types.keys() - fields.keys(), TYPO_LIKENESS_MIN):
+                    return f"{lack}; did you mean '{meant}'?"
+                known = ", ".join(types) or "none"
+                ignored.add(f"{struct}{lack}, so the actor ignores it; it has {known}")
+            elif misfit := self._misfit(types[name], value, ignored):
+                return f".{name}{misfit}"
+        return ""
+
+
+class Schemas:
+    """The kinds that a client has met, by name or pattern. Holds at most KINDS_MAX.
+
+    Only a fresh description refuses a message or warns of it, because a remembered one may be of an
+    older program. Each warning comes once, and none after WARNINGS_MAX.
+    """
+
+    def __init__(self) -> None:
+        self._kinds: dict[str, Kind] = {}
+        self._warned: set[str] = set()
+
+    def known_fit(self, actor: str, message: str, fields: object) -> Conversion | None:
+        """The conversion of a message that is known to fit. After None, call `check`."""
+        kind, parent = self._kinds.get(actor), actor
+        while kind is None and (parent := parent.rpartition("/")[0]):
+            kind = self._kinds.get(parent + "/*")
+        ignored: set[str] = set()
+        if kind is None or kind.mistake(actor, message, fields, ignored):
+            return None
+        is_told = ignored <= self._warned or len(self._warned) >= WARNINGS_MAX
+        return kind.conversion(message) if is_told else None
+
+    def check(
+        self, description: dict[str, Any], actor: str, message: str, fields: object
+    ) -> Conversion:
+        """Remembers the reply to `Describe`. Raises Mistyped if the message does not fit it."""
+        if len(self._kinds) >= KINDS_MAX:
+            self._kinds.clear()
+        pattern, row = description["where"]["kind"], description["kind"]
+        is_pattern = pattern.endswith("/*") and actor.startswith(pattern[:-1])
+        kind = Kind(row)
+        if not is_pattern:
+            self._kinds[actor] = kind
+        elif row["messages"]:  # else the node that knows them did not answer
+            self._kinds[pattern] = kind
+        ignored: set[str] = set()
+        if mistake := kind.mistake(actor, message, fields, ignored):
+            raise Mistyped(mistake)
+        for text in sorted(ignored - self._warned)[: WARNINGS_MAX - len(self._warned)]:
+            warnings.warn(text, UnknownFieldWarning, stacklevel=4)  # the caller of Client.ask
+            self._warned.add(text)  # not reached if a filter makes the warning an error
+        return kind.conversion(message)

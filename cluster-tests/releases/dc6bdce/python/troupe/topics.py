@@ -1,0 +1,127 @@
+"""Listening to a topic."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import time
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from dataclasses import dataclass
+from typing import Any
+
+from troupe import protocol
+from troupe.errors import TroupeError
+from troupe.steps import Repetition, repetition_after
+
+WAIT_MS = 10_000  # for the next message, before the node is asked again
+LISTEN_S = WAIT_MS / 1000 + 2
+RETRY_S = 0.2
+QUIET_S = 3  # of an outage, before the log tells of it
+REMINDER_S = 60
+
+log = logging.getLogger("troupe")
+
+
+@dataclass(frozen=True)
+class Published:
+    """A message of a topic: the name of its struct, and its fields."""
+
+    message: str
+    fields: dict[str, Any]
+
+
+@dataclass(frozen=True)
+class Missed:
+    """A gap in a topic's messages. `count` is None if nobody knows how many, perhaps none."""
+
+    count: int | None
+
+
+def items_of(reply: dict[str, Any]) -> Iterator[Published | Missed]:
+    if reply["missed"]:
+        yield Missed(reply["missed"] if reply["missed"] > 0 else None)
+    for heard in reply["messages"]:
+        try:
+            fields = protocol.read(heard["body"])
+        except ValueError as error:  # one faulty publisher must not end each subscriber's loop
+            log.warning("a published %s is skipped: %s", heard["message"], error)
+            yield Missed(1)
+        else:
+            yield Published(heard["message"], fields)
+
+
+def is_lasting(error: TroupeError) -> bool:
+    return repetition_after(error, may_run_twice=True, is_served=True) is Repetition.NEVER
+
+
+class Outage:
+    """Logs why a subscription gets nothing: once that has lasted, and then once a minute."""
+
+    def __init__(self, topic: str) -> None:
+        self._topic = topic
+        self._log_at: float | None = None
+        self._is_logged = False
+
+    def note(self, error: TroupeError) -> None:
+        now = time.monotonic()
+        if self._log_at is None:
+            self._log_at = now + QUIET_S
+        if now >= self._log_at:
+            self._log_at, self._is_logged = now + REMINDER_S, True
+            log.warning("the subscription to '%s' is cut off; trying on: %s", self._topic, error)
+
+    def end(self) -> None:
+        if self._is_logged:
+            log.warning("the subscription to '%s' is connected again", self._topic)
+        self._log_at, self._is_logged = None, False
+
+
+def follow(control: Callable[..., Any], topic: str, after: str) -> Iterator[Published | Missed]:
+    """The messages behind the cursor `after`. `control` asks the control service."""
+    listen = {"topic": topic, "after": after, "wait_ms": WAIT_MS}
+    outage = Outage(topic)
+    while True:
+        try:
+            reply = control("Listen", listen, LISTEN_S)
+        except TroupeError as error:
+            if is_lasting(error):
+                raise
+            outage.note(error)
+            time.sleep(RETRY_S)
+        else:
+            outage.end()
+            listen["after"] = reply["next"]
+            yield from items_of(reply)
+
+
+class Subscription(AsyncIterator["Published | Missed"]):
+    """Like `follow`, for asyncio. Unlike a generator, it goes on after a cancelled wait."""
+
+    def __init__(
+        self,
+        control: Callable[..., Awaitable[Any]],
+        topic: str,
+        after: str,
+        is_closed: Callable[[], bool],
+    ) -> None:
+        self._control = control
+        self._is_closed = is_closed
+        self._listen = {"topic": topic, "after": after, "wait_ms": WAIT_MS}
+        self._items: Iterator[Published | Missed] = iter(())
+        self._outage = Outage(topic)
+
+    async def __anext__(self) -> Published | Missed:
+        while (item := next(self._items, None)) is None:
+            if self._is_closed():
+                raise StopAsyncIteration
+            try:
+                reply = await self._control("Listen", self._listen, LISTEN_S)
+            except TroupeError as error:
+                if is_lasting(error):
+                    raise
+                self._outage.note(error)
+                await asyncio.sleep(RETRY_S)
+            else:
+                self._outage.end()
+                self._listen["after"], self._items = reply["next"], items_of(reply)
+        return item
