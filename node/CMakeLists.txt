@@ -11,7 +11,8 @@ troupe_module(node
     hosting/child_work.hpp hosting/drain_pacer.hpp hosting/name_pages.hpp
     control/conditions.hpp process/build_id.hpp
     hosting/handover.hpp hosting/hosting.hpp hosting/locator.hpp hosting/orders.hpp
-    hosting/pools.hpp hosting/rebalancer.hpp hosting/run_after.hpp hosting/supervision.hpp
+    hosting/pools.hpp hosting/rebalancer.hpp hosting/run_after.hpp hosting/silent_peers.hpp
+    hosting/supervision.hpp
     hosting/tree_supervisor.hpp hosting/waker.hpp hosting/waiting_lists.hpp
     hosting/place_index.hpp hosting/unheard_runs.hpp hosting/worker_roster.hpp hosting/worker_runs.hpp
     hosting/worker_sites.hpp
@@ -182,7 +183,7 @@ if(TARGET node-tests)
   troupe_tests(hosting-tests
     SOURCES
       hosting/activator.test.cpp hosting/catalog.test.cpp hosting/claims.test.cpp
-      hosting/drainer.test.cpp hosting/handover.test.cpp hosting/hosting.test.cpp
+      hosting/drainer.test.cpp hosting/handover.test.cpp hosting/silent_peers.test.cpp hosting/hosting.test.cpp
       hosting/locator.test.cpp hosting/orders.test.cpp hosting/tree_supervisor.test.cpp
       hosting/waiting_lists.test.cpp
       hosting/waker.test.cpp hosting/worker_roster.test.cpp hosting/worker_runs.test.cpp

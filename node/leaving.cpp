@@ -24,7 +24,8 @@ constexpr base::Duration arrivals_wait = std::chrono::milliseconds{100};
 constexpr base::Duration hand_over_time = std::chrono::seconds{2};
 /// How long a leaving node waits for answers to its own asks, and for names that no node hosts.
 constexpr base::Duration answers_wait_max = std::chrono::seconds{5};
-constexpr base::Duration acknowledgements_wait_max = std::chrono::milliseconds{linger_ms};
+/// For what is sent after the work is done, or to a node that is silent.
+constexpr base::Duration late_messages_wait_max = std::chrono::milliseconds{linger_ms};
 constexpr base::Duration answers_poll = std::chrono::milliseconds{5};
 constexpr std::size_t names_told_max = 100;
 
@@ -104,17 +105,65 @@ void NodeCore::await_answers() {
   const bool has_work = crews_.is_busy() || has_awaited_result ||
                         hosting_.is_handing_over() ||
                         names_.open_relays() > 0 || std::ranges::any_of(awaited, can_arrive);
-  const bool may_have_work = router_.open_requests() > 0 || names_.parked() > 0;
+  const bool may_have_work =
+      router_.open_requests() > hosting_.handover().open_requests() || names_.parked() > 0;
   const bool is_done = !has_work && !(may_have_work && is_patient);
   work_done_at_ = is_done ? std::min(work_done_at_, clock_.now()) : base::time_never;
-  // The others drop what comes from a node that has departed, so its last messages must have
-  // arrived before (G12). The wait has a bound, because an actor may send for ever.
-  if (has_left_ || (is_done && (!router_.has_unacknowledged() ||
-                                clock_.now() - work_done_at_ >= acknowledgements_wait_max))) {
+  if (!is_done) {
+    queued_when_done_.clear();
+  }
+  if (has_left_ ||
+      (has_everything_arrived() &&
+       (!router_.has_unacknowledged() || clock_.now() - work_done_at_ >= late_messages_wait_max))) {
     finish_leave();
     return;
   }
   (void)system_.timers().add(clock_.now() + answers_poll, [this] { await_answers(); });
+}
+
+/// The others drop what comes from a node that has departed, so its last messages must have arrived
+/// before, however slow the link is (G12). Later ones do not count, because an actor that is not
+/// drained may send for ever.
+bool NodeCore::has_everything_arrived() {
+  if (work_done_at_ == base::time_never) {
+    return false;
+  }
+  bool has_arrived = true;
+  for (const base::NodeId& member : hosting_.handover().heard_members()) {
+    if (const auto sink = router_.find(member)) {
+      if (sink->waiting_answers() > 0) {
+        queued_when_done_.erase(member);
+        has_arrived = false;
+        continue;
+      }
+      const transport::LinkProgress link = sink->progress();
+      const auto queued = queued_when_done_.try_emplace(member, link.queued_bytes).first;
+      has_arrived = has_arrived && link.acknowledged_bytes >= queued->second;
+    }
+  }
+  return has_arrived;
+}
+
+void NodeCore::add_unfinished_transfers(std::map<std::string, std::uint32_t>& cut_off) {
+  Handover& handover = hosting_.handover();
+  std::set<base::NodeId> unfinished = handover.unfinished_with();
+  unfinished.merge(handover.failed_holders());
+  if (!has_everything_arrived()) {
+    for (const base::NodeId& member : handover.heard_members()) {
+      const auto sink = router_.find(member);
+      const transport::LinkProgress link = sink ? sink->progress() : transport::LinkProgress{};
+      const auto queued = queued_when_done_.find(member);
+      if (const std::uint64_t count = link.open_tells + (sink ? sink->waiting_answers() : 0)) {
+        cut_off["messages on their way to " + member.name] = static_cast<std::uint32_t>(count);
+      } else if (queued != queued_when_done_.end() && link.acknowledged_bytes < queued->second) {
+        unfinished.insert(member);  // requests and replies
+      }
+    }
+  }
+  // Only the other node knows how many messages it has sent. It counts them as dead letters.
+  for (const base::NodeId& member : unfinished) {
+    cut_off["the handover with " + member.name] = 1;
+  }
 }
 
 void NodeCore::finish_leave() {
@@ -195,6 +244,7 @@ std::uint32_t NodeCore::add_cut_off(control::DrainReply& reply) {
   if (const std::size_t relays = names_.open_relays()) {
     cut_off["replies to forwarded requests"] = static_cast<std::uint32_t>(relays);
   }
+  add_unfinished_transfers(cut_off);
   for (const auto& [name, count] : cut_off) {
     cut_off_count += count;
     if (reply.names_left.size() < names_told_max &&

@@ -196,6 +196,8 @@ class NodeCore final : public RouterListener {
   // Cluster thread: leaving, in leaving.cpp
   void on_drained(std::uint64_t moved);
   void await_answers();
+  [[nodiscard]] bool has_everything_arrived();
+  void add_unfinished_transfers(std::map<std::string, std::uint32_t>& cut_off);
   void finish_leave();
   [[nodiscard]] control::DrainReply account() const;
   std::uint32_t add_cut_off(control::DrainReply& reply);
@@ -246,6 +248,8 @@ class NodeCore final : public RouterListener {
   base::TimePoint leave_since_;
   /// Since then, the drain waits only for acknowledgements.
   base::TimePoint work_done_at_ = base::time_never;
+  /// The bytes that the link to each member had taken at that time.
+  std::map<base::NodeId, std::uint64_t> queued_when_done_;
   std::vector<Hosting::Movable> held_at_leave_;
   /// Messages that no new holder took.
   std::size_t messages_left_ = 0;

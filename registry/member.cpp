@@ -60,6 +60,11 @@ bool does_host(const Member& member, std::string_view kind) {
          std::find(member.hosts.begin(), member.hosts.end(), kind) != member.hosts.end();
 }
 
+bool is_label_of_all(const std::vector<Member>& members, const std::string& label) {
+  return std::ranges::all_of(
+      members, [&](const Member& each) { return !is_live(each) || each.labels.contains(label); });
+}
+
 bool is_older(const base::NodeId& a, const base::NodeId& b) {
   return std::tie(a.incarnation, a.name) < std::tie(b.incarnation, b.name);
 }

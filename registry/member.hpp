@@ -46,6 +46,8 @@ struct Member {
 inline constexpr const char* weight_label = "troupe/weight";
 /// A node with this label knows waiting lists, and the jobs that pause outside of a batch's outbox.
 inline constexpr const char* lists_label = "troupe/lists";
+/// A node with this label keeps its messages through a long handover, and restarts subtrees.
+inline constexpr const char* subtrees_label = "troupe/subtrees";
 inline constexpr std::uint32_t weight_max = 100;
 /// From 1 to weight_max. 0 for a node that knows neither weights nor moves by load.
 [[nodiscard]] std::uint32_t weight_of(const Member& member);
@@ -58,6 +60,8 @@ inline constexpr std::uint32_t weight_max = 100;
 [[nodiscard]] bool is_placeable(const Member& member);
 /// Whether the member can start actors of this kind. Every member can of the kind "".
 [[nodiscard]] bool does_host(const Member& member, std::string_view kind);
+/// Whether each member that is_live() has this label.
+[[nodiscard]] bool is_label_of_all(const std::vector<Member>& members, const std::string& label);
 /// Whether `a` is older than `b`: it has the lower incarnation, or the same one and the lower name.
 [[nodiscard]] bool is_older(const base::NodeId& a, const base::NodeId& b);
 /// The oldest member that is not leaving, or, if all are leaving, the oldest one.

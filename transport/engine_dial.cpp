@@ -337,11 +337,13 @@ void Engine::tick_dials(base::TimePoint now) {
     wake_at(peer == nullptr ? dial.wanted_until : base::time_never);
     for (std::size_t lane = 0; lane < lane_count; ++lane) {
       Line& line = dial.lines[lane];
-      const auto waiting_since = peer == nullptr || line.state != LineState::established
-                                     ? base::time_never
-                                     : peer->lanes[lane].waiting_since();
-      const bool is_silent =
-          waiting_since != base::time_never && waiting_since + options_.silence_timeout <= now;
+      const auto silent_at = peer == nullptr || line.state != LineState::established
+                                 ? base::time_never
+                                 : peer->lanes[lane].silent_at(options_.silence_timeout);
+      const bool is_silent = silent_at <= now;
+      if (is_silent && now - peer->heard_at < options_.silence_timeout / 2) {
+        peer->lanes[lane].note_stall();
+      }
       if (line.state == LineState::waiting && line.at <= now) {
         open_line(dial, lane, now);
       } else if (line.at <= now || is_silent) {
@@ -353,8 +355,8 @@ void Engine::tick_dials(base::TimePoint now) {
                                     ? "connected, but no welcome came"
                                     : dial.claimed.name + " answered, but did not connect in turn"};
         fail_line(dial, lane, error, now);
-      } else if (waiting_since != base::time_never) {
-        wake_at(waiting_since + options_.silence_timeout);
+      } else {
+        wake_at(silent_at);
       }
       wake_at(line.at);
     }

@@ -211,6 +211,8 @@ void Engine::on_batch(const ConnectionId& connection, Inbound& inbound, base::By
   Session& session = peer.lanes[header.lane];
   const Session::Received received = session.receive(header, frame.size(), now);
   peer.clock_offset.note(header.sent, now, received.asked);
+  session.note_made(header.sent + peer.clock_offset.get(), now);
+  peer.link->count_heard_frame();
   if (received.acknowledges_unsent) {
     count(counters_.frames_malformed);
   }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -97,8 +98,13 @@ class PeerLink final : public Link, public std::enable_shared_from_this<PeerLink
     return flush(Lane::data, data_.push(record, Room::of_notices));
   }
   [[nodiscard]] std::vector<base::Bytes> take_unsent() override;
-  [[nodiscard]] bool has_unacknowledged() const override { return data_.bytes() > 0; }
+  [[nodiscard]] LinkProgress progress() const override {
+    LinkProgress all = data_.progress();
+    all.heard_frames = heard_frames_.load(std::memory_order_relaxed);
+    return all;
+  }
 
+  void count_heard_frame() { heard_frames_.fetch_add(1, std::memory_order_relaxed); }
   [[nodiscard]] Outbox& outbox(Lane lane) { return lane == Lane::control ? control_ : data_; }
 
  private:
@@ -116,6 +122,7 @@ class PeerLink final : public Link, public std::enable_shared_from_this<PeerLink
   const std::shared_ptr<Doorbell> doorbell_;
   Outbox control_;
   Outbox data_;
+  std::atomic<std::uint64_t> heard_frames_{0};
 };
 
 }  // namespace troupe::transport

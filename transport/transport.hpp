@@ -56,6 +56,14 @@ struct Outgoing {
   }
 };
 
+/// How far a link has come since it began.
+struct LinkProgress {
+  std::uint64_t queued_bytes = 0;        ///< on the data lane
+  std::uint64_t acknowledged_bytes = 0;  ///< of those
+  std::uint64_t open_tells = 0;          ///< messages without a reply that are not acknowledged
+  std::uint64_t heard_frames = 0;        ///< from the peer, on both lanes
+};
+
 /// Sends records to one incarnation of a peer, also when connections break. An accepted record is
 /// delivered exactly once and in order on its lane, or returned by FrameSink::on_undelivered.
 ///
@@ -81,8 +89,7 @@ class Link {
   /// Ends put(), and returns the records for the data lane that no connection has carried, frame by
   /// frame. Nobody else reports them.
   [[nodiscard]] virtual std::vector<base::Bytes> take_unsent() { return {}; }
-  /// Whether the peer has yet to acknowledge records of the data lane.
-  [[nodiscard]] virtual bool has_unacknowledged() const { return false; }
+  [[nodiscard]] virtual LinkProgress progress() const { return {}; }
 };
 
 /// A node that the cluster knows, with its latest incarnation.

@@ -629,10 +629,12 @@ void Catalog::forget_later(base::ActorId actor, const std::string& single) {
     return;
   }
   // Other nodes send to this number for as long as the table has it: through any outage of the
-  // store.
+  // store. Their last messages arrive until the handover ends, however slow the link is (G12).
   const registry::Record* record = single.empty() ? nullptr : claims_.cluster().find(single);
   const bool is_recorded =
-      record != nullptr && record->holder == system_.node() && record->actor == actor;
+      record != nullptr &&
+      ((record->holder == system_.node() && record->actor == actor) ||
+       (record->former == system_.node() && record->state == registry::NameState::starting));
   ended_.push_back(
       {system_.clock().now() + Router::moved_kept, actor, is_recorded ? single : std::string{}});
   if (ended_.size() == 1) {

@@ -330,7 +330,10 @@ void Hosting::on_event(const registry::Event& event) {
   } else if (const auto* done = std::get_if<registry::ClaimDone>(&event)) {
     claims_.on_done(*done);
     return;
-  } else if (std::holds_alternative<registry::MemberChanged>(event)) {
+  } else if (const auto* news = std::get_if<registry::MemberChanged>(&event)) {
+    if (news->member.state == registry::MemberState::suspect) {
+      (void)handover_.heard_members();  // its silence counts from now, so a later drain waits less
+    }
     tell_pools_of_hosts();
   } else if (std::holds_alternative<registry::SettingsChanged>(event)) {
     rules_.follow();
@@ -371,6 +374,7 @@ void Hosting::on_record(const registry::Record& record) {
     hosted_.add_stored(record.kind);
   }
   locator_.follow(record, true);
+  handover_.follow(record);
   if (record.state == NameState::bound || record.state == NameState::released) {
     catalog_.on_settled(record);
     waker_.on_settled(record);
@@ -382,6 +386,7 @@ void Hosting::on_record(const registry::Record& record) {
 
 void Hosting::drain(base::Duration time, std::function<void()> leave) {
   is_draining_ = true;
+  handover_.begin_drain();
   rebalancer_.stop();
   balancer_.stop();
   drainer_.start(time, [this, leave = std::move(leave)] {

@@ -105,6 +105,7 @@ class Hosting {
   void rebalance_now();
   /// See Drainer::start().
   void drain(base::Duration time, std::function<void()> leave);
+  [[nodiscard]] Handover& handover() { return handover_; }
   /// Whether a node that has given its slots away still has to pass on messages or orders.
   [[nodiscard]] bool is_handing_over() {
     return handover_.owes_messages() || orders_.is_busy() || claims_.awaits_sync();

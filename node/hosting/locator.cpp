@@ -89,11 +89,22 @@ void Locator::ask_awaited_holders() {
   constexpr base::Duration interval = NameSink::parked_time_max / 4;
   asks_holders_at_ = now + interval;
   std::set<base::NodeId> holders;
+  std::set<base::NodeId> formers;
   for (const std::string& name : names_.awaited_by([](const auto& /*any*/) { return true; })) {
     const registry::Record* record = claims_.record_of(name);
+    if (record != nullptr && record->state == NameState::starting && record->failures == 0) {
+      formers.insert(record->former);
+    }
     if (record != nullptr && !record->holder.name.empty() && record->holder != system_.node()) {
       holders.insert(record->holder);
     }
+  }
+  // A handover lasts as long as its links need, and the messages behind it must outlast it (G2).
+  const auto hands_over = [&formers](const registry::Member& member) {
+    return registry::is_live(member) && formers.contains(member.id);
+  };
+  if (!formers.empty() && std::ranges::any_of(claims_.cluster().members(), hands_over)) {
+    names_.extend_waits();
   }
   for (const base::NodeId& holder : holders) {
     const actors::ActorRef<actors::Protocol<control::Health>> control{

@@ -100,6 +100,11 @@ std::size_t NameDirectory::parked_for(std::string_view name) const {
                    [](const NameSink* sink) { return sink != nullptr ? sink->parked() : 0; });
 }
 
+bool NameDirectory::is_forwarding(std::string_view name) const {
+  return with_sink(name, false,
+                   [](const NameSink* sink) { return sink != nullptr && sink->is_forwarding(); });
+}
+
 NameSink& NameDirectory::resolved(const std::string& name) {
   return *with_sink(name, true, [](NameSink* sink) {
     sink->is_resolved_ = true;

@@ -93,6 +93,8 @@ class NameDirectory {
   [[nodiscard]] base::ActorId holder_here(std::string_view name) const;
   /// The number of messages that wait for the name.
   [[nodiscard]] std::size_t parked_for(std::string_view name) const;
+  /// See NameSink.
+  [[nodiscard]] bool is_forwarding(std::string_view name) const;
   /// The number of known names.
   [[nodiscard]] std::size_t size() const;
   /// See NameStarter.

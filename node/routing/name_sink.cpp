@@ -629,6 +629,11 @@ bool NameSink::has_waiting(const std::function<bool(const actors::MessageBlock&)
          });
 }
 
+bool NameSink::is_forwarding() const {
+  base::MutexLock lock{mutex()};
+  return waiting_ && waiting_->size() > waiting_->queue(Origin::sender).size();
+}
+
 std::size_t NameSink::parked() const {
   base::MutexLock lock{mutex()};
   return waiting_ ? waiting_->size() : 0;

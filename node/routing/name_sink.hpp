@@ -91,6 +91,8 @@ class NameSink final : public actors::CountedSink {
   std::size_t close();
 
   [[nodiscard]] std::size_t parked() const;
+  /// Whether messages may wait whose origin is not `sender`.
+  [[nodiscard]] bool is_forwarding() const;
   [[nodiscard]] std::string_view name() const;
 
  private:

@@ -409,8 +409,13 @@ void RemoteSink::repeat_later(OpenAsks::Ask&& ask, const std::string& reason,
 }
 
 bool RemoteSink::has_unacknowledged() const {
+  const transport::LinkProgress now = progress();
+  return !is_lost() && now.acknowledged_bytes < now.queued_bytes;
+}
+
+transport::LinkProgress RemoteSink::progress() const {
   const transport::Link* const link = link_.load(std::memory_order_acquire);
-  return !is_lost() && link != nullptr && link->has_unacknowledged();
+  return link != nullptr ? link->progress() : transport::LinkProgress{};
 }
 
 /// The messages that never left go to the next holders of their names. Other asks among them end as

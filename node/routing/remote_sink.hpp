@@ -76,6 +76,10 @@ class RemoteSink final : public actors::MessageSink,
   /// The number of open asks to the peer. 0 after it was lost.
   [[nodiscard]] std::size_t open_requests() const { return asks_.size(); }
   [[nodiscard]] bool has_unacknowledged() const;
+  /// Also after the peer was lost.
+  [[nodiscard]] transport::LinkProgress progress() const;
+  /// The number of answers that wait for room in the link.
+  [[nodiscard]] std::size_t waiting_answers() const { return replies_.waiting(); }
   /// A number that distinguishes a sender of the peer from actors of this node, which may have the
   /// same number. 0 stays 0.
   [[nodiscard]] base::ActorId number_of_sender(base::ActorId theirs) const;

@@ -24,14 +24,20 @@ Outbox::~Outbox() {
 }
 
 Outbox::Pushed Outbox::push(base::ByteView records, Room room) {
+  return push_counted(records, room, 0);
+}
+
+Outbox::Pushed Outbox::push_counted(base::ByteView records, Room room, std::uint32_t tells) {
   if (records.size() > records_bytes_max) {
     return {base::Outcome::refused, false};
   }
   if (records.size() > frame_bytes_max - batch_header_bytes) {
-    return push_large(records, room);
+    return push_large(records, room, tells);
   }
   const base::MutexLock lock{mutex_};
-  return write(records, room);
+  const Pushed pushed = write(records, room);
+  open_.tell_count += pushed.outcome == base::Outcome::accepted ? tells : 0;
+  return pushed;
 }
 
 Outbox::Pushed Outbox::write(base::ByteView records, Room room) {
@@ -89,6 +95,8 @@ Outbox::Pushed Outbox::put(const Outgoing& message) {
   if (message.kind != base::RecordKind::message) {
     std::memcpy(body, &message.request, sizeof message.request);
     body += sizeof message.request;
+  } else {
+    ++open_.tell_count;
   }
   std::byte* const end = std::copy(message.body.begin(), message.body.end(), body);
   base::write_record_head(at, message.kind, static_cast<std::size_t>(end - content));
@@ -133,7 +141,8 @@ Outbox::Pushed Outbox::put_large(const Outgoing& message, std::uint64_t flow,
                         base::ToName{message.to.sender, message.to.type, message.to.shape});
   }
   message.append_to(records);
-  const Pushed pushed = push(records);
+  const Pushed pushed =
+      push_counted(records, Room::of_messages, message.kind == base::RecordKind::message ? 1 : 0);
   if (pushed.outcome != base::Outcome::accepted) {
     const base::MutexLock lock{mutex_};
     flows_.give_back(flow, places);
@@ -142,7 +151,7 @@ Outbox::Pushed Outbox::put_large(const Outgoing& message, std::uint64_t flow,
   return pushed;
 }
 
-Outbox::Pushed Outbox::push_large(base::ByteView records, Room room) {
+Outbox::Pushed Outbox::push_large(base::ByteView records, Room room, std::uint32_t tells) {
   std::vector<Gathered> frames;
   std::size_t bytes = 0;
   split_records(records, [&](base::Bytes frame) {
@@ -150,6 +159,7 @@ Outbox::Pushed Outbox::push_large(base::ByteView records, Room room) {
     frames.push_back({std::move(frame), 0});
   });
   frames.back().record_count = 1;
+  frames.back().tell_count = tells;
   const base::MutexLock lock{mutex_};
   if (const base::Outcome outcome = check_room(bytes, room); outcome != base::Outcome::accepted) {
     return {outcome, false};
@@ -231,6 +241,11 @@ std::optional<Outbox::Gathered> Outbox::take() {
   }
   Gathered next = std::move(sealed_.front());
   sealed_.pop_front();
+  taken_.bytes += next.frame.size();
+  if (next.tell_count > 0) {
+    taken_.tells += next.tell_count;
+    in_flight_.push_back(taken_);
+  }
   return next;
 }
 
@@ -238,6 +253,11 @@ bool Outbox::release(std::size_t bytes) {
   const base::MutexLock lock{mutex_};
   bytes_ -= std::min(bytes, bytes_);
   discount(bytes);
+  released_.bytes += bytes;
+  for (; !in_flight_.empty() && in_flight_.front().bytes <= released_.bytes;
+       in_flight_.pop_front()) {
+    released_.tells = in_flight_.front().tells;
+  }
   return std::exchange(has_refused_, false);
 }
 
@@ -259,6 +279,17 @@ std::vector<Outbox::Gathered> Outbox::close() {
 std::size_t Outbox::bytes() const {
   const base::MutexLock lock{mutex_};
   return bytes_;
+}
+
+LinkProgress Outbox::progress() const {
+  const base::MutexLock lock{mutex_};
+  std::uint64_t tells = taken_.tells - released_.tells + open_.tell_count;
+  for (const Gathered& each : sealed_) {
+    tells += each.tell_count;
+  }
+  return {.queued_bytes = released_.bytes + bytes_,
+          .acknowledged_bytes = released_.bytes,
+          .open_tells = tells};
 }
 
 void Outbox::seal() {

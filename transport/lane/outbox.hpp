@@ -49,6 +49,7 @@ class Outbox {
   struct Gathered {
     base::Bytes frame;
     std::uint32_t record_count = 0;
+    std::uint32_t tell_count = 0;  ///< of those that put() has taken
   };
   struct Pushed {
     base::Outcome outcome;
@@ -83,14 +84,24 @@ class Outbox {
   [[nodiscard]] std::vector<Gathered> close() TROUPE_EXCLUDES(mutex_);
 
   [[nodiscard]] std::size_t bytes() const TROUPE_EXCLUDES(mutex_);
+  /// Without `heard_frames`.
+  [[nodiscard]] LinkProgress progress() const TROUPE_EXCLUDES(mutex_);
 
  private:
+  /// The sums of all frames up to one that has tells.
+  struct Sums {
+    std::uint64_t bytes = 0;
+    std::uint64_t tells = 0;
+  };
+
+  Pushed push_counted(base::ByteView records, Room room, std::uint32_t tells)
+      TROUPE_EXCLUDES(mutex_);
   /// Fills places of a flow. Returns false if there is none.
   bool fill(std::uint64_t flow, std::uint32_t places, bool may_exceed) TROUPE_REQUIRES(mutex_);
   Pushed put_large(const Outgoing& message, std::uint64_t flow, std::uint32_t places)
       TROUPE_EXCLUDES(mutex_);
   /// Puts records into frames of their own.
-  Pushed push_large(base::ByteView records, Room room) TROUPE_EXCLUDES(mutex_);
+  Pushed push_large(base::ByteView records, Room room, std::uint32_t tells) TROUPE_EXCLUDES(mutex_);
   [[nodiscard]] std::size_t batch_bytes_with(std::size_t record_bytes) const;
   /// Whether so many bytes may be added.
   base::Outcome check_room(std::size_t bytes, Room room) TROUPE_REQUIRES(mutex_);
@@ -124,6 +135,9 @@ class Outbox {
   std::deque<Gathered> sealed_ TROUPE_GUARDED_BY(mutex_);
   std::size_t counted_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< in the total
   std::size_t reserve_bytes_ TROUPE_GUARDED_BY(mutex_) = 512;
+  Sums taken_ TROUPE_GUARDED_BY(mutex_);
+  Sums released_ TROUPE_GUARDED_BY(mutex_);
+  std::deque<Sums> in_flight_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::transport

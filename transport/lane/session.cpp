@@ -65,6 +65,22 @@ base::TimePoint Session::waiting_since() const {
   return written_ == 0 ? base::time_never : progress_at_;
 }
 
+base::TimePoint Session::silent_at(base::Duration timeout) const {
+  if (written_ == 0) {
+    return base::time_never;
+  }
+  // The acknowledgement queues behind the other side's own frames. It is not missing while frames
+  // arrive that were made before it was due.
+  const base::TimePoint since = std::max(progress_at_, std::min(progress_at_ + lag_, arrived_at_));
+  // A frame that needs longer than the timeout would otherwise be begun again for ever.
+  return since + timeout * (1U << stalls_);
+}
+
+void Session::note_stall() {
+  constexpr std::uint32_t doublings_max = 3;
+  stalls_ = std::min(stalls_ + 1, doublings_max);
+}
+
 Session::Received Session::release_up_to(std::uint64_t acknowledged, base::TimePoint now) {
   Received released;
   while (!kept_.empty() && first_ <= acknowledged) {
@@ -76,6 +92,7 @@ Session::Received Session::release_up_to(std::uint64_t acknowledged, base::TimeP
     written_ -= written_ > 0 ? 1 : 0;
     progress_at_ = now;
   }
+  stalls_ = kept_.empty() ? 0 : stalls_;
   return released;
 }
 

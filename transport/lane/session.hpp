@@ -66,6 +66,17 @@ class Session {
   /// waits.
   [[nodiscard]] base::TimePoint waiting_since() const;
 
+  /// A frame has arrived that the other side made at this time of our clock.
+  void note_made(base::TimePoint made, base::TimePoint now) {
+    lag_ = now - made;
+    arrived_at_ = now;
+  }
+  /// When the connection counts as broken, unless an acknowledgement comes before. That is
+  /// `timeout` after waiting_since(), and later on a link that has proved slow.
+  [[nodiscard]] base::TimePoint silent_at(base::Duration timeout) const;
+  /// The connection is given up at silent_at(), although the other side is heard.
+  void note_stall();
+
   /// Kept frames, oldest first.
   [[nodiscard]] const std::deque<Frame>& unacknowledged() const { return kept_; }
 
@@ -79,6 +90,9 @@ class Session {
   std::size_t written_ = 0;            // how many of kept_ this connection has carried
   std::uint64_t highest_written_ = 0;  // by any connection
   base::TimePoint progress_at_{};
+  std::uint32_t stalls_ = 0;  // since everything was acknowledged
+  base::Duration lag_{};      // of the last frame that has arrived
+  base::TimePoint arrived_at_{};
 
   std::uint64_t arrived_ = 0;
   std::size_t bytes_unacknowledged_ = 0;

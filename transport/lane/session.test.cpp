@@ -228,5 +228,18 @@ TEST(Session, DeliversExactlyOnceAndInOrderOverABadNetwork) {
   }
 }
 
+TEST(Session, WaitsForAnAcknowledgementBehindOlderFrames) {
+  using std::chrono::seconds;
+  const base::TimePoint written{seconds{100}};
+  Session session;
+  session.keep(std::make_shared<base::Bytes>(batch_header_bytes));
+  session.mark_written(written);
+  EXPECT_EQ(session.silent_at(seconds{5}), written + seconds{5});
+  session.note_made(written - seconds{1}, written + seconds{4});
+  EXPECT_EQ(session.silent_at(seconds{5}), written + seconds{9});
+  session.note_made(written + seconds{6}, written + seconds{7});
+  EXPECT_LE(session.silent_at(seconds{5}), written + seconds{7}) << "this one should have had it";
+}
+
 }  // namespace
 }  // namespace troupe::transport
