@@ -676,6 +676,9 @@ void ActorCell::note_exception() {
   parts_->use_rare().restarts_at_once =
       (is_stored_work && policy == SpawnOptions::restart_default) ||
       (request && policy == pool_worker_restarts);
+  if (asker_ != nullptr && asker_->sender != id()) {
+    parts_->use_rare().failure_cause = FailureCause::caller;
+  }
   take_reply_right().fail(error);
 }
 

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "actors/rules/exit_reason.hpp"
+#include "actors/rules/supervision.hpp"
 #include "base/ids.hpp"
 #include "base/state_store.hpp"
 
@@ -20,6 +21,7 @@ struct ExitReport {
   bool is_handed_over = false;  ///< see ActorSystem::hand_over()
   base::WallTime due = base::StateStore::never_due;
   bool is_outdated = false;  ///< its state could not be opened, because that has a higher epoch
+  FailureCause cause = FailureCause::itself;
 };
 
 /// What askers hear of a failed start. `text` is empty if the actor stopped itself.

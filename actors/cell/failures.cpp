@@ -19,6 +19,7 @@ constexpr base::Duration refusal_interval = std::chrono::milliseconds{250};
 
 void ActorCell::restart() {
   parts_->restart_wanted = true;
+  parts_->use_rare().failure_cause = FailureCause::itself;
   family_.reset();
   if (!parts_->keep_mailbox) {
     flush_stash();
@@ -78,7 +79,14 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
   if (!parts_->rare().restarts) {
     parts_->use_rare().restarts.emplace(parts_->rare().restart, now);
   }
-  const RestartTracker::Decision decision = parts_->use_rare().restarts->on_exit(reason, now, random());
+  Parts::Rare& rare = parts_->use_rare();
+  if (rare.failure_cause == FailureCause::caller && (peek_message() != nullptr || has_put_aside())) {
+    rare.failure_cause = FailureCause::caller_in_a_queue;
+  }
+  // A policy of the program's own keeps its backoff for every failure.
+  const RestartTracker::Decision decision = rare.restarts->on_exit(
+      reason, now, random(),
+      rare.restart == SpawnOptions::restart_default ? rare.failure_cause : FailureCause::itself);
   switch (decision.action) {
     case RestartTracker::Action::restart:
       (void)system().timers().add(base::later(now, decision.delay), [this, failed = id()] {

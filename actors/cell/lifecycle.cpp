@@ -169,7 +169,8 @@ ExitReport ActorCell::exit_report() const {
           .was_waiting = parts_->was_waiting,
           .is_handed_over = static_cast<bool>(parts_->rare().successor),
           .due = parts_->due,
-          .is_outdated = has_no_state && state.is_outdated};
+          .is_outdated = has_no_state && state.is_outdated,
+          .cause = parts_->rare().failure_cause};
 }
 
 std::uint64_t ActorCell::epoch() const {

@@ -7,12 +7,12 @@
 namespace troupe::actors {
 
 RestartTracker::Decision RestartTracker::on_exit(ExitReason reason, base::TimePoint now,
-                                                 base::Random& random) {
+                                                 base::Random& random, FailureCause cause) {
   if (!answers_with_restart(policy_.restart, reason)) {
     return {Action::stop, base::Duration::zero()};
   }
   if (reason == ExitReason::node_lost) {
-    alive_since_ = now;
+    all_.alive_since = own_.alive_since = now;
     return {Action::restart, base::Duration::zero()};
   }
   if (policy_.restarts_max != RestartPolicy::restarts_unlimited) {
@@ -24,14 +24,35 @@ RestartTracker::Decision RestartTracker::on_exit(ExitReason reason, base::TimePo
     }
     restarts_.push_back(now);
   }
-  if (now - alive_since_ >= policy_.stable_after) {
-    failures_in_a_row_ = 0;
+  base::Random same_jitter = random;
+  const base::Duration full = extend(all_, now, random);
+  base::Duration delay{0};
+  if (cause == FailureCause::itself) {
+    delay = extend(own_, now, same_jitter);
+  } else if (cause == FailureCause::caller) {
+    Streak first{now};
+    delay = extend(first, now, same_jitter);
   }
-  failures_in_a_row_ = std::min(failures_in_a_row_, RestartPolicy::restarts_unlimited - 1) + 1;
-  const base::Backoff backoff{policy_.backoff_min, policy_.backoff_max, policy_.jitter};
-  const base::Duration delay = backoff.delay(failures_in_a_row_, random);
-  alive_since_ = base::later(now, delay);
+  // The next failure may come sooner by the time that was saved. That must not end the child.
+  for (base::TimePoint& restart : restarts_) {
+    restart -= full - delay;
+  }
   return {Action::restart, delay};
+}
+
+base::Duration RestartTracker::extend(Streak& streak, base::TimePoint now,
+                                      base::Random& random) const {
+  if (now - streak.alive_since >= policy_.stable_after) {
+    streak.failures = 0;
+  }
+  streak.failures = std::min(streak.failures, RestartPolicy::restarts_unlimited - 1) + 1;
+  const base::Backoff backoff{policy_.backoff_min, policy_.backoff_max, policy_.jitter};
+  const base::Duration delay = backoff.delay(streak.failures, random);
+  // With the full backoff, this message would have waited for the last restart. A default mailbox
+  // full of bad ones would have taken a little more than a day.
+  constexpr base::Duration backlog_max = std::chrono::hours{28};
+  streak.alive_since = base::later(std::clamp(streak.alive_since, now, now + backlog_max), delay);
+  return delay;
 }
 
 }  // namespace troupe::actors

@@ -67,6 +67,13 @@ inline constexpr RestartPolicy pool_worker_restarts{.restarts_max = RestartPolic
                                                     .backoff_min = std::chrono::milliseconds{10},
                                                     .backoff_max = std::chrono::seconds{1}};
 
+/// What has made an actor fail.
+enum class FailureCause : std::uint8_t {
+  itself,             ///< its start, a child, or a message of its own, such as a timer's
+  caller,             ///< the message of another sender
+  caller_in_a_queue,  ///< the same, and further messages wait
+};
+
 /// Decides after each exit of one child whether the child restarts, and when.
 ///
 /// Not thread-safe. Each child has one, which it keeps when it restarts. The caller passes the time
@@ -87,15 +94,27 @@ class RestartTracker {
   };
 
   RestartTracker(RestartPolicy policy, base::TimePoint started)
-      : policy_(policy), alive_since_(started) {}
+      : policy_(policy), all_{started}, own_{started} {}
 
-  /// Decides about an exit that the parent did not order.
-  [[nodiscard]] Decision on_exit(ExitReason reason, base::TimePoint now, base::Random& random);
+  /// Decides about an exit that the parent did not order. A backoff cannot cure a caller's
+  /// message, and would punish the other callers. So the child then waits only for `backoff_min`,
+  /// and not at all if messages wait. It fails too often only if it would with the full backoff.
+  [[nodiscard]] Decision on_exit(ExitReason reason, base::TimePoint now, base::Random& random,
+                                 FailureCause cause = FailureCause::itself);
 
  private:
+  /// Failures without a stable time between them.
+  struct Streak {
+    base::TimePoint alive_since;
+    std::uint32_t failures = 0;
+  };
+
+  /// Adds a failure, and returns its backoff.
+  base::Duration extend(Streak& streak, base::TimePoint now, base::Random& random) const;
+
   RestartPolicy policy_;
-  base::TimePoint alive_since_;
-  std::uint32_t failures_in_a_row_ = 0;
+  Streak all_;  ///< as if each failure had had its full backoff
+  Streak own_;  ///< only FailureCause::itself
   /// At most restarts_max entries.
   std::deque<base::TimePoint> restarts_;
 };

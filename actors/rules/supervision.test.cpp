@@ -2,6 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <vector>
+
+#include "base/backoff.hpp"
+
 namespace troupe::actors {
 namespace {
 
@@ -104,6 +109,75 @@ TEST(RestartTracker, DoesNotCountTheLossOfANode) {
     EXPECT_EQ(decision.delay, 0s);
   }
   EXPECT_EQ(tracker.on_exit(ExitReason::crashed, start, random).delay, 100ms);
+}
+
+TEST(RestartTracker, BacksOffOnlyForTheFailuresOfTheActorItself) {
+  base::Random random{1};
+  RestartTracker tracker{{.jitter = 0.0}, start};
+  base::TimePoint now = start;
+  const auto wait_after = [&](FailureCause cause) {
+    return tracker.on_exit(ExitReason::crashed, now += 3s, random, cause).delay;
+  };
+  for (const base::Duration own : {100ms, 200ms, 400ms, 800ms}) {
+    EXPECT_EQ(wait_after(FailureCause::caller), 100ms);
+    EXPECT_EQ(wait_after(FailureCause::caller_in_a_queue), 0ms);
+    EXPECT_EQ(wait_after(FailureCause::itself), own);
+  }
+}
+
+/// The rule of release 0.3.0 with the defaults: each failure has its full backoff.
+struct FullBackoff {
+  RestartTracker::Decision on_exit(ExitReason, base::TimePoint now, base::Random& random,
+                                   FailureCause) {
+    if (std::ranges::count_if(restarts, [&](auto time) { return now - time < 5s; }) >= 3) {
+      return {Action::escalate};
+    }
+    restarts.push_back(now);
+    in_a_row = now - alive_since >= 10s ? 1 : in_a_row + 1;
+    alive_since = now + base::Backoff{}.delay(in_a_row, random);
+    return {Action::restart, alive_since - now};
+  }
+
+  std::vector<base::TimePoint> restarts;
+  base::TimePoint alive_since = start;
+  std::uint32_t in_a_row = 0;
+};
+
+/// Bad messages come by the clock, or a while after the last one has failed. Some starts fail.
+template <class Rule>
+int failures_survived(Rule rule, std::uint64_t seed) {
+  base::Random callers{seed};
+  base::Random jitter{seed + 1};
+  const bool waits_for_answers = callers.chance(0.5);
+  const std::uint64_t gap_ms_max = 500U << callers.below(7);
+  base::TimePoint sent = start;
+  base::TimePoint failed = start;
+  base::TimePoint restarted = start;
+  int failures = 0;
+  for (; failures < 60; ++failures) {
+    const auto cause = static_cast<FailureCause>(callers.chance(0.1) ? 0 : 1 + callers.below(2));
+    if (cause != FailureCause::itself) {
+      const std::chrono::milliseconds gap{callers.chance(0.3) ? 0 : callers.below(gap_ms_max)};
+      sent = (waits_for_answers ? failed : sent) + gap;
+    }
+    failed = std::max(sent, restarted);
+    const auto decision = rule.on_exit(ExitReason::crashed, failed, jitter, cause);
+    if (decision.action == Action::escalate) {
+      break;
+    }
+    restarted = failed + decision.delay;
+  }
+  return failures;
+}
+
+TEST(RestartTracker, NeverEscalatesSoonerThanWithTheFullBackoff) {
+  int escalations = 0;
+  for (std::uint64_t seed = 1; seed <= 5'000; ++seed) {
+    const int survived = failures_survived(RestartTracker{{}, start}, seed);
+    ASSERT_GE(survived, failures_survived(FullBackoff{}, seed)) << "seed " << seed;
+    escalations += survived < 60 ? 1 : 0;
+  }
+  EXPECT_GT(escalations, 1'000) << "the limit of restarts still holds";
 }
 
 TEST(RestartTracker, WaitsVaryAtRandom) {
