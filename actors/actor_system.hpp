@@ -168,6 +168,7 @@ class ActorSystem {
 
 template <class A, class... Args>
 base::Result<ActorRef<A>> Actor::spawn(SpawnOptions options, Args... args) {
+  cell().warn_of_ignored_strategy();
   auto spawned = system().spawn_any(actor_type<A>(), make_maker<A, Args...>(std::move(args)...),
                                     std::move(options), &cell());
   if (!spawned.ok()) {

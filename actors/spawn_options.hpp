@@ -41,6 +41,7 @@ struct SpawnOptions {
   /// When this actor restarts after a failure. If it fails too often, its parent fails, too.
   RestartPolicy restart = restart_default;
   /// Which actors restart when one fails whose name is below this one's. See Names::start().
+  /// Children from Actor::spawn() are in no such group: each restarts alone.
   Strategy strategy = Strategy::one_for_one;
   /// Whether a restart keeps the messages in the mailbox and the stash. Otherwise they become dead
   /// letters. The message that crashed the actor is always dropped, and its asker gets
@@ -97,6 +98,10 @@ struct SpawnOptions {
   std::uint64_t process_bytes_max = 0;
   /// With `own_process`: a worker is replaced after so many messages. 0: never.
   std::uint64_t process_jobs_max = 0;
+  /// For Node::host(): the names that were started below this one restart with it, as in Erlang.
+  /// They stop in reverse order, the deepest first, and start one after the other. The same holds
+  /// for each supervisor among them. It has no effect while a node of 0.3.0 is a member.
+  bool restarts_subtree = false;
 
   static constexpr RestartPolicy restart_default{.restart = Restart::transient};
   static constexpr base::Duration stop_timeout_default = std::chrono::seconds{5};

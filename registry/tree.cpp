@@ -39,7 +39,7 @@ class Settlement {
     do {
       read();
     } while (end_stopped());
-    restart_together();
+    restart_below(nullptr, false);
   }
 
  private:
@@ -50,9 +50,7 @@ class Settlement {
       names_.emplace(each.name, &each);
     }
     for (TreeName& each : tree_.names) {
-      if (const TreeName* parent = parent_of(each.name)) {
-        children_[parent].push_back(&each);
-      }
+      children_[parent_of(each.name)].push_back(&each);
     }
   }
 
@@ -93,17 +91,12 @@ class Settlement {
     return false;
   }
 
-  void restart_together() {
-    for (const TreeName& parent : tree_.names) {
-      const auto found = children_.find(&parent);
-      if (found == children_.end() || parent.strategy == TreeStrategy::one_for_one ||
-          tree_.is_stopped(parent.name)) {
-        continue;
-      }
-      std::vector<TreeName*> children = found->second;
-      std::erase_if(children, [](const TreeName* each) { return each->is_stopped; });
-      restart(children, parent.strategy);
-    }
+  /// Without those that were stopped. Null has the topmost names.
+  [[nodiscard]] std::vector<TreeName*> children_of(const TreeName* parent) const {
+    const auto found = children_.find(parent);
+    auto children = found == children_.end() ? std::vector<TreeName*>{} : found->second;
+    std::erase_if(children, [](const TreeName* each) { return each->is_stopped; });
+    return children;
   }
 
   [[nodiscard]] bool has_obeyed(const TreeName& name) const {
@@ -113,9 +106,13 @@ class Settlement {
     return name.want == Want::run && has_obeyed(name) && !name.runs;
   }
 
-  /// Halts those that must not go on, the last one first. Then starts all, the first one first.
-  /// Gives one order at a time, and waits until it is carried out.
-  void restart(const std::vector<TreeName*>& children, TreeStrategy strategy) const {
+  /// For each child, whether it has to end because another one has failed.
+  [[nodiscard]] std::vector<bool> build_on_failed(const std::vector<TreeName*>& children,
+                                                  TreeStrategy strategy) const {
+    std::vector<bool> builds(children.size());
+    if (strategy == TreeStrategy::one_for_one) {
+      return builds;
+    }
     const TreeName* last_failed = nullptr;  // the one whose order is the latest
     std::size_t first_failed = children.size();
     for (std::size_t i = 0; i < children.size(); ++i) {
@@ -126,27 +123,84 @@ class Settlement {
                           : last_failed;
       }
     }
-    for (std::size_t i = children.size(); i-- > 0;) {
-      TreeName& each = *children[i];
-      const bool builds_on_failed =
+    for (std::size_t i = 0; i < children.size(); ++i) {
+      builds[i] =
           i > first_failed || (strategy == TreeStrategy::one_for_all && last_failed != nullptr &&
-                               each.order < last_failed->order);
-      if (builds_on_failed && each.want == Want::run && !has_failed(each)) {
-        order(each, Want::halt);
-        return;
-      }
-      if (each.want == Want::halt && (each.runs || !has_obeyed(each))) {
-        return;
-      }
+                               children[i]->order < last_failed->order);
     }
-    for (TreeName* each : children) {
-      if (each->want != Want::run || !has_obeyed(*each) || !each->runs) {
-        if (has_obeyed(*each) && each->failure.empty()) {
-          order(*each, Want::run);
-        }
-        return;
-      }
+    return builds;
+  }
+
+  /// Returns whether it has ended.
+  bool halt(TreeName& name) const {
+    if (name.want == Want::run) {
+      order(name, Want::halt);
+      return false;
     }
+    return has_obeyed(name) && !name.runs;
+  }
+
+  /// Halts the last name that runs below, the deepest first. Returns whether all have ended.
+  bool halt_below(const TreeName& parent) const {
+    const std::vector<TreeName*> children = children_of(&parent);
+    return std::all_of(children.rbegin(), children.rend(), [this](TreeName* each) {
+      // A subtree begins anew as a whole, also with those that were given up.
+      each->failure.clear();
+      each->is_left_out = false;
+      return halt_below(*each) && halt(*each);
+    });
+  }
+
+  /// Halts those that must not go on, the last one first. Then starts all, the first one first.
+  /// Gives one order at a time, and waits until it is carried out. `is_subtree`: the parent restarts
+  /// its subtree. Returns whether all have begun.
+  bool restart_below(const TreeName* parent, bool is_subtree) const {
+    const std::vector<TreeName*> children = children_of(parent);
+    const TreeStrategy strategy = parent != nullptr ? parent->strategy : TreeStrategy::one_for_one;
+    const bool is_group = strategy != TreeStrategy::one_for_one;
+    const std::vector<bool> must_end = build_on_failed(children, strategy);
+    const auto is_down = [&](std::size_t i) {
+      return must_end[i] || children[i]->want != Want::run || has_failed(*children[i]);
+    };
+    const auto bring_down = [&](TreeName& each) {
+      return (!(is_subtree || each.restarts_subtree) || halt_below(each)) &&
+             (has_failed(each) || halt(each));
+    };
+    bool is_turn = true;
+    for (std::size_t i = children.size(); is_group && is_turn && i-- > 0;) {
+      is_turn = !is_down(i) || bring_down(*children[i]);
+    }
+    for (std::size_t i = 0; i < children.size(); ++i) {
+      TreeName& each = *children[i];
+      const bool has_subtree = is_subtree || each.restarts_subtree;
+      if (!has_subtree) {
+        (void)restart_below(&each, false);  // those run whatever happens to this one
+      }
+      if (!has_subtree && !is_group) {
+        continue;  // its node needs no order
+      }
+      bool is_up = false;
+      if (!is_down(i)) {
+        is_up = has_obeyed(each) && (!has_subtree || restart_below(&each, true));
+      } else if (is_group ? is_turn
+                          // With one_for_one, only the start of a subtree has an order.
+                          : bring_down(each) && (is_turn || !is_subtree || has_failed(each))) {
+        is_up = begin_or_skip(each);
+      }
+      is_turn = is_turn && is_up;
+    }
+    return is_turn;
+  }
+
+  /// Returns whether the next one need not wait for it.
+  bool begin_or_skip(TreeName& name) const {
+    if (name.failure.empty()) {
+      order(name, Want::run);
+    } else if (name.is_left_out) {
+      // It no longer counts as failed. So a node of 0.3.0 does not halt the later ones again.
+      name.want = Want::halt;
+    }
+    return name.is_left_out;
   }
 
   Tree& tree_;
@@ -159,11 +213,28 @@ TreeName* find(Tree& tree, std::string_view name) {
   return const_cast<TreeName*>(tree.find(name));
 }
 
-/// A name that begins, or begins again. With one_for_one above it, its node needs no order.
+/// Returns whether that changes anything.
+bool set_restarts_subtree(Tree& tree, TreeName& name, bool restarts) {
+  if (name.restarts_subtree == restarts) {
+    return false;
+  }
+  for (TreeName& each : tree.names) {
+    // Its node has not told that it runs. It goes on as after a move, without a restart.
+    if ((&each == &name || is_below(each.name, name.name)) && !tree.is_ordered(each) &&
+        each.want == Want::run && each.failure.empty()) {
+      each.obeyed = each.order;
+      each.runs = true;
+      each.epoch = 0;
+    }
+  }
+  name.restarts_subtree = restarts;
+  return true;
+}
+
+/// A name that begins, or begins again.
 void begin(Tree& tree, TreeName& name) {
-  const TreeName* parent = tree.parent_of(name.name);
-  name.want =
-      parent != nullptr && parent->strategy != TreeStrategy::one_for_one ? Want::halt : Want::run;
+  name.want = tree.is_ordered(name) ? Want::halt : Want::run;
+  name.is_left_out = false;
   name.order = ++tree.orders;
   name.is_stopped = false;
   name.starts_again = false;
@@ -198,6 +269,9 @@ bool start(Tree& tree, const TreeEvent& event, const TreeRules& rules) {
       is_changed = true;
     }
   }
+  if (event.restarts_subtree && !event.above.empty()) {
+    is_changed |= set_restarts_subtree(tree, *find(tree, event.above.back()), true);
+  }
   TreeName* name = find(tree, event.name);
   if (name == nullptr) {
     if (tree.names.size() >= Tree::names_max) {
@@ -212,6 +286,8 @@ bool start(Tree& tree, const TreeEvent& event, const TreeRules& rules) {
   }
   if (!name->failure.empty() && tree.is_ordered(*name)) {
     name->failure.clear();  // the next order is for all that have to begin anew with it
+    name->is_left_out = false;
+    name->want = Want::run;
     return true;
   }
   if (name->is_stopped || !name->failure.empty()) {
@@ -255,7 +331,7 @@ bool has_ended(Tree& tree, TreeName& name, const TreeEvent& event) {
   name.obeyed = name.order;
   name.runs = false;
   name.epoch = event.epoch;
-  if (name.want == Want::run) {
+  if (name.want == Want::run && name.failure.empty()) {
     name.failure = event.text;
   } else if (name.want == Want::gone && name.starts_again) {
     begin(tree, name);
@@ -278,7 +354,19 @@ bool note(Tree& tree, const TreeEvent& event, const TreeRules& rules) {
     return false;
   }
   switch (event.kind) {
-    case Kind::strategy: return std::exchange(name->strategy, event.strategy) != event.strategy;
+    case Kind::strategy: {
+      const bool is_changed = set_restarts_subtree(tree, *name, event.restarts_subtree);
+      return std::exchange(name->strategy, event.strategy) != event.strategy || is_changed;
+    }
+    case Kind::left_out:
+      return !name->failure.empty() && name->order == event.order &&
+             !std::exchange(name->is_left_out, true);
+    case Kind::resume:
+      if (!tree.is_stranded(*name)) {
+        return false;
+      }
+      begin(tree, *name);
+      return true;
     case Kind::begins: return has_begun(*name, event, rules);
     case Kind::hand_over:
       return name->runs && name->epoch == event.epoch && std::exchange(name->epoch, 0) != 0;
@@ -302,7 +390,7 @@ void Tree::truncate(std::size_t size) {
 bool Tree::is_plain() const {
   return std::ranges::none_of(names, [](const TreeName& each) {
     return (each.is_stopped && !(each.want == Want::gone && each.has_ended())) ||
-           each.strategy != TreeStrategy::one_for_one;
+           each.strategy != TreeStrategy::one_for_one || each.restarts_subtree;
   });
 }
 
@@ -330,7 +418,20 @@ bool Tree::is_stopped(std::string_view name) const {
   return (own != nullptr && own->is_stopped) || is_stopped_above(*this, name);
 }
 
-bool Tree::is_ordered(const TreeName& name) const {
+bool Tree::restarts_subtree(const TreeName& name) const {
+  const TreeName* each = &name;
+  while (each != nullptr && !each->restarts_subtree) {
+    each = parent_of(each->name);
+  }
+  return each != nullptr;
+}
+
+bool Tree::is_stranded(const TreeName& name) const {
+  return name.want == Want::halt && name.failure.empty() && !is_ordered(name) &&
+         !is_stopped(name.name);
+}
+
+bool Tree::is_in_group(const TreeName& name) const {
   const TreeName* parent = parent_of(name.name);
   return parent != nullptr && parent->strategy != TreeStrategy::one_for_one;
 }

@@ -38,12 +38,16 @@ struct TreeName {
   bool starts_again = false;  ///< it was started while it was ending
   std::string failure{};      ///< it failed too often, and rests until the next start
 
-  // What its node says. With one_for_one above it: only that it is given up, or gone.
+  // What its node says. Unless it is_ordered(): only that it is given up, or gone.
   std::uint64_t obeyed = 0;  ///< the last order that its node has carried out
   bool runs = false;
   std::uint64_t epoch = 0;  ///< of that node; 0: the next node goes on with it
+
+  // A node of 0.3.0 drops these when it writes the tree.
+  bool restarts_subtree = false;  ///< see Tree::restarts_subtree()
+  bool is_left_out = false;       ///< it was given up, and the others go on without it
   TROUPE_MESSAGE(TreeName, name, want, order, strategy, is_stopped, starts_again, failure, obeyed,
-                 runs, epoch)
+                 runs, epoch, restarts_subtree, is_left_out)
 
   [[nodiscard]] bool has_ended() const { return obeyed == order && !runs; }
 };
@@ -68,8 +72,16 @@ struct Tree {
   [[nodiscard]] const TreeName* parent_of(std::string_view name) const;
   /// Whether the name or one above it was stopped.
   [[nodiscard]] bool is_stopped(std::string_view name) const;
-  /// Whether the nodes of its children wait for orders.
-  [[nodiscard]] bool is_ordered(const TreeName& name) const;
+  /// Whether its parent's strategy restarts others with it.
+  [[nodiscard]] bool is_in_group(const TreeName& name) const;
+  /// Whether the names below it run only while it does: it or a name above it wants that.
+  [[nodiscard]] bool restarts_subtree(const TreeName& name) const;
+  /// Whether its node waits for orders.
+  [[nodiscard]] bool is_ordered(const TreeName& name) const {
+    return is_in_group(name) || restarts_subtree(name);
+  }
+  /// Whether it was halted by rules that no longer hold, so that no order would start it.
+  [[nodiscard]] bool is_stranded(const TreeName& name) const;
 };
 
 /// What has happened to a name of a tree.
@@ -82,6 +94,8 @@ struct TreeEvent {
     ended,      ///< its node does not run it (any more)
     given_up,   ///< the same, for good: it failed too often. `text` says why
     hand_over,  ///< its node has stopped it, so that another one goes on with it
+    left_out,   ///< its parent runs on, although it was given up because of `order`
+    resume,     ///< it is_stranded()
   };
   Kind kind = Kind::start;
   std::string name{};
@@ -90,10 +104,11 @@ struct TreeEvent {
   TreeStrategy strategy = TreeStrategy::one_for_one;
   std::string text{};
   /// For start: the names above it that run, the topmost first. The tree gets those that it lacks;
-  /// `strategy` is that of the last one.
+  /// `strategy` and `restarts_subtree` are those of the last one.
   std::vector<std::string> above{};
   /// Not 0: a ClaimDone with this token follows when the store has the event.
   std::uint64_t token = 0;
+  bool restarts_subtree = false;
 };
 
 /// A test switches them off, one by one, to show that each is needed.

@@ -131,5 +131,38 @@ TEST_F(TreeTest, OneThatIsGivenUpRestsUntilTheNextStart) {
   EXPECT_EQ(duty_of(tree_, *tree_.find("p/a"), hold).step, TreeStep::begin);
 }
 
+/// TreeName and Tree of the release 0.3.0.
+struct ReleasedTreeName {
+  std::string name{};
+  Want want{};
+  std::uint64_t order = 0;
+  TreeStrategy strategy{};
+  bool is_stopped = false;
+  bool starts_again = false;
+  std::string failure{};
+  std::uint64_t obeyed = 0;
+  bool runs = false;
+  std::uint64_t epoch = 0;
+  TROUPE_MESSAGE(ReleasedTreeName, name, want, order, strategy, is_stopped, starts_again, failure,
+                 obeyed, runs, epoch)
+};
+struct ReleasedTree {
+  std::uint64_t orders = 0;
+  std::vector<ReleasedTreeName> names{};
+  TROUPE_MESSAGE(ReleasedTree, orders, names)
+};
+
+TEST_F(TreeTest, ResumesASubtreeThatAnOldNodeHasWrittenDuringItsRestart) {
+  apply(tree_, {.kind = Kind::start, .name = "p/a", .above = {"p"}, .restarts_subtree = true});
+  settle();
+  fail("p");
+  ASSERT_EQ(text(), "p+ p/a- ");
+  EXPECT_FALSE(apply(tree_, {.kind = Kind::resume, .name = "p/a"}));
+  const auto released = base::from_wire<ReleasedTree>(base::to_wire(tree_));
+  tree_ = base::from_wire<Tree>(base::to_wire(released.value())).value();
+  EXPECT_TRUE(apply(tree_, {.kind = Kind::resume, .name = "p/a"}));
+  EXPECT_EQ(text(), "p+ p/a+ ");
+}
+
 }  // namespace
 }  // namespace troupe::registry

@@ -189,6 +189,9 @@ class ActorCell final : public Inbox {
   /// 1 for the actor's first object. Each restart makes another one.
   [[nodiscard]] std::uint64_t object_number();
 
+  /// For Actor::spawn(): says once that this actor's group strategy leaves such children out.
+  void warn_of_ignored_strategy();
+
   /// Rarely used state; see cell_parts.hpp.
   struct Parts;
   [[nodiscard]] Parts& parts();

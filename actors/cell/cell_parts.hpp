@@ -62,6 +62,7 @@ struct ActorCell::Parts {
     /// The message that has failed is to blame, not the actor. Until the failure is answered.
     bool restarts_at_once = false;
     FailureCause failure_cause = FailureCause::itself;  ///< until the restart
+    bool warns_of_spawn = false;   ///< see warn_of_ignored_strategy()
     bool has_job_crashed = false;  ///< crash_text is of that job's handler
     base::ActorId job_request;  ///< of the last job that has begun here
     JobContext job;             ///< of the same

@@ -80,7 +80,7 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
     parts_->use_rare().restarts.emplace(parts_->rare().restart, now);
   }
   Parts::Rare& rare = parts_->use_rare();
-  if (rare.failure_cause == FailureCause::caller && (peek_message() != nullptr || has_put_aside())) {
+  if (rare.failure_cause == FailureCause::caller && (queued() > 0 || has_put_aside())) {
     rare.failure_cause = FailureCause::caller_in_a_queue;
   }
   // A policy of the program's own keeps its backoff for every failure.
@@ -141,6 +141,16 @@ void ActorCell::tell_parent(Control control, Ending ending) {
 }
 
 // For the parent.
+
+void ActorCell::warn_of_ignored_strategy() {
+  if (parts_ && parts_->rare().warns_of_spawn) [[unlikely]] {
+    parts_->use_rare().warns_of_spawn = false;
+    base::log(base::LogLevel::warn, "actors",
+              "the strategy of '{}' does not cover the children that it spawns: each restarts "
+              "alone. To restart them together, host them below its name and start() them",
+              label());
+  }
+}
 
 void ActorCell::children_ended() {
   if (!family_) {

@@ -43,6 +43,9 @@ base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, Spawn
   } else if (options.epoch != 0) {
     (void)parts();  // now, because cluster_name() reads its label on other threads
   }
+  if (options.strategy != Strategy::one_for_one) [[unlikely]] {
+    parts().use_rare().warns_of_spawn = true;
+  }
   if (type.state != nullptr) [[unlikely]] {
     parts().stored = std::make_unique<StoredActor>(*this, *type.state, options.store);
   }

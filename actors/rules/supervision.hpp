@@ -11,11 +11,12 @@
 
 namespace troupe::actors {
 
-/// After which exits a supervisor restarts a child.
+/// After which exits a supervisor restarts a child. A name below Strategy::one_for_all or
+/// rest_for_one is always `permanent`, because the others of its group depend on it.
 enum class Restart : std::uint8_t {
   permanent,  ///< after every exit
   transient,  ///< after every exit but `stopped`
-  temporary,  ///< never
+  temporary,  ///< never, unless it is in such a group
 };
 
 /// Whether a child restarts after an exit with this reason.

@@ -24,11 +24,17 @@ struct Fail {
 };
 
 const std::vector<std::string> children{"a", "b", "c", "d"};
+/// With `restarts_subtree` there is a third level, and supervisors fail too.
+const std::vector<std::string> subtree{"top",     "top/a", "top/b", "top/b/x",
+                                       "top/b/y", "top/c", "top/d"};
 
 /// Which actors live, and what is wrong about that.
 class Watch {
  public:
-  Watch(World& world, Strategy strategy) : world_(world), strategy_(strategy) {}
+  Watch(World& world, Strategy strategy, bool is_subtree)
+      : restarts_subtree(is_subtree), world_(world), strategy_(strategy) {}
+
+  const bool restarts_subtree;
 
   void began(const std::string& name, const base::NodeId& node) {
     const bool has_moved = moved_.erase(name) > 0;
@@ -38,8 +44,7 @@ class Watch {
       }
       if (other == name) {
         world_.problem(name + " runs on " + where.text() + " and on " + node.text());
-      } else if (strategy_ != Strategy::one_for_one && !has_moved && name != "top" &&
-                 other != "top" && other > name) {
+      } else if (!has_moved && builds_on(other, name)) {
         world_.problem(name + " began while " + other + ", which builds on it, was running");
       }
     }
@@ -70,11 +75,18 @@ class Watch {
   [[nodiscard]] std::string look_at_the_end() const {
     for (const std::string& x : children) {
       for (const std::string& y : children) {
-        const bool builds_on = strategy_ == Strategy::one_for_all || x > y;
+        const bool depends = strategy_ == Strategy::one_for_all || x > y;
         const auto failed = failed_.find("top/" + y);
-        if (strategy_ != Strategy::one_for_one && builds_on && failed != failed_.end() &&
+        if (strategy_ != Strategy::one_for_one && depends && failed != failed_.end() &&
             since_.at("top/" + x) < failed->second) {
           return x + " was not restarted after " + y + " had failed";
+        }
+      }
+    }
+    for (const auto& [name, failed] : failed_) {
+      for (const auto& [other, since] : since_) {
+        if (builds_on(other, name) && since < failed) {
+          return other + " was not restarted after " + name + " had failed";
         }
       }
     }
@@ -82,6 +94,10 @@ class Watch {
   }
 
  private:
+  [[nodiscard]] bool builds_on(const std::string& later, const std::string& name) const {
+    const bool is_in_group = strategy_ != Strategy::one_for_one && std::ranges::count(name, '/') == 1;
+    return (is_in_group && later > name) || (restarts_subtree && registry::is_below(later, name));
+  }
   /// A node that was cut off or frozen still has its actors. They do not act any more.
   [[nodiscard]] bool can_act(const base::NodeId& where) const {
     return world_.is_running(where.name) && world_.node(where.name).id() == where &&
@@ -114,6 +130,9 @@ class Member : public actors::Actor {
       for (const std::string& each : children) {
         start<Member>("top", each);
       }
+    } else if (name_ == "top/b" && watch_.restarts_subtree) {
+      start<Member>("top/b/x");
+      start<Member>("top/b/y");
     }
   }
   void on_stop(actors::ExitReason) override { is_in_order_ = true; }
@@ -128,13 +147,18 @@ class Member : public actors::Actor {
 
 class RandomTree : public testing::TestWithParam<Strategy> {
  protected:
-  void play(std::uint64_t seed) {
+  void play(std::uint64_t seed, bool restarts_subtree) {
     TestWorld world{seed};
-    Watch watch{world, GetParam()};
+    Watch watch{world, GetParam(), restarts_subtree};
     world.prepare = [&, before = world.prepare](node::Node& node) {
       before(node);
       const actors::RestartPolicy restart{.restarts_max = 3, .backoff_min = milliseconds{10}};
-      node.host<Member>("top", {.restart = restart, .strategy = GetParam()}, std::ref(watch));
+      actors::SpawnOptions top{.restart = restart, .strategy = GetParam()};
+      if (restarts_subtree) {
+        top.restarts_subtree = true;
+        top.restart.restarts_max = actors::RestartPolicy::restarts_unlimited;
+      }
+      node.host<Member>("top", top, std::ref(watch));
       node.host<Member>("top/*", {.restart = restart}, std::ref(watch));
     };
     ASSERT_TRUE(world.start_all()) << world.differences();
@@ -143,13 +167,19 @@ class RandomTree : public testing::TestWithParam<Strategy> {
     base::Random& random = world.random();
     for (int round = 0; round < 12; ++round) {
       world.run_for(milliseconds{random.below(1'500)});
+      if (restarts_subtree && random.chance(0.5)) {
+        (void)world.node("n1").find<Member>(subtree[random.below(subtree.size())]).tell(Fail{});
+        world.run_for(milliseconds{random.below(30)});  // the fault hits the restart
+      }
       trouble(world, "n" + std::to_string(2 + random.below(3)));
     }
     const bool is_stopped = random.below(2) == 0;
     if (is_stopped) {
       world.node("n1").stop("top");
     }
-    const std::string all = is_stopped ? "" : "top top/a top/b top/c top/d";
+    const std::string all = is_stopped         ? ""
+                            : restarts_subtree ? "top top/a top/b top/b/x top/b/y top/c top/d"
+                                               : "top top/a top/b top/c top/d";
     world.run_until([&] { return watch.running() == all; }, seconds{60});
     world.run_for(seconds{10});
     EXPECT_EQ(watch.running(), all);
@@ -194,7 +224,16 @@ class RandomTree : public testing::TestWithParam<Strategy> {
 
 TEST_P(RandomTree, KeepsItsOrderThroughAllFaults) {
   for (const std::uint64_t seed : seeds(4)) {
-    play(seed);
+    play(seed, false);
+    if (HasFailure()) {
+      return;
+    }
+  }
+}
+
+TEST_P(RandomTree, RestartsItsSubtreesThroughAllFaults) {
+  for (const std::uint64_t seed : seeds(4)) {
+    play(seed, true);
     if (HasFailure()) {
       return;
     }

@@ -18,6 +18,7 @@ constexpr std::size_t tree_rows_max = 1'000;
 
 std::string wanted(const registry::TreeName& name) {
   return name.is_stopped || name.want == registry::Want::gone ? "stop"
+         : !name.failure.empty()                              ? "run"
          : name.want == registry::Want::halt                  ? "halt"
                                                               : "run";
 }

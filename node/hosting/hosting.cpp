@@ -53,6 +53,11 @@ Hosting::Hosting(Parts parts)
 // Requests of programs and of the command line.
 
 void Hosting::spawn(OwnActor own, bool may_respawn, Done done) {
+  if (own.options.restarts_subtree) {
+    base::log(base::LogLevel::warn, "node",
+              "restarts_subtree of '{}' has no effect with spawn(): host() and start() it",
+              own.options.name);
+  }
   registry::Claim claim{.name = own.options.name, .placement = "local"};
   for (const auto& kind : parts_.kinds.all()) {
     if (may_respawn && kind->type == own.type && own.options.workers == 0) {
@@ -284,6 +289,7 @@ void Hosting::rebalance_now() {
 
 void Hosting::on_members(const std::vector<registry::Member>& members) {
   hosted_.add(members);
+  trees_.on_members(members);
   parts_.system.core().set_has_waiting_lists(
       std::ranges::all_of(members, [](const registry::Member& member) {
         return registry::is_dead(member) || member.labels.contains(registry::lists_label);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/cell_parts.hpp"
 #include "base/log.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
@@ -23,6 +24,9 @@ namespace {
 
 /// Before an actor that has ended itself begins again, and before a claim is repeated.
 constexpr base::Duration begin_again_after = std::chrono::milliseconds{300};
+constexpr base::Duration start_poll_min = std::chrono::milliseconds{1};
+constexpr base::Duration start_poll_max = std::chrono::milliseconds{100};
+constexpr actors::RestartPolicy restart_by_tree{.restart = actors::Restart::temporary};
 
 }  // namespace
 
@@ -69,6 +73,13 @@ bool TreeSupervisor::contains(const std::string& name) const {
          });
 }
 
+void TreeSupervisor::on_members(const std::vector<registry::Member>& members) {
+  const bool do_all_know = registry::is_label_of_all(members, registry::subtrees_label);
+  if (std::exchange(do_all_know_subtrees_, do_all_know) != do_all_know) {
+    reconcile_soon();
+  }
+}
+
 void TreeSupervisor::on_changed(const registry::TreeChanged& change) {
   if (!change.has_grown) {
     on_replaced(change);
@@ -95,8 +106,20 @@ void TreeSupervisor::on_replaced(const registry::TreeChanged& change) {
     base::log(LogLevel::error, "node", "{} has {} started names: no further ones start",
               change.record, change.tree.names.size());
   }
+  supervisors_.erase(change.record);
+  const bool has_subtrees = std::ranges::any_of(change.tree.names, &TreeName::restarts_subtree);
   for (const TreeName& each : change.tree.names) {
+    if (const TreeName* parent = has_subtrees ? change.tree.parent_of(each.name) : nullptr;
+        parent != nullptr && change.tree.restarts_subtree(*parent)) {
+      supervisors_[change.record].insert(parent->name);
+    }
     const TreeName* earlier = before.find(each.name);
+    // The tree has forgotten what this node has told, as beside a node of 0.3.0.
+    if (earlier != nullptr && own_.contains(each.name) &&
+        ((earlier->epoch != 0 && each.epoch == 0) || (earlier->is_left_out && !each.is_left_out))) {
+      own_[each.name].told.reset();
+      own_[each.name].awaited = {};
+    }
     if (!each.failure.empty() && earlier != nullptr && earlier->failure.empty()) {
       tell_parent(change.tree, each);
     }
@@ -155,7 +178,12 @@ bool TreeSupervisor::start(const std::string& name, const IsStarting& is_startin
     return false;
   }
   const TreeStrategy strategy = above.empty() ? TreeStrategy{} : strategy_of(above.back());
-  claims_.note({.kind = TreeEvent::Kind::start, .name = name, .strategy = strategy, .above = std::move(above)},
+  const bool is_in_subtree = !above.empty() && restarts_subtree(above.back());
+  claims_.note({.kind = TreeEvent::Kind::start,
+                .name = name,
+                .strategy = strategy,
+                .above = std::move(above),
+                .restarts_subtree = is_in_subtree},
                [this, entry = starting_.insert(name), recorded](const auto& result) {
                  starting_.erase(entry);
                  recorded(result);
@@ -221,22 +249,51 @@ Supervision::Permit TreeSupervisor::permit(const std::string& name, std::uint64_
 
 bool TreeSupervisor::may_begin_now(const TreeName& name) {
   const Own& own = own_[name.name];
-  return own.given_up != name.order && own.backs_off_until <= system_.clock().now();
+  return own.given_up != name.order && own.backs_off_until <= system_.clock().now() &&
+         !has_lost_supervisor(name);
+}
+
+/// The tree does not show yet that a supervisor above has failed with its node. The name would
+/// begin before that one, only to be halted again.
+bool TreeSupervisor::has_lost_supervisor(const TreeName& name) const {
+  const Tree& tree = *tree_of(name.name);
+  for (const TreeName* above = tree.parent_of(name.name);
+       above != nullptr && tree.restarts_subtree(*above); above = tree.parent_of(above->name)) {
+    const registry::Record* record = claims_.record_of(above->name);
+    if (above->has_ended() ||
+        (above->epoch != 0 && (record == nullptr || record->epoch != above->epoch))) {
+      return true;
+    }
+  }
+  return false;
 }
 
 void TreeSupervisor::set_restart(const std::string& name, actors::SpawnOptions& options) {
   const TreeName* found = find(name);
-  if (found == nullptr || !tree_of(name)->is_ordered(*found)) {
-    return;
+  if (found != nullptr && take_over_restarts(*found, options)) {
+    options.restart = restart_by_tree;
   }
-  // Others may have to end before it begins again. So its end is told first.
-  std::optional<actors::RestartTracker>& restarts = own_[name].restarts;
-  if (!restarts) {
+}
+
+/// Others may have to end before the actor begins again. So it ends at each failure, and the tree
+/// restarts it. Returns false if no other one depends on it.
+bool TreeSupervisor::take_over_restarts(const TreeName& name, const actors::SpawnOptions& options) {
+  const auto supervisors = supervisors_.find(registry::tree_of(name.name));
+  const bool has_subtree = supervisors != supervisors_.end() &&
+                           supervisors->second.contains(name.name) && options.workers == 0 &&
+                           options.restart.restart != actors::Restart::temporary;
+  if (!has_subtree && !tree_of(name.name)->is_in_group(name)) {
+    return false;
+  }
+  Own& own = own_[name.name];
+  own.ends_at_failure = true;
+  own.has_own_policy = options.restart != actors::SpawnOptions::restart_default;
+  if (!own.restarts) {
     actors::RestartPolicy policy = options.restart;
     policy.restart = actors::Restart::permanent;
-    restarts.emplace(policy, system_.clock().now());
+    own.restarts.emplace(policy, system_.clock().now());
   }
-  options.restart = {.restart = actors::Restart::temporary};
+  return true;
 }
 
 Supervision::Verdict TreeSupervisor::on_exit(const std::string& name, const actors::ExitReport& exit, Hold hold) {
@@ -247,12 +304,16 @@ Supervision::Verdict TreeSupervisor::on_exit(const std::string& name, const acto
   reconcile_soon();
   Own& own = own_[name];
   const bool is_ordered = tree_of(name)->is_ordered(*found);
+  const bool ends_at_failure = std::exchange(own.ends_at_failure, false);
   TreeEvent event{
       .kind = TreeEvent::Kind::ended, .name = name, .order = found->order, .epoch = hold.epoch};
   if (hold.moves) {
     event.kind = TreeEvent::Kind::hand_over;
     own = {};
-    if (is_ordered) {
+    // If a supervisor has failed at that moment, its next holder restarts the subtree.
+    const bool has_failed =
+        exit.reason == actors::ExitReason::crashed && tree_of(name)->restarts_subtree(*found);
+    if (is_ordered && !has_failed) {
       claims_.note(std::move(event));
     }
     return Verdict::goes_on;
@@ -263,9 +324,10 @@ Supervision::Verdict TreeSupervisor::on_exit(const std::string& name, const acto
   const base::TimePoint now = system_.clock().now();
   bool is_given_up = exit.reason != actors::ExitReason::stopped;
   base::Duration back_off = begin_again_after;
-  if (is_ordered && own.restarts) {
+  if (ends_at_failure && own.restarts) {
     base::Random random{system_.core().seed() ^ own.begun};
-    const auto decision = own.restarts->on_exit(exit.reason, now, random);
+    const auto decision = own.restarts->on_exit(
+        exit.reason, now, random, own.has_own_policy ? actors::FailureCause::itself : exit.cause);
     is_given_up = decision.action == actors::RestartTracker::Action::escalate;
     back_off = decision.delay;
   }
@@ -357,23 +419,21 @@ void TreeSupervisor::answer_stops() {
 }
 
 void TreeSupervisor::reconcile_name(const Tree& tree, const TreeName& name) {
+  reconcile_anywhere(tree, name);
   const Here now = here(name.name);
   if (now.epoch == 0) {
-    reconcile_unheld(name);
+    reconcile_unheld(tree, name);
     return;
   }
   if (name.want == Want::gone && !now.actor) {
     catalog_.release_if_unused(name.name);
   }
   if (now.actor && name.want == Want::run) {
-    tell_strategy(name);
-    if (base::TimePoint& began_at = own_[name.name].began_at; began_at == base::TimePoint{}) {
-      began_at = system_.clock().now();  // it ran before it was in a tree
-    }
+    reconcile_running(tree, name, now.actor);
   }
   registry::TreeDuty next = duty(tree, name, now);
   switch (next.step) {
-    case TreeStep::tell: note_once(std::move(next.event)); break;
+    case TreeStep::tell: tell(tree, name, std::move(next.event)); break;
     case TreeStep::begin:
       if (may_begin_now(name)) {
         catalog_.activate(name.name);
@@ -384,8 +444,108 @@ void TreeSupervisor::reconcile_name(const Tree& tree, const TreeName& name) {
       break;
     case TreeStep::end:
       catalog_.hand_over(name.name);
+      if (name.want == Want::halt && tree.restarts_subtree(name)) {
+        halt_in_time(name, now);
+      }
       break;
     case TreeStep::none: break;
+  }
+}
+
+/// What does not depend on the holder of the name, which may be a node of 0.3.0.
+void TreeSupervisor::reconcile_anywhere(const Tree& tree, const TreeName& name) {
+  if (name.restarts_subtree && !do_all_know_subtrees_) {
+    // Such a node would not report to the tree, and the others would wait for it.
+    claims_.note({.kind = TreeEvent::Kind::strategy, .name = name.name, .strategy = name.strategy});
+  } else if (tree.is_stranded(name)) {
+    note_once({.kind = TreeEvent::Kind::resume, .name = name.name, .order = name.order});
+  } else if (!name.failure.empty() && !name.is_left_out && tree.is_ordered(name)) {
+    // The parent hears of the failure first. It may start the name again, or fail too.
+    if (const TreeName* parent = tree.parent_of(name.name)) {
+      note_when_started(parent->name,
+                        {.kind = TreeEvent::Kind::left_out, .name = name.name, .order = name.order});
+    }
+  }
+}
+
+void TreeSupervisor::reconcile_running(const Tree& tree, const TreeName& name,
+                                       base::ActorId actor) {
+  tell_strategy(name);
+  Own& own = own_[name.name];
+  if (own.began_at == base::TimePoint{}) {
+    own.began_at = system_.clock().now();  // it ran before it was in a tree
+  }
+  if (!tree.restarts_subtree(name) || own.halting == actor) {
+    return;
+  }
+  // A supervisor begins before it has a subtree, and the topmost one before it is in the tree.
+  if (name.runs && name.epoch == 0) {
+    own.begun = name.order;
+  }
+  const auto kind = own.ends_at_failure ? nullptr : kinds_.find(claims_.place_of(name.name).kind);
+  if (kind != nullptr && take_over_restarts(name, kind->options)) {
+    system_.run_in_turn(actor, [] {
+      auto& rare = actors::ActorCell::current()->parts().use_rare();
+      rare.restart = restart_by_tree;
+      rare.restarts.reset();
+    });
+  }
+}
+
+/// In a subtree the next name waits for on_start() of this one, unless its last actor still hangs.
+void TreeSupervisor::tell(const Tree& tree, const TreeName& name, TreeEvent event) {
+  const base::ActorId actor = here(name.name).actor;
+  if (event.kind == TreeEvent::Kind::begins && !name.runs && tree.restarts_subtree(name) &&
+      actor != own_[name.name].halting) {
+    note_when_started(name.name, event);
+  } else {
+    note_once(std::move(event));
+  }
+}
+
+/// Notes the event when the actor that has this name here is past on_start(), and has not failed.
+void TreeSupervisor::note_when_started(const std::string& name, const TreeEvent& event) {
+  const base::ActorId actor = catalog_.actor_of(name);
+  Own& own = own_[event.name];
+  if (!actor || (own.awaited == actor && own.awaited_order == event.order)) {
+    return;
+  }
+  own.awaited = actor;
+  own.awaited_order = event.order;
+  await_start(actor, [this, event] { claims_.note(event); }, start_poll_min);
+}
+
+/// Calls nothing if the actor ends before.
+void TreeSupervisor::await_start(base::ActorId actor, const std::function<void()>& then,
+                                 base::Duration pause) {
+  system_.run_in_turn(actor, [=, this] {
+    if (const auto* cell = actors::ActorCell::current(); cell->has_object() || cell->is_dormant()) {
+      loop_.post(then);
+    } else {
+      run_after(system_, pause,
+                [=, this] { await_start(actor, then, std::min(2 * pause, start_poll_max)); });
+    }
+  });
+}
+
+/// A handler cannot be interrupted, so the subtree restarts without an actor that hangs. Its name
+/// begins again only when it has ended (G10).
+void TreeSupervisor::halt_in_time(const TreeName& name, const Here& here) {
+  Own& own = own_[name.name];
+  if (std::exchange(own.halting, here.actor) != here.actor) {
+    const auto kind = kinds_.find(claims_.place_of(name.name).kind);
+    own.halts_until = base::later(system_.clock().now(),
+                                  kind != nullptr ? kind->options.stop_timeout
+                                                  : actors::SpawnOptions::stop_timeout_default);
+    (void)system_.timers().add(own.halts_until, [this, of = name.name] { reconcile_soon(of); });
+  } else if (own.halts_until <= system_.clock().now() && !name.has_ended() &&
+             own.told != Told{TreeEvent::Kind::ended, name.order, here.epoch}) {
+    base::log(LogLevel::error, "node", "'{}' has not ended in time; its tree restarts without it",
+              name.name);
+    note_once({.kind = TreeEvent::Kind::ended,
+               .name = name.name,
+               .order = name.order,
+               .epoch = here.epoch});
   }
 }
 
@@ -404,13 +564,15 @@ void TreeSupervisor::tell_parent(const Tree& tree, const TreeName& name) {
 }
 
 /// The oldest node takes care of names that no node holds.
-void TreeSupervisor::reconcile_unheld(const TreeName& name) {
+void TreeSupervisor::reconcile_unheld(const Tree& tree, const TreeName& name) {
   const registry::Record* record = claims_.record_of(name.name);
   const bool is_free = record == nullptr || record->state == registry::NameState::unplaced;
   if (!is_free || claims_.cluster().leader() != system_.node() || !name.failure.empty()) {
     return;
   }
-  if (record == nullptr && name.want != Want::gone) {
+  // A name that no node hosts must not keep its supervisor from restarting.
+  const bool is_unhosted = tree.restarts_subtree(name) && claims_.place_of(name.name).kind.empty();
+  if (record == nullptr && name.want != Want::gone && !is_unhosted) {
     claim(name.name);
   } else if (name.want != Want::run && !name.has_ended()) {
     note_once({.kind = TreeEvent::Kind::ended,
@@ -448,18 +610,31 @@ TreeStrategy TreeSupervisor::strategy_of(const std::string& name) const {
   }
 }
 
+bool TreeSupervisor::restarts_subtree(const std::string& name) {
+  const auto kind = kinds_.find(claims_.place_of(name).kind);
+  const bool is_wanted = kind != nullptr && kind->options.restarts_subtree;
+  if (is_wanted && !do_all_know_subtrees_ && !std::exchange(has_warned_of_old_nodes_, true)) {
+    base::log(LogLevel::warn, "node",
+              "restarts_subtree of '{}' has no effect until all nodes have 0.4.0", name);
+  }
+  return is_wanted && do_all_know_subtrees_;
+}
+
 void TreeSupervisor::tell_strategy(const TreeName& name) {
   const TreeStrategy strategy = strategy_of(name.name);
-  if (strategy != name.strategy) {
-    note_once({.kind = TreeEvent::Kind::strategy,
-               .name = name.name,
-               .order = static_cast<std::uint64_t>(strategy),
-               .strategy = strategy});
+  const bool has_subtree = restarts_subtree(name.name);
+  // Not only once: a node of 0.3.0 may have undone it. A repeat changes nothing.
+  if (strategy != name.strategy || has_subtree != name.restarts_subtree) {
+    claims_.note({.kind = TreeEvent::Kind::strategy,
+                  .name = name.name,
+                  .strategy = strategy,
+                  .restarts_subtree = has_subtree});
   }
 }
 
 void TreeSupervisor::reset() {
   trees_.clear();
+  supervisors_.clear();
   own_.clear();
   claiming_.clear();
 }

@@ -59,6 +59,7 @@ class TreeSupervisor final : public Supervision {
   /// When the actor of a name began to run on this node. 0 if it does not run here.
   [[nodiscard]] base::TimePoint runs_since(const std::string& name) const;
 
+  void on_members(const std::vector<registry::Member>& members);
   void on_changed(const registry::TreeChanged& change);
   void on_lost(const registry::TreeEventLost& lost);
   /// Something has changed: finds out what this node has to do for each name.
@@ -80,6 +81,12 @@ class TreeSupervisor final : public Supervision {
     base::TimePoint backs_off_until{};
     std::optional<Told> told;
     std::optional<actors::RestartTracker> restarts;
+    bool has_own_policy = false;
+    bool ends_at_failure = false;  ///< its present actor leaves the restart to the tree
+    base::ActorId awaited{};       ///< see note_when_started()
+    std::uint64_t awaited_order = 0;
+    base::ActorId halting{};  ///< it was told to end
+    base::TimePoint halts_until{};
   };
   /// The actor of a name on this node.
   struct Here {
@@ -95,7 +102,17 @@ class TreeSupervisor final : public Supervision {
   void reconcile();
   void on_replaced(const registry::TreeChanged& change);
   void reconcile_name(const registry::Tree& tree, const registry::TreeName& name);
-  void reconcile_unheld(const registry::TreeName& name);
+  void reconcile_unheld(const registry::Tree& tree, const registry::TreeName& name);
+  void reconcile_running(const registry::Tree& tree, const registry::TreeName& name,
+                         base::ActorId actor);
+  void reconcile_anywhere(const registry::Tree& tree, const registry::TreeName& name);
+  void tell(const registry::Tree& tree, const registry::TreeName& name, registry::TreeEvent event);
+  void halt_in_time(const registry::TreeName& name, const Here& here);
+  [[nodiscard]] bool take_over_restarts(const registry::TreeName& name,
+                                        const actors::SpawnOptions& options);
+  [[nodiscard]] bool has_lost_supervisor(const registry::TreeName& name) const;
+  void note_when_started(const std::string& name, const registry::TreeEvent& event);
+  void await_start(base::ActorId actor, const std::function<void()>& then, base::Duration pause);
   void end_below(const registry::Tree& tree, const std::string& stopped);
   void answer_stops();
   void claim(const std::string& name);
@@ -106,6 +123,7 @@ class TreeSupervisor final : public Supervision {
   [[nodiscard]] std::vector<std::string> started_above(const std::string& name,
                                                        const IsStarting& is_starting) const;
   [[nodiscard]] registry::TreeStrategy strategy_of(const std::string& name) const;
+  [[nodiscard]] bool restarts_subtree(const std::string& name);
 
   ClusterLoop& loop_;
   actors::ActorSystem& system_;
@@ -120,6 +138,10 @@ class TreeSupervisor final : public Supervision {
   std::multiset<std::string> starting_;  ///< their trees do not show them yet
   std::vector<std::string> unreconciled_;
   bool will_reconcile_ = false;
+  /// By record: the names that have a subtree, and restart it.
+  std::map<std::string, std::set<std::string>> supervisors_;
+  bool do_all_know_subtrees_ = true;
+  bool has_warned_of_old_nodes_ = false;
 
   std::atomic<bool> has_barred_{false};
   mutable base::Mutex mutex_;

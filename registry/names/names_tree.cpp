@@ -28,7 +28,7 @@ std::optional<Record> Names::write_tree(const std::string& name) const {
   const std::uint64_t orders = present.orders;
   const bool only_grows =
       row != nullptr && present.is_plain() && std::ranges::all_of(events->second, [&](const auto& each) {
-        return each.event.kind == TreeEvent::Kind::start &&
+        return each.event.kind == TreeEvent::Kind::start && !each.event.restarts_subtree &&
                each.event.strategy == TreeStrategy::one_for_one && !present.find(each.event.name);
       });
   // The table's tree must stay as it is until the store has taken the new record. But a copy for
