@@ -7,6 +7,7 @@
 #include "cluster-tests/all-features/albums.hpp"
 #include "cluster-tests/all-features/chimes.hpp"
 #include "cluster-tests/all-features/films.hpp"
+#include "cluster-tests/all-features/mills.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
 #include "cluster-tests/all-features/serials.hpp"
@@ -81,6 +82,7 @@ class Account final : public Witness {
   }
   void on(const actors::Undelivered& m) { append(book_.returned, {m.message<Credit>()->id, 1}); }
   void on(const Note& m) { append(book_.noted, {m.id, 1}); }
+  void on(const Crate& m) { report("landed", m.id); }
   Id on(const Spread& m) {
     const auto to = find<Account>(m.to);
     Id count = 0;
@@ -176,6 +178,7 @@ void host_application(node::Node& node, History& history) {
   host_serials(node, history, account);
   host_films(node, history, account);
   host_mishaps(node, history, account);
+  host_mills(node, history, account);
   host_tabs(node, history, account);
   host_chimes(node, history, account);
   node.host<Firm>("firm", {.strategy = actors::Strategy::one_for_all});

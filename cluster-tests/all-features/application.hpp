@@ -61,6 +61,12 @@ struct Note {
   Id id = 0;
   TROUPE_MESSAGE(Note, id)
 };
+/// Fills a slow link. Its receiver adds "landed" to the history.
+struct Crate {
+  Id id = 0;
+  std::string cargo;
+  TROUPE_MESSAGE(Crate, id, cargo)
+};
 /// Tells a Note for each id, until one is not accepted. Replies with their number.
 struct Spread {
   using Reply = Id;
@@ -99,7 +105,7 @@ struct Tick {
   TROUPE_MESSAGE(Tick)
 };
 
-using Accounts = actors::Protocol<Pay, Credit, Note, Spread, Switch, Stumble, Read, Work>;
+using Accounts = actors::Protocol<Pay, Credit, Note, Crate, Spread, Switch, Stumble, Read, Work>;
 
 void host_application(node::Node& node, History& history);
 

@@ -11,6 +11,7 @@
 #include "cluster-tests/all-features/albums.hpp"
 #include "cluster-tests/all-features/application.hpp"
 #include "cluster-tests/all-features/films.hpp"
+#include "cluster-tests/all-features/mills.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
 
@@ -56,6 +57,8 @@ class Audit {
       expect(false, "a node has never more runs than workers", *crowded);
     }
     check_notes();
+    check_crates();
+    check_mill();
     check_handlers();
     check_started_names();
     check_epochs();
@@ -70,6 +73,36 @@ class Audit {
 
  private:
   using Events = std::vector<const Event*>;
+
+  void check_crates() {
+    for (const Event* crate : all("shipped")) {
+      const std::size_t times = count("landed", crate->id);
+      expect(options_.is_gentle ? times == 1 : times <= 1,
+             "a drain over slow links loses and doubles no accepted message", *crate);
+    }
+    Id last = 0;
+    for (const Event* crate : all("landed")) {
+      expect(!options_.is_gentle || crate->id > last, "a drain over slow links keeps the order",
+             *crate);
+      last = crate->id;
+    }
+  }
+
+  void check_mill() {
+    for (const std::string gear : gears) {
+      const auto is_of_gear = [&](const Event* event) { return event->actor == gear; };
+      expect(std::ranges::any_of(all("turns"), is_of_gear), "a subtree runs whole in the end",
+             {"turns", 0, 1, gear});
+      for (const Event* jam : all("jammed")) {
+        // The events lie in one array, in the order of time.
+        const auto is_later = [&](const Event* start) { return is_of_gear(start) && start > jam; };
+        const bool builds_on_it =
+            gear.starts_with(jam->actor) || (jam->actor == "mill/a" && gear.starts_with("mill/b"));
+        expect(!builds_on_it || std::ranges::any_of(all("geared"), is_later),
+               "a supervisor restarts with its subtree", *jam);
+      }
+    }
+  }
 
   void check_payments() {
     for (const char* kind : {"pay", "pay_even"}) {

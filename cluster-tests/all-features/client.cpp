@@ -54,6 +54,7 @@ class Client final : public actors::Actor {
     if (++ticks_ == 1) {
       subscribe<News>("daily news");
       start<actors::Protocol<>>("firm");
+      start<actors::Protocol<>>("mill");
       co_return;
     }
     if (ticks_ == 2) {

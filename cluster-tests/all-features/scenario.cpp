@@ -33,7 +33,8 @@ Scenario::Scenario(std::uint64_t seed, Machines& machines, History& history)
       is_gentle_(seed % 2 == 0),
       has_bursts_(has_bursts(seed)),
       has_wrong_calendars_(seed % 3 == 1),
-      has_long_outage_(seed % 11 < 2 && machines.can_skip_minutes()) {}
+      has_long_outage_(seed % 11 < 2 && machines.can_skip_minutes()),
+      awaits_slow_drain_(seed % 9 < 5 && machines.capacity() != nullptr) {}
 
 std::vector<std::string> Scenario::run(int late_handlers_max) {
   start_missing(3);
@@ -154,6 +155,32 @@ void Scenario::overload(Capacity& capacity) {
   }
 }
 
+/// Large crates need 3 s to a node that drains, and as long to the next one. Small ones follow.
+void Scenario::flood_slow_links(Capacity& capacity, const std::string& from,
+                                const std::string& to) {
+  const std::vector<std::string> held = capacity.stalls_of(to);
+  if (held.empty()) {
+    return;
+  }
+  awaits_slow_drain_ = false;
+  report("links slow for a drain", to);
+  const std::uint64_t bytes_a_second = 500'000 + random_.below(500'000);
+  capacity.set_bandwidth(to, bytes_a_second);
+  mends_.emplace(now_ + 10s, [&capacity, to] { capacity.set_bandwidth(to, 0); });
+  const auto ship = [this, &capacity, from, stall = held.front()](Id id, std::size_t bytes) {
+    if (std::ranges::count(sound_nodes(), from) > 0 && capacity.ship(from, stall, id, bytes)) {
+      history_.add({"shipped", id, 1, stall});
+    }
+  };
+  for (Id id = 1; id <= 40; ++id) {
+    if (id <= 3) {
+      ship(id, bytes_a_second);
+    } else {
+      mends_.emplace(now_ + id * 200ms, [ship, id] { ship(id, 0); });
+    }
+  }
+}
+
 /// For up to ten minutes. Other faults go on until they are mended, and no new one begins.
 void Scenario::take_store_away_for_long() {
   report("store away for long");
@@ -176,6 +203,9 @@ void Scenario::add_gentle_fault() {
   const std::size_t at = random_.below(sound.size());
   const std::string& node = sound[at];
   if (choice < 11 && (sound.size() > 2 || !is_gentle_)) {
+    if (awaits_slow_drain_) {
+      flood_slow_links(*machines_.capacity(), sound[(at + 1) % sound.size()], node);
+    }
     report("drain", node);
     draining_.insert(node);
     machines_.drain(node);

@@ -42,6 +42,11 @@ class Capacity {
   virtual void set_bandwidth(const std::string& node, std::uint64_t bytes_a_second) = 0;
   /// The stalls that this node has now want all its workers, wherever they go. Empty: none do.
   virtual void heat_stalls_of(const std::string& node) = 0;
+  /// Those that run on this node now.
+  [[nodiscard]] virtual std::vector<std::string> stalls_of(const std::string& node) = 0;
+  /// Has a running node tell a stall a Crate. Returns whether that was accepted.
+  virtual bool ship(const std::string& from, const std::string& stall, Id id,
+                    std::size_t bytes) = 0;
 };
 
 class Witnesses {
@@ -101,6 +106,7 @@ class Scenario {
   void cut_power(Disk& disk);
   void step_calendars(Calendars& calendars);
   void overload(Capacity& capacity);
+  void flood_slow_links(Capacity& capacity, const std::string& from, const std::string& to);
   void take_store_away_for_long();
   void add_gentle_fault();
   void add_harsh_fault();
@@ -125,6 +131,7 @@ class Scenario {
   const bool has_bursts_;
   const bool has_wrong_calendars_;
   const bool has_long_outage_;
+  bool awaits_slow_drain_;
   base::Duration now_{};
   std::multimap<base::Duration, std::function<void()>> mends_;
   std::set<std::string> frozen_;

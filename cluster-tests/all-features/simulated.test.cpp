@@ -128,15 +128,20 @@ class SimulatedMachines final : public Machines,
       }
     }
   }
-  void heat_stalls_of(Node node) override {
-    Names hot;
+  void heat_stalls_of(Node node) override { world.set_hot_actors(stalls_of(node)); }
+  std::vector<std::string> stalls_of(Node node) override {
+    Names held;
     for (int key = 1; key <= stalls && !node.empty(); ++key) {
       const std::string name = "stall/" + std::to_string(key);
       if (world.node(node).core().names().holder_here(name)) {
-        hot.push_back(name);
+        held.push_back(name);
       }
     }
-    world.set_hot_actors(std::move(hot));
+    return held;
+  }
+  bool ship(Node from, const std::string& stall, Id id, std::size_t bytes) override {
+    return world.node(from).find<Accounts>(stall).tell(Crate{id, std::string(bytes, '.')}) ==
+           base::Outcome::accepted;
   }
   Report witness_of(Node node) override {
     return [this, note = world.witness_note(node)](std::size_t members) mutable {
@@ -234,6 +239,8 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
           event.what == "aired" && event.text != "0" ? 1 : 0;
       machines.met["occurrences of a client's schedule"] += event.what == "broadcast" ? 1 : 0;
       machines.met["slow links"] += event.text == "links slow" ? 1 : 0;
+      machines.met["a drain over slow links"] += event.what == "shipped" ? 1 : 0;
+      machines.met["a restart of a subtree"] += event.what == "jammed" ? 1 : 0;
       machines.met["a long outage of the store"] += event.text == "store away for long" ? 1 : 0;
     }
     for (const auto& [what, count] : machines.met) {
