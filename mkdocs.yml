@@ -50,6 +50,7 @@ nav:
   - Actors:
       - actor-life.md
       - state.md
+      - messages.md
       - sending.md
       - durable-work.md
       - supervision.md

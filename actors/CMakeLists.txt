@@ -28,6 +28,7 @@ troupe_module(actors
     message/repeatable.hpp message/sink_memory.hpp
     patterns/ask_future.hpp patterns/asio_executor.hpp patterns/circuit_breaker.hpp
     patterns/gather.hpp patterns/pipeline.hpp patterns/reply_stream.hpp patterns/stream_inbox.hpp
+    patterns/topic_namesakes.hpp
     patterns/stream_source.hpp patterns/throttle.hpp patterns/topic.hpp patterns/topic_relay.hpp
     patterns/topic_history.hpp patterns/topic_protocol.hpp
     patterns/watchdog.hpp
@@ -75,6 +76,7 @@ troupe_module(actors
     message/block_pool.cpp message/chain.cpp message/envelope.cpp message/ledger.cpp
     message/readable_types.cpp message/sink_memory.cpp
     patterns/circuit_breaker.cpp patterns/pipeline.cpp patterns/reply_stream.cpp
+    message/protocol.cpp patterns/topic_namesakes.cpp
     patterns/topic.cpp patterns/topic_history.cpp patterns/topic_relay.cpp patterns/watchdog.cpp
     pool/pool_actor.cpp pool/pool_job.cpp pool/room_index.cpp
     request/pending_requests.cpp
@@ -116,7 +118,7 @@ troupe_module(actors
     patterns/asio_executor.test.cpp
     patterns/circuit_breaker.test.cpp patterns/pipeline.test.cpp patterns/reply_stream.test.cpp
     patterns/thrown_outside.test.cpp patterns/topic.test.cpp patterns/topic_history.test.cpp
-    patterns/topic_relay.test.cpp patterns/watchdog.test.cpp
+    patterns/topic_namesakes.test.cpp patterns/topic_relay.test.cpp patterns/watchdog.test.cpp
     pool/pool.test.cpp pool/pool_deaths.test.cpp pool/room_index.test.cpp
     request/call_chain.test.cpp request/index_stack.test.cpp request/reply_slot.test.cpp
     rules/bans.test.cpp rules/rate_limiter.test.cpp rules/supervision.test.cpp
@@ -158,7 +160,7 @@ if(TROUPE_TESTS)
       state/attempt_log.test.cpp
     LINKS troupe::actors)
   troupe_tests(state-tests
-    SOURCES pool/blocked_workers.test.cpp state/remind.test.cpp state/stored_values.test.cpp
+    SOURCES pool/blocked_workers.test.cpp state/remind.test.cpp state/state_fields.test.cpp state/stored_values.test.cpp
       cell/load_shedder.test.cpp cell/tagged_outbox.test.cpp
     LINKS troupe::actors troupe::test_kit)
 endif()

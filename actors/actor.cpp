@@ -182,7 +182,7 @@ void Actor::subscribe_any(const std::string& topic, const MessageType& message) 
     throw Refusal{rule, base::Errc::invalid_argument};
   }
   names().subscribe_any(topic, {self(), message.id, type.understands(message_type<Missed>.id),
-                                cell_->hold_messages(), cell_->parts().is_successor});
+                                cell_->hold_messages(), cell_->parts().is_successor, &message});
 }
 void Actor::pipe_any(OpenAsk& ask, std::function<void(Envelope&&)> handler) {
   cell_->parts().use_piped_replies().add(self(), ask, std::move(handler));

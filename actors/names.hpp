@@ -50,6 +50,7 @@ struct Subscription {
   bool wants_missed = false;
   std::function<void()> ready;  ///< called when the actor gets all later messages
   bool has_gap = false;         ///< an earlier actor of its name may have been a subscriber
+  const MessageType* message = nullptr;  ///< that of `type`, if it is known
 };
 
 /// Finds, starts and ends actors by their names. A node implements it for its cluster, and

@@ -9,6 +9,7 @@
 #include "actors/cell/stored_actor.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/mailbox/mailbox_policy.hpp"
+#include "actors/message/readable_types.hpp"
 
 namespace troupe::actors {
 
@@ -40,7 +41,12 @@ void WaitingSend::begin(std::coroutine_handle<> sender) {
   if (until_ == Until::receipt && to_->local_cell() == nullptr && message_->type != nullptr) {
     // Encoded once, because each attempt sends a copy.
     base::Bytes body;
-    encode_body(*message_, body, false);
+    // A receiver with other fields needs their names. Only a readable type can get them later.
+    const bool is_readable =
+        std::ranges::any_of(readable_namesakes(*message_->type), [type = message_->type](const auto* one) {
+          return &one->type() == type;
+        });
+    encode_body(*message_, body, !is_readable);
     Envelope encoded =
         Envelope::encoded(BlockKind::message, message_->type_id, message_->shape(), body);
     encoded->sender = message_->sender;

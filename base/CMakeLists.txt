@@ -7,12 +7,13 @@ troupe_module(base
     text/characters.hpp text/percent_encoding.hpp text/suggest.hpp text/time_text.hpp
     histogram.hpp number_map.hpp packed_entries.hpp trace_context.hpp traceparent.hpp version.hpp
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
-    wire/former_fields.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
+    wire/former_fields.hpp wire/listed_fields.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
     expiry_list.hpp waiting_list.hpp wake_signal.hpp
   SOURCES
     backoff.cpp clock.cpp errors.cpp line_writer.cpp log.cpp mutex.cpp name_hash.cpp
     packed_entries.cpp transit_budget.cpp wake_signal.cpp
     text/characters.cpp text/suggest.cpp text/time_text.cpp histogram.cpp trace_context.cpp
+    wire/field_types.cpp
     wire/former_fields.cpp wire/schema.cpp wire/time_wire.cpp wire/wire_reader.cpp wire/wire_writer.cpp
     json/base64.cpp json/type_text.cpp json/value.cpp json/json.cpp json/json_payload.cpp
   TESTS
@@ -20,6 +21,7 @@ troupe_module(base
     line_writer.test.cpp log.test.cpp mutex.test.cpp
     number_map.test.cpp packed_entries.test.cpp text/suggest.test.cpp text/time_text.test.cpp
     wire/former_fields.test.cpp wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp
+    wire/field_types.test.cpp wire/listed_fields.test.cpp wire/schema.test.cpp wire/time_wire.test.cpp
     transit_budget.test.cpp wake_signal.test.cpp
   LINKS fmt::fmt Threads::Threads
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog $<BUILD_INTERFACE:troupe_json>

@@ -24,7 +24,7 @@ troupe_module(node
     routing/peer/known_types.hpp routing/lost_ask.hpp routing/failed_request.hpp
     routing/name_directory.hpp routing/name_index.hpp
     routing/name_sink.hpp routing/peer/open_asks.hpp routing/options_codec.hpp
-    routing/peer/given_up_requests.hpp routing/peer/peer_replies.hpp
+    routing/peer/given_up_requests.hpp routing/peer/peer_replies.hpp routing/peer/rounded_values.hpp
     routing/permissions.hpp
     routing/peer/peer_watches.hpp routing/remote_sink.hpp routing/peer/room_waits.hpp
     routing/router.hpp
@@ -74,6 +74,7 @@ troupe_module(node
     routing/envelope_codec.cpp routing/peer/client_asks.cpp routing/peer/brief_flows.cpp routing/peer/inflow.cpp
     routing/name_directory.cpp
     routing/name_sink.cpp routing/peer/open_asks.cpp
+    routing/peer/rounded_values.cpp
     routing/options_codec.cpp routing/peer/peer_replies.cpp routing/peer/peer_watches.cpp
     routing/permissions.cpp
     routing/remote_sink.cpp routing/peer/room_waits.cpp routing/router.cpp
@@ -113,6 +114,7 @@ troupe_module(node
     routing/peer/client_asks.test.cpp
     routing/peer/inflow.test.cpp routing/name_index.test.cpp routing/name_sink.test.cpp
     routing/options_codec.test.cpp routing/lost_ask.test.cpp routing/failed_request.test.cpp
+    routing/peer/rounded_values.test.cpp
     routing/peer/peer_replies.test.cpp routing/peer/peer_watches.test.cpp
     routing/permissions.test.cpp routing/remote_sink.test.cpp
     routing/peer/room_waits.test.cpp config/shared_flags.test.cpp

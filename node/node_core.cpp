@@ -43,6 +43,7 @@ constexpr std::size_t types_max = 16'384;
 
 std::vector<std::uint64_t> types_for_hello() {
   std::vector<std::uint64_t> types = actors::readable_types();
+  types.insert(types.begin(), transport::exact_values_type);
   types.resize(std::min(types.size(), types_max));
   return types;
 }

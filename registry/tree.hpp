@@ -58,6 +58,7 @@ struct Tree {
   TROUPE_MESSAGE(Tree, orders, names)
   /// For find(): the places of the first names. Clear it after removing a name.
   mutable std::unordered_map<std::string, std::size_t> places{};
+  using TroupeHasLocalFields = void;
 
   /// Then no further name starts: each change but a new name writes the whole tree.
   static constexpr std::size_t names_max = 10'000;

@@ -9,7 +9,8 @@ namespace troupe::transport {
 namespace {
 
 // The lists of a hello are small. Larger limits would only help an attacker.
-constexpr base::WireLimits hello_limits{.depth_max = 4, .elements_max = 1U << 16U};
+constexpr base::WireLimits hello_limits{
+    .depth_max = 4, .elements_max = 1U << 16U, .counts_numbers = true};
 
 struct WireHeader {
   std::uint8_t kind = 0;

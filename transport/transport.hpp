@@ -17,6 +17,10 @@
 
 namespace troupe::transport {
 
+/// Among the types of a hello: this side reads far times, nested optionals and long lists of numbers
+/// as docs/wire-protocol.md describes them. No message has the type 0.
+inline constexpr std::uint64_t exact_values_type = 1;
+
 /// The queue of a record. Control records never wait behind data.
 enum class Lane : std::uint8_t { control = 0, data = 1 };
 inline constexpr std::size_t lane_count = 2;

@@ -4,6 +4,7 @@
 #include <new>
 #include <string_view>
 #include <type_traits>
+#include <typeinfo>
 #include <utility>
 
 #include "actors/message/repeatable.hpp"
@@ -11,6 +12,8 @@
 #include "base/wire/schema.hpp"
 
 namespace troupe::actors {
+
+class AnyRef;
 
 /// The functions that the runtime needs for a value whose type it no longer knows. There is one
 /// object for each type.
@@ -30,6 +33,16 @@ struct MessageType {
   bool (*may_repeat)(const void* value) = nullptr;
   void (*move)(void* to, void* from) = nullptr;
   bool has_once = false;
+  /// Whether a value may be nested more deeply than a reader allows. Null if it stays here.
+  bool (*may_be_too_deep)() = nullptr;
+  const std::type_info* identity = nullptr;  ///< tells namesakes apart
+
+  /// Whether a value of this size may exceed base::WireLimits. Each element takes a byte.
+  [[nodiscard]] bool may_exceed_limits(std::size_t size) const {
+    constexpr base::WireLimits limits;
+    return size > limits.depth_max &&
+           (size > limits.elements_max || (may_be_too_deep != nullptr && may_be_too_deep()));
+  }
 };
 
 namespace detail {
@@ -73,6 +86,36 @@ constexpr auto repeater() {
   }
 }
 
+/// Whether each value surely has at most so many levels of lists and maps.
+template <class T, int levels>
+constexpr bool nests_within() {
+  namespace wire = base::detail;
+  if constexpr (levels <= 0) {
+    return false;
+  } else if constexpr (base::HasWireCodec<T>) {
+    return std::is_base_of_v<AnyRef, T> ||
+           std::is_base_of_v<wire::FarTimeCodec<true>, base::WireCodec<T>> ||
+           std::is_base_of_v<wire::FarTimeCodec<false>, base::WireCodec<T>>;
+  } else if constexpr (wire::MapLike<T>) {
+    return nests_within<typename T::mapped_type, levels - 1>();
+  } else if constexpr (wire::ListLike<T> || wire::IsArray<T>::value || wire::IsOptional<T>::value) {
+    return nests_within<typename T::value_type, levels - 1>();
+  } else if constexpr (base::Message<T> || wire::IsVariant<T>::value) {
+    constexpr bool fits = []<class... Fields>(wire::TypeList<Fields...>) {
+      return (nests_within<Fields, levels - 1>() && ...);
+    }(decltype(wire::fields_of(std::type_identity<T>{})){});
+    return fits;
+  } else {
+    return true;
+  }
+}
+
+template <class T>
+bool may_be_too_deep() {
+  constexpr bool fits = nests_within<T, base::WireLimits{}.depth_max>();
+  return !fits;
+}
+
 }  // namespace detail
 
 /// The type of a message or a reply.
@@ -90,7 +133,9 @@ inline constexpr MessageType message_type{
     sizeof(T),
     detail::repeater<T>(),
     [](void* to, void* from) { new (to) T(std::move(*static_cast<T*>(from))); },
-    HandledOnce<T>};
+    HandledOnce<T>,
+    &detail::may_be_too_deep<T>,
+    &typeid(T)};
 
 /// The type of a value that never leaves the process.
 template <class T>

@@ -78,10 +78,12 @@ constexpr void check_fields(base::detail::TypeList<Fields...>);
 /// trees.
 template <class Protocol, class T, class... Outer>
 constexpr void check_inside() {
-  if constexpr (base::Message<T>) {
+  if constexpr (base::HasWireCodec<T>) {
+    // A codec wins over the shape of its type.
+  } else if constexpr (base::Message<T>) {
     if constexpr (!(std::is_same_v<T, Outer> || ...)) {
       check_all_named<T, Protocol>();
-      check_fields<Protocol, T, Outer...>(base::FieldTypes<T>{});
+      check_fields<Protocol, T, Outer...>(base::OwnFieldTypes<T>{});
     }
   } else if constexpr (base::detail::IsVariant<T>::value) {
     []<class... Held>(std::type_identity<std::variant<Held...>>) {
@@ -180,20 +182,29 @@ struct ProtocolInfo {
 
 namespace detail {
 
+/// Adds messages whose types are drafts of `builder`, which knows the structs of `info`.
+void add_drafts(ProtocolInfo& info, base::SchemaBuilder& builder, std::vector<MessageInfo> drafts);
+
 template <class M>
-void add_message_info(ProtocolInfo& info) {
+MessageInfo draft_of_message(base::SchemaBuilder& builder) {
   MessageInfo message;
-  message.name = base::schema_of<M>(info.structs);
+  message.name = builder.add<M>();
   if constexpr (!std::is_void_v<ReplyOf<M>>) {
-    message.reply = base::schema_of<ReplyOf<M>>(info.structs);
+    message.reply = builder.add<ReplyOf<M>>();
   }
-  info.messages.push_back(std::move(message));
+  return message;
+}
+
+template <class... Messages>
+void add_message_info(ProtocolInfo& info) {
+  base::SchemaBuilder builder{std::move(info.structs)};
+  add_drafts(info, builder, {draft_of_message<Messages>(builder)...});
 }
 
 template <class... Messages>
 ProtocolInfo protocol_info(std::type_identity<Protocol<Messages...>>) {
   ProtocolInfo info;
-  (add_message_info<Messages>(info), ...);
+  add_message_info<Messages...>(info);
   return info;
 }
 

@@ -2,12 +2,21 @@
 
 #include <algorithm>
 #include <atomic>
+#include <unordered_map>
 
 namespace troupe::actors {
 
 namespace {
 
 constinit std::atomic<const ReadableType*> latest{nullptr};
+
+constinit thread_local bool are_namesakes_gone = false;
+/// What a thread has looked up since the last plugin was loaded.
+struct NamesakeCache {
+  const ReadableType* newest = nullptr;
+  std::unordered_map<std::uint32_t, std::vector<const ReadableType*>> by_id;
+  ~NamesakeCache() { are_namesakes_gone = true; }
+};
 
 }  // namespace
 
@@ -25,6 +34,31 @@ std::vector<std::uint64_t> readable_types() {
   std::sort(types.begin(), types.end());
   types.erase(std::unique(types.begin(), types.end()), types.end());
   return types;
+}
+
+bool ReadableType::could_write(base::ByteView body, const void* context) const try {
+  base::Bytes again;
+  return write_by_name_(body, again, context) && base::as_text(again) == base::as_text(body);
+} catch (...) {  // a field's own codec
+  return false;
+}
+
+const std::vector<const ReadableType*>& readable_namesakes(const MessageType& type) {
+  if (are_namesakes_gone) {  // the destructor of a static object sends
+    static const auto* const none = new std::vector<const ReadableType*>;
+    return *none;
+  }
+  thread_local NamesakeCache cache;
+  if (const ReadableType* newest = latest.load(); std::exchange(cache.newest, newest) != newest) {
+    cache.by_id.clear();
+  }
+  const auto [found, is_new] = cache.by_id.try_emplace(type.id);
+  for (const ReadableType* one = cache.newest; is_new && one != nullptr; one = one->next_) {
+    if (one->type_.id == type.id) {
+      found->second.push_back(one);
+    }
+  }
+  return found->second;
 }
 
 std::string message_name(std::uint32_t type_id) {

@@ -33,7 +33,12 @@ class ReadableType {
   using WriteByName = bool (*)(base::ByteView body, base::Bytes& out, const void* context);
   ReadableType(const MessageType& type, WriteByName write_by_name);
 
+  [[nodiscard]] const MessageType& type() const { return type_; }
+  /// Whether a value of this type has exactly these bytes as a map by field name.
+  [[nodiscard]] bool could_write(base::ByteView body, const void* context) const;
+
  private:
+  friend const std::vector<const ReadableType*>& readable_namesakes(const MessageType& type);
   friend std::vector<std::uint64_t> readable_types();
   friend std::string message_name(std::uint32_t type_id);
   friend bool encode_by_name(const MessageBlock& message, base::Bytes& out, const void* context);
@@ -49,6 +54,10 @@ inline const ReadableType readable_type{message_type<T>, &detail::write_by_name<
 
 /// The types that this process can read: `type << 32 | shape` of each, sorted. Thread-safe.
 [[nodiscard]] std::vector<std::uint64_t> readable_types();
+
+/// The readable types with the name of this one, and so itself if it is readable. Thread-safe, and
+/// fast. The list is valid until this thread calls again.
+[[nodiscard]] const std::vector<const ReadableType*>& readable_namesakes(const MessageType& type);
 
 /// The name of a type that this process can read. For any other, "#" and its number.
 [[nodiscard]] std::string message_name(std::uint32_t type_id);

@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/patterns/topic_namesakes.hpp"
 #include "actors/patterns/topic_relay.hpp"
+#include "base/log.hpp"
 
 namespace troupe::actors {
 
@@ -23,6 +25,19 @@ constexpr std::size_t first_max = 50'000;
 constexpr base::Duration before_wait = std::chrono::milliseconds{1'500};
 /// All topics share the relay. A copy that finds no room there costs its topic a timer and a turn.
 constexpr std::uint32_t relay_messages_max = 65'536;
+
+/// Which limit would keep all subscribers from decoding the message. Empty if there is none.
+std::string limit_for_subscribers(const MessageBlock& message) try {
+  if (message.type == nullptr ||
+      !message.type->may_exceed_limits(sizeof message + message.type->bytes(message.value()))) {
+    return {};
+  }
+  base::Bytes body;
+  encode_body(message, body, true);
+  return base::exceeded_limit(body);
+} catch (...) {  // a field's own codec: the next encoding reports that
+  return {};
+}
 
 }  // namespace
 
@@ -224,13 +239,26 @@ void TopicActor::on_unhandled(Envelope&& message) {
       Envelope::of(BlockKind::reply, message_type<Done>, Done{}));
 }
 
+Topics::Topics(ActorSystem& system, Find find)
+    : system_(system), find_(std::move(find)), namesakes_(std::make_shared<TopicNamesakes>()) {}
+
 AnyRef Topics::relay() {
   base::MutexLock lock{mutex_};
   return relay_;
 }
 
 base::Outcome Topics::publish(const std::string& topic, Envelope&& message) {
+  if (message->type != nullptr) {
+    namesakes_->note(topic, *message->type);
+  }
   if (!is_here(topic)) {
+    if (const std::string limit = limit_for_subscribers(*message); !limit.empty()) {
+      base::log(base::LogLevel::error, "actors",
+                "message '{}' was not published to '{}': subscribers could not decode it: {}",
+                message->type->name, topic, limit);
+      system_.core().reject(message, base::Outcome::refused);
+      return base::Outcome::refused;
+    }
     message->by_name = true;  // a listener does not know its fields
     return find_(topic).post(std::move(message));
   }
@@ -243,12 +271,15 @@ base::Outcome Topics::publish(const std::string& topic, Envelope&& message) {
 }
 
 void Topics::subscribe(const std::string& topic, Subscription subscription) {
+  if (subscription.message != nullptr) {
+    namesakes_->note(topic, *subscription.message);
+  }
   AnyRef to;
   {
     base::MutexLock lock{mutex_};
     if (!relay_) {
       const SpawnOptions options{.name = "system/topics", .mailbox_messages_max = relay_messages_max};
-      relay_ = system_.spawn<TopicRelay>(options, find_, place_).value_or({});
+      relay_ = system_.spawn<TopicRelay>(options, find_, place_, namesakes_).value_or({});
     }
     to = relay_;
   }

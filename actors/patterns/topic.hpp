@@ -84,6 +84,7 @@ class TopicActor final : public Actor {
   std::function<void()> release_mailbox_;
 };
 
+class TopicNamesakes;
 class TopicRelay;
 
 /// The topics as one node sees them. Thread-safe.
@@ -93,7 +94,7 @@ class Topics {
   using Find = std::function<AnyRef(const std::string& topic)>;
 
   /// Without `find`, all topics belong to this node.
-  explicit Topics(ActorSystem& system, Find find = {}) : system_(system), find_(std::move(find)) {}
+  explicit Topics(ActorSystem& system, Find find = {});
 
   [[nodiscard]] base::Outcome publish(const std::string& topic, Envelope&& message);
   void subscribe(const std::string& topic, Subscription subscription);
@@ -111,6 +112,7 @@ class Topics {
   ActorSystem& system_;
   const Find find_;
   const std::shared_ptr<TopicRelay*> place_ = std::make_shared<TopicRelay*>();
+  const std::shared_ptr<TopicNamesakes> namesakes_;  ///< shared with the relay
   base::Mutex mutex_;
   AnyRef relay_ TROUPE_GUARDED_BY(mutex_);  ///< made for the first subscriber
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/cell/turn_clock.hpp"
+#include "actors/patterns/topic_namesakes.hpp"
 
 namespace troupe::actors {
 
@@ -14,8 +15,9 @@ constexpr std::uint32_t attempts_awaited = 5;
 
 }  // namespace
 
-TopicRelay::TopicRelay(Topics::Find find, const std::shared_ptr<TopicRelay*>& place)
-    : find_(std::move(find)) {
+TopicRelay::TopicRelay(Topics::Find find, const std::shared_ptr<TopicRelay*>& place,
+                       std::shared_ptr<TopicNamesakes> namesakes)
+    : find_(std::move(find)), namesakes_(std::move(namesakes)) {
   *place = this;
   system().core().set_relay(self().id());
 }
@@ -274,6 +276,9 @@ void TopicRelay::on(const TopicMessage& m) {
   Topic* const topic = topic_of(m);
   if (topic == nullptr || !advance(*topic, m.number, 1)) {
     return;
+  }
+  if (namesakes_) {
+    namesakes_->inspect(m, cell().decode_context());
   }
   give(m.topic, *topic, *Envelope::encoded(BlockKind::message, m.number.type, m.shape, m.body));
   // With the turns of one actor, the relay would fall behind thousands of topics.

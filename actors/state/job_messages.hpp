@@ -39,6 +39,7 @@ struct JobOffer {
   std::uint32_t losses = 0;              ///< the same, but 0 unless its last run was lost
   TROUPE_MESSAGE(JobOffer, job, sender, terms, attempt, receiver, is_early, withdraws, message,
                  failed_at, losses)
+  using TroupeHasLocalFields = void;  ///< `early_run`
 
   [[nodiscard]] bool is_last_attempt() const {
     return job.attempts != 0 && attempt >= job.attempts;

@@ -40,35 +40,66 @@ namespace detail {
 template <class T>
 inline constexpr bool is_stored_map = std::is_base_of_v<AnyStoredMap, std::remove_cvref_t<T>>;
 
-/// A friend of each class with TROUPE_STATE.
+/// A friend of each class with TROUPE_STATE, and that macro as base::detail::ListedFields sees it.
 struct StateOf {
   template <class A>
   static constexpr bool is_named = requires {
     A::troupe_state_names();
   };
 
-  /// Calls `visit` with the name and the value of each field.
+  template <class A>
+  static constexpr std::uint32_t key() {
+    return A::TroupeStateKey::value;
+  }
+  template <class A>
+  static constexpr auto names() {
+    return A::troupe_state_names();
+  }
   template <class A, class Visit>
-  static void for_each(A& actor, Visit visit) {
-    actor.troupe_state([&visit](auto&... fields) {
-      [[maybe_unused]] constexpr auto names = A::troupe_state_names();
+  static decltype(auto) visit(A& actor, Visit&& visit_all) {
+    return actor.troupe_state(visit_all);
+  }
+  static constexpr std::string_view wire_name(std::string_view name) { return state_name(name); }
+  template <class Field>
+  static constexpr bool takes() {
+    if constexpr (is_stored_map<Field>) {
+      return !std::is_const_v<Field>;
+    } else {
+      return base::detail::can_travel<Field>();
+    }
+  }
+  template <class A>
+  using Listed = base::detail::ListedFields<StateOf, std::remove_const_t<A>>;
+
+  /// Calls `take` with the name and the value of each field, also with those of base classes.
+  template <class A, class Take>
+  static void for_each(A& actor, Take take) {
+    Listed<A>::visit(actor, [&take](auto&... fields) {
       [[maybe_unused]] std::size_t i = 0;
-      (void)visit;
-      (visit(state_name(names[i++]), fields), ...);
+      (void)take;
+      (take(state_name(Listed<A>::names[i++]), fields), ...);
     });
+  }
+
+  /// Fails to compile if the field cannot be stored; see mistakes.hpp.
+  template <class A, class T>
+  static void check_field(const T&) {
+    if constexpr (is_stored_map<T>) {
+      using Values = base::detail::TypeList<typename T::mapped_type>;
+      static_assert((check_fields<typename A::Protocol, A>(Values{}), true));
+    } else {
+      static_assert((check_fields<typename A::Protocol, A>(base::detail::TypeList<T>{}), true));
+    }
   }
 
   template <class A>
   static void encode(const Actor& actor, base::WireWriter& out, std::size_t more) {
     const A& own = static_cast<const A&>(actor);
+    visit(own, [](const auto&... fields) { (check_field<A>(fields), ...); });
     for_each(own, [&]<class T>(std::string_view, const T&) { more += is_stored_map<T> ? 0 : 1; });
     out.map(more);
     for_each(own, [&]<class T>([[maybe_unused]] std::string_view name, const T& field) {
-      if constexpr (is_stored_map<T>) {
-        using Values = base::detail::TypeList<typename T::mapped_type>;
-        static_assert((check_fields<typename A::Protocol, A>(Values{}), true));
-      } else {
-        static_assert((check_fields<typename A::Protocol, A>(base::detail::TypeList<T>{}), true));
+      if constexpr (!is_stored_map<T> && base::Serialisable<T>) {
         out.text(name);
         base::wire_encode(out, field);
       }
@@ -108,10 +139,10 @@ struct StateOf {
   }
 
   template <class A>
-  static void visit_maps(Actor& actor, const StateFields::VisitMap& visit) {
+  static void visit_maps(Actor& actor, const StateFields::VisitMap& take) {
     for_each(static_cast<A&>(actor), [&]<class T>([[maybe_unused]] std::string_view name, T& field) {
       if constexpr (is_stored_map<T>) {
-        visit(name, field);
+        take(name, field);
       }
     });
   }
@@ -119,7 +150,7 @@ struct StateOf {
   template <class A>
   static bool has(std::string_view wanted) {
     bool is_found = false;
-    for (const std::string_view name : A::troupe_state_names()) {
+    for (const std::string_view name : Listed<A>::names) {
       is_found = is_found || state_name(name) == wanted;
     }
     return is_found;
@@ -155,11 +186,21 @@ struct StateOf {
   /// Null if the class has no TROUPE_STATE.
   template <class A>
   static const StateFields* fields() {
+    namespace wire = base::detail;
     if constexpr (is_named<A>) {
-      static constexpr StateFields all{A::troupe_state_names().size(), &encode<A>, &decode<A>,
+      constexpr auto& listed = Listed<A>::names;
+      constexpr bool repeats = wire::repeats_a_name<StateOf>(listed);
+      wire::warn_once<A, repeats ? wire::Loss::repeated_field : Listed<A>::loss>();
+      static constexpr StateFields all{listed.size(), &encode<A>, &decode<A>,
                                        &trial<A>, &visit_maps<A>, &has<A>, version<A>(), &upgrade<A>};
       return &all;
     } else {
+      // Two bases have the macro, or a private one. Such a class has always run without a store,
+      // perhaps in a pool, so it must go on doing that.
+      if constexpr (!std::is_same_v<decltype(wire::BaseSearch<StateOf>::find<A, ~0U>()),
+                                    wire::TypeList<>>) {
+        wire::warn_once<A, wire::Loss::ambiguous_state>();
+      }
       return nullptr;
     }
   }
@@ -181,18 +222,19 @@ struct StateOf {
 ///
 /// A field may have any type that a message's field may have, or be a StoredMap. Fields are stored
 /// by name. A new one begins with its initialiser; a removed one stays stored. To rename or retype
-/// one, see OldState.
+/// one, see OldState. The fields that base classes list are stored too.
 #define TROUPE_STATE(...)                                                            \
-  friend ::troupe::actors::detail::StateOf;                                          \
+  TROUPE_DETAIL_MARKS(::troupe::actors::detail::StateOf, TroupeStateKey,             \
+                      "" #__VA_ARGS__)                                               \
   static constexpr auto troupe_state_names() {                                       \
     return ::troupe::base::detail::split_names< ::troupe::base::detail::count_names( \
         "" #__VA_ARGS__)>("" #__VA_ARGS__);                                          \
   }                                                                                  \
   template <class Visit>                                                             \
-  void troupe_state(Visit&& troupe_visit) {                                          \
-    troupe_visit(__VA_ARGS__);                                                       \
+  decltype(auto) troupe_state(Visit&& troupe_visit) {                                \
+    return troupe_visit(__VA_ARGS__);                                                \
   }                                                                                  \
   template <class Visit>                                                             \
-  void troupe_state(Visit&& troupe_visit) const {                                    \
-    troupe_visit(__VA_ARGS__);                                                       \
+  decltype(auto) troupe_state(Visit&& troupe_visit) const {                          \
+    return troupe_visit(__VA_ARGS__);                                                \
   }

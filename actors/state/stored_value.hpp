@@ -28,14 +28,6 @@ struct IsTime<std::chrono::duration<Rep, Period>> : std::true_type {};
 template <class D>
 struct IsTime<std::chrono::time_point<std::chrono::system_clock, D>> : std::true_type {};
 
-template <class... T>
-constexpr bool have_distinct_names() {
-  const auto count = [](std::string_view name) {
-    return (std::size_t{T::troupe_message_name() == name} + ...);
-  };
-  return ((count(T::troupe_message_name()) == 1) && ...);
-}
-
 /// The base of those of Troupe's own codecs that can read back all that they write.
 struct SureCodec {};
 
@@ -50,7 +42,7 @@ constexpr bool is_always_readable() {
     return false;
   } else if constexpr (base::detail::IsVariant<T>::value) {
     return []<class... Held>(std::type_identity<std::variant<Held...>>) {
-      return have_distinct_names<Held...>() && (is_always_readable<Held, Outer...>() && ...);
+      return (is_always_readable<Held, Outer...>() && ...);
     }(std::type_identity<T>{});
   } else if constexpr (base::Message<T>) {
     return []<class... Fields>(base::detail::TypeList<Fields...>) {
@@ -78,7 +70,7 @@ bool read_on_trial(base::WireReader& in) {
 
 inline void write_as_stored(base::WireWriter& out) {
   out.by_name = true;
-  out.is_exact = true;
+  out.is_state = true;
 }
 
 /// The bytes that `write` gives to a writer for stored values.

@@ -88,6 +88,7 @@ class Encoder {
         return broken(type.error().context);
       }
       writer_.text(field.name);
+      is_far_ = known->is_far;
       if (!this->value(*type, field.value)) {
         return inside(field.name);
       }
@@ -125,6 +126,9 @@ class Encoder {
 
   bool duration(const Value& given) {
     const auto read = given.text() != nullptr ? base::parse_duration(*given.text()) : std::nullopt;
+    if (!read && is_far_ && given.text() != nullptr && base::parse_far_duration(*given.text())) {
+      return text(given);
+    }
     if (!read) {
       return misfit("duration, such as \"1.5s\"", given);
     }
@@ -137,14 +141,12 @@ class Encoder {
   }
   bool time(const Value& given) {
     const std::string written = given.text() != nullptr ? *given.text() : "";
-    if (base::parse_time(written)) {
+    const bool is_time = base::parse_far_time(written).has_value();
+    if (is_time && (is_far_ || base::parse_time(written))) {
       return text(given);
     }
-    const bool is_far = written.find_first_not_of("0123456789") == 4 &&
-                        base::parse_time("2000" + written.substr(4)) &&
-                        (written < "1678" || written >= "2262");
-    return misfit(is_far ? "time between the years 1678 and 2261"
-                         : "time, such as \"2026-12-03T12:25:35Z\"",
+    return misfit(is_time ? "time between the years 1678 and 2261"
+                          : "time, such as \"2026-12-03T12:25:35Z\"",
                   given);
   }
   bool boolean(const Value& given) {
@@ -276,6 +278,7 @@ class Encoder {
 
   const Structs& structs_;
   base::WireWriter writer_;
+  bool is_far_ = false;  ///< of the innermost field
   base::Errc code_ = base::Errc::invalid_argument;
   std::string place_;
   std::string problem_;
@@ -336,6 +339,10 @@ enum class MapKeys : std::uint8_t { texts, any };
 bool read_value(base::WireReader& in, Value& value, MapKeys keys);
 
 bool read_list(base::WireReader& in, Value& value, MapKeys keys) {
+  if (const auto time = base::read_far_time(in)) {
+    value = Value{time->text()};
+    return true;
+  }
   std::uint32_t count = 0;
   if (!in.enter_array(count)) {
     return false;
@@ -397,7 +404,8 @@ bool read_value(base::WireReader& in, Value& value, MapKeys keys) {
       return true;
     case Wire::text:
       if (!in.text(text)) return false;
-      value = Value{std::string{text}};
+      // JSON has only one null for all levels of nested optionals.
+      value = text.starts_with(base::detail::inner_empty_prefix) ? Value{} : Value{std::string{text}};
       return true;
     case Wire::binary:
       if (!in.binary(bytes)) return false;
@@ -425,11 +433,11 @@ base::Result<Value> decode_whole(base::ByteView body, MapKeys keys) {
 }
 
 std::string described(const Structs& structs, std::string_view name, int depth) {
-  if (const std::size_t open = name.find('<'); open != std::string_view::npos) {  // list<Item>
+  const auto* schema = find_struct(structs, name);
+  if (const std::size_t open = name.find('<'); !schema && open != name.npos) {  // list<Item>
     const std::string_view inner = name.substr(open + 1, name.size() - open - 2);
     return std::string{name.substr(0, open + 1)} + described(structs, inner, depth) + ">";
   }
-  const auto* schema = find_struct(structs, name);
   if (schema == nullptr || depth == 0) {
     return std::string{name};
   }
@@ -483,7 +491,7 @@ std::string_view field_type(const Structs& structs, std::string_view name, std::
 }
 
 bool is_stream(const Structs& structs, std::string_view reply) {
-  return reply == "Stream" && field_type(structs, reply, "source") == "ref";
+  return reply.substr(0, reply.find('#')) == "Stream" && field_type(structs, reply, "source") == "ref";
 }
 
 base::Bytes encode_untyped(const Value& payload) {

@@ -75,7 +75,10 @@ class Parser {
         return type(result.inner.emplace_back(), depth + 1) && take_close();
       }
     }
-    return false;
+    // TROUPE_MESSAGE may name a template with its parameters, such as Stamped<T>.
+    result.kind = Kind::structure;
+    result.name = word;
+    return std::isupper(static_cast<unsigned char>(word.front())) != 0 && take_arguments(result.name);
   }
   [[nodiscard]] bool at_end() const { return rest_.empty(); }
 
@@ -89,6 +92,14 @@ class Parser {
     const std::string_view word = rest_.substr(0, length);
     rest_.remove_prefix(length);
     return word;
+  }
+  bool take_arguments(std::string& name) {
+    int open = 0;
+    for (; !rest_.empty() && (open > 0 || rest_.front() != '>'); rest_.remove_prefix(1)) {
+      open += rest_.front() == '<' ? 1 : rest_.front() == '>' ? -1 : 0;
+      name += rest_.front();
+    }
+    return open == 0;
   }
   bool take_close() {
     if (!rest_.starts_with('>')) {

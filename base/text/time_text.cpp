@@ -5,6 +5,7 @@
 #include <charconv>
 #include <chrono>
 #include <cmath>
+#include <numeric>
 
 namespace troupe::base {
 
@@ -67,7 +68,20 @@ std::optional<std::chrono::minutes> parse_offset(std::string_view text) {
 
 }  // namespace
 
-std::optional<Duration> parse_duration(std::string_view text) {
+long double TimeCount::in_unit(std::int64_t other_num, std::int64_t other_den) const {
+  if (other_num == 1 && other_den % den == 0) {  // the usual case, to nanoseconds
+    const std::int64_t factor = other_den / den;
+    return count * (static_cast<long double>(num) * static_cast<long double>(factor));
+  }
+  const auto reduced = [](std::int64_t number, std::int64_t other) {
+    const std::int64_t quotient = number / std::gcd(number, other);
+    return static_cast<long double>(quotient);
+  };
+  return count * (reduced(num, other_num) * reduced(other_den, den)) /
+         (reduced(den, other_den) * reduced(other_num, num));
+}
+
+std::optional<TimeCount> parse_far_duration(std::string_view text) {
   constexpr std::string_view digits = "0123456789.";
   const auto take_front = [&text](std::size_t end) {
     const std::string_view front = text.substr(0, end);
@@ -75,7 +89,7 @@ std::optional<Duration> parse_duration(std::string_view text) {
     return front;
   };
   const bool is_negative = !take_front(text.starts_with('-') ? 1 : 0).empty();
-  long double sum = 0;  // exact for every Duration
+  TimeCount sum;  // in the last unit, so that one number with its unit is exact
   Duration before = Duration::max();
   do {
     // For this type, the library of GCC 12 reads on to a final zero, so it gets a copy.
@@ -91,9 +105,19 @@ std::optional<Duration> parse_duration(std::string_view text) {
       return std::nullopt;
     }
     before = unit->length;
-    sum += number * static_cast<long double>(unit->length.count());
+    const std::int64_t num = std::max<std::int64_t>(before / 1s, 1);
+    const std::int64_t den = std::max<std::int64_t>(1s / before, 1);
+    sum = {sum.in_unit(num, den) + (is_negative ? -number : number), num, den};
   } while (!text.empty());
-  const long double ns = std::round(is_negative ? -sum : sum);
+  return sum;
+}
+
+std::optional<Duration> parse_duration(std::string_view text) {
+  const auto read = parse_far_duration(text);
+  if (!read) {
+    return std::nullopt;
+  }
+  const long double ns = std::round(read->ns());
   const bool fits = ns >= -0x1p63L && ns < 0x1p63L;
   return fits ? std::optional{Duration{static_cast<Duration::rep>(ns)}} : std::nullopt;
 }
@@ -107,7 +131,26 @@ std::string exact_text(Duration duration) {
   return std::to_string(duration / units[i].length).append(units[i].name);
 }
 
-std::optional<WallTime> parse_time(std::string_view text) {
+std::string far_duration_text(const TimeCount& duration, int digits) {
+  const long double unit_ns = TimeCount{1, duration.num, duration.den}.ns();
+  const auto* const unit = std::ranges::find_if(units, [unit_ns](const Unit& one) {
+    return static_cast<long double>(one.length.count()) == unit_ns;
+  });
+  const long double number = unit != units.end() ? duration.count : duration.in_unit(1, 1);
+  const int magnitude = number == 0 ? 0 : static_cast<int>(std::floor(std::log10(std::abs(number))));
+  const int decimals = std::max(digits - 1 - magnitude, 0);
+  std::string text(static_cast<std::size_t>(std::max(magnitude, 0) + decimals) + 8, '\0');
+  const char* const end = std::to_chars(text.data(), text.data() + text.size(), number,
+                                        std::chars_format::fixed, decimals).ptr;
+  text.resize(static_cast<std::size_t>(end - text.data()));
+  if (decimals > 0) {
+    const std::size_t last = text.find_last_not_of('0');
+    text.resize(text[last] == '.' ? last : last + 1);
+  }
+  return text.append(unit != units.end() ? unit->name : "s");
+}
+
+std::optional<TimeCount> parse_far_time(std::string_view text) {
   int year = 0;
   int month = 0;
   int day = 0;
@@ -135,25 +178,30 @@ std::optional<WallTime> parse_time(std::string_view text) {
   if (!offset || !date.ok() || hour > 23 || minute > 59 || second > 59) {
     return std::nullopt;
   }
-  std::chrono::seconds whole = std::chrono::sys_days{date}.time_since_epoch() + hour * 1h +
-                               minute * 1min + second * 1s - *offset;
-  if (whole < 0s) {  // or the first second of all would not fit
-    whole += 1s;
-    fraction -= 1s;
+  const std::chrono::seconds whole = std::chrono::sys_days{date}.time_since_epoch() + hour * 1h +
+                                     minute * 1min + second * 1s - *offset;
+  // The coarsest unit that holds it, because a far time has too many nanoseconds to be exact.
+  std::int64_t den = std::nano::den;
+  for (; den > 1 && fraction.count() % 10 == 0; den /= 10) {
+    fraction /= 10;
   }
-  Duration::rep ns = 0;
-  if (__builtin_mul_overflow(whole.count(), Duration{1s}.count(), &ns) ||
-      __builtin_add_overflow(ns, fraction.count(), &ns)) {
-    return std::nullopt;
-  }
-  return WallTime{Duration{ns}};
+  return TimeCount{static_cast<long double>(whole.count()) * static_cast<long double>(den) +
+                       static_cast<long double>(fraction.count()),
+                   1, den};
 }
 
-std::string exact_text(WallTime time) {
-  const auto day = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day date{day};
-  Duration rest = time.time_since_epoch() % std::chrono::days{1};
-  rest += rest < 0ns ? 24h : 0h;
+std::optional<WallTime> parse_time(std::string_view text) {
+  const auto read = parse_far_time(text);
+  const long double ns = read ? read->ns() : 0;
+  if (!read || ns < -0x1p63L || ns >= 0x1p63L) {
+    return std::nullopt;
+  }
+  return WallTime{Duration{static_cast<Duration::rep>(ns)}};
+}
+
+namespace {
+
+std::string text_of_day(std::chrono::year_month_day date, Duration rest) {
   // Without fmt, because a state with a time is encoded after each message. A year has four digits.
   std::string text = "0000-00-00T00:00:00.000000000Z";
   const auto put = [&text](std::size_t end, std::int64_t number) {
@@ -172,6 +220,26 @@ std::string exact_text(WallTime time) {
   text.resize(text[last] == '.' ? last : last + 1);
   text += 'Z';
   return text;
+}
+
+}  // namespace
+
+std::string exact_text(WallTime time) {
+  const Duration rest = time.time_since_epoch() % std::chrono::days{1};
+  return text_of_day(std::chrono::floor<std::chrono::days>(time), rest < 0ns ? rest + 24h : rest);
+}
+
+std::string far_time_text(const TimeCount& time) {
+  constexpr long double first = -62'135'596'800;  // of the year 1
+  constexpr long double last = 253'402'300'799;   // of the year 9999
+  const long double seconds = std::floor(time.in_unit(1, 1));
+  const long double whole = std::isnan(seconds) ? 0 : std::clamp(seconds, first, last);
+  const long double parts = time.in_unit(1, time.den) - whole * static_cast<long double>(time.den);
+  const long double ns = whole == seconds ? TimeCount{parts, 1, time.den}.ns() : 0;
+  const std::chrono::sys_seconds at{std::chrono::seconds{static_cast<std::int64_t>(whole)}};
+  const auto day = std::chrono::floor<std::chrono::days>(at);
+  const Duration fraction{static_cast<Duration::rep>(std::clamp(ns, 0.0L, 999'999'999.0L))};
+  return text_of_day(day, at - day + fraction);
 }
 
 }  // namespace troupe::base

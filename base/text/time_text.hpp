@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,5 +20,26 @@ namespace troupe::base {
 [[nodiscard]] std::optional<WallTime> parse_time(std::string_view text);
 /// The text that parse_time() reads.
 [[nodiscard]] std::string exact_text(WallTime time);
+
+/// A length of time of any size: `count` units of `num / den` seconds.
+struct TimeCount {
+  long double count = 0;  ///< holds each integer of 64 bits
+  std::int64_t num = 1;
+  std::int64_t den = 1;
+
+  /// The count in another unit.
+  [[nodiscard]] long double in_unit(std::int64_t other_num, std::int64_t other_den) const;
+  [[nodiscard]] long double ns() const { return in_unit(1, std::nano::den); }
+};
+
+/// Like parse_duration(), but without its range and its rounding to nanoseconds.
+[[nodiscard]] std::optional<TimeCount> parse_far_duration(std::string_view text);
+/// Like parse_time(), for all years of four digits. Counts from 1970.
+[[nodiscard]] std::optional<TimeCount> parse_far_time(std::string_view text);
+/// A finite duration in its own unit if that has a name, and else in seconds. `digits` limits the
+/// significant digits of a fraction.
+[[nodiscard]] std::string far_duration_text(const TimeCount& duration, int digits);
+/// The nearest time within the years 1 to 9999.
+[[nodiscard]] std::string far_time_text(const TimeCount& time);
 
 }  // namespace troupe::base

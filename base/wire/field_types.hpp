@@ -3,12 +3,15 @@
 #include <array>
 #include <charconv>
 #include <concepts>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <typeinfo>
 #include <utility>
 #include <variant>
+#include <vector>
 
 namespace troupe::base {
 
@@ -21,6 +24,9 @@ concept Message = requires(T& value) {
 };
 
 namespace detail {
+
+template <class... Types>
+struct TypeList {};
 
 template <class T>
 struct IsOptional : std::false_type {};
@@ -107,20 +113,34 @@ concept HasWireCodec = requires { WireCodec<T>::schema(); };
 /// - structs with TROUPE_MESSAGE, and std::variant of such structs
 /// - references to actors, and types with a WireCodec
 template <class T>
-struct IsSerialisable
-    : std::bool_constant<std::is_arithmetic_v<T> || std::is_enum_v<T> ||
-                         std::is_same_v<T, std::string> || Message<T> || HasWireCodec<T>> {};
+struct IsSerialisable;
+
+namespace detail {
+
 template <class T>
-struct IsSerialisable<std::optional<T>> : IsSerialisable<T> {};
-template <detail::ListLike T>
-struct IsSerialisable<T> : IsSerialisable<typename T::value_type> {};
+struct HasKnownShape : std::bool_constant<std::is_arithmetic_v<T> || std::is_enum_v<T> ||
+                                          std::is_same_v<T, std::string> || Message<T>> {};
+template <class T>
+struct HasKnownShape<std::optional<T>> : IsSerialisable<T> {};
+/// A document, such as one of JSON, may look like a list of itself.
+template <ListLike T>
+struct HasKnownShape<T> : std::conditional_t<std::is_same_v<T, typename T::value_type>,
+                                             std::false_type, IsSerialisable<typename T::value_type>> {
+};
 template <class T, std::size_t size>
-struct IsSerialisable<std::array<T, size>> : IsSerialisable<T> {};
-template <detail::MapLike T>
-struct IsSerialisable<T> : std::bool_constant<detail::MapKey<typename T::key_type> &&
-                                              IsSerialisable<typename T::mapped_type>::value> {};
+struct HasKnownShape<std::array<T, size>> : IsSerialisable<T> {};
+template <MapLike T>
+struct HasKnownShape<T> : std::bool_constant<MapKey<typename T::key_type> &&
+                                             IsSerialisable<typename T::mapped_type>::value> {};
 template <class... T>
-struct IsSerialisable<std::variant<T...>> : std::bool_constant<(Message<T> && ...)> {};
+struct HasKnownShape<std::variant<T...>> : std::bool_constant<(Message<T> && ...)> {};
+
+}  // namespace detail
+
+/// A codec wins, so nothing looks into a type that has one.
+template <class T>
+struct IsSerialisable
+    : std::conditional_t<HasWireCodec<T>, std::true_type, detail::HasKnownShape<T>> {};
 
 template <class T>
 concept Serialisable = IsSerialisable<T>::value;
@@ -134,6 +154,86 @@ std::string variant_name() {
   std::string name{First::troupe_message_name()};
   ((name += '|', name += Rest::troupe_message_name()), ...);
   return name;
+}
+
+/// The name in C++, such as "shop::Changed<std::string>". GCC and Clang give the same one.
+[[nodiscard]] std::string qualified_name(const std::type_info& type);
+
+/// The names of a variant's alternatives in the bytes. That is the name in TROUPE_MESSAGE, unless
+/// several have the same. These get their names in C++, without the namespaces that they share.
+/// So the order of the alternatives never matters.
+class VariantTags {
+ public:
+  struct Alternative {
+    std::string_view name;
+    const std::type_info* type;
+  };
+
+  VariantTags(std::initializer_list<Alternative> alternatives);
+
+  [[nodiscard]] const std::string& operator[](std::size_t index) const { return all_[index].tag; }
+  /// The alternatives that a tag may mean. Its writer may have had more namesakes, or fewer.
+  [[nodiscard]] std::vector<std::size_t> find(std::string_view tag) const;
+  /// "Circle|Square"
+  [[nodiscard]] std::string text() const;
+
+ private:
+  struct Names {
+    std::string bare;
+    std::string qualified;
+    std::string tag;
+  };
+  std::vector<Names> all_;
+};
+
+template <class... T>
+const VariantTags& tags_of(std::type_identity<std::variant<T...>>) {
+  // Never destroyed, because a static node may still send while the program ends.
+  static const auto* const tags =
+      new VariantTags{VariantTags::Alternative{T::troupe_message_name(), &typeid(T)}...};
+  return *tags;
+}
+
+template <class Held, class... T>
+constexpr bool has_namesake(std::type_identity<std::variant<T...>>) {
+  return (int{T::troupe_message_name() == Held::troupe_message_name()} + ...) > 1;
+}
+
+/// Why a part of a value does not reach its reader. Released programs do these things, so each is
+/// a warning in the log, and no error.
+enum class Loss : std::uint8_t {
+  none,
+  unlisted_field,
+  repeated_field,
+  hidden_field,
+  unreachable_base,
+  base_field_type,
+  ambiguous_state,
+  fields_of_container,
+  comparator_state,
+  wide_number,
+  empty_in_optional,
+  coarse_time,
+};
+
+/// Logs the type, what it loses, and the cure.
+[[gnu::cold]] void warn_of_loss(const std::type_info& type, Loss loss, std::string_view field);
+
+template <class T, Loss loss>
+void warn_once([[maybe_unused]] std::string_view field = {}) {
+  if constexpr (loss != Loss::none) {
+    [[maybe_unused]] static const bool has_warned = (warn_of_loss(typeid(T), loss, field), true);
+  }
+}
+
+/// Numbers have 64 bits on the wire.
+template <class T>
+void check_wide_number(T value) {
+  using Whole = std::conditional_t<std::is_signed_v<T>, std::int64_t, std::uint64_t>;
+  const T sent = static_cast<std::conditional_t<std::is_floating_point_v<T>, double, Whole>>(value);
+  if (sent < value || sent > value) {
+    warn_once<T, Loss::wide_number>();
+  }
 }
 
 }  // namespace detail

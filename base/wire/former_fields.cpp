@@ -13,6 +13,9 @@ bool could_be(std::string_view kind, WireReader value) {
     return kind.starts_with('?') || kind == "ref";
   }
   kind.remove_prefix(std::min(kind.find_first_not_of('?'), kind.size()));
+  if (const auto time = read_far_time(value)) {
+    return kind == (time->is_point ? "time" : "duration");
+  }
   if (Duration duration{}; kind == "duration") {
     return given == Encoded::text && read_duration(value, duration);
   }

@@ -34,15 +34,48 @@ namespace detail {
 template <class T>
 concept HasFormerFields = requires { std::span<const FormerField>{T::former_fields}; };
 
-/// Whether no former name is in use, and each present one is.
+/// Whether no former name is in use, and each present one is. Only the first `own` names count as
+/// in use, because the others are those of base classes.
 [[nodiscard]] constexpr bool are_former_fields_of(std::span<const FormerField> former,
-                                                  std::span<const std::string_view> names) {
-  const auto has = [names](std::string_view name) {
-    return std::find(names.begin(), names.end(), name) != names.end();
+                                                  std::span<const std::string_view> names,
+                                                  std::size_t own = std::dynamic_extent) {
+  const auto has = [](std::span<const std::string_view> all, std::string_view name) {
+    return std::find(all.begin(), all.end(), name) != all.end();
   };
   return std::all_of(former.begin(), former.end(), [&](const FormerField& field) {
-    return !has(field.name) && (field.now.empty() || has(field.now));
+    return !has(names.first(std::min(own, names.size())), field.name) &&
+           (field.now.empty() || has(names, field.now));
   });
+}
+
+/// Whether T lists `key` as a former field. If that was renamed, `key` becomes its present name.
+template <class T>
+bool follow_former_field([[maybe_unused]] std::string_view& key,
+                         [[maybe_unused]] std::span<const std::string_view> names,
+                         [[maybe_unused]] std::span<const bool> were_given) {
+  bool is_former = false;
+  if constexpr (HasFormerFields<T>) {
+    for (const FormerField& former : T::former_fields) {
+      if (former.name == key) {
+        is_former = true;
+        // If the bytes have both names, the present one counts.
+        const auto now = static_cast<std::size_t>(
+            std::find(names.begin(), names.end(), former.now) - names.begin());
+        key = now != names.size() && !were_given[now] ? names[now] : key;
+      }
+    }
+  }
+  return is_former;
+}
+
+/// The same for base classes, whose former names the derived class may have for its own fields.
+template <class... Bases>
+bool follow_inherited_field(TypeList<Bases...>, std::string_view& key,
+                            std::span<const std::string_view> names,
+                            [[maybe_unused]] std::span<const bool> were_given) {
+  return (HasFormerFields<Bases> || ...) &&
+         std::find(names.begin(), names.end(), key) == names.end() &&
+         (follow_former_field<Bases>(key, names, were_given) || ...);
 }
 
 /// The type of a field, as far as its encoded value shows it. That of an optional begins with "?".

@@ -18,6 +18,7 @@
 #include "base/errors.hpp"
 #include "base/wire/field_types.hpp"
 #include "base/wire/former_fields.hpp"
+#include "base/wire/listed_fields.hpp"
 #include "base/wire/time_wire.hpp"
 #include "base/wire/wire.hpp"
 
@@ -64,8 +65,6 @@ constexpr std::array<std::string_view, N> split_names(std::string_view list) {
 
 namespace detail {
 
-template <class... Types>
-struct TypeList {};
 struct ListTypes {
   template <class... Types>
   TypeList<std::remove_const_t<Types>...> operator()(Types&...) const {
@@ -75,9 +74,9 @@ struct ListTypes {
 
 }  // namespace detail
 
-/// The types of a message's fields, as a detail::TypeList in the order of TROUPE_MESSAGE.
+/// The types of the fields in a message's own TROUPE_MESSAGE, as a detail::TypeList.
 template <Message T>
-using FieldTypes = decltype(std::declval<T&>().troupe_fields()(detail::ListTypes{}));
+using OwnFieldTypes = decltype(std::declval<T&>().troupe_fields()(detail::ListTypes{}));
 
 namespace detail {
 
@@ -116,6 +115,148 @@ constexpr bool leaves_field_out =
     std::is_aggregate_v<T> && !detail::has_base<T> &&
     detail::has_more_fields_than<T>(std::make_index_sequence<T::troupe_field_names().size()>{});
 
+namespace detail {
+
+/// Whether writing and reading a T compiles. `Outer` are the structs that it is inside of.
+template <class T, class... Outer>
+constexpr bool can_travel() {
+  if constexpr (std::is_const_v<T> || !Serialisable<std::remove_const_t<T>>) {
+    return false;
+  } else if constexpr (HasWireCodec<T> || (std::is_same_v<T, Outer> || ...)) {
+    return true;
+  } else if constexpr (IsVariant<T>::value) {
+    return []<class... Held>(std::type_identity<std::variant<Held...>>) {
+      return ((std::is_default_constructible_v<Held> && can_travel<Held, Outer...>()) && ...);
+    }(std::type_identity<T>{});
+  } else if constexpr (MapLike<T>) {
+    using Element = typename T::mapped_type;
+    return std::is_default_constructible_v<Element> && can_travel<Element, Outer...>();
+  } else if constexpr (ListLike<T> || IsArray<T>::value || IsOptional<T>::value) {
+    using Element = typename T::value_type;
+    return std::is_default_constructible_v<Element> && can_travel<Element, Outer...>();
+  } else if constexpr (Message<T>) {
+    return []<class... Fields>(TypeList<Fields...>) {
+      return (can_travel<Fields, T, Outer...>() && ...);
+    }(decltype(std::declval<T&>().troupe_fields()(ListQualifiedTypes{})){});
+  } else {
+    return true;
+  }
+}
+
+/// TROUPE_MESSAGE as ListedFields sees it.
+struct MessageMacro {
+  template <class C>
+  static constexpr std::uint32_t key() {
+    return C::TroupeMessageKey::value;
+  }
+  template <class C>
+  static constexpr auto names() {
+    return C::troupe_field_names();
+  }
+  template <class C, class Visit>
+  static decltype(auto) visit(C& object, Visit&& visit_all) {
+    return object.troupe_fields()(visit_all);
+  }
+  static constexpr std::string_view wire_name(std::string_view name) { return name; }
+  template <class Field>
+  static constexpr bool takes() {
+    return can_travel<Field>();
+  }
+};
+
+/// Nearly all messages are such structs. The compiler need not search their base classes.
+template <class T>
+concept PlainStruct = std::is_aggregate_v<T> && !has_base<T> && requires { T{}; };
+
+template <class T>
+struct MessageFields : ListedFields<MessageMacro, T, TypeList<>> {};
+template <class T>
+requires(!PlainStruct<T> && requires { typename T::TroupeMessageKey; })
+struct MessageFields<T> : ListedFields<MessageMacro, T> {};
+
+}  // namespace detail
+
+/// The types of all fields of a message, also the inherited ones, as a detail::TypeList.
+template <Message T>
+using FieldTypes =
+    decltype(detail::MessageFields<T>::visit(std::declval<T&>(), detail::ListTypes{}));
+
+namespace detail {
+
+template <class T>
+struct AnyEmptyBase {
+  template <class Part>
+  requires(std::is_base_of_v<Part, T> && std::is_empty_v<Part>)
+  operator Part() const;
+};
+
+/// Counts the fields of base classes too, because an initialiser needs no braces for these.
+template <class T, class... Empty, std::size_t... i>
+constexpr bool holds_more_fields_than(std::index_sequence<i...> listed) {
+  if constexpr (sizeof...(Empty) < 4 && requires { T{Empty{}..., AnyEmptyBase<T>{}}; }) {
+    return holds_more_fields_than<T, Empty..., AnyEmptyBase<T>>(listed);
+  } else {
+    using Field = AnyPart<T, false>;
+    return requires { T{Empty{}..., (static_cast<void>(i), Field{})..., Field{}}; };
+  }
+}
+
+/// Whether T surely has a field besides the listed ones. In a class with constructors, a small one
+/// can hide in the padding.
+template <class T, class... Fields, class... Bases>
+constexpr bool has_unlisted_field(TypeList<Fields...>, TypeList<Bases...>) {
+  if constexpr (std::is_aggregate_v<T>) {
+    if (holds_more_fields_than<T>(std::index_sequence_for<Fields...>{})) {
+      return true;
+    }
+  }
+  constexpr std::size_t step = alignof(T);
+  constexpr bool may_have_virtual_base =
+      !std::is_standard_layout_v<T> && !std::is_trivially_copyable_v<T>;
+  constexpr std::size_t pointers = may_have_virtual_base ? 1 + 2 * sizeof...(Bases) : 0;
+  return !std::is_empty_v<T> && !std::is_polymorphic_v<T> &&
+         sizeof(T) / step > (pointers + ... + ((sizeof(Fields) + step - 1) / step));
+}
+
+/// What every value of the type loses, apart from the losses of the types inside it.
+template <class T>
+constexpr Loss loss_of() {
+  if constexpr (HasWireCodec<T>) {
+    return Loss::none;
+  } else if constexpr (ListLike<T> || MapLike<T>) {
+    if constexpr (Message<T>) {
+      if (!MessageFields<T>::names.empty()) {
+        return Loss::fields_of_container;
+      }
+    }
+    return requires { requires !std::is_empty_v<typename T::key_compare>; } ? Loss::comparator_state
+                                                                            : Loss::none;
+  } else if constexpr (Message<T>) {
+    using Fields = MessageFields<T>;
+    if (repeats_a_name<MessageMacro>(Fields::names)) {
+      return Loss::repeated_field;
+    }
+    if constexpr (PlainStruct<T>) {
+      // A protocol does not compile with it, but a checkpoint or a base class's list does. Troupe's
+      // own structs say so if they leave a field out on purpose.
+      return leaves_field_out<T> && !requires { typename T::TroupeHasLocalFields; }
+                 ? Loss::unlisted_field
+                 : Loss::none;
+    } else if (Fields::loss != Loss::none) {
+      return Fields::loss;
+    } else {
+      return has_unlisted_field<T>(FieldTypes<T>{}, typename Fields::Bases{}) ? Loss::unlisted_field
+                                                                              : Loss::none;
+    }
+  } else {
+    return Loss::none;
+  }
+}
+template <class T>
+inline constexpr Loss type_loss = loss_of<T>();
+
+}  // namespace detail
+
 /// The memory that a value holds outside of itself, such as the characters of its strings. Does not
 /// count the overhead of allocators. 0 for types whose WireCodec does not tell.
 template <Serialisable T>
@@ -141,7 +282,8 @@ template <Serialisable T>
       bytes += sizeof(key) + sizeof(element) + held_bytes(key) + held_bytes(element);
     }
   } else if constexpr (Message<T>) {
-    value.troupe_fields()([&](const auto&... fields) { ((bytes += held_bytes(fields)), ...); });
+    detail::MessageFields<T>::visit(
+        value, [&](const auto&... fields) { ((bytes += held_bytes(fields)), ...); });
   }
   return bytes;
 }
@@ -150,14 +292,16 @@ namespace detail {
 
 // nil cannot say which of several nested optionals is the empty one. A text does, which is no UTF-8.
 
+inline constexpr std::string_view inner_empty_prefix = "\xC1 empty optional ";
+
 inline std::string inner_empty_text(unsigned levels) {
-  return "\xC1 empty optional " + std::to_string(levels);
+  return std::string{inner_empty_prefix} + std::to_string(levels);
 }
 
 /// How many optionals hold an empty one. 0 if there is a value inside.
 template <class T>
 unsigned levels_above_empty([[maybe_unused]] const T& value, [[maybe_unused]] unsigned above = 0) {
-  if constexpr (IsOptional<T>::value) {
+  if constexpr (IsOptional<T>::value && !HasWireCodec<T>) {
     return value ? levels_above_empty(*value, above + 1) : above;
   } else {
     return 0;
@@ -182,6 +326,11 @@ bool read_inner_empty(WireReader& in, T& value, [[maybe_unused]] unsigned levels
 
 template <Serialisable T>
 void wire_encode(WireWriter& out, const T& value) {
+  if constexpr (detail::type_loss<T> != detail::Loss::none) {
+    detail::warn_once<T, detail::type_loss<T>>();
+  } else if constexpr (!HasWireCodec<T> && std::is_arithmetic_v<T> && sizeof(T) > 8) {
+    detail::check_wide_number(value);
+  }
   if constexpr (HasWireCodec<T>) {
     WireCodec<T>::encode(out, value);
   } else if constexpr (std::is_same_v<T, bool>) {
@@ -200,21 +349,31 @@ void wire_encode(WireWriter& out, const T& value) {
     out.binary(value);
   } else if constexpr (detail::IsOptional<T>::value) {
     if constexpr (detail::IsOptional<typename T::value_type>::value) {
-      if (const unsigned levels = detail::levels_above_empty(value); out.is_exact && levels > 0) {
+      if (const unsigned levels = detail::levels_above_empty(value); levels > 0) {
         out.text(detail::inner_empty_text(levels));
         return;
       }
     }
     if (value) {
+      [[maybe_unused]] const std::size_t begin = out.written().size();
       wire_encode(out, *value);
+      if constexpr (HasWireCodec<typename T::value_type>) {
+        if (out.written().size() == begin + 1 && out.written().back() == std::byte{0xC0}) {
+          detail::warn_once<T, detail::Loss::empty_in_optional>();  // the codec has written nil
+        }
+      }
     } else {
       out.nil();
     }
   } else if constexpr (detail::IsVariant<T>::value) {
     std::visit(
-        [&out]<class Held>(const Held& held) {
+        [&]<class Held>(const Held& held) {
           out.map(1);
-          out.text(Held::troupe_message_name());
+          if constexpr (detail::has_namesake<Held>(std::type_identity<T>{})) {
+            out.text(detail::tags_of(std::type_identity<T>{})[value.index()]);
+          } else {
+            out.text(Held::troupe_message_name());
+          }
           wire_encode(out, held);
         },
         value);
@@ -234,13 +393,13 @@ void wire_encode(WireWriter& out, const T& value) {
       wire_encode(out, element);
     }
   } else {
-    constexpr auto names = T::troupe_field_names();
+    constexpr auto names = detail::MessageFields<T>::names;
     if (out.by_name) {
       out.map(names.size());
     } else {
       out.array(names.size());
     }
-    value.troupe_fields()([&](const auto&... fields) {
+    detail::MessageFields<T>::visit(value, [&](const auto&... fields) {
       std::size_t i = 0;
       ((out.by_name ? out.text(names[i++]) : void(), wire_encode(out, fields)), ...);
     });
@@ -256,13 +415,13 @@ namespace detail {
 /// are skipped.
 template <Message T>
 bool decode_array(WireReader& in, T& value) {
-  constexpr auto names = T::troupe_field_names();
+  constexpr auto names = MessageFields<T>::names;
   std::uint32_t count = 0;
   if (!in.enter_array(count)) {
     return false;
   }
   std::uint32_t read = 0;
-  const bool ok = value.troupe_fields()([&](auto&... fields) {
+  const bool ok = MessageFields<T>::visit(value, [&](auto&... fields) {
     return ((read == count ||
              (wire_decode(in, fields) ? (++read, true) : in.fail_inside(names[read]))) &&
             ...);
@@ -283,7 +442,7 @@ constexpr std::array<std::string (*)(), sizeof...(Fields)> wire_kinds(TypeList<F
 
 template <Message T>
 bool decode_map(WireReader& in, T& value) {
-  constexpr auto names = T::troupe_field_names();
+  constexpr auto names = MessageFields<T>::names;
   std::uint32_t count = 0;
   if (!in.enter_map(count)) {
     return false;
@@ -297,22 +456,20 @@ bool decode_map(WireReader& in, T& value) {
     }
     bool is_former = false;
     if constexpr (HasFormerFields<T>) {
-      static_assert(are_former_fields_of(T::former_fields, names),
+      static_assert(are_former_fields_of(T::former_fields, names, T::troupe_field_names().size()),
                     "in former_fields, `name` is no field of the message any more, and `now` is one");
-      for (const FormerField& former : T::former_fields) {
-        if (former.name == key) {
-          is_former = true;
-          // If the bytes have both names, the present one counts.
-          const auto now = std::find(names.begin(), names.end(), former.now);
-          key = now != names.end() && !were_given[now - names.begin()] ? *now : key;
-        }
-      }
+      is_former = follow_former_field<T>(key, names, were_given);
+    }
+    if constexpr (!PlainStruct<T>) {
+      is_former = is_former ||
+                  follow_inherited_field(typename MessageFields<T>::Bases{}, key, names, were_given);
     }
     bool known = false;
-    const bool ok = value.troupe_fields()([&](auto&... fields) {
+    const bool ok = MessageFields<T>::visit(value, [&](auto&... fields) {
       std::size_t at = 0;
-      return ((names[at++] == key ? (were_given[at - 1] = known = true, wire_decode(in, fields))
-                                  : true) &&
+      // A name that is listed twice has only one value here.
+      return ((names[at++] != key ||
+               (were_given[at - 1] = true, std::exchange(known, true) || wire_decode(in, fields))) &&
               ...);
     });
     if (!ok) {
@@ -387,20 +544,48 @@ bool decode_entries(WireReader& in, T& value) {
   return true;
 }
 
+template <class Variant, std::size_t... i>
+bool decode_alternative(WireReader& in, Variant& value, std::size_t index,
+                        std::index_sequence<i...>) {
+  return ((i == index && wire_decode(in, value.template emplace<i>())) || ...);
+}
+
+/// The alternative that a tag of namesakes means, or std::variant_npos. Changes `scratch`.
+template <class... T>
+std::size_t find_namesake(const WireReader& in, std::variant<T...>& scratch, std::string_view tag) {
+  auto found = tags_of(std::type_identity<std::variant<T...>>{}).find(tag);
+  if (found.size() > 1) {
+    // The writer had no namesakes, or could not tell them apart. The fields must leave no doubt.
+    std::erase_if(found, [&](std::size_t index) {
+      WireReader trial = in;
+      trial.has_unknown_fields = false;
+      return !decode_alternative(trial, scratch, index, std::index_sequence_for<T...>{}) ||
+             trial.has_unknown_fields;
+    });
+  }
+  return found.size() == 1 ? found.front() : std::variant_npos;
+}
+
+template <class Held, class Variant>
+inline constexpr bool has_own_name = !has_namesake<Held>(std::type_identity<Variant>{});
+
 template <class... T>
 bool decode_variant(WireReader& in, std::variant<T...>& value) {
+  using Variant = std::variant<T...>;
   std::uint32_t count = 0;
   std::string_view name;
   if (!in.enter_map(count) || (count == 1 && !in.text(name))) {
     return false;
   }
-  bool is_known = false;
-  const bool ok = ((T::troupe_message_name() != name ||
-                    (is_known = true, wire_decode(in, value.template emplace<T>()))) &&
-                   ...);
-  if (!is_known) {
-    return in.fail("one of " + variant_name<T...>());
+  std::size_t index = 0;
+  if (!(((has_own_name<T, Variant> && T::troupe_message_name() == name) || (++index, false)) ||
+        ...)) {
+    index = find_namesake(in, value, name);
   }
+  if (index == std::variant_npos) {
+    return in.fail("one of " + tags_of(std::type_identity<Variant>{}).text());
+  }
+  const bool ok = decode_alternative(in, value, index, std::index_sequence_for<T...>{});
   in.leave();
   return ok || in.fail_inside(name);
 }
@@ -533,10 +718,15 @@ template <Serialisable T>
 
 }  // namespace troupe::base
 
+// NOLINTBEGIN(bugprone-derived-method-shadowing-base-method): ListedFields finds those of the bases
+
 /// Makes a struct a message. Write it at the end of the struct, with the struct's name and all its
 /// fields. You may add fields at the end later, with a default value: old and new nodes
-/// still understand each other. To rename one, see FormerField.
+/// still understand each other. To rename one, see FormerField. The fields that base classes list
+/// travel too.
 #define TROUPE_MESSAGE(Name, ...)                                                            \
+  TROUPE_DETAIL_MARKS(::troupe::base::detail::MessageMacro, TroupeMessageKey,                \
+                      #Name "" #__VA_ARGS__)                                                 \
   static constexpr std::string_view troupe_message_name() { return #Name; }                  \
   static constexpr auto troupe_field_names() {                                               \
     return ::troupe::base::detail::split_names<::troupe::base::detail::count_names(          \
@@ -548,3 +738,5 @@ template <Serialisable T>
   auto troupe_fields() const {                                                               \
     return [&](auto&& troupe_visit) -> decltype(auto) { return troupe_visit(__VA_ARGS__); }; \
   }
+
+// NOLINTEND(bugprone-derived-method-shadowing-base-method)

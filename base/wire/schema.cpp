@@ -24,7 +24,120 @@ std::string without_widths(std::string_view type) {
   return text;
 }
 
+/// In a draft, this letter and the index of an entry stand for the name of a struct.
+constexpr char draft_sign = '\1';
+
+/// "list<", "Item" and ">" for "list<Item>".
+struct TypeParts {
+  std::string before;
+  std::string inner;
+  std::string after;
+
+  explicit TypeParts(std::string type) : inner(std::move(type)) {
+    while (inner.ends_with('>') && (inner.starts_with("list<") || inner.starts_with("map<") ||
+                                    inner.starts_with("optional<"))) {
+      const std::size_t begin = inner.find('<') + 1;
+      before.append(inner, 0, begin);
+      after += '>';
+      inner = inner.substr(begin, inner.size() - begin - 1);
+    }
+  }
+  [[nodiscard]] bool is_struct() const { return inner.starts_with(draft_sign); }
+  [[nodiscard]] std::size_t entry() const { return std::stoul(inner.substr(1)); }
+};
+
 }  // namespace
+
+SchemaBuilder::SchemaBuilder(std::vector<StructSchema> known) {
+  for (StructSchema& schema : known) {
+    std::string name = std::exchange(schema.name, schema.name.substr(0, schema.name.find('#')));
+    entries_.push_back({.schema = std::move(schema), .name = std::move(name)});
+  }
+  for (Entry& entry : entries_) {
+    for (FieldSchema& field : entry.schema.fields) {
+      const TypeParts type{field.type};
+      const auto inner = std::ranges::find(entries_, type.inner, &Entry::name);
+      if (inner != entries_.end()) {
+        field.type =
+            type.before + draft_of(static_cast<std::size_t>(inner - entries_.begin())) + type.after;
+      }
+    }
+  }
+}
+
+std::string SchemaBuilder::draft_of(std::size_t entry) {
+  return std::string{draft_sign}.append(std::to_string(entry));
+}
+
+std::pair<std::size_t, bool> SchemaBuilder::enter(const std::type_info& type, std::string name,
+                                                  bool is_variant) {
+  for (std::size_t i = 0; i < entries_.size(); ++i) {
+    if (entries_[i].type == &type) {
+      return {i, false};
+    }
+  }
+  entries_.push_back({&type, {std::move(name), {}, is_variant}});
+  return {entries_.size() - 1, true};
+}
+
+void SchemaBuilder::add_field(std::size_t entry, std::string_view name, std::string draft,
+                              bool is_far) {
+  entries_[entry].schema.fields.push_back({std::string{name}, std::move(draft), is_far});
+}
+
+/// A struct may contain itself, so a pair counts as equal while it is being compared.
+bool SchemaBuilder::are_equal(std::size_t a, std::size_t b, Pairs& assumed) const {
+  if (a == b || std::ranges::count(assumed, std::pair{a, b}) > 0) {
+    return true;
+  }
+  assumed.emplace_back(a, b);
+  const auto are_equal_fields = [&](const FieldSchema& one, const FieldSchema& other) {
+    const TypeParts left{one.type};
+    const TypeParts right{other.type};
+    return one.name == other.name && one.is_far == other.is_far && left.before == right.before &&
+           (left.is_struct() && right.is_struct() ? are_equal(left.entry(), right.entry(), assumed)
+                                                  : left.inner == right.inner);
+  };
+  return entries_[a].schema.name == entries_[b].schema.name &&
+         std::ranges::equal(entries_[a].schema.fields, entries_[b].schema.fields, are_equal_fields);
+}
+
+const std::string& SchemaBuilder::name_at(std::size_t entry) {
+  Entry& own = entries_[entry];
+  for (int number = 1; own.name.empty(); ++number) {
+    std::string name = number == 1 ? own.schema.name : own.schema.name + '#' + std::to_string(number);
+    const auto holder = static_cast<std::size_t>(std::ranges::find(entries_, name, &Entry::name) -
+                                                 entries_.begin());
+    // Equal namesakes share a name, so their messages keep the shape numbers of earlier releases.
+    if (Pairs assumed; holder == entries_.size() || are_equal(entry, holder, assumed)) {
+      own.name = std::move(name);
+    }
+  }
+  return own.name;
+}
+
+std::string SchemaBuilder::name_of(const std::string& draft) {
+  if (draft.find(draft_sign) == std::string::npos) {
+    return draft;
+  }
+  const TypeParts type{draft};
+  return type.before + name_at(type.entry()) + type.after;
+}
+
+std::vector<StructSchema> SchemaBuilder::structs() {
+  std::vector<StructSchema> all;
+  for (std::size_t i = 0; i < entries_.size(); ++i) {
+    if (std::ranges::count(all, name_at(i), &StructSchema::name) == 0) {
+      all.emplace_back(entries_[i].schema).name = name_at(i);
+    }
+  }
+  for (StructSchema& schema : all) {
+    for (FieldSchema& field : schema.fields) {
+      field.type = name_of(field.type);
+    }
+  }
+  return all;
+}
 
 std::string detail::integer_name(std::size_t bytes, bool is_signed) {
   if (is_signed && bytes == sizeof(std::int64_t)) {

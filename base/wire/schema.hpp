@@ -11,11 +11,13 @@ namespace troupe::base {
 /// A field's name and type. A type is "bool", "int", "float", "string", "bytes", "list<T>",
 /// "optional<T>", "map<T>" (keys are strings), "duration", "time", "ref" (an actor), or a struct's
 /// name. "int" and "float" have 64 bits; others are "int8" to "int32", "uint8" to "uint64", and
-/// "float32". Enums have the type of their numbers.
+/// "float32". Enums have the type of their numbers. Different structs with one name are "Limits",
+/// "Limits#2", and so on.
 struct FieldSchema {
   std::string name;
   std::string type;
-  TROUPE_MESSAGE(FieldSchema, name, type)
+  bool is_far = false;  ///< its times or durations reach further than 64 bits of nanoseconds
+  TROUPE_MESSAGE(FieldSchema, name, type, is_far)
 };
 
 /// A message or a struct inside one.
@@ -38,6 +40,14 @@ std::string struct_name(std::type_identity<std::variant<T...>>) {
   return variant_name<T...>() + (sizeof...(T) == 1 ? "|" : "");  // not the name of its struct
 }
 template <Message T>
+const auto& field_names(std::type_identity<T>) {
+  return MessageFields<T>::names;
+}
+template <class... T>
+const VariantTags& field_names(std::type_identity<std::variant<T...>> type) {
+  return tags_of(type);
+}
+template <Message T>
 FieldTypes<T> fields_of(std::type_identity<T>) {
   return {};
 }
@@ -46,17 +56,66 @@ TypeList<T...> fields_of(std::type_identity<std::variant<T...>>) {
   return {};
 }
 
+template <class T>
+constexpr bool holds_far_times() {
+  if constexpr (HasWireCodec<T>) {
+    return std::is_base_of_v<FarTimeCodec<true>, WireCodec<T>>;
+  } else if constexpr (MapLike<T>) {
+    return holds_far_times<typename T::mapped_type>();
+  } else if constexpr (IsOptional<T>::value || ListLike<T> || IsArray<T>::value) {
+    return holds_far_times<typename T::value_type>();
+  } else {
+    return false;
+  }
+}
+
 }  // namespace detail
 
-/// The name of the type. Adds the structs that it uses to `structs`, each once.
+/// Describes types. It tells structs apart by their type in C++, and names them only at the end,
+/// so structs with one name share a schema only if all their fields are equal. Not thread-safe.
+class SchemaBuilder {
+ public:
+  /// The structs of `known` keep their names.
+  explicit SchemaBuilder(std::vector<StructSchema> known = {});
+
+  /// Returns a draft of the type's name, for name_of().
+  template <Serialisable T>
+  std::string add();
+  /// The name of a type. Call it after the last add(). Of several namesakes, the first one that is
+  /// asked for gets the bare name.
+  [[nodiscard]] std::string name_of(const std::string& draft);
+  /// All structs, each once, in the order in which they were met.
+  [[nodiscard]] std::vector<StructSchema> structs();
+
+ private:
+  struct Entry {
+    const std::type_info* type = nullptr;
+    StructSchema schema;  ///< the types of its fields are drafts
+    std::string name{};   ///< empty until it is chosen
+  };
+  using Pairs = std::vector<std::pair<std::size_t, std::size_t>>;
+
+  [[nodiscard]] static std::string draft_of(std::size_t entry);
+  /// Returns the index of the type's entry, and whether that is new.
+  std::pair<std::size_t, bool> enter(const std::type_info& type, std::string name, bool is_variant);
+  void add_field(std::size_t entry, std::string_view name, std::string draft, bool is_far);
+  const std::string& name_at(std::size_t entry);
+  [[nodiscard]] bool are_equal(std::size_t a, std::size_t b, Pairs& assumed) const;
+
+  std::vector<Entry> entries_;
+};
+
 template <Serialisable T>
-std::string schema_of(std::vector<StructSchema>& structs) {
+std::string SchemaBuilder::add() {
+  if constexpr (detail::type_loss<T> != detail::Loss::none) {
+    detail::warn_once<T, detail::type_loss<T>>();  // so that a test on one node shows it too
+  }
   if constexpr (HasWireCodec<T>) {
     return std::string{WireCodec<T>::schema()};
   } else if constexpr (std::is_same_v<T, bool>) {
     return "bool";
   } else if constexpr (std::is_enum_v<T>) {
-    return schema_of<std::underlying_type_t<T>>(structs);
+    return add<std::underlying_type_t<T>>();
   } else if constexpr (std::is_integral_v<T>) {
     return detail::integer_name(sizeof(T), std::is_signed_v<T>);
   } else if constexpr (std::is_floating_point_v<T>) {
@@ -66,33 +125,33 @@ std::string schema_of(std::vector<StructSchema>& structs) {
   } else if constexpr (std::is_same_v<T, Bytes>) {
     return "bytes";
   } else if constexpr (detail::IsOptional<T>::value) {
-    return "optional<" + schema_of<typename T::value_type>(structs) + ">";
+    return "optional<" + add<typename T::value_type>() + ">";
   } else if constexpr (detail::ListLike<T> || detail::IsArray<T>::value) {
-    return "list<" + schema_of<typename T::value_type>(structs) + ">";
+    return "list<" + add<typename T::value_type>() + ">";
   } else if constexpr (detail::MapLike<T>) {
-    return "map<" + schema_of<typename T::mapped_type>(structs) + ">";
+    return "map<" + add<typename T::mapped_type>() + ">";
   } else {
-    const std::string name = detail::struct_name(std::type_identity<T>{});
-    for (const auto& known : structs) {
-      if (known.name == name) {
-        return name;
-      }
+    using Type = std::type_identity<T>;
+    const auto entry = enter(typeid(T), detail::struct_name(Type{}), detail::IsVariant<T>::value);
+    if (entry.second) {
+      [&]<class... Fields>(detail::TypeList<Fields...>) {
+        [[maybe_unused]] std::size_t i = 0;
+        (add_field(entry.first, detail::field_names(Type{})[i++], add<Fields>(),
+                   detail::holds_far_times<Fields>()),
+         ...);
+      }(detail::fields_of(Type{}));
     }
-    const std::size_t at = structs.size();
-    structs.push_back({name, {}, detail::IsVariant<T>::value});
-    std::vector<FieldSchema> fields;
-    const auto add = [&]<class... Fields>(detail::TypeList<Fields...>) {
-      if constexpr (detail::IsVariant<T>::value) {
-        (fields.push_back({schema_of<Fields>(structs), schema_of<Fields>(structs)}), ...);
-      } else {
-        constexpr auto names = T::troupe_field_names();
-        (fields.push_back({std::string{names[fields.size()]}, schema_of<Fields>(structs)}), ...);
-      }
-    };
-    add(detail::fields_of(std::type_identity<T>{}));
-    structs[at].fields = std::move(fields);
-    return name;
+    return draft_of(entry.first);
   }
+}
+
+/// The name of the type. Adds the structs that it uses to `structs`, each once.
+template <Serialisable T>
+std::string schema_of(std::vector<StructSchema>& structs) {
+  SchemaBuilder builder{std::move(structs)};
+  std::string name = builder.name_of(builder.add<T>());
+  structs = builder.structs();
+  return name;
 }
 
 /// The shape number of a message. Messages with equal names, fields and types have the same number.

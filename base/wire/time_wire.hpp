@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <limits>
+#include <optional>
+#include <string>
 #include <string_view>
 #include <type_traits>
 
@@ -17,63 +19,85 @@ void write_duration(WireWriter& out, Duration value);
 void write_time(WireWriter& out, WallTime value);
 [[nodiscard]] bool read_time(WireReader& in, WallTime& value);
 
-/// Durations travel as nanoseconds. In structs by name they are texts, such as "1500ms". A stored one
-/// that nanoseconds cannot hold is a list: its count, and its unit as a fraction of a second.
-template <class Rep, class Period>
-struct WireCodec<std::chrono::duration<Rep, Period>> {
-  using Value = std::chrono::duration<Rep, Period>;
-  static std::string_view schema() { return "duration"; }
+/// A time or a duration that nanoseconds cannot hold. It is a list on the wire: its count, and its
+/// unit as a fraction of a second. In messages that list has needlessly wide headers, so that a
+/// reader without a schema can tell it from three numbers.
+struct FarTime {
+  TimeCount time;
+  bool is_point = false;  ///< a time since 1970
+
+  /// For JSON. If no text can hold the value, that of the nearest one.
+  [[nodiscard]] std::string text() const;
+};
+/// A quick look: false if the bytes surely have no such list.
+[[nodiscard]] bool may_have_far_time(ByteView bytes);
+/// Reads nothing unless such a list comes next.
+[[nodiscard]] std::optional<FarTime> read_far_time(WireReader& in);
+
+namespace detail {
+
+/// A type of std::chrono.
+struct TimeType {
+  std::int64_t num = 1;
+  std::int64_t den = 1;
+  long double min = 0;  ///< of its count
+  long double max = 0;
+  int float_digits = 0;  ///< 0 for an integer
+  bool is_point = false;
+  void (*warn_of_cut)(std::string_view) = nullptr;
+};
+
+/// For a count that a cast to nanoseconds may change.
+void write_count(WireWriter& out, long double count, const TimeType& type);
+/// Reads any form, and any unit.
+[[nodiscard]] bool read_count(WireReader& in, long double& count, const TimeType& type);
+/// Cuts the time to the unit and range of the type, and warns if that changes it.
+[[nodiscard]] long double count_in(const TimeType& type, const TimeCount& time);
+
+/// The base of a codec, which says whether its type may reach further than 64 bits of nanoseconds.
+template <bool is_far>
+struct FarTimeCodec {};
+
+/// Writes and reads D, which is the duration of `Value`.
+template <class Value, class D>
+class TimeCodec : public FarTimeCodec<!std::is_same_v<D, Duration>> {
+ public:
+  static std::string_view schema() { return is_point ? "time" : "duration"; }
+
   static void encode(WireWriter& out, const Value& value) {
-    if (!write_count(out, value)) {
-      write_duration(out, to_ns(value));
+    const D length = value - Value{};
+    if constexpr (has_whole_ns) {
+      if (const Duration ns = to_ns(length); std::chrono::duration_cast<D>(ns) == length) {
+        return is_point ? write_time(out, WallTime{ns}) : write_duration(out, ns);
+      }
     }
+    if constexpr (std::is_arithmetic_v<Rep> && sizeof(Rep) > 8) {
+      check_wide_number(length.count());
+    }
+    write_count(out, static_cast<long double>(static_cast<Number>(length.count())), type);
   }
+
   static bool decode(WireReader& in, Value& value) {
-    if (in.peek() == WireReader::Kind::array) {
-      return read_count(in, value);
-    }
-    Duration read{};
-    const bool ok = read_duration(in, read);
-    value = std::chrono::duration_cast<Value>(read);
-    return ok;
-  }
-  /// Writes nothing, and returns false, if nanoseconds do.
-  static bool write_count(WireWriter& out, const Value& value) {
-    constexpr bool has_whole_ns = std::ratio_divide<Period, std::nano>::den == 1;
-    if (!out.is_exact ||
-        (has_whole_ns && std::chrono::duration_cast<Value>(to_ns(value)) == value)) {
+    long double count = 0;
+    if (has_whole_ns && type.float_digits == 0 && in.peek() == WireReader::Kind::integer) {
+      Duration ns{};  // the usual case between nodes needs no floating point
+      const bool ok = read_duration(in, ns);
+      const auto length = std::chrono::duration_cast<D>(ns);
+      value = Value{length};
+      if (!ok || to_ns(length) == ns) {
+        return ok;
+      }
+      count = count_in(type, {static_cast<long double>(ns.count()), 1, std::nano::den});
+    } else if (!read_count(in, count, type)) {
       return false;
     }
-    out.array(3);
-    if constexpr (std::is_floating_point_v<Rep>) {
-      out.floating(static_cast<double>(value.count()));
-    } else {
-      out.signed_integer(static_cast<std::int64_t>(value.count()));
-    }
-    out.signed_integer(Period::num);
-    out.signed_integer(Period::den);
+    value = Value{D{static_cast<Rep>(static_cast<Number>(count))}};
     return true;
   }
-  static bool read_count(WireReader& in, Value& value) {
-    using Limits = std::numeric_limits<std::int64_t>;
-    std::uint32_t size = 0;
-    std::int64_t whole = 0;
-    double real = 0;
-    std::int64_t unit = 0;
-    if (!in.enter_array(size) || (size != 3 && !in.fail("a count and its unit")) ||
-        !(std::is_floating_point_v<Rep> ? in.floating(real)
-                                        : in.signed_integer(whole, Limits::min(), Limits::max())) ||
-        !in.signed_integer(unit, Period::num, Period::num) ||
-        !in.signed_integer(unit, Period::den, Period::den)) {
-      return false;
-    }
-    in.leave();
-    value = Value{std::is_floating_point_v<Rep> ? static_cast<Rep>(real) : static_cast<Rep>(whole)};
-    return true;
-  }
+
   /// Beyond 292 years, the nearest duration that there is.
-  static Duration to_ns(const Value& value) {
-    if constexpr (std::is_same_v<Value, Duration>) {
+  static Duration to_ns(const D& value) {
+    if constexpr (std::is_same_v<D, Duration>) {
       return value;
     }
     const double ns = std::chrono::duration<double, std::nano>{value}.count();
@@ -82,30 +106,36 @@ struct WireCodec<std::chrono::duration<Rep, Period>> {
     }
     return ns == ns ? std::chrono::duration_cast<Duration>(value) : Duration{};
   }
+
+ private:
+  using Rep = typename D::rep;
+  using Number = std::conditional_t<std::is_floating_point_v<Rep> ||
+                                        (std::is_integral_v<Rep> && sizeof(Rep) <= 8),
+                                    Rep, std::int64_t>;
+  using Limits = std::numeric_limits<Number>;
+  static constexpr bool is_point = !std::is_same_v<Value, D>;
+  static constexpr bool has_whole_ns = std::nano::den % D::period::den == 0;
+  static constexpr TimeType type{D::period::num,
+                                 D::period::den,
+                                 static_cast<long double>(Limits::lowest()),
+                                 static_cast<long double>(Limits::max()),
+                                 Limits::is_integer ? 0 : Limits::digits,
+                                 is_point,
+                                 &warn_once<Value, Loss::coarse_time>};
 };
 
+}  // namespace detail
+
+/// Durations travel as nanoseconds. In structs by name they are texts, such as "1500ms". One that
+/// these forms cannot hold is a FarTime.
+template <class Rep, class Period>
+struct WireCodec<std::chrono::duration<Rep, Period>>
+    : detail::TimeCodec<std::chrono::duration<Rep, Period>, std::chrono::duration<Rep, Period>> {};
+
 /// Times travel as nanoseconds since 1970. In structs by name they are texts, such as
-/// "2026-12-03T12:25:35Z".
+/// "2026-12-03T12:25:35Z". One that these forms cannot hold is a FarTime.
 template <class D>
-struct WireCodec<std::chrono::time_point<std::chrono::system_clock, D>> {
-  using Value = std::chrono::time_point<std::chrono::system_clock, D>;
-  static std::string_view schema() { return "time"; }
-  static void encode(WireWriter& out, const Value& value) {
-    if (!WireCodec<D>::write_count(out, value.time_since_epoch())) {
-      write_time(out, WallTime{WireCodec<D>::to_ns(value.time_since_epoch())});
-    }
-  }
-  static bool decode(WireReader& in, Value& value) {
-    if (D since{}; in.peek() == WireReader::Kind::array) {
-      const bool ok = WireCodec<D>::read_count(in, since);
-      value = Value{since};
-      return ok;
-    }
-    WallTime read{};
-    const bool ok = read_time(in, read);
-    value = std::chrono::time_point_cast<D>(read);
-    return ok;
-  }
-};
+struct WireCodec<std::chrono::time_point<std::chrono::system_clock, D>>
+    : detail::TimeCodec<std::chrono::time_point<std::chrono::system_clock, D>, D> {};
 
 }  // namespace troupe::base

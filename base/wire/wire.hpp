@@ -51,8 +51,8 @@ class WireWriter {
 
   /// Writes structs as maps by field name, for readers without the schema.
   bool by_name = false;
-  /// For stored values: keeps times that nanoseconds cannot hold, and empty optionals in optionals.
-  bool is_exact = false;
+  /// For an actor's state, where a time must keep its bytes, because it may be the key of an entry.
+  bool is_state = false;
 
   /// All that was written. Valid until the next write.
   [[nodiscard]] ByteView written() const { return {begin_, at_}; }
@@ -85,6 +85,8 @@ class WireWriter {
 struct WireLimits {
   std::uint32_t depth_max = 16;          ///< nested arrays and maps
   std::uint32_t elements_max = 1 << 20;  ///< array elements and map entries of a whole message
+  /// Otherwise an array that begins with a number or a bool is limited only by its bytes.
+  bool counts_numbers = false;
 };
 
 /// Reads one MessagePack message from the network. Checks every length against the remaining bytes
@@ -131,6 +133,7 @@ class WireReader {
   [[nodiscard]] bool failed() const { return failure_.has_value(); }
   /// Nothing remains after a failure.
   [[nodiscard]] bool at_end() const { return at_ == end_; }
+  [[nodiscard]] ByteView remaining() const { return {at_, end_}; }
   [[nodiscard]] std::size_t remaining_bytes() const {
     return static_cast<std::size_t>(end_ - at_);
   }
@@ -144,6 +147,8 @@ class WireReader {
   /// renamed; see FormerField. error() then has the code version_mismatch.
   bool is_stored_message = false;
   bool has_renamed_field = false;
+  /// Reading has failed because of the WireLimits.
+  bool is_over_limits = false;
 
  private:
   struct Failure {
@@ -166,5 +171,9 @@ class WireReader {
 };
 
 [[nodiscard]] std::string_view to_string(WireReader::Kind kind);
+
+/// Which limit a reader of this value would fail at, such as "expected at most 16 nested levels".
+/// Empty if there is none.
+[[nodiscard]] std::string exceeded_limit(ByteView value, WireLimits limits = {});
 
 }  // namespace troupe::base

@@ -149,6 +149,7 @@ template <class Number>
 
 [[gnu::cold, gnu::noinline]] bool fail_limit(WireReader& in, std::uint32_t max,
                                              std::string_view what) {
+  in.is_over_limits = true;
   return in.fail("at most " + std::to_string(max) + std::string{what});
 }
 
@@ -302,7 +303,10 @@ bool WireReader::enter(Kind kind, std::string_view expected, unsigned values_eac
   if (++depth_ > limits_.depth_max) {
     return fail_limit(*this, limits_.depth_max, " nested levels");
   }
-  elements_ += number;
+  // The limit keeps single bytes from becoming large objects. A number stays small in memory.
+  const Kind element = peek();
+  const bool are_numbers = kind == Kind::array && element >= Kind::boolean && element <= Kind::floating;
+  elements_ += are_numbers && !limits_.counts_numbers ? 0 : number;
   if (elements_ > limits_.elements_max) {
     return fail_limit(*this, limits_.elements_max, " elements a message");
   }
@@ -355,6 +359,11 @@ bool WireReader::skip() {
   }
   leave();
   return true;
+}
+
+std::string exceeded_limit(ByteView value, WireLimits limits) {
+  WireReader in{value, nullptr, limits};
+  return !in.skip() && in.is_over_limits ? in.error().context : std::string{};
 }
 
 }  // namespace troupe::base

@@ -23,6 +23,8 @@ bool append_wire_text(std::string& out, base::WireReader& in) {
     out += '"';
     out += text;
     out += '"';
+  } else if (text.starts_with(base::detail::inner_empty_prefix)) {
+    return false;
   } else {
     out += to_json(std::string{text});
   }
@@ -57,7 +59,8 @@ bool append_wire_items(std::string& out, base::WireReader& in, bool is_map) {
   return true;
 }
 
-/// False also for values whose spelling is left to the library: floats, and keys that are no texts.
+/// False also for values whose spelling is left to the library: floats, far times, nested
+/// optionals, and keys that are no texts.
 // NOLINTNEXTLINE(misc-no-recursion): the reader limits the depth
 bool append_common_value(std::string& out, base::WireReader& in) {
   using Kind = base::WireReader::Kind;
@@ -67,7 +70,7 @@ bool append_common_value(std::string& out, base::WireReader& in) {
     return append_wire_text(out, in);
   }
   if (kind == Kind::array || kind == Kind::map) {
-    return append_wire_items(out, in, kind == Kind::map);
+    return !base::read_far_time(in) && append_wire_items(out, in, kind == Kind::map);
   }
   if (std::int64_t number = 0;
       kind == Kind::integer && in.signed_integer(number, Limits::min(), Limits::max())) {

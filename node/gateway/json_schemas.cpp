@@ -16,9 +16,11 @@ using Object = Value::Object;
 using List = Value::List;
 
 const base::StructSchema* struct_in(const control::KindRow& kind, std::string_view type) {
-  type = type.substr(type.rfind('<') + 1);
-  const auto found =
-      std::ranges::find(kind.structs, type.substr(0, type.find('>')), &base::StructSchema::name);
+  while (type.starts_with("list<") || type.starts_with("map<") || type.starts_with("optional<")) {
+    type.remove_suffix(1);
+    type.remove_prefix(type.find('<') + 1);
+  }
+  const auto found = std::ranges::find(kind.structs, type, &base::StructSchema::name);
   return found == kind.structs.end() ? nullptr : &*found;
 }
 

@@ -50,9 +50,10 @@ template <class M>
   if constexpr (actors::HandledOnce<M>) {
     const M message{};
     const void* const wanted = &(message.*M::once);
-    message.troupe_fields()([&](const auto&... fields) {
+    using Fields = base::detail::MessageFields<M>;
+    Fields::visit(message, [&](const auto&... fields) {
       std::size_t i = 0;
-      ((name = &fields == wanted ? M::troupe_field_names()[i] : name, ++i), ...);
+      ((name = &fields == wanted ? Fields::names[i] : name, ++i), ...);
     });
   }
   return name;

@@ -36,7 +36,8 @@ constexpr base::Duration askers_interval = std::chrono::milliseconds{250};
 
 /// Sets `problem` if the message can never be sent.
 Outcome encode_and_send(const actors::MessageBlock& message, EncodeOptions options,
-                        std::string_view name, transport::Link& link, std::string& problem) {
+                        std::string_view name, transport::Link& link, const KnownTypes& known,
+                        std::string& problem) {
   std::array<std::byte, 4096> room;
   base::WireWriter body{room.data(), room.size()};
   body.by_name = options.by_name || message.by_name;
@@ -60,6 +61,14 @@ Outcome encode_and_send(const actors::MessageBlock& message, EncodeOptions optio
     problem = "the message has " + std::to_string(bytes.size()) +
               " bytes; between nodes it may have " + std::to_string(transport::body_bytes_max);
     return Outcome::refused;
+  }
+  // The sender would never hear of a tell that its receiver cannot decode. A client's message has
+  // no shape, and its client gets the receiver's answer.
+  if (message.type != nullptr ? message.type->may_exceed_limits(bytes.size()) : message.shape() != 0) {
+    if (const std::string limit = known.exceeded_limit(message.type_id, bytes); !limit.empty()) {
+      problem = "the other node could not decode the message: " + limit;
+      return Outcome::refused;
+    }
   }
   transport::Outgoing out = outgoing(message, options, bytes);
   out.name = name;
@@ -144,6 +153,10 @@ bool RemoteSink::deliver_value(const actors::MessageType& type, const void* valu
   } catch (...) {
     return false;
   }
+  if (type.may_exceed_limits(body.written().size()) &&
+      !known_types_.exceeded_limit(type.id, body.written()).empty()) {
+    return false;  // deliver() says why
+  }
   const transport::Outgoing out{.to = {.target = target.value,
                                        .sender = sender.value,
                                        .type = type.id,
@@ -201,7 +214,7 @@ Outcome RemoteSink::send_message(Envelope&& envelope, transport::Link& link,
   }
   std::string problem;
   const Outcome outcome = encode_and_send(
-      *envelope, options, envelope->target ? std::string_view{} : name, link, problem);
+      *envelope, options, envelope->target ? std::string_view{} : name, link, known_types_, problem);
   if (outcome == Outcome::accepted) {
     system().count_passed_on();
     Envelope sent = std::move(envelope);

@@ -33,7 +33,8 @@ class ZmqClient final : public Client {
               .incarnation = random.next() >> 1U,
               .role = "client",
               .lane = lane_both,
-              .session = random.next() | 1U};
+              .session = random.next() | 1U,
+              .types = {exact_values_type}};
     keys_ = options.keys;
     id_ = {hello_.node, hello_.incarnation};
   }

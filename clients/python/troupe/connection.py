@@ -55,7 +55,10 @@ class Connection:
         self._sequence = 0
         self._parts = protocol.Parts()
         self._hello = protocol.hello(
-            f"py-{os.getpid()}-{secrets.token_hex(8)}", secrets.randbits(63) + 1, cluster
+            f"py-{os.getpid()}-{secrets.token_hex(8)}",
+            secrets.randbits(63) + 1,
+            cluster,
+            types=[protocol.EXACT_VALUES],
         )
         self.socket: zmq.Socket = zmq.Context.instance().socket(zmq.DEALER)
         self.socket.reconnect_ivl = -1

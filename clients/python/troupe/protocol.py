@@ -12,12 +12,14 @@ import msgpack
 
 from troupe.arguments import check_message
 from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
+from troupe.exact_values import may_have_exact_values, with_plain_values
 from troupe.failure_texts import describe
 from troupe.wire_forms import wire_form, wire_form_with_zone
 
 VERSION = 2
 DATA_LANE = 1
 BOTH_LANES = 2
+EXACT_VALUES = 1  # among the types of a hello: read() understands them
 CONTROL = "system/control"
 
 HELLO, WELCOME, REFUSE, BATCH, GOODBYE = 1, 2, 3, 4, 5
@@ -64,10 +66,10 @@ def type_number(message):
     return number
 
 
-def hello(name, session, cluster="", incarnation=1):
+def hello(name, session, cluster="", incarnation=1, types=()):
     """A client's first frame. `session` is a random number, not 0."""
     return bytes([HELLO]) + msgpack.packb([VERSION, VERSION, cluster, name, incarnation, "",
-                                           "client", BOTH_LANES, session, [], {}])
+                                           "client", BOTH_LANES, session, types, {}])
 
 
 def batch(records=b"", sequence=0, acknowledgement=0, sent=0, lane=DATA_LANE):
@@ -135,6 +137,8 @@ def split(records):
 def read(body):
     """The value of a body; a dictionary for a struct. Raises ValueError if it is unreadable."""
     try:
+        if may_have_exact_values(body):
+            body = with_plain_values(body)
         try:
             return msgpack.unpackb(body, strict_map_key=False, unicode_errors="surrogateescape")
         except TypeError:  # a key is a list or a map. That is rare, and the hook is slow

@@ -4,10 +4,12 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "actors/message/message_type.hpp"
+#include "transport/transport.hpp"
 
 namespace troupe::node {
 
@@ -40,6 +42,14 @@ class KnownTypes {
                : std::any_of(types_.begin(), types_.end(), [shape](std::uint64_t type) {
                    return static_cast<std::uint32_t>(type) == shape;
                  });
+  }
+  /// Which limit keeps the peer from decoding a body of this type. Empty if there is none.
+  [[nodiscard]] std::string exceeded_limit(std::uint32_t id, base::ByteView body) const {
+    const auto known = std::lower_bound(types_.begin(), types_.end(), std::uint64_t{id} << 32U);
+    if (known == types_.end() || *known >> 32U != id) {
+      return {};  // it may pass the body on to a worker in Python, which has no such limits
+    }
+    return base::exceeded_limit(body, {.counts_numbers = types_.front() != transport::exact_values_type});
   }
 
  private:

@@ -1,5 +1,6 @@
 #include "node/routing/peer/peer_replies.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -7,6 +8,7 @@
 #include "actors/request/pending_requests.hpp"
 #include "base/log.hpp"
 #include "node/routing/envelope_codec.hpp"
+#include "node/routing/peer/rounded_values.hpp"
 #include "transport/frame.hpp"
 
 namespace troupe::node {
@@ -51,6 +53,17 @@ void encode_reply(const actors::MessageBlock& reply, base::Bytes& record) {
   }
 }
 
+void round_reply(base::Bytes& record) {
+  base::Record read;
+  const auto reply = base::RecordReader{record}.next(read) ? decode_answer(read) : std::nullopt;
+  if (reply && (*reply)->kind == actors::BlockKind::reply) {
+    const actors::Envelope rounded = actors::Envelope::encoded(
+        actors::BlockKind::reply, 0, (*reply)->shape(), with_rounded_values((*reply)->body()));
+    rounded->target = (*reply)->target;
+    encode_reply(*rounded, record);
+  }
+}
+
 }  // namespace
 
 Outcome PeerReplies::send(const actors::MessageBlock& reply, transport::Link& link) {
@@ -92,6 +105,11 @@ Outcome PeerReplies::send(base::Bytes& record, const actors::MessageBlock* reply
 void PeerReplies::send_to_client(const actors::MessageBlock& reply, transport::Link& link) {
   base::Bytes record;
   encode_reply(reply, record);
+  // A released client must not get a list where it has always got a text.
+  if (std::ranges::count(link.peer().types, transport::exact_values_type) == 0 &&
+      may_have_exact_values(record)) {
+    round_reply(record);
+  }
   // Small replies have room of their own. So they arrive while others read nothing.
   const Outcome outcome = record.size() <= small_bytes ? link.send_notice(record)
                                                        : link.send(transport::Lane::data, record);

@@ -1,0 +1,140 @@
+#include "base/wire/field_types.hpp"
+
+#include <cxxabi.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <memory>
+
+#include "base/log.hpp"
+
+namespace troupe::base::detail {
+
+namespace {
+
+/// Stored variants have these names, so the list must not change.
+constexpr std::pair<std::string_view, std::string_view> spellings[] = {
+    {"(anonymous namespace)::", ""},
+    {"[abi:cxx11]", ""},
+    {"__cxx11::", ""},
+    {"__1::", ""},
+    {"_V2::", ""},
+    {", ", ","},
+    {" >", ">"},
+    {"basic_string<char,std::char_traits<char>,std::allocator<char>>", "string"}};
+
+/// The length of the namespaces with which both names begin.
+std::size_t shared_scope(std::string_view a, std::string_view b) {
+  const auto equal = static_cast<std::size_t>(std::ranges::mismatch(a, b).in1 - a.begin());
+  const std::size_t last = a.substr(0, std::min(equal, a.find('<'))).rfind("::");
+  return last == std::string_view::npos ? 0 : last + 2;
+}
+
+std::string_view explanation(Loss loss) {
+  switch (loss) {
+    case Loss::none: break;
+    case Loss::unlisted_field:
+      return "has a field that is neither sent to other nodes nor stored. List all fields, under "
+             "different names, in a TROUPE_MESSAGE of this class, or give it a WireCodec";
+    case Loss::repeated_field:
+      return "lists one name twice, so another field may be lost. List each field once";
+    case Loss::hidden_field:
+      return "has two fields with one name, and that of a base class is neither sent to other "
+             "nodes nor stored. Rename one of them";
+    case Loss::unreachable_base:
+      return "has a base class whose list of fields is ignored, because that base is there twice, "
+             "or is private to a class without the macro. Make the base virtual, public or a field";
+    case Loss::base_field_type:
+      return "inherits a listed field that is neither sent to other nodes nor stored, because its "
+             "type cannot travel. Give that type a WireCodec, and do not make the field const";
+    case Loss::ambiguous_state:
+      return "stores nothing, although its base classes have TROUPE_STATE. Add TROUPE_STATE() to "
+             "this class";
+    case Loss::fields_of_container:
+      return "is sent and stored as a container, without the fields of its TROUPE_MESSAGE. Make "
+             "the container a field instead of a base class, or give the class a WireCodec";
+    case Loss::comparator_state:
+      return "is sent and stored without the state of its comparator, so the reader may get "
+             "another order. Use a comparator without fields, or a std::vector";
+    case Loss::wide_number:
+      return "is sent and stored with 64 bits, which has changed a value. Use a type of 64 bits, "
+             "or give this one a WireCodec";
+    case Loss::empty_in_optional:
+      return "holds an empty value, such as an empty reference, and is read as an empty optional. "
+             "Use the inner type alone, or put it into a struct";
+    case Loss::coarse_time:
+      return "cannot hold a value that has arrived, so that was cut to its unit and range. A plain "
+             "number counts as nanoseconds. Give the field the same type in sender and receiver";
+  }
+  return "loses nothing";
+}
+
+}  // namespace
+
+std::string qualified_name(const std::type_info& type) {
+  const std::unique_ptr<char, void (*)(void*)> readable{
+      abi::__cxa_demangle(type.name(), nullptr, nullptr, nullptr), std::free};
+  std::string name = readable ? readable.get() : type.name();
+  for (const auto& [from, to] : spellings) {
+    for (std::size_t at = 0; (at = name.find(from, at)) != std::string::npos;) {
+      name = name.substr(0, at).append(to).append(name, at + from.size());
+    }
+  }
+  return name;
+}
+
+VariantTags::VariantTags(std::initializer_list<Alternative> alternatives) {
+  for (const Alternative& one : alternatives) {
+    all_.push_back({std::string{one.name}, std::string{"::"} += qualified_name(*one.type), {}});
+  }
+  for (Names& one : all_) {
+    if (std::ranges::count(all_, one.bare, &Names::bare) == 1) {
+      one.tag = one.bare;
+      continue;
+    }
+    std::size_t scope = one.qualified.size();
+    for (const Names& other : all_) {
+      if (other.bare == one.bare) {
+        scope = std::min(scope, shared_scope(one.qualified, other.qualified));
+      }
+    }
+    // A bare name keeps the meaning that it has for a writer without namesakes.
+    scope -= std::ranges::count(all_, one.qualified.substr(scope), &Names::bare) > 0 ? 2 : 0;
+    std::string tag = one.qualified.substr(scope);
+    for (int number = 2; std::ranges::count(all_, tag, &Names::tag) > 0; ++number) {
+      tag = fmt::format("{}#{}", one.qualified.substr(scope), number);  // one type, twice
+    }
+    one.tag = std::move(tag);
+  }
+}
+
+std::vector<std::size_t> VariantTags::find(std::string_view tag) const {
+  std::vector<std::size_t> found;
+  for (std::size_t i = 0; i < all_.size(); ++i) {
+    const std::string_view name = all_[i].qualified;
+    if (all_[i].tag == tag) {
+      return {i};
+    }
+    if (all_[i].bare == tag ||
+        (name.ends_with(tag) &&
+         (name == tag || name.substr(0, name.size() - tag.size()).ends_with("::")))) {
+      found.push_back(i);
+    }
+  }
+  return found;
+}
+
+std::string VariantTags::text() const {
+  std::string text;
+  for (const Names& one : all_) {
+    text.append(text.empty() ? "" : "|").append(one.tag);
+  }
+  return text;
+}
+
+void warn_of_loss(const std::type_info& type, Loss loss, std::string_view field) {
+  log(LogLevel::warn, "wire", "{} {}{}{}", qualified_name(type), explanation(loss),
+      field.empty() ? "" : ": ", field);
+}
+
+}  // namespace troupe::base::detail

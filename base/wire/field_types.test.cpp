@@ -1,0 +1,51 @@
+#include "base/wire/field_types.hpp"
+
+#include <gtest/gtest.h>
+
+#include "base/wire/message.hpp"
+
+namespace troupe::base {
+namespace {
+
+namespace door {
+struct Opened {
+  int id = 0;
+  TROUPE_MESSAGE(Opened, id)
+};
+}  // namespace door
+namespace valve {
+struct Opened {
+  int id = 0;
+  TROUPE_MESSAGE(Opened, id)
+};
+}  // namespace valve
+template <class T>
+struct Stamped {
+  T value{};
+  TROUPE_MESSAGE(Stamped, value)
+};
+using Event = std::variant<door::Opened, valve::Opened>;
+using Stamps = std::variant<Stamped<int>, door::Opened, Stamped<std::string>>;
+
+TEST(VariantTags, QualifyOnlyNamesakes) {
+  EXPECT_EQ(detail::tags_of(std::type_identity<Event>{}).text(), "door::Opened|valve::Opened");
+  EXPECT_EQ(detail::tags_of(std::type_identity<Stamps>{}).text(),
+            "Stamped<int>|Opened|Stamped<std::string>");
+}
+
+TEST(VariantTags, OutliveAnotherOrderAndFewerAlternatives) {
+  const Bytes bytes = to_wire_by_name(Event{valve::Opened{7}});
+  EXPECT_EQ((from_wire<std::variant<valve::Opened, door::Opened>>(bytes).value().index()), 0U);
+  EXPECT_EQ(std::get<0>(from_wire<std::variant<valve::Opened>>(bytes).value()).id, 7);
+  EXPECT_FALSE(from_wire<std::variant<door::Opened>>(bytes).ok());
+}
+
+TEST(VariantTags, TakeABareNameOnlyIfItsFieldsLeaveNoDoubt) {
+  const Bytes text = to_wire_by_name(std::variant<Stamped<std::string>>{});
+  EXPECT_EQ(from_wire<Stamps>(text).value().index(), 2U);
+  EXPECT_EQ(from_wire<Event>(to_wire_by_name(std::variant<valve::Opened>{})).error().context,
+            "expected one of door::Opened|valve::Opened");
+}
+
+}  // namespace
+}  // namespace troupe::base
