@@ -1,0 +1,249 @@
+// Values × ways: each value arrives equal, or its sender gets a clear error. A new type is one row
+// of rows(), and a new way one line of value_ways.hpp.
+
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <cmath>
+#include <deque>
+#include <filesystem>
+#include <set>
+#include <unordered_map>
+
+#include "base/log.hpp"
+#include "cluster-tests/places/value_ways.hpp"
+#include "node/child/own_program.hpp"
+
+namespace troupe::places {
+namespace {
+
+namespace chrono = std::chrono;
+using Frames = chrono::duration<std::int64_t, std::ratio<1, 30>>;
+using RealSeconds = chrono::duration<double>;
+
+enum class Colour : std::uint8_t {};
+struct Scalars {
+  bool flag = false;
+  char letter = 0;
+  std::int64_t whole = 0;
+  std::uint64_t natural = 0;
+  float single = 0;
+  double real = 0;
+  Colour colour{};
+  std::optional<std::string> text = "a default";
+  base::Bytes bytes{};
+  bool operator==(const Scalars&) const = default;
+  TROUPE_MESSAGE(Scalars, flag, letter, whole, natural, single, real, colour, text, bytes)
+};
+template <class A, class B>
+struct Pair {
+  A a{};
+  B b{};
+  bool operator==(const Pair&) const = default;
+  TROUPE_MESSAGE(Pair, a, b)
+};
+template <class T>
+struct Stamped {
+  T value{};
+  bool operator==(const Stamped&) const = default;
+  TROUPE_MESSAGE(Stamped<T>, value)
+};
+struct Tree {
+  std::vector<Tree> children{};
+  bool operator==(const Tree&) const = default;
+  TROUPE_MESSAGE(Tree, children)
+};
+Tree tree_of(int levels) {
+  return levels == 1 ? Tree{} : Tree{std::vector<Tree>(1, tree_of(levels - 1))};
+}
+struct Order : Pair<int, int>, Stamped<int> {
+  int cents = 0;
+  bool operator==(const Order&) const = default;
+  static Order draw(base::Random& random) { return {{1, 2}, {3}, places::draw<int>(random)}; }
+  TROUPE_MESSAGE(Order, cents, b)
+};
+static_assert(std::is_empty_v<actors::Protocol<Stamped<Document>>>, "a codec wins in a protocol");
+
+struct WithoutMacro : Stamped<int> {
+  int own = 0;
+  bool operator==(const WithoutMacro&) const = default;
+};
+struct Path : std::vector<int> {
+  std::string label;
+  bool operator==(const Path&) const = default;
+  TROUPE_MESSAGE(Path, label)
+};
+struct Slip {
+  int a = 0;
+  int b = 0;
+  bool operator==(const Slip&) const = default;
+  TROUPE_MESSAGE(Slip, a, a)
+};
+struct Direction {
+  bool is_down = false;
+  bool operator()(int a, int b) const { return is_down ? a > b : a < b; }
+};
+
+using Make = std::function<AnyValue(base::Random&)>;
+struct Values {
+  Make make;
+  int count = 1;
+};
+template <class T>
+Values any() {
+  return {[](base::Random& random) { return AnyValue::of(draw<T>(random)); }, 4};
+}
+Values fixed(const AnyValue& value) {
+  return {[value](base::Random&) { return value; }};
+}
+template <class T>
+Values just(T value) {
+  return fixed(AnyValue::of(std::move(value)));
+}
+
+struct Row {
+  std::string name;
+  Values values;
+  /// Why JSON cannot hold all of these values.
+  std::string json_lacks{};
+  /// By way, a part of the error that the sender gets. "*" is each other way, and "" no error.
+  std::map<std::string, std::string> errors{};
+};
+
+std::vector<Row> rows() {
+  const std::string years = "RFC 3339 has only the years to 9999, so JSON shows the nearest time";
+  const std::string one_null = "JSON has one null for all levels";
+  return {
+      {"scalars", any<Scalars>()},
+      {"lists", any<std::deque<std::array<std::vector<bool>, 2>>>()},
+      {"maps and sets",
+       any<std::unordered_map<std::string, std::map<Colour, std::multiset<int>>>>()},
+      {"a tree", any<Tree>()},
+      {"no UTF-8", just(std::string{"\xFF\xFE"}), "its texts are Unicode"},
+      {"nested optionals", any<std::vector<std::optional<std::optional<int>>>>(), one_null},
+      {"an inner empty optional", just(std::make_optional(std::optional<int>{})), one_null},
+      {"durations", any<Pair<chrono::seconds, RealSeconds>>()},
+      {"times", any<Pair<chrono::sys_days, base::WallTime>>(), years},
+      {"9999-12-31", just(chrono::sys_days{chrono::year{9999} / 12 / 31})},
+      {"1616-04-23", just(chrono::sys_days{chrono::year{1616} / 4 / 23})},
+      {"the last time", just(chrono::sys_seconds::max()), years},
+      {"the longest duration", just(chrono::seconds::max())},
+      {"a third of a second", just(RealSeconds{1.0 / 3})},
+      {"infinite time", just(RealSeconds{HUGE_VAL}), "clients expect a number with a unit"},
+      {"100 frames", just(Frames{100})},
+      {"namesakes as fields", any<Pair<Stamped<int>, Stamped<std::string>>>()},
+      {"namesakes in a variant", any<std::variant<Stamped<int>, Stamped<std::string>>>()},
+      {"base classes", any<Order>()},
+      {"a codec against its shape", any<Stamped<Document>>()},
+      {"a picture",
+       just(std::vector<std::uint8_t>(base::WireLimits{}.elements_max + 1, 7)),
+       {},
+       {{"state", "may take"}, {"reminder", "may take"}}},
+      // Readers limit the depth, because the bytes may come from anybody. An outcome has no text.
+      {"a deep tree",
+       just(tree_of(9)),
+       {},
+       {{"local", ""},
+        {"state", ""},
+        {"tell", "refused"},
+        {"send", "refused"},
+        {"topic", "refused"},
+        {"*", "16 nested levels"}}},
+  };
+}
+
+void check(const Row& row, const AnyValue& sent, const std::string& way, const Arrival& arrival) {
+  SCOPED_TRACE(row.name + ", by the way '" + way + "'");
+  const auto error = row.errors.find(row.errors.contains(way) ? way : "*");
+  if (error != row.errors.end() && !error->second.empty()) {
+    EXPECT_NE(arrival.error.find(error->second), std::string::npos) << arrival.error;
+  } else if (way == "JSON" && !row.json_lacks.empty()) {
+    EXPECT_TRUE(arrival.value.has_value()) << arrival.error;
+  } else {
+    EXPECT_TRUE(arrival.value == sent) << arrival.error;
+  }
+}
+
+using Send = std::function<void(const AnyValue&, const ReportArrival&)>;
+
+void send_all_rows(std::uint64_t seed, const Send& send) {
+  SCOPED_TRACE("seed " + std::to_string(seed));
+  base::Random random{seed};
+  for (const Row& row : rows()) {
+    for (int i = 0; i < row.values.count; ++i) {
+      const AnyValue sent = row.values.make(random);
+      send(sent, [&](const auto& way, const Arrival& arrival) { check(row, sent, way, arrival); });
+    }
+  }
+}
+
+TEST(ValuesByWays, ArriveEqualBetweenNodesAndThroughTheStore) {
+  testing::for_each_seed(1, [](std::uint64_t seed) {
+    SimulatedWays ways{seed};
+    send_all_rows(seed, std::bind_front(&SimulatedWays::send, &ways));
+  });
+}
+
+TEST(ValuesByWays, ArriveEqualThroughJson) {
+  testing::for_each_seed(1, [](std::uint64_t seed) {
+    send_all_rows(seed, [](const AnyValue& value, const ReportArrival& report) {
+      const auto read = value.through_json();
+      report("JSON", read.ok() ? Arrival{*read} : Arrival{.error = read.error().context});
+    });
+  });
+}
+
+/// A worker's process is this program again. It must serve jobs, and run no tests.
+struct WorkerProcess : ::testing::Environment {
+  void SetUp() override {
+    if (node::OwnProgram::get().order() != nullptr) {
+      const RealWays worker{""};
+    }
+  }
+};
+// NOLINTNEXTLINE(bugprone-throwing-static-initialization): gtest_main has no other hook
+[[maybe_unused]] const auto* const worker_process =
+    ::testing::AddGlobalTestEnvironment(new WorkerProcess);
+
+TEST(ValuesByWays, ArriveEqualThroughClientsBatchesAndProcesses) {
+  const std::string folder = ::testing::TempDir() + "troupe-values-" + std::to_string(::getpid());
+  testing::for_each_seed(1, [&](std::uint64_t seed) {
+    RealWays ways{folder};
+    send_all_rows(seed, std::bind_front(&RealWays::send, &ways));
+  });
+  std::filesystem::remove_all(folder);
+}
+
+/// These differences stay, because released programs have stored such bytes, and their nodes could
+/// read no others. Each value is equal only on its own node.
+TEST(ValuesByWays, ChangeOnlyWithAWarning) {
+  const std::pair<AnyValue, std::string> differences[] = {
+      // MessagePack has no wider number.
+      {AnyValue::of(0.1L), "long double is sent and stored with 64 bits"},
+      // Troupe cannot reach a field that no macro names.
+      {AnyValue::of(WithoutMacro{{1}, 2}), "WithoutMacro has a field that is neither sent"},
+      {AnyValue::of(Slip{1, 2}), "Slip lists one name twice"},
+      // A list has no place for anything but its elements.
+      {AnyValue::of(Path{{1}, "home"}), "Path is sent and stored as a container"},
+      {AnyValue::of(std::set<int, Direction>{{1, 2}, Direction{true}}), "its comparator"},
+      // An empty reference and an empty optional are both nil.
+      {AnyValue::of(std::make_optional(actors::AnyRef{})), "is read as an empty optional"}};
+  for (const auto& [value, warning] : differences) {
+    base::Log::configure(base::LogLevel::warn, base::LogFormat::text, "");
+    ::testing::internal::CaptureStderr();
+    (void)base::to_wire(std::vector{value, value});
+    const std::string log = ::testing::internal::GetCapturedStderr();
+    EXPECT_NE(log.find(warning), std::string::npos) << log;
+    EXPECT_EQ(std::ranges::count(log, '\n'), 1) << log;
+  }
+  SimulatedWays ways{1};
+  for (const auto& difference : differences) {
+    ways.send(difference.first, [&](const std::string& way, const Arrival& arrival) {
+      EXPECT_TRUE(arrival.value.has_value()) << difference.second << way << arrival.error;
+      EXPECT_EQ(arrival.value == difference.first, way == "local") << difference.second << way;
+    });
+  }
+}
+
+}  // namespace
+}  // namespace troupe::places
