@@ -398,4 +398,71 @@ class BesideAnOldNode(StoreTest):
                     self.assertIn(f"web-{name}", answer.read().decode())
 
 
+class BetweenReleases(StoreTest):
+    """A Visitor and a Partner of roll_node.cpp, each on a node of the given build."""
+
+    def setUp(self):
+        super().setUp()
+        old = Node(self, "n1", "--store", "s", OLD, program=NODES[OLD]).ready()
+        flags = ["--store", "s", "--seeds", old.address()]
+        self.new = Node(self, "n2", *flags, NEW, program=NODES[NEW]).ready()
+        self.client = self.enterContext(troupe.Client(self.new.address()))
+
+    def ask(self, actor, message, **fields):
+        return self.client.ask(actor, message, fields, WAIT_SECONDS)
+
+    def exchange(self, sender, receiver, how):
+        return self.ask(f"visitor-{sender}/1", "Exchange", to=f"partner-{receiver}/{how}", how=how)
+
+    def test_values_are_as_exact_as_their_releases_allow(self):
+        # 0.3.0 reads far times and nested optionals, but writes none, and ignores base classes.
+        rounds = version_of(NODES[OLD]) == "0.3.0"
+        terms = {NEW: [9999, 100, 1, 0], OLD: [2262, 100, 0, 0] if rounds else [9999, 100, 1, 0]}
+        for sender, receiver in (OLD, NEW), (NEW, OLD):
+            self.assertEqual(self.exchange(sender, receiver, "terms"), terms[sender])
+            self.assertEqual(self.exchange(sender, receiver, "self"), terms[sender])
+            self.assertEqual(self.exchange(sender, receiver, "reply"), terms[receiver])
+            order = [terms[sender][0], 0 if rounds else 7, 3, 4, 0]
+            self.assertEqual(self.exchange(sender, receiver, "order"), order)
+            self.exchange(sender, receiver, "deliver")
+            partner = f"partner-{receiver}/deliver"
+            seen = eventually(lambda p=partner: self.ask(p, "GetSeen"), "the delivery")
+            self.assertEqual(seen, order)
+            if rounds and receiver == OLD:
+                with self.assertRaisesRegex(troupe.TroupeError, "other node could not decode"):
+                    self.exchange(sender, receiver, "picture")
+                with self.assertRaisesRegex(troupe.TroupeError, "expected one of"):
+                    self.exchange(sender, receiver, "namesake")
+            else:
+                self.assertEqual(self.exchange(sender, receiver, "picture")[-1], 1_300_000)
+                self.assertEqual(self.exchange(sender, receiver, "namesake")[-1], 2)
+
+    def test_clients_of_both_releases_get_texts_for_far_times(self):
+        terms = self.ask("partner-new/1", "GetTerms")
+        self.assertEqual((terms["until"], terms["discount"]), ("9999-12-31T00:00:00Z", None))
+        self.assertEqual(self.ask("partner-new/1", "Terms", **terms), [9999, 100, 0, 0])
+        script = (
+            f"import troupe\nwith troupe.Client('{self.new.address()}') as client:\n"
+            "  print(*(client.ask(f'partner-{b}/1', 'GetTerms', {}, 30) for b in ('old', 'new')), "
+            "sep='\\n')"
+        )
+        environment = os.environ | {"PYTHONPATH": str(PACKAGES[OLD])}
+        replies = subprocess.check_output([sys.executable, "-Bc", script], env=environment)
+        of_old_node, of_new_node = replies.splitlines()
+        self.assertEqual(of_new_node, of_old_node)
+
+    def test_a_watcher_gets_one_notice_unless_it_has_unwatched(self):
+        wanted = {}
+        for (watcher, watched), name, unwatches in itertools.product(
+            ((OLD, NEW), (NEW, OLD)), ("partner-{}/1", "singleton-{}"), (True, False)
+        ):
+            visitor = f"visitor-{watcher}/{len(wanted)}"
+            wanted[visitor] = [] if unwatches else ["stopped"]
+            self.ask(visitor, "WatchEnd", to=name.format(watched), unwatches=unwatches)
+            if not unwatches:
+                eventually(lambda v=visitor: self.ask(v, "GetEnds"), f"the notice of {visitor}")
+        self.assertEqual({visitor: self.ask(visitor, "GetEnds") for visitor in wanted}, wanted)
+        self.assertNotIn('"part":"wire"', self.new.log())  # no type of Troupe's own loses data
+
+
 unittest.main()

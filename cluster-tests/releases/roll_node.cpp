@@ -1,14 +1,18 @@
-// The node of roll.test.py: a bank, and workers whose jobs end in every way. It is compiled with
-// today's library and with the last release, so it uses only what both have.
+// The node of roll.test.py: a bank, workers whose jobs end in every way, and actors that exchange
+// values and watches. It is compiled with today's library and with the last release, so it uses
+// only what both have.
 //   roll-node BUILD [flags of a node]    BUILD is "old" or "new"
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <stdexcept>
 #include <stop_token>
 #include <string>
 #include <troupe/troupe.hpp>
+#include <variant>
+#include <vector>
 
 namespace {
 
@@ -89,6 +93,148 @@ class Performer : public troupe::Actor {
   }
 };
 
+template <class T>
+struct Stamped {
+  T value{};
+  TROUPE_MESSAGE(Stamped, value)
+};
+struct Header {
+  int tenant = 0;
+  TROUPE_MESSAGE(Header, tenant)
+};
+/// Has the same shape number in both releases, so it travels by position.
+struct Terms {
+  using Reply = std::vector<std::int64_t>;
+  std::chrono::sys_days until{};
+  std::chrono::duration<std::int64_t, std::ratio<1, 30>> frames{};
+  std::optional<std::optional<int>> discount{};
+  std::vector<std::uint8_t> picture{};
+  TROUPE_MESSAGE(Terms, until, frames, discount, picture)
+};
+/// Has a base class and namesakes, so it travels by name between the releases.
+struct Order : Header {
+  using Reply = std::vector<std::int64_t>;
+  Terms terms{};
+  Stamped<int> count{};
+  Stamped<std::string> note{};
+  std::variant<Header, Stamped<int>, Stamped<std::string>> event{};
+  TROUPE_MESSAGE(Order, terms, count, note, event)
+};
+struct GetTerms {
+  using Reply = Terms;
+  TROUPE_MESSAGE(GetTerms)
+};
+struct GetSelf {
+  using Reply = troupe::AnyRef;
+  TROUPE_MESSAGE(GetSelf)
+};
+struct GetSeen {
+  using Reply = std::vector<std::int64_t>;
+  TROUPE_MESSAGE(GetSeen)
+};
+struct Quit {
+  TROUPE_MESSAGE(Quit)
+};
+
+Terms far_terms() {
+  Terms terms{.until = std::chrono::year{9999} / 12 / 31, .frames = decltype(Terms::frames){100}};
+  terms.discount.emplace();
+  return terms;
+}
+
+/// Plain numbers, which each release and client reads alike.
+std::vector<std::int64_t> numbers_of(const Terms& terms) {
+  return {static_cast<int>(std::chrono::year_month_day{terms.until}.year()), terms.frames.count(),
+          terms.discount ? 1 : 0, std::ssize(terms.picture)};
+}
+
+class Partner : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Terms, Order, GetTerms, GetSelf, GetSeen, Quit>;
+
+  std::vector<std::int64_t> on(const Terms& m) { return seen_ = numbers_of(m); }
+  std::vector<std::int64_t> on(const Order& m) {
+    return seen_ = {numbers_of(m.terms).front(), m.tenant, m.count.value, std::ssize(m.note.value),
+                    static_cast<std::int64_t>(m.event.index())};
+  }
+  Terms on(const GetTerms& /*unused*/) { return far_terms(); }
+  troupe::AnyRef on(const GetSelf& /*unused*/) { return self(); }
+  std::vector<std::int64_t> on(const GetSeen& /*unused*/) { return seen_; }
+  void on(const Quit& /*unused*/) { stop(); }
+
+ private:
+  std::vector<std::int64_t> seen_;
+  TROUPE_STATE(seen_)
+};
+
+/// Sends a value to the Partner `to`, and returns what has arrived.
+struct Exchange {
+  using Reply = std::vector<std::int64_t>;
+  std::string to;
+  std::string how;
+  TROUPE_MESSAGE(Exchange, to, how)
+};
+/// Watches the Partner `to`, and tells it to quit.
+struct WatchEnd {
+  std::string to;
+  bool unwatches = false;
+  TROUPE_MESSAGE(WatchEnd, to, unwatches)
+};
+struct GetEnds {
+  using Reply = std::vector<std::string>;
+  TROUPE_MESSAGE(GetEnds)
+};
+
+class Visitor : public troupe::Actor {
+ public:
+  using Protocol = troupe::Protocol<Exchange, WatchEnd, GetEnds>;
+
+  troupe::Task<troupe::AskResult<Exchange::Reply>> on(Exchange m) {
+    auto partner = find<Partner>(m.to);
+    Order order{{7}, far_terms(), {3}, {"note"}, {}};
+    if (m.how == "reply") {
+      const auto terms = co_await partner.ask(GetTerms{}, 30s);
+      co_return numbers_of(terms.value());
+    }
+    if (m.how == "deliver") {
+      deliver(partner, order);
+      co_return Exchange::Reply{};
+    }
+    if (m.how == "namesake") {
+      order.event = order.note;
+    } else if (m.how == "picture") {
+      order.terms.picture.resize(1'300'000);
+    } else if (m.how == "self") {
+      const auto own = co_await partner.ask(GetSelf{}, 30s);
+      partner = troupe::ActorRef<Partner>{own.value()};
+    }
+    if (m.how == "order" || m.how == "namesake") {
+      co_return co_await partner.ask(order, 30s);
+    }
+    co_return co_await partner.ask(order.terms, 30s);
+  }
+
+  troupe::Task<> on(WatchEnd m) {
+    const auto partner = find<Partner>(m.to);
+    (void)co_await partner.ask(GetSeen{}, 30s);
+    watch(partner);
+    co_await delay(1s);  // in 0.3.0, a message can overtake a watch
+    if (m.unwatches) {
+      unwatch(partner);
+    }
+    (void)partner.tell(Quit{});
+  }
+  void on(const troupe::Terminated& m) {
+    ends_.emplace_back(m.reason == troupe::ExitReason::stopped ? "stopped" : "another reason");
+  }
+  void on(const troupe::Undelivered& /*unused*/) {}  // the test misses the delivery
+  std::vector<std::string> on(const GetEnds& /*unused*/) { return ends_; }
+
+ private:
+  std::vector<std::string> ends_;
+  TROUPE_STATE(ends_)
+};
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -98,5 +244,8 @@ int main(int argc, char** argv) {
   node.host<Performer>("performers", {.workers = 2});
   // A job for this pool runs on a node of this build, whichever node holds its batch.
   node.host<Performer>("performers-" + config.arguments.at(0), {.workers = 8});
+  node.host<Partner>("partner-" + config.arguments.at(0) + "/*");
+  node.host<Partner>("singleton-" + config.arguments.at(0));
+  node.host<Visitor>("visitor-" + config.arguments.at(0) + "/*");
   return node.run();
 }
