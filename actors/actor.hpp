@@ -381,16 +381,16 @@ class Actor {
   [[nodiscard]] static Saved saved() { return {}; }
 
   using TimerId = std::uint64_t;
-  /// Sends this actor a message after `delay`. The timer ends when the actor ends or restarts. If
-  /// the mailbox is full by then, the message becomes a dead letter.
+  /// Sends this actor a message after `delay`. The timer ends when the actor ends or restarts, also
+  /// if its message is in the mailbox already. If the mailbox is full, it becomes a dead letter.
   template <base::Message M>
   TimerId after(base::Duration delay, M message) {
     return add_timer(delay, message_maker(std::move(message)));
   }
-  /// Sends this actor a message at every multiple of `interval` from now on. If the actor is too
-  /// busy, the missed messages are left out. If the mailbox is full, the message becomes a dead
-  /// letter, and the next one comes as usual. Throws std::invalid_argument unless `interval` is
-  /// positive.
+  /// Sends this actor a message at every multiple of `interval` from now on. While one of them
+  /// waits in the mailbox, further ones are left out. If the mailbox is full, the message becomes a
+  /// dead letter, and the next one comes as usual. Throws std::invalid_argument unless `interval`
+  /// is positive.
   template <base::Message M>
   TimerId every(base::Duration interval, M message) {
     return add_repeated_timer(interval, message_maker(std::move(message)));
@@ -460,7 +460,7 @@ class Actor {
   template <class M>
   static MessageMaker message_maker(M message) {
     return [message = std::move(message)] {
-      return Envelope::of(BlockKind::message, message_type<M>, M{message});
+      return Envelope::of(BlockKind::message, message_type<M>, M{message}, Answerable::yes);
     };
   }
   TimerId add_timer(base::Duration delay, MessageMaker maker);

@@ -362,6 +362,9 @@ void ActorCell::blame(std::uint32_t message_type) {
     if (may_be_late && shed(message)) [[unlikely]] {
       return;
     }
+  } else if (block.control != 0 && !take_from_timer(block)) [[unlikely]] {
+    make_dead_letter(message, base::Outcome::stopped, "a restart has ended its timer");
+    return;
   }
   if (const ReplyAddress asker = block.reply();
       asker && asker.sink == &system().requests() && !system().requests().is_open(asker.request)) {

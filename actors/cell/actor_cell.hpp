@@ -249,6 +249,8 @@ class ActorCell final : public Inbox {
   [[nodiscard, gnu::noinline]] std::optional<AskError> verdict_on(const MessageBlock& message,
                                                                   base::Duration further_wait);
   [[nodiscard, gnu::noinline]] bool shed(MessageInHand& message);
+  /// Returns false for the message of an earlier object's timer.
+  [[nodiscard, gnu::noinline]] bool take_from_timer(MessageBlock& message);
   void call_handler(MessageInHand& message, Ledger::KindCounters* counters);
   [[gnu::noinline]] void call_timed_handler(MessageInHand& message);
   [[gnu::cold]] void add_current_trace(Envelope& message) const;
@@ -296,6 +298,8 @@ class ActorCell final : public Inbox {
   void end_object(ExitReason reason);
   void destroy_object();
   void kill(std::string why);
+  /// For a named actor that ends: whether it only sleeps, moves, or loses its node's lease.
+  [[nodiscard]] bool goes_on_by_name() const;
   void finish_stop();
   void become_vacant();
   void await_name_readers() const;

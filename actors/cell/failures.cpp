@@ -34,6 +34,9 @@ void ActorCell::give_up_object(const char* why) {
   state_ = State::failed;
   destroy_tasks(base::Outcome::stopped, why);
   destroy_object();
+  if (parts().rare().timers) {
+    parts_->use_rare().timers->outdate_messages();
+  }
   if (family_) {
     family_->stop();
   }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/cell_parts.hpp"
 #include "actors/cell/control.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/system_events.hpp"
@@ -312,6 +313,13 @@ base::Outcome Inbox::push_by_policy(Envelope&& envelope, std::optional<std::uint
   const bool is_taken =
       reserved ? lane.push_reserved(block, *reserved, dropped) : lane.push(block, dropped);
   for (MessageBlock* unlucky : dropped) {
+    // Its timer would wait for ever until it is handled.
+    if (ActorTimers::source_of(*unlucky) == ActorTimers::Source::every) {
+      const Call forget{[cell = local_cell(), timer = ActorTimers::take_number(*unlucky)] {
+        cell->parts().use_timers(*cell).note_taken(timer);
+      }};
+      push_control(control_envelope(Control::stored, unlucky->target, forget));
+    }
     system().dead_letter(Envelope{unlucky},
                          {AskError::Kind::not_run, base::Outcome::mailbox_full,
                           "it made room for another in a full mailbox"},

@@ -347,6 +347,11 @@ void ActorCell::begin_stop(ExitReason reason, std::string text) {
   }
 }
 
+bool ActorCell::goes_on_by_name() const {
+  return !parts_->is_stopped_by_name &&
+         (parts_->sleeps || parts_->rare().successor || exit_reason() == ExitReason::killed);
+}
+
 void ActorCell::go_on_stopping() {
   if (state_ == State::stopping && !has_children()) {
     finish_stop();
@@ -493,10 +498,11 @@ void ActorCell::pass_on(Envelope message) {
   }
   message->is_accepted = true;
   bool is_taken = false;
-  // The next actor has ticks of its own. One that travelled could arrive after a stop(name).
+  // The next actor has ticks of its own. After a stop, one of them would start it again.
   const ActorTimers::Source timer = ActorTimers::source_of(*message);
   const bool goes_on =
-      parts_ && !(parts_->is_stopped_by_name && timer != ActorTimers::Source::none) &&
+      parts_ && take_from_timer(*message) &&
+      !(parts_->epoch != 0 && !goes_on_by_name() && timer != ActorTimers::Source::none) &&
       !(parts_->epoch != 0 && parts_->was_waiting && timer == ActorTimers::Source::every);
   if (goes_on && parts_->rare().successor) {
     (void)parts_->rare().successor.pass_on(std::move(message));
@@ -548,6 +554,12 @@ void ActorCell::watched_actor_ended(const Ending& ending) {
 }
 
 // Timers and randomness.
+
+bool ActorCell::take_from_timer(MessageBlock& message) {
+  const bool is_of_timer = ActorTimers::source_of(message) != ActorTimers::Source::none;
+  const std::uint64_t timer = is_of_timer ? ActorTimers::take_number(message) : 0;
+  return timer == 0 || !parts_ || parts_->use_timers(*this).note_taken(timer);
+}
 
 Timers::Id ActorCell::call_later(base::Duration delay, std::function<void()> function) {
   return system().timers().add(

@@ -29,10 +29,14 @@ void ActorTimers::send(std::uint64_t number) {
   if (found == timers_.end()) {
     return;
   }
-  Envelope message = found->second.maker();
-  message->control = static_cast<std::uint8_t>(
-      found->second.interval > base::Duration{0} ? Source::every : Source::after);
-  (void)actor_.post(std::move(message));
+  // Otherwise an actor that is slower than its timer would never reach its other messages.
+  if (!found->second.is_queued) {
+    Envelope message = found->second.maker();
+    message->control = static_cast<std::uint8_t>(
+        found->second.interval > base::Duration{0} ? Source::every : Source::after);
+    message->set_reply({nullptr, {number}});
+    found->second.is_queued = actor_.post(std::move(message)) == base::Outcome::accepted;
+  }
   const base::TimePoint due = found->second.due;
   const base::Duration interval = found->second.interval;
   if (interval <= base::Duration{0}) {
@@ -42,6 +46,13 @@ void ActorTimers::send(std::uint64_t number) {
   const base::TimePoint now = actor_.sink()->system().clock().now();
   const base::Duration passed = std::max(now - due, base::Duration{0});
   arm(number, base::later(due + interval * (passed / interval), interval));
+}
+
+bool ActorTimers::note_taken(std::uint64_t number) {
+  if (const auto found = timers_.find(number); found != timers_.end()) {
+    found->second.is_queued = false;
+  }
+  return number > outdated_;
 }
 
 void ActorTimers::cancel(std::uint64_t number) {

@@ -15,6 +15,7 @@ namespace troupe::actors {
 /// Belongs to the actor's turn. Lives as long as the actor.
 class ActorTimers {
  public:
+  /// Its messages are answerable: the timer's number lies where that of a request would.
   using MessageMaker = std::function<Envelope()>;
 
   explicit ActorTimers(const AnyRef& actor) : actor_(actor) {}
@@ -23,6 +24,14 @@ class ActorTimers {
   std::uint64_t add(base::Duration delay, base::Duration interval, MessageMaker maker);
   void cancel(std::uint64_t number);
   void cancel_all();
+  /// The actor restarts. The messages of all timers so far must not reach its next object.
+  void outdate_messages() { outdated_ = last_; }
+  /// The message of this timer has left the mailbox. Returns false if it is outdated.
+  bool note_taken(std::uint64_t number);
+  /// Removes the timer's number from a message that has a Source. 0 if it has none any more.
+  [[nodiscard]] static std::uint64_t take_number(MessageBlock& message) {
+    return message.reply() ? 0 : message.take_reply().request.value;
+  }
   [[nodiscard]] bool is_empty() const { return timers_.empty(); }
   /// Which timer of this process has sent a message. Kept in the byte of system messages.
   enum class Source : std::uint8_t { none, after, every };
@@ -37,6 +46,7 @@ class ActorTimers {
     base::TimePoint due;
     base::Duration interval{0};
     MessageMaker maker;
+    bool is_queued = false;
   };
 
   void arm(std::uint64_t number, base::TimePoint due);
@@ -45,6 +55,7 @@ class ActorTimers {
   const AnyRef actor_;
   std::map<std::uint64_t, Timer> timers_;
   std::uint64_t last_ = 0;
+  std::uint64_t outdated_ = 0;
 };
 
 }  // namespace troupe::actors
