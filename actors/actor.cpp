@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include "actors/actor_system.hpp"
+#include "actors/cell/activation_sink.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/durable/name_orders.hpp"
 #include "actors/durable/outbox.hpp"
@@ -55,7 +56,7 @@ ActorSystem& Actor::system() const {
   return cell_->system().handle();
 }
 AnyRef Actor::self() const {
-  return cell_->ref();
+  return cell_->lasting_ref();
 }
 base::TimePoint Actor::now() const {
   return system().clock().now();
@@ -92,10 +93,10 @@ void Actor::watch(const AnyRef& actor) {
   if (cell_->type().terminated == nullptr) {
     throw std::logic_error{"watch() wants a handler `on(const Terminated&)`"};
   }
-  cell_->parts().use_rare().watchers.watch(self(), actor);
+  cell_->parts().use_rare().watchers.watch(cell_->ref(), actor);
 }
 void Actor::unwatch(const AnyRef& actor) {
-  cell_->parts().use_rare().watchers.unwatch(self(), actor);
+  cell_->parts().use_rare().watchers.unwatch(cell_->ref(), actor);
 }
 void Actor::cancel(TimerId timer) {
   cell_->parts().use_timers(*cell_).cancel(timer);
@@ -152,7 +153,14 @@ void Actor::deliver_any(const AnyRef& to, const Envelope& message, const Deliver
     throw std::logic_error{
         "deliver() wants TROUPE_STATE and a public handler `on(const Undelivered&)` in the class"};
   }
-  cell_->parts().stored->keeper().tables().get<Outbox>().add(to, *message, options, traits);
+  StateKeeper& state = cell_->parts().stored->keeper();
+  AnyRef receiver = to;
+  if (ActivationSink* const activation = ActivationSink::of(to)) {
+    // A stored message outlives every activation of its receiver.
+    const bool is_by_name = state.store() != nullptr;
+    receiver = is_by_name ? activation->by_name() : activation->by_number();
+  }
+  state.tables().get<Outbox>().add(receiver, *message, options, traits);
 }
 void detail::cancel_deliveries(ActorCell& cell, const MessageType& message, std::string_view key) {
   state_for(cell, "cancel() of a message").tables().get<Outbox>().cancel(message.id, std::string{key});
@@ -181,11 +189,12 @@ void Actor::subscribe_any(const std::string& topic, const MessageType& message) 
     base::log(base::LogLevel::error, "actors", "'{}' cannot subscribe: {}", name(), rule);
     throw Refusal{rule, base::Errc::invalid_argument};
   }
-  names().subscribe_any(topic, {self(), message.id, type.understands(message_type<Missed>.id),
+  names().subscribe_any(topic, {cell_->ref(), message.id,
+                                type.understands(message_type<Missed>.id),
                                 cell_->hold_messages(), cell_->parts().is_successor, &message});
 }
 void Actor::pipe_any(OpenAsk& ask, std::function<void(Envelope&&)> handler) {
-  cell_->parts().use_piped_replies().add(self(), ask, std::move(handler));
+  cell_->parts().use_piped_replies().add(cell_->ref(), ask, std::move(handler));
 }
 
 Actor::TimerId Actor::add_timer(base::Duration delay, MessageMaker maker) {

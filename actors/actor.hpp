@@ -200,6 +200,9 @@ class Actor {
 
  protected:
   [[nodiscard]] ActorSystem& system() const;
+  /// If this actor has a name in the cluster, the reference also reaches it after a sleep or a move,
+  /// but not after a stop. It equals neither find(name()) nor the self() of another activation:
+  /// compare `address().name` instead.
   [[nodiscard]] AnyRef self() const;
   template <class A>
   [[nodiscard]] ActorRef<A> self_as() const {
@@ -291,7 +294,7 @@ class Actor {
   /// - The reply goes to `void on(const Replied<M>&)`, if this class has it. Exactly one of the two
   ///   handlers takes effect.
   /// - This actor needs TROUPE_STATE. To outlive their nodes, both actors need a name, and the
-  ///   reference must be one from find().
+  ///   reference must be one from find() or self().
   /// - For a pool, or another receiver without TROUPE_STATE, the message must be `idempotent`. Such
   ///   a job runs at least once, and may have a time limit, a priority and a delay. It waits for a name
   ///   that no node has yet, if the reference names the class.

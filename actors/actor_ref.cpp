@@ -7,6 +7,7 @@
 #include <exception>
 #include <limits>
 
+#include "actors/cell/activations.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/stored_actor.hpp"
@@ -46,7 +47,7 @@ AnyRef RefResolver::ref_for(const ActorAddress& address) {
 }
 
 ActorAddress AnyRef::address() const {
-  return *this ? sink()->address_of(id_) : ActorAddress{};
+  return *this ? route()->address_of(id_) : ActorAddress{};
 }
 
 base::Outcome AnyRef::post(Envelope&& message) const {
@@ -64,12 +65,12 @@ bool AnyRef::post_value(const MessageType& type, const void* value) const {
     return false;
   }
   const ActorCell* const sender = ActorCell::current();
-  return sink()->deliver_value(type, value, id_, sender != nullptr ? sender->id() : base::ActorId{});
+  return route()->deliver_value(type, value, id_, sender != nullptr ? sender->id() : base::ActorId{});
 }
 
 base::Outcome AnyRef::post_within(base::Duration within, Envelope&& message) const {
   if (*this) {
-    message->deadline = base::later(sink()->system().clock().now(), within);
+    message->deadline = base::later(route()->system().clock().now(), within);
   }
   return post(std::move(message));
 }
@@ -85,7 +86,7 @@ base::Outcome AnyRef::pass_on(Envelope&& message) const {
   if (StoredActor* state = ActorCell::current_stored()) [[unlikely]] {
     outcome = state->keeper().send_when_stored(*this, std::move(message));
   } else {
-    outcome = sink()->deliver(std::move(message));
+    outcome = route()->deliver(std::move(message));
   }
   if (outcome != base::Outcome::accepted) {
     reject_unsent(*sink(), message, outcome);
@@ -97,7 +98,7 @@ base::ActorId AnyRef::request(Envelope&& message, base::Duration timeout) const 
   if (!*this) {
     return {};
   }
-  SystemCore& system = sink()->system();
+  SystemCore& system = route()->system();
   const base::Clock& clock = system.clock();
   const base::TimePoint now = timeout >= coarse_timeout_min ? clock.coarse_now() : clock.now();
   const base::TimePoint deadline = base::later(now, timeout);
@@ -123,7 +124,7 @@ base::ActorId AnyRef::request(Envelope&& message, base::Duration timeout) const 
 }
 
 PendingRequests* AnyRef::requests() const {
-  return *this ? &sink()->system().requests() : nullptr;
+  return *this ? &route()->system().requests() : nullptr;
 }
 
 namespace detail {
@@ -195,7 +196,9 @@ void encode_ref(base::WireWriter& out, const AnyRef& ref) {
   out.text(address.node.name);
   out.unsigned_integer(address.node.incarnation);
   out.unsigned_integer(address.actor.value);
-  out.text(address.name);
+  // A node of 0.3.0 would drop the number, and the reference would not come back equal.
+  const bool hides_name = address.actor && ref.route()->system().has_members_before_0_4();
+  out.text(hides_name ? std::string_view{} : address.name);
 }
 
 bool decode_ref(base::WireReader& in, AnyRef& ref) {
@@ -226,7 +229,13 @@ bool decode_ref(base::WireReader& in, AnyRef& ref) {
   if (resolver == nullptr) {
     return in.fail("no reference outside of a node");
   }
-  ref = const_cast<RefResolver*>(resolver)->ref_for(address);
+  RefResolver& sinks = *const_cast<RefResolver*>(resolver);
+  if (address.actor && !name.empty()) {
+    MessageSink& actual = *sinks.sink_for({address.node, address.actor, {}});
+    ref = actual.system().activations().ref(actual, std::move(address), sinks);
+  } else {
+    ref = sinks.ref_for(address);
+  }
   return true;
 }
 

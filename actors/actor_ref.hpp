@@ -39,12 +39,17 @@ class AnyRef {
   [[gnu::always_inline]] ~AnyRef() = default;
 
   /// False if the reference is empty or its actor system has ended.
-  explicit operator bool() const { return sink() != nullptr && sink()->exists(); }
-  bool operator==(const AnyRef&) const = default;
+  explicit operator bool() const { return route() != nullptr && route()->exists(); }
+  bool operator==(const AnyRef& other) const noexcept {
+    return id_ == other.id_ && sink() == other.sink();
+  }
   [[nodiscard]] base::ActorId id() const { return id_; }
   /// Must not be used if operator bool is false.
-  [[nodiscard]] MessageSink* sink() const { return sink_.get(); }
-  /// The node and number of the actor, or its name. Empty for an empty reference.
+  [[nodiscard]] MessageSink* sink() const { return sink_.actual(); }
+  /// The sink that takes the messages. It differs from sink() only for self() of a named actor.
+  [[nodiscard]] MessageSink* route() const { return sink_.get(); }
+  /// The node and number of the actor, its name, or both for self() of a named actor. Empty for an
+  /// empty reference.
   [[nodiscard]] ActorAddress address() const;
 
   /// The untyped form of ActorRef::tell(), for code that forwards messages of any type.
@@ -59,11 +64,11 @@ class AnyRef {
   /// Delivers a message that has its target already, without counting it in the ledger. If it is
   /// not accepted, it stays with the caller.
   [[nodiscard]] base::Outcome deliver(Envelope&& message) const {
-    return *this ? sink()->deliver(std::move(message)) : outcome_of_nobody();
+    return *this ? route()->deliver(std::move(message)) : outcome_of_nobody();
   }
   /// The outcome of a message if operator bool is false.
   [[nodiscard]] base::Outcome outcome_of_nobody() const {
-    return sink() == nullptr ? base::Outcome::no_such_actor : base::Outcome::stopped;
+    return route() == nullptr ? base::Outcome::no_such_actor : base::Outcome::stopped;
   }
   /// The untyped form of ActorRef::ask(). Precondition: the message is answerable.
   [[nodiscard]] base::ActorId request(Envelope&& message, base::Duration timeout) const;
@@ -142,7 +147,7 @@ class ActorRef : public AnyRef {
                                          base::Duration timeout = ask_timeout_default) const {
     using Plain = std::remove_cvref_t<M>;
     static_assert(check_understood<Plain>());
-    return {sink(), id(),
+    return {route(), id(),
             Envelope::of(BlockKind::message, message_type<Plain>, std::forward<M>(message)),
             timeout};
   }
@@ -160,7 +165,7 @@ class ActorRef : public AnyRef {
       M&& message, base::Duration timeout = ask_timeout_default) const {
     using Plain = std::remove_cvref_t<M>;
     static_assert(check_understood<Plain>());
-    return {sink(), id(),
+    return {route(), id(),
             Envelope::of(BlockKind::message, message_type<Plain>, std::forward<M>(message)),
             timeout, WaitingSend::Until::room};
   }
@@ -178,7 +183,7 @@ class ActorRef : public AnyRef {
       M&& message, base::Duration timeout = ask_timeout_default) const {
     using Plain = std::remove_cvref_t<M>;
     static_assert(check_understood<Plain>());
-    return {sink(), id(), requests(),
+    return {route(), id(), requests(),
             request(Envelope::of(BlockKind::message, message_type<Plain>, std::forward<M>(message),
                                  Answerable::yes),
                     timeout)};

@@ -74,7 +74,7 @@ void OpenAsk::wait() {
     return;
   }
   // The actor asks itself.
-  const bool is_own = cell != nullptr && to_.get() == cell && target_ == cell->id();
+  const bool is_own = cell != nullptr && to_.actual() == cell && target_ == cell->id();
   if (cell == nullptr || (cell->may_block() && !is_own)) {
     if (!requests_->wait(request_)) {
       requests_ = nullptr;

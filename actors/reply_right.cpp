@@ -112,7 +112,7 @@ base::Outcome ReplyRight::forward(const AnyRef& to, Envelope message) {
   const base::Outcome outcome = to.post(std::move(message));
   PendingRequests* requests = to.requests();
   if (outcome == base::Outcome::accepted && asker && asker.sink == requests) {
-    const base::ActorId receiver = to.sink()->reached_here(to.id());
+    const base::ActorId receiver = to.route()->reached_here(to.id());
     if (requests->is_awaited_by(asker.request, receiver)) {
       follow(requests->system(),
              {.request = asker.request, .receiver = receiver, .at = asker.request});

@@ -19,10 +19,20 @@ namespace {
 constexpr base::Duration pause_min = std::chrono::milliseconds{2};
 constexpr base::Duration pause_max = std::chrono::milliseconds{100};
 
+/// Only the cell of an actor can queue its senders.
+MessageSink* first_choice(const SinkPointer& route, base::ActorId target) {
+  MessageSink* const actual = route.actual();
+  const bool runs_here = actual != route.get() && route->exists() &&
+                         actual->local_cell() != nullptr &&
+                         actual->prospect(target) == base::Outcome::accepted;
+  return runs_here ? actual : route.get();
+}
+
 }  // namespace
 
 WaitingSend::WaitingSend(MessageSink* to, Envelope message, base::TimePoint deadline, Until until)
-    : to_(to),
+    : route_(to),
+      to_(first_choice(route_, message->target)),
       deadline_(deadline),
       sender_id_(message->sender),
       target_(message->target),
@@ -170,6 +180,13 @@ void WaitingSend::leave() {
 }
 
 void WaitingSend::finish(base::Outcome outcome) {
+  // The actor may have fallen asleep or moved meanwhile. Then the message follows its mailbox.
+  if (outcome == base::Outcome::stopped && route_ != to_ && route_->exists()) {
+    outcome = offer([this](Envelope&& message) {
+      message->is_accepted = true;
+      return route_->deliver(std::move(message));
+    });
+  }
   Envelope unsent;
   Suspension sender;
   {

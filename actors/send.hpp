@@ -50,6 +50,8 @@ class WaitingSend : public std::enable_shared_from_this<WaitingSend> {
   void attempt_later(base::Duration pause);
   [[nodiscard]] bool give_up();
 
+  /// As AnyRef::route(). It differs from to_ if it stands for an actor that runs here.
+  const SinkPointer route_;
   const SinkPointer to_;
   const base::TimePoint deadline_;
   const base::ActorId sender_id_;

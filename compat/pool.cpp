@@ -23,7 +23,7 @@ class BoardPool final : public PoolActor {
         board_(std::move(board)) {}
 
   using PoolActor::on;
-  void on(const actors::Resize& m) override { board_->resize(self(), m.workers); }
+  void on(const actors::Resize& m) override { board_->resize(cell().ref(), m.workers); }
   void on_start() override {
     go_on();
     look_later();

@@ -89,7 +89,7 @@ base::Result<void> Supervisor::spawn_child(std::uint64_t place, Child& entry) {
   options.restart =
       restarting(options_.restarts, is_alone ? options.restart.restart : Restart::temporary);
   // A watch would need the handler of Terminated, which a derived class may have for itself.
-  options.on_exit = [this, place, life = ++entry.life, &owner = system(), parent = self(),
+  options.on_exit = [this, place, life = ++entry.life, &owner = system(), parent = cell().ref(),
                      alive = std::weak_ptr{alive_}, hook = std::move(options.on_exit)](
                         ExitReason reason, const std::function<void()>& proceed) {
     const actors::ActorCell* const ended = actors::ActorCell::current();
@@ -167,7 +167,7 @@ void Supervisor::ended_for_good(std::uint64_t place) {
   if (spec.significant && options_.auto_shutdown != AutoShutdown::never &&
       (options_.auto_shutdown == AutoShutdown::any_significant ||
        std::none_of(children_.begin(), children_.end(), is_needed))) {
-    stop(self());
+    stop(cell().ref());
   }
   if (spec.options.name.empty() || spec.options.restart.restart == Restart::temporary) {
     children_.erase(place);

@@ -92,6 +92,8 @@ class ActorCell final : public Inbox {
   [[nodiscard]] bool is_asked() const { return asker_ != nullptr && asker_->to; }
   [[nodiscard]] bool holds_mailbox_while_waiting() const { return !type().is_reentrant; }
   [[nodiscard]] std::uint64_t epoch() const;
+  /// Actor::self(). For a named actor, it outlasts a sleep or a move; see ActivationSink.
+  [[nodiscard]] AnyRef lasting_ref();
   /// The actor's name, or else its class.
   [[nodiscard]] std::string_view label() const;
   /// The request that the running handler answers, or else that of the coroutine that holds the
@@ -300,6 +302,7 @@ class ActorCell final : public Inbox {
   void kill(std::string why);
   /// For a named actor that ends: whether it only sleeps, moves, or loses its node's lease.
   [[nodiscard]] bool goes_on_by_name() const;
+  void end_lasting_ref();
   void finish_stop();
   void become_vacant();
   void await_name_readers() const;

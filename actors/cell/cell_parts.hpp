@@ -100,26 +100,27 @@ struct ActorCell::Parts {
 
   std::string label;  ///< empty: the type's name
   std::uint64_t epoch = 0;
+  SinkPointer self;  ///< see lasting_ref()
   ExitHook on_exit;
   LeftHook on_left;
-  bool keep_mailbox = true;
-  /// See SpawnOptions. Until on_start() has returned.
-  bool is_successor = false;
   SpawnOptions::Woken woken = SpawnOptions::Woken::no;
+  // These are bits, because one more byte would cost each named actor 16.
+  bool keep_mailbox : 1 = true;
+  /// See SpawnOptions. Until on_start() has returned.
+  bool is_successor : 1 = false;
   /// Somebody has called stop(name). The messages of its timers must not start the next actor.
-  bool is_stopped_by_name = false;
+  bool is_stopped_by_name : 1 = false;
   /// The next object is made once the children have ended.
-  bool restart_wanted = false;
+  bool restart_wanted : 1 = false;
   /// See ExitReport.
-  bool was_waiting = false;
+  bool was_waiting : 1 = false;
   /// The code that runs is a coroutine after a co_await. Only for an actor with TROUPE_STATE.
-  bool is_resuming = false;
-  // These share a byte, because one more would cost each named actor 16.
+  bool is_resuming : 1 = false;
   bool sleeps : 1 = false;                ///< the actor ends because it is idle
   bool sleeps_while_waiting : 1 = false;  ///< on a waiting list, although memory is not short
   bool sleeps_with_others : 1 = false;    ///< see set_idle_time()
-  /// Objects in a row that ended before their first message.
-  std::uint32_t failed_starts = 0;
+  /// Objects in a row that ended before their first message, up to 255.
+  std::uint8_t failed_starts = 0;
   /// Counts the objects of this actor.
   std::uint32_t object = 1;
   std::unique_ptr<SuspendedCoroutines> suspended;

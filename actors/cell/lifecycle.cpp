@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include "actors/cell/activations.hpp"
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/system_core.hpp"
@@ -184,6 +185,34 @@ std::string_view ActorCell::label() const {
   return parts_ && !parts_->label.empty() ? std::string_view{parts_->label} : type().name;
 }
 
+AnyRef ActorCell::lasting_ref() {
+  // The runtime's own actors tell their activations apart by this reference.
+  if (epoch() == 0 || system().resolver() == nullptr || label().starts_with("system/")) {
+    return ref();
+  }
+  if (parts_->self == nullptr) {
+    parts_->self = system()
+                       .activations()
+                       .ref(*this, {system().node(), id(), parts_->label}, *system().resolver())
+                       .route();
+    if (!is_alive()) {  // as in on_stop()
+      end_lasting_ref();
+    }
+  }
+  return {*parts_->self.get(), id()};
+}
+
+void ActorCell::end_lasting_ref() {
+  if (!parts_ || parts_->self == nullptr || goes_on_by_name()) {
+    return;
+  }
+  system().activations().note_stop(parts_->self->address_of({}).node, id());
+  // A name fails over if its whole node stops.
+  if (system().root().prospect(system().root().last_id()) == base::Outcome::accepted) {
+    system().resolver()->announce_stop(id());
+  }
+}
+
 std::string ActorCell::cluster_name(base::ActorId actor) const {
   if (!has_epoch()) {
     return {};
@@ -209,7 +238,10 @@ void ActorCell::create_actor() {
     return;  // called again when the state is here
   }
   state_ = State::running;
-  const bool is_restart = parts_ && std::exchange(parts_->restart_wanted, false);
+  const bool is_restart = parts_ && parts_->restart_wanted;
+  if (is_restart) {
+    parts_->restart_wanted = false;
+  }
   guarded([&] {
     system().suspects().check_start(*this);
     const HandlerScope scope;
@@ -236,7 +268,8 @@ void ActorCell::create_actor() {
   if (parts_) {
     const bool would_end_again = stop_requested_ ||
                                  (parts_->stored && parts_->stored->keeper().status().has_erased_nothing);
-    parts_->failed_starts = crashed_ || would_end_again ? parts_->failed_starts + 1 : 0;
+    parts_->failed_starts = static_cast<std::uint8_t>(
+        crashed_ || would_end_again ? std::min(parts_->failed_starts + 1, 255) : 0);
   }
   if (parts_ && parts_->stored) {
     parts_->stored->keeper().begin();
@@ -331,8 +364,9 @@ void ActorCell::begin_stop(ExitReason reason, std::string text) {
     parts_->was_waiting = is_waiting();
   }
   state_ = State::stopping;
-  refuse_messages();
   set_exit_reason(reason);
+  end_lasting_ref();  // first, or a message that is refused would start the next actor
+  refuse_messages();
   if (!text.empty()) {
     parts().use_rare().exit_text = std::move(text);
   }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/cell/activations.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/load_shedder.hpp"
 #include "actors/cell/observer.hpp"
@@ -20,6 +21,7 @@ SystemCore::SystemCore(ActorSystem& handle, Options options, const base::Clock& 
           *this, clock, base::Random{options.seed ^ std::hash<base::NodeId>{}(options.node)})),
       shedder_(std::make_unique<LoadShedder>()),
       budget_(std::make_unique<base::TransitBudget>()),
+      activations_(std::make_shared<Activations>()),
       clock_(clock),
       scheduler_(scheduler),
       options_(std::move(options)),
@@ -34,6 +36,7 @@ SystemCore::SystemCore(ActorSystem& handle, Options options, const base::Clock& 
 }
 
 SystemCore::~SystemCore() {
+  activations_->close();
   cells_.clear();
 }
 
@@ -104,6 +107,7 @@ void SystemCore::start_root(const ActorType& type, MakerPtr maker) {
 
 void SystemCore::abandon() {
   has_events_.store(false, std::memory_order_release);
+  activations_->close();  // first, because their names and nodes may be gone
   errands_.drop();
   // Before anything answers the threads that wait: they would look here for it.
   requests_->close_all();

@@ -27,6 +27,7 @@ class TransitBudget;
 
 namespace troupe::actors {
 
+class Activations;
 class LoadShedder;
 class Names;
 class Observer;
@@ -75,6 +76,7 @@ class SystemCore {
   /// Of the actors that have a name in the cluster.
   [[nodiscard]] Lease& lease() { return lease_; }
   [[nodiscard]] const Lease& lease() const { return lease_; }
+  [[nodiscard]] Activations& activations() const { return *activations_; }
   [[nodiscard]] Suspects& suspects() { return suspects_; }
   [[nodiscard]] RunBook& runs() { return *runs_; }
   [[nodiscard]] AbsentReceivers& absent_receivers() { return absent_receivers_; }
@@ -106,6 +108,12 @@ class SystemCore {
   void set_has_waiting_lists(bool has_them) {
     has_old_members_.store(!has_them, std::memory_order_relaxed);
     has_waiting_lists_.store(has_them, std::memory_order_relaxed);
+  }
+  [[nodiscard]] bool has_members_before_0_4() const {
+    return has_members_before_0_4_.load(std::memory_order_relaxed);
+  }
+  void set_has_members_before_0_4(bool has_some) {
+    has_members_before_0_4_.store(has_some, std::memory_order_relaxed);
   }
   /// Whether the cluster keeps the failed jobs of each pool; see FailureNote.
   [[nodiscard]] bool keeps_history() const { return keeps_history_.load(std::memory_order_relaxed); }
@@ -182,6 +190,7 @@ class SystemCore {
   std::unique_ptr<Observer> observer_;
   std::unique_ptr<LoadShedder> shedder_;
   std::unique_ptr<base::TransitBudget> budget_;
+  std::shared_ptr<Activations> activations_;
   Ledger ledger_;
   CellTable cells_{*this};
   const base::Clock& clock_;
@@ -206,6 +215,7 @@ class SystemCore {
   std::atomic<std::uint32_t> loading_{0};
   std::atomic<bool> has_waiting_lists_{false};
   std::atomic<bool> has_old_members_{false};
+  std::atomic<bool> has_members_before_0_4_{false};
   std::atomic<bool> keeps_history_{false};
   WakeFromList wake_from_list_;
 };

@@ -280,7 +280,7 @@ base::Outcome StateKeeper::send_when_stored(const AnyRef& to, Envelope&& message
     if (state_.is_full() || (backlog_ && backlog_->is_full() && backlog_->waits_for(to))) {
       return base::Outcome::mailbox_full;
     }
-    if (const base::Outcome known = to.sink()->prospect(to.id());
+    if (const base::Outcome known = to.route()->prospect(to.id());
         known != base::Outcome::accepted) {
       return known;
     }

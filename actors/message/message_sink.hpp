@@ -17,7 +17,7 @@ class AnyRef;
 class SystemCore;
 
 /// The address of an actor in the cluster, as references travel in messages. A reference by name
-/// has only the name, and leads to its current holder.
+/// has only the name, and leads to its current holder. Actor::self() of a named actor has both.
 struct ActorAddress {
   base::NodeId node;
   base::ActorId actor;
@@ -56,7 +56,7 @@ class MessageSink {
   }
 
   /// Whether deliver_value() may succeed.
-  [[nodiscard]] bool takes_values() const { return (system_ & values_bit) != 0; }
+  [[nodiscard]] bool takes_values() const { return (system_ & flag_bits) == values_bit; }
   /// Encodes a message for another node, without an envelope. Returns false if it could not leave
   /// at once: then deliver() it, which tells why.
   [[nodiscard]] virtual bool deliver_value(const MessageType& type, const void* value,
@@ -112,9 +112,10 @@ class MessageSink {
  private:
   friend class CountedSink;
   friend class SinkPointer;
+  friend class StandInSink;
   static constexpr std::uintptr_t values_bit = 1;
   static constexpr std::uintptr_t counted_bit = 2;
-  static constexpr std::uintptr_t flag_bits = values_bit | counted_bit;
+  static constexpr std::uintptr_t flag_bits = values_bit | counted_bit;  ///< both: a StandInSink
 
   /// The address of the system, with the flags.
   std::uintptr_t system_;
@@ -128,6 +129,10 @@ class RefResolver {
   [[nodiscard]] virtual MessageSink* sink_for(const ActorAddress& address) = 0;
   /// The same as a reference. The sink of a name need not outlive it.
   [[nodiscard]] virtual AnyRef ref_for(const ActorAddress& address);
+  /// Whether a message can start the actor of this name.
+  [[nodiscard]] virtual bool is_hosted(const std::string& /*name*/) const { return true; }
+  /// Calls Activations::note_stop() on the other nodes.
+  virtual void announce_stop(base::ActorId /*actor*/) {}
 };
 
 }  // namespace troupe::actors

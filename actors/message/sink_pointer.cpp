@@ -8,4 +8,11 @@ void CountedSink::drop() noexcept {
   }
 }
 
+bool StandInSink::try_hold() {
+  std::uint32_t count = count_.load();
+  while (count != 0 && !count_.compare_exchange_weak(count, count + 1)) {
+  }
+  return count != 0;
+}
+
 }  // namespace troupe::actors

@@ -24,9 +24,30 @@ class CountedSink : public MessageSink {
 
  private:
   friend class SinkPointer;
+  friend class StandInSink;
   void drop() noexcept;
 
   std::atomic<std::uint32_t> count_{1};  ///< with the owner
+};
+
+/// Takes the messages for the actor of another sink. In all else, a reference to it is one to that
+/// sink; see AnyRef::route(). It has no owner: the last pointer deletes it.
+class StandInSink : public CountedSink {
+ public:
+  explicit StandInSink(MessageSink& actual) : CountedSink(actual.system()), actual_(actual) {
+    system_ |= flag_bits;
+  }
+  [[nodiscard]] MessageSink& actual() const { return actual_; }
+
+ protected:
+  /// Counts one more holder, as the constructor does. Fails if the last one is deleting the sink.
+  [[nodiscard]] bool try_hold();
+  void let_go() { drop(); }
+  /// Its actor system ends. From now on the sink does not exist().
+  void orphan() { system_ = flag_bits; }
+
+ private:
+  MessageSink& actual_;
 };
 
 /// Points to a sink, and keeps a CountedSink alive. For other sinks a copy costs the test of a bit.
@@ -60,7 +81,15 @@ class SinkPointer {
   }
   MessageSink* operator->() const { return get(); }
   /// As MessageSink::takes_values(), without a look at the sink.
-  [[nodiscard]] bool takes_values() const { return (bits_ & MessageSink::values_bit) != 0; }
+  [[nodiscard]] bool takes_values() const {
+    return (bits_ & MessageSink::flag_bits) == MessageSink::values_bit;
+  }
+  /// As get(), but the sink for which a StandInSink stands.
+  [[nodiscard]] MessageSink* actual() const {
+    return (bits_ & MessageSink::flag_bits) == MessageSink::flag_bits
+               ? &static_cast<StandInSink*>(get())->actual()
+               : get();
+  }
   /// Leaves this pointer null.
   [[nodiscard]] SinkPointer take() {
     SinkPointer taken;

@@ -51,7 +51,7 @@ PoolActor::PoolActor(std::shared_ptr<const PoolSetup> setup)
     : setup_(std::move(setup)), desk_(setup_->desk), workers_wanted_(setup_->workers) {
   if (desk_->system == nullptr) {  // the same for each life, and read by other threads later
     desk_->system = &system().core();
-    desk_->pool = self();
+    desk_->pool = cell().ref();
   }
   desk_->actor = this;
   dispatcher_.set_limits(setup_->limits);
@@ -799,7 +799,7 @@ void PoolActor::let_retired_end() {
     });
   }
   if (is_ending_ && workers_.empty() && retired_.empty()) {
-    SystemCore::stop(self());
+    SystemCore::stop(cell().ref());
   }
 }
 

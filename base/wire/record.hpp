@@ -36,6 +36,7 @@ enum class RecordKind : std::uint8_t {
   receipt = 15,     ///< number of the request; body
   given_up = 17,    ///< number of a request whose asker no longer waits
   trace = 18,       ///< TraceContext, of the next message, request or offer
+  stopped = 19,     ///< number of a named actor whose self() has ended
 };
 
 /// Kinds from here on begin with the number of a request. A node that does not know them answers

@@ -448,7 +448,7 @@ bool JobQueue::give_job(const WorkRequest& request, base::Duration silence_max) 
                                                   take_asker(*message), traceparent_of(*message)})
                            .first->second;
   start_places_.add(start.request.worker, start.request.place, number);
-  actors::OnPermit then = [queue = self(), number](actors::Permit permit, base::Bytes large_body) {
+  actors::OnPermit then = [queue = cell().ref(), number](actors::Permit permit, base::Bytes large_body) {
     actors::Call call{[number, permit, body = std::move(large_body)]() mutable {
       queue_in_turn().begin_run(number, permit, std::move(body));
     }};

@@ -69,6 +69,8 @@ class RemoteSink final : public actors::MessageSink,
   /// The peer was lost: open asks are sent again or end, and watchers are told.
   /// Works once.
   void lose(const std::string& reason);
+  /// See RefResolver::announce_stop().
+  void tell_stop(base::ActorId actor);
   /// A message of the registry, on the control lane.
   base::Outcome send_cluster(base::ByteView body);
   /// An answer has come. It goes to the asker, unless the ask is sent again.

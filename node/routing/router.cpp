@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "actors/cell/activations.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "base/log.hpp"
 #include "base/wire/message.hpp"
@@ -127,6 +128,25 @@ actors::MessageSink* Router::sink_for(const actors::ActorAddress& address) {
   }
   actors::MessageSink* sink = system_.sink_of(address.actor);
   return sink != nullptr ? sink : lost_.get();
+}
+
+bool Router::is_hosted(const std::string& name) const {
+  return names_.check_start(name) != Outcome::no_such_actor;
+}
+
+void Router::announce_stop(base::ActorId actor) {
+  std::vector<std::shared_ptr<RemoteSink>> peers;
+  {
+    base::MutexLock lock{mutex_};
+    for (const auto& [node, sink] : remotes_) {
+      if (!sink->is_lost()) {
+        peers.push_back(sink);
+      }
+    }
+  }
+  for (const auto& peer : peers) {
+    peer->tell_stop(actor);
+  }
 }
 
 std::shared_ptr<RemoteSink> Router::link_up(const base::NodeId& node) {
@@ -296,6 +316,12 @@ bool Router::on_record(const Source& from, const base::Record& record) {
       base::ActorId request;
       const bool is_valid = base::Record{record}.take(request.value);
       from.sink->given_up().add(request);
+      return is_valid;
+    }
+    case RecordKind::stopped: {
+      base::ActorId actor;
+      const bool is_valid = base::Record{record}.take(actor.value);
+      system_.activations().note_stop(from.sink->peer(), actor);
       return is_valid;
     }
     case RecordKind::watch:
