@@ -10,7 +10,7 @@ troupe_module(actors
     cell/actor_cell.hpp cell/behaviour.hpp cell/cell_parts.hpp cell/cell_table.hpp cell/control.hpp
     cell/dispatch.hpp cell/errands.hpp cell/inbox.hpp cell/lease.hpp cell/maker.hpp
     cell/handler_scope.hpp cell/suspects.hpp rules/bans.hpp scheduler/thread_guard.hpp
-    cell/activation_sink.hpp cell/activations.hpp
+    cell/activation_sink.hpp cell/activations.hpp cell/name_watch.hpp cell/parts/watch_lookups.hpp
     cell/system_core.hpp cell/system_events.hpp cell/turn_clock.hpp
     cell/parts/actor_timers.hpp cell/parts/ask_rings.hpp cell/parts/by_actor.hpp
     cell/parts/family.hpp cell/parts/idle_timer.hpp
@@ -66,7 +66,7 @@ troupe_module(actors
     cell/actor_cell.cpp cell/cell_parts.cpp cell/cell_table.cpp cell/errands.cpp cell/failures.cpp
     cell/inbox.cpp cell/lease.cpp cell/lifecycle.cpp cell/rest.cpp
     cell/handler_scope.cpp cell/suspects.cpp rules/bans.cpp scheduler/thread_guard.cpp
-    cell/activation_sink.cpp cell/activations.cpp
+    cell/activation_sink.cpp cell/activations.cpp cell/name_watch.cpp cell/parts/watch_lookups.cpp
     cell/suspension.cpp cell/system_core.cpp
     cell/parts/actor_timers.cpp cell/parts/ask_rings.cpp
     cell/parts/family.cpp

@@ -49,6 +49,9 @@ struct Terminated {
   std::string text;  ///< to read, not to parse: for example what a handler threw
   /// Of an actor below this one that failed too often. Otherwise empty.
   std::string name{};
+  /// The actor was a child of the watcher's last object, and the watcher's restart has ended it. If
+  /// on_start() spawns the children, do not replace such a one.
+  bool is_by_own_restart = false;
 };
 
 namespace detail {
@@ -278,7 +281,11 @@ class Actor {
   /// ended already, if its node dies, or if the reference is empty. Throws std::logic_error if this
   /// class has no handler for Terminated. To end together with the other actor, call stop() in that
   /// handler.
+  ///
+  /// A watch of a name follows this actor's earlier messages to it, and an earlier start(). It wakes
+  /// no actor: if none runs then, the notice says no_such_actor.
   void watch(const AnyRef& actor);
+  /// No notice comes afterwards. For a name, this also ends the watches of its actors' self().
   void unwatch(const AnyRef& actor);
 
   /// Sends a message that arrives exactly once, whichever of the two nodes dies. It is stored in

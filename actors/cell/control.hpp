@@ -35,6 +35,7 @@ enum class Control : std::uint8_t {
   move,              ///< MoveOrder
   work,              ///< Call of stored work: as `call`, but it waits for a restart
   urgent,            ///< UrgentRequest; runs in every state
+  found,             ///< FoundActor, to the watcher of a name
 };
 
 /// Makes the object of an actor, at its start and for each restart.
@@ -52,6 +53,13 @@ struct MoveOrder {
 };
 struct WatchOrder {
   AnyRef watcher;
+};
+/// The answer to a TroupeNameWatch.
+struct FoundActor {
+  std::uint64_t lookup = 0;
+  AnyRef actor{};                                   ///< empty if there is none
+  base::Outcome outcome = base::Outcome::accepted;  ///< of the request
+  bool may_have_arrived = false;
 };
 /// How an actor ended or failed.
 struct Ending {

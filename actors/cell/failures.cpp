@@ -37,6 +37,7 @@ void ActorCell::give_up_object(const char* why) {
   if (parts().rare().timers) {
     parts_->use_rare().timers->outdate_messages();
   }
+  parts_->use_rare().watchers.note_restart(ref(), children());
   if (family_) {
     family_->stop();
   }

@@ -8,6 +8,7 @@
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/control.hpp"
+#include "actors/cell/name_watch.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/system_events.hpp"
 #include "actors/mailbox/intake.hpp"
@@ -25,11 +26,12 @@ constexpr bool passes_mailbox(std::uint32_t type_id) {
   constexpr std::uint32_t urgent = message_type<UrgentDelivery>.id;
   constexpr std::uint32_t run_step = message_type<RunStep>.id;
   constexpr std::uint32_t offer = message_type<JobOffer>.id;
-  constexpr std::uint32_t common_bits = ~(urgent ^ run_step) & ~(urgent ^ offer);
+  constexpr std::uint32_t watch = message_type<TroupeNameWatch>.id;
+  constexpr std::uint32_t common_bits = ~(urgent ^ run_step) & ~(urgent ^ offer) & ~(urgent ^ watch);
   if ((type_id & common_bits) != (urgent & common_bits)) [[likely]] {  // one test for most messages
     return false;
   }
-  return type_id == urgent || type_id == run_step || type_id == offer;
+  return type_id == urgent || type_id == run_step || type_id == offer || type_id == watch;
 }
 
 /// `answer` is that to an open request. OpenRequests::open() has given the request's number.
@@ -162,7 +164,11 @@ UrgentRequest::~UrgentRequest() {
 
 [[gnu::noinline]] base::Outcome Inbox::pass_mailbox(Envelope&& urgent) {
   const base::ActorId target = urgent->target;
-  push_control(control_envelope(Control::urgent, target, UrgentRequest{std::move(urgent)}));
+  if (is_name_watch(*urgent)) {
+    answer_name_watch(std::move(urgent), {*this, target});
+  } else {
+    push_control(control_envelope(Control::urgent, target, UrgentRequest{std::move(urgent)}));
+  }
   return base::Outcome::accepted;
 }
 

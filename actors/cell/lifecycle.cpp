@@ -80,6 +80,8 @@ void ActorCell::handle_control(Envelope control) {
   if (control->target != id() || state_ == State::vacant) {
     if (kind == Control::watch) {
       add_watcher(control->as<WatchOrder>().watcher, control->target);
+    } else if (kind == Control::found) {  // or that actor would never sleep
+      Watchers::withdraw({*this, control->target}, control->as<FoundActor>().actor);
     }
     return;
   }
@@ -113,7 +115,14 @@ void ActorCell::handle_control(Envelope control) {
         parts_->use_rare().watchers.remove(control->as<WatchOrder>().watcher);
       }
       return;
-    case Control::terminated: watched_actor_ended(control->as<Ending>()); return;
+    case Control::found:
+      parts_->use_rare().watchers.take_found(ref(), control->as<FoundActor>());
+      return;
+    case Control::terminated:
+      if (parts_ && parts_->use_rare().watchers.note_end(control->as<Ending>())) {
+        watched_actor_ended(control->as<Ending>());
+      }
+      return;
     case Control::resume: resume(control->as<Wake>().token); return;
     case Control::released:
       if (state_ == State::releasing) {
@@ -580,7 +589,7 @@ void ActorCell::watched_actor_ended(const Ending& ending) {
     parts_->use_rare().watchers.keep(ending);
     return;
   }
-  const std::optional<Terminated> notice = parts_->use_rare().watchers.take_notice(ending);
+  const std::optional<Terminated> notice = parts_->use_rare().watchers.take_notice(ref(), ending);
   if (notice && state_ == State::running) {
     guarded([&] { type().terminated(*actor_, *notice); });
     after_user_code();

@@ -5,6 +5,7 @@
 #include "actors/cell/activations.hpp"
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/load_shedder.hpp"
+#include "actors/cell/name_watch.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/cell/runtime_requests.hpp"
 #include "actors/cell/system_events.hpp"
@@ -60,6 +61,10 @@ void SystemCore::undeliver(const MessageBlock& message, base::Outcome outcome,
 
 void SystemCore::note_dead(const MessageBlock& message, base::Outcome reason,
                            std::string_view receiver, std::string cause, bool is_told) {
+  if (is_name_watch(message)) {  // its watcher gets Terminated
+    ledger_.count_delivered();
+    return;
+  }
   DeadLetter letter{content_name(message), message.target,       message.sender, reason,
                     std::move(cause),      std::string{receiver}};
   observer_->note_dead_letter(letter);

@@ -87,8 +87,8 @@ class MessageSink {
     base::ActorId actor;
   };
   [[nodiscard]] virtual Reached reached(base::ActorId actor) { return {this, actor}; }
-  /// The same for a name whose holder only another node knows. Calls `found` once, from any thread.
-  /// `reached(actor)` has returned a sink without an actor.
+  /// The same for a name whose holder only a node before 0.4.0 knows. Calls `found` once, from any
+  /// thread.
   virtual void ask_for_reached(std::function<void(Reached)> found) { found({}); }
 
   /// The actor's cell, if this sink is an actor of this process.
@@ -131,6 +131,8 @@ class RefResolver {
   [[nodiscard]] virtual AnyRef ref_for(const ActorAddress& address);
   /// Whether a message can start the actor of this name.
   [[nodiscard]] virtual bool is_hosted(const std::string& /*name*/) const { return true; }
+  /// Whether this node has just started the name, so that its actor may not run yet.
+  [[nodiscard]] virtual bool is_starting(const std::string& /*name*/) const { return false; }
   /// Calls Activations::note_stop() on the other nodes.
   virtual void announce_stop(base::ActorId /*actor*/) {}
 };

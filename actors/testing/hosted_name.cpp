@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
+#include "actors/cell/name_watch.hpp"
 #include "actors/rules/after_exit.hpp"
 
 namespace troupe::testing {
@@ -77,6 +78,10 @@ void HostedName::close() {
 
 Outcome HostedName::deliver(Envelope&& message) {
   const bool is_message = message->kind == actors::BlockKind::message;
+  if (actors::is_name_watch(*message) && waiting_.empty()) {
+    actors::answer_name_watch(std::move(message), actor_);
+    return Outcome::accepted;
+  }
   if (is_message) {
     activate();
   }

@@ -109,14 +109,15 @@ void Hosting::start_kind(const std::string& kind, NameOptions options, Done done
 void Hosting::give_order(actors::Names::Order order, const std::string& name,
                          std::function<void()> recorded) {
   const auto verb = order == actors::Names::Order::start ? Orders::Verb::start : Orders::Verb::stop;
-  Done done;
-  if (recorded) {
-    done = [recorded = std::move(recorded)](const auto& result) {
-      if (result.ok() || result.error().code != Errc::closed) {
-        recorded();
-      }
-    };
-  }
+  FreshStarts& fresh = parts_.names.fresh_starts();
+  fresh.remove(name);
+  const std::uint64_t start = verb == Orders::Verb::start ? fresh.add(name) : 0;
+  const Done done = [this, name, start, recorded = std::move(recorded)](const auto& result) {
+    parts_.names.fresh_starts().note_recorded(name, start, parts_.system.clock().now());
+    if (recorded && (result.ok() || result.error().code != Errc::closed)) {
+      recorded();
+    }
+  };
   parts_.loop.post([this, verb, name, done] { orders_.give(verb, name, done); });
 }
 

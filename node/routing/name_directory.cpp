@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/cell/name_watch.hpp"
 #include "actors/cell/system_core.hpp"
 #include "base/name_hash.hpp"
 #include "node/control_protocol.hpp"
@@ -81,7 +82,7 @@ Outcome NameDirectory::deliver(const std::string& name, Envelope&& envelope, Ori
     const Outcome start = is_ready_                  ? check_start(name)
                           : size() >= unresolved_max ? Outcome::mailbox_full
                                                      : Outcome::accepted;
-    if (start != Outcome::accepted) {
+    if (start != Outcome::accepted && !actors::is_name_watch(*envelope)) {
       return start;
     }
     sink = with_sink(name, true, [](NameSink* fresh) { return User{*fresh}; });
@@ -97,7 +98,7 @@ base::ActorId NameDirectory::holder_here(std::string_view name) const {
 
 std::size_t NameDirectory::parked_for(std::string_view name) const {
   return with_sink(name, false,
-                   [](const NameSink* sink) { return sink != nullptr ? sink->parked() : 0; });
+                   [](const NameSink* sink) { return sink != nullptr ? sink->demand() : 0; });
 }
 
 bool NameDirectory::is_forwarding(std::string_view name) const {
@@ -159,6 +160,7 @@ void NameDirectory::release(const std::string& name) {
 }
 
 void NameDirectory::tidy() {
+  fresh_starts_.expire(system_.clock().now());
   for (std::size_t i = 0; i <= parts_.size() / 12; ++i) {
     Part& part = parts_[next_untidy_++ % parts_.size()];
     base::MutexLock lock{part.mutex};

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "actors/message/block_allocator.hpp"
+#include "node/routing/fresh_starts.hpp"
 #include "node/routing/name_sink.hpp"
 
 namespace troupe::node {
@@ -51,6 +52,8 @@ class NameDirectory {
   /// Sends to a name. Does not keep a sink for it.
   [[nodiscard]] base::Outcome deliver(const std::string& name, actors::Envelope&& envelope,
                                       Origin origin = Origin::sender);
+
+  [[nodiscard]] FreshStarts& fresh_starts() { return fresh_starts_; }
 
   // Events of the registry; see NameSink.
   void bind(const std::string& name, actors::AnyRef holder);
@@ -91,7 +94,7 @@ class NameDirectory {
   [[nodiscard]] std::uint64_t parked() const;
   /// The actor of this node that holds the name, if messages for it need not wait; else 0.
   [[nodiscard]] base::ActorId holder_here(std::string_view name) const;
-  /// The number of messages that wait for the name.
+  /// The number of messages that wait for the name. 0 if only watches do.
   [[nodiscard]] std::size_t parked_for(std::string_view name) const;
   /// See NameSink.
   [[nodiscard]] bool is_forwarding(std::string_view name) const;
@@ -146,6 +149,7 @@ class NameDirectory {
 
   actors::SystemCore& system_;
   NameStarter* starter_;
+  FreshStarts fresh_starts_;
   /// Of the sinks. Each has one of them.
   std::array<base::Mutex, 64> sink_mutexes_;
   std::atomic<bool> is_closed_{false};

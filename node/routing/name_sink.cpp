@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
+#include "actors/cell/name_watch.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "base/wire/record.hpp"
 #include "actors/patterns/topic.hpp"
@@ -276,7 +277,7 @@ Outcome NameSink::after_refusal(Outcome outcome, const actors::AnyRef& to, Envel
   const bool is_hosted = check_start() == Outcome::accepted;
   {
     base::MutexLock lock{mutex()};
-    if (!is_hosted && !is_expected_) {
+    if (!is_hosted && !is_expected_ && !actors::is_watch_awaiting_start(*envelope)) {
       return outcome;
     }
     if (holder() == to) {
@@ -307,10 +308,12 @@ void NameSink::park(Envelope&& envelope, Origin origin) {
   settle();
 }
 
-/// `may_start` means that the name is hosted.
+/// `may_start` means that the name is hosted. For a watch, it means that its slot was looked up.
 Outcome NameSink::deliver_or_park(Envelope&& envelope, Origin origin, bool may_start) {
   const bool is_left = origin == Origin::former_holder;
   const base::TimePoint deadline = envelope->deadline;
+  const bool is_watch = actors::is_name_watch(*envelope);
+  const bool waits_anyway = may_start && actors::is_watch_awaiting_start(*envelope);
   actors::AnyRef to;
   std::optional<NameDirectory::User> sending;
   std::optional<std::string> failure;
@@ -319,8 +322,8 @@ Outcome NameSink::deliver_or_park(Envelope&& envelope, Origin origin, bool may_s
     base::MutexLock lock{mutex()};
     const bool is_held = static_cast<bool>(holder());
     is_unknown = !is_held && !is_expected_;
-    is_expected_ = is_expected_ || (is_unknown && may_start);
-    if (!is_held && !is_expected_) {
+    is_expected_ = is_expected_ || (is_unknown && may_start && !is_watch);
+    if (!is_held && !is_expected_ && !waits_anyway) {
       // may be started below, without the lock
     } else if (!is_left && (!waiting_ || waiting_->is_empty()) && can_pass()) {
       to = holder();
@@ -347,7 +350,11 @@ Outcome NameSink::deliver_or_park(Envelope&& envelope, Origin origin, bool may_s
   if (is_unknown && !may_start) {
     return start_for(std::move(envelope), origin);
   }
-  if (is_unknown) {
+  if (is_unknown && is_watch && !waits_anyway) {
+    actors::answer_name_watch(std::move(envelope), {});
+    return Outcome::accepted;
+  }
+  if (is_unknown && !is_watch) {
     directory_.starter_->start_for_message(std::string{name()});
   }
   system().count_sent();
@@ -362,6 +369,12 @@ Outcome NameSink::start_for(Envelope&& envelope, Origin origin) {
     return Outcome::no_such_actor;
   }
   const Outcome start = check_start();
+  if (actors::is_name_watch(*envelope)) {
+    if (start != Outcome::no_such_actor) {
+      directory_.bind_by_slot(*this);
+    }
+    return deliver_or_park(std::move(envelope), origin, true);
+  }
   if (start == Outcome::accepted) {
     if (origin == Origin::sender) {
       directory_.bind_by_slot(*this);
@@ -424,9 +437,10 @@ void NameSink::release() {
   Queue ended;
   {
     base::MutexLock lock{mutex()};
-    is_starting = is_starting && waiting_ && !waiting_->is_empty();
+    is_starting = is_starting && waiting_ && waiting_->wants_actor();
     if (!is_starting) {
-      ended = take_waiting();
+      ended = take_waiting(
+          [](const Parked& each) { return !actors::is_watch_awaiting_start(*each.message); });
     }
     set_holder({}, is_starting);
   }
@@ -457,6 +471,7 @@ std::size_t NameSink::close() {
                                 actors::message_type<actors::TopicBefore>.id,
                                 actors::message_type<actors::StoredDelivery>.id,
                                 actors::message_type<actors::UrgentDelivery>.id,
+                                actors::message_type<actors::TroupeNameWatch>.id,
                                 actors::message_type<actors::JobOffer>.id,
                                 actors::message_type<actors::RunStep>.id};
   const auto lost = std::ranges::count_if(ended, [&](const Parked& each) {
@@ -534,7 +549,8 @@ Outcome NameSink::give_all(const actors::AnyRef& to, Queue& messages) {
     const Outcome outcome = give(to, envelope);
     if (is_link_busy(to, outcome) ||
         (outcome == Outcome::stopped && to.sink()->local_cell() != nullptr &&
-         check_start() == Outcome::accepted)) {
+         check_start() == Outcome::accepted &&
+         (!actors::is_name_watch(*envelope) || actors::is_watch_awaiting_start(*envelope)))) {
       messages.erase(messages.begin(), at);
       return outcome;
     }
@@ -625,13 +641,28 @@ void NameSink::check_waiting(base::TimePoint planned) {
 bool NameSink::has_waiting(const std::function<bool(const actors::MessageBlock&)>& fits) const {
   base::MutexLock lock{mutex()};
   return waiting_ && std::ranges::any_of(waiting_->queues, [&](const Queue& queue) {
-           return std::ranges::any_of(queue, [&](const Parked& each) { return fits(*each.message); });
+           return std::ranges::any_of(queue, [&](const Parked& each) {
+             return !actors::is_name_watch(*each.message) && fits(*each.message);
+           });
          });
 }
 
 bool NameSink::is_forwarding() const {
   base::MutexLock lock{mutex()};
-  return waiting_ && waiting_->size() > waiting_->queue(Origin::sender).size();
+  return waiting_ && waiting_->wants_actor() &&
+         waiting_->size() > waiting_->queue(Origin::sender).size();
+}
+
+bool NameSink::Waiting::wants_actor() const {
+  return in_hand > 0 || std::ranges::any_of(queues, [](const Queue& some) {
+           return !std::ranges::all_of(
+               some, [](const Parked& each) { return actors::is_name_watch(*each.message); });
+         });
+}
+
+std::size_t NameSink::demand() const {
+  base::MutexLock lock{mutex()};
+  return waiting_ && waiting_->wants_actor() ? waiting_->size() : 0;
 }
 
 std::size_t NameSink::parked() const {

@@ -43,7 +43,8 @@ class NameStarter {
 /// Sends messages to the actor that holds a name. While the name has no holder, or the holder
 /// cannot be reached, up to `parked_max` messages wait here in order. Each waits until its
 /// deadline, at most for `parked_time_max`; waiting for room in a link does not count. If the name
-/// is hosted, the first of them starts the actor.
+/// is hosted, the first of them starts the actor. A watch takes the same way, but starts none; see
+/// actors::TroupeNameWatch.
 ///
 /// Thread-safe. Owned by a NameDirectory. A program may speak to a million names, so a sink is
 /// small while no message waits: its text and 64 bytes.
@@ -93,6 +94,8 @@ class NameSink final : public actors::CountedSink {
   [[nodiscard]] std::size_t parked() const;
   /// Whether messages may wait whose origin is not `sender`.
   [[nodiscard]] bool is_forwarding() const;
+  /// As parked(), but 0 if only watches wait.
+  [[nodiscard]] std::size_t demand() const;
   [[nodiscard]] std::string_view name() const;
 
  private:
@@ -120,6 +123,7 @@ class NameSink final : public actors::CountedSink {
       return in_hand + queues[0].size() + queues[1].size() + queues[2].size();
     }
     [[nodiscard]] bool is_empty() const { return size() == 0; }
+    [[nodiscard]] bool wants_actor() const;
   };
   static constexpr std::uint64_t is_remote = std::uint64_t{1} << 63U;
 

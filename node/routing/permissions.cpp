@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/state/failure_note.hpp"
+#include "actors/cell/name_watch.hpp"
 #include "node/batch_protocol.hpp"
 #include "node/control_protocol.hpp"
 #include "node/stream_protocol.hpp"
@@ -153,6 +154,9 @@ std::optional<std::string> refusal_for(const transport::PeerInfo& client, std::s
                                        std::uint32_t type, base::ByteView body) {
   if (name.empty()) {
     return "clients reach actors by name only";
+  }
+  if (type == actors::message_type<actors::TroupeNameWatch>.id) {
+    return "only actors can watch";
   }
   if (client.role == Role::work) {
     return refusal_for_worker(client, name, type, body);

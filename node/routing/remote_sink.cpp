@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
+#include "actors/cell/name_watch.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/state/job_messages.hpp"
@@ -213,6 +214,10 @@ Envelope RemoteSink::with_names(Envelope&& reply) const {
 Outcome RemoteSink::send_message(Envelope&& envelope, transport::Link& link,
                                  std::string_view name) {
   const bool by_name = needs_names(*envelope);
+  // A node before 0.4.0 would take it for a message, and start the actor.
+  if (by_name && actors::is_name_watch(*envelope)) {
+    return Outcome::refused;
+  }
   const actors::ReplyAddress asker = envelope->reply();
   EncodeOptions options{.by_name = by_name, .resolver = system().resolver()};
   if (asker) {

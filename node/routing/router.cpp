@@ -505,7 +505,9 @@ bool Router::on_terminated(const Source& from, base::Record record) {
     return false;
   }
   actors::MessageSink* watcher = system_.sink_of(ours);
-  if (from.sink->watches().end({ours, theirs}) && watcher != nullptr) {
+  // Also without a known watch: one that has come by name is known only with its reply.
+  (void)from.sink->watches().end({ours, theirs});
+  if (watcher != nullptr && watcher->local_cell() != nullptr) {
     (void)watcher->deliver(actors::control_envelope(
         Control::terminated, ours,
         actors::Ending{

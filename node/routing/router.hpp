@@ -61,6 +61,9 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   [[nodiscard]] actors::MessageSink* sink_for(const actors::ActorAddress& address) override;
   [[nodiscard]] actors::AnyRef ref_for(const actors::ActorAddress& address) override;
   [[nodiscard]] bool is_hosted(const std::string& name) const override;
+  [[nodiscard]] bool is_starting(const std::string& name) const override {
+    return names_.fresh_starts().contains(name);
+  }
   void announce_stop(base::ActorId actor) override;
 
   /// The sink of a node that is or was linked, or null. Do not keep it: a lost node without

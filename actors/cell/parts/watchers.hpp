@@ -1,5 +1,7 @@
 #pragma once
 
+#include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -7,6 +9,7 @@
 #include "actors/actor.hpp"
 #include "actors/cell/control.hpp"
 #include "actors/cell/parts/by_actor.hpp"
+#include "actors/cell/parts/watch_lookups.hpp"
 
 namespace troupe::actors {
 
@@ -24,13 +27,20 @@ class Watchers {
   /// watches it already.
   void watch(const AnyRef& self, const AnyRef& actor);
   void unwatch(const AnyRef& self, const AnyRef& actor);
+  void take_found(const AnyRef& self, const FoundActor& found);
+  /// Undoes a watch that has reached `actor` by its name, and is not wanted any more.
+  static void withdraw(const AnyRef& self, const AnyRef& actor);
+  /// Control::terminated has come. Returns false unless it is the first for a watch.
+  [[nodiscard]] bool note_end(const Ending& ending);
   /// The notice for the handler of an actor that has a running object; none if the watch is over.
-  [[nodiscard]] std::optional<Terminated> take_notice(const Ending& ending);
+  [[nodiscard]] std::optional<Terminated> take_notice(const AnyRef& self, const Ending& ending);
+  /// `self` restarts, and is about to stop these children.
+  void note_restart(const AnyRef& self, const std::vector<base::ActorId>& children);
   /// Keeps an end for the object that the restart makes.
   void keep(const Ending& ending) { kept_.push_back(ending); }
   [[nodiscard]] std::vector<Ending> take_kept() { return std::exchange(kept_, {}); }
 
-  [[nodiscard]] bool is_empty() const { return watchers_.is_empty() && watched_.is_empty(); }
+  [[nodiscard]] bool is_empty() const { return watchers_.is_empty() && !is_watching(); }
   /// Whether there is no watch but that of the relay of its topics.
   [[nodiscard]] bool is_only_subscribed() const;
 
@@ -39,15 +49,34 @@ class Watchers {
 
  private:
   struct Nothing {};
+  struct Watch {
+    /// What watch() was given: the actor, its name, or self() of earlier activations. Each gets a
+    /// notice.
+    std::vector<AnyRef> given;
+    AnyRef name{};  ///< if one of them has it
+    bool has_ended = false;
+    bool is_by_own_restart = false;
+  };
+  /// Only for a watcher of named actors.
+  struct Named {
+    explicit Named(const AnyRef& self) : lookups(self) {}
+    WatchLookups lookups;
+    std::multimap<const MessageSink*, AnyRef> actors;  ///< the watched ones, by their names
+  };
 
-  [[nodiscard]] AnyRef actual_of(const AnyRef& actor);
-  void ask_for(const AnyRef& self, const AnyRef& actor);
-  void begin(const AnyRef& self, const AnyRef& actor, const AnyRef& actual);
+  [[nodiscard]] bool is_watching() const {
+    return !watched_.is_empty() || (named_ && !named_->lookups.is_empty());
+  }
+  [[nodiscard]] Named& use_named(const AnyRef& self);
+  [[nodiscard]] std::vector<AnyRef> actors_of(const AnyRef& name) const;
+  void watch_name(const AnyRef& self, const AnyRef& given, const AnyRef& name);
+  [[nodiscard]] bool note(const AnyRef& self, const AnyRef& given, const AnyRef& actual);
+  void begin(const AnyRef& self, const AnyRef& given, const AnyRef& actual);
+  void forget(const AnyRef& actual);
 
   detail::ByActor<Nothing> watchers_;
-  /// By the actor that is watched: the reference that watch() was given, which may be a name's.
-  detail::ByActor<AnyRef> watched_;
-  bool has_names_ = false;
+  detail::ByActor<Watch> watched_;  ///< by the actor that is watched
+  std::unique_ptr<Named> named_;
   std::vector<Ending> kept_;
 };
 
