@@ -22,7 +22,7 @@ troupe_module(actors
     coroutine/await_guard.hpp coroutine/channel.hpp coroutine/pause.hpp coroutine/suspension.hpp
     coroutine/task.hpp
     mailbox/intake.hpp mailbox/mailbox.hpp mailbox/mailbox_policy.hpp mailbox/message_in_hand.hpp
-    mailbox/reservation.hpp
+    mailbox/reservation.hpp mailbox/sender_index.hpp cell/parts/notice_queue.hpp
     message/block_allocator.hpp message/block_function.hpp
     message/block_pool.hpp message/chain.hpp message/envelope.hpp message/ledger.hpp message/message_of.hpp
     message/message_sink.hpp message/message_type.hpp message/mistakes.hpp message/protocol.hpp message/readable_types.hpp
@@ -74,7 +74,8 @@ troupe_module(actors
     cell/parts/piped_replies.cpp cell/parts/stash.cpp
     cell/parts/watchers.cpp
     message/sink_pointer.cpp scheduler/usable_cores.cpp
-    mailbox/intake.cpp mailbox/mailbox_policy.cpp
+    mailbox/intake.cpp mailbox/mailbox_policy.cpp mailbox/sender_index.cpp
+    cell/parts/notice_queue.cpp
     message/block_pool.cpp message/chain.cpp message/envelope.cpp message/ledger.cpp
     message/readable_types.cpp message/sink_memory.cpp
     patterns/circuit_breaker.cpp patterns/pipeline.cpp patterns/reply_stream.cpp
@@ -114,7 +115,7 @@ troupe_module(actors
     cell/parts/watching.test.cpp cell/parts/late_work.test.cpp
     coroutine/channel.test.cpp coroutine/channel_in_actors.test.cpp
     mailbox/intake.test.cpp mailbox/mailbox.test.cpp mailbox/mailbox_policy.test.cpp
-    mailbox/reservation.test.cpp
+    mailbox/reservation.test.cpp mailbox/sender_index.test.cpp cell/parts/notice_queue.test.cpp
     message/block_pool.test.cpp message/chain.test.cpp message/message_of.test.cpp
     message/block_function.test.cpp message/readable_types.test.cpp
     patterns/asio_executor.test.cpp

@@ -284,6 +284,9 @@ class Actor {
   ///
   /// A watch of a name follows this actor's earlier messages to it, and an earlier start(). It wakes
   /// no actor: if none runs then, the notice says no_such_actor.
+  ///
+  /// The notice comes behind the other actor's messages that are in the mailbox already. It comes at
+  /// once if a node is lost, and while this actor takes no messages, as during a co_await.
   void watch(const AnyRef& actor);
   /// No notice comes afterwards. For a name, this also ends the watches of its actors' self().
   void unwatch(const AnyRef& actor);
@@ -415,7 +418,7 @@ class Actor {
 
   /// Passes the reply to a function or member function of this actor, which runs between messages.
   /// Use it in handlers that are not coroutines. The reply is lost if the actor ends or restarts
-  /// first.
+  /// first. It comes behind the replier's messages that are in the mailbox already.
   ///   pipe(prices_.ask(GetPrice{}), &Shop::on_price);  // void on_price(AskResult<Price>)
   template <class T, class Function>
   requires std::is_invocable_v<Function&, AskResult<T>>

@@ -83,6 +83,10 @@ void ReplyRight::send(Envelope reply) {
   const ReplyAddress to = std::exchange(to_, ReplyAddress{});
   reply->target = to.request;
   reply->by_name = by_name_;
+  // For NoticeQueue. A reply that is passed on keeps its sender.
+  if (const ActorCell* replier = ActorCell::current(); replier != nullptr && !reply->sender) {
+    reply->sender = replier->id();
+  }
   if (!to.sink->exists()) {
     return;
   }

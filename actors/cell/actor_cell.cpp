@@ -22,7 +22,7 @@ namespace {
 // What runs for each message is inlined by force: the calls cost more than the work.
 
 [[gnu::always_inline]] inline bool has_next_aside(const ActorCell::Parts& parts) {
-  return (parts.piped_replies && parts.piped_replies->has_next()) ||
+  return (parts.notices && parts.notices->has_next()) ||
          (parts.stash && parts.stash->has_next()) ||
          (parts.stored && parts.stored->has_put_aside());
 }
@@ -178,6 +178,10 @@ Runnable::After ActorCell::run(Turn turn) {
       }
     }
     if (!takes_messages()) {
+      if (parts_ && parts_->notices && hurry_end()) [[unlikely]] {
+        let_senders_in();
+        return After::again;
+      }
       if (try_block(let_senders_in())) {
         return After::idle;
       }
@@ -250,6 +254,23 @@ std::uint32_t ActorCell::drain_control(std::uint32_t count_max, TurnClock& time)
     done += 1 + TurnClock::take_charge();
   }
   return done;
+}
+
+/// For an actor that takes no mail now: what it awaits may depend on an end (G8). Returns whether
+/// it needs another turn.
+bool ActorCell::hurry_end() {
+  if (state_ != State::running) {
+    return false;
+  }
+  if (has_lease_run_out()) {
+    return true;
+  }
+  const NoticeQueue::Notice end = parts_->notices->take_end();
+  if (end) {
+    guarded(end);
+    after_user_code();
+  }
+  return static_cast<bool>(end);
 }
 
 /// Whether messages wait for a coroutine, a topic or the store.
@@ -429,7 +450,7 @@ void ActorCell::shed_overdue_work(base::Duration further_wait) {
   }
 }
 
-/// Whether urgent deliveries, piped replies, unstashed messages or reminders come before the mailbox.
+/// Whether urgent deliveries, notices, unstashed messages or reminders come before the mailbox.
 bool ActorCell::has_put_aside() const {
   return parts_ && has_next_aside(*parts_);
 }
@@ -440,8 +461,8 @@ void ActorCell::handle_put_aside() {
     return;
   }
   const bool is_urgent = parts_->stored && parts_->stored->has_urgent();
-  if (!is_urgent && parts_->piped_replies && parts_->piped_replies->has_next()) {
-    guarded([this] { parts_->piped_replies->call_next(); });
+  if (!is_urgent && parts_->notices && parts_->notices->has_next()) {
+    guarded(parts_->notices->take_next());
     after_user_code();
     return;
   }

@@ -26,6 +26,7 @@
 
 namespace troupe::actors {
 
+class NoticeQueue;
 class StoredActor;
 class TimedHandler;
 class TurnClock;
@@ -180,6 +181,8 @@ class ActorCell final : public Inbox {
     }
     return *family_;
   }
+  /// Made on first use. Only for an actor that runs.
+  [[nodiscard]] NoticeQueue& notices();
   [[nodiscard]] ChildLinks& links() { return links_; }
   /// Calls the function in the actor's turn, unless the actor has ended or restarts by then.
   Timers::Id call_later(base::Duration delay, std::function<void()> function);
@@ -244,6 +247,7 @@ class ActorCell final : public Inbox {
   [[nodiscard]] bool takes_messages() const {
     return state_ == State::vacant || (state_ == State::running && !(parts_ && is_held_up()));
   }
+  [[nodiscard, gnu::noinline]] bool hurry_end();
   [[nodiscard]] bool is_held_up() const;
   void handle_message(MessageInHand& message);
   [[nodiscard]] base::StateStore::Pace store_pace() const;
@@ -311,6 +315,7 @@ class ActorCell final : public Inbox {
   void flush_mailbox(std::uint32_t count_max = 0xFFFF'FFFFU);
   void add_watcher(const AnyRef& watcher, base::ActorId target);
   void watched_actor_ended(const Ending& ending);
+  void tell_object_of_end(const Ending& ending);
 
   // failures.cpp: restarts, and decisions about children that failed
   void restart();

@@ -30,6 +30,7 @@ Stash& ActorCell::Parts::use_stash() {
 }
 
 PipedReplies& ActorCell::Parts::use_piped_replies() {
+  std::unique_ptr<PipedReplies>& piped_replies = use_rare().piped_replies;
   if (!piped_replies) {
     piped_replies = std::make_unique<PipedReplies>();
   }

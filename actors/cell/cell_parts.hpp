@@ -10,6 +10,7 @@
 #include "actors/cell/parts/actor_timers.hpp"
 #include "actors/cell/parts/interceptor.hpp"
 #include "actors/cell/parts/late_work.hpp"
+#include "actors/cell/parts/notice_queue.hpp"
 #include "actors/cell/parts/piped_replies.hpp"
 #include "actors/cell/parts/stash.hpp"
 #include "actors/cell/parts/suspended_coroutines.hpp"
@@ -43,6 +44,9 @@ struct ActorCell::Parts {
   [[nodiscard]] PipedReplies& use_piped_replies();
   [[nodiscard]] Interceptor& use_interceptor(ActorCell& cell);
 
+  [[nodiscard]] bool awaits_piped_reply() const {
+    return rare().piped_replies && !rare().piped_replies->is_empty();
+  }
   /// See ActorCell::tie(). `is_restored`: timers and subscriptions do not count. `only_waits`:
   /// neither do the messages in its outbox.
   [[nodiscard]] Tie tie(bool is_restored, bool only_waits = false) const;
@@ -53,6 +57,7 @@ struct ActorCell::Parts {
     /// Made by the first failure.
     std::optional<RestartTracker> restarts;
     Watchers watchers;
+    std::unique_ptr<PipedReplies> piped_replies;
     /// They may close when this actor begins to wait for a reply.
     std::vector<AskRing> rings;
     std::optional<ActorTimers> timers;
@@ -92,7 +97,7 @@ struct ActorCell::Parts {
   };
   std::unique_ptr<Deferred> deferred;
   std::unique_ptr<Stash> stash;
-  std::unique_ptr<PipedReplies> piped_replies;
+  std::unique_ptr<NoticeQueue> notices;
   std::unique_ptr<Interceptor> interceptor;
   std::unique_ptr<Rare> rare_part;
   /// Only for classes with TROUPE_STATE.

@@ -353,6 +353,10 @@ bool Inbox::is_next_own() {
   return next != nullptr && next->sender == id();
 }
 
+const PolicyLane* Inbox::policy_lane() {
+  return takes_.load(std::memory_order_relaxed) == Takes::by_policy ? &intake().lane() : nullptr;
+}
+
 MessageInHand Inbox::next_by_policy() {
   return MessageInHand{intake().lane().pop()};
 }

@@ -132,6 +132,9 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   }
   /// The same if it lies in the plain mailbox, where it stays. Else null.
   [[nodiscard]] const MessageBlock* peek_message() { return mailbox_.front(); }
+  [[nodiscard]] Mailbox& plain_mailbox() { return mailbox_; }
+  /// Has the messages of a running actor whose mailbox has a policy. Else null.
+  [[nodiscard]] const PolicyLane* policy_lane();
   /// Whether the next message is from the actor itself. Ignores messages that a mailbox policy has
   /// put in order.
   [[nodiscard]] bool is_next_own();

@@ -494,8 +494,8 @@ void ActorCell::destroy_tasks(base::Outcome outcome, const char* why) {
   if (parts_->interceptor) {
     parts_->interceptor->reset();
   }
-  if (parts_->piped_replies) {
-    parts_->piped_replies->clear();
+  if (parts_->rare().piped_replies) {
+    parts_->rare().piped_replies->clear();
   }
   if (parts_->rare().timers) {
     parts_->use_rare().timers->cancel_all();
@@ -589,11 +589,37 @@ void ActorCell::watched_actor_ended(const Ending& ending) {
     parts_->use_rare().watchers.keep(ending);
     return;
   }
-  const std::optional<Terminated> notice = parts_->use_rare().watchers.take_notice(ref(), ending);
-  if (notice && state_ == State::running) {
-    guarded([&] { type().terminated(*actor_, *notice); });
+  if (state_ != State::running) {
+    return;
+  }
+  const bool may_overtake = !plain_mailbox().is_empty() || policy_lane() != nullptr ||
+                            (parts_->notices && !parts_->notices->is_empty());
+  // The loss of a node is no last word of the actor, and failover must not wait for a backlog (G8).
+  if (may_overtake && ending.reason != ExitReason::node_lost && ending.actor && ending.actor.id() &&
+      takes_messages()) {
+    notices().add_end(ending.actor.sink()->number_of_sender(ending.actor.id()),
+                      [this, ending] { tell_object_of_end(ending); });
+  } else {
+    guarded([&] { tell_object_of_end(ending); });
     after_user_code();
   }
+}
+
+void ActorCell::tell_object_of_end(const Ending& ending) {
+  if (const auto notice = parts_->use_rare().watchers.take_notice(ref(), ending)) {
+    type().terminated(*actor_, *notice);
+  }
+}
+
+NoticeQueue& ActorCell::notices() {
+  TROUPE_CHECK(state_ == State::running, "only an actor that runs gets notices");
+  if (!parts().notices) {
+    parts_->notices = std::make_unique<NoticeQueue>(plain_mailbox(), policy_lane());
+  }
+  if (parts_->deferred) {
+    parts_->notices->stop_waiting();
+  }
+  return *parts_->notices;
 }
 
 // Timers and randomness.

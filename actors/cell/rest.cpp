@@ -30,7 +30,7 @@ Tie ActorCell::tie() {
 
 Tie ActorCell::Parts::tie(bool is_restored, bool only_waits) const {
   const StateKeeper::Status state = stored->keeper().status();
-  const bool is_at_work = !tasks.empty() || (piped_replies && !piped_replies->is_empty()) ||
+  const bool is_at_work = !tasks.empty() || awaits_piped_reply() ||
                           (stash && !stash->is_empty()) || (state.is_pinned && !only_waits) ||
                           !rare().late_work.is_empty() || holds != 0;
   const bool has_timer = !is_restored && rare().timers && !rare().timers->is_empty();
@@ -182,7 +182,7 @@ bool ActorCell::is_waiting() {
   const Parts& mine = *parts_;
   return (is_alive() && state_ != State::running && mine.failed_starts == 0) || has_children() ||
          (mine.rare().timers && !mine.rare().timers->is_empty()) || !mine.rare().watchers.is_empty() || mine.holds != 0 ||
-         (mine.piped_replies && !mine.piped_replies->is_empty()) ||
+         mine.awaits_piped_reply() ||
          (mine.interceptor && mine.interceptor->idle_timer().is_set());
 }
 
@@ -190,6 +190,9 @@ void ActorCell::defer_messages() {
   if (!parts().deferred) {
     parts_->deferred = std::make_unique<Parts::Deferred>();
     parts_->use_rare().moves_to = {};
+    if (parts_->notices) {
+      parts_->notices->stop_waiting();
+    }
   }
 }
 

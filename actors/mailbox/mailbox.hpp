@@ -76,6 +76,18 @@ class BasicMailbox {
   void done();
   /// Removes the message that front() returned. The caller owns it.
   [[nodiscard]] Block* detach();
+  /// Calls `visit` with each message that is in the user lane now, behind `after`, or from the front
+  /// if that is null. `after` must not have been consumed. From then on each of these messages adds
+  /// its places to consumed().
+  template <class Visit>
+  void visit_behind(const Block* after, Visit&& visit);
+  /// A count of the places of messages that have left. It goes round.
+  [[nodiscard]] std::uint32_t consumed() const { return consumed_.load(std::memory_order_relaxed); }
+  /// Whether the user lane has no message. Unlike front(), it sees those that are not linked yet.
+  [[nodiscard]] bool is_empty() const {
+    const Block* const last = tail_.load(std::memory_order_acquire);
+    return last == empty() || (handled_ && last == head_.load(std::memory_order_relaxed));
+  }
   /// Removes the oldest control message, or returns null. The caller owns it.
   [[nodiscard]] Block* pop_control();
   [[nodiscard]] bool has_control() const { return control_head_ != nullptr || control_came(); }
@@ -332,6 +344,25 @@ Block* BasicMailbox<Block, Atomics>::detach() {
   }
   head_.store(next, std::memory_order_relaxed);
   return taken;
+}
+
+template <class Block, class Atomics>
+template <class Visit>
+void BasicMailbox<Block, Atomics>::visit_behind(const Block* after, Visit&& visit) {
+  if (is_empty()) {
+    return;
+  }
+  if (first_is_uncounted_.load(std::memory_order_relaxed)) {  // see invariant 4
+    first_is_uncounted_.store(false, std::memory_order_relaxed);
+    pushed_.fetch_add(1, std::memory_order_relaxed);
+  }
+  for (const Block* const last = tail_.load(std::memory_order_acquire); after != last;) {
+    // Null while a producer is about to link its block; see invariant 2.
+    if (const Block* next = after != nullptr ? after->next.load(std::memory_order_acquire) : front()) {
+      visit(*next);
+      after = next;
+    }
+  }
 }
 
 template <class Block, class Atomics>

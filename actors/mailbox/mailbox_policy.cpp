@@ -126,7 +126,7 @@ int PolicyLane::priority(const MessageBlock& block) const {
 
 void PolicyLane::add(MessageBlock* block, std::size_t bytes) {
   Level& level = levels_[priority(*block)];
-  level.messages.push_back({block, bytes});
+  level.messages.push_back({block, bytes, block->sender, ++added_});
   level.bytes += bytes;
   bytes_ += bytes;
   size_.fetch_add(1, std::memory_order_seq_cst);
@@ -143,6 +143,30 @@ Envelope PolicyLane::pop() {
 bool PolicyLane::is_full() const {
   base::MutexLock lock{mutex_};
   return policy_.overflow == Overflow::wait && !has_room(policy_.bytes_max != 0 ? 1 : 0);
+}
+
+std::uint64_t PolicyLane::added() const {
+  base::MutexLock lock{mutex_};
+  return added_;
+}
+
+std::uint64_t PolicyLane::removed() const {
+  base::MutexLock lock{mutex_};
+  return added_ - size();
+}
+
+std::uint64_t PolicyLane::end_of(base::ActorId sender, std::uint64_t first) const {
+  base::MutexLock lock{mutex_};
+  std::uint64_t end = added_;
+  for (auto level = levels_.rbegin(); level != levels_.rend(); ++level) {
+    const std::deque<Queued>& messages = level->second.messages;
+    for (auto queued = messages.rbegin(); queued != messages.rend(); ++queued, --end) {
+      if (queued->sender == sender && queued->number <= first) {
+        return end;
+      }
+    }
+  }
+  return 0;
 }
 
 bool PolicyLane::may_wait(std::size_t bytes) const {

@@ -67,6 +67,12 @@ class PolicyLane {
   [[nodiscard]] Envelope pop();
   [[nodiscard]] std::uint32_t size() const { return size_.load(std::memory_order_seq_cst); }
   [[nodiscard]] bool is_full() const;
+  /// How many messages have ever come, and how many have left.
+  [[nodiscard]] std::uint64_t added() const;
+  [[nodiscard]] std::uint64_t removed() const;
+  /// What removed() will be when a sender's messages among the `first` that were added have left,
+  /// unless others overtake them. 0 if there is none.
+  [[nodiscard]] std::uint64_t end_of(base::ActorId sender, std::uint64_t first) const;
   /// Whether a sender may wait for room for a message of this size.
   [[nodiscard]] bool may_wait(std::size_t bytes) const;
 
@@ -74,6 +80,8 @@ class PolicyLane {
   struct Queued {
     MessageBlock* block = nullptr;
     std::size_t bytes = 0;
+    base::ActorId sender;
+    std::uint64_t number = 0;
   };
   /// The messages of one priority.
   struct Level {
@@ -93,6 +101,7 @@ class PolicyLane {
   /// The highest priority comes first. No level is empty.
   Levels levels_ TROUPE_GUARDED_BY(mutex_);
   std::size_t bytes_ TROUPE_GUARDED_BY(mutex_) = 0;
+  std::uint64_t added_ TROUPE_GUARDED_BY(mutex_) = 0;
   std::uint32_t reserved_ TROUPE_GUARDED_BY(mutex_) = 0;
   std::atomic<std::uint32_t> size_{0};
 };

@@ -74,6 +74,8 @@ struct alignas(16) MessageBlock {
   /// See block_pool::mark_of(); or `borrowed`.
   std::uint8_t size_class = block_pool::classes;
 
+  /// Set in the `sender` of a message from another node. A reply has only this bit.
+  static constexpr base::ActorId remote_sender{std::uint64_t{1} << 63U};
   /// In `control`: the body comes from a store, and can wait for a program that reads it rightly.
   static constexpr std::uint8_t stored_mark = 0xFF;
 

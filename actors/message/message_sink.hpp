@@ -91,6 +91,9 @@ class MessageSink {
   /// thread.
   virtual void ask_for_reached(std::function<void(Reached)> found) { found({}); }
 
+  /// MessageBlock::sender in the messages that come from an actor of this sink.
+  [[nodiscard]] virtual base::ActorId number_of_sender(base::ActorId actor) const { return actor; }
+
   /// The actor's cell, if this sink is an actor of this process.
   [[nodiscard]] virtual ActorCell* local_cell() { return nullptr; }
 

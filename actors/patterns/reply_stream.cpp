@@ -48,7 +48,7 @@ class StreamSource final : public Actor {
     }
   }
   void on(const Terminated&) {
-    // Terminated overtakes messages: the reader's last demand may still be in the mailbox.
+    // After the loss of its node, the reader's last demand may still be in the mailbox.
     if (self_as<StreamSource>().tell(StreamUnread{.was_open = true}) != base::Outcome::accepted) {
       stop();
     }

@@ -176,7 +176,7 @@ class StreamInbox final : public Actor {
     stop();
   }
   void on(const Terminated& notice) {
-    // Terminated overtakes messages: the last items may still be in the mailbox.
+    // The last items may still be in the mailbox, because the writer has sent them.
     if (self_as<StreamInbox>().tell(StreamSourceGone{notice.text}) != base::Outcome::accepted) {
       on(StreamSourceGone{notice.text});
     }

@@ -363,6 +363,7 @@ Outcome RemoteSink::send_cluster(base::ByteView body) {
 
 void RemoteSink::take_answer(Envelope&& answer) {
   const base::ActorId request = answer->target;
+  answer->sender = actors::MessageBlock::remote_sender;
   OpenAsks::Ask ask = asks_.end(request);
   if (ask.message && answer->kind == BlockKind::failure) {
     const actors::AskError error = actors::detail::error_of(answer);

@@ -84,7 +84,7 @@ class RemoteSink final : public actors::MessageSink,
   [[nodiscard]] std::size_t waiting_answers() const { return replies_.waiting(); }
   /// A number that distinguishes a sender of the peer from actors of this node, which may have the
   /// same number. 0 stays 0.
-  [[nodiscard]] base::ActorId number_of_sender(base::ActorId theirs) const;
+  [[nodiscard]] base::ActorId number_of_sender(base::ActorId theirs) const override;
   [[nodiscard]] PeerWatches& watches() { return watches_; }
   [[nodiscard]] GivenUpRequests& given_up() { return given_up_; }
   /// Those who wait for room at the peer.

@@ -3,7 +3,9 @@
 #include <memory>
 #include <utility>
 
+#include "actors/cell/actor_cell.hpp"
 #include "actors/cell/control.hpp"
+#include "actors/cell/parts/notice_queue.hpp"
 #include "actors/message/trace_scope.hpp"
 
 namespace troupe::actors {
@@ -20,26 +22,21 @@ void PipedReplies::add(const AnyRef& self, OpenAsk& ask, Function function) {
   ask.call_when_ready([this, self, number, message = HandlerScope::current()](Envelope&& reply) {
     const auto arrive = [this, number, message,
                          held = std::make_shared<Envelope>(std::move(reply))] {
-      const auto found = waiting_.find(number);
-      if (found != waiting_.end()) {
-        ready_.push_back({std::move(found->second), std::move(*held), message});
-        waiting_.erase(found);
-      }
+      // A failure without a sender is the runtime's, such as a timeout.
+      const bool has_sender = (*held)->sender || (*held)->kind != BlockKind::failure;
+      ActorCell::current()->notices().add_reply(
+          has_sender ? std::optional{(*held)->sender} : std::nullopt,
+          [this, number, message, held] { call(number, std::move(*held), message); });
     };
     (void)self.deliver(control_envelope(Control::call, self.id(), Call{arrive}));
   });
 }
 
-void PipedReplies::call_next() {
-  Ready next = std::move(ready_.front());
-  ready_.pop_front();
-  const HandlerScope scope{next.message};
-  next.function(std::move(next.reply));
-}
-
-void PipedReplies::clear() {
-  waiting_.clear();
-  ready_.clear();
+void PipedReplies::call(std::uint64_t number, Envelope&& reply, const HandledMessage& message) {
+  if (const auto piped = waiting_.extract(number)) {
+    const HandlerScope scope{message};
+    piped.mapped()(std::move(reply));
+  }
 }
 
 }  // namespace troupe::actors

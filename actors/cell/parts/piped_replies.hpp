@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 
@@ -12,7 +11,7 @@
 namespace troupe::actors {
 
 /// The functions that an actor has given to pipe(). A function runs between two messages once its
-/// reply has come.
+/// reply has come; see NoticeQueue.
 ///
 /// Belongs to the actor's turn. Lives as long as the actor.
 class PipedReplies {
@@ -21,24 +20,16 @@ class PipedReplies {
 
   /// `self`: the actor.
   void add(const AnyRef& self, OpenAsk& ask, Function function);
-  /// Whether a reply has come.
-  [[nodiscard]] bool has_next() const { return !ready_.empty(); }
-  [[nodiscard]] bool is_empty() const { return waiting_.empty() && ready_.empty(); }
-  /// Calls the function whose reply came first.
-  void call_next();
+  [[nodiscard]] bool is_empty() const { return waiting_.empty(); }
   /// Drops all functions, because the actor's object is gone.
-  void clear();
+  void clear() { waiting_.clear(); }
 
  private:
-  struct Ready {
-    Function function;
-    Envelope reply;
-    HandledMessage message;  ///< whose handler has called pipe()
-  };
+  /// `message`: whose handler has called pipe().
+  void call(std::uint64_t number, Envelope&& reply, const HandledMessage& message);
 
   std::uint64_t last_ = 0;
   std::map<std::uint64_t, Function> waiting_;
-  std::deque<Ready> ready_;
 };
 
 }  // namespace troupe::actors
