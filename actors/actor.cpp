@@ -114,7 +114,7 @@ void Actor::set_stash_max(std::uint32_t messages_max, std::size_t bytes_max) {
 void Actor::unstash_all() {
   cell_->parts().use_stash().unstash_all();
 }
-void Actor::set_receive_timeout(base::Duration idle_max) {
+void Actor::set_receive_timeout(base::WaitTime idle_max) {
   cell_->parts().use_interceptor(*cell_).idle_timer().start(*this, idle_max);
 }
 base::Outcome Actor::stash_any(Envelope message) {

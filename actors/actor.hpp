@@ -397,7 +397,7 @@ class Actor {
   /// Sends this actor a message after `delay`. The timer ends when the actor ends or restarts, also
   /// if its message is in the mailbox already. If the mailbox is full, it becomes a dead letter.
   template <base::Message M>
-  TimerId after(base::Duration delay, M message) {
+  TimerId after(base::WaitTime delay, M message) {
     return add_timer(delay, message_maker(std::move(message)));
   }
   /// Sends this actor a message at every multiple of `interval` from now on. While one of them
@@ -405,7 +405,7 @@ class Actor {
   /// dead letter, and the next one comes as usual. Throws std::invalid_argument unless `interval`
   /// is positive.
   template <base::Message M>
-  TimerId every(base::Duration interval, M message) {
+  TimerId every(base::WaitTime interval, M message) {
     return add_repeated_timer(interval, message_maker(std::move(message)));
   }
   /// Stops a timer. A message that is already in the mailbox is still handled. Does nothing if the
@@ -414,7 +414,7 @@ class Actor {
 
   using Delay = detail::Pause;
   /// `co_await delay(d)` continues after `duration`.
-  [[nodiscard]] static Delay delay(base::Duration duration) { return Delay{duration}; }
+  [[nodiscard]] static Delay delay(base::WaitTime duration) { return Delay{duration}; }
 
   /// Passes the reply to a function or member function of this actor, which runs between messages.
   /// Use it in handlers that are not coroutines. The reply is lost if the actor ends or restarts
@@ -459,7 +459,7 @@ class Actor {
   /// again only after another message. 0 turns it off. An actor is not idle while a message waits
   /// in its mailbox, or while a coroutine holds the mailbox. Throws std::logic_error if the class
   /// has no such handler.
-  void set_receive_timeout(base::Duration idle_max);
+  void set_receive_timeout(base::WaitTime idle_max);
 
   [[nodiscard]] ActorCell& cell() const { return *cell_; }
 

@@ -22,7 +22,7 @@
 
 namespace troupe::actors {
 
-/// The default timeout of an ask and of a send that waits. Duration::max() means no timeout.
+/// The default timeout of an ask and of a send that waits. The max() of any unit means none.
 inline constexpr base::Duration ask_timeout_default = std::chrono::seconds{5};
 
 /// A reference to an actor of unknown type.
@@ -129,7 +129,7 @@ class ActorRef : public AnyRef {
   /// Like tell(), for messages that are useless later. If no handler got the message `within` this
   /// time, it becomes a dead letter (`expired`).
   template <class M>
-  [[nodiscard]] base::Outcome tell_within(base::Duration within, M message) const {
+  [[nodiscard]] base::Outcome tell_within(base::WaitTime within, M message) const {
     static_assert(check_understood<M>());
     return post_within(within,
                        Envelope::of(BlockKind::message, message_type<M>, std::move(message)));
@@ -144,7 +144,7 @@ class ActorRef : public AnyRef {
   /// unless it is reentrant.
   template <class M>
   [[nodiscard]] AwaitGuard<Send, M> send(M&& message,
-                                         base::Duration timeout = ask_timeout_default) const {
+                                         base::WaitTime timeout = ask_timeout_default) const {
     using Plain = std::remove_cvref_t<M>;
     static_assert(check_understood<Plain>());
     return {route(), id(),
@@ -162,7 +162,7 @@ class ActorRef : public AnyRef {
   /// receiver that has just ended there.
   template <class M>
   [[nodiscard]] AwaitGuard<Send, M> tell_when_room(
-      M&& message, base::Duration timeout = ask_timeout_default) const {
+      M&& message, base::WaitTime timeout = ask_timeout_default) const {
     using Plain = std::remove_cvref_t<M>;
     static_assert(check_understood<Plain>());
     return {route(), id(),
@@ -180,7 +180,7 @@ class ActorRef : public AnyRef {
   /// handled. The deadline travels with the request.
   template <class M>
   [[nodiscard]] AwaitGuard<Ask<ReplyOf<std::remove_cvref_t<M>>>, M> ask(
-      M&& message, base::Duration timeout = ask_timeout_default) const {
+      M&& message, base::WaitTime timeout = ask_timeout_default) const {
     using Plain = std::remove_cvref_t<M>;
     static_assert(check_understood<Plain>());
     return {route(), id(), requests(),

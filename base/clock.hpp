@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstdint>
 #include <mutex>  // durations and clocks; <chrono> adds calendars and formatting to every file
+#include <type_traits>
 
 namespace troupe::base {
 
@@ -24,6 +25,37 @@ inline constexpr TimePoint time_never = TimePoint::max();
 [[nodiscard]] constexpr TimePoint later(TimePoint now, Duration duration) {
   const TimePoint positive = now < TimePoint{} ? TimePoint{} : now;
   return duration > time_never - positive ? time_never : now + duration;
+}
+
+/// The parameter for a time to wait. It takes what a Duration takes. But one beyond 292 years, such
+/// as std::chrono::seconds::max(), becomes Duration::max() instead of a negative number.
+class WaitTime {
+ public:
+  constexpr WaitTime() = default;
+  template <class T>
+    requires(!std::is_same_v<std::remove_cvref_t<T>, WaitTime> && std::is_convertible_v<T, Duration>)
+  constexpr WaitTime(T&& time) : time_(saturated(static_cast<T&&>(time))) {}
+  constexpr operator Duration() const { return time_; }
+
+ private:
+  static constexpr Duration saturated(Duration time) { return time; }
+  template <class Rep, class Period>
+  static constexpr Duration saturated(const std::chrono::duration<Rep, Period>& time) {
+    const double ns = std::chrono::duration<double, std::nano>{time}.count();
+    return ns >= 9.2e18 ? Duration::max() : ns <= -9.2e18 ? -Duration::max() : Duration{time};
+  }
+
+  Duration time_{};
+};
+
+/// For an option that is never negative. A field cannot saturate, and the max() of a coarser unit,
+/// such as std::chrono::hours::max(), arrives there as -1 of that unit. Returns Duration::max() then.
+[[nodiscard]] constexpr Duration unwrapped(Duration option) {
+  using namespace std::chrono;
+  const bool is_max = option == microseconds{-1} || option == milliseconds{-1} ||
+                      option == seconds{-1} || option == minutes{-1} || option == hours{-1} ||
+                      option == days{-1} || option == weeks{-1} || option == years{-1};
+  return is_max ? Duration::max() : option;
 }
 
 /// A time of the calendar. Unlike a TimePoint it may be stored, and it may jump.

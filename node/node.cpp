@@ -511,7 +511,7 @@ control::DrainReply Node::leave() {
   return core_->departure().value_or(control::DrainReply{.node = id().name});
 }
 
-base::Result<void> Node::wait_until_ready(base::Duration timeout) {
+base::Result<void> Node::wait_until_ready(base::WaitTime timeout) {
   if (auto started = start(); !started.ok()) {
     return started;
   }
@@ -521,7 +521,7 @@ base::Result<void> Node::wait_until_ready(base::Duration timeout) {
   return {};
 }
 
-bool Node::wait_for_nodes(std::size_t count, base::Duration timeout) {
+bool Node::wait_for_nodes(std::size_t count, base::WaitTime timeout) {
   return start().ok() && core_->wait_for_nodes(count, timeout);
 }
 

@@ -110,10 +110,10 @@ class Node : public actors::Names {
   /// it), or 69 or 78 if the node could not start (it prints the error).
   int run();
   /// Waits until the node has joined a cluster.
-  base::Result<void> wait_until_ready(base::Duration timeout);
+  base::Result<void> wait_until_ready(base::WaitTime timeout);
   /// Waits until the cluster has this many nodes, with this one. Returns false after `timeout`, or
   /// if this node cannot start.
-  bool wait_for_nodes(std::size_t count, base::Duration timeout);
+  bool wait_for_nodes(std::size_t count, base::WaitTime timeout);
   /// Hands over the names, leaves the cluster and stops all actors. Waits for at most
   /// `drain_timeout` and 15 s. No effect if the node has left or was not started.
   control::DrainReply leave();

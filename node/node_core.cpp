@@ -41,6 +41,9 @@ constexpr std::size_t witness_members_max = 3;
 /// More would not fit into a hello. The other types travel as maps by field name.
 constexpr std::size_t types_max = 16'384;
 
+/// A condition variable adds its timeout to the clock, and returns at once if that overflows.
+constexpr base::Duration thread_wait_max = std::chrono::years{100};
+
 std::vector<std::uint64_t> types_for_hello() {
   std::vector<std::uint64_t> types = actors::readable_types();
   types.insert(types.begin(), transport::exact_values_type);
@@ -583,12 +586,13 @@ void NodeCore::cut_departed(const base::NodeId& peer) {
 
 bool NodeCore::wait_ready(base::Duration timeout) {
   base::MutexLock lock{mutex_};
-  return changed_.wait_for(mutex_, timeout, [this]() TROUPE_REQUIRES(mutex_) { return ready_; });
+  return changed_.wait_for(mutex_, std::min(timeout, thread_wait_max),
+                           [this]() TROUPE_REQUIRES(mutex_) { return ready_; });
 }
 
 bool NodeCore::wait_for_nodes(std::size_t count, base::Duration timeout) {
   base::MutexLock lock{mutex_};
-  return changed_.wait_for(mutex_, timeout, [&]() TROUPE_REQUIRES(mutex_) {
+  return changed_.wait_for(mutex_, std::min(timeout, thread_wait_max), [&]() TROUPE_REQUIRES(mutex_) {
     const auto live = std::count_if(members_.begin(), members_.end(), registry::is_live);
     return static_cast<std::size_t>(live) >= count;
   });

@@ -354,9 +354,10 @@ template <class A>
 constexpr base::Duration stream_drain_time() {
   if constexpr (requires {
                   { A::stream_drain_time } -> std::convertible_to<base::Duration>;
-                  typename std::bool_constant<base::Duration{A::stream_drain_time}.count() == 0>;
+                  typename std::bool_constant<
+                      base::Duration(base::WaitTime{A::stream_drain_time}).count() == 0>;
                 }) {
-    return A::stream_drain_time;
+    return base::WaitTime{A::stream_drain_time};
   } else {
     return ActorType::stream_drain_time_default;
   }

@@ -23,7 +23,7 @@ base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, Spawn
   links_.parent.store(parent != nullptr ? parent->index() : ChildLinks::none,
                       std::memory_order_relaxed);
   set_exit_reason(ExitReason::stopped);
-  const auto timeout = options.stop_timeout / std::chrono::milliseconds{1};
+  const auto timeout = base::unwrapped(options.stop_timeout) / std::chrono::milliseconds{1};
   links_.stop_timeout_ms = static_cast<std::uint32_t>(
       std::clamp<std::int64_t>(timeout, 0, std::int64_t{Family::stop_timeout_never}));
   if (!options.name.empty() || options.on_exit || options.on_left || !options.keep_mailbox ||
@@ -40,7 +40,7 @@ base::ActorId ActorCell::begin_life(const ActorType& type, MakerPtr maker, Spawn
     }
     parts_->keep_mailbox = options.keep_mailbox;
     parts_->tasks_max = std::max(options.tasks_max, 1U);
-    parts_->idle_max = options.epoch != 0 ? std::max(options.idle, idle_min) : never;
+    parts_->idle_max = options.epoch != 0 ? std::max(base::unwrapped(options.idle), idle_min) : never;
   } else if (options.epoch != 0) {
     (void)parts();  // now, because cluster_name() reads its label on other threads
   }

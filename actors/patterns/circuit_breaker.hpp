@@ -63,7 +63,7 @@ class CircuitBreaker {
   /// breaker must outlive the call.
   template <class T, class M>
   [[nodiscard]] auto call(ActorRef<T> ref, M&& message,
-                          base::Duration timeout = ask_timeout_default)
+                          base::WaitTime timeout = ask_timeout_default)
       -> AwaitGuard<Task<AskResult<ReplyOf<std::remove_cvref_t<M>>>>, M> {
     return ask<T, std::remove_cvref_t<M>>(ref, std::forward<M>(message), timeout);
   }

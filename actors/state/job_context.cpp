@@ -65,7 +65,7 @@ detail::JobState* detail::state_of_job(const JobContext& job) {
   return job.state_.get();
 }
 
-RetryAfter::RetryAfter(base::Duration delay, std::string_view why)
+RetryAfter::RetryAfter(base::WaitTime delay, std::string_view why)
     : std::runtime_error(retry_after_text(delay, why)) {}
 
 std::optional<base::Duration> RetryAfter::delay_in(std::string_view reason) {

@@ -160,7 +160,7 @@ class JobContext {
 /// fields are rolled back, and no attempt is used. An ask fails with this text.
 class RetryAfter : public std::runtime_error {
  public:
-  explicit RetryAfter(base::Duration delay, std::string_view why = {});
+  explicit RetryAfter(base::WaitTime delay, std::string_view why = {});
 
   /// The delay, if the reason of a failure is the text of such an exception. It travels as a text,
   /// so that errors keep the fields that clients and stores know.

@@ -108,7 +108,7 @@ void Probe::watch(const actors::AnyRef& actor) {
   system_->run_until_idle();
 }
 
-actors::Terminated Probe::expect_terminated(const actors::AnyRef& actor, base::Duration within) {
+actors::Terminated Probe::expect_terminated(const actors::AnyRef& actor, base::WaitTime within) {
   const base::TimePoint end = base::later(system_->now(), within);
   system_->run_until_idle();
   while (record_->endings.empty() && system_->advance_to_next_timer(end)) {

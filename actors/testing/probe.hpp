@@ -29,7 +29,7 @@ class Probe {
   /// Returns the next message, which must be an M. Runs the actors first. If no message has come,
   /// advances the clock from timer to timer, by `within` at most.
   template <base::Message M>
-  M expect(base::Duration within = std::chrono::seconds{3}) {
+  M expect(base::WaitTime within = std::chrono::seconds{3}) {
     actors::Envelope envelope = next(M::troupe_message_name(), within);
     if (envelope->type == &actors::message_type<M>) {
       return std::move(envelope->as<M>());
@@ -68,7 +68,7 @@ class Probe {
   void watch(const actors::AnyRef& actor);
   /// Returns the next Terminated, which must be that of `actor`.
   actors::Terminated expect_terminated(const actors::AnyRef& actor,
-                                       base::Duration within = std::chrono::seconds{3});
+                                       base::WaitTime within = std::chrono::seconds{3});
 
   [[nodiscard]] std::size_t queued() const;
 

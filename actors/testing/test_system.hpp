@@ -81,7 +81,7 @@ class TestSystem {
   /// Asks, and runs until the result is there. Advances the clock as far as necessary.
   template <class T, base::Message M>
   actors::AskResult<actors::ReplyOf<M>> ask(const actors::ActorRef<T>& actor, M message,
-                                            base::Duration timeout = std::chrono::seconds{5}) {
+                                            base::WaitTime timeout = std::chrono::seconds{5}) {
     auto pending = actor.ask(std::move(message), timeout);
     run_until_idle();
     const base::TimePoint end = base::later(now(), timeout);

@@ -152,7 +152,7 @@ class ClientBatch {
   [[nodiscard]] std::default_sentinel_t end() const { return {}; }
 
   /// The next result. Empty if none comes within `timeout`, or if is_over().
-  [[nodiscard]] std::optional<Result> poll(base::Duration timeout) {
+  [[nodiscard]] std::optional<Result> poll(base::WaitTime timeout) {
     const auto stored = link_->next(timeout);
     if (!stored) {
       return std::nullopt;

@@ -39,14 +39,14 @@ class ClientRef {
   /// provided that it has not begun, is idempotent, or has `once`.
   template <class M>
   ClientAsk<actors::ReplyOf<M>> ask(const M& message,
-                                    std::optional<base::Duration> timeout = {}) const {
+                                    std::optional<base::WaitTime> timeout = {}) const {
     return {session_.connection, request_for(message, timeout)};
   }
 
   /// Like ask(), but the result comes as soon as the message is in the actor's mailbox. While that
   /// is full, the message is offered again until the timeout.
   template <class M>
-  ClientAsk<void> send(const M& message, std::optional<base::Duration> timeout = {}) const {
+  ClientAsk<void> send(const M& message, std::optional<base::WaitTime> timeout = {}) const {
     clients::Request request = request_for(message, timeout);
     request.wants_receipt = true;
     return {session_.connection, std::move(request)};
@@ -57,7 +57,7 @@ class ClientRef {
  private:
   template <class M>
   [[nodiscard]] clients::Request request_for(const M& message,
-                                             std::optional<base::Duration> timeout) const {
+                                             std::optional<base::WaitTime> timeout) const {
     clients::check_receiver<T, M>();
     clients::Request request = clients::request_of(
         name_, message, timeout.value_or(session_.timeout),

@@ -26,7 +26,7 @@ class ClientStream {
   /// Blocks for the next item. The result is empty at the end of the stream. After `timeout` it is
   /// may_have_run (expired), and the stream goes on.
   [[nodiscard]] actors::AskResult<std::optional<T>> next(
-      base::Duration timeout = base::Duration::max()) {
+      base::WaitTime timeout = base::Duration::max()) {
     const auto read = link_->next(timeout);
     if (!read.ok()) {
       return read.error();

@@ -197,7 +197,7 @@ void ProcessWorker::await_ready() {
 void ProcessWorker::end_process() {
   if (process_ && process_->is_ready) {
     process_->channel.end_sending();
-    (void)process_->child->wait(base::later(now(), setup_->options.stop_timeout));
+    (void)process_->child->wait(base::later(now(), base::unwrapped(setup_->options.stop_timeout)));
   }
   process_.reset();
 }

@@ -156,8 +156,8 @@ void Cluster::run_for(base::Duration time) {
   (void)run_until([] { return false; }, time);
 }
 
-bool Cluster::run_until(const std::function<bool()>& condition, base::Duration limit) {
-  const base::TimePoint end = world_->now() + limit;
+bool Cluster::run_until(const std::function<bool()>& condition, base::WaitTime limit) {
+  const base::TimePoint end = base::later(world_->now(), limit);
   while (!condition()) {
     if (world_->now() >= end) {
       return false;

@@ -71,13 +71,14 @@ class Cluster {
 
   void run_for(base::Duration time);
   /// Runs until the condition is true. Returns false after `limit`.
-  bool run_until(const std::function<bool()>& condition, base::Duration limit);
+  bool run_until(const std::function<bool()>& condition, base::WaitTime limit);
   /// Asks, and runs until the result is there.
   template <class T, base::Message M>
   actors::AskResult<actors::ReplyOf<M>> ask(const actors::ActorRef<T>& actor, M message,
-                                            base::Duration timeout = std::chrono::seconds{5}) {
+                                            base::WaitTime timeout = std::chrono::seconds{5}) {
     auto asked = actor.ask(std::move(message), timeout);
-    if (!run_until([&] { return asked.is_ready(); }, timeout + std::chrono::seconds{1})) {
+    const auto is_ready = [&] { return asked.is_ready(); };
+    if (!run_until(is_ready, timeout) && !run_until(is_ready, std::chrono::seconds{1})) {
       fail("an ask has not ended by its deadline");
     }
     return asked.get();
