@@ -6,7 +6,9 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/activation_sink.hpp"
+#include "actors/cell/behaviour.hpp"
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/durable/name_orders.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
@@ -87,7 +89,16 @@ void Actor::stop() {
   cell_->request_stop();
 }
 void Actor::stop(const AnyRef& actor) {
+  const MessageSink::Reached reached =
+      actor ? actor.route()->reached(actor.id()) : MessageSink::Reached{};
   system().stop(actor);
+  if (reached.sink != nullptr && reached.sink->local_cell() == nullptr &&
+      cell_->system().observer().is_new_mistake(cell_->type().name, "remote stop")) {
+    base::log(base::LogLevel::warn, "actors",
+              "stop() in '{}' does nothing, because the other actor is on another node: give "
+              "stop() its name, or tell it a message whose handler calls stop()",
+              name());
+  }
 }
 void Actor::watch(const AnyRef& actor) {
   if (cell_->type().terminated == nullptr) {
@@ -104,6 +115,14 @@ void Actor::cancel(TimerId timer) {
 
 void Actor::become_any(std::unique_ptr<BehaviourBase> behaviour) {
   cell_->parts().use_interceptor(*cell_).set_behaviour(std::move(behaviour));
+}
+void detail::warn_of_unused_notice_handler(ActorCell& cell, std::string_view behaviour) {
+  if (cell.system().observer().is_new_mistake(behaviour, "notice handler")) {
+    base::log(base::LogLevel::warn, "actors",
+              "the behaviour {} has a handler for Terminated or ReceiveTimeout, which Troupe never "
+              "calls: handle these in {} itself",
+              behaviour, cell.type().name);
+  }
 }
 void Actor::unbecome() {
   become_any(nullptr);

@@ -148,7 +148,7 @@ struct ActorType {
 ///                                  refuse, an AskResult<R> passes on another ask's result.
 ///                                  Its not_run becomes may_have_run, because this handler has run
 ///   Task<R> on(M)                  a coroutine, which may co_await. Other messages wait for its
-///                                  end, unless the class has
+///                                  end, unless the class has a public
 ///                                  `static constexpr bool reentrant = true`
 ///   void on(const M&, ReplyTo<R>)  replies later, or forwards the request; also as a coroutine:
 ///                                  Task<> on(M, ReplyTo<R>)
@@ -272,9 +272,10 @@ class Actor {
   /// ActorSystem::spawn(), and with `closed` if this actor is ending.
   template <class A, class... Args>
   base::Result<ActorRef<A>> spawn(SpawnOptions options, Args... args);
-  /// Ends this actor after the current handler. If that handler throws, the actor has failed.
+  /// Ends this actor when the current handler returns, or a coroutine next waits in co_await. If the
+  /// handler throws before that, the actor has failed.
   void stop();
-  /// Stops a child, or any other actor of this process.
+  /// Stops a child, or any other actor of this process, before the messages in its mailbox.
   void stop(const AnyRef& actor);
 
   /// Sends this actor one Terminated when `actor` ends. The notice also comes if the actor has

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/cell/turn_clock.hpp"
 #include "actors/pool/pool.hpp"
 #include "actors/scheduler/own_thread.hpp"
@@ -75,6 +76,13 @@ base::Result<AnyRef> ActorSystem::spawn_any(const ActorType& type, MakerPtr make
   if (parent != nullptr) {
     if (!parent->is_running()) {
       return base::Error{base::Errc::closed, "the actor that spawns is ending"};
+    }
+    if (type.state != nullptr && !options.name.empty() && options.store == nullptr &&
+        core_.observer().is_new_mistake(type.name, "named child")) {
+      base::log(base::LogLevel::warn, "actors",
+                "nothing of the child '{}' is stored, although {} has TROUPE_STATE: the name of a "
+                "child is only a label. To store it, host() the name, and find() or start() it",
+                options.name, type.name);
     }
     parent->family().collect();
     TurnClock::charge();

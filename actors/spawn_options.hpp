@@ -30,7 +30,8 @@ using LeftHook = std::function<void(Envelope&& message)>;
 /// How to start an actor. Each field has an initialiser, so that `-Wextra` accepts options that
 /// name only some fields.
 struct SpawnOptions {
-  /// The name in logs. In a node, it is also the name in the cluster.
+  /// The name in logs. With Node::spawn(), it is also the name in the cluster. That of an actor's
+  /// child is only a label: find() does not reach it, and its state is not stored.
   std::string name{};
   /// How many messages the mailbox holds, from 1 to 2^30. Values outside are moved to the nearest
   /// bound. MailboxPolicy explains this and the next three fields.

@@ -31,7 +31,7 @@ troupe_module(node
     watch/busy_sampler.hpp watch/load_book.hpp watch/merging.hpp
     watch/node_watch.hpp watch/queues.hpp watch/topic_clients.hpp
     watch/topic_listener.hpp watch/topic_ring.hpp watch/watch_actor.hpp
-    work_protocol.hpp control/pool_why.hpp watch/job_watch.hpp
+    work_protocol.hpp control/pool_why.hpp control/stash_why.hpp watch/job_watch.hpp
     work/awake_senders.hpp work/stored_senders.hpp work/work_actor.hpp work/work_findings.hpp
     batch_protocol.hpp batch/batch_actor.hpp batch/paged_log.hpp batch/submission.hpp
     batch/batch_window.hpp batch/pause_tally.hpp batch/paused_jobs.hpp batch/steer_paused_jobs.hpp batch/part_labels.hpp
@@ -83,7 +83,7 @@ troupe_module(node
     watch/node_watch.cpp watch/queues.cpp watch/topic_clients.cpp
     watch/topic_listener.cpp watch/topic_ring.cpp watch/watch_actor.cpp watch/span_exporter.cpp
     config/shared_flags.cpp
-    control/pool_why.cpp watch/job_watch.cpp
+    control/pool_why.cpp control/stash_why.cpp watch/job_watch.cpp
     work/awake_senders.cpp work/stored_senders.cpp work/work_actor.cpp work/work_findings.cpp
     work/work_id.cpp work/work_selection.cpp
     batch/batch_actor.cpp batch/paged_log.cpp batch/submission.cpp

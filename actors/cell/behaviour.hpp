@@ -12,8 +12,8 @@ namespace troupe::actors {
 /// A second set of handlers for an actor of class A, in use between become() and unbecome().
 ///
 /// A behaviour lists some messages of A's protocol in its own `using Protocol`, and handles them in
-/// functions `on`. The actor still handles the others. A behaviour that is a class inside of A can
-/// use A's private members through actor().
+/// functions `on`. The actor still handles the others, and all notices such as Terminated. A
+/// behaviour that is a class inside of A can use A's private members through actor().
 ///
 ///   class Door : public Actor {
 ///    public:
@@ -56,6 +56,11 @@ class BehaviourOf final : public BehaviourBase {
   B behaviour_;
 };
 
+/// The braces keep a handler that is a template out.
+template <class B, class Notice>
+concept HasNoticeHandler = requires(B& behaviour, const Notice& notice) { behaviour.on({notice}); };
+void warn_of_unused_notice_handler(ActorCell& cell, std::string_view behaviour);
+
 }  // namespace detail
 
 template <class B, class... Args>
@@ -63,6 +68,10 @@ void Actor::become(typename B::ActorClass& actor, Args&&... args) {
   static_assert(ProtocolOf<B>::template is_part_of<ProtocolOf<typename B::ActorClass>>,
                 "a behaviour's Protocol must be a part of its actor's");
   TROUPE_CHECK(&actor == this, "an actor changes its own behaviour only");
+  if constexpr (detail::HasNoticeHandler<B, Terminated> ||
+                detail::HasNoticeHandler<B, ReceiveTimeout>) {
+    detail::warn_of_unused_notice_handler(*cell_, Names::class_name<B>());
+  }
   become_any(std::make_unique<detail::BehaviourOf<B>>(actor, std::forward<Args>(args)...));
 }
 

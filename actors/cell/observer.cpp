@@ -129,6 +129,11 @@ void Observer::note_handler(KindId kind, std::uint32_t message_type, base::Durat
   figures_[kind].handlers[message_type].add(time, weight);
 }
 
+bool Observer::is_new_mistake(std::string_view of_class, std::string_view mistake) {
+  const base::MutexLock lock{mutex_};
+  return mistakes_.emplace(of_class, mistake).second;
+}
+
 void Observer::note_busy(KindId kind, base::Duration time) {
   const base::MutexLock lock{mutex_};
   figures_[kind].busy += time;

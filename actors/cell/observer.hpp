@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -80,6 +81,9 @@ class Observer {
   [[nodiscard]] std::string pool_of(base::ActorId actor) const;
   /// In the cell's turn: the name of its pool, or else its label.
   [[nodiscard]] std::string label_of(const ActorCell& cell) const;
+  /// Whether a class makes this mistake for the first time, so that it is worth a warning. Both
+  /// texts live forever.
+  [[nodiscard]] bool is_new_mistake(std::string_view of_class, std::string_view mistake);
 
  private:
   [[nodiscard]] const ActorCell* cell_of(base::ActorId actor) const;
@@ -96,6 +100,7 @@ class Observer {
   std::map<base::ActorId, std::string> crews_ TROUPE_GUARDED_BY(crews_mutex_);
   mutable base::Mutex mutex_;
   FiguresByKind figures_ TROUPE_GUARDED_BY(mutex_);
+  std::set<std::pair<std::string_view, std::string_view>> mistakes_ TROUPE_GUARDED_BY(mutex_);
 };
 
 /// Writes a warning to the log, with the id and the attempt of the job unless that is null.

@@ -489,6 +489,29 @@ Task<control::WhyReply> ControlActor::add_own_work(control::WhyReply reply) {
   co_return co_await std::move(adding);
 }
 
+Task<Stashed> ControlActor::on(const CountStashed& message) {
+  return count_stashed(system(), core_->crews().actor_of(message.pool));
+}
+
+Task<control::WhyReply> ControlActor::add_stash(control::WhyReply reply) {
+  // The asker waits for figures_timeout, and a silent node must not use that up.
+  constexpr base::Duration crews_timeout = std::chrono::milliseconds{300};
+  const bool has_crews = reply.type == "Pool" && !reply.where.kind.empty();
+  Stashed sum;
+  if (has_crews && reply.state != "idle" && !system().core().has_members_before_0_4()) {
+    auto asking = ask_all(CountStashed{reply.where.name}, crews_timeout);
+    const auto told = co_await std::move(asking);
+    for (const auto& crew : told) {
+      sum.add(crew.value_or({}));
+    }
+  } else if (reply.held_ms < 0 && reply.own_thread_ms < 0) {
+    auto counting = count_stashed(system(), {reply.where.actor});
+    sum = co_await std::move(counting);
+  }
+  conclude_from_stash(reply, sum);
+  co_return reply;
+}
+
 Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
   if (message.is_gone) {
     auto told = explain_end(*core_, message.name);
@@ -521,7 +544,9 @@ Task<control::WhyReply> ControlActor::explain_one(control::Why message) {
     control::WhyReply reply = co_await std::move(explained);
     auto counted = add_pool_messages(system(), std::move(reply));
     reply = co_await std::move(counted);
-    auto completed = add_own_work(std::move(reply));
+    auto with_work = add_own_work(std::move(reply));
+    reply = co_await std::move(with_work);
+    auto completed = add_stash(std::move(reply));
     co_return co_await std::move(completed);
   }
   if (message.where.actor == 0) {

@@ -11,6 +11,7 @@
 #include "base/clock.hpp"
 #include "base/wire/message.hpp"
 #include "node/batch/batch_fences.hpp"
+#include "node/control/stash_why.hpp"
 #include "node/control_protocol.hpp"
 #include "node/hosting/hosting.hpp"
 #include "node/hosting/job_queue.hpp"
@@ -48,7 +49,8 @@ class ControlActor final : public actors::Actor {
                        control::WorkLoad, control::RunningJobs, control::ListWork,
                        control::ShowWork, control::RetryWork, control::CancelWork, ScanWork,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
-                       CountJobs, control::ListBatches, control::ReportDeath, control::ListEndedJobs,
+                       CountJobs, CountStashed,
+                       control::ListBatches, control::ReportDeath, control::ListEndedJobs,
                        control::OutlineWork, control::SteerPool, AwaitRules, control::ListSchedules, FenceBatches,
                        AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames>;
   /// It answers other requests while it waits for other nodes.
@@ -86,6 +88,7 @@ class ControlActor final : public actors::Actor {
   actors::Task<control::PoolSteered> on(control::SteerPool message);
   actors::Task<bool> on(AwaitRules message);
   base::Result<Crew> on(const FindCrew& message);
+  actors::Task<Stashed> on(const CountStashed& message);
   JobCount on(const CountJobs& message) { return count_jobs(system(), message); }
   void on(const AskNames& message, actors::ReplyTo<registry::StoreAnswer> reply);
   void on(const FenceBatches& message);
@@ -131,6 +134,7 @@ class ControlActor final : public actors::Actor {
   actors::Task<control::WhyReply> explain_with_jobs(control::Why message);
   /// Adds the deliveries and reminders of the explained name, if it can have any.
   actors::Task<control::WhyReply> add_own_work(control::WhyReply reply);
+  actors::Task<control::WhyReply> add_stash(control::WhyReply reply);
   /// Answers a Why without its chain.
   actors::Task<control::WhyReply> explain_one(control::Why message);
   /// Asks all nodes how the last actor with this name ended. Empty if none knows.

@@ -69,6 +69,10 @@ class Crews {
   /// that its workers have not finished.
   void cut_off(const std::function<void(const std::string& crew, std::uint32_t messages)>& report);
   [[nodiscard]] bool has(const std::string& pool) const { return crews_.contains(pool); }
+  /// 0 if the pool has no crew here.
+  [[nodiscard]] base::ActorId actor_of(const std::string& pool) const {
+    return has(pool) ? crews_.at(pool).crew.ref.id() : base::ActorId{};
+  }
   /// Whether a crew still runs.
   [[nodiscard]] bool is_busy() const;
 

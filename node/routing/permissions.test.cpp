@@ -39,7 +39,8 @@ TEST(Permissions, CoverEveryMessageOfTheControlService) {
         message == "FindCrew" || message == "AskNames" || message == "WorkElsewhere" ||
         message == "PassMessages" || message == "HoldMessages" || message == "EndActivation" ||
         message == "NameMessage" || message == "SyncNames" || message == "ScanWork" ||
-        message == "CountJobs" || message == "AwaitRules" || message == "FenceBatches";
+        message == "CountJobs" || message == "AwaitRules" || message == "FenceBatches" ||
+        message == "CountStashed";
     EXPECT_EQ(table.contains(message), !is_between_nodes) << message;
   }
 }

@@ -30,6 +30,7 @@ class Stash {
   void unstash_all() { next_ = messages_.size(); }
   [[nodiscard]] bool is_empty() const { return messages_.empty(); }
   [[nodiscard]] bool has_next() const { return next_ != 0; }
+  [[nodiscard]] const MessageBlock& front() const { return *messages_.front(); }
   [[nodiscard]] Envelope take_next();
   [[nodiscard]] std::deque<Envelope> take_all();
 
