@@ -57,6 +57,7 @@ nav:
   - Understand:
       - Guarantees: guarantees.md
       - Failure model: failure-model.md
+      - Differences: differences.md
       - coming-from.md
   - Operate:
       - Deploy: deploy.md

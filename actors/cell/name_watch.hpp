@@ -8,8 +8,8 @@
 namespace troupe::actors {
 
 /// A watch on its way to the actor of a name. It is a request, so that it keeps its place among the
-/// watcher's messages (G8). Unlike those it starts no actor, passes the mailbox, and is never a dead
-/// letter. The reply is the actor that is watched from then on, or empty if none runs.
+/// watcher's messages (G8). Unlike those it starts no actor, passes the mailbox, and is never a
+/// dead letter. The reply is the actor that is watched from then on, or empty if none runs.
 struct TroupeNameWatch {
   using Reply = AnyRef;
   // The watcher. It is no reference, because names read this message under their locks.
@@ -26,7 +26,8 @@ struct TroupeNameWatch {
 }
 [[nodiscard]] bool is_watch_awaiting_start(MessageBlock& message);
 
-/// Makes the sender a watcher of `holder`, which is a local actor or empty, and replies. Thread-safe.
+/// Makes the sender a watcher of `holder`, which is a local actor or empty, and replies.
+/// Thread-safe.
 void answer_name_watch(Envelope watch, const AnyRef& holder);
 
 }  // namespace troupe::actors

@@ -12,6 +12,7 @@
 #include "cluster-tests/all-features/orders.hpp"
 #include "cluster-tests/all-features/serials.hpp"
 #include "cluster-tests/all-features/tabs.hpp"
+#include "cluster-tests/all-features/visits.hpp"
 
 namespace troupe::all_features {
 
@@ -180,6 +181,7 @@ void host_application(node::Node& node, History& history) {
   host_mishaps(node, history, account);
   host_mills(node, history, account);
   host_tabs(node, history, account);
+  host_visits(node, history, account);
   host_chimes(node, history, account);
   node.host<Firm>("firm", {.strategy = actors::Strategy::one_for_all});
   node.host<Lamp>("lamp/*", {}, std::ref(history));

@@ -42,6 +42,7 @@ class Audit {
     check_orders();
     check_errands();
     check_tabs();
+    check_visits();
     check_chimes();
     check_films();
     check_lost_freelancers();
@@ -241,6 +242,15 @@ class Audit {
                  count("charge_returned", tab->id) == opened - taken,
              "a delivery that an erasure cuts off ends with one true notice", *tab);
       expect(count("charged", tab->id) == taken, "an erasure wipes no later delivery", *tab);
+    }
+  }
+
+  void check_visits() {
+    for (const Event* visit : all("visit")) {
+      const std::size_t ends = count("visitor_left", visit->id);
+      const int notices = std::stoi(visit->text);
+      expect(ends == 1 || !options_.is_gentle, "self() outlasts a sleep and a move", *visit);
+      expect(notices == 1 || (notices == 0 && ends == 0), "a watch gives one notice", *visit);
     }
   }
 

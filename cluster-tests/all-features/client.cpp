@@ -14,6 +14,7 @@
 #include "cluster-tests/all-features/orders.hpp"
 #include "cluster-tests/all-features/serials.hpp"
 #include "cluster-tests/all-features/tabs.hpp"
+#include "cluster-tests/all-features/visits.hpp"
 
 namespace troupe::all_features {
 
@@ -410,6 +411,7 @@ void spawn_client(node::Node& node, History& history, ClientOptions options) {
       .value();
   spawn_collector(node, history, options);
   spawn_producer(node, history, options);
+  spawn_usher(node, history);
   spawn_lookout(node, history);
 }
 

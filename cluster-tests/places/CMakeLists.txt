@@ -1,6 +1,8 @@
 # The tables of location transparency; see README.md.
-set(tables behaviours.test.cpp trees.test.cpp values.test.cpp)
-file(GLOB tables RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${tables})
-if(tables)
-  troupe_tests(places-tests SOURCES ${tables} LINKS cluster_harness troupe::client)
-endif()
+troupe_tests(places-tests
+  SOURCES stage.cpp asks.test.cpp lives.test.cpp patterns.test.cpp references.test.cpp
+          stashes.test.cpp timers.test.cpp watches.test.cpp clients.test.cpp differences.test.cpp
+          trees.test.cpp values.test.cpp
+  LINKS cluster_harness troupe::client)
+target_compile_definitions(places-tests PRIVATE
+  TROUPE_DIFFERENCES_PAGE="${PROJECT_SOURCE_DIR}/docs/differences.md")

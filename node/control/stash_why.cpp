@@ -24,7 +24,8 @@ StashView view_of_stash(actors::ActorCell& cell) {
   StashView view;
   if (cell.type().passes_jobs_on) {
     view.workers = cell.children();
-  } else if (const auto& stash = cell.parts().stash; stash && !stash->is_empty() && !stash->has_next()) {
+  } else if (const auto& stash = cell.parts().stash;
+             stash && !stash->is_empty() && !stash->has_next()) {
     view.stashed = {stash->size(), actors::content_name(stash->front())};
   }
   return view;
@@ -69,10 +70,12 @@ void conclude_from_stash(control::WhyReply& reply, const Stashed& stashed) {
     return;
   }
   const std::string text = fmt::format(
-      is_pool(reply) ? fmt::runtime("messages in the stash of its workers: {}, such as {}; a worker "
-                                    "gets no other message of the pool until it calls unstash_all()")
-                     : fmt::runtime("messages in its stash: {}, the oldest is {}; they wait for "
-                                    "unstash_all(), and a stashed delivery holds back its sender's later ones"),
+      is_pool(reply)
+          ? fmt::runtime("messages in the stash of its workers: {}, such as {}; a worker "
+                         "gets no other message of the pool until it calls unstash_all()")
+          : fmt::runtime(
+                "messages in its stash: {}, the oldest is {}; they wait for "
+                "unstash_all(), and a stashed delivery holds back its sender's later ones"),
       stashed.messages, stashed.oldest);
   const bool is_cause = reply.state == "idle" || reply.state == "working";
   reply.verdict = is_cause ? text : reply.verdict + "; " + text;

@@ -78,7 +78,7 @@ void WatchLookups::send(std::uint64_t number) {
   // It has no deadline, because a slow link is no end of the actor.
   send_request(name, std::move(request), base::Duration::max(),
                [self = self_, resolver, number](Envelope&& reply) {
-report_found(self, found_in(reply, number, resolver));
+                 report_found(self, found_in(reply, number, resolver));
                });
 }
 

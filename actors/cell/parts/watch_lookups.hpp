@@ -13,8 +13,8 @@ namespace troupe::actors {
 
 /// The watches of one actor that are on their way to a name; see TroupeNameWatch.
 ///
-/// Belongs to the actor's turn. Lives as long as the actor. Each lookup ends with one Result, unless
-/// it is cancelled.
+/// Belongs to the actor's turn. Lives as long as the actor. Each lookup ends with one Result,
+/// unless it is cancelled.
 class WatchLookups {
  public:
   struct Lookup {

@@ -1,0 +1,181 @@
+#include <gtest/gtest.h>
+
+#include "cluster-tests/places/stage.hpp"
+
+namespace troupe::places {
+namespace {
+
+using namespace std::chrono_literals;
+
+TEST(TimersAnywhere, FireOnce) {
+  check({"tick"}, [](Stage& s) { s.in(s.other, [](Puppet& p) { p.after(100ms, Say{"tick"}); }); });
+}
+
+TEST(TimersAnywhere, RepeatUntilCancelled) {
+  check({"tick tick tick"}, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) { p.timer = p.every(200ms, Say{"tick"}); });
+    s.run(700ms);
+    s.in(s.other, [](Puppet& p) { p.cancel(p.timer); });
+  });
+}
+
+TEST(TimersAnywhere, DropTheQueuedMessageWhenCancelled) {
+  check({"", anywhere, {{anywhere, "tick", differs::cancel_keeps_tick}}}, [](Stage& s) {
+    s.tell(s.other, s.awaiting([](Puppet& p) -> actors::Task<> {
+      p.timer = p.after(10ms, Say{"tick"});
+      co_await Puppet::delay(50ms);
+      p.cancel(p.timer);
+    }));
+  });
+}
+
+TEST(TimersAnywhere, EndWithARestart) {
+  check({""}, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) { p.every(300ms, Say{"tick"}); });
+    s.tell(s.other, s.step(crash));
+  });
+}
+
+TEST(TimersAnywhere, EndWithAStop) {
+  check({""}, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) {
+      p.every(300ms, Say{"tick"});
+      p.stop();
+    });
+  });
+}
+
+TEST(TimersAnywhere, GiveTheNextActivationNoTick) {
+  check({""}, [](Stage& s) {
+    s.tell(s.other, s.awaiting([](Puppet& p) -> actors::Task<> {
+      p.every(30ms, Say{"every"});
+      p.after(30ms, Say{"after"});
+      co_await Puppet::delay(50ms);
+      p.stop();
+    }));
+  });
+}
+
+TEST(TimersAnywhere, GiveTheNextObjectNoTick) {
+  check({"mail"}, [](Stage& s) {
+    s.tell(s.other, s.awaiting([](Puppet& p) -> actors::Task<> {
+      p.every(30ms, Say{"every"});
+      p.after(30ms, Say{"after"});
+      co_await Puppet::delay(50ms);
+      crash(p);
+    }));
+    s.tell(s.other, Say{"mail"});
+  });
+}
+
+TEST(TimersAnywhere, QueueOneMessageEach) {
+  check({"one two"}, [](Stage& s) {
+    s.tell(s.other, s.awaiting([](Puppet& p) -> actors::Task<> {
+      const auto one = p.every(20ms, Say{"one"});
+      const auto two = p.every(30ms, Say{"two"});
+      co_await Puppet::delay(200ms);
+      p.cancel(one);
+      p.cancel(two);
+    }));
+  });
+}
+
+TEST(TimersAnywhere, GoOnAfterAMailboxHasDroppedTheirMessage) {
+  const Row row{"mail tick",
+                actor,
+                {},
+                {.mailbox_messages_max = 1, .overflow = actors::Overflow::drop_oldest}};
+  check(row, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) { p.every(500ms, Say{"tick"}); });
+    s.tell(s.other, s.nap(700ms));
+    s.run(600ms);
+    s.tell(s.other, Say{"mail"});
+  });
+}
+
+TEST(TimersAnywhere, KeepTheOrderOfEqualZeroAndNegativeDelays) {
+  check({"past now 1 2 3"}, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) {
+      for (const char* word : {"1", "2", "3"}) {
+        p.after(10ms, Say{word});
+      }
+      p.after(0ms, Say{"now"});
+      p.after(-1s, Say{"past"});
+    });
+  });
+}
+
+TEST(TimersAnywhere, TakeAHugeDurationAsNever) {
+  check({"within ok"}, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) {
+      p.after(base::Duration::max(), Say{"ns"});
+      p.after(std::chrono::seconds::max(), Say{"s"});
+      p.after(std::chrono::years{400}, Say{"years"});
+      p.every(std::chrono::hours::max(), Say{"hours"});
+    });
+    (void)s.other.tell_within(std::chrono::minutes::max(), Say{"within"});
+    s.note_end(s.other.ask(s.nap(10ms), std::chrono::milliseconds::max()));
+    s.tell(s.other, s.awaiting([](Puppet& p) -> actors::Task<> {
+      co_await Puppet::delay(std::chrono::seconds::max());
+      p.note("woken");
+    }));
+  });
+}
+
+TEST(TimersAnywhere, TakeAHugeIdleTimeAsNever) {
+  check({"", awake, {}, {.idle = -1h}}, [](Stage& s) {
+    // The option is what a field makes of hours::max(), whose overflow a sanitizer would report.
+    s.on_stop = s.saying("sleeps");
+    s.in(s.other, nothing);
+    s.let_sleep();
+  });
+}
+
+TEST(TimersAnywhere, OutliveABecome) {
+  check({"masked:tick"}, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) {
+      p.after(50ms, Say{"tick"});
+      p.become<Masked>(p);
+    });
+  });
+}
+
+TEST(TimersAnywhere, ReportIdlenessOnceUntilTurnedOff) {
+  check({"idle mail idle"}, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) { p.set_receive_timeout(200ms); });
+    s.run(600ms);
+    s.tell(s.other, Say{"mail"});
+    s.run(600ms);
+    s.in(s.other, [](Puppet& p) { p.set_receive_timeout(0s); });
+  });
+}
+
+TEST(TimersAnywhere, NeverFireFromOnStop) {
+  check({""}, [](Stage& s) {
+    s.on_stop = [](Puppet& p) { p.after(200ms, Say{"tick"}); };
+    s.in(s.other, quit);
+  });
+}
+
+TEST(TimersAnywhere, SurviveAFullMailbox) {
+  const Row row{"mail tick",
+                actor,
+                {{spawned | singleton, "mail", differs::tick_needs_room}},
+                {.mailbox_messages_max = 1}};
+  check(row, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) { p.after(200ms, Say{"tick"}); });
+    s.tell(s.other, s.nap(300ms));
+    s.run();
+    s.tell(s.other, Say{"mail"});
+  });
+}
+
+TEST(TimersAnywhere, KeepTheirActorAwake) {
+  check({"tick"}, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) { p.after(Stage::idle + 1s, Say{"tick"}); });
+    s.let_sleep();
+  });
+}
+
+}  // namespace
+}  // namespace troupe::places
