@@ -57,7 +57,7 @@ actors::Member public_member(const registry::Member& member) {
   actors::Member shown{member.id.name, std::string{registry::to_string(member.state)}, member.labels};
   shown.labels.erase(registry::weight_label);
   shown.labels.erase(registry::lists_label);
-  shown.labels.erase(registry::subtrees_label);
+  shown.labels.erase(registry::release_0_4_label);
   return shown;
 }
 
@@ -190,7 +190,7 @@ registry::Self NodeCore::self() const {
   std::map<std::string, std::string> labels = config_.labels;
   labels[registry::weight_label] = std::to_string(config_.weight);
   labels[registry::lists_label] = "1";
-  labels[registry::subtrees_label] = "1";
+  labels[registry::release_0_4_label] = "1";
   return {id(), transport_.address(), std::move(labels), std::move(hosts), own_store_};
 }
 

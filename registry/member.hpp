@@ -46,8 +46,9 @@ struct Member {
 inline constexpr const char* weight_label = "troupe/weight";
 /// A node with this label knows waiting lists, and the jobs that pause outside of a batch's outbox.
 inline constexpr const char* lists_label = "troupe/lists";
-/// A node with this label keeps its messages through a long handover, and restarts subtrees.
-inline constexpr const char* subtrees_label = "troupe/subtrees";
+/// A node with this label has 0.4.0 or later. It keeps its messages through a long handover,
+/// restarts subtrees, and reads references that have both a number and a name.
+inline constexpr const char* release_0_4_label = "troupe/0.4";
 inline constexpr std::uint32_t weight_max = 100;
 /// From 1 to weight_max. 0 for a node that knows neither weights nor moves by load.
 [[nodiscard]] std::uint32_t weight_of(const Member& member);

@@ -295,6 +295,8 @@ void Hosting::on_members(const std::vector<registry::Member>& members) {
       std::ranges::all_of(members, [](const registry::Member& member) {
         return registry::is_dead(member) || member.labels.contains(registry::lists_label);
       }));
+  parts_.system.core().set_has_members_before_0_4(
+      !registry::is_label_of_all(members, registry::release_0_4_label));
   parts_.loop.post([this] { orders_.resume(); });
 }
 

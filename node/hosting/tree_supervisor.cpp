@@ -74,7 +74,7 @@ bool TreeSupervisor::contains(const std::string& name) const {
 }
 
 void TreeSupervisor::on_members(const std::vector<registry::Member>& members) {
-  const bool do_all_know = registry::is_label_of_all(members, registry::subtrees_label);
+  const bool do_all_know = registry::is_label_of_all(members, registry::release_0_4_label);
   if (std::exchange(do_all_know_subtrees_, do_all_know) != do_all_know) {
     reconcile_soon();
   }
