@@ -144,7 +144,11 @@ base::Outcome Actor::stash_any(Envelope message, ReplyRight asker) {
   message->sender = cell_->sender();
   asker.move_into(*message);
   cell_->continue_trace(message);
+  MessageBlock& stashed = *message;
   if (cell_->parts().use_stash().add(message)) {
+    if (cell_->parts().rare().timers && !stashed.reply() && stashed.deadline == base::time_never) {
+      cell_->parts().use_timers(*cell_).mark_stashed(stashed);
+    }
     return base::Outcome::accepted;
   }
   cell_->system().reject(message, base::Outcome::mailbox_full);

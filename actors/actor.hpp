@@ -204,8 +204,8 @@ class Actor {
  protected:
   [[nodiscard]] ActorSystem& system() const;
   /// If this actor has a name in the cluster, the reference also reaches it after a sleep or a move,
-  /// but not after a stop. It equals neither find(name()) nor the self() of another activation:
-  /// compare `address().name` instead.
+  /// but not if this activation stops. It equals neither find(name()) nor the self() of another
+  /// activation: compare `address().name` instead.
   [[nodiscard]] AnyRef self() const;
   template <class A>
   [[nodiscard]] ActorRef<A> self_as() const {

@@ -383,8 +383,7 @@ void ActorCell::blame(std::uint32_t message_type) {
     if (may_be_late && shed(message)) [[unlikely]] {
       return;
     }
-  } else if (block.control != 0 && !take_from_timer(block)) [[unlikely]] {
-    make_dead_letter(message, base::Outcome::stopped, "a restart has ended its timer");
+  } else if (block.control != 0 && handle_tick(message)) [[unlikely]] {
     return;
   }
   if (const ReplyAddress asker = block.reply();
@@ -403,6 +402,25 @@ void ActorCell::blame(std::uint32_t message_type) {
       act_on_user_code();
     }
   }
+}
+
+/// Returns false if the message is not from a timer of this actor.
+bool ActorCell::handle_tick(MessageInHand& message) {
+  const ActorTimers::Source source = ActorTimers::source_of(*message);
+  const std::uint64_t number = ActorTimers::take_number(*message);
+  if (number == 0) {
+    return false;
+  }
+  if (!parts().use_timers(*this).note_taken(number)) {
+    make_dead_letter(message, base::Outcome::stopped, "a restart has ended its timer");
+    return true;
+  }
+  parts_->use_timers(*this).set_in_hand({number, source});
+  handle_message(message);
+  if (parts_) {  // else the actor has ended
+    parts_->use_timers(*this).set_in_hand({});
+  }
+  return true;
 }
 
 base::StateStore::Pace ActorCell::store_pace() const {
@@ -461,12 +479,14 @@ void ActorCell::handle_put_aside() {
     return;
   }
   const bool is_urgent = parts_->stored && parts_->stored->has_urgent();
-  if (!is_urgent && parts_->notices && parts_->notices->has_next()) {
+  const bool is_stashed = parts_->stash && parts_->stash->has_next();
+  // The last message of an actor that has ended may be among the unstashed ones (G8).
+  if (!is_urgent && parts_->notices && parts_->notices->has_next() &&
+      !(is_stashed && parts_->notices->is_next_an_end())) {
     guarded(parts_->notices->take_next());
     after_user_code();
     return;
   }
-  const bool is_stashed = parts_->stash && parts_->stash->has_next();
   MessageInHand message{is_urgent    ? parts_->stored->take_urgent()
                         : is_stashed ? parts_->stash->take_next()
                                      : parts_->stored->take_reminder()};

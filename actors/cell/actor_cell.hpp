@@ -255,8 +255,7 @@ class ActorCell final : public Inbox {
   [[nodiscard, gnu::noinline]] std::optional<AskError> verdict_on(const MessageBlock& message,
                                                                   base::Duration further_wait);
   [[nodiscard, gnu::noinline]] bool shed(MessageInHand& message);
-  /// Returns false for the message of an earlier object's timer.
-  [[nodiscard, gnu::noinline]] bool take_from_timer(MessageBlock& message);
+  [[nodiscard, gnu::noinline]] bool handle_tick(MessageInHand& message);
   void call_handler(MessageInHand& message, Ledger::KindCounters* counters);
   [[gnu::noinline]] void call_timed_handler(MessageInHand& message);
   [[gnu::cold]] void add_current_trace(Envelope& message) const;

@@ -353,7 +353,12 @@ bool Inbox::is_next_own() {
   return next != nullptr && next->sender == id();
 }
 
-const PolicyLane* Inbox::policy_lane() {
+MailboxEnd Inbox::mailbox_end() {
+  const PolicyLane* const lane = policy_lane();
+  return {mailbox_.last(), lane != nullptr ? lane->added() : 0};
+}
+
+PolicyLane* Inbox::policy_lane() {
   return takes_.load(std::memory_order_relaxed) == Takes::by_policy ? &intake().lane() : nullptr;
 }
 

@@ -87,6 +87,7 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   /// Messages in the mailbox now.
   [[nodiscard]] std::uint32_t queued() const;
   [[nodiscard]] std::uint32_t queued_max() const { return mailbox_.messages_max(); }
+  [[nodiscard]] MailboxEnd mailbox_end();
   /// Whether the mailbox has as many messages as it may hold, or more.
   [[nodiscard]] bool is_full() const;
   /// Whether turns also run while a thread outside of the system waits.
@@ -134,7 +135,7 @@ class alignas(64) Inbox : public MessageSink, public Runnable {
   [[nodiscard]] const MessageBlock* peek_message() { return mailbox_.front(); }
   [[nodiscard]] Mailbox& plain_mailbox() { return mailbox_; }
   /// Has the messages of a running actor whose mailbox has a policy. Else null.
-  [[nodiscard]] const PolicyLane* policy_lane();
+  [[nodiscard]] PolicyLane* policy_lane();
   /// Whether the next message is from the actor itself. Ignores messages that a mailbox policy has
   /// put in order.
   [[nodiscard]] bool is_next_own();

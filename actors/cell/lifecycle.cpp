@@ -543,8 +543,9 @@ void ActorCell::pass_on(Envelope message) {
   bool is_taken = false;
   // The next actor has ticks of its own. After a stop, one of them would start it again.
   const ActorTimers::Source timer = ActorTimers::source_of(*message);
+  const std::uint64_t number = ActorTimers::take_number(*message);
   const bool goes_on =
-      parts_ && take_from_timer(*message) &&
+      parts_ && (number == 0 || parts_->use_timers(*this).note_taken(number)) &&
       !(parts_->epoch != 0 && !goes_on_by_name() && timer != ActorTimers::Source::none) &&
       !(parts_->epoch != 0 && parts_->was_waiting && timer == ActorTimers::Source::every);
   if (goes_on && parts_->rare().successor) {
@@ -593,6 +594,7 @@ void ActorCell::watched_actor_ended(const Ending& ending) {
     return;
   }
   const bool may_overtake = !plain_mailbox().is_empty() || policy_lane() != nullptr ||
+                            has_put_aside() ||
                             (parts_->notices && !parts_->notices->is_empty());
   // The loss of a node is no last word of the actor, and failover must not wait for a backlog (G8).
   if (may_overtake && ending.reason != ExitReason::node_lost && ending.actor && ending.actor.id() &&
@@ -623,12 +625,6 @@ NoticeQueue& ActorCell::notices() {
 }
 
 // Timers and randomness.
-
-bool ActorCell::take_from_timer(MessageBlock& message) {
-  const bool is_of_timer = ActorTimers::source_of(message) != ActorTimers::Source::none;
-  const std::uint64_t timer = is_of_timer ? ActorTimers::take_number(message) : 0;
-  return timer == 0 || !parts_ || parts_->use_timers(*this).note_taken(timer);
-}
 
 Timers::Id ActorCell::call_later(base::Duration delay, std::function<void()> function) {
   return system().timers().add(

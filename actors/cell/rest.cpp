@@ -129,6 +129,9 @@ void ActorCell::rest_if_idle() {
 }
 
 bool ActorCell::is_kept_awake() {
+  if (parts_->rare_part) {
+    parts_->rare_part->watchers.remove_lost();
+  }
   return tie() != Tie::none || parts_->tie(false) != Tie::none ||
          parts_->stored->keeper().status().stays_awake;
 }

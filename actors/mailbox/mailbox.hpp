@@ -81,6 +81,8 @@ class BasicMailbox {
   /// its places to consumed().
   template <class Visit>
   void visit_behind(const Block* after, Visit&& visit);
+  /// The address of the last message, only to compare. Thread-safe.
+  [[nodiscard]] const void* last() const { return tail_.load(std::memory_order_relaxed); }
   /// A count of the places of messages that have left. It goes round.
   [[nodiscard]] std::uint32_t consumed() const { return consumed_.load(std::memory_order_relaxed); }
   /// Whether the user lane has no message. Unlike front(), it sees those that are not linked yet.
@@ -149,6 +151,12 @@ class BasicMailbox {
 };
 
 using Mailbox = BasicMailbox<MessageBlock>;
+
+/// Where a mailbox has ended at some moment, whether it has a policy or not.
+struct MailboxEnd {
+  const void* last = nullptr;  ///< Mailbox::last()
+  std::uint64_t added = 0;     ///< PolicyLane::added()
+};
 
 template <class Block, class Atomics>
 BasicMailbox<Block, Atomics>::~BasicMailbox() {

@@ -34,6 +34,7 @@ MessageBlock* PolicyLane::take(Levels::iterator level, bool is_first) {
   } else {
     messages.pop_back();
   }
+  level->second.by_sender.erase({taken.block->sender, taken.number});
   level->second.bytes -= taken.bytes;
   bytes_ -= taken.bytes;
   if (messages.empty()) {
@@ -126,7 +127,7 @@ int PolicyLane::priority(const MessageBlock& block) const {
 
 void PolicyLane::add(MessageBlock* block, std::size_t bytes) {
   Level& level = levels_[priority(*block)];
-  level.messages.push_back({block, bytes, block->sender, ++added_});
+  level.messages.push_back({block, bytes, ++added_});
   level.bytes += bytes;
   bytes_ += bytes;
   size_.fetch_add(1, std::memory_order_seq_cst);
@@ -155,15 +156,21 @@ std::uint64_t PolicyLane::removed() const {
   return added_ - size();
 }
 
-std::uint64_t PolicyLane::end_of(base::ActorId sender, std::uint64_t first) const {
+std::uint64_t PolicyLane::end_of(base::ActorId sender, std::uint64_t first) {
   base::MutexLock lock{mutex_};
   std::uint64_t end = added_;
   for (auto level = levels_.rbegin(); level != levels_.rend(); ++level) {
     const std::deque<Queued>& messages = level->second.messages;
-    for (auto queued = messages.rbegin(); queued != messages.rend(); ++queued, --end) {
-      if (queued->sender == sender && queued->number <= first) {
-        return end;
-      }
+    auto& by_sender = level->second.by_sender;
+    for (std::size_t i = by_sender.size(); i < messages.size(); ++i) {
+      by_sender.emplace(messages[i].block->sender, messages[i].number);
+    }
+    end -= messages.size();
+    if (const auto next = by_sender.upper_bound({sender, first});
+        next != by_sender.begin() && std::prev(next)->first == sender) {
+      const auto behind =
+          std::ranges::upper_bound(messages, std::prev(next)->second, {}, &Queued::number);
+      return end + static_cast<std::uint64_t>(behind - messages.begin());
     }
   }
   return 0;

@@ -7,6 +7,8 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "actors/message/envelope.hpp"
@@ -72,7 +74,7 @@ class PolicyLane {
   [[nodiscard]] std::uint64_t removed() const;
   /// What removed() will be when a sender's messages among the `first` that were added have left,
   /// unless others overtake them. 0 if there is none.
-  [[nodiscard]] std::uint64_t end_of(base::ActorId sender, std::uint64_t first) const;
+  [[nodiscard]] std::uint64_t end_of(base::ActorId sender, std::uint64_t first);
   /// Whether a sender may wait for room for a message of this size.
   [[nodiscard]] bool may_wait(std::size_t bytes) const;
 
@@ -80,12 +82,13 @@ class PolicyLane {
   struct Queued {
     MessageBlock* block = nullptr;
     std::size_t bytes = 0;
-    base::ActorId sender;
     std::uint64_t number = 0;
   };
   /// The messages of one priority.
   struct Level {
     std::deque<Queued> messages;
+    /// Sender and number of the first messages. Only end_of() adds to it.
+    std::set<std::pair<base::ActorId, std::uint64_t>> by_sender;
     std::size_t bytes = 0;
   };
   using Levels = std::map<int, Level, std::greater<>>;

@@ -4,32 +4,39 @@ namespace troupe::actors {
 
 std::uint64_t SenderIndex::removed() {
   removed_ += static_cast<std::uint32_t>(mailbox_.consumed() - removed_);
-  if (removed_ >= read_) {
-    last_read_ = nullptr;  // the mailbox may have freed it
-    read_ = removed_;
-    ends_.erase(ends_.begin(), ends_.end());  // clear() would take as long as the map ever was
+  // The mailbox may have freed these, and later messages may get their addresses.
+  for (; !read_.empty() && read_.front().end <= removed_; read_.pop_front()) {
+    ends_.erase(read_.front().message);
+    ends_by_sender_.erase({read_.front().sender, read_.front().end});
   }
   return removed_;
 }
 
 std::uint64_t SenderIndex::end() {
-  const std::uint64_t now = removed();
-  // A mailbox that never runs empty may see any number of senders.
-  if (ends_.size() > 2 * (read_ - now) + 2) {
-    std::erase_if(ends_, [now](const auto& end) { return end.second <= now; });
-  }
-  mailbox_.visit_behind(last_read_, [this](const MessageBlock& message) {
-    last_read_ = &message;
-    read_ += places_of(message);
-    ends_[message.sender.value] = read_;
+  removed();
+  Read last = read_.empty() ? Read{.end = removed_} : read_.back();
+  mailbox_.visit_behind(last.message, [&](const MessageBlock& message) {
+    last = {&message, message.sender, last.end + places_of(message)};
+    read_.push_back(last);
+    ends_.emplace(&message, last.end);
+    ends_by_sender_.emplace(last.sender, last.end);
   });
-  return read_;
+  return last.end;
 }
 
-std::uint64_t SenderIndex::end_of(base::ActorId sender) {
+std::uint64_t SenderIndex::end_at(const void* last) {
   end();
-  const auto found = ends_.find(sender.value);
+  const auto found = ends_.find(last);
   return found != ends_.end() ? found->second : 0;
+}
+
+std::uint64_t SenderIndex::end_of(base::ActorId sender, std::uint64_t end_max) const {
+  auto found = ends_by_sender_.upper_bound({sender, end_max});
+  if (found == ends_by_sender_.begin()) {
+    return 0;
+  }
+  --found;
+  return found->first == sender ? found->second : 0;
 }
 
 }  // namespace troupe::actors

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 
 #include "actors/mailbox/mailbox.hpp"
 #include "actors/message/block_allocator.hpp"
@@ -17,20 +18,27 @@ class SenderIndex {
 
   /// Grows as messages leave the mailbox. Call it at least once in 2^32 places, unless is_empty().
   std::uint64_t removed();
-  /// What removed() will be when the sender's present messages have left. It is not above removed()
-  /// if there are none.
-  [[nodiscard]] std::uint64_t end_of(base::ActorId sender);
-  /// The same for the messages of all senders.
+  /// What removed() will be when the present messages have left.
   std::uint64_t end();
+  /// The same for those up to Mailbox::last() of a moment ago. 0 if they have left.
+  [[nodiscard]] std::uint64_t end_at(const void* last);
+  /// The same for a sender's messages up to one of those ends. 0 if there is none.
+  [[nodiscard]] std::uint64_t end_of(base::ActorId sender, std::uint64_t end_max) const;
 
-  [[nodiscard]] bool is_empty() const { return last_read_ == nullptr; }
+  [[nodiscard]] bool is_empty() const { return read_.empty(); }
 
  private:
+  struct Read {
+    const MessageBlock* message = nullptr;
+    base::ActorId sender;
+    std::uint64_t end = 0;
+  };
+
   Mailbox& mailbox_;
   std::uint64_t removed_ = 0;
-  const MessageBlock* last_read_ = nullptr;
-  std::uint64_t read_ = 0;  ///< the end of that message
-  BlockHashMap<std::uint64_t, std::uint64_t> ends_;
+  BlockList<Read> read_;
+  BlockHashMap<const void*, std::uint64_t> ends_;
+  BlockSet<std::pair<base::ActorId, std::uint64_t>> ends_by_sender_;
 };
 
 }  // namespace troupe::actors

@@ -157,5 +157,20 @@ TEST(AsksAnywhere, CanBeAnsweredByALaterMessage) {
   });
 }
 
+TEST(AsksAnywhere, GetAPipedReplyBeforeLaterTells) {
+  check({"before reply after", actor}, [](Stage& s) {
+    s.in(s.other, nothing, s.observer);
+    s.run(500ms);
+    const DoLate answer = s.late([&s](Puppet& p) {
+      s.tell(p.given, Say{"before"});
+      p.asker.send({});
+      s.tell(p.given, Say{"after"});
+    });
+    s.in(s.observer, [&](Puppet& p) {
+      p.pipe(s.other.ask(answer), [&s](const actors::AskResult<void>&) { s.note("reply"); });
+    });
+  });
+}
+
 }  // namespace
 }  // namespace troupe::places

@@ -177,5 +177,35 @@ TEST(TimersAnywhere, KeepTheirActorAwake) {
   });
 }
 
+TEST(TimersAnywhere, CountAStashedMessageAsQueued) {
+  check({"tick restart"}, [](Stage& s) {
+    s.in(s.other, [](Puppet& p) { p.timer = p.every(20ms, Knock{"tick"}); });
+    s.run();
+    s.in(s.other, [](Puppet& p) {
+      p.cancel(p.timer);
+      open_up(p);
+    });
+    s.in(s.other, [](Puppet& p) {
+      p.is_open = false;
+      p.after(20ms, Knock{"tick"});
+    });
+    s.run();
+    s.note("restart");
+    s.on_start = open_up;
+    s.tell(s.other, s.step(crash));
+  });
+}
+
+TEST(TimersAnywhere, KeepTheirPaceWithASlowStore) {
+  check({"50"}, [](Stage& s) {
+    s.in(s.other, [&s](Puppet& p) { p.every(20ms, s.step([&s](Puppet& same) { same.count = ++s.number; })); });
+    s.world.states().time_a_save = 100ms;
+    s.run(500ms);
+    s.number = 0;
+    s.run(1s);
+    s.note(std::to_string(s.number));
+  });
+}
+
 }  // namespace
 }  // namespace troupe::places

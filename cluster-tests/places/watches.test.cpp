@@ -366,5 +366,25 @@ TEST(WatchesAnywhere, ReportAnEndDuringACoAwait) {
   });
 }
 
+TEST(WatchesAnywhere, ReportAnEndBehindUnstashedMessages) {
+  check({"last end:stopped", actor}, [](Stage& s) {
+    watch_other(s);
+    s.in(s.other, [&s](Puppet& p) { s.tell(p.given, Knock{"last"}); }, s.observer);
+    s.on_start = open_up;
+    s.tell(s.observer, s.step(crash));
+    s.tell(s.other, s.step(quit));
+  });
+}
+
+TEST(WatchesAnywhere, LetTheActorSleepAfterTheLossOfTheWatchersNode) {
+  check({"sleeps", awake & here}, [](Stage& s) {
+    s.in(s.find("n2/watcher"), [](Puppet& p) { p.watch(p.given); }, s.other);
+    s.run();
+    s.world.crash("n2");
+    s.on_stop = s.saying("sleeps");
+    s.run(10s);
+  });
+}
+
 }  // namespace
 }  // namespace troupe::places

@@ -35,7 +35,13 @@ void ActorTimers::send(std::uint64_t number) {
     message->control = static_cast<std::uint8_t>(
         found->second.interval > base::Duration{0} ? Source::every : Source::after);
     message->set_reply({nullptr, {number}});
-    found->second.is_queued = actor_.post(std::move(message)) == base::Outcome::accepted;
+    message->target = message->sender = actor_.id();
+    // The first tick follows what a stored actor has told itself. Later ones do not wait for its
+    // store, which would set their pace.
+    const bool is_delivered = std::exchange(found->second.has_ticked, true) &&
+                              actor_.deliver(std::move(message)) == base::Outcome::accepted;
+    found->second.is_queued =
+        is_delivered || actor_.post(std::move(message)) == base::Outcome::accepted;
   }
   const base::TimePoint due = found->second.due;
   const base::Duration interval = found->second.interval;
@@ -53,6 +59,16 @@ bool ActorTimers::note_taken(std::uint64_t number) {
     found->second.is_queued = false;
   }
   return number > outdated_;
+}
+
+void ActorTimers::mark_stashed(MessageBlock& message) {
+  if (in_hand_.number != 0) {
+    message.control = static_cast<std::uint8_t>(in_hand_.source);
+    message.set_reply({nullptr, {in_hand_.number}});
+  }
+  if (const auto found = timers_.find(in_hand_.number); found != timers_.end()) {
+    found->second.is_queued = true;
+  }
 }
 
 void ActorTimers::cancel(std::uint64_t number) {

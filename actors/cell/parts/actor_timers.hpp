@@ -28,9 +28,10 @@ class ActorTimers {
   void outdate_messages() { outdated_ = last_; }
   /// The message of this timer has left the mailbox. Returns false if it is outdated.
   bool note_taken(std::uint64_t number);
-  /// Removes the timer's number from a message that has a Source. 0 if it has none any more.
+  /// Removes the timer's number from a message. 0 if it has none.
   [[nodiscard]] static std::uint64_t take_number(MessageBlock& message) {
-    return message.reply() ? 0 : message.take_reply().request.value;
+    const bool may_have_one = source_of(message) != Source::none && !message.reply();
+    return !may_have_one ? 0 : message.take_reply().request.value;
   }
   [[nodiscard]] bool is_empty() const { return timers_.empty(); }
   /// Which timer of this process has sent a message. Kept in the byte of system messages.
@@ -39,6 +40,14 @@ class ActorTimers {
     const auto source = static_cast<Source>(message.control);
     return source <= Source::every ? source : Source::none;
   }
+  /// The timer whose message the running handler has. Otherwise its number is 0.
+  struct InHand {
+    std::uint64_t number = 0;
+    Source source = Source::none;
+  };
+  void set_in_hand(InHand timer) { in_hand_ = timer; }
+  /// The running handler stashes its message. That of a timer still counts as queued.
+  void mark_stashed(MessageBlock& message);
 
  private:
   struct Timer {
@@ -47,6 +56,7 @@ class ActorTimers {
     base::Duration interval{0};
     MessageMaker maker;
     bool is_queued = false;
+    bool has_ticked = false;
   };
 
   void arm(std::uint64_t number, base::TimePoint due);
@@ -56,6 +66,7 @@ class ActorTimers {
   std::map<std::uint64_t, Timer> timers_;
   std::uint64_t last_ = 0;
   std::uint64_t outdated_ = 0;
+  InHand in_hand_;
 };
 
 }  // namespace troupe::actors

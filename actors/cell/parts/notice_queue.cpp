@@ -4,36 +4,38 @@
 
 namespace troupe::actors {
 
-void NoticeQueue::add_reply(std::optional<base::ActorId> sender, Notice notice) {
+void NoticeQueue::add_reply(std::optional<base::ActorId> sender, MailboxEnd before, Notice notice) {
+  const std::uint64_t end = lane_ != nullptr ? before.added : index_.end_at(before.last);
   // A reply from another node does not name its sender. That may even be an actor of this node, to
   // which a pool has given the request.
   if (sender == MessageBlock::remote_sender) {
-    remote_replies_due_ = lane_ != nullptr ? lane_->added() : index_.end();
+    remote_replies_due_ = std::max(remote_replies_due_, end);
     add(replies_, {std::move(notice)}, remote_replies_due_);
   } else {
-    add(replies_, {std::move(notice), sender}, 0);
+    add(replies_, {std::move(notice), sender, end}, 0);
   }
 }
 
 void NoticeQueue::add_end(base::ActorId sender, Notice notice) {
   // One of those replies may be this actor's last word.
   const bool is_remote = (sender.value & MessageBlock::remote_sender.value) != 0;
-  add(ends_, {std::move(notice), sender}, is_remote ? remote_replies_due_ : 0);
+  const std::uint64_t end = lane_ != nullptr ? lane_->added() : index_.end();
+  add(ends_, {std::move(notice), sender, end}, is_remote ? remote_replies_due_ : 0);
 }
 
 std::uint64_t NoticeQueue::removed() {
   return lane_ != nullptr ? lane_->removed() : index_.removed();
 }
 
+/// 0 if its sender's earlier messages have left.
+std::uint64_t NoticeQueue::due_of(const Waiting& waiting) {
+  return !waiting.sender    ? 0
+         : lane_ != nullptr ? lane_->end_of(*waiting.sender, waiting.end)
+                            : index_.end_of(*waiting.sender, waiting.end);
+}
+
 void NoticeQueue::add(Queue& queue, Waiting waiting, std::uint64_t due_min) {
-  std::uint64_t due = 0;
-  if (waiting.sender && lane_ != nullptr) {
-    const std::uint64_t added = lane_->added();
-    due = lane_->end_of(*waiting.sender, added);
-    waiting.added = due != 0 ? added : 0;
-  } else if (waiting.sender) {
-    due = index_.end_of(*waiting.sender);
-  }
+  const std::uint64_t due = due_of(waiting);
   queue.emplace(std::pair{std::max({due, due_min, removed()}), ++last_}, std::move(waiting));
 }
 
@@ -52,8 +54,7 @@ bool NoticeQueue::find_next() {
       return false;
     }
     // Messages of a higher priority may have left instead of the sender's.
-    const std::uint64_t due =
-        waiting.sender && waiting.added != 0 ? lane_->end_of(*waiting.sender, waiting.added) : 0;
+    const std::uint64_t due = due_of(waiting);
     if (due == 0) {
       return true;
     }

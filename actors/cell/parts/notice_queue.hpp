@@ -20,16 +20,17 @@ class NoticeQueue {
   using Notice = BlockFunction<void()>;
 
   /// `lane` has the messages of a mailbox with a policy. Else it is null.
-  NoticeQueue(Mailbox& mailbox, const PolicyLane* lane) : index_(mailbox), lane_(lane) {}
+  NoticeQueue(Mailbox& mailbox, PolicyLane* lane) : index_(mailbox), lane_(lane) {}
 
   /// `sender` is as in MessageBlock. Without one, the reply waits for no message.
-  void add_reply(std::optional<base::ActorId> sender, Notice notice);
+  void add_reply(std::optional<base::ActorId> sender, MailboxEnd before, Notice notice);
   void add_end(base::ActorId sender, Notice notice);
   /// The actor will not take the messages of its mailbox, so nothing waits for them from now on.
   void stop_waiting() { waits_ = false; }
 
   /// Whether a notice is due. Call it before each message.
   [[nodiscard]] bool has_next() { return (!is_empty() || !index_.is_empty()) && find_next(); }
+  [[nodiscard]] bool is_next_an_end() { return &first_queue() == &ends_; }
   [[nodiscard]] Notice take_next() { return take_first(first_queue()); }
   /// The first end, also if it is not due. Empty if there is none.
   [[nodiscard]] Notice take_end() { return ends_.empty() ? Notice{} : take_first(ends_); }
@@ -39,19 +40,20 @@ class NoticeQueue {
   struct Waiting {
     Notice notice;
     std::optional<base::ActorId> sender{};
-    std::uint64_t added = 0;  ///< PolicyLane::added() when it came, if it had to wait
+    std::uint64_t end = 0;  ///< of the mailbox when it came
   };
   /// By the count of removed messages at which each is due, and then by arrival.
   using Queue = BlockMap<std::pair<std::uint64_t, std::uint64_t>, Waiting>;
 
   [[nodiscard]] std::uint64_t removed();
+  [[nodiscard]] std::uint64_t due_of(const Waiting& waiting);
   void add(Queue& queue, Waiting waiting, std::uint64_t due_min);
   [[nodiscard]] Queue& first_queue();
   [[nodiscard]] bool find_next();
   [[nodiscard]] static Notice take_first(Queue& queue);
 
   SenderIndex index_;
-  const PolicyLane* const lane_;
+  PolicyLane* const lane_;
   Queue replies_;
   Queue ends_;
   std::uint64_t last_ = 0;

@@ -26,6 +26,7 @@ class Notices : public ::testing::TestWithParam<bool> {
     EXPECT_TRUE(GetParam() ? lane_.push(message.release(), dropped)
                            : mailbox_.push(message.release()) == Mailbox::Push::queued);
   }
+  MailboxEnd end() { return {mailbox_.last(), lane_.added()}; }
   NoticeQueue::Notice sign(char mark) {
     return [this, mark] { order_ += mark; };
   }
@@ -55,10 +56,10 @@ TEST_P(Notices, WaitOnlyForTheEarlierMessagesOfTheirSender) {
   mail(bob, 'b');
   mail(ada, 'a');
   mail(bob, 'c');
-  queue.add_reply(ada, sign('='));
+  queue.add_reply(ada, end(), sign('='));
   queue.add_end(ada, sign('.'));
   queue.add_end(far, sign('!'));
-  queue.add_reply(std::nullopt, sign('?'));
+  queue.add_reply(std::nullopt, end(), sign('?'));
   mail(ada, 'd');
   EXPECT_EQ(handle_all(), "!?ba=.cd");
 }
@@ -66,7 +67,7 @@ TEST_P(Notices, WaitOnlyForTheEarlierMessagesOfTheirSender) {
 TEST_P(Notices, OfAnUnknownReplierWaitForAllAndPrecedeRemoteEnds) {
   mail(far, 'f');
   mail(ada, 'a');
-  queue.add_reply(MessageBlock::remote_sender, sign('='));
+  queue.add_reply(MessageBlock::remote_sender, end(), sign('='));
   queue.add_end(far, sign('.'));
   queue.add_end(bob, sign('!'));
   mail(ada, 'b');
@@ -81,9 +82,19 @@ TEST_P(Notices, StayBehindAMessageThatIsOvertaken) {
   EXPECT_EQ(handle_all(), GetParam() ? "Ba.c" : "a.Bc");
 }
 
+TEST_P(Notices, PrecedeWhatHasComeSinceTheirReply) {
+  mail(ada, 'a');
+  const MailboxEnd before = end();
+  mail(ada, 'b');
+  queue.add_end(bob, sign('!'));
+  queue.add_reply(ada, before, sign('='));
+  queue.add_reply(MessageBlock::remote_sender, before, sign('?'));
+  EXPECT_EQ(handle_all(), "!a=?b");
+}
+
 TEST_P(Notices, CanBeTakenEarly) {
   mail(ada, 'a');
-  queue.add_reply(ada, sign('='));
+  queue.add_reply(ada, end(), sign('='));
   queue.add_end(ada, sign('.'));
   queue.take_end()();
   EXPECT_FALSE(queue.take_end());

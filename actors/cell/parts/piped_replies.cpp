@@ -20,12 +20,14 @@ void PipedReplies::add(const AnyRef& self, OpenAsk& ask, Function function) {
   const std::uint64_t number = ++last_;
   waiting_.emplace(number, std::move(function));
   ask.call_when_ready([this, self, number, message = HandlerScope::current()](Envelope&& reply) {
-    const auto arrive = [this, number, message,
+    // Now, because the replier's later messages must not overtake its reply (G2).
+    const MailboxEnd before = self ? self.sink()->local_cell()->mailbox_end() : MailboxEnd{};
+    const auto arrive = [this, number, message, before,
                          held = std::make_shared<Envelope>(std::move(reply))] {
       // A failure without a sender is the runtime's, such as a timeout.
       const bool has_sender = (*held)->sender || (*held)->kind != BlockKind::failure;
       ActorCell::current()->notices().add_reply(
-          has_sender ? std::optional{(*held)->sender} : std::nullopt,
+          has_sender ? std::optional{(*held)->sender} : std::nullopt, before,
           [this, number, message, held] { call(number, std::move(*held), message); });
     };
     (void)self.deliver(control_envelope(Control::call, self.id(), Call{arrive}));

@@ -209,6 +209,18 @@ void Watchers::note_restart(const AnyRef& self, const std::vector<base::ActorId>
   }
 }
 
+void Watchers::remove_lost() {
+  std::vector<AnyRef> lost;
+  watchers_.for_each([&lost](const AnyRef& watcher, const Nothing&) {
+    if (watcher && watcher.sink()->prospect(watcher.id()) == base::Outcome::node_lost) {
+      lost.push_back(watcher);
+    }
+  });
+  for (const AnyRef& watcher : lost) {
+    remove(watcher);
+  }
+}
+
 bool Watchers::is_only_subscribed() const {
   bool has_other = is_watching();
   watchers_.for_each([&has_other](const AnyRef& watcher, const Nothing&) {

@@ -22,6 +22,8 @@ class Watchers {
   /// Another actor wants to hear of this one's end.
   void add(const AnyRef& watcher) { watchers_.add(watcher); }
   void remove(const AnyRef& watcher) { watchers_.erase(watcher); }
+  /// Removes the watchers whose node is lost, and which therefore never unwatch.
+  void remove_lost();
 
   /// One Control::terminated follows, also if `actor` is gone or empty. Without effect if `self`
   /// watches it already.
