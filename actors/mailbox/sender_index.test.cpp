@@ -65,7 +65,8 @@ TEST(SenderIndex, FindsAMessageBehindThoseThatAnotherThreadIsAdding) {
   for (int i = 0; i < 5'000; ++i) {
     (void)mailbox.push(message_from(2));
     std::uint64_t last = 0;
-    for (const std::uint64_t end = index.end_of({2}, index.end()); index.removed() < end; mailbox.done()) {
+    for (const std::uint64_t end = index.end_of({2}, index.end()); index.removed() < end;
+         mailbox.done()) {
       last = mailbox.front()->sender.value;
     }
     ASSERT_EQ(last, 2U);

@@ -63,13 +63,40 @@ inline constexpr Difference refusal_keeps_timers{
 inline constexpr Difference private_reentrant{"A private `reentrant` has no effect.",
                                               "handlers that run one by one today would overlap"};
 
+// Those of trees.test.cpp and values.test.cpp.
+inline constexpr Difference parent_restarts_alone{"By default a parent restarts alone.",
+                                                  "programs count on children that outlive it"};
+inline constexpr Difference children_start_at_once{
+    "The children of `one_for_one` start all at once.",
+    "an order would slow large trees, and a child without a host would hold up the later ones"};
+inline constexpr Difference group_stays_whole{"A group restarts a `temporary` child too.",
+                                              "programs count on a group that stays whole"};
+inline constexpr Difference started_child_returns{
+    "A started child that calls `stop()` begins again.", "a started name runs until stop(name)"};
+inline constexpr Difference strategy_needs_names{"A strategy does not cover spawned children.",
+                                                 "programs count on siblings that go on"};
+inline constexpr Difference hanging_child_stays{"A child that hangs is not killed.",
+                                                "a handler cannot be interrupted"};
+inline constexpr Difference some_types_lose_data{
+    "A few types arrive whole only on their own node.",
+    "such programs compile, and have stored such bytes"};
+inline constexpr Difference namesakes_share_topic{
+    "A topic takes two types of one name for one type.",
+    "a plugin may have its own copy of a struct"};
+inline constexpr Difference json_needs_utf8{"JSON replaces the bytes of a text that are no UTF-8.",
+                                            "JSON cannot hold them"};
+
 inline constexpr std::array all{
-    self_is_not_find,       self_ends_with_stop,       child_name_is_label, watch_wakes_nobody,
-    notice_of_old_children, behaviour_gets_no_notices, cancel_keeps_tick,   tick_needs_room,
-    stop_cuts_coroutine,    stop_passes_mail,          stop_is_local,       name_outlives_actor,
-    permanent_stops_first,  worker_is_not_pool,        worker_takes_one,    abandoned_ask,
-    reply_waits_for_store,  delivery_waits_for_stash,  deliver_needs_name,  refusal_keeps_timers,
-    private_reentrant};
+    self_is_not_find,      self_ends_with_stop,    child_name_is_label,
+    watch_wakes_nobody,    notice_of_old_children, behaviour_gets_no_notices,
+    cancel_keeps_tick,     tick_needs_room,        stop_cuts_coroutine,
+    stop_passes_mail,      stop_is_local,          name_outlives_actor,
+    permanent_stops_first, worker_is_not_pool,     worker_takes_one,
+    abandoned_ask,         reply_waits_for_store,  delivery_waits_for_stash,
+    deliver_needs_name,    refusal_keeps_timers,   private_reentrant,
+    parent_restarts_alone, children_start_at_once, group_stays_whole,
+    started_child_returns, strategy_needs_names,   hanging_child_stays,
+    some_types_lose_data,  namesakes_share_topic,  json_needs_utf8};
 
 }  // namespace differs
 

@@ -198,7 +198,9 @@ TEST(TimersAnywhere, CountAStashedMessageAsQueued) {
 
 TEST(TimersAnywhere, KeepTheirPaceWithASlowStore) {
   check({"50"}, [](Stage& s) {
-    s.in(s.other, [&s](Puppet& p) { p.every(20ms, s.step([&s](Puppet& same) { same.count = ++s.number; })); });
+    s.in(s.other, [&s](Puppet& p) {
+      p.every(20ms, s.step([&s](Puppet& same) { same.count = ++s.number; }));
+    });
     s.world.states().time_a_save = 100ms;
     s.run(500ms);
     s.number = 0;
