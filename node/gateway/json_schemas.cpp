@@ -84,10 +84,12 @@ void JsonSchemas::collect(const control::KindRow& kind, std::string_view type, W
   }
   const auto [place, is_new] = places_.try_emplace(deep_shape(kind, *schema), structs_.size());
   if (is_new) {
-    const std::string name = identifier_of(schema->name);
+    std::string plain = schema->name;
+    std::erase(plain, '#');  // the namesake Limits#2 is Limits2
+    const std::string name = identifier_of(plain);
     structs_.push_back(
         {&kind, schema,
-         names_.take(name) ? name : names_.take_fresh(identifier_of(kind.kind + schema->name))});
+         names_.take(name) ? name : names_.take_fresh(identifier_of(kind.kind + plain))});
   }
   Struct& one = structs_[place->second];
   if (!std::exchange(way == Way::request ? one.is_in_requests : one.is_in_replies, true)) {
