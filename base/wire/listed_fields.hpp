@@ -41,9 +41,9 @@ constexpr std::uint32_t macro_key(const char* text, std::uint32_t line) {
   return hash % (1U << (key_digits * key_digit_bits));
 }
 
-/// Never defined, so a reference to it converts to nothing else.
+/// Complete, because a class's own conversion template may apply type traits to it.
 template <class Macro, unsigned digits, std::uint32_t prefix>
-struct Mark;
+struct Mark {};
 template <class Macro, unsigned digits, class Key>
 using MarkOf = Mark<Macro, digits, (Key::value >> ((key_digits - digits) * key_digit_bits))>;
 

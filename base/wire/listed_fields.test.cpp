@@ -175,5 +175,26 @@ TEST(ListedFields, ShowThatAFieldIsMissing) {
   EXPECT_EQ(type_loss<Bare>, Loss::none);
 }
 
+struct Line : Middle {
+  Middle end;
+  TROUPE_MESSAGE(Line, end)
+};
+
+TEST(ListedFields, DoNotWarnOfAFieldWithTheTypeOfABase) {
+  EXPECT_EQ(type_loss<Line>, Loss::none);
+}
+
+struct Convertible : Top {
+  template <class T, class = std::enable_if_t<std::is_constructible_v<T, int>>>
+  operator T() const {
+    return T(a);
+  }
+  TROUPE_MESSAGE(Convertible, a)
+};
+
+TEST(ListedFields, AllowAConversionTemplateWithTypeTraits) {
+  EXPECT_EQ(to_wire(Convertible{{1}}), to_wire(std::vector{1}));
+}
+
 }  // namespace
 }  // namespace troupe::base

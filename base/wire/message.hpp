@@ -205,7 +205,8 @@ constexpr bool holds_more_fields_than(std::index_sequence<i...> listed) {
 /// can hide in the padding.
 template <class T, class... Fields, class... Bases>
 constexpr bool has_unlisted_field(TypeList<Fields...>, TypeList<Bases...>) {
-  if constexpr (std::is_aggregate_v<T>) {
+  // A field with the type of a base class would count once for each field inside it.
+  if constexpr (std::is_aggregate_v<T> && !(std::is_base_of_v<Fields, T> || ...)) {
     if (holds_more_fields_than<T>(std::index_sequence_for<Fields...>{})) {
       return true;
     }
