@@ -121,6 +121,19 @@ void NodeCore::await_answers() {
   (void)system_.timers().add(clock_.now() + answers_poll, [this] { await_answers(); });
 }
 
+/// A silent member may only be frozen or cut off. So the tells that this node has accepted for it
+/// keep the drain waiting, until it returns or is declared down (G12).
+std::set<base::NodeId> NodeCore::awaited_members() {
+  std::set<base::NodeId> members = hosting_.handover().heard_members();
+  for (const registry::Member& member : cluster_->members()) {
+    const auto sink = registry::is_live(member) ? router_.find(member.id) : nullptr;
+    if (sink != nullptr && !sink->is_lost() && sink->progress().open_tells > 0) {
+      members.insert(member.id);
+    }
+  }
+  return members;
+}
+
 /// The others drop what comes from a node that has departed, so its last messages must have arrived
 /// before, however slow the link is (G12). Later ones do not count, because an actor that is not
 /// drained may send for ever.
@@ -129,7 +142,7 @@ bool NodeCore::has_everything_arrived() {
     return false;
   }
   bool has_arrived = true;
-  for (const base::NodeId& member : hosting_.handover().heard_members()) {
+  for (const base::NodeId& member : awaited_members()) {
     if (const auto sink = router_.find(member)) {
       if (sink->waiting_answers() > 0) {
         queued_when_done_.erase(member);
@@ -149,7 +162,7 @@ void NodeCore::add_unfinished_transfers(std::map<std::string, std::uint32_t>& cu
   std::set<base::NodeId> unfinished = handover.unfinished_with();
   unfinished.merge(handover.failed_holders());
   if (!has_everything_arrived()) {
-    for (const base::NodeId& member : handover.heard_members()) {
+    for (const base::NodeId& member : awaited_members()) {
       const auto sink = router_.find(member);
       const transport::LinkProgress link = sink ? sink->progress() : transport::LinkProgress{};
       const auto queued = queued_when_done_.find(member);

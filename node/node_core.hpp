@@ -197,6 +197,7 @@ class NodeCore final : public RouterListener {
   void on_drained(std::uint64_t moved);
   void await_answers();
   [[nodiscard]] bool has_everything_arrived();
+  [[nodiscard]] std::set<base::NodeId> awaited_members();
   void add_unfinished_transfers(std::map<std::string, std::uint32_t>& cut_off);
   void finish_leave();
   [[nodiscard]] control::DrainReply account() const;

@@ -171,6 +171,16 @@ TEST_P(SlowDrain, DoesNotWaitLongForAFrozenNode) {
   EXPECT_LT(reply.duration_ms, 4'000U);
 }
 
+TEST_P(SlowDrain, OfASenderOutlastsACut) {
+  world.network().partition(world.address("n1"), world.address("n2"), transport::Direction::both);
+  send(0);
+  drain("n1");
+  world.run_for(10s);
+  world.network().heal();
+  world.run_for(8s);
+  expect_no_loss();
+}
+
 TEST_P(SlowDrain, DoesNotWaitLongForADeadNode) {
   world.crash("n1");
   drain();
