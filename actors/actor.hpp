@@ -49,8 +49,8 @@ struct Terminated {
   std::string text;  ///< to read, not to parse: for example what a handler threw
   /// Of an actor below this one that failed too often. Otherwise empty.
   std::string name{};
-  /// The actor was a child of the watcher's last object, and the watcher's restart has ended it. If
-  /// on_start() spawns the children, do not replace such a one.
+  /// The actor was a child of the watcher, spawned or in its subtree, and the watcher's restart has
+  /// ended it. If on_start() makes the children, do not replace such a one.
   bool is_by_own_restart = false;
 };
 

@@ -132,9 +132,10 @@ class Settlement {
   }
 
   /// Returns whether it has ended.
-  bool halt(TreeName& name) const {
+  bool halt(TreeName& name, bool with_parent) const {
     if (name.want == Want::run) {
       order(name, Want::halt);
+      name.halts_with_parent = with_parent;
       return false;
     }
     return has_obeyed(name) && !name.runs;
@@ -147,7 +148,7 @@ class Settlement {
       // A subtree begins anew as a whole, also with those that were given up.
       each->failure.clear();
       each->is_left_out = false;
-      return halt_below(*each) && halt(*each);
+      return halt_below(*each) && halt(*each, true);
     });
   }
 
@@ -164,7 +165,7 @@ class Settlement {
     };
     const auto bring_down = [&](TreeName& each) {
       return (!(is_subtree || each.restarts_subtree) || halt_below(each)) &&
-             (has_failed(each) || halt(each));
+             (has_failed(each) || halt(each, false));
     };
     bool is_turn = true;
     for (std::size_t i = children.size(); is_group && is_turn && i-- > 0;) {

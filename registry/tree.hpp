@@ -46,8 +46,9 @@ struct TreeName {
   // A node of 0.3.0 drops these when it writes the tree.
   bool restarts_subtree = false;  ///< see Tree::restarts_subtree()
   bool is_left_out = false;       ///< it was given up, and the others go on without it
+  bool halts_with_parent = false;  ///< and not for a sibling; only with Want::halt
   TROUPE_MESSAGE(TreeName, name, want, order, strategy, is_stopped, starts_again, failure, obeyed,
-                 runs, epoch, restarts_subtree, is_left_out)
+                 runs, epoch, restarts_subtree, is_left_out, halts_with_parent)
 
   [[nodiscard]] bool has_ended() const { return obeyed == order && !runs; }
 };

@@ -67,6 +67,8 @@ struct ActorCell::Parts {
     /// The message that has failed is to blame, not the actor. Until the failure is answered.
     bool restarts_at_once = false;
     FailureCause failure_cause = FailureCause::itself;  ///< until the restart
+    std::uint32_t quick_restarts = 0;  ///< so many may follow without a pause
+    bool is_ended_by_tree = false;     ///< for a restart or a stop, and not for a move
     bool warns_of_spawn = false;   ///< see warn_of_ignored_strategy()
     bool has_job_crashed = false;  ///< crash_text is of that job's handler
     base::ActorId job_request;  ///< of the last job that has begun here
@@ -76,6 +78,7 @@ struct ActorCell::Parts {
     std::vector<Envelope> postponed_work;  ///< see Control::work
     std::string undecodable;
     std::string exit_text;
+    std::string restarting_parent;  ///< see Ending
     AnyRef successor;
     /// Gets the remaining messages if the actor is to move. Empty: it stays.
     AnyRef moves_to;

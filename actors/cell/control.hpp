@@ -67,6 +67,7 @@ struct Ending {
   ExitReason reason = ExitReason::stopped;
   std::string text{};   ///< to read, not to parse
   std::string label{};  ///< the actor's name or class; only for its parent
+  std::string restarting_parent{};  ///< the name whose restart of its subtree has ended the actor
 };
 struct Wake {
   std::uint64_t token = 0;

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <stdexcept>
 
 #include "actors/cell/actor_cell.hpp"
@@ -14,6 +15,8 @@ namespace troupe::actors {
 namespace {
 
 constexpr base::Duration refusal_interval = std::chrono::milliseconds{250};
+/// Between two pauses.
+constexpr std::uint32_t quick_restarts_max = 32;
 
 }  // namespace
 
@@ -84,8 +87,15 @@ void ActorCell::answer_failure(ExitReason reason, std::string text) {
     parts_->use_rare().restarts.emplace(parts_->rare().restart, now);
   }
   Parts::Rare& rare = parts_->use_rare();
-  if (rare.failure_cause == FailureCause::caller && (queued() > 0 || has_put_aside())) {
-    rare.failure_cause = FailureCause::caller_in_a_queue;
+  if (rare.failure_cause == FailureCause::caller) {
+    // Only mail that has waited through a pause is spared further ones. Otherwise an actor whose
+    // start brings it bad messages would spin.
+    if (rare.quick_restarts > 0 && queued() > 0) {
+      --rare.quick_restarts;
+      rare.failure_cause = FailureCause::caller_in_a_queue;
+    } else {
+      rare.quick_restarts = std::min(queued(), quick_restarts_max);
+    }
   }
   // A policy of the program's own keeps its backoff for every failure.
   const RestartTracker::Decision decision = rare.restarts->on_exit(

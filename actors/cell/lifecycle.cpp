@@ -460,7 +460,8 @@ void ActorCell::become_vacant() {
   const std::unique_ptr<Parts> parts = std::move(parts_);
   maker_.reset();
   if (parts) {
-    parts->rare().watchers.end({AnyRef{*this, ended_id}, exit_reason(), parts->rare().exit_text});
+    parts->rare().watchers.end({AnyRef{*this, ended_id}, exit_reason(), parts->rare().exit_text,
+                                {}, parts->rare().restarting_parent});
   }
   if (is_root()) {
     system().root_ended();  // its family stays, because other threads may just be spawning
@@ -546,7 +547,8 @@ void ActorCell::pass_on(Envelope message) {
   const std::uint64_t number = ActorTimers::take_number(*message);
   const bool goes_on =
       parts_ && (number == 0 || parts_->use_timers(*this).note_taken(number)) &&
-      !(parts_->epoch != 0 && !goes_on_by_name() && timer != ActorTimers::Source::none) &&
+      (parts_->epoch == 0 || timer == ActorTimers::Source::none ||
+       (goes_on_by_name() && !parts_->rare().is_ended_by_tree)) &&
       !(parts_->epoch != 0 && parts_->was_waiting && timer == ActorTimers::Source::every);
   if (goes_on && parts_->rare().successor) {
     (void)parts_->rare().successor.pass_on(std::move(message));
@@ -608,7 +610,8 @@ void ActorCell::watched_actor_ended(const Ending& ending) {
 }
 
 void ActorCell::tell_object_of_end(const Ending& ending) {
-  if (const auto notice = parts_->use_rare().watchers.take_notice(ref(), ending)) {
+  if (auto notice = parts_->use_rare().watchers.take_notice(ref(), ending)) {
+    notice->is_by_own_restart |= epoch() != 0 && ending.restarting_parent == label();
     type().terminated(*actor_, *notice);
   }
 }

@@ -84,6 +84,72 @@ TEST(LivesAnywhere, OneBadCallerLeavesAnActorUsable) {
   });
 }
 
+TEST(LivesAnywhere, AStartThatBringsBadMessagesDoesNotSpin) {
+  check({"yes", actor}, [](Stage& s) {
+    s.in(s.other, nothing);
+    const Do feed = s.step([&s](Puppet&) {
+      (void)s.other.tell(s.step(crash));
+      (void)s.other.tell(s.step(crash));
+    });
+    s.on_start = [&s, feed](Puppet& p) {
+      if (++s.number < 200) {
+        s.tell(p.find<PuppetProtocol>("n1/feed"), feed);
+      }
+    };
+    s.tell(s.other, s.step(crash));
+    s.run(1s);
+    s.note_if(s.number < 100);
+    s.on_start = nullptr;
+  });
+}
+
+/// Starts top/first and top/second, and below that one top/second/leaf on the other node.
+void plant_tree(Stage& s) {
+  Script* const script = &s;
+  node::Node& home = s.world.node("n1");
+  home.host<Puppet>("top", {.strategy = actors::Strategy::one_for_all, .restarts_subtree = true},
+                    script, std::string{"top"});
+  home.host<Puppet>("top/*", {}, script, std::string{"branch"});
+  s.world.node(s.other_node).host<Puppet>("top/second/leaf", {}, script, std::string{"leaf"});
+  s.run(2s);
+  for (const char* name : {"top", "top/first", "top/second", "top/second/leaf"}) {
+    home.start<PuppetProtocol>(name);
+    s.run();
+  }
+}
+
+TEST(LivesAnywhere, AParentKnowsThatItsRestartHasEndedANamedChild) {
+  check({"restart restart stop own", singleton}, [](Stage& s) {
+    s.on_start = [](Puppet& p) {
+      if (p.name() == "top/second") {
+        p.watch(p.start<PuppetProtocol>("top/second/leaf"));
+      }
+    };
+    s.on_terminated = [](Puppet& p, const actors::Terminated& end) {
+      p.note(end.is_by_own_restart ? "restart" : "own");
+    };
+    plant_tree(s);
+    for (int i = 0; i < 2; ++i) {
+      s.tell(s.find("top/first"), s.step(crash));
+      s.run(1s);
+    }
+    s.note("stop");
+    s.world.node("n1").stop("top/second/leaf");
+  });
+}
+
+TEST(LivesAnywhere, TheRestartOfAGroupDropsAQueuedTick) {
+  check({"mail", singleton}, [](Stage& s) {
+    plant_tree(s);
+    const Ref leaf = s.find("top/second/leaf");
+    s.in(leaf, [](Puppet& p) { p.after(50ms, Say{"tick"}); });
+    s.tell(leaf, s.nap(1h));
+    s.tell(leaf, Say{"mail"});
+    s.run();
+    s.tell(s.find("top/first"), s.step(crash));
+  });
+}
+
 TEST(LivesAnywhere, EachKindOfRestartHolds) {
   check({"ok ok not_run ok not_run not_run"}, [](Stage& s) {
     using enum actors::Restart;

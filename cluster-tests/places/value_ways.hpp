@@ -105,20 +105,20 @@ class SimulatedWays {
     };
     desk_.sent = value;
     const Parcel parcel{value};
-    const auto there = find("n2/listener");
-    const actors::ActorRef<actors::Protocol<OlderParcel>> newer{actors::AnyRef{there}};
+    const auto far = find("n2/listener");
+    const actors::ActorRef<actors::Protocol<OlderParcel>> newer{actors::AnyRef{far}};
     // An exception restarts its actor, so each value gets new ones.
     const std::string own = "n1/" + std::to_string(++values_);
     way("local", error_of(cluster_.ask(find(own), parcel)));
-    way("ask", error_of(cluster_.ask(there, parcel)));
-    way("tell", error_of(there.tell(parcel)));
+    way("ask", error_of(cluster_.ask(far, parcel)));
+    way("tell", error_of(far.tell(parcel)));
     way("newer version", error_of(cluster_.ask(newer, OlderParcel{value})));
     const auto outcome = cluster_.ask(find(own), SendOlder{newer});
     way("send", outcome.ok() ? error_of(outcome.value()) : error_of(outcome));
-    const auto reply = cluster_.ask(there, FetchValue{});
+    const auto reply = cluster_.ask(far, FetchValue{});
     report("reply", {reply.ok() ? std::optional{reply.value()} : std::nullopt, error_of(reply)});
     way("topic", error_of(cluster_.node("n1").publish("parcels", parcel)));
-    way("deliver", run(own, [&](Courier& self) { self.deliver(there, parcel); }));
+    way("deliver", run(own, [&](Courier& self) { self.deliver(far, parcel); }));
     way("reminder",
         run(own, [&](Courier& self) { self.remind(std::chrono::milliseconds{1}, parcel); }));
     const std::string error = run(own, [&](Courier& self) {

@@ -372,6 +372,7 @@ TEST(WatchesAnywhere, ReportAnEndBehindUnstashedMessages) {
     s.in(s.other, [&s](Puppet& p) { s.tell(p.given, Knock{"last"}); }, s.observer);
     s.on_start = open_up;
     s.tell(s.observer, s.step(crash));
+    s.run(10ms);
     s.tell(s.other, s.step(quit));
   });
 }

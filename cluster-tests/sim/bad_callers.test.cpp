@@ -67,7 +67,8 @@ class BadCaller : public WorldTest {
         }
       }
       world.run_for(5ms);
-      count += world.finish(prices.ask(Quote{}, 500ms)).ok() ? 1 : 0;
+      // Four failures end an activation, and each activation pauses once.
+      count += world.finish(prices.ask(Quote{}, 500ms + burst / 4 * 100ms)).ok() ? 1 : 0;
       world.run_for(gap);
     }
     return count;

@@ -28,6 +28,18 @@ constexpr base::Duration start_poll_min = std::chrono::milliseconds{1};
 constexpr base::Duration start_poll_max = std::chrono::milliseconds{100};
 constexpr actors::RestartPolicy restart_by_tree{.restart = actors::Restart::temporary};
 
+/// The actor hands its mail over as in a move. But its timers end, and its parent learns why.
+void note_end_by_tree(actors::ActorSystem& system, base::ActorId actor, const Tree& tree,
+                      const TreeName& name) {
+  const TreeName* const parent =
+      name.want == Want::halt && name.halts_with_parent ? tree.parent_of(name.name) : nullptr;
+  system.run_in_turn(actor, [restarting = parent != nullptr ? parent->name : ""] {
+    auto& rare = actors::ActorCell::current()->parts().use_rare();
+    rare.is_ended_by_tree = true;
+    rare.restarting_parent = restarting;
+  });
+}
+
 }  // namespace
 
 // What the trees say.
@@ -443,6 +455,7 @@ void TreeSupervisor::reconcile_name(const Tree& tree, const TreeName& name) {
       }
       break;
     case TreeStep::end:
+      note_end_by_tree(system_, now.actor, tree, name);
       catalog_.hand_over(name.name);
       if (name.want == Want::halt && tree.restarts_subtree(name)) {
         halt_in_time(name, now);

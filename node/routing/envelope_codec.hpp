@@ -20,7 +20,8 @@ namespace troupe::node {
 struct TerminatedBody {
   std::uint8_t reason = 0;
   std::string text;
-  TROUPE_MESSAGE(TerminatedBody, reason, text)
+  std::string restarting_parent{};
+  TROUPE_MESSAGE(TerminatedBody, reason, text, restarting_parent)
 };
 
 /// The receiver of the messages in a frame, as the last `to` or `to_name` has said. Valid as long

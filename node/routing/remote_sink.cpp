@@ -336,7 +336,8 @@ Outcome RemoteSink::send_control(Envelope&& envelope, transport::Link& link) {
       return Outcome::accepted;
     case Control::terminated: {
       const auto& ending = envelope->as<actors::Ending>();
-      watches_.tell_end({target, ending.actor.id()}, ending.reason, ending.text, link);
+      watches_.tell_end({target, ending.actor.id()}, ending.reason, ending.text, link,
+                        ending.restarting_parent);
       return Outcome::accepted;
     }
     default: return Outcome::refused;  // orders to actors of another node go to its control service

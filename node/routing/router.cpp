@@ -510,8 +510,8 @@ bool Router::on_terminated(const Source& from, base::Record record) {
   if (watcher != nullptr && watcher->local_cell() != nullptr) {
     (void)watcher->deliver(actors::control_envelope(
         Control::terminated, ours,
-        actors::Ending{
-            {*from.sink, theirs}, static_cast<actors::ExitReason>(body->reason), body->text}));
+        actors::Ending{{*from.sink, theirs}, static_cast<actors::ExitReason>(body->reason),
+                       body->text, {}, body->restarting_parent}));
   }
   return true;
 }

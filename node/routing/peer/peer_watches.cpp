@@ -85,9 +85,9 @@ void PeerWatches::settle(Watches::iterator entry) {
 }
 
 void PeerWatches::tell_end(const Pair& pair, actors::ExitReason reason, const std::string& text,
-                           transport::Link& link) {
-  const base::Bytes body = base::to_wire(
-      TerminatedBody{static_cast<std::uint8_t>(reason), cut_text(text, end_text_bytes_max)});
+                           transport::Link& link, const std::string& restarting_parent) {
+  const base::Bytes body = base::to_wire(TerminatedBody{
+      static_cast<std::uint8_t>(reason), cut_text(text, end_text_bytes_max), restarting_parent});
   base::Bytes record;
   base::append_record(record, RecordKind::terminated, body, pair.watcher.value, pair.watched.value);
   base::MutexLock lock{mutex_};

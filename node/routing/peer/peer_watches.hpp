@@ -37,7 +37,8 @@ class PeerWatches {
   void unwatch(const Pair& pair, transport::Link& link) TROUPE_EXCLUDES(mutex_);
   /// Tells the peer that an actor of this node has ended, which the peer watches.
   void tell_end(const Pair& pair, actors::ExitReason reason, const std::string& text,
-                transport::Link& link) TROUPE_EXCLUDES(mutex_);
+                transport::Link& link, const std::string& restarting_parent = {})
+      TROUPE_EXCLUDES(mutex_);
 
   /// The peer reports that its actor has ended. Returns false if no actor here watches it.
   [[nodiscard]] bool end(const Pair& pair) TROUPE_EXCLUDES(mutex_);
