@@ -58,7 +58,7 @@ ActorSystem& Actor::system() const {
   return cell_->system().handle();
 }
 AnyRef Actor::self() const {
-  return cell_->lasting_ref();
+  return cell_->epoch() == 0 ? cell_->ref() : cell_->lasting_ref();  // saves most actors a call
 }
 base::TimePoint Actor::now() const {
   return system().clock().now();
