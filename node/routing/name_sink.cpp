@@ -491,8 +491,11 @@ std::size_t NameSink::fail_requests(const AskError& error,
   Queue ended;
   {
     base::MutexLock lock{mutex()};
-    ended = take_waiting(
-        [&](const Parked& each) { return is_request(*each.message) && fits(*each.message); });
+    // A watch that is sent again would lose its place among the tells that stay (G8).
+    ended = take_waiting([&](const Parked& each) {
+      return is_request(*each.message) && !actors::is_name_watch(*each.message) &&
+             fits(*each.message);
+    });
   }
   for (Parked& each : ended) {
     system().dead_letter(name(), std::move(each.message), error);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/cell/activations.hpp"
+#include "actors/cell/name_watch.hpp"
 #include "actors/rules/name_rule.hpp"
 #include "base/log.hpp"
 #include "base/wire/message.hpp"
@@ -454,7 +455,8 @@ Outcome Router::deliver(const Source& from, Envelope& envelope, std::string_view
   if (from.sink == nullptr) {
     return names_.deliver(std::string{to_name}, std::move(envelope));
   }
-  envelope->is_accepted = !envelope->reply();  // an asker learns if there is no room
+  // An asker learns if there is no room. A watch has to keep its place.
+  envelope->is_accepted = !envelope->reply() || actors::is_name_watch(*envelope);
   const Outcome outcome = from.sink->inflow().deliver(std::move(envelope), to_name);
   if (!to_name.empty()) {
     return outcome;
