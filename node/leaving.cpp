@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/cell/activations.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "base/log.hpp"
 #include "node/names/cluster_store.hpp"
@@ -31,6 +32,17 @@ constexpr std::size_t names_told_max = 100;
 
 std::string names_in_brackets(const std::vector<std::string>& names) {
   return names.empty() ? "" : fmt::format(" ({})", fmt::join(names, ", "));
+}
+
+/// The sender of a job may have died with its node before it confirmed the result. Only the next
+/// holder of its name can tell whether that is still needed (G19).
+actors::AnyRef heir_of(const actors::AnyRef& sender, const std::string& name) {
+  actors::MessageSink& sink = *sender.sink();
+  actors::RefResolver* const resolver = sink.system().resolver();
+  if (resolver == nullptr || sink.prospect(sender.id()) != base::Outcome::node_lost) {
+    return sender;
+  }
+  return sink.system().activations().ref(sink, {sender.address().node, sender.id(), name}, *resolver);
 }
 
 }  // namespace
@@ -100,7 +112,7 @@ void NodeCore::await_answers() {
       (!is_last || std::ranges::any_of(cluster_->records(), may_be_sender));
   // Members without waiting lists know no inquiry either, and would seem to need no result.
   if (has_awaited_result && system_.core().has_waiting_lists()) {
-    system_.core().runs().inquire_after_fresh_reports();
+    system_.core().runs().inquire_after_fresh_reports(heir_of);
   }
   const bool has_work = crews_.is_busy() || has_awaited_result ||
                         hosting_.is_handing_over() ||

@@ -1,6 +1,7 @@
 #include "actors/jobs/run_book.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "actors/ask.hpp"
@@ -196,7 +197,11 @@ void RunBook::note(std::uint64_t run, RunReport report, base::ActorId owner) {
 
 void RunBook::note_offer(std::uint64_t run, const JobOffer& offer, base::ActorId owner) {
   const base::MutexLock lock{mutex_};
-  runs_[run] = {{}, owner, clock_.now(), {}, offer.receiver, offer.sender, offer.job.key.serial()};
+  Run& noted = runs_[run];
+  noted = {{}, owner, clock_.now(), {}, offer.receiver, offer.sender, offer.job.key.serial()};
+  if (offer.job.key.epoch != 0) {
+    noted.sender_name = offer.job.key.text;
+  }
   look_later();
 }
 
@@ -539,8 +544,9 @@ bool RunBook::has_fresh_report() const {
   });
 }
 
-void RunBook::inquire_after_fresh_reports() {
-  std::vector<std::pair<AnyRef, RunStep>> inquiries;
+void RunBook::inquire_after_fresh_reports(
+    const std::function<AnyRef(const AnyRef& sender, const std::string& name)>& heir_of) {
+  std::vector<std::tuple<AnyRef, std::string, RunStep>> inquiries;
   {
     const base::TimePoint now = clock_.now();
     const base::MutexLock lock{mutex_};
@@ -552,14 +558,15 @@ void RunBook::inquire_after_fresh_reports() {
       if (is_needed && run.sender && !run.owner && due <= now &&
           now < run.noted_at + report_awaited) {
         run.inquired_at = now;
-        inquiries.emplace_back(run.sender, RunStep{RunStep::Verb::inquire, number, run.job});
+        inquiries.emplace_back(run.sender, run.sender_name,
+                               RunStep{RunStep::Verb::inquire, number, run.job});
       }
     }
   }
-  for (const auto& [sender, step] : inquiries) {
+  for (const auto& [sender, name, step] : inquiries) {
     // Any failure keeps the report: its sender may be on its way to another node (G19).
-    links_.send_request(sender, request_of(step), await_time,
-                        [this, run = step.run](Envelope&& answer) {
+    links_.send_request(heir_of && !name.empty() ? heir_of(sender, name) : sender, request_of(step),
+                        await_time, [this, run = step.run](Envelope&& answer) {
                           if (answer->kind == BlockKind::reply) {
                             forget(run);
                           }

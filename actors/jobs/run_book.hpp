@@ -134,8 +134,9 @@ class RunBook {
   [[nodiscard]] bool has_fresh_report() const;
   /// For a node that leaves: asks the senders of these reports whether they still need them. One
   /// that has died meanwhile may not know the run any more, and would never say so by itself.
-  /// Requires senders of 0.3.0 or later.
-  void inquire_after_fresh_reports();
+  /// Requires senders of 0.3.0 or later. `heir_of` gives who answers for a named sender now.
+  void inquire_after_fresh_reports(
+      const std::function<AnyRef(const AnyRef& sender, const std::string& name)>& heir_of = {});
   /// Notes whose progress has changed since the last call, so that handlers need no clock. Tells
   /// some of their senders at once, which all learn it within `await_time`.
   void sample_progress();
@@ -162,6 +163,7 @@ class RunBook {
     std::string receiver{};
     AnyRef sender{};  ///< empty if the run began at another node
     DeliverySerial job{};
+    std::string sender_name{};  ///< empty if it has none
     base::TimePoint inquired_at{};
     bool outlives_forget = false;
     bool was_awaited = false;

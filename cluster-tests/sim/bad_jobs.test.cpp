@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -264,6 +265,34 @@ TEST_P(BadJobsOnNodes, ADrainThatRunsOutOfTimeStopsThemAndSaysSo) {
   EXPECT_THAT(status("b").failure,
               HasSubstr("the drain of the node " + leaver + " ran out of time"));
   EXPECT_EQ(lost, 1U);
+}
+
+TEST_P(BadJobsOnNodes, ADrainWaitsForNoResultThatADeadSenderHasStored) {
+  // The sender dies at several points between the ends of its runs and their confirmation.
+  for (int round = 0; round < 4; ++round) {
+    const std::string id = "b" + std::to_string(round);
+    std::vector<Forge> jobs;
+    for (int job = 0; job < 150; ++job) {
+      jobs.push_back({10ms + job % 13 * 1700us});
+    }
+    submit(id, jobs, 0);
+    const node::control::Describe batch{"system/batch/" + id};
+    const std::string sender = ask(node::control::actor_name, batch).value().where.node;
+    world.run_for(60ms + round * 7300us);
+    world.crash(sender);
+    world.start(sender);
+    world.run_for(3s);
+    const std::string leaver = sender == "n2" ? "n3" : "n2";
+    std::optional<node::control::DrainReply> drain;
+    world.node(leaver).leave([&](const node::control::DrainReply& reply) { drain = reply; });
+    world.run_for(25s);
+    ASSERT_TRUE(drain);
+    EXPECT_EQ(drain->names_left, std::vector<std::string>{}) << id;
+    EXPECT_EQ(status(id).replied, jobs.size()) << id;
+    world.crash(leaver);
+    world.start(leaver);
+    world.run_for(10s);
+  }
 }
 
 }  // namespace
