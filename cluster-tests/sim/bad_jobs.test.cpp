@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -271,9 +270,9 @@ TEST_P(BadJobsOnNodes, ADrainWaitsForNoResultThatADeadSenderHasStored) {
   // The sender dies at several points between the ends of its runs and their confirmation.
   for (int round = 0; round < 4; ++round) {
     const std::string id = "b" + std::to_string(round);
-    std::vector<Forge> jobs;
-    for (int job = 0; job < 150; ++job) {
-      jobs.push_back({10ms + job % 13 * 1700us});
+    std::vector<Forge> jobs(150);
+    for (int number = 0; Forge& job : jobs) {
+      job.time = 10ms + number++ % 13 * 1700us;
     }
     submit(id, jobs, 0);
     const node::control::Describe batch{"system/batch/" + id};
@@ -283,11 +282,11 @@ TEST_P(BadJobsOnNodes, ADrainWaitsForNoResultThatADeadSenderHasStored) {
     world.start(sender);
     world.run_for(3s);
     const std::string leaver = sender == "n2" ? "n3" : "n2";
-    std::optional<node::control::DrainReply> drain;
+    node::control::DrainReply drain;
     world.node(leaver).leave([&](const node::control::DrainReply& reply) { drain = reply; });
     world.run_for(25s);
-    ASSERT_TRUE(drain);
-    EXPECT_EQ(drain->names_left, std::vector<std::string>{}) << id;
+    ASSERT_EQ(drain.node, leaver);
+    EXPECT_EQ(drain.names_left, std::vector<std::string>{}) << id;
     EXPECT_EQ(status(id).replied, jobs.size()) << id;
     world.crash(leaver);
     world.start(leaver);
