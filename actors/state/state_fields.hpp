@@ -225,7 +225,7 @@ struct StateOf {
 /// one, see OldState. The fields that base classes list are stored too.
 #define TROUPE_STATE(...)                                                            \
   TROUPE_DETAIL_MARKS(::troupe::actors::detail::StateOf, TroupeStateKey,             \
-                      "" #__VA_ARGS__)                                               \
+                      "" #__VA_ARGS__, __VA_ARGS__)                                  \
   static constexpr auto troupe_state_names() {                                       \
     return ::troupe::base::detail::split_names< ::troupe::base::detail::count_names( \
         "" #__VA_ARGS__)>("" #__VA_ARGS__);                                          \

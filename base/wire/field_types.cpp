@@ -43,7 +43,8 @@ std::string_view explanation(Loss loss) {
              "nodes nor stored. Rename one of them";
     case Loss::unreachable_base:
       return "has a base class whose list of fields is ignored, because that base is there twice, "
-             "or is private to a class without the macro. Make the base virtual, public or a field";
+             "is private to a class without the macro, or lists a bit field. Make the base "
+             "virtual, public or a field, and list no bit field";
     case Loss::base_field_type:
       return "inherits a listed field that is neither sent to other nodes nor stored, because its "
              "type cannot travel. Give that type a WireCodec, and do not make the field const";

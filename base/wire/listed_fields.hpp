@@ -59,8 +59,15 @@ void expect_no_mark(AnyObject, long);
 template <class T, class M>
 concept LacksMark = requires(T& object) { detail::expect_no_mark<M>(object, 0); };
 
-/// Stands for a base class that is there twice, or is private to a class without the macro.
+/// Stands for a base class that is there twice, is private to a class without the macro, or lists
+/// a bit field.
 struct UnreachableBase {};
+
+/// A call fails if no reference can bind to a field.
+struct TieCheck {
+  template <class... Fields>
+  void operator()(Fields&&...) const {}
+};
 
 template <class... A, class... B>
 TypeList<A..., B...> operator+(TypeList<A...>, TypeList<B...>);
@@ -85,7 +92,8 @@ class BaseSearch {
   template <class Function, class Base>
   static Base* class_of(Function Base::*);
   template <class T, class M, class Pointer = decltype(class_of(&T::operator M&)),
-            class = decltype(Pointer(std::declval<T*>()))>
+            class = decltype(Pointer(std::declval<T*>())),
+            class = decltype(std::declval<Pointer>()->troupe_tie_check(M{})(TieCheck{}))>
   static TypeList<std::remove_pointer_t<Pointer>> declarer(int);
   template <class T, class M>
   static TypeList<UnreachableBase> declarer(long);
@@ -349,11 +357,14 @@ class ListedFields<Macro, T, TypeList<Base...>> {
   }
 
 /// Lets ListedFields find this class from the classes that derive from it.
-#define TROUPE_DETAIL_MARKS(Macro, Key, text)                                              \
+#define TROUPE_DETAIL_MARKS(Macro, Key, text, ...)                                         \
   friend Macro;                                                                            \
   friend ::troupe::base::detail::BaseSearch<Macro>;                                        \
   using Key = ::std::integral_constant<::std::uint32_t,                                    \
                                        ::troupe::base::detail::macro_key(text, __LINE__)>; \
+  auto troupe_tie_check(::troupe::base::detail::MarkOf<Macro, 5, Key>) {                   \
+    return [&](auto troupe_visit) -> decltype(troupe_visit(__VA_ARGS__)) {};               \
+  }                                                                                        \
   TROUPE_DETAIL_MARK(Macro, Key, 1)                                                        \
   TROUPE_DETAIL_MARK(Macro, Key, 2)                                                        \
   TROUPE_DETAIL_MARK(Macro, Key, 3)                                                        \

@@ -136,6 +136,10 @@ struct Twice : Middle, Mixin<Top> {
   TROUPE_MESSAGE(Twice)
 };
 class Shut : Top {};
+struct Bits {
+  unsigned a : 3 = 0;
+  TROUPE_MESSAGE(Bits, a)
+};
 struct Anything : Top {
   template <class T>
   operator T&() const;
@@ -148,6 +152,8 @@ TEST(ListedFields, LeaveOutWhatWouldNotCompile) {
   EXPECT_EQ(through<Twice>({{"a", 1}, {"b", 2}}), (Numbers{{"b", 2}, {"c", 0}}));
   EXPECT_EQ(type_loss<Twice>, Loss::unreachable_base);
   EXPECT_EQ(type_loss<Mixin<Shut>>, Loss::unreachable_base);
+  EXPECT_EQ(type_loss<Mixin<Bits>>, Loss::unreachable_base);
+  EXPECT_EQ(to_wire(Mixin<Bits>{{1}, 3}), to_wire(std::vector{3}));
   EXPECT_EQ(to_wire(Anything{{1}}), to_wire(std::vector{1}));
 }
 

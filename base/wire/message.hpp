@@ -727,7 +727,7 @@ template <Serialisable T>
 /// travel too.
 #define TROUPE_MESSAGE(Name, ...)                                                            \
   TROUPE_DETAIL_MARKS(::troupe::base::detail::MessageMacro, TroupeMessageKey,                \
-                      #Name "" #__VA_ARGS__)                                                 \
+                      #Name "" #__VA_ARGS__, __VA_ARGS__)                                    \
   static constexpr std::string_view troupe_message_name() { return #Name; }                  \
   static constexpr auto troupe_field_names() {                                               \
     return ::troupe::base::detail::split_names<::troupe::base::detail::count_names(          \
