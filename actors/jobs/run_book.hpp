@@ -55,7 +55,8 @@ struct RunLinks {
 
 /// The runs of jobs on this node, each until its sender has stored how it ended. So a result waits
 /// for a sender that moves, also after its worker has ended. It ends a run whose time is over, or
-/// that its sender has cancelled, and drops the result of that handler.
+/// that its sender has cancelled, and drops the result of that handler. The sender learns of such an
+/// end only when the run's child processes have ended, so no next run begins beside them.
 ///
 /// Thread-safe. Calls nothing under its lock.
 class RunBook {
@@ -67,6 +68,8 @@ class RunBook {
   static constexpr base::Duration report_kept = std::chrono::hours{1};
   /// So long a node that leaves waits for the sender of a report.
   static constexpr base::Duration report_awaited = std::chrono::seconds{30};
+  /// So long a blocking handler has to notice its stop token, before it loses its place.
+  static constexpr base::Duration stop_grace = std::chrono::seconds{1};
   /// So many handlers that ignore their stop token may lose their places. Each keeps a thread.
   static constexpr std::size_t left_threads_max = 32;
 
@@ -150,6 +153,14 @@ class RunBook {
   /// Ends the runs of this node's actors as failed, and stops their handlers. Returns how many had
   /// begun, by their receiver.
   std::map<std::string, std::uint32_t> stop_all(const std::string& why);
+  /// Whether a stopped run still has a child process, or its sender is just learning of its end.
+  [[nodiscard]] bool awaits_processes() const;
+  /// Has the child processes of stopped runs killed now.
+  void end_graces();
+  /// The system has refused a child process, for this reason.
+  void note_shortage(std::string why);
+  /// The last such reason, unless it is old.
+  [[nodiscard]] std::string shortage() const;
   /// The system ends.
   void clear();
 
@@ -171,6 +182,7 @@ class RunBook {
     std::shared_ptr<void> booking{};                  ///< destroyed outside of the lock
     std::optional<std::uint64_t> known_checkpoint{};  ///< to `asker`
     base::Bytes inherited_checkpoint{};               ///< until its handler begins
+    bool had_process = false;                         ///< when it was stopped
   };
   struct Handler {
     RunningJob job;
@@ -185,8 +197,19 @@ class RunBook {
     bool is_left = false;
     base::TimePoint progressed_at = began;  ///< to `job.done`
   };
+  /// A run that was told to stop, and has not stopped yet. To its sender it still runs.
+  struct Stopping {
+    RunReport report;
+    std::shared_ptr<detail::JobState> state;
+    base::TimePoint awaits_handler_until;
+  };
 
   void stop(std::uint64_t run, RunReport report, bool keeps_place = false);
+  [[nodiscard]] bool hold_report(std::uint64_t run, const RunReport& report, bool keeps_place)
+      TROUPE_REQUIRES(mutex_);
+  /// Returns false if the run is still stopping.
+  bool release_report(std::uint64_t run);
+  void watch_stopping(std::uint64_t run);
   void send_report(ReplyRight asker, RunReport report) const;
   void add_details(std::uint64_t run, RunReport& report) const TROUPE_REQUIRES(mutex_);
   [[nodiscard]] bool has_new_checkpoint(std::uint64_t run) const TROUPE_REQUIRES(mutex_);
@@ -206,6 +229,9 @@ class RunBook {
   mutable base::Mutex mutex_;
   BlockMap<std::uint64_t, Run> runs_ TROUPE_GUARDED_BY(mutex_);
   BlockMap<std::uint64_t, Handler> handlers_ TROUPE_GUARDED_BY(mutex_);
+  std::map<std::uint64_t, Stopping> stopping_ TROUPE_GUARDED_BY(mutex_);
+  std::string shortage_ TROUPE_GUARDED_BY(mutex_);
+  base::TimePoint shortage_ends_at_ TROUPE_GUARDED_BY(mutex_){};
   std::size_t left_threads_ TROUPE_GUARDED_BY(mutex_) = 0;
   bool will_look_ TROUPE_GUARDED_BY(mutex_) = false;
 };

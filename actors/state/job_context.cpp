@@ -5,6 +5,7 @@
 
 #include "actors/request/coded_reason.hpp"
 #include "actors/state/attempt_log.hpp"
+#include "base/check.hpp"
 
 namespace troupe::actors {
 
@@ -29,6 +30,35 @@ void detail::JobState::add_output(std::string_view part) {
 std::string detail::JobState::output() const {
   const base::MutexLock lock{mutex_};
   return output_;
+}
+
+void detail::JobState::set_warning(std::string text) {
+  const base::MutexLock lock{mutex_};
+  warning_ = std::move(text);
+}
+
+std::string detail::JobState::warning() const {
+  const base::MutexLock lock{mutex_};
+  return warning_;
+}
+
+bool detail::JobState::add_process() {
+  const base::MutexLock lock{mutex_};
+  const bool may_begin = takes_processes_ && !stop.stop_requested();
+  processes_ += may_begin ? 1 : 0;
+  return may_begin;
+}
+
+void detail::JobState::remove_process() {
+  const base::MutexLock lock{mutex_};
+  TROUPE_CHECK(processes_ > 0, "a job loses only a process that it has");
+  --processes_;
+}
+
+bool detail::JobState::close_to_processes() {
+  const base::MutexLock lock{mutex_};
+  takes_processes_ = false;
+  return processes_ > 0;
 }
 
 void detail::JobState::set_checkpoint(base::Bytes value) {

@@ -68,6 +68,8 @@ struct JobState {
   std::string id{};
   std::shared_ptr<JobHost> host{};
   std::uint64_t run = 0;  ///< for `host`
+  /// After a stop: its node cannot wait for the rest of the grace of its child processes.
+  std::atomic<bool> is_grace_over{false};
 
   /// Tells `host`. Throws std::length_error above `checkpoint_bytes_max`.
   void set_checkpoint(base::Bytes value);
@@ -79,11 +81,23 @@ struct JobState {
   /// The job's child processes have printed this. Only the end is kept, for the job's history.
   void add_output(std::string_view part);
   [[nodiscard]] std::string output() const;
+  /// For the result and the history of a run that replies, although something was amiss.
+  void set_warning(std::string text);
+  [[nodiscard]] std::string warning() const;
+
+  /// Before a child process begins to work for the job. False: the run is stopped, so none may.
+  [[nodiscard]] bool add_process();
+  void remove_process();
+  /// From now on add_process() fails. Returns whether a process is still at work.
+  bool close_to_processes();
 
  private:
   mutable base::Mutex mutex_;
   std::string output_ TROUPE_GUARDED_BY(mutex_);
   Checkpoint checkpoint_ TROUPE_GUARDED_BY(mutex_);
+  std::string warning_ TROUPE_GUARDED_BY(mutex_);
+  std::uint32_t processes_ TROUPE_GUARDED_BY(mutex_) = 0;
+  bool takes_processes_ TROUPE_GUARDED_BY(mutex_) = true;
 };
 
 /// Null if the message is no job.

@@ -94,6 +94,8 @@ struct Config {
     base::Duration later_delay = std::chrono::seconds{10};
     /// The file NAME.key of a client, which the command gets as TROUPE_KEYS. Empty: none.
     std::string keys{};
+    /// When the command has exited, the rest of its process group gets any time, not only `grace`.
+    bool waits_for_group = false;
   };
   std::map<std::string, CommandPool> pools{};
 

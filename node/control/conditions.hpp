@@ -31,6 +31,7 @@ struct Symptoms {
   /// Since then it has been at its bound of memory, and no actor could sleep.
   base::TimePoint stuck_since = base::time_never;
   std::map<std::string, std::string> quarantined{};  ///< see WorkBook::quarantined()
+  std::string shortage{};                            ///< see RunBook::shortage()
 };
 
 /// What keeps a node from doing all its work, at one moment. Commands, probes, metrics and the log
@@ -51,6 +52,7 @@ class Conditions {
     overloaded,
     old_snapshot,
     quarantine,
+    process_shortage,
   };
   struct Condition {
     base::TimePoint since{};
