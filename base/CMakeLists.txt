@@ -8,7 +8,7 @@ troupe_module(base
     histogram.hpp number_map.hpp packed_entries.hpp trace_context.hpp traceparent.hpp version.hpp
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
     wire/former_fields.hpp wire/listed_fields.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
-    expiry_list.hpp waiting_list.hpp wake_signal.hpp
+    cluster_release.hpp expiry_list.hpp waiting_list.hpp wake_signal.hpp
   SOURCES
     backoff.cpp clock.cpp errors.cpp line_writer.cpp log.cpp mutex.cpp name_hash.cpp
     packed_entries.cpp transit_budget.cpp wake_signal.cpp
@@ -17,7 +17,7 @@ troupe_module(base
     wire/former_fields.cpp wire/schema.cpp wire/time_wire.cpp wire/wire_reader.cpp wire/wire_writer.cpp
     json/base64.cpp json/type_text.cpp json/value.cpp json/json.cpp json/json_payload.cpp
   TESTS
-    backoff.test.cpp clock.test.cpp either.test.cpp errors.test.cpp
+    backoff.test.cpp clock.test.cpp cluster_release.test.cpp either.test.cpp errors.test.cpp
     line_writer.test.cpp log.test.cpp mutex.test.cpp
     number_map.test.cpp packed_entries.test.cpp text/suggest.test.cpp text/time_text.test.cpp
     wire/former_fields.test.cpp wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp

@@ -111,7 +111,7 @@ void NodeCore::await_answers() {
       system_.core().runs().has_fresh_report() &&
       (!is_last || std::ranges::any_of(cluster_->records(), may_be_sender));
   // Members without waiting lists know no inquiry either, and would seem to need no result.
-  if (has_awaited_result && system_.core().has_waiting_lists()) {
+  if (has_awaited_result && system_.core().release().is_at_least(base::Release::v0_3)) {
     system_.core().runs().inquire_after_fresh_reports(heir_of);
   }
   const bool has_work = crews_.is_busy() || has_awaited_result ||

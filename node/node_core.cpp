@@ -367,6 +367,9 @@ void NodeCore::apply(registry::Effects effects) {
     system_.core().lease().renew(cluster_->acts_until());
     registry::Effects next = std::move(effects_.front());
     effects_.pop_front();
+    if (next.have_members_changed && has_joined_) {
+      hosting_.follow_release(cluster_->members());
+    }
     for (const registry::Send& send : next.sends) {
       if (const std::shared_ptr<RemoteSink> sink = router_.find(send.to)) {
         (void)sink->send_cluster(send.body);  // the registry repeats important messages

@@ -17,7 +17,7 @@ troupe_module(registry
     names/names_tree.cpp names/names_write.cpp names/store_state.cpp
   TESTS
     cluster.test.cpp failover.test.cpp lease.test.cpp messages.test.cpp placement.test.cpp slots.test.cpp
-    tree.test.cpp tree.model.test.cpp
+    member.test.cpp tree.test.cpp tree.model.test.cpp
     membership/membership.test.cpp
     names/names.test.cpp names/store_state.test.cpp names/settings.test.cpp
     testing/simulation.cpp testing/simulation_actors.cpp testing/simulation_links.cpp

@@ -61,6 +61,7 @@ struct Cluster::Parts {
     }
     membership.begin(now, out);
     input(out);
+    effects.have_members_changed = membership.has_changed();
     settle(now, out);
     membership.end(out);
     return effects;

@@ -134,6 +134,8 @@ struct [[nodiscard]] Effects {
   std::vector<Event> events;
   /// For the store of the cluster. Its answer goes to Cluster::on_store().
   std::optional<StoreRequest> store;
+  /// Cluster::members() may differ. No event tells of a node that is still joining.
+  bool have_members_changed = false;
 };
 
 }  // namespace troupe::registry

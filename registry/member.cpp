@@ -60,9 +60,25 @@ bool does_host(const Member& member, std::string_view kind) {
          std::find(member.hosts.begin(), member.hosts.end(), kind) != member.hosts.end();
 }
 
-bool is_label_of_all(const std::vector<Member>& members, const std::string& label) {
-  return std::ranges::all_of(
-      members, [&](const Member& each) { return !is_live(each) || each.labels.contains(label); });
+std::optional<base::Release> release_of(const Member& member) {
+  // A member of 0.1 may have no labels either, so only one that joins is in doubt.
+  if (member.state == MemberState::joining && member.labels.empty()) {
+    return std::nullopt;
+  }
+  if (member.labels.contains(release_0_4_label)) {
+    return base::Release::v0_4;
+  }
+  return member.labels.contains(lists_label) ? base::Release::v0_3 : base::Release::v0_2;
+}
+
+base::ClusterRelease release_of(const std::vector<Member>& members) {
+  base::Release oldest = base::Release::v0_4;
+  for (const Member& member : members) {
+    if (!is_dead(member)) {
+      oldest = std::min(oldest, release_of(member).value_or(oldest));
+    }
+  }
+  return base::ClusterRelease{oldest};
 }
 
 bool is_older(const base::NodeId& a, const base::NodeId& b) {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/cluster_release.hpp"
 #include "base/ids.hpp"
 #include "base/wire/ids_wire.hpp"
 #include "base/wire/message.hpp"
@@ -61,8 +62,11 @@ inline constexpr std::uint32_t weight_max = 100;
 [[nodiscard]] bool is_placeable(const Member& member);
 /// Whether the member can start actors of this kind. Every member can of the kind "".
 [[nodiscard]] bool does_host(const Member& member, std::string_view kind);
-/// Whether each member that is_live() has this label.
-[[nodiscard]] bool is_label_of_all(const std::vector<Member>& members, const std::string& label);
+/// Empty for a node that joins, and of which only the link is known.
+[[nodiscard]] std::optional<base::Release> release_of(const Member& member);
+/// The oldest release of those that are not dead. One whose release is unknown does not count: it
+/// gets no names before it has told its labels.
+[[nodiscard]] base::ClusterRelease release_of(const std::vector<Member>& members);
 /// Whether `a` is older than `b`: it has the lower incarnation, or the same one and the lower name.
 [[nodiscard]] bool is_older(const base::NodeId& a, const base::NodeId& b);
 /// The oldest member that is not leaving, or, if all are leaving, the oldest one.

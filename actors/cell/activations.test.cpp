@@ -64,7 +64,7 @@ TEST_F(SelfOfAName, KnowsOfAStopWhileItIsEncodedAndForEverWhileItIsHeld) {
 
 TEST_F(SelfOfAName, TravelsAsBeforeBesideAnOldNode) {
   const auto ref = introduce(world, false);
-  system.core().set_has_members_before_0_4(true);
+  system.core().set_release(base::ClusterRelease{base::Release::v0_3});
   EXPECT_EQ(base::to_wire(ref), base::to_wire(system.ref_of(ref.id())));
 }
 

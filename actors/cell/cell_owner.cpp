@@ -133,12 +133,8 @@ base::TransitBudget& CellOwner::budget() {
   return cell_.system().budget();
 }
 
-bool CellOwner::has_old_members() const {
-  return cell_.system().has_old_members();
-}
-
-bool CellOwner::has_waiting_lists() const {
-  return cell_.system().has_waiting_lists();
+base::ClusterRelease CellOwner::release() const {
+  return cell_.system().release();
 }
 
 void CellOwner::wake_from_list(std::uint32_t list, std::uint32_t count) {

@@ -43,8 +43,7 @@ class CellOwner final : public WorkOwner {
                   std::function<void()> recorded) override;
 
   [[nodiscard]] base::TransitBudget& budget() override;
-  [[nodiscard]] bool has_waiting_lists() const override;
-  [[nodiscard]] bool has_old_members() const override;
+  [[nodiscard]] base::ClusterRelease release() const override;
   void wake_from_list(std::uint32_t list, std::uint32_t count) override;
 
   [[nodiscard]] bool has_replied_handler(std::uint32_t type_id) const override;

@@ -20,6 +20,7 @@
 #include "actors/scheduler/scheduler.hpp"
 #include "actors/scheduler/timers.hpp"
 #include "base/clock.hpp"
+#include "base/cluster_release.hpp"
 
 namespace troupe::base {
 class TransitBudget;
@@ -97,24 +98,10 @@ class SystemCore {
   void set_names(Names* names) { names_ = names; }
   [[nodiscard]] Names* names() const { return names_; }
 
-  /// See WorkOwner::has_waiting_lists().
-  [[nodiscard]] bool has_waiting_lists() const {
-    return has_waiting_lists_.load(std::memory_order_relaxed);
+  [[nodiscard]] base::ClusterRelease release() const {
+    return release_.load(std::memory_order_relaxed);
   }
-  /// See WorkOwner::has_old_members().
-  [[nodiscard]] bool has_old_members() const {
-    return has_old_members_.load(std::memory_order_relaxed);
-  }
-  void set_has_waiting_lists(bool has_them) {
-    has_old_members_.store(!has_them, std::memory_order_relaxed);
-    has_waiting_lists_.store(has_them, std::memory_order_relaxed);
-  }
-  [[nodiscard]] bool has_members_before_0_4() const {
-    return has_members_before_0_4_.load(std::memory_order_relaxed);
-  }
-  void set_has_members_before_0_4(bool has_some) {
-    has_members_before_0_4_.store(has_some, std::memory_order_relaxed);
-  }
+  void set_release(base::ClusterRelease oldest) { release_.store(oldest, std::memory_order_relaxed); }
   /// Whether the cluster keeps the failed jobs of each pool; see FailureNote.
   [[nodiscard]] bool keeps_history() const { return keeps_history_.load(std::memory_order_relaxed); }
   void set_keeps_history() { keeps_history_.store(true, std::memory_order_relaxed); }
@@ -213,9 +200,7 @@ class SystemCore {
   AbsentReceivers absent_receivers_{clock_, timers_};
   std::atomic<std::uint64_t> last_delivery_number_{0};
   std::atomic<std::uint32_t> loading_{0};
-  std::atomic<bool> has_waiting_lists_{false};
-  std::atomic<bool> has_old_members_{false};
-  std::atomic<bool> has_members_before_0_4_{false};
+  std::atomic<base::ClusterRelease> release_{};
   std::atomic<bool> keeps_history_{false};
   WakeFromList wake_from_list_;
 };

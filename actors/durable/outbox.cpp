@@ -157,7 +157,7 @@ void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& optio
     throw std::invalid_argument{"start_at may lie up to 10 years ahead"};
   }
   // If this actor moved there, its job would begin late. Such a node does keep a delay.
-  if (options.start_within != base::Duration{} && owner.has_old_members()) {
+  if (options.start_within != base::Duration{} && owner.release().is_before(base::Release::v0_3)) {
     throw RetryAfter{std::chrono::seconds{10},
                      "a node of 0.2.0 would ignore start_within: upgrade all nodes first"};
   }

@@ -119,7 +119,8 @@ base::WallTime StateKeeper::due() const {
 std::optional<base::WallTime> StateKeeper::due_on_list() const {
   // A node of 0.2.0 would take its outbox for empty, and let receivers forget it (G15).
   if (needs().due != base::StateStore::due_at_once || state_.store == nullptr || state_.is_lost ||
-      has_backlog() || !work_->tables.requests().is_empty() || !owner_.has_waiting_lists()) {
+      has_backlog() || !work_->tables.requests().is_empty() ||
+      !owner_.release().is_at_least(base::Release::v0_3)) {
     return std::nullopt;
   }
   SenderWait wait;
@@ -433,7 +434,7 @@ void StateKeeper::save() {
   state.due = saved_due_ = due_to_save();
   // A node of 0.2.0 would not wake it for ninety years.
   if (needs().only_expires && state.due > base::WaitingList::last_due && state.due != never_due &&
-      owner_.has_waiting_lists()) {
+      owner_.release().is_at_least(base::Release::v0_3)) {
     state.due = base::ExpiryList::due(state.due);
   }
   state_.store->save(std::string{owner_.label()}, owner_.epoch(), std::move(state),

@@ -13,6 +13,7 @@
 #include "actors/observe/event_ring.hpp"
 #include "actors/request/ask_error.hpp"
 #include "actors/state/work_entries.hpp"
+#include "base/cluster_release.hpp"
 #include "base/random.hpp"
 #include "base/state_store.hpp"
 
@@ -112,11 +113,7 @@ class WorkOwner {
 
   // The node.
   [[nodiscard]] virtual base::TransitBudget& budget() = 0;
-  /// Whether all members of the cluster are of 0.3.0 or later. Those know waiting lists, the
-  /// ExpiryList, and all that a batch stores.
-  [[nodiscard]] virtual bool has_waiting_lists() const = 0;
-  /// The opposite, but false in a system that is no member of a cluster.
-  [[nodiscard]] virtual bool has_old_members() const = 0;
+  [[nodiscard]] virtual base::ClusterRelease release() const = 0;
   /// The work of this actor goes on, so that of others on its list can.
   virtual void wake_from_list(std::uint32_t list, std::uint32_t count) = 0;
 

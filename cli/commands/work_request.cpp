@@ -7,6 +7,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/cluster_release.hpp"
 #include "base/text/time_text.hpp"
 
 namespace troupe::cli {
@@ -144,7 +145,7 @@ std::optional<Problem> problem_of_old_nodes(const std::string& what, const Conte
   const auto status = ask_control(context.asking(), control::Status{}).value_or({});
   std::vector<std::string> old;
   for (const control::MemberRow& member : status.members) {
-    if (member.version.starts_with("0.1.") || member.version.starts_with("0.2.")) {
+    if (base::is_version_before_0_3(member.version)) {
       old.push_back(member.name + " runs " + member.version);
     }
   }

@@ -1,5 +1,6 @@
 #include "clients/cpp/old_nodes.hpp"
 
+#include "base/cluster_release.hpp"
 #include "clients/cpp/connection.hpp"
 #include "node/control_protocol.hpp"
 
@@ -26,7 +27,7 @@ void blame_old_nodes(const Session& session, const std::string& failure, const C
   }
   std::string old;
   for (const control::MemberRow& member : status->members) {
-    if (member.version.starts_with("0.1.") || member.version.starts_with("0.2.")) {
+    if (base::is_version_before_0_3(member.version)) {
       old += (old.empty() ? "" : ", ") + member.name + " runs " + member.version;
     }
   }

@@ -288,7 +288,7 @@ TEST_F(Planned, ABadPlanOrAnotherOneIsRefused) {
               Pair(Errc::not_found, HasSubstr("'typo'")));
   EXPECT_FALSE(exists("b"));
   for (const std::string& name : world.running()) {
-    world.node(name).system().core().set_has_waiting_lists(false);
+    world.node(name).system().core().set_release(base::ClusterRelease{base::Release::v0_2});
   }
   EXPECT_THAT(refusal("b", {.delay = 1s}), Pair(Errc::version_mismatch, HasSubstr("0.2.0")));
   EXPECT_EQ(ask_schedule(schedule("@daily")).error().code, Errc::version_mismatch);

@@ -88,7 +88,7 @@ void BatchActor::require(const std::string& to, const std::string& message) cons
 /// It would ignore a plan, go on with a paused batch, and run a job again that was retried by
 /// itself.
 void BatchActor::require_new_nodes() const {
-  if (!system().core().has_waiting_lists()) {
+  if (!system().core().release().is_at_least(base::Release::v0_3)) {
     throw actors::Refusal{"a node of 0.2.0 would ignore this: upgrade all nodes first",
                           base::Errc::version_mismatch};
   }

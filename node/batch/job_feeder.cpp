@@ -45,8 +45,8 @@ void JobFeeder::note_load(const actors::JobLoad& load) {
 bool JobFeeder::has_room(bool is_large) const {
   const actors::JobLoad load = outbox_.load();
   // Beside a node of 0.2.0, all jobs that pause stay in memory.
-  return window_.has_room(load, is_large) &&
-         (load.paused < BatchWindow::jobs_max || system_.has_waiting_lists());
+  return window_.has_room(load, is_large) && (load.paused < BatchWindow::jobs_max ||
+                                              system_.release().is_at_least(base::Release::v0_3));
 }
 
 bool JobFeeder::is_late() const {
@@ -141,8 +141,9 @@ void JobFeeder::feed() {
   // The job that ends the batch is still in the outbox.
   const actors::JobLoad load = batch_.status.open() > 0 ? outbox_.load() : actors::JobLoad{};
   note_load(load);
-  outbox_.set_pausing_max(system_.has_waiting_lists() ? window_.pausing_max(load)
-                                                      : std::numeric_limits<std::size_t>::max());
+  outbox_.set_pausing_max(system_.release().is_at_least(base::Release::v0_3)
+                              ? window_.pausing_max(load)
+                              : std::numeric_limits<std::size_t>::max());
   const base::WallTime time = paused_.size() > 0 ? wall_now() : base::WallTime{};
   paused_.note_time(time);
   const bool has_paused_jobs = paused_.has_next(time);

@@ -498,7 +498,8 @@ Task<control::WhyReply> ControlActor::add_stash(control::WhyReply reply) {
   constexpr base::Duration crews_timeout = std::chrono::milliseconds{300};
   const bool has_crews = reply.type == "Pool" && !reply.where.kind.empty();
   Stashed sum;
-  if (has_crews && reply.state != "idle" && !system().core().has_members_before_0_4()) {
+  if (has_crews && reply.state != "idle" &&
+      !system().core().release().is_before(base::Release::v0_4)) {
     auto asking = ask_all(CountStashed{reply.where.name}, crews_timeout);
     const auto told = co_await std::move(asking);
     for (const auto& crew : told) {

@@ -209,7 +209,7 @@ Problem BatchRoutes::problem_of_upload(Problem problem, const Upload& upload) co
         "; the batch {} may be incomplete: repeat the request with this id, or cancel it",
         upload.id);
   } else if (upload.after.empty()) {
-    return with_old_node_named(std::move(problem), calls_.has_old_nodes());
+    return with_old_node_named(std::move(problem), calls_.release());
   } else if (problem.status == 400 || problem.status == 404) {
     problem.detail += after_as_list_advice;
   }
@@ -234,7 +234,7 @@ void BatchRoutes::read(const Request& request, const control::BatchStatus& statu
   const Route& route = request.route;
   const auto take = [this, request](Checked<BatchReads::Page> page) {
     if (!page.ok()) {
-      answer_batch(request, response_of(with_old_node_named(page.error(), calls_.has_old_nodes())));
+      answer_batch(request, response_of(with_old_node_named(page.error(), calls_.release())));
       return;
     }
     converter_.run(
@@ -279,7 +279,7 @@ void BatchRoutes::follow(const Request& request, const control::BatchStatus& sta
     return;
   }
   // A reader may come back to any node, and one of 0.2.0 would refuse a cursor.
-  const bool has_cursors = !calls_.has_old_nodes();
+  const bool has_cursors = calls_.release().is_at_least(base::Release::v0_3);
   auto check = [check = request.check, status] { return check(status.to, status.message); };
   std::make_shared<Feed>(server_, room_,
                          batch_source(calls_, reads_, converter_, status, *position, has_cursors),

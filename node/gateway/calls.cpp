@@ -101,8 +101,8 @@ base::TimePoint Calls::now() const {
   return system_.clock().now();
 }
 
-bool Calls::has_old_nodes() const {
-  return !system_.has_waiting_lists();
+base::ClusterRelease Calls::release() const {
+  return system_.release();
 }
 
 void Calls::start(Call call, Answered answered) {

@@ -11,6 +11,7 @@
 #include "actors/message/block_function.hpp"
 #include "actors/message/envelope.hpp"
 #include "base/bytes.hpp"
+#include "base/cluster_release.hpp"
 #include "base/ids.hpp"
 #include "node/control_protocol.hpp"
 #include "node/gateway/problem.hpp"
@@ -87,8 +88,7 @@ class Calls {
   }
 
   [[nodiscard]] base::TimePoint now() const;
-  /// Whether a node of 0.2.0 may be a member.
-  [[nodiscard]] bool has_old_nodes() const;
+  [[nodiscard]] base::ClusterRelease release() const;
 
  private:
   /// Of a reply.

@@ -119,7 +119,7 @@ void JobRoutes::steer_pool(const Request& request, control::SteerPool order) {
 void JobRoutes::answer(const Request& request, Checked<std::string> json,
                        AnswerRoom::Booking booking) {
   if (!json.ok()) {
-    const Problem problem = with_old_node_named(json.error(), calls_.has_old_nodes());
+    const Problem problem = with_old_node_named(json.error(), calls_.release());
     request.answered(problem.status);
     request.http->respond(response_of(problem));
     return;

@@ -65,9 +65,9 @@ Problem problem_of(const actors::AskError& error, bool is_control) {
   return {error.is_exception() ? 500 : 504, code, error.reason, "may_have_run"};
 }
 
-Problem with_old_node_named(Problem problem, bool has_old_nodes) {
+Problem with_old_node_named(Problem problem, base::ClusterRelease release) {
   // The refusal of a key has the same code, and the status 401 or 403.
-  const bool is_unknown = has_old_nodes && problem.status == 503 &&
+  const bool is_unknown = release.is_before(base::Release::v0_3) && problem.status == 503 &&
                           problem.code == base::to_string(base::Outcome::refused);
   const bool is_unreadable = problem.code == base::to_string(base::Outcome::undecodable);
   if ((is_unknown || is_unreadable) && problem.outcome == "not_run") {

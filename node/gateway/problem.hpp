@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "actors/request/ask_error.hpp"
+#include "base/cluster_release.hpp"
 #include "base/errors.hpp"
 #include "node/process/http_exchange.hpp"
 
@@ -30,7 +31,7 @@ using Checked = base::Result<T, Problem>;
 
 /// For a message to a batch that is new in 0.3.0. The gateway has encoded it itself, so a batch
 /// that does not take it runs on an old node.
-[[nodiscard]] Problem with_old_node_named(Problem problem, bool has_old_nodes);
+[[nodiscard]] Problem with_old_node_named(Problem problem, base::ClusterRelease release);
 
 /// By RFC 9457.
 [[nodiscard]] HttpResponse response_of(const Problem& problem);

@@ -54,9 +54,10 @@ TEST(Route, ReadsTheNameOfAScheduleAndTheJobOfAReader) {
 TEST(Route, TellsABatchOnAnOldNodeFromARefusedKey) {
   const Problem unknown = problem_of(
       {actors::AskError::Kind::not_run, base::Outcome::refused, "no such message"}, true);
-  EXPECT_EQ(with_old_node_named(unknown, true).code, "version_mismatch");
-  EXPECT_EQ(with_old_node_named(unknown, false).status, 503);
-  EXPECT_EQ(with_old_node_named({403, "refused"}, true).status, 403);
+  const base::ClusterRelease old{base::Release::v0_2};
+  EXPECT_EQ(with_old_node_named(unknown, old).code, "version_mismatch");
+  EXPECT_EQ(with_old_node_named(unknown, base::ClusterRelease{base::Release::v0_3}).status, 503);
+  EXPECT_EQ(with_old_node_named({403, "refused"}, old).status, 403);
 }
 
 TEST(Route, RefusesDotsThatAClientWouldResolve) {

@@ -111,7 +111,7 @@ void Handover::ask_for_batch(const base::NodeId& former) {
     return;
   }
   const bool do_all_wait =
-      registry::is_label_of_all(claims_.cluster().members(), registry::release_0_4_label);
+      registry::release_of(claims_.cluster().members()).is_at_least(base::Release::v0_4);
   ask(former, batch.request, now() + (do_all_wait ? step_time_max : pass_time_beside_old_nodes),
       open_all);
 }

@@ -290,14 +290,21 @@ void Hosting::rebalance_now() {
 
 void Hosting::on_members(const std::vector<registry::Member>& members) {
   hosted_.add(members);
-  trees_.on_members(members);
-  parts_.system.core().set_has_waiting_lists(
-      std::ranges::all_of(members, [](const registry::Member& member) {
-        return registry::is_dead(member) || member.labels.contains(registry::lists_label);
-      }));
-  parts_.system.core().set_has_members_before_0_4(
-      !registry::is_label_of_all(members, registry::release_0_4_label));
+  follow_release(members);
   parts_.loop.post([this] { orders_.resume(); });
+}
+
+void Hosting::follow_release(const std::vector<registry::Member>& members) {
+  const base::ClusterRelease release = registry::release_of(members);
+  parts_.system.core().set_release(release);
+  trees_.on_release(release);
+  std::vector<base::NodeId> readers;
+  for (const registry::Member& member : members) {
+    if (registry::release_of(member) >= base::Release::v0_4) {
+      readers.push_back(member.id);
+    }
+  }
+  parts_.router.set_readers_of_stops(std::move(readers));
 }
 
 void Hosting::on_returned(const base::NodeId& holder) {

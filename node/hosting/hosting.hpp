@@ -73,6 +73,8 @@ class Hosting {
 
   // Cluster thread.
   void on_members(const std::vector<registry::Member>& members);
+  /// The part of on_members() for which nodes that are still joining count too.
+  void follow_release(const std::vector<registry::Member>& members);
   /// The names that this node holds lead to its new link.
   void on_returned(const base::NodeId& holder);
   /// The node knows the names of its cluster.

@@ -69,7 +69,7 @@ base::Result<void> RuleKeeper::check(const control::SteerPool& order) const {
   }
   const bool adds = order.pauses.value_or(false) || order.running_jobs_max || order.jobs_per_second;
   // A pool on such a node would go on, and nobody would know.
-  if (adds && !system_.core().has_waiting_lists()) {
+  if (adds && !system_.core().release().is_at_least(base::Release::v0_3)) {
     return base::Error{base::Errc::version_mismatch,
                        "a node of 0.2.0 would ignore this: upgrade all nodes first"};
   }

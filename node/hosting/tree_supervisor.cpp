@@ -85,8 +85,8 @@ bool TreeSupervisor::contains(const std::string& name) const {
          });
 }
 
-void TreeSupervisor::on_members(const std::vector<registry::Member>& members) {
-  const bool do_all_know = registry::is_label_of_all(members, registry::release_0_4_label);
+void TreeSupervisor::on_release(base::ClusterRelease release) {
+  const bool do_all_know = release.is_at_least(base::Release::v0_4);
   if (std::exchange(do_all_know_subtrees_, do_all_know) != do_all_know) {
     reconcile_soon();
   }

@@ -59,7 +59,7 @@ class TreeSupervisor final : public Supervision {
   /// When the actor of a name began to run on this node. 0 if it does not run here.
   [[nodiscard]] base::TimePoint runs_since(const std::string& name) const;
 
-  void on_members(const std::vector<registry::Member>& members);
+  void on_release(base::ClusterRelease release);
   void on_changed(const registry::TreeChanged& change);
   void on_lost(const registry::TreeEventLost& lost);
   /// Something has changed: finds out what this node has to do for each name.

@@ -101,7 +101,7 @@ void RemoteSink::tell_credit(const base::Credit& credit) {
 
 void RemoteSink::tell_stop(base::ActorId actor) {
   transport::Link* const to = link();
-  if (to != nullptr && !system().has_members_before_0_4()) {
+  if (to != nullptr && !system().release().is_before(base::Release::v0_4)) {
     base::Bytes record;
     base::append_record(record, RecordKind::stopped, {}, actor.value);
     (void)replies_.send_record(std::move(record), *to);

@@ -139,15 +139,20 @@ void Router::announce_stop(base::ActorId actor) {
   std::vector<std::shared_ptr<RemoteSink>> peers;
   {
     base::MutexLock lock{mutex_};
-    for (const auto& [node, sink] : remotes_) {
-      if (!sink->is_lost()) {
-        peers.push_back(sink);
+    for (const base::NodeId& node : readers_of_stops_) {
+      if (const auto at = remotes_.find(node); at != remotes_.end() && !at->second->is_lost()) {
+        peers.push_back(at->second);
       }
     }
   }
   for (const auto& peer : peers) {
     peer->tell_stop(actor);
   }
+}
+
+void Router::set_readers_of_stops(std::vector<base::NodeId> peers) {
+  const base::MutexLock lock{mutex_};
+  readers_of_stops_ = std::move(peers);
 }
 
 std::shared_ptr<RemoteSink> Router::link_up(const base::NodeId& node) {

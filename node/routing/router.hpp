@@ -65,6 +65,8 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
     return names_.fresh_starts().contains(name);
   }
   void announce_stop(base::ActorId actor) override;
+  /// announce_stop() tells only these peers. One whose release is unknown may not know the record.
+  void set_readers_of_stops(std::vector<base::NodeId> peers);
 
   /// The sink of a node that is or was linked, or null. Do not keep it: a lost node without
   /// references is forgotten.
@@ -146,6 +148,7 @@ class Router final : public transport::FrameSink, public actors::RefResolver {
   std::set<base::NodeId> once_connected_;
   mutable base::Mutex mutex_;
   std::map<base::NodeId, std::shared_ptr<RemoteSink>> remotes_ TROUPE_GUARDED_BY(mutex_);
+  std::vector<base::NodeId> readers_of_stops_ TROUPE_GUARDED_BY(mutex_);
   /// Lost nodes to which references may exist.
   std::vector<std::shared_ptr<RemoteSink>> lost_remotes_ TROUPE_GUARDED_BY(mutex_);
   std::size_t strangers_ TROUPE_GUARDED_BY(mutex_) = 0;  ///< neither linked nor lost

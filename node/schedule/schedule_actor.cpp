@@ -102,7 +102,7 @@ control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
   if (!has_new_times && m.messages == terms_.messages && m.options == terms_.options) {
     return {fields_.status()};
   }
-  if (!system().core().has_waiting_lists()) {
+  if (!system().core().release().is_at_least(base::Release::v0_3)) {
     throw actors::Refusal{"a node of 0.2.0 cannot run a schedule: upgrade all nodes first",
                           base::Errc::version_mismatch};
   }

@@ -73,7 +73,7 @@ void Watchers::watch_name(const AnyRef& self, const AnyRef& given, const AnyRef&
       (ActorCell::current_stored() == nullptr ||
        holder.sink()->prospect(holder.id()) == base::Outcome::accepted)) {
     begin(self, given, holder);
-  } else if (known && self.sink()->system().has_members_before_0_4()) {
+  } else if (known && self.sink()->system().release().is_before(base::Release::v0_4)) {
     begin(self, given, known);
   } else {
     const bool is_repeat = std::ranges::any_of(actors_of(name), [&](const AnyRef& actual) {

@@ -208,9 +208,10 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
   }
   void note_found_receiver(const std::string& /*name*/, bool /*is_job*/) override { ++finds; }
   [[nodiscard]] base::TransitBudget& budget() override { return node_budget; }
-  [[nodiscard]] bool has_waiting_lists() const override { return true; }
-  [[nodiscard]] bool has_old_members() const override { return is_beside_old_node; }
-  bool is_beside_old_node = false;
+  [[nodiscard]] base::ClusterRelease release() const override {
+    return base::ClusterRelease{oldest_release};
+  }
+  base::Release oldest_release = base::Release::v0_4;
   void wake_from_list(std::uint32_t /*list*/, std::uint32_t count) override { woken += count; }
   void tell_paused(const OutboxEntry& entry, base::ByteView body) override {
     tell("Paused: " + entry.retry.reason + ", " + std::to_string(body.size()) + " bytes");
