@@ -5,7 +5,7 @@ troupe_module(node
     config/config.hpp config/config_sources.hpp
     names/cluster_store.hpp names/names_access.hpp names/names_store.hpp names/shared_names.hpp
     control/control_actor.hpp control/past_ends.hpp control/outbox_control.hpp control/why.hpp
-    hosting/hosted_kinds.hpp hosting/job_queue.hpp hosting/kinds.hpp
+    hosting/hosted_kinds.hpp external/job_queue.hpp hosting/kinds.hpp
     hosting/name_options.hpp
     hosting/activator.hpp hosting/catalog.hpp hosting/claims.hpp hosting/drainer.hpp
     hosting/child_work.hpp hosting/drain_pacer.hpp hosting/name_pages.hpp
@@ -14,8 +14,8 @@ troupe_module(node
     hosting/pools.hpp hosting/rebalancer.hpp hosting/run_after.hpp hosting/silent_peers.hpp
     hosting/supervision.hpp
     hosting/tree_supervisor.hpp hosting/waker.hpp hosting/waiting_lists.hpp
-    hosting/place_index.hpp hosting/unheard_runs.hpp hosting/worker_roster.hpp hosting/worker_runs.hpp
-    hosting/worker_sites.hpp
+    external/place_index.hpp external/unheard_runs.hpp external/worker_roster.hpp external/worker_runs.hpp
+    external/worker_sites.hpp
     names/death_book.hpp names/store_identity.hpp
     process/http.hpp process/incarnation.hpp process/metrics.hpp process/node_keys.hpp
     process/http_exchange.hpp process/plugin.hpp stream_protocol.hpp
@@ -59,13 +59,13 @@ troupe_module(node
     config/config.cpp config/config_file.cpp config/config_flags.cpp config/config_settings.cpp
     control/control_actor.cpp control/health.cpp control/tree_control.cpp control/why.cpp
     control/outbox_control.cpp control/state_control.cpp control/work.cpp
-    hosting/hosted_kinds.cpp hosting/job_queue.cpp hosting/kinds.cpp
+    hosting/hosted_kinds.cpp external/job_queue.cpp hosting/kinds.cpp
     hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/drainer.cpp
     hosting/child_work.cpp hosting/drain_pacer.cpp hosting/name_pages.cpp
     control/conditions.cpp process/build_id.cpp
     hosting/handover.cpp hosting/hosting.cpp hosting/locator.cpp hosting/orders.cpp
     hosting/pools.cpp hosting/rebalancer.cpp hosting/tree_supervisor.cpp hosting/waker.cpp
-    hosting/unheard_runs.cpp hosting/worker_roster.cpp hosting/worker_runs.cpp hosting/worker_sites.cpp
+    external/unheard_runs.cpp external/worker_roster.cpp external/worker_runs.cpp external/worker_sites.cpp
     names/cluster_store.cpp names/names_access.cpp names/shared_names.cpp names/store_identity.cpp
     names/death_book.cpp names/death_note.cpp process/death_watch.cpp process/fatal_signals.cpp
     process/incarnation.cpp process/metrics.cpp process/node_keys.cpp
@@ -188,8 +188,8 @@ if(TARGET node-tests)
       hosting/drainer.test.cpp hosting/handover.test.cpp hosting/silent_peers.test.cpp hosting/hosting.test.cpp
       hosting/locator.test.cpp hosting/orders.test.cpp hosting/tree_supervisor.test.cpp
       hosting/waiting_lists.test.cpp
-      hosting/waker.test.cpp hosting/worker_roster.test.cpp hosting/worker_runs.test.cpp
-      hosting/place_index.test.cpp hosting/unheard_runs.test.cpp hosting/worker_sites.test.cpp
+      hosting/waker.test.cpp external/worker_roster.test.cpp external/worker_runs.test.cpp
+      external/place_index.test.cpp external/unheard_runs.test.cpp external/worker_sites.test.cpp
       hosting/evictor.test.cpp hosting/wake_pacer.test.cpp
     LINKS troupe::cluster_test_kit)
   target_link_libraries(node-tests PRIVATE troupe::test_kit)

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "node/control_protocol.hpp"
-#include "node/hosting/job_queue.hpp"
+#include "node/external/job_queue.hpp"
 
 namespace troupe::node {
 

@@ -10,7 +10,7 @@
 #include "base/log.hpp"
 #include "node/control/control_actor.hpp"
 #include "node/control/why.hpp"
-#include "node/hosting/job_queue.hpp"
+#include "node/external/job_queue.hpp"
 #include "node/node_core.hpp"
 #include "node/work/job_views.hpp"
 

@@ -12,7 +12,7 @@
 #include "actors/pool/pool_actor.hpp"
 #include "base/text/characters.hpp"
 #include "base/wire/record.hpp"
-#include "node/hosting/job_queue.hpp"
+#include "node/external/job_queue.hpp"
 
 namespace troupe::node {
 
