@@ -19,6 +19,8 @@ struct Backoff {
 
   /// The wait after `failures` failures in a row, at most `max`. 0 failures: no wait.
   [[nodiscard]] Duration delay(std::uint32_t failures, Random& random) const;
+  /// The same without the random part.
+  [[nodiscard]] Duration exact_delay(std::uint32_t failures) const;
 };
 
 }  // namespace troupe::base

@@ -217,7 +217,7 @@ void Jobs::offer_early(const OutboxItem& item) {
   if (jobs_.size() == 1 && entry.terms.tag != 0 && entry.content.attempts > 0 && !item.is_large() &&
       entry.start_by == base::WallTime{}) {
     Job& job = jobs_.at(item.key());
-    job.is_early = true;
+    job.is_offered_unstored = true;
     resume(job);
   }
 }
@@ -225,7 +225,7 @@ void Jobs::offer_early(const OutboxItem& item) {
 void Jobs::resume(const OutboxItem& item) {
   Job& job = jobs_.at(item.key());
   // One that was offered early is on its way, unless it was cancelled meanwhile.
-  if (!std::exchange(job.is_early, false) || job.activity == Activity::held ||
+  if (!std::exchange(job.is_offered_unstored, false) || job.activity == Activity::held ||
       item.entry.content.is_recalled) {
     resume(job);
   }

@@ -131,10 +131,10 @@ class Jobs {
     Activity activity = Activity::held;
     bool is_fresh = true;
     bool has_paused = false;
-    bool is_early = false;      ///< it has left offer_early(), and has not been resumed
-    bool is_explained = false;  ///< its receiver has told why its offer waits
-    std::uint32_t misses = 0;   ///< awaits in a row that did not find the run
-    std::uint64_t step = 0;     ///< answers and timers of earlier steps do not count
+    bool is_offered_unstored = false;  ///< it has left offer_early(), and has not been resumed
+    bool is_explained = false;         ///< its receiver has told why its offer waits
+    std::uint32_t misses = 0;          ///< awaits in a row that did not find the run
+    std::uint64_t step = 0;            ///< answers and timers of earlier steps do not count
     base::TimePoint offered_at{};
     std::uint64_t timer = 0;
     BookingQueue::Booked result{};  ///< while it is fetched

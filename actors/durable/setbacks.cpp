@@ -9,6 +9,7 @@
 
 #include "actors/ask.hpp"
 #include "actors/state/attempt_log.hpp"
+#include "base/backoff.hpp"
 
 namespace troupe::actors {
 
@@ -16,9 +17,7 @@ namespace {
 
 /// A job remembers the last so many sites at which it has failed.
 constexpr std::size_t failed_sites_max = 8;
-constexpr base::Duration loss_pause_min = std::chrono::minutes{1};
-/// With six doublings, the pause is about an hour.
-constexpr std::uint32_t loss_doublings_max = 6;
+constexpr base::Backoff loss_backoff{std::chrono::minutes{1}, std::chrono::minutes{64}};
 constexpr base::Duration handler_search_time = std::chrono::seconds{5};
 
 /// Whether the answer of a runner to RunStep::Verb::find says that the handler is gone.
@@ -97,12 +96,11 @@ FailedTry note_lost_run(OutboxEntry& entry, const std::string& why, base::Durati
   if (setbacks.losses < quick_losses_max) {
     return {FailureKind::attempt, why};
   }
-  const std::uint32_t doublings = std::min(setbacks.losses - quick_losses_max, loss_doublings_max);
   return {FailureKind::attempt,
           "its worker was lost " + std::to_string(setbacks.losses) +
               " times, so the job may be what ends the process, as by a crash or for lack of "
               "memory. It pauses ever longer; `troupe work retry` ends the pause",
-          loss_pause_min * (1U << doublings)};
+          loss_backoff.exact_delay(setbacks.losses - quick_losses_max + 1)};
 }
 
 void find_returned_handlers(WorkOwner& owner, const JobSetbacks& setbacks,

@@ -59,7 +59,7 @@ OfferQueue& Dispatcher::queue_for(const Envelope& offer, base::TimePoint now) {
   }
   const auto& content = offer->as<JobOffer>();
   if (content.losses > 0) {
-    return siding_for(content);
+    return deferred_for(content);
   }
   if (!content.early_run) {
     return offers_;
@@ -68,13 +68,13 @@ OfferQueue& Dispatcher::queue_for(const Envelope& offer, base::TimePoint now) {
   return early_;
 }
 
-Dispatcher::Sort Dispatcher::sort_of(const JobOffer& offer) {
+Dispatcher::OfferClass Dispatcher::class_of(const JobOffer& offer) {
   return {offer.job.type_id, LoneJobs::degree_of(offer), !offer.failed_at.empty(),
           offer.is_last_attempt()};
 }
 
-OfferQueue& Dispatcher::siding_for(const JobOffer& offer) {
-  OfferQueue& offers = passed_over_[sort_of(offer)].offers;
+OfferQueue& Dispatcher::deferred_for(const JobOffer& offer) {
+  OfferQueue& offers = deferred_[class_of(offer)].offers;
   offers.set_budget(budget_);
   return offers;
 }
@@ -92,8 +92,8 @@ void Dispatcher::set_budget(base::TransitBudget& budget) {
 void Dispatcher::push(Envelope offer, base::TimePoint now) {
   if (const auto& content = offer->as<JobOffer>(); content.withdraws) {
     offers_.withdraw(content.job.key.text);
-    for (auto& [sort, siding] : passed_over_) {
-      siding.offers.withdraw(content.job.key.text);
+    for (auto& [offer_class, deferred] : deferred_) {
+      deferred.offers.withdraw(content.job.key.text);
     }
     refuse_offer(offer, base::Outcome::cancelled, "the offers are withdrawn");
     return;
@@ -110,15 +110,15 @@ void Dispatcher::give_back(Envelope offer, base::TimePoint now) {
 void Dispatcher::refuse_all(const std::string& why) {
   early_.refuse_all(why);
   offers_.refuse_all(why);
-  for (auto& [sort, siding] : passed_over_) {
-    siding.offers.refuse_all(why);
+  for (auto& [offer_class, deferred] : deferred_) {
+    deferred.offers.refuse_all(why);
   }
 }
 
 std::size_t Dispatcher::size() const {
   std::size_t count = offers_.size() + early_.size();
-  for (const auto& [sort, siding] : passed_over_) {
-    count += siding.offers.size();
+  for (const auto& [offer_class, deferred] : deferred_) {
+    count += deferred.offers.size();
   }
   return count;
 }
@@ -145,22 +145,22 @@ auto Dispatcher::choose(Self& self, const Room& room, base::TimePoint now) {
   }
   Queue* lone = nullptr;
   std::optional<int> waiting_lone;  // the highest priority
-  for (auto& [sort, siding] : self.passed_over_) {
-    Queue& offers = siding.offers;
-    if (offers.is_empty() || !has_handler_for(room, sort.type) ||
+  for (auto& [offer_class, deferred] : self.deferred_) {
+    Queue& offers = deferred.offers;
+    if (offers.is_empty() || !has_handler_for(room, offer_class.type) ||
         !self.quarantine_.admits(room.site, offers.first(), offers.first_since(), now)) {
       continue;
     }
     const int priority = offers.first_priority();
-    if (sort.lone_degree == 0) {
+    if (offer_class.lone_degree == 0) {
       // They take turns with the others, or a worker that has all handlers would serve only one
       // queue.
       if (best == nullptr || priority > best->first_priority() ||
-          (priority == best->first_priority() && !self.was_passed_over_last_)) {
+          (priority == best->first_priority() && !self.was_deferred_last_)) {
         best = &offers;
       }
     } else if (!room.site.empty() && room.has_jobs() &&
-               is_patient(offers.first(), std::max(offers.first_since(), siding.seen_at), now)) {
+               is_patient(offers.first(), std::max(offers.first_since(), deferred.seen_at), now)) {
       waiting_lone = std::max(waiting_lone.value_or(priority), priority);
     } else if (lone == nullptr || priority >= lone->first_priority()) {
       lone = &offers;
@@ -184,19 +184,21 @@ bool Dispatcher::is_held(const Room& room, base::TimePoint now) const {
   return lone_jobs_.has_holds() && lone_jobs_.is_held(room.site, now) && room.has_jobs();
 }
 
-bool Dispatcher::is_unseen(const Sort& sort, const Siding& siding, const Room& room) {
-  return sort.lone_degree > 0 && siding.seen_at == base::time_never && !siding.offers.is_empty() &&
-         !room.site.empty() && has_handler_for(room, sort.type);
+bool Dispatcher::is_unseen(const OfferClass& offer_class, const DeferredOffers& deferred,
+                           const Room& room) {
+  return offer_class.lone_degree > 0 && deferred.seen_at == base::time_never &&
+         !deferred.offers.is_empty() && !room.site.empty() &&
+         has_handler_for(room, offer_class.type);
 }
 
 /// The patience of a job that runs alone begins only now. Its workers may have been away for long.
 void Dispatcher::look_from(const Room& room, base::TimePoint now) {
-  std::erase_if(passed_over_, [](const auto& entry) { return entry.second.offers.is_empty(); });
+  std::erase_if(deferred_, [](const auto& entry) { return entry.second.offers.is_empty(); });
   bool has_lone_job = false;
-  for (auto& [sort, siding] : passed_over_) {
-    has_lone_job = has_lone_job || sort.lone_degree > 0;
-    if (is_unseen(sort, siding, room)) {
-      siding.seen_at = now;
+  for (auto& [offer_class, deferred] : deferred_) {
+    has_lone_job = has_lone_job || offer_class.lone_degree > 0;
+    if (is_unseen(offer_class, deferred, room)) {
+      deferred.seen_at = now;
     }
   }
   if (!has_lone_job) {
@@ -211,7 +213,7 @@ void Dispatcher::look_from(const Room& room, base::TimePoint now) {
 /// Its sender counts an early job as begun while it waits.
 bool Dispatcher::may_be_early(const JobOffer& offer, const Room& room, base::TimePoint now) const {
   // Limits count the jobs that begin. Messages, and jobs that were passed over, keep their turns.
-  const bool would_overtake = limits_.is_limited() || room.has_messages || !passed_over_.empty();
+  const bool would_overtake = limits_.is_limited() || room.has_messages || !deferred_.empty();
   // Without a site, any worker may get it, also one at which it has failed.
   const bool suits_site = room.site.empty() ? offer.failed_at.empty() || quarantine_.sites() < 2
                                             : quarantine_.admits(room.site, offer, now, now);
@@ -249,12 +251,12 @@ Envelope Dispatcher::next(const Room& room, base::TimePoint now) {
       if (!has_handler && room.on_lack) {
         room.on_lack(content);
       }
-      siding_for(content).push(std::move(offer), now);
+      deferred_for(content).push(std::move(offer), now);
       continue;
     }
     content.is_early = room.is_early;
     note_start(content, room, since, now);
-    was_passed_over_last_ = queue != &offers_ && queue != &early_;
+    was_deferred_last_ = queue != &offers_ && queue != &early_;
     return offer;
   }
 }
@@ -270,7 +272,7 @@ void Dispatcher::note_start(const JobOffer& offer, const Room& room, base::TimeP
   }
   lone_jobs_.end_clearing();
   // Once their patience is over, the jobs of a dead node do not go on one after the other.
-  const base::TimePoint since = std::max(waits_since, passed_over_.at(sort_of(offer)).seen_at);
+  const base::TimePoint since = std::max(waits_since, deferred_.at(class_of(offer)).seen_at);
   if (!room.has_jobs() && is_patient(offer, since, now)) {
     lone_jobs_.hold(room.site, now + LoneJobs::patience_of(offer));
   }
@@ -282,16 +284,17 @@ bool Dispatcher::may_have_next(const Room& room, base::TimePoint now) const {
   }
   const auto is_new = [&](const auto& entry) { return is_unseen(entry.first, entry.second, room); };
   const auto [queue, wants_clearing] = choose(*this, room, now);
-  return std::ranges::any_of(passed_over_, is_new) ||
+  return std::ranges::any_of(deferred_, is_new) ||
          (queue != nullptr && !is_held(room, now) &&
           !(wants_clearing && lone_jobs_.is_being_cleared(room.site)));
 }
 
 bool Dispatcher::has_rules_for_sites() const {
   return !quarantine_.is_empty() || lone_jobs_.has_holds() ||
-         std::ranges::any_of(passed_over_, [](const auto& entry) {
-           const auto& [sort, siding] = entry;
-           return (sort.is_retry || sort.lone_degree > 0) && !siding.offers.is_empty();
+         std::ranges::any_of(deferred_, [](const auto& entry) {
+           const auto& [offer_class, deferred] = entry;
+           return (offer_class.is_retry || offer_class.lone_degree > 0) &&
+                  !deferred.offers.is_empty();
          });
 }
 
@@ -364,17 +367,17 @@ std::string Dispatcher::lack_text(const JobOffer& offer) {
 
 std::string Dispatcher::lone_text() const {
   std::size_t count = 0;
-  for (const auto& [sort, siding] : passed_over_) {
-    count += sort.lone_degree > 0 ? siding.offers.size() : 0;
+  for (const auto& [offer_class, deferred] : deferred_) {
+    count += offer_class.lone_degree > 0 ? deferred.offers.size() : 0;
   }
   return count == 0 ? ""
                     : fmt::format("jobs that wait to run alone after a lost worker: {}", count);
 }
 
 std::string Dispatcher::obstacle(const Room& room, base::TimePoint now) const {
-  for (const auto& [sort, siding] : passed_over_) {
-    if (!siding.offers.is_empty() && !has_handler_for(room, sort.type)) {
-      return lack_text(siding.offers.first());
+  for (const auto& [offer_class, deferred] : deferred_) {
+    if (!deferred.offers.is_empty() && !has_handler_for(room, offer_class.type)) {
+      return lack_text(deferred.offers.first());
     }
   }
   if (is_empty() || is_paused() || limits_allow(room, now)) {

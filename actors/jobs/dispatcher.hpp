@@ -104,14 +104,14 @@ class Dispatcher {
 
  private:
   /// Offers that the same workers may take, so that none waits long behind another one.
-  struct Sort {
+  struct OfferClass {
     std::uint32_t type = 0;
     std::uint8_t lone_degree = 0;
     bool is_retry = false;
     bool is_last_attempt = false;
-    auto operator<=>(const Sort&) const = default;
+    auto operator<=>(const OfferClass&) const = default;
   };
-  struct Siding {
+  struct DeferredOffers {
     OfferQueue offers;
     base::TimePoint seen_at = base::time_never;  ///< when a worker was first free for them
   };
@@ -123,14 +123,15 @@ class Dispatcher {
   };
 
   [[nodiscard]] OfferQueue& queue_for(const Envelope& offer, base::TimePoint now);
-  [[nodiscard]] static Sort sort_of(const JobOffer& offer);
-  [[nodiscard]] OfferQueue& siding_for(const JobOffer& offer);
+  [[nodiscard]] static OfferClass class_of(const JobOffer& offer);
+  [[nodiscard]] OfferQueue& deferred_for(const JobOffer& offer);
   [[nodiscard]] bool limits_allow(const Room& room, base::TimePoint now) const;
   template <class Self>
   [[nodiscard]] static auto choose(Self& self, const Room& room, base::TimePoint now);
   [[nodiscard]] bool has_rules_for_sites() const;
   [[nodiscard]] bool is_held(const Room& room, base::TimePoint now) const;
-  [[nodiscard]] static bool is_unseen(const Sort& sort, const Siding& siding, const Room& room);
+  [[nodiscard]] static bool is_unseen(const OfferClass& offer_class, const DeferredOffers& deferred,
+                                      const Room& room);
   void look_from(const Room& room, base::TimePoint now);
   [[nodiscard]] bool may_be_early(const JobOffer& offer, const Room& room,
                                   base::TimePoint now) const;
@@ -141,7 +142,7 @@ class Dispatcher {
   OfferQueue early_;  ///< the offers with an EarlyRun
   /// The offers that some worker may not take: it lacks their handler, they have failed at its
   /// site, or they run alone.
-  std::map<Sort, Siding> passed_over_;
+  std::map<OfferClass, DeferredOffers> deferred_;
   Quarantine quarantine_;
   LoneJobs lone_jobs_;
   JobLimits::Values own_limits_;
@@ -152,7 +153,7 @@ class Dispatcher {
   std::uint64_t rules_version_ = 0;
   base::TransitBudget* budget_ = nullptr;
   bool was_job_last_ = false;
-  bool was_passed_over_last_ = false;
+  bool was_deferred_last_ = false;
 
   std::vector<base::TimePoint> alarms_;  ///< that are set, the earliest last
   base::TimePoint rang_at_{};

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/durable/setbacks.hpp"
+#include "base/backoff.hpp"
 
 namespace troupe::actors {
 
@@ -62,8 +63,7 @@ void Quarantine::note_start(std::string_view site, const JobOffer& offer, base::
   // The next probe does not wait for the end of this one, which may hang.
   if (Site& own = at->second;
       (own.is_quarantined || !offer.failed_at.empty()) && has_better(own, offer.job.type_id, now)) {
-    own.probe_at = now + own.probe_pause;
-    own.probe_pause = std::min(2 * own.probe_pause, probe_pause_max);
+    own.probe_at = now + base::Backoff{probe_pause_min, probe_pause_max}.exact_delay(++own.probes);
   }
 }
 
@@ -91,7 +91,7 @@ void Quarantine::note_success(const std::string& site, Site& own,
     own.recovered_at = now;
   }
   own.trusted_until = now + success_time;
-  own.probe_pause = probe_pause_min;
+  own.probes = 0;
   if (std::exchange(own.is_quarantined, false)) {
     quarantined_.erase(site);
   }
@@ -112,7 +112,7 @@ void Quarantine::update_text(base::TimePoint now) {
   if (!quarantined_.empty() && std::ranges::any_of(sites_, is_good)) {
     auto site = quarantined_.begin();
     for (std::size_t named = 0; site != quarantined_.end() && named < named_sites_max; ++named) {
-      text.append(named == 0 ? "" : ", ").append(site_name(*site++));
+      text.append(named == 0 ? "" : ", ").append(name_of_site(*site++));
     }
     if (site != quarantined_.end()) {
       text += " and " + std::to_string(quarantined_.size() - named_sites_max) + " more";

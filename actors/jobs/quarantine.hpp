@@ -74,7 +74,7 @@ class Quarantine {
     base::TimePoint failed_at = base::TimePoint::min();
     base::TimePoint recovered_at = base::TimePoint::min();  ///< from `failures_min` or more
     base::TimePoint probe_at{};
-    base::Duration probe_pause = probe_pause_min;
+    std::uint32_t probes = 0;  ///< since its last success
     bool is_quarantined = false;
 
     /// 0 is the best.
@@ -94,10 +94,5 @@ class Quarantine {
   std::string text_;
   Listener listener_;
 };
-
-/// The name of a site for people, without the part that tells its lives apart.
-[[nodiscard]] inline std::string_view site_name(std::string_view site) {
-  return site.substr(0, site.rfind('#'));
-}
 
 }  // namespace troupe::actors

@@ -39,7 +39,7 @@ class QuarantineTest : public ::testing::Test {
   std::string takers(const JobOffer& offer, base::Duration waited = {}) const {
     std::string names;
     for (const char* site : {"a#1", "b#1", "c#1"}) {
-      names += quarantine.admits(site, offer, now - waited, now) ? site_name(site) : "";
+      names += quarantine.admits(site, offer, now - waited, now) ? name_of_site(site) : "";
     }
     return names;
   }

@@ -160,7 +160,7 @@ TEST_F(HttpServerTest, CanBeStoppedTwiceAndWithOpenConnections) {
   EXPECT_FALSE(Connection{address}.is_open());
 }
 
-/// For the sanitizers, under which the scripts of cluster-tests/door do not run.
+/// For the sanitizers, under which the scripts of cluster-tests/gateway do not run.
 TEST_F(HttpServerTest, OfANodeEndsWithOpenRequestsAndStreams) {
   server.stop();  // for its port
   Node node{Config{.name = "n1",

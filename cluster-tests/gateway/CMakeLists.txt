@@ -23,8 +23,8 @@ else()
   list(APPEND names scripts released_clients proxy)
 endif()
 foreach(name ${names})
-  add_test(NAME ${TROUPE_TEST_PREFIX}door.${name}
+  add_test(NAME ${TROUPE_TEST_PREFIX}gateway.${name}
     COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.test.py)
-  set_tests_properties(${TROUPE_TEST_PREFIX}door.${name} PROPERTIES TIMEOUT 600
+  set_tests_properties(${TROUPE_TEST_PREFIX}gateway.${name} PROPERTIES TIMEOUT 600
     ENVIRONMENT "${environment}")
 endforeach()
