@@ -8,7 +8,7 @@ troupe_module(node
     hosting/hosted_kinds.hpp external/job_queue.hpp hosting/kinds.hpp
     hosting/name_options.hpp
     hosting/activator.hpp hosting/catalog.hpp hosting/claims.hpp hosting/drainer.hpp
-    hosting/child_work.hpp hosting/drain_pacer.hpp hosting/name_pages.hpp
+    hosting/child_work.hpp hosting/crews.hpp hosting/drain_pacer.hpp hosting/name_pages.hpp
     control/conditions.hpp process/build_id.hpp
     hosting/handover.hpp hosting/hosting.hpp hosting/locator.hpp hosting/orders.hpp
     hosting/pools.hpp hosting/rebalancer.hpp hosting/run_after.hpp hosting/silent_peers.hpp
@@ -61,7 +61,7 @@ troupe_module(node
     control/outbox_control.cpp control/state_control.cpp control/work.cpp
     hosting/hosted_kinds.cpp external/job_queue.cpp hosting/kinds.cpp
     hosting/activator.cpp hosting/catalog.cpp hosting/claims.cpp hosting/drainer.cpp
-    hosting/child_work.cpp hosting/drain_pacer.cpp hosting/name_pages.cpp
+    hosting/child_work.cpp hosting/crews.cpp hosting/drain_pacer.cpp hosting/name_pages.cpp
     control/conditions.cpp process/build_id.cpp
     hosting/handover.cpp hosting/hosting.cpp hosting/locator.cpp hosting/orders.cpp
     hosting/pools.cpp hosting/rebalancer.cpp hosting/tree_supervisor.cpp hosting/waker.cpp

@@ -10,6 +10,7 @@
 #include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/turn_clock.hpp"
+#include "actors/jobs/dispatcher.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "actors/send.hpp"

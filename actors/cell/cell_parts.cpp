@@ -1,6 +1,11 @@
 #include "actors/cell/cell_parts.hpp"
 
+#include "actors/jobs/dispatcher.hpp"
+
 namespace troupe::actors {
+
+ActorCell::Parts::Rare::Rare() = default;
+ActorCell::Parts::Rare::~Rare() = default;
 
 ActorCell::Parts::Rare& ActorCell::Parts::use_rare() {
   if (!rare_part) {

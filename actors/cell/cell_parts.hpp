@@ -18,10 +18,11 @@
 #include "actors/cell/stored_actor.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/timed_handler.hpp"
-#include "actors/jobs/dispatcher.hpp"
 #include "base/random.hpp"
 
 namespace troupe::actors {
+
+class Dispatcher;
 
 /// A coroutine handler that has not ended.
 struct ActorCell::RunningTask {
@@ -53,6 +54,9 @@ struct ActorCell::Parts {
 
   /// What most named actors never need.
   struct Rare {
+    Rare();
+    ~Rare();
+
     RestartPolicy restart = SpawnOptions::restart_default;
     /// Made by the first failure.
     std::optional<RestartTracker> restarts;

@@ -8,6 +8,7 @@
 #include "actors/cell/cell_parts.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/retry.hpp"
+#include "actors/jobs/offer_queue.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/request/coded_reason.hpp"
 

@@ -6,6 +6,7 @@
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/system_events.hpp"
+#include "actors/jobs/dispatcher.hpp"
 #include "base/log.hpp"
 
 namespace troupe::actors {

@@ -9,8 +9,8 @@
 
 #include "node/hosting/catalog.hpp"
 #include "node/hosting/child_work.hpp"
+#include "node/hosting/crews.hpp"
 #include "node/hosting/drain_pacer.hpp"
-#include "node/hosting/pools.hpp"
 
 namespace troupe::node {
 

@@ -11,6 +11,7 @@
 #include "base/log.hpp"
 #include "base/waiting_list.hpp"
 #include "node/hosting/name_pages.hpp"
+#include "node/hosting/pools.hpp"
 #include "node/hosting/run_after.hpp"
 #include "node/routing/options_codec.hpp"
 #include "registry/placement.hpp"

@@ -11,6 +11,7 @@
 #include "actors/pool/pool_actor.hpp"
 #include "base/clock.hpp"
 #include "base/errors.hpp"
+#include "node/hosting/crews.hpp"
 #include "node/hosting/hosted_kinds.hpp"
 #include "node/hosting/kinds.hpp"
 #include "node/routing/router.hpp"
@@ -20,79 +21,6 @@
 // pool's actor, and finishes what it has while the actor moves.
 
 namespace troupe::node {
-
-/// The workers of a pool on one node, for the pool's actor.
-struct Crew {
-  actors::AnyRef ref;
-  std::uint32_t workers = 0;
-  std::uint64_t revision = 0;  ///< of the last Resize; 0 if there was none
-  bool takes_early_offers = false;
-  TROUPE_MESSAGE(Crew, ref, workers, revision, takes_early_offers)
-};
-/// From the pool's actor to the control service of each node that hosts the name. Starts the crew,
-/// unless it runs. The higher revision decides how many workers it has.
-struct FindCrew {
-  using Reply = Crew;
-  std::string kind;
-  std::string name;
-  std::uint32_t workers = 0;
-  std::uint64_t revision = 0;
-  TROUPE_MESSAGE(FindCrew, kind, name, workers, revision)
-};
-
-struct JobCount {
-  std::uint32_t jobs = 0;
-  TROUPE_MESSAGE(JobCount, jobs)
-};
-/// From a pool's new actor to the control service of each node: how many of its jobs have run there
-/// for at least `age`. They keep their workers, and count against SpawnOptions::running_jobs_max.
-struct CountJobs {
-  using Reply = JobCount;
-  std::string name;
-  base::Duration age{};
-  TROUPE_MESSAGE(CountJobs, name, age)
-};
-[[nodiscard]] JobCount count_jobs(actors::ActorSystem& system, const CountJobs& wanted);
-
-/// The crews of this node. Belongs to the cluster thread.
-class Crews {
- public:
-  /// A crew for which no pool has asked for so long ends, unless it has work.
-  static constexpr base::Duration unasked_max = std::chrono::seconds{30};
-
-  Crews(actors::ActorSystem& system, const Kinds& kinds) : system_(system), kinds_(kinds) {}
-
-  [[nodiscard]] base::Result<Crew> find(const FindCrew& wanted);
-  /// The node leaves: lets the crews finish what they have.
-  void end_all();
-  /// After end_all(): stops the crews now. Each calls `report` in its turn, with the asks and tells
-  /// that its workers have not finished.
-  void cut_off(const std::function<void(const std::string& crew, std::uint32_t messages)>& report);
-  [[nodiscard]] bool has(const std::string& pool) const { return crews_.contains(pool); }
-  /// 0 if the pool has no crew here.
-  [[nodiscard]] base::ActorId actor_of(const std::string& pool) const {
-    return has(pool) ? crews_.at(pool).crew.ref.id() : base::ActorId{};
-  }
-  /// Whether a crew still runs.
-  [[nodiscard]] bool is_busy() const;
-
- private:
-  struct Entry {
-    Crew crew;
-    std::shared_ptr<actors::detail::PoolDesk> desk;
-    base::TimePoint asked;
-  };
-  [[nodiscard]] static bool is_alive(const actors::AnyRef& crew);
-  [[nodiscard]] base::Result<Entry> start(const FindCrew& wanted);
-  void call(const Entry& entry, void (actors::detail::PoolActor::*function)());
-  void end_unasked();
-
-  actors::ActorSystem& system_;
-  const Kinds& kinds_;
-  std::map<std::string, Entry> crews_;
-  bool is_ending_ = false;
-  bool is_timer_set_ = false;
-};
 
 /// The actor of a pool's name.
 class PoolOfCrews final : public actors::detail::PoolActor {

@@ -1,0 +1,143 @@
+#include "node/hosting/crews.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "actors/cell/actor_cell.hpp"
+#include "actors/cell/observer.hpp"
+#include "actors/jobs/run_book.hpp"
+#include "actors/pool/pool_actor.hpp"
+
+namespace troupe::node {
+
+using actors::detail::PoolActor;
+using base::Errc;
+using base::Error;
+
+JobCount count_jobs(actors::ActorSystem& system, const CountJobs& wanted) {
+  return {static_cast<std::uint32_t>(system.core().runs().count_open(wanted.name, wanted.age))};
+}
+
+bool Crews::is_alive(const actors::AnyRef& crew) {
+  const actors::ActorCell* cell = crew ? crew.sink()->local_cell() : nullptr;
+  return cell != nullptr && cell->id() == crew.id();
+}
+
+base::Result<Crew> Crews::find(const FindCrew& wanted) {
+  if (is_ending_) {
+    return Error{Errc::unavailable, "this node is leaving"};
+  }
+  Entry& entry = crews_[wanted.name];
+  if (!is_alive(entry.crew.ref)) {
+    auto started = start(wanted);
+    if (!started.ok()) {
+      crews_.erase(wanted.name);
+      return started.error();
+    }
+    entry = std::move(started).value();
+  } else if (wanted.revision > entry.crew.revision) {
+    entry.crew.workers = wanted.workers;
+    entry.crew.revision = wanted.revision;
+    (void)system_.call(entry.crew.ref, [desk = entry.desk, workers = wanted.workers] {
+      if (desk->actor != nullptr) {
+        desk->actor->on(actors::Resize{workers});
+      }
+    });
+  }
+  entry.asked = system_.clock().now();
+  if (!std::exchange(is_timer_set_, true)) {
+    end_unasked();
+  }
+  return entry.crew;
+}
+
+base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {
+  const auto kind = kinds_.find(wanted.kind);
+  if (kind == nullptr || kind->options.workers == 0) {
+    return Error{Errc::not_found, "this node hosts no pool '" + wanted.kind + "'"};
+  }
+  auto factory = kind->prepare({});
+  if (!factory.ok()) {
+    return factory.error();
+  }
+  actors::SpawnOptions options = kind->options;
+  options.name = wanted.name + std::string{actors::crew_suffix};
+  if (wanted.revision > 0) {
+    options.workers = wanted.workers;
+  }
+  Entry entry{.crew = {.ref = {},
+                       .workers = options.workers,
+                       .revision = wanted.revision,
+                       .takes_early_offers = true},
+              .desk = nullptr,
+              .asked = {}};
+  auto setup = std::make_shared<actors::detail::PoolSetup>(actors::detail::pool_setup(
+      *kind->counted_type,
+      actors::MakerPtr{new actors::detail::FunctionMaker{std::move(factory).value()}}, options));
+  setup->workers = entry.crew.workers;
+  setup->is_crew = true;
+  setup->limits = {};  // the pool's actor keeps them, for all nodes
+  entry.desk = setup->desk;
+  const auto crew = system_.spawn_any(
+      actors::detail::pool_type(*kind->type),
+      actors::make_maker<PoolActor>(std::shared_ptr<const actors::detail::PoolSetup>{setup}),
+      std::move(options), nullptr);
+  if (!crew.ok()) {
+    return crew.error();
+  }
+  entry.crew.ref = crew.value();
+  return entry;
+}
+
+void Crews::call(const Entry& entry, void (PoolActor::*function)()) {
+  (void)system_.call(entry.crew.ref, [desk = entry.desk, function] {
+    if (desk->actor != nullptr) {
+      (desk->actor->*function)();
+    }
+  });
+}
+
+/// Comes again while there are crews.
+void Crews::end_unasked() {
+  std::erase_if(crews_, [](const auto& entry) { return !is_alive(entry.second.crew.ref); });
+  const base::TimePoint now = system_.clock().now();
+  for (auto& [name, entry] : crews_) {
+    if (system_.core().lease().until() <= now) {
+      // Without the store, the pool pauses too. It gets its whole time after the next look.
+      entry.asked = now + unasked_max;
+    } else if (entry.asked + unasked_max <= now) {
+      // A crew with jobs stays the crew of its name. A second one would double the workers.
+      call(entry, &PoolActor::end_if_idle);
+    }
+  }
+  is_timer_set_ = !crews_.empty();
+  if (is_timer_set_) {
+    (void)system_.timers().add(system_.clock().now() + unasked_max, [this] { end_unasked(); });
+  }
+}
+
+void Crews::end_all() {
+  is_ending_ = true;
+  for (const auto& [name, entry] : crews_) {
+    call(entry, &PoolActor::end_when_done);
+  }
+}
+
+void Crews::cut_off(const std::function<void(const std::string&, std::uint32_t)>& report) {
+  for (const auto& [name, entry] : crews_) {
+    const actors::AnyRef& crew = entry.crew.ref;
+    (void)system_.call(crew, [report] {
+      const actors::ActorCell& cell = *actors::ActorCell::current();
+      report(std::string{cell.label()},
+             static_cast<PoolActor&>(cell.object()).unfinished_messages());
+    });
+    system_.stop(crew);
+  }
+}
+
+bool Crews::is_busy() const {
+  return std::any_of(crews_.begin(), crews_.end(),
+                     [](const auto& entry) { return is_alive(entry.second.crew.ref); });
+}
+
+}  // namespace troupe::node
