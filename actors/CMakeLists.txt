@@ -58,6 +58,7 @@ troupe_module(actors
     jobs/run_permit.hpp durable/body_reader.hpp durable/deferred_values.hpp state/large_body.hpp
     cell/load_shedder.hpp jobs/dispatcher.hpp cell/tagged_outbox.hpp
     durable/booking_queue.hpp durable/sender_wait.hpp
+    durable/job_load.hpp durable/job_offers.hpp durable/run_notes.hpp durable/start_deadlines.hpp
     durable/setbacks.hpp jobs/lone_jobs.hpp jobs/quarantine.hpp
     durable/failure_notes.hpp jobs/pool_rules.hpp state/attempt_log.hpp state/failure_note.hpp
     state/job_id.hpp
@@ -103,6 +104,7 @@ troupe_module(actors
     jobs/run_permit.cpp durable/body_reader.cpp durable/deferred_values.cpp state/large_body.cpp
     cell/load_shedder.cpp request/coded_reason.cpp state/work_phase.cpp jobs/dispatcher.cpp
     durable/booking_queue.cpp durable/sender_wait.cpp
+    durable/job_offers.cpp durable/run_notes.cpp durable/start_deadlines.cpp
     durable/setbacks.cpp jobs/lone_jobs.cpp jobs/quarantine.cpp
     cell/tagged_outbox.cpp
     durable/failure_notes.cpp jobs/pool_rules.cpp state/attempt_log.cpp state/failure_note.cpp
@@ -158,6 +160,7 @@ if(TROUPE_TESTS)
       request/coded_reason.test.cpp state/work_phase.test.cpp jobs/dispatcher.test.cpp
       jobs/run_permit.test.cpp state/job_messages.test.cpp
       durable/booking_queue.test.cpp durable/sender_wait.test.cpp
+      durable/job_offers.test.cpp durable/run_notes.test.cpp durable/start_deadlines.test.cpp
       durable/setbacks.test.cpp jobs/lone_jobs.test.cpp jobs/quarantine.test.cpp
       durable/failure_notes.test.cpp jobs/pool_rules.test.cpp observe/event_ring.test.cpp
       state/attempt_log.test.cpp

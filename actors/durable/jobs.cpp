@@ -13,11 +13,6 @@ namespace troupe::actors {
 
 namespace {
 
-/// An offer keeps its place in the queue so long. The loss of a node ends it earlier.
-constexpr base::Duration offer_time = std::chrono::hours{1};
-/// About a minute, for a name that was there before to come back.
-constexpr std::uint32_t absences_max = 15;
-constexpr std::uint32_t own_pauses_max = 4;
 /// A run is lost if so many awaits find it gone, a second apart. A link may be new, and a process
 /// that the job has ended gets time to return. A client needs longer to find another node.
 constexpr std::uint32_t misses_max = 5;
@@ -33,15 +28,7 @@ constexpr std::size_t unstored_ends_max = 512;
 /// ends on their way, a commit is worth its cost.
 constexpr std::size_t full_commit_jobs = 64;
 
-/// The calendar may jump, and timers do not follow it.
-constexpr base::Duration deadline_look_max = std::chrono::minutes{1};
-
 using Reason = Undelivered::Reason;
-
-/// Offers expire together, because each expiry looks at all open requests of the node.
-base::Duration offer_timeout(base::TimePoint now) {
-  return offer_time - now.time_since_epoch() % std::chrono::minutes{1};
-}
 
 /// Whether an await has failed although the runner may be well: a link is slow or full, or the
 /// runner's name has no holder while the store is away.
@@ -50,35 +37,20 @@ bool is_delay(const AskError& error) {
          (error.outcome == base::Outcome::refused && error.code == base::Errc::unavailable);
 }
 
-/// A program that lacks a message knows only its number.
-std::string with_message_name(std::string text, const OutboxEntry& entry) {
-  if (text.empty()) {
-    return text;
-  }
-  const std::string number = "'#" + std::to_string(entry.content.type_id) + "'";
-  if (const std::size_t at = text.find(number); at != std::string::npos) {
-    text.replace(at, number.size(), "'" + entry.type + "'");
-  }
-  return text;
-}
-
 }  // namespace
 
 Jobs::Jobs(const WorkContext& context, OutboxEntries& entries)
     : context_(context),
       entries_(entries),
+      offers_(context.owner),
+      deadlines_(context, [this](const Key& key) { on_deadline(jobs_.at(key)); }),
       results_(context, base::TransitBudget::Use::results, [this] { permit_waiting_workers(); }) {}
 
 void Jobs::add(OutboxItem& item) {
-  const std::string to = receiver_key(item.entry.to);
-  Queue& queue = queues_[to];
-  queue.to = to;
-  ++queue.count;
   TROUPE_CHECK(item.entry.is_job, "deliveries have a protocol of their own");
-  count_history(jobs_.emplace_hint(jobs_.end(), item.key(), Job{&item, &queue})->second);
-  if (item.entry.start_by != base::WallTime{}) {
-    deadlines_.emplace(item.entry.start_by, item.key());
-  }
+  Job& job = jobs_.emplace_hint(jobs_.end(), item.key(), Job{offers_.add(item)})->second;
+  job.notes.count_history(item.entry, load_);
+  deadlines_.add(item);
 }
 
 void Jobs::on_ended(const OutboxItem& item) {
@@ -86,7 +58,7 @@ void Jobs::on_ended(const OutboxItem& item) {
   can_save_wait_ = can_wait_for_store(item);
   const std::size_t weight = 1 + std::exchange(reply_bytes_, 0) / LargeBody::inline_bytes_max;
   unstored_ends_ += weight;
-  deadlines_.erase({item.entry.start_by, item.key()});
+  deadlines_.remove(item);
   const auto ended = jobs_.extract(item.key());
   Job& job = ended.mapped();
   if (job.result) {
@@ -94,17 +66,13 @@ void Jobs::on_ended(const OutboxItem& item) {
   }
   context_.committer.call_when_stored([this, weight] { unstored_ends_ -= weight; });
   cancel_timer(job);
-  set_details(job, nullptr);
-  load_.history_bytes -= job.history_bytes;
+  job.notes.clear(load_);
   if (!job.is_fresh) {
     --load_.used;
     load_.used_bytes -= item.entry.content.body.size();
   }
   load_.paused -= job.has_paused ? 1 : 0;
-  Queue& queue = *job.queue;
-  if (--queue.count == 0) {
-    queues_.erase(std::string{queue.to});
-  }
+  offers_.remove(job);
 }
 
 /// Only for a batch. Any other sender may have askers, whose replies wait for the same save.
@@ -121,27 +89,12 @@ Jobs::Job* Jobs::find(DeliverySerial serial) {
 }
 
 void Jobs::enter(Job& job, Activity activity) {
-  const Key key = job.item->key();
-  const int priority = job.item->entry.terms.priority;
-  job.queue->waiting.erase({-priority, key});
-  if (activity == Activity::offered) {
-    ++job.queue->offered[priority];
-  }
-  if (job.activity == Activity::offered && --job.queue->offered[priority] == 0) {
-    job.queue->offered.erase(priority);
-  }
-  running_.erase(key);
   if (activity == Activity::awaited) {
-    running_.insert(key);
+    running_.insert(job.item->key());
+  } else if (job.activity == Activity::awaited) {
+    running_.erase(job.item->key());
   }
-  if (activity == Activity::queued) {
-    job.queue->waiting.emplace(-priority, key);
-  }
-  if (!job.queue->waiting.empty()) {
-    changed_queues_.insert(job.queue->to);
-  }
-  job.activity = activity;
-  job.is_explained = false;
+  offers_.enter(job, activity);
   ++job.step;
   cancel_timer(job);
 }
@@ -213,7 +166,7 @@ void Jobs::begin() {
 /// that the job and its first attempt mostly share a commit. Many jobs share their commits anyway.
 void Jobs::offer_early(const OutboxItem& item) {
   const OutboxEntry& entry = item.entry;
-  // end_late_jobs() passes over a job that is not stored, so none with a deadline leaves early.
+  // on_deadline() passes over a job that is not stored, so none with a deadline leaves early.
   if (jobs_.size() == 1 && entry.terms.tag != 0 && entry.content.attempts > 0 && !item.is_large() &&
       entry.start_by == base::WallTime{}) {
     Job& job = jobs_.at(item.key());
@@ -238,8 +191,8 @@ void Jobs::hold(const OutboxItem& item) {
 void Jobs::resume(Job& job) {
   OutboxEntry& entry = job.item->entry;
   job.result.reset();
-  const bool is_late = has_missed_start(entry);
-  watch_deadlines();
+  const bool is_late = deadlines_.is_missed(entry);
+  deadlines_.watch();
   const base::Duration pause = entries_.pause_left(*job.item);
   if (pause == base::Duration{} && is_scheduled(entry)) {
     entry.retry = {};
@@ -272,39 +225,11 @@ void Jobs::finish_soon(Job& job, DeliveryEnd end) {
       in_step(job, [this, end = std::move(end)](Job& same) { finish(same, end); }));
 }
 
-bool Jobs::has_missed_start(const OutboxEntry& entry) const {
-  return entry.start_by != base::WallTime{} && !has_run(entry) &&
-         entry.start_by <= context_.owner.clock().wall_now();
-}
-
-void Jobs::watch_deadlines() {
-  if (deadlines_.empty() || deadlines_.begin()->first >= deadline_timer_at_) {
-    return;
+void Jobs::on_deadline(Job& job) {
+  // Each of the others passes resume() again before it can begin.
+  if (job.item->is_stored() && !has_run(job.item->entry)) {
+    resume(job);
   }
-  WorkOwner& owner = context_.owner;
-  if (deadline_timer_ != 0) {
-    owner.cancel_timer(deadline_timer_);
-  }
-  const base::WallTime now = owner.clock().wall_now();
-  deadline_timer_at_ = deadlines_.begin()->first;
-  deadline_timer_ =
-      owner.set_timer(std::min(std::max(deadline_timer_at_, now) - now, deadline_look_max),
-                      InTurn::while_running, [this] { end_late_jobs(); });
-}
-
-void Jobs::end_late_jobs() {
-  deadline_timer_ = 0;
-  deadline_timer_at_ = base::WallTime::max();
-  const base::WallTime now = context_.owner.clock().wall_now();
-  while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
-    Job& job = jobs_.at(deadlines_.extract(deadlines_.begin()).value().second);
-    // Each of the others passes resume() again before it can begin.
-    if (job.item->is_stored() && !has_run(job.item->entry)) {
-      resume(job);
-    }
-  }
-  watch_deadlines();
-  context_.committer.skip_comparison();
 }
 
 /// Each further attempt would cost another thread, until its workers have none (G20).
@@ -313,22 +238,11 @@ void Jobs::await_left_handlers(Job& job) {
   note_use(job);
   const auto returned = std::make_shared<std::vector<std::uint64_t>>();
   const auto go_on = in_step(job, [this, returned](Job& same) {
-    OutboxEntry& entry = same.item->entry;
-    if (returned->empty()) {
-      if (std::string why = left_handlers_text(entry); entry.retry.reason != why) {
-        entries_.tell_failure(entry, why);
-        entry.retry.reason = std::move(why);
-        entries_.note_change(*same.item);
-      }
+    if (note_returned_handlers(entries_, *same.item, *returned)) {
+      resume(same);
+    } else {
       after(miss_interval, same, [this](Job& again) { resume(again); });
-      return;
     }
-    std::erase_if(entry.setbacks.stopped, [&](const JobSetbacks::StoppedRun& stopped) {
-      return std::ranges::count(*returned, stopped.run) != 0;
-    });
-    entry.retry.reason = timed_out_text(entry.terms.timeout);
-    entries_.note_change(*same.item);
-    resume(same);
   });
   find_returned_handlers(
       context_.owner, job.item->entry.setbacks,
@@ -341,17 +255,18 @@ void Jobs::await_left_handlers(Job& job) {
 // Before a run.
 
 void Jobs::go_on() {
-  if (changed_queues_.empty() || unstored_ends_ >= unstored_ends_max || entries_.is_paused() ||
+  if (!offers_.has_changed() || unstored_ends_ >= unstored_ends_max || entries_.is_paused() ||
       !context_.owner.is_running() || context_.owner.is_leaving()) {
     return;
   }
-  for (const std::string& to : std::exchange(changed_queues_, {})) {
-    const auto at = queues_.find(to);
-    while (at != queues_.end() && may_offer(at->second)) {
-      offer(jobs_.at(at->second.waiting.begin()->second));
-    }
-  }
-  changed_queues_.clear();
+  const std::size_t places = running_max_ == 0
+                                 ? std::numeric_limits<std::size_t>::max()
+                                 : running_max_ - std::min(running_max_, running_.size());
+  offers_.offer_due(places, [this](const Key& key) {
+    Job& job = jobs_.at(key);
+    enter(job, Activity::offered);
+    offers_.send(job, expect(job, &Jobs::on_offer_ended));
+  });
 }
 
 void Jobs::set_paused(bool is_paused) {
@@ -363,47 +278,10 @@ void Jobs::set_paused(bool is_paused) {
     withdraw();
   }
   for (auto& [key, job] : jobs_) {
-    if (job.activity == Activity::offered || job.activity == Activity::queued) {
+    if (job.waits()) {
       enter(job, Activity::queued);
     }
   }
-}
-
-/// Offers of a lower priority do not count, so an urgent job passes a full window.
-std::size_t Jobs::offers_ahead(const Queue& queue) {
-  const int priority = -queue.waiting.begin()->first;
-  std::size_t ahead = 0;
-  for (auto at = queue.offered.begin(); at != queue.offered.end() && at->first >= priority; ++at) {
-    ahead += at->second;
-  }
-  return ahead;
-}
-
-bool Jobs::may_offer(const Queue& queue) const {
-  return queue.pause == 0 && !queue.waiting.empty() && offers_ahead(queue) < queue.window &&
-         (running_max_ == 0 || running_.size() + offers_ahead(queue) < running_max_);
-}
-
-void Jobs::offer(Job& job) {
-  WorkOwner& owner = context_.owner;
-  const OutboxEntry& entry = job.item->entry;
-  enter(job, Activity::offered);
-  job.offered_at = owner.clock().now();
-  Envelope request =
-      request_of(JobOffer{.job = entry.content,
-                          .sender = owner.ref(),
-                          .terms = entry.terms,
-                          .attempt = next_attempt(entry),
-                          .receiver = job.queue->to,
-                          .message = entry.type,
-                          .failed_at = entry.setbacks.failed_at,
-                          .losses = entry.setbacks.was_lost ? entry.setbacks.losses : 0},
-                 owner.id());
-  if (entry.trace) {
-    add_trace(request, entry.trace, owner.clock());
-  }
-  owner.request(entry.to, std::move(request), offer_timeout(job.offered_at),
-                expect(job, &Jobs::on_offer_ended));
 }
 
 /// No worker has asked to begin it.
@@ -412,86 +290,18 @@ void Jobs::on_offer_ended(Job& job, Envelope& reply) {
                              ? AskError{.outcome = base::Outcome::accepted,
                                         .reason = "its worker could not reach the sender"}
                              : detail::error_of(reply);
-  OutboxEntry& entry = job.item->entry;
-  Queue& queue = *job.queue;
-  const bool is_absent = error.outcome == base::Outcome::no_such_actor;
-  // A sender that knows the receiver's class waits for its first node, however long that takes.
-  const bool waits_for_name = entry.content.is_expected || entry.terms.tag != 0;
-  if (is_absent && !waits_for_name && (!entry.may_have_arrived || queue.failures >= absences_max)) {
-    finish(job, {.why = "no actor has this name", .reason = Reason::no_receiver});
+  if (const std::optional<DeliveryEnd> end = JobOffers::end_after(job, error)) {
+    finish(job, *end);
     return;
   }
-  if (error.outcome == base::Outcome::stopped && error.kind == AskError::Kind::not_run &&
-      entry.to.address().name.empty()) {
-    finish(job, {.why = error.reason, .reason = Reason::no_receiver});
-    return;
-  }
-  entry.may_have_arrived = true;
+  job.item->entry.may_have_arrived = true;
   enter(job, Activity::queued);
-  const base::TimePoint now = context_.owner.clock().now();
-  if (error.outcome == base::Outcome::expired && now - job.offered_at > offer_time / 2) {
-    return;  // a long queue is no failure
-  }
-  // The start of one of those offers tells of room. Thousands of senders that tried by the clock
-  // would take the time in which the jobs could run.
-  if (const std::size_t ahead = offers_ahead(queue);
-      error.outcome == base::Outcome::mailbox_full && ahead > 0) {
-    queue.window = std::min(queue.window, ahead);
-    return;
-  }
-  queue.failure = is_absent ? "no node hosts this name: start its workers, or check its spelling"
-                  : error.outcome == base::Outcome::accepted
-                      ? error.reason
-                      : std::string{to_string(error.outcome)} + ": " + error.reason;
-  queue.failure = with_message_name(std::move(queue.failure), entry);
-  if (queue.pause == 0) {
-    context_.owner.note_failed_delivery(queue.to, entry.type, queue.failure, {});
-    // Whatever keeps a receiver away for long, its senders must not all poll it.
-    pause_offers(queue, is_absent ? waits_for_name : queue.failures >= own_pauses_max);
-  }
+  offers_.note_failure(job, error);
 }
 
 void Jobs::note_explanation(const RunStep& step) {
   if (Job* const job = find(step.job); job != nullptr && job->activity == Activity::offered) {
-    job->queue->explanation = cut_reason(step.report.why);
-    job->is_explained = true;
-  }
-}
-
-/// The receiver has failed, and not one job. So all of them pause.
-void Jobs::pause_offers(Queue& queue, bool is_absent) {
-  WorkOwner& owner = context_.owner;
-  queue.pause = ++last_pause_;
-  queue.window = std::max(queue.window / 2, window_min);
-  ++queue.failures;
-  const auto go_on = [this, to = queue.to, pause = queue.pause] {
-    if (const auto rested = queues_.find(to);
-        rested != queues_.end() && rested->second.pause == pause) {
-      end_pause(rested->second);
-    }
-  };
-  if (is_absent) {
-    queue.turn = owner.await_receiver(queue.to, true, go_on);
-  } else {
-    owner.set_timer(backoff_after(FailureKind::not_begun).delay(queue.failures, owner.random()),
-                    InTurn::while_running, go_on);
-  }
-}
-
-void Jobs::end_pause(Queue& queue) {
-  queue.pause = 0;
-  queue.turn.reset();
-  queue.tried_at = context_.owner.clock().coarse_now();
-  changed_queues_.insert(queue.to);
-}
-
-/// Offers that find free workers do not wait. Then the window is what holds the pool back.
-void Jobs::fit_window(Queue& queue, base::Duration wait) {
-  queue.shortest_wait = std::min(queue.shortest_wait, wait);
-  if (queue.window < window_usual || wait < 2 * queue.shortest_wait) {
-    queue.window = std::min(queue.window + 1, window_max);
-  } else if (queue.window > window_usual) {
-    --queue.window;
+    JobOffers::note_explanation(*job, step.report.why);
   }
 }
 
@@ -520,9 +330,8 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   // A job that was cancelled while it waited never begins, nor does one of a paused batch (G20).
   // An offer of an earlier holder of the name may come beyond the limit, and any offer too late.
   const bool waits = found != nullptr && !found->item->entry.content.is_recalled &&
-                     !entries_.is_paused() && !has_missed_start(found->item->entry) &&
-                     (running_max_ == 0 || running_.size() < running_max_) &&
-                     (found->activity == Activity::offered || found->activity == Activity::queued);
+                     !entries_.is_paused() && !deadlines_.is_missed(found->item->entry) &&
+                     (running_max_ == 0 || running_.size() < running_max_) && found->waits();
   // An offer of an earlier attempt would tell its handler a wrong number, and could have the last
   // attempt permitted early. A worker that has stopped waiting might die with an attempt that it
   // never began.
@@ -544,17 +353,10 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
     waiting_workers_.push_back({step, std::move(worker)});
     return;
   }
-  if (job.activity == Activity::offered) {
-    fit_window(*job.queue, context_.owner.clock().now() - job.offered_at);
-  }
+  offers_.note_begun(job);
   ++load_.begun;
-  if (std::exchange(job.queue->failures, 0) > 0) {
-    context_.owner.note_found_receiver(job.queue->to, true);
-  }
-  job.queue->failure.clear();
   job.misses = 0;
-  job.checkpoint = 0;
-  set_details(job, step.details ? std::make_unique<RunDetails>(*step.details) : nullptr);
+  job.notes.begin_run(step, load_);
   begin_run(entry, step.runner, step.run);
   entries_.note_change(*job.item);
   const auto agree = [this, is_large, key = job.item->key(), checkpoint = entry.setbacks.checkpoint,
@@ -626,7 +428,7 @@ void Jobs::await(Job& job, std::size_t reply_bytes_max) {
                      .is_cancelled = entry.content.is_recalled && job.item->is_stored(),
                      .keeps_place = entry.keeps_place,
                      .reply_bytes_max = reply_bytes_max,
-                     .known_checkpoint = job.checkpoint};
+                     .known_checkpoint = job.notes.checkpoint()};
   // The loss of the runner's node ends the request. With a short timeout, a result on a slow link
   // would come too late, and be sent again behind itself.
   context_.owner.request(entry.runner, request_of(step),
@@ -690,18 +492,16 @@ void Jobs::on_report(Job& job, Envelope& reply) {
                                     " bytes: keep the data in a file or an object store, and reply "
                                     "with its path or URL"};
   }
-  const bool has_checkpoint = take_checkpoint(job, report.details);
+  const bool has_checkpoint = job.notes.take_checkpoint(entries_, *job.item, report.details, load_);
   const bool has_client = !entry.runner.address().name.empty();
   if (report.state != State::running && report.state != State::ready &&
       report.state != State::unknown) {
-    note_end_of_run(job, report);
+    job.notes.end_run(*job.item, report, context_.owner.clock(), load_);
   }
   switch (report.state) {
     case State::running:
       job.misses = 0;
-      if (report.details.ran >= base::Duration{}) {
-        set_details(job, std::make_unique<RunDetails>(std::move(report.details)));
-      }
+      job.notes.note_progress(std::move(report.details), load_);
       if (!has_checkpoint) {
         await(job);
         return;
@@ -729,64 +529,9 @@ void Jobs::on_report(Job& job, Envelope& reply) {
     if (report.why.empty()) {
       report.why = "its worker was lost";
     }
-    note_end_of_run(job, report);
+    job.notes.end_run(*job.item, report, context_.owner.clock(), load_);
     try_again(job, {State::failed, report.why}, true);
   }
-}
-
-void Jobs::set_details(Job& job, std::unique_ptr<RunDetails> details) {
-  // Sums that overflow are right again when the job has ended.
-  if (job.details) {
-    load_.progress_done -= job.details->done;
-    load_.progress_total -= job.details->total;
-  }
-  job.details = std::move(details);
-  if (job.details) {
-    load_.progress_done += job.details->done;
-    load_.progress_total += job.details->total;
-  }
-}
-
-/// The save that follows the end of a run stores its history too.
-void Jobs::note_end_of_run(Job& job, RunReport& report) {
-  OutboxEntry& entry = job.item->entry;
-  if (job.details && report.details.site.empty()) {
-    report.details.site = job.details->site;
-  }
-  set_details(job, nullptr);
-  // Nothing is kept of a job of deliver() that has replied.
-  if (report.state == RunReport::State::replied && entry.terms.tag == 0) {
-    return;
-  }
-  const base::Clock& clock = context_.owner.clock();
-  // A runner that is lost, or of 0.2.0, tells no time. A cancelled run without one has not begun.
-  if (const base::TimePoint since = job.item->running_since;
-      report.details.ran < base::Duration{} && since != base::time_never &&
-      report.state != RunReport::State::cancelled) {
-    report.details.ran = std::max(clock.coarse_now() - since, {});
-  }
-  log_attempt(entry, report, clock.wall_now());
-  count_history(job);
-}
-
-/// Only the report of the job's present run comes here. So an earlier attempt that still runs
-/// cannot overwrite the checkpoint of a later one.
-bool Jobs::take_checkpoint(Job& job, RunDetails& details) {
-  if (details.checkpoint_number == 0) {
-    return false;
-  }
-  job.checkpoint = details.checkpoint_number;
-  job.item->entry.setbacks.checkpoint = std::exchange(details.checkpoint, {});
-  entries_.note_change(*job.item);
-  count_history(job);
-  return true;
-}
-
-void Jobs::count_history(Job& job) {
-  const JobSetbacks& setbacks = job.item->entry.setbacks;
-  load_.history_bytes -= job.history_bytes;
-  job.history_bytes = setbacks.attempts.size() + setbacks.checkpoint.size();
-  load_.history_bytes += job.history_bytes;
 }
 
 void Jobs::try_again(Job& job, const RunReport& report, bool is_lost) {
@@ -816,7 +561,8 @@ void Jobs::try_again(Job& job, const RunReport& report, bool is_lost) {
   // The reason of a run that has begun is its handler's text, which steers nothing.
   const CodedReason coded = has_begun ? CodedReason{} : CodedReason::in(report.why);
   if (has_begun || coded.code == ReasonCode::retry_after) {
-    deadlines_.erase({std::exchange(entry.start_by, {}), job.item->key()});
+    deadlines_.remove(*job.item);
+    entry.start_by = {};
   }
   if (coded.code == ReasonCode::crew_stays_busy) {
     entries_.note_change(*job.item);  // no failure, so the last real one stays
@@ -826,7 +572,8 @@ void Jobs::try_again(Job& job, const RunReport& report, bool is_lost) {
     entries_.fail(*job.item, failure);
   }
   resume(job);
-  if (job.activity == Activity::held && load_.paused > pausing_max_ && !has_missed_start(entry)) {
+  if (job.activity == Activity::held && load_.paused > pausing_max_ &&
+      !deadlines_.is_missed(entry)) {
     hand_back(job);
   }
 }
@@ -852,6 +599,7 @@ void Jobs::hand_back(Job& job) {
 void Jobs::finish(Job& job, const DeliveryEnd& end, std::optional<base::Bytes> body) {
   OutboxItem& item = *job.item;
   enter(job, Activity::held);
+  offers_.withdraw_ended(job);
   if (end.is_reply && !item.entry.content.wants_reply) {
     on_ended(item);
     entries_.remove(item);
@@ -917,35 +665,24 @@ bool Jobs::describe_wait(SenderWait& wait) const {
     if (job.activity == Activity::held && !waits_for_receiver(entry)) {
       wait.add_time(wall_now + pause);
     } else {
-      wait.add_receiver(job.queue->to, true, entry.terms.priority);
+      wait.add_receiver(job.receiver(), true, entry.terms.priority);
     }
   }
   return true;
 }
 
-/// Each offer takes memory on both nodes for an hour.
 void Jobs::withdraw() {
-  WorkOwner& owner = context_.owner;
-  std::set<std::pair<const Queue*, std::string_view>> told;
+  std::vector<const JobOffers::Job*> offered;
   for (const auto& [key, job] : jobs_) {
-    const OutboxEntry& entry = job.item->entry;
-    if (job.activity == Activity::offered &&
-        told.emplace(job.queue, entry.content.key.text).second) {
-      JobOffer offer;
-      offer.job.key.text = entry.content.key.text;
-      offer.sender = owner.ref();
-      offer.receiver = job.queue->to;
-      offer.withdraws = true;
-      owner.request(entry.to, request_of(offer, owner.id()), std::chrono::minutes{1},
-                    [](Envelope&&) {});
+    if (job.activity == Activity::offered) {
+      offered.push_back(&job);
     }
   }
+  offers_.withdraw_all(offered);
 }
 
 void Jobs::stop() {
-  if (deadline_timer_ != 0) {
-    context_.owner.cancel_timer(std::exchange(deadline_timer_, 0));
-  }
+  deadlines_.stop();
   for (auto& [key, job] : jobs_) {
     cancel_timer(job);
   }
@@ -954,7 +691,6 @@ void Jobs::stop() {
 // For operators.
 
 OutboxItem* Jobs::worst_for(const std::string& to) const {
-  const auto queue = queues_.find(to);
   // A second recall is for another job, unless the first one has met a notice that fails.
   const auto rank = [](const OutboxEntry& entry) {
     return std::pair{!entry.content.is_recalled || entry.notice.kind != entry.notice.recalled,
@@ -962,7 +698,7 @@ OutboxItem* Jobs::worst_for(const std::string& to) const {
   };
   OutboxItem* worst = nullptr;
   for (const auto& [key, job] : jobs_) {
-    if (queue != queues_.end() && job.queue == &queue->second && job.item->is_stored() &&
+    if (job.receiver() == to && job.item->is_stored() &&
         (worst == nullptr || rank(job.item->entry) > rank(worst->entry))) {
       worst = job.item;
     }
@@ -970,39 +706,12 @@ OutboxItem* Jobs::worst_for(const std::string& to) const {
   return worst;
 }
 
-/// An offer that has found its receiver has no answer until a worker is free.
-std::string_view Jobs::offer_failure(const Queue& queue) const {
-  const bool is_over =
-      queue.pause == 0 && context_.owner.clock().coarse_now() - queue.tried_at > miss_interval;
-  return is_over ? std::string_view{} : queue.failure;
-}
-
 std::string_view Jobs::offer_failure(const OutboxItem& item) const {
-  const Job& job = jobs_.at(item.key());
-  if (entries_.is_paused()) {
-    return {};
-  }
-  if (job.is_explained) {
-    return job.queue->explanation;
-  }
-  const bool waits = job.activity == Activity::queued || job.activity == Activity::offered;
-  return waits ? offer_failure(*job.queue) : std::string_view{};
+  return entries_.is_paused() ? std::string_view{} : offers_.failure(jobs_.at(item.key()));
 }
 
 bool Jobs::offer_again(const OutboxItem& item) {
-  const Job& job = jobs_.at(item.key());
-  Queue& queue = *job.queue;
-  const bool has_paused = !job.is_explained && !offer_failure(item).empty();
-  if (has_paused && queue.pause != 0) {
-    end_pause(queue);
-  }
-  return has_paused;
-}
-
-void Jobs::describe_offers(WaitingWork& work) const {
-  for (const auto& [to, queue] : queues_) {
-    work.note_failed_offers(to, queue.failures, std::string{offer_failure(queue)});
-  }
+  return !entries_.is_paused() && offers_.offer_again(jobs_.at(item.key()));
 }
 
 }  // namespace troupe::actors

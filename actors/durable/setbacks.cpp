@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "actors/ask.hpp"
+#include "actors/durable/outbox_entries.hpp"
 #include "actors/state/attempt_log.hpp"
 #include "base/backoff.hpp"
 
@@ -47,6 +48,12 @@ std::optional<AttemptEnd> end_of_attempt(const RunReport& report) {
                                                     : std::nullopt;
     default: return std::nullopt;
   }
+}
+
+std::string left_handlers_text(const OutboxEntry& entry) {
+  return timed_out_text(entry.terms.timeout) + ", and " + std::to_string(left_handlers_max) +
+         " of its handlers still run. It waits until one returns: cancel it, or restart its "
+         "workers";
 }
 
 }  // namespace
@@ -135,10 +142,23 @@ void find_returned_handlers(WorkOwner& owner, const JobSetbacks& setbacks,
   }
 }
 
-std::string left_handlers_text(const OutboxEntry& entry) {
-  return timed_out_text(entry.terms.timeout) + ", and " + std::to_string(left_handlers_max) +
-         " of its handlers still run. It waits until one returns: cancel it, or restart its "
-         "workers";
+bool note_returned_handlers(OutboxEntries& entries, OutboxItem& item,
+                            const std::vector<std::uint64_t>& runs) {
+  OutboxEntry& entry = item.entry;
+  if (runs.empty()) {
+    if (std::string why = left_handlers_text(entry); entry.retry.reason != why) {
+      entries.tell_failure(entry, why);
+      entry.retry.reason = std::move(why);
+      entries.note_change(item);
+    }
+    return false;
+  }
+  std::erase_if(entry.setbacks.stopped, [&](const JobSetbacks::StoppedRun& stopped) {
+    return std::ranges::count(runs, stopped.run) != 0;
+  });
+  entry.retry.reason = timed_out_text(entry.terms.timeout);
+  entries.note_change(item);
+  return true;
 }
 
 }  // namespace troupe::actors

@@ -15,6 +15,9 @@
 
 namespace troupe::actors {
 
+class OutboxEntries;
+struct OutboxItem;
+
 /// With so many handlers that ignore their time limit and still run, a job waits.
 inline constexpr std::size_t left_handlers_max = 3;
 /// From so many lost workers on, a job pauses ever longer.
@@ -39,7 +42,8 @@ void log_attempt(OutboxEntry& entry, const RunReport& report, base::WallTime now
 /// those runs, on any thread.
 void find_returned_handlers(WorkOwner& owner, const JobSetbacks& setbacks,
                             std::function<void(std::vector<std::uint64_t>)> then);
-/// Why the job waits if none has.
-[[nodiscard]] std::string left_handlers_text(const OutboxEntry& entry);
+/// Forgets those runs. If there are none, it tells operators why the job waits, and returns false.
+bool note_returned_handlers(OutboxEntries& entries, OutboxItem& item,
+                            const std::vector<std::uint64_t>& runs);
 
 }  // namespace troupe::actors

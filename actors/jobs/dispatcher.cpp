@@ -91,9 +91,9 @@ void Dispatcher::set_budget(base::TransitBudget& budget) {
 
 void Dispatcher::push(Envelope offer, base::TimePoint now) {
   if (const auto& content = offer->as<JobOffer>(); content.withdraws) {
-    offers_.withdraw(content.job.key.text);
+    offers_.withdraw(content.job.key);
     for (auto& [offer_class, deferred] : deferred_) {
-      deferred.offers.withdraw(content.job.key.text);
+      deferred.offers.withdraw(content.job.key);
     }
     refuse_offer(offer, base::Outcome::cancelled, "the offers are withdrawn");
     return;

@@ -204,18 +204,25 @@ void OfferQueue::refuse_all(const std::string& why) {
   }
 }
 
-void OfferQueue::withdraw(const std::string& sender) {
+void OfferQueue::withdraw(const RequestKey& job) {
+  const auto is_gone = [&](const Offer& offer) {
+    if (job.number != 0 && offer.message->as<JobOffer>().job.key.serial() != job.serial()) {
+      return false;
+    }
+    --size_;
+    bytes_ -= offer.bytes;
+    refuse_offer(offer.message, base::Outcome::cancelled, "its sender has withdrawn it");
+    return true;
+  };
   for (auto at = levels_.begin(); at != levels_.end();) {
     Level& level = at->second;
-    if (const auto known = level.lanes.find(sender); known != level.lanes.end()) {
+    if (const auto known = level.lanes.find(job.text); known != level.lanes.end()) {
       const auto lane = known->second;
-      level.lanes.erase(known);
-      for (const Offer& offer : lane->offers) {
-        --size_;
-        bytes_ -= offer.bytes;
-        refuse_offer(offer.message, base::Outcome::cancelled, "its sender has withdrawn it");
+      lane->offers.remove_if(is_gone);
+      if (lane->offers.empty()) {
+        level.lanes.erase(known);
+        level.turns.erase(lane);
       }
-      level.turns.erase(lane);
     }
     at = level.turns.empty() ? levels_.erase(at) : std::next(at);
   }

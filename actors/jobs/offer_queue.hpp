@@ -20,6 +20,7 @@ class TransitBudget;
 namespace troupe::actors {
 
 struct JobOffer;
+struct RequestKey;
 
 /// Decodes an offer once, although it passes the queues of a pool, a crew and a worker. `context`
 /// resolves its references. Refuses it, and returns null, if it cannot be read.
@@ -55,8 +56,8 @@ class OfferQueue {
   /// In their order. Gives their early runs up.
   [[nodiscard]] std::vector<Envelope> take_all();
   void refuse_all(const std::string& why);
-  /// Refuses the offers of this sender.
-  void withdraw(const std::string& sender);
+  /// Refuses the offers of this job, or all of its sender; see JobOffer::withdraws.
+  void withdraw(const RequestKey& job);
 
   /// Whether an offer has waited since this time, or longer.
   [[nodiscard]] bool has_one_since(base::TimePoint time) const;

@@ -98,10 +98,20 @@ TEST_F(OfferQueueTest, TakesOnlyFirstOffersWhileOtherQueuesFillTheBudget) {
   EXPECT_GT(budget.used(Use::offers), others.bytes() + 400'000);
   push(queue, "b1");
   push(queue, "a9", 9);
-  queue.withdraw("a");
+  queue.withdraw({.text = "a"});
   EXPECT_EQ(senders.got.size(), 2'001U);
   EXPECT_EQ(pop_all(queue), "b1 ");
   EXPECT_EQ(budget.used(Use::offers), others.bytes());
+}
+
+TEST_F(OfferQueueTest, WithdrawsEachOfferOfOneJobAndLetsTheOthersWaitOn) {
+  OfferQueue queue;
+  for (const char* key : {"a1", "a2", "b2", "a3", "a2 again"}) {
+    push(queue, key);
+  }
+  queue.withdraw({.text = "a", .number = 2});
+  EXPECT_EQ(senders.got.size(), 2U);
+  EXPECT_EQ(pop_all(queue), "a1 b2 a3 ");
 }
 
 TEST_F(OfferQueueTest, DropsExpiredOffersAlthoughNoWorkerTakesAny) {

@@ -32,7 +32,8 @@ struct JobOffer {
   /// that.
   bool is_early = false;
   std::shared_ptr<EarlyRun> early_run{};  ///< from that crew to its worker
-  /// It is no job. Its sender falls asleep, and takes all its offers back. Release 0.2.0 gets none.
+  /// It is no job. Its sender takes back the offers of the job with this key, or all if the key has
+  /// no number. Release 0.3.0 always returns all, and 0.2.0 gets none.
   bool withdraws = false;
   std::string message{};                 ///< the name of its type, which a runner may lack
   std::vector<std::string> failed_at{};  ///< see JobSetbacks

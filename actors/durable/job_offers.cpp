@@ -1,0 +1,286 @@
+#include "actors/durable/job_offers.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "actors/ask.hpp"
+#include "actors/state/job_messages.hpp"
+#include "base/check.hpp"
+
+namespace troupe::actors {
+
+namespace {
+
+/// An offer keeps its place in the queue so long. The loss of a node ends it earlier.
+constexpr base::Duration offer_time = std::chrono::hours{1};
+/// About a minute, for a name that was there before to come back.
+constexpr std::uint32_t absences_max = 15;
+constexpr std::uint32_t own_pauses_max = 4;
+/// Offers that have not come back for so long after a pause have found their receiver.
+constexpr base::Duration offer_return_time = std::chrono::seconds{1};
+
+/// A sender that knows the receiver's class waits for its first node, however long that takes.
+bool waits_for_name(const OutboxEntry& entry) {
+  return entry.content.is_expected || entry.terms.tag != 0;
+}
+
+}  // namespace
+
+/// Offers expire together, because each expiry looks at all open requests of the node.
+base::Duration offer_timeout(base::TimePoint now) {
+  return offer_time - now.time_since_epoch() % std::chrono::minutes{1};
+}
+
+std::string with_message_name(std::string text, const OutboxEntry& entry) {
+  if (text.empty()) {
+    return text;
+  }
+  const std::string number = "'#" + std::to_string(entry.content.type_id) + "'";
+  if (const std::size_t at = text.find(number); at != std::string::npos) {
+    text.replace(at, number.size(), "'" + entry.type + "'");
+  }
+  return text;
+}
+
+JobOffers::Job JobOffers::add(OutboxItem& item) {
+  const std::string to = receiver_key(item.entry.to);
+  Queue& queue = queues_[to];
+  queue.to = to;
+  ++queue.count;
+  return {&item, &queue};
+}
+
+void JobOffers::remove(const Job& job) {
+  TROUPE_CHECK(!job.waits(), "a job that has ended takes no place in the window");
+  if (--job.queue->count == 0) {
+    queues_.erase(std::string{job.queue->to});
+  }
+}
+
+void JobOffers::enter(Job& job, Activity activity) {
+  const Key key = job.item->key();
+  const int priority = job.item->entry.terms.priority;
+  job.queue->waiting.erase({-priority, key});
+  if (activity == Activity::offered) {
+    ++job.queue->offered[priority];
+  }
+  if (job.activity == Activity::offered && --job.queue->offered[priority] == 0) {
+    job.queue->offered.erase(priority);
+  }
+  if (activity == Activity::queued) {
+    job.queue->waiting.emplace(-priority, key);
+  }
+  if (!job.queue->waiting.empty()) {
+    changed_queues_.insert(job.queue->to);
+  }
+  job.activity = activity;
+  job.is_explained = false;
+}
+
+// Offering.
+
+/// Offers of a lower priority do not count, so an urgent job passes a full window.
+std::size_t JobOffers::offers_ahead(const Queue& queue) {
+  const int priority = -queue.waiting.begin()->first;
+  std::size_t ahead = 0;
+  for (auto at = queue.offered.begin(); at != queue.offered.end() && at->first >= priority; ++at) {
+    ahead += at->second;
+  }
+  return ahead;
+}
+
+bool JobOffers::may_offer(const Queue& queue, std::size_t places) {
+  return queue.pause == 0 && !queue.waiting.empty() &&
+         offers_ahead(queue) < std::min(queue.window, places);
+}
+
+void JobOffers::offer_due(std::size_t places, const std::function<void(Key)>& offer) {
+  for (const std::string& to : std::exchange(changed_queues_, {})) {
+    const auto at = queues_.find(to);
+    while (at != queues_.end() && may_offer(at->second, places)) {
+      offer(at->second.waiting.begin()->second);
+    }
+  }
+  changed_queues_.clear();
+}
+
+void JobOffers::send(Job& job, OnReply on_reply) {
+  const OutboxEntry& entry = job.item->entry;
+  job.offered_at = owner_.clock().now();
+  Envelope request =
+      request_of(JobOffer{.job = entry.content,
+                          .sender = owner_.ref(),
+                          .terms = entry.terms,
+                          .attempt = next_attempt(entry),
+                          .receiver = job.queue->to,
+                          .message = entry.type,
+                          .failed_at = entry.setbacks.failed_at,
+                          .losses = entry.setbacks.was_lost ? entry.setbacks.losses : 0},
+                 owner_.id());
+  if (entry.trace) {
+    add_trace(request, entry.trace, owner_.clock());
+  }
+  owner_.request(entry.to, std::move(request), offer_timeout(job.offered_at), std::move(on_reply));
+}
+
+// Answers.
+
+void JobOffers::note_begun(const Job& job) {
+  Queue& queue = *job.queue;
+  if (job.activity == Activity::offered) {
+    fit_window(queue, owner_.clock().now() - job.offered_at);
+  }
+  if (std::exchange(queue.failures, 0) > 0) {
+    owner_.note_found_receiver(queue.to, true);
+  }
+  queue.failure.clear();
+}
+
+std::optional<DeliveryEnd> JobOffers::end_after(const Job& job, const AskError& error) {
+  const OutboxEntry& entry = job.item->entry;
+  if (error.outcome == base::Outcome::no_such_actor && !waits_for_name(entry) &&
+      (!entry.may_have_arrived || job.queue->failures >= absences_max)) {
+    return DeliveryEnd{.why = "no actor has this name", .reason = Undelivered::Reason::no_receiver};
+  }
+  if (error.outcome == base::Outcome::stopped && error.kind == AskError::Kind::not_run &&
+      entry.to.address().name.empty()) {
+    return DeliveryEnd{.why = error.reason, .reason = Undelivered::Reason::no_receiver};
+  }
+  return std::nullopt;
+}
+
+void JobOffers::note_failure(const Job& job, const AskError& error) {
+  const OutboxEntry& entry = job.item->entry;
+  Queue& queue = *job.queue;
+  const bool is_absent = error.outcome == base::Outcome::no_such_actor;
+  const base::TimePoint now = owner_.clock().now();
+  if (error.outcome == base::Outcome::expired && now - job.offered_at > offer_time / 2) {
+    return;  // a long queue is no failure
+  }
+  // The start of one of those offers tells of room. Thousands of senders that tried by the clock
+  // would take the time in which the jobs could run.
+  if (const std::size_t ahead = offers_ahead(queue);
+      error.outcome == base::Outcome::mailbox_full && ahead > 0) {
+    queue.window = std::min(queue.window, ahead);
+    return;
+  }
+  queue.failure = is_absent ? "no node hosts this name: start its workers, or check its spelling"
+                  : error.outcome == base::Outcome::accepted
+                      ? error.reason
+                      : std::string{to_string(error.outcome)} + ": " + error.reason;
+  queue.failure = with_message_name(std::move(queue.failure), entry);
+  if (queue.pause == 0) {
+    owner_.note_failed_delivery(queue.to, entry.type, queue.failure, {});
+    // Whatever keeps a receiver away for long, its senders must not all poll it.
+    pause_offers(queue, is_absent ? waits_for_name(entry) : queue.failures >= own_pauses_max);
+  }
+}
+
+/// The receiver has failed, and not one job. So all of them pause.
+void JobOffers::pause_offers(Queue& queue, bool is_absent) {
+  queue.pause = ++last_pause_;
+  queue.window = std::max(queue.window / 2, window_min);
+  ++queue.failures;
+  const auto go_on = [this, to = queue.to, pause = queue.pause] {
+    if (const auto rested = queues_.find(to);
+        rested != queues_.end() && rested->second.pause == pause) {
+      end_pause(rested->second);
+    }
+  };
+  if (is_absent) {
+    queue.turn = owner_.await_receiver(queue.to, true, go_on);
+  } else {
+    owner_.set_timer(backoff_after(FailureKind::not_begun).delay(queue.failures, owner_.random()),
+                     InTurn::while_running, go_on);
+  }
+}
+
+void JobOffers::end_pause(Queue& queue) {
+  queue.pause = 0;
+  queue.turn.reset();
+  queue.tried_at = owner_.clock().coarse_now();
+  changed_queues_.insert(queue.to);
+}
+
+/// Offers that find free workers do not wait. Then the window is what holds the pool back.
+void JobOffers::fit_window(Queue& queue, base::Duration wait) {
+  queue.shortest_wait = std::min(queue.shortest_wait, wait);
+  if (queue.window < window_usual || wait < 2 * queue.shortest_wait) {
+    queue.window = std::min(queue.window + 1, window_max);
+  } else if (queue.window > window_usual) {
+    --queue.window;
+  }
+}
+
+// Withdrawing.
+
+/// Each offer takes memory on both nodes for an hour.
+void JobOffers::withdraw_all(const std::vector<const Job*>& offered) {
+  std::set<std::pair<const Queue*, std::string_view>> told;
+  for (const Job* job : offered) {
+    if (const std::string& sender = job->item->entry.content.key.text;
+        told.emplace(job->queue, sender).second) {
+      send_withdrawal(*job, {.text = sender});
+    }
+  }
+}
+
+/// A pool would keep workers idle, so that this job can run alone (G20). Any other stale offer is
+/// only refused when its turn comes. The sender's further offers keep their places and their waits.
+void JobOffers::withdraw_ended(const Job& job) {
+  const OutboxEntry& entry = job.item->entry;
+  // After a run, only an earlier holder of the sender's name can have left an offer. That is too
+  // rare for a pool of 0.3.0, which returns all offers of the sender. One of 0.2.0 runs no job
+  // alone.
+  const base::Release needed = has_run(entry) ? base::Release::v0_4 : base::Release::v0_3;
+  if (entry.setbacks.losses > 0 && !owner_.release().is_before(needed)) {
+    send_withdrawal(job, entry.content.key);
+  }
+}
+
+void JobOffers::send_withdrawal(const Job& job, RequestKey key) {
+  JobOffer offer;
+  offer.job.key = std::move(key);
+  offer.sender = owner_.ref();
+  offer.receiver = job.queue->to;
+  offer.withdraws = true;
+  owner_.request(job.item->entry.to, request_of(offer, owner_.id()), std::chrono::minutes{1},
+                 [](Envelope&&) {});
+}
+
+// For operators.
+
+void JobOffers::note_explanation(Job& job, const std::string& why) {
+  job.queue->explanation = cut_reason(why);
+  job.is_explained = true;
+}
+
+/// An offer that has found its receiver has no answer until a worker is free.
+std::string_view JobOffers::failure(const Queue& queue) const {
+  const bool is_over =
+      queue.pause == 0 && owner_.clock().coarse_now() - queue.tried_at > offer_return_time;
+  return is_over ? std::string_view{} : queue.failure;
+}
+
+std::string_view JobOffers::failure(const Job& job) const {
+  if (job.is_explained) {
+    return job.queue->explanation;
+  }
+  return job.waits() ? failure(*job.queue) : std::string_view{};
+}
+
+bool JobOffers::offer_again(const Job& job) {
+  const bool has_paused = !job.is_explained && !failure(job).empty();
+  if (has_paused && job.queue->pause != 0) {
+    end_pause(*job.queue);
+  }
+  return has_paused;
+}
+
+void JobOffers::describe(WaitingWork& work) const {
+  for (const auto& [to, queue] : queues_) {
+    work.note_failed_offers(to, queue.failures, std::string{failure(queue)});
+  }
+}
+
+}  // namespace troupe::actors
