@@ -81,6 +81,42 @@ class ValuesAndFailuresTest(WithNode):
             (done,) = self.cluster.submit("squares", "Square", jobs)
             self.assertEqual(done.reply, 9)
 
+    def test_a_dataclass_is_a_list_of_jobs_only_if_it_yields_jobs(self):
+        def made(name="Given", fields=None, **methods):
+            fields = fields or {"number": 3}
+            return dataclasses.make_dataclass(name, fields, namespace=methods)(**fields)
+
+        def inputs():
+            two, one = [{"number": 0}, {"number": 1}], [{"number": 3}]
+            once = iter(two)
+            yield made(__iter__=lambda _: once), two
+            yield made(__iter__=lambda _: map(Square, range(2))), two
+            yield made(__getitem__=lambda _, at: two[at]), two
+            yield made(__iter__=lambda _: iter(())), []
+            yield made("Get", __iter__=lambda _: iter(())), one
+            yield made(__iter__=lambda own: iter(vars(own).items())), one
+            yield made(__getitem__=lambda own, name: getattr(own, name)), one
+            unpacks = {"__iter__": lambda own: iter(vars(own).values())}
+            yield made(**unpacks), one
+            yield made(fields={"a": {}, "b": 1}, **unpacks), [{"a": {}, "b": 1}]
+            yield made(fields={"a": Square(3)}, **unpacks), [{"a": one[0]}]
+
+        def check(batch_id, wanted):
+            results = sorted(self.cluster.batch(batch_id), key=lambda done: done.index)
+            self.assertEqual([done.reply for done in results], wanted)
+
+        async def submit_all():
+            async with troupe.AsyncClient(self.address) as cluster:
+                for given, wanted in inputs():
+                    check((await cluster.submit(self.name, "Get", given)).id, wanted)
+
+        self.work(Get=lambda job: job)
+        for given, wanted in inputs():
+            check(self.cluster.submit(self.name, "Get", given).id, wanted)
+        asyncio.run(submit_all())
+        with self.assertRaises(KeyError):
+            self.cluster.submit(self.name, "Get", made(__iter__=lambda _: {}["lost"]))
+
     def test_each_reply_gives_a_result_after_one_run(self):
         circle = []
         circle.append(circle)

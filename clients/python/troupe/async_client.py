@@ -34,7 +34,6 @@ from troupe.steps import Ask, AsyncRunner
 from troupe.submission import Submission
 from troupe.terms import flag, limits_of, plan_of, terms_of
 from troupe.topics import Subscription
-from troupe.wire_forms import is_record
 from troupe.work_plan import WorkPlan
 
 ENTER_S = 30  # longer than dialing takes, whose error names each server
@@ -175,7 +174,7 @@ class AsyncClient:
                     if submission.add(fields):
                         await self._runner.run(submission.send_part())
             else:
-                for fields in [jobs] if is_record(jobs) else jobs:
+                for fields in encoder.jobs_in(jobs):
                     if submission.add(fields):
                         await self._runner.run(submission.send_part())
             status = await self._runner.run(submission.finish())

@@ -21,7 +21,6 @@ from troupe.servers import Servers
 from troupe.states import StateScan, StoredState
 from troupe.submission import Submission
 from troupe.terms import flag, limits_of, plan_of, terms_of
-from troupe.wire_forms import is_record
 from troupe.work_plan import WorkPlan
 from troupe.worker import Worker
 
@@ -134,7 +133,7 @@ class Client:
         # The parts that are under way stay on one connection.
         with self._exchanges.lent(), submission.naming_the_batch():
             self._runner.run(submission.begin(wait_for_worker))
-            for fields in [jobs] if is_record(jobs) else jobs:
+            for fields in encoder.jobs_in(jobs):
                 if submission.add(fields):
                     self._runner.run(submission.send_part())
             status = self._runner.run(submission.finish())

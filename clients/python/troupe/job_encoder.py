@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import dataclasses
+import itertools
 import math
 import reprlib
 import time
+from collections.abc import Iterable
 from datetime import timedelta
 from typing import Any
 
@@ -14,10 +17,14 @@ from troupe.errors import Mistyped, NotRun, Refused
 from troupe.schemas import AS_IS, Schemas, hint
 from troupe.steps import Ask, Pause, Steps, repeated
 from troupe.terms import duration
-from troupe.wire_forms import unwrapped
+from troupe.wire_forms import is_dataclass_object, unwrapped
 
 VALUE_BYTES_MAX = 16 * 1024 * 1024 - 4096
 BAD_JOB = (Mistyped, TypeError, ValueError, OverflowError)  # what `encode` raises
+
+
+def is_job(value: object) -> bool:
+    return isinstance(unwrapped(value), dict)
 
 
 class JobEncoder:
@@ -53,6 +60,34 @@ class JobEncoder:
                     f"{self.message} is not idempotent, but a job may run again; declare "
                     "'static constexpr bool idempotent = true' in it"
                 )
+
+    def jobs_in(self, given: Any) -> Iterable[Any]:
+        """`given` is one job, or yields jobs. It is iterated once, and lazily."""
+        if isinstance(given, dict):
+            return [given]
+        jobs: Iterable[Any] = self._jobs_in_dataclass(given) if is_dataclass_object(given) else given
+        return jobs
+
+    def _jobs_in_dataclass(self, given: Any) -> Iterable[Any]:
+        """A single job may be iterable too, as for `x, y = point`. So its first items decide."""
+        values = [getattr(given, field.name, None) for field in dataclasses.fields(given)]
+        # If its first field looks like a job, one item cannot tell jobs from fields.
+        count = len(values) if values and is_job(values[0]) else 1
+        try:
+            items = iter(given)
+            head = list(itertools.islice(items, count))
+        except (TypeError, KeyError):
+            if isinstance(given, Iterable):
+                raise
+            return [given]  # it has no items, or its __getitem__ takes names
+        if not all(map(is_job, head)):
+            return [given]
+        # Dictionaries have been jobs in every release. Other items may be parts of one job.
+        if not head or not all(isinstance(item, dict) for item in head):
+            yields_fields = bool(head) and list(map(id, head)) == list(map(id, values))
+            if yields_fields or type(given).__name__ == self.message:
+                return [given]
+        return itertools.chain(head, items)
 
     def encode(self, job: object) -> bytes:
         fields = unwrapped(job)

@@ -12,7 +12,6 @@ from troupe.job_encoder import BAD_JOB, JobEncoder
 from troupe.job_status import time_of, time_or_none
 from troupe.old_nodes import asked_of_new_node
 from troupe.steps import Ask, Steps
-from troupe.wire_forms import is_record
 
 PREFIX = "system/schedule/"
 NAME_BYTES_MAX = 200
@@ -76,7 +75,7 @@ def status_of(row: dict[str, Any]) -> ScheduleStatus:
 def encoded(encoder: JobEncoder, jobs: Any) -> list[bytes]:
     messages: list[bytes] = []
     size = 0
-    for job in [jobs] if is_record(jobs) else jobs:
+    for job in encoder.jobs_in(jobs):
         try:
             messages.append(encoder.encode(job))
         except BAD_JOB as error:

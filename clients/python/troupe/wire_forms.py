@@ -52,11 +52,6 @@ def check_zone(value: object) -> None:
         raise TypeError(f"the time {value} needs a time zone; astimezone() adds the local one")
 
 
-def is_record(value: object) -> bool:
-    """Whether it holds the fields of one message."""
-    return isinstance(value, dict) or is_dataclass_object(value)
-
-
 def is_dataclass_object(value: object) -> bool:
     return dataclasses.is_dataclass(value) and not isinstance(value, type)
 
