@@ -396,6 +396,20 @@ class BatchesTest(StoreTest):
         self.assertTrue(door.fetch("/v1/batches/crawl%2F1").value["is_cancelled"])
         self.assertFalse(door.fetch("/v1/batches/cancel").value["is_cancelled"])
 
+    def test_an_order_for_a_whole_batch_refuses_only_a_selection(self):
+        door = self.door()
+        path = self.submit(door, squares([1], id="b", delay="1h"))
+        less = [{"jobs": []}, {"index": 0}, {"dryRun": 1}, {"only_failed": True}, {"id": "b/0"}]
+        less += [{"reason": "x", "running": False}, [0], b"{dry_run: true}"]
+        whole = [{"reason": "jobs: 0", "user_id": 7}, {"id": "b", "dry_run": False}, b"null", b"x"]
+        for body in whole:
+            for verb, cancels in [("cancel", True), ("retry", False)]:
+                for refused in less:
+                    self.assertEqual(door.fetch(f"{path}/{verb}", refused).status, 400, refused)
+                self.assertNotEqual(door.fetch(path + PATIENT).value["is_cancelled"], cancels)
+                answer = door.fetch(f"{path}/{verb}{PATIENT}", body)
+                self.assertEqual(answer.value.get("is_cancelled"), cancels, answer.text)
+
     def test_a_schedule_is_set_run_paused_and_removed(self):
         door = self.door()
         nightly = squares([2, 3], name="a/b", cron="0 3 L * *", zone="Europe/Berlin", attempts=3)

@@ -67,7 +67,7 @@ void BatchRoutes::handle(Request request) {
     // A field such as "dry_run" must not lead to a real change.
     const std::string_view body = request.http->body();
     converter_.run(
-        body.size(), request.http, [body] { return check_no_fields(body); },
+        body.size(), request.http, [body, id = route.name] { return check_no_selection(body, id); },
         [this, request](const Checked<void>& checked) {
           if (checked.ok()) {
             find(request);
