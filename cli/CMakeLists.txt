@@ -37,7 +37,7 @@ troupe_module(cli INTERNAL
     witness/run_command.cpp witness/witness.cpp
     payload/cell_parser.cpp payload/input_form.cpp payload/json_splitter.cpp
     payload/payload_reader.cpp payload/row_splitter.cpp payload/table_columns.cpp
-    payload/text_encoding.cpp payload/utf8_buffer.cpp
+    payload/text_encoding.cpp payload/utf8_buffer.cpp commands/batch_jobs.cpp
   TESTS
     arguments.test.cpp completion.test.cpp help.test.cpp output.test.cpp problem.test.cpp
     cluster/client_channel.test.cpp

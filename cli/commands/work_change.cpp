@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text/characters.hpp"
+#include "cli/commands/batch_jobs.hpp"
 #include "cli/commands/work_advice.hpp"
 #include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_request.hpp"
@@ -203,7 +204,12 @@ Done change_work(const WorkCommand& command, const control::WorkFilter& filter, 
       return std::move(*problem);
     }
   }
-  const auto result = send_change(command, filter, context);
+  auto result = send_change(command, filter, context);
+  if (!result.ok() && result.error().code == ExitCode::not_allowed &&
+      command.what != WorkVerb::run && !filter.ids.empty() &&
+      std::ranges::all_of(filter.ids, is_batch_job_id)) {
+    result = steer_batch_jobs(command, filter, context);
+  }
   if (!result.ok()) {
     return result.error();
   }

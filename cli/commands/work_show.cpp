@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cli/commands/batch_commands.hpp"
+#include "cli/commands/batch_jobs.hpp"
 #include "cli/commands/history_text.hpp"
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_commands.hpp"
@@ -83,6 +84,7 @@ Done show_work(const std::string& id, Context& context) {
   if (!details.ok()) {
     return with_advice_for_show(details.error());
   }
+  const auto contents = is_outline ? add_job_contents(*details, context) : Checked<void>{};
   add_present_run(details->row, asking);
   Output& output = context.output;
   Report report = work_details_report(*details, context.clock.wall_now());
@@ -97,8 +99,14 @@ Done show_work(const std::string& id, Context& context) {
     output.report(history);
   }
   output.flush();
-  if (is_outline) {
-    output.note("the message, the reply and the output are hidden: they need the role operate");
+  if (!contents.ok() && contents.error().code != ExitCode::not_allowed) {
+    output.note("the message, the reply and the output are hidden: " + contents.error().what);
+  } else if (!contents.ok()) {
+    const control::WorkRow& row = details->row;
+    output.note(
+        "the message, the reply and the output are hidden: they need the role operate, and a key "
+        "that allows " +
+        (is_batch_job_id(row.job) ? row.receiver + ":" + row.message : "system/control:ShowWork"));
   }
   return ExitCode::done;
 }

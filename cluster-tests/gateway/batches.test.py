@@ -1,5 +1,6 @@
 """Batches by HTTP: submitting, reading, steering, large values, and who may."""
 
+import json
 import re
 import subprocess
 import sys
@@ -475,6 +476,64 @@ class BatchesTest(StoreTest):
         )
         kind, problem = list(iter(lambda: next_event(stream), None))[-1]
         self.assertEqual((kind, problem["status"]), ("error", 404))
+
+    def test_a_limited_key_can_do_the_same_in_the_shell_as_by_http(self):
+        keys("init")
+        for name, *rights in [("own", "operate", "p:Run"), ("other", "operate", "q:Run")]:
+            keys("add", name, *rights)
+        keys("add", "eye", "observe")
+        tokens = {name: "Bearer " + keys("token", name) for name in ("eye", "other", "own")}
+        door = self.door("--keys", "keys", "--pool", "p=echo {word}", "--pool", "q=true")
+
+        def shell(name, line):
+            return door.command("--keys", f"keys/{name}.key", *line.split())
+
+        def shown(job, name="own"):
+            return json.loads(shell(name, f"work show {job} -o json").stdout)
+
+        jobs = {"pool": "p", "message": "Run", "messages": [{"word": "secret"}]}
+        words = 'p Run {"word":"secret"}'
+        later, nightly = {"id": "later", "delay": "1h"}, {"name": "s", "cron": "@yearly"}
+        orders = ("pause", "resume", "cancel", "retry")
+        for line, path, body in [
+            (f"work submit {words} --id b --wait", "batches", jobs | {"id": "b"}),
+            (f"work submit {words} --id later --delay 1h", "batches", jobs | later),
+            (f"work submit {words} --id c --delay 1h", "batches", jobs | later | {"id": "c"}),
+            ("work ls", "batches", None),
+            ("work show --batch b", "batches/b", None),
+            ("work wait b", "batches/b/results", None),
+            ("work results b", "batches/b/replies", None),
+            *((f"work {verb} --batch c", f"batches/c/{verb}", {}) for verb in orders),
+            *((f"work {verb} b/0", f"batches/b/jobs/0/{verb}", {}) for verb in orders[2:]),
+            *((f"work {verb} p", f"pools/p/{verb}", {}) for verb in orders[:2]),
+            ("work limit p --reset", "pools/p/limit", {"running_jobs_max": 9}),
+            ("work cancel --prefix b", "batches/cancel", {"prefix": "b"}),
+            (f"schedule set s @yearly {words}", "schedules", jobs | nightly | {"overlap": True}),
+            (f"schedule set t @yearly {words}", "schedules", jobs | nightly | {"name": "t"}),
+            ("schedule ls", "schedules", None),
+            ("schedule show s", "schedules/s", None),
+            *((f"schedule {verb} s", f"schedules/s/{verb}", {}) for verb in ("run", *orders[:2])),
+            ("schedule rm t", "schedules/s/remove", {}),
+        ]:
+            for name, token in tokens.items():
+                done = shell(name, line)
+                status = door.fetch(f"/v1/{path}{PATIENT}", body, Authorization=token).status
+                code = {200: 0, 202: 0, 403: 77}[status]
+                self.assertEqual(done.returncode, code, f"{line} as {name}: {done.stderr}")
+        for name, token in tokens.items():
+            for batch in ("b", "later"):  # one has a reply, and the other a message
+                answer = door.fetch(f"/v1/batches/{batch}/jobs/0{PATIENT}", Authorization=token)
+                seen = ["secret" in text for text in (answer.text, str(shown(f"{batch}/0", name)))]
+                self.assertEqual(seen, [name == "own"] * 2, f"{batch} as {name}")
+
+        shell("other", "work submit q Run {} --id foreign --delay 1h").check_returncode()
+        self.assertEqual(shell("own", "work cancel later/0 foreign/0").returncode, 77)
+        self.assertIn("would cancel 1 of 1", shell("own", "work cancel later/0 --dry-run").stdout)
+        self.assertIn("matches", shell("own", "work cancel later/0 --running").stderr)
+        self.assertIn("cancelled 1 of 2", shell("own", "work cancel later/0 b/0 later/0").stdout)
+        eventually(lambda: shown("later/0")["state"] == "cancelled", "the cancel")
+        self.assertIn("retried 1 of 1", shell("own", "work retry later/0").stdout)
+        self.assertEqual(shown("later/0")["state"], "scheduled")
 
     def test_keys_have_the_rights_of_an_ask_to_the_pool(self):
         keys("init")
