@@ -44,7 +44,7 @@ troupe_module(node
     work/ended_jobs.hpp work/job_views.hpp work/named_jobs.hpp work/stored_histories.hpp
     work/stored_values.hpp work/stored_schedules.hpp
     batch/batch_fences.hpp batch/batch_gate.hpp batch/batch_standing.hpp batch/followers.hpp batch/job_feeder.hpp
-    batch/ordered_results.hpp schedule/schedule_actor.hpp schedule/schedule_fields.hpp
+    batch/ordered_results.hpp schedule/schedule_actor.hpp schedule/schedule_fields.hpp schedule/schedule_sweep.hpp
     memory_meter.hpp witness_protocol.hpp control/overload.hpp watch/worker_load.hpp
     hosting/evictor.hpp hosting/load_balancer.hpp hosting/relief_plan.hpp hosting/wake_pacer.hpp
     process/process_memory.hpp process/witness_link.hpp process/stop_signals.hpp
@@ -101,7 +101,7 @@ troupe_module(node
     work/ended_jobs.cpp work/job_views.cpp work/named_jobs.cpp work/stored_histories.cpp
     work/stored_values.cpp work/stored_schedules.cpp
     batch/batch_gate.cpp batch/followers.cpp batch/job_feeder.cpp batch/ordered_results.cpp
-    schedule/schedule_actor.cpp schedule/schedule_fields.cpp
+    schedule/schedule_actor.cpp schedule/schedule_fields.cpp schedule/schedule_sweep.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp
@@ -121,6 +121,7 @@ troupe_module(node
     batch/paged_log.test.cpp batch/sparse_codec.test.cpp batch/submission.test.cpp
     batch/batch_window.test.cpp batch/pause_tally.test.cpp batch/paused_jobs.test.cpp
     batch/batch_fences.test.cpp batch/batch_gate.test.cpp batch/followers.test.cpp schedule/schedule_fields.test.cpp
+    schedule/schedule_sweep.test.cpp
     batch/batch_reading.test.cpp batch/failure_tally.test.cpp batch/spare_memory.test.cpp
     control/overload.test.cpp hosting/relief_plan.test.cpp watch/worker_load.test.cpp
     process/process_memory.test.cpp process/witness_link.test.cpp process/stop_signals.test.cpp

@@ -17,6 +17,7 @@
 #include "node/names/death_note.hpp"
 #include "node/names/store_identity.hpp"
 #include "node/schedule/schedule_actor.hpp"
+#include "node/schedule/schedule_sweep.hpp"
 #include "transport/address.hpp"
 
 namespace troupe::node {
@@ -152,6 +153,22 @@ std::unique_ptr<NodeWatch> NodeCore::make_watch() {
       system_, loop_, topics_, workers_, [this] { return store_health().commits; }, peers});
 }
 
+std::unique_ptr<ScheduleSweep> NodeCore::make_schedule_sweep() {
+  const auto list = [this](base::StateStore::PageQuery query) {
+    if (const auto store = open_states().lock()) {
+      store->list_page(std::move(query), [this](ScheduleSweep::Page page) {
+        loop_.post([this, read = std::move(page)] { schedule_sweep_->take(read); });
+      });
+    } else {
+      schedule_sweep_->take(base::Error{base::Errc::unavailable, "the store is not open"});
+    }
+  };
+  const auto wake = [this](const std::string& name) {
+    (void)actors::ActorRef<ScheduleActor>{names_.ref(name)}.tell(LookAtSchedule{});
+  };
+  return std::make_unique<ScheduleSweep>(clock_, ScheduleSweep::Host{list, wake});
+}
+
 void NodeCore::note_member(const registry::Member& member, const char* news, std::string why) {
   system_.core().observer().events().add(
       {.what = "node", .reason = member.id.name + " " + news, .text = std::move(why)});
@@ -169,6 +186,7 @@ base::Result<void> NodeCore::start() {
     (void)kinds_.host<BatchActor>(control::batch_pattern, {}, batch_fences_);
     (void)kinds_.host<HistoryActor>(actors::history_pattern, {});
     (void)kinds_.host<ScheduleActor>(control::schedule_pattern, {});
+    schedule_sweep_ = make_schedule_sweep();
     system_.core().set_keeps_history();
   }
   cluster_.emplace(self(), cluster_options_, base::Random{system_.core().seed() ^ 0x5EED});
@@ -635,6 +653,9 @@ void NodeCore::sample_rate() {
   }
   watch_->begin_second();
   names_.tidy();
+  if (schedule_sweep_ && knows_names_ && left_.empty()) {
+    schedule_sweep_->tick(view_version_);
+  }
   const bool is_store_away =
       (has_joined_ ? !knows_names_ || cluster_->acts_until() <= clock_.now()
                    : store_refusal_.starts_with(unopened_store)) ||

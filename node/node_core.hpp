@@ -36,6 +36,8 @@
 
 namespace troupe::node {
 
+class ScheduleSweep;
+
 class ControlActor;
 class NodeWatch;
 
@@ -162,6 +164,7 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] registry::Self self() const;
   [[nodiscard]] Hosting::Parts parts_of_hosting(MemoryMeter* memory);
   [[nodiscard]] std::unique_ptr<NodeWatch> make_watch();
+  [[nodiscard]] std::unique_ptr<ScheduleSweep> make_schedule_sweep();
   /// Adds an event such as "n2 is down".
   void note_member(const registry::Member& member, const char* news, std::string why = {});
   void carry_out(const registry::Event& event);
@@ -233,6 +236,7 @@ class NodeCore final : public RouterListener {
   // Cluster thread.
   WorkerGauge workers_;
   std::unique_ptr<NodeWatch> watch_;
+  std::unique_ptr<ScheduleSweep> schedule_sweep_;  ///< null unless this node hosts schedules
   Overload overload_;
   std::function<void(control::WitnessNote)> tell_witness_;
   std::deque<registry::Effects> effects_;

@@ -638,6 +638,51 @@ TEST_F(Planned, AScheduleComesOnceAfterAnOutageAlsoIfItIsSetAnew) {
   EXPECT_THAT(shop.jobs(), ElementsAre("schedule/night/2027-01-18T07:45Z/0"));
 }
 
+TEST_F(Planned, AScheduleReturnsFromAWrongClockAlthoughNobodyAsksIt) {
+  ASSERT_TRUE(ask_schedule(schedule("* * * * *")).ok());
+  for (const bool restarts : {false, true}) {
+    set_calendars(8'760h);
+    shop.starts.clear();
+    ASSERT_TRUE(world.run_until([&] { return !shop.starts.empty(); }, 70s));
+    world.run_for(2s);
+    set_calendars(0h);
+    if (restarts) {
+      restart_all();
+    }
+    ASSERT_TRUE(world.run_until([&] { return shop.starts.size() > 1; }, 90s)) << restarts;
+    EXPECT_THAT(shop.jobs(), ElementsAre(HasSubstr("/2028-"), HasSubstr("/2027-")));
+  }
+}
+
+TEST_F(Planned, AClockThatIsBehindForAWhileBringsNoOccurrenceTwiceOrFromThePast) {
+  control::SetSchedule order = schedule("3 8 * * *");
+  order.options.retention = 1s;  // so the id of its batch does not prevent a second run
+  ASSERT_TRUE(ask_schedule(order).ok());
+  const auto live_with = [&](base::Duration error) {
+    set_calendars(error);
+    ASSERT_TRUE(ask_schedule(order).ok());
+    restart_all();
+  };
+  live_with(-100h);
+  live_with(0h);
+  EXPECT_THAT(shop.jobs(), ElementsAre());
+  for (const base::Duration error : {10min, 0min, 4min, -6'000min, 20min}) {
+    live_with(error);
+  }
+  EXPECT_THAT(shop.jobs(), ElementsAre("schedule/night/2027-01-15T08:03Z/0"));
+}
+
+TEST_F(Planned, AScheduleTakesAnotherIdIfABatchHasItsOwn) {
+  control::PlanBatch foreign = planned(seams(1), {});
+  foreign.to = "others";
+  ASSERT_TRUE(ask_batch("schedule/night/2027-01-15T08:01Z", foreign).ok());
+  submit("schedule/night/2027-01-15T08:02Z", seams(2), {.delay = 1h});
+  ASSERT_TRUE(ask_schedule(schedule("* * * * *")).ok());
+  world.run_for(125s);
+  EXPECT_THAT(shop.jobs(), ElementsAre(HasSubstr("T08:01Z-"), HasSubstr("T08:02Z-")));
+  EXPECT_THAT(outcomes(), ElementsAre("succeeded", "succeeded"));
+}
+
 TEST_F(Planned, AScheduleIsRunPausedAndRemoved) {
   EXPECT_EQ(ask_schedule(control::RunSchedule{}).error().code, base::Errc::not_found);
   EXPECT_THAT(ask_schedule(schedule("61 * * * *")).error().reason, HasSubstr("a minute from 0"));

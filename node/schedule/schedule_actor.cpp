@@ -12,6 +12,7 @@
 #include "actors/state/attempt_log.hpp"
 #include "base/log.hpp"
 #include "base/text/characters.hpp"
+#include "base/text/time_text.hpp"
 #include "node/batch/submission.hpp"
 
 namespace troupe::node {
@@ -97,6 +98,7 @@ control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
   const bool is_new = course_.name.empty();
   if (!is_new) {
     require(m.to, m.message);
+    follow_clock();
   }
   const bool has_new_times = m.cron != terms_.cron || m.zone != terms_.zone;
   if (!has_new_times && m.messages == terms_.messages && m.options == terms_.options) {
@@ -112,13 +114,14 @@ control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
   }
   // An occurrence that is overdue stays, so a program may set its schedules at each start.
   if (is_new || (has_new_times && course_.next && *course_.next > wall_now())) {
-    plan_next(times);
+    plan_next(times, wall_now());
   }
   return {fields_.status(), is_new, true};
 }
 
 actors::Task<control::ScheduleStatus> ScheduleActor::on(control::ShowSchedule /*unused*/) {
   require({}, {});
+  follow_clock();
   auto checking = check_open_run(shown_run_answer_time);
   co_await std::move(checking);
   co_return fields_.status();
@@ -154,7 +157,7 @@ control::ScheduleChanged ScheduleActor::on(const control::PauseSchedule& m) {
   require(m.to, m.message);
   const bool is_changed = course_.next.has_value() != m.resumes;
   if (is_changed && m.resumes) {
-    plan_next(checked_times(terms_));
+    plan_next(checked_times(terms_), wall_now());
   } else if (is_changed) {
     course_.next.reset();
     cancel_reminder<LookAtSchedule>();
@@ -170,21 +173,52 @@ control::ScheduleChanged ScheduleActor::on(const control::RemoveSchedule& m) {
 
 // Occurrences.
 
-/// A calendar that is set back brings no occurrence twice.
-void ScheduleActor::plan_next(const actors::CronTimes& times) {
-  const base::WallTime next = times.next_after(std::max(wall_now(), course_.last));
+void ScheduleActor::plan_next(const actors::CronTimes& times, base::WallTime now) {
+  const base::WallTime next = fields_.next_due(times, now);
   course_.next = next;
+  course_.last = std::max(course_.last, now);
   remind(next, LookAtSchedule{});
+}
+
+/// Brings back an occurrence that a wrong clock has put too far ahead. `last` stays until the next
+/// run, because the present clock may be the wrong one.
+void ScheduleActor::follow_clock() {
+  const base::WallTime now = wall_now();
+  if (!fields_.is_ahead_of(now)) {
+    return;
+  }
+  const base::Result<actors::CronTimes> times = actors::CronTimes::of(terms_.cron, terms_.zone);
+  if (!times.ok()) {
+    tell_operators({.outcome = "refused", .why = times.error().context});
+    return;
+  }
+  const base::WallTime planned = course_.next.value_or(now);
+  const base::WallTime next = std::min(planned, fields_.next_due(times.value(), now));
+  if (next < planned) {
+    course_.next = next;
+    remind(next, LookAtSchedule{});
+    base::log(base::LogLevel::warn, "node",
+              "the clock has gone back, so the schedule '{}' runs next at {} instead of {}",
+              course_.name, base::exact_text(next), base::exact_text(planned));
+  }
+  if (next > times->next_after(now) && !std::exchange(has_told_of_clock_, true)) {
+    tell_operators({.outcome = "skipped",
+                    .why = fmt::format("the clock has gone back, and the occurrences before {} may "
+                                       "have run already; for a run now: troupe schedule run {}",
+                                       base::exact_text(next), course_.name)});
+  }
 }
 
 actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
   auto checking =
       check_open_run(terms_.options.overlaps ? shown_run_answer_time : open_run_answer_time);
   co_await std::move(checking);
+  follow_clock();
+  const base::WallTime now = wall_now();
   if (!course_.next) {
     co_return;
   }
-  if (const base::WallTime next = *course_.next; next > wall_now()) {
+  if (const base::WallTime next = *course_.next; next > now) {
     remind(next, LookAtSchedule{});
     co_return;
   }
@@ -194,18 +228,25 @@ actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
     tell_operators({.outcome = "refused", .why = times.error().context});
     throw actors::RetryAfter{std::chrono::minutes{1}, times.error().context};
   }
-  course_.last = fields_.latest_due(times.value(), wall_now());
+  const base::WallTime due = fields_.latest_due(times.value(), now);
+  // A clock that was behind for a while brings no occurrence twice (G24).
+  if (fields_.has_passed(due, now)) {
+    plan_next(times.value(), now);
+    co_return;
+  }
+  course_.last = due;
+  has_told_of_clock_ = false;
   if (const ScheduleFields::Run* const open = fields_.open_run();
       open != nullptr && !terms_.options.overlaps) {
-    fields_.add({.due = course_.last,
+    fields_.add({.due = due,
                  .outcome = "skipped",
                  .why = fmt::format("the batch '{}' was not over{}{}", open->shown.batch,
                                     open->shown.why.empty() ? "" : ": ", open->shown.why)});
     tell_operators(course_.runs.front().shown);
   } else {
-    submit(course_.last, false);
+    submit(due, false);
   }
-  plan_next(times.value());
+  plan_next(times.value(), now);
 }
 
 /// Its news may be on their way, or the batch may have been removed without any. And a job that
@@ -235,10 +276,14 @@ actors::Task<> ScheduleActor::check_open_run(base::Duration timeout) {
   }
 }
 
-void ScheduleActor::submit(base::WallTime due, bool is_run_by_operator) {
-  const std::string id = fields_.batch_id(due, is_run_by_operator);
+void ScheduleActor::deliver_batch(const std::string& id, base::WallTime due) {
   deliver(find<actors::Protocol<SubmitOccurrence>>(control::batch_prefix + id),
           SubmitOccurrence{name(), fields_.batch_at(due)}, {.key = id});
+}
+
+void ScheduleActor::submit(base::WallTime due, bool is_run_by_operator) {
+  const std::string id = fields_.batch_id(due, is_run_by_operator);
+  deliver_batch(id, due);
   fields_.add(
       {.due = due, .outcome = "working", .batch = id, .is_run_by_operator = is_run_by_operator});
 }
@@ -251,9 +296,24 @@ void ScheduleActor::on(const actors::Replied<SubmitOccurrence>& submitted) {
 }
 
 void ScheduleActor::on(const actors::Undelivered& notice) {
-  if (ScheduleFields::Run* const run = fields_.run_of(notice.key)) {
-    end_run(*run, "refused", notice.why);
+  ScheduleFields::Run* const run = fields_.run_of(notice.key);
+  if (run == nullptr) {
+    return;
   }
+  if (notice.code != base::Errc::already_exists) {
+    end_run(*run, "refused", notice.why);
+    return;
+  }
+  // Any key may submit a batch with this id, and must not stop the schedule by that (G13). The
+  // refusal has stored no job, so the occurrence still gets only one batch (G24).
+  control::ScheduleRun& shown = run->shown;
+  constexpr std::uint64_t suffixes = 1U << 28U;  // seven digits fit behind the longest name
+  shown.batch = fmt::format("{}-{:07x}", fields_.batch_id(shown.due, shown.is_run_by_operator),
+                            random().next() % suffixes);
+  base::log(base::LogLevel::warn, "node",
+            "another batch has the id '{}', so this run of the schedule '{}' is the batch '{}'",
+            notice.key, course_.name, shown.batch);
+  deliver_batch(shown.batch, shown.due);
 }
 
 BatchNewsTaken ScheduleActor::on(const BatchNews& m) {

@@ -7,7 +7,7 @@
 
 namespace troupe::node {
 
-/// The reminder of a schedule: its next occurrence.
+/// The reminder of a schedule: its next occurrence. A ScheduleSweep sends it too.
 struct LookAtSchedule {
   TROUPE_MESSAGE(LookAtSchedule)
 };
@@ -36,14 +36,17 @@ class ScheduleActor final : public actors::Actor {
 
  private:
   void require(const std::string& to, const std::string& message) const;
-  void plan_next(const actors::CronTimes& times);
+  void plan_next(const actors::CronTimes& times, base::WallTime now);
+  void follow_clock();
   actors::Task<> check_open_run(base::Duration timeout);
   void submit(base::WallTime due, bool is_run_by_operator);
+  void deliver_batch(const std::string& id, base::WallTime due);
   void note(const std::string& batch, const BatchStanding& standing);
   void end_run(ScheduleFields::Run& run, std::string outcome, const std::string& why);
   void tell_operators(const control::ScheduleRun& run);
 
   ScheduleFields fields_;
+  bool has_told_of_clock_ = false;
   // TROUPE_STATE takes the names of members.
   control::SetSchedule& terms_ = fields_.terms;
   ScheduleFields::Course& course_ = fields_.course;

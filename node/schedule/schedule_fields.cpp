@@ -16,7 +16,48 @@ bool has_batch(const ScheduleFields::Run& run) {
   return !run.shown.batch.empty();
 }
 
+/// Release 0.3.0 has set `last` only with a run.
+base::WallTime planned_at(const ScheduleFields::Course& course) {
+  return course.last == base::WallTime{} ? course.created : course.last;
+}
+
+bool remembers_occurrence(const ScheduleFields::Course& course, base::WallTime due) {
+  return std::ranges::any_of(course.runs, [due](const ScheduleFields::Run& run) {
+    return run.shown.due == due && !run.shown.is_run_by_operator;
+  });
+}
+
 }  // namespace
+
+bool ScheduleFields::is_ahead_of(base::WallTime now) const {
+  return course.next && planned_at(course) > now + clock_skew_max;
+}
+
+base::WallTime ScheduleFields::next_due(const actors::CronTimes& times, base::WallTime now) const {
+  base::WallTime from = now;
+  if (course.last <= now + clock_skew_max) {
+    from = std::max(now, course.last);
+  } else if (course.runs.size() >= runs_max) {
+    // Occurrences before those in the list may have run too, and must not run again (G24). The last
+    // entry does not count, because add() may have dropped later ones.
+    base::WallTime earliest = course.last;
+    for (std::size_t at = 0; at + 1 < course.runs.size(); ++at) {
+      earliest = std::min(earliest, course.runs[at].shown.due);
+    }
+    from = earliest <= now + clock_wait_max ? std::max(now, earliest) : now;
+  }
+  base::WallTime next = times.next_after(from);
+  while (remembers_occurrence(course, next)) {
+    next = times.next_after(next);
+  }
+  return next;
+}
+
+bool ScheduleFields::has_passed(base::WallTime due, base::WallTime now) const {
+  // A clock that has returned to the time of the last plan was behind, and that plan was right.
+  const base::WallTime planned = planned_at(course);
+  return remembers_occurrence(course, due) || (due <= planned && planned <= now);
+}
 
 base::WallTime ScheduleFields::latest_due(const actors::CronTimes& times,
                                           base::WallTime now) const {

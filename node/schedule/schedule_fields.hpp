@@ -14,6 +14,10 @@ namespace troupe::node {
 /// The stored fields of a ScheduleActor. Views read them from the store, without the actor.
 struct ScheduleFields {
   static constexpr std::size_t runs_max = 20;
+  /// Clocks that differ by less are taken for right, and the schedule just waits for the slower.
+  static constexpr base::Duration clock_skew_max = std::chrono::minutes{5};
+  /// After a clock was set back, it waits so long at most for runs that it may have forgotten.
+  static constexpr base::Duration clock_wait_max = std::chrono::days{1};
 
   struct Run {
     control::ScheduleRun shown{};
@@ -27,7 +31,7 @@ struct ScheduleFields {
     std::string name{};
     base::WallTime created{};
     std::optional<base::WallTime> next{};  ///< empty while it is paused
-    base::WallTime last{};                 ///< no later occurrence has come
+    base::WallTime last{};                 ///< when `next` was planned. Not before the last run
     std::vector<Run> runs{};               ///< the latest first
     std::uint64_t skipped = 0;
     TROUPE_MESSAGE(Course, name, created, next, last, runs, skipped)
@@ -39,6 +43,12 @@ struct ScheduleFields {
 
   /// Of the occurrences that are due, the latest. Requires one.
   [[nodiscard]] base::WallTime latest_due(const actors::CronTimes& times, base::WallTime now) const;
+  /// Whether a clock that was ahead of `now` has planned the next occurrence.
+  [[nodiscard]] bool is_ahead_of(base::WallTime now) const;
+  /// The first occurrence after `now` that has not come yet, by this clock or another.
+  [[nodiscard]] base::WallTime next_due(const actors::CronTimes& times, base::WallTime now) const;
+  /// Whether an occurrence that is due has run or was left out before a clock was set back.
+  [[nodiscard]] bool has_passed(base::WallTime due, base::WallTime now) const;
   /// Keeps open_run() and the last run that has a batch, however many are skipped after it.
   void add(control::ScheduleRun run);
   /// Null if it has none, or does not remember it.

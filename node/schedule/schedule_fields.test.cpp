@@ -22,6 +22,22 @@ TEST(ScheduleFields, FindsTheLatestOccurrenceThatAnOutageHasCovered) {
   EXPECT_EQ(latest("0,1,2 0 * * *", 23h), 2min);
 }
 
+TEST(ScheduleFields, GoesBackWithTheClockToAnOccurrenceThatHasNotRun) {
+  const auto next = [](base::Duration ahead, int runs) {
+    ScheduleFields schedule{.course = {.last = new_year + ahead}};
+    while (runs-- > 0) {
+      schedule.add({.due = schedule.course.last - runs * 1min, .batch = "b"});
+    }
+    const auto times = actors::CronTimes::of("* * * * *", "UTC").value();
+    return (schedule.next_due(times, new_year) - new_year) / 1min;
+  };
+  EXPECT_EQ(next(2min, 0), 3);
+  EXPECT_EQ(next(10min, 15), 11);
+  EXPECT_EQ(next(2h, 3), 1);
+  EXPECT_EQ(next(2h, 500), 121);
+  EXPECT_EQ(next(8'760h, 500), 1);
+}
+
 TEST(ScheduleFields, KeepsTheRunThatIsNotOverHoweverManyAreSkipped) {
   ScheduleFields schedule{.course = {.name = "night"}};
   schedule.add({.outcome = "working", .batch = schedule.batch_id(new_year + 3h, false)});
