@@ -286,13 +286,18 @@ class Chart(StoreTest):
         pools = {
             "a": {"command": ["echo", "it's $(HOME)"], "workers": 2, "later-codes": [69, 75]},
             "b": {"command": "wc {file}", "env": ["A=1,2", "B"]},
+            "c": {"command": ["seq", 0.5, 2000000]},
         }
         rendered = helm("template", "shop", pools=pools).stdout
         found = dict(re.findall(r'name: (TROUPE_POOL\w*), value: (".*")', rendered))
         self.assertEqual(
             {name: json.loads(text).splitlines() for name, text in found.items()},
             {
-                "TROUPE_POOL": [r"a='echo' 'it'\''s $$(HOME)'", "b=wc {file}"],
+                "TROUPE_POOL": [
+                    r"a='echo' 'it'\''s $$(HOME)'",
+                    "b=wc {file}",
+                    "c='seq' '0.5' '2000000'",
+                ],
                 "TROUPE_POOL_OPTION": [
                     "a.later-codes=69,75",
                     "a.workers=2",

@@ -30,7 +30,7 @@
 {{- if kindIs "slice" $command }}
 {{- $words := list }}
 {{- range $command }}
-{{- $words = append $words (toString . | replace "'" "'\\''" | printf "'%s'") }}
+{{- $words = append $words (ternary (toString .) (toJson .) (kindIs "string" .) | replace "'" "'\\''" | printf "'%s'") }}
 {{- end }}
 {{- $command = join " " $words }}
 {{- end }}
