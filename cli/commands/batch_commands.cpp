@@ -105,6 +105,9 @@ void append_result_line(std::string& out, const std::string& batch,
       out += fmt::format(R"(,"code":"{}")", base::to_string(result.code));
     }
   } else {
+    if (!result.why.empty()) {
+      out += R"("warning":)" + to_json(result.why) + ',';
+    }
     out += R"("reply":)";
     if (result.reply.empty()) {
       out += "null";

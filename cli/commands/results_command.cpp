@@ -29,6 +29,9 @@ Checked<void> print_raw_reply(const std::string& batch, const control::BatchResu
     return Problem{ExitCode::partly_done, "the reply of the job " + id + " has no form in JSON",
                    reply.error().context, "leave --raw out, to get it as MessagePack"};
   }
+  if (!result.why.empty()) {
+    output.note("the job " + id + " has a warning: " + result.why);
+  }
   const std::string* const text = reply->text();
   std::string line = text != nullptr ? *text : to_json(*reply);
   if (line.ends_with('\n')) {

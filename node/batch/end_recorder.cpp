@@ -39,10 +39,13 @@ control::BatchResult result_of_end(BatchFields& batch, std::uint64_t index,
 void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_t index,
                 base::ByteView message, const actors::DeliveryEnd& end, base::WallTime now) {
   constexpr std::chrono::milliseconds ms{1};
-  const control::BatchResult result = result_of_end(batch, index, end);
+  const actors::AttemptLog log = actors::AttemptLog::in(end.attempts);
+  control::BatchResult result = result_of_end(batch, index, end);
+  if (end.is_reply && !log.kept.empty() && log.kept.back().end == actors::AttemptEnd::succeeded) {
+    result.why = log.kept.back().why;  // a warning, as of processes that were killed
+  }
   batch.results.append(values, base::to_wire(result));
 
-  const actors::AttemptLog log = actors::AttemptLog::in(end.attempts);
   JobEnd brief{.position = result.position, .index = index};
   std::int64_t ended_ms = now.time_since_epoch() / ms;
   if (!end.is_reply) {
@@ -57,8 +60,8 @@ void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_
     ended_ms = end.is_reply ? last.ended_ms : ended_ms;
   }
   brief.ended_ms = ended_ms - batch.status.created.time_since_epoch() / ms;
-  const bool is_first_try = end.is_reply && log.kept.size() <= 1 && end.runs <= 1;
-  brief.has_story = brief.outcome == JobOutcome::failed || (!is_first_try && !log.kept.empty());
+  const bool is_plain = end.is_reply && log.kept.size() <= 1 && end.runs <= 1 && result.why.empty();
+  brief.has_story = brief.outcome == JobOutcome::failed || (!is_plain && !log.kept.empty());
   batch.ends.append(values, batch.life(), brief);
 
   if (!end.is_reply) {

@@ -319,7 +319,9 @@ std::string batch_json(const control::BatchResult& result, std::string_view batc
   if (result.reason.empty()) {
     const auto reply = result.reply.empty() ? std::string{"null"} : reply_json(result.reply);
     if (reply.ok()) {
-      return fmt::format(R"({},"reply":{}}})", head, *reply);
+      const std::string warning =
+          result.why.empty() ? "" : R"(,"warning":)" + json::to_json(result.why);
+      return fmt::format(R"({}{},"reply":{}}})", head, warning, *reply);
     }
     failure = {{"reason", "undecodable"}, {"why", reply.error().detail}};
   } else if (result.reason == "refused") {

@@ -230,6 +230,7 @@ constexpr std::string_view batch_parts = R"({
     "position": {"type": "integer"}, "index": {"type": "integer"},
     "id": {"type": "string", "description": "Of the job: BATCH/INDEX"},
     "reply": {"$ref": "#/components/schemas/troupe.BatchReply"},
+    "warning": {"type": "string", "description": "Beside a reply, if processes of the job were cut off"},
     "reason": {"type": "string", "description": "Only a failure has it, and has no reply",
                "examples": ["refused", "attempts_used", "timed_out", "cancelled", "not_started"]},
     "why": {"type": "string"}, "code": {"type": "string", "description": "Of a refusal"}}}}
