@@ -28,6 +28,10 @@ constexpr base::Duration answers_wait_max = std::chrono::seconds{5};
 /// For what is sent after the work is done, or to a node that is silent.
 constexpr base::Duration late_messages_wait_max = std::chrono::milliseconds{linger_ms};
 constexpr base::Duration answers_poll = std::chrono::milliseconds{5};
+/// So long after the drain's time, the child processes of stopped jobs may use their grace.
+constexpr base::Duration process_grace_max = std::chrono::seconds{10};
+/// For the killed ones to end, and for their senders to learn it.
+constexpr base::Duration killed_processes_wait = std::chrono::seconds{2};
 constexpr std::size_t names_told_max = 100;
 
 std::string names_in_brackets(const std::vector<std::string>& names) {
@@ -193,6 +197,16 @@ void NodeCore::add_unfinished_transfers(std::map<std::string, std::uint32_t>& cu
 
 void NodeCore::finish_leave() {
   if (left_.empty()) {
+    return;
+  }
+  // Once this node has departed, its jobs begin elsewhere. So their processes end first (G20).
+  const base::TimePoint kill_at = leave_since_ + config_.drain_timeout + process_grace_max;
+  if (actors::RunBook& runs = system_.core().runs();
+      runs.awaits_processes() && clock_.now() < kill_at + killed_processes_wait) {
+    if (clock_.now() >= kill_at) {
+      runs.end_graces();
+    }
+    (void)system_.timers().add(clock_.now() + answers_poll, [this] { finish_leave(); });
     return;
   }
   messages_left_ += names_.close();

@@ -16,8 +16,6 @@ namespace troupe::actors {
 
 namespace {
 
-/// So long a blocking handler has to notice its stop token, before it loses its place.
-constexpr base::Duration stop_grace = std::chrono::seconds{1};
 /// An inquiry may have woken its sender, which answers when it has its state.
 constexpr base::Duration loading_interval = std::chrono::milliseconds{100};
 
@@ -160,11 +158,12 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
     if (!keeps_place) {
       // A handler that waits for the end of its child process has obeyed, and leaves no thread.
       const detail::JobState* const job = shared_job_;
-      leave_later(stop_grace + (job != nullptr ? job->process_stop_time.load() : base::Duration{}));
+      leave_later(RunBook::stop_grace +
+                  (job != nullptr ? job->process_stop_time.load() : base::Duration{}));
     }
   }
 
-  void leave_later(base::Duration delay = stop_grace) {
+  void leave_later(base::Duration delay = RunBook::stop_grace) {
     SystemCore& system = cell_.system();
     (void)system.timers().add(system.clock().now() + delay, [weak = weak_from_this()] {
       const std::shared_ptr<ActorRun> run = weak.lock();

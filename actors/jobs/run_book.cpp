@@ -7,6 +7,7 @@
 #include "actors/ask.hpp"
 #include "actors/durable/runtime_messages.hpp"
 #include "actors/state/job_id.hpp"
+#include "base/check.hpp"
 #include "base/transit_budget.hpp"
 
 namespace troupe::actors {
@@ -19,6 +20,11 @@ constexpr base::Duration inquiry_time = std::chrono::minutes{1};
 constexpr base::Duration confirming_time = std::chrono::seconds{1};
 /// In this time the owner of a cancelled run can tell a worker that gives signs.
 constexpr base::Duration telling_time = std::chrono::seconds{2};
+
+/// A handler that returns ends its stopped run at once. Only the other ends are looked for.
+constexpr base::Duration stopping_look_interval = std::chrono::milliseconds{100};
+/// Longer than the backoff of a job that has not begun, so a lasting shortage shows no gaps.
+constexpr base::Duration shortage_shown = std::chrono::seconds{15};
 
 /// A smaller reply takes about as much as the entry of its run.
 constexpr std::size_t booked_reply_bytes_min = 1'024;
@@ -119,8 +125,14 @@ void RunBook::add_details(std::uint64_t run, RunReport& report) const {
   if (!has_ended(report)) {
     details.total = handler.state->total.load(std::memory_order_relaxed);
     details.done = std::min(handler.state->done.load(std::memory_order_relaxed), details.total);
-  } else if (report.state != RunReport::State::replied || handler.state->attempt > 1) {
-    details.output = handler.state->output();
+  } else {
+    if (report.state == RunReport::State::replied) {
+      report.why = handler.state->warning();
+    }
+    if (report.state != RunReport::State::replied || handler.state->attempt > 1 ||
+        !report.why.empty()) {
+      details.output = handler.state->output();
+    }
   }
   if (has_ended(report) ? report.state != RunReport::State::replied : has_new_checkpoint(run)) {
     if (detail::JobState::Checkpoint last = handler.state->checkpoint(); last.number != 0) {
@@ -169,28 +181,32 @@ void RunBook::note(std::uint64_t run, RunReport report, base::ActorId owner) {
     booking = std::make_shared<base::TransitBudget::Booking>(
         links_.budget->take(base::TransitBudget::Use::reports, report.reply.size()));
   }
+  bool is_late = false;
   {
     const base::MutexLock lock{mutex_};
     if (has_ended(report)) {
       add_details(run, report);
     }
     // A late result is dropped, also after the sender has forgotten the run.
-    if (has_ended(report) && end_handler(run)) {
-      return;
+    is_late = (has_ended(report) && end_handler(run)) || stopping_.contains(run);
+    if (!is_late) {
+      Run& known = runs_[run];
+      if (has_ended(known.report)) {
+        return;
+      }
+      known.report = std::exchange(report, {});
+      known.booking.swap(booking);
+      known.owner = owner;
+      known.noted_at = clock_.coarse_now();
+      if (has_ended(known.report) && known.asker) {
+        asker = std::move(known.asker);
+        report = report_within(known.report, known.reply_bytes_max);
+      }
+      look_later();
     }
-    Run& known = runs_[run];
-    if (has_ended(known.report)) {
-      return;
-    }
-    known.report = std::exchange(report, {});
-    known.booking.swap(booking);
-    known.owner = owner;
-    known.noted_at = clock_.coarse_now();
-    if (has_ended(known.report) && known.asker) {
-      asker = std::move(known.asker);
-      report = report_within(known.report, known.reply_bytes_max);
-    }
-    look_later();
+  }
+  if (is_late) {
+    (void)release_report(run);
   }
   send_report(std::move(asker), std::move(report));
 }
@@ -314,7 +330,8 @@ bool RunBook::end_handler(std::uint64_t run) {
   return ended.mapped().job.is_stopped;
 }
 
-/// The report comes before the token. So what a handler returns on seeing it never counts.
+/// The report is fixed before the token is set. So what a handler returns on seeing it never
+/// counts.
 void RunBook::stop(std::uint64_t run, RunReport report, bool keeps_place) {
   ReplyRight asker;
   std::shared_ptr<detail::JobState> state;
@@ -344,7 +361,7 @@ void RunBook::stop(std::uint64_t run, RunReport report, bool keeps_place) {
     if (const auto known = runs_.find(run);
         known != runs_.end() && !has_ended(known->second.report)) {
       known->second.noted_at = clock_.coarse_now();
-      if (!is_first_cancel || !known->second.owner) {
+      if (known->second.owner ? !is_first_cancel : !hold_report(run, report, keeps_place)) {
         known->second.report = report;
         asker = std::move(known->second.asker);
       }
@@ -359,6 +376,93 @@ void RunBook::stop(std::uint64_t run, RunReport report, bool keeps_place) {
     });
   }
   send_report(std::move(asker), std::move(report));
+}
+
+/// With the report, the sender may begin the job again on any node. A process that still cleans up
+/// would then remove what the next run has written (G20).
+bool RunBook::hold_report(std::uint64_t run, const RunReport& report, bool keeps_place) {
+  if (stopping_.contains(run)) {
+    return true;  // the first reason stays
+  }
+  const auto handler = handlers_.find(run);
+  if (handler == handlers_.end()) {
+    return false;
+  }
+  const bool has_process = handler->second.state->close_to_processes();
+  // The retry of a cancelled job has no backoff, so it waits for a mere handler too.
+  if (!has_process && (report.state != RunReport::State::cancelled || keeps_place)) {
+    return false;
+  }
+  runs_.at(run).had_process = has_process;
+  stopping_[run] = {report, handler->second.state, clock_.now() + stop_grace};
+  watch_stopping(run);
+  return true;
+}
+
+void RunBook::watch_stopping(std::uint64_t run) {
+  (void)timers_.add(clock_.now() + stopping_look_interval, [this, run] {
+    if (!release_report(run)) {
+      watch_stopping(run);
+    }
+  });
+}
+
+bool RunBook::release_report(std::uint64_t run) {
+  ReplyRight asker;
+  Stopping stopped;
+  {
+    const base::MutexLock lock{mutex_};
+    const auto held = stopping_.find(run);
+    if (held == stopping_.end()) {
+      return true;
+    }
+    // A handler may clean up behind its program. One that hangs must not keep its job (G20).
+    if (held->second.state->close_to_processes()) {
+      held->second.awaits_handler_until = clock_.now() + stop_grace;
+      return false;
+    }
+    if (handlers_.contains(run) && clock_.now() < held->second.awaits_handler_until) {
+      return false;
+    }
+    stopped = std::move(held->second);
+    stopping_.erase(held);
+    stopped.report.details.output = stopped.state->output();
+    if (const auto known = runs_.find(run); known != runs_.end()) {
+      TROUPE_CHECK(!has_ended(known->second.report), "a run that is stopping has no other end");
+      known->second.report = stopped.report;
+      known->second.noted_at = clock_.coarse_now();
+      asker = std::move(known->second.asker);
+    }
+  }
+  send_report(std::move(asker), std::move(stopped.report));
+  return true;
+}
+
+bool RunBook::awaits_processes() const {
+  const base::TimePoint now = clock_.now();
+  const base::MutexLock lock{mutex_};
+  return std::ranges::any_of(runs_, [now](const auto& entry) {
+    const Run& run = entry.second;
+    return run.had_process && (!has_ended(run.report) || now < run.noted_at + confirming_time);
+  });
+}
+
+void RunBook::end_graces() {
+  const base::MutexLock lock{mutex_};
+  for (const auto& [run, stopping] : stopping_) {
+    stopping.state->is_grace_over = true;
+  }
+}
+
+void RunBook::note_shortage(std::string why) {
+  const base::MutexLock lock{mutex_};
+  shortage_ = std::move(why);
+  shortage_ends_at_ = clock_.now() + shortage_shown;
+}
+
+std::string RunBook::shortage() const {
+  const base::MutexLock lock{mutex_};
+  return clock_.now() < shortage_ends_at_ ? shortage_ : std::string{};
 }
 
 void RunBook::cancel(std::uint64_t run, bool keeps_place) {
@@ -494,6 +598,7 @@ void RunBook::forget(std::uint64_t run, base::ActorId owner) {
   bool is_known = false;
   {
     const base::MutexLock lock{mutex_};
+    stopping_.erase(run);
     if (const auto known = runs_.find(run); known != runs_.end()) {
       is_known = true;
       asker = std::move(known->second.asker);
@@ -580,7 +685,7 @@ std::map<std::string, std::uint32_t> RunBook::stop_all(const std::string& why) {
   {
     const base::MutexLock lock{mutex_};
     for (const auto& [number, run] : runs_) {
-      if (!has_ended(run.report) && !run.owner) {
+      if (!has_ended(run.report) && !run.owner && !stopping_.contains(number)) {
         // One that still waits for its permit or its worker uses no attempt (G19).
         const bool has_begun = handlers_.contains(number);
         open.emplace_back(number,
@@ -604,6 +709,7 @@ void RunBook::clear() {
   const base::MutexLock lock{mutex_};
   dropped.swap(runs_);
   handlers_.clear();
+  stopping_.clear();
 }
 
 void RunBook::look_later() {
@@ -636,7 +742,9 @@ void RunBook::look() {
     });
     for (auto& [number, run] : runs_) {
       // A sender that has cancelled takes any answer for the end, so the owner gets its time first.
-      if (run.asker && (!run.owner || run.noted_at + telling_time <= now)) {
+      // A run that is stopping gives no sign at all.
+      if (run.asker && !stopping_.contains(number) &&
+          (!run.owner || run.noted_at + telling_time <= now)) {
         add_details(number, signs.emplace_back(std::move(run.asker), RunReport{}).second);
       }
       if (is_old(run)) {

@@ -39,6 +39,57 @@ TEST_F(RunBookTest, DropsTheResultOfARunWhoseTimeIsOver) {
   EXPECT_EQ(stops, "f");
 }
 
+TEST_F(RunBookTest, TellsNothingOfAStoppedRunUntilItsLastProcessHasEnded) {
+  std::uint64_t run = 0;
+  for (const State end : {State::timed_out, State::cancelled, State::failed}) {
+    const JobContext job = begin(++run, 1s);
+    detail::JobState& state = *detail::state_of_job(job);
+    ASSERT_TRUE(state.add_process() && state.add_process());
+    EXPECT_EQ(state_of(run), State::running);
+    if (end == State::cancelled) {
+      book.cancel(run);
+    } else if (end == State::failed) {
+      (void)book.stop_all("a drain");
+    }
+    advance(1s);
+    EXPECT_TRUE(job.stop_requested());
+    EXPECT_FALSE(state.add_process());
+    state.remove_process();
+    book.note(run, {State::replied});
+    advance(1min);
+    EXPECT_TRUE(sender.got.empty()) << "a sender that has cancelled takes any sign for the end";
+    EXPECT_TRUE(book.awaits_processes());
+    state.add_output("cleaned up");
+    state.remove_process();
+    advance(1s);
+    EXPECT_EQ(sender.got.size(), 1U);
+    EXPECT_EQ(state_of(run), end);
+    EXPECT_EQ(report_of(run).details.output, "cleaned up");
+    book.forget(run);
+    EXPECT_FALSE(book.awaits_processes());
+  }
+}
+
+TEST_F(RunBookTest, EndsACancelledRunWhenItsHandlerReturnsOrIsAbandoned) {
+  for (const std::uint64_t run : {1U, 2U}) {
+    (void)begin(run);
+    book.cancel(run);
+  }
+  book.note(1, {State::replied});
+  EXPECT_EQ(state_of(1), State::cancelled);
+  EXPECT_EQ(state_of(2), State::running);
+  advance(RunBook::stop_grace);
+  EXPECT_EQ(state_of(2), State::cancelled);
+}
+
+TEST_F(RunBookTest, ForgetsAShortageThatHasPassed) {
+  book.note_shortage("no pipe");
+  advance(10s);
+  EXPECT_EQ(book.shortage(), "no pipe");
+  advance(10s);
+  EXPECT_EQ(book.shortage(), "");
+}
+
 TEST_F(RunBookTest, CountsNoTimeInWhichTheWorkerHadNoTurns) {
   const JobContext job = begin(1, 10s);
   advance(4s);
