@@ -23,6 +23,7 @@
 #include "node/child/process_worker.hpp"
 #include "node/child/worker_loop.hpp"
 #include "node/cluster_thread.hpp"
+#include "node/config/pool_settings.hpp"
 #include "node/config/shared_flags.hpp"
 #include "node/demo_actors.hpp"
 #include "node/gateway/gateway.hpp"
@@ -278,6 +279,10 @@ Node::Node(Config config) {
       is_read_by_a_person ? base::LogFormat::text : base::LogFormat::json);
   base::Log::configure(config.log_level, log_format, config.name);
   for (const std::string& warning : detail::unclaimed_shared_flags(config)) {
+    base::log(LogLevel::warn, "node", "{}", warning);
+  }
+  const auto variable = [](const std::string& name) { return std::getenv(name.c_str()); };
+  for (const std::string& warning : detail::ignored_pool_variables(variable)) {
     base::log(LogLevel::warn, "node", "{}", warning);
   }
   const auto incarnation = next_incarnation(config.data, base::wall_clock_ms());

@@ -356,6 +356,9 @@ base::Result<void, Mistake> apply(const Setting& setting, const Given& given, Co
     }
   }
   for (const auto& value : values) {
+    if (given.source == Source::environment && is_foreign_variable(setting.key, value)) {
+      continue;
+    }
     const Taken refused = take(setting.key, value, config);
     if (refused) {
       std::string todo = example(setting, given.source);

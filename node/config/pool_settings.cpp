@@ -12,6 +12,7 @@
 #include "base/text/suggest.hpp"
 #include "base/text/time_text.hpp"
 #include "node/child/command_template.hpp"
+#include "transport/keys/key_folder.hpp"
 
 namespace troupe::node::detail {
 
@@ -127,6 +128,11 @@ constexpr PoolOption pool_options[] = {
        return read_time_between(text, std::chrono::milliseconds{1}, std::chrono::days{365},
                                 pool.later_delay);
      }},
+    {"wait-for", "command or group",
+     [](const std::string& text, CommandPool& pool) {
+       pool.waits_for_group = text == "group";
+       return text == "group" || text == "command";
+     }},
 };
 
 std::string unknown_pool_option(const std::string& key) {
@@ -144,8 +150,30 @@ std::string unknown_pool_option(const std::string& key) {
   return fmt::format("a pool has no option '{}'; {}", key, hint.empty() ? known : hint);
 }
 
+/// A file can have any name, so that counts only if no list knows the key.
+bool is_key_of_node(const std::filesystem::path& file, const Config& config) {
+  const std::string beside = file.has_parent_path() ? file.parent_path().string() : ".";
+  const auto key = transport::KeyFolder{beside}.read_key(file.stem().string());
+  for (const std::string& path : {config.keys, beside}) {
+    if (!key.ok() || path.empty()) {
+      continue;
+    }
+    const transport::KeyFolder folder{path};
+    const auto list = folder.read_allowed();
+    if (const auto shared = folder.read_key(transport::KeyFolder::cluster);
+        shared.ok() && *shared == *key) {
+      return true;
+    }
+    if (const transport::AllowedKey* const known =
+            list.ok() ? list->find(key->public_key) : nullptr) {
+      return known->role == transport::Role::member;
+    }
+  }
+  return file.stem() == "cluster" || file.stem() == config.name;
+}
+
 /// A command works on the input of clients, so it gets no more rights than were chosen for it.
-std::string why_not_keys_of_pool(const CommandPool& pool, const std::string& node) {
+std::string why_not_keys_of_pool(const CommandPool& pool, const Config& config) {
   if (std::ranges::any_of(pool.environment, [](const std::string& variable) {
         return variable.substr(0, variable.find('=')) == "TROUPE_KEYS";
       })) {
@@ -158,13 +186,37 @@ std::string why_not_keys_of_pool(const CommandPool& pool, const std::string& nod
   if (file.extension() != ".key") {
     return fmt::format("its keys, '{}', are no file NAME.key", pool.keys);
   }
-  if (file.stem() == "cluster" || file.stem() == node) {
+  if (is_key_of_node(file, config)) {
     return fmt::format("'{}' is the key of a node", pool.keys);
   }
   return {};
 }
 
 }  // namespace
+
+bool is_foreign_variable(std::string_view key, const std::string& line) {
+  const std::size_t sign = line.find('=');
+  const bool has_name = sign != std::string::npos && why_not_name(line.substr(0, sign)).empty();
+  return (key == "pool" && (!has_name || sign + 1 == line.size())) ||
+         (key == "pool-option" && (sign == std::string::npos || line.find('.') > sign));
+}
+
+std::vector<std::string> ignored_pool_variables(const Config::Environment& environment) {
+  std::vector<std::string> warnings;
+  for (const char* const key : {"pool", "pool-option"}) {
+    const char* const value = environment(variable_of(key));
+    for (const std::string& line : split(value != nullptr ? value : "", '\n')) {
+      if (is_foreign_variable(key, line)) {
+        // Not its text, which may be the address of a database with a password.
+        warnings.push_back(
+            fmt::format("the node ignores a line of {} that is not {}. If the variable is your "
+                        "own, give it a name that does not begin with TROUPE_",
+                        variable_of(key), find_setting(key)->allowed));
+      }
+    }
+  }
+  return warnings;
+}
 
 std::string take_pool(const std::string& value, Config& config) {
   const std::size_t sign = value.find('=');
@@ -214,7 +266,7 @@ base::Result<void, Mistake> check_pools(const Config& config) {
     if (const auto command = CommandTemplate::parse(pool.command, pool.fields); !command.ok()) {
       return Mistake{what, command.error().context, "correct its command or its fields"};
     }
-    if (std::string why = why_not_keys_of_pool(pool, config.name); !why.empty()) {
+    if (std::string why = why_not_keys_of_pool(pool, config); !why.empty()) {
       return Mistake{what, std::move(why),
                      fmt::format("troupe keys add {0} operate --keys FOLDER, and then "
                                  "--pool-option {0}.keys=FOLDER/{0}.key",

@@ -55,6 +55,14 @@ TEST(PoolSettings, LeaveAProgramItsOwnFlagPool) {
   EXPECT_TRUE(config.pools.contains("a"));
 }
 
+TEST(PoolSettings, LeaveADeploymentItsOwnVariable) {
+  for (const char* value : {"renderers", "4", "postgres://db/x?size=4", "cmVuZGU="}) {
+    EXPECT_TRUE(parse_pools({}, "", value).config.has_value()) << value;
+    EXPECT_EQ(detail::ignored_pool_variables([&](const std::string&) { return value; }).size(), 2U);
+  }
+  EXPECT_FALSE(parse_pools({}, "", "a=sort > b").config.has_value());
+}
+
 TEST(PoolSettings, NameEachMistake) {
   const std::pair<Config::Parsed, std::string> mistakes[] = {
       {parse_pools({"--pool", "convert {from}"}), "a pool is NAME=COMMAND"},
