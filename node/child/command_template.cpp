@@ -22,6 +22,14 @@ base::Error wrong_command(std::string why) {
   return {base::Errc::invalid_argument, std::move(why)};
 }
 
+/// Common programs that have fixed words between their own -- and a field.
+bool runs_no_operand(std::string_view program) {
+  constexpr std::array<std::string_view, 14> names{"awk", "cat",    "chmod", "chown", "cmp",
+                                                   "cp",  "diff",   "grep",  "jq",    "ln",
+                                                   "mv",  "printf", "rsync", "sed"};
+  return std::ranges::count(names, program.substr(program.rfind('/') + 1)) > 0;
+}
+
 /// `written` is a word with its quotes.
 bool is_shell_operator(std::string_view written) {
   return written == "&" || written == "&&" || written == ";" || written.starts_with("2>") ||
@@ -227,26 +235,31 @@ base::Result<std::vector<std::string>> CommandTemplate::fill(
   bool follows_option = false;
   for (const Word& word : words_) {
     std::string& argument = arguments.emplace_back();
+    bool is_value_of_option = false;
+    const Part* culprit = nullptr;  // the last field that had a say in the first letter
     for (const Part& part : word) {
       const auto text = part.is_field ? text_of_field(message, part.text) : part.text;
       if (!text.ok()) {
         return text.error();
       }
-      // As in `-rotate {degrees:int}`, where neither ./ nor -- can help.
-      const auto is_value_of_option = [&] {
+      if (part.is_field && argument.empty()) {
+        culprit = &part;
+        // As in `-rotate {degrees:int}`, where neither ./ nor -- can help.
         const std::string& type =
             std::ranges::find(fields_, part.text, &base::FieldSchema::name)->type;
-        return follows_option && (type == "int" || type == "float") &&
-               message.find(part.text)->text() == nullptr;
-      };
-      if (part.is_field && argument.empty() && text->starts_with('-') && !have_options_ended &&
-          !is_value_of_option()) {
-        return wrong_command(fmt::format(
-            "the field '{0}' begins with a dash, so the program would take '{1}' for an option. "
-            "Begin a file's name with ./, or put the word -- before {{{0}}} in the command",
-            part.text, base::escaped(base::abridged(*text, 60))));
+        is_value_of_option = follows_option && (type == "int" || type == "float") &&
+                             message.find(part.text)->text() == nullptr;
       }
       argument += *text;
+    }
+    if (culprit != nullptr && argument.starts_with('-') && !have_options_ended &&
+        !is_value_of_option) {
+      return wrong_command(fmt::format(
+          "the field '{0}' {2}, so the program would take '{1}' for an option. "
+          "Begin a file's name with ./, or put the word -- before {{{0}}} in the command",
+          culprit->text, base::escaped(base::abridged(argument, 60)),
+          text_of_field(message, culprit->text)->empty() ? "is empty before a dash"
+                                                         : "begins with a dash"));
     }
     follows_option = word.size() == 1 && argument.starts_with('-');
     have_options_ended = have_options_ended || (word.size() == 1 && argument == "--");
@@ -255,18 +268,47 @@ base::Result<std::vector<std::string>> CommandTemplate::fill(
 }
 
 bool CommandTemplate::has_field_in_script() const {
+  const Word* const word = script();
+  return word != nullptr && word->size() > 1;
+}
+
+bool CommandTemplate::has_dashes_of_wrapper() const {
+  bool has_dashes = false;
+  bool is_doubtful = false;
+  const Word* program = &words_.front();  // as far as the dashes tell
+  for (std::size_t at = 1; at < words_.size(); ++at) {
+    const Word& word = words_[at];
+    const std::string& text = word.front().text;
+    if (word.size() > 1) {
+      if (text.empty() && is_doubtful) {
+        return true;
+      }
+    } else if (text == "--") {
+      has_dashes = true;
+      // Behind the script of `sh -c`, the word is only $0.
+      const Word& before = words_[at - 1];
+      is_doubtful = &before == script() && before.front().text.find(" -- ") == std::string::npos;
+    } else if (has_dashes && !is_doubtful && !runs_no_operand(program->front().text)) {
+      is_doubtful = true;
+      program = &word;
+    }
+  }
+  return false;
+}
+
+const CommandTemplate::Word* CommandTemplate::script() const {
   bool has_shell = false;
   bool is_script = false;
   for (const Word& word : words_) {
     if (is_script) {
-      return word.size() > 1;
+      return &word;
     }
     const std::string_view text = word.front().text;
     is_script =
         has_shell && text.starts_with('-') && !text.starts_with("--") && text.ends_with('c');
     has_shell = has_shell || std::ranges::count(shell_names, text.substr(text.rfind('/') + 1)) > 0;
   }
-  return false;
+  return nullptr;
 }
 
 }  // namespace troupe::node

@@ -36,6 +36,9 @@ class CommandTemplate {
   [[nodiscard]] const std::vector<base::FieldSchema>& fields() const { return fields_; }
   /// Whether a field lies in the script of `sh -c`, where the shell would run what it contains.
   [[nodiscard]] bool has_field_in_script() const;
+  /// Whether a field relies on a `--` that its program may never see, as in `nice -- wc {file}`.
+  /// That is a guess, because only the programs know their grammar.
+  [[nodiscard]] bool has_dashes_of_wrapper() const;
 
  private:
   struct Part {
@@ -46,6 +49,8 @@ class CommandTemplate {
 
   [[nodiscard]] base::Result<void> add_word(std::string_view text);
   [[nodiscard]] base::Result<void> add_field(std::string_view name_and_type);
+  /// That of `sh -c`, or null.
+  [[nodiscard]] const Word* script() const;
 
   std::vector<Word> words_;
   std::vector<base::FieldSchema> fields_;

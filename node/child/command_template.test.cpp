@@ -41,8 +41,9 @@ TEST(CommandTemplate, TakesOtherBracesForText) {
 
 TEST(CommandTemplate, LetsNoFieldBeginAnOption) {
   const char* const message = R"({"a": "-rf", "empty": "", "end": "--", "n": -1})";
-  for (const char* command : {"p {a}", "p {empty}{a}", "p {a}.png", "p {n:int}", "p --{empty} {a}",
-                              "p -x {a:int}", "p -x {n}"}) {
+  for (const char* command :
+       {"p {a}", "p {empty}{a}", "p {a}.png", "p {n:int}", "p --{empty} {a}", "p -x {a:int}",
+        "p -x {n}", "p {empty}-x", "p -x {empty}-{n:int}", "p {empty}{empty}-{empty}"}) {
     EXPECT_FALSE(filled(command, message).ok()) << command;
   }
   EXPECT_EQ(filled("p --in={a} ./{a} -- {a}", message).value(),
@@ -66,6 +67,18 @@ TEST(CommandTemplate, DescribesItsFields) {
   EXPECT_EQ(fields, "a:string n:int tags:list<string> ");
   for (const char* wrong : {"", "{program} a", "./{x}", "p {a:integer}", "p {a:int} {a:bool}"}) {
     EXPECT_FALSE(command_of(wrong).ok()) << wrong;
+  }
+}
+
+TEST(CommandTemplate, NoticesDashesThatBelongToAWrapper) {
+  for (const char* command :
+       {"nice -- wc {f}", "bwrap --bind / / -- wc -c {f}.txt", "sh -c 'wc \"$1\"' -- {f}",
+        "nice -- env -- wc {f}", "nice -- wc {f} -- {g}", "env -- A={a} wc {f}"}) {
+    EXPECT_TRUE(command_of(command)->has_dashes_of_wrapper()) << command;
+  }
+  for (const char* command : {"wc {f}", "p -- {f} {g} out", "nice -- wc -- {f}", "nice -- wc ./{f}",
+                              "nice -- grep -- x {f}", "sh -c 'wc -- \"$1\"' -- {f}"}) {
+    EXPECT_FALSE(command_of(command)->has_dashes_of_wrapper()) << command;
   }
 }
 
