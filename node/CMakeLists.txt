@@ -50,7 +50,7 @@ troupe_module(node
     process/process_memory.hpp process/witness_link.hpp process/stop_signals.hpp
     program.hpp config/pool_settings.hpp child/child_process.hpp child/command_template.hpp
     child/command_worker.hpp child/descriptor.hpp child/environment.hpp child/group_keeper.hpp
-    child/launch.hpp child/memory_of_tree.hpp child/output_end.hpp child/own_program.hpp
+    child/launch.hpp child/process_tree.hpp child/output_end.hpp child/own_program.hpp
     child/process_worker.hpp child/worker_channel.hpp child/worker_loop.hpp
     process/job_access.hpp
   SOURCES
@@ -93,7 +93,7 @@ troupe_module(node
     process/process_memory.cpp process/witness_link.cpp process/stop_signals.cpp process/heap.cpp
     program.cpp config/pool_settings.cpp child/child_process.cpp child/command_template.cpp
     child/command_worker.cpp child/environment.cpp child/group_keeper.cpp child/launch.cpp
-    child/memory_of_tree.cpp child/output_end.cpp child/own_program.cpp child/process_worker.cpp
+    child/process_tree.cpp child/output_end.cpp child/own_program.cpp child/process_worker.cpp
     child/worker_channel.cpp child/worker_loop.cpp process/job_access.cpp
     batch/batch_fields.cpp batch/batch_reading.cpp batch/end_recorder.cpp batch/failure_tally.cpp
     batch/job_ends.cpp batch/job_listing.cpp batch/job_lookup.cpp batch/job_status.cpp

@@ -7,6 +7,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/system_core.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "node/child/child_process.hpp"
 #include "node/child/environment.hpp"
 
@@ -32,13 +33,32 @@ void check_call_of_program(const std::vector<std::string>& command) {
   }
 }
 
+/// The node's shortage is no fault of the job, so it uses no attempt (G19).
+[[noreturn]] void throw_shortage(const actors::JobContext& job, const std::string& why) {
+  if (actors::ActorCell* const cell = actors::ActorCell::current()) {
+    cell->system().runs().note_shortage(why);
+  }
+  if (actors::detail::state_of_job(job) != nullptr) {
+    throw actors::RetryAfter{std::chrono::seconds{1}, why};
+  }
+  throw std::runtime_error{why};
+}
+
+/// A handler may keep its job to itself, so that no stop reaches the program.
+actors::JobContext job_of_caller(const actors::JobContext& given) {
+  actors::ActorCell* const cell = actors::ActorCell::current();
+  return actors::detail::state_of_job(given) == nullptr && cell != nullptr ? cell->job_context()
+                                                                           : given;
+}
+
 }  // namespace
 
 ProgramResult run_program(const std::vector<std::string>& command, const actors::JobContext& job,
                           const ProgramOptions& options) {
   check_call_of_program(command);
   const std::string& name = command.front();
-  if (job.stop_requested()) {
+  const ChildProcess::RunHold hold{job};
+  if (hold.is_refused()) {
     return {.exit_code = 128 + SIGTERM,
             .signal = SIGTERM,
             .was_stopped = true,
@@ -65,17 +85,26 @@ ProgramResult run_program(const std::vector<std::string>& command, const actors:
                                  if (stream == ChildProcess::Stream::output) {
                                    standard_output.add(part);
                                  }
-                               }},
+                               },
+                           .rest = options.waits_for_group ? ChildProcess::Rest::is_awaited
+                                                           : ChildProcess::Rest::gets_grace},
                           clock);
   if (!started.ok()) {
-    throw std::runtime_error{name + " could not start: " + started.error().context};
+    throw_shortage(job_of_caller(job), name + " could not start: " + started.error().context);
   }
   ChildProcess& child = **started;
   const ChildProcess::Obedience obedience{child, job};
   (void)child.wait();
   const ChildProcess::End& end = child.end();
+  if (end.is_shortage()) {
+    throw_shortage(job_of_caller(job), name + " " + end.text());
+  }
   if (end.start_error != 0) {
     throw std::runtime_error{name + " " + end.text()};
+  }
+  if (end.cut_off != ChildProcess::End::CutOff::nothing) {
+    warn_of_cut_off(job_of_caller(job), name, end,
+                    "give run_program() a longer .grace, or .waits_for_group");
   }
   const bool was_stopped = child.was_stopped();
   return {.exit_code = end.exit_code,

@@ -21,12 +21,14 @@ struct ProgramOptions {
   /// Of the node's variables it gets only PATH, HOME, USER, LOGNAME, TMPDIR, TZ and the locale.
   /// This adds "NAME=VALUE", or for "NAME" the variable of the node.
   std::vector<std::string> environment{};
-  /// The time between SIGTERM and SIGKILL.
+  /// The time between SIGTERM and SIGKILL, and for the rest of its group when it has exited.
   base::Duration grace = std::chrono::seconds{1};
   /// It is killed if it and its children have more memory. 0: no bound.
   std::uint64_t memory_bytes_max = 0;
   /// How much is kept of the end of its output.
   std::size_t output_bytes_max = std::size_t{64} << 10U;
+  /// When it has exited, the rest of its process group gets any time, not only `grace`.
+  bool waits_for_group = false;
 };
 
 /// How a program has ended.
@@ -56,11 +58,13 @@ struct ProgramResult {
 ///   if (!ended.ok()) throw std::runtime_error{ended.summary};
 ///
 /// The program has a process group of its own, and none of the node's descriptors. When the job's
-/// stop token is set, the group gets SIGTERM, and SIGKILL after the grace. It is killed when the
-/// program ends, and when the node does, also by `kill -9`. Thread-safe.
+/// stop token is set, the group gets SIGTERM, and SIGKILL after the grace. When the program exits,
+/// the rest of the group has the grace to end by itself. If it must be killed then, `summary`, the
+/// job's result and the log say so. The group ends with the node, also by `kill -9`. Thread-safe.
 ///
 /// Throws std::runtime_error if the program cannot start, and std::logic_error in a handler that
-/// has neither `own_thread` nor `own_process`.
+/// has neither `own_thread` nor `own_process`. If the node lacks processes or descriptors, a job
+/// gets a RetryAfter, and so uses no attempt.
 [[nodiscard]] ProgramResult run_program(const std::vector<std::string>& command,
                                         const actors::JobContext& job = {},
                                         const ProgramOptions& options = {});

@@ -23,6 +23,16 @@ TEST(RunProgram, ReturnsTheExitCodeAndTheEndOfTheOutput) {
   EXPECT_TRUE(run_program({"true"}).ok());
 }
 
+TEST(RunProgram, AwaitsItsGroupOrTellsThatItWasKilled) {
+  EXPECT_EQ(run_program({"sh", "-c", "(sleep 0.05; echo late) &"}, {},
+                        {.grace = {}, .waits_for_group = true})
+                .output,
+            "late\n");
+  const ProgramResult ended = run_program({"sh", "-c", "sleep 600 &"}, {}, {.grace = {}});
+  EXPECT_TRUE(ended.ok());
+  EXPECT_NE(ended.summary.find("were killed"), std::string::npos) << ended.summary;
+}
+
 TEST(RunProgram, ThrowsIfTheProgramCannotStart) {
   EXPECT_THROW((void)run_program({"no-such-program"}), std::runtime_error);
   EXPECT_THROW((void)run_program({"true"}, {}, {.folder = "/no/such"}), std::runtime_error);

@@ -9,6 +9,16 @@ from typing import Any
 
 from nodes import Node, StoreTest, eventually
 
+# The first run hangs. After SIGTERM, a process of it stays for the whole grace.
+# Each process of a run holds a lock, so a later run sees whether one is left.
+SLOW_TO_STOP = """
+exec 9>"$1.lock"
+flock -n 9 || { echo beside; exit; }
+test -e "$1.began" && { echo alone; exit; }
+(trap '' TERM; touch "$1.began"; sleep 600) &
+wait
+"""
+
 
 class ChildrenTest(StoreTest):
     def submit(
@@ -37,6 +47,15 @@ class ChildrenTest(StoreTest):
         eventually(
             lambda: list(self.processes().values()).count(name) == count, f"{count} of {name}"
         )
+
+    def await_file(self, name: str) -> None:
+        eventually(Path(name).exists, name)
+
+    def replies_of(self, node: Node, batch: str) -> list[Any]:
+        """Those of a batch with one job, when that has succeeded."""
+        eventually(lambda: "has succeeded" in node.command("work", "show", f"{batch}/0").stdout, batch)
+        done = node.command("work", "results", batch)
+        return [result["reply"] for result in self.results(done, 1)]
 
     def await_no_process(self) -> None:
         eventually(lambda: not self.processes(), "the end of all processes")

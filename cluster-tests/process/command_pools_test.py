@@ -1,14 +1,18 @@
 """Any program is a worker, and a client's fields stay text."""
 
 import csv
+import fcntl
 import json
 import os
+import resource
+import shutil
 import signal
 import subprocess
+import sys
 import unittest
 from pathlib import Path
 
-from children import ChildrenTest
+from children import SLOW_TO_STOP, ChildrenTest
 from nodes import PROGRAMS, Node, eventually
 
 TEXTS = [
@@ -20,6 +24,20 @@ TEXTS = [
     "é",
 ]
 STUBBORN = "stubborn=sh -c 'trap \"\" TERM; sleep 600 & wait'"
+SHARING = """
+import os, subprocess, sys, time
+data = b"x" * (40 << 20)
+for _ in range(50):
+    subprocess.run(["true"])
+for _ in range(3):
+    for child in range(6):
+        if os.fork() == 0:
+            own = b"y" * (int(sys.argv[1]) << 20)
+            time.sleep(600 if own else 0.02 * child)
+            os._exit(0)
+    for _ in range(6):
+        os.wait()
+"""
 
 
 class CommandPools(ChildrenTest):
@@ -171,6 +189,83 @@ class CommandPools(ChildrenTest):
         asked = node.command("ask", "nap", "Run", '{"time": "600"}', "--timeout", "500ms")
         self.assertNotEqual(asked.returncode, 0)
         self.assertEqual(self.run_one(node, "nap", time="0")["reply"], "")
+
+    def test_a_kill_after_the_exit_is_in_the_result_the_history_and_the_log(self):
+        options = ["brief.grace=1ms", "patient.grace=1ms", "patient.wait-for=group"]
+        node = self.start(
+            "brief=sh -c 'sleep 600 & echo early; exit $1' sh {code:int}",
+            "patient=sh -c '(sleep 0.1; echo late) &'",
+            flags=[f"--pool-option={option}" for option in options],
+        )
+        told = "were killed after the grace of 1ms"
+        result = self.run_one(node, "brief", "--id", "b", code=0)
+        self.assertEqual(result["reply"], "early\n")
+        self.assertIn(told, result["warning"])
+        self.assertNotIn("sleep", self.processes().values())
+        self.assertIn(told, node.command("work", "show", "b/0").stdout)
+        self.assertIn(told, node.command("work", "results", "b", "--raw").stderr)
+        node.says(told)
+        self.assertIn(told, self.run_one(node, "brief", code=1)["why"])
+        result = self.run_one(node, "patient")
+        self.assertEqual((result["reply"], result.get("warning")), ("late\n", None))
+
+    def test_no_run_begins_beside_a_stopped_one_on_any_node(self):
+        Path("slow.sh").write_text(SLOW_TO_STOP)
+        flags = ["--pool", "slow=sh slow.sh {name}", "--store", "store", "--drain-timeout", "1s"]
+        flags += ["--pool-option", "slow.workers=8", "--pool-option", "slow.grace=2s"]
+        first = self.start(flags=flags)
+
+        def begin(name, *options):
+            job = json.dumps({"name": name})
+            first.command("work", "submit", "slow", "Run", job, "--id", name, "--backoff", "1ms", *options).check_returncode()
+            self.await_file(f"{name}.began")
+
+        begin("drained")
+        second = Node(self, "n2", *flags, "--seeds", first.address()).ready()
+        begin("late", "--attempt-timeout", "500ms")
+        for name, selection in ("batch", ["--batch", "batch"]), ("job", ["job/0"]):
+            begin(name)
+            for order in "cancel", "retry":
+                first.command("work", order, *selection).check_returncode()
+        first.stop()
+        for name in "drained", "late", "batch", "job":
+            self.assertEqual(self.replies_of(second, name), ["alone\n"], name)
+
+    def test_the_memory_limit_counts_shared_pages_once(self):
+        Path("job.py").write_text(SHARING)
+        node = self.start(f"p={sys.executable} job.py {{mib:int}}", flags=["--pool-option", "p.memory=70M"])
+        self.assertIn("reply", self.run_one(node, "p", mib=0))
+        self.assertIn("more than its 70 MiB", self.run_one(node, "p", mib=10)["why"])
+
+    def test_a_shortage_of_descriptors_uses_no_attempt(self):
+        node = self.start("p=flock -s gate true", flags=["--pool-option", "p.workers=80"])
+        resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (256, 256))
+        flags = ["--id", "b", "--attempts", "1"]
+        Path("jobs").write_text("{}\n" * 100)
+        with Path("gate").open("w") as gate:
+            fcntl.flock(gate, fcntl.LOCK_EX)
+            node.command("work", "submit", "p", "Run", "--each-line", "@jobs", *flags)
+            eventually(lambda: "process_shortage" in node.command("health", "-o", "json").stdout, "the condition")
+            node.says("Too many open files")
+        results = self.submit(node, "p", "Run", [{}] * 100, *flags)
+        self.assertEqual([result for result in results if "reply" not in result], [])
+
+    def test_the_key_of_a_pool_is_judged_by_its_role(self):
+        for words in ["init"], ["add", "n2", "member"], ["add", "looker", "observe"]:
+            subprocess.run([PROGRAMS / "troupe", "keys", *words, "--keys", "keys"], check=True)
+
+        def start(key, copy):
+            shutil.copy(f"keys/{key}.key", copy)
+            return Node(self, "n1", "--keys=keys", "--pool=p=true", f"--pool-option=p.keys={copy}")
+
+        for key in "n2", "cluster":
+            self.assertIn("is the key of a node", start(key, "harmless.key").refusal())
+        start("looker", "n1.key").ready()
+
+    def test_doubtful_settings_are_warnings(self):
+        node = self.start("wrapped=nice -- wc {file}", TROUPE_POOL="renderers")
+        node.says("'wrapped' has a -- that seems to belong to a wrapper")
+        node.says("ignores a line of TROUPE_POOL ")
 
     def test_a_node_without_the_program_does_not_start(self):
         refusal = Node(self, "n1", "--pool", "thumbs=convret {from}").refusal()

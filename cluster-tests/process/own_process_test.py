@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import resource
 import shutil
 import signal
 import subprocess
@@ -10,7 +11,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from children import ChildrenTest
+from children import SLOW_TO_STOP, ChildrenTest
 from nodes import PROGRAMS, Node, eventually
 
 REASONS = {
@@ -119,6 +120,45 @@ class OwnProcess(ChildrenTest):
         self.assertEqual(self.replaced(node, "stop"), 1)
         node.command("ask", "lone", "Do", '{"what": "obey"}', "--timeout", "500ms")
         self.assertEqual(self.do(node, "echo", text="after an ask"), "after an ask")
+
+    def test_no_run_begins_beside_the_program_of_a_stopped_one(self):
+        Path("slow.sh").write_text(SLOW_TO_STOP)
+        node = self.start()
+        Node(self, "n2", "--store", "store", "--seeds", node.address(), program="isolated-node").ready()
+        pools = "daredevils", "threads"
+        for pool in pools:
+            job = json.dumps({"what": "program", "text": f"sh slow.sh {pool}"})
+            node.command("work", "submit", pool, "Do", job, "--id", pool)
+            self.await_file(f"{pool}.began")
+            for order in "cancel", "retry":
+                node.command("work", order, "--batch", pool).check_returncode()
+        for pool in pools:
+            self.assertEqual(self.replies_of(node, pool), ["0 alone\n"], pool)
+
+    def test_the_node_learns_of_a_program_that_is_cut_off_or_cannot_start(self):
+        node = self.start()
+        worker = int(self.do(node, "pid"))
+        limits = resource.prlimit(worker, resource.RLIMIT_NOFILE)
+        resource.prlimit(worker, resource.RLIMIT_NOFILE, (8, limits[1]))
+        job, flags = {"what": "program", "text": "sleep 600 &"}, ["--id", "b", "--attempts", "1"]
+        node.command("work", "submit", "lone", "Do", json.dumps(job), *flags)
+        node.says("sh could not start: .*Too many open files. Such jobs wait")
+        resource.prlimit(worker, resource.RLIMIT_NOFILE, limits)
+        self.assertIn("were killed", self.submit(node, "lone", "Do", [job], *flags)[0]["warning"])
+
+    @unittest.skipIf(os.getuid() != 0 or "TROUPE_SANITIZED" in os.environ, "needs root, and /proc")
+    def test_no_keeper_or_worker_of_a_privileged_program_becomes_a_node(self):
+        # Two group ids put a program into the same secure mode as setcap does.
+        parent = ["setpriv", "--rgid", "47413", "--keep-groups"]
+        node = Node(self, "n1", program="isolated-node", parent=parent).ready()
+        node.command("work", "submit", "lone", "Do", '{"what": "pid"}').check_returncode()
+        node.says("cannot be a worker with .own_process")
+        job = '{"what": "program", "text": "sleep 600 & wait"}'
+        node.command("work", "submit", "threads", "Do", job).check_returncode()
+        self.await_count("sleep", 1)
+        self.await_count("troupe-keeper", 1)
+        node.kill()
+        self.await_no_process()
 
     def test_a_worker_that_is_used_up_or_killed_while_idle_costs_no_attempt(self):
         node = self.start()

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -15,8 +16,10 @@
 #include <system_error>
 #include <utility>
 
+#include "actors/cell/observer.hpp"
+#include "base/text/time_text.hpp"
 #include "node/child/group_keeper.hpp"
-#include "node/child/memory_of_tree.hpp"
+#include "node/child/process_tree.hpp"
 
 namespace troupe::node {
 
@@ -24,13 +27,21 @@ namespace {
 
 constexpr long pidfd_open_call = 434;  // on all architectures; older headers lack it
 /// For ends of which no descriptor tells.
-constexpr base::Duration end_look_interval = std::chrono::milliseconds{2};
+constexpr base::Duration end_look_interval_min = std::chrono::milliseconds{1};
+constexpr base::Duration end_look_interval_max = std::chrono::milliseconds{50};
+/// A child that another thread is just starting holds all pipes for a moment.
+constexpr base::Duration output_grace_min = std::chrono::seconds{1};
+/// Children leave so many descriptors to the node's links and its store.
+constexpr rlim_t descriptors_left_to_node = 64;
 /// A killed process may take so long to give back its memory.
 constexpr base::Duration dying_time = std::chrono::seconds{5};
 /// About the rate at which a thread can fill new pages.
 constexpr std::uint64_t growth_bytes_a_nanosecond = 4;
 constexpr base::Duration memory_interval_min = std::chrono::milliseconds{10};
 constexpr base::Duration memory_interval_max = std::chrono::milliseconds{250};
+/// A look at gigabytes of shared pages is slow, so the next one waits so many times as long.
+constexpr int memory_rest_factor = 4;
+constexpr base::Duration memory_rest_max = std::chrono::seconds{2};
 constexpr std::size_t read_bytes = std::size_t{64} << 10U;
 /// They empty the largest pipe. A process that has left the group may write for ever.
 constexpr int last_reads_max = 16;
@@ -64,6 +75,14 @@ Descriptor file_with(std::string_view text) {
   return file;
 }
 
+/// A new descriptor gets the lowest free number, so all below `newest` are in use.
+bool is_short_of_descriptors(int newest) {
+  rlimit open{};
+  return ::getrlimit(RLIMIT_NOFILE, &open) == 0 &&
+         static_cast<rlim_t>(newest) + std::min(descriptors_left_to_node, open.rlim_cur / 8) >=
+             open.rlim_cur;
+}
+
 int poll_timeout_ms(base::TimePoint now, base::TimePoint until) {
   if (until == base::time_never) {
     return -1;
@@ -90,8 +109,28 @@ std::string ChildProcess::End::text() const {
     return "has ended, but its exit code is lost: this program must neither ignore SIGCHLD nor "
            "wait for any child";
   }
-  return signal != 0 ? "was ended by " + name_of_signal(signal)
-                     : "exited with " + std::to_string(exit_code);
+  std::string how = signal != 0 ? "was ended by " + name_of_signal(signal)
+                                : "exited with " + std::to_string(exit_code);
+  if (cut_off == CutOff::group) {
+    how += ", but processes that it had started were killed after the grace of ";
+  } else if (cut_off == CutOff::output) {
+    how += ", but the output of a process that had left its group was cut off after the grace of ";
+  }
+  return cut_off == CutOff::nothing ? how : how + base::exact_text(grace);
+}
+
+bool ChildProcess::End::is_shortage() const {
+  return start_error == EMFILE || start_error == ENFILE || start_error == EAGAIN;
+}
+
+ChildProcess::RunHold::RunHold(const actors::JobContext& job)
+    : job_(actors::detail::state_of_job(job)),
+      is_refused_(job_ != nullptr && !job_->add_process()) {}
+
+ChildProcess::RunHold::~RunHold() {
+  if (job_ != nullptr && !is_refused_) {
+    job_->remove_process();
+  }
 }
 
 ChildProcess::Obedience::Obedience(ChildProcess& child, const actors::JobContext& job,
@@ -125,6 +164,7 @@ base::Result<std::unique_ptr<ChildProcess>> ChildProcess::start(Options options,
 ChildProcess::ChildProcess(Options& options, const base::Clock& clock)
     : clock_(clock),
       grace_(std::clamp<base::Duration>(options.grace, {}, std::chrono::hours{24})),
+      rest_(options.rest),
       memory_bytes_max_(options.memory_bytes_max),
       on_output_(std::move(options.on_output)),
       output_end_(options.output_bytes_max) {}
@@ -149,6 +189,10 @@ base::Result<void> ChildProcess::begin(Launch what, std::string_view input) {
     streams_.at(stream) = Descriptor{ends[0]};
     write_ends.at(stream) = Descriptor{ends[1]};
   }
+  if (is_short_of_descriptors(write_ends[1].number())) {
+    errno = EMFILE;
+    return error_of_system("the node needs its last descriptors itself");
+  }
   what.descriptors.insert(what.descriptors.begin(),
                           {input_file.number(), write_ends[0].number(), write_ends[1].number()});
   const base::Result<pid_t> launched = launch(std::move(what));
@@ -157,7 +201,8 @@ base::Result<void> ChildProcess::begin(Launch what, std::string_view input) {
   }
   id_ = *launched;
   process_ = Descriptor{static_cast<int>(::syscall(pidfd_open_call, id_, 0))};
-  plan_memory_look(0);
+  last_change_at_ = clock_.now();
+  plan_memory_look(0, {});
   return {};
 }
 
@@ -179,9 +224,8 @@ ChildProcess::Event ChildProcess::wait(base::TimePoint until, int descriptor, sh
   while (!has_ended_) {
     keep_limits(now, first_memory_look);
     const bool is_running = stage_ == Stage::running;
-    const base::TimePoint wake_at =
-        std::min({until, kill_at_, std::max(memory_look_at_, first_memory_look),
-                  process_ ? base::time_never : now + end_look_interval});
+    const base::TimePoint wake_at = std::min(
+        {until, kill_at_, std::max(memory_look_at_, first_memory_look), next_end_look(now)});
     std::array<pollfd, 5> polled{{{streams_[0].number(), POLLIN, 0},
                                   {streams_[1].number(), POLLIN, 0},
                                   {descriptor, events, 0},
@@ -199,19 +243,38 @@ ChildProcess::Event ChildProcess::wait(base::TimePoint until, int descriptor, sh
     // The end of the output is not the end: a grandchild may hold the pipes, or the child close
     // them.
     if (!is_reaped_ && (process_ ? polled[3].revents != 0 : has_leader_ended())) {
-      // After a stop the others keep their grace, though a shell above them ends at once.
-      if (is_running) {
-        kill_group();
-      }
-      reap_leader();
+      on_leader_ended();
     }
-    if (is_reaped_ && is_group_over()) {
+    // What `timeout` has run is in another group, and may still print.
+    const bool awaits_output = stage_ == Stage::running && (streams_[0] || streams_[1]);
+    if (is_reaped_ && is_group_over() && !awaits_output) {
       finish();
     } else if (now = clock_.now(); now >= until) {
       return Event::time_over;
     }
   }
   return Event::ended;
+}
+
+base::TimePoint ChildProcess::next_end_look(base::TimePoint now) const {
+  if (process_ && stage_ != Stage::terminated) {
+    return base::time_never;
+  }
+  return now +
+         std::clamp((now - last_change_at_) / 8, end_look_interval_min, end_look_interval_max);
+}
+
+void ChildProcess::on_leader_ended() {
+  last_change_at_ = clock_.now();
+  // After a stop the others keep their grace, though a shell above them ends at once.
+  if (stage_ == Stage::running && rest_ == Rest::is_killed) {
+    kill_group();
+  }
+  reap_leader();
+  if (stage_ == Stage::running && rest_ == Rest::gets_grace) {
+    end_.grace = reap_groups().empty() ? std::max(grace_, output_grace_min) : grace_;
+    kill_at_ = last_change_at_ + end_.grace;
+  }
 }
 
 void ChildProcess::stop() {
@@ -227,12 +290,33 @@ void ChildProcess::keep_limits(base::TimePoint now, base::TimePoint memory_due) 
     find_other_groups();
     signal_group(SIGTERM);
   }
-  if (now >= kill_at_) {
+  if (now >= kill_at_ || (stage_ == Stage::terminated && job_ != nullptr && job_->is_grace_over)) {
+    if (stage_ == Stage::running) {
+      note_cut_off();
+    } else {
+      find_other_groups();  // a cleanup may have made further ones
+    }
     kill_group();
   } else if (now >= memory_due && has_too_much_memory()) {
     end_.passed_memory_bytes = memory_bytes_max_;
+    if (is_reaped_) {  // the leader's success is not that of the work
+      end_.signal = SIGKILL;
+      end_.exit_code = 128 + SIGKILL;
+    }
     find_other_groups();
     kill_group();
+  }
+}
+
+void ChildProcess::note_cut_off() {
+  const auto has_writer = [](const Descriptor& pipe) {
+    pollfd polled{pipe.number(), 0, 0};  // so only a hang-up counts
+    return pipe && ::poll(&polled, 1, 0) == 0;
+  };
+  if (!is_group_over()) {
+    end_.cut_off = End::CutOff::group;
+  } else if (std::ranges::any_of(streams_, has_writer)) {
+    end_.cut_off = End::CutOff::output;
   }
 }
 
@@ -240,24 +324,35 @@ bool ChildProcess::has_too_much_memory() {
   if (memory_look_at_ == base::time_never || clock_.now() < memory_look_at_) {
     return false;
   }
-  const std::uint64_t used = memory_of_tree(id_);
-  plan_memory_look(used);
+  const base::TimePoint began = clock_.now();
+  const std::uint64_t used = memory_of_processes(processes(), memory_bytes_max_);
+  plan_memory_look(used, clock_.now() - began);
   return used > memory_bytes_max_;
 }
 
 /// For the time at which the child could reach its bound.
-void ChildProcess::plan_memory_look(std::uint64_t used) {
+void ChildProcess::plan_memory_look(std::uint64_t used, base::Duration cost) {
   if (memory_bytes_max_ != 0) {
     const std::uint64_t room = memory_bytes_max_ - std::min(used, memory_bytes_max_);
     const base::Duration time{static_cast<std::int64_t>(room / growth_bytes_a_nanosecond)};
-    memory_look_at_ = clock_.now() + std::clamp(time, memory_interval_min, memory_interval_max);
+    memory_look_at_ =
+        clock_.now() + std::max(std::clamp(time, memory_interval_min, memory_interval_max),
+                                std::min(memory_rest_factor * cost, memory_rest_max));
   }
+}
+
+std::vector<pid_t> ChildProcess::processes() const {
+  if (is_own_group_over_) {
+    return processes_of_trees(survivors_);
+  }
+  return processes_of_trees(is_reaped_ ? processes_of_groups({id_}) : std::vector{id_});
 }
 
 /// `timeout` and shells with job control put what they run into a group of its own.
 void ChildProcess::find_other_groups() {
-  for (const pid_t process : processes_of_tree(id_)) {
-    if (process != id_ && ::getpgid(process) == process) {
+  for (const pid_t process : processes()) {
+    if (process != id_ && ::getpgid(process) == process &&
+        std::ranges::count(other_groups_, process) == 0) {
       other_groups_.push_back(process);
     }
   }
@@ -268,7 +363,7 @@ void ChildProcess::signal_group(int signal) const {
     ::kill(-group, signal);
   }
   // Where vfork() does not wait, as under ThreadSanitizer, the group may not exist yet.
-  if (::kill(-id_, signal) != 0 && !is_reaped_) {
+  if (!is_own_group_over_ && ::kill(-id_, signal) != 0 && !is_reaped_) {
     ::kill(id_, signal);
   }
 }
@@ -276,6 +371,7 @@ void ChildProcess::signal_group(int signal) const {
 void ChildProcess::kill_group() {
   if (std::exchange(stage_, Stage::killed) != Stage::killed) {
     kill_at_ = memory_look_at_ = base::time_never;
+    last_change_at_ = clock_.now();
     signal_group(SIGKILL);
   }
 }
@@ -286,6 +382,7 @@ void ChildProcess::read_output(Stream stream) {
   const ssize_t size = TEMP_FAILURE_RETRY(::read(pipe.number(), buffer.data(), buffer.size()));
   if (size <= 0) {
     pipe.close();
+    last_change_at_ = clock_.now();
     return;
   }
   const std::string_view part{buffer.data(), static_cast<std::size_t>(size)};
@@ -310,7 +407,6 @@ void ChildProcess::reap_leader() {
     return;
   }
   process_.close();
-  memory_look_at_ = base::time_never;
   int status = 0;
   if (TEMP_FAILURE_RETRY(::waitpid(id_, &status, 0)) != id_) {
     end_.exit_code = -1;
@@ -324,21 +420,54 @@ void ChildProcess::reap_leader() {
   end_.start_error = place_->start_error;
 }
 
-bool ChildProcess::is_group_over() {
-  // As process 1 of a container, this process inherits the orphans, and nobody else reaps them.
-  while (::waitpid(-id_, nullptr, stage_ == Stage::killed ? 0 : WNOHANG) > 0) {
-  }
-  // The number of a group that is over may be given to another process.
-  std::erase_if(other_groups_, [this](pid_t group) {
-    while (::waitpid(-group, nullptr, stage_ == Stage::killed ? 0 : WNOHANG) > 0) {
+/// Returns the groups that still have a process, or a zombie.
+std::vector<pid_t> ChildProcess::reap_groups() {
+  const auto is_empty = [](pid_t group) {
+    if (::kill(-group, 0) != 0) {
+      return true;
+    }
+    // As process 1 of a container, this process inherits the orphans, and nobody else reaps them.
+    while (::waitpid(-group, nullptr, WNOHANG) > 0) {
     }
     return ::kill(-group, 0) != 0;
-  });
-  return stage_ == Stage::killed || (::kill(-id_, 0) != 0 && other_groups_.empty());
+  };
+  // The number of a group that is over may be given to another process.
+  std::erase_if(other_groups_, is_empty);
+  std::vector<pid_t> groups = other_groups_;
+  if (is_own_group_over_ || is_empty(id_)) {
+    is_own_group_over_ = true;
+    place_->group = 0;
+  } else {
+    groups.push_back(id_);
+  }
+  return groups;
+}
+
+/// A child that has left nothing behind costs one system call here.
+bool ChildProcess::is_group_over() {
+  const std::vector<pid_t> groups = reap_groups();
+  const auto is_at_work = [&](pid_t process) {
+    return std::ranges::count(groups, ::getpgid(process)) > 0 && !is_zombie(process);
+  };
+  if (groups.empty()) {
+    survivors_.clear();
+    return true;
+  }
+  // Orphans stay zombies until process 1 reaps them, which in some containers is never. One may
+  // have forked just before its end, so only a search that finds no new process is the last.
+  while (std::ranges::none_of(survivors_, is_at_work)) {
+    const std::vector<pid_t> ended = std::exchange(survivors_, processes_of_groups(groups));
+    if (survivors_ == ended) {
+      // If /proc hides the processes, only SIGKILL is proof of their end.
+      return reap_groups().empty() || !survivors_.empty() || stage_ == Stage::killed;
+    }
+  }
+  return false;
 }
 
 void ChildProcess::finish() {
   has_ended_ = true;
+  memory_look_at_ = base::time_never;
   place_->group = 0;
   for (const Stream stream : {Stream::output, Stream::errors}) {
     const Descriptor& pipe = streams_.at(static_cast<std::size_t>(stream));
@@ -348,6 +477,17 @@ void ChildProcess::finish() {
       }
       read_output(stream);
     }
+  }
+}
+
+void warn_of_cut_off(const actors::JobContext& job, std::string_view subject,
+                     const ChildProcess::End& end, std::string_view advice) {
+  std::string text =
+      fmt::format("{} {}. Its work may be incomplete: {}", subject, end.text(), advice);
+  actors::detail::JobState* const state = actors::detail::state_of_job(job);
+  actors::warn_about_job(state, "node", text);
+  if (state != nullptr) {
+    state->set_warning(std::move(text));
   }
 }
 

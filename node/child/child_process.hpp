@@ -24,25 +24,33 @@ namespace troupe::node {
 
 /// A child process with all that it starts: its process group.
 ///
-/// The child gets none of this process's descriptors and signal handlers. When it ends, the rest of
-/// its group is killed. So is the whole group when this object or this process ends, also by
-/// `kill -9`; see GroupKeeper.
+/// The child gets none of this process's descriptors and signal handlers. It has ended when the
+/// last process of its group has; see Rest. The whole group is killed when this object or this
+/// process ends, also by `kill -9`; see GroupKeeper.
 ///
 /// Not thread-safe, except for stop(). It has no thread: output is read, and limits are kept, only
 /// within wait(). The thread that has started the child must outlive it.
 class ChildProcess {
  public:
   enum class Stream : std::uint8_t { output, errors };
+  /// What becomes of the other processes when the leader exits. A shell exits before the `gzip` of
+  /// `tool > >(gzip > file)` has written its file.
+  enum class Rest : std::uint8_t {
+    gets_grace,  ///< to end by itself, and to close the output. Then it is killed
+    is_awaited,  ///< the same, for any time
+    is_killed,
+  };
 
   struct Options {
     /// Its `descriptors` get the numbers from 3 on. The first three are made here.
     Launch launch{};
     std::string_view input{};                        ///< all of its standard input
     base::Duration grace = std::chrono::seconds{1};  ///< between SIGTERM and SIGKILL
-    std::uint64_t memory_bytes_max = 0;              ///< see memory_of_tree(). 0: no bound
+    std::uint64_t memory_bytes_max = 0;              ///< 0: no bound
     std::size_t output_bytes_max = 4'096;            ///< of output_end()
     /// Gets all output, in parts.
     std::function<void(Stream, std::string_view)> on_output{};
+    Rest rest = Rest::gets_grace;
   };
 
   struct End {
@@ -51,9 +59,31 @@ class ChildProcess {
     int start_error = 0;  ///< an errno, if the program never began
     /// Not 0: it was killed for having more memory than this.
     std::uint64_t passed_memory_bytes = 0;
+    /// What was still at work when the grace after the leader's exit was over.
+    enum class CutOff : std::uint8_t { nothing, group, output } cut_off = CutOff::nothing;
+    base::Duration grace{};
 
+    /// Whether the program never began, because the system had no room for it.
+    [[nodiscard]] bool is_shortage() const;
     /// Follows a subject: "exited with 3", "was ended by SIGSEGV".
     [[nodiscard]] std::string text() const;
+  };
+
+  /// While it lives, the job's sender does not learn that the run was stopped. It is made before
+  /// the child gets the work, so that no stop falls between the two. The job must outlive it.
+  class RunHold {
+   public:
+    explicit RunHold(const actors::JobContext& job);
+    ~RunHold();
+    RunHold(const RunHold&) = delete;
+    RunHold& operator=(const RunHold&) = delete;
+
+    /// The run is stopped already, so no child may work for it.
+    [[nodiscard]] bool is_refused() const { return is_refused_; }
+
+   private:
+    actors::detail::JobState* job_;
+    bool is_refused_;
   };
 
   /// While it lives, a stop of the job or of the node stops the child, and the job gets its output.
@@ -112,7 +142,11 @@ class ChildProcess {
   ChildProcess(Options& options, const base::Clock& clock);
   [[nodiscard]] base::Result<void> begin(Launch what, std::string_view input);
   void keep_limits(base::TimePoint now, base::TimePoint memory_due);
-  void plan_memory_look(std::uint64_t used);
+  void plan_memory_look(std::uint64_t used, base::Duration cost);
+  [[nodiscard]] base::TimePoint next_end_look(base::TimePoint now) const;
+  [[nodiscard]] std::vector<pid_t> processes() const;
+  void on_leader_ended();
+  void note_cut_off();
   void find_other_groups();
   void signal_group(int signal) const;
   void kill_group();
@@ -120,10 +154,12 @@ class ChildProcess {
   [[nodiscard]] bool has_leader_ended() const;
   void reap_leader();
   [[nodiscard]] bool is_group_over();
+  [[nodiscard]] std::vector<pid_t> reap_groups();
   void finish();
 
   const base::Clock& clock_;
   const base::Duration grace_;
+  const Rest rest_;
   const std::uint64_t memory_bytes_max_;
   const std::function<void(Stream, std::string_view)> on_output_;
   OutputEnd output_end_;
@@ -131,16 +167,23 @@ class ChildProcess {
   GroupPlace* place_ = nullptr;
   pid_t id_ = 0;
   std::vector<pid_t> other_groups_;  ///< of its descendants, when it was stopped
+  std::vector<pid_t> survivors_;     ///< of all these groups, when they were last searched
   Descriptor process_;               ///< a pidfd, unless the kernel has none
   Descriptor bell_;                  ///< of stop()
   std::array<Descriptor, 2> streams_;
   std::atomic<bool> was_stopped_{false};
   Stage stage_ = Stage::running;
   bool is_reaped_ = false;
+  bool is_own_group_over_ = false;  ///< so its number may be that of another process
   bool has_ended_ = false;
+  base::TimePoint last_change_at_{};  ///< after which an end is likely
   base::TimePoint kill_at_ = base::time_never;
   base::TimePoint memory_look_at_ = base::time_never;
   End end_;
 };
+
+/// Tells the log, and the job's result and history, that `end` has cut something off.
+void warn_of_cut_off(const actors::JobContext& job, std::string_view subject,
+                     const ChildProcess::End& end, std::string_view advice);
 
 }  // namespace troupe::node

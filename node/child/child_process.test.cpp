@@ -84,8 +84,54 @@ TEST_F(ChildProcessTest, InheritsNoDescriptorAndNoIgnoredOrBlockedSignal) {
 }
 
 TEST_F(ChildProcessTest, TakesItsGroupAlongWhenItEnds) {
-  EXPECT_EQ(output_of("sleep 600 & echo done"), "done\n");
+  EXPECT_EQ(output_of("sleep 600 & echo done", {.grace = 1ms}), "done\n");
   EXPECT_TRUE(does_group_end());
+  EXPECT_EQ(child_->end().text(),
+            "exited with 0, but processes that it had started were killed after the grace of 1ms");
+}
+
+constexpr const char* after_leader = "while kill -0 $$ 2>&-; do sleep 0.01; done; ";
+
+TEST_F(ChildProcessTest, CountsWhatItsGroupPrintsAfterItsExit) {
+  const std::string script = std::string{"("} + after_leader + "sleep 0.05; echo late) & exit 3";
+  EXPECT_EQ(output_of(script, {.grace = 1h}), "late\n");
+  EXPECT_EQ(output_of(script, {.grace = 0s, .rest = ChildProcess::Rest::is_awaited}), "late\n");
+  EXPECT_EQ(child_->end().text(), "exited with 3");
+}
+
+TEST_F(ChildProcessTest, DoesNotWaitForAZombieThatNobodyReaps) {
+  // Its parent leaves the group, and lives until this test closes the pipe.
+  (void)output_of("(true & exec setsid dd if=/dev/zero) >&3 2>&3 &", {.grace = 1h});
+  EXPECT_EQ(child_->end().text(), "exited with 0");
+}
+
+TEST_F(ChildProcessTest, TellsOfOutputThatAnotherGroupKeepsOpen) {
+  (void)output_of("setsid sh -c 'dd if=/dev/zero >&3 &'", {.grace = 1ms});
+  EXPECT_EQ(child_->end().cut_off, ChildProcess::End::CutOff::output);
+}
+
+TEST_F(ChildProcessTest, KeepsItsLimitsWhileItAwaitsItsGroup) {
+  const std::string late = std::string{"("} + after_leader;
+  (void)output_of(late + "a=x; while :; do a=$a$a; done) &",
+                  {.memory_bytes_max = 8U << 20U, .rest = ChildProcess::Rest::is_awaited});
+  EXPECT_EQ(child_->end().exit_code, 128 + SIGKILL);
+  start(late + "echo >&3; sleep 600) &", {.rest = ChildProcess::Rest::is_awaited});
+  await_sign();
+  child_->stop();
+  EXPECT_EQ(child_->wait(), ChildProcess::Event::ended);
+  EXPECT_TRUE(does_group_end());
+}
+
+TEST_F(ChildProcessTest, LosesItsGraceWhenItsNodeMustGo) {
+  const auto state = std::make_shared<actors::detail::JobState>();
+  start("trap '' TERM; echo >&3; sleep 600", {.grace = 1h});
+  const ChildProcess::Obedience obedience{*child_, actors::JobContext{state}};
+  await_sign();
+  state->stop.request_stop();
+  EXPECT_EQ(child_->wait(clock_.now()), ChildProcess::Event::time_over);
+  state->is_grace_over = true;
+  EXPECT_EQ(child_->wait(), ChildProcess::Event::ended);
+  EXPECT_EQ(child_->end().signal, SIGKILL);
 }
 
 TEST_F(ChildProcessTest, TakesItsGroupAlongWhenItIsDestroyed) {

@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <optional>
 
 #include "actors/cell/observer.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "actors/scheduler/usable_cores.hpp"
 #include "base/json/json.hpp"
 #include "base/json/json_payload.hpp"
@@ -29,6 +31,9 @@ struct Run {
 }  // namespace commands
 
 constexpr const actors::MessageType& run_type = actors::message_type<commands::Run>;
+
+/// So long a worker takes no message after the system has refused its command.
+constexpr base::Duration shortage_pause = std::chrono::milliseconds{500};
 
 /// Without fields it describes no message, so that clients send a script whatever it reads.
 control::KindRow describe_command(const std::string& name, const CommandTemplate& command) {
@@ -146,6 +151,14 @@ base::Result<void> CommandWorker::host(
         "run any command; pass the field as an argument, as in: sh -c 'wc \"$1\"' sh {{file}}",
         name);
   }
+  if (setup->command.has_dashes_of_wrapper()) {
+    base::log(
+        base::LogLevel::warn, "node",
+        "the pool '{}' has a -- that seems to belong to a wrapper, so a field that begins with "
+        "a dash can be an option of the program behind it; give that program its own --, as "
+        "in: nice -- wc -- {{file}}, or write ./{{file}}",
+        name);
+  }
   Kind kind{
       .name = name,
       .type = &type(),
@@ -211,20 +224,27 @@ void CommandWorker::run(const actors::MessageBlock& message) {
     }
   };
   const actors::JobContext job = cell().job_context();
+  std::optional<ChildProcess::RunHold> hold{job};
+  if (hold->is_refused()) {
+    throw actors::Refusal{"it was stopped before it began"};
+  }
   // Also in a simulation, a process takes real time.
   const base::SteadyClock clock;
   const std::string input = base::json::to_json(fields) + "\n";
-  const auto child = ChildProcess::start({.launch = {.program = std::move(program).value(),
-                                                     .arguments = std::move(arguments).value(),
-                                                     .environment = environment_for(job),
-                                                     .folder = pool.folder},
-                                          .input = input,
-                                          .grace = pool.grace,
-                                          .memory_bytes_max = pool.options.process_bytes_max,
-                                          .on_output = on_output},
-                                         clock);
+  const auto child =
+      ChildProcess::start({.launch = {.program = std::move(program).value(),
+                                      .arguments = std::move(arguments).value(),
+                                      .environment = environment_for(job),
+                                      .folder = pool.folder},
+                           .input = input,
+                           .grace = pool.grace,
+                           .memory_bytes_max = pool.options.process_bytes_max,
+                           .on_output = on_output,
+                           .rest = pool.waits_for_group ? ChildProcess::Rest::is_awaited
+                                                        : ChildProcess::Rest::gets_grace},
+                          clock);
   if (!child.ok()) {
-    fail(child.error().context);
+    give_back(child.error().context);
     return;
   }
   running = child->get();
@@ -236,6 +256,7 @@ void CommandWorker::run(const actors::MessageBlock& message) {
     running->stop();
   }
   (void)running->wait();
+  hold.reset();
   answer(*running, std::move(printed));
 }
 
@@ -256,6 +277,14 @@ void CommandWorker::answer(const ChildProcess& child, Printed printed) {
                               ". Let it read them from standard input",
                           base::Errc::limit_exceeded};
   }
+  if (end.is_shortage()) {
+    give_back(std::generic_category().message(end.start_error));
+    return;
+  }
+  if (end.cut_off != ChildProcess::End::CutOff::nothing) {
+    warn_of_cut_off(cell().job_context(), "a command of '" + setup_->name + "'", end,
+                    "give the pool a longer grace, or wait-for=group");
+  }
   // A command may answer SIGTERM with any exit code, although its work is not done.
   if (end.exit_code == 0 && !child.was_stopped()) {
     cell().reply(reply_of_output(std::move(printed.output)));
@@ -272,6 +301,20 @@ void CommandWorker::answer(const ChildProcess& child, Printed printed) {
     throw actors::RetryAfter{pool.later_delay, why};
   }
   fail(why);
+}
+
+/// The node's shortage is no fault of the job, so it uses no attempt (G19).
+void CommandWorker::give_back(const std::string& shortage) {
+  std::string why = "a command of '" + setup_->name + "' cannot start: " + shortage;
+  system().core().runs().note_shortage(why);
+  if (cell().job_in_hand() == nullptr) {  // nobody sends it again
+    base::log(base::LogLevel::warn, "node", "{}", why);
+    system().core().observer().note_failure(cell(), run_type.id, why, nullptr);
+  }
+  // Otherwise this worker would be the fastest of its pool, and draw all jobs.
+  (void)system().timers().add(now() + shortage_pause, cell().hold_messages());
+  cell().take_reply_right().fail(
+      {actors::AskError::Kind::not_run, base::Outcome::mailbox_full, std::move(why)});
 }
 
 /// As an exception would, but this actor has no reason to restart.

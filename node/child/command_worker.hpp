@@ -61,6 +61,7 @@ class CommandWorker final : public actors::Actor {
   void run(const actors::MessageBlock& message);
   void answer(const ChildProcess& child, Printed printed);
   void fail(const std::string& why);
+  void give_back(const std::string& shortage);
 
   const std::shared_ptr<const Setup> setup_;
 };

@@ -61,7 +61,7 @@ void keep_groups() {
 
 /// The keeper is this program again. None of its static objects is made, and main() never begins.
 [[gnu::constructor(101)]] void keep_groups_if_told() {
-  if (::secure_getenv(keeper_variable) != nullptr) {
+  if (OwnProgram::role_in(keeper_variable) != nullptr) {
     keep_groups();
   }
 }
@@ -150,7 +150,8 @@ base::Result<void> GroupKeeper::start_keeper() {
                 .descriptors = {-1, -1, -1, read_end.number(), table_.number()}};
   keeper.environment.push_back(std::string{keeper_variable} + "=1");
   // A copy would hold on to the memory that the node has now, so it is only the second choice.
-  if (!is_keeper_in_program() || ::access(OwnProgram::path, X_OK) != 0) {
+  if (!is_keeper_in_program() || ::access(OwnProgram::path, X_OK) != 0 ||
+      OwnProgram::starts_with_privileges()) {
     keeper.function = &keep_groups;
   }
   const base::Result<pid_t> started = launch(std::move(keeper));

@@ -1,12 +1,16 @@
 #include "node/child/own_program.hpp"
 
 #include <fcntl.h>
+#include <sys/auxv.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 #include <array>
 #include <climits>
+#include <cstdio>
 #include <cstdlib>
 #include <utility>
 
@@ -47,12 +51,33 @@ OwnProgram& OwnProgram::get() {
   return *program;
 }
 
+bool OwnProgram::starts_with_privileges() {
+  // The file counts too, because a program that root has started may have changed its user since.
+  struct stat file{};
+  return ::getauxval(AT_SECURE) != 0 || ::getuid() != ::geteuid() || ::getgid() != ::getegid() ||
+         (::stat(path, &file) == 0 && (file.st_mode & (S_ISUID | S_ISGID)) != 0) ||
+         ::getxattr(path, "security.capability", nullptr, 0) > 0;
+}
+
+const char* OwnProgram::role_in(const char* variable) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): there is no thread yet
+  const char* const value = std::getenv(variable);
+  if (value != nullptr && ::getauxval(AT_SECURE) != 0) {
+    (void)std::fputs(
+        "a program with setcap, setuid or setgid cannot be a worker with .own_process; remove that "
+        "from its file, and use ambient capabilities, such as systemd's AmbientCapabilities=\n",
+        stderr);
+    std::_Exit(EX_CONFIG);
+  }
+  return value;
+}
+
 void OwnProgram::note_start(int count, char** arguments) {
   // A plugin that links the library calls this again.
   if (std::exchange(has_started_, true)) {
     return;
   }
-  if (const char* const descriptors = ::secure_getenv(worker_variable)) {
+  if (const char* const descriptors = role_in(worker_variable)) {
     // The worker's own children are no workers, and get none of this.
     const long end = std::strtol(descriptors, nullptr, 10);
     for (int number = channel; number < end; ++number) {

@@ -36,6 +36,12 @@ class OwnProgram {
 
   [[nodiscard]] static OwnProgram& get();
 
+  /// Whether a new run of this program would get privileges from its file or its user ids.
+  [[nodiscard]] static bool starts_with_privileges();
+  /// The value of the variable that makes this process a keeper or a worker, or null. With
+  /// privileges it can neither trust that variable nor go on to be a node, so it exits.
+  [[nodiscard]] static const char* role_in(const char* variable);
+
   /// Null unless this process is a worker.
   [[nodiscard]] const WorkerOrder* order();
   [[nodiscard]] const std::vector<std::string>& environment() const { return environment_; }

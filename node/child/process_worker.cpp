@@ -9,6 +9,7 @@
 #include <stdexcept>
 
 #include "actors/cell/observer.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "base/line_writer.hpp"
 #include "base/log.hpp"
 #include "base/traceparent.hpp"
@@ -140,9 +141,14 @@ void ProcessWorker::begin_process() {
   if (setup_->node_stop.stop_requested()) {
     return;
   }
+  const auto shortage = [this](const base::Error& error) {
+    system().core().runs().note_shortage("a worker of '" + setup_->order.pool +
+                                         "' cannot start: " + error.context);
+    return std::runtime_error{"its process cannot start: " + error.context};
+  };
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
-    throw std::runtime_error{error_of_system("its process gets no socket").context};
+    throw shortage(error_of_system("it gets no socket"));
   }
   WorkerChannel channel{Descriptor{ends[0]}};
   Descriptor other_end{ends[1]};
@@ -158,10 +164,11 @@ void ProcessWorker::begin_process() {
             errors = std::make_shared<LineRelay>(STDERR_FILENO)](ChildProcess::Stream stream,
                                                                  std::string_view part) {
              (stream == ChildProcess::Stream::output ? output : errors)->add(part);
-           }},
+           },
+       .rest = ChildProcess::Rest::is_killed},
       system().clock());
   if (!child.ok()) {
-    throw std::runtime_error{"its process cannot start: " + child.error().context};
+    throw shortage(child.error());
   }
   other_end.close();
   process_ =
@@ -267,6 +274,10 @@ actors::Handled ProcessWorker::handle(const actors::MessageBlock& message) {
 /// Empty if the process has ended instead of answering.
 std::optional<WorkerNews> ProcessWorker::exchange(const actors::MessageBlock& message) {
   const actors::JobContext job = cell().job_context();
+  const ChildProcess::RunHold hold{job};
+  if (hold.is_refused()) {
+    throw actors::Refusal{"it was stopped before it began"};
+  }
   const ChildProcess::Obedience obedience{*process_->child, job, setup_->node_stop};
   process_->child->forget_output();
   process_->channel.queue(request_for(message, job));
@@ -282,7 +293,13 @@ std::optional<WorkerNews> ProcessWorker::exchange(const actors::MessageBlock& me
       (void)process_->child->wait(now());  // what it has printed last may be unread
       state->add_output(news->output);
     }
+    if (state != nullptr && !news->warning.empty()) {
+      state->set_warning(std::move(news->warning));
+    }
     if (news->what != WorkerNews::What::progress) {
+      if (process_->child->was_stopped()) {
+        (void)await_end();
+      }
       return news;
     }
   }
@@ -324,6 +341,9 @@ void ProcessWorker::answer(WorkerNews news, std::uint32_t type_id) {
   if (news.what == WorkerNews::What::reply) {
     cell().reply(actors::Envelope::encoded(actors::BlockKind::reply, 0, 0, news.reply));
     return;
+  }
+  if (!news.shortage.empty()) {
+    system().core().runs().note_shortage(std::move(news.shortage));
   }
   if (news.error.is_exception()) {
     // The process has logged it.

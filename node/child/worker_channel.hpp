@@ -55,8 +55,10 @@ struct WorkerNews {
   std::uint64_t done = 0;
   std::uint64_t total = 0;
   std::vector<CountedMetric> metrics{};
-  std::string output{};  ///< of the programs that a failed job has run
-  TROUPE_MESSAGE(WorkerNews, what, reply, error, done, total, metrics, output)
+  std::string output{};    ///< of the programs that a failed job has run
+  std::string warning{};   ///< see JobState::set_warning()
+  std::string shortage{};  ///< see RunBook::shortage()
+  TROUPE_MESSAGE(WorkerNews, what, reply, error, done, total, metrics, output, warning, shortage)
 };
 
 /// One end of the socket pair between a node and a worker. It carries whole values.

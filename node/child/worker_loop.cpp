@@ -18,6 +18,7 @@
 
 #include "actors/cell/cell_parts.hpp"
 #include "actors/cell/observer.hpp"
+#include "actors/jobs/run_book.hpp"
 #include "base/json/json_payload.hpp"
 #include "base/traceparent.hpp"
 #include "node/child/own_program.hpp"
@@ -316,6 +317,9 @@ void WorkerLoop::report() {
     const base::MutexLock lock{job_mutex_};
     if (job_ && news.what == WorkerNews::What::failure) {
       news.output = job_->output();
+      news.shortage = system_.core().runs().shortage();
+    } else if (job_) {
+      news.warning = job_->warning();
     }
     job_.reset();
     send(news);

@@ -14,10 +14,10 @@ namespace troupe::node {
 namespace {
 
 /// In the order of Conditions::Code.
-constexpr std::array<std::string_view, 13> condition_codes{
-    "hanging",       "leaving",       "joining",    "paused", "store_failing",
-    "workers_stuck", "store_damaged", "store_slow", "pinned", "jobs_stuck",
-    "overloaded",    "old_snapshot",  "quarantine"};
+constexpr std::array<std::string_view, 14> condition_codes{
+    "hanging",       "leaving",       "joining",    "paused",          "store_failing",
+    "workers_stuck", "store_damaged", "store_slow", "pinned",          "jobs_stuck",
+    "overloaded",    "old_snapshot",  "quarantine", "process_shortage"};
 
 std::string_view code_text(Conditions::Code code) {
   return condition_codes.at(static_cast<std::size_t>(code));
@@ -37,6 +37,7 @@ base::LogLevel level_of(Conditions::Code code) {
     case Conditions::Code::overloaded:
     case Conditions::Code::old_snapshot:
     case Conditions::Code::quarantine:
+    case Conditions::Code::process_shortage:
     case Conditions::Code::pinned: return base::LogLevel::warn;
     default: return base::LogLevel::error;
   }
@@ -59,6 +60,11 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
   add_workers(symptoms);
   add_left_threads(symptoms.left_threads);
   add_quarantine(symptoms.quarantined);
+  if (!symptoms.shortage.empty()) {
+    add(Code::process_shortage,
+        {now, symptoms.shortage + ". Such jobs wait, and use no attempt; raise the node's limits "
+                                  "(ulimit -n, ulimit -u, TasksMax), or give it fewer workers"});
+  }
   add(Code::pinned, {now, symptoms.pins});
   // It stays ready: a balancer would only send the same requests by way of another node. But a
   // node that stays stuck at its bound should take on no clients. It stays live, because a restart

@@ -17,6 +17,7 @@ TEST(Conditions, FollowFromTheSymptoms) {
   const std::vector<std::pair<Symptoms, std::string>> cases{
       {{}, "live ready"},
       {{.joining = "not joined yet"}, "live joining"},
+      {{.shortage = "no pipe"}, "live ready process_shortage"},
       {{.left_threads = 31}, "live ready jobs_stuck"},
       {{.quarantined = {{"renderers", "n2"}}}, "live ready quarantine"},
       {{.left_threads = 32}, " hanging jobs_stuck"},

@@ -75,7 +75,8 @@ void NodeCore::note_conditions() {
                     .heartbeat = ending_ ? base::time_never : clock_.now(),
                     .left_threads = system_.core().runs().left_threads(),
                     .overload = overload_.text(),
-                    .quarantined = system_.core().observer().work().quarantined()};
+                    .quarantined = system_.core().observer().work().quarantined(),
+                    .shortage = system_.core().runs().shortage()};
   if (watchdog_ != nullptr) {
     symptoms.busy = watchdog_->busy();
     symptoms.workers = watchdog_->workers();
