@@ -359,7 +359,7 @@ void RunBook::stop(std::uint64_t run, RunReport report, bool keeps_place) {
     // An owner cancels its run again when it has told the worker. Until then the sender keeps the
     // job, or the death of this node would leave a run that nobody stops (G20).
     if (const auto known = runs_.find(run);
-        known != runs_.end() && !has_ended(known->second.report)) {
+        known != runs_.end() && !has_ended(known->second.report) && !stopping_.contains(run)) {
       known->second.noted_at = clock_.coarse_now();
       if (known->second.owner ? !is_first_cancel : !hold_report(run, report, keeps_place)) {
         known->second.report = report;
@@ -381,9 +381,6 @@ void RunBook::stop(std::uint64_t run, RunReport report, bool keeps_place) {
 /// With the report, the sender may begin the job again on any node. A process that still cleans up
 /// would then remove what the next run has written (G20).
 bool RunBook::hold_report(std::uint64_t run, const RunReport& report, bool keeps_place) {
-  if (stopping_.contains(run)) {
-    return true;  // the first reason stays
-  }
   const auto handler = handlers_.find(run);
   if (handler == handlers_.end()) {
     return false;
@@ -429,8 +426,10 @@ bool RunBook::release_report(std::uint64_t run) {
     stopped.report.details.output = stopped.state->output();
     if (const auto known = runs_.find(run); known != runs_.end()) {
       TROUPE_CHECK(!has_ended(known->second.report), "a run that is stopping has no other end");
+      // The history counts back from the end, and would show a wrong beginning.
+      const base::TimePoint now = clock_.coarse_now();
+      stopped.report.details.ran += now - std::exchange(known->second.noted_at, now);
       known->second.report = stopped.report;
-      known->second.noted_at = clock_.coarse_now();
       asker = std::move(known->second.asker);
     }
   }

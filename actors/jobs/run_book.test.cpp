@@ -57,6 +57,7 @@ TEST_F(RunBookTest, TellsNothingOfAStoppedRunUntilItsLastProcessHasEnded) {
     state.remove_process();
     book.note(run, {State::replied});
     advance(1min);
+    book.cancel(run);
     EXPECT_TRUE(sender.got.empty()) << "a sender that has cancelled takes any sign for the end";
     EXPECT_TRUE(book.awaits_processes());
     state.add_output("cleaned up");
@@ -65,6 +66,7 @@ TEST_F(RunBookTest, TellsNothingOfAStoppedRunUntilItsLastProcessHasEnded) {
     EXPECT_EQ(sender.got.size(), 1U);
     EXPECT_EQ(state_of(run), end);
     EXPECT_EQ(report_of(run).details.output, "cleaned up");
+    EXPECT_GT(report_of(run).details.ran, 1min);
     book.forget(run);
     EXPECT_FALSE(book.awaits_processes());
   }
