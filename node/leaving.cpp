@@ -206,7 +206,12 @@ void NodeCore::finish_leave() {
     if (clock_.now() >= kill_at) {
       runs.end_graces();
     }
-    (void)system_.timers().add(clock_.now() + answers_poll, [this] { finish_leave(); });
+    (void)system_.timers().add(clock_.now() + answers_poll, [this] {
+      // The end of the last worker begins the handover of its pool.
+      const bool goes_on = system_.core().runs().awaits_processes();
+      (void)system_.timers().add(clock_.now() + (goes_on ? base::Duration{} : late_messages_wait_max),
+                                 [this] { finish_leave(); });
+    });
     return;
   }
   messages_left_ += names_.close();
