@@ -9,7 +9,7 @@ troupe_module(cli INTERNAL
     commands/commands.hpp commands/control.hpp commands/pending_text.hpp commands/work_text.hpp
     dev/children.hpp dev/dev_command.hpp dev/dev_plan.hpp dev/free_ports.hpp
     keys/keys_command.hpp keys/cluster_rotation.hpp
-    payload/duration.hpp payload/json.hpp payload/line_reader.hpp
+    payload/duration.hpp payload/json.hpp payload/line_reader.hpp payload/input_options.hpp
     payload/payload_source.hpp payload/yaml.hpp
   SOURCES
     arguments.cpp completion.cpp help.cpp output.cpp problem.cpp run.cpp servers.cpp
@@ -38,6 +38,7 @@ troupe_module(cli INTERNAL
     payload/cell_parser.cpp payload/input_form.cpp payload/json_splitter.cpp
     payload/payload_reader.cpp payload/row_splitter.cpp payload/table_columns.cpp
     payload/text_encoding.cpp payload/utf8_buffer.cpp commands/batch_jobs.cpp
+    payload/table_header.cpp
   TESTS
     arguments.test.cpp completion.test.cpp help.test.cpp output.test.cpp problem.test.cpp
     cluster/client_channel.test.cpp

@@ -229,12 +229,31 @@ class Parser {
     return sub.add_option(name, value, text)->type_name("");
   }
 
+  static void input_options(CLI::App& sub, CLI::Option* lines, InputOptions& input) {
+    static const std::map<std::string, InputFormat> formats{{"json", InputFormat::json},
+                                                            {"csv", InputFormat::csv},
+                                                            {"tsv", InputFormat::tsv},
+                                                            {"lines", InputFormat::lines},
+                                                            {"nul", InputFormat::nul}};
+    const auto choose = [&input](const std::string& name) { input.format = formats.at(name); };
+    sub.add_option_function<std::string>(
+           "--input-format", choose, "json, csv, tsv, lines, or nul for find -print0 (detected)")
+        ->needs(lines)
+        ->check(CLI::IsMember({"json", "csv", "tsv", "lines", "nul"}).description(""))
+        ->type_name("FORM");
+    text_option(sub, "--input-field", input.field,
+                "For lines and nul: the field that each entry fills, such as file or n:int")
+        ->needs(lines)
+        ->option_text("FIELD");
+  }
+
   static void message_options(CLI::App& sub, MessageCommand& command) {
     place(sub, "NAME", command.actor, "The actor's name")->required();
     place(sub, "TYPE", command.message, "The message's type")->required();
     place(sub, "JSON", command.payload, "The message's fields: JSON, @FILE or -");
     auto* lines = sub.add_flag("--each-line", command.each_line,
                                "Send one message for each line of the input: JSON, CSV or plain");
+    input_options(sub, lines, command.input);
     if (command.wants_reply) {
       sub.add_flag("--trace", command.is_traced, "Also show the handlers that the message leads to")
           ->excludes(lines);
@@ -382,8 +401,9 @@ class Parser {
     place(sub, "POOL", jobs.pool, "The name of the pool or of the workers")->required();
     place(sub, "TYPE", jobs.message, "The message's type")->required();
     place(sub, "JSON", jobs.payload, "The message's fields: JSON, @FILE or -. {} for none");
-    sub.add_flag("--each-line", jobs.each_line,
-                 "One job for each line of the input: JSON, CSV or plain");
+    auto* lines = sub.add_flag("--each-line", jobs.each_line,
+                               "One job for each line of the input: JSON, CSV or plain");
+    input_options(sub, lines, jobs.input);
     sub.add_option("--attempts", jobs.attempts,
                    "How often each job may begin (no limit: a failing job is retried for ever)")
         ->check(CLI::Range(0, 1'000'000'000))
@@ -793,6 +813,7 @@ class Parser {
     using Living = CompleteCommand::Living;
     static const std::map<std::string, std::vector<std::string>> words{
         {"FORMAT", {"table", "wide", "json", "jsonl", "yaml", "name"}},
+        {"FORM", {"json", "csv", "tsv", "lines", "nul"}},
         {"ORDER", {"busy", "mailbox", "waiting", "failures"}},
         {"SHELL", {"bash", "zsh"}},
         {"WORK", {"job", "delivery", "reminder"}},

@@ -8,6 +8,7 @@
 
 #include "base/clock.hpp"
 #include "cli/output.hpp"
+#include "cli/payload/input_options.hpp"
 #include "cli/problem.hpp"
 
 namespace troupe::cli {
@@ -37,6 +38,7 @@ struct MessageCommand {
   std::string name_from{};  ///< the field of each line that completes `actor`
   std::size_t in_flight = 0;  ///< the most lines at a time; 0: the user has not said
   bool is_traced = false;
+  InputOptions input{};
 };
 struct SpawnCommand {
   std::string kind;
@@ -145,6 +147,7 @@ struct SubmitCommand {
   std::string start_within{};
   std::uint32_t running_max = 0;
   std::vector<std::string> after{};
+  InputOptions input{};
 };
 /// For `troupe work results`.
 struct ResultsCommand {

@@ -11,7 +11,8 @@ ffmpeg() { command ffmpeg -nostdin -v error -y "$@"; }
 # submit POOL FLAGS…: one job for each line. TROUPE_SERVER leads to the node of this command.
 submit() {
   pool=$1 && shift
-  troupe work submit "$pool" Run --each-line --attempts 4 --attempt-timeout 10m "$@" >&2
+  troupe work submit "$pool" Run --each-line --input-format lines \
+    --attempts 4 --attempt-timeout 10m "$@" >&2
 }
 
 # Two attempts of a job may overlap, so each one writes files of its own. Its output is its reply.

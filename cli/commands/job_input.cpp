@@ -101,10 +101,12 @@ Checked<void> read_jobs(std::istream& input, const InputTerms& terms, const Rece
 }
 
 /// An input that can be read twice is checked first, so that a bad line leaves no half of a batch.
-Checked<void> read_job_lines(std::istream& input, const std::string& source, const Receiver& pool,
-                             JobTaker& taker, const Context& context) {
+Checked<void> read_job_lines(std::istream& input, const SubmitCommand& command,
+                             const Receiver& pool, JobTaker& taker, const Context& context) {
   ProgressBar bar{context.output.terminal(), context.clock};
-  InputTerms terms = input_terms(pool, source, context.output);
+  InputTerms terms = input_terms(pool, command.payload.value_or("-"), context.output);
+  terms.options = command.input;
+  terms.lookahead = taker.streams() ? InputTerms::Lookahead::titles : InputTerms::Lookahead::whole;
   terms.note = [&](const std::string& text) {
     bar.clear();
     context.output.note(text);
@@ -200,7 +202,7 @@ Checked<void> check_job_input(const SubmitCommand& command, const std::string& w
                    "add --each-line for one job for each line of the input, - for one job from "
                    "the input, or '{}' for one job with default fields"};
   }
-  return {};
+  return check_input_options(command.input);
 }
 
 void note_timeout_flag(const SubmitCommand& command, Output& output) {
@@ -245,11 +247,11 @@ Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool,
                              const Context& context) {
   const std::string source = command.payload.value_or("-");
   if (command.each_line && source == "-") {
-    return read_job_lines(context.input, source, pool, taker, context);
+    return read_job_lines(context.input, command, pool, taker, context);
   }
   if (command.each_line && source.starts_with('@')) {
     if (std::ifstream file{source.substr(1), std::ios::binary}; file.is_open()) {
-      return read_job_lines(file, source, pool, taker, context);
+      return read_job_lines(file, command, pool, taker, context);
     }
   }
   const auto text = read_payload(command.payload, context.input);
@@ -258,7 +260,7 @@ Checked<void> read_job_input(const SubmitCommand& command, const Receiver& pool,
   }
   if (command.each_line) {
     std::istringstream given{*text};
-    return read_job_lines(given, source, pool, taker, context);
+    return read_job_lines(given, command, pool, taker, context);
   }
   auto body = encode_job(pool, parse_payload(*text, "the payload", pool.fits));
   if (!body.ok() && has_json_lines(*text)) {

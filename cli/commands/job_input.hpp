@@ -16,6 +16,8 @@ class JobTaker {
   [[nodiscard]] virtual Checked<void> add(base::Bytes body) = 0;
   /// The input is a pipe, and has nothing more for now.
   [[nodiscard]] virtual Checked<void> flush() { return {}; }
+  /// Whether jobs begin before the input has ended.
+  [[nodiscard]] virtual bool streams() const { return false; }
 };
 
 /// A first part without messages. Its retention is `retention` unless the command has one.

@@ -61,6 +61,7 @@ class LetterWriter {
   InputTerms terms_of_lines() {
     const std::string source = command_.payload.value_or("-");
     InputTerms terms = input_terms(known_receiver(), source, context_.output);
+    terms.options = command_.input;
     terms.key = command_.name_from;
     terms.takes_any_json = terms.key.empty() && !known_receiver().is_described;
     terms.fields_for = [this](const std::string& key) -> Checked<KnownFields> {
@@ -299,6 +300,9 @@ Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::ist
     return Problem{ExitCode::input_file, "cannot read line " + std::to_string(lines.lines_read() + 1),
                    std::strerror(errno), "give a file or a pipe with one JSON object on each line"};
   }
+  if (lines.is_empty()) {
+    context.output.note("warning: the input is empty, so nothing was sent");
+  }
   return failed == ExitCode::done || delivered == 0 ? failed : ExitCode::partly_done;
 }
 
@@ -307,6 +311,9 @@ Done deliver_lines(const MessageCommand& command, LetterWriter& writer, std::ist
 Done run_command(const MessageCommand& command, Context& context) {
   if (command.is_traced) {
     return ask_with_trace(command, context);
+  }
+  if (const auto checked = check_input_options(command.input); !checked.ok()) {
+    return checked.error();
   }
   const std::string source = command.payload.value_or("-");
   std::ifstream file;

@@ -76,6 +76,14 @@ Checked<Receiver> receiver_in(const control::KindRow& kind, const std::string& a
                   is_pool(kind)};
 }
 
+Checked<void> check_input_options(const InputOptions& options) {
+  if (!options.field.empty() && !options.is_list()) {
+    return Problem{ExitCode::usage, "--input-field needs --input-format lines or nul",
+                   "JSON and tables name their fields themselves", "add that, or leave it out"};
+  }
+  return {};
+}
+
 InputTerms input_terms(const Receiver& receiver, const std::string& source, Output& output) {
   InputTerms terms{.file = source.starts_with('@') ? source.substr(1) : "",
                    .fits = receiver.fits,

@@ -25,6 +25,8 @@ struct Receiver {
 /// Fails with unknown if the kind does not take the message.
 [[nodiscard]] Checked<Receiver> receiver_in(const control::KindRow& kind, const std::string& actor,
                                             const std::string& message);
+/// Fails with usage if the options contradict each other.
+[[nodiscard]] Checked<void> check_input_options(const InputOptions& options);
 /// For reading the payloads of --each-line from `source`, which is JSON, @FILE or -.
 [[nodiscard]] InputTerms input_terms(const Receiver& receiver, const std::string& source,
                                      Output& output);

@@ -48,6 +48,7 @@ class PartSender final : public JobTaker {
     }
     return send();
   }
+  [[nodiscard]] bool streams() const override { return true; }
   [[nodiscard]] Checked<void> close() {
     parts_.cut(true);
     return send();
@@ -211,6 +212,11 @@ Done run_command(const SubmitCommand& command, Context& context) {
   const bool runs_nothing = parts.was_over() || status.is_cancelled;
   if (!runs_nothing) {
     note_past_start(plan, context);
+  }
+  if (status.size == 0 && !status.is_cancelled) {
+    context.output.note(
+        "warning: the input is empty. A batch without jobs succeeds, and those behind it begin; "
+        "check the program that wrote the input");
   }
   if (command.waits) {
     context.output.note(sentence);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text/characters.hpp"
+#include "cli/payload/table_header.hpp"
 
 namespace troupe::cli {
 
@@ -11,156 +12,16 @@ namespace {
 
 using FormKind = InputForm::Kind;
 
-Cells cells_of_line(std::string_view line, char separator) {
-  const auto cells = RowSplitter{separator}.add(line);
-  return cells && cells->ok() ? **cells : Cells{std::string{line}};
-}
+constexpr std::size_t awaited_title_lines_max = 2;
 
-bool is_empty_row(std::string_view line) {
-  return line.find_first_not_of(" \t,;|\"") == std::string_view::npos;
-}
-
-/// Excel's line "sep=;". 0 for any other line.
-char declared_separator(std::string_view line) {
-  line.remove_prefix(line.starts_with('"') ? 1 : 0);
-  const bool is_declared = line.size() > 4 && folded_name(line.substr(0, 4)) == "sep=";
-  return is_declared && is_empty_row(line.substr(5)) ? line[4] : '\0';
-}
-
-bool is_named_as_table(const std::string& file) {
-  const std::string name = folded_name(file);
-  return name.ends_with(".csv") || name.ends_with(".tsv");
-}
-
-bool looks_like_field(const std::string& name) {
-  const auto is_letter = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' ||
-           static_cast<unsigned char>(c) >= 0x80;
-  };
-  return !name.empty() && is_letter(name[0]) && std::all_of(name.begin(), name.end(), [&](char c) {
-    return is_letter(c) || (c >= '0' && c <= '9');
-  });
-}
-
-/// How many cells speak for a header.
-std::size_t count_names(const Cells& cells, const InputTerms& terms) {
-  std::size_t count = 0;
-  bool has_type = false;
-  for (const std::string& cell : cells) {
-    const ColumnTitle title{cell};
-    const std::string name = folded_name(title.name);
-    const auto is_it = [&](const base::FieldSchema& field) {
-      return folded_name(field.name) == name;
-    };
-    const bool is_name = !terms.key.empty() ? name == folded_name(terms.key)
-                         : terms.fields
-                             ? std::any_of(terms.fields->begin(), terms.fields->end(), is_it)
-                             : looks_like_field(title.name);
-    count += is_name ? 1 : 0;
-    has_type = has_type || title.type.has_value();
-  }
-  if (terms.fields || !terms.key.empty()) {
-    return count;
-  }
-  // Without known fields, one word alone may as well be the first value of a list.
-  const bool is_header = count > 1 || has_type || is_named_as_table(terms.file);
-  return is_header && count == count_filled(cells) ? count : 0;
-}
-
-struct HeaderGuess {
-  std::size_t names = 0;
-  InputForm form{.kind = FormKind::table};
-
-  [[nodiscard]] bool is_whole() const { return names > 0 && names == count_filled(form.header); }
-};
-
-HeaderGuess guess_header(std::string_view line, char declared, const InputTerms& terms) {
-  HeaderGuess best;
-  // The first is RowSplitter::no_separator, so a header of one name leaves commas in its cells.
-  for (const char separator : declared != 0 ? std::string(1, declared) : "\n\t;,|") {
-    Cells cells = cells_of_line(line, separator);
-    if (const std::size_t names = count_names(cells, terms); names > best.names) {
-      best.names = names;
-      best.form.separator = separator;
-      best.form.header = std::move(cells);
-    }
-  }
-  const auto is_padded = [](const std::string& cell) { return without_blanks(cell) != cell; };
-  best.form.is_padded = std::any_of(best.form.header.begin(), best.form.header.end(), is_padded);
-  return best;
-}
-
-InputForm unreadable_form(std::size_t at, std::string what, std::string why, std::string todo) {
-  return {.kind = FormKind::unreadable,
-          .at = at,
-          .problem = {ExitCode::payload, std::move(what), std::move(why), std::move(todo)}};
-}
-
-/// Lines above the header are left out, so none of them may look like a row.
-InputForm with_title_checked(InputForm form, const std::vector<std::string>& head,
-                             const InputTerms& terms) {
-  const base::FieldSchema* field = terms.only_field();
-  // Among plain lines, each is a row, and one of them may happen to contain the field's name.
-  const bool may_be_plain = field != nullptr && !is_named_as_table(terms.file);
-  const std::size_t columns = may_be_plain ? 1 : count_filled(form.header);
-  bool is_apart = false;
-  for (std::size_t at = form.at; at-- > 0;) {
-    is_apart = is_apart || is_empty_row(head[at]);
-    if (is_empty_row(head[at]) || declared_separator(head[at]) != 0) {
-      continue;
-    }
-    form.has_title = true;
-    const bool is_no_value =
-        field != nullptr &&
-        !CellParser{';'}.parse(head[at], parse_type(field->type).value_or(TypeText{})).ok();
-    if (!is_apart && !is_no_value && !head[at].starts_with("#TYPE ") &&
-        count_filled(cells_of_line(head[at], form.separator)) >= columns) {
-      return unreadable_form(
-          at, "this line may be a title or a message",
-          "'" + base::abridged(head[form.at], 40) + "' below it looks like a header",
-          "put a header with the fields' names on the first line, or an empty line below a title");
-    }
-  }
-  return form;
-}
-
-std::optional<InputForm> find_table(const std::vector<std::string>& head, const InputTerms& terms,
-                                    bool is_last) {
-  char declared = 0;
-  std::optional<InputForm> faulty;
-  for (std::size_t at = 0; at < head.size(); ++at) {
-    if (const char separator = declared_separator(head[at]); separator != 0) {
-      declared = separator;
-      continue;
-    }
-    HeaderGuess guess = guess_header(head[at], declared, terms);
-    guess.form.at = at;
-    if (guess.names == 0) {
-      // JSON lines go on after a bad first line.
-      if (!faulty && is_json_object(head[at])) {
-        return InputForm{};
-      }
-    } else if (guess.is_whole() || !terms.key.empty() ||
-               (terms.fields && guess.names >= terms.fields->size())) {
-      // A title may be the name of a field too. The header below it then has more names.
-      const bool is_one_of_several =
-          guess.names == 1 && terms.only_field() == nullptr && terms.key.empty();
-      const auto is_wider = [&](const std::string& line) {
-        const HeaderGuess below = guess_header(line, declared, terms);
-        return below.is_whole() && below.names > 1;
-      };
-      if (is_one_of_several &&
-          std::any_of(head.begin() + static_cast<std::ptrdiff_t>(at), head.end(), is_wider)) {
-        continue;
-      }
-      InputForm form = with_title_checked(std::move(guess.form), head, terms);
-      return form.kind == FormKind::unreadable && faulty ? faulty : form;
-    } else if (!faulty) {
-      faulty = std::move(guess.form);
-    }
-  }
-  // The unknown columns of this header will be named.
-  return is_last ? faulty : std::nullopt;
+/// Several words that begin with a capital or a mark, and are neither a path nor a file's name.
+bool looks_like_title(std::string_view line) {
+  line = without_blanks(line);
+  const std::size_t dot = line.rfind('.');
+  const bool has_extension = dot != std::string_view::npos && dot + 1 < line.size() &&
+                             line.size() - dot <= 5 && line[dot + 1] >= 'A';
+  return line.find(' ') < line.find('/') && !has_extension &&
+         ((line[0] >= 'A' && line[0] <= 'Z') || line[0] == '#' || line[0] == '"');
 }
 
 bool begins_array(std::string_view line) {
@@ -170,14 +31,9 @@ bool begins_array(std::string_view line) {
                                    rest.ends_with(',') || parse_json(line).ok());
 }
 
-}  // namespace
-
-bool is_json_object(std::string_view line) {
-  return without_blanks(line).starts_with('{') && parse_json(line).ok();
-}
-
-std::optional<InputForm> find_input_form(const std::vector<std::string>& head,
-                                         const InputTerms& terms, bool is_last) {
+/// Empty if only a second line can tell.
+std::optional<InputForm> form_of_json(const std::vector<std::string>& head, const InputTerms& terms,
+                                      bool is_last) {
   const std::string_view first = without_blanks(head.front());
   if (first == "{") {
     if (head.size() == 1 && !is_last) {
@@ -186,36 +42,120 @@ std::optional<InputForm> find_input_form(const std::vector<std::string>& head,
     const bool is_bad_line = head.size() == 1 || is_json_object(head[1]);
     return InputForm{.kind = is_bad_line ? FormKind::json_lines : FormKind::json_values};
   }
-  if (first.empty() || first.starts_with('{') || (terms.takes_any_json && parse_json(first).ok())) {
-    return InputForm{};
+  const bool is_array = first.starts_with('[') && !(terms.takes_any_json && parse_json(first).ok());
+  return InputForm{.kind = is_array ? FormKind::json_values : FormKind::json_lines};
+}
+
+InputForm form_of_list(const InputTerms& terms) {
+  std::string field = terms.options.field;
+  if (field.empty()) {
+    field = terms.only_field() != nullptr ? terms.only_field()->name : terms.key;
   }
-  if (begins_array(first)) {
-    return InputForm{.kind = FormKind::json_values};
+  if (ColumnTitle{field}.name.empty()) {
+    return InputForm::unreadable(
+        0, "nothing says which field this fills",
+        terms.fields ? terms.fits : "the cluster does not know the fields of this message",
+        "name it, as in --input-field file, or --input-field number:int");
   }
-  if (auto table = find_table(head, terms, is_last)) {
-    return table;
-  }
-  // A file that is named as a table has a header. If that is misspelt, it must not become a job.
-  if (terms.only_field() != nullptr && !is_named_as_table(terms.file)) {
-    return InputForm{.kind = FormKind::plain_lines};
-  }
-  if (!is_last) {
-    return std::nullopt;
-  }
-  const std::string what = "'" + base::abridged(first, 40) + "' is neither JSON nor a header";
+  return {.kind = FormKind::plain_lines,
+          .header = {ColumnTitle{field}.type ? field : field + ":string"}};
+}
+
+InputForm form_without_header(std::string_view first, const InputTerms& terms) {
+  const std::string what =
+      "'" + base::abridged(first, 40) +
+      (terms.options.format == InputFormat::detected ? "' is neither JSON nor a header"
+                                                     : "' is no header");
   if (!terms.key.empty()) {
-    return unreadable_form(0, what, "none of the first 32 lines has the column '" + terms.key + "'",
-                           "begin with a line that names the columns");
+    return InputForm::unreadable(0, what,
+                                 "none of the first 32 lines has the column '" + terms.key + "'",
+                                 "begin with a line that names the columns");
   }
   if (terms.fields) {
-    return unreadable_form(
+    return InputForm::unreadable(
         0, what, "none of the first 32 lines names a field; " + terms.fits,
         "begin with a line of the fields' names, with commas, semicolons or tabs "
         "between them, or write one JSON object on each line");
   }
-  return unreadable_form(0, what, "the cluster does not know the fields of this message",
-                         "begin with a line of the fields' names, such as file,width:int, or "
-                         "file:string for one column");
+  return InputForm::unreadable(
+      0, what, "the cluster does not know the fields of this message",
+      "begin with a line of the fields' names, such as file,width:int, or "
+      "file:string for one column. If this line is a header, add --input-format csv; for a list, "
+      "add --input-format lines --input-field NAME");
+}
+
+}  // namespace
+
+InputForm InputForm::unreadable(std::size_t line, std::string what, std::string why,
+                                std::string todo) {
+  return {.kind = Kind::unreadable,
+          .at = line,
+          .problem = {ExitCode::payload, std::move(what), std::move(why), std::move(todo)}};
+}
+
+bool is_json_object(std::string_view line) {
+  return without_blanks(line).starts_with('{') && parse_json(line).ok();
+}
+
+std::optional<InputForm> find_input_form(const std::vector<std::string>& head,
+                                         const InputTerms& terms, bool is_last) {
+  if (terms.options.is_list()) {
+    return form_of_list(terms);
+  }
+  const std::string_view first = without_blanks(head.front());
+  const InputFormat format = terms.options.format;
+  if (format == InputFormat::json ||
+      (format == InputFormat::detected &&
+       (first.empty() || first.starts_with('{') || begins_array(first) ||
+        (terms.takes_any_json && parse_json(first).ok())))) {
+    return form_of_json(head, terms, is_last);
+  }
+  if (auto table = find_table(head, terms, is_last)) {
+    return table;
+  }
+  // A table has a header. If that is misspelt, it must not become a job.
+  if (terms.only_field() != nullptr && !is_declared_table(head, terms)) {
+    InputForm list = form_of_list(terms);
+    list.is_provisional = true;
+    return list;
+  }
+  return is_last ? std::optional{form_without_header(first, terms)} : std::nullopt;
+}
+
+bool needs_lookahead(const InputForm& form, const std::vector<std::string>& head,
+                     const InputTerms& terms) {
+  const bool is_table = form.kind == FormKind::table;
+  const auto rows =
+      head.begin() + static_cast<std::ptrdiff_t>(is_table ? form.at + form.header_lines : 0);
+  // Before a table's first row, no message has to wait.
+  if (terms.lookahead == InputTerms::Lookahead::whole ||
+      (is_table && std::all_of(rows, head.end(), is_empty_row))) {
+    return true;
+  }
+  if (terms.lookahead == InputTerms::Lookahead::none || count_filled(form.header) > 1) {
+    return false;
+  }
+  const auto may_be_title = [&](const std::string& line) {
+    return is_empty_row(line) || looks_like_title(line) || is_no_value(line, terms);
+  };
+  const auto empty =
+      static_cast<std::size_t>(std::count_if(head.begin(), head.end(), is_empty_row));
+  return head.size() - empty <= awaited_title_lines_max &&
+         std::all_of(head.begin(), head.end(), may_be_title);
+}
+
+bool may_be_table(std::string_view first, std::string_view second, const std::string& field) {
+  const auto has = [](std::string_view line, const char* marks) {
+    return line.find_first_of(marks) != std::string_view::npos;
+  };
+  const auto has_cells = [&](std::string_view line) {
+    return has(line, ",;|\t") || line.starts_with('"');
+  };
+  // Names of columns rarely have the marks of paths, addresses and numbers.
+  const char* const marks = "./@0123456789";
+  return has_cells(first) || has_cells(second) ||
+         (!has(first, marks) &&
+          (has(second, marks) || folded_name(first).starts_with(folded_name(field))));
 }
 
 }  // namespace troupe::cli

@@ -7,12 +7,20 @@
 #include <string>
 #include <vector>
 
+#include "cli/payload/input_options.hpp"
 #include "cli/payload/table_columns.hpp"
 
 namespace troupe::cli {
 
 /// What a command knows about its input and the receiver before it reads.
 struct InputTerms {
+  /// How long the first lines of a pipe may wait for further ones that could change their meaning.
+  enum class Lookahead : std::uint8_t {
+    none,    ///< the writer may wait for the reply to each line
+    titles,  ///< only lines that look like a title wait
+    whole,   ///< nothing happens before the end of the input anyway
+  };
+
   std::string file{};  ///< empty for standard input
   KnownFields fields{};
   std::string fits{};           ///< describes the message, for problems
@@ -22,6 +30,8 @@ struct InputTerms {
   std::function<Checked<KnownFields>(const std::string& key)> fields_for{};
   /// Gets what was assumed about the input. May be empty.
   std::function<void(const std::string&)> note{};
+  InputOptions options{};
+  Lookahead lookahead = Lookahead::none;
 
   /// Null unless the message has exactly one field.
   [[nodiscard]] const base::FieldSchema* only_field() const {
@@ -42,13 +52,25 @@ struct InputForm {
   bool has_title = false;
   Cells header{};
   Problem problem{};
+  std::size_t header_lines = 1;  ///< a name between quotes may contain line ends
+  bool is_provisional = false;   ///< a further line of the head may show another form
+
+  [[nodiscard]] static InputForm unreadable(std::size_t line, std::string what, std::string why,
+                                            std::string todo);
 };
 
 /// Decides by the first lines of an input, of which the first is not blank. Empty if only more
-/// lines can tell, which never happens with `is_last`. Plain lines are the answer until a further
-/// line shows a header.
+/// lines can tell, which never happens with `is_last`.
 [[nodiscard]] std::optional<InputForm> find_input_form(const std::vector<std::string>& head,
                                                        const InputTerms& terms, bool is_last);
+
+/// Whether a reader should wait for a further line before it acts on this provisional form.
+[[nodiscard]] bool needs_lookahead(const InputForm& form, const std::vector<std::string>& head,
+                                   const InputTerms& terms);
+
+/// Whether the first two of some plain lines may as well be a table whose header names no field.
+[[nodiscard]] bool may_be_table(std::string_view first, std::string_view second,
+                                const std::string& field);
 
 /// Whether a line is a whole JSON object.
 [[nodiscard]] bool is_json_object(std::string_view line);

@@ -15,6 +15,7 @@ namespace troupe::cli {
 class LineReader {
  public:
   enum class Wait : bool { no, yes };
+  enum class End : bool { line, nul };  ///< with `nul`, only a zero byte ends a line
   /// The largest value of a store, 16 MiB, takes less as JSON.
   static constexpr std::size_t line_bytes_max = std::size_t{128} << 20U;
 
@@ -23,8 +24,9 @@ class LineReader {
     bool is_endless = false;  ///< longer than line_bytes_max; nothing more is read
   };
 
-  explicit LineReader(std::istream& input, std::size_t kept_bytes_max = line_bytes_max)
-      : input_(input), kept_bytes_max_(kept_bytes_max) {}
+  explicit LineReader(std::istream& input, std::size_t kept_bytes_max = line_bytes_max,
+                      End end = End::line)
+      : input_(input), kept_bytes_max_(kept_bytes_max), end_(end) {}
 
   /// Empty at the end of the input, and with Wait::no if no whole line has arrived yet.
   [[nodiscard]] std::optional<Line> next(Wait wait) {
@@ -37,8 +39,8 @@ class LineReader {
         continue;
       }
       std::string_view part = std::string_view{chunk_}.substr(taken_);
-      part = part.substr(0, part.find('\n'));
-      part = part.substr(0, part.find('\r'));
+      part = part.substr(0, part.find(end_ == End::nul ? '\0' : '\n'));
+      part = end_ == End::nul ? part : part.substr(0, part.find('\r'));
       line_ += part.substr(0, kept_bytes_max_ - line_.size());
       bytes_ += part.size();
       taken_ += part.size();
@@ -71,6 +73,7 @@ class LineReader {
 
   std::istream& input_;
   const std::size_t kept_bytes_max_;
+  const End end_;
   std::string chunk_;
   std::size_t taken_ = 0;  ///< of `chunk_`
   std::string line_;

@@ -6,13 +6,16 @@
 
 namespace troupe::cli {
 
-PayloadLines::PayloadLines(std::istream& input)
-    : input_(input), buffer_(input), lines_(decoded_, payload_bytes_max + 1) {}
+PayloadLines::PayloadLines(std::istream& input, LineReader::End end)
+    : input_(input),
+      buffer_(input),
+      source_(end == LineReader::End::nul ? input_ : decoded_),
+      lines_(source_, payload_bytes_max + 1, end) {}
 
 std::optional<Checked<std::string>> PayloadLines::next(Wait wait) {
   auto read = lines_.next(wait);
   // A line that an error of the input has cut short must not become a message.
-  if (!read || (decoded_.eof() && input_.bad())) {
+  if (!read || (source_.eof() && input_.bad())) {
     return std::nullopt;
   }
   ++number_;

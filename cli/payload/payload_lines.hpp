@@ -16,18 +16,23 @@ class PayloadLines {
  public:
   using Wait = LineReader::Wait;
 
-  explicit PayloadLines(std::istream& input);
+  /// Entries that end in a zero byte are not decoded.
+  explicit PayloadLines(std::istream& input, LineReader::End end = LineReader::End::line);
 
   /// The next line, or the problem that it is too long. Empty at the end of the input, and with
   /// Wait::no if no whole line has arrived yet.
   [[nodiscard]] std::optional<Checked<std::string>> next(Wait wait);
   /// Of the last line, from 1.
   [[nodiscard]] std::size_t number() const { return number_; }
+  /// Whether the end of the input has ended the last line.
+  [[nodiscard]] bool is_at_end() const { return source_.eof(); }
+  [[nodiscard]] bool has_guessed_utf16() const { return buffer_.has_guessed_utf16(); }
 
  private:
   std::istream& input_;
   Utf8Buffer buffer_;
   std::istream decoded_{&buffer_};
+  std::istream& source_;  ///< one of the two streams above
   LineReader lines_;
   std::size_t number_ = 0;
 };

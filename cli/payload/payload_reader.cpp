@@ -7,6 +7,7 @@
 
 #include "base/text/characters.hpp"
 #include "cli/payload/payload_source.hpp"
+#include "cli/payload/table_header.hpp"
 
 namespace troupe::cli {
 
@@ -23,10 +24,20 @@ bool is_blank_line(std::string_view line) {
 
 PayloadReader::PayloadReader(std::istream& input, InputTerms terms)
     : terms_(std::move(terms)),
-      wait_for_head_(input.tellg() == std::istream::pos_type{-1} ? Wait::no : Wait::yes),
-      lines_(input) {}
+      lines_(input, terms_.options.format == InputFormat::nul ? LineReader::End::nul
+                                                              : LineReader::End::line) {
+  if (input.tellg() != std::istream::pos_type{-1}) {
+    terms_.lookahead = InputTerms::Lookahead::whole;  // a file makes nobody wait
+  }
+}
 
 std::optional<Checked<Value>> PayloadReader::next(Wait wait) {
+  Next payload = read(wait);
+  count_ += payload ? 1 : 0;
+  return payload;
+}
+
+PayloadReader::Next PayloadReader::read(Wait wait) {
   if (!kind_ && !is_over_ && wait == Wait::yes) {
     find_form();
     if (kind_ == InputForm::Kind::unreadable) {
@@ -47,6 +58,11 @@ std::optional<Checked<Value>> PayloadReader::next(Wait wait) {
     std::optional<Line> line;
     if (head_.empty()) {
       line = read_line(wait);
+      if (line && form_.is_provisional) {
+        if (auto problem = check_form(*line)) {
+          return stop(std::move(*problem));
+        }
+      }
     } else {
       line = std::move(head_.front());
       head_.pop_front();
@@ -76,42 +92,68 @@ std::optional<PayloadReader::Line> PayloadReader::read_line(Wait wait) {
 }
 
 void PayloadReader::find_form() {
-  std::vector<std::string> texts;
   std::optional<InputForm> form;
-  for (bool is_last = false; !is_last;) {
-    // Lines that have arrived may still show a header below a title, or a wider header.
-    const bool may_change =
-        form && (form->kind == InputForm::Kind::plain_lines ||
-                 (form->kind == InputForm::Kind::table && count_filled(form->header) == 1));
-    if (form && !may_change) {
+  while (!form || form->is_provisional) {
+    auto line = read_line(Wait::no);
+    if (!line && form && !needs_lookahead(*form, head_texts_, terms_)) {
       break;
     }
-    auto line = read_line(form ? wait_for_head_ : Wait::yes);
-    if (line && texts.empty() && line->text.ok() && is_blank_line(*line->text)) {
-      continue;
-    }
-    if (line) {
-      texts.emplace_back(line->text.ok() ? base::without_bom(*line->text) : std::string_view{});
-      head_.push_back(std::move(*line));
-    }
-    if (texts.empty()) {
+    line = line ? std::move(line) : read_line(Wait::yes);
+    if (head_.empty() && !line) {
       is_over_ = true;
       return;
     }
-    is_last = !line || texts.size() == InputForm::head_lines_max ||
-              texts.back().size() > head_line_bytes_max;
-    if (const auto text = TextEncoding{}.decode(texts.back()); text.ok()) {
-      texts.back() = *text;
-    } else if (texts.size() == 1 && !without_blanks(texts[0]).starts_with('{')) {
-      form = InputForm{};  // the problem of a binary file is clearer than that of its header
-      form->kind = InputForm::Kind::unreadable;
-      form->problem = text.error();
-      break;
+    if (head_.empty() && line && line->text.ok() && is_blank_line(*line->text) &&
+        terms_.options.format != InputFormat::nul) {
+      continue;
     }
-    form = find_input_form(texts, terms_, is_last);
+    form = form_with(line);
+    if (line) {
+      head_.push_back(std::move(*line));
+    }
   }
   form_ = std::move(form).value_or(InputForm{});
   begin_form();
+}
+
+/// The form after one more line of the head, or after the end of the input.
+std::optional<InputForm> PayloadReader::form_with(const std::optional<Line>& line) {
+  if (line) {
+    std::string& text = head_texts_.emplace_back(line->text.ok() ? base::without_bom(*line->text)
+                                                                 : std::string_view{});
+    if (auto decoded = TextEncoding{}.decode(text); decoded.ok()) {
+      text = std::move(*decoded);
+    } else if (head_texts_.size() == 1 && !without_blanks(text).starts_with('{') &&
+               !terms_.options.is_list()) {
+      // The problem of a binary file is clearer than that of its header.
+      return InputForm{.kind = InputForm::Kind::unreadable, .problem = decoded.error()};
+    }
+  }
+  const bool is_long = head_texts_.back().size() > head_line_bytes_max;
+  const bool is_last = !line || head_texts_.size() == InputForm::head_lines_max || is_long;
+  auto form = find_input_form(head_texts_, terms_, is_last);
+  if (form && is_last) {
+    form->is_provisional = false;
+  }
+  if (is_long) {
+    head_texts_.back() = head_texts_.back().substr(0, head_line_bytes_max);
+  }
+  return form;
+}
+
+/// For a line of the head that has arrived after the first payloads have left.
+std::optional<Problem> PayloadReader::check_form(const Line& line) {
+  const std::optional<InputForm> form = form_with(line);
+  if (form && form->kind == form_.kind && form->at == form_.at && form->header == form_.header) {
+    form_.is_provisional = form->is_provisional;
+    return std::nullopt;
+  }
+  number_ = line.number;
+  return Problem{
+      ExitCode::payload, "this line changes the meaning of those above, so the rest is not read",
+      "it looks like a header or like JSON, but came after they were taken for messages",
+      kind_ == InputForm::Kind::table ? "remove the title, or save the input to a file first"
+                                      : "name the form, as in --input-format lines or csv"};
 }
 
 void PayloadReader::begin_form() {
@@ -119,17 +161,22 @@ void PayloadReader::begin_form() {
   number_ = header_number_ = head_[form_.at].number;
   rows_ = RowSplitter{form_.separator, form_.is_padded};
   cells_ = CellParser{form_.separator};
-  if (const auto* field = terms_.only_field();
-      field != nullptr && kind_ == InputForm::Kind::plain_lines) {
-    form_.header = {field->name};
+  // Any bytes make plain lines, so nothing else would show that this guess was wrong.
+  if (kind_ == InputForm::Kind::plain_lines && lines_.has_guessed_utf16()) {
+    note(
+        "this has zero bytes, so the input is read as UTF-16. If they end names, add "
+        "--input-format nul");
   }
   if (kind_ != InputForm::Kind::table) {
     return;
   }
   if (form_.has_title) {
     note("this is the header; the lines above it are left out as a title");
+  } else if (terms_.only_field() != nullptr && form_.header.size() == 1 &&
+             !ColumnTitle{form_.header.front()}.type && !is_declared_table(head_texts_, terms_)) {
+    note("this is read as a header. If it is a value, add --input-format lines");
   }
-  for (std::size_t at = 0; at <= form_.at; ++at) {
+  for (std::size_t at = 0; at < form_.at + form_.header_lines; ++at) {
     // A byte order mark up here says that the rows are in UTF-8.
     if (const auto& text = head_.front().text; text.ok() && base::without_bom(*text) != *text) {
       (void)encoding_.decode(*text);
@@ -140,11 +187,22 @@ void PayloadReader::begin_form() {
 
 PayloadReader::Next PayloadReader::take(Line line) {
   number_ = rows_.is_in_quotes() ? number_ : line.number;
+  if (terms_.options.format == InputFormat::nul && line.text.ok()) {
+    return take_name(*line.text);
+  }
   if (line.text.ok() && !rows_.is_in_quotes() && is_blank_line(*line.text)) {
     return std::nullopt;
   }
   if (kind_ == InputForm::Kind::json_lines) {
-    return line.text.ok() ? parse_payload_line(*line.text, terms_.fits) : line.text.error();
+    auto payload = line.text.ok() ? parse_payload_line(*line.text, terms_.fits) : line.text.error();
+    // The name of a file may begin with a brace too.
+    if (!payload.ok() && count_ == 0 && line.text.ok() && terms_.only_field() != nullptr &&
+        terms_.options.format == InputFormat::detected) {
+      Problem problem = payload.error();
+      problem.todo += ", or add --input-format lines for a plain list";
+      return problem;
+    }
+    return payload;
   }
   const bool was_windows = encoding_.is_windows();
   auto text = line.text.ok() ? encoding_.decode(*line.text) : line.text.error();
@@ -154,6 +212,12 @@ PayloadReader::Next PayloadReader::take(Line line) {
     return stop(std::move(problem));
   }
   if (encoding_.is_windows() && !was_windows) {
+    // A file whose name was recoded would not be found.
+    if (terms_.options.is_list()) {
+      return stop({ExitCode::payload, "the line is not in UTF-8, so the rest is not read",
+                   "--input-format lines guesses no encoding",
+                   "convert a text with iconv; for names of files, use --input-format nul"});
+    }
     note("this is not UTF-8, so the input is read as Windows-1252");
   }
   if (kind_ == InputForm::Kind::json_values) {
@@ -163,12 +227,41 @@ PayloadReader::Next PayloadReader::take(Line line) {
   if (kind_ == InputForm::Kind::table) {
     return take_row(*text);
   }
+  return terms_.options.is_list() ? payload_of_row({*text}) : take_plain(*text);
+}
+
+PayloadReader::Next PayloadReader::take_name(const std::string& name) {
+  if (lines_.is_at_end() && name.find('\n') != std::string::npos) {
+    return stop({ExitCode::payload, "this entry has line ends, but no zero byte at its end",
+                 "the input seems to be a list of lines",
+                 "use find -print0, or --input-format lines"});
+  }
+  return name.empty() ? Next{} : payload_of_row({name});
+}
+
+PayloadReader::Next PayloadReader::take_plain(const std::string& line) {
   // A JSON object on a line is a message wherever it stands.
-  return is_json_object(*text) ? parse_payload_line(*text, terms_.fits) : payload_of_row({*text});
+  if (is_json_object(line)) {
+    if (!std::exchange(has_noted_doubt_, true)) {
+      note("this is read as JSON. If it is a value like those above, add --input-format lines");
+    }
+    return parse_payload_line(line, terms_.fits);
+  }
+  auto payload = payload_of_row({line});
+  if (count_ < 2 && payload.ok() && !has_noted_doubt_) {
+    const std::string field = ColumnTitle{form_.header.front()}.name;
+    has_noted_doubt_ = may_be_table(head_texts_.front(), line, field);
+    if (has_noted_doubt_) {
+      note("no header names '" + field + "', so each whole line is a value of it, also '" +
+           base::abridged(head_texts_.front(), 40) +
+           "'. --input-format lines or csv names the form");
+    }
+  }
+  return payload;
 }
 
 PayloadReader::Next PayloadReader::take_row(const std::string& line) {
-  const auto row = rows_.add(line);
+  auto row = rows_.add(line);
   if (!row) {
     return std::nullopt;
   }
@@ -179,7 +272,21 @@ PayloadReader::Next PayloadReader::take_row(const std::string& line) {
   if (count_filled(**row) == 0 || (count_filled(form_.header) > 1 && **row == form_.header)) {
     return std::nullopt;
   }
-  return payload_of_row(**row);
+  Cells& cells = **row;
+  // R's write.table() numbers the rows, and gives that column no cell in the header.
+  has_row_numbers_ = count_ > 0
+                         ? has_row_numbers_
+                         : line.starts_with(R"("1")") && cells.size() == form_.header.size() + 1 &&
+                               head_texts_[form_.at].starts_with('"') && !cells.back().empty();
+  const bool has_index = has_row_numbers_ || (without_blanks(form_.header.front()).empty() &&
+                                              !without_blanks(cells.front()).empty());
+  if (has_index && !std::exchange(has_noted_doubt_, true)) {
+    note("the first column has no name, and is left out as an index");
+  }
+  if (has_row_numbers_) {
+    cells.erase(cells.begin());
+  }
+  return payload_of_row(cells);
 }
 
 Checked<void> PayloadReader::bind_columns(const Cells& row) {

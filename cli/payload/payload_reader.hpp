@@ -5,6 +5,7 @@
 #include <iosfwd>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cli/payload/input_form.hpp"
 #include "cli/payload/json_splitter.hpp"
@@ -18,6 +19,9 @@ namespace troupe::cli {
 ///
 /// Not thread-safe. Holds the first lines until they show the form, and then one payload. It goes
 /// on after a problem, unless that leaves open where the next payload begins or what it means.
+///
+/// The pace of a pipe never changes the payloads of an input that is read without a problem. If
+/// payloads have left before a line shows another form, the reader stops with a problem.
 class PayloadReader {
  public:
   using Wait = LineReader::Wait;
@@ -29,6 +33,8 @@ class PayloadReader {
   /// Where the last payload or problem began, such as "a.csv, line 7".
   [[nodiscard]] std::string place() const;
   [[nodiscard]] std::size_t lines_read() const { return lines_.number(); }
+  /// Whether next() has given nothing so far.
+  [[nodiscard]] bool is_empty() const { return count_ == 0; }
 
  private:
   using Next = std::optional<Checked<Value>>;
@@ -37,10 +43,15 @@ class PayloadReader {
     Checked<std::string> text;
   };
 
+  Next read(Wait wait);
   std::optional<Line> read_line(Wait wait);
   void find_form();
+  std::optional<InputForm> form_with(const std::optional<Line>& line);
+  std::optional<Problem> check_form(const Line& line);
   void begin_form();
   Next take(Line line);
+  Next take_name(const std::string& name);
+  Next take_plain(const std::string& line);
   Next take_row(const std::string& line);
   Checked<void> bind_columns(const Cells& row);
   Checked<Value> payload_of_row(const Cells& row);
@@ -50,9 +61,9 @@ class PayloadReader {
   void note(const std::string& text) const;
 
   InputTerms terms_;
-  const Wait wait_for_head_;  ///< a pipe's plain lines must not wait for the next ones
   PayloadLines lines_;
-  std::deque<Line> head_;  ///< read, but not taken yet
+  std::deque<Line> head_;                ///< read, but not taken yet
+  std::vector<std::string> head_texts_;  ///< the lines that decide the form
   std::optional<InputForm::Kind> kind_;
   InputForm form_;
   TextEncoding encoding_;
@@ -62,6 +73,9 @@ class PayloadReader {
   std::optional<TableColumns> columns_;
   std::size_t header_number_ = 0;
   std::size_t number_ = 0;
+  std::size_t count_ = 0;         ///< of the payloads and problems so far
+  bool has_row_numbers_ = false;  ///< the header has no cell for them
+  bool has_noted_doubt_ = false;  ///< about the form of the rows
   bool is_over_ = false;
 };
 

@@ -4,6 +4,8 @@
 
 #include <sstream>
 
+#include "base/random.hpp"
+
 namespace troupe::cli {
 namespace {
 
@@ -14,14 +16,53 @@ InputTerms place_terms() {
   return terms_with({{"zip_code", "string"}, {"size", "float"}});
 }
 
+/// A pipe in which each byte arrives only when its reader waits.
+struct SlowestPipe final : std::streambuf {
+  explicit SlowestPipe(std::string all) : text(std::move(all)) {}
+  int_type underflow() override {
+    if (sent == text.size()) {
+      return traits_type::eof();
+    }
+    char* const next = &text[sent++];
+    setg(next, next, next + 1);
+    return traits_type::to_int_type(*next);
+  }
+  std::string text;
+  std::size_t sent = 0;
+};
+
 /// Each payload as JSON, each problem between <>, and each note between ().
-std::string read_payloads(const std::string& text, InputTerms terms) {
+std::string read_payloads(std::streambuf&& bytes, InputTerms terms) {
   std::string seen;
   terms.note = [&](const std::string& note) { seen += "(" + note + ")"; };
-  std::istringstream input{text};
+  terms.lookahead = InputTerms::Lookahead::titles;
+  std::istream input{&bytes};
   PayloadReader reader{input, std::move(terms)};
   while (const auto next = reader.next(PayloadReader::Wait::yes)) {
     seen += next->ok() ? to_json(**next) : "<" + reader.place() + ": " + next->error().what + ">";
+  }
+  return seen;
+}
+
+bool has_input_problem(const std::string& seen) {
+  return seen.find('<') != std::string::npos;
+}
+
+/// From a file. A slow pipe must give the same, or fail too.
+std::string read_payloads(const std::string& text, const InputTerms& terms) {
+  std::string seen = read_payloads(std::stringbuf{text}, terms);
+  const std::string piped = read_payloads(SlowestPipe{text}, terms);
+  if (!has_input_problem(seen) || !has_input_problem(piped)) {
+    EXPECT_EQ(piped, seen) << text;
+  }
+  return seen;
+}
+
+/// The same without the notes.
+std::string only_payloads(const std::string& text, const InputTerms& terms) {
+  std::string seen = read_payloads(text, terms);
+  for (std::size_t at = 0; (at = seen.find('(')) != std::string::npos;) {
+    seen.erase(at, seen.find(')', at) - at + 1);
   }
   return seen;
 }
@@ -73,8 +114,8 @@ TEST(PayloadReader, NamesTheFileTheLineAndTheCause) {
 
 TEST(PayloadReader, TakesPlainLinesForOneField) {
   InputTerms terms = terms_with({{"file", "string"}});
-  EXPECT_EQ(read_payloads("[1] a,b \n\n\"c\"\n", terms), R"({"file":"[1] a,b "}{"file":"\"c\""})");
-  EXPECT_EQ(read_payloads("File\na,b\nfile\n", terms), R"({"file":"a,b"}{"file":"file"})");
+  EXPECT_EQ(only_payloads("[1] a,b \n\n\"c\"\n", terms), R"({"file":"[1] a,b "}{"file":"\"c\""})");
+  EXPECT_EQ(only_payloads("File\na,b\nfile\n", terms), R"({"file":"a,b"}{"file":"file"})");
   EXPECT_EQ(read_payloads(R"(["a", "b"])", terms), R"({"file":"a"}{"file":"b"})");
   expect_read("a\nfile\nb\n", terms, "<line 1: this line may be a title or a message>");
   expect_read("a\nb,file\nc,d\n", terms, "<line 1: this line may be a title or a message>");
@@ -88,7 +129,88 @@ TEST(PayloadReader, GuessesNoTypesForUnknownFields) {
   expect_read("zip,n:int\n", {}, "as text: zip.");
   EXPECT_EQ(read_payloads("zip:string\n10115\n", {}), R"({"zip":"10115"})");
   expect_read("alice\nbob\n", {}, "neither JSON nor a header");
-  expect_read("First Name,City\nalice,paris\n", {}, "may be a title or a message");
+  expect_read("a.jpg,12\nb.jpg,13\n", {}, "neither JSON nor a header");
+  expect_read("a.jpg\nb, c.jpg\nd, e.jpg\n", {}, "neither JSON nor a header");
+  EXPECT_EQ(read_payloads("f:string\na,b\n", {}), R"({"f":"a,b"})");
+}
+
+TEST(PayloadReader, TakesAnyTextForTheNameOfAColumn) {
+  for (const auto& [text, payloads] : std::vector<std::pair<std::string, std::string>>{
+           {"First Name,City\n\nAda,Rome\n", R"({"First Name":"Ada","City":"Rome"})"},
+           {"e-mail,user.id:int,-\na,1,b\n", R"({"e-mail":"a","user.id":1,"-":"b"})"},
+           {"Name;Price, net, €\na;1\n", R"({"Name":"a","Price, net, €":"1"})"},
+           {"a,\"b\nc\"\n1,2\n", R"({"a":"1","b\nc":"2"})"},
+           {",a b\n0,x\n1,y\n", R"({"a b":"x"}{"a b":"y"})"},
+           {"\"\",\"a\"\n\"x\",\"y\"\n", R"({"a":"y"})"},
+           {"\"a\"\t\"b\"\n\"1\"\tx\ty\n", R"({"a":"x","b":"y"})"},
+           {"Export of March\n\na b,c\nx,y\n", R"({"a b":"x","c":"y"})"},
+           {"Sales, March 2027\n\na,b\nx,y\n", R"({"a":"x","b":"y"})"},
+           {"Exported:,2027-03-01\n\na,b\nx,y\n", R"({"a":"x","b":"y"})"}}) {
+    EXPECT_EQ(only_payloads(text, {}), payloads);
+    EXPECT_EQ(only_payloads(text, {.file = "a.csv"}), payloads);
+  }
+  const InputTerms csv{.options = {InputFormat::csv}};
+  EXPECT_EQ(only_payloads("{id},2027\na,1\n", csv), R"({"{id}":"a","2027":"1"})");
+  EXPECT_EQ(only_payloads("First Name\n\nAda\n", csv), R"({"First Name":"Ada"})");
+  expect_read(",zip_code,size\n0,a,1.5\n", place_terms(), R"(index){"zip_code":"a","size":1.5})");
+}
+
+TEST(PayloadReader, GuessesNothingAboutAFormThatIsNamed) {
+  using namespace std::string_literals;
+  const auto named = [](InputFormat format) {
+    InputTerms terms = terms_with({{"f", "string"}});
+    terms.options.format = format;
+    return terms;
+  };
+  EXPECT_EQ(read_payloads("{}\nf\r\n\na,b", named(InputFormat::lines)),
+            R"({"f":"{}"}{"f":"f"}{"f":"a,b"})");
+  EXPECT_EQ(read_payloads(" \0a\r\n\0\0f"s, named(InputFormat::nul)),
+            R"({"f":" "}{"f":"a\r\n"}{"f":"f"})");
+  EXPECT_EQ(read_payloads("f\n{}\n", named(InputFormat::csv)), R"({"f":"{}"})");
+  expect_read("a\nb\n", named(InputFormat::nul), "no zero byte at its end>");
+  expect_read("\xE9\n", named(InputFormat::lines), "<line 1: the line is not in UTF-8");
+  expect_read("name,size\na,1\n", named(InputFormat::csv), "is no header>");
+  expect_read("f\na\n", named(InputFormat::json), "<line 1: the payload is not JSON");
+  EXPECT_EQ(only_payloads("a,b,c\td\n1,2,3\t4\n", {.options = {InputFormat::tsv}}),
+            R"({"a,b,c":"1,2,3","d":"4"})");
+  EXPECT_EQ(read_payloads("7\n", {.options = {InputFormat::lines, "n:int"}}), R"({"n":7})");
+  expect_read("7\n", {.options = {InputFormat::lines}}, "which field this fills>");
+}
+
+TEST(PayloadReader, SaysHowItHasReadADoubtfulInput) {
+  using namespace std::string_literals;
+  const InputTerms terms = terms_with({{"file", "string"}});
+  for (const char* text :
+       {"filename,size\na,1\n", "path\na.jpg\n", "Filename\na\n", "\"a.jpg\"\n"}) {
+    expect_read(text, terms, "each whole line is a value");
+  }
+  expect_read("file\ngame\n", terms, "read as a header");
+  expect_read("a\0b\0"s, terms, "read as UTF-16");
+  expect_read(".\0./a.jpg\0"s, terms, "<line 1: the line is not text>");
+  EXPECT_EQ(read_payloads("a b.jpg\nc\n", terms), R"({"file":"a b.jpg"}{"file":"c"})");
+}
+
+TEST(PayloadReader, NeverSucceedsWithOtherPayloadsFromASlowPipe) {
+  const InputTerms one = terms_with({{"size", "string"}});
+  for (const std::string above : {"sep=;\n", "#TYPE A\n", "Export of March\nBy Ada\n\n"}) {
+    EXPECT_EQ(only_payloads(above + "size;b\nx;y\n", one), R"({"size":"x"})");
+  }
+  const std::vector<std::string> lines{"",      "sep=;",   "A title", "size", "zip_code,size",
+                                       "a b,c", "a;b c;d", "1,2",     "7",    "a.jpg",
+                                       "{}",    ",size",   "a,\"b",   "c\""};
+  base::Random random{1};
+  for (int round = 0; round < 1000; ++round) {
+    std::string text;
+    for (int count = 0; count <= round % 5; ++count) {
+      text += lines[random.next() % lines.size()] + "\n";
+    }
+    for (const InputTerms& terms :
+         {one, place_terms(), InputTerms{}, InputTerms{.file = "a.csv"}}) {
+      if (const auto piped = read_payloads(SlowestPipe{text}, terms); !has_input_problem(piped)) {
+        ASSERT_EQ(piped, read_payloads(std::stringbuf{text}, terms)) << text;
+      }
+    }
+  }
 }
 
 TEST(PayloadReader, KeepsTheMeaningOfJsonLines) {
@@ -131,6 +253,26 @@ TEST(PayloadReader, GivesAPayloadBeforeTheNextOneArrives) {
     EXPECT_EQ(to_json(first.value_or(Value{})), R"({"n":7})") << text;
     EXPECT_FALSE(reader.next(PayloadReader::Wait::no).has_value());
   }
+}
+
+TEST(PayloadReader, HoldsBackNoLineButTheTitleOfJobs) {
+  using namespace std::string_literals;
+  const auto streams = [](const std::string& text, const InputTerms& terms) {
+    OpenPipe pipe{text};
+    std::istream input{&pipe};
+    return PayloadReader{input, terms}.next(PayloadReader::Wait::yes).value_or(Problem{}).ok();
+  };
+  InputTerms terms = terms_with({{"f", "string"}});
+  EXPECT_TRUE(streams("Good morning\n", terms));
+  terms.lookahead = InputTerms::Lookahead::titles;
+  for (const char* text : {"Ada\n", "a b\n", "My Song.mp3\n", "a,b\n", "A b\nC d\nE f\n"}) {
+    EXPECT_TRUE(streams(text, terms));
+  }
+  EXPECT_TRUE(streams("First Name,Age\nAda L,36\n", {.lookahead = terms.lookahead}));
+  terms.options.format = InputFormat::lines;
+  EXPECT_TRUE(streams("Good morning\n", terms));
+  terms.options.format = InputFormat::nul;
+  EXPECT_TRUE(streams("a\0"s, terms));
 }
 
 }  // namespace

@@ -67,11 +67,13 @@ Checked<TableColumns> TableColumns::bind(const Cells& header, const KnownFields&
     const ColumnTitle title{cell};
     Column& column = table.columns_.emplace_back(Column{title.name, title.type.value_or(text)});
     if (title.name.empty()) {
+      // pandas and R write the numbers or names of the rows first, under no name.
+      table.index_columns_ += table.columns_.size() == table.index_columns_ + 1 ? 1 : 0;
       continue;
     }
     if (const auto* field = fields ? field_of_column(title.name, *fields) : nullptr) {
       column = {field->name, parse_type(field->type).value_or(text)};
-    } else if (folded_name(title.name) == folded_name(key)) {
+    } else if (!key.empty() && folded_name(title.name) == folded_name(key)) {
       column.field = key;
     } else if (fields) {
       unknown = unknown ? unknown : unknown_column(title.name, *fields);
@@ -107,7 +109,7 @@ Checked<Value> TableColumns::payload_of(const Cells& row, CellParser& parser) co
                    "give it a cell for each column, also an empty one, or remove it"};
   }
   Value::Object payload;
-  for (std::size_t at = 0; at < row.size(); ++at) {
+  for (std::size_t at = index_columns_; at < row.size(); ++at) {
     const bool is_empty = without_blanks(row[at]).empty();
     if (at >= columns_.size() || columns_[at].field.empty()) {
       if (is_empty) {

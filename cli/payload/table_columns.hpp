@@ -47,6 +47,7 @@ class TableColumns {
   std::vector<Column> columns_;  ///< up to the last one with a title
   std::string untyped_names_;
   std::string unused_names_;
+  std::size_t index_columns_ = 0;  ///< before the first name; they are left out
 };
 
 }  // namespace troupe::cli

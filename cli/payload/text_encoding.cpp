@@ -50,7 +50,7 @@ Checked<std::string> TextEncoding::decode(std::string_view line) {
   if (line.find('\0') != std::string_view::npos || line.starts_with("PK\x03\x04")) {
     return Problem{ExitCode::payload, "the line is not text",
                    "it has a zero byte or a broken character",
-                   "save a workbook as CSV in UTF-8, and use find without -print0"};
+                   "for find -print0, add --input-format nul; save a workbook as CSV in UTF-8"};
   }
   if (std::all_of(line.begin(), line.end(), is_ascii_byte)) {
     return std::string{line};

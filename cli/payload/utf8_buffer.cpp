@@ -33,14 +33,25 @@ void Utf8Buffer::read_arrived() {
   raw_.resize(size + static_cast<std::size_t>(source_.readsome(&raw_[size], chunk_bytes)));
 }
 
+void Utf8Buffer::find_encoding(bool is_last) {
+  // Without a byte order mark, a first character from ASCII tells the order.
+  const bool seems_little = raw_[0] != 0 && raw_[1] == 0;
+  const bool seems_big = raw_[0] == 0 && raw_[1] != 0;
+  if (seems_little && raw_.size() < 4 && !is_last) {
+    return;
+  }
+  // `find . -print0` begins with the folder, a zero byte, and a path in that folder.
+  const bool is_of_find = seems_little && raw_.size() >= 4 && raw_[2] == raw_[0] &&
+                          (raw_[3] == '/' || (raw_[0] == '/' && raw_[3] != 0));
+  has_guessed_utf16_ = (seems_little && !is_of_find) || seems_big;
+  encoding_ = raw_.starts_with("\xFE\xFF") || seems_big            ? Encoding::big_endian
+              : raw_.starts_with("\xFF\xFE") || has_guessed_utf16_ ? Encoding::little_endian
+                                                                   : Encoding::bytes;
+}
+
 void Utf8Buffer::decode(bool is_last) {
   if (encoding_ == Encoding::unknown && raw_.size() >= 2) {
-    // Without a byte order mark, a first character from ASCII tells the order.
-    const bool is_little = raw_.starts_with("\xFF\xFE") || (raw_[0] != 0 && raw_[1] == 0);
-    const bool is_big = raw_.starts_with("\xFE\xFF") || (raw_[0] == 0 && raw_[1] != 0);
-    encoding_ = is_little ? Encoding::little_endian
-                : is_big  ? Encoding::big_endian
-                          : Encoding::bytes;
+    find_encoding(is_last);
   }
   decoded_.clear();
   if (encoding_ == Encoding::little_endian || encoding_ == Encoding::big_endian) {

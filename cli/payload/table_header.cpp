@@ -1,0 +1,303 @@
+#include "cli/payload/table_header.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/text/characters.hpp"
+
+namespace troupe::cli {
+
+namespace {
+
+Cells cells_of_line(std::string_view line, char separator) {
+  const auto cells = RowSplitter{separator}.add(line);
+  return cells && cells->ok() ? **cells : Cells{std::string{line}};
+}
+
+/// Excel's line "sep=;". 0 for any other line.
+char declared_separator(std::string_view line) {
+  line.remove_prefix(line.starts_with('"') ? 1 : 0);
+  const bool is_declared = line.size() > 4 && folded_name(line.substr(0, 4)) == "sep=";
+  return is_declared && is_empty_row(line.substr(5)) ? line[4] : '\0';
+}
+
+bool looks_like_field(const std::string& name) {
+  const auto is_letter = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' ||
+           static_cast<unsigned char>(c) >= 0x80;
+  };
+  return !name.empty() && is_letter(name[0]) && std::all_of(name.begin(), name.end(), [&](char c) {
+    return is_letter(c) || (c >= '0' && c <= '9');
+  });
+}
+
+/// A number, a date, or a label such as "Exported:".
+bool looks_like_data(const std::string& cell) {
+  const std::string_view text = without_blanks(cell);
+  return text.ends_with(':') ||
+         (text.find_first_of("0123456789") != std::string_view::npos &&
+          text.find_first_not_of("0123456789 +-.,:/") == std::string_view::npos);
+}
+
+/// Without the empty cells at its end.
+std::size_t width_of_row(const Cells& cells) {
+  std::size_t width = cells.size();
+  while (width > 0 && without_blanks(cells[width - 1]).empty()) {
+    --width;
+  }
+  return width;
+}
+
+/// One line, read as a header.
+struct HeaderGuess {
+  std::size_t names = 0;  ///< the cells that speak for a header
+  /// The fields are unknown, and a name is no identifier. So the line may as well be a title.
+  bool is_free_text = false;
+  bool has_type = false;
+  InputForm form{.kind = InputForm::Kind::table};
+
+  [[nodiscard]] bool is_whole() const { return names > 0 && names == count_filled(form.header); }
+};
+
+/// One search through the first lines.
+class HeaderSearch {
+ public:
+  HeaderSearch(const std::vector<std::string>& head, const InputTerms& terms)
+      : head_(head),
+        terms_(terms),
+        is_declared_(is_declared_table(head, terms)),
+        // The last is RowSplitter::no_separator.
+        separators_(terms.options.format == InputFormat::tsv ? "\t\n" : "\t;,|\n") {}
+
+  std::optional<InputForm> find(bool is_last);
+
+ private:
+  [[nodiscard]] bool is_untyped() const { return !terms_.fields && terms_.key.empty(); }
+  [[nodiscard]] bool is_json_line(std::size_t at) const {
+    return terms_.options.format == InputFormat::detected && is_json_object(head_[at]);
+  }
+  [[nodiscard]] bool is_known_name(const std::string& name) const;
+  [[nodiscard]] std::size_t first_row_of(const InputForm& form) const;
+  [[nodiscard]] HeaderGuess guess_with(std::size_t at, char separator) const;
+  [[nodiscard]] HeaderGuess guess_at(std::size_t at) const;
+  [[nodiscard]] bool is_title(const HeaderGuess& guess) const;
+  [[nodiscard]] bool is_title_of(const HeaderGuess& upper, const HeaderGuess& lower) const;
+  [[nodiscard]] InputForm with_title_checked(InputForm form) const;
+
+  const std::vector<std::string>& head_;
+  const InputTerms& terms_;
+  const bool is_declared_;
+  std::string separators_;
+};
+
+bool HeaderSearch::is_known_name(const std::string& name) const {
+  const std::string folded = folded_name(name);
+  if (!terms_.key.empty()) {
+    return folded == folded_name(terms_.key);
+  }
+  const auto is_it = [&](const auto& field) { return folded_name(field.name) == folded; };
+  return terms_.fields && std::any_of(terms_.fields->begin(), terms_.fields->end(), is_it);
+}
+
+/// The number of lines if no row has come yet.
+std::size_t HeaderSearch::first_row_of(const InputForm& form) const {
+  std::size_t at = form.at + form.header_lines;
+  while (at < head_.size() && is_empty_row(head_[at])) {
+    ++at;
+  }
+  return at;
+}
+
+HeaderGuess HeaderSearch::guess_with(std::size_t at, char separator) const {
+  HeaderGuess guess;
+  InputForm& form = guess.form;
+  form.at = at;
+  form.separator = separator;
+  RowSplitter splitter{separator};
+  auto cells = splitter.add(head_[at]);
+  while (!cells && at + form.header_lines < head_.size()) {
+    cells = splitter.add(head_[at + form.header_lines++]);
+  }
+  if (!cells || !cells->ok()) {
+    return guess;
+  }
+  form.header = std::move(**cells);
+  for (const std::string& cell : form.header) {
+    const ColumnTitle title{cell};
+    form.is_padded = form.is_padded || without_blanks(cell) != cell;
+    guess.has_type = guess.has_type || title.type.has_value();
+    if (!title.name.empty() && (is_untyped() || is_known_name(title.name))) {
+      ++guess.names;
+      guess.is_free_text = guess.is_free_text || (is_untyped() && !looks_like_field(title.name));
+    }
+  }
+  // Unless something says "table", one word may be the first of a list, and numbers a first row.
+  if (is_untyped() && !is_declared_ && !guess.has_type &&
+      (width_of_row(form.header) == 1 ||
+       std::any_of(form.header.begin(), form.header.end(), looks_like_data))) {
+    guess.names = 0;
+  }
+  return guess;
+}
+
+HeaderGuess HeaderSearch::guess_at(std::size_t at) const {
+  const auto rank_of = [&](const HeaderGuess& guess) {
+    const InputForm& form = guess.form;
+    const std::size_t row = first_row_of(form);
+    // Free text may contain other separators, as in "Name;Price, net, EUR". The first row tells.
+    const bool fits_row = !guess.is_free_text ||
+                          (form.header.size() > 1 && row < head_.size() &&
+                           cells_of_line(head_[row], form.separator).size() == form.header.size());
+    // A header of one name leaves commas in its cells.
+    return std::tuple{fits_row, guess.names, form.header.size() > 1,
+                      form.separator == RowSplitter::no_separator};
+  };
+  HeaderGuess best;
+  for (const char separator : separators_) {
+    HeaderGuess guess = guess_with(at, separator);
+    if (guess.names > 0 && (best.names == 0 || rank_of(guess) > rank_of(best))) {
+      best = std::move(guess);
+    }
+  }
+  return best;
+}
+
+bool HeaderSearch::is_title(const HeaderGuess& guess) const {
+  const std::size_t first_row = first_row_of(guess.form);
+  // JSON lines go on after a bad first line, and Excel's line comes before the header.
+  if (guess.is_free_text && first_row < head_.size() &&
+      (is_json_line(first_row) || declared_separator(head_[first_row]) != 0)) {
+    return true;
+  }
+  for (std::size_t at = first_row; at < head_.size(); ++at) {
+    if (const HeaderGuess lower = guess_at(at); lower.is_whole() && is_title_of(guess, lower)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+/// Both lines could be the header. The upper one is, unless the lower one cannot be its row.
+bool HeaderSearch::is_title_of(const HeaderGuess& upper, const HeaderGuess& lower) const {
+  const std::string& line = head_[lower.form.at];
+  const bool is_apart = is_empty_row(head_[lower.form.at - 1]);
+  const bool is_next = lower.form.at == first_row_of(upper.form);
+  if (lower.has_type && !lower.is_free_text && upper.is_free_text) {
+    return true;
+  }
+  if (upper.names == 1 && lower.names == 1) {
+    // "Export of March" above "file", but not "First Name" above "Ada".
+    return upper.is_free_text && !lower.is_free_text && is_apart && is_next &&
+           lower.form.header.front() >= "a";
+  }
+  const std::size_t width = width_of_row(upper.form.header);
+  if (width == 1 || !is_untyped()) {
+    return !lower.is_free_text || (upper.is_free_text ? is_apart || is_next : is_apart && is_next);
+  }
+  const Cells row = cells_of_line(line, upper.form.separator);
+  const bool is_wider = width_of_row(row) > width || (row.size() == 1 && lower.names > 1);
+  const bool is_prose = upper.form.is_padded && !lower.form.is_padded;  // "Sales, March 2027"
+  const bool is_label =
+      looks_like_data(upper.form.header[width - 1]) || looks_like_data(upper.form.header[0]);
+  const bool seems_title = is_prose || (is_label && !lower.is_free_text);
+  return is_apart ? is_wider || (seems_title && !lower.is_free_text)
+                  : is_wider && (seems_title || (row.size() == 1 && !lower.is_free_text));
+}
+
+/// Lines above the header are left out, so none of them may look like a row.
+InputForm HeaderSearch::with_title_checked(InputForm form) const {
+  // Among plain lines, each is a row, and one of them may happen to contain the field's name.
+  const bool may_be_plain = terms_.only_field() != nullptr && !is_declared_;
+  const std::size_t columns = may_be_plain ? 1 : count_filled(form.header);
+  bool is_apart = false;
+  for (std::size_t at = form.at; at-- > 0;) {
+    const std::string& line = head_[at];
+    is_apart = is_apart || is_empty_row(line);
+    if (is_empty_row(line) || declared_separator(line) != 0) {
+      continue;
+    }
+    form.has_title = true;
+    if (!is_apart && !is_no_value(line, terms_) && !line.starts_with("#TYPE ") &&
+        count_filled(cells_of_line(line, form.separator)) >= columns) {
+      return InputForm::unreadable(
+          at, "this line may be a title or a message",
+          "'" + base::abridged(head_[form.at], 40) + "' below it looks like a header",
+          std::string{may_be_plain ? "for a plain list, add --input-format lines; else " : ""} +
+              "put a header with the fields' names on the first line, or an empty line below a "
+              "title");
+    }
+  }
+  return form;
+}
+
+std::optional<InputForm> HeaderSearch::find(bool is_last) {
+  std::optional<InputForm> faulty;
+  bool has_skipped_row = false;
+  for (std::size_t at = 0; at < head_.size(); ++at) {
+    if (const char separator = declared_separator(head_[at]); separator != 0) {
+      separators_ = separator;
+      continue;
+    }
+    HeaderGuess guess = head_[at].starts_with("#TYPE ") ? HeaderGuess{} : guess_at(at);
+    if ((guess.names == 0 || guess.is_free_text) && !faulty && is_json_line(at)) {
+      return InputForm{};  // JSON lines go on after a bad first line
+    }
+    // An entry of a list that happens to have a comma is no header for the rest.
+    if (guess.names == 0 ||
+        (guess.is_free_text && !guess.has_type && !is_declared_ && has_skipped_row)) {
+      has_skipped_row = !is_empty_row(head_[at]);
+      continue;
+    }
+    if (!guess.is_whole() && terms_.key.empty() && terms_.fields &&
+        guess.names < terms_.fields->size()) {
+      faulty = faulty ? faulty : guess.form;
+      continue;
+    }
+    // A title may be the name of a field too. The header below it then has more names.
+    const bool is_one_of_several =
+        guess.names == 1 && terms_.only_field() == nullptr && terms_.key.empty();
+    const bool may_be_title = !guess.has_type && (is_one_of_several || guess.is_free_text);
+    if (may_be_title && is_title(guess)) {
+      continue;
+    }
+    guess.form.is_provisional = may_be_title || guess.is_free_text;
+    const bool is_free_text = guess.is_free_text;
+    InputForm form = with_title_checked(std::move(guess.form));
+    if (form.kind != InputForm::Kind::unreadable) {
+      return form;
+    }
+    if (!is_free_text) {
+      return faulty ? faulty : form;
+    }
+  }
+  // The unknown columns of this header will be named.
+  return is_last ? faulty : std::nullopt;
+}
+
+}  // namespace
+
+bool is_empty_row(std::string_view line) {
+  return line.find_first_not_of(" \t,;|\"") == std::string_view::npos;
+}
+
+bool is_no_value(const std::string& line, const InputTerms& terms) {
+  const base::FieldSchema* field = terms.only_field();
+  return field != nullptr &&
+         !CellParser{';'}.parse(line, parse_type(field->type).value_or(TypeText{})).ok();
+}
+
+bool is_declared_table(const std::vector<std::string>& head, const InputTerms& terms) {
+  const std::string name = folded_name(terms.file);
+  const InputFormat format = terms.options.format;
+  return format == InputFormat::csv || format == InputFormat::tsv || name.ends_with(".csv") ||
+         name.ends_with(".tsv") || declared_separator(head.front()) != 0 ||
+         head.front().starts_with("#TYPE ");
+}
+
+std::optional<InputForm> find_table(const std::vector<std::string>& head, const InputTerms& terms,
+                                    bool is_last) {
+  return HeaderSearch{head, terms}.find(is_last);
+}
+
+}  // namespace troupe::cli
