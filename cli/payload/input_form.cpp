@@ -71,6 +71,11 @@ InputForm form_without_header(std::string_view first, const InputTerms& terms) {
                                  "none of the first 32 lines has the column '" + terms.key + "'",
                                  "begin with a line that names the columns");
   }
+  if (terms.options.format == InputFormat::tsv) {
+    return InputForm::unreadable(
+        0, what, "no line names fields with tabs between them; " + terms.fits,
+        "begin with such a line; for other separators, use --input-format csv");
+  }
   if (terms.fields) {
     return InputForm::unreadable(
         0, what, "none of the first 32 lines names a field; " + terms.fits,

@@ -194,15 +194,10 @@ PayloadReader::Next PayloadReader::take(Line line) {
     return std::nullopt;
   }
   if (kind_ == InputForm::Kind::json_lines) {
-    auto payload = line.text.ok() ? parse_payload_line(*line.text, terms_.fits) : line.text.error();
-    // The name of a file may begin with a brace too.
-    if (!payload.ok() && count_ == 0 && line.text.ok() && terms_.only_field() != nullptr &&
-        terms_.options.format == InputFormat::detected) {
-      Problem problem = payload.error();
-      problem.todo += ", or add --input-format lines for a plain list";
-      return problem;
+    if (!line.text.ok()) {
+      return line.text.error();
     }
-    return payload;
+    return count_ == 0 ? take_first_json(*line.text) : parse_payload_line(*line.text, terms_.fits);
   }
   const bool was_windows = encoding_.is_windows();
   auto text = line.text.ok() ? encoding_.decode(*line.text) : line.text.error();
@@ -227,7 +222,19 @@ PayloadReader::Next PayloadReader::take(Line line) {
   if (kind_ == InputForm::Kind::table) {
     return take_row(*text);
   }
-  return terms_.options.is_list() ? payload_of_row({*text}) : take_plain(*text);
+  return terms_.options.is_list() ? payload_of_row(Cells(1, *text)) : take_plain(*text);
+}
+
+/// The name of a file may begin with a brace too.
+Checked<Value> PayloadReader::take_first_json(const std::string& line) const {
+  auto payload = parse_payload_line(line, terms_.fits);
+  if (payload.ok() || terms_.only_field() == nullptr ||
+      terms_.options.format == InputFormat::json) {
+    return payload;
+  }
+  Problem problem = payload.error();
+  problem.todo += ", or add --input-format lines for a plain list";
+  return problem;
 }
 
 PayloadReader::Next PayloadReader::take_name(const std::string& name) {
@@ -236,7 +243,12 @@ PayloadReader::Next PayloadReader::take_name(const std::string& name) {
                  "the input seems to be a list of lines",
                  "use find -print0, or --input-format lines"});
   }
-  return name.empty() ? Next{} : payload_of_row({name});
+  if (!terms_.fields && !is_valid_utf8(name)) {
+    return Problem{ExitCode::payload, "this name is not in UTF-8",
+                   "a receiver with unknown fields gets JSON or text, which cannot hold it",
+                   "rename the file, or give it to a command with a placeholder"};
+  }
+  return name.empty() ? Next{} : payload_of_row(Cells(1, name));
 }
 
 PayloadReader::Next PayloadReader::take_plain(const std::string& line) {
@@ -247,7 +259,7 @@ PayloadReader::Next PayloadReader::take_plain(const std::string& line) {
     }
     return parse_payload_line(line, terms_.fits);
   }
-  auto payload = payload_of_row({line});
+  auto payload = payload_of_row(Cells(1, line));
   if (count_ < 2 && payload.ok() && !has_noted_doubt_) {
     const std::string field = ColumnTitle{form_.header.front()}.name;
     has_noted_doubt_ = may_be_table(head_texts_.front(), line, field);

@@ -50,6 +50,7 @@ class PayloadReader {
   std::optional<Problem> check_form(const Line& line);
   void begin_form();
   Next take(Line line);
+  Checked<Value> take_first_json(const std::string& line) const;
   Next take_name(const std::string& name);
   Next take_plain(const std::string& line);
   Next take_row(const std::string& line);

@@ -144,6 +144,7 @@ TEST(PayloadReader, TakesAnyTextForTheNameOfAColumn) {
            {"\"\",\"a\"\n\"x\",\"y\"\n", R"({"a":"y"})"},
            {"\"a\"\t\"b\"\n\"1\"\tx\ty\n", R"({"a":"x","b":"y"})"},
            {"Export of March\n\na b,c\nx,y\n", R"({"a b":"x","c":"y"})"},
+           {"# Made today\n# By Ada\na b,c\nx,y\n", R"({"a b":"x","c":"y"})"},
            {"Sales, March 2027\n\na,b\nx,y\n", R"({"a":"x","b":"y"})"},
            {"Exported:,2027-03-01\n\na,b\nx,y\n", R"({"a":"x","b":"y"})"}}) {
     EXPECT_EQ(only_payloads(text, {}), payloads);
@@ -153,6 +154,15 @@ TEST(PayloadReader, TakesAnyTextForTheNameOfAColumn) {
   EXPECT_EQ(only_payloads("{id},2027\na,1\n", csv), R"({"{id}":"a","2027":"1"})");
   EXPECT_EQ(only_payloads("First Name\n\nAda\n", csv), R"({"First Name":"Ada"})");
   expect_read(",zip_code,size\n0,a,1.5\n", place_terms(), R"(index){"zip_code":"a","size":1.5})");
+}
+
+TEST(PayloadReader, TakesNoTitleForAHeaderOfFreeText) {
+  for (const char* text :
+       {"Export of March\n\nFile\nx\n", "Title one\nTitle two\n\nFile\nx\n",
+        "Report name,Sales\nMade by,Ada\n\nFile\nx\n", "Report name,Sales\nFile,b,c\nx,1,2\n"}) {
+    const std::string seen = read_payloads(std::stringbuf{text}, {.file = "a.csv"});
+    EXPECT_NE(seen.find(R"(){"File":"x")"), std::string::npos) << seen;
+  }
 }
 
 TEST(PayloadReader, GuessesNothingAboutAFormThatIsNamed) {
@@ -174,6 +184,7 @@ TEST(PayloadReader, GuessesNothingAboutAFormThatIsNamed) {
   EXPECT_EQ(only_payloads("a,b,c\td\n1,2,3\t4\n", {.options = {InputFormat::tsv}}),
             R"({"a,b,c":"1,2,3","d":"4"})");
   EXPECT_EQ(read_payloads("7\n", {.options = {InputFormat::lines, "n:int"}}), R"({"n":7})");
+  expect_read("\xE9", {.options = {InputFormat::nul, "f"}}, "this name is not in UTF-8>");
   expect_read("7\n", {.options = {InputFormat::lines}}, "which field this fills>");
 }
 

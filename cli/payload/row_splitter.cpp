@@ -40,7 +40,9 @@ std::optional<Checked<Cells>> RowSplitter::add(std::string_view line) {
                      R"(put the whole cell between quotes, and write each quote in it as "")"};
     }
     if (rest.size() == line.size()) {
-      return std::exchange(cells_, {});
+      Cells row = std::exchange(cells_, {});
+      cells_.reserve(row.size());
+      return row;
     }
     line.remove_prefix(rest.size() + 1);
   }

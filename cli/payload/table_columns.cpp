@@ -109,6 +109,7 @@ Checked<Value> TableColumns::payload_of(const Cells& row, CellParser& parser) co
                    "give it a cell for each column, also an empty one, or remove it"};
   }
   Value::Object payload;
+  payload.reserve(columns_.size());
   for (std::size_t at = index_columns_; at < row.size(); ++at) {
     const bool is_empty = without_blanks(row[at]).empty();
     if (at >= columns_.size() || columns_[at].field.empty()) {

@@ -79,6 +79,7 @@ class HeaderSearch {
   }
   [[nodiscard]] bool is_known_name(const std::string& name) const;
   [[nodiscard]] std::size_t first_row_of(const InputForm& form) const;
+  [[nodiscard]] bool fits_first_row(const InputForm& form) const;
   [[nodiscard]] HeaderGuess guess_with(std::size_t at, char separator) const;
   [[nodiscard]] HeaderGuess guess_at(std::size_t at) const;
   [[nodiscard]] bool is_title(const HeaderGuess& guess) const;
@@ -107,6 +108,12 @@ std::size_t HeaderSearch::first_row_of(const InputForm& form) const {
     ++at;
   }
   return at;
+}
+
+bool HeaderSearch::fits_first_row(const InputForm& form) const {
+  const std::size_t row = first_row_of(form);
+  return form.header.size() > 1 && row < head_.size() &&
+         cells_of_line(head_[row], form.separator).size() == form.header.size();
 }
 
 HeaderGuess HeaderSearch::guess_with(std::size_t at, char separator) const {
@@ -144,11 +151,8 @@ HeaderGuess HeaderSearch::guess_with(std::size_t at, char separator) const {
 HeaderGuess HeaderSearch::guess_at(std::size_t at) const {
   const auto rank_of = [&](const HeaderGuess& guess) {
     const InputForm& form = guess.form;
-    const std::size_t row = first_row_of(form);
     // Free text may contain other separators, as in "Name;Price, net, EUR". The first row tells.
-    const bool fits_row = !guess.is_free_text ||
-                          (form.header.size() > 1 && row < head_.size() &&
-                           cells_of_line(head_[row], form.separator).size() == form.header.size());
+    const bool fits_row = !guess.is_free_text || fits_first_row(form);
     // A header of one name leaves commas in its cells.
     return std::tuple{fits_row, guess.names, form.header.size() > 1,
                       form.separator == RowSplitter::no_separator};
@@ -164,13 +168,11 @@ HeaderGuess HeaderSearch::guess_at(std::size_t at) const {
 }
 
 bool HeaderSearch::is_title(const HeaderGuess& guess) const {
-  const std::size_t first_row = first_row_of(guess.form);
-  // JSON lines go on after a bad first line, and Excel's line comes before the header.
-  if (guess.is_free_text && first_row < head_.size() &&
-      (is_json_line(first_row) || declared_separator(head_[first_row]) != 0)) {
-    return true;
-  }
-  for (std::size_t at = first_row; at < head_.size(); ++at) {
+  for (std::size_t at = first_row_of(guess.form); at < head_.size(); ++at) {
+    // JSON lines go on after a bad first line, and Excel's line comes before the header.
+    if (guess.is_free_text && (is_json_line(at) || declared_separator(head_[at]) != 0)) {
+      return true;
+    }
     if (const HeaderGuess lower = guess_at(at); lower.is_whole() && is_title_of(guess, lower)) {
       return true;
     }
@@ -186,23 +188,33 @@ bool HeaderSearch::is_title_of(const HeaderGuess& upper, const HeaderGuess& lowe
   if (lower.has_type && !lower.is_free_text && upper.is_free_text) {
     return true;
   }
-  if (upper.names == 1 && lower.names == 1) {
-    // "Export of March" above "file", but not "First Name" above "Ada".
-    return upper.is_free_text && !lower.is_free_text && is_apart && is_next &&
-           lower.form.header.front() >= "a";
-  }
   const std::size_t width = width_of_row(upper.form.header);
+  if (lower.names == 1) {
+    const auto is_text = [](const std::string& above) {
+      return is_empty_row(above) || above.find_first_of(" :") != std::string::npos;
+    };
+    // "First Name" above "Ada", unlike "Export of March" above "File".
+    const bool seems_value = upper.names == 1 && is_next && lower.form.header.front() < "a" &&
+                             std::ranges::count(head_[upper.form.at], ' ') < 2;
+    return upper.is_free_text && !lower.is_free_text && is_apart && !seems_value &&
+           (upper.names == 1 || lower.form.header.size() == 1) &&
+           (is_next || std::all_of(head_.data(), &line, is_text));
+  }
   if (width == 1 || !is_untyped()) {
-    return !lower.is_free_text || (upper.is_free_text ? is_apart || is_next : is_apart && is_next);
+    return !lower.is_free_text ||
+           (upper.is_free_text ? is_apart || fits_first_row(lower.form) || is_next
+                               : is_apart && is_next);
   }
   const Cells row = cells_of_line(line, upper.form.separator);
-  const bool is_wider = width_of_row(row) > width || (row.size() == 1 && lower.names > 1);
+  const bool is_wider = width_of_row(row) > width || row.size() == 1;
   const bool is_prose = upper.form.is_padded && !lower.form.is_padded;  // "Sales, March 2027"
-  const bool is_label =
-      looks_like_data(upper.form.header[width - 1]) || looks_like_data(upper.form.header[0]);
-  const bool seems_title = is_prose || (is_label && !lower.is_free_text);
-  return is_apart ? is_wider || (seems_title && !lower.is_free_text)
-                  : is_wider && (seems_title || (row.size() == 1 && !lower.is_free_text));
+  if (lower.is_free_text) {
+    return is_wider && (is_apart || is_prose);
+  }
+  const bool seems_title = is_prose || looks_like_data(upper.form.header[width - 1]) ||
+                           looks_like_data(upper.form.header[0]);
+  return is_apart ? is_wider || row.size() < width || (seems_title && is_next)
+                  : is_wider && (seems_title || fits_first_row(lower.form));
 }
 
 /// Lines above the header are left out, so none of them may look like a row.
@@ -239,14 +251,17 @@ std::optional<InputForm> HeaderSearch::find(bool is_last) {
       separators_ = separator;
       continue;
     }
-    HeaderGuess guess = head_[at].starts_with("#TYPE ") ? HeaderGuess{} : guess_at(at);
+    HeaderGuess guess = guess_at(at);
+    if (guess.is_free_text && guess.names == 1 && !guess.has_type && head_[at].starts_with('#')) {
+      continue;  // a comment, such as PowerShell's #TYPE
+    }
     if ((guess.names == 0 || guess.is_free_text) && !faulty && is_json_line(at)) {
       return InputForm{};  // JSON lines go on after a bad first line
     }
     // An entry of a list that happens to have a comma is no header for the rest.
     if (guess.names == 0 ||
         (guess.is_free_text && !guess.has_type && !is_declared_ && has_skipped_row)) {
-      has_skipped_row = !is_empty_row(head_[at]);
+      has_skipped_row = !is_empty_row(head_[at]) && !head_[at].starts_with('#');
       continue;
     }
     if (!guess.is_whole() && terms_.key.empty() && terms_.fields &&

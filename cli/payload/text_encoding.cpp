@@ -18,6 +18,8 @@ bool is_ascii_byte(char c) {
   return static_cast<unsigned char>(c) < 0x80;
 }
 
+}  // namespace
+
 bool is_valid_utf8(std::string_view text) {
   while (!text.empty()) {
     const bool is_control = text.size() > 1 && text[0] == '\xC2' &&
@@ -34,8 +36,6 @@ bool is_valid_utf8(std::string_view text) {
   }
   return true;
 }
-
-}  // namespace
 
 void append_utf8(std::string& text, std::uint32_t code_point) {
   constexpr std::uint32_t first_bits[] = {0, 0xC0, 0xE0, 0xF0};

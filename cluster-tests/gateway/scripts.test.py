@@ -111,6 +111,28 @@ class ScriptsTest(StoreTest):
         for line in door.log().splitlines():
             self.assertNotIn("\x9b", json.loads(line)["message"])
 
+    def test_each_command_takes_any_name_of_a_file_and_warns_of_an_empty_input(self):
+        door = Door(self, "n1", "--pool", "p=cat {file}", program="trouped")
+        names = [b"file", b"a\nb", b"caf\xe9", b"{}"]
+        for number, name in enumerate(names):
+            Path(os.fsdecode(name)).write_text(str(number))
+        Path("names").write_bytes(b"\0".join(names))
+        Path("empty").touch()
+        given = ["p", "Run", "--each-line", "--input-format", "nul", "@names"]
+        self.assertEqual(door.command("ask", *given).stdout.split(), list("0123"))
+        self.assertEqual(door.command("send", *given).returncode, 0)
+        door.command("schedule", "set", "s", "@yearly", *given, "--attempts=1").check_returncode()
+        for words in (["work", "submit", *given, "--attempts=1"], ["schedule", "run", "s"]):
+            batch = door.command(*words, "-o", "name").stdout.strip()
+            replies = door.command("work", "results", "--raw", batch).stdout
+            self.assertEqual(replies.split(), list("0123"))
+        for words in (["ask"], ["send"], ["work", "submit"]):
+            empty = [*words, "p", "Run", "--each-line", "@empty"]
+            done = door.command(*empty)
+            self.assertEqual(done.returncode, 0)
+            self.assertIn("warning: the input is empty", done.stderr)
+            self.assertEqual(door.command(*empty, "--input-field", "file").returncode, 64)
+
     def test_files_may_have_comments_and_commas(self):
         door = Door(self, "n1")
         Path("seeds").write_text(f"\ufeff{door.address()}  # rack 1\r\n")
