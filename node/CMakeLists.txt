@@ -34,7 +34,7 @@ troupe_module(node
     work_protocol.hpp control/pool_why.hpp control/stash_why.hpp watch/job_watch.hpp
     work/awake_senders.hpp work/stored_senders.hpp work/work_actor.hpp work/work_findings.hpp
     batch_protocol.hpp batch/batch_actor.hpp batch/paged_log.hpp batch/submission.hpp
-    batch/batch_window.hpp batch/pause_tally.hpp batch/paused_jobs.hpp batch/steer_paused_jobs.hpp batch/part_labels.hpp
+    batch/batch_window.hpp batch/pause_tally.hpp batch/backoff_jobs.hpp batch/steer_paused_jobs.hpp batch/part_labels.hpp
     batch/spare_memory.hpp
     work/work_id.hpp work/work_scan.hpp work/work_selection.hpp
     work/store_answers.hpp work/stored_batches.hpp
@@ -87,7 +87,7 @@ troupe_module(node
     work/awake_senders.cpp work/stored_senders.cpp work/work_actor.cpp work/work_findings.cpp
     work/work_id.cpp work/work_selection.cpp
     batch/batch_actor.cpp batch/paged_log.cpp batch/submission.cpp
-    batch/batch_window.cpp batch/pause_tally.cpp batch/paused_jobs.cpp hosting/waiting_lists.cpp
+    batch/batch_window.cpp batch/pause_tally.cpp batch/backoff_jobs.cpp hosting/waiting_lists.cpp
     work/stored_batches.cpp control/overload.cpp watch/worker_load.cpp
     hosting/evictor.cpp hosting/load_balancer.cpp hosting/relief_plan.cpp hosting/wake_pacer.cpp
     process/process_memory.cpp process/witness_link.cpp process/stop_signals.cpp process/heap.cpp
@@ -119,7 +119,7 @@ troupe_module(node
     routing/fresh_starts.test.cpp routing/permissions.test.cpp routing/remote_sink.test.cpp
     routing/peer/room_waits.test.cpp config/shared_flags.test.cpp
     batch/paged_log.test.cpp batch/sparse_codec.test.cpp batch/submission.test.cpp
-    batch/batch_window.test.cpp batch/pause_tally.test.cpp batch/paused_jobs.test.cpp
+    batch/batch_window.test.cpp batch/pause_tally.test.cpp batch/backoff_jobs.test.cpp
     batch/batch_fences.test.cpp batch/batch_gate.test.cpp batch/followers.test.cpp schedule/schedule_fields.test.cpp
     schedule/schedule_sweep.test.cpp
     batch/batch_reading.test.cpp batch/failure_tally.test.cpp batch/spare_memory.test.cpp

@@ -81,8 +81,8 @@ void TaggedOutbox::call_at(std::optional<std::size_t> fresh_jobs) {
   outbox().call_at(fresh_jobs);
 }
 
-void TaggedOutbox::set_pausing_max(std::size_t count) {
-  outbox().set_pausing_max(count);
+void TaggedOutbox::set_backoff_jobs_max(std::size_t count) {
+  outbox().set_backoff_jobs_max(count);
 }
 
 JobLoad TaggedOutbox::load() const {

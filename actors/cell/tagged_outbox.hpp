@@ -79,7 +79,7 @@ class TaggedOutbox {
   /// Calls TaggingSender::on_room() once, when so many fresh jobs or fewer are left. Empty: never.
   void call_at(std::optional<std::size_t> fresh_jobs);
   /// While more jobs have paused, each further one goes to TaggingSender::on_paused().
-  void set_pausing_max(std::size_t count);
+  void set_backoff_jobs_max(std::size_t count);
 
   /// Whether the store can keep values().
   [[nodiscard]] bool has_values() const;

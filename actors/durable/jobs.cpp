@@ -572,7 +572,7 @@ void Jobs::try_again(Job& job, const RunReport& report, bool is_lost) {
     entries_.fail(*job.item, failure);
   }
   resume(job);
-  if (job.activity == Activity::held && load_.paused > pausing_max_ &&
+  if (job.activity == Activity::held && load_.paused > backoff_jobs_max_ &&
       !deadlines_.is_missed(entry)) {
     hand_back(job);
   }

@@ -60,7 +60,7 @@ class Jobs {
   [[nodiscard]] bool take_patience() { return std::exchange(can_save_wait_, false); }
 
   /// While more jobs have paused, each that pauses goes back to its TaggingSender.
-  void set_pausing_max(std::size_t count) { pausing_max_ = count; }
+  void set_backoff_jobs_max(std::size_t count) { backoff_jobs_max_ = count; }
   /// While it is set, no job is offered or begins. Requires a cluster of 0.3.0 or later.
   void set_paused(bool is_paused);
   /// 0: no limit.
@@ -144,7 +144,7 @@ class Jobs {
   BookingQueue results_;
   std::list<WaitingWorker> waiting_workers_;  ///< until results are stored
   JobLoad load_;
-  std::size_t pausing_max_ = std::numeric_limits<std::size_t>::max();
+  std::size_t backoff_jobs_max_ = std::numeric_limits<std::size_t>::max();
   std::size_t unstored_ends_ = 0;  ///< a large reply counts as several
   std::size_t reply_bytes_ = 0;    ///< of the job whose notice is being handled
   bool can_save_wait_ = false;

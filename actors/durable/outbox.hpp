@@ -80,7 +80,7 @@ class Outbox final : public WorkTable {
 
   // For a TaggingSender; see TaggedOutbox.
   [[nodiscard]] JobLoad load_of_jobs() const;
-  void set_pausing_max(std::size_t count) { jobs().set_pausing_max(count); }
+  void set_backoff_jobs_max(std::size_t count) { jobs().set_backoff_jobs_max(count); }
   void set_running_max(std::size_t count) { jobs().set_running_max(count); }
   void set_paused(bool is_paused) { jobs().set_paused(is_paused); }
   [[nodiscard]] bool is_paused() const { return entries_.is_paused(); }

@@ -130,8 +130,8 @@ void BatchActor::look_for_obstacle() {
     obstacle_ = "the batch is paused";
   } else if (!fields_.is_held() && system().core().runs().rules().is_paused(status_.to)) {
     obstacle_ = fmt::format("jobs wait for '{}': an operator has paused it", status_.to);
-  } else if (!obstacle && paused_.size() > 0) {
-    obstacle_ = fmt::format("jobs that pause after a failure: {}", paused_.size());
+  } else if (!obstacle && backoff_.size() > 0) {
+    obstacle_ = fmt::format("jobs that pause after a failure: {}", backoff_.size());
   } else if (!obstacle) {
     obstacle_.clear();
   } else if (obstacle->tag == 0) {
@@ -327,7 +327,7 @@ control::BatchStatus BatchActor::on(const control::ShowBatch& /*unused*/) {
 void BatchActor::cancel_all() {
   status_.is_closed = status_.is_cancelled = true;
   retried_tags_.clear();
-  paused_.give_order(PausedJobs::Verb::cancel);
+  backoff_.give_order(BackoffJobs::Verb::cancel);
   outbox().cancel(status_.message, terms_.key);
 }
 
@@ -349,7 +349,7 @@ control::BatchStatus BatchActor::on(const control::RetryBatch& m) {
   retried_results_ = results_.end;
   retried_tags_ = outbox().cancelled();
   if (status_.is_cancelled) {
-    paused_.give_order(PausedJobs::Verb::renew);
+    backoff_.give_order(BackoffJobs::Verb::renew);
   }
   if (trouble_) {
     trouble_->tally.note_retry_of_all();
@@ -392,7 +392,7 @@ void BatchActor::on(const LookAtBatch& /*unused*/) {
 
 control::BatchStatus BatchActor::on(const SteerPausedJobs& m) {
   require({}, {});
-  paused_.give_order(m.cancels ? PausedJobs::Verb::cancel : PausedJobs::Verb::resume, m.failure);
+  backoff_.give_order(m.cancels ? BackoffJobs::Verb::cancel : BackoffJobs::Verb::resume, m.failure);
   go_on();
   return status();
 }
@@ -401,7 +401,7 @@ control::BatchStatus BatchActor::on(const SteerPausedJobs& m) {
 
 void BatchActor::on_paused(std::uint64_t tag, base::ByteView message,
                            const actors::JobPause& pause) {
-  paused_.add(values(), {tag - 1, {message.begin(), message.end()}, pause});
+  backoff_.add(values(), {tag - 1, {message.begin(), message.end()}, pause});
   go_on();
 }
 
@@ -641,9 +641,9 @@ bool BatchActor::steer(const control::SteerJob& m, const JobLookup::Found& found
        fields_.standing_of(found.position, found.failure) != standing)) {
     return false;
   }
-  if (found.place == Place::paused) {
+  if (found.place == Place::backoff) {
     check_room_for_mark(pauses_.orders.size(), "wait until it has got to them");
-    paused_.give_order(m.cancels ? PausedJobs::Verb::cancel : PausedJobs::Verb::resume, {},
+    backoff_.give_order(m.cancels ? BackoffJobs::Verb::cancel : BackoffJobs::Verb::resume, {},
                        m.index);
   } else if (m.cancels) {
     check_room_for_mark(trouble_ ? trouble_->cancelled.size() : 0, "cancel the whole batch");

@@ -15,7 +15,7 @@
 #include "node/batch/job_feeder.hpp"
 #include "node/batch/job_lookup.hpp"
 #include "node/batch/paged_log.hpp"
-#include "node/batch/paused_jobs.hpp"
+#include "node/batch/backoff_jobs.hpp"
 #include "node/batch/result_readers.hpp"
 #include "node/batch/steer_paused_jobs.hpp"
 #include "node/batch/submission.hpp"
@@ -119,7 +119,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   std::uint64_t& retried_failures_ = fields_.retried_failures;
   std::uint64_t& retried_results_ = fields_.retried_results;
   std::set<std::uint64_t>& retried_tags_ = fields_.retried_tags;
-  PausedJobs::Stored& pauses_ = fields_.pauses;
+  BackoffJobs::Stored& pauses_ = fields_.pauses;
   JobEnds& ends_ = fields_.ends;
   std::optional<BatchTrouble>& trouble_ = fields_.trouble;
   std::optional<BatchGate>& gate_ = fields_.gate;
@@ -131,7 +131,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   PartLabels labels_;
   ResultReaders readers_{fields_, [this] { return status(); }};
   JobFeeder feeder_;
-  PausedJobs& paused_ = feeder_.paused();
+  BackoffJobs& backoff_ = feeder_.backoff();
   Followers behind_;
   std::optional<base::WallTime> reminded_at_ = base::StateStore::never_due;  ///< empty: unknown
   const std::shared_ptr<void> life_ = std::make_shared<int>();

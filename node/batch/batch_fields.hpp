@@ -13,7 +13,7 @@
 #include "node/batch/followers.hpp"
 #include "node/batch/job_ends.hpp"
 #include "node/batch/paged_log.hpp"
-#include "node/batch/paused_jobs.hpp"
+#include "node/batch/backoff_jobs.hpp"
 #include "node/batch/sparse_codec.hpp"
 #include "node/batch/submission.hpp"
 #include "node/batch_protocol.hpp"
@@ -38,7 +38,7 @@ struct FailedJob {
 
 /// What most batches never need.
 struct BatchTrouble {
-  /// For each of `retried`, `cancelled`, and the orders of PausedJobs. All are in each save.
+  /// For each of `retried`, `cancelled`, and the orders of BackoffJobs. All are in each save.
   static constexpr std::size_t marks_max = 1'000;
 
   bool is_paused = false;
@@ -87,7 +87,7 @@ struct BatchFields {
   std::uint64_t retried_results = 0;   ///< the failures before this position are not shown
   /// The tags of the cancelled jobs that had not ended at the last retry. They run again.
   std::set<std::uint64_t> retried_tags{};
-  PausedJobs::Stored pauses{};
+  BackoffJobs::Stored pauses{};
   JobEnds ends{};
   std::optional<BatchTrouble> trouble{};
   std::optional<BatchGate> gate{};

@@ -62,7 +62,7 @@ std::size_t BatchWindow::low_mark(const actors::JobLoad& load) const {
   return has_room(load) ? mark : std::min(mark, load.fresh * 3 / 4);
 }
 
-std::size_t BatchWindow::pausing_max(const actors::JobLoad& load) const {
+std::size_t BatchWindow::backoff_jobs_max(const actors::JobLoad& load) const {
   const std::size_t bytes = is_short_ ? 0 : std::min(capacity_ / 8, bytes_max);
   return std::clamp<std::size_t>(bytes / usual_job_weight(load), 1, jobs_max);
 }

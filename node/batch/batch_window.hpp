@@ -45,7 +45,7 @@ class BatchWindow {
   /// With so many fresh jobs or fewer, it is worth reading more.
   [[nodiscard]] std::size_t low_mark(const actors::JobLoad& load) const;
   /// So many jobs may pause in memory, where operators see each of them.
-  [[nodiscard]] std::size_t pausing_max(const actors::JobLoad& load) const;
+  [[nodiscard]] std::size_t backoff_jobs_max(const actors::JobLoad& load) const;
   /// Whether the batches of this node fill half of their budget.
   [[nodiscard]] bool is_short() const { return is_short_; }
 

@@ -60,7 +60,7 @@ TEST_F(BatchWindowTest, LeavesHalfOfTheBudgetForBatchesWhoseJobsBegin) {
   }
   EXPECT_LE(budget.used(base::TransitBudget::Use::windows), 5'000 * BatchWindow::job_bytes);
   EXPECT_EQ(batches.back().load.fresh, 1U);
-  EXPECT_EQ(batches.back().window.pausing_max(batches.back().load), 1U);
+  EXPECT_EQ(batches.back().window.backoff_jobs_max(batches.back().load), 1U);
   EXPECT_EQ(serve(batches.back()).load.fresh, BatchWindow::jobs_max);
 }
 

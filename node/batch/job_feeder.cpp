@@ -122,11 +122,11 @@ void JobFeeder::count_stored_jobs() {
                                    static_cast<std::uint32_t>(std::min(jobs, count_max)));
     shown.ticket.set(state);
   };
-  const std::uint64_t stored = batch_.paged_jobs() + paused_.size();
+  const std::uint64_t stored = batch_.paged_jobs() + backoff_.size();
   const std::uint64_t failing = batch_.pauses.tally.failing();
   // Alerts and the autoscaler must not take jobs that may not begin for a backlog.
   count(paged_count_, batch_.is_held() ? 0 : stored - failing, actors::WorkState::waiting);
-  count(paused_count_, failing, actors::WorkState::failing);
+  count(backoff_count_, failing, actors::WorkState::failing);
   // The outbox may be empty when the node dies (G19). And views find only batches with work.
   values().set_has_work(stored > 0 || batch_.awaits_start());
 }
@@ -141,16 +141,16 @@ void JobFeeder::feed() {
   // The job that ends the batch is still in the outbox.
   const actors::JobLoad load = batch_.status.open() > 0 ? outbox_.load() : actors::JobLoad{};
   note_load(load);
-  outbox_.set_pausing_max(system_.release().is_at_least(base::Release::v0_3)
-                              ? window_.pausing_max(load)
+  outbox_.set_backoff_jobs_max(system_.release().is_at_least(base::Release::v0_3)
+                              ? window_.backoff_jobs_max(load)
                               : std::numeric_limits<std::size_t>::max());
-  const base::WallTime time = paused_.size() > 0 ? wall_now() : base::WallTime{};
-  paused_.note_time(time);
-  const bool has_paused_jobs = paused_.has_next(time);
+  const base::WallTime time = backoff_.size() > 0 ? wall_now() : base::WallTime{};
+  backoff_.note_time(time);
+  const bool has_backoff_jobs = backoff_.has_next(time);
   const bool ends_inputs = ends_all_inputs();
   const bool ends_pages = batch_.status.is_cancelled || ends_inputs;
-  const bool may_end_jobs = ends_pages || paused_.may_cancel();
-  if ((batch_.paged_jobs() == 0 && !has_paused_jobs) || (is_stopped && !may_end_jobs)) {
+  const bool may_end_jobs = ends_pages || backoff_.may_cancel();
+  if ((batch_.paged_jobs() == 0 && !has_backoff_jobs) || (is_stopped && !may_end_jobs)) {
     window_.rest();
     return;
   }
@@ -168,9 +168,9 @@ void JobFeeder::feed() {
   const std::size_t jobs = may_end_jobs ? BatchWindow::jobs_max : window_.room(load);
   const bool has_pages = batch_.paged_jobs() > 0 && (has_places || ends_pages);
   // They take turns, or jobs that fail again and again would keep all later ones out.
-  were_paused_jobs_last_ = has_paused_jobs && !(has_pages && were_paused_jobs_last_);
-  if (were_paused_jobs_last_) {
-    read_paused_jobs(jobs);
+  were_backoff_jobs_last_ = has_backoff_jobs && !(has_pages && were_backoff_jobs_last_);
+  if (were_backoff_jobs_last_) {
+    read_backoff_jobs(jobs);
   } else {
     read_pages(jobs, batch_.failures.begin < batch_.retried_failures && !ends_inputs);
   }
@@ -261,8 +261,8 @@ bool JobFeeder::take_paged_job(const PagedLog& log, const FailedJob& job) {
   return true;
 }
 
-void JobFeeder::read_paused_jobs(std::size_t jobs) {
-  actors::DeferredValues::Query query = paused_.begin_read(jobs + 1);
+void JobFeeder::read_backoff_jobs(std::size_t jobs) {
+  actors::DeferredValues::Query query = backoff_.begin_read(jobs + 1);
   query.priority = batch_.terms.priority;
   values().read(std::move(query), [this, life = std::weak_ptr{life_}](const auto& found) {
     if (life.expired()) {
@@ -270,17 +270,17 @@ void JobFeeder::read_paused_jobs(std::size_t jobs) {
     }
     is_feeding_ = false;
     note_load(outbox_.load());
-    if (!paused_.take(values(), found, wall_now(),
-                      std::bind_front(&JobFeeder::take_paused_job, this))) {
+    if (!backoff_.take(values(), found, wall_now(),
+                      std::bind_front(&JobFeeder::take_backoff_job, this))) {
       PagedLog::throw_missing_page();
     }
     links_.on_change();
   });
 }
 
-bool JobFeeder::take_paused_job(const PausedJobs::Job& job, PausedJobs::Verb verb) {
+bool JobFeeder::take_backoff_job(const BackoffJobs::Job& job, BackoffJobs::Verb verb) {
   const actors::JobSetbacks& setbacks = job.pause.setbacks;
-  if (batch_.status.is_cancelled || verb == PausedJobs::Verb::cancel) {
+  if (batch_.status.is_cancelled || verb == BackoffJobs::Verb::cancel) {
     record_end(batch_, values(), job.index, job.body,
                {.reason = actors::Undelivered::Reason::cancelled,
                 .attempts = setbacks.attempts,
@@ -294,7 +294,7 @@ bool JobFeeder::take_paused_job(const PausedJobs::Job& job, PausedJobs::Verb ver
   if (!has_room()) {
     return false;
   }
-  if (verb == PausedJobs::Verb::renew) {
+  if (verb == BackoffJobs::Verb::renew) {
     give_anew(
         {.index = job.index, .attempts = setbacks.attempts, .checkpoint = setbacks.checkpoint},
         job.body);
@@ -306,8 +306,8 @@ bool JobFeeder::take_paused_job(const PausedJobs::Job& job, PausedJobs::Verb ver
 
 base::WallTime JobFeeder::next_time() const {
   base::WallTime next = base::StateStore::never_due;
-  if (paused_.size() > 0 && paused_.next_time() > wall_now()) {
-    next = paused_.next_time();
+  if (backoff_.size() > 0 && backoff_.next_time() > wall_now()) {
+    next = backoff_.next_time();
   }
   if (batch_.deadline() != base::WallTime{} && batch_.input_jobs() > 0 && !is_late()) {
     next = std::min(next, batch_.deadline());

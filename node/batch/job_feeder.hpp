@@ -41,7 +41,7 @@ class JobFeeder {
   /// Reads the next jobs from the store, if they can go on.
   void feed();
 
-  [[nodiscard]] PausedJobs& paused() { return paused_; }
+  [[nodiscard]] BackoffJobs& backoff() { return backoff_; }
   /// When feed() has to be called although nothing else has happened. A job whose time has come
   /// waits for room.
   [[nodiscard]] base::WallTime next_time() const;
@@ -65,22 +65,22 @@ class JobFeeder {
   void read_pages(std::size_t jobs, bool is_retry);
   void feed_from(PagedLog& log, std::uint64_t until, const std::vector<PagedLog::Page>& pages);
   [[nodiscard]] bool take_paged_job(const PagedLog& log, const FailedJob& job);
-  void read_paused_jobs(std::size_t jobs);
-  [[nodiscard]] bool take_paused_job(const PausedJobs::Job& job, PausedJobs::Verb verb);
+  void read_backoff_jobs(std::size_t jobs);
+  [[nodiscard]] bool take_backoff_job(const BackoffJobs::Job& job, BackoffJobs::Verb verb);
 
   BatchFields& batch_;
   actors::SystemCore& system_;
   actors::TaggedOutbox outbox_;
   const Links links_;
   BatchWindow window_;
-  PausedJobs paused_{batch_.pauses, batch_.inputs.name};
+  BackoffJobs backoff_{batch_.pauses, batch_.inputs.name};
   StoredCount paged_count_;
-  StoredCount paused_count_;
+  StoredCount backoff_count_;
   std::size_t jobs_a_page_ = PagedLog::page_records_max;  ///< at the last read
   /// The store may answer after a restart has replaced this object.
   const std::shared_ptr<void> life_ = std::make_shared<int>();
   bool is_feeding_ = false;
-  bool were_paused_jobs_last_ = false;
+  bool were_backoff_jobs_last_ = false;
 };
 
 }  // namespace troupe::node

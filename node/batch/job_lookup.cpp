@@ -37,7 +37,7 @@ void JobLookup::find_input() {
 void JobLookup::take_story(const JobStory& story) {
   found_.job = status_of(batch(), story);
   found_.position = story.position;
-  found_.place = story.outcome ? Place::ended : Place::paused;
+  found_.place = story.outcome ? Place::ended : Place::backoff;
   if (story.outcome == JobOutcome::succeeded) {
     read_result(story.position, [] {});
   } else if (story.outcome) {
@@ -46,7 +46,7 @@ void JobLookup::take_story(const JobStory& story) {
     read({.folder = story.pause_key, .parts = 1, .largest = batch().pauses.largest},
          [this](const Values& values) {
            if (!values.empty()) {
-             set_input(found_.job, base::from_wire<PausedJobs::Job>(values[0].bytes).value().body);
+             set_input(found_.job, base::from_wire<BackoffJobs::Job>(values[0].bytes).value().body);
            }
          });
   }

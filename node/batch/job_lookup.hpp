@@ -17,7 +17,7 @@ class JobLookup final : public BatchReading {
   enum class Place : std::uint8_t {
     unknown,  ///< it is in the outbox, or has moved during the search
     inputs,
-    paused,
+    backoff,
     ended,  ///< also if it waits for its retry
   };
   struct Found {

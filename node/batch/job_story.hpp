@@ -31,7 +31,7 @@ struct JobStory {
   std::string reason{};
   base::Errc code = base::Errc::refused;
   // While it pauses.
-  std::string pause_key{};  ///< of its PausedJobs::Job
+  std::string pause_key{};  ///< of its BackoffJobs::Job
   bool is_failing = false;  ///< see PauseTally
   TROUPE_MESSAGE(JobStory, index, outcome, runs, attempts, why, time, position, failure, reason,
                  code, pause_key, is_failing)

@@ -34,8 +34,8 @@ TEST(SparseCodec, ResetsTheFieldsThatAreMissing) {
 }
 
 TEST(SparseCodec, KeepsAnInnerStructWithOneFilledField) {
-  const PausedJobs::Stored pauses{.tally = {.last_number = 4}};
-  EXPECT_EQ(base::from_wire<PausedJobs::Stored>(base::to_wire_by_name(pauses))->tally.last_number,
+  const BackoffJobs::Stored pauses{.tally = {.last_number = 4}};
+  EXPECT_EQ(base::from_wire<BackoffJobs::Stored>(base::to_wire_by_name(pauses))->tally.last_number,
             4U);
 }
 

@@ -64,7 +64,7 @@ std::optional<StoredBatches::Selected> selected_batch(const BatchFields& batch,
     row.state = kind.is_failing ? "failing" : "waiting";
     const auto is_selected = [&](const std::string& failure) {
       row.failure = failure;
-      return selection.wants_paused_jobs() && selection.test(row) == WorkSelection::Match::yes;
+      return selection.wants_backoff_jobs() && selection.test(row) == WorkSelection::Match::yes;
     };
     may_have_paused = is_selected(selection.request().filter.failure + ' ') || may_have_paused;
     if (is_selected(kind.text.empty() ? "other failures" : kind.text)) {

@@ -421,7 +421,7 @@ actors::Task<control::WorkChanged> WorkActor::change_batches(ScanWork& request) 
   const WorkDesk::View view = desk_->view();
   const WorkSelection selection{request, wall_now()};
   control::WorkChanged result;
-  if (!(selection.wants_paged_jobs() || selection.wants_paused_jobs()) || !view.has_store) {
+  if (!(selection.wants_paged_jobs() || selection.wants_backoff_jobs()) || !view.has_store) {
     co_return result;
   }
   const base::TimePoint start = now();
@@ -688,7 +688,7 @@ actors::Task<> WorkActor::read_other_senders(Survey& survey) {
 /// Only a window of a batch's jobs is in its outbox. The totals have the others too.
 actors::Task<> WorkActor::count_paged_jobs(Survey& survey) {
   if (!survey.is_list() || !survey.stored ||
-      !(survey.selection.wants_paged_jobs() || survey.selection.wants_paused_jobs())) {
+      !(survey.selection.wants_paged_jobs() || survey.selection.wants_backoff_jobs())) {
     co_return;
   }
   // Sleeping senders may have used up the time.

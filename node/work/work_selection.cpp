@@ -133,7 +133,7 @@ actors::DeliverySerial WorkSelection::first_serial_of(const std::string& sender)
 base::WallTime WorkSelection::due_until() const {
   const control::WorkFilter& filter = request_.filter;
   const base::WallTime least =
-      wants_paged_jobs() || wants_paused_jobs() ? busy_batches_due() : base::WaitingList::last_due;
+      wants_paged_jobs() || wants_backoff_jobs() ? busy_batches_due() : base::WaitingList::last_due;
   if (!wants_reminders()) {
     return least;
   }
@@ -149,7 +149,7 @@ bool WorkSelection::wants_paged_jobs() const {
          !filter.failing && filter.failure.empty();
 }
 
-bool WorkSelection::wants_paused_jobs() const {
+bool WorkSelection::wants_backoff_jobs() const {
   // An order to the batch selects them by their failure, and not by their state.
   return (changes() ? !request_.filter.waiting : request_.with_totals) && wants_stored_jobs();
 }

@@ -62,7 +62,7 @@ class WorkSelection {
   /// Whether the jobs matter that batches have not put into their outboxes yet.
   [[nodiscard]] bool wants_paged_jobs() const;
   /// The same for those that pause in the store.
-  [[nodiscard]] bool wants_paused_jobs() const;
+  [[nodiscard]] bool wants_backoff_jobs() const;
   [[nodiscard]] base::WallTime busy_batches_due() const { return node::busy_batches_due(now_); }
   [[nodiscard]] std::int64_t age_ms(base::WallTime since) const;
 

@@ -19,7 +19,7 @@ namespace troupe::node {
 /// DeferredValues, in the order in which their pauses end. Its JobStory finds it by its index.
 ///
 /// Belongs to the actor's turn. One read is open at a time.
-class PausedJobs {
+class BackoffJobs {
  public:
   struct Job {
     std::uint64_t index = 0;
@@ -61,7 +61,7 @@ class PausedJobs {
   };
 
   /// Both outlive it. `life` tells the batch from an expired one with the same id.
-  PausedJobs(Stored& stored, const std::string& life) : stored_(stored), life_(life) {}
+  BackoffJobs(Stored& stored, const std::string& life) : stored_(stored), life_(life) {}
 
   void add(actors::DeferredValues& values, Job job);
   void give_order(Verb verb, std::string failure = {}, std::optional<std::uint64_t> index = {});
@@ -103,5 +103,5 @@ class PausedJobs {
 }  // namespace troupe::node
 
 template <>
-struct troupe::base::WireCodec<troupe::node::PausedJobs::Stored>
-    : node::SparseCodec<node::PausedJobs::Stored> {};
+struct troupe::base::WireCodec<troupe::node::BackoffJobs::Stored>
+    : node::SparseCodec<node::BackoffJobs::Stored> {};

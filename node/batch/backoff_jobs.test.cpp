@@ -1,4 +1,4 @@
-#include "node/batch/paused_jobs.hpp"
+#include "node/batch/backoff_jobs.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,9 +9,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class PausedJobsTest : public ::testing::Test {
+class BackoffJobsTest : public ::testing::Test {
  protected:
-  using Verb = PausedJobs::Verb;
+  using Verb = BackoffJobs::Verb;
 
   actors::DeferredValues& values() { return owner.tables().get<actors::DeferredValues>(); }
   void add(std::uint64_t index, base::Duration pause, const std::string& reason = "a bug") {
@@ -21,7 +21,7 @@ class PausedJobsTest : public ::testing::Test {
   /// The jobs that leave, each with the first letter of its verb.
   std::string take(std::size_t room = 100) {
     std::string left;
-    const auto leave = [&](const PausedJobs::Job& job, Verb verb) {
+    const auto leave = [&](const BackoffJobs::Job& job, Verb verb) {
       if (room == 0) {
         return false;
       }
@@ -31,7 +31,7 @@ class PausedJobsTest : public ::testing::Test {
     };
     while (room > 0 && jobs.has_next(owner.time.wall_now())) {
       owner.handle([&] {
-        values().read(jobs.begin_read(2), [&](const PausedJobs::Values& found) {
+        values().read(jobs.begin_read(2), [&](const BackoffJobs::Values& found) {
           EXPECT_TRUE(jobs.take(values(), found, owner.time.wall_now(), leave));
         });
       });
@@ -40,12 +40,12 @@ class PausedJobsTest : public ::testing::Test {
   }
 
   actors::testing::FakeOwner owner;
-  PausedJobs::Stored stored;
+  BackoffJobs::Stored stored;
   const std::string life = "1";
-  PausedJobs jobs{stored, life};
+  BackoffJobs jobs{stored, life};
 };
 
-TEST_F(PausedJobsTest, ComeBackWhenTheirPausesEndAndLeaveNothing) {
+TEST_F(BackoffJobsTest, ComeBackWhenTheirPausesEndAndLeaveNothing) {
   add(1, 3h);
   add(2, 1h);
   add(3, 2h);
@@ -60,11 +60,11 @@ TEST_F(PausedJobsTest, ComeBackWhenTheirPausesEndAndLeaveNothing) {
   EXPECT_TRUE(owner.disk.state.entries.empty());
 }
 
-TEST_F(PausedJobsTest, MissNoJobThatComesDuringARead) {
+TEST_F(BackoffJobsTest, MissNoJobThatComesDuringARead) {
   add(1, 1h);
   add(2, 3h);
   owner.run_for(1h);
-  PausedJobs::Values found;
+  BackoffJobs::Values found;
   owner.handle(
       [&] { values().read(jobs.begin_read(9), [&](auto read) { found = std::move(read); }); });
   add(3, 1s);
@@ -75,7 +75,7 @@ TEST_F(PausedJobsTest, MissNoJobThatComesDuringARead) {
   EXPECT_EQ(take(), "3r");
 }
 
-TEST_F(PausedJobsTest, ObeyAnOrderOnlyIfTheyWereThereAndHaveItsFailure) {
+TEST_F(BackoffJobsTest, ObeyAnOrderOnlyIfTheyWereThereAndHaveItsFailure) {
   add(1, 1h, "no font 12");
   add(2, 2h, "a bug");
   add(3, 3h, "no font 13");
@@ -90,7 +90,7 @@ TEST_F(PausedJobsTest, ObeyAnOrderOnlyIfTheyWereThereAndHaveItsFailure) {
   EXPECT_EQ(take(), "2n");
 }
 
-TEST_F(PausedJobsTest, DoNotWaitForACalendarThatWasAhead) {
+TEST_F(BackoffJobsTest, DoNotWaitForACalendarThatWasAhead) {
   owner.time.ahead += std::chrono::years{3};
   add(1, 1h);
   add(2, 2h);

@@ -1,4 +1,4 @@
-#include "node/batch/paused_jobs.hpp"
+#include "node/batch/backoff_jobs.hpp"
 
 #include <fmt/format.h>
 
@@ -18,7 +18,7 @@ constexpr base::Duration calendar_slack = std::chrono::seconds{1};
 
 }  // namespace
 
-void PausedJobs::add(actors::DeferredValues& values, Job job) {
+void BackoffJobs::add(actors::DeferredValues& values, Job job) {
   job.number = stored_.added++;
   job.kind = stored_.tally.add(job.pause);
   const auto end =
@@ -41,7 +41,7 @@ void PausedJobs::add(actors::DeferredValues& values, Job job) {
   stored_.longest = std::max(stored_.longest, job.pause.retry.pause);
 }
 
-void PausedJobs::remove(actors::DeferredValues& values, const actors::DeferredValues::Value& value,
+void BackoffJobs::remove(actors::DeferredValues& values, const actors::DeferredValues::Value& value,
                         const Job& job) {
   values.remove(value.key, value.bytes.size());
   values.remove(JobStory::key_of_pause(life_, job.index, job.number), JobStory::bytes_max);
@@ -51,7 +51,7 @@ void PausedJobs::remove(actors::DeferredValues& values, const actors::DeferredVa
   }
 }
 
-void PausedJobs::give_order(Verb verb, std::string failure, std::optional<std::uint64_t> index) {
+void BackoffJobs::give_order(Verb verb, std::string failure, std::optional<std::uint64_t> index) {
   if (stored_.count > 0) {
     stored_.orders.push_back({verb, std::move(failure), stored_.added, index});
     stored_.unordered.clear();
@@ -59,32 +59,32 @@ void PausedJobs::give_order(Verb verb, std::string failure, std::optional<std::u
   }
 }
 
-void PausedJobs::note_time(base::WallTime now) {
+void BackoffJobs::note_time(base::WallTime now) {
   if (stored_.count > 0 && stored_.orders.empty() &&
       next_time() - now - calendar_slack > stored_.longest) {
     give_order(Verb::shorten);
   }
 }
 
-base::WallTime PausedJobs::time_in(const std::string& key) {
+base::WallTime BackoffJobs::time_in(const std::string& key) {
   constexpr auto latest = std::chrono::floor<std::chrono::milliseconds>(base::Duration::max());
   const std::chrono::milliseconds time{std::stoll(key.substr(key.rfind('/') + 1))};
   return base::WallTime{std::min(time, latest)};
 }
 
-base::WallTime PausedJobs::next_time() const {
+base::WallTime BackoffJobs::next_time() const {
   return stored_.count == 0 ? base::StateStore::never_due : time_in(stored_.first);
 }
 
-bool PausedJobs::has_next(base::WallTime now) const {
+bool BackoffJobs::has_next(base::WallTime now) const {
   return stored_.count > 0 && (!stored_.orders.empty() || next_time() <= now);
 }
 
-bool PausedJobs::may_cancel() const {
+bool BackoffJobs::may_cancel() const {
   return !lacks_room_ && std::ranges::count(stored_.orders, Verb::cancel, &Order::verb) > 0;
 }
 
-actors::DeferredValues::Query PausedJobs::begin_read(std::size_t jobs) {
+actors::DeferredValues::Query BackoffJobs::begin_read(std::size_t jobs) {
   orders_read_ = stored_.orders.size();
   lowest_added_.clear();
   lacks_room_ = false;
@@ -93,7 +93,7 @@ actors::DeferredValues::Query PausedJobs::begin_read(std::size_t jobs) {
           stored_.largest};
 }
 
-bool PausedJobs::take(actors::DeferredValues& values, const Values& found, base::WallTime now,
+bool BackoffJobs::take(actors::DeferredValues& values, const Values& found, base::WallTime now,
                       const Leave& leave) {
   if (orders_read_ != stored_.orders.size()) {
     return true;  // the next read begins at the stored_.first job, for the new order
@@ -105,7 +105,7 @@ bool PausedJobs::take(actors::DeferredValues& values, const Values& found, base:
   return true;
 }
 
-bool PausedJobs::take_due(actors::DeferredValues& values, const Values& found, base::WallTime now,
+bool BackoffJobs::take_due(actors::DeferredValues& values, const Values& found, base::WallTime now,
                           const Leave& leave) {
   if (found.empty()) {
     return !lowest_added_.empty();
@@ -122,7 +122,7 @@ bool PausedJobs::take_due(actors::DeferredValues& values, const Values& found, b
   return true;
 }
 
-void PausedJobs::take_ordered(actors::DeferredValues& values, const Values& found,
+void BackoffJobs::take_ordered(actors::DeferredValues& values, const Values& found,
                               base::WallTime now, const Leave& leave) {
   if (found.empty()) {
     stored_.orders.clear();
@@ -148,7 +148,7 @@ void PausedJobs::take_ordered(actors::DeferredValues& values, const Values& foun
 }
 
 /// The last one counts. A job that has failed again since is a new one, or a retry would never end.
-const PausedJobs::Order* PausedJobs::order_for(const Job& job) const {
+const BackoffJobs::Order* BackoffJobs::order_for(const Job& job) const {
   const Order* chosen = nullptr;
   for (const Order& order : stored_.orders) {
     // As in the outbox, `work retry` takes no cancel back.
