@@ -35,7 +35,8 @@ troupe_module(node
     work/awake_senders.hpp work/stored_senders.hpp work/work_actor.hpp work/work_findings.hpp
     batch_protocol.hpp batch/batch_actor.hpp batch/paged_log.hpp batch/submission.hpp
     batch/batch_window.hpp batch/pause_tally.hpp batch/backoff_jobs.hpp batch/steer_paused_jobs.hpp batch/part_labels.hpp
-    batch/spare_memory.hpp
+    batch/spare_memory.hpp batch/batch_phase.hpp batch/job_phase.hpp batch/job_orders.hpp batch/submitter.hpp
+    work/batch_changes.hpp work/survey.hpp work/work_desk.hpp
     work/work_id.hpp work/work_scan.hpp work/work_selection.hpp
     work/store_answers.hpp work/stored_batches.hpp
     batch/batch_fields.hpp batch/batch_reading.hpp batch/end_recorder.hpp batch/failure_tally.hpp
@@ -85,7 +86,8 @@ troupe_module(node
     config/shared_flags.cpp
     control/pool_why.cpp control/stash_why.cpp watch/job_watch.cpp
     work/awake_senders.cpp work/stored_senders.cpp work/work_actor.cpp work/work_findings.cpp
-    work/work_id.cpp work/work_selection.cpp
+    work/work_id.cpp work/work_selection.cpp work/batch_changes.cpp work/survey.cpp
+    batch/batch_phase.cpp batch/job_orders.cpp batch/submitter.cpp
     batch/batch_actor.cpp batch/paged_log.cpp batch/submission.cpp
     batch/batch_window.cpp batch/pause_tally.cpp batch/backoff_jobs.cpp hosting/waiting_lists.cpp
     work/stored_batches.cpp control/overload.cpp watch/worker_load.cpp
@@ -123,6 +125,7 @@ troupe_module(node
     batch/batch_fences.test.cpp batch/batch_gate.test.cpp batch/followers.test.cpp schedule/schedule_fields.test.cpp
     schedule/schedule_sweep.test.cpp
     batch/batch_reading.test.cpp batch/failure_tally.test.cpp batch/spare_memory.test.cpp
+    batch/batch_phase.test.cpp batch/job_phase.test.cpp work/work_selection.test.cpp
     control/overload.test.cpp hosting/relief_plan.test.cpp watch/worker_load.test.cpp
     process/process_memory.test.cpp process/witness_link.test.cpp process/stop_signals.test.cpp
     process/heap.test.cpp

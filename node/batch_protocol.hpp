@@ -114,12 +114,15 @@ struct BatchStatus {
   /// Only for ShowBatch and in a BatchList: up to 17 groups, the largest first.
   std::vector<JobFailures> failures{};
   std::optional<BatchStart> start{};  ///< only if it has a BatchPlan
+  /// It was cancelled before its last part came. No batch behind it begins until that is submitted.
+  bool is_cut_short = false;
+  bool is_accepted = false;  ///< see AcceptBatch
 
   [[nodiscard]] std::uint64_t ended() const { return replied + failed; }
   [[nodiscard]] bool is_over() const { return is_closed && ended() == size; }
   TROUPE_MESSAGE(BatchStatus, id, to, message, size, replied, failed, running, is_closed,
                  is_cancelled, failure, created, expires, is_paused, progress_done, progress_total,
-                 failures, start)
+                 failures, start, is_cut_short, is_accepted)
 };
 
 struct BatchSubmitted {
@@ -170,7 +173,10 @@ struct PlanBatch {
   std::string message{};
   BatchPlan plan{};
   SubmitBatch part{};  ///< its own `to` and `message` are ignored
-  TROUPE_MESSAGE(PlanBatch, to, message, plan, part)
+  /// The id of the job that submits, if a command does. Refused if that job is cancelled. The plan
+  /// may then be empty.
+  std::string job{};
+  TROUPE_MESSAGE(PlanBatch, to, message, plan, part, job)
 };
 
 /// Needs the role operate, whatever the patterns of the key.
@@ -245,6 +251,17 @@ struct RetryBatch {
   std::string to{};
   std::string message{};
   TROUPE_MESSAGE(RetryBatch, to, message)
+};
+
+/// Lets the batches behind it begin, although jobs of this one have failed or were cancelled. Those
+/// keep their results, and a retry undoes it. Refused unless the batch has started, has all its
+/// jobs, and is over. Also with version_mismatch beside a node of 0.3.0.
+struct AcceptBatch {
+  using Reply = BatchStatus;
+  static constexpr bool idempotent = true;
+  std::string to{};
+  std::string message{};
+  TROUPE_MESSAGE(AcceptBatch, to, message)
 };
 
 /// No further job of the batch begins, until it is resumed. Those that count as running go on. It

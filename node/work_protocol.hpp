@@ -60,7 +60,7 @@ struct WorkFilter {
   std::int64_t older_ms = 0;
   std::int64_t running_ms = 0;
   std::int64_t quiet_ms = 0;
-  // Only for a list. A node of 0.2.0 ignores these.
+  // Only for a list and for CancelMatchingWork. A node of 0.2.0 ignores these.
   std::string batch{};        ///< its whole id
   std::string node{};         ///< it runs there, or its last attempt has failed there
   std::int64_t newer_ms = 0;  ///< its age, at most. 0: any
@@ -288,6 +288,14 @@ struct CancelWork {
   bool is_dry_run = false;
   std::uint32_t wait_ms = 0;
   TROUPE_MESSAGE(CancelWork, filter, all, is_dry_run, wait_ms)
+};
+/// Cancels just what ListWork counts with this filter, which may have any of its fields, and no
+/// whole batch. A message of its own, so that no node of 0.3.0 takes it for a CancelWork. Also
+/// refused with version_mismatch beside such a node.
+struct CancelMatchingWork {
+  using Reply = WorkChanged;
+  CancelWork cancel{};
+  TROUPE_MESSAGE(CancelMatchingWork, cancel)
 };
 
 struct PoolSteered {

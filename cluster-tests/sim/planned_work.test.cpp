@@ -418,19 +418,31 @@ TEST_F(Planned, ACancelReachesTheBatchesBehindAndEachMayBeRetriedFirst) {
   EXPECT_THAT(shop.jobs(), ElementsAre("a/0", "b/0", "c/0"));
 }
 
-TEST_F(Planned, ABatchStaysUntilThoseBehindItHaveEnded) {
+TEST_F(Planned, ABatchStaysWhileOneBehindItCanRunOrBeRetried) {
   submit("parts", seams(1, {.time = 1s}), {}, 1s);
   submit("join", seams(1), {.delay = 30s, .after = {"parts"}});
   submit("torn", {{.time = 1s, .tears = true}}, {}, 1s);
-  submit("stuck", seams(1), {.after = {"torn"}});
+  submit("stuck", seams(1), {.after = {"torn"}}, 30s);
   world.run_for(10s);
   restart_all();
   EXPECT_TRUE(exists("parts") && exists("torn"));
   ASSERT_TRUE(ask_batch("stuck", control::CancelBatch{}).ok());
   world.run_for(25s);
   EXPECT_EQ(status("join").replied, 1U);
-  EXPECT_FALSE(exists("parts") || exists("torn"));
-  EXPECT_THAT(ask_batch("stuck", control::RetryBatch{}).error().reason, HasSubstr("has expired"));
+  EXPECT_EQ(std::tuple(exists("parts"), exists("torn")), std::tuple(false, true));
+  world.run_for(12s);
+  EXPECT_FALSE(exists("stuck") || exists("torn"));
+}
+
+TEST_F(Planned, TheRoundsOfAnEndlessLoopExpire) {
+  submit("round/0.", seams(1), {.delay = 5s}, 1s);
+  for (int i = 1; i <= 105; ++i) {
+    submit(fmt::format("round/{}.", i), {{.tears = i == 105}},
+           {.after = {fmt::format("round/{}.", i - 1)}}, i == 105 ? 1h : 1s);
+  }
+  world.run_for(30s);
+  EXPECT_EQ(ask_control(control::ListBatches{}).value().batches.size(), 2U);
+  EXPECT_TRUE(exists("round/104."));
 }
 
 TEST_F(Planned, HundredsOfBatchesWaitForOneAndOneForHundreds) {

@@ -42,7 +42,7 @@ void BackoffJobs::add(actors::DeferredValues& values, Job job) {
 }
 
 void BackoffJobs::remove(actors::DeferredValues& values, const actors::DeferredValues::Value& value,
-                        const Job& job) {
+                         const Job& job) {
   values.remove(value.key, value.bytes.size());
   values.remove(JobStory::key_of_pause(life_, job.index, job.number), JobStory::bytes_max);
   stored_.tally.remove(job.kind);
@@ -51,18 +51,29 @@ void BackoffJobs::remove(actors::DeferredValues& values, const actors::DeferredV
   }
 }
 
-void BackoffJobs::give_order(Verb verb, std::string failure, std::optional<std::uint64_t> index) {
+void BackoffJobs::give_order(Order order) {
   if (stored_.count > 0) {
-    stored_.orders.push_back({verb, std::move(failure), stored_.added, index});
+    order.until = stored_.added;
+    stored_.orders.push_back(std::move(order));
     stored_.unordered.clear();
-    lacks_room_ = false;
+    has_new_orders_ = true;
+  }
+}
+
+void BackoffJobs::revoke_cancels() {
+  for (Order& order : stored_.orders) {
+    if (order.verb == Verb::cancel) {
+      order.verb = Verb::renew;
+      stored_.unordered.clear();
+      has_new_orders_ = true;
+    }
   }
 }
 
 void BackoffJobs::note_time(base::WallTime now) {
   if (stored_.count > 0 && stored_.orders.empty() &&
       next_time() - now - calendar_slack > stored_.longest) {
-    give_order(Verb::shorten);
+    give_order({.verb = Verb::shorten});
   }
 }
 
@@ -81,22 +92,21 @@ bool BackoffJobs::has_next(base::WallTime now) const {
 }
 
 bool BackoffJobs::may_cancel() const {
-  return !lacks_room_ && std::ranges::count(stored_.orders, Verb::cancel, &Order::verb) > 0;
+  return std::ranges::count(stored_.orders, Verb::cancel, &Order::verb) > 0;
 }
 
 actors::DeferredValues::Query BackoffJobs::begin_read(std::size_t jobs) {
-  orders_read_ = stored_.orders.size();
   lowest_added_.clear();
-  lacks_room_ = false;
+  has_new_orders_ = false;
   return {folder(),
           stored_.orders.empty() ? stored_.first : std::max(stored_.first, stored_.unordered), jobs,
           stored_.largest};
 }
 
 bool BackoffJobs::take(actors::DeferredValues& values, const Values& found, base::WallTime now,
-                      const Leave& leave) {
-  if (orders_read_ != stored_.orders.size()) {
-    return true;  // the next read begins at the stored_.first job, for the new order
+                       const Leave& leave) {
+  if (has_new_orders_) {
+    return true;  // the next read begins at the first job, for the new order
   }
   if (stored_.orders.empty()) {
     return take_due(values, found, now, leave);
@@ -106,7 +116,7 @@ bool BackoffJobs::take(actors::DeferredValues& values, const Values& found, base
 }
 
 bool BackoffJobs::take_due(actors::DeferredValues& values, const Values& found, base::WallTime now,
-                          const Leave& leave) {
+                           const Leave& leave) {
   if (found.empty()) {
     return !lowest_added_.empty();
   }
@@ -123,18 +133,20 @@ bool BackoffJobs::take_due(actors::DeferredValues& values, const Values& found, 
 }
 
 void BackoffJobs::take_ordered(actors::DeferredValues& values, const Values& found,
-                              base::WallTime now, const Leave& leave) {
+                               base::WallTime now, const Leave& leave) {
+  // Cancels have a pass of their own, or they would wait behind a job that finds no room.
+  const bool only_cancels = may_cancel();
   if (found.empty()) {
-    stored_.orders.clear();
+    std::erase_if(stored_.orders,
+                  [&](const Order& order) { return !only_cancels || order.verb == Verb::cancel; });
     stored_.unordered.clear();
   }
   for (const actors::DeferredValues::Value& value : found) {
     Job job = base::from_wire<Job>(value.bytes).value();
-    const Order* const order = order_for(job);
-    const bool is_shortened = order != nullptr && order->verb == Verb::shorten;
-    const bool leaves = order != nullptr && !is_shortened;
-    if (leaves && !leave(job, order->verb)) {
-      lacks_room_ = true;
+    const std::optional<Verb> verb = stored_.verb_for(job);
+    const bool is_shortened = !only_cancels && verb == Verb::shorten;
+    const bool leaves = only_cancels ? verb == Verb::cancel : verb && !is_shortened;
+    if (leaves && verb && !leave(job, *verb)) {
       return;
     }
     stored_.unordered = value.key + '0';  // behind its parts
@@ -148,15 +160,16 @@ void BackoffJobs::take_ordered(actors::DeferredValues& values, const Values& fou
 }
 
 /// The last one counts. A job that has failed again since is a new one, or a retry would never end.
-const BackoffJobs::Order* BackoffJobs::order_for(const Job& job) const {
-  const Order* chosen = nullptr;
-  for (const Order& order : stored_.orders) {
-    // As in the outbox, `work retry` takes no cancel back.
-    const bool stays =
-        chosen != nullptr && chosen->verb == Verb::cancel && order.verb != Verb::renew;
+std::optional<BackoffJobs::Verb> BackoffJobs::Stored::verb_for(const Job& job) const {
+  const bool is_failing = job.pause.runs + job.pause.retry.failures > 0;
+  std::optional<Verb> chosen;
+  for (const Order& order : orders) {
+    // As in the outbox, the end of a backoff takes back neither a cancel nor new attempts.
+    const bool stays = order.verb == Verb::resume && chosen && chosen != Verb::shorten;
     if (job.number < order.until && !stays && order.index.value_or(job.index) == job.index &&
+        (!order.only_waiting || !is_failing) &&
         actors::has_failure(job.pause.retry.reason, order.failure)) {
-      chosen = &order;
+      chosen = order.verb;
     }
   }
   return chosen;

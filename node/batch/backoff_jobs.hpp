@@ -15,7 +15,7 @@
 
 namespace troupe::node {
 
-/// The jobs of a batch that pause outside of its outbox. Each is one of the actor's
+/// The jobs of a batch that are in backoff outside of its outbox. Each is one of the actor's
 /// DeferredValues, in the order in which their pauses end. Its JobStory finds it by its index.
 ///
 /// Belongs to the actor's turn. One read is open at a time.
@@ -41,7 +41,8 @@ class BackoffJobs {
     std::string failure{};                 ///< selects jobs as WorkFilter::failure does
     std::uint64_t until = 0;               ///< the number of the next job
     std::optional<std::uint64_t> index{};  ///< selects only this job
-    TROUPE_MESSAGE(Order, verb, failure, until, index)
+    bool only_waiting = false;             ///< selects no failing job
+    TROUPE_MESSAGE(Order, verb, failure, until, index, only_waiting)
   };
   /// Gets a job that leaves, but not for Verb::shorten. Returns false if it has no room for it.
   using Leave = std::function<bool(const Job& job, Verb verb)>;
@@ -58,13 +59,19 @@ class BackoffJobs {
     std::string unordered{};  ///< the orders have reached the keys before it
     PauseTally tally{};
     TROUPE_MESSAGE(PausedJobs, count, added, first, largest, longest, orders, unordered, tally)
+
+    /// What the orders do to this job when they reach it.
+    [[nodiscard]] std::optional<Verb> verb_for(const Job& job) const;
   };
 
   /// Both outlive it. `life` tells the batch from an expired one with the same id.
   BackoffJobs(Stored& stored, const std::string& life) : stored_(stored), life_(life) {}
 
   void add(actors::DeferredValues& values, Job job);
-  void give_order(Verb verb, std::string failure = {}, std::optional<std::uint64_t> index = {});
+  /// Sets its `until`.
+  void give_order(Order order);
+  /// The jobs that a cancel has not reached yet get new attempts instead.
+  void revoke_cancels();
   /// The calendar that has set the times may have been ahead.
   void note_time(base::WallTime now);
 
@@ -88,16 +95,14 @@ class BackoffJobs {
                     const Leave& leave);
   [[nodiscard]] std::string folder() const { return "paused-" + life_; }
   [[nodiscard]] static base::WallTime time_in(const std::string& key);
-  [[nodiscard]] const Order* order_for(const Job& job) const;
   void remove(actors::DeferredValues& values, const actors::DeferredValues::Value& value,
               const Job& job);
 
   Stored& stored_;
   const std::string& life_;
   // Of the last read.
-  std::size_t orders_read_ = 0;
   std::string lowest_added_;  ///< since it began
-  bool lacks_room_ = false;   ///< it has stopped at a job for which there was none
+  bool has_new_orders_ = false;
 };
 
 }  // namespace troupe::node

@@ -79,15 +79,27 @@ TEST_F(BackoffJobsTest, ObeyAnOrderOnlyIfTheyWereThereAndHaveItsFailure) {
   add(1, 1h, "no font 12");
   add(2, 2h, "a bug");
   add(3, 3h, "no font 13");
-  jobs.give_order(Verb::cancel, "no font #");
+  jobs.give_order({Verb::cancel, "no font #"});
   add(4, 4h, "no font 14");
   EXPECT_EQ(take(1), "1c");
-  jobs.give_order(Verb::resume, "font");
+  jobs.give_order({Verb::resume, "font"});
   EXPECT_EQ(take(), "3c4r");
   EXPECT_EQ(jobs.size(), 1U);
-  jobs.give_order(Verb::cancel);
-  jobs.give_order(Verb::renew);
+  jobs.give_order({Verb::cancel});
+  jobs.give_order({Verb::renew});
   EXPECT_EQ(take(), "2n");
+}
+
+TEST_F(BackoffJobsTest, AreCancelledBeforeOthersNeedRoomUnlessARetryComesFirst) {
+  add(1, 1h);
+  add(2, 2h);
+  add(3, 3h);
+  jobs.give_order({.verb = Verb::cancel, .index = 2});
+  jobs.revoke_cancels();
+  jobs.give_order({.verb = Verb::resume});
+  jobs.give_order({.verb = Verb::cancel, .index = 3});
+  jobs.give_order({.verb = Verb::cancel, .only_waiting = true});
+  EXPECT_EQ(take(), "3c1r2n");
 }
 
 TEST_F(BackoffJobsTest, DoNotWaitForACalendarThatWasAhead) {

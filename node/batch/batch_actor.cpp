@@ -10,11 +10,12 @@
 #include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/state/failure_note.hpp"
-#include "actors/state/job_id.hpp"
+#include "base/check.hpp"
 #include "base/text/characters.hpp"
+#include "node/batch/batch_phase.hpp"
 #include "node/batch/end_recorder.hpp"
-#include "node/batch/job_status.hpp"
 #include "node/batch/spare_memory.hpp"
+#include "node/batch/submitter.hpp"
 
 namespace troupe::node {
 
@@ -36,16 +37,6 @@ constexpr base::Duration held_batch_idle_time = std::chrono::seconds{1};
 constexpr base::Duration neighbour_answer_time = std::chrono::seconds{20};
 /// Each of them wakes a batch.
 constexpr std::size_t open_follows_max = 256;
-/// A job that moves during so many searches is shown as waiting.
-constexpr std::uint32_t job_lookups_max = 4;
-
-void check_room_for_mark(std::size_t marks, const char* what_else) {
-  if (marks >= BatchTrouble::marks_max) {
-    throw actors::Refusal{fmt::format("{} jobs of this batch were steered one by one: {}",
-                                      BatchTrouble::marks_max, what_else),
-                          base::Errc::limit_exceeded};
-  }
-}
 
 /// Never destroyed, because a static node may end later.
 SpareMemory<sizeof(BatchActor)>& spare_batches() {
@@ -68,6 +59,7 @@ BatchActor::BatchActor(std::shared_ptr<const BatchFences> fences)
       feeder_(fields_, system().core(), outbox(),
               {[this] { return actors::AnyRef{find<actors::Protocol<>>(status_.to)}; },
                [this] { go_on(); }}),
+      orders_(fields_, feeder_, system().core(), outbox(), [this] { go_on(); }),
       behind_(followers_,
               {std::bind_front(&BatchActor::tell_follower, this), [this] { go_on(); }}) {}
 
@@ -82,25 +74,6 @@ void BatchActor::require(const std::string& to, const std::string& message) cons
     throw actors::Refusal{fmt::format("the batch '{}' gives {} to '{}': choose another id", key(),
                                       status_.message, status_.to),
                           base::Errc::already_exists};
-  }
-}
-
-/// It would ignore a plan, go on with a paused batch, and run a job again that was retried by
-/// itself.
-void BatchActor::require_new_nodes() const {
-  if (!system().core().release().is_at_least(base::Release::v0_3)) {
-    throw actors::Refusal{"a node of 0.2.0 would ignore this: upgrade all nodes first",
-                          base::Errc::version_mismatch};
-  }
-}
-
-void BatchActor::require_retryable() const {
-  if (const auto id = gate_ ? gate_->expired_batch() : std::nullopt) {
-    throw actors::Refusal{
-        fmt::format("it would wait for ever, because the batch '{}' before it has expired without "
-                    "success: submit both anew",
-                    *id),
-        base::Errc::invalid_argument};
   }
 }
 
@@ -152,6 +125,9 @@ void BatchActor::on_start() {
     outbox().skip_comparison();
     return;
   }
+  // A node of 0.2.0 may have doubled a job. That must not end each node that loads the batch.
+  was_sound_ = check_invariants(fields_).ok() &&
+               status_.open() == fields_.stored_jobs() + outbox().load().all;
   // So a look at a batch that is over costs no save.
   reminded_at_ = behind_.are_told() ? status_.expires : std::nullopt;
   go_on();
@@ -187,7 +163,7 @@ Submission::Step BatchActor::check(const control::SubmitBatch& part,
   } else {
     require(part.to, part.message);
   }
-  const Submission::Step step = submission_.follow(part, status_.is_closed, labels_);
+  const Submission::Step step = submission_.follow(part, !takes_jobs(phase_of(fields_)), labels_);
   if (!status_.id.empty()) {
     check_same_options(part, terms_, key(), plan, gate_ ? gate_->plan : control::BatchPlan{});
   }
@@ -199,7 +175,7 @@ control::BatchSubmitted BatchActor::submit(const control::SubmitBatch& part,
                                            const control::BatchPlan& plan,
                                            const std::vector<BatchNews>& before) {
   const Submission::Step step = check(part, plan);
-  const bool was_over = !status_.id.empty() && fields_.is_finished();
+  const bool was_over = fields_.is_finished() && step.known == part.messages.size();
   bool is_cancelled = false;
   if (status_.id.empty()) {
     create(part, plan);
@@ -210,16 +186,20 @@ control::BatchSubmitted BatchActor::submit(const control::SubmitBatch& part,
   if (gate_ && !status_.is_cancelled) {
     for (const BatchNews& news : before) {
       is_cancelled = gate_->note(news, false, wall_now()) || is_cancelled;
+      status_.depth = std::max(status_.depth, news.standing.depth + 1);
     }
     gate_->open_if_due(wall_now());
   }
-  feeder_.add(part.messages, step.known);
   if (step.known < part.messages.size()) {
+    extend_batch(fields_);
     submission_ = step.after;
   }
-  status_.is_closed = status_.is_closed || part.is_last;
+  feeder_.add(part.messages, step.known);
   if (is_cancelled) {
-    cancel_all();
+    orders_.cancel_all();
+  }
+  if (part.is_last) {
+    complete_batch(fields_);
   }
   go_on();
   labels_.note(part.label, step.after.text());
@@ -239,8 +219,12 @@ actors::Task<control::BatchSubmitted> BatchActor::on(control::PlanBatch m) {
   m.part.message = m.message;
   const control::BatchPlan plan = checked_plan(std::move(m.plan), key(), wall_now());
   std::vector<BatchNews> before;
-  if (status_.id.empty()) {
-    require_new_nodes();
+  if (status_.id.empty() && (m.job.empty() || plan != control::BatchPlan{})) {
+    require_release(system().core(), base::Release::v0_3);
+  }
+  if (!m.job.empty() && takes_jobs(phase_of(fields_))) {
+    auto checking = check_submitter(system(), m.job, key());
+    co_await std::move(checking);
   }
   if (status_.id.empty() && !plan.after.empty()) {
     (void)check(m.part, plan);
@@ -300,11 +284,16 @@ BatchNewsTaken BatchActor::on(const BatchNews& m) {
   if (!gate_ || !gate_->follows(m.id)) {
     return {};
   }
+  // Nothing behind it can need a stage any more. A further word would wake all its stages again.
+  if (!fields_.needs_earlier_stages() && (!followers_ || followers_->standing.is_expiring ||
+                                          status_.depth >= BatchFields::keeping_depth_max)) {
+    return {};
+  }
   if (gate_->note(m, fields_.is_finished(), wall_now())) {
-    cancel_all();
+    orders_.cancel_all();
   }
   go_on();
-  return {.needs_batch = !fields_.is_finished()};
+  return {.needs_batch = fields_.needs_earlier_stages()};
 }
 
 void BatchActor::tell_follower(const std::string& follower, const BatchStanding& standing,
@@ -324,48 +313,42 @@ control::BatchStatus BatchActor::on(const control::ShowBatch& /*unused*/) {
   return whole;
 }
 
-void BatchActor::cancel_all() {
-  status_.is_closed = status_.is_cancelled = true;
-  retried_tags_.clear();
-  backoff_.give_order(BackoffJobs::Verb::cancel);
-  outbox().cancel(status_.message, terms_.key);
-}
-
 control::BatchStatus BatchActor::on(const control::CancelBatch& m) {
   require(m.to, m.message);
-  if (!fields_.is_finished()) {
-    cancel_all();
-    go_on();
-  }
+  orders_.cancel_all();
+  go_on();
   return status();
 }
 
 control::BatchStatus BatchActor::on(const control::RetryBatch& m) {
   require(m.to, m.message);
-  require_retryable();
   look_for_obstacle();
-  failures_.flush(values());
-  retried_failures_ = failures_.end;
-  retried_results_ = results_.end;
-  retried_tags_ = outbox().cancelled();
-  if (status_.is_cancelled) {
-    backoff_.give_order(BackoffJobs::Verb::renew);
-  }
-  if (trouble_) {
-    trouble_->tally.note_retry_of_all();
-    trouble_->cancelled.clear();
-  }
-  status_.failed = 0;
-  status_.failure.clear();
-  status_.is_cancelled = false;
+  orders_.retry_all();
   go_on();
   return status();
+}
+
+control::BatchStatus BatchActor::on(const control::AcceptBatch& m) {
+  require(m.to, m.message);
+  orders_.accept_failures();
+  go_on();
+  return status();
+}
+
+void BatchActor::on(const control::ShowJob& m, actors::ReplyTo<control::JobStatus> reply) {
+  require(m.to, m.message);
+  orders_.show(m.index, std::move(reply));
+}
+
+void BatchActor::on(const control::SteerJob& m, actors::ReplyTo<control::JobSteered> reply) {
+  require(m.to, m.message);
+  orders_.steer(m, std::move(reply));
 }
 
 control::BatchStatus BatchActor::on(const control::PauseBatch& m) {
   require(m.to, m.message);
   if (!m.resumes) {
-    require_new_nodes();
+    require_release(system().core(), base::Release::v0_3);
   }
   if (fields_.is_paused() == m.resumes && !status_.is_over()) {
     fields_.use_trouble().is_paused = !m.resumes;
@@ -386,13 +369,14 @@ void BatchActor::on(const LookAtBatch& /*unused*/) {
   // It stays for the batches behind it, whose jobs may read its results.
   if (status_.expires && *status_.expires <= wall_now() && behind_.are_told() &&
       (!followers_ || followers_->standing.is_expiring)) {
+    release_earlier_stages();
     erase_state();
   }
 }
 
 control::BatchStatus BatchActor::on(const SteerPausedJobs& m) {
   require({}, {});
-  backoff_.give_order(m.cancels ? BackoffJobs::Verb::cancel : BackoffJobs::Verb::resume, m.failure);
+  orders_.steer_stored(m);
   go_on();
   return status();
 }
@@ -441,17 +425,25 @@ void BatchActor::go_on() {
   } else if (!status_.expires) {
     note_rest();
   }
-  if (gate_ && fields_.is_finished() && std::exchange(gate_->keeps_others, false)) {
+  if (followers_) {
+    behind_.go_on(values(), fields_.standing_at(wall_now()), wall_now());
+  }
+  if (!fields_.needs_earlier_stages()) {
+    release_earlier_stages();
+  }
+  TROUPE_CHECK(!was_sound_ || check_invariants(fields_).ok(),
+               "each order keeps a batch's invariants");
+  tell_cell();
+  set_reminder();
+  readers_.answer_all(values());
+}
+
+void BatchActor::release_earlier_stages() {
+  if (gate_ && std::exchange(gate_->keeps_others, false)) {
     for (const std::string& id : gate_->plan.after) {
       (void)find<actors::Protocol<LookAtBatch>>(control::batch_prefix + id).tell(LookAtBatch{});
     }
   }
-  if (followers_) {
-    behind_.go_on(values(), fields_.standing_at(wall_now()), wall_now());
-  }
-  tell_cell();
-  set_reminder();
-  readers_.answer_all(values());
 }
 
 /// Its last job has ended.
@@ -488,7 +480,8 @@ void BatchActor::tell_cell() {
     outbox().set_running_max(gate_->plan.running_max);
   }
   values().set_unstarted(fields_.awaits_start());
-  values().set_only_expires(status_.expires && behind_.are_told());
+  // A cancel by a filter has to find an open batch, also while its workers have caught up.
+  values().set_only_expires(status_.is_closed && status_.expires && behind_.are_told());
 }
 
 void BatchActor::set_reminder() {
@@ -551,131 +544,6 @@ void BatchActor::on(const WakeBatchReaders& /*unused*/) {
     }
   }
   readers_.answer_all(values(), true);
-}
-
-// Single jobs.
-
-void BatchActor::find_job(std::uint64_t index, const TakeJob& take, std::uint32_t tries) {
-  if (index >= status_.size) {
-    throw actors::Refusal{
-        fmt::format("the batch '{}' has {} jobs, which count from 0, and no job {}", status_.id,
-                    status_.size, index),
-        base::Errc::not_found};
-  }
-  if (const std::optional<OpenJob> open = outbox().find(index + 1)) {
-    (void)take(open, {.job = status_of(fields_, *open, wall_now())});
-  } else if (tries >= job_lookups_max) {
-    (void)take(std::nullopt, {.job = status_of(fields_, index)});
-  } else {
-    const auto lookup = std::make_shared<JobLookup>(fields_, index);
-    BatchReading::serve(lookup, values(), life_, [this, lookup, index, take, tries] {
-      JobLookup::Found found = lookup->take_found();
-      if (found.place == JobLookup::Place::unknown || outbox().find(index + 1) ||
-          !take(std::nullopt, std::move(found))) {
-        find_job(index, take, tries + 1);
-      }
-    });
-  }
-}
-
-void BatchActor::on(const control::ShowJob& m, actors::ReplyTo<control::JobStatus> reply) {
-  require(m.to, m.message);
-  const auto held = std::make_shared<actors::ReplyTo<control::JobStatus>>(std::move(reply));
-  const auto answer = [this, held](const std::optional<OpenJob>& /*open*/, JobLookup::Found found) {
-    note_plan(fields_, found.job);
-    if (fields_.is_paused() || system().core().runs().rules().is_paused(status_.to)) {
-      note_pause(found.job);
-    }
-    held->send(std::move(found.job));
-    return true;
-  };
-  try {
-    find_job(m.index, answer);
-  } catch (const actors::Refusal& refusal) {
-    held->fail(refusal.error());
-  }
-}
-
-void BatchActor::on(const control::SteerJob& m, actors::ReplyTo<control::JobSteered> reply) {
-  require(m.to, m.message);
-  const auto held = std::make_shared<actors::ReplyTo<control::JobSteered>>(std::move(reply));
-  const auto answer = [this, held, m](const std::optional<OpenJob>& open, JobLookup::Found found) {
-    const control::JobStatus& job = found.job;
-    const bool has_failed = job.has_ended() && job.state != "succeeded";
-    bool is_changed =
-        m.cancels ? !job.has_ended() && !job.is_cancelled : has_failed || job.next_time.has_value();
-    try {
-      if (is_changed && !m.is_dry_run && open) {
-        is_changed = m.cancels ? outbox().cancel(*open) : outbox().retry(*open);
-      } else if (is_changed && !m.is_dry_run && !steer(m, found)) {
-        return false;
-      }
-    } catch (const actors::Refusal& refusal) {
-      held->fail(refusal.error());
-      return true;
-    }
-    note_plan(fields_, found.job);
-    hide_contents(found.job);
-    held->send({std::move(found.job), is_changed});
-    return true;
-  };
-  try {
-    find_job(m.index, answer);
-  } catch (const actors::Refusal& refusal) {
-    held->fail(refusal.error());
-  }
-}
-
-/// For a job outside of the outbox. Returns false if it has left the place where it was found.
-bool BatchActor::steer(const control::SteerJob& m, const JobLookup::Found& found) {
-  using Place = JobLookup::Place;
-  using Standing = BatchFields::Standing;
-  require_new_nodes();
-  if (found.place == Place::unknown) {
-    throw actors::Refusal{"the job is on its way between the store and a worker: try again",
-                          base::Errc::unavailable};
-  }
-  const Standing standing = m.cancels ? Standing::awaits_retry : Standing::holds;
-  if ((found.place == Place::inputs && m.index < fields_.first_input()) ||
-      (found.place == Place::ended &&
-       fields_.standing_of(found.position, found.failure) != standing)) {
-    return false;
-  }
-  if (found.place == Place::backoff) {
-    check_room_for_mark(pauses_.orders.size(), "wait until it has got to them");
-    backoff_.give_order(m.cancels ? BackoffJobs::Verb::cancel : BackoffJobs::Verb::resume, {},
-                       m.index);
-  } else if (m.cancels) {
-    check_room_for_mark(trouble_ ? trouble_->cancelled.size() : 0, "cancel the whole batch");
-    fields_.use_trouble().cancelled.insert(m.index);
-  } else {
-    retry_job(found);
-  }
-  go_on();
-  return true;
-}
-
-void BatchActor::retry_job(const JobLookup::Found& found) {
-  if (status_.is_cancelled && status_.open() > 0) {
-    throw actors::Refusal{"the batch is being cancelled: try again when it is over",
-                          base::Errc::unavailable};
-  }
-  require_retryable();
-  if (!found.failure) {
-    throw actors::Refusal{"the store lacks the message of this job", base::Errc::malformed};
-  }
-  check_room_for_mark(trouble_ ? trouble_->retried.size() : 0, "retry the whole batch");
-  BatchTrouble& trouble = fields_.use_trouble();
-  trouble.retried[*found.failure] = found.position;
-  if (const control::JobStatus& job = found.job; job.state == "failed") {
-    const bool has_attempt = !job.attempts.empty() && !job.attempts.back().is_before_retry;
-    trouble.tally.note_retry(has_attempt ? job.attempts.back().why : job.why);
-  }
-  if (--status_.failed == 0) {
-    status_.failure.clear();
-  }
-  status_.is_cancelled = false;
-  feeder_.give_anew(found.record, found.record.body);
 }
 
 }  // namespace troupe::node

@@ -10,12 +10,12 @@
 
 #include "actors/actor.hpp"
 #include "actors/cell/tagged_outbox.hpp"
+#include "node/batch/backoff_jobs.hpp"
 #include "node/batch/batch_fences.hpp"
 #include "node/batch/batch_fields.hpp"
 #include "node/batch/job_feeder.hpp"
-#include "node/batch/job_lookup.hpp"
+#include "node/batch/job_orders.hpp"
 #include "node/batch/paged_log.hpp"
-#include "node/batch/backoff_jobs.hpp"
 #include "node/batch/result_readers.hpp"
 #include "node/batch/steer_paused_jobs.hpp"
 #include "node/batch/submission.hpp"
@@ -45,7 +45,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
                        control::CancelBatch, control::RetryBatch, LookAtBatch, WakeBatchReaders,
                        SteerPausedJobs, control::PauseBatch, control::ShowJob, control::SteerJob,
                        control::PlanBatch, control::ReadBatchInOrder, FollowBatch, SubmitOccurrence,
-                       BatchNews>;
+                       BatchNews, control::AcceptBatch>;
   static constexpr bool restores_on_start = true;
 
   explicit BatchActor(std::shared_ptr<const BatchFences> fences);
@@ -66,6 +66,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   control::BatchStatus on(const control::CancelBatch& m);
   control::BatchStatus on(const control::RetryBatch& m);
   control::BatchStatus on(const control::PauseBatch& m);
+  control::BatchStatus on(const control::AcceptBatch& m);
   void on(const control::ShowJob& m, actors::ReplyTo<control::JobStatus> reply);
   void on(const control::SteerJob& m, actors::ReplyTo<control::JobSteered> reply);
   void on(const LookAtBatch& /*unused*/);
@@ -75,19 +76,15 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   void on_room() override { go_on(); }
   void on_ended(std::uint64_t tag, base::ByteView message, const actors::DeliveryEnd& end) override;
 
- private:
-  using OpenJob = actors::TaggedOutbox::OpenJob;
-  /// Gets a job of the outbox, or else what a JobLookup has found. Runs like a handler. Returns
-  /// false if the job has left that place meanwhile, so that it is looked for again.
-  using TakeJob = std::function<bool(const std::optional<OpenJob>& open, JobLookup::Found found)>;
+  /// For a view that runs in its turn.
+  [[nodiscard]] const BatchFields& fields() const { return fields_; }
 
+ private:
   [[nodiscard]] actors::TaggedOutbox outbox() const { return actors::TaggedOutbox{cell()}; }
   [[nodiscard]] actors::DeferredValues& values() const { return outbox().values(); }
   void require(const std::string& to, const std::string& message) const;
   [[nodiscard]] control::BatchStatus status() const;
   void look_for_obstacle();
-  void require_new_nodes() const;
-  void require_retryable() const;
 
   [[nodiscard]] Submission::Step check(const control::SubmitBatch& part,
                                        const control::BatchPlan& plan) const;
@@ -95,18 +92,14 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   control::BatchSubmitted submit(const control::SubmitBatch& part, const control::BatchPlan& plan,
                                  const std::vector<BatchNews>& before = {});
   void create(const control::SubmitBatch& part, const control::BatchPlan& plan);
-  void cancel_all();
   void add_reader(ResultReaders::Reader reader);
   void tell_follower(const std::string& follower, const BatchStanding& standing,
                      Followers::OnAnswer take);
   void set_reminder();
   void go_on();
+  void release_earlier_stages();
   void note_rest();
   void tell_cell();
-
-  void find_job(std::uint64_t index, const TakeJob& take, std::uint32_t tries = 0);
-  [[nodiscard]] bool steer(const control::SteerJob& m, const JobLookup::Found& found);
-  void retry_job(const JobLookup::Found& found);
 
   BatchFields fields_;
   // TROUPE_STATE takes the names of members.
@@ -132,13 +125,14 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   ResultReaders readers_{fields_, [this] { return status(); }};
   JobFeeder feeder_;
   BackoffJobs& backoff_ = feeder_.backoff();
+  JobOrders orders_;
   Followers behind_;
   std::optional<base::WallTime> reminded_at_ = base::StateStore::never_due;  ///< empty: unknown
-  const std::shared_ptr<void> life_ = std::make_shared<int>();
   std::string obstacle_;  ///< why jobs wait or are repeated
   base::TimePoint next_look_{};
   std::uint64_t begun_at_last_wake_ = 0;  ///< see JobLoad::begun
   bool wakes_readers_ = false;
+  bool was_sound_ = true;  ///< when it was loaded
 };
 
 }  // namespace troupe::node

@@ -1,9 +1,38 @@
 #include "node/batch/batch_fields.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
+#include "node/batch/batch_phase.hpp"
+
 namespace troupe::node {
+
+namespace {
+
+/// The failures from this position on that await a retry. One that was retried by itself has left.
+std::uint64_t retries_from(const BatchFields& batch, std::uint64_t position) {
+  if (position >= batch.retried_failures) {
+    return 0;
+  }
+  const auto left = batch.trouble
+                        ? std::distance(batch.trouble->retried.lower_bound(position),
+                                        batch.trouble->retried.lower_bound(batch.retried_failures))
+                        : 0;
+  return batch.retried_failures - position - static_cast<std::uint64_t>(left);
+}
+
+std::uint64_t cancel_marks_between(const BatchFields& batch, std::uint64_t from,
+                                   std::uint64_t until) {
+  if (!batch.trouble || from >= until) {
+    return 0;
+  }
+  const std::set<std::uint64_t>& marks = batch.trouble->cancelled;
+  return static_cast<std::uint64_t>(
+      std::distance(marks.lower_bound(from), marks.lower_bound(until)));
+}
+
+}  // namespace
 
 BatchFields::Standing BatchFields::standing_of(std::uint64_t position,
                                                std::optional<std::uint64_t> failure) const {
@@ -25,17 +54,47 @@ void BatchFields::reveal_inputs() {
   }
 }
 
+std::uint64_t BatchFields::stored_jobs() const {
+  return input_jobs() + retries_from(*this, failures.begin) + pauses.count;
+}
+
+std::uint64_t BatchFields::waiting_inputs() const {
+  const std::uint64_t first = std::max(first_input(), status.cancelled_inputs);
+  return status.size - first - cancel_marks_between(*this, first, status.size);
+}
+
+std::uint64_t BatchFields::waiting_retries() const {
+  const std::uint64_t all = retries_from(*this, std::max(failures.begin, status.cancelled_retries));
+  return all - std::min(all, cancel_marks_between(*this, 0, first_input()));
+}
+
+bool BatchFields::cancels_paged_job(std::uint64_t index,
+                                    std::optional<std::uint64_t> failure) const {
+  return status.is_cancelled || (trouble && trouble->cancelled.contains(index)) ||
+         (failure ? *failure < status.cancelled_retries : index < status.cancelled_inputs);
+}
+
+bool BatchFields::needs_earlier_stages() const {
+  return !has_succeeded(*this) ||
+         (status.depth < keeping_depth_max && followers && followers->told < followers->names.end);
+}
+
 BatchStanding BatchFields::standing_at(base::WallTime now) const {
   BatchStanding present{.is_over = is_finished(),
-                        .is_expiring = status.expires && *status.expires <= now};
-  // A cancel may have closed it before all its jobs were submitted, so it never counts as success.
-  if (status.is_cancelled) {
-    present.state = BatchStanding::State::cancelled;
-  } else if (status.failed > 0) {
-    present.state = BatchStanding::State::failed;
-    present.failure = status.failure;
-  } else if (present.is_over) {
+                        .is_expiring = status.expires && *status.expires <= now,
+                        .is_accepted = status.is_accepted,
+                        .depth = status.depth};
+  if (has_succeeded(*this)) {
     present.state = BatchStanding::State::succeeded;
+    // Its followers may read the stages before it too, so it passes their question on (G23).
+    present.is_expiring = present.is_expiring || (followers && followers->standing.is_expiring) ||
+                          (gate && gate->keeps_others && status.depth < keeping_depth_max);
+  } else if (phase_of(*this) == BatchPhase::cancelled) {
+    present.state = BatchStanding::State::cancelled;
+  } else if (status.is_accepted || status.failed > 0) {
+    present.state =
+        status.is_accepted ? BatchStanding::State::succeeded : BatchStanding::State::failed;
+    present.failure = status.failure;
   }
   return present;
 }
@@ -52,7 +111,12 @@ control::BatchStatus BatchFields::stored_status() const {
                              .failure = status.failure,
                              .created = status.created,
                              .expires = status.expires,
-                             .is_paused = is_paused()};
+                             .is_paused = is_paused(),
+                             .is_cut_short = status.is_cut_short,
+                             .is_accepted = status.is_accepted};
+  if (phase_of(*this) == BatchPhase::cut_short && shown.failure.empty()) {
+    shown.failure = "it was cancelled before all its jobs were submitted: repeat its submit";
+  }
   if (!gate) {
     return shown;
   }

@@ -8,12 +8,12 @@
 #include <set>
 #include <string>
 
+#include "node/batch/backoff_jobs.hpp"
 #include "node/batch/batch_gate.hpp"
 #include "node/batch/failure_tally.hpp"
 #include "node/batch/followers.hpp"
 #include "node/batch/job_ends.hpp"
 #include "node/batch/paged_log.hpp"
-#include "node/batch/backoff_jobs.hpp"
 #include "node/batch/sparse_codec.hpp"
 #include "node/batch/submission.hpp"
 #include "node/batch_protocol.hpp"
@@ -52,7 +52,8 @@ struct BatchTrouble {
 
 /// The stored fields of a BatchActor. Views read them from the store, without the actor.
 struct BatchFields {
-  /// The fields that control::BatchStatus had in 0.2.0.
+  /// It begins with the fields that control::BatchStatus had in 0.2.0. For its flags, see
+  /// BatchPhase.
   struct Status {
     std::string id{};
     std::string to{};
@@ -66,8 +67,15 @@ struct BatchFields {
     std::string failure{};
     base::WallTime created{};
     std::optional<base::WallTime> expires{};
+    bool is_cut_short = false;
+    bool is_accepted = false;
+    std::uint32_t depth = 0;  ///< the stages of the longest chain before it
+    // A cancel by a filter. These jobs end when their pages are read.
+    std::uint64_t cancelled_inputs = 0;   ///< those before this index
+    std::uint64_t cancelled_retries = 0;  ///< those before this position among the failures
     TROUPE_MESSAGE(Status, id, to, message, size, replied, failed, running, is_closed, is_cancelled,
-                   failure, created, expires)
+                   failure, created, expires, is_cut_short, is_accepted, depth, cancelled_inputs,
+                   cancelled_retries)
 
     [[nodiscard]] std::uint64_t open() const { return size - replied - failed; }
     [[nodiscard]] bool is_over() const { return is_closed && open() == 0; }
@@ -76,6 +84,10 @@ struct BatchFields {
   struct Terms : control::SubmitBatch {};
   /// Of the end of a job that has failed or was cancelled.
   enum class Standing : std::uint8_t { holds, awaits_retry, is_past };
+
+  /// A stage that has succeeded keeps those before it for those behind it, up to this depth.
+  /// Without a bound, no round of an endless loop would ever expire.
+  static constexpr std::uint32_t keeping_depth_max = 100;
 
   Status status{};
   Terms terms{};
@@ -110,7 +122,7 @@ struct BatchFields {
   }
   /// From then on its jobs could begin.
   [[nodiscard]] base::WallTime waits_since() const {
-    return gate ? std::max({status.created, gate->time, gate->unblocked}) : status.created;
+    return gate ? std::max(status.created, gate->start_time()) : status.created;
   }
 
   /// The position of the first of the inputs; see BatchGate::hides_inputs.
@@ -125,6 +137,16 @@ struct BatchFields {
   [[nodiscard]] std::uint64_t paged_jobs() const {
     return input_jobs() + (retried_failures - failures.begin);
   }
+  /// The jobs outside of the outbox that have no result.
+  [[nodiscard]] std::uint64_t stored_jobs() const;
+  /// Those of the paged jobs that are not cancelled.
+  [[nodiscard]] std::uint64_t waiting_inputs() const;
+  [[nodiscard]] std::uint64_t waiting_retries() const;
+  /// For an input, or a job that awaits its retry at this position among the failures.
+  [[nodiscard]] bool cancels_paged_job(std::uint64_t index,
+                                       std::optional<std::uint64_t> failure) const;
+  /// Whether a job of this batch or of one behind it may still run, also after a retry.
+  [[nodiscard]] bool needs_earlier_stages() const;
   /// Without its rounds.
   [[nodiscard]] BatchStanding standing_at(base::WallTime now) const;
   [[nodiscard]] Standing standing_of(std::uint64_t position,

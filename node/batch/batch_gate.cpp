@@ -43,20 +43,18 @@ bool BatchGate::note(const BatchNews& news, bool is_over, base::WallTime now) {
   const BatchStanding& standing = news.standing;
   const auto at =
       static_cast<std::size_t>(std::ranges::lower_bound(plan.after, news.id) - plan.after.begin());
-  keeps_others = keeps_others || (standing.is_expiring && !is_over);
+  keeps_others = keeps_others || standing.is_expiring;
   // News may overtake each other, and old ones must not open the gate or keep it shut.
-  if (states.at(at) == AwaitedState::succeeded || standing.round < rounds.at(at)) {
+  if (is_open || standing.round < rounds.at(at)) {
     return false;
   }
   // Each cancel counts once, or this batch could not be retried before that one.
   const bool is_new_cancel =
       standing.state == AwaitedState::cancelled && standing.cancelled_in > rounds[at];
   rounds[at] = standing.round;
-  states[at] = standing.state;
-  if (standing.state == AwaitedState::succeeded) {
+  if (std::exchange(states[at], standing.state) != standing.state &&
+      standing.state == AwaitedState::succeeded) {
     unblocked = now;
-  } else if (standing.is_expiring && is_over) {
-    states[at] = AwaitedState::expired;
   }
   if (is_new_cancel && !is_over) {
     cancelled_by = news.id;
@@ -69,7 +67,12 @@ bool BatchGate::is_blocked() const {
 }
 
 void BatchGate::open_if_due(base::WallTime now) {
-  is_open = is_open || (time <= now && !is_blocked());
+  // The time of the submit may come from a clock that was ahead, and must hold nothing back (G23).
+  is_open = is_open || ((!has_time() || time <= now) && !is_blocked());
+}
+
+base::WallTime BatchGate::start_time() const {
+  return has_time() || plan.after.empty() ? std::max(time, unblocked) : unblocked;
 }
 
 /// It counts from when the jobs could have begun, also if no node has run then.
@@ -77,7 +80,7 @@ base::WallTime BatchGate::deadline() const {
   if (!is_open || plan.start_within == base::Duration{}) {
     return {};
   }
-  return std::max(time, unblocked) + plan.start_within;
+  return start_time() + plan.start_within;
 }
 
 std::optional<std::string> BatchGate::expired_batch() const {
@@ -98,12 +101,12 @@ std::string BatchGate::state() const {
 control::BatchStart BatchGate::start() const {
   control::BatchStart shown{.state = state(), .running_max = plan.running_max};
   if (is_open) {
-    shown.time = std::max(time, unblocked);
-  } else if (plan.start_at || plan.delay != base::Duration{}) {
+    shown.time = start_time();
+  } else if (has_time()) {
     shown.time = time;
   }
   if (plan.start_within != base::Duration{} && !is_blocked()) {
-    shown.deadline = std::max(time, unblocked) + plan.start_within;
+    shown.deadline = start_time() + plan.start_within;
   }
   if (is_open) {
     return shown;
@@ -134,7 +137,7 @@ std::string BatchGate::obstacle() const {
   if (const std::string* const id = first(AwaitedState::failed)) {
     return fmt::format(
         "it waits for the batch '{}', in which jobs have failed: retry that batch, "
-        "or cancel this one",
+        "accept its failures, or cancel this one",
         *id);
   }
   if (const std::string* const id = first(AwaitedState::cancelled)) {

@@ -39,6 +39,9 @@ struct BatchGate {
 
   [[nodiscard]] bool follows(const std::string& id) const;
   [[nodiscard]] bool is_blocked() const;
+  [[nodiscard]] bool has_time() const { return plan.start_at || plan.delay != base::Duration{}; }
+  /// From then on its jobs may begin. Requires that it is not blocked.
+  [[nodiscard]] base::WallTime start_time() const;
   /// For the jobs that have not begun by then. Zero if there is none, or the gate is not open.
   [[nodiscard]] base::WallTime deadline() const;
   /// The id of a batch before it that can never succeed.

@@ -25,6 +25,13 @@ TEST(BatchGate, OpensWhenItsTimeHasComeAndAllBeforeItHaveSucceeded) {
   EXPECT_EQ(std::tuple(gate.state(), gate.deadline()), std::tuple("started", submitted + 1h + 5s));
 }
 
+TEST(BatchGate, HeedsNoClockWithoutADelay) {
+  BatchGate gate = BatchGate::of({.start_within = 5s, .after = {"a"}}, submitted + 2h);
+  EXPECT_FALSE(gate.note({"a", {.state = State::succeeded, .round = 2}}, false, submitted));
+  gate.open_if_due(submitted);
+  EXPECT_EQ(std::tuple(gate.state(), gate.deadline()), std::tuple("started", submitted + 5s));
+}
+
 TEST(BatchGate, IgnoresOldNewsAndTakesEachCancelOnce) {
   BatchGate gate = BatchGate::of({.after = {"a"}}, submitted);
   const auto note = [&](State state, std::uint64_t round, std::uint64_t cancelled_in = 0) {

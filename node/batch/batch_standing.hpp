@@ -11,17 +11,23 @@ namespace troupe::node {
 
 /// How a batch stands, for those that wait for it.
 struct BatchStanding {
-  /// Stored by value. Only `succeeded` is final. `expired` is a follower's own conclusion.
+  /// Stored by value. `succeeded` lets followers begin. `expired` is what a follower of 0.3.0 has
+  /// concluded when it let a batch go that had not succeeded.
   enum class State : std::uint8_t { working, failed, cancelled, succeeded, expired };
 
   State state = State::working;
   bool is_over = false;
-  bool is_expiring = false;  ///< its retention is over, and it stays only for its followers
+  /// Its retention is over, or that of a stage before it. So its followers say whether they need
+  /// it.
+  bool is_expiring = false;
   /// Grows with each change, also from one batch to the next with the same id.
   std::uint64_t round = 0;
   std::uint64_t cancelled_in = 0;  ///< the round of its last cancel
   std::string failure{};           ///< of one of its jobs
-  TROUPE_MESSAGE(BatchStanding, state, is_over, is_expiring, round, cancelled_in, failure)
+  bool is_accepted = false;        ///< it only counts as succeeded, and a retry may undo that
+  std::uint32_t depth = 0;         ///< see BatchFields::Status
+  TROUPE_MESSAGE(BatchStanding, state, is_over, is_expiring, round, cancelled_in, failure,
+                 is_accepted, depth)
 };
 
 /// From now on, the batch tells the actor with this name of each change. Refused with not_found.
@@ -40,7 +46,7 @@ struct SubmitOccurrence {
 };
 
 struct BatchNewsTaken {
-  bool needs_batch = false;  ///< the follower is not over, so the batch must not expire
+  bool needs_batch = false;  ///< see BatchFields::needs_earlier_stages()
   TROUPE_MESSAGE(BatchNewsTaken, needs_batch)
 };
 /// To a follower. It is repeated until it is answered, and may come late.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.hpp"
 #include "base/state_store.hpp"
 
 namespace troupe::node {
@@ -27,11 +28,12 @@ void Followers::note(Stored& stored, const BatchStanding& present) {
            .is_expiring = present.is_expiring,
            .round = known.round + 1,
            .cancelled_in = is_new_cancel ? known.round + 1 : known.cancelled_in,
-           .failure = present.failure};
+           .failure = present.failure,
+           .is_accepted = present.is_accepted};
   stored.told = 0;
   next_.reset();
   has_ended_pass_ = false;
-  pause_ = pause_min;
+  passes_ = 0;
   pauses_until_ = {};
 }
 
@@ -45,6 +47,7 @@ BatchStanding Followers::add(actors::DeferredValues& values, const std::string& 
   }
   Stored& stored = *stored_;
   note(stored, present);
+  stored.standing.depth = present.depth;
   // The reply tells it. But it has not said yet whether the batch may expire.
   const bool is_told = are_told() && !present.is_expiring;
   stored.names.append(values, base::to_wire(follower));
@@ -74,8 +77,8 @@ void Followers::go_on(actors::DeferredValues& values, const BatchStanding& prese
   Stored& stored = *stored_;
   note(stored, present);
   if (std::exchange(has_ended_pass_, false) && !std::exchange(is_hurried_, false)) {
-    pauses_until_ = now + (is_needed_ ? keeping_time : pause_);
-    pause_ = std::min(2 * pause_, pause_max);
+    pauses_until_ = now + (is_needed_ ? keeping_time
+                                      : base::Backoff{pause_min, pause_max}.exact_delay(++passes_));
   }
   if (looks_at_ <= now) {
     looks_at_ = now + pause_min;

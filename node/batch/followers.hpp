@@ -79,7 +79,7 @@ class Followers {
   bool has_ended_pass_ = false;        ///< with gaps, and its pause has not begun
   bool is_hurried_ = false;
   bool is_needed_ = false;
-  base::Duration pause_ = pause_min;
+  std::uint32_t passes_ = 0;  ///< that have left a follower untold
   base::WallTime pauses_until_{};
   base::WallTime looks_at_{};
   const std::shared_ptr<void> life_ = std::make_shared<int>();

@@ -54,16 +54,15 @@ bool JobFeeder::is_late() const {
 }
 
 /// Then they need no room, and wait neither for the batch's start nor for the end of its pause.
-bool JobFeeder::ends_all_inputs() const {
-  const std::uint64_t count = batch_.input_jobs();
-  if (count == 0 || is_late()) {
-    return count > 0;
-  }
-  if (!batch_.trouble || batch_.trouble->cancelled.size() < count) {
-    return false;
-  }
-  const std::set<std::uint64_t>& marks = batch_.trouble->cancelled;
-  return std::cmp_equal(std::distance(marks.lower_bound(batch_.first_input()), marks.end()), count);
+bool JobFeeder::ends_next_inputs() const {
+  return batch_.input_jobs() > 0 && (is_late() || batch_.waiting_inputs() == 0 ||
+                                     batch_.first_input() < batch_.status.cancelled_inputs);
+}
+
+/// The same for the failed jobs that await their retry.
+bool JobFeeder::ends_next_retries() const {
+  return batch_.failures.begin < batch_.retried_failures &&
+         (batch_.failures.begin < batch_.status.cancelled_retries || batch_.waiting_retries() == 0);
 }
 
 void JobFeeder::add(const std::vector<base::Bytes>& messages, std::size_t first) {
@@ -122,19 +121,19 @@ void JobFeeder::count_stored_jobs() {
                                    static_cast<std::uint32_t>(std::min(jobs, count_max)));
     shown.ticket.set(state);
   };
-  const std::uint64_t stored = batch_.paged_jobs() + backoff_.size();
+  const std::uint64_t open = batch_.waiting_inputs() + batch_.waiting_retries() + backoff_.size();
   const std::uint64_t failing = batch_.pauses.tally.failing();
   // Alerts and the autoscaler must not take jobs that may not begin for a backlog.
-  count(paged_count_, batch_.is_held() ? 0 : stored - failing, actors::WorkState::waiting);
+  count(paged_count_, batch_.is_held() ? 0 : open - failing, actors::WorkState::waiting);
   count(backoff_count_, failing, actors::WorkState::failing);
   // The outbox may be empty when the node dies (G19). And views find only batches with work.
-  values().set_has_work(stored > 0 || batch_.awaits_start());
+  values().set_has_work(batch_.paged_jobs() + backoff_.size() > 0 || batch_.awaits_start());
 }
 
 void JobFeeder::feed() {
   const bool is_stopped = batch_.is_paused() || batch_.is_held();
   if (batch_.inputs.paged == 0 && batch_.inputs.end > 0 &&
-      (!is_stopped || batch_.status.is_cancelled || ends_all_inputs())) {
+      (!is_stopped || batch_.status.is_cancelled || ends_next_inputs())) {
     feed_unpaged_inputs();
   }
   count_stored_jobs();
@@ -142,13 +141,13 @@ void JobFeeder::feed() {
   const actors::JobLoad load = batch_.status.open() > 0 ? outbox_.load() : actors::JobLoad{};
   note_load(load);
   outbox_.set_backoff_jobs_max(system_.release().is_at_least(base::Release::v0_3)
-                              ? window_.backoff_jobs_max(load)
-                              : std::numeric_limits<std::size_t>::max());
+                                   ? window_.backoff_jobs_max(load)
+                                   : std::numeric_limits<std::size_t>::max());
   const base::WallTime time = backoff_.size() > 0 ? wall_now() : base::WallTime{};
   backoff_.note_time(time);
   const bool has_backoff_jobs = backoff_.has_next(time);
-  const bool ends_inputs = ends_all_inputs();
-  const bool ends_pages = batch_.status.is_cancelled || ends_inputs;
+  const bool ends_inputs = ends_next_inputs();
+  const bool ends_pages = batch_.status.is_cancelled || ends_inputs || ends_next_retries();
   const bool may_end_jobs = ends_pages || backoff_.may_cancel();
   if ((batch_.paged_jobs() == 0 && !has_backoff_jobs) || (is_stopped && !may_end_jobs)) {
     window_.rest();
@@ -234,7 +233,10 @@ bool JobFeeder::take_paged_job(const PagedLog& log, const FailedJob& job) {
     return true;
   }
   // A job that was cancelled while it waited never begins (G20).
-  if ((trouble && trouble->cancelled.erase(job.index) > 0) || batch_.status.is_cancelled) {
+  if (batch_.cancels_paged_job(job.index, is_retry ? std::optional{log.begin} : std::nullopt)) {
+    if (trouble) {
+      trouble->cancelled.erase(job.index);
+    }
     const base::Bytes attempts = record_retry(batch_, values(), job);
     record_end(batch_, values(), job.index, job.body,
                {.reason = actors::Undelivered::Reason::cancelled,
@@ -251,7 +253,8 @@ bool JobFeeder::take_paged_job(const PagedLog& log, const FailedJob& job) {
         .work()
         .open(batch_.status.to, true, ms_since_1970(batch_.waits_since()))
         .end(actors::WorkOutcome::not_started);
-  } else if (!has_room() || batch_.is_held()) {
+  } else if ((!has_room() || batch_.is_held()) && !(is_retry && ends_next_retries())) {
+    // The exception is for marks that 0.2.0 has left behind, or this page would be read for ever.
     return false;
   } else if (is_retry) {
     give_anew(job, job.body);
@@ -271,7 +274,7 @@ void JobFeeder::read_backoff_jobs(std::size_t jobs) {
     is_feeding_ = false;
     note_load(outbox_.load());
     if (!backoff_.take(values(), found, wall_now(),
-                      std::bind_front(&JobFeeder::take_backoff_job, this))) {
+                       std::bind_front(&JobFeeder::take_backoff_job, this))) {
       PagedLog::throw_missing_page();
     }
     links_.on_change();

@@ -58,7 +58,8 @@ class JobFeeder {
   void note_load(const actors::JobLoad& load);
   [[nodiscard]] bool has_room(bool is_large = false) const;
   [[nodiscard]] bool is_late() const;
-  [[nodiscard]] bool ends_all_inputs() const;
+  [[nodiscard]] bool ends_next_inputs() const;
+  [[nodiscard]] bool ends_next_retries() const;
   void give(std::uint64_t index, base::ByteView body, const actors::JobPause* pause = nullptr);
   void count_stored_jobs();
   void feed_unpaged_inputs();

@@ -24,6 +24,33 @@ JobLookup::JobLookup(BatchFields fields, std::uint64_t index)
   });
 }
 
+bool JobLookup::update(const BatchFields& present) {
+  using Standing = BatchFields::Standing;
+  using Verb = BackoffJobs::Verb;
+  control::JobStatus& job = found_.job;
+  if (found_.place == Place::inputs) {
+    job.is_cancelled = present.cancels_paged_job(index_, std::nullopt);
+    return index_ >= present.first_input();
+  }
+  if (found_.place == Place::ended) {
+    job.is_cancelled = !job.has_ended() && present.cancels_paged_job(index_, found_.failure);
+    return phase_of(job) == JobPhase::succeeded ||
+           present.standing_of(found_.position, found_.failure) ==
+               (job.has_ended() ? Standing::holds : Standing::awaits_retry);
+  }
+  if (!in_backoff_) {
+    return false;
+  }
+  const std::optional<Verb> verb = present.pauses.verb_for(*in_backoff_);
+  job.is_cancelled = present.status.is_cancelled || verb == Verb::cancel;
+  if (verb && verb != Verb::shorten) {
+    job.next_time.reset();
+  }
+  // A retry must not go to the place from which a cancel has just taken the job.
+  return batch().pauses.verb_for(*in_backoff_) != Verb::cancel ||
+         present.results.end == batch().results.end;
+}
+
 void JobLookup::find_input() {
   const std::uint64_t position = batch().inputs_begin() + (index_ - batch().first_input());
   const auto take_input = [this](std::uint64_t /*position*/, base::ByteView record) {
@@ -46,7 +73,8 @@ void JobLookup::take_story(const JobStory& story) {
     read({.folder = story.pause_key, .parts = 1, .largest = batch().pauses.largest},
          [this](const Values& values) {
            if (!values.empty()) {
-             set_input(found_.job, base::from_wire<BackoffJobs::Job>(values[0].bytes).value().body);
+             in_backoff_ = base::from_wire<BackoffJobs::Job>(values[0].bytes).value();
+             set_input(found_.job, in_backoff_->body);
            }
          });
   }

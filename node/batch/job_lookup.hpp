@@ -32,6 +32,9 @@ class JobLookup final : public BatchReading {
   /// Requires an index that the batch has.
   JobLookup(BatchFields fields, std::uint64_t index);
 
+  /// Once it wants no further read: applies the orders that the batch has got since the search
+  /// began. Returns false if the job was not found, or may have left its place.
+  [[nodiscard]] bool update(const BatchFields& present);
   /// Once it wants no further read.
   [[nodiscard]] Found take_found() { return std::move(found_); }
 
@@ -45,6 +48,7 @@ class JobLookup final : public BatchReading {
 
   const std::uint64_t index_;
   std::optional<JobEnd> end_;
+  std::optional<BackoffJobs::Job> in_backoff_;
   Found found_;
 };
 

@@ -82,19 +82,28 @@ void hide_contents(control::JobStatus& job) {
 }
 
 void note_pause(control::JobStatus& job) {
-  if (job.state == "waiting" || job.state == "failing") {
-    job.state = "paused";
+  if (is_queued(phase_of(job))) {
+    job.state = to_string(JobPhase::paused);
   }
 }
 
 void note_plan(const BatchFields& batch, control::JobStatus& job) {
-  if (!batch.gate || batch.gate->is_open || job.state != "waiting") {
+  if (!batch.gate || batch.gate->is_open || phase_of(job) != JobPhase::waiting) {
     return;
   }
   job.state = batch.gate->state();
   job.why = batch.gate->obstacle();
   if (!batch.gate->is_blocked()) {
     job.next_time = batch.gate->time;
+  }
+}
+
+void note_batch(const BatchFields& batch, std::uint64_t tag, control::WorkRow& row) {
+  row.is_batch_paused = batch.is_paused();
+  row.is_cancelled = row.is_cancelled && !batch.retried_tags.contains(tag);
+  if (batch.gate && batch.is_held() && phase_of(row) == JobPhase::waiting) {
+    row.state = batch.gate->state();
+    row.age_ms = 0;
   }
 }
 
@@ -137,12 +146,13 @@ control::JobStatus status_of(const BatchFields& batch, const JobStory& story) {
   actors::AttemptLog log = actors::AttemptLog::in(story.attempts);
   job.why = story.why;
   if (!story.outcome) {
-    job.state = story.is_failing ? "failing" : "waiting";
+    job.state = to_string(story.is_failing ? JobPhase::failing : JobPhase::waiting);
     job.attempt = story.runs;
     job.next_time = story.time;
   } else if (*story.outcome != JobOutcome::succeeded &&
              batch.standing_of(story.position, story.failure) != BatchFields::Standing::holds) {
     log.note_retry();
+    job.why.clear();  // as it is once the job has reached the outbox
   } else {
     job.state = to_string(*story.outcome);
     job.attempt = story.runs;
@@ -163,16 +173,16 @@ control::JobStatus status_of(const BatchFields& batch, const actors::TaggedOutbo
   set_input(job, entry.content.body);
   job.attempt = entry.runs;
   job.checkpoint_bytes = entry.setbacks.checkpoint.size();
-  job.is_cancelled = entry.content.is_recalled;
+  job.is_cancelled = entry.content.is_recalled && !batch.retried_tags.contains(entry.terms.tag);
   job.why = open.offer_failure.empty() ? entry.retry.reason : std::string{open.offer_failure};
   if (!actors::is_at_worker(entry)) {
-    job.state = open.is_failing ? "failing" : "waiting";
+    job.state = to_string(open.is_failing ? JobPhase::failing : JobPhase::waiting);
     if (entry.retry.not_before > now) {
       job.next_time = entry.retry.not_before;
     }
     return job;
   }
-  job.state = "running";
+  job.state = to_string(JobPhase::running);
   job.began.reset();
   if (open.running_for >= base::Duration{}) {
     job.began = now - open.running_for;

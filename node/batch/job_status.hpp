@@ -7,6 +7,7 @@
 #include "actors/cell/tagged_outbox.hpp"
 #include "actors/state/attempt_log.hpp"
 #include "node/batch/batch_fields.hpp"
+#include "node/batch/job_phase.hpp"
 #include "node/batch/job_story.hpp"
 
 // A job as clients see it, from each of the forms in which it is stored. Pure functions.
@@ -29,6 +30,8 @@ void hide_contents(control::JobStatus& job);
 void note_pause(control::JobStatus& job);
 /// Before the start of its batch, a job that waits is `scheduled` or `blocked`.
 void note_plan(const BatchFields& batch, control::JobStatus& job);
+/// Adds what only its batch knows to the row of a job. `tag` is 0 outside of the outbox.
+void note_batch(const BatchFields& batch, std::uint64_t tag, control::WorkRow& row);
 
 /// A job that waits, of which nothing else is known.
 [[nodiscard]] control::JobStatus status_of(const BatchFields& batch, std::uint64_t index);

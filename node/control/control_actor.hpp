@@ -48,6 +48,7 @@ class ControlActor final : public actors::Actor {
                        control::Listen, control::Publish,
                        control::WorkLoad, control::RunningJobs, control::ListWork,
                        control::ShowWork, control::RetryWork, control::CancelWork, ScanWork,
+                       control::CancelMatchingWork,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
                        CountJobs, CountStashed,
                        control::ListBatches, control::ReportDeath, control::ListEndedJobs,

@@ -38,7 +38,7 @@ Role least_role(std::string_view name, std::uint32_t type) {
   using namespace control;
   if (name.starts_with(batch_prefix)) {
     return is_one_of<SubmitBatch, ShowBatch, ReadBatch, CancelBatch, RetryBatch, PauseBatch, ShowJob,
-                     SteerJob, PlanBatch, ReadBatchInOrder>(type)
+                     SteerJob, PlanBatch, ReadBatchInOrder, AcceptBatch>(type)
                ? Role::operate
                : Role::member;
   }
@@ -141,7 +141,7 @@ const std::vector<Permission>& control_permissions() {
     add<Top, Events, History, Spans>(all, Role::observe);
     add<WorkLoad, RunningJobs, ListWork, ListBatches>(all, Role::observe);
     add<ListEndedJobs, OutlineWork, ListSchedules>(all, Role::observe);
-    add<ShowWork, RetryWork, CancelWork, SteerPool>(all, Role::operate);
+    add<ShowWork, RetryWork, CancelWork, CancelMatchingWork, SteerPool>(all, Role::operate);
     add<States, ReadState, ReadStream, Listen, Publish>(all, Role::operate);
     add<Spawn, Work, Start, Stop, EraseState, Recall, Drain, Cordon, Rebalance>(all, Role::admin);
     add<SetState, ReportDeath>(all, Role::admin);

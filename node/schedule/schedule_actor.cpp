@@ -62,7 +62,7 @@ std::string outcome_of_run(const BatchStanding& standing) {
     return "working";
   }
   switch (standing.state) {
-    case BatchStanding::State::succeeded: return "succeeded";
+    case BatchStanding::State::succeeded: return standing.is_accepted ? "failed" : "succeeded";
     case BatchStanding::State::cancelled: return "cancelled";
     default: return "failed";
   }

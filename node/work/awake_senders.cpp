@@ -13,6 +13,8 @@
 #include "actors/coroutine/pause.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
+#include "node/batch/batch_actor.hpp"
+#include "node/batch/job_status.hpp"
 #include "node/work/work_findings.hpp"
 
 namespace troupe::node {
@@ -177,7 +179,7 @@ class SenderVisit : public std::enable_shared_from_this<SenderVisit> {
   void run();
 
  private:
-  void select(const actors::Outbox& outbox, base::TimePoint now);
+  void select(const actors::Outbox& outbox, const BatchActor* batch, base::TimePoint now);
   void select(const actors::Reminders& reminders);
   [[nodiscard]] std::uint64_t change(actors::WorkTables& tables) const;
 
@@ -186,6 +188,7 @@ class SenderVisit : public std::enable_shared_from_this<SenderVisit> {
   WorkFindings part_{scan_->selection};
   std::vector<actors::OutboxItem::Key> item_keys_;
   std::vector<std::string> reminder_keys_;
+  std::vector<std::uint64_t> retried_jobs_;  ///< see BatchFields::retried_tags
 };
 
 void SenderVisit::run() {
@@ -195,8 +198,11 @@ void SenderVisit::run() {
   }
   actors::StateKeeper& state = cell.parts().stored->keeper();
   const WorkSelection& selection = scan_->selection;
-  // Only the store knows the work of an actor that loads.
-  if (!state.status().is_loaded || (selection.changes() && !cell.is_alive())) {
+  const bool is_batch = is_batch_name(scan_->senders[at_].name);
+  // Only the store knows the work of an actor that loads, and the fields of a batch that has
+  // stopped.
+  if (!state.status().is_loaded || (is_batch && !cell.has_object()) ||
+      (selection.changes() && !cell.is_alive())) {
     return;
   }
   if (state.status().due == base::StateStore::never_due && selection.request().senders.empty()) {
@@ -209,7 +215,8 @@ void SenderVisit::run() {
   part_ = std::move(*empty);
   if (const actors::WorkTables* const tables = state.used_tables()) {
     if (const auto* outbox = tables->find<actors::Outbox>(); outbox && selection.wants_outbox()) {
-      select(*outbox, cell.system().clock().now());
+      select(*outbox, is_batch ? dynamic_cast<const BatchActor*>(&cell.object()) : nullptr,
+             cell.system().clock().now());
     }
     if (const auto* reminders = tables->find<actors::Reminders>();
         reminders && selection.wants_reminders_of(scan_->senders[at_].name)) {
@@ -220,13 +227,20 @@ void SenderVisit::run() {
     scan_->add(at_, std::move(part_));
   } else if (scan_->begin_change(at_)) {
     part_.set_changed(change(state.tables()));
+    // These would run again when they have stopped, and only a handler of their batch can change
+    // that.
+    for (const std::uint64_t index : retried_jobs_) {
+      (void)actors::ActorRef<BatchActor>{cell.ref()}.tell(
+          control::SteerJob{.index = index, .cancels = true});
+    }
     state.call_when_stored(
         [self = shared_from_this()] { self->scan_->add(self->at_, std::move(self->part_)); });
     state.save_entries();
   }
 }
 
-void SenderVisit::select(const actors::Outbox& outbox, base::TimePoint now) {
+void SenderVisit::select(const actors::Outbox& outbox, const BatchActor* batch,
+                         base::TimePoint now) {
   const WorkSelection& selection = scan_->selection;
   WorkId id{.sender = scan_->senders[at_].name};
   const actors::AnyRef* last = nullptr;
@@ -241,14 +255,17 @@ void SenderVisit::select(const actors::Outbox& outbox, base::TimePoint now) {
       receiver = actors::receiver_key(*last);
     }
     control::WorkRow row = selection.row_of(id, receiver, item.entry);
-    row.is_batch_paused = outbox.is_paused();
+    if (batch != nullptr) {
+      note_batch(batch->fields(), item.entry.terms.tag, row);
+    }
     const auto pause = std::max(item.resume_at, now) - now;
     row.next_ms = std::chrono::ceil<std::chrono::milliseconds>(pause).count();
     if (!offer_failure.empty()) {
       row.failure = offer_failure;
     }
     // The run may be newer than the list of runs, or on a node that has not answered.
-    if (row.state == "running" && row.running_ms < 0 && item.running_since != base::time_never) {
+    if (phase_of(row) == JobPhase::running && row.running_ms < 0 &&
+        item.running_since != base::time_never) {
       row.running_ms = (now - std::min(item.running_since, now)) / std::chrono::milliseconds{1};
     }
     const bool is_changed =
@@ -258,6 +275,10 @@ void SenderVisit::select(const actors::Outbox& outbox, base::TimePoint now) {
     }
     if (is_changed) {
       item_keys_.push_back(item.key());
+      if (batch != nullptr && selection.request().verb == WorkVerb::cancel &&
+          batch->fields().retried_tags.contains(item.entry.terms.tag)) {
+        retried_jobs_.push_back(item.entry.terms.tag - 1);
+      }
     }
     if (part_.wants_body()) {
       part_.set_body(item.entry.content.body, item.entry.setbacks.attempts);
@@ -277,7 +298,7 @@ void SenderVisit::select(const actors::Reminders& reminders) {
     }
     control::WorkRow row = selection.row_of(id, entry);
     if (is_running) {
-      row.state = "running";
+      row.state = to_string(JobPhase::running);
     }
     const bool is_changed = selection.changes() && selection.would_change(row);
     if (!part_.offer(id, std::move(row))) {
@@ -322,10 +343,10 @@ std::shared_ptr<const AwakeSenders::List> AwakeSenders::list(actors::ActorSystem
   }
   // A sender that has started or moved since the first page is read from the store.
   std::shared_ptr<const List> all = kept_.lock();
-  if (!all || request.after.empty() || prefix_ != request.filter.sender) {
-    prefix_ = request.filter.sender;
+  if (!all || request.after.empty() || filter_ != request.filter) {
+    filter_ = request.filter;
     kept_ = all = std::make_shared<const List>(list_senders(
-        system, [this](const std::string& name) { return name.starts_with(prefix_); }));
+        system, [this](const std::string& name) { return is_wanted_sender(filter_, name); }));
     (void)system.timers().cancel(timer_);
     timer_ = system.timers().add(system.clock().now() + awake_senders_kept, [all] {});
   }

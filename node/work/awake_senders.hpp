@@ -27,7 +27,7 @@ class AwakeSenders {
                                                  const WorkSelection& selection);
 
  private:
-  std::string prefix_;
+  control::WorkFilter filter_;
   std::weak_ptr<const List> kept_;
   std::uint64_t timer_ = 0;  ///< owns the list, so that it does not stay for ever
 };

@@ -83,18 +83,11 @@ EndedJobsPage::EndedJobsPage(const StoredValues& store, const StoredBatches& bat
 
 // What is selected.
 
-bool EndedJobsPage::is_wanted(const std::string& sender, const std::string& receiver,
-                              const std::string& message, const std::string& key) const {
-  return sender.starts_with(filter_.sender) &&
-         is_wanted_receiver(filter_.receiver, receiver, true) &&
-         (filter_.message.empty() || filter_.message == message) &&
-         (filter_.key.empty() || filter_.key == key);
-}
-
 bool EndedJobsPage::is_wanted(const BatchFields& batch) const {
   const BatchFields::Status& status = batch.status;
   const base::WallTime last_end = status.expires ? *status.expires - batch.terms.retention : now_;
-  return is_wanted(control::batch_prefix + status.id, status.to, status.message, batch.terms.key) &&
+  return is_wanted_work(filter_, {control::batch_prefix + status.id, status.to, status.message,
+                                  batch.terms.key}) &&
          filter_.since.value_or(last_end) <= last_end &&
          filter_.until.value_or(status.created) >= status.created;
 }
@@ -238,7 +231,7 @@ EndedJobsPage::Step EndedJobsPage::read_histories() {
 
 void EndedJobsPage::take_job(const actors::FailureNote& note) {
   control::JobStatus job = status_of(note);
-  if (is_wanted(note.sender, note.receiver, note.message, note.key) &&
+  if (is_wanted_work(filter_, {note.sender, note.receiver, note.message, note.key}) &&
       is_selected_end(filter_, job)) {
     hide_contents(job);
     page_.jobs.push_back(std::move(job));
@@ -303,6 +296,12 @@ EndedJobsPage::Step EndedJobsPage::list_batch(std::string key, BatchFields batch
   auto served = co_await std::move(serving);
   std::ranges::move(listing.take_jobs(), std::back_inserter(page_.jobs));
   cursor_ = {cursor_.source, std::move(key), listing.next()};
+  if (!served.ok() &&
+      served.error().code == base::Errc::malformed) {  // the others are still listed
+    page_.unknown.push_back("the batch '" + id + "' cannot be read: " + served.error().context);
+    cursor_.within.reset();
+    co_return base::Result<void>{};
+  }
   co_return served;
 }
 
@@ -332,7 +331,7 @@ EndedJobsPage::Step EndedJobsPage::count_failures() {
     }
     if (note.is_of_batch()) {
       ids->push_back(note.id);
-    } else if (is_wanted(note.sender, note.receiver, note.message, note.key)) {
+    } else if (is_wanted_work(filter_, {note.sender, note.receiver, note.message, note.key})) {
       FailureTally own;
       own.add_job({.to = note.receiver,
                    .message = note.message,

@@ -41,8 +41,6 @@ class EndedJobsPage {
   using Step = actors::Task<base::Result<void>>;
 
   [[nodiscard]] bool is_full() const { return page_.jobs.size() >= limit_; }
-  [[nodiscard]] bool is_wanted(const std::string& sender, const std::string& receiver,
-                               const std::string& message, const std::string& key) const;
   [[nodiscard]] bool is_wanted(const BatchFields& batch) const;
   [[nodiscard]] bool is_too_old(const actors::FailureNote& note) const;
   [[nodiscard]] std::vector<actors::FailureNote::Shelf> shelves(bool for_totals) const;

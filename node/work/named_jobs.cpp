@@ -73,11 +73,31 @@ actors::Task<base::Result<NamedJobs::Job>> NamedJobs::find(actors::BatchJobId id
   control::WorkRow row = row_of(*status, control::batch_prefix + id.batch, now);
   constexpr std::chrono::milliseconds ms{1};
   row.priority = batch->terms.priority;
-  row.age_ms = std::max<std::int64_t>((now - batch->status.created) / ms, 0);
+  row.age_ms = std::max<std::int64_t>((now - batch->waits_since()) / ms, 0);
   row.timeout_ms = batch->terms.timeout / ms;
   row.is_batch_paused = batch->is_paused();
   Job job{std::move(*status), std::move(row)};
   co_return job;
+}
+
+/// The filter gets the row as an outbox would give it, so that it selects the same with an id.
+actors::Task<base::Result<bool>> NamedJobs::matches(const WorkSelection& selection,
+                                                    actors::BatchJobId id,
+                                                    control::WorkRow row) const {
+  if (is_held(phase_of(row))) {
+    row.failure.clear();
+    row.age_ms = 0;
+  } else if (phase_of(row) == JobPhase::paused && selection.request().filter.waiting) {
+    // This reply has the state that the pause hides.
+    const control::SteerJob question{.index = id.index, .is_dry_run = true};
+    auto asking = ask(id.batch, question);
+    const auto told = co_await std::move(asking);
+    if (!told.ok()) {
+      co_return error_of_batch(told.error());
+    }
+    row.state = told->job.state;
+  }
+  co_return selection.test(row) == WorkSelection::Match::yes;
 }
 
 actors::Task<bool> NamedJobs::serve(ScanWork& request, ScanResult& result) const {
@@ -101,8 +121,16 @@ actors::Task<bool> NamedJobs::serve(ScanWork& request, ScanResult& result) const
     } else if (!found.ok() && found.error().code != base::Errc::not_found) {
       note_gap(result, text, found.error());
     }
-    if (!found.ok() || !request.after.empty() || !selection.wants_sender(found->row.sender) ||
-        selection.test(found->row) != WorkSelection::Match::yes) {
+    if (!found.ok() || !id || !request.after.empty() ||
+        !selection.wants_sender(found->row.sender)) {
+      continue;
+    }
+    auto testing = matches(selection, *id, found->row);
+    const base::Result<bool> is_match = co_await std::move(testing);
+    if (!is_match.ok()) {
+      note_gap(result, text, is_match.error());
+    }
+    if (!is_match.value_or(false)) {
       continue;
     }
     ++result.matched;

@@ -30,6 +30,9 @@ class NamedJobs {
   [[nodiscard]] actors::Task<bool> serve(ScanWork& request, ScanResult& result) const;
 
  private:
+  [[nodiscard]] actors::Task<base::Result<bool>> matches(const WorkSelection& selection,
+                                                         actors::BatchJobId id,
+                                                         control::WorkRow row) const;
   [[nodiscard]] actors::Task<> change(const ScanWork& request, Job job, ScanResult& result) const;
   template <class M>
   [[nodiscard]] actors::Ask<typename M::Reply> ask(const std::string& batch, M message) const;

@@ -6,8 +6,9 @@
 #include <optional>
 #include <string_view>
 
+#include "base/expiry_list.hpp"
 #include "base/waiting_list.hpp"
-#include "node/batch/batch_fields.hpp"
+#include "node/batch/job_status.hpp"
 #include "node/work/store_answers.hpp"
 #include "node/work/stored_histories.hpp"
 
@@ -26,52 +27,63 @@ control::BatchStatus listed_status(const BatchFields& batch) {
   return status;
 }
 
+/// An erased batch may keep a row without fields for a while. Its id is empty then.
+base::Result<BatchFields> batch_in(const base::StateStore::Row& row) {
+  if (!row.damage.empty()) {
+    return base::Error{base::Errc::malformed, row.damage};
+  }
+  return row.fields.empty() ? BatchFields{} : base::from_wire<BatchFields>(row.fields);
+}
+
 /// A batch that cannot be read is listed too, with the reason as its failure.
 control::BatchStatus batch_status_in(const base::StateStore::Row& row) {
-  auto fields = base::from_wire<BatchFields>(row.fields);
-  if (row.damage.empty() && fields.ok()) {
+  const auto fields = batch_in(row);
+  if (fields.ok()) {
     return listed_status(*fields);
   }
   return {.id = row.name.substr(std::string_view{control::batch_prefix}.size()),
-          .failure = "its state cannot be read: " +
-                     (row.damage.empty() ? fields.error().context : row.damage)};
+          .failure = "its state cannot be read: " + fields.error().context};
 }
 
 std::optional<StoredBatches::Selected> selected_batch(const BatchFields& batch,
                                                       const WorkSelection& selection) {
   const BatchFields::Status& status = batch.status;
+  const bool is_idle = status.open() == 0 && !batch.awaits_start();
+  if (status.id.empty() || batch.is_finished() || (is_idle && !selection.wants_idle_batches())) {
+    return std::nullopt;
+  }
   StoredBatches::Selected selected{.name = control::batch_prefix + status.id,
                                    .open = status.open()};
   selected.row = {.kind = "job",
-                  .state = batch.gate && batch.is_held() ? batch.gate->state() : "waiting",
+                  .state = "waiting",
                   .sender = selected.name,
                   .receiver = status.to,
                   .message = status.message,
                   .key = batch.terms.key,
                   .priority = batch.terms.priority,
-                  .age_ms = batch.is_held() ? 0 : selection.age_ms(batch.waits_since()),
-                  .is_cancelled = status.is_cancelled,
-                  .is_batch_paused = batch.is_paused()};
-  selected.is_whole =
+                  .age_ms = selection.age_ms(batch.waits_since()),
+                  .is_cancelled = status.is_cancelled};
+  note_batch(batch, 0, selected.row);
+  selected.has_paged_match =
       selection.wants_paged_jobs() && selection.test(selected.row) == WorkSelection::Match::yes;
-  if (selected.is_whole) {
-    selected.paged = batch.paged_jobs();
+  if (selected.has_paged_match) {
+    selected.paged = batch.waiting_inputs() + batch.waiting_retries();
   }
   // The tally may lack the wanted text although some jobs have it. A change must reach those too.
-  bool may_have_paused = false;
+  bool may_have_backoff = false;
   for (const PauseTally::Kind& kind : batch.pauses.tally.kinds) {
     control::WorkRow row = selected.row;
-    row.state = kind.is_failing ? "failing" : "waiting";
+    row.state = to_string(kind.is_failing ? JobPhase::failing : JobPhase::waiting);
     const auto is_selected = [&](const std::string& failure) {
       row.failure = failure;
       return selection.wants_backoff_jobs() && selection.test(row) == WorkSelection::Match::yes;
     };
-    may_have_paused = is_selected(selection.request().filter.failure + ' ') || may_have_paused;
+    may_have_backoff = is_selected(selection.request().filter.failure + ' ') || may_have_backoff;
     if (is_selected(kind.text.empty() ? "other failures" : kind.text)) {
-      selected.paused.emplace_back(row, kind.count);
+      selected.in_backoff.emplace_back(row, kind.count);
     }
   }
-  if ((selected.open == 0 && !batch.awaits_start()) || (!selected.is_whole && !may_have_paused)) {
+  if (!selected.has_paged_match && !may_have_backoff) {
     return std::nullopt;
   }
   return selected;
@@ -168,19 +180,28 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::overview(std::stri
       ids->push_back(note.content.id);
     }
   }
-  auto adding = add_by_ids(std::move(ids).value(), shown);
+  std::ranges::sort(*ids);
+  ids->erase(std::unique(ids->begin(), ids->end()), ids->end());
+  const TakeRow add = [&shown](const base::StateStore::Row& row) {
+    const auto batch = batch_in(row);
+    if (!batch.ok() || batch->status.open() > 0 || batch->status.failed > 0 ||
+        batch->awaits_start()) {
+      shown.batches.push_back(batch.ok() ? listed_status(*batch) : batch_status_in(row));
+    }
+  };
+  auto adding = read_each(std::move(ids).value(), add);
   if (const auto added = co_await std::move(adding); !added.ok()) {
     co_return added.error();
   }
+  std::ranges::sort(shown.batches, {}, &control::BatchStatus::id);
   co_return shown;
 }
 
-/// Those with open or failed jobs. The list outlives the coroutine.
-actors::Task<base::Result<void>> StoredBatches::add_by_ids(std::vector<std::string> ids,
-                                                           control::BatchList& list) const {
-  std::ranges::sort(ids);
-  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
-  const StoreAnswers<base::Result<base::StateStore::State>> answers{system_, deadline_};
+/// In any order. It passes over a batch that has expired meanwhile.
+actors::Task<base::Result<void>> StoredBatches::read_each(std::vector<std::string> ids,
+                                                          const TakeRow& take) const {
+  using Answer = std::pair<std::string, base::Result<base::StateStore::State>>;
+  const StoreAnswers<Answer> answers{system_, deadline_};
   auto next = ids.begin();
   for (std::size_t open = 0;; --open) {
     for (; next != ids.end() && open < open_store_reads_max; ++next, ++open) {
@@ -188,65 +209,114 @@ actors::Task<base::Result<void>> StoredBatches::add_by_ids(std::vector<std::stri
       if (!store) {
         co_return closed_store();
       }
-      store->read(control::batch_prefix + *next,
-                  [to = answers.channel](auto state) { (void)to.try_send(std::move(state)); });
+      std::string name = control::batch_prefix + *next;
+      store->read(name, [name, to = answers.channel](auto state) {
+        (void)to.try_send(Answer{name, std::move(state)});
+      });
     }
     if (open == 0) {
-      std::ranges::sort(list.batches, {}, &control::BatchStatus::id);
       co_return base::Result<void>{};
     }
-    const auto state = co_await answers.channel.receive();
-    if (!state || (!state->ok() && state->error().code != base::Errc::not_found)) {
-      co_return state ? state->error() : late_store();
+    auto answer = co_await answers.channel.receive();
+    if (!answer) {
+      co_return late_store();
     }
-    const BatchFields batch = state->ok()
-                                  ? base::from_wire<BatchFields>(state->value().fields).value_or({})
-                                  : BatchFields{};
-    if (batch.status.open() > 0 || batch.status.failed > 0 || batch.awaits_start()) {
-      list.batches.push_back(listed_status(batch));
+    base::Result<base::StateStore::State>& state = answer->second;
+    if (state.ok()) {
+      take({.name = answer->first, .fields = std::move(state->fields)});
+    } else if (state.error().code == base::Errc::malformed) {
+      take({.name = answer->first, .damage = state.error().context});
+    } else if (state.error().code != base::Errc::not_found) {
+      co_return state.error();
     }
   }
 }
 
-actors::Task<base::Result<std::vector<StoredBatches::Selected>>> StoredBatches::select(
-    const std::vector<StoredSenders::Sender>& senders, const WorkSelection& selection) const {
-  const StoreAnswers<base::Result<base::StateStore::State>> answers{system_, deadline_};
-  std::vector<Selected> all;
-  auto next = std::ranges::lower_bound(senders, std::string{control::batch_prefix}, {},
-                                       &StoredSenders::Sender::name);
-  for (std::size_t open = 0;; --open) {
-    for (; next != senders.end() && is_batch_name(next->name) && open < open_store_reads_max;
-         ++next) {
-      if (next->due > selection.busy_batches_due() || !selection.wants_sender(next->name)) {
-        continue;
-      }
-      const auto store = store_.lock();
-      if (!store) {
-        co_return closed_store();
-      }
-      store->read(next->name,
-                  [to = answers.channel](auto state) { (void)to.try_send(std::move(state)); });
-      ++open;
+void StoredBatches::Selection::add(const base::StateStore::Row& row,
+                                   const WorkSelection& selection) {
+  if (!selection.wants_sender(row.name)) {
+    return;
+  }
+  // One damaged batch must not keep an order from all others.
+  if (const auto batch = batch_in(row); !batch.ok()) {
+    ++unreadable;
+    damage = std::max(damage, "'" + row.name + "': " + batch.error().context);
+  } else if (auto selected = selected_batch(*batch, selection)) {
+    batches.push_back(std::move(*selected));
+  }
+}
+
+void StoredBatches::Selection::add_gaps(std::vector<std::string>& unknown) const {
+  const auto add_new = [&unknown](std::string gap) {
+    if (std::ranges::count(unknown, gap) == 0) {
+      unknown.push_back(std::move(gap));
     }
-    if (open == 0) {
-      std::ranges::sort(all, {}, &Selected::name);
-      co_return all;
-    }
-    auto state = co_await answers.channel.receive();
-    if (!state || (!state->ok() && state->error().code != base::Errc::not_found)) {
-      co_return state ? state->error() : late_store();
-    }
-    if (!state->ok()) {
-      continue;  // it has expired meanwhile
-    }
-    const auto fields = base::from_wire<BatchFields>(state->value().fields);
-    if (!fields.ok()) {
-      co_return fields.error();
-    }
-    if (auto selected = selected_batch(*fields, selection)) {
-      all.push_back(std::move(*selected));
+  };
+  if (unreadable > 0) {
+    add_new(fmt::format("batches that cannot be read: {}, such as {}", unreadable, damage));
+  }
+  if (failure) {
+    add_new(untold_batches(*failure));
+  }
+}
+
+actors::Task<StoredBatches::Selection> StoredBatches::select(
+    const std::vector<StoredSenders::Sender>& senders, base::WallTime until,
+    const WorkSelection& selection) const {
+  std::vector<std::string> ids;
+  for (const StoredSenders::Sender& sender : senders) {
+    if (is_batch_name(sender.name) && sender.due <= until && selection.wants_sender(sender.name)) {
+      ids.push_back(sender.name.substr(std::string_view{control::batch_prefix}.size()));
     }
   }
+  Selection found;
+  const TakeRow add = [&](const base::StateStore::Row& row) { found.add(row, selection); };
+  auto reading = read_each(std::move(ids), add);
+  if (const auto read = co_await std::move(reading); !read.ok()) {
+    found.failure = read.error();
+  }
+  std::ranges::sort(found.batches, {}, &Selected::name);
+  co_return found;
+}
+
+actors::Task<StoredBatches::Selection> StoredBatches::select_due(
+    base::WallTime until, const WorkSelection& selection) const {
+  const StoredSenders senders{system_, store_, deadline_};
+  auto listing = senders.list(until, control::batch_prefix);
+  const auto listed = co_await std::move(listing);
+  if (!listed.ok()) {
+    Selection none;
+    none.failure = listed.error();
+    co_return none;
+  }
+  auto selecting = select(*listed, until, selection);
+  co_return co_await std::move(selecting);
+}
+
+actors::Task<StoredBatches::Selection> StoredBatches::select_idle(
+    const WorkSelection& selection) const {
+  const std::string& prefix = selection.request().filter.sender;
+  if (!is_batch_name(prefix)) {
+    auto selecting = select_due(base::ExpiryList::first_due, selection);
+    co_return co_await std::move(selecting);
+  }
+  // By name, because 0.3.0 has stored an idle open batch among those that only expire.
+  const StoredValues values{system_, store_, deadline_};
+  base::StateStore::PageQuery query{.prefix = prefix, .with_fields = true};
+  Selection found;
+  for (bool has_more = true; has_more; has_more = !query.after.empty()) {
+    auto listing = values.page(query);
+    const auto page = co_await std::move(listing);
+    if (!page.ok()) {
+      found.failure = page.error();
+      break;
+    }
+    for (const base::StateStore::Row& row : page->rows) {
+      found.add(row, selection);
+    }
+    query.after = page->next;
+  }
+  co_return found;
 }
 
 }  // namespace troupe::node

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +16,10 @@
 
 namespace troupe::node {
 
+[[nodiscard]] inline std::string untold_batches(const base::Error& error) {
+  return "the store has not told the batches: " + error.context;
+}
+
 /// Reads batches from the store, and wakes none. Each function ends at the deadline, also if the
 /// store hangs.
 ///
@@ -24,18 +30,30 @@ class StoredBatches {
     std::string name;
     std::uint64_t open = 0;   ///< its jobs that have not ended
     std::uint64_t paged = 0;  ///< of the selected ones, those that are not in its outbox yet
-    /// The selected ones that pause outside of it: what each of a kind would show, and how many.
-    std::vector<std::pair<control::WorkRow, std::uint64_t>> paused{};
-    bool is_whole = false;   ///< the request selects its waiting jobs, and so all of them
+    /// The selected ones in backoff outside of it: what each of a kind would show, and how many.
+    std::vector<std::pair<control::WorkRow, std::uint64_t>> in_backoff{};
+    bool has_paged_match =
+        false;               ///< the request selects `row`, whether or not such a job is there
     control::WorkRow row{};  ///< what each of the paged ones would show
 
-    [[nodiscard]] std::uint64_t count_paused() const {
-      std::uint64_t all = 0;
-      for (const auto& kind : paused) {
+    [[nodiscard]] std::uint64_t count_matches() const {
+      std::uint64_t all = paged;
+      for (const auto& kind : in_backoff) {
         all += kind.second;
       }
       return all;
     }
+  };
+  /// What a search has found, as far as it has got.
+  struct Selection {
+    std::vector<Selected> batches;  ///< sorted
+    std::size_t unreadable = 0;
+    std::string damage;                  ///< of one of those
+    std::optional<base::Error> failure;  ///< why it has ended early
+
+    void add(const base::StateStore::Row& row, const WorkSelection& selection);
+    /// Adds a sentence for each kind of gap, unless `unknown` has it.
+    void add_gaps(std::vector<std::string>& unknown) const;
   };
 
   StoredBatches(actors::ActorSystem& system, std::weak_ptr<base::StateStore> store,
@@ -50,14 +68,24 @@ class StoredBatches {
   /// until their start follow only `with_unstarted`.
   [[nodiscard]] actors::Task<base::Result<std::vector<std::string>>> busy_ids(
       std::string prefix, bool with_unstarted = false) const;
-  /// The batches among the senders whose stored jobs the request selects, sorted. The arguments
-  /// outlive the coroutine.
-  [[nodiscard]] actors::Task<base::Result<std::vector<Selected>>> select(
-      const std::vector<StoredSenders::Sender>& senders, const WorkSelection& selection) const;
+
+  // The batches whose stored jobs the request selects. The arguments outlive the coroutines.
+
+  /// Among those of the senders that are due by `until`.
+  [[nodiscard]] actors::Task<Selection> select(const std::vector<StoredSenders::Sender>& senders,
+                                               base::WallTime until,
+                                               const WorkSelection& selection) const;
+  /// Among all that are due by then.
+  [[nodiscard]] actors::Task<Selection> select_due(base::WallTime until,
+                                                   const WorkSelection& selection) const;
+  /// Also finds the open batches that have no job left.
+  [[nodiscard]] actors::Task<Selection> select_idle(const WorkSelection& selection) const;
 
  private:
-  [[nodiscard]] actors::Task<base::Result<void>> add_by_ids(std::vector<std::string> ids,
-                                                            control::BatchList& list) const;
+  using TakeRow = std::function<void(const base::StateStore::Row&)>;
+
+  [[nodiscard]] actors::Task<base::Result<void>> read_each(std::vector<std::string> ids,
+                                                           const TakeRow& take) const;
 
   actors::ActorSystem& system_;
   const std::weak_ptr<base::StateStore> store_;

@@ -7,7 +7,7 @@
 #include "actors/state/unknown_fields.hpp"
 #include "base/expiry_list.hpp"
 #include "base/waiting_list.hpp"
-#include "node/batch/batch_fields.hpp"
+#include "node/batch/job_status.hpp"
 #include "node/work/store_answers.hpp"
 
 namespace troupe::node {
@@ -43,7 +43,7 @@ class SenderReading {
   [[nodiscard]] base::Result<void> add_reminder(const base::Bytes& bytes);
 
   const WorkSelection& selection_;
-  bool is_batch_paused_ = false;
+  BatchFields batch_;  ///< empty for any other sender
 };
 
 base::Result<bool> SenderReading::take(base::Result<Store::EntryPage>& page) {
@@ -52,7 +52,7 @@ base::Result<bool> SenderReading::take(base::Result<Store::EntryPage>& page) {
   }
   const bool is_outbox = query.prefix == actors::OutboxEntry::prefix;
   if (is_batch_name(query.name) && query.from.empty()) {
-    is_batch_paused_ = base::from_wire<BatchFields>(page->state.fields).value_or({}).is_paused();
+    batch_ = base::from_wire<BatchFields>(page->state.fields).value_or({});
   }
   if (!is_outbox && query.from.empty()) {
     page->state.entries[std::string{actors::ReminderEntry::field}] =
@@ -85,7 +85,7 @@ base::Result<void> SenderReading::add_message(const base::Bytes& bytes) {
     return {};
   }
   control::WorkRow row = selection_.row_of(id, receiver, *entry);
-  row.is_batch_paused = is_batch_paused_;
+  note_batch(batch_, entry->terms.tag, row);
   if (found.offer(id, std::move(row)) && found.wants_body()) {
     found.set_body(entry->content.body, entry->setbacks.attempts);
   }

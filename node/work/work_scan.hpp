@@ -67,8 +67,9 @@ struct ScanWork {
   std::vector<std::string> senders{};
   std::vector<std::string> skipped{};  ///< senders, sorted
   std::uint32_t sleeping_max = 0;
+  bool only_matching = false;  ///< see control::CancelMatchingWork
   TROUPE_MESSAGE(ScanWork, filter, verb, is_dry_run, after, limit, with_totals, wait_ms, runs,
-                 senders, skipped, sleeping_max)
+                 senders, skipped, sleeping_max, only_matching)
 };
 
 /// FNV-1a with 64 bits. A million names would not fit into a message.

@@ -54,10 +54,6 @@ bool is_batch_name(std::string_view name) {
   return name.starts_with(control::batch_prefix);
 }
 
-bool is_held_state(std::string_view state) {
-  return state == "scheduled" || state == "blocked";
-}
-
 std::string check_selection(const control::WorkFilter& filter, const std::string& after) {
   if (!filter.kind.empty() && filter.kind != "job" && filter.kind != "delivery" &&
       filter.kind != "reminder") {
@@ -97,9 +93,7 @@ bool WorkSelection::wants_sender(const std::string& sender) const {
       return false;
     }
   }
-  const std::string& batch = request_.filter.batch;
-  return !is_before_page(sender) && sender.starts_with(request_.filter.sender) &&
-         (batch.empty() || sender == control::batch_prefix + batch) &&
+  return !is_before_page(sender) && is_wanted_sender(request_.filter, sender) &&
          (request_.senders.empty() || std::ranges::binary_search(request_.senders, sender)) &&
          !std::ranges::binary_search(request_.skipped, sender);
 }
@@ -133,7 +127,7 @@ actors::DeliverySerial WorkSelection::first_serial_of(const std::string& sender)
 base::WallTime WorkSelection::due_until() const {
   const control::WorkFilter& filter = request_.filter;
   const base::WallTime least =
-      wants_paged_jobs() || wants_backoff_jobs() ? busy_batches_due() : base::WaitingList::last_due;
+      wants_backoff_jobs() ? busy_batches_due() : base::WaitingList::last_due;
   if (!wants_reminders()) {
     return least;
   }
@@ -150,8 +144,13 @@ bool WorkSelection::wants_paged_jobs() const {
 }
 
 bool WorkSelection::wants_backoff_jobs() const {
-  // An order to the batch selects them by their failure, and not by their state.
-  return (changes() ? !request_.filter.waiting : request_.with_totals) && wants_stored_jobs();
+  return (request_.with_totals || request_.verb != WorkVerb::list) && wants_stored_jobs();
+}
+
+bool WorkSelection::wants_idle_batches() const {
+  // Whether a cancel stops a producer must not depend on whether the workers have caught up.
+  return request_.verb == WorkVerb::cancel && !request_.only_matching && wants_paged_jobs() &&
+         !request_.filter.waiting && request_.filter.older_ms == 0;
 }
 
 bool WorkSelection::wants_stored_jobs() const {
@@ -245,19 +244,19 @@ bool WorkSelection::has_wanted_texts(const control::WorkRow& row) const {
   const auto is_same = [](const std::string& wanted, const std::string& given) {
     return wanted.empty() || wanted == given;
   };
-  return is_same(filter.kind, row.kind) && is_same(filter.key, row.key) &&
-         is_same(filter.message, row.message) &&
+  return is_same(filter.kind, row.kind) &&
+         is_wanted_work(filter,
+                        {row.sender, row.receiver, row.message, row.key, row.kind == "job"}) &&
          (is_same(filter.node, row.worker.empty() ? row.node : row.worker) ||
           filter.node == row.failed_on) &&
-         is_wanted_receiver(filter.receiver, row.receiver, row.kind == "job") &&
          actors::has_failure(row.failure, filter.failure);
 }
 
 WorkSelection::Match WorkSelection::test(const control::WorkRow& row) const {
   const control::WorkFilter& filter = request_.filter;
-  const bool is_running = row.state == "running";
-  const bool has_failed = row.state == "failing" || !row.failure.empty();
-  if ((filter.waiting && row.state != "waiting") || (filter.running && !is_running) ||
+  const bool is_running = phase_of(row) == JobPhase::running;
+  const bool has_failed = phase_of(row) == JobPhase::failing || !row.failure.empty();
+  if ((filter.waiting && phase_of(row) != JobPhase::waiting) || (filter.running && !is_running) ||
       (filter.failing && !has_failed) || (filter.overdue && !row.is_overdue) ||
       row.age_ms < filter.older_ms || (filter.newer_ms > 0 && row.age_ms > filter.newer_ms) ||
       !has_wanted_texts(row)) {
@@ -279,18 +278,20 @@ WorkSelection::Match WorkSelection::test(const control::WorkRow& row) const {
 
 bool WorkSelection::would_change(const control::WorkRow& row) const {
   if (request_.verb == WorkVerb::cancel) {
-    return !row.is_cancelled || row.state == "failing";  // a notice that fails is given up
+    return !row.is_cancelled ||
+           phase_of(row) == JobPhase::failing;  // a notice that fails is given up
   }
   if (row.kind == "reminder") {
     return row.next_ms > 0 &&
-           (row.state == "failing" || (request_.verb == WorkVerb::run && row.state == "waiting"));
+           (phase_of(row) == JobPhase::failing ||
+            (request_.verb == WorkVerb::run && phase_of(row) == JobPhase::waiting));
   }
   // A retry of all that fails must not start a job before its time.
-  if (is_held_state(row.state)) {
+  if (is_held(phase_of(row))) {
     return false;
   }
   const bool has_paused_offers =
-      row.state == "waiting" && row.failures == 0 && !row.failure.empty();
+      phase_of(row) == JobPhase::waiting && row.failures == 0 && !row.failure.empty();
   return row.next_ms > 0 || has_paused_offers;
 }
 

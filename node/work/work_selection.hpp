@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "actors/state/work_entries.hpp"
+#include "node/batch/job_phase.hpp"
 #include "node/work/work_id.hpp"
 #include "node/work/work_scan.hpp"
 
@@ -21,8 +22,29 @@ namespace troupe::node {
 /// No batch that is due later has jobs.
 [[nodiscard]] base::WallTime busy_batches_due(base::WallTime now);
 [[nodiscard]] bool is_batch_name(std::string_view name);
-/// Whether a job in this state may not begin yet: it is scheduled or blocked.
-[[nodiscard]] bool is_held_state(std::string_view state);
+
+/// What stays the same for the whole life of a job, a delivery or a reminder.
+struct WorkNames {
+  std::string_view sender;
+  std::string_view receiver;
+  std::string_view message;
+  std::string_view key;
+  bool is_job = true;
+};
+/// For a WorkFilter or an EndedFilter. Each list and each change selects by these two.
+template <class Filter>
+[[nodiscard]] bool is_wanted_sender(const Filter& filter, std::string_view sender) {
+  return sender.starts_with(filter.sender) &&
+         (filter.batch.empty() || sender == control::batch_prefix + filter.batch);
+}
+template <class Filter>
+[[nodiscard]] bool is_wanted_work(const Filter& filter, const WorkNames& work) {
+  return is_wanted_sender(filter, work.sender) &&
+         is_wanted_receiver(filter.receiver, work.receiver, work.is_job) &&
+         (filter.message.empty() || filter.message == work.message) &&
+         (filter.key.empty() || filter.key == work.key);
+}
+
 /// Why a node refuses the filter or the cursor. Empty if it takes them.
 [[nodiscard]] std::string check_selection(const control::WorkFilter& filter,
                                           const std::string& after);
@@ -61,8 +83,10 @@ class WorkSelection {
   [[nodiscard]] base::WallTime due_until() const;
   /// Whether the jobs matter that batches have not put into their outboxes yet.
   [[nodiscard]] bool wants_paged_jobs() const;
-  /// The same for those that pause in the store.
+  /// The same for those in backoff in the store. True whenever the paged ones matter.
   [[nodiscard]] bool wants_backoff_jobs() const;
+  /// Whether it cancels an open batch whose jobs have all ended.
+  [[nodiscard]] bool wants_idle_batches() const;
   [[nodiscard]] base::WallTime busy_batches_due() const { return node::busy_batches_due(now_); }
   [[nodiscard]] std::int64_t age_ms(base::WallTime since) const;
 

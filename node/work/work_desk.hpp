@@ -1,0 +1,49 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/actor_ref.hpp"
+#include "base/mutex.hpp"
+#include "base/state_store.hpp"
+
+namespace troupe::node {
+
+inline constexpr std::uint32_t scan_wait_default_ms = 20'000;
+/// Beyond the time that a node may wait itself.
+inline constexpr base::Duration scan_answer_time = std::chrono::seconds{2};
+
+/// What the WorkActor needs of the cluster thread, which renews it with each request. Thread-safe.
+class WorkDesk {
+ public:
+  struct Peer {
+    std::string node;
+    actors::AnyRef control;
+  };
+  struct View {
+    std::vector<Peer> peers{};  ///< the living members, with this one
+    actors::AnyRef own_control{};
+    bool has_store = false;
+    std::weak_ptr<base::StateStore> store{};
+    std::string store_failure{};  ///< why it cannot be opened
+  };
+
+  void set(View view) {
+    const base::MutexLock lock{mutex_};
+    view_ = std::move(view);
+  }
+  [[nodiscard]] View view() const {
+    const base::MutexLock lock{mutex_};
+    return view_;
+  }
+
+ private:
+  mutable base::Mutex mutex_;
+  View view_ TROUPE_GUARDED_BY(mutex_);
+};
+
+}  // namespace troupe::node
