@@ -595,6 +595,16 @@ class Parser {
                 "Instead, cancel all batches whose ids begin so, also those that their jobs submit")
         ->excludes("--batch")
         ->type_name("BATCH");
+    cancel
+        .add_flag("--only-matching", work_.only_matching,
+                  "Cancel just what 'ls' shows with these filters, and no whole batch")
+        ->excludes("--prefix");
+
+    auto& accept = add_to(work, "accept", "Let the batches behind one begin despite its failed jobs",
+                          work_, What::accept);
+    text_option(accept, "--batch", work_.batch, "The batch in which jobs have failed")
+        ->required()
+        ->type_name("BATCH");
 
     auto& run =
         add_to(work, "run", "Run an actor's reminder or schedule now. A schedule keeps its time",

@@ -83,7 +83,7 @@ struct RecallCommand {
 };
 /// For `troupe work ls`, `show`, `retry`, `cancel` and `run`. See control::WorkFilter.
 struct WorkCommand {
-  enum class What { list, show, retry, cancel, run };
+  enum class What { list, show, retry, cancel, run, accept };
   What what = What::list;
   std::vector<std::string> ids{};
   std::string kind{};
@@ -112,6 +112,7 @@ struct WorkCommand {
   std::string node{};
   std::string since{};
   std::string until{};
+  bool only_matching = false;  ///< for `cancel`
 };
 /// For `troupe work pause`, `resume` and `limit`. See control::SteerPool.
 struct PoolCommand {

@@ -67,6 +67,21 @@ Done retry_batch(BatchAsker& batch, const control::BatchStatus& before, bool is_
       fmt::format("{} {} of the batch {} that had failed or were cancelled",
                   is_dry_run ? "would retry" : "retried", jobs_text(retried), batch.id()),
       batch.id(), to_value(*after));
+  note_missing_jobs(*after, context.output);
+  return ExitCode::done;
+}
+
+Done accept_batch(BatchAsker& batch, const control::BatchStatus& before, Context& context) {
+  const auto after = batch.ask(control::AcceptBatch{before.to, before.message});
+  if (!after.ok()) {
+    return with_old_nodes(after.error(), "troupe work accept", context, base::Release::v0_4);
+  }
+  context.output.done(
+      after->is_accepted
+          ? fmt::format("accepted the batch {} with {} of {} replies; it blocks no batch any more",
+                        batch.id(), after->replied, after->size)
+          : fmt::format("the batch {} has succeeded, so nothing changes", batch.id()),
+      batch.id(), to_value(*after));
   return ExitCode::done;
 }
 
@@ -129,6 +144,15 @@ void note_failed_jobs(const control::BatchStatus& status, const std::vector<std:
     output.note("to see the attempts of one: troupe work show " + shell_operand(ids.front()));
   }
   output.note("to run these again: troupe work retry --batch=" + shell_word(status.id));
+}
+
+void note_missing_jobs(const control::BatchStatus& status, Output& output) {
+  if (status.is_cut_short) {
+    output.note(
+        fmt::format("the batch was cancelled before all its jobs were submitted, so no batch "
+                    "behind it begins: {}repeat its submit with --id={}",
+                    status.is_cancelled ? "retry it, and " : "", shell_word(status.id)));
+  }
 }
 
 void keep_failed_job(const std::string& batch, const control::BatchResult& result,
@@ -222,6 +246,7 @@ Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t 
   output.note(fmt::format("batch {}: {} of {} replied, {} {}", batch.id(), status.replied,
                           jobs_text(status.size), status.failed,
                           status.is_cancelled ? "failed or were cancelled" : "failed"));
+  note_missing_jobs(status, output);
   if (status.failed == 0) {
     return ExitCode::done;
   }
@@ -253,6 +278,9 @@ Done steer_batch(const WorkCommand& command, Context& context) {
   }
   if (command.what == WorkCommand::What::cancel) {
     return cancel_batch(batch, *status, command.is_dry_run, context);
+  }
+  if (command.what == WorkCommand::What::accept) {
+    return accept_batch(batch, *status, context);
   }
   show_batch(*status, context);
   return ExitCode::done;

@@ -24,6 +24,8 @@ void keep_failed_job(const std::string& batch, const control::BatchResult& resul
 /// Says how to look at these jobs, and how to run them again.
 void note_failed_jobs(const control::BatchStatus& status, const std::vector<std::string>& ids,
                       Output& output);
+/// For a batch that was cut short.
+void note_missing_jobs(const control::BatchStatus& status, Output& output);
 /// The status of a batch whose results a command will wait for. Notes what may keep it from ending.
 [[nodiscard]] Checked<control::BatchStatus> batch_to_read(BatchAsker& batch,
                                                           const Context& context);

@@ -47,9 +47,17 @@ class OrderedResults {
   OrderedResults(const ResultsCommand& command, Output& output)
       : command_(command), output_(output) {}
 
-  [[nodiscard]] Checked<void> print(const std::vector<control::BatchResult>& results) {
+  [[nodiscard]] Checked<void> print(const control::BatchResults& page) {
     std::string lines;
-    for (const control::BatchResult& result : results) {
+    for (const control::BatchResult& result : page.results) {
+      // An operator has decided that the join goes on without these replies.
+      if (page.status.is_accepted && !result.reason.empty()) {
+        ++accepted_;
+        if (!command_.is_raw) {
+          append_result_line(lines, command_.id, result);
+        }
+        continue;
+      }
       has_failed_ = has_failed_ || !result.reason.empty();
       keep_failed_job(command_.id, result, failed_ids_);
       if (!command_.is_raw) {
@@ -64,6 +72,11 @@ class OrderedResults {
   }
 
   [[nodiscard]] ExitCode finish(const control::BatchStatus& status) const {
+    note_missing_jobs(status, output_);
+    if (accepted_ > 0) {
+      output_.note(fmt::format("batch {}: an operator has accepted {} without a reply", command_.id,
+                               jobs_text(accepted_)));
+    }
     if (!has_failed_) {
       return ExitCode::done;
     }
@@ -77,6 +90,7 @@ class OrderedResults {
   const ResultsCommand& command_;
   Output& output_;
   std::vector<std::string> failed_ids_;
+  std::uint64_t accepted_ = 0;
   bool has_failed_ = false;
 };
 
@@ -121,7 +135,7 @@ Done run_command(const ResultsCommand& command, Context& context) {
     if (page->status.created != status->created) {
       return problem_of_replaced_batch(command.id);
     }
-    if (const auto printed = results.print(page->results); !printed.ok()) {
+    if (const auto printed = results.print(*page); !printed.ok()) {
       return printed.error();
     }
     left -= std::min<std::uint64_t>(left, page->results.size());

@@ -73,6 +73,11 @@ std::string advice_for_blocked_batch(const control::BatchStatus& batch) {
     if (awaited.state == "expired") {
       return "it can never start; to end it: troupe work cancel --batch=" + shell_word(batch.id);
     }
+    if (awaited.state == "incomplete") {
+      return "the batch before it was cancelled before its last jobs came. Submit all of it again "
+             "with --id=" +
+             shell_word(awaited.id);
+    }
     if (awaited.state == "open") {
       return fmt::format(
           "an open batch lacks its last jobs. If its submitter has died, submit all of it again "
@@ -114,10 +119,12 @@ control::BatchStatus with_awaited_states(control::BatchStatus batch,
     const auto other = std::ranges::find(known, awaited.id, &control::BatchStatus::id);
     // A damaged batch has no pool, and nothing else is known of it.
     if (awaited.state != "working" || other == known.end() || other->to.empty() ||
-        other->is_over()) {
+        (other->is_over() && !other->is_cut_short)) {
       continue;
     }
-    if (!other->is_closed) {
+    if (other->is_cut_short) {
+      awaited.state = "incomplete";
+    } else if (!other->is_closed) {
       awaited.state = "open";
     } else if (other->is_paused) {
       awaited.state = "paused";

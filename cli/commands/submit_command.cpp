@@ -30,6 +30,7 @@ class PartSender final : public JobTaker {
   PartSender(BatchAsker& batch, control::PlanBatch terms, const base::Clock& clock)
       : batch_(batch),
         plan_(std::move(terms.plan)),
+        job_(std::move(terms.job)),
         parts_(std::move(terms.part), new_batch_id(clock)) {}
 
   [[nodiscard]] Checked<void> add(base::Bytes body) override {
@@ -82,10 +83,10 @@ class PartSender final : public JobTaker {
   }
   Checked<control::BatchSubmitted> send_alone(const control::SubmitBatch& part) {
     // Without a plan, a node of 0.2.0 can take the batch.
-    if (status_ || plan_ == control::BatchPlan{}) {
+    if (status_ || (plan_ == control::BatchPlan{} && job_.empty())) {
       return batch_.ask(part);
     }
-    return batch_.ask(control::PlanBatch{part.to, part.message, plan_, part});
+    return batch_.ask(control::PlanBatch{part.to, part.message, plan_, part, job_});
   }
   void note_stored(const control::BatchSubmitted& reply) {
     parts_.note_stored(reply);
@@ -95,6 +96,7 @@ class PartSender final : public JobTaker {
 
   BatchAsker& batch_;
   const control::BatchPlan plan_;
+  const std::string job_;
   clients::BatchParts parts_;
   std::optional<control::BatchStatus> status_;
   bool was_over_ = false;
@@ -193,6 +195,7 @@ Done run_command(const SubmitCommand& command, Context& context) {
   terms->part.is_typed = pool->is_described;
   const control::BatchPlan plan = terms->plan;
   BatchAsker batch{id, context, true};
+  terms->job = context.settings.job_id;
   PartSender parts{batch, std::move(*terms), context.clock};
   const PartingNote parting;
   parting.renew([&] { return "\nthe batch may be incomplete: " + how_to_complete(id) + "\n"; });

@@ -203,7 +203,9 @@ void note_failed_batches(const control::WorkFilter& filter, const Context& conte
   }
   std::vector<control::BatchStatus> batches =
       list_batches(filter, context.asking(), BatchChoice::overview).batches;
-  std::erase_if(batches, [](const auto& batch) { return batch.failed == 0 || batch.is_cancelled; });
+  std::erase_if(batches, [](const auto& batch) {
+    return batch.failed == 0 || batch.is_cancelled || batch.is_accepted;
+  });
   // A whole batch would be more than was asked for.
   if (!batches.empty() && !(filter.key.empty() && filter.failure.empty())) {
     context.output.note(

@@ -96,7 +96,7 @@ void note_removed_schedules(const control::WorkChanged& planned, const char* ver
 /// Who empties a queue does not think of schedules, and nothing lists them once they are gone.
 Checked<void> announce_schedules(control::CancelWork request, const Context& context) {
   control::WorkFilter& filter = request.filter;
-  if (context.settings.quiet || !filter.ids.empty() ||
+  if (context.settings.quiet || !filter.ids.empty() || !filter.batch.empty() ||
       (!filter.kind.empty() && filter.kind != "reminder")) {
     return {};
   }
@@ -122,7 +122,17 @@ Checked<control::WorkChanged> send_change(const WorkCommand& command,
   const control::CancelWork request{filter, command.all, command.is_dry_run, work.wait_ms};
   const auto announced =
       command.is_dry_run ? Checked<void>{} : announce_schedules(request, context);
-  return announced.ok() ? ask_control(work.asking, request) : announced.error();
+  if (!announced.ok()) {
+    return announced.error();
+  }
+  if (!command.only_matching) {
+    return ask_control(work.asking, request);
+  }
+  auto changed = ask_control(work.asking, control::CancelMatchingWork{request});
+  if (!changed.ok()) {
+    return with_old_nodes(changed.error(), "--only-matching", context, base::Release::v0_4);
+  }
+  return changed;
 }
 
 void print_change(const WorkCommand& command, const control::WorkChanged& result, Output& output) {
@@ -149,6 +159,11 @@ void advise_after_change(const WorkCommand& command, const control::WorkFilter& 
                          const control::WorkChanged& result, const Context& context) {
   if (result.matched == 0) {
     note_similar_names(command, context);
+  }
+  if (!result.batches.empty() && filter != control::WorkFilter{}) {
+    context.output.note(
+        "a whole batch ends with its running jobs, and with the batches behind it; to cancel just "
+        "what 'troupe work ls' shows, add --only-matching");
   }
   if (command.what == WorkVerb::cancel && command.is_dry_run) {
     note_removed_schedules(result, "this would remove", context.output);

@@ -27,12 +27,16 @@ Done run_work_command(const WorkCommand& command, Context& context) {
   if (!command.prefix.empty()) {
     return cancel_by_prefix(command, context);
   }
+  if (command.only_matching) {
+    filter->batch = command.batch;
+    return change_work(command, *filter, context);
+  }
   if (!command.batch.empty() && (*filter != control::WorkFilter{} || command.all)) {
     return Problem{ExitCode::usage, "--batch takes no ids or filters", "it means the whole batch",
                    "for some of its jobs, give ids such as BATCH/7; 'troupe work ls --batch ID "
                    "-o name' lists them, with your filters, and with --failed the failed ones"};
   }
-  if (!command.batch.empty()) {
+  if (!command.batch.empty() || command.what == What::accept) {
     return steer_batch(command, context);
   }
   if (command.what != What::show) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster_release.hpp"
 #include "cli/commands/commands.hpp"
 
 // From the words of `troupe work` to its requests, and what its parts share about the replies.
@@ -36,11 +37,12 @@ struct WorkAsking {
 
 /// Says that the cluster is too old for `what`, if a member is. Such a node ignores new fields, and
 /// refuses new messages as it refuses a key that lacks their role.
-[[nodiscard]] std::optional<Problem> problem_of_old_nodes(const std::string& what,
-                                                          const Context& context);
+[[nodiscard]] std::optional<Problem> problem_of_old_nodes(
+    const std::string& what, const Context& context, base::Release needed = base::Release::v0_3);
 /// That problem in place of a refusal, if it applies.
 [[nodiscard]] Problem with_old_nodes(Problem problem, const std::string& what,
-                                     const Context& context);
+                                     const Context& context,
+                                     base::Release needed = base::Release::v0_3);
 
 /// Appends the sentences that `all` lacks.
 void append_new(std::vector<std::string>& all, const std::vector<std::string>& more);

@@ -102,11 +102,14 @@ std::string batch_state(const control::BatchStatus& batch) {
   if (batch.to.empty()) {
     return "damaged";
   }
+  if (batch.is_accepted) {
+    return "accepted";
+  }
   if (batch.is_cancelled) {
     return batch.is_over() ? "cancelled" : "cancelling";
   }
   if (batch.is_over()) {
-    return batch.failed > 0 ? "failed" : "done";
+    return batch.failed > 0 ? "failed" : (batch.is_cut_short ? "incomplete" : "done");
   }
   if (batch.is_paused) {
     return "paused";

@@ -332,13 +332,15 @@ std::optional<control::BatchSubmitted> BatchWriter::reply_to_call() {
 
 control::BatchSubmitted BatchWriter::store_first_open_part() const {
   const control::SubmitBatch& part = parts_->open().front();
+  // A lent client knows by itself when its job is cancelled.
+  const std::string job = session_.stop.stop_possible() ? "" : session_.job;
   // Without a plan the message stays one that nodes of 0.2.0 know.
-  if (has_stored_part_ || plan_ == control::BatchPlan{}) {
+  if (has_stored_part_ || (plan_ == control::BatchPlan{} && job.empty())) {
     return PatientAsk{session_, batch_request(id_, part), failure(), has_stored_part_}
         .get<control::BatchSubmitted>();
   }
   return ask_new_nodes<control::BatchSubmitted>(
-      session_, batch_request(id_, control::PlanBatch{part.to, part.message, plan_, part}),
+      session_, batch_request(id_, control::PlanBatch{part.to, part.message, plan_, part, job}),
       failure(), false);
 }
 

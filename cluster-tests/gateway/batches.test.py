@@ -273,6 +273,7 @@ class BatchesTest(StoreTest):
         self.assertFalse(door.fetch(f"{path}/resume", {}).value["is_paused"])
         results = {done["index"]: done.get("reply") for done in read_all(door, path)}
         self.assertEqual(results, {0: None, 1: 9})
+        self.assertTrue(door.fetch(f"{path}/accept", {}).value["is_accepted"])
         self.assertFalse(door.fetch("/v1/pools/sqares/resume", {}).value["is_known"])
 
     def test_events_go_on_behind_their_last_id_after_a_kill(self):

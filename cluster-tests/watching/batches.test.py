@@ -188,6 +188,38 @@ class Batches(StoreTest):
         film = node.command("work", "results", "film/0/join", "--raw")
         self.assertEqual(film.stdout, "part 1\npart 2\npart 3\npart 4\n", film.stderr)
 
+    def test_a_join_goes_on_behind_an_accepted_stage(self) -> None:
+        node = Node(self, "n1", "--pool", "half=expr 4 / {n}").ready()
+        submit = ["work", "submit", "half", "Run", "--each-line", "--attempts=1"]
+        node.command(*submit, "1\n0\n2\n", "--id=parts", "--wait")
+        node.command(*submit, "1\n", "--id=join", "--after=parts").check_returncode()
+        self.assertIn("has not started", node.command("work", "accept", "--batch=join").stderr)
+        self.assertIn("2 of 3 replies", node.command("work", "accept", "--batch=parts").stdout)
+        node.command("work", "wait", "join").check_returncode()
+        self.assertRegex(self.table(node), r"parts .* accepted")
+        parts = node.command("work", "results", "parts", "--raw")
+        self.assertEqual((parts.returncode, parts.stdout), (0, "4\n2\n"))
+        self.assertIn("accepted 1 job without a reply", parts.stderr)
+
+    def test_a_cancel_of_matching_jobs_spares_the_others_and_ends_their_submits(self) -> None:
+        node = Node(self, "n1", "--pool", "nap=sleep {s}").ready()
+        node.command("work", "submit", "nap", "Run", "--each-line", "600\n" * 3, "--id=a", "--running-max=1")
+        eventually(lambda: "is running" in node.command("work", "show", "a/0").stdout, "a run")
+        cancel = ["work", "cancel", "--waiting"]
+        self.assertIn("--only-matching", node.command(*cancel, "--dry-run").stderr)
+        done = node.command(*cancel, "--only-matching", "--batch=a")
+        self.assertIn("cancelled 2 of 2", done.stdout, done.stderr)
+        for job, is_refused in [("a/2", True), ("a/0", False)]:
+            done = subprocess.run(
+                [PROGRAMS / "troupe", "-s", node.address(), *SQUARES, numbers(0, 1)],
+                env={"TROUPE_JOB_ID": job},
+                capture_output=True,
+                text=True,
+                check=False,
+            )
+            self.assertEqual((done.returncode != 0, "was cancelled" in done.stderr), (is_refused,) * 2)
+        node.command("work", "cancel", "a/0").check_returncode()
+
     def table(self, node: Node) -> str:
         return node.command("work", "ls").stdout
 

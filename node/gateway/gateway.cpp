@@ -167,6 +167,7 @@ void Gateway::handle(const std::shared_ptr<HttpExchange>& http) {
       break;
     case What::pause_batch:
     case What::resume_batch:
+    case What::accept_batch:
     case What::show_job:
     case What::retry_job:
     case What::cancel_job:

@@ -57,6 +57,9 @@ void JobRoutes::find_batch(const Request& request) {
 
 void JobRoutes::use(const Request& request, const control::BatchStatus& batch) {
   const Route& route = request.route;
+  const auto give_status = [this, request](const Checked<control::BatchStatus>& done) {
+    answer(request, done.ok() ? Checked<std::string>{batch_json(*done)} : done.error());
+  };
   if (route.what == Route::What::show_job) {
     show(request, {batch.to, batch.message, route.index});
   } else if (route.what == Route::What::retry_job || route.what == Route::What::cancel_job) {
@@ -67,13 +70,13 @@ void JobRoutes::use(const Request& request, const control::BatchStatus& batch) {
                [this, request](const Checked<control::JobSteered>& done) {
                  answer(request, done.ok() ? Checked<std::string>{job_json(*done)} : done.error());
                });
+  } else if (route.what == Route::What::accept_batch) {
+    calls_.ask(call_for(request, true), control::AcceptBatch{batch.to, batch.message}, give_status);
   } else {
     calls_.ask(
         call_for(request, true),
         control::PauseBatch{batch.to, batch.message, route.what == Route::What::resume_batch},
-        [this, request](const Checked<control::BatchStatus>& done) {
-          answer(request, done.ok() ? Checked<std::string>{batch_json(*done)} : done.error());
-        });
+        give_status);
   }
 }
 

@@ -210,6 +210,8 @@ constexpr std::string_view batch_parts = R"({
       "is_cancelled": {"type": "boolean"}, "is_over": {"type": "boolean"},
       "failure": {"type": "string"}, "created": {"type": "string", "format": "date-time"},
       "expires": {"type": ["string", "null"], "format": "date-time"}, "is_paused": {"type": "boolean"},
+      "is_cut_short": {"type": "boolean", "description": "Only if it was cancelled before its last part came"},
+      "is_accepted": {"type": "boolean", "description": "Only after acceptBatch"},
       "progress_done": {"type": "integer", "description": "The sum over the running jobs"},
       "progress_total": {"type": "integer"},
       "failures": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.JobFailures"},
@@ -248,6 +250,14 @@ constexpr std::string_view job_parts = R"({
                   "default": {"$ref": "#/components/responses/Problem"}}}},
   "/v1/batches/{id}/resume": {"post": {
     "operationId": "resumeBatch", "summary": "End the pause of a batch", "tags": ["batches"],
+    "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/timeout"}],
+    "requestBody": {"required": true, "content": {"application/json": {
+      "schema": {"$ref": "#/components/schemas/troupe.NoFields"}}}},
+    "responses": {"200": {"$ref": "#/components/responses/Batch"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/batches/{id}/accept": {"post": {
+    "operationId": "acceptBatch", "summary": "Let the batches behind it begin despite its failed jobs",
+    "tags": ["batches"],
     "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/timeout"}],
     "requestBody": {"required": true, "content": {"application/json": {
       "schema": {"$ref": "#/components/schemas/troupe.NoFields"}}}},

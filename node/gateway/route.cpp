@@ -41,7 +41,7 @@ struct BatchRouteForm {
   Route::What what;
   std::string_view parameters;  ///< each is followed by a blank
 };
-constexpr std::array<BatchRouteForm, 14> batch_route_forms{
+constexpr std::array<BatchRouteForm, 15> batch_route_forms{
     {{"POST", "", Route::What::submit_batch, "timeout= "},
      {"GET", "", Route::What::list_batches, "prefix= after= limit= timeout= "},
      {"GET", "/ID", Route::What::show_batch, "timeout= "},
@@ -53,6 +53,7 @@ constexpr std::array<BatchRouteForm, 14> batch_route_forms{
      {"POST", "/ID/retry", Route::What::retry_batch, "timeout= "},
      {"POST", "/ID/pause", Route::What::pause_batch, "timeout= "},
      {"POST", "/ID/resume", Route::What::resume_batch, "timeout= "},
+     {"POST", "/ID/accept", Route::What::accept_batch, "timeout= "},
      {"GET", "/ID/jobs/INDEX", Route::What::show_job, "timeout= "},
      {"POST", "/ID/jobs/INDEX/retry", Route::What::retry_job, "timeout= "},
      {"POST", "/ID/jobs/INDEX/cancel", Route::What::cancel_job, "timeout= "}}};

@@ -31,6 +31,7 @@ struct Route {
     retry_batch,
     pause_batch,
     resume_batch,
+    accept_batch,
     show_job,
     retry_job,
     cancel_job,

@@ -23,6 +23,11 @@ class Caller(NamedTuple):
     is_stopped: Callable[[], bool] = never
     key_advice: str = ""  # for a request that the client's key may not make
 
+    @property
+    def is_command(self) -> bool:
+        """Then only the cluster knows whether the job is cancelled."""
+        return bool(self.job_id) and self.is_stopped is never
+
     def check(self) -> None:
         """Comes before each wait, and before each part of a submit."""
         if self.is_stopped():

@@ -175,9 +175,11 @@ class Submission:
         is_first = not self._status
         self._may_exist = True
         try:
-            if is_first and self._plan:
+            if is_first and (self._plan or self._caller.is_command):
                 # A node of 0.2.0 lacks this message, so it cannot take the jobs without their plan.
                 whole = {**self._receiver, "plan": self._plan, "part": fields}
+                if self._caller.is_command:
+                    whole["job"] = self._caller.job_id
                 ask = Ask(self._actor, "PlanBatch", whole)
                 return (yield from asked_of_new_node(ask, is_served=False))
             ask = Ask(self._actor, "SubmitBatch", fields)

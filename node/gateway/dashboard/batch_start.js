@@ -9,7 +9,7 @@ const NAMES_MAX = 3;
 /** @type {Record<string, string>} */
 const ADVICE = {
   working: "Its jobs have not all replied yet.",
-  failed: "A job has failed. Retry it, or cancel this batch.",
+  failed: "A job has failed. Retry or accept it, or cancel this batch.",
   cancelled: "Retry it, or cancel this batch.",
   expired: "It is gone. Cancel this batch.",
 };

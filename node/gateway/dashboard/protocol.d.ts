@@ -77,6 +77,7 @@ export interface WorkFilter {
 }
 export interface BatchStatus {
   id: string; to: string; message: string; size: number; replied: number; failed: number;
+  is_cut_short?: boolean; is_accepted?: boolean;
   is_closed: boolean; is_cancelled: boolean; failure: string; created: string; expires: string | null;
   running: number; is_paused: boolean; progress_done: number; progress_total: number; failures: JobFailures[];
   start: BatchStart | null;

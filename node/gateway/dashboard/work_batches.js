@@ -31,12 +31,18 @@ const isActive = (batch) => !isOver(batch) && !batch.is_cancelled;
  * @property {(batch: BatchStatus) => number} jobs how many it changes
  * @property {(batch: BatchStatus) => boolean} fits
  * @property {string} effect
+ * @property {boolean} [isRare] only the batch's own screen offers it
  */
 /** By the verb on its button. @type {Record<string, Action>} */
 const ACTIONS = {
   Retry: {
     message: "RetryBatch", past: "Retried", jobs: (batch) => batch.failed, fits: (batch) => batch.failed > 0,
     effect: "The jobs that have failed or were cancelled get new attempts.",
+  },
+  Accept: {
+    message: "AcceptBatch", past: "Accepted", jobs: (batch) => batch.failed, isRare: true,
+    fits: (batch) => isOver(batch) && batch.failed > 0 && !batch.is_cancelled && !batch.is_cut_short && !batch.is_accepted,
+    effect: "These jobs stay failed. The batches that wait for this one begin without their replies.",
   },
   Pause: {
     message: "PauseBatch", past: "Paused", jobs: openJobs, fits: (batch) => isActive(batch) && !batch.is_paused,
@@ -55,7 +61,7 @@ const ACTIONS = {
 
 /** Many batches that only wait for their start must not hide one that has failed. @param {BatchStatus} batch */
 function rank(batch) {
-  if (isOver(batch)) return batch.failed > 0 && !batch.is_cancelled ? 2 : 4;
+  if (isOver(batch)) return batch.failed > 0 && !batch.is_cancelled && !batch.is_accepted ? 2 : 4;
   if (isHeld(batch)) return 0;
   return waitOf(batch) ? 3 : 1;
 }
@@ -74,7 +80,9 @@ export async function loadBatches(receiver) {
 /** @param {BatchStatus} batch @param {boolean} isPoolPaused */
 export function stateBadge(batch, isPoolPaused) {
   if (!batch.to) return badge("damaged", "bad");
+  if (batch.is_accepted) return badge("accepted", "warn");
   if (batch.is_cancelled) return isOver(batch) ? badge("cancelled", "quiet") : badge("cancelling");
+  if (isOver(batch) && batch.is_cut_short) return badge("incomplete", "bad");
   if (isOver(batch)) return batch.failed > 0 ? badge("failed", "bad") : badge("done", "good");
   if (batch.is_paused || isPoolPaused) return badge("paused", "warn");
   if (waitOf(batch)) return badge(waitOf(batch), isHeld(batch) ? "bad" : "quiet");
@@ -91,7 +99,8 @@ function progress({ size, replied, failed }) {
 const span = (ms) => duration(Math.max(ms, 1000));
 
 /** @param {BatchStatus} batch */
-export const batchButtons = (batch) => Object.entries(ACTIONS).map(([verb, action]) => batch.to && action.fits(batch) &&
+export const batchButtons = (batch, isInList = false) => Object.entries(ACTIONS).map(([verb, action]) =>
+  batch.to && action.fits(batch) && !(isInList && action.isRare) &&
   h("button", { "data-batch": batch.id, "data-verb": verb, "data-key": verb, "aria-label": `${verb}: ${batch.id}` }, verb));
 
 /** Nothing, if the cluster has no batch. @param {Batches | Failure} reply @param {ReceiverLoad[]} pools */
@@ -108,7 +117,7 @@ export function batchCard(reply, pools) {
     ["Cause", (batch) => (waitOf(batch) ? waitText(batch) : batch.failure), "text"],
     ["Pool", (batch) => [actorLink(batch.to), ...ruleBadges(ruleOf(batch))]],
     ["Age", (batch) => batch.to && span(Date.now() - Date.parse(batch.created)), "number"],
-    ["Whole batch", batchButtons, "actions"],
+    ["Whole batch", (batch) => batchButtons(batch, true), "actions"],
   ], "No batch has open or failed jobs.");
   return batches.length + omitted.length > 0 && card("Batches", [
     rows,
