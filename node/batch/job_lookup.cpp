@@ -33,6 +33,9 @@ bool JobLookup::update(const BatchFields& present) {
     return index_ >= present.first_input();
   }
   if (found_.place == Place::ended) {
+    if (found_.position >= batch().results.end) {
+      return false;  // it has ended during the search, which so has missed its reply or its message
+    }
     job.is_cancelled = !job.has_ended() && present.cancels_paged_job(index_, found_.failure);
     return phase_of(job) == JobPhase::succeeded ||
            present.standing_of(found_.position, found_.failure) ==
