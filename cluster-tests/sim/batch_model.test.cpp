@@ -8,11 +8,11 @@
 
 #include <map>
 #include <memory>
-#include <random>
 #include <set>
 #include <stdexcept>
 #include <tuple>
 
+#include "base/random.hpp"
 #include "base/transit_budget.hpp"
 #include "cluster-tests/harness/fixture.hpp"
 #include "node/work_protocol.hpp"
@@ -135,7 +135,7 @@ class Trial {
  private:
   using Names = std::vector<std::string>;
 
-  std::size_t below(std::size_t bound) { return random_() % bound; }
+  std::size_t below(std::size_t bound) { return random_.next() % bound; }
   void note(const char* order, const std::string& target = {}) {
     story_ += fmt::format("{} {}; ", order, target);
   }
@@ -476,7 +476,7 @@ class Trial {
   }
 
   const Placement placement_;
-  std::mt19937_64 random_;
+  base::Random random_;
   Studio studio_;
   Chain& chain_ = studio_.chain;
   World world_;
