@@ -6,6 +6,7 @@
 
 #include "cluster-tests/all-features/albums.hpp"
 #include "cluster-tests/all-features/chimes.hpp"
+#include "cluster-tests/all-features/crawls.hpp"
 #include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/mills.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
@@ -179,6 +180,7 @@ void host_application(node::Node& node, History& history) {
   host_serials(node, history, account);
   host_films(node, history, account);
   host_mishaps(node, history, account);
+  host_crawls(node, history);
   host_mills(node, history, account);
   host_tabs(node, history, account);
   host_visits(node, history, account);

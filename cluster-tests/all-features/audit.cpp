@@ -257,6 +257,7 @@ class Audit {
   void check_albums() {
     expect(all("albums_shown").size() == 1, "all batches are read", {});
     expect(all("serials_judged").size() == 1, "all planned batches are judged", {});
+    expect(all("crawls_judged").size() == 1, "all crawls are judged", {});
     for_each_id("album", [this](const Event& album, Id id) {
       const std::size_t results = count("collected", id);
       const std::size_t runs = count("printed", id);

@@ -8,6 +8,7 @@
 #include "cluster-tests/all-features/albums.hpp"
 #include "cluster-tests/all-features/application.hpp"
 #include "cluster-tests/all-features/chimes.hpp"
+#include "cluster-tests/all-features/crawls.hpp"
 #include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/lookout.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
@@ -411,6 +412,7 @@ void spawn_client(node::Node& node, History& history, ClientOptions options) {
       .value();
   spawn_collector(node, history, options);
   spawn_producer(node, history, options);
+  spawn_crawler(node, history, options);
   spawn_usher(node, history);
   spawn_lookout(node, history);
 }

@@ -113,6 +113,7 @@ std::vector<std::string> Scenario::read_and_audit(int late_handlers_max) {
   pass_until("albums_shown", 1);
   pass_until("chronicle_read", 1);
   pass_until("serials_judged", 1);
+  pass_until("crawls_judged", 1);
   enter(Phase::read_senders, 1s);
   pass_until("read", receivers.size() + senders.size());
 

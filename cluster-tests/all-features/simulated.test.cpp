@@ -238,6 +238,8 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
       machines.met["jobs that go on from a checkpoint"] +=
           event.what == "aired" && event.text != "0" ? 1 : 0;
       machines.met["occurrences of a client's schedule"] += event.what == "broadcast" ? 1 : 0;
+      machines.met["a cancel of one job of a batch"] += event.what == "page_dropped" ? 1 : 0;
+      machines.met["a cancel by prefix"] += event.what == "crawl_dropped" ? 1 : 0;
       machines.met["slow links"] += event.text == "links slow" ? 1 : 0;
       machines.met["a drain over slow links"] += event.what == "shipped" ? 1 : 0;
       machines.met["a restart of a subtree"] += event.what == "jammed" ? 1 : 0;
