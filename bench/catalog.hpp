@@ -35,7 +35,7 @@ inline constexpr auto catalog = std::to_array<CatalogEntry>({
     {"backup", "app/backup.py", "STORE [STATES]", "time and memory of export and import"},
     {"in-turn", "app/in_turn.py", "OTHER [JOBS [ROUNDS]]",
      "processor time of short jobs, against another build"},
-    {"batches", "", "busy|growth|large STORE JOBS [--skip-later]",
+    {"batches", "", "busy|growth|large|hot-key STORE JOBS [--skip-later]",
      "a client's batches on three nodes"},
     {"client", "", "STORE ASKS", "a client's asks against those of a member"},
     {"durable", "", "renew|map|sleeping|late|ids|jobs|python-jobs STORE COUNT [--skip-later]",

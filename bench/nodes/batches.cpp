@@ -31,6 +31,7 @@ struct Chore {
   static constexpr bool idempotent = true;
   int milliseconds = 0;
   Bytes input{};
+  static constexpr auto key = &Chore::milliseconds;
   TROUPE_MESSAGE(Chore, milliseconds, input)
 };
 struct GetPeak {
@@ -85,6 +86,17 @@ class Works {
     print_peaks();
   }
 
+  /// All jobs have one routing key, so each waits for the one before it.
+  void hot_key() {
+    (void)run(500, {});
+    for (const std::uint32_t attempts : {0U, 3U}) {
+      const Stopwatch watch;
+      (void)run(count_, {}, attempts);
+      print_figure(attempts == 0 ? "hot-key" : "hot-key-with-attempts",
+                   static_cast<double>(count_) / watch.seconds(), "1/s");
+    }
+  }
+
   /// They wait behind jobs that hang, and then run.
   void large() {
     auto hanging = cluster_.submit<Hand>(
@@ -135,10 +147,13 @@ class Works {
 
 void measure_batches(const Arguments& arguments) {
   using namespace batches;
-  const std::map<std::string, void (Works::*)()> all{
-      {"busy", &Works::busy}, {"growth", &Works::growth}, {"large", &Works::large}};
-  const auto host = [](Node& node, int number) {
-    node.host<Hand>("pool", {.workers = workers});
+  const std::map<std::string, void (Works::*)()> all{{"busy", &Works::busy},
+                                                     {"growth", &Works::growth},
+                                                     {"large", &Works::large},
+                                                     {"hot-key", &Works::hot_key}};
+  const Routing routing = arguments.choice == "hot-key" ? Routing::by_key : Routing::on_demand;
+  const auto host = [routing](Node& node, int number) {
+    node.host<Hand>("pool", {.workers = workers, .routing = routing});
     node.host<Hand>("meter" + std::to_string(number));
   };
   const ForkedCluster cluster{{.store = arguments.store, .nodes = nodes, .is_member = false}, host};
