@@ -428,10 +428,11 @@ struct WhyReply {
   std::vector<RunningJob> running_jobs{};  ///< of a pool: at most 20, the longest first
   std::vector<std::string> unknown{};     ///< what is missing here and why, as sentences
   bool has_more = false;                  ///< deliveries or reminders than these
+  std::uint64_t jobs_behind_keys = 0;     ///< of a pool: they wait for their routing key
   TROUPE_MESSAGE(WhyReply, where, state, verdict, type, mailbox_messages, mailbox_messages_max,
                  held_ms, own_thread_ms, waits_for, workers, held_workers, dead_letters, last_end,
                  store_problem, store_failing_ms, deliveries, conditions, reminders, chain,
-                 work, running_jobs, unknown, has_more)
+                 work, running_jobs, unknown, has_more, jobs_behind_keys)
 };
 /// Why a named actor does not answer. The node of the holder answers. If the name has no holder,
 /// all nodes are asked how the last one ended. Refused with not_found, or with timed_out if the

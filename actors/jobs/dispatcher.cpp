@@ -9,6 +9,7 @@
 #include "actors/message/readable_types.hpp"
 #include "actors/state/job_messages.hpp"
 #include "actors/state/large_body.hpp"
+#include "base/check.hpp"
 
 namespace troupe::actors {
 
@@ -87,11 +88,13 @@ void Dispatcher::remove_site(const std::string& site, base::TimePoint now) {
 void Dispatcher::set_budget(base::TransitBudget& budget) {
   budget_ = &budget;
   offers_.set_budget(budget_);
+  busy_keys_.set_budget(budget_);
 }
 
 void Dispatcher::push(Envelope offer, base::TimePoint now) {
   if (const auto& content = offer->as<JobOffer>(); content.withdraws) {
     offers_.withdraw(content.job.key);
+    busy_keys_.withdraw(content.job.key);
     for (auto& [offer_class, deferred] : deferred_) {
       deferred.offers.withdraw(content.job.key);
     }
@@ -104,11 +107,19 @@ void Dispatcher::push(Envelope offer, base::TimePoint now) {
 
 void Dispatcher::give_back(Envelope offer, base::TimePoint now) {
   OfferQueue& queue = queue_for(offer, now);
+  // It stays before the later jobs of its key.
+  if (const auto key =
+          busy_keys_.size() > 0 && &queue == &offers_ ? keys_.key_of(*offer) : std::nullopt;
+      key && busy_keys_.size_of(*key) > 0) {
+    busy_keys_.push(*key, std::move(offer), now, true);
+    return;
+  }
   queue.push(std::move(offer), now, true);
 }
 
 void Dispatcher::refuse_all(const std::string& why) {
   early_.refuse_all(why);
+  busy_keys_.refuse_all(why);
   offers_.refuse_all(why);
   for (auto& [offer_class, deferred] : deferred_) {
     deferred.offers.refuse_all(why);
@@ -116,7 +127,7 @@ void Dispatcher::refuse_all(const std::string& why) {
 }
 
 std::size_t Dispatcher::size() const {
-  std::size_t count = offers_.size() + early_.size();
+  std::size_t count = offers_.size() + early_.size() + busy_keys_.size();
   for (const auto& [offer_class, deferred] : deferred_) {
     count += deferred.offers.size();
   }
@@ -234,35 +245,114 @@ Envelope Dispatcher::next(const Room& room, base::TimePoint now) {
   }
   while (true) {
     const auto [queue, wants_clearing] = choose(*this, room, now);
-    if ((wants_clearing && lone_jobs_.try_to_clear(room.site, now)) || queue == nullptr) {
+    if (wants_clearing && lone_jobs_.try_to_clear(room.site, now)) {
       return {};
     }
-    if (queue->drop_first_if_expired(now)) {
-      continue;
-    }
-    if (room.is_early && !may_be_early(queue->first(), room, now)) {
+    const std::optional<BusyKeys::Key> key = choose_key(queue, room, now);
+    if (!key && queue == nullptr) {
       return {};
     }
-    const base::TimePoint since = queue->first_since();
-    Envelope offer = queue->take_first();
-    auto& content = offer->as<JobOffer>();
-    const bool has_handler = has_handler_for(room, content.job.type_id);
-    if (!has_handler || (queue == &offers_ && !quarantine_.admits(room.site, content, now, now))) {
-      if (!has_handler && room.on_lack) {
-        room.on_lack(content);
-      }
-      deferred_for(content).push(std::move(offer), now);
+    if (!key && queue->drop_first_if_expired(now)) {
       continue;
     }
-    content.is_early = room.is_early;
-    note_start(content, room, since, now);
-    was_deferred_last_ = queue != &offers_ && queue != &early_;
-    return offer;
+    if (!key && room.is_early && !may_be_early(queue->first(), room, now)) {
+      return {};
+    }
+    if (Envelope offer = key ? take_of_key(*key, room, now) : take_from(*queue, room, now)) {
+      offer->as<JobOffer>().is_early = room.is_early;
+      was_key_last_ = key.has_value();
+      return offer;
+    }
   }
+}
+
+/// Empty if its first offer has to wait elsewhere.
+Envelope Dispatcher::take_from(OfferQueue& queue, const Room& room, base::TimePoint now) {
+  base::TimePoint since = queue.first_since();
+  Envelope offer = queue.take_first();
+  const auto& content = offer->as<JobOffer>();
+  TROUPE_CHECK(&queue != &offers_ || (!content.early_run && content.losses == 0),
+               "prefetched jobs and those that run alone have queues of their own");
+  if (keys_.key_of && &queue != &early_ && hold_for_key(offer, room, now)) {
+    return {};
+  }
+  const bool has_handler = has_handler_for(room, content.job.type_id);
+  if (!has_handler || (&queue == &offers_ && !quarantine_.admits(room.site, content, now, now))) {
+    if (!has_handler && room.on_lack) {
+      room.on_lack(content);
+    }
+    deferred_for(content).push(std::move(offer), now);
+    return {};
+  }
+  if (content.losses > 0) {
+    since = std::max(since, deferred_.at(class_of(content)).seen_at);
+  }
+  note_start(content, room, since, now);
+  was_deferred_last_ = &queue != &offers_ && &queue != &early_;
+  return offer;
+}
+
+/// Returns whether it has taken the offer.
+bool Dispatcher::hold_for_key(Envelope& offer, const Room& room, base::TimePoint now) {
+  const std::optional<BusyKeys::Key> key = keys_.key_of(*offer);
+  if (!key) {
+    return false;
+  }
+  const auto& content = offer->as<JobOffer>();
+  const bool is_busy = keys_.is_busy(*key);
+  // Only a retry has lost its place in the order. A first attempt passes no job of its key, and
+  // none passes it while it waits for a better site.
+  const bool keeps_order =
+      content.failed_at.empty() && content.losses == 0 &&
+      (busy_keys_.size_of(*key) > 0 ||
+       (!busy_keys_.is_crowded() && !quarantine_.admits(room.site, content, now, now)));
+  if (!is_busy && !keeps_order) {
+    return false;
+  }
+  busy_keys_.push(*key, std::move(offer), now);
+  busy_keys_.set_busy(*key, is_busy);
+  return true;
+}
+
+/// The free key whose job goes before the first one of `other`, which may be null.
+std::optional<BusyKeys::Key> Dispatcher::choose_key(const OfferQueue* other, const Room& room,
+                                                    base::TimePoint now) const {
+  if (!busy_keys_.has_free() || room.is_early) {
+    return std::nullopt;
+  }
+  const std::optional<BusyKeys::Key> key = busy_keys_.first_free([&](const OfferQueue& offers) {
+    return quarantine_.admits(room.site, offers.first(), offers.first_since(), now);
+  });
+  if (!key || other == nullptr) {
+    return key;
+  }
+  // A higher priority always goes first (G20). Within one, the backlog of a few keys must not take
+  // all workers or the whole rate, nor a site that was cleared for a job that runs alone.
+  const int priority = busy_keys_.first_priority(*key);
+  const bool has_turn = (!was_key_last_ || busy_keys_.is_crowded()) && other->first().losses == 0;
+  const bool is_first =
+      priority == other->first_priority() ? has_turn : priority > other->first_priority();
+  return is_first ? key : std::nullopt;
+}
+
+/// Empty if the key is busy again, or its first offer has expired.
+Envelope Dispatcher::take_of_key(BusyKeys::Key key, const Room& room, base::TimePoint now) {
+  if (keys_.is_busy(key)) {
+    busy_keys_.set_busy(key, true);
+    return {};
+  }
+  Envelope offer = busy_keys_.take_first(key, now);
+  if (offer) {
+    note_start(offer->as<JobOffer>(), room, now, now);
+  }
+  return offer;
 }
 
 void Dispatcher::note_start(const JobOffer& offer, const Room& room, base::TimePoint waits_since,
                             base::TimePoint now) {
+  TROUPE_CHECK(limits_allow(room, now), "no job begins in a pause, or beyond a limit");
+  TROUPE_CHECK(!offer.withdraws, "a withdrawal is no job");
+  TROUPE_CHECK(!room.is_early || !offer.is_last_attempt(), "a last attempt is never prefetched");
   limits_.note_start(now);
   overdue_at_ = now + overdue_time;
   was_job_last_ = true;
@@ -272,8 +362,7 @@ void Dispatcher::note_start(const JobOffer& offer, const Room& room, base::TimeP
   }
   lone_jobs_.end_clearing();
   // Once their patience is over, the jobs of a dead node do not go on one after the other.
-  const base::TimePoint since = std::max(waits_since, deferred_.at(class_of(offer)).seen_at);
-  if (!room.has_jobs() && is_patient(offer, since, now)) {
+  if (!room.has_jobs() && is_patient(offer, waits_since, now)) {
     lone_jobs_.hold(room.site, now + LoneJobs::patience_of(offer));
   }
 }
@@ -285,7 +374,7 @@ bool Dispatcher::may_have_next(const Room& room, base::TimePoint now) const {
   const auto is_new = [&](const auto& entry) { return is_unseen(entry.first, entry.second, room); };
   const auto [queue, wants_clearing] = choose(*this, room, now);
   return std::ranges::any_of(deferred_, is_new) ||
-         (queue != nullptr && !is_held(room, now) &&
+         ((queue != nullptr || choose_key(queue, room, now)) && !is_held(room, now) &&
           !(wants_clearing && lone_jobs_.is_being_cleared(room.site)));
 }
 
@@ -305,11 +394,13 @@ bool Dispatcher::tells_sites_apart(const Room& room, base::TimePoint now) const 
 /// Asks have deadlines, so a backlog of jobs must not starve them. Nor may they starve the jobs.
 bool Dispatcher::is_turn_of_jobs(std::optional<int> priority_of_message) const {
   const OfferQueue* const queue = choose(*this, {}, {}).queue;
-  if (queue == nullptr) {
+  const std::optional<BusyKeys::Key> key = choose_key(queue, {}, {});
+  if (queue == nullptr && !key) {
     return false;
   }
-  if (priority_of_message && *priority_of_message != queue->first_priority()) {
-    return *priority_of_message < queue->first_priority();
+  const int priority = key ? busy_keys_.first_priority(*key) : queue->first_priority();
+  if (priority_of_message && *priority_of_message != priority) {
+    return *priority_of_message < priority;
   }
   return !was_job_last_;
 }
@@ -346,7 +437,8 @@ Dispatcher::Alarm Dispatcher::on_alarm(base::TimePoint now) {
   Alarm alarm;
   if (now >= overdue_at_) {
     overdue_at_ = now + overdue_time;
-    alarm.is_overdue = !is_empty() && !is_paused() && limits_.next_start() <= now;
+    // Jobs behind a long one of their key lack no worker.
+    alarm.is_overdue = size() > busy_keys_.size() && !is_paused() && limits_.next_start() <= now;
   }
   if (!early_.is_empty() && now >= early_watched_since_ + early_time) {
     // All of them, because the later ones wait behind the same long job.

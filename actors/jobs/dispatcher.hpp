@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/jobs/busy_keys.hpp"
 #include "actors/jobs/job_limits.hpp"
 #include "actors/jobs/lone_jobs.hpp"
 #include "actors/jobs/offer_queue.hpp"
@@ -21,7 +22,7 @@ namespace troupe::actors {
 
 /// Decides which job begins next: for a pool, a crew, a plain actor, and workers that are no
 /// actors. It applies priorities, turns, limits, the rule for early permits, and those of
-/// Quarantine and LoneJobs.
+/// BusyKeys, Quarantine and LoneJobs.
 ///
 /// Not thread-safe. Owns the offers that wait, which decode_offer() has made; see OfferQueue. It
 /// has no timer and asks no sender: its owner sets the alarms that it asks for.
@@ -48,6 +49,13 @@ class Dispatcher {
     /// Whether jobs of this dispatcher are at that site. Required with a site.
     std::function<bool()> has_jobs{};
   };
+  /// What a pool with Routing::by_key knows.
+  struct Keys {
+    /// Empty for a job that has none.
+    std::function<std::optional<BusyKeys::Key>(MessageBlock& offer)> key_of{};
+    /// Whether the key's next job has to wait. If so, free_key() has to follow some time.
+    std::function<bool(BusyKeys::Key)> is_busy{};
+  };
   struct Alarm {
     /// Offers have waited for `overdue_time`, in which no job has begun, and not for the rate.
     bool is_overdue = false;
@@ -64,6 +72,12 @@ class Dispatcher {
   [[nodiscard]] bool is_paused() const { return rule_.paused_since.has_value(); }
   /// See OfferQueue::set_budget().
   void set_budget(base::TransitBudget& budget);
+  /// From now on, an offer whose key is busy waits here, and uses neither the rate nor a worker.
+  /// Requires workers that have the same handlers.
+  void set_keys(Keys keys) { keys_ = std::move(keys); }
+  /// The key may no longer be busy.
+  void free_key(BusyKeys::Key key) { busy_keys_.set_busy(key, false); }
+  [[nodiscard]] const BusyKeys& busy_keys() const { return busy_keys_; }
   void push(Envelope offer, base::TimePoint now);
   /// For an offer that no worker has begun. It comes before the others of its priority.
   void give_back(Envelope offer, base::TimePoint now);
@@ -135,6 +149,11 @@ class Dispatcher {
   void look_from(const Room& room, base::TimePoint now);
   [[nodiscard]] bool may_be_early(const JobOffer& offer, const Room& room,
                                   base::TimePoint now) const;
+  [[nodiscard]] std::optional<BusyKeys::Key> choose_key(const OfferQueue* other, const Room& room,
+                                                        base::TimePoint now) const;
+  [[nodiscard]] Envelope take_of_key(BusyKeys::Key key, const Room& room, base::TimePoint now);
+  [[nodiscard]] Envelope take_from(OfferQueue& queue, const Room& room, base::TimePoint now);
+  [[nodiscard]] bool hold_for_key(Envelope& offer, const Room& room, base::TimePoint now);
   void note_start(const JobOffer& offer, const Room& room, base::TimePoint waits_since,
                   base::TimePoint now);
 
@@ -143,6 +162,8 @@ class Dispatcher {
   /// The offers that some worker may not take: it lacks their handler, they have failed at its
   /// site, or they run alone.
   std::map<OfferClass, DeferredOffers> deferred_;
+  Keys keys_;
+  BusyKeys busy_keys_;
   Quarantine quarantine_;
   LoneJobs lone_jobs_;
   JobLimits::Values own_limits_;
@@ -153,6 +174,7 @@ class Dispatcher {
   std::uint64_t rules_version_ = 0;
   base::TransitBudget* budget_ = nullptr;
   bool was_job_last_ = false;
+  bool was_key_last_ = false;
   bool was_deferred_last_ = false;
 
   std::vector<base::TimePoint> alarms_;  ///< that are set, the earliest last

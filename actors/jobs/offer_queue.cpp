@@ -8,6 +8,7 @@
 #include "actors/jobs/run_permit.hpp"
 #include "actors/reply_right.hpp"
 #include "actors/state/job_messages.hpp"
+#include "base/check.hpp"
 #include "base/transit_budget.hpp"
 
 namespace troupe::actors {
@@ -93,6 +94,8 @@ bool OfferQueue::has_room(const JobOffer& offer, std::size_t bytes) const {
 }
 
 void OfferQueue::book() {
+  TROUPE_CHECK(is_empty() == levels_.empty() && is_empty() == (bytes_ == 0),
+               "the counts of a queue follow its offers");
   const std::size_t bytes = bytes_ - bytes_ % booked_offers_step;
   if (!booked_ && budget_ != nullptr && bytes > 0) {
     booked_ = std::make_unique<Booked>(Booked{budget_->take(base::TransitBudget::Use::offers)});

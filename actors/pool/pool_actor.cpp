@@ -14,6 +14,7 @@
 #include "actors/pool/room_index.hpp"
 #include "actors/request/coded_reason.hpp"
 #include "actors/state/large_body.hpp"
+#include "base/check.hpp"
 #include "base/mutex.hpp"
 
 namespace troupe::actors::detail {
@@ -36,7 +37,8 @@ JobTraits traits_in_pool(const PoolSetup& setup, MessageBlock& message, const vo
   }
   JobTraits traits;
   if (setup.routing == Routing::by_key) {
-    const StoredDelivery job = value_in<JobOffer>(message, context).value_or({}).job;
+    TROUPE_CHECK(message.type == &message_type<JobOffer>, "take_offer() has decoded it");
+    const StoredDelivery& job = message.as<JobOffer>().job;
     traits = setup.worker_type->job_traits(
         *Envelope::encoded(BlockKind::message, job.type_id, job.shape,
                            LargeBody::readable_part(job.body)),
@@ -56,6 +58,10 @@ PoolActor::PoolActor(std::shared_ptr<const PoolSetup> setup)
   desk_->actor = this;
   dispatcher_.set_limits(setup_->limits);
   dispatcher_.set_budget(system().core().budget());
+  if (setup_->routing == Routing::by_key) {
+    dispatcher_.set_keys({[this](MessageBlock& offer) { return key_of_offer(offer); },
+                          [this](std::uint64_t key) { return is_key_busy(key); }});
+  }
   if (setup_->is_crew) {
     system().core().observer().add_crew(cell(), setup_->worker_type->kind);
   } else {
@@ -72,6 +78,11 @@ PoolActor::~PoolActor() {
   for (auto* group : {&retired_, &workers_}) {
     for (const auto& worker : *group) {
       returned_.insert(returned_.end(), worker->bound.begin(), worker->bound.end());
+    }
+  }
+  for (const auto& [key, queue] : key_queues_) {
+    for (const auto& [turn, job] : queue.messages) {
+      returned_.push_back(job);
     }
   }
   for (auto* queue : {&returned_, &waiting_}) {
@@ -201,7 +212,7 @@ std::uint32_t PoolActor::unfinished_messages() const {
 // Waiting.
 
 std::size_t PoolActor::waiting() const {
-  return returned_.size() + waiting_.size() + bound_;
+  return returned_.size() + waiting_.size() + bound_ + queued_for_keys_;
 }
 
 std::size_t PoolActor::open_messages() const {
@@ -252,14 +263,17 @@ bool PoolActor::give_what_waits() {
   if (is_ending_) {
     dispatcher_.refuse_all("the pool is ending");
   }
+  if (setup_->routing == Routing::by_key) {
+    free_keys();
+  }
   while (is_turn_of_offers() ? give_offer() || give_message() : give_message() || give_offer()) {
   }
+  pass_held_offers();
   return waiting() == 0 && dispatcher_.is_empty();
 }
 
 bool PoolActor::has_room_for_bound(const PoolWorker& worker) const {
-  return !worker.bound.empty() && worker.is_alive && worker.jobs < worker.room &&
-         (!worker.bound.front()->is_offer || worker.offers < worker.room / room_of_worker());
+  return !worker.bound.empty() && worker.is_alive && worker.jobs < worker.room;
 }
 
 void PoolActor::give_bound(const std::shared_ptr<PoolWorker>& worker) {
@@ -332,8 +346,7 @@ bool PoolActor::has_room_for_offer() {
 
 /// False: none waits, or none may begin now.
 bool PoolActor::give_offer() {
-  // Those that wait for the worker of their key must not fill the pool.
-  if (dispatcher_.is_empty() || 2 * bound_ >= setup_->waiting_max || workers_.empty()) {
+  if (dispatcher_.is_empty() || workers_.empty()) {
     return false;
   }
   if (!workers_.front()->is_pool) {
@@ -487,7 +500,8 @@ bool PoolActor::route(const Job& job) {
 
 void PoolActor::leave_key(PoolJob& job) {
   if (job.key) {
-    std::exchange(job.key, nullptr)->jobs.fetch_sub(1, std::memory_order_seq_cst);
+    job.key->remove(job);
+    dispatcher_.free_key(std::exchange(job.key, nullptr)->id);
   }
 }
 
@@ -625,7 +639,8 @@ bool PoolActor::give(const std::shared_ptr<PoolWorker>& worker, const Job& job) 
 
 /// The job waits for this very worker if the worker has no room.
 void PoolActor::give_or_bind(const std::shared_ptr<PoolWorker>& worker, const Job& job) {
-  if (!(job->is_offer ? has_room_for_offer(*worker) : worker->has_room()) || !give(worker, job)) {
+  TROUPE_CHECK(!job->is_offer, "an offer waits only in the dispatcher, where limits hold");
+  if (!worker->has_room() || !give(worker, job)) {
     worker->bound.push_back(job);
     ++bound_;
     note_room(*worker);
@@ -634,18 +649,37 @@ void PoolActor::give_or_bind(const std::shared_ptr<PoolWorker>& worker, const Jo
 }
 
 bool PoolActor::route_by_key(const Job& job, std::uint64_t key) {
+  if (!job->is_offer && queue_behind_offers(job, key)) {
+    return true;
+  }
   std::shared_ptr<PoolKey>& place = keys_[key];
   if (place == nullptr || place->jobs.load(std::memory_order_seq_cst) == 0) {
-    const std::shared_ptr<PoolWorker> worker = job->crew ? job->crew : choose_for(key);
+    const std::shared_ptr<PoolWorker> worker = job->crew       ? job->crew
+                                               : job->is_offer ? choose(true)
+                                                               : choose_for(key);
     if (worker == nullptr) {
       return false;
     }
     place = std::make_shared<PoolKey>();
+    place->id = key;
     place->worker = worker;
   }
   place->jobs.fetch_add(1, std::memory_order_seq_cst);
   job->key = place;
-  give_or_bind(job->key->worker, job);
+  job->had_turn_in_key = true;
+  if (job->is_offer) {
+    place->has_offer.store(true, std::memory_order_seq_cst);
+    if (!give(place->worker, job)) {
+      leave_key(*job);
+      return false;
+    }
+    if (const auto queue = key_queues_.find(key); queue != key_queues_.end()) {
+      ++queue->second.offers;
+      queue->second.is_idle = false;
+    }
+  } else {
+    give_or_bind(place->worker, job);
+  }
   if (keys_.size() > keys_max_) {
     std::erase_if(keys_, [](const auto& entry) {
       return entry.second == nullptr || entry.second->jobs.load(std::memory_order_seq_cst) == 0;
@@ -671,6 +705,108 @@ bool PoolActor::give_to_all(const Job& job) {
     give_or_bind(workers_[i], copies[i]);
   }
   return true;
+}
+
+// The turns of jobs and messages with one key.
+
+std::optional<std::uint64_t> PoolActor::key_of_offer(MessageBlock& offer) {
+  try {
+    const JobTraits traits = traits_of(offer);
+    return traits.has_key ? std::optional{traits.key} : std::nullopt;
+  } catch (...) {
+    return std::nullopt;  // route() meets the same exception, and tells the sender
+  }
+}
+
+/// Null if no worker has a job or a message of it.
+PoolKey* PoolActor::key_in_use(std::uint64_t key) const {
+  const auto at = keys_.find(key);
+  return at != keys_.end() && at->second && at->second->jobs.load(std::memory_order_seq_cst) > 0
+             ? at->second.get()
+             : nullptr;
+}
+
+bool PoolActor::is_key_busy(std::uint64_t key) {
+  if (const auto queue = key_queues_.find(key); queue != key_queues_.end() && queue->second.is_due()) {
+    return true;
+  }
+  PoolKey* const place = key_in_use(key);
+  if (place == nullptr) {
+    return false;
+  }
+  place->is_awaited.store(true, std::memory_order_seq_cst);  // first; pairs with end_job()
+  // A job follows mere messages to their worker at once, so a stream of them cannot starve it.
+  return place->jobs.load(std::memory_order_seq_cst) > 0 &&
+         (place->has_offer.load(std::memory_order_seq_cst) ||
+          place->worker->is_retired.load(std::memory_order_seq_cst) ||
+          !has_room_for_offer(*place->worker));
+}
+
+/// False if the message need not wait for jobs of its key.
+bool PoolActor::queue_behind_offers(const Job& job, std::uint64_t key) {
+  const std::size_t held = dispatcher_.busy_keys().size_of(key);
+  const auto known = key_queues_.find(key);
+  const bool has_queue = known != key_queues_.end() && !known->second.messages.empty();
+  if (job->had_turn_in_key ||
+      (!has_queue && (held == 0 || key_in_use(key) == nullptr))) {
+    return false;
+  }
+  // Asks have deadlines, so they pass a backlog that is larger than the pool.
+  std::size_t places = 0;
+  for (auto at = workers_.begin(); at != workers_.end() && places < held; ++at) {
+    places += (*at)->room / room_of_worker();
+  }
+  KeyQueue& queue = key_queues_[key];
+  queue.messages.emplace_back(queue.offers + std::min(held, places), job);
+  job->had_turn_in_key = true;
+  ++queued_for_keys_;
+  return true;
+}
+
+/// Precedes the giving of offers.
+void PoolActor::free_keys() {
+  if (dispatcher_.is_empty() && key_queues_.empty()) {
+    return;
+  }
+  std::vector<std::uint64_t> relieved;
+  {
+    const base::MutexLock lock{desk_->mutex};
+    relieved.swap(desk_->relieved_keys);
+  }
+  for (const std::uint64_t key : relieved) {
+    dispatcher_.free_key(key);
+  }
+  for (auto& [key, queue] : key_queues_) {
+    // At the worker, a message would overtake a job that still waits for its permit.
+    if (const PoolKey* const place = key_in_use(key);
+        place == nullptr || !place->has_offer.load(std::memory_order_seq_cst) || is_ending_) {
+      give_queued(key, queue);
+      queue.is_idle = is_ending_ || key_in_use(key) == nullptr;
+    }
+  }
+}
+
+void PoolActor::give_queued(std::uint64_t key, KeyQueue& queue) {
+  while (queue.is_due() && route(queue.messages.front().second)) {
+    queue.messages.pop_front();
+    --queued_for_keys_;
+  }
+  dispatcher_.free_key(key);
+}
+
+/// Follows the giving of offers. If a key is still idle, its offers are gone, or wait for a pause, a
+/// limit or a worker. None of these holds for asks and tells.
+void PoolActor::pass_held_offers() {
+  for (auto at = key_queues_.begin(); at != key_queues_.end();) {
+    auto& [key, queue] = *at;
+    if (std::exchange(queue.is_idle, false)) {
+      for (auto& [turn, job] : queue.messages) {
+        turn = 0;
+      }
+      give_queued(key, queue);
+    }
+    at = queue.messages.empty() ? key_queues_.erase(at) : std::next(at);
+  }
 }
 
 // Workers.

@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
+#include <optional>
 #include <unordered_map>
 #include <vector>
 
@@ -75,6 +77,7 @@ class PoolActor : public Actor {
   [[nodiscard]] std::size_t waiting() const;
   /// Those, and all messages and jobs that workers have.
   [[nodiscard]] std::size_t open_messages() const;
+  [[nodiscard]] std::size_t jobs_behind_keys() const { return dispatcher_.busy_keys().size(); }
   /// See Dispatcher::lone_text().
   [[nodiscard]] std::string obstacle() const;
 
@@ -110,6 +113,14 @@ class PoolActor : public Actor {
  private:
   using Job = std::shared_ptr<PoolJob>;
   struct Hold;
+  /// The asks and tells of one key that came after offers of that key which still wait.
+  struct KeyQueue {
+    std::deque<std::pair<std::uint64_t, Job>> messages;  ///< each follows so many `offers`
+    std::uint64_t offers = 0;                            ///< that have gone to a worker
+    bool is_idle = false;  ///< no worker has anything of the key
+
+    [[nodiscard]] bool is_due() const { return !messages.empty() && messages.front().first <= offers; }
+  };
 
   Task<Envelope> hold_mailbox();
   [[nodiscard]] bool is_full() const { return waiting() >= setup_->waiting_max; }
@@ -132,7 +143,7 @@ class PoolActor : public Actor {
   bool guarded(const Job& job, Function function);
   /// False: no worker has room.
   bool route(const Job& job);
-  static void leave_key(PoolJob& job);
+  void leave_key(PoolJob& job);
   bool route_now(const Job& job);
   bool give(const std::shared_ptr<PoolWorker>& worker, const Job& job);
   void give_or_bind(const std::shared_ptr<PoolWorker>& worker, const Job& job);
@@ -142,6 +153,13 @@ class PoolActor : public Actor {
   void note_room(const PoolWorker& worker);
   void drop_index();
   bool route_by_key(const Job& job, std::uint64_t key);
+  [[nodiscard]] std::optional<std::uint64_t> key_of_offer(MessageBlock& offer);
+  [[nodiscard]] PoolKey* key_in_use(std::uint64_t key) const;
+  [[nodiscard]] bool is_key_busy(std::uint64_t key);
+  bool queue_behind_offers(const Job& job, std::uint64_t key);
+  void free_keys();
+  void give_queued(std::uint64_t key, KeyQueue& queue);
+  void pass_held_offers();
   bool give_to_all(const Job& job);
 
   [[nodiscard]] std::shared_ptr<PoolWorker> start_worker();
@@ -163,6 +181,8 @@ class PoolActor : public Actor {
   std::uint64_t earlier_jobs_ = 0;
   std::size_t bound_ = 0;  ///< how many wait for one worker; see PoolWorker::bound
   std::unordered_map<std::uint64_t, std::shared_ptr<PoolKey>> keys_;
+  std::map<std::uint64_t, KeyQueue> key_queues_;
+  std::size_t queued_for_keys_ = 0;
   std::size_t keys_max_ = 64;  ///< then those without jobs are forgotten
   std::size_t next_ = 0;
   bool will_look_ = false;  ///< whether retired workers have ended

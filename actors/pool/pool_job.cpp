@@ -88,7 +88,7 @@ void end_job(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJo
   if (is_answered) {
     job->answer(std::move(reply));
     if (job->key) {
-      job->key->jobs.fetch_sub(1, std::memory_order_seq_cst);
+      job->key->remove(*job);
     }
   }
   if (job->is_offer) {
@@ -100,6 +100,11 @@ void end_job(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJo
       position != PoolWorker::no_position) {
     const base::MutexLock lock{desk->mutex};
     desk->relieved.push_back(position);
+  }
+  // After all counts. Pairs with PoolActor::is_key_busy().
+  if (is_answered && job->key && job->key->is_awaited.exchange(false, std::memory_order_seq_cst)) {
+    const base::MutexLock lock{desk->mutex};
+    desk->relieved_keys.push_back(job->key->id);
   }
   if (!is_answered) {
     const auto ended = std::make_shared<Return>(job, *desk->system, std::move(reply));
@@ -123,6 +128,13 @@ void PoolDesk::call(std::function<void(PoolActor&)> function) {
 
 void PoolDesk::wake() {
   call([](PoolActor& actor_of_pool) { actor_of_pool.go_on(); });
+}
+
+void PoolKey::remove(const PoolJob& job) {
+  if (job.is_offer) {
+    has_offer.store(false, std::memory_order_seq_cst);
+  }
+  jobs.fetch_sub(1, std::memory_order_seq_cst);
 }
 
 PoolBroadcast::~PoolBroadcast() {

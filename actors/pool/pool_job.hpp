@@ -39,6 +39,8 @@ struct PoolDesk : std::enable_shared_from_this<PoolDesk> {
   base::Mutex mutex;
   /// The `position` of each worker that has ended a job, since the pool last looked.
   std::vector<std::size_t> relieved TROUPE_GUARDED_BY(mutex);
+  /// The same for each PoolKey that `is_awaited`.
+  std::vector<std::uint64_t> relieved_keys TROUPE_GUARDED_BY(mutex);
 };
 
 /// A worker, as its pool sees it.
@@ -62,7 +64,7 @@ struct PoolWorker {
   /// It gets no more, and ends when it has no jobs.
   std::atomic<bool> is_retired{false};
   bool is_alive = true;
-  /// Jobs that only this worker may have, and for which it has no room.
+  /// Asks and tells that only this worker may have, and for which it has no room.
   std::deque<std::shared_ptr<PoolJob>> bound{};
   std::atomic<std::size_t> position{no_position};  ///< in the pool's RoomIndex
 
@@ -73,8 +75,13 @@ struct PoolWorker {
 
 /// The jobs with one key, all of them at one worker.
 struct PoolKey {
+  std::uint64_t id = 0;
   std::shared_ptr<PoolWorker> worker;
   std::atomic<std::uint32_t> jobs{0};
+  std::atomic<bool> has_offer{false};   ///< one of them is a JobOffer
+  std::atomic<bool> is_awaited{false};  ///< by offers in the dispatcher
+
+  void remove(const PoolJob& job);
 };
 
 /// An ask of all workers. The asker gets the first answer. Without one, when all have ended, it
@@ -102,6 +109,7 @@ struct PoolJob {
   std::shared_ptr<PoolBroadcast> broadcast;
   std::shared_ptr<PoolWorker> worker;
   std::shared_ptr<PoolKey> key;
+  bool had_turn_in_key = false;  ///< so it waits for no further offer of its key
   bool is_offer = false;
   bool is_early = false;  ///< see JobOffer
   base::TimePoint offered_at{};

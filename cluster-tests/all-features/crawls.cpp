@@ -189,13 +189,21 @@ class Crawler final : public actors::Actor {
     expect(is_submitted, first, "a calm cluster takes a batch");
     co_await delay(4s);
     std::vector<Id> steps;
+    std::vector<Id> starts_ms;
     for (const Event& event : history_.events()) {
       if (event.id >= first && event.id < first + crawl_pages && event.what.starts_with("fetche")) {
         steps.push_back(event.id);
+        if (event.what == "fetches") {
+          starts_ms.push_back(std::stoll(event.text));
+        }
       }
     }
     expect(std::ssize(steps) == 2 * crawl_pages && std::ranges::is_sorted(steps), first,
            "the jobs of a key run one by one, and in their order");
+    // Four intervals lie between the five quick ones. The permit of the first may have been late.
+    expect(std::ssize(starts_ms) != crawl_pages ||
+               starts_ms.back() - starts_ms[1] >= 2'000 / fetches_a_second,
+           first, "jobs that have waited for their key keep the rate");
   }
 
   actors::Task<> judge_all() {

@@ -32,6 +32,7 @@ using PoolQuestions = actors::Protocol<control::WorkLoad, control::RunningJobs, 
 struct PoolView {
   std::size_t messages = 0;
   std::string obstacle{};
+  std::size_t jobs_behind_keys = 0;
 };
 
 std::uint64_t open_jobs(const control::ReceiverLoad& load) {
@@ -137,6 +138,10 @@ void detail::conclude_pool(control::WhyReply& reply) {
   if (open_jobs(work) > 0) {
     conclude_from_jobs(reply, work);
   }
+  // The offer of a cancelled job stays until its key is free.
+  if (const auto held = std::min(reply.jobs_behind_keys, work.waiting + work.failing); held > 0) {
+    reply.verdict += fmt::format("; jobs that wait for their routing key: {}", held);
+  }
   if (work.paused > 0) {
     reply.verdict += fmt::format("; jobs of paused batches: {}", work.paused);
   }
@@ -157,11 +162,13 @@ actors::Task<control::WhyReply> add_pool_messages(actors::ActorSystem& system,
   (void)system.call(system.ref_of({reply.where.actor}), [told] {
     const auto* pool =
         dynamic_cast<const actors::detail::PoolActor*>(&actors::ActorCell::current()->object());
-    (void)told.try_send(pool != nullptr ? PoolView{pool->open_messages(), pool->obstacle()}
+    (void)told.try_send(pool != nullptr ? PoolView{pool->open_messages(), pool->obstacle(),
+                                                   pool->jobs_behind_keys()}
                                         : PoolView{});
   });
   (void)system.timers().add(system.clock().now() + pool_turn_wait_max, [told] { told.close(); });
   const auto view = co_await told.receive();
+  reply.jobs_behind_keys = view ? view->jobs_behind_keys : 0;
   if (!view) {
     detail::note_unknown(reply, "the pool has not told what its workers have");
   } else if (!view->obstacle.empty()) {
