@@ -235,6 +235,7 @@ actors::Task<> ScheduleActor::on(LookAtSchedule /*unused*/) {
     co_return;
   }
   course_.last = due;
+  fields_.note_passed(times.value(), due);
   has_told_of_clock_ = false;
   if (const ScheduleFields::Run* const open = fields_.open_run();
       open != nullptr && !terms_.options.overlaps) {

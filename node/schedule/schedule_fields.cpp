@@ -21,10 +21,45 @@ base::WallTime planned_at(const ScheduleFields::Course& course) {
   return course.last == base::WallTime{} ? course.created : course.last;
 }
 
+/// The end of the span that has this occurrence.
+std::optional<base::WallTime> passed_until(const ScheduleFields::Course& course,
+                                           base::WallTime due) {
+  const auto at = std::ranges::lower_bound(course.passed, due, {}, &ScheduleFields::Span::last);
+  return at != course.passed.end() && at->first <= due ? std::optional{at->last} : std::nullopt;
+}
+
+void add_passed(ScheduleFields::Course& course, const actors::CronTimes& times,
+                base::WallTime due) {
+  if (passed_until(course, due)) {
+    return;
+  }
+  std::vector<ScheduleFields::Span>& spans = course.passed;
+  const auto later = std::ranges::lower_bound(spans, due, {}, &ScheduleFields::Span::last);
+  if (later != spans.begin() && times.next_after((later - 1)->last) >= due) {
+    (later - 1)->last = due;
+    return;
+  }
+  spans.insert(later, {due, due});
+  // Forgetting a span could bring its occurrences again (G24).
+  if (spans.size() > ScheduleFields::spans_max) {
+    // The gap behind this occurrence has the next ones, so it stays.
+    const auto gap = [due](auto at) {
+      return (at - 1)->last == due ? base::Duration::max() : at->first - (at - 1)->last;
+    };
+    auto nearest = spans.begin() + 1;
+    for (auto at = nearest; at != spans.end(); ++at) {
+      nearest = gap(at) < gap(nearest) ? at : nearest;
+    }
+    (nearest - 1)->last = nearest->last;
+    spans.erase(nearest);
+  }
+}
+
 bool remembers_occurrence(const ScheduleFields::Course& course, base::WallTime due) {
-  return std::ranges::any_of(course.runs, [due](const ScheduleFields::Run& run) {
-    return run.shown.due == due && !run.shown.is_run_by_operator;
-  });
+  return passed_until(course, due) ||
+         std::ranges::any_of(course.runs, [due](const ScheduleFields::Run& run) {
+           return run.shown.due == due && !run.shown.is_run_by_operator;
+         });
 }
 
 }  // namespace
@@ -37,7 +72,7 @@ base::WallTime ScheduleFields::next_due(const actors::CronTimes& times, base::Wa
   base::WallTime from = now;
   if (course.last <= now + clock_skew_max) {
     from = std::max(now, course.last);
-  } else if (course.runs.size() >= runs_max) {
+  } else if (course.passed.empty() && course.runs.size() >= runs_max) {
     // Occurrences before those in the list may have run too, and must not run again (G24). The last
     // entry does not count, because add() may have dropped later ones.
     base::WallTime earliest = course.last;
@@ -48,9 +83,18 @@ base::WallTime ScheduleFields::next_due(const actors::CronTimes& times, base::Wa
   }
   base::WallTime next = times.next_after(from);
   while (remembers_occurrence(course, next)) {
-    next = times.next_after(next);
+    next = times.next_after(passed_until(course, next).value_or(next));
   }
   return next;
+}
+
+void ScheduleFields::note_passed(const actors::CronTimes& times, base::WallTime due) {
+  for (std::size_t at = course.runs.size(); at-- > 0;) {
+    if (!course.runs[at].shown.is_run_by_operator) {
+      add_passed(course, times, course.runs[at].shown.due);
+    }
+  }
+  add_passed(course, times, due);
 }
 
 bool ScheduleFields::has_passed(base::WallTime due, base::WallTime now) const {

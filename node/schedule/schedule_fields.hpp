@@ -19,6 +19,14 @@ struct ScheduleFields {
   /// After a clock was set back, it waits so long at most for runs that it may have forgotten.
   static constexpr base::Duration clock_wait_max = std::chrono::days{1};
 
+  /// Beyond that, the two nearest spans become one.
+  static constexpr std::size_t spans_max = 16;
+
+  struct Span {
+    base::WallTime first{};
+    base::WallTime last{};
+    TROUPE_MESSAGE(Span, first, last)
+  };
   struct Run {
     control::ScheduleRun shown{};
     std::uint64_t round = 0;  ///< of its BatchStanding. 0 while its submit is on its way
@@ -34,7 +42,9 @@ struct ScheduleFields {
     base::WallTime last{};                 ///< when `next` was planned. Not before the last run
     std::vector<Run> runs{};               ///< the latest first
     std::uint64_t skipped = 0;
-    TROUPE_MESSAGE(Course, name, created, next, last, runs, skipped)
+    /// The occurrences that have come, under any clock. Sorted, and empty after a node of 0.3.0.
+    std::vector<Span> passed{};
+    TROUPE_MESSAGE(Course, name, created, next, last, runs, skipped, passed)
   };
 
   control::SetSchedule terms{};
@@ -49,6 +59,8 @@ struct ScheduleFields {
   [[nodiscard]] base::WallTime next_due(const actors::CronTimes& times, base::WallTime now) const;
   /// Whether an occurrence that is due has run or was left out before a clock was set back.
   [[nodiscard]] bool has_passed(base::WallTime due, base::WallTime now) const;
+  /// Remembers for good that this occurrence has come, and those of the runs.
+  void note_passed(const actors::CronTimes& times, base::WallTime due);
   /// Keeps open_run() and the last run that has a batch, however many are skipped after it.
   void add(control::ScheduleRun run);
   /// Null if it has none, or does not remember it.

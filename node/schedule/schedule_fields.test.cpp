@@ -51,5 +51,25 @@ TEST(ScheduleFields, KeepsTheRunThatIsNotOverHoweverManyAreSkipped) {
   EXPECT_EQ(schedule.batch_id(new_year + 1'005ms, true), "schedule/night/2027-01-01T00:00:01.005Z");
 }
 
+TEST(ScheduleFields, BringsNoOccurrenceAgainThatHasRunEarlyHoweverManyFollow) {
+  const actors::CronTimes hourly = actors::CronTimes::of("0 * * * *", "UTC").value();
+  const auto hour = [](int number) { return base::WallTime{std::chrono::hours{500'000 + number}}; };
+  ScheduleFields fields;
+  const auto run = [&](int number) {
+    fields.course.last = hour(number);
+    fields.note_passed(hourly, hour(number));
+    fields.add({.due = hour(number), .outcome = "succeeded", .batch = "b"});
+  };
+  for (int early = 200; early < 250; ++early) {
+    run(early);
+  }
+  for (int now = 0; now < 198; now += 2) {  // each second one is missed
+    EXPECT_EQ(fields.next_due(hourly, hour(now)), hour(now + 1));
+    run(now + 1);
+  }
+  EXPECT_EQ(fields.next_due(hourly, hour(199)), hour(250));
+  EXPECT_LE(fields.course.passed.size(), ScheduleFields::spans_max);
+}
+
 }  // namespace
 }  // namespace troupe::node
