@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <iterator>
 #include <system_error>
 #include <utility>
 
@@ -291,10 +292,12 @@ void ChildProcess::keep_limits(base::TimePoint now, base::TimePoint memory_due) 
     signal_group(SIGTERM);
   }
   if (now >= kill_at_ || (stage_ == Stage::terminated && job_ != nullptr && job_->is_grace_over)) {
+    // A cleanup may have made further groups, and those of a failure would run beside its retry.
+    if (stage_ != Stage::running || end_.exit_code != 0) {
+      find_other_groups();
+    }
     if (stage_ == Stage::running) {
       note_cut_off();
-    } else {
-      find_other_groups();  // a cleanup may have made further ones
     }
     kill_group();
   } else if (now >= memory_due && has_too_much_memory()) {
@@ -350,7 +353,14 @@ std::vector<pid_t> ChildProcess::processes() const {
 
 /// `timeout` and shells with job control put what they run into a group of its own.
 void ChildProcess::find_other_groups() {
-  for (const pid_t process : processes()) {
+  // An orphan is nobody's descendant. Only its group or its output shows whose work it does.
+  std::vector<pid_t> roots = processes_that_print_to({streams_[0].number(), streams_[1].number()});
+  std::ranges::copy(is_own_group_over_ ? survivors_ : processes_of_groups({id_}),
+                    std::back_inserter(roots));
+  if (!is_reaped_) {
+    roots.push_back(id_);
+  }
+  for (const pid_t process : processes_of_trees(std::move(roots))) {
     if (process != id_ && ::getpgid(process) == process &&
         std::ranges::count(other_groups_, process) == 0) {
       other_groups_.push_back(process);

@@ -122,6 +122,26 @@ TEST_F(ChildProcessTest, KeepsItsLimitsWhileItAwaitsItsGroup) {
   EXPECT_TRUE(does_group_end());
 }
 
+TEST_F(ChildProcessTest, StopsOrphansInOtherGroups) {
+  const std::string work = "timeout 600 sh -c 'sleep 0.05; echo >&3; exec sleep 600'";
+  for (const std::string& script : {work + " &", "(" + work + " >/dev/null &); sleep 600",
+                                    "({ " + work + "; true; } >/dev/null 2>&1 &); sleep 600"}) {
+    start(script, {.rest = ChildProcess::Rest::is_awaited});
+    await_sign();
+    child_->stop();
+    EXPECT_EQ(child_->wait(), ChildProcess::Event::ended);
+    EXPECT_TRUE(does_group_end()) << script;
+  }
+}
+
+TEST_F(ChildProcessTest, LeavesOnlyADaemonBehindWhenItFails) {
+  (void)output_of("(timeout 600 sh -c 'echo; exec sleep 600' &) | read a; exit 1", {.grace = 1ms});
+  EXPECT_TRUE(does_group_end());
+  EXPECT_EQ(child_->end().cut_off, ChildProcess::End::CutOff::group);
+  (void)output_of("(setsid sh -c 'echo; exec dd if=/dev/zero >&3' &) | read a; exit 1");
+  EXPECT_EQ(child_->end().cut_off, ChildProcess::End::CutOff::output);
+}
+
 TEST_F(ChildProcessTest, LosesItsGraceWhenItsNodeMustGo) {
   const auto state = std::make_shared<actors::detail::JobState>();
   start("trap '' TERM; echo >&3; sleep 600", {.grace = 1h});

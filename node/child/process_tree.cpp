@@ -142,6 +142,27 @@ std::vector<pid_t> processes_of_groups(const std::vector<pid_t>& groups) {
   return members;
 }
 
+std::vector<pid_t> processes_that_print_to(const std::vector<int>& pipes) {
+  std::error_code gone;
+  std::set<std::filesystem::path> names;  // such as pipe:[4711]
+  for (const int pipe : pipes) {
+    names.insert(std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(pipe), gone));
+  }
+  names.erase(std::filesystem::path{});  // of a closed pipe, and of each process that hides its own
+  const pid_t session = ::getsid(0);
+  std::vector<pid_t> printers;
+  for (const std::filesystem::path& entry : entries_in_proc("/proc")) {
+    const auto process = static_cast<pid_t>(std::strtol(entry.filename().c_str(), nullptr, 10));
+    // No other descriptor counts: a child that another thread is just starting holds all pipes.
+    if (process > 0 && ::getsid(process) == session && ::getpgid(process) != ::getpgrp() &&
+        (names.contains(std::filesystem::read_symlink(entry / "fd/1", gone)) ||
+         names.contains(std::filesystem::read_symlink(entry / "fd/2", gone)))) {
+      printers.push_back(process);
+    }
+  }
+  return printers;
+}
+
 bool is_zombie(pid_t process) {
   // The state is that of the first thread, which may have left the work to the others.
   const ProcessStat about = process_stat_in(folder_of_process(process));

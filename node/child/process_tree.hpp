@@ -13,6 +13,9 @@ namespace troupe::node {
 [[nodiscard]] std::vector<pid_t> processes_of_trees(std::vector<pid_t> roots);
 /// Zombies too. It looks at all processes of the machine.
 [[nodiscard]] std::vector<pid_t> processes_of_groups(const std::vector<pid_t>& groups);
+/// The processes whose standard output or error is one of the pipes, which are descriptors of this
+/// process. Daemons have a session of their own, and are left out. It looks at all processes too.
+[[nodiscard]] std::vector<pid_t> processes_that_print_to(const std::vector<int>& pipes);
 /// Whether the process has ended, and only waits for its parent to notice.
 [[nodiscard]] bool is_zombie(pid_t process);
 
