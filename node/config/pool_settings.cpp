@@ -197,7 +197,10 @@ std::string why_not_keys_of_pool(const CommandPool& pool, const Config& config) 
 bool is_foreign_variable(std::string_view key, const std::string& line) {
   const std::size_t sign = line.find('=');
   const bool has_name = sign != std::string::npos && why_not_name(line.substr(0, sign)).empty();
-  return (key == "pool" && (!has_name || sign + 1 == line.size())) ||
+  // No program follows the name in "size=4", in "min=1,max=4", or in Base64.
+  const std::size_t rest = line.find_first_not_of("0123456789=", sign);
+  const bool has_program = rest != std::string::npos && line[rest] != ',' && line[rest] != ';';
+  return (key == "pool" && (!has_name || !has_program)) ||
          (key == "pool-option" && (sign == std::string::npos || line.find('.') > sign));
 }
 

@@ -56,10 +56,12 @@ TEST(PoolSettings, LeaveAProgramItsOwnFlagPool) {
 }
 
 TEST(PoolSettings, LeaveADeploymentItsOwnVariable) {
-  for (const char* value : {"renderers", "4", "postgres://db/x?size=4", "cmVuZGU="}) {
+  for (const char* value : {"renderers", "4", "postgres://db/x?size=4",
+                            "cmVuZGU=", "cmVuZA==", "size=4", "min=1,max=4"}) {
     EXPECT_TRUE(parse_pools({}, "", value).config.has_value()) << value;
     EXPECT_EQ(detail::ignored_pool_variables([&](const std::string&) { return value; }).size(), 2U);
   }
+  EXPECT_FALSE(detail::is_foreign_variable("pool", "pack=7z a {file}"));
   EXPECT_FALSE(parse_pools({}, "", "a=sort > b").config.has_value());
 }
 
