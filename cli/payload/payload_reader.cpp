@@ -20,6 +20,13 @@ bool is_blank_line(std::string_view line) {
   return without_blanks(base::without_bom(line)).empty();
 }
 
+/// As R writes it: a number in quotes comes first, and an empty text at the end has quotes too.
+bool is_numbered_row(std::string_view line, const Cells& cells) {
+  return line.starts_with('"') && !cells.front().empty() &&
+         cells.front().find_first_not_of("0123456789") == std::string::npos &&
+         (!cells.back().empty() || line.ends_with('"'));
+}
+
 }  // namespace
 
 PayloadReader::PayloadReader(std::istream& input, InputTerms terms)
@@ -286,10 +293,10 @@ PayloadReader::Next PayloadReader::take_row(const std::string& line) {
   }
   Cells& cells = **row;
   // R's write.table() numbers the rows, and gives that column no cell in the header.
-  has_row_numbers_ = count_ > 0
-                         ? has_row_numbers_
-                         : line.starts_with(R"("1")") && cells.size() == form_.header.size() + 1 &&
-                               head_texts_[form_.at].starts_with('"') && !cells.back().empty();
+  has_row_numbers_ = count_ > 0 ? has_row_numbers_
+                                : cells.size() == form_.header.size() + 1 &&
+                                      head_texts_[form_.at].starts_with('"') &&
+                                      is_numbered_row(line, cells);
   const bool has_index = has_row_numbers_ || (without_blanks(form_.header.front()).empty() &&
                                               !without_blanks(cells.front()).empty());
   if (has_index && !std::exchange(has_noted_doubt_, true)) {

@@ -156,6 +156,30 @@ TEST(PayloadReader, TakesAnyTextForTheNameOfAColumn) {
   expect_read(",zip_code,size\n0,a,1.5\n", place_terms(), R"(index){"zip_code":"a","size":1.5})");
 }
 
+TEST(PayloadReader, LooksForNoHeaderWithinAQuotedCell) {
+  for (const std::string text : {"Hi\n\nred, green, blue\na, b, c", "Hi\n{}\n", "Hi\nsep=;\n"}) {
+    const std::string json = to_json(Value{text});
+    EXPECT_EQ(only_payloads("a b,c\n1,\"" + text + "\"\n", {}), R"({"a b":"1","c":)" + json + "}");
+    EXPECT_EQ(only_payloads("c\n\"" + text + "\"\n", {.file = "a.csv"}), R"({"c":)" + json + "}");
+  }
+}
+
+TEST(PayloadReader, TakesNoRowOfFilesForAHeader) {
+  for (const char* text : {"a.jpg,a.png\nb.jpg,b.png\n", "Ada,s3://in/a\nBob,s3://in/b\n"}) {
+    expect_read(text, {}, "neither JSON nor a header");
+    expect_read(text, {.file = "a.csv"}, "neither JSON nor a header");
+    EXPECT_FALSE(has_input_problem(read_payloads(text, {.options = {InputFormat::csv}})));
+  }
+  EXPECT_EQ(only_payloads("No.,PM2.5\n1.,7.5\n", {}), R"({"No.":"1.","PM2.5":"7.5"})");
+}
+
+TEST(PayloadReader, LeavesOutTheNumbersOfRowsThatHaveNoColumn) {
+  const std::string header = "\"a\",\"b\"\n";
+  EXPECT_EQ(only_payloads(header + R"("1","x","")", {}), R"({"a":"x","b":""})");
+  EXPECT_EQ(only_payloads(header + R"("37","x",2)", {}), R"({"a":"x","b":"2"})");
+  EXPECT_EQ(only_payloads(header + R"("1","x",)", {}), R"({"a":"1","b":"x"})");
+}
+
 TEST(PayloadReader, TakesNoTitleForAHeaderOfFreeText) {
   for (const char* text :
        {"Export of March\n\nFile\nx\n", "Title one\nTitle two\n\nFile\nx\n",

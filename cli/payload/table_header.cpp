@@ -80,6 +80,7 @@ class HeaderSearch {
   [[nodiscard]] bool is_known_name(const std::string& name) const;
   [[nodiscard]] std::size_t first_row_of(const InputForm& form) const;
   [[nodiscard]] bool fits_first_row(const InputForm& form) const;
+  [[nodiscard]] bool resembles_first_row(const InputForm& form) const;
   [[nodiscard]] HeaderGuess guess_with(std::size_t at, char separator) const;
   [[nodiscard]] HeaderGuess guess_at(std::size_t at) const;
   [[nodiscard]] bool is_title(const HeaderGuess& guess) const;
@@ -114,6 +115,27 @@ bool HeaderSearch::fits_first_row(const InputForm& form) const {
   const std::size_t row = first_row_of(form);
   return form.header.size() > 1 && row < head_.size() &&
          cells_of_line(head_[row], form.separator).size() == form.header.size();
+}
+
+/// As "a.jpg" above "b.jpg", or one path or address above another.
+bool HeaderSearch::resembles_first_row(const InputForm& form) const {
+  const std::size_t row = first_row_of(form);
+  const Cells cells = row < head_.size() ? cells_of_line(head_[row], form.separator) : Cells{};
+  const auto is_place = [](std::string_view cell) {
+    return cell.starts_with('/') || cell.starts_with("./") ||
+           cell.find("://") != std::string_view::npos;
+  };
+  for (std::size_t at = 0; at < std::min(cells.size(), form.header.size()); ++at) {
+    const std::string_view name = without_blanks(form.header[at]);
+    const std::string_view cell = without_blanks(cells[at]);
+    const std::string_view ending = name.substr(std::min(name.rfind('.'), name.size()));
+    // Not the digits of "PM2.5" above "7.5".
+    if ((ending.size() > 1 && ending[1] >= 'A' && cell.ends_with(ending)) ||
+        (is_place(name) && is_place(cell))) {
+      return true;
+    }
+  }
+  return false;
 }
 
 HeaderGuess HeaderSearch::guess_with(std::size_t at, char separator) const {
@@ -168,7 +190,15 @@ HeaderGuess HeaderSearch::guess_at(std::size_t at) const {
 }
 
 bool HeaderSearch::is_title(const HeaderGuess& guess) const {
+  RowSplitter rows{guess.form.separator};
   for (std::size_t at = first_row_of(guess.form); at < head_.size(); ++at) {
+    // The further lines of a quoted cell may look like anything.
+    const bool is_in_cell = rows.is_in_quotes();
+    if (const auto row = rows.add(head_[at]); row && !row->ok()) {
+      rows = RowSplitter{guess.form.separator};
+    } else if (is_in_cell) {
+      continue;
+    }
     // JSON lines go on after a bad first line, and Excel's line comes before the header.
     if (guess.is_free_text && (is_json_line(at) || declared_separator(head_[at]) != 0)) {
       return true;
@@ -275,6 +305,11 @@ std::optional<InputForm> HeaderSearch::find(bool is_last) {
     const bool may_be_title = !guess.has_type && (is_one_of_several || guess.is_free_text);
     if (may_be_title && is_title(guess)) {
       continue;
+    }
+    // A table without a header would lose its first job, and the batch would succeed.
+    if (guess.is_free_text && !guess.has_type && terms_.options.format == InputFormat::detected &&
+        resembles_first_row(guess.form)) {
+      return std::nullopt;
     }
     guess.form.is_provisional = may_be_title || guess.is_free_text;
     const bool is_free_text = guess.is_free_text;
