@@ -132,6 +132,11 @@ bool needs_lookahead(const InputForm& form, const std::vector<std::string>& head
   const bool is_table = form.kind == FormKind::table;
   const auto rows =
       head.begin() + static_cast<std::ptrdiff_t>(is_table ? form.at + form.header_lines : 0);
+  // A first row below an empty line may be the header below a title. The next line tells.
+  if (count_filled(form.header) > 1 && head.end() - rows > 1 &&
+      std::all_of(rows, head.end() - 1, is_empty_row)) {
+    return true;
+  }
   // Before a table's first row, no message has to wait.
   if (terms.lookahead == InputTerms::Lookahead::whole ||
       (is_table && std::all_of(rows, head.end(), is_empty_row))) {

@@ -180,6 +180,16 @@ TEST(PayloadReader, LeavesOutTheNumbersOfRowsThatHaveNoColumn) {
   EXPECT_EQ(only_payloads(header + R"("1","x",)", {}), R"({"a":"1","b":"x"})");
 }
 
+TEST(PayloadReader, LeavesOutATitleThatIsAsWideAsItsTable) {
+  EXPECT_EQ(only_payloads("Made by,Ada\n\na,b\nx,y\n", {}), R"({"a":"x","b":"y"})");
+  EXPECT_EQ(only_payloads("Made by,Ada\n\nA,B\nx,1\n", {}), R"({"A":"x","B":"1"})");
+  EXPECT_TRUE(read_payloads(std::stringbuf{"Made by,Ada\nSent to,Bob\n\nA,B\nx.jpg,1\n"}, {})
+                  .ends_with(R"(){"A":"x.jpg","B":"1"})"));
+  expect_read("a b,c\r\r\nx,y\r\r\nz,1\r\r\n", {}, R"({"a b":"x","c":"y"}{"a b":"z","c":"1"})");
+  expect_read("a b,c\n\nAda,Rome\nBob,New York\n", {}, R"({"a b":"Ada","c":"Rome"})");
+  EXPECT_EQ(only_payloads("file\n\nb, c.jpg\n", {.file = "a.csv"}), R"({"file":"b, c.jpg"})");
+}
+
 TEST(PayloadReader, TakesNoTitleForAHeaderOfFreeText) {
   for (const char* text :
        {"Export of March\n\nFile\nx\n", "Title one\nTitle two\n\nFile\nx\n",

@@ -81,6 +81,7 @@ class HeaderSearch {
   [[nodiscard]] std::size_t first_row_of(const InputForm& form) const;
   [[nodiscard]] bool fits_first_row(const InputForm& form) const;
   [[nodiscard]] bool resembles_first_row(const InputForm& form) const;
+  [[nodiscard]] bool stands_out_as_header(const InputForm& form, bool is_second) const;
   [[nodiscard]] HeaderGuess guess_with(std::size_t at, char separator) const;
   [[nodiscard]] HeaderGuess guess_at(std::size_t at) const;
   [[nodiscard]] bool is_title(const HeaderGuess& guess) const;
@@ -136,6 +137,22 @@ bool HeaderSearch::resembles_first_row(const InputForm& form) const {
     }
   }
   return false;
+}
+
+/// For identifiers below an empty line: "File,Size" above "a.jpg,12", unlike "Ada,Rome" above
+/// "Bob,Paris". Unless they are the second line with text, a mistake loses rows, so it takes more.
+bool HeaderSearch::stands_out_as_header(const InputForm& form, bool is_second) const {
+  const std::size_t row = form.at + form.header_lines;
+  // Some programs write an empty line below every row.
+  if (row >= head_.size() || is_empty_row(head_[row])) {
+    return false;
+  }
+  const auto is_value = [](const std::string& cell) {
+    return !looks_like_field(cell) && cell.find_first_of("./@0123456789") != std::string::npos;
+  };
+  const Cells cells = cells_of_line(head_[row], form.separator);
+  return is_second ? form.header.front() >= "a" || std::ranges::any_of(cells, is_value)
+                   : std::ranges::all_of(cells, is_value);
 }
 
 HeaderGuess HeaderSearch::guess_with(std::size_t at, char separator) const {
@@ -218,6 +235,11 @@ bool HeaderSearch::is_title_of(const HeaderGuess& upper, const HeaderGuess& lowe
   if (lower.has_type && !lower.is_free_text && upper.is_free_text) {
     return true;
   }
+  // A title may be as wide as its table. Such a file was read rightly before any text was a name.
+  if (terms_.options.format == InputFormat::detected && upper.is_free_text && upper.names > 1 &&
+      !lower.is_free_text && is_apart && stands_out_as_header(lower.form, is_next)) {
+    return true;
+  }
   const std::size_t width = width_of_row(upper.form.header);
   if (lower.names == 1) {
     const auto is_text = [](const std::string& above) {
@@ -232,8 +254,9 @@ bool HeaderSearch::is_title_of(const HeaderGuess& upper, const HeaderGuess& lowe
   }
   if (width == 1 || !is_untyped()) {
     return !lower.is_free_text ||
-           (upper.is_free_text ? is_apart || fits_first_row(lower.form) || is_next
-                               : is_apart && is_next);
+           (upper.is_free_text
+                ? is_apart || fits_first_row(lower.form) || is_next
+                : is_apart && is_next && !lower.form.is_padded && !resembles_first_row(lower.form));
   }
   const Cells row = cells_of_line(line, upper.form.separator);
   const bool is_wider = width_of_row(row) > width || row.size() == 1;
