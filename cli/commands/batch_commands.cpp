@@ -248,7 +248,7 @@ Done follow_batch(BatchAsker& batch, control::BatchStatus status, std::uint64_t 
                           status.is_cancelled ? "failed or were cancelled" : "failed"));
   note_missing_jobs(status, output);
   if (status.failed == 0) {
-    return ExitCode::done;
+    return status.is_cut_short ? ExitCode::partly_done : ExitCode::done;
   }
   note_failed_jobs(status, failed_ids, output);
   return ExitCode::partly_done;

@@ -78,7 +78,7 @@ class OrderedResults {
                                jobs_text(accepted_)));
     }
     if (!has_failed_) {
-      return ExitCode::done;
+      return status.is_cut_short && command_.limit == 0 ? ExitCode::partly_done : ExitCode::done;
     }
     output_.note(fmt::format("batch {}: {} of {} replied", command_.id, status.replied,
                              jobs_text(status.size)));

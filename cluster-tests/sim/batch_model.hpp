@@ -61,7 +61,7 @@ struct Chain {
   }
   void cancel(std::size_t at) {
     Batch& batch = stages[at];
-    if (!batch.exists || batch.is_finished()) {
+    if (!batch.exists || (batch.is_finished() && (batch.is_complete || batch.is_cancelled))) {
       return;
     }
     batch.is_closed = batch.is_cancelled = true;

@@ -24,6 +24,12 @@ case $1 in
   join) troupe work results --raw "$2";;
 esac
 """
+CRAWL = """: "${TROUPE_SERVER:?}"
+trap '' TERM
+touch began
+until [ -e go ]; do sleep 0.1; done
+if troupe -q work submit squares Square '{"number": 1}' >&2; then echo taken; else echo refused; fi >>submits
+"""
 
 
 def numbers(first: int, end: int) -> str:
@@ -219,6 +225,18 @@ class Batches(StoreTest):
             )
             self.assertEqual((done.returncode != 0, "was cancelled" in done.stderr), (is_refused,) * 2)
         node.command("work", "cancel", "a/0").check_returncode()
+
+    def test_a_run_that_is_stopping_delays_no_cancel_and_cannot_submit_after_a_retry(self) -> None:
+        Path("crawl").write_text(CRAWL)
+        flags = ["--pool", "crawl=sh crawl", "--pool-option", "crawl.grace=10m"]
+        node = Node(self, "n1", *flags, PATH=f"{PROGRAMS}:{os.environ['PATH']}").ready()
+        node.command("work", "submit", "crawl", "Run", "{}", "--id=a/1").check_returncode()
+        eventually(Path("began").exists, "the first run")
+        node.command("work", "cancel", "--prefix=a/").check_returncode()
+        node.command("work", "retry", "--batch=a/1").check_returncode()
+        Path("go").touch()
+        node.command("work", "wait", "a/1").check_returncode()
+        self.assertEqual(Path("submits").read_text(), "refused\ntaken\n")
 
     def table(self, node: Node) -> str:
         return node.command("work", "ls").stdout

@@ -15,7 +15,6 @@
 #include "node/batch/batch_phase.hpp"
 #include "node/batch/end_recorder.hpp"
 #include "node/batch/spare_memory.hpp"
-#include "node/batch/submitter.hpp"
 
 namespace troupe::node {
 
@@ -340,6 +339,10 @@ void BatchActor::on(const control::ShowJob& m, actors::ReplyTo<control::JobStatu
   orders_.show(m.index, std::move(reply));
 }
 
+void BatchActor::on(const IsRunCancelled& m, actors::ReplyTo<bool> reply) {
+  orders_.tell_if_cancelled(m.index, std::move(reply));
+}
+
 void BatchActor::on(const control::SteerJob& m, actors::ReplyTo<control::JobSteered> reply) {
   require(m.to, m.message);
   orders_.steer(m, std::move(reply));
@@ -481,7 +484,8 @@ void BatchActor::tell_cell() {
   }
   values().set_unstarted(fields_.awaits_start());
   // A cancel by a filter has to find an open batch, also while its workers have caught up.
-  values().set_only_expires(status_.is_closed && status_.expires && behind_.are_told());
+  values().set_only_expires(!takes_jobs(phase_of(fields_)) && status_.expires &&
+                            behind_.are_told());
 }
 
 void BatchActor::set_reminder() {

@@ -19,6 +19,7 @@
 #include "node/batch/result_readers.hpp"
 #include "node/batch/steer_paused_jobs.hpp"
 #include "node/batch/submission.hpp"
+#include "node/batch/submitter.hpp"
 #include "node/batch_protocol.hpp"
 
 namespace troupe::node {
@@ -45,7 +46,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
                        control::CancelBatch, control::RetryBatch, LookAtBatch, WakeBatchReaders,
                        SteerPausedJobs, control::PauseBatch, control::ShowJob, control::SteerJob,
                        control::PlanBatch, control::ReadBatchInOrder, FollowBatch, SubmitOccurrence,
-                       BatchNews, control::AcceptBatch>;
+                       BatchNews, control::AcceptBatch, IsRunCancelled>;
   static constexpr bool restores_on_start = true;
 
   explicit BatchActor(std::shared_ptr<const BatchFences> fences);
@@ -69,6 +70,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   control::BatchStatus on(const control::AcceptBatch& m);
   void on(const control::ShowJob& m, actors::ReplyTo<control::JobStatus> reply);
   void on(const control::SteerJob& m, actors::ReplyTo<control::JobSteered> reply);
+  void on(const IsRunCancelled& m, actors::ReplyTo<bool> reply);
   void on(const LookAtBatch& /*unused*/);
   void on(const WakeBatchReaders& /*unused*/);
   control::BatchStatus on(const SteerPausedJobs& m);

@@ -25,6 +25,11 @@ bool takes_jobs(BatchPhase phase) {
   return phase == BatchPhase::absent || phase == BatchPhase::open || phase == BatchPhase::cut_short;
 }
 
+bool can_be_cancelled(const BatchFields& batch) {
+  const BatchPhase phase = phase_of(batch);
+  return phase != BatchPhase::absent && (!batch.is_finished() || takes_jobs(phase));
+}
+
 bool has_succeeded(const BatchFields& batch) {
   return phase_of(batch) == BatchPhase::complete && batch.is_finished() && batch.status.failed == 0;
 }
@@ -62,8 +67,7 @@ void complete_batch(BatchFields& batch) {
 }
 
 void cancel_batch(BatchFields& batch) {
-  TROUPE_CHECK(phase_of(batch) != BatchPhase::absent && !batch.is_finished(),
-               "a cancel takes no end back");
+  TROUPE_CHECK(can_be_cancelled(batch), "a cancel takes no end back");
   // The jobs that it has now must never pass for all of them (G23).
   batch.status.is_cut_short = batch.status.is_cut_short || !batch.status.is_closed;
   batch.status.is_closed = batch.status.is_cancelled = true;

@@ -24,6 +24,8 @@ enum class BatchPhase : std::uint8_t {
 
 /// Whether a submit may add jobs.
 [[nodiscard]] bool takes_jobs(BatchPhase phase);
+/// Whether it has jobs left, or could get further ones.
+[[nodiscard]] bool can_be_cancelled(const BatchFields& batch);
 /// Whether all that its client meant to submit has replied. No order changes such a batch.
 [[nodiscard]] bool has_succeeded(const BatchFields& batch);
 /// Fails with `malformed`, and names the invariant.
@@ -35,7 +37,7 @@ enum class BatchPhase : std::uint8_t {
 void extend_batch(BatchFields& batch);
 /// The last part has come.
 void complete_batch(BatchFields& batch);
-/// Requires a batch that is not finished.
+/// Requires can_be_cancelled().
 void cancel_batch(BatchFields& batch);
 /// Jobs get new attempts, which undoes a cancel and an acceptance.
 void revive_batch(BatchFields& batch);

@@ -52,7 +52,7 @@ void JobOrders::require_retryable() const {
 // Many jobs. The JobFeeder applies these orders to each job that it reads.
 
 void JobOrders::cancel_all() {
-  if (batch_.is_finished()) {
+  if (!can_be_cancelled(batch_)) {
     return;
   }
   cancel_batch(batch_);
@@ -157,6 +157,18 @@ void JobOrders::show(std::uint64_t index, actors::ReplyTo<control::JobStatus> re
       note_pause(found.job);
     }
     held->send(std::move(found.job));
+  });
+}
+
+void JobOrders::tell_if_cancelled(std::uint64_t index, actors::ReplyTo<bool> reply) {
+  if (index >= batch_.status.size) {
+    reply.send(false);
+    return;
+  }
+  const auto held = std::make_shared<actors::ReplyTo<bool>>(std::move(reply));
+  find(index, [held](const std::optional<OpenJob>& open, const Found& found) {
+    // A retry is for the next run. The one that is being stopped may have only half of its list.
+    held->send(open ? open->entry->content.is_recalled : is_cancelled(found.job));
   });
 }
 

@@ -35,16 +35,17 @@ class JobOrders {
         outbox_(outbox),
         on_change_(std::move(on_change)) {}
 
-  /// No effect on a finished batch.
+  /// No effect unless the batch can_be_cancelled().
   void cancel_all();
   /// Throws Refusal if the jobs could never begin.
   void retry_all();
   /// See control::AcceptBatch.
   void accept_failures();
   void steer_stored(const SteerPausedJobs& order);
-  /// These two may read the store before they reply.
+  /// These may read the store before they reply.
   void steer(const control::SteerJob& order, actors::ReplyTo<control::JobSteered> reply);
   void show(std::uint64_t index, actors::ReplyTo<control::JobStatus> reply);
+  void tell_if_cancelled(std::uint64_t index, actors::ReplyTo<bool> reply);
 
  private:
   using OpenJob = actors::TaggedOutbox::OpenJob;

@@ -44,6 +44,10 @@ inline constexpr std::array<std::string_view, 9> job_phase_names{
   return job_phase_named(row.state);
 }
 
+/// Before or after its end.
+[[nodiscard]] inline bool is_cancelled(const control::JobStatus& job) {
+  return job.is_cancelled || phase_of(job) == JobPhase::cancelled;
+}
 /// Whether a plan lets the job not begin yet.
 [[nodiscard]] constexpr bool is_held(JobPhase phase) {
   return phase == JobPhase::scheduled || phase == JobPhase::blocked;

@@ -134,7 +134,7 @@ Submission::Step Submission::follow(const control::SubmitBatch& part, bool is_cl
   }
   if (is_closed && step.after.size > size) {
     refuse_part(fmt::format("a batch with this id was closed or cancelled with {} messages: choose "
-                            "another id",
+                            "another id, or first retry it if it was cancelled while it was open",
                             size),
                 base::Errc::already_exists);
   }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "actors/state/job_id.hpp"
@@ -12,57 +13,60 @@ namespace troupe::node {
 
 namespace {
 
-/// The sender's node may have died just now.
-constexpr base::Duration submitter_answer_time = std::chrono::seconds{20};
+/// A batch on a draining node answers only when its jobs have ended, and one of them waits here.
+constexpr base::Duration submitter_answer_time = std::chrono::milliseconds{500};
+constexpr base::Duration submitter_survey_time = std::chrono::seconds{20};
 
 template <class M>
 actors::Ask<typename M::Reply> ask_about_submitter(actors::ActorSystem& system,
-                                                   const std::string& name, const M& question) {
-  return actors::ActorRef<actors::Protocol<M>>{system.core().names()->find_any(name)}.ask(
-      question, submitter_answer_time);
+                                                   const std::string& name, const M& question,
+                                                   base::Duration time) {
+  return actors::ActorRef<actors::Protocol<M>>{system.core().names()->find_any(name)}.ask(question,
+                                                                                          time);
 }
 
-void judge_submitter(const std::string& job, const control::JobStatus& status) {
-  if (status.is_cancelled || phase_of(status) == JobPhase::cancelled) {
-    throw actors::Refusal{
-        fmt::format("the job '{}' was cancelled, so it can submit no more. To submit "
-                    "regardless, unset TROUPE_JOB_ID",
-                    base::abridged(job))};
+actors::Task<bool> is_submitter_cancelled(actors::ActorSystem& system, std::string job,
+                                          std::string id) {
+  const auto of_batch = actors::BatchJobId::parse(job);
+  if (!of_batch) {
+    const control::OutlineWork question{job};
+    auto asking = ask_about_submitter(system, control::actor_name, question, submitter_survey_time);
+    const auto told = co_await std::move(asking);
+    co_return told.ok() && is_cancelled(told->job.value_or(control::JobStatus{}));
   }
-}
-
-void judge_submitter(const std::string& job, const actors::AskError& error) {
-  if (error.kind != actors::AskError::Kind::refusal || error.code == base::Errc::unavailable) {
-    throw actors::Refusal{
-        fmt::format("the sender of the job '{}' has not told whether it is cancelled: {}",
-                    base::abridged(job), error.text()),
-        base::Errc::unavailable};
+  const std::string batch = of_batch->batch;
+  // A batch that asked itself would wait for its own mailbox.
+  if (batch != id && batch.size() <= control::batch_id_bytes_max &&
+      system.core().release().is_at_least(base::Release::v0_4)) {
+    const IsRunCancelled question{of_batch->index};
+    auto asking =
+        ask_about_submitter(system, control::batch_prefix + batch, question, submitter_answer_time);
+    const auto told = co_await std::move(asking);
+    if (told.ok()) {
+      co_return told.value();
+    }
   }
+  // A list costs more, but needs no handler of the batch, and falls back on the store.
+  const control::ListWork question{.filter = {.running = true, .batch = batch},
+                                   .limit = control::work_rows_max};
+  auto asking = ask_about_submitter(system, control::actor_name, question, submitter_survey_time);
+  const auto told = co_await std::move(asking);
+  const auto is_it = [&job](const control::WorkRow& row) {
+    return row.job == job && row.is_cancelled;
+  };
+  co_return told.ok() && std::ranges::any_of(told->rows, is_it);
 }
 
 }  // namespace
 
 actors::Task<> check_submitter(actors::ActorSystem& system, std::string job, std::string id) {
-  const auto of_batch = actors::BatchJobId::parse(job);
-  if (!of_batch) {
-    const control::OutlineWork question{job};
-    auto asking = ask_about_submitter(system, control::actor_name, question);
-    const auto told = co_await std::move(asking);
-    if (!told.ok()) {
-      judge_submitter(job, told.error());
-    } else if (const auto& status = told->job) {
-      judge_submitter(job, *status);
-    }
-  } else if (of_batch->batch != id && of_batch->batch.size() <= control::batch_id_bytes_max) {
-    // A batch that asked itself would wait for its own mailbox.
-    const control::ShowJob question{.index = of_batch->index};
-    auto asking = ask_about_submitter(system, control::batch_prefix + of_batch->batch, question);
-    const auto told = co_await std::move(asking);
-    if (told.ok()) {
-      judge_submitter(job, told.value());
-    } else {
-      judge_submitter(job, told.error());
-    }
+  auto asking = is_submitter_cancelled(system, job, std::move(id));
+  const bool is_refused = co_await std::move(asking);
+  if (is_refused) {
+    throw actors::Refusal{
+        fmt::format("the job '{}' was cancelled, so it can submit no more. To submit "
+                    "regardless, unset TROUPE_JOB_ID",
+                    base::abridged(job))};
   }
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "actors/actor_system.hpp"
@@ -7,9 +8,16 @@
 
 namespace troupe::node {
 
-/// Asks the sender of the job that submits to the batch `id`. Throws Refusal if that job is
-/// cancelled, and with `unavailable` if its sender does not answer. An unknown job may submit,
-/// because it may belong to another cluster.
+/// From the batch to which a job submits, to that job's own batch.
+struct IsRunCancelled {
+  using Reply = bool;
+  static constexpr bool idempotent = true;
+  std::uint64_t index = 0;
+  TROUPE_MESSAGE(IsRunCancelled, index)
+};
+
+/// Throws Refusal if the job that submits to the batch `id` is cancelled. A job of which neither
+/// its sender nor the store tells may submit: it may belong to another cluster.
 [[nodiscard]] actors::Task<> check_submitter(actors::ActorSystem& system, std::string job,
                                              std::string id);
 

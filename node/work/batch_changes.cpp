@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 
 #include "node/batch/steer_paused_jobs.hpp"
@@ -136,8 +137,27 @@ actors::Task<> BatchChanges::set_fence(FenceBatches fence) const {
   }
 }
 
+/// Of the batches that the request skips.
+actors::Task<std::size_t> BatchChanges::count_stopping_jobs(const ScanWork& request) const {
+  const control::RunningJobs question{{}, control::work_rows_max};
+  auto asking =
+      actors::ActorRef<actors::Protocol<control::RunningJobs>>{desk_.view().own_control}.ask(
+          question, scan_answer_time);
+  const auto told = co_await std::move(asking);
+  const control::RunningJobsReply running = told.value_or({});
+  std::set<std::string> stopping;
+  for (const control::RunningJob& run : running.jobs) {
+    const std::optional<WorkId> id = WorkId::parse(run.id);
+    if (run.is_stopping && id && std::ranges::binary_search(request.skipped, id->sender)) {
+      stopping.insert(run.id);
+    }
+  }
+  co_return stopping.size();
+}
+
 actors::Task<> BatchChanges::cancel_late_batches(ScanWork request, base::TimePoint deadline,
                                                  control::WorkChanged& changed) const {
+  const base::TimePoint patient_until = now() + (deadline - now()) / 4;
   for (bool was_quiet = changed.matched == 0;;) {
     actors::detail::Pause pause{late_batches_interval};
     co_await pause;
@@ -160,8 +180,16 @@ actors::Task<> BatchChanges::cancel_late_batches(ScanWork request, base::TimePoi
     std::erase_if(more.unknown, [&](const std::string& gap) {
       return std::ranges::count(changed.unknown, gap) > 0;
     });
+    bool has_heard = again.skipped.empty();
+    if (!has_heard && now() >= patient_until && more.batches.empty() &&
+        more.matched <= control::work_rows_max) {
+      // A command may have minutes of grace, in which its submits are refused.
+      auto counting = count_stopping_jobs(again);
+      const std::size_t stopping = co_await std::move(counting);
+      has_heard = stopping >= more.matched;
+    }
     // Twice, because a submit of the last job may have been on its way.
-    const bool is_quiet = again.skipped.empty() && more.unknown.empty();
+    const bool is_quiet = has_heard && more.unknown.empty();
     if (std::exchange(was_quiet, is_quiet) && is_quiet) {
       co_return;
     }

@@ -20,12 +20,13 @@ class BatchChanges {
   /// A node that does not answer goes without it, and cancel_late_batches() finds its new batches.
   [[nodiscard]] actors::Task<> set_fence(FenceBatches fence) const;
   /// A job that runs may submit further batches until it has heard of the cancel. So this ends only
-  /// when no selected batch has jobs left.
+  /// when each selected job has ended or is stopping.
   [[nodiscard]] actors::Task<> cancel_late_batches(ScanWork request, base::TimePoint deadline,
                                                    control::WorkChanged& changed) const;
 
  private:
   [[nodiscard]] base::TimePoint now() const { return system_.clock().now(); }
+  [[nodiscard]] actors::Task<std::size_t> count_stopping_jobs(const ScanWork& request) const;
   [[nodiscard]] actors::Task<> change_busy(ScanWork& request, control::WorkChanged& result) const;
   [[nodiscard]] actors::Task<> order(const StoredBatches::Selection& selected, ScanWork& request,
                                      control::WorkChanged& result) const;

@@ -8,6 +8,7 @@
 
 #include "base/expiry_list.hpp"
 #include "base/waiting_list.hpp"
+#include "node/batch/batch_phase.hpp"
 #include "node/batch/job_status.hpp"
 #include "node/work/store_answers.hpp"
 #include "node/work/stored_histories.hpp"
@@ -49,7 +50,7 @@ std::optional<StoredBatches::Selected> selected_batch(const BatchFields& batch,
                                                       const WorkSelection& selection) {
   const BatchFields::Status& status = batch.status;
   const bool is_idle = status.open() == 0 && !batch.awaits_start();
-  if (status.id.empty() || batch.is_finished() || (is_idle && !selection.wants_idle_batches())) {
+  if (!can_be_cancelled(batch) || (is_idle && !selection.wants_idle_batches())) {
     return std::nullopt;
   }
   StoredBatches::Selected selected{.name = control::batch_prefix + status.id,
