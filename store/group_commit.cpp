@@ -448,6 +448,7 @@ base::Duration GroupCommit::commit() {
     reader_->gather(std::move(read));
   }
   last_batch_ = requests.size();
+  const std::size_t saves = requests.saves.size();
   const bool overlaps =
       !hurries_ && failures_ == 0 && large_.size() == 0 && pipeline_.fits(requests);
   const Result<void> done = overlaps ? overlap(requests) : take_turn(requests);
@@ -472,11 +473,13 @@ base::Duration GroupCommit::commit() {
     is_woken_ = is_woken_ || (!done && requests.size() + held > 0);
     problem_ = problem;
     failing_since_ = done ? base::time_never : std::min(failing_since_, clock_.now());
+    // They count until answer(). In a simulation, that is when the commit's time has passed.
+    saves_under_way_ = saves - std::min(saves, requests.saves.size());
     if (requests.size() > 0) {  // to be repeated
       requests.append(std::move(next_));
       next_ = std::move(requests);
     }
-    saves_under_way_ = opens_under_way_ = 0;
+    opens_under_way_ = 0;
     update_backlog();
   }
   if (has_more) {
@@ -486,6 +489,11 @@ base::Duration GroupCommit::commit() {
 }
 
 void GroupCommit::answer() {
+  if (backlog_.load(std::memory_order_relaxed) != base::Duration{}) {
+    base::MutexLock lock(mutex_);
+    saves_under_way_ = 0;
+    update_backlog();
+  }
   for (const Answer& answer : std::exchange(answers_, {})) {
     answer();
   }

@@ -120,8 +120,7 @@ TEST_F(Capacity, OfASlowStoreGoesToAskersThatGetAnAnswer) {
   const auto answered =
       std::ranges::count_if(asks, [](const auto& one) { return one->result->ok(); });
   EXPECT_GE(answered, 320);
-  EXPECT_GE(answered,
-            bumps * 8 / 10);  // a simulated store does not show the commit that is under way
+  EXPECT_GE(answered, bumps * 8 / 10);
   EXPECT_LT(time_to_answer("meter/1"), 100ms);
   world.run_for(5s);
   EXPECT_FALSE(figures("n1").overloads.at("store"));
