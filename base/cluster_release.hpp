@@ -7,7 +7,8 @@ namespace troupe::base {
 
 /// The releases that nodes tell apart, the oldest first.
 enum class Release : std::uint8_t {
-  v0_2 = 1,  ///< or an earlier one
+  unknown,
+  v0_2,  ///< or an earlier one
   v0_3,  ///< knows waiting lists, the ExpiryList, schedules, and the plans and pauses of batches
   v0_4,
 };
@@ -24,11 +25,11 @@ class ClusterRelease {
 
   [[nodiscard]] constexpr bool is_at_least(Release release) const { return oldest_ >= release; }
   [[nodiscard]] constexpr bool is_before(Release release) const {
-    return oldest_ != Release{} && oldest_ < release;
+    return oldest_ != Release::unknown && oldest_ < release;
   }
 
  private:
-  Release oldest_{};
+  Release oldest_ = Release::unknown;
 };
 
 /// For the version in a node's status, such as "0.2.0". False if the node has told none.

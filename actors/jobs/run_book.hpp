@@ -55,8 +55,8 @@ struct RunLinks {
 
 /// The runs of jobs on this node, each until its sender has stored how it ended. So a result waits
 /// for a sender that moves, also after its worker has ended. It ends a run whose time is over, or
-/// that its sender has cancelled, and drops the result of that handler. The sender learns of such an
-/// end only when the run's child processes have ended, so no next run begins beside them.
+/// that its sender has cancelled, and drops the result of that handler. The sender learns of such
+/// an end only when the run's child processes have ended, so no next run begins beside them.
 ///
 /// Thread-safe. Calls nothing under its lock.
 class RunBook {

@@ -280,16 +280,16 @@ std::string batch_json(const control::BatchStatus& status) {
   return fmt::format(
       R"({{"id":{},"pool":{},"message":{},"size":{},"replied":{},"failed":{},"running":{},)"
       R"("is_closed":{},"is_cancelled":{},"is_over":{},"failure":{},"created":"{}","expires":{},)"
-      R"("is_paused":{},"progress_done":{},"progress_total":{},"failures":{},"start":{}{}{}}})",
+      R"("is_paused":{},"progress_done":{},"progress_total":{},"failures":{},"start":{},)"
+      R"("is_cut_short":{},"is_accepted":{}}})",
       json::to_json(status.id), json::to_json(status.to), json::to_json(status.message),
       status.size, status.replied, status.failed, status.running, status.is_closed,
       status.is_cancelled, status.is_over(), json::to_json(status.failure),
       base::exact_text(status.created),
       status.expires ? '"' + base::exact_text(*status.expires) + '"' : "null", status.is_paused,
       status.progress_done, status.progress_total, job_json(status.failures),
-      status.start ? batch_start_json(*status.start) : "null",
-      status.is_cut_short ? R"(,"is_cut_short":true)" : "",
-      status.is_accepted ? R"(,"is_accepted":true)" : "");
+      status.start ? batch_start_json(*status.start) : "null", status.is_cut_short,
+      status.is_accepted);
 }
 
 std::string batch_json(const control::BatchSubmitted& submitted) {
