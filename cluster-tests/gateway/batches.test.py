@@ -104,7 +104,9 @@ class BatchesTest(StoreTest):
 
         schemas = door.fetch("/openapi.json").value["components"]["schemas"]
         self.assertEqual(list(schemas["troupe.BatchStatus"]["properties"]), list(status))
-        self.assertEqual(set(schemas["troupe.BatchResult"]["properties"]), {*bad, "reply", "warning"})
+        self.assertEqual(
+            set(schemas["troupe.BatchResult"]["properties"]), {*bad, "reply", "warning"}
+        )
         jobs = [one["properties"] for one in schemas["troupe.BatchJobs"]["oneOf"]]
         (square,) = [one for one in jobs if one["pool"] == {"const": "squares"}]
         self.assertEqual(square["messages"]["items"], {"$ref": "#/components/schemas/Square"})

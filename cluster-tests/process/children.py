@@ -53,7 +53,9 @@ class ChildrenTest(StoreTest):
 
     def replies_of(self, node: Node, batch: str) -> list[Any]:
         """Those of a batch with one job, when that has succeeded."""
-        eventually(lambda: "has succeeded" in node.command("work", "show", f"{batch}/0").stdout, batch)
+        eventually(
+            lambda: "has succeeded" in node.command("work", "show", f"{batch}/0").stdout, batch
+        )
         done = node.command("work", "results", batch)
         return [result["reply"] for result in self.results(done, 1)]
 

@@ -217,7 +217,9 @@ class CommandPools(ChildrenTest):
 
         def begin(name, *options):
             job = json.dumps({"name": name})
-            first.command("work", "submit", "slow", "Run", job, "--id", name, "--backoff", "1ms", *options).check_returncode()
+            first.command(
+                "work", "submit", "slow", "Run", job, "--id", name, "--backoff", "1ms", *options
+            ).check_returncode()
             self.await_file(f"{name}.began")
 
         begin("drained")
@@ -233,7 +235,9 @@ class CommandPools(ChildrenTest):
 
     def test_the_memory_limit_counts_shared_pages_once(self):
         Path("job.py").write_text(SHARING)
-        node = self.start(f"p={sys.executable} job.py {{mib:int}}", flags=["--pool-option", "p.memory=70M"])
+        node = self.start(
+            f"p={sys.executable} job.py {{mib:int}}", flags=["--pool-option", "p.memory=70M"]
+        )
         self.assertIn("reply", self.run_one(node, "p", mib=0))
         self.assertIn("more than its 70 MiB", self.run_one(node, "p", mib=10)["why"])
 
@@ -245,7 +249,10 @@ class CommandPools(ChildrenTest):
         with Path("gate").open("w") as gate:
             fcntl.flock(gate, fcntl.LOCK_EX)
             node.command("work", "submit", "p", "Run", "--each-line", "@jobs", *flags)
-            eventually(lambda: "process_shortage" in node.command("health", "-o", "json").stdout, "the condition")
+            eventually(
+                lambda: "process_shortage" in node.command("health", "-o", "json").stdout,
+                "the condition",
+            )
             node.says("Too many open files")
         results = self.submit(node, "p", "Run", [{}] * 100, *flags)
         self.assertEqual([result for result in results if "reply" not in result], [])

@@ -124,7 +124,9 @@ class OwnProcess(ChildrenTest):
     def test_no_run_begins_beside_the_program_of_a_stopped_one(self):
         Path("slow.sh").write_text(SLOW_TO_STOP)
         node = self.start()
-        Node(self, "n2", "--store", "store", "--seeds", node.address(), program="isolated-node").ready()
+        Node(
+            self, "n2", "--store", "store", "--seeds", node.address(), program="isolated-node"
+        ).ready()
         pools = "daredevils", "threads"
         for pool in pools:
             job = json.dumps({"what": "program", "text": f"sh slow.sh {pool}"})

@@ -85,7 +85,9 @@ def under_xargs(name):
     Path("shell", f"{name}.list").write_text(name)
     line = f"xargs -a {name}.list -I@ setsid -w env --default-signal -C @ ./script 9>&2"
     message = json.dumps(message_for(name), separators=(",", ":")) + "\n"
-    done = subprocess.run(["sh", "-c", line], cwd="shell", input=message.encode(), capture_output=True, check=False)
+    done = subprocess.run(
+        ["sh", "-c", line], cwd="shell", input=message.encode(), capture_output=True, check=False
+    )
     if done.returncode != 0:
         return None
     try:

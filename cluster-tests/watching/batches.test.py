@@ -28,7 +28,8 @@ CRAWL = """: "${TROUPE_SERVER:?}"
 trap '' TERM
 touch began
 until [ -e go ]; do sleep 0.1; done
-if troupe -q work submit squares Square '{"number": 1}' >&2; then echo taken; else echo refused; fi >>submits
+if troupe -q work submit squares Square '{"number": 1}' >&2
+then echo taken; else echo refused; fi >>submits
 """
 
 
@@ -209,7 +210,9 @@ class Batches(StoreTest):
 
     def test_a_cancel_of_matching_jobs_spares_the_others_and_ends_their_submits(self) -> None:
         node = Node(self, "n1", "--pool", "nap=sleep {s}").ready()
-        node.command("work", "submit", "nap", "Run", "--each-line", "600\n" * 3, "--id=a", "--running-max=1")
+        node.command(
+            "work", "submit", "nap", "Run", "--each-line", "600\n" * 3, "--id=a", "--running-max=1"
+        )
         eventually(lambda: "is running" in node.command("work", "show", "a/0").stdout, "a run")
         cancel = ["work", "cancel", "--waiting"]
         self.assertIn("--only-matching", node.command(*cancel, "--dry-run").stderr)
@@ -223,7 +226,9 @@ class Batches(StoreTest):
                 text=True,
                 check=False,
             )
-            self.assertEqual((done.returncode != 0, "was cancelled" in done.stderr), (is_refused,) * 2)
+            self.assertEqual(
+                (done.returncode != 0, "was cancelled" in done.stderr), (is_refused,) * 2
+            )
         node.command("work", "cancel", "a/0").check_returncode()
 
     def test_a_run_that_is_stopping_delays_no_cancel_and_cannot_submit_after_a_retry(self) -> None:

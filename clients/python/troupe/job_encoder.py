@@ -65,7 +65,9 @@ class JobEncoder:
         """`given` is one job, or yields jobs. It is iterated once, and lazily."""
         if isinstance(given, dict):
             return [given]
-        jobs: Iterable[Any] = self._jobs_in_dataclass(given) if is_dataclass_object(given) else given
+        jobs: Iterable[Any] = (
+            self._jobs_in_dataclass(given) if is_dataclass_object(given) else given
+        )
         return jobs
 
     def _jobs_in_dataclass(self, given: Any) -> Iterable[Any]:

@@ -177,7 +177,7 @@ class Submission:
         try:
             if is_first and (self._plan or self._caller.is_command):
                 # A node of 0.2.0 lacks this message, so it cannot take the jobs without their plan.
-                whole = {**self._receiver, "plan": self._plan, "part": fields}
+                whole: dict[str, Any] = {**self._receiver, "plan": self._plan, "part": fields}
                 if self._caller.is_command:
                     whole["job"] = self._caller.job_id
                 ask = Ask(self._actor, "PlanBatch", whole)
