@@ -30,7 +30,7 @@ inBrowser("With batches that start later, the dashboard", {
     await shows(card(page, "Work for squares"), "2 scheduled, 2 blocked");
     await shows(card(page, "List"), "2 scheduled, 2 blocked");
     await batches.getByRole("link", { name: "film-7/join" }).click();
-    await shows(card(page, "Waits for"), /film-7\/parts\s*failed.*Retry it/);
+    await shows(card(page, "Waits for"), /film-7\/parts\s*failed.*Retry or accept it/);
     await review(page, "blocked");
     await card(page, "Waits for").getByRole("link", { name: "cart-7" }).click();
     await shows(card(page, "Now"), /scheduled.*Starts at.*Jobs must begin by/);
