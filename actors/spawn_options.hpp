@@ -103,6 +103,9 @@ struct SpawnOptions {
   /// They stop in reverse order, the deepest first, and start one after the other. The same holds
   /// for each supervisor among them. It has no effect while a node of 0.3.0 is a member.
   bool restarts_subtree = false;
+  /// For a pool: it keeps jobs away from nodes that fail them or are about to restart, and from jobs
+  /// that may end their process; see docs/bad-jobs.md. False: any job goes to any free worker.
+  bool blame = true;
 
   static constexpr RestartPolicy restart_default{.restart = Restart::transient};
   static constexpr base::Duration stop_timeout_default = std::chrono::seconds{5};

@@ -149,6 +149,7 @@ struct SubmitCommand {
   std::uint32_t running_max = 0;
   std::vector<std::string> after{};
   InputOptions input{};
+  bool free_stops = false;
 };
 /// For `troupe work results`.
 struct ResultsCommand {

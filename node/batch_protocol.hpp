@@ -158,8 +158,10 @@ struct SubmitBatch {
   /// A unique text of up to 64 bytes. The next part need not wait for this one's reply: its `after`
   /// may be "@" and this text. If that part fails in any way, send it again with `next`.
   std::string label{};
+  /// See DeliveryOptions. Refused with version_mismatch beside a node of 0.3.0.
+  bool free_stops = false;
   TROUPE_MESSAGE(SubmitBatch, to, message, messages, after, is_last, attempts, backoff, timeout,
-                 priority, key, retention, is_typed, label)
+                 priority, key, retention, is_typed, label, free_stops)
 };
 /// The first part of a batch that has a plan. Its further parts are SubmitBatch. A node of 0.2.0
 /// lacks this message, and so cannot take the jobs and ignore the plan.
@@ -407,10 +409,11 @@ struct ScheduleOptions {
   std::uint32_t running_max = 0;
   bool overlaps = false;  ///< an occurrence is submitted although the last one is not over
   bool is_typed = false;
+  bool free_stops = false;
 
   bool operator==(const ScheduleOptions&) const = default;
   TROUPE_MESSAGE(ScheduleOptions, attempts, backoff, timeout, priority, key, retention,
-                 start_within, running_max, overlaps, is_typed)
+                 start_within, running_max, overlaps, is_typed, free_stops)
 };
 struct ScheduleStatus {
   std::string name{};

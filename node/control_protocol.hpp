@@ -230,9 +230,20 @@ struct Work {
   /// With `running` or `done`: a new checkpoint of that job, as MessagePack of up to 64 KiB. Empty:
   /// the last one stays.
   base::Bytes checkpoint{};
+  /// With `done` and a `reason`: the worker has stopped that job because it shuts down.
+  bool is_interrupted = false;
+  /// The worker's process shuts down, and asks for no further job.
+  bool is_stopping = false;
+  /// For how long its process has served the name. 0: unknown.
+  base::Duration uptime{};
+  /// See SpawnOptions::blame. It is off while any connected worker says so.
+  bool blame = true;
+  /// Each job runs in a process of its own, so that none can end the worker.
+  bool own_process = false;
   TROUPE_MESSAGE(Work, name, done, reply, reason, code, running, place, types, retry_after,
                  is_too_large, ticket, age, progress_done, progress_total, silence_max,
-                 running_jobs_max, jobs_per_second, request, unanswered, process, left, checkpoint)
+                 running_jobs_max, jobs_per_second, request, unanswered, process, left, checkpoint,
+                 is_interrupted, is_stopping, uptime, blame, own_process)
 };
 
 /// The kinds of all nodes, sorted. Where they differ, the asked node's own description counts.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/durable/outbox_entries.hpp"
+#include "actors/state/job_messages.hpp"
 
 namespace troupe::actors {
 
@@ -36,7 +37,8 @@ class JobOffers {
     Queue* queue = nullptr;
     base::TimePoint offered_at{};
     Activity activity = Activity::held;
-    bool is_explained = false;  ///< its receiver has told why its offer waits
+    bool is_explained = false;     ///< its receiver has told why its offer waits
+    JobHold hold = JobHold::none;  ///< of its offer, which then takes no place in the window
 
     [[nodiscard]] bool waits() const {
       return activity == Activity::queued || activity == Activity::offered;

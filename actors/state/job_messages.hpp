@@ -19,6 +19,16 @@ namespace troupe::actors {
 
 class EarlyRun;
 
+/// A run that an announced stop has ended, by the calendar of its sender.
+struct InterruptedRun {
+  base::WallTime began{};
+  base::WallTime ended{};
+  TROUPE_MESSAGE(InterruptedRun, began, ended)
+};
+
+/// Why a pool keeps a job from a free worker; see docs/bad-jobs.md.
+enum class JobHold : std::uint8_t { none, failing_site, suspect, deployment };
+
 /// Passes its receiver's mailbox, and waits for a worker in an OfferQueue. Its answer only frees
 /// its place: Done if the job has replied, a refusal if it did not begin, and else a RunReport
 /// with its state. A second offer of the same job does no harm.
@@ -38,9 +48,15 @@ struct JobOffer {
   std::string message{};                 ///< the name of its type, which a runner may lack
   std::vector<std::string> failed_at{};  ///< see JobSetbacks
   std::uint32_t losses = 0;              ///< the same, but 0 unless its last run was lost
+  /// Its last run, if a further stop would cost it one of a limited number of attempts.
+  std::optional<InterruptedRun> interrupted{};
+  bool is_released = false;  ///< see JobSetbacks
+  /// From a pool to its workers: they have processes of their own, or the pool blames nobody.
+  bool forgives_losses = false;
+  JobHold told_hold = JobHold::none;  ///< what its pool has last explained to its sender
   TROUPE_MESSAGE(JobOffer, job, sender, terms, attempt, receiver, is_early, withdraws, message,
-                 failed_at, losses)
-  using TroupeHasLocalFields = void;  ///< `early_run`
+                 failed_at, losses, interrupted, is_released, forgives_losses)
+  using TroupeHasLocalFields = void;  ///< `early_run`, `told_hold`
 
   [[nodiscard]] bool is_last_attempt() const {
     return job.attempts != 0 && attempt >= job.attempts;
@@ -75,8 +91,11 @@ struct RunDetails {
   /// See detail::JobState::Checkpoint. 0 if the sender has the run's last one, or needs none.
   std::uint64_t checkpoint_number = 0;
   base::Bytes checkpoint{};
+  /// With State::failed: an announced stop has ended the run, such as a drain or the SIGTERM of its
+  /// worker. That is the fault of neither job nor site. To a sender of 0.3.0 it is a failure.
+  bool is_interrupted = false;
   TROUPE_MESSAGE(RunDetails, site, ran, since_end, output, done, total, checkpoint_number,
-                 checkpoint)
+                 checkpoint, is_interrupted)
 
   [[nodiscard]] std::string_view worker() const { return name_of_site(site); }
 };
@@ -165,9 +184,12 @@ struct RunStep {
   /// With await: the runner answers as soon as it has a checkpoint with another number. Empty from
   /// a sender of 0.2.0, which takes none.
   std::optional<std::uint64_t> known_checkpoint{};
+  bool forgives_losses = false;  ///< with begin; see JobOffer
+  /// With explain, unless the offer lacks a handler. JobHold::none ends a hold.
+  std::optional<JobHold> hold{};
   TROUPE_MESSAGE(RunStep, verb, run, job, runner, report, is_cancelled, takes_body, attempt,
                  shows_attempt, keeps_place, request, reply_bytes_max, lacks_room, details,
-                 known_checkpoint)
+                 known_checkpoint, forgives_losses, hold)
 
   [[nodiscard]] static RunStep adoption(std::uint64_t number, RunReport whole) {
     return {.verb = Verb::adopt,

@@ -41,11 +41,14 @@ struct JobSetbacks {
   bool was_lost = false;                 ///< its last attempt
   base::Bytes attempts{};                ///< an AttemptLog
   base::Bytes checkpoint{};              ///< see JobContext::checkpoint()
-  TROUPE_MESSAGE(JobSetbacks, failed_at, stopped, losses, was_lost, attempts, checkpoint)
+  bool was_interrupted = false;          ///< its last attempt; see RunDetails::is_interrupted
+  bool is_released = false;              ///< by an operator: its next attempt takes any worker
+  TROUPE_MESSAGE(JobSetbacks, failed_at, stopped, losses, was_lost, attempts, checkpoint,
+                 was_interrupted, is_released)
 
   [[nodiscard]] bool is_empty() const {
     return failed_at.empty() && stopped.empty() && losses == 0 && attempts.empty() &&
-           checkpoint.empty();
+           checkpoint.empty() && !is_released;
   }
 };
 
@@ -110,15 +113,19 @@ struct BasicOutboxEntry {
   JobSetbacks setbacks{};
   /// See DeliveryOptions::start_within. Zero without that option, and once a handler has begun.
   base::WallTime start_by{};
+  bool free_stops = false;  ///< see DeliveryOptions
   TROUPE_MESSAGE(OutboxEntry, to, content, place, may_have_arrived, type, added_ms, backoff, is_job,
                  runs, runner, run, retry.not_before, retry.reason, retry.failures, retry.pause,
                  notice, terms, is_cancelled_by_sender, trace.span, trace.trace_high,
-                 trace.trace_low, trace.depth, keeps_place, setbacks, start_by)
+                 trace.trace_low, trace.depth, keeps_place, setbacks, start_by, free_stops)
 
   [[nodiscard]] std::string key() const { return std::string{prefix} + std::to_string(place); }
   [[nodiscard]] base::Bytes bytes() const { return first_fields_to_wire(*this, used_fields()); }
   /// So many of its fields are stored. The others have their defaults.
   [[nodiscard]] std::size_t used_fields() const {
+    if (free_stops) {
+      return 26;
+    }
     if (start_by != base::WallTime{}) {
       return 25;
     }

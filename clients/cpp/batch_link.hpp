@@ -47,6 +47,8 @@ struct BatchOptions {
   std::uint32_t running_max = 0;
   /// The ids of batches that exist. This one starts when all of their jobs have replied.
   std::vector<std::string> after{};
+  /// A run that a drain or the shutdown of its worker stops uses none of `attempts`.
+  bool free_stops = false;
 };
 
 namespace clients {

@@ -25,7 +25,7 @@ namespace troupe {
 
 namespace clients {
 
-/// For Client::set_schedule(). All but the first and the last are those of BatchOptions.
+/// For Client::set_schedule(). All but `zone` and `overlap` are those of BatchOptions.
 struct ScheduleOptions {
   /// In which the cron text is read, such as "Europe/Berlin".
   std::string zone = "UTC";
@@ -39,6 +39,7 @@ struct ScheduleOptions {
   std::uint32_t running_max = 0;
   /// Submit an occurrence although the last one is not over. Otherwise it is skipped.
   bool overlap = false;
+  bool free_stops = false;
 };
 
 }  // namespace clients

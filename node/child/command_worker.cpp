@@ -172,6 +172,7 @@ base::Result<void> CommandWorker::host(
   options.stop_timeout = std::max<base::Duration>(options.stop_timeout, 2 * pool.grace);
   options.own_thread = true;
   // Each command is a process already.
+  kind.has_own_processes = true;
   options.own_process = false;
   options.process_bytes_max = options.process_jobs_max = 0;
   return kinds.add(std::move(kind));

@@ -50,6 +50,7 @@ base::Result<void> Kinds::add(Kind kind) {
   }
   if (std::exchange(kind.options.own_process, false)) {
     kind.options.own_thread = true;
+    kind.has_own_processes = true;
     if (isolate_) {
       isolate_(kind);
     }

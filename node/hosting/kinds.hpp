@@ -36,6 +36,8 @@ struct Kind {
   const actors::ActorType* counted_type = nullptr;
   /// Does what `prepare` does, without memory for each actor. May be null.
   actors::MakerPtr (*shared_maker)() = nullptr;
+  /// Its jobs run outside of the node's process, and so cannot end it.
+  bool has_own_processes = false;
 };
 
 namespace detail {
