@@ -45,6 +45,7 @@ base::Result<Crew> Crews::find(const FindCrew& wanted) {
     });
   }
   entry.asked = system_.clock().now();
+  entry.crew.uptime = entry.asked - started_;
   if (!std::exchange(is_timer_set_, true)) {
     end_unasked();
   }
@@ -112,7 +113,13 @@ void Crews::end_unasked() {
   }
   is_timer_set_ = !crews_.empty();
   if (is_timer_set_) {
-    (void)system_.timers().add(system_.clock().now() + unasked_max, [this] { end_unasked(); });
+    (void)system_.timers().add(now + unasked_max, [this, due = now + unasked_max] {
+      // No pool could ask while this node stood still.
+      for (auto& [name, entry] : crews_) {
+        entry.asked += system_.clock().now() - due;
+      }
+      end_unasked();
+    });
   }
 }
 

@@ -89,6 +89,7 @@ class Crews {
 
   actors::ActorSystem& system_;
   const Kinds& kinds_;
+  const base::TimePoint started_ = system_.clock().now();
   std::map<std::string, Entry> crews_;
   bool is_ending_ = false;
   bool is_timer_set_ = false;
