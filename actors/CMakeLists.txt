@@ -59,7 +59,7 @@ troupe_module(actors
     cell/load_shedder.hpp jobs/dispatcher.hpp cell/tagged_outbox.hpp
     durable/booking_queue.hpp durable/sender_wait.hpp
     durable/job_load.hpp durable/job_offers.hpp durable/run_notes.hpp durable/start_deadlines.hpp
-    durable/setbacks.hpp jobs/busy_keys.hpp jobs/lone_jobs.hpp jobs/quarantine.hpp
+    durable/setbacks.hpp jobs/busy_keys.hpp jobs/blame.hpp jobs/site.hpp jobs/quarantine.hpp
     durable/failure_notes.hpp jobs/pool_rules.hpp state/attempt_log.hpp state/failure_note.hpp
     state/job_id.hpp
   SOURCES
@@ -105,7 +105,7 @@ troupe_module(actors
     cell/load_shedder.cpp request/coded_reason.cpp state/work_phase.cpp jobs/dispatcher.cpp
     durable/booking_queue.cpp durable/sender_wait.cpp
     durable/job_offers.cpp durable/run_notes.cpp durable/start_deadlines.cpp
-    durable/setbacks.cpp jobs/busy_keys.cpp jobs/lone_jobs.cpp jobs/quarantine.cpp
+    durable/setbacks.cpp jobs/busy_keys.cpp jobs/blame.cpp jobs/site.cpp jobs/quarantine.cpp
     cell/tagged_outbox.cpp
     durable/failure_notes.cpp jobs/pool_rules.cpp state/attempt_log.cpp state/failure_note.cpp
     state/job_id.cpp
@@ -161,7 +161,7 @@ if(TROUPE_TESTS)
       jobs/run_permit.test.cpp state/job_messages.test.cpp
       durable/booking_queue.test.cpp durable/sender_wait.test.cpp
       durable/job_offers.test.cpp durable/run_notes.test.cpp durable/start_deadlines.test.cpp
-      durable/setbacks.test.cpp jobs/busy_keys.test.cpp jobs/lone_jobs.test.cpp jobs/quarantine.test.cpp
+      durable/setbacks.test.cpp jobs/busy_keys.test.cpp jobs/blame.test.cpp jobs/site.test.cpp jobs/quarantine.test.cpp
       durable/failure_notes.test.cpp jobs/pool_rules.test.cpp observe/event_ring.test.cpp
       state/attempt_log.test.cpp
     LINKS troupe::actors)

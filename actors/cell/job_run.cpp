@@ -188,6 +188,11 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
       state = cell_.system().clock().now() >= times_out_at_ ? RunReport::State::timed_out
                                                             : RunReport::State::cancelled;
     }
+    // To the pool, not_begun means that this node cannot run the job.
+    if (state == RunReport::State::not_begun &&
+        CodedReason::in(report.why).code == ReasonCode::retry_after) {
+      state = RunReport::State::cancelled;
+    }
     if (report.state == RunReport::State::unknown) {
       book.drop(number_);
     } else {

@@ -9,6 +9,7 @@
 #include "actors/durable/deferred_values.hpp"
 #include "actors/durable/failure_notes.hpp"
 #include "actors/durable/outbox.hpp"
+#include "actors/durable/setbacks.hpp"
 #include "actors/state/work_phase.hpp"
 #include "base/check.hpp"
 
@@ -37,6 +38,15 @@ void TaggedOutbox::cancel(const std::string& type, const std::string& key) {
 
 bool TaggedOutbox::retry(const OpenJob& job) {
   return outbox().retry({job.entry->content.key.serial(), job.entry->place});
+}
+
+void TaggedOutbox::release_held() {
+  outbox().visit([&](const OutboxItem& item, std::string_view /*offer_failure*/) {
+    if (outbox().is_held(item) || item.entry.setbacks.losses >= quick_losses_max) {
+      outbox().retry(item.key());
+    }
+    return true;
+  });
 }
 
 bool TaggedOutbox::cancel(const OpenJob& job) {
@@ -117,6 +127,7 @@ std::optional<TaggedOutbox::OpenJob> TaggedOutbox::find(std::uint64_t tag) const
     }
     found = OpenJob{.entry = &item.entry,
                     .offer_failure = offer_failure,
+                    .is_held = outbox().is_held(item),
                     .details = outbox().details(item),
                     .is_failing = work_state_of(item.entry) == WorkState::failing};
     if (is_at_worker(item.entry) && item.running_since != base::time_never) {

@@ -49,6 +49,7 @@ class TaggedOutbox {
   struct OpenJob {
     const OutboxEntry* entry = nullptr;
     std::string_view offer_failure{};     ///< see Outbox::visit()
+    bool is_held = false;                 ///< see JobHold
     const RunDetails* details = nullptr;  ///< null unless it runs, and its runner has told some
     base::Duration running_for{-1};       ///< negative unless that is known
     bool is_failing = false;              ///< see WorkState
@@ -63,6 +64,8 @@ class TaggedOutbox {
 
   /// Ends a job's pause, or cancels it, as an operator does. False if that changes nothing.
   bool retry(const OpenJob& job);
+  /// The same for all jobs that their pool holds back, or that pause for their lost workers.
+  void release_held();
   bool cancel(const OpenJob& job);
   /// While it is set, no job begins. on_start() has to tell this again.
   void set_paused(bool is_paused);

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "actors/ask.hpp"
+#include "actors/durable/setbacks.hpp"
 #include "actors/state/job_messages.hpp"
 #include "base/check.hpp"
 
@@ -60,9 +61,17 @@ void JobOffers::remove(const Job& job) {
 void JobOffers::enter(Job& job, Activity activity) {
   const Key key = job.item->key();
   const int priority = job.item->entry.terms.priority;
+  set_hold(job, JobHold::none);
+  // Such a job goes first at its pool. Behind a full window, it would miss the restarted workers.
+  if (const JobSetbacks& setbacks = job.item->entry.setbacks;
+      activity == Activity::queued && !job.waits() &&
+      (setbacks.was_interrupted || setbacks.is_released)) {
+    ++job.queue->extra_offers;
+  }
   job.queue->waiting.erase({-priority, key});
   if (activity == Activity::offered) {
     ++job.queue->offered[priority];
+    job.queue->extra_offers -= job.queue->extra_offers > 0 ? 1 : 0;
   }
   if (job.activity == Activity::offered && --job.queue->offered[priority] == 0) {
     job.queue->offered.erase(priority);
@@ -75,6 +84,22 @@ void JobOffers::enter(Job& job, Activity activity) {
   }
   job.activity = activity;
   job.is_explained = false;
+}
+
+/// A window that is full of held offers would keep the other jobs from the free workers.
+void JobOffers::set_hold(Job& job, JobHold hold) {
+  const bool was_held = std::exchange(job.hold, hold) != JobHold::none;
+  if (was_held == (hold != JobHold::none)) {
+    return;
+  }
+  TROUPE_CHECK(job.activity == Activity::offered, "a pool holds only offers back");
+  const int priority = job.item->entry.terms.priority;
+  if (was_held) {
+    ++job.queue->offered[priority];
+  } else if (--job.queue->offered[priority] == 0) {
+    job.queue->offered.erase(priority);
+  }
+  changed_queues_.insert(job.queue->to);
 }
 
 // Offering.
@@ -91,7 +116,7 @@ std::size_t JobOffers::offers_ahead(const Queue& queue) {
 
 bool JobOffers::may_offer(const Queue& queue, std::size_t places) {
   return queue.pause == 0 && !queue.waiting.empty() &&
-         offers_ahead(queue) < std::min(queue.window, places);
+         offers_ahead(queue) < (queue.extra_offers > 0 ? places : std::min(queue.window, places));
 }
 
 void JobOffers::offer_due(std::size_t places, const std::function<void(Key)>& offer) {
@@ -115,7 +140,9 @@ void JobOffers::send(Job& job, OnReply on_reply) {
                           .receiver = job.queue->to,
                           .message = entry.type,
                           .failed_at = entry.setbacks.failed_at,
-                          .losses = entry.setbacks.was_lost ? entry.setbacks.losses : 0},
+                          .losses = entry.setbacks.was_lost ? entry.setbacks.losses : 0,
+                          .interrupted = interrupted_run_of(entry),
+                          .is_released = entry.setbacks.is_released},
                  owner_.id());
   if (entry.trace) {
     add_trace(request, entry.trace, owner_.clock());
@@ -225,15 +252,18 @@ void JobOffers::withdraw_all(const std::vector<const Job*>& offered) {
   }
 }
 
-/// A pool would keep workers idle, so that this job can run alone (G20). Any other stale offer is
-/// only refused when its turn comes. The sender's further offers keep their places and their waits.
+/// A pool would go on showing this job as held, and one of 0.3.0 would keep workers idle for it
+/// (G20). Any other stale offer is only refused when its turn comes. The sender's further offers
+/// keep their places and their waits.
 void JobOffers::withdraw_ended(const Job& job) {
   const OutboxEntry& entry = job.item->entry;
   // After a run, only an earlier holder of the sender's name can have left an offer. That is too
   // rare for a pool of 0.3.0, which returns all offers of the sender. One of 0.2.0 runs no job
   // alone.
   const base::Release needed = has_run(entry) ? base::Release::v0_4 : base::Release::v0_3;
-  if (entry.setbacks.losses > 0 && !owner_.release().is_before(needed)) {
+  const bool may_be_held =
+      !has_run(entry) && entry.runs > 0 && owner_.release().is_at_least(base::Release::v0_4);
+  if (may_be_held || (entry.setbacks.losses > 0 && !owner_.release().is_before(needed))) {
     send_withdrawal(job, entry.content.key);
   }
 }
@@ -263,6 +293,9 @@ std::string_view JobOffers::failure(const Queue& queue) const {
 }
 
 std::string_view JobOffers::failure(const Job& job) const {
+  if (job.hold != JobHold::none) {
+    return hold_text(job.hold);
+  }
   if (job.is_explained) {
     return job.queue->explanation;
   }

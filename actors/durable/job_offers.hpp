@@ -63,12 +63,14 @@ class JobOffers {
   /// The job's offer has come back, and the job is queued again.
   void note_failure(const Job& job, const AskError& error);
   static void note_explanation(Job& job, const std::string& why);
+  /// Requires a job that is offered.
+  void set_hold(Job& job, JobHold hold);
   /// Ends the pause after a failure(). False if there is no such failure.
   bool offer_again(const Job& job);
 
   /// Takes back all offers at the receivers of these jobs.
   void withdraw_all(const std::vector<const Job*>& offered);
-  /// For a job that ends. One that has lost a worker leaves no offer behind.
+  /// For a job that ends. One that its pool may hold back leaves no offer behind.
   void withdraw_ended(const Job& job);
 
   /// False if offer_due() has nothing to do.
@@ -93,7 +95,8 @@ class JobOffers {
     BlockSet<std::pair<int, Key>> waiting;                 ///< by the negated priority
     BlockMap<int, std::size_t, std::greater<>> offered;    ///< how many, by priority
     std::size_t count = 0;
-    std::uint32_t failures = 0;  ///< of offers, in a row
+    std::size_t extra_offers = 0;  ///< so many may pass a full window
+    std::uint32_t failures = 0;    ///< of offers, in a row
     std::string failure;
     std::string explanation;     ///< the last one; see Job::is_explained
     base::TimePoint tried_at;    ///< the end of the last pause

@@ -301,7 +301,12 @@ void Jobs::on_offer_ended(Job& job, Envelope& reply) {
 
 void Jobs::note_explanation(const RunStep& step) {
   if (Job* const job = find(step.job); job != nullptr && job->activity == Activity::offered) {
-    JobOffers::note_explanation(*job, step.report.why);
+    if (step.hold) {
+      offers_.set_hold(*job, *step.hold);
+      note_use(*job);
+    } else {
+      JobOffers::note_explanation(*job, step.report.why);
+    }
   }
 }
 
@@ -358,6 +363,9 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   job.misses = 0;
   job.notes.begin_run(step, load_);
   begin_run(entry, step.runner, step.run);
+  if (step.forgives_losses) {
+    entry.setbacks.losses = 0;
+  }
   entries_.note_change(*job.item);
   const auto agree = [this, is_large, key = job.item->key(), checkpoint = entry.setbacks.checkpoint,
                       held = make_shared_block<ReplyRight>(std::move(worker))] {
@@ -542,7 +550,8 @@ void Jobs::try_again(Job& job, const RunReport& report, bool is_lost) {
   }
   const bool has_timed_out = report.state == RunReport::State::timed_out;
   const bool has_begun = report.state == RunReport::State::failed || has_timed_out;
-  if (has_begun && has_used_attempts(entry)) {
+  const bool is_counted = has_begun && !(report.details.is_interrupted && entry.free_stops);
+  if (is_counted && has_used_attempts(entry)) {
     entries_.tell_failure(entry, report.why);
     const CodedReason used{.code = ReasonCode::attempts_used, .attempts = entry.runs};
     finish(job, {.why = used.text() + ": " + report.why,
@@ -551,13 +560,12 @@ void Jobs::try_again(Job& job, const RunReport& report, bool is_lost) {
   }
   FailedTry failure{FailureKind::not_begun, report.why};
   if (is_lost) {
-    const base::TimePoint now = context_.owner.clock().coarse_now();
-    failure = note_lost_run(entry, report.why, now - std::min(now, job.item->running_since));
+    failure = note_lost_run(entry, report.why);
   } else if (has_begun) {
     failure = note_failed_run(entry, report);
   }
   forget_run_when_stored(entry);
-  end_run(entry, has_begun ? RunEnd::failed : RunEnd::not_begun);
+  end_run(entry, is_counted ? RunEnd::failed : RunEnd::not_begun);
   // The reason of a run that has begun is its handler's text, which steers nothing.
   const CodedReason coded = has_begun ? CodedReason{} : CodedReason::in(report.why);
   if (has_begun || coded.code == ReasonCode::retry_after) {
@@ -711,7 +719,17 @@ std::string_view Jobs::offer_failure(const OutboxItem& item) const {
 }
 
 bool Jobs::offer_again(const OutboxItem& item) {
-  return !entries_.is_paused() && offers_.offer_again(jobs_.at(item.key()));
+  Job& job = jobs_.at(item.key());
+  if (job.hold == JobHold::none) {
+    return !entries_.is_paused() && offers_.offer_again(job);
+  }
+  JobSetbacks& setbacks = job.item->entry.setbacks;
+  setbacks.is_released = true;
+  setbacks.losses = 0;
+  entries_.note_change(*job.item);
+  enter(job, Activity::held);
+  resume(job);
+  return true;
 }
 
 }  // namespace troupe::actors

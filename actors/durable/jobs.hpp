@@ -82,6 +82,10 @@ class Jobs {
   }
   /// Ends the pause after such a failure. False if there is none.
   bool offer_again(const OutboxItem& item);
+  /// Whether its pool has told of a JobHold.
+  [[nodiscard]] bool is_held(const OutboxItem& item) const {
+    return jobs_.at(item.key()).hold != JobHold::none;
+  }
   void describe_offers(WaitingWork& work) const { offers_.describe(work); }
   [[nodiscard]] std::size_t size() const { return jobs_.size(); }
   [[nodiscard]] std::size_t running() const { return running_.size(); }

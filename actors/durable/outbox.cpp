@@ -24,13 +24,6 @@ constexpr std::size_t small_body_bytes_max = std::size_t{4} << 10U;
 /// Work that goes on so soon after its sender has woken has found a receiver with room.
 constexpr base::Duration prompt_time = std::chrono::seconds{1};
 
-base::Duration patience_of_pool(const OutboxEntry& entry) {
-  if (entry.setbacks.was_lost) {
-    return lost_job_hold_max;
-  }
-  return entry.setbacks.failed_at.empty() ? base::Duration{} : failed_job_hold_max;
-}
-
 bool plans_start(const DeliveryOptions& options) {
   return options.delay != base::Duration{} || options.start_at ||
          options.start_within != base::Duration{};
@@ -74,6 +67,11 @@ DeliveryTerms Outbox::terms_of(const DeliveryOptions& options, const DeliveryTra
     throw std::invalid_argument{
         "the timeout and the priority of deliver() are for jobs. A receiver with TROUPE_STATE "
         "handles its messages in their order, and to their end: give such work to a pool"};
+  }
+  if (!may_be_job && options.free_stops) {
+    throw std::invalid_argument{
+        "free_stops of deliver() is for jobs, and a receiver with TROUPE_STATE has none: leave it "
+        "out, or give the work to a pool"};
   }
   if (plans_start(options)) {
     check_start(options, may_be_job);
@@ -161,6 +159,11 @@ void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& optio
     throw RetryAfter{std::chrono::seconds{10},
                      "a node of 0.2.0 would ignore start_within: upgrade all nodes first"};
   }
+  // A batch has checked that when it was submitted.
+  if (options.free_stops && traits.tag == 0 && owner.release().is_before(base::Release::v0_4)) {
+    throw RetryAfter{std::chrono::seconds{10},
+                     "a node of 0.3.0 would ignore free_stops: upgrade all nodes first"};
+  }
   if (size() >= messages_limit) {
     throw std::length_error{
         std::to_string(messages_limit) +
@@ -194,7 +197,8 @@ void Outbox::add(const AnyRef& to, Encoded message, const DeliveryOptions& optio
                  (traits.is_idempotent && jobs_ && jobs_->has_receiver(receiver)),
        .terms = std::move(terms),
        .trace = TraceScope::current(),
-       .start_by = traits.start_by},
+       .start_by = traits.start_by,
+       .free_stops = options.free_stops},
       traits.saves_memory ? small_body_bytes_max : LargeBody::inline_bytes_max);
   if (ended_pause != nullptr) {
     continue_after(item.entry, *ended_pause);
@@ -361,6 +365,15 @@ void Outbox::pass_turn_on() {
   }
 }
 
+void Outbox::note_explanation(const RunStep& step) {
+  jobs().note_explanation(step);
+  // The pool may have room for the jobs of the senders that sleep behind this one.
+  if (step.hold.value_or(JobHold::none) != JobHold::none && list_ != base::WaitingList::only_time &&
+      !std::exchange(has_gone_on_, true)) {
+    context_.owner.wake_from_list(list_, 1);
+  }
+}
+
 bool Outbox::describe_wait(SenderWait& wait) const {
   // A pool may hold a retry back for a better worker, and counts that time from the offer. A sender
   // that always slept before the end of it would withdraw its offer for ever (G19). Few senders
@@ -368,7 +381,8 @@ bool Outbox::describe_wait(SenderWait& wait) const {
   if (list_ != base::WaitingList::only_time && !is_paused()) {
     const base::Duration awake = context_.owner.clock().coarse_now() - woken_at_;
     for (const auto& [key, item] : entries_.items()) {
-      if (awake < patience_of_pool(item.entry) && entries_.pause_left(item) == base::Duration{}) {
+      if (item.entry.is_job && item.entry.runs > 0 && awake < job_hold_max &&
+          entries_.pause_left(item) == base::Duration{}) {
         return false;
       }
     }
@@ -449,6 +463,7 @@ bool Outbox::retry(const OutboxItem::Key& key) {
   }
   const bool has_paused = entries_.end_pause(at->second) || deliveries_.awaits_turn(at->second);
   if (has_paused) {
+    at->second.entry.setbacks.losses = 0;  // the operator vouches for the job
     on_changed(at->second);
   }
   return (at->second.entry.is_job && jobs_->offer_again(at->second)) || has_paused;

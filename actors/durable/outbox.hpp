@@ -75,8 +75,12 @@ class Outbox final : public WorkTable {
   void answer_inquiry(const RunStep& step, ReplyRight runner) {
     jobs().answer_inquiry(step, std::move(runner));
   }
+  /// See Jobs::is_held().
+  [[nodiscard]] bool is_held(const OutboxItem& item) const {
+    return item.entry.is_job && item.is_stored() && jobs_->is_held(item);
+  }
   /// See Jobs::note_explanation().
-  void note_explanation(const RunStep& step) { jobs().note_explanation(step); }
+  void note_explanation(const RunStep& step);
 
   // For a TaggingSender; see TaggedOutbox.
   [[nodiscard]] JobLoad load_of_jobs() const;

@@ -32,6 +32,10 @@ bool RunNotes::take_checkpoint(OutboxEntries& entries, OutboxItem& item, RunDeta
     return false;
   }
   checkpoint_ = details.checkpoint_number;
+  // A job that gets on is no poison, and one of days meets deaths of machines.
+  if (details.checkpoint != item.entry.setbacks.checkpoint) {
+    item.entry.setbacks.losses = 0;
+  }
   item.entry.setbacks.checkpoint = std::exchange(details.checkpoint, {});
   entries.note_change(item);
   count_history(item.entry, load);

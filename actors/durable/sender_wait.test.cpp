@@ -89,7 +89,7 @@ TEST_F(WaitingSender, StaysAtItsTurnWhileAPoolMayHoldItsRetryBack) {
   owner.run_for(5s);
   EXPECT_EQ(place().number, list_for({"b"})) << "a million others may wait too";
   wake_from_list();
-  owner.run_for(61s);
+  owner.run_for(6min - 9s);
   EXPECT_EQ(place().number, awake);
   owner.run_for(10s);
   EXPECT_EQ(place().number, list_for({"b"}));

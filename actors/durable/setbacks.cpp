@@ -18,7 +18,7 @@ namespace {
 
 /// A job remembers the last so many sites at which it has failed.
 constexpr std::size_t failed_sites_max = 8;
-constexpr base::Backoff loss_backoff{std::chrono::minutes{1}, std::chrono::minutes{64}};
+constexpr base::Backoff loss_backoff{std::chrono::minutes{1}, std::chrono::days{365}};
 constexpr base::Duration handler_search_time = std::chrono::seconds{5};
 
 /// Whether the answer of a runner to RunStep::Verb::find says that the handler is gone.
@@ -80,6 +80,11 @@ void log_attempt(OutboxEntry& entry, const RunReport& report, base::WallTime now
 
 FailedTry note_failed_run(OutboxEntry& entry, const RunReport& report) {
   JobSetbacks& setbacks = entry.setbacks;
+  setbacks.is_released = false;
+  setbacks.was_interrupted = report.details.is_interrupted;
+  if (setbacks.was_interrupted) {  // that speaks neither for nor against the job or its site
+    return {entry.free_stops ? FailureKind::postponed : FailureKind::attempt, report.why};
+  }
   setbacks.was_lost = false;
   const ActorAddress runner = entry.runner.address();
   const bool is_node = runner.name.empty() && !runner.node.name.empty();
@@ -96,10 +101,11 @@ FailedTry note_failed_run(OutboxEntry& entry, const RunReport& report) {
   return {FailureKind::attempt, report.why};
 }
 
-FailedTry note_lost_run(OutboxEntry& entry, const std::string& why, base::Duration age) {
+FailedTry note_lost_run(OutboxEntry& entry, const std::string& why) {
   JobSetbacks& setbacks = entry.setbacks;
   setbacks.was_lost = true;
-  setbacks.losses = age >= proven_run_time ? 1 : setbacks.losses + 1;
+  setbacks.was_interrupted = setbacks.is_released = false;
+  ++setbacks.losses;
   if (setbacks.losses < quick_losses_max) {
     return {FailureKind::attempt, why};
   }
@@ -108,6 +114,33 @@ FailedTry note_lost_run(OutboxEntry& entry, const std::string& why, base::Durati
               " times, so the job may be what ends the process, as by a crash or for lack of "
               "memory. It pauses ever longer; `troupe work retry` ends the pause",
           loss_backoff.exact_delay(setbacks.losses - quick_losses_max + 1)};
+}
+
+std::optional<InterruptedRun> interrupted_run_of(const OutboxEntry& entry) {
+  if (!entry.setbacks.was_interrupted || entry.content.attempts == 0 || entry.free_stops) {
+    return std::nullopt;
+  }
+  const AttemptLog log = AttemptLog::in(entry.setbacks.attempts);
+  if (log.kept.empty()) {
+    return std::nullopt;
+  }
+  const base::WallTime ended{std::chrono::milliseconds{log.kept.back().ended_ms}};
+  return InterruptedRun{ended - std::chrono::milliseconds{log.kept.back().ran_ms}, ended};
+}
+
+std::string_view hold_text(JobHold hold) {
+  switch (hold) {
+    case JobHold::none: return {};
+    case JobHold::failing_site:
+      return "held back from free workers at which jobs fail (`troupe work retry` ends the wait)";
+    case JobHold::suspect:
+      return "held back after a lost worker, until a process runs no other such job (`troupe work "
+             "retry` ends the wait)";
+    case JobHold::deployment:
+      return "held back after a shutdown, for up to 2 minutes, until a restarted worker is free "
+             "(`troupe work retry` ends the wait)";
+  }
+  return "held back by its pool";  // of a later release
 }
 
 void find_returned_handlers(WorkOwner& owner, const JobSetbacks& setbacks,

@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <string_view>
 #include <vector>
 
 #include "actors/durable/retry.hpp"
@@ -22,21 +24,21 @@ struct OutboxItem;
 inline constexpr std::size_t left_handlers_max = 3;
 /// From so many lost workers on, a job pauses ever longer.
 inline constexpr std::uint32_t quick_losses_max = 3;
-/// A run that has lasted so long begins the count of losses anew. Each job of days meets deaths.
-inline constexpr base::Duration proven_run_time = std::chrono::hours{1};
-/// More than a pool may hold back the offer of a job that has failed, or whose worker was lost.
-/// A sender that slept earlier would withdraw the offer each time, and its job would never begin.
-inline constexpr base::Duration failed_job_hold_max = std::chrono::seconds{70};
-inline constexpr base::Duration lost_job_hold_max = std::chrono::minutes{65};
+/// More than Blame::suspect_wait, which counts from the offer. A sender that slept earlier would
+/// withdraw the offer each time, and that wait would never end.
+inline constexpr base::Duration job_hold_max = std::chrono::minutes{6};
 
 /// Adds the job's run to its AttemptLog, unless its handler has not begun. A lost one has the state
 /// `unknown`. Precedes end_run().
 void log_attempt(OutboxEntry& entry, const RunReport& report, base::WallTime now);
 /// The runner has reported that the job's run has failed or timed out. Precedes end_run().
 [[nodiscard]] FailedTry note_failed_run(OutboxEntry& entry, const RunReport& report);
-/// The worker of the job's run was lost, after the run had lasted for `age`.
-[[nodiscard]] FailedTry note_lost_run(OutboxEntry& entry, const std::string& why,
-                                      base::Duration age);
+/// The worker of the job's run was lost.
+[[nodiscard]] FailedTry note_lost_run(OutboxEntry& entry, const std::string& why);
+/// See JobOffer::interrupted.
+[[nodiscard]] std::optional<InterruptedRun> interrupted_run_of(const OutboxEntry& entry);
+/// For operators. Completes "the job is …". Empty for JobHold::none.
+[[nodiscard]] std::string_view hold_text(JobHold hold);
 
 /// Asks the runners of the job's stopped runs whose handlers have returned. Calls `then` once with
 /// those runs, on any thread.

@@ -51,7 +51,7 @@ TEST_F(SetbacksTest, AJobWithThreeLeftHandlersWaitsUntilOneReturnsAlsoAfterARest
   EXPECT_EQ(offer().attempt, 4U);
 }
 
-TEST_F(SetbacksTest, AJobRunsAloneAfterALostWorkerAndPausesEverLongerAfterThree) {
+TEST_F(SetbacksTest, AJobCountsItsLostWorkersAndPausesEverLongerAfterThree) {
   deliver({.backoff = 0s}, true);
   for (std::uint32_t losses = 0; losses < quick_losses_max; ++losses) {
     EXPECT_EQ(offer().losses, losses);
@@ -69,16 +69,19 @@ TEST_F(SetbacksTest, AJobRunsAloneAfterALostWorkerAndPausesEverLongerAfterThree)
     owner.handle([&] { EXPECT_TRUE(outbox().retry(item.key())); });
     return false;
   });
+  EXPECT_EQ(offer().losses, 0U) << "the operator vouches for it";
+  lose_worker();
   ASSERT_TRUE(begin_job());
   report(RunReport::State::failed);
   EXPECT_EQ(offer().losses, 0U) << "its last worker has survived it";
 }
 
-TEST(Setbacks, ALongRunBeginsTheCountOfLossesAnew) {
+TEST(Setbacks, ThePauseAfterLossesOutgrowsAnyJob) {
   OutboxEntry entry;
+  entry.setbacks.losses = 12;
+  EXPECT_EQ(note_lost_run(entry, "lost").delay, 1024min);
   entry.setbacks.losses = 1'000;
-  EXPECT_EQ(note_lost_run(entry, "lost", 59min).delay, 64min);
-  EXPECT_EQ(note_lost_run(entry, "lost", 1h).delay, 0s);
+  EXPECT_EQ(note_lost_run(entry, "lost").delay, 365 * 24h);
 }
 
 TEST(Setbacks, AJobRemembersTheLastSitesOfItsFailures) {

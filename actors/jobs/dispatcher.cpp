@@ -3,9 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <type_traits>
 #include <utility>
 
+#include "actors/durable/setbacks.hpp"
+#include "actors/jobs/blame.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/state/job_messages.hpp"
 #include "actors/state/large_body.hpp"
@@ -15,16 +16,18 @@ namespace troupe::actors {
 
 namespace {
 
-/// The waits of Quarantine and LoneJobs end without an event.
+/// The waits of Blame end without an event.
 constexpr base::Duration sites_look_interval = std::chrono::seconds{1};
+/// For one look. The others follow with the next ones.
+constexpr std::size_t explanations_max = 4'096;
 
 bool has_handler_for(const Dispatcher::Room& room, std::uint32_t type) {
   return !room.takes || room.takes(type);
 }
 
-/// Whether a job that runs alone still waits for a site without jobs.
-bool is_patient(const JobOffer& offer, base::TimePoint since, base::TimePoint now) {
-  return now < base::later(since, LoneJobs::patience_of(offer));
+/// Such a job has had its turn, and has lost it without having failed.
+bool goes_first(const JobOffer& offer) {
+  return offer.losses > 0 || offer.interrupted || offer.is_released;
 }
 
 }  // namespace
@@ -59,7 +62,7 @@ OfferQueue& Dispatcher::queue_for(const Envelope& offer, base::TimePoint now) {
     overdue_at_ = now + overdue_time;
   }
   const auto& content = offer->as<JobOffer>();
-  if (content.losses > 0) {
+  if (goes_first(content)) {
     return deferred_for(content);
   }
   if (!content.early_run) {
@@ -70,19 +73,19 @@ OfferQueue& Dispatcher::queue_for(const Envelope& offer, base::TimePoint now) {
 }
 
 Dispatcher::OfferClass Dispatcher::class_of(const JobOffer& offer) {
-  return {offer.job.type_id, LoneJobs::degree_of(offer), !offer.failed_at.empty(),
-          offer.is_last_attempt()};
+  return {.type = offer.job.type_id,
+          .suspicion = Blame::suspicion_of(offer),
+          .goes_first = goes_first(offer),
+          .is_interrupted = offer.interrupted.has_value(),
+          .is_released = offer.is_released,
+          .is_retry = offer.attempt > 1,
+          .is_last_attempt = offer.is_last_attempt()};
 }
 
 OfferQueue& Dispatcher::deferred_for(const JobOffer& offer) {
-  OfferQueue& offers = deferred_[class_of(offer)].offers;
+  OfferQueue& offers = deferred_[class_of(offer)];
   offers.set_budget(budget_);
   return offers;
-}
-
-void Dispatcher::remove_site(const std::string& site, base::TimePoint now) {
-  quarantine_.remove_site(site, now);
-  lone_jobs_.release(site);
 }
 
 void Dispatcher::set_budget(base::TransitBudget& budget) {
@@ -91,15 +94,26 @@ void Dispatcher::set_budget(base::TransitBudget& budget) {
   busy_keys_.set_budget(budget_);
 }
 
+void Dispatcher::withdraw(const RequestKey& job) {
+  offers_.withdraw(job);
+  busy_keys_.withdraw(job);
+  for (auto& [offer_class, deferred] : deferred_) {
+    deferred.withdraw(job);
+  }
+}
+
 void Dispatcher::push(Envelope offer, base::TimePoint now) {
-  if (const auto& content = offer->as<JobOffer>(); content.withdraws) {
-    offers_.withdraw(content.job.key);
-    busy_keys_.withdraw(content.job.key);
-    for (auto& [offer_class, deferred] : deferred_) {
-      deferred.offers.withdraw(content.job.key);
-    }
+  auto& content = offer->as<JobOffer>();
+  // A released offer replaces the held one in one step, so that no job of its key passes it.
+  if (content.withdraws || content.is_released) {
+    withdraw(content.job.key);
+  }
+  if (content.withdraws) {
     refuse_offer(offer, base::Outcome::cancelled, "the offers are withdrawn");
     return;
+  }
+  if (blame_ != nullptr) {
+    blame_->note_offer(content);
   }
   OfferQueue& queue = queue_for(offer, now);
   queue.push(std::move(offer), now);
@@ -122,14 +136,14 @@ void Dispatcher::refuse_all(const std::string& why) {
   busy_keys_.refuse_all(why);
   offers_.refuse_all(why);
   for (auto& [offer_class, deferred] : deferred_) {
-    deferred.offers.refuse_all(why);
+    deferred.refuse_all(why);
   }
 }
 
 std::size_t Dispatcher::size() const {
   std::size_t count = offers_.size() + early_.size() + busy_keys_.size();
   for (const auto& [offer_class, deferred] : deferred_) {
-    count += deferred.offers.size();
+    count += deferred.size();
   }
   return count;
 }
@@ -140,85 +154,56 @@ bool Dispatcher::limits_allow(const Room& room, base::TimePoint now) const {
   return !is_paused() && limits_.has_room(room.running) && limits_.next_start() <= now;
 }
 
+bool Dispatcher::admits(const Room& room, const JobOffer& offer, base::TimePoint since,
+                        base::TimePoint now) const {
+  return blame_ == nullptr || blame_->admits(room.site, offer, since, now);
+}
+
 /// The queue whose first offer is looked at next, or null. A higher priority always goes first
 /// (G20).
 template <class Self>
 auto Dispatcher::choose(Self& self, const Room& room, base::TimePoint now) {
-  using Queue = std::remove_reference_t<decltype((self.offers_))>;
+  // Within one priority, the later ones win. An early offer came before those that still wait.
+  enum class Turn : std::uint8_t { last, passed, plain, deferred, early, first, suspect };
+  decltype(&self.offers_) best = nullptr;
+  std::pair<int, Turn> best_rank;
+  const auto consider = [&](auto& offers, Turn turn) {
+    if (const std::pair rank{offers.first_priority(), turn}; best == nullptr || rank >= best_rank) {
+      best = &offers;
+      best_rank = rank;
+    }
+  };
+  const Blame* const blame = self.blame_;
   const auto is_open = [&](const OfferQueue& offers) {
     return !offers.is_empty() &&
-           (self.quarantine_.is_empty() ||
-            !self.quarantine_.is_between_probes(room.site, offers.first().job.type_id, now));
+           (blame == nullptr || blame->quarantine().is_empty() ||
+            !blame->quarantine().is_between_probes(room.site, offers.first().job.type_id, now));
   };
-  Queue* best = is_open(self.offers_) ? &self.offers_ : nullptr;
-  if (room.is_early) {
-    return Choice<Queue>{best};
+  if (is_open(self.offers_)) {
+    consider(self.offers_, Turn::plain);
   }
-  Queue* lone = nullptr;
-  std::optional<int> waiting_lone;  // the highest priority
-  for (auto& [offer_class, deferred] : self.deferred_) {
-    Queue& offers = deferred.offers;
+  if (room.is_early) {
+    return best;
+  }
+  for (auto& [offer_class, offers] : self.deferred_) {
     if (offers.is_empty() || !has_handler_for(room, offer_class.type) ||
-        !self.quarantine_.admits(room.site, offers.first(), offers.first_since(), now)) {
+        !self.admits(room, offers.first(), offers.first_since(), now)) {
       continue;
     }
-    const int priority = offers.first_priority();
-    if (offer_class.lone_degree == 0) {
+    if (blame != nullptr && blame->is_last_choice(room.site, offers.first())) {
+      consider(offers, Turn::last);
+    } else if (offer_class.goes_first) {
+      consider(offers, offer_class.suspicion > 0 ? Turn::suspect : Turn::first);
+    } else {
       // They take turns with the others, or a worker that has all handlers would serve only one
       // queue.
-      if (best == nullptr || priority > best->first_priority() ||
-          (priority == best->first_priority() && !self.was_deferred_last_)) {
-        best = &offers;
-      }
-    } else if (!room.site.empty() && room.has_jobs() &&
-               is_patient(offers.first(), std::max(offers.first_since(), deferred.seen_at), now)) {
-      waiting_lone = std::max(waiting_lone.value_or(priority), priority);
-    } else if (lone == nullptr || priority >= lone->first_priority()) {
-      lone = &offers;
+      consider(offers, self.was_deferred_last_ ? Turn::passed : Turn::deferred);
     }
   }
-  // An early offer came before those of its priority that still wait.
-  auto& early = self.early_;
-  if (is_open(early) && has_handler_for(room, early.first().job.type_id) &&
-      (best == nullptr || early.first_priority() >= best->first_priority())) {
-    best = &early;
+  if (is_open(self.early_) && has_handler_for(room, self.early_.first().job.type_id)) {
+    consider(self.early_, Turn::early);
   }
-  // The site may have been cleared for it.
-  if (lone != nullptr && (best == nullptr || lone->first_priority() >= best->first_priority())) {
-    return Choice<Queue>{lone};
-  }
-  return Choice<Queue>{
-      best, waiting_lone && (best == nullptr || *waiting_lone >= best->first_priority())};
-}
-
-bool Dispatcher::is_held(const Room& room, base::TimePoint now) const {
-  return lone_jobs_.has_holds() && lone_jobs_.is_held(room.site, now) && room.has_jobs();
-}
-
-bool Dispatcher::is_unseen(const OfferClass& offer_class, const DeferredOffers& deferred,
-                           const Room& room) {
-  return offer_class.lone_degree > 0 && deferred.seen_at == base::time_never &&
-         !deferred.offers.is_empty() && !room.site.empty() &&
-         has_handler_for(room, offer_class.type);
-}
-
-/// The patience of a job that runs alone begins only now. Its workers may have been away for long.
-void Dispatcher::look_from(const Room& room, base::TimePoint now) {
-  std::erase_if(deferred_, [](const auto& entry) { return entry.second.offers.is_empty(); });
-  bool has_lone_job = false;
-  for (auto& [offer_class, deferred] : deferred_) {
-    has_lone_job = has_lone_job || offer_class.lone_degree > 0;
-    if (is_unseen(offer_class, deferred, room)) {
-      deferred.seen_at = now;
-    }
-  }
-  if (!has_lone_job) {
-    lone_jobs_.end_clearing();
-  }
-  if (lone_jobs_.has_holds() && !room.site.empty() && !lone_jobs_.is_being_cleared(room.site) &&
-      !is_held(room, now)) {
-    lone_jobs_.release(room.site);
-  }
+  return best;
 }
 
 /// Its sender counts an early job as begun while it waits.
@@ -226,8 +211,9 @@ bool Dispatcher::may_be_early(const JobOffer& offer, const Room& room, base::Tim
   // Limits count the jobs that begin. Messages, and jobs that were passed over, keep their turns.
   const bool would_overtake = limits_.is_limited() || room.has_messages || !deferred_.empty();
   // Without a site, any worker may get it, also one at which it has failed.
-  const bool suits_site = room.site.empty() ? offer.failed_at.empty() || quarantine_.sites() < 2
-                                            : quarantine_.admits(room.site, offer, now, now);
+  const bool suits_site = room.site.empty()
+                              ? offer.failed_at.empty() || blame_ == nullptr || blame_->sites() < 2
+                              : admits(room, offer, now, now);
   // The death of the workers' node must not end a job that has never run (G19). A large body would
   // be read in vain if the offer came back.
   return !offer.is_last_attempt() && !would_overtake && suits_site &&
@@ -239,15 +225,12 @@ Envelope Dispatcher::next(const Room& room, base::TimePoint now) {
   if (!limits_allow(room, now)) {
     return {};
   }
-  look_from(room, now);
-  if (is_held(room, now)) {
-    return {};
+  std::erase_if(deferred_, [](const auto& entry) { return entry.second.is_empty(); });
+  if (blame_ != nullptr) {
+    blame_->look(now);
   }
   while (true) {
-    const auto [queue, wants_clearing] = choose(*this, room, now);
-    if (wants_clearing && lone_jobs_.try_to_clear(room.site, now)) {
-      return {};
-    }
+    OfferQueue* const queue = choose(*this, room, now);
     const std::optional<BusyKeys::Key> key = choose_key(queue, room, now);
     if (!key && queue == nullptr) {
       return {};
@@ -268,26 +251,22 @@ Envelope Dispatcher::next(const Room& room, base::TimePoint now) {
 
 /// Empty if its first offer has to wait elsewhere.
 Envelope Dispatcher::take_from(OfferQueue& queue, const Room& room, base::TimePoint now) {
-  base::TimePoint since = queue.first_since();
   Envelope offer = queue.take_first();
   const auto& content = offer->as<JobOffer>();
-  TROUPE_CHECK(&queue != &offers_ || (!content.early_run && content.losses == 0),
-               "prefetched jobs and those that run alone have queues of their own");
+  TROUPE_CHECK(&queue != &offers_ || (!content.early_run && !goes_first(content)),
+               "prefetched jobs and those that go first have queues of their own");
   if (keys_.key_of && &queue != &early_ && hold_for_key(offer, room, now)) {
     return {};
   }
   const bool has_handler = has_handler_for(room, content.job.type_id);
-  if (!has_handler || (&queue == &offers_ && !quarantine_.admits(room.site, content, now, now))) {
+  if (!has_handler || (&queue == &offers_ && !admits(room, content, now, now))) {
     if (!has_handler && room.on_lack) {
       room.on_lack(content);
     }
     deferred_for(content).push(std::move(offer), now);
     return {};
   }
-  if (content.losses > 0) {
-    since = std::max(since, deferred_.at(class_of(content)).seen_at);
-  }
-  note_start(content, room, since, now);
+  note_start(content, room, now);
   was_deferred_last_ = &queue != &offers_ && &queue != &early_;
   return offer;
 }
@@ -302,14 +281,14 @@ bool Dispatcher::hold_for_key(Envelope& offer, const Room& room, base::TimePoint
   const bool is_busy = keys_.is_busy(*key);
   // Only a retry has lost its place in the order. A first attempt passes no job of its key, and
   // none passes it while it waits for a better site.
-  const bool keeps_order =
-      content.failed_at.empty() && content.losses == 0 &&
-      (busy_keys_.size_of(*key) > 0 ||
-       (!busy_keys_.is_crowded() && !quarantine_.admits(room.site, content, now, now)));
+  const bool keeps_order = content.failed_at.empty() && !goes_first(content) &&
+                           (busy_keys_.size_of(*key) > 0 ||
+                            (!busy_keys_.is_crowded() && !admits(room, content, now, now)));
   if (!is_busy && !keeps_order) {
     return false;
   }
-  busy_keys_.push(*key, std::move(offer), now);
+  const bool is_first = content.is_released;
+  busy_keys_.push(*key, std::move(offer), now, is_first);
   busy_keys_.set_busy(*key, is_busy);
   return true;
 }
@@ -321,15 +300,15 @@ std::optional<BusyKeys::Key> Dispatcher::choose_key(const OfferQueue* other, con
     return std::nullopt;
   }
   const std::optional<BusyKeys::Key> key = busy_keys_.first_free([&](const OfferQueue& offers) {
-    return quarantine_.admits(room.site, offers.first(), offers.first_since(), now);
+    return admits(room, offers.first(), offers.first_since(), now);
   });
   if (!key || other == nullptr) {
     return key;
   }
   // A higher priority always goes first (G20). Within one, the backlog of a few keys must not take
-  // all workers or the whole rate, nor a site that was cleared for a job that runs alone.
+  // all workers or the whole rate, nor pass a job that goes first.
   const int priority = busy_keys_.first_priority(*key);
-  const bool has_turn = (!was_key_last_ || busy_keys_.is_crowded()) && other->first().losses == 0;
+  const bool has_turn = (!was_key_last_ || busy_keys_.is_crowded()) && !goes_first(other->first());
   const bool is_first =
       priority == other->first_priority() ? has_turn : priority > other->first_priority();
   return is_first ? key : std::nullopt;
@@ -343,48 +322,32 @@ Envelope Dispatcher::take_of_key(BusyKeys::Key key, const Room& room, base::Time
   }
   Envelope offer = busy_keys_.take_first(key, now);
   if (offer) {
-    note_start(offer->as<JobOffer>(), room, now, now);
+    note_start(offer->as<JobOffer>(), room, now);
   }
   return offer;
 }
 
-void Dispatcher::note_start(const JobOffer& offer, const Room& room, base::TimePoint waits_since,
-                            base::TimePoint now) {
+void Dispatcher::note_start(const JobOffer& offer, const Room& room, base::TimePoint now) {
   TROUPE_CHECK(limits_allow(room, now), "no job begins in a pause, or beyond a limit");
   TROUPE_CHECK(!offer.withdraws, "a withdrawal is no job");
   TROUPE_CHECK(!room.is_early || !offer.is_last_attempt(), "a last attempt is never prefetched");
   limits_.note_start(now);
   overdue_at_ = now + overdue_time;
   was_job_last_ = true;
-  quarantine_.note_start(room.site, offer, now);
-  if (offer.losses == 0 || room.site.empty()) {
-    return;
-  }
-  lone_jobs_.end_clearing();
-  // Once their patience is over, the jobs of a dead node do not go on one after the other.
-  if (!room.has_jobs() && is_patient(offer, waits_since, now)) {
-    lone_jobs_.hold(room.site, now + LoneJobs::patience_of(offer));
-  }
 }
 
 bool Dispatcher::may_have_next(const Room& room, base::TimePoint now) const {
-  if (!limits_allow(room, now)) {
-    return false;
-  }
-  const auto is_new = [&](const auto& entry) { return is_unseen(entry.first, entry.second, room); };
-  const auto [queue, wants_clearing] = choose(*this, room, now);
-  return std::ranges::any_of(deferred_, is_new) ||
-         ((queue != nullptr || choose_key(queue, room, now)) && !is_held(room, now) &&
-          !(wants_clearing && lone_jobs_.is_being_cleared(room.site)));
+  return limits_allow(room, now) &&
+         (choose(*this, room, now) != nullptr || choose_key(nullptr, room, now));
 }
 
 bool Dispatcher::has_rules_for_sites() const {
-  return !quarantine_.is_empty() || lone_jobs_.has_holds() ||
-         std::ranges::any_of(deferred_, [](const auto& entry) {
-           const auto& [offer_class, deferred] = entry;
-           return (offer_class.is_retry || offer_class.lone_degree > 0) &&
-                  !deferred.offers.is_empty();
-         });
+  const auto has_retry = [](const auto& entry) {
+    return entry.first.is_retry && !entry.second.is_empty();
+  };
+  return blame_ != nullptr && blame_->sites() > 0 &&
+         (!blame_->quarantine().is_empty() || busy_keys_.has_free() ||
+          std::ranges::any_of(deferred_, has_retry));
 }
 
 bool Dispatcher::tells_sites_apart(const Room& room, base::TimePoint now) const {
@@ -393,7 +356,7 @@ bool Dispatcher::tells_sites_apart(const Room& room, base::TimePoint now) const 
 
 /// Asks have deadlines, so a backlog of jobs must not starve them. Nor may they starve the jobs.
 bool Dispatcher::is_turn_of_jobs(std::optional<int> priority_of_message) const {
-  const OfferQueue* const queue = choose(*this, {}, {}).queue;
+  const OfferQueue* const queue = choose(*this, {}, {});
   const std::optional<BusyKeys::Key> key = choose_key(queue, {}, {});
   if (queue == nullptr && !key) {
     return false;
@@ -408,10 +371,11 @@ bool Dispatcher::is_turn_of_jobs(std::optional<int> priority_of_message) const {
 // Alarms.
 
 std::optional<base::TimePoint> Dispatcher::take_alarm() {
-  if (is_empty()) {
+  // A quarantine also ends while no job waits.
+  if (is_empty() && (blame_ == nullptr || !blame_->quarantine().awaits_evidence())) {
     return std::nullopt;
   }
-  base::TimePoint time = overdue_at_;
+  base::TimePoint time = is_empty() ? base::time_never : overdue_at_;
   // Also a start that is due by now: it may not have been when next() looked at the clock.
   if (limits_.next_start() > rang_at_) {
     time = std::min(time, limits_.next_start());
@@ -419,8 +383,8 @@ std::optional<base::TimePoint> Dispatcher::take_alarm() {
   if (!early_.is_empty()) {
     time = std::min(time, early_watched_since_ + early_time);
   }
-  if (quarantine_.sites() > 0 && has_rules_for_sites()) {
-    time = std::min(time, rang_at_ + sites_look_interval);
+  if (has_rules_for_sites() || !held_.empty()) {
+    time = std::min(time, looked_at_ + sites_look_interval);
   }
   if (!alarms_.empty() && alarms_.back() <= time) {
     return std::nullopt;
@@ -435,6 +399,11 @@ Dispatcher::Alarm Dispatcher::on_alarm(base::TimePoint now) {
   }
   rang_at_ = now;
   Alarm alarm;
+  if (now >= looked_at_ + sites_look_interval && (has_rules_for_sites() || !held_.empty())) {
+    looked_at_ = now;
+    blame_->look(now);
+    explain_holds(alarm, now);
+  }
   if (now >= overdue_at_) {
     overdue_at_ = now + overdue_time;
     // Jobs behind a long one of their key lack no worker.
@@ -457,23 +426,66 @@ std::string Dispatcher::lack_text(const JobOffer& offer) {
          (offer.message.empty() ? message_name(offer.job.type_id) : offer.message);
 }
 
-std::string Dispatcher::lone_text() const {
-  std::size_t count = 0;
-  for (const auto& [offer_class, deferred] : deferred_) {
-    count += offer_class.lone_degree > 0 ? deferred.offers.size() : 0;
+/// An offer has no answer while it waits, so its sender would not know why. Nor could it offer
+/// other jobs in the place of those that are held.
+void Dispatcher::explain_holds(Alarm& alarm, base::TimePoint now) {
+  const bool repeats = now >= explains_anew_at_;  // a busy sender may have refused the last one
+  if (repeats) {
+    explains_anew_at_ = now + overdue_time;
   }
-  return count == 0 ? ""
-                    : fmt::format("jobs that wait to run alone after a lost worker: {}", count);
+  held_.clear();
+  std::map<OfferClass, JobHold> holds;
+  const auto explain = [&](const OfferQueue& offers) {
+    offers.visit([&](JobOffer& offer, base::TimePoint since) {
+      const auto [known, is_first] = holds.try_emplace(class_of(offer));
+      if (is_first && !is_paused()) {
+        known->second = blame_->hold_of(offer, since, now);
+      }
+      // Of the first attempts, only the next probe is held. The others wait for their turn, and an
+      // operator's retry must not send them all to a bad site.
+      const JobHold hold = is_first || offer.attempt > 1 ? known->second : JobHold::none;
+      if ((hold != offer.told_hold || (repeats && hold != JobHold::none)) &&
+          alarm.explanations.size() < explanations_max) {
+        offer.told_hold = hold;
+        alarm.explanations.emplace_back(offer.sender,
+                                        RunStep{.verb = RunStep::Verb::explain,
+                                                .job = offer.job.key.serial(),
+                                                .report = {.why = std::string{hold_text(hold)}},
+                                                .hold = hold});
+      }
+      if (offer.told_hold != JobHold::none) {
+        ++held_[offer.told_hold];
+      }
+    });
+    return false;
+  };
+  for (const auto& [offer_class, deferred] : deferred_) {
+    explain(deferred);
+  }
+  (void)busy_keys_.first_free(explain);
+  explain(offers_);
+}
+
+std::string Dispatcher::held_text() const {
+  std::string text;
+  for (const auto& [hold, count] : held_) {
+    text += fmt::format("{}{} {} {}", text.empty() ? "" : "; ", count,
+                        count == 1 ? "job is" : "jobs are", hold_text(hold));
+  }
+  if (!text.empty() && !blame_->quarantine().text().empty()) {
+    text += "; in quarantine: " + blame_->quarantine().text();
+  }
+  return is_empty() ? "" : text;
 }
 
 std::string Dispatcher::obstacle(const Room& room, base::TimePoint now) const {
   for (const auto& [offer_class, deferred] : deferred_) {
-    if (!deferred.offers.is_empty() && !has_handler_for(room, offer_class.type)) {
-      return lack_text(deferred.offers.first());
+    if (!deferred.is_empty() && !has_handler_for(room, offer_class.type)) {
+      return lack_text(deferred.first());
     }
   }
   if (is_empty() || is_paused() || limits_allow(room, now)) {
-    return lone_text();
+    return held_text();
   }
   return limits_.next_start() > now
              ? fmt::format("jobs_per_second is {}", limits_.values().per_second)

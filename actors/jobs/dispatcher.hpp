@@ -9,20 +9,22 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "actors/jobs/busy_keys.hpp"
 #include "actors/jobs/job_limits.hpp"
-#include "actors/jobs/lone_jobs.hpp"
 #include "actors/jobs/offer_queue.hpp"
 #include "actors/jobs/pool_rules.hpp"
-#include "actors/jobs/quarantine.hpp"
+#include "actors/state/job_messages.hpp"
 
 namespace troupe::actors {
 
+class Blame;
+
 /// Decides which job begins next: for a pool, a crew, a plain actor, and workers that are no
 /// actors. It applies priorities, turns, limits, the rule for early permits, and those of
-/// BusyKeys, Quarantine and LoneJobs.
+/// BusyKeys and Blame.
 ///
 /// Not thread-safe. Owns the offers that wait, which decode_offer() has made; see OfferQueue. It
 /// has no timer and asks no sender: its owner sets the alarms that it asks for.
@@ -44,10 +46,8 @@ class Dispatcher {
     std::function<bool(std::uint32_t)> takes{};
     /// Called for each offer that is put aside because the worker lacks its handler.
     std::function<void(const JobOffer&)> on_lack{};
-    /// Where the worker is; see Quarantine. Empty: the job may go to any worker.
+    /// Where the worker is; see Site. Empty: the job may go to any worker.
     std::string_view site{};
-    /// Whether jobs of this dispatcher are at that site. Required with a site.
-    std::function<bool()> has_jobs{};
   };
   /// What a pool with Routing::by_key knows.
   struct Keys {
@@ -61,6 +61,8 @@ class Dispatcher {
     bool is_overdue = false;
     /// They were permitted early, and found no worker. Their runs have ended as not begun.
     std::vector<Envelope> returned{};
+    /// For the senders of jobs whose JobHold has changed.
+    std::vector<std::pair<AnyRef, RunStep>> explanations{};
   };
 
   /// Those of the program.
@@ -88,9 +90,9 @@ class Dispatcher {
   /// An ask or a tell has had its turn.
   void note_message() { was_job_last_ = false; }
   void refuse_all(const std::string& why);
-  /// Its owner tells it the sites, and how their runs end.
-  [[nodiscard]] Quarantine& quarantine() { return quarantine_; }
-  void remove_site(const std::string& site, base::TimePoint now);
+  /// Its owner tells `blame` the sites, and each run that begins or ends. It outlives the
+  /// dispatcher.
+  void set_blame(Blame& blame) { blame_ = &blame; }
 
   /// When on_alarm() has to be called, once, unless an alarm that is set comes early enough. Ask
   /// after each change, and call next() after each alarm.
@@ -104,8 +106,8 @@ class Dispatcher {
   [[nodiscard]] bool is_turn_of_jobs(std::optional<int> priority_of_message = {}) const;
   /// For operators: why jobs wait although there is this room. Empty if nothing is in their way.
   [[nodiscard]] std::string obstacle(const Room& room, base::TimePoint now) const;
-  /// The obstacle of jobs that run alone. Empty if none waits.
-  [[nodiscard]] std::string lone_text() const;
+  /// The obstacle of the jobs that Blame holds back. Empty if there are none.
+  [[nodiscard]] std::string held_text() const;
   /// The obstacle of an offer for which all workers lack the handler.
   [[nodiscard]] static std::string lack_text(const JobOffer& offer);
   [[nodiscard]] const JobLimits& limits() const { return limits_; }
@@ -120,20 +122,13 @@ class Dispatcher {
   /// Offers that the same workers may take, so that none waits long behind another one.
   struct OfferClass {
     std::uint32_t type = 0;
-    std::uint8_t lone_degree = 0;
+    std::uint8_t suspicion = 0;
+    bool goes_first = false;
+    bool is_interrupted = false;
+    bool is_released = false;
     bool is_retry = false;
     bool is_last_attempt = false;
     auto operator<=>(const OfferClass&) const = default;
-  };
-  struct DeferredOffers {
-    OfferQueue offers;
-    base::TimePoint seen_at = base::time_never;  ///< when a worker was first free for them
-  };
-  template <class Queue>
-  struct Choice {
-    Queue* queue = nullptr;
-    /// A job that runs alone would come before that one, but the site has other jobs.
-    bool wants_clearing = false;
   };
 
   [[nodiscard]] OfferQueue& queue_for(const Envelope& offer, base::TimePoint now);
@@ -143,10 +138,10 @@ class Dispatcher {
   template <class Self>
   [[nodiscard]] static auto choose(Self& self, const Room& room, base::TimePoint now);
   [[nodiscard]] bool has_rules_for_sites() const;
-  [[nodiscard]] bool is_held(const Room& room, base::TimePoint now) const;
-  [[nodiscard]] static bool is_unseen(const OfferClass& offer_class, const DeferredOffers& deferred,
-                                      const Room& room);
-  void look_from(const Room& room, base::TimePoint now);
+  [[nodiscard]] bool admits(const Room& room, const JobOffer& offer, base::TimePoint since,
+                            base::TimePoint now) const;
+  void withdraw(const RequestKey& job);
+  void explain_holds(Alarm& alarm, base::TimePoint now);
   [[nodiscard]] bool may_be_early(const JobOffer& offer, const Room& room,
                                   base::TimePoint now) const;
   [[nodiscard]] std::optional<BusyKeys::Key> choose_key(const OfferQueue* other, const Room& room,
@@ -154,18 +149,19 @@ class Dispatcher {
   [[nodiscard]] Envelope take_of_key(BusyKeys::Key key, const Room& room, base::TimePoint now);
   [[nodiscard]] Envelope take_from(OfferQueue& queue, const Room& room, base::TimePoint now);
   [[nodiscard]] bool hold_for_key(Envelope& offer, const Room& room, base::TimePoint now);
-  void note_start(const JobOffer& offer, const Room& room, base::TimePoint waits_since,
-                  base::TimePoint now);
+  void note_start(const JobOffer& offer, const Room& room, base::TimePoint now);
 
   OfferQueue offers_;
   OfferQueue early_;  ///< the offers with an EarlyRun
-  /// The offers that some worker may not take: it lacks their handler, they have failed at its
-  /// site, or they run alone.
-  std::map<OfferClass, DeferredOffers> deferred_;
+  /// The offers that some worker may not take: it lacks their handler, or Blame objects. Also
+  /// those that go first.
+  std::map<OfferClass, OfferQueue> deferred_;
   Keys keys_;
   BusyKeys busy_keys_;
-  Quarantine quarantine_;
-  LoneJobs lone_jobs_;
+  Blame* blame_ = nullptr;
+  std::map<JobHold, std::size_t> held_;  ///< how many offers, at the last look
+  base::TimePoint looked_at_{};
+  base::TimePoint explains_anew_at_{};
   JobLimits::Values own_limits_;
   JobLimits limits_;
   const PoolRules* rules_ = nullptr;

@@ -232,6 +232,16 @@ void OfferQueue::withdraw(const RequestKey& job) {
   book();
 }
 
+void OfferQueue::visit(const std::function<void(JobOffer&, base::TimePoint)>& function) const {
+  for (const auto& [priority, level] : levels_) {
+    for (const Lane& lane : level.turns) {
+      for (const Offer& offer : lane.offers) {
+        function(offer.message->as<JobOffer>(), offer.since);
+      }
+    }
+  }
+}
+
 bool OfferQueue::has_one_since(base::TimePoint time) const {
   for (const auto& [priority, level] : levels_) {
     for (const Lane& lane : level.turns) {

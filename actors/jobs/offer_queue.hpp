@@ -59,6 +59,8 @@ class OfferQueue {
   /// Refuses the offers of this job, or all of its sender; see JobOffer::withdraws.
   void withdraw(const RequestKey& job);
 
+  /// Calls the function with each offer, and the time since which it waits. first() comes first.
+  void visit(const std::function<void(JobOffer&, base::TimePoint)>& function) const;
   /// Whether an offer has waited since this time, or longer.
   [[nodiscard]] bool has_one_since(base::TimePoint time) const;
   /// Requires one.

@@ -2,37 +2,23 @@
 
 #include <algorithm>
 #include <utility>
-
-#include "actors/durable/setbacks.hpp"
-#include "base/backoff.hpp"
+#include <vector>
 
 namespace troupe::actors {
 
 namespace {
 
-constexpr int failing_grade = 2;
 constexpr std::size_t named_sites_max = 8;
-static_assert(Quarantine::last_attempt_wait < failed_job_hold_max);
+constexpr std::size_t accused_sites_max = 1'024;
+/// So long the sites need to find a pool's actor that has moved.
+constexpr base::Duration sites_arrival_time = std::chrono::seconds{2};
 
-bool has_failed_at(const std::vector<std::string>& failed_at, std::string_view site) {
-  return std::ranges::find(failed_at, site) != failed_at.end();
+/// A run that lasts so long has passed the point at which the others failed.
+base::Duration proof_time_after(base::Duration longest_failure) {
+  return std::chrono::seconds{1} + 4 * longest_failure;
 }
 
 }  // namespace
-
-int Quarantine::Site::grade(base::TimePoint now) const {
-  if (is_quarantined) {
-    return failing_grade;
-  }
-  if (failures == 0 || now < trusted_until) {
-    return 0;
-  }
-  return failures < failures_min ? 1 : failing_grade;
-}
-
-bool Quarantine::Site::handles(std::uint32_t type) const {
-  return types.empty() || std::ranges::find(types, type) != types.end();
-}
 
 Quarantine::~Quarantine() {
   if (listener_ && !text_.empty()) {
@@ -42,81 +28,134 @@ Quarantine::~Quarantine() {
 
 // What has happened.
 
-void Quarantine::add_site(const std::string& site, std::vector<std::uint32_t> types) {
-  sites_[site].types = std::move(types);
+void Quarantine::note_added(const std::string& site, base::TimePoint now) {
+  if (accused_.erase(site) > 0) {
+    note_earlier_failure(site, now);
+  }
+  update_text();
 }
 
-void Quarantine::remove_site(const std::string& site, base::TimePoint now) {
-  sites_.erase(site);
-  quarantined_.erase(site);
-  update_text(now);
+void Quarantine::note_removed(const std::string& site) {
+  // It may only be on its way to another node.
+  if (standing_of(site) >= Standing::struck) {
+    note_earlier_failure(site, {});
+  }
+  strikes_.erase(site);
+  tried_.erase(site);
+  update_text();
 }
 
-void Quarantine::note_start(std::string_view site, const JobOffer& offer, base::TimePoint now) {
-  if (quarantined_.empty() && offer.failed_at.empty()) {
+void Quarantine::note_earlier_failure(const std::string& site, base::TimePoint now) {
+  if (const auto known = sites_.find(site); known == sites_.end()) {
+    if (accused_.size() >= accused_sites_max) {
+      accused_.clear();  // most have ended for good
+    }
+    accused_.insert(site);
+  } else if (!tried_.contains(site) && standing_of(site) < Standing::struck) {
+    strike(site, {now}, now).awaits_others_until = known->second.known_since() + sites_arrival_time;
+  }
+}
+
+void Quarantine::note_start(std::string_view site, std::uint32_t type, base::TimePoint now) {
+  if (!tried_.contains(site)) {
+    tried_.emplace(site);
+  }
+  const auto at = strikes_.find(site);
+  if (at == strikes_.end()) {
     return;
   }
-  const auto at = sites_.find(site);
-  if (at == sites_.end()) {
-    return;
-  }
+  Strikes& own = at->second;
+  own.takes_last_retry = false;
   // The next probe does not wait for the end of this one, which may hang.
-  if (Site& own = at->second;
-      (own.is_quarantined || !offer.failed_at.empty()) && has_better(own, offer.job.type_id, now)) {
-    own.probe_at = now + base::Backoff{probe_pause_min, probe_pause_max}.exact_delay(++own.probes);
+  if (own.count >= strikes_max && has_better(site, type)) {
+    own.probed_at = now;
+    own.probe_pause = std::clamp(2 * own.probe_pause, probe_pause_min, probe_pause_bound_);
   }
 }
 
-void Quarantine::note_end(const std::string& site, const std::vector<std::string>& failed_at,
-                          RunReport::State state, base::TimePoint now) {
-  const auto at = sites_.find(site);
-  if (at == sites_.end()) {
-    return;
-  }
-  Site& own = at->second;
+void Quarantine::note_end(const std::string& site, const SiteRun& run, RunReport::State state,
+                          base::TimePoint now) {
   if (state == RunReport::State::replied) {
-    note_success(site, own, failed_at, now);
-  } else if (state == RunReport::State::failed || state == RunReport::State::timed_out) {
-    // One job that fails again and again says nothing about the site.
-    own.failures += has_failed_at(failed_at, site) ? 0 : 1;
-    own.failed_at = now;
-    own.probe_at = std::max(own.probe_at, now + probe_pause_min);
+    // A run that began before the failures may have passed the broken step while it still worked.
+    if (const auto at = strikes_.find(site);
+        at != strikes_.end() && run.began >= at->second.first_began) {
+      acquit(site);
+    }
+  } else if ((state == RunReport::State::failed || state == RunReport::State::timed_out) &&
+             sites_.contains(site)) {
+    strike(site, run, now);
   }
-  update_text(now);
 }
 
-void Quarantine::note_success(const std::string& site, Site& own,
-                              const std::vector<std::string>& failed_at, base::TimePoint now) {
-  if (std::exchange(own.failures, 0) >= failures_min) {
-    own.recovered_at = now;
-  }
-  own.trusted_until = now + success_time;
-  own.probes = 0;
-  if (std::exchange(own.is_quarantined, false)) {
-    quarantined_.erase(site);
-  }
-  for (const std::string& name : failed_at) {
-    const auto other = sites_.find(name);
-    // After an outage of something that all sites need, the others have only had no turn yet.
-    if (other != sites_.end() && other->second.failures >= failures_min &&
-        other->second.failed_at > own.recovered_at) {
-      other->second.is_quarantined = true;
-      quarantined_.insert(name);
+Quarantine::Strikes& Quarantine::strike(const std::string& site, const SiteRun& run,
+                                        base::TimePoint now) {
+  const Strikes doubt{run.began, now - run.began};
+  Strikes& own = strikes_.try_emplace(site, doubt).first->second;
+  own.longest = std::max(own.longest, doubt.longest);
+  // A full disk or a missing library hits all processes of a machine.
+  if (const std::string_view host = host_of_site(site); own.count == 0 && !host.empty()) {
+    for (auto at = sites_.lower_bound(host); at != sites_.end() && at->first.starts_with(host);
+         ++at) {
+      strikes_.try_emplace(at->first, doubt);
     }
   }
+  // One job that fails again and again puts no site into quarantine.
+  if (own.count == 0 || (own.count < strikes_max && !run.has_failed_here)) {
+    ++own.count;
+    update_text();
+  }
+  return own;
 }
 
-void Quarantine::update_text(base::TimePoint now) {
+void Quarantine::acquit(const std::string& site) {
+  // The others may have failed for the same cause, such as a database that was down. If only last
+  // attempts are left, they could never show that it is over.
+  if (standing_of(site) == Standing::failing && strikes_.size() == sites_.size()) {
+    for (auto& [name, other] : strikes_) {
+      other.probe_pause = {};
+      other.takes_last_retry = true;
+    }
+  }
+  strikes_.erase(site);
+  if (const std::string_view host = host_of_site(site); !host.empty()) {
+    std::erase_if(strikes_, [host](const auto& other) {
+      return other.second.count == 0 && other.first.starts_with(host);
+    });
+  }
+  update_text();
+}
+
+void Quarantine::look(base::TimePoint now) {
+  base::TimePoint oldest = now;
+  for (const auto& [name, site] : sites_) {
+    oldest = std::min(oldest, site.oldest_run());
+    if (const auto at = strikes_.find(name);
+        at != strikes_.end() &&
+        site.oldest_run(at->second.first_began) <= now - proof_time_after(at->second.longest)) {
+      acquit(name);
+    }
+  }
+  probe_pause_bound_ = std::max(probe_pause_max, now - oldest);
+}
+
+void Quarantine::clear() {
+  strikes_.clear();
+  accused_.clear();
+  update_text();
+}
+
+void Quarantine::update_text() {
   std::string text;
-  const auto is_good = [now](const auto& site) { return site.second.grade(now) < failing_grade; };
-  if (!quarantined_.empty() && std::ranges::any_of(sites_, is_good)) {
-    auto site = quarantined_.begin();
-    for (std::size_t named = 0; site != quarantined_.end() && named < named_sites_max; ++named) {
-      text.append(named == 0 ? "" : ", ").append(name_of_site(*site++));
+  std::size_t count = 0;
+  for (const auto& [name, strikes] : strikes_) {
+    if (strikes.count >= strikes_max && ++count <= named_sites_max) {
+      text.append(count == 1 ? "" : ", ").append(name_of_site(name));
     }
-    if (site != quarantined_.end()) {
-      text += " and " + std::to_string(quarantined_.size() - named_sites_max) + " more";
-    }
+  }
+  if (count == sites_.size()) {
+    text.clear();
+  } else if (count > named_sites_max) {
+    text += " and " + std::to_string(count - named_sites_max) + " more";
   }
   if (text != text_) {
     text_ = std::move(text);
@@ -126,58 +165,50 @@ void Quarantine::update_text(base::TimePoint now) {
   }
 }
 
-// Who may begin what.
+// Which site may begin a job.
 
-const Quarantine::Site* Quarantine::find(std::string_view site) const {
-  const auto at = sites_.find(site);
-  return at == sites_.end() ? nullptr : &at->second;
+Quarantine::Standing Quarantine::standing_of(std::string_view site) const {
+  const auto at = strikes_.find(site);
+  if (at == strikes_.end()) {
+    return Standing::clean;
+  }
+  if (at->second.count == 0) {
+    return Standing::doubted;
+  }
+  return at->second.count < strikes_max ? Standing::struck : Standing::failing;
 }
 
-bool Quarantine::has_better(const Site& own, std::uint32_t type, base::TimePoint now) const {
-  const int grade = own.grade(now);
-  return grade > 0 && std::ranges::any_of(sites_, [&](const auto& other) {
-           return other.second.grade(now) < grade && other.second.handles(type);
-         });
-}
-
-bool Quarantine::has_untried(const Site& own, const JobOffer& offer, base::TimePoint now) const {
-  return std::ranges::any_of(sites_, [&](const auto& entry) {
-    const auto& [name, other] = entry;
-    return !other.is_quarantined && other.grade(now) <= own.grade(now) &&
-           other.handles(offer.job.type_id) && !has_failed_at(offer.failed_at, name);
+bool Quarantine::has_better(std::string_view site, std::uint32_t type) const {
+  const Standing own = standing_of(site);
+  return std::ranges::any_of(sites_, [&](const auto& other) {
+    return standing_of(other.first) < own && other.second.serves(type);
   });
 }
 
 bool Quarantine::is_between_probes(std::string_view site, std::uint32_t type,
                                    base::TimePoint now) const {
-  const Site* const own = quarantined_.empty() ? nullptr : find(site);
-  return own != nullptr && own->is_quarantined && now < own->probe_at &&
-         has_better(*own, type, now);
+  const auto at = strikes_.find(site);
+  return at != strikes_.end() &&
+         now < at->second.probed_at + std::min(at->second.probe_pause, probe_pause_bound_) &&
+         has_better(site, type);
 }
 
-bool Quarantine::admits(std::string_view site, const JobOffer& offer, base::TimePoint since,
-                        base::TimePoint now) const {
-  const bool is_retry = !offer.failed_at.empty();
-  const Site* const own = is_retry || !quarantined_.empty() ? find(site) : nullptr;
-  if (own == nullptr || (!is_retry && !own->is_quarantined)) {
+bool Quarantine::admits(std::string_view site, const JobOffer& offer, base::TimePoint now) const {
+  const auto at = strikes_.find(site);
+  if (at == strikes_.end()) {
     return true;
   }
-  const bool is_last = offer.is_last_attempt();
-  const bool is_worse = has_better(*own, offer.job.type_id, now);
-  if (is_worse && own->is_quarantined && is_last) {
-    // Without such probes, a pool whose jobs have one attempt would never get the site back.
-    return !is_retry && now >= own->probe_at + last_attempt_wait;
+  // A job's only attempt may be a probe, or a pool of such jobs would never get the site back.
+  if (offer.attempt > 1 && offer.is_last_attempt() && !at->second.takes_last_retry) {
+    return now >= at->second.awaits_others_until && !has_better(site, offer.job.type_id);
   }
-  if (is_worse && now < own->probe_at) {
-    return false;
-  }
-  const bool has_failed_here = has_failed_at(offer.failed_at, site);
-  const bool has_other =
-      is_worse ? has_failed_here || is_last : has_failed_here && has_untried(*own, offer, now);
-  // The wait has an end, or jobs that run for ever at the other sites would stop this one.
-  const base::Duration wait =
-      is_last ? std::clamp(own->failures * retry_wait, retry_wait, last_attempt_wait) : retry_wait;
-  return !has_other || now >= since + wait;
+  return !is_between_probes(site, offer.job.type_id, now);
+}
+
+bool Quarantine::awaits_evidence() const {
+  return std::ranges::any_of(strikes_, [this](const auto& each) {
+    return sites_.at(each.first).oldest_run(each.second.first_began) != base::time_never;
+  });
 }
 
 }  // namespace troupe::actors

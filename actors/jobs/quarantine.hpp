@@ -1,96 +1,99 @@
 #pragma once
 
 #include <chrono>
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <set>
 #include <string>
 #include <string_view>
-#include <vector>
 
+#include "actors/jobs/site.hpp"
 #include "actors/state/job_messages.hpp"
 
 namespace troupe::actors {
 
-/// Keeps the jobs of one pool away from the sites at which they fail. A site is a process with
-/// workers: a node, or a program such as one in Python. One that lacks a file or a device fails
-/// fastest, and would otherwise get nearly every attempt.
+/// Keeps the jobs of one pool away from the sites at which they fail. A site that lacks a file or a
+/// device fails fastest, and would otherwise get nearly every attempt.
 ///
-/// A retry goes to a site at which its job has not failed, and which does not fail other jobs. A
-/// site that fails jobs which then succeed elsewhere is in quarantine: it gets only probes, until
-/// one succeeds. Sites are only compared with each other, so none is left out if all fail.
+/// Each different job that fails gives its site a strike. A later run clears them all, by
+/// succeeding or by lasting far longer than the failures did. So the evidence comes within seconds,
+/// however long jobs take. Sites are only compared with each other, so none is left out if all
+/// fail.
 ///
-/// Not thread-safe. It admits everything at a site that it does not know.
+/// Not thread-safe. `sites` outlive it.
 class Quarantine {
  public:
-  /// So many different jobs fail in a row before a site counts as failing.
-  static constexpr std::uint32_t failures_min = 3;
-  /// So long after a success, failures are put down to their jobs.
-  static constexpr base::Duration success_time = std::chrono::seconds{10};
-  /// So long a retry waits for a better site, whose workers may be busy for hours.
-  static constexpr base::Duration retry_wait = std::chrono::seconds{5};
-  /// A last attempt waits longer, because a probe would end its job.
-  static constexpr base::Duration last_attempt_wait = std::chrono::minutes{1};
+  static constexpr std::uint32_t strikes_max = 3;
   static constexpr base::Duration probe_pause_min = std::chrono::seconds{1};
+  /// Unless the pool has an older run. Each probe costs an attempt, and long jobs are few.
   static constexpr base::Duration probe_pause_max = std::chrono::seconds{30};
 
+  /// From the best to the worst.
+  enum class Standing : std::uint8_t {
+    clean,
+    doubted,  ///< another site of its host has failed a job
+    struck,
+    failing,  ///< it has `strikes_max`
+  };
   /// Gets text() whenever that changes.
   using Listener = std::function<void(const std::string& text)>;
 
-  Quarantine() = default;
+  explicit Quarantine(const Sites& sites) : sites_(sites) {}
   Quarantine(const Quarantine&) = delete;
   Quarantine& operator=(const Quarantine&) = delete;
   ~Quarantine();
 
   void set_listener(Listener listener) { listener_ = std::move(listener); }
-  /// `types` are those of the messages that it handles. Empty: all.
-  void add_site(const std::string& site, std::vector<std::uint32_t> types = {});
-  void remove_site(const std::string& site, base::TimePoint now);
-  /// The site has got this job, which admits() has allowed.
-  void note_start(std::string_view site, const JobOffer& offer, base::TimePoint now);
-  /// `failed_at` is that of the run's offer. Only a reply and a failed attempt say anything.
-  void note_end(const std::string& site, const std::vector<std::string>& failed_at,
-                RunReport::State state, base::TimePoint now);
+  /// Each follows that change of the sites.
+  void note_added(const std::string& site, base::TimePoint now);
+  void note_removed(const std::string& site);
+  /// A job that waits has last failed at this site, perhaps before the pool's actor moved here.
+  void note_earlier_failure(const std::string& site, base::TimePoint now);
+  void note_start(std::string_view site, std::uint32_t type, base::TimePoint now);
+  /// Only a reply and a failed attempt say anything.
+  void note_end(const std::string& site, const SiteRun& run, RunReport::State state,
+                base::TimePoint now);
+  /// Takes the evidence of the runs that still last.
+  void look(base::TimePoint now);
+  void clear();
 
-  /// Whether the site may begin this job, which has waited `since` then.
-  [[nodiscard]] bool admits(std::string_view site, const JobOffer& offer, base::TimePoint since,
+  [[nodiscard]] bool admits(std::string_view site, const JobOffer& offer,
                             base::TimePoint now) const;
   /// Whether it may begin no job of this type now.
   [[nodiscard]] bool is_between_probes(std::string_view site, std::uint32_t type,
                                        base::TimePoint now) const;
-  /// Whether a job that has never failed may begin at every site.
-  [[nodiscard]] bool is_empty() const { return quarantined_.empty(); }
-  [[nodiscard]] std::size_t sites() const { return sites_.size(); }
+  [[nodiscard]] Standing standing_of(std::string_view site) const;
+  /// Whether all sites are clean.
+  [[nodiscard]] bool is_empty() const { return strikes_.empty(); }
+  /// Whether a later look() may clear a site.
+  [[nodiscard]] bool awaits_evidence() const;
   /// For operators: names the sites that get only probes. Empty if there are none.
   [[nodiscard]] const std::string& text() const { return text_; }
 
  private:
-  struct Site {
-    std::vector<std::uint32_t> types{};
-    std::uint32_t failures = 0;  ///< since its last success
-    base::TimePoint trusted_until = base::TimePoint::min();
-    base::TimePoint failed_at = base::TimePoint::min();
-    base::TimePoint recovered_at = base::TimePoint::min();  ///< from `failures_min` or more
-    base::TimePoint probe_at{};
-    std::uint32_t probes = 0;  ///< since its last success
-    bool is_quarantined = false;
-
-    /// 0 is the best.
-    [[nodiscard]] int grade(base::TimePoint now) const;
-    [[nodiscard]] bool handles(std::uint32_t type) const;
+  struct Strikes {
+    base::TimePoint first_began{};  ///< of the runs that have failed
+    base::Duration longest{};       ///< of those
+    std::uint32_t count = 0;
+    base::TimePoint probed_at{};
+    base::Duration probe_pause{};
+    bool takes_last_retry = false;  ///< as its next probe
+    /// Until then, better sites may not have reached this dispatcher yet.
+    base::TimePoint awaits_others_until = base::TimePoint::min();
   };
 
-  [[nodiscard]] const Site* find(std::string_view site) const;
-  [[nodiscard]] bool has_better(const Site& own, std::uint32_t type, base::TimePoint now) const;
-  [[nodiscard]] bool has_untried(const Site& own, const JobOffer& offer, base::TimePoint now) const;
-  void note_success(const std::string& site, Site& own, const std::vector<std::string>& failed_at,
-                    base::TimePoint now);
-  void update_text(base::TimePoint now);
+  [[nodiscard]] bool has_better(std::string_view site, std::uint32_t type) const;
+  Strikes& strike(const std::string& site, const SiteRun& run, base::TimePoint now);
+  void acquit(const std::string& site);
+  void update_text();
 
-  std::map<std::string, Site, std::less<>> sites_;
-  std::set<std::string> quarantined_;
+  const Sites& sites_;
+  std::map<std::string, Strikes, std::less<>> strikes_;  ///< of the sites that are not clean
+  std::set<std::string, std::less<>>
+      tried_;                      ///< the sites to which this dispatcher has given a job
+  std::set<std::string> accused_;  ///< absent sites, which get a strike if they come
+  base::Duration probe_pause_bound_ = probe_pause_max;
   std::string text_;
   Listener listener_;
 };

@@ -2,129 +2,120 @@
 
 #include <gtest/gtest.h>
 
+#include "actors/jobs/testing/sites_test.hpp"
+
 namespace troupe::actors {
 namespace {
 
 using namespace std::chrono_literals;
 
-class QuarantineTest : public ::testing::Test {
+class QuarantineTest : public testing::SitesTest {
  protected:
-  using Sites = std::vector<std::string>;
-
-  QuarantineTest() {
-    quarantine.set_listener([this](const std::string& text) { told = text; });
-    for (const char* site : {"a#1", "b#1", "c#1"}) {
-      quarantine.add_site(site);
+  /// The seconds at which the site a gets a job, and fails it.
+  std::string probes_within(int seconds) {
+    std::string text;
+    for (int second = 0; second < seconds; ++second, pass(1s)) {
+      if (takers(job()) == "abc") {
+        text += std::to_string(second) + " ";
+        fail("a");
+      }
     }
+    return text;
   }
-  static JobOffer job(Sites failed_at = {}, bool is_last = false) {
-    JobOffer offer;
-    offer.job.attempts = is_last ? 1 : 0;
-    offer.failed_at = std::move(failed_at);
-    return offer;
-  }
-  void fail(const std::string& site, int jobs = 1, const Sites& failed_at = {}) {
-    for (int i = 0; i < jobs; ++i) {
-      quarantine.note_end(site, failed_at, RunReport::State::failed, now);
-    }
-  }
-  void succeed(const std::string& site, const Sites& failed_at = {}) {
-    quarantine.note_end(site, failed_at, RunReport::State::replied, now);
-  }
-  void make_a_bad() {
-    fail("a#1", 3);
-    succeed("b#1", {"a#1"});
-  }
-  /// The sites that may begin the job.
-  std::string takers(const JobOffer& offer, base::Duration waited = {}) const {
-    std::string names;
-    for (const char* site : {"a#1", "b#1", "c#1"}) {
-      names += quarantine.admits(site, offer, now - waited, now) ? name_of_site(site) : "";
-    }
-    return names;
-  }
-
-  base::TimePoint now = base::TimePoint{} + 24h;
-  std::string told;
-  Quarantine quarantine;
 };
 
-TEST_F(QuarantineTest, ARetryWaitsForAnotherSiteButNotForEver) {
-  succeed("a#1");
-  fail("a#1");
-  EXPECT_EQ(takers(job()), "abc");
-  EXPECT_EQ(takers(job({"a#1"})), "bc");
-  EXPECT_EQ(takers(job({"a#1"}), Quarantine::retry_wait), "abc");
-  EXPECT_EQ(takers(job({"a#1", "b#1", "c#1"})), "abc");
-}
-
-TEST_F(QuarantineTest, ARetryAvoidsASiteThatFailsOtherJobs) {
-  fail("a#1", 100);
-  fail("b#1", 100);
-  EXPECT_EQ(takers(job({"a#1"})), "c");
-  now += 1s;
-  EXPECT_EQ(takers(job({"a#1"}, true), 59s), "c");
-  EXPECT_EQ(takers(job({"a#1"}, true), 60s), "abc");
-  EXPECT_EQ(told, "") << "no job has shown that it can succeed";
+TEST_F(QuarantineTest, ALastRetryWaitsForABetterSiteAsLongAsOneHasWorkers) {
+  fail("a");
+  EXPECT_EQ(takers(job(2)), "abc");
+  EXPECT_EQ(takers(job(3), 10h), "bc");
+  workers["b"] = workers["c"] = Site::Workers::absent;
+  EXPECT_EQ(takers(job(3)), "abc");
 }
 
 TEST_F(QuarantineTest, ABadSiteGetsEverRarerProbesUntilOneSucceeds) {
-  make_a_bad();
+  fail("a", 3);
   EXPECT_EQ(told, "a");
-  std::string seconds;
-  for (int second = 0; second < 100; ++second, now += 1s) {
-    EXPECT_EQ(quarantine.is_between_probes("a#1", 0, now), takers(job()) == "bc");
-    if (takers(job()) == "abc") {
-      seconds += std::to_string(second) + " ";
-      quarantine.note_start("a#1", job(), now);
-    }
+  EXPECT_EQ(probes_within(100), "0 1 3 7 15 31 61 91 ");
+  succeed("a");
+  EXPECT_EQ(takers(job(3)), "abc");
+  EXPECT_EQ(told, "");
+}
+
+TEST_F(QuarantineTest, ProbesAreRarerWhileJobsAreLong) {
+  auto long_run = begin("b");
+  pass(1h);
+  fail("a", 3);
+  EXPECT_EQ(probes_within(300), "0 1 3 7 15 31 63 127 255 ");
+  long_run.reset();
+  EXPECT_EQ(probes_within(40), "1 31 ");
+}
+
+TEST_F(QuarantineTest, OnlyALaterRunThatOutlastsTheFailuresClearsASite) {
+  const auto earlier = begin("a");
+  pass(1min);
+  const SiteRun failing = *begin("a");
+  pass(10s);
+  blame.note_end("a", failing, RunReport::State::timed_out);
+  blame.note_end("a", *earlier, RunReport::State::replied);
+  const auto later = begin("a");
+  pass(40s);
+  EXPECT_EQ(takers(job(3)), "bc");
+  pass(1s);
+  EXPECT_EQ(takers(job(3)), "abc");
+}
+
+TEST_F(QuarantineTest, NoSiteIsLeftOutIfAllFailAndEachMayShowThatItIsOver) {
+  for (const char* site : {"a", "b", "c"}) {
+    fail(site, 100);
   }
-  EXPECT_EQ(seconds, "1 2 4 8 16 32 62 92 ");
-  succeed("a#1");
-  EXPECT_EQ(takers(job()), "abc");
+  EXPECT_EQ(takers(job(3)), "abc");
   EXPECT_EQ(told, "");
-}
-
-TEST_F(QuarantineTest, ALastAttemptIsAProbeOnlyIfItIsTheFirstToo) {
-  make_a_bad();
-  now += 10s;
-  EXPECT_EQ(takers(job({}, true)), "bc");
-  now += 1min;
-  EXPECT_EQ(takers(job({}, true)), "abc");
-  EXPECT_EQ(takers(job({"b#1"}, true), 1h), "bc");
-}
-
-TEST_F(QuarantineTest, NoSiteIsLeftOutIfAllFail) {
-  make_a_bad();
-  now += Quarantine::success_time;
-  fail("a#1");
-  fail("b#1", 3);
-  fail("c#1", 3);
-  EXPECT_EQ(takers(job()), "abc");
-  EXPECT_EQ(told, "");
+  succeed("b");
+  EXPECT_EQ(takers(job(3)), "abc");
+  fail("a");
+  pass(1h);
+  EXPECT_EQ(takers(job(3)), "bc");
 }
 
 TEST_F(QuarantineTest, NorIsTheOnlyOneWithAHandler) {
-  quarantine.add_site("b#1", {7});
-  make_a_bad();
-  quarantine.remove_site("c#1", now);
-  EXPECT_TRUE(quarantine.admits("a#1", job(), now, now));
-  EXPECT_TRUE(quarantine.is_between_probes("a#1", 7, now));
+  fail("a", 4);
+  remove("b");
+  remove("c");
+  add("d", {.handles = [](std::uint32_t type) { return type == 7; }});
+  EXPECT_TRUE(takers(job(3)).starts_with("a"));
+  EXPECT_TRUE(blame.quarantine().is_between_probes("a", 7, clock.now()));
 }
 
-TEST_F(QuarantineTest, NeitherOneBadJobNorAnOutageCountsAgainstASite) {
-  fail("a#1");
-  fail("a#1", 100, {"a#1"});
-  succeed("b#1", {"a#1"});
-  EXPECT_EQ(told, "");
-  for (const char* site : {"a#1", "b#1", "c#1"}) {
-    fail(site, 100);
+TEST_F(QuarantineTest, OneBadJobNeitherBeginsNorEndsAQuarantine) {
+  fail("a", 4);
+  fail("b", 100, job(2, {"b"}));
+  fail("c", 100, job(2, {"c"}));
+  EXPECT_EQ(told, "a");
+  EXPECT_EQ(takers(job(3)), "bc");
+}
+
+TEST_F(QuarantineTest, ALastRetryAvoidsTheWholeHostUntilAJobSucceedsThere) {
+  for (const char* site : {"h:1", "h:2", "h:3"}) {
+    add(site);
   }
-  now += 1s;
-  succeed("b#1", {"a#1", "c#1"});
-  succeed("b#1", {"a#1", "c#1"});
-  EXPECT_EQ(told, "");
-  EXPECT_EQ(takers(job()), "abc");
+  fail("h:1");
+  EXPECT_EQ(takers(job(3)), "abc");
+  succeed("h:2");
+  EXPECT_EQ(takers(job(3)), "abch:2h:3");
+}
+
+TEST_F(QuarantineTest, APoolThatHasMovedLearnsOfABadSiteFromTheJobs) {
+  for (const char* site : {"a", "b", "c"}) {
+    remove(site);
+  }
+  JobOffer last = job(3, {"a"});
+  blame.note_offer(last);
+  add("a");
+  EXPECT_EQ(takers(last), "") << "the others may be on their way";
+  pass(2s);
+  EXPECT_EQ(takers(last), "a");
+  add("b");
+  EXPECT_EQ(takers(last), "b");
 }
 
 }  // namespace

@@ -26,6 +26,12 @@ JobBody body_in_permit(MessageBlock& reply) {
 
 }  // namespace
 
+void explain_to_sender(RunBook& book, const AnyRef& sender, RunStep step) {
+  constexpr base::Duration explanation_time = std::chrono::seconds{10};
+  book.links().send_request(sender, request_of(std::move(step)), explanation_time,
+                            [](Envelope&&) {});
+}
+
 void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run, OnPermit then) {
   runner.book->note_offer(run, offer, runner.owner);
   RunStep step{.run = run,
@@ -34,7 +40,8 @@ void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run
                .takes_body = true,
                .attempt = offer.attempt,
                .shows_attempt = runner.shows_attempt,
-               .lacks_room = runner.book->lacks_room()};
+               .lacks_room = runner.book->lacks_room(),
+               .forgives_losses = offer.forgives_losses};
   if (!runner.site.empty()) {
     step.details = RunDetails{.site = std::string{runner.site}};
   }

@@ -72,4 +72,7 @@ class EarlyRun {
   OnPermit then_ TROUPE_GUARDED_BY(mutex_);
 };
 
+/// Sends a RunStep::Verb::explain, and awaits no answer.
+void explain_to_sender(RunBook& book, const AnyRef& sender, RunStep step);
+
 }  // namespace troupe::actors

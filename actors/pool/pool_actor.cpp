@@ -50,7 +50,10 @@ JobTraits traits_in_pool(const PoolSetup& setup, MessageBlock& message, const vo
 }  // namespace
 
 PoolActor::PoolActor(std::shared_ptr<const PoolSetup> setup)
-    : setup_(std::move(setup)), desk_(setup_->desk), workers_wanted_(setup_->workers) {
+    : setup_(std::move(setup)),
+      desk_(setup_->desk),
+      workers_wanted_(setup_->workers),
+      blame_(system().clock()) {
   if (desk_->system == nullptr) {  // the same for each life, and read by other threads later
     desk_->system = &system().core();
     desk_->pool = cell().ref();
@@ -66,6 +69,8 @@ PoolActor::PoolActor(std::shared_ptr<const PoolSetup> setup)
     system().core().observer().add_crew(cell(), setup_->worker_type->kind);
   } else {
     dispatcher_.obey(system().core().runs().rules(), name());
+    dispatcher_.set_blame(blame_);
+    blame_.set_enabled(setup_->blame);
   }
 }
 
@@ -171,13 +176,16 @@ void PoolActor::job_failed(const Job& job, Envelope reply) {
   go_on();
 }
 
-void PoolActor::run_ended(const std::string& site, const std::vector<std::string>& failed_at,
-                          RunReport::State state) {
-  dispatcher_.quarantine().note_end(site, failed_at, state, now());
+void PoolActor::run_ended(const std::string& site, const SiteRun& run, RunReport::State state) {
+  const bool had_strikes = !blame_.quarantine().is_empty();
+  blame_.note_end(site, run, state);
+  if (had_strikes || !blame_.quarantine().is_empty()) {
+    go_on();
+  }
 }
 
 std::string PoolActor::obstacle() const {
-  return dispatcher_.lone_text();
+  return dispatcher_.held_text();
 }
 
 void PoolActor::end_when_done() {
@@ -391,10 +399,6 @@ bool PoolActor::give_offer_to(const std::shared_ptr<PoolWorker>& crew, bool is_e
                         .has_messages = waiting() > 0};
   if (crew != nullptr) {
     room.site = crew->site;
-    // Read once, because a job may end on another thread while the dispatcher chooses.
-    room.has_jobs = [has = crew->earlier_offers + crew->offers.load(std::memory_order_seq_cst) > 0] {
-      return has;
-    };
   }
   Envelope offer = dispatcher_.next(room, time);
   if (!offer) {
@@ -404,7 +408,7 @@ bool PoolActor::give_offer_to(const std::shared_ptr<PoolWorker>& crew, bool is_e
   job->is_early = is_early;
   job->offered_at = time;
   job->crew = crew;
-  job->failed_at = offer->as<JobOffer>().failed_at;
+  job->run = blame_.note_start(room.site, offer->as<JobOffer>(), time);
   job->asker = ReplyRight{offer->take_reply(), offer->by_name, offer->deadline};
   job->message = std::move(offer);
   job->is_offer = true;
@@ -425,6 +429,7 @@ void PoolActor::wait_again(const Job& job) {
     return;
   }
   job->end_count(false);
+  job->run.reset();
   job->message = make_answerable(std::move(job->message));
   job->asker.move_into(*job->message);
   if (decode_offer(job->message, cell().decode_context()) != nullptr) {
@@ -448,6 +453,9 @@ void PoolActor::on_alarm() {
   for (; !alarm.returned.empty(); alarm.returned.pop_back()) {
     refuse_offer(alarm.returned.back(), base::Outcome::mailbox_full,
                  text_of(ReasonCode::crew_stays_busy));
+  }
+  for (auto& [sender, step] : alarm.explanations) {
+    explain_to_sender(system().core().runs(), sender, std::move(step));
   }
   if (alarm.is_overdue && !setup_->is_crew) {  // else its pool tells
     system().core().observer().note(
@@ -832,14 +840,23 @@ void PoolActor::add_worker(std::shared_ptr<PoolWorker> worker) {
 }
 
 void PoolActor::add_site(const PoolWorker& crew) {
-  if (!crew.site.empty()) {
-    dispatcher_.quarantine().add_site(crew.site);
+  if (crew.site.empty()) {
+    return;
   }
+  const auto workers = [this, &crew] {
+    if (!crew.is_alive || crew.room == 0 || now() < crew.declines_until.load()) {
+      return Site::Workers::absent;
+    }
+    return has_room_for_offer(crew) ? Site::Workers::free : Site::Workers::busy;
+  };
+  blame_.add_site(crew.site, {.workers = workers,
+                              .started = crew.site_started,
+                              .has_own_processes = setup_->has_own_processes});
 }
 
 void PoolActor::remove_site(const PoolWorker& crew) {
   if (!crew.site.empty()) {
-    dispatcher_.remove_site(crew.site, now());
+    blame_.remove_site(crew.site);
   }
 }
 
@@ -859,6 +876,7 @@ std::shared_ptr<PoolWorker> PoolActor::take_worker_back(const AnyRef& ref) {
   drop_index();
   workers_.push_back(std::move(*at));
   retired_.erase(at);
+  workers_.back()->site_started = wall_now();  // its turn in a deployment is over
   add_site(*workers_.back());
   workers_.back()->is_retired.store(false, std::memory_order_seq_cst);
   return workers_.back();
@@ -962,7 +980,8 @@ PoolSetup pool_setup(const ActorType& worker, MakerPtr maker, SpawnOptions& opti
                   .workers = std::exchange(options.workers, 0),
                   .routing = options.routing,
                   .limits = {options.running_jobs_max, options.jobs_per_second},
-                  .is_by_priority = options.mailbox_by_priority};
+                  .is_by_priority = options.mailbox_by_priority,
+                  .blame = options.blame};
   setup.worker.own_thread = std::exchange(options.own_thread, false);
   setup.worker.scheduler = options.scheduler;
   setup.worker.tasks_max = options.tasks_max;

@@ -11,6 +11,7 @@
 #include "actors/actor.hpp"
 #include "actors/cell/maker.hpp"
 #include "actors/coroutine/suspension.hpp"
+#include "actors/jobs/blame.hpp"
 #include "actors/jobs/dispatcher.hpp"
 #include "actors/pool/pool.hpp"
 #include "actors/pool/pool_job.hpp"
@@ -33,6 +34,8 @@ struct PoolSetup {
   std::shared_ptr<PoolDesk> desk = std::make_shared<PoolDesk>();
   JobLimits::Values limits{};
   bool is_by_priority = false;  ///< its mailbox
+  bool blame = true;            ///< see SpawnOptions
+  bool has_own_processes = false;  ///< see Site::Traits
 };
 
 /// `options` are those of each worker, and change into those of the pool.
@@ -63,8 +66,7 @@ class PoolActor : public Actor {
   /// A worker did not answer the job.
   void job_failed(const std::shared_ptr<PoolJob>& job, Envelope reply);
   /// See Quarantine::note_end().
-  void run_ended(const std::string& site, const std::vector<std::string>& failed_at,
-                 RunReport::State state);
+  void run_ended(const std::string& site, const SiteRun& run, RunReport::State state);
   /// From now on the pool takes no messages. It ends when its workers have done what they have.
   void end_when_done();
   /// The same, unless it has messages or jobs.
@@ -78,7 +80,7 @@ class PoolActor : public Actor {
   /// Those, and all messages and jobs that workers have.
   [[nodiscard]] std::size_t open_messages() const;
   [[nodiscard]] std::size_t jobs_behind_keys() const { return dispatcher_.busy_keys().size(); }
-  /// See Dispatcher::lone_text().
+  /// See Dispatcher::held_text().
   [[nodiscard]] std::string obstacle() const;
 
  protected:
@@ -108,7 +110,7 @@ class PoolActor : public Actor {
   }
   /// So many jobs run that an earlier actor of this name has given out.
   void set_earlier_jobs(std::uint64_t count) { earlier_jobs_ = count; }
-  [[nodiscard]] Dispatcher& dispatcher() { return dispatcher_; }
+  [[nodiscard]] Blame& blame() { return blame_; }
 
  private:
   using Job = std::shared_ptr<PoolJob>;
@@ -177,6 +179,7 @@ class PoolActor : public Actor {
   std::unique_ptr<RoomIndex> index_;  ///< of workers_; see index()
   std::deque<Job> returned_;  ///< to be begun again, before those that wait
   std::deque<Job> waiting_;
+  Blame blame_;
   Dispatcher dispatcher_;
   std::uint64_t earlier_jobs_ = 0;
   std::size_t bound_ = 0;  ///< how many wait for one worker; see PoolWorker::bound

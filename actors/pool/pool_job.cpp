@@ -12,6 +12,8 @@ namespace troupe::actors::detail {
 namespace {
 
 const char* const pool_has_ended = "the pool has ended";
+/// Longer than the pause of a job that has not begun.
+constexpr base::Duration decline_time = std::chrono::seconds{15};
 
 /// By the time from an offer to its end. After a long job it does not matter how long its worker
 /// waits for the next one. Many brief ones fit into the commit that permits them, so their number
@@ -50,13 +52,14 @@ struct Return {
 
 /// Tells the pool how a run at a crew has ended. Most successes would change nothing there, and cost
 /// it a turn each.
-void tell_end_of_run(PoolDesk& desk, PoolJob& job, MessageBlock& answer) {
+void tell_end_of_run(PoolDesk& desk, PoolJob& job, const SiteRun& run,
+                     MessageBlock& answer) {
   constexpr base::Duration success_interval = std::chrono::seconds{1};
   const RunReport::State state = state_in_answer(answer);
   std::atomic<base::TimePoint>& tells_at = job.worker->tells_success_at;
   if (state == RunReport::State::replied) {
     const base::TimePoint now = desk.system->clock().coarse_now();
-    if (job.failed_at.empty() && now < tells_at.load(std::memory_order_relaxed)) {
+    if (!run.is_trial && now < tells_at.load(std::memory_order_relaxed)) {
       return;
     }
     tells_at.store(now + success_interval, std::memory_order_relaxed);
@@ -65,8 +68,8 @@ void tell_end_of_run(PoolDesk& desk, PoolJob& job, MessageBlock& answer) {
   } else {
     return;
   }
-  desk.call([crew = job.worker, failed_at = std::move(job.failed_at), state](PoolActor& pool) {
-    pool.run_ended(crew->site, failed_at, state);
+  desk.call([crew = job.worker, run, state](PoolActor& pool) {
+    pool.run_ended(crew->site, run, state);
   });
 }
 
@@ -82,8 +85,14 @@ void end_job(const std::shared_ptr<PoolDesk>& desk, const std::shared_ptr<PoolJo
     worker.offers_a_worker.store(is_answered ? offers_a_worker_after(time, before) : 1,
                                  std::memory_order_relaxed);
   }
-  if (job->is_offer && !worker.site.empty() && reply->kind == BlockKind::reply) {
-    tell_end_of_run(*desk, *job, *reply);
+  if (job->run && !job->is_early &&
+      (!is_answered || (reply->kind == BlockKind::reply &&
+                        state_in_answer(*reply) == RunReport::State::not_begun))) {
+    worker.declines_until = desk->system->clock().coarse_now() + decline_time;
+  }
+  // It ends before the pool can see the free worker.
+  if (const auto run = std::exchange(job->run, nullptr); run && reply->kind == BlockKind::reply) {
+    tell_end_of_run(*desk, *job, *run, *reply);
   }
   if (is_answered) {
     job->answer(std::move(reply));

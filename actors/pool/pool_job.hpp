@@ -10,6 +10,7 @@
 
 #include "actors/actor_ref.hpp"
 #include "actors/cell/system_core.hpp"
+#include "actors/jobs/site.hpp"
 #include "actors/message/envelope.hpp"
 #include "actors/reply_right.hpp"
 #include "base/mutex.hpp"
@@ -51,7 +52,11 @@ struct PoolWorker {
   std::uint32_t room = 1;  ///< how many jobs it may have at once
   /// It is a pool itself, perhaps on another node. So its jobs keep their messages.
   bool is_pool = false;
-  std::string site{};  ///< of a crew; see Quarantine
+  std::string site{};  ///< of a crew; see Site
+  base::WallTime site_started{};
+  /// It has given a job back, because its workers cannot start or lack the handler. Until then, no
+  /// retry waits for it.
+  std::atomic<base::TimePoint> declines_until{base::TimePoint::min()};
   /// Until then the pool need not hear of a further success there.
   std::atomic<base::TimePoint> tells_success_at{base::TimePoint::min()};
   std::atomic<std::uint32_t> jobs{0};
@@ -114,7 +119,7 @@ struct PoolJob {
   bool is_early = false;  ///< see JobOffer
   base::TimePoint offered_at{};
   std::shared_ptr<PoolWorker> crew;    ///< for which the dispatcher has chosen this offer
-  std::vector<std::string> failed_at;  ///< see JobOffer
+  std::shared_ptr<const SiteRun> run;  ///< at that crew
   bool is_idempotent = false;
   bool may_have_run = false;
   std::uint32_t attempts = 0;

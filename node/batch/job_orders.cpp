@@ -69,6 +69,7 @@ void JobOrders::retry_all() {
   // A retry also covers the cancelled jobs that have no result yet, in each place.
   batch_.retried_tags = outbox_.cancelled();
   feeder_.backoff().revoke_cancels();
+  outbox_.release_held();
   batch_.status.cancelled_inputs = batch_.status.cancelled_retries = 0;
   if (batch_.trouble) {
     batch_.trouble->cancelled.clear();
@@ -180,8 +181,10 @@ void JobOrders::steer(const control::SteerJob& order, actors::ReplyTo<control::J
   const auto held = std::make_shared<actors::ReplyTo<control::JobSteered>>(std::move(reply));
   find(order.index, [this, held, order](const std::optional<OpenJob>& open, Found found) {
     note_plan(batch_, found.job);
-    const JobEffect effect =
-        effect_of(order.cancels ? JobOrder::cancel : JobOrder::retry, found.job);
+    JobEffect effect = effect_of(order.cancels ? JobOrder::cancel : JobOrder::retry, found.job);
+    if (effect == JobEffect::none && !order.cancels && open && open->is_held) {
+      effect = JobEffect::resume;
+    }
     bool is_changed = effect != JobEffect::none;
     try {
       if (is_changed && !order.is_dry_run) {

@@ -29,7 +29,7 @@ std::uint64_t sum_of(const std::map<base::NodeId, std::uint32_t>& counts) {
 }  // namespace
 
 void PoolOfCrews::on_start() {
-  dispatcher().quarantine().set_listener(
+  blame().set_listener(
       [&book = system().core().observer().work(), pool = name()](const std::string& sites) {
         book.set_quarantined(pool, sites);
       });
@@ -90,8 +90,9 @@ void PoolOfCrews::take_count(const base::NodeId& node, const actors::AskResult<J
 base::Result<actors::AnyRef> spawn_pool(actors::ActorSystem& system, const Kind& kind,
                                         actors::SpawnOptions options, const HostedKinds& hosted,
                                         Router& router) {
-  const auto setup = std::make_shared<const actors::detail::PoolSetup>(
+  const auto setup = std::make_shared<actors::detail::PoolSetup>(
       actors::detail::pool_setup(*kind.type, nullptr, options));
+  setup->has_own_processes = kind.has_own_processes;
   return system.spawn_any(
       actors::detail::pool_type(*kind.type),
       [setup, name = kind.name, &hosted, &router]() -> std::unique_ptr<actors::Actor> {
@@ -182,6 +183,8 @@ void PoolOfCrews::take(const base::NodeId& node, const actors::AskResult<Crew>& 
       known->ref = crew.ref;
       known->is_pool = true;
       known->site = node.text();
+      // The node tells it, because this actor moves in the very deployment in which that matters.
+      known->site_started = crew.uptime ? wall_now() - *crew.uptime : base::WallTime{};
       add_worker(known);
     }
     known->is_alive = true;
