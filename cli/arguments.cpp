@@ -408,6 +408,8 @@ class Parser {
                    "How often each job may begin (no limit: a failing job is retried for ever)")
         ->check(CLI::Range(0, 1'000'000'000))
         ->option_text("COUNT");
+    sub.add_flag("--free-stops", jobs.free_stops,
+                 "A run that a drain or a worker's shutdown stops uses no attempt");
     text_option(sub, "--backoff", jobs.backoff,
                 "The pause after a job's first failure (1s). Later ones are longer")
         ->type_name("TIME");

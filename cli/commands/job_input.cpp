@@ -157,7 +157,8 @@ Checked<control::PlanBatch> terms_of_batch(const SubmitCommand& command, base::D
                             .attempts = command.attempts,
                             .priority = command.priority,
                             .key = command.key,
-                            .retention = retention};
+                            .retention = retention,
+                            .free_stops = command.free_stops};
   struct Time {
     const char* option;
     const std::string& text;

@@ -84,7 +84,8 @@ Done set_schedule(const ScheduleCommand& command, Context& context) {
                    .start_within = terms->plan.start_within,
                    .running_max = terms->plan.running_max,
                    .overlaps = command.overlaps,
-                   .is_typed = pool->is_described};
+                   .is_typed = pool->is_described,
+                   .free_stops = terms->part.free_stops};
   const auto change = BatchAsker{command.name, context, true, BatchAsker::schedule}.ask(order);
   if (!change.ok()) {
     return change.error();

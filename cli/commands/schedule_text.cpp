@@ -109,6 +109,7 @@ Report schedule_details_report(const control::ScheduleStatus& schedule, const Va
                  ? ""
                  : fmt::format("{} more; -o json has all", messages.size() - shown));
   add("attempts", options.attempts == 0 ? "no limit" : std::to_string(options.attempts));
+  add("free stops", options.free_stops ? "yes" : "");
   add("backoff", options.backoff == base::Duration{} ? "0s" : schedule_limit_text(options.backoff));
   add("time limit", schedule_limit_text(options.timeout));
   add("start within", schedule_limit_text(options.start_within));

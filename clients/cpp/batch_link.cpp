@@ -38,6 +38,7 @@ Request batch_request(const std::string& id, const M& message, Repeat repeat = R
 
 control::SubmitBatch with_batch_options(control::SubmitBatch terms, const BatchOptions& options) {
   terms.attempts = options.attempts;
+  terms.free_stops = options.free_stops;
   terms.backoff = options.backoff;
   terms.timeout = options.timeout;
   terms.priority = options.priority.value_or(terms.priority);

@@ -84,7 +84,8 @@ Client::ScheduleChanged Client::store_schedule(const std::string& name, const st
                    .start_within = options.start_within,
                    .running_max = options.running_max,
                    .overlaps = options.overlap,
-                   .is_typed = true}});
+                   .is_typed = true,
+                   .free_stops = options.free_stops}});
 }
 
 Client::ScheduleStatus Client::schedule(const std::string& name) const {

@@ -417,6 +417,7 @@ class BatchesTest(StoreTest):
     def test_a_schedule_is_set_run_paused_and_removed(self):
         door = self.door()
         nightly = squares([2, 3], name="a/b", cron="0 3 L * *", zone="Europe/Berlin", attempts=3)
+        nightly["free_stops"] = True
         answer = door.fetch(SCHEDULES, nightly)
         path = answer.headers["Location"]
         self.assertEqual((path, answer.value["is_new"]), ("/v1/schedules/a%2Fb", True))

@@ -140,7 +140,8 @@ void BatchActor::create(const control::SubmitBatch& part, const control::BatchPl
              .priority = part.priority,
              .key = part.key.empty() ? status_.id : part.key,
              .retention = part.retention,
-             .is_typed = part.is_typed}};
+             .is_typed = part.is_typed,
+             .free_stops = part.free_stops}};
   // Pages of an expired batch with this id may still lie in the store.
   const auto life = status_.created.time_since_epoch() / std::chrono::milliseconds{1};
   inputs_ = {fmt::format("in-{:x}", life), input_page_bytes};
@@ -159,6 +160,9 @@ Submission::Step BatchActor::check(const control::SubmitBatch& part,
   }
   if (status_.id.empty() || part.to.empty()) {
     check_first_part(part);
+    if (part.free_stops) {
+      require_release(system().core(), base::Release::v0_4);
+    }
   } else {
     require(part.to, part.message);
   }

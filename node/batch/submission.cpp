@@ -190,6 +190,7 @@ void check_same_options(const control::SubmitBatch& part, const control::SubmitB
     }
   };
   compare("attempts", std::to_string(stored.attempts), std::to_string(part.attempts));
+  compare("free_stops", fmt::to_string(stored.free_stops), fmt::to_string(part.free_stops));
   compare("backoff", base::exact_text(stored.backoff), base::exact_text(part.backoff));
   compare("attempt timeout", base::exact_text(stored.timeout), base::exact_text(part.timeout));
   compare("priority", std::to_string(stored.priority), std::to_string(part.priority));
@@ -220,7 +221,12 @@ void check_same_options(const control::SubmitBatch& part, const control::SubmitB
 }
 
 actors::DeliveryOptions options_of(const control::SubmitBatch& part) {
-  return {part.attempts, part.backoff, part.timeout, part.priority, part.key};
+  return {.attempts = part.attempts,
+          .backoff = part.backoff,
+          .timeout = part.timeout,
+          .priority = part.priority,
+          .key = part.key,
+          .free_stops = part.free_stops};
 }
 
 void check_first_part(const control::SubmitBatch& part) {

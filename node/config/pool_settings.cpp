@@ -84,6 +84,11 @@ constexpr PoolOption pool_options[] = {
      [](const std::string& text, CommandPool& pool) {
        return read_routing(text, pool.options.routing);
      }},
+    {"blame", "true or false",
+     [](const std::string& text, CommandPool& pool) {
+       pool.options.blame = text == "true";
+       return text == "true" || text == "false";
+     }},
     {"memory", "a size of at least 1M, such as 512M or 2G, or off",
      [](const std::string& text, CommandPool& pool) {
        pool.options.process_bytes_max = parse_size(text).value_or(0);

@@ -30,6 +30,7 @@ TEST(PoolSettings, OfAllSourcesAddUp) {
                   R"([pools."b.v2"]
                                      command = ["it's", "|", 640]
                                      workers = 2
+                                     blame = false
                                      memory = "64M"
                                      jobs_per_second = 0.5
                                      refusal-codes = [1, 2]
@@ -41,6 +42,7 @@ TEST(PoolSettings, OfAllSourcesAddUp) {
   const Config::CommandPool& pool = pools["b.v2"];
   EXPECT_EQ(pool.command, (Words{"it's", "|", "640"}));
   EXPECT_EQ(pool.options.workers, 3U);
+  EXPECT_TRUE(pools["a"].options.blame && !pool.options.blame);
   EXPECT_EQ(pool.options.process_bytes_max, 64U << 20U);
   EXPECT_EQ(pool.options.jobs_per_second, 0.5);
   EXPECT_EQ(pool.refusal_codes, (std::vector{1, 2}));

@@ -38,8 +38,9 @@ struct NewBatch {
   std::optional<base::WallTime> start_at{};
   std::optional<base::Duration> start_within{};
   std::uint32_t running_max = 0;
+  bool free_stops = false;
   TROUPE_MESSAGE(NewBatch, pool, message, messages, id, after, is_last, attempts, backoff, timeout,
-                 priority, key, retention, delay, start_at, start_within, running_max)
+                 priority, key, retention, delay, start_at, start_within, running_max, free_stops)
 };
 
 struct BatchesToCancel {
@@ -245,7 +246,8 @@ Checked<PostedBatch> parse_batch(const MessageText& text) {
                  .timeout = fields->timeout,
                  .priority = fields->priority,
                  .key = fields->key,
-                 .retention = fields->retention};
+                 .retention = fields->retention,
+                 .free_stops = fields->free_stops};
   return batch;
 }
 

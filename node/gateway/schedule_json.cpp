@@ -38,8 +38,9 @@ struct NewSchedule {
   std::optional<base::Duration> start_within{};
   std::uint32_t running_max = 0;
   bool overlap = false;
+  bool free_stops = false;
   TROUPE_MESSAGE(NewSchedule, name, cron, zone, pool, message, messages, attempts, backoff, timeout,
-                 priority, key, retention, start_within, running_max, overlap)
+                 priority, key, retention, start_within, running_max, overlap, free_stops)
 };
 
 /// The options have the names and the forms that a request gives them.
@@ -70,6 +71,7 @@ Value::Object schedule_fields(const control::ScheduleStatus& status) {
                                : Value{base::exact_text(options.start_within)}},
           {"running_max", std::uint64_t{options.running_max}},
           {"overlap", options.overlaps},
+          {"free_stops", options.free_stops},
           {"size", status.size},
           {"is_paused", status.is_paused},
           {"next_time", time_or_null(status.next_time)},
@@ -120,7 +122,8 @@ Checked<PostedSchedule> parse_schedule(std::string_view body) {
                             .retention = fields->retention,
                             .start_within = *start_within,
                             .running_max = fields->running_max,
-                            .overlaps = fields->overlap};
+                            .overlaps = fields->overlap,
+                            .free_stops = fields->free_stops};
   return schedule;
 }
 

@@ -108,6 +108,10 @@ control::ScheduleChanged ScheduleActor::on(const control::SetSchedule& m) {
     throw actors::Refusal{"a node of 0.2.0 cannot run a schedule: upgrade all nodes first",
                           base::Errc::version_mismatch};
   }
+  if (m.options.free_stops && !system().core().release().is_at_least(base::Release::v0_4)) {
+    throw actors::Refusal{"a node of 0.3.0 would ignore free_stops: upgrade all nodes first",
+                          base::Errc::version_mismatch};
+  }
   terms_ = m;
   if (is_new) {
     course_ = {.name = key(), .created = wall_now()};

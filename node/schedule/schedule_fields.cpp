@@ -170,7 +170,8 @@ control::PlanBatch ScheduleFields::batch_at(base::WallTime due) const {
                .priority = options.priority,
                .key = options.key,
                .retention = options.retention,
-               .is_typed = options.is_typed}};
+               .is_typed = options.is_typed,
+               .free_stops = options.free_stops}};
   // So an occurrence that an outage has made too late does not run.
   if (options.start_within != base::Duration{}) {
     batch.plan.start_at = due;
