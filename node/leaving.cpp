@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/cell/activations.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "base/log.hpp"
 #include "node/names/cluster_store.hpp"
@@ -36,17 +35,6 @@ constexpr std::size_t names_told_max = 100;
 
 std::string names_in_brackets(const std::vector<std::string>& names) {
   return names.empty() ? "" : fmt::format(" ({})", fmt::join(names, ", "));
-}
-
-/// The sender of a job may have died with its node before it confirmed the result. Only the next
-/// holder of its name can tell whether that is still needed (G19).
-actors::AnyRef heir_of(const actors::AnyRef& sender, const std::string& name) {
-  actors::MessageSink& sink = *sender.sink();
-  actors::RefResolver* const resolver = sink.system().resolver();
-  if (resolver == nullptr || sink.prospect(sender.id()) != base::Outcome::node_lost) {
-    return sender;
-  }
-  return sink.system().activations().ref(sink, {sender.address().node, sender.id(), name}, *resolver);
 }
 
 }  // namespace
@@ -114,9 +102,8 @@ void NodeCore::await_answers() {
   const bool has_awaited_result =
       system_.core().runs().has_fresh_report() &&
       (!is_last || std::ranges::any_of(cluster_->records(), may_be_sender));
-  // Members without waiting lists know no inquiry either, and would seem to need no result.
-  if (has_awaited_result && system_.core().release().is_at_least(base::Release::v0_3)) {
-    system_.core().runs().inquire_after_fresh_reports(heir_of);
+  if (has_awaited_result) {
+    system_.core().runs().inquire_after_fresh_reports();
   }
   const bool has_work = crews_.is_busy() || has_awaited_result ||
                         hosting_.is_handing_over() ||
@@ -201,14 +188,16 @@ void NodeCore::finish_leave() {
   }
   // Once this node has departed, its jobs begin elsewhere. So their processes end first (G20).
   const base::TimePoint kill_at = leave_since_ + config_.drain_timeout + process_grace_max;
-  if (actors::RunBook& runs = system_.core().runs();
-      runs.awaits_processes() && clock_.now() < kill_at + killed_processes_wait) {
+  const auto has_stopping_jobs = [this] {
+    return system_.core().runs().awaits_processes() || (!ending_ && hosting_.awaits_stopped_jobs());
+  };
+  if (has_stopping_jobs() && clock_.now() < kill_at + killed_processes_wait) {
     if (clock_.now() >= kill_at) {
-      runs.end_graces();
+      system_.core().runs().end_graces();
     }
-    (void)system_.timers().add(clock_.now() + answers_poll, [this] {
+    (void)system_.timers().add(clock_.now() + answers_poll, [this, has_stopping_jobs] {
       // The end of the last worker begins the handover of its pool.
-      const bool goes_on = system_.core().runs().awaits_processes();
+      const bool goes_on = has_stopping_jobs();
       (void)system_.timers().add(clock_.now() + (goes_on ? base::Duration{} : late_messages_wait_max),
                                  [this] { finish_leave(); });
     });

@@ -1,15 +1,18 @@
 #include "actors/cell/job_run.hpp"
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/runtime_requests.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/retry.hpp"
 #include "actors/jobs/offer_queue.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/names.hpp"
 #include "actors/request/coded_reason.hpp"
 
 namespace troupe::actors {
@@ -243,14 +246,35 @@ void tell_sender(ActorCell& cell, const RunStep& step, ReplyRight asker) {
   if (step.verb == RunStep::Verb::inquire && cell.remembers() && cell.is_alive() &&
       again < asker.deadline()) {
     const auto held = std::make_shared<ReplyRight>(std::move(asker));
-    (void)cell.system().timers().add(
-        again, cell.in_turn([&cell, step, held] { tell_sender(cell, step, std::move(*held)); }));
+    // A batch that is over would be asleep again by then. A sender that leaves must not be kept.
+    const std::shared_ptr<void> awake = cell.parts().deferred ? nullptr : cell.late_work();
+    (void)cell.system().timers().add(again, cell.in_turn([&cell, step, held, awake] {
+      tell_sender(cell, step, std::move(*held));
+    }));
     return;
   }
   asker.fail({AskError::Kind::not_run, base::Outcome::stopped, "the sender does not run"});
 }
 
+/// The activation that has offered a job may have died, moved or fallen asleep since.
+AnyRef find_sender_of_run(SystemCore& system, const AnyRef& sender, const std::string& name) {
+  // A sender of 0.2.0 would seem to need no run. And without the store no name answers.
+  if (system.release().is_before(base::Release::v0_3) ||
+      system.lease().until() <= system.clock().now()) {
+    return {};
+  }
+  return name.empty() || system.names() == nullptr ? sender : system.names()->find_any(name);
+}
+
 }  // namespace
+
+RunLinks run_links_of(SystemCore& system, base::TransitBudget& budget) {
+  return {.call_outside = &ActorCell::call_outside,
+          .send_request = &send_request,
+          .budget = &budget,
+          .runner = [&system] { return system.root().ref(); },
+          .find_sender = std::bind_front(find_sender_of_run, std::ref(system))};
+}
 
 std::uint64_t new_run_number(ActorCell& cell) {
   // Processes may have the same seed.

@@ -11,8 +11,11 @@
 namespace troupe::actors {
 
 class ActorCell;
+class SystemCore;
 struct ActorType;
 
+/// For the book of a system that is being constructed.
+[[nodiscard]] RunLinks run_links_of(SystemCore& system, base::TransitBudget& budget);
 /// In the cell's turn: a number that no other run has.
 [[nodiscard]] std::uint64_t new_run_number(ActorCell& cell);
 /// For jobs that the cell takes, and an actor of the class `worker` runs on its node.

@@ -37,6 +37,14 @@ bool is_delay(const AskError& error) {
          (error.outcome == base::Outcome::refused && error.code == base::Errc::unavailable);
 }
 
+/// Whether an earlier holder of the name may have permitted this run without storing that. Any
+/// other unknown run has ended for its sender, and must not use a second attempt (G19).
+bool may_adopt(const OutboxEntry& entry, const RunStep& inquiry) {
+  return inquiry.runner && inquiry.run != 0 && inquiry.attempt == next_attempt(entry) &&
+         entry.content.attempts == 0 && entry.start_by == base::WallTime{} &&
+         !entry.content.is_recalled;
+}
+
 }  // namespace
 
 Jobs::Jobs(const WorkContext& context, OutboxEntries& entries)
@@ -358,15 +366,7 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
     waiting_workers_.push_back({step, std::move(worker)});
     return;
   }
-  offers_.note_begun(job);
-  ++load_.begun;
-  job.misses = 0;
-  job.notes.begin_run(step, load_);
-  begin_run(entry, step.runner, step.run);
-  if (step.forgives_losses) {
-    entry.setbacks.losses = 0;
-  }
-  entries_.note_change(*job.item);
+  count_run(job, step);
   const auto agree = [this, is_large, key = job.item->key(), checkpoint = entry.setbacks.checkpoint,
                       held = make_shared_block<ReplyRight>(std::move(worker))] {
     if (is_large) {
@@ -389,6 +389,19 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
   }
   await(job);
   context_.committer.save_entries();
+}
+
+void Jobs::count_run(Job& job, const RunStep& step) {
+  OutboxEntry& entry = job.item->entry;
+  offers_.note_begun(job);
+  ++load_.begun;
+  job.misses = 0;
+  job.notes.begin_run(step, load_);
+  begin_run(entry, step.runner, step.run);
+  if (step.forgives_losses) {
+    entry.setbacks.losses = 0;
+  }
+  entries_.note_change(*job.item);
 }
 
 /// A worker that gets no answer reports that the job has not begun.
@@ -455,7 +468,13 @@ void Jobs::fetch(Job& job, std::size_t bytes) {
 }
 
 void Jobs::answer_inquiry(const RunStep& step, ReplyRight runner) {
-  if (const Job* job = find(step.job); job != nullptr && job->item->entry.run == step.run) {
+  Job* const job = find(step.job);
+  if (job != nullptr && job->waits() && running_max_ == 0 && may_adopt(job->item->entry, step)) {
+    count_run(*job, step);
+    await(*job);
+    context_.committer.save_entries();
+  }
+  if (job != nullptr && job->item->entry.run == step.run) {
     runner.fail(
         {AskError::Kind::not_run, base::Outcome::mailbox_full, "the sender needs the report"});
     return;

@@ -49,7 +49,7 @@ class Jobs {
   void go_on();
   /// Between handlers: answers a worker that wants to begin a job.
   void permit(const RunStep& step, ReplyRight worker);
-  /// Between handlers: answers a runner that has kept a report for long.
+  /// Between handlers: answers a runner whose run nobody awaits. Adopts the run if its job waits.
   void answer_inquiry(const RunStep& step, ReplyRight runner);
   /// Between handlers: a runner tells why an offer waits.
   void note_explanation(const RunStep& step);
@@ -127,6 +127,7 @@ class Jobs {
   void on_offer_ended(Job& job, Envelope& reply);
   [[nodiscard]] bool is_behind_with_results(const RunStep& step) const;
   void permit_waiting_workers();
+  void count_run(Job& job, const RunStep& step);
   void send_body(const Key& key, const std::shared_ptr<ReplyRight>& worker);
   void await(Job& job, std::size_t reply_bytes_max = pushed_reply_bytes_max);
   void fetch(Job& job, std::size_t bytes);

@@ -1,20 +1,20 @@
 #include "actors/jobs/run_book.hpp"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "actors/ask.hpp"
 #include "actors/durable/runtime_messages.hpp"
 #include "actors/state/job_id.hpp"
 #include "base/check.hpp"
+#include "base/log.hpp"
 #include "base/transit_budget.hpp"
 
 namespace troupe::actors {
 
 namespace {
 
-/// A sender that does not answer in this time is asked again after RunBook::report_kept.
+/// A sender that does not answer in this time is asked again. It may have to wake and to save.
 constexpr base::Duration inquiry_time = std::chrono::minutes{1};
 /// In this time nearly every sender confirms a report by itself.
 constexpr base::Duration confirming_time = std::chrono::seconds{1};
@@ -50,12 +50,12 @@ bool is_counted(const RunReport& report, bool was_awaited) {
 }
 
 /// Whether a sender that has not replied to an inquiry may still ask for its report.
-bool may_come_back(const AskError& error, const AnyRef& sender) {
+bool may_come_back(const AskError& error, bool has_name) {
   switch (error.outcome) {
     case base::Outcome::expired:
     case base::Outcome::mailbox_full: return true;
     case base::Outcome::stopped:
-    case base::Outcome::node_lost: return !sender.address().name.empty();  // a name gets a holder
+    case base::Outcome::node_lost: return has_name;  // a name gets a holder
     default: return false;
   }
 }
@@ -93,7 +93,10 @@ class RunBook::Host final : public detail::JobHost {
 };
 
 RunBook::RunBook(const base::Clock& clock, Timers& timers, RunLinks links)
-    : clock_(clock), timers_(timers), links_(links), host_(std::make_shared<Host>(*this)) {}
+    : clock_(clock),
+      timers_(timers),
+      links_(std::move(links)),
+      host_(std::make_shared<Host>(*this)) {}
 
 RunBook::~RunBook() {
   host_->detach();
@@ -215,6 +218,7 @@ void RunBook::note_offer(std::uint64_t run, const JobOffer& offer, base::ActorId
   const base::MutexLock lock{mutex_};
   Run& noted = runs_[run];
   noted = {{}, owner, clock_.now(), {}, offer.receiver, offer.sender, offer.job.key.serial()};
+  noted.attempt = offer.attempt;
   if (offer.job.key.epoch != 0) {
     noted.sender_name = offer.job.key.text;
   }
@@ -243,6 +247,11 @@ std::shared_ptr<detail::JobState> RunBook::begin(std::uint64_t run, const JobOff
   const auto known = runs_.find(run);
   if (known == runs_.end() || has_ended(known->second.report)) {
     return nullptr;
+  }
+  // An external worker has brought the run from another node. It knows only the sender's name.
+  if (!known->second.sender && offer.job.key.epoch != 0) {
+    known->second.sender_name = offer.job.key.text;
+    known->second.job = offer.job.key.serial();
   }
   state->inherit_checkpoint(std::exchange(known->second.inherited_checkpoint, {}));
   (void)end_handler(run);
@@ -574,6 +583,7 @@ void RunBook::await(std::uint64_t run, ReplyRight asker, std::uint64_t reply_byt
     if (const auto known = runs_.find(run); known != runs_.end()) {
       report = report_within(known->second.report, reply_bytes_max);
       known->second.was_awaited = true;
+      known->second.unawaited_since = base::time_never;
       if (!has_ended(report)) {
         known->second.reply_bytes_max = reply_bytes_max;
         known->second.known_checkpoint = known_checkpoint;
@@ -648,9 +658,8 @@ bool RunBook::has_fresh_report() const {
   });
 }
 
-void RunBook::inquire_after_fresh_reports(
-    const std::function<AnyRef(const AnyRef& sender, const std::string& name)>& heir_of) {
-  std::vector<std::tuple<AnyRef, std::string, RunStep>> inquiries;
+void RunBook::inquire_after_fresh_reports() {
+  std::vector<Inquiry> inquiries;
   {
     const base::TimePoint now = clock_.now();
     const base::MutexLock lock{mutex_};
@@ -661,24 +670,16 @@ void RunBook::inquire_after_fresh_reports(
                                                                  : run.noted_at + confirming_time;
       if (is_needed && run.sender && !run.owner && due <= now &&
           now < run.noted_at + report_awaited) {
-        run.inquired_at = now;
-        inquiries.emplace_back(run.sender, run.sender_name,
-                               RunStep{RunStep::Verb::inquire, number, run.job});
+        inquiries.push_back(begin_inquiry(number, run));
       }
     }
   }
-  for (const auto& [sender, name, step] : inquiries) {
-    // Any failure keeps the report: its sender may be on its way to another node (G19).
-    links_.send_request(heir_of && !name.empty() ? heir_of(sender, name) : sender, request_of(step),
-                        await_time, [this, run = step.run](Envelope&& answer) {
-                          if (answer->kind == BlockKind::reply) {
-                            forget(run);
-                          }
-                        });
+  for (Inquiry& inquiry : inquiries) {
+    inquire(std::move(inquiry), await_time);
   }
 }
 
-std::map<std::string, std::uint32_t> RunBook::stop_all(const std::string& why) {
+std::map<std::string, std::uint32_t> RunBook::stop_all(const std::string& why, StopCause cause) {
   std::map<std::string, std::uint32_t> begun;
   std::vector<std::pair<std::uint64_t, RunReport::State>> open;
   {
@@ -696,9 +697,29 @@ std::map<std::string, std::uint32_t> RunBook::stop_all(const std::string& why) {
     }
   }
   for (const auto& [run, state] : open) {
-    stop(run, {state, why});
+    RunReport report{state, why};
+    report.details.is_interrupted = cause == StopCause::drain && state == RunReport::State::failed;
+    stop(run, std::move(report));
   }
   return begun;
+}
+
+void RunBook::limit_intake(Intake most) {
+  intake_.store(std::max(most, intake()), std::memory_order_relaxed);
+}
+
+RunBook::OpenRuns RunBook::open_runs() const {
+  OpenRuns open;
+  const base::TimePoint now = clock_.now();
+  const base::MutexLock lock{mutex_};
+  for (const auto& [number, run] : runs_) {
+    if (!has_ended(run.report)) {
+      (run.owner ? open.has_external : open.has_own) = true;
+    } else if (is_counted(run.report, run.was_awaited) && now < run.noted_at + confirming_time) {
+      open.has_unconfirmed = true;
+    }
+  }
+  return open;
 }
 
 void RunBook::clear() {
@@ -719,7 +740,7 @@ void RunBook::look_later() {
 
 void RunBook::look() {
   std::vector<std::pair<ReplyRight, RunReport>> signs;
-  std::vector<std::pair<AnyRef, RunStep>> inquiries;
+  std::vector<Inquiry> inquiries;
   std::vector<std::shared_ptr<void>> bookings;
   const bool is_full = lacks_room();
   {
@@ -739,37 +760,129 @@ void RunBook::look() {
       bookings.push_back(run.booking);
       return true;
     });
+    std::vector<std::uint64_t> due;
     for (auto& [number, run] : runs_) {
+      // A sender awaits again right after each sign. So a run is in doubt if it has had a whole
+      // interval for that. A stopped one ends anyway, and one without a handler awaits its permit.
+      const auto handler = run.asker ? handlers_.end() : handlers_.find(number);
+      const bool is_unawaited = handler != handlers_.end() && !handler->second.job.is_stopped &&
+                                run.noted_at + await_time <= now;
+      if (is_unawaited) {
+        run.unawaited_since = std::min(run.unawaited_since, now);
+      }
+      if ((is_unawaited || is_old(run)) && !run.is_inquiring &&
+          (run.sender || !run.sender_name.empty())) {
+        due.push_back(number);
+      }
       // A sender that has cancelled takes any answer for the end, so the owner gets its time first.
       // A run that is stopping gives no sign at all.
       if (run.asker && !stopping_.contains(number) &&
           (!run.owner || run.noted_at + telling_time <= now)) {
         add_details(number, signs.emplace_back(std::move(run.asker), RunReport{}).second);
       }
-      if (is_old(run)) {
-        run.inquired_at = now;
-        inquiries.emplace_back(run.sender, RunStep{RunStep::Verb::inquire, number, run.job});
-      }
     }
+    inquiries = choose_inquiries(due);
     will_look_ = false;
     look_later();
   }
   for (auto& [asker, report] : signs) {
     send_report(std::move(asker), std::move(report));
   }
-  for (const auto& [sender, step] : inquiries) {
-    inquire(sender, step);
+  for (Inquiry& inquiry : inquiries) {
+    inquire(std::move(inquiry), inquiry_time);
   }
 }
 
-/// A sender that is busy, or waits for its store, finds its result however long that takes (G19).
-void RunBook::inquire(const AnyRef& sender, const RunStep& step) {
-  links_.send_request(
-      sender, request_of(step), inquiry_time, [this, sender, run = step.run](Envelope&& answer) {
-        if (answer->kind == BlockKind::reply || !may_come_back(detail::error_of(answer), sender)) {
-          forget(run);
-        }
-      });
+// Inquiries.
+
+/// The runs take turns, so a sender that never answers holds up no other.
+std::vector<RunBook::Inquiry> RunBook::choose_inquiries(const std::vector<std::uint64_t>& due) {
+  if (due.empty()) {
+    return {};
+  }
+  std::map<std::string_view, std::size_t> open;
+  for (const auto& [number, run] : runs_) {
+    if (run.is_inquiring) {
+      ++open[run.sender_name];
+    }
+  }
+  std::multimap<base::TimePoint, std::uint64_t> turns;
+  for (const std::uint64_t number : due) {
+    turns.emplace(runs_.at(number).inquired_at, number);
+  }
+  std::vector<Inquiry> chosen;
+  for (const auto& [inquired_at, number] : turns) {
+    Run& run = runs_.at(number);
+    if (chosen.size() < inquiries_a_look && open[run.sender_name]++ < open_inquiries_a_sender) {
+      chosen.push_back(begin_inquiry(number, run));
+    }
+  }
+  return chosen;
+}
+
+RunBook::Inquiry RunBook::begin_inquiry(std::uint64_t number, Run& run) {
+  run.inquired_at = clock_.now();
+  run.is_inquiring = true;
+  Inquiry inquiry{run.sender, run.sender_name, {RunStep::Verb::inquire, number, run.job}};
+  // An external run began only after its sender had stored it, so it is never new to the sender.
+  if (!run.owner && run.report.state != RunReport::State::not_begun) {
+    inquiry.step.attempt = run.attempt;
+  }
+  return inquiry;
+}
+
+void RunBook::inquire(Inquiry inquiry, base::Duration timeout) {
+  const std::uint64_t run = inquiry.step.run;
+  const AnyRef sender =
+      links_.find_sender ? links_.find_sender(inquiry.sender, inquiry.name) : inquiry.sender;
+  if (!sender) {
+    end_inquiry(run, Need::possible);
+    return;
+  }
+  if (inquiry.step.attempt != 0 && links_.runner) {
+    inquiry.step.runner = links_.runner();
+  }
+  const bool has_name = !sender.address().name.empty();
+  links_.send_request(sender, request_of(std::move(inquiry.step)), timeout,
+                      [this, run, has_name](Envelope&& answer) {
+                        if (answer->kind == BlockKind::reply) {
+                          end_inquiry(run, Need::none);
+                        } else if (may_come_back(detail::error_of(answer), has_name)) {
+                          end_inquiry(run, Need::possible);
+                        } else {
+                          end_inquiry(run, has_name ? Need::sender_missing : Need::none);
+                        }
+                      });
+}
+
+/// A sender that is busy, or waits for its store, finds its run however long that takes (G19).
+void RunBook::end_inquiry(std::uint64_t number, Need need) {
+  std::string stopped_job;
+  {
+    const base::MutexLock lock{mutex_};
+    const auto known = runs_.find(number);
+    if (known == runs_.end()) {
+      return;
+    }
+    Run& run = known->second;
+    run.is_inquiring = false;
+    // A program that restarts may spawn the sender again, with its stored jobs (G19).
+    const base::TimePoint since = has_ended(run.report) ? run.noted_at : run.unawaited_since;
+    if (need == Need::possible ||
+        (need == Need::sender_missing && clock_.now() - report_kept < since)) {
+      return;
+    }
+    if (const auto at = handlers_.find(number);
+        at != handlers_.end() && !at->second.job.is_stopped) {
+      stopped_job = at->second.state->id;
+    }
+  }
+  if (!stopped_job.empty()) {
+    base::log(base::LogLevel::warn, "actors",
+              "stopping a run of the job '{}': its sender is gone, or does not want this run",
+              stopped_job);
+  }
+  forget(number);
 }
 
 }  // namespace troupe::actors

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -51,12 +52,20 @@ struct RunLinks {
   void (*send_request)(const AnyRef& to, Envelope message, base::Duration timeout,
                        BlockFunction<void(Envelope&&)> on_reply) = nullptr;
   base::TransitBudget* budget = nullptr;  ///< null: reports take nothing of it
+  /// Where a sender asks for the runs of this node's actors. Without it, none is adopted.
+  std::function<AnyRef()> runner{};
+  /// Returns the reference that answers for a sender now, or an empty one while no inquiry can be
+  /// made. `name` is empty if the sender has none. Without this function, the book asks `sender`.
+  std::function<AnyRef(const AnyRef& sender, const std::string& name)> find_sender{};
 };
 
 /// The runs of jobs on this node, each until its sender has stored how it ended. So a result waits
 /// for a sender that moves, also after its worker has ended. It ends a run whose time is over, or
 /// that its sender has cancelled, and drops the result of that handler. The sender learns of such
 /// an end only when the run's child processes have ended, so no next run begins beside them.
+///
+/// If nobody awaits a run, the book asks its sender by name. The sender adopts the run, or the book
+/// stops it.
 ///
 /// Thread-safe. Calls nothing under its lock.
 class RunBook {
@@ -72,6 +81,25 @@ class RunBook {
   static constexpr base::Duration stop_grace = std::chrono::seconds{1};
   /// So many handlers that ignore their stop token may lose their places. Each keeps a thread.
   static constexpr std::size_t left_threads_max = 32;
+  /// So many inquiries leave in each `await_time`. In an outage, no run at all may be awaited.
+  static constexpr std::size_t inquiries_a_look = 256;
+  /// So many inquiries may wait for one sender.
+  static constexpr std::size_t open_inquiries_a_sender = 64;
+
+  /// What the pools of this node take. A drain goes through these in order.
+  enum class Intake : std::uint8_t {
+    all_jobs,
+    external_jobs,  ///< its own workers take only asks and tells
+    results,        ///< external workers get no jobs either
+    nothing,        ///< external workers keep their results for the next node
+  };
+  /// The runs for which senders still need this node.
+  struct OpenRuns {
+    bool has_own = false;  ///< one of this node's actors runs, or is stopping
+    bool has_external = false;
+    bool has_unconfirmed = false;  ///< one has ended a moment ago, and its sender is storing that
+  };
+  enum class StopCause : std::uint8_t { fault, drain };
 
   /// Called on any thread, after the stop token is set. After a call with `keeps_place`, another
   /// one without it may follow.
@@ -88,6 +116,9 @@ class RunBook {
   [[nodiscard]] const RunLinks& links() const { return links_; }
   /// A runner begins no job of a paused pool.
   [[nodiscard]] PoolRules& rules() { return rules_; }
+  [[nodiscard]] Intake intake() const { return intake_.load(std::memory_order_relaxed); }
+  /// Never widens it. Call it from one thread only.
+  void limit_intake(Intake most);
 
   /// Without effect if the run has ended. A report of its end also says that its handler has
   /// returned. An `owner` takes its runs along when it moves. The book adds the details that it
@@ -137,9 +168,7 @@ class RunBook {
   [[nodiscard]] bool has_fresh_report() const;
   /// For a node that leaves: asks the senders of these reports whether they still need them. One
   /// that has died meanwhile may not know the run any more, and would never say so by itself.
-  /// Requires senders of 0.3.0 or later. `heir_of` gives who answers for a named sender now.
-  void inquire_after_fresh_reports(
-      const std::function<AnyRef(const AnyRef& sender, const std::string& name)>& heir_of = {});
+  void inquire_after_fresh_reports();
   /// Notes whose progress has changed since the last call, so that handlers need no clock. Tells
   /// some of their senders at once, which all learn it within `await_time`.
   void sample_progress();
@@ -152,7 +181,9 @@ class RunBook {
   [[nodiscard]] bool lacks_room() const;
   /// Ends the runs of this node's actors as failed, and stops their handlers. Returns how many had
   /// begun, by their receiver.
-  std::map<std::string, std::uint32_t> stop_all(const std::string& why);
+  std::map<std::string, std::uint32_t> stop_all(const std::string& why,
+                                                StopCause cause = StopCause::fault);
+  [[nodiscard]] OpenRuns open_runs() const;
   /// Whether a stopped run still has a child process, or its sender is just learning of its end.
   [[nodiscard]] bool awaits_processes() const;
   /// Has the child processes of stopped runs killed now.
@@ -183,6 +214,15 @@ class RunBook {
     std::optional<std::uint64_t> known_checkpoint{};  ///< to `asker`
     base::Bytes inherited_checkpoint{};               ///< until its handler begins
     bool had_process = false;                         ///< when it was stopped
+    bool is_inquiring = false;
+    std::uint32_t attempt = 0;
+    /// The first look that has found no `asker` since the last await.
+    base::TimePoint unawaited_since = base::time_never;
+  };
+  struct Inquiry {
+    AnyRef sender;
+    std::string name;
+    RunStep step;
   };
   struct Handler {
     RunningJob job;
@@ -219,13 +259,19 @@ class RunBook {
   bool end_handler(std::uint64_t run) TROUPE_REQUIRES(mutex_);
   void look_later() TROUPE_REQUIRES(mutex_);
   void look();
-  void inquire(const AnyRef& sender, const RunStep& step);
+  [[nodiscard]] std::vector<Inquiry> choose_inquiries(const std::vector<std::uint64_t>& due)
+      TROUPE_REQUIRES(mutex_);
+  [[nodiscard]] Inquiry begin_inquiry(std::uint64_t number, Run& run) TROUPE_REQUIRES(mutex_);
+  void inquire(Inquiry inquiry, base::Duration timeout);
+  enum class Need : std::uint8_t { none, possible, sender_missing };
+  void end_inquiry(std::uint64_t number, Need need);
 
   const base::Clock& clock_;
   Timers& timers_;
   const RunLinks links_;
   const std::shared_ptr<Host> host_;
   PoolRules rules_;
+  std::atomic<Intake> intake_{Intake::all_jobs};
   mutable base::Mutex mutex_;
   BlockMap<std::uint64_t, Run> runs_ TROUPE_GUARDED_BY(mutex_);
   BlockMap<std::uint64_t, Handler> handlers_ TROUPE_GUARDED_BY(mutex_);

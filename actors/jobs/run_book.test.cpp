@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "actors/jobs/testing/run_test.hpp"
 
 namespace troupe::actors {
@@ -201,6 +203,64 @@ TEST_F(RunBookTest, DropsAnOldReportForASenderThatIsGoneOrUnknown) {
   answer(AskError{AskError::Kind::not_run, base::Outcome::no_such_actor});
   EXPECT_EQ(state_of(1), State::unknown);
   EXPECT_EQ(state_of(2), State::unknown);
+}
+
+TEST_F(RunBookTest, MarksOnlyTheRunsThatADrainStopsAsInterrupted) {
+  (void)begin(1);
+  (void)book.stop_all("declared down");
+  (void)begin(2);
+  (void)book.stop_all("a drain", RunBook::StopCause::drain);
+  book.note(2, {State::failed, "its handler has thrown"});
+  EXPECT_FALSE(report_of(1).details.is_interrupted);
+  EXPECT_TRUE(report_of(2).details.is_interrupted);
+}
+
+TEST_F(RunBookTest, AsksOnlyAboutARunThatNobodyAwaits) {
+  const JobContext job = begin(1);
+  for (int look = 0; look < 5; ++look) {
+    EXPECT_EQ(state_of(1), State::running);
+    advance(RunBook::await_time);
+  }
+  EXPECT_TRUE(requests().empty());
+  for (const base::Outcome outcome : {base::Outcome::expired, base::Outcome::node_lost,
+                                      base::Outcome::mailbox_full, base::Outcome::no_such_actor}) {
+    advance(RunBook::await_time);
+    advance(RunBook::await_time);
+    ASSERT_EQ(requests().size(), 1U);
+    answer(AskError{AskError::Kind::not_run, outcome});
+    EXPECT_FALSE(job.stop_requested());
+  }
+  advance(RunBook::report_kept);
+  answer(AskError{AskError::Kind::not_run, base::Outcome::no_such_actor});
+  EXPECT_TRUE(job.stop_requested());
+}
+
+TEST_F(RunBookTest, AsksAboutManyRunsInTurns) {
+  constexpr std::uint64_t runs = 4 * RunBook::inquiries_a_look;
+  for (std::uint64_t run = 1; run <= runs; ++run) {
+    offer.job.key = {"sender/" + std::to_string(run), 1, run};
+    (void)begin(run);
+  }
+  std::set<std::uint64_t> asked;
+  for (int look = 0; look < 4; ++look) {
+    advance(RunBook::await_time);
+    EXPECT_EQ(requests().size(), RunBook::inquiries_a_look);
+    while (!requests().empty()) {
+      asked.insert(requests().front().message->as<RunStep>().run);
+      answer(AskError{AskError::Kind::not_run, base::Outcome::expired});
+    }
+  }
+  EXPECT_EQ(asked.size(), runs);
+}
+
+TEST_F(RunBookTest, LetsFewInquiriesWaitForOneSender) {
+  for (std::uint64_t run = 1; run <= 1'000; ++run) {
+    offer.job.key = {run < 1'000 ? "silent" : "other", 1, run};
+    (void)begin(run);
+  }
+  advance(RunBook::await_time);
+  advance(RunBook::await_time);
+  EXPECT_EQ(requests().size(), RunBook::open_inquiries_a_sender + 1);
 }
 
 TEST_F(RunBookTest, KeepsALargeReplyUntilItsSenderHasRoom) {

@@ -268,7 +268,8 @@ bool PoolActor::give_what_waits() {
       }
     }
   }
-  if (is_ending_) {
+  if (is_ending_ ||
+      (setup_->is_crew && cell().system().runs().intake() != RunBook::Intake::all_jobs)) {
     dispatcher_.refuse_all("the pool is ending");
   }
   if (setup_->routing == Routing::by_key) {

@@ -183,6 +183,40 @@ class CommandPools(ChildrenTest):
         self.assertIn("sh was stopped, and was ended by SIGKILL", node.log())
         self.await_no_process()
 
+    def test_a_command_submits_and_reads_while_the_only_node_drains(self):
+        Path("job.sh").write_text(
+            "set -e; touch began; until test -e go; do sleep 0.05; done\n"
+            '"$1" work submit quick Run {} --id next -q >/dev/null\n'
+            '"$1" work results before --raw\n'
+        )
+        pools = [f"parent=sh job.sh {PROGRAMS / 'troupe'}", "quick=echo done"]
+        flags = ["--store", "store", "--drain-timeout", "5m"]
+        node = self.start(*pools, flags=flags)
+        self.run_one(node, "quick", "--id", "before")
+        node.command(
+            "work", "submit", "parent", "Run", "{}", "--id", "parent", "--attempts", "1"
+        ).check_returncode()
+        self.await_file("began")
+        node.process.terminate()
+        node.says("leaving the cluster")
+        Path("go").touch()
+        eventually(lambda: node.process.poll() is not None, "the end of the drain")
+        self.assertEqual(node.process.returncode, 0, node.log())
+        node = self.start(*pools, flags=flags)
+        for batch in "parent", "next":
+            self.assertEqual(self.replies_of(node, batch), ["done\n"], batch)
+
+    def test_a_command_that_ignores_the_drain_of_the_only_node_is_not_lost(self):
+        flags = ["--store", "store", "--pool-option", "stubborn.grace=1s", "--drain-timeout", "200ms"]
+        node = self.start(STUBBORN, flags=flags)
+        node.command(
+            "work", "submit", "stubborn", "Run", "{}", "--id", "b", "--attempts", "1"
+        ).check_returncode()
+        self.await_count("sleep", 1)
+        node.stop()
+        node = self.start(STUBBORN, flags=flags)
+        self.assertIn("ran out of time", node.command("work", "show", "b/0").stdout)
+
     def test_the_command_of_an_ask_ends_at_its_deadline(self):
         node = self.start("nap=sleep {time}", flags=["--pool-option", "nap.workers=1"])
         node.command("ask", "nap", "Run", '{"time": "0"}').check_returncode()

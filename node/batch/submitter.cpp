@@ -13,7 +13,7 @@ namespace troupe::node {
 
 namespace {
 
-/// A batch on a draining node answers only when its jobs have ended, and one of them waits here.
+/// A batch holds its mailbox while it asks. So two whose jobs submit to each other get no answer.
 constexpr base::Duration submitter_answer_time = std::chrono::milliseconds{500};
 constexpr base::Duration submitter_survey_time = std::chrono::seconds{20};
 

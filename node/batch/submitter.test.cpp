@@ -28,5 +28,20 @@ TEST_F(SubmitterTest, IsRefusedOnlyWhileItsJobIsCancelled) {
   EXPECT_TRUE(may_submit("crawl/0"));
 }
 
+TEST_F(SubmitterTest, LetsTheJobsOfTwoBatchesSubmitToEachOther) {
+  const auto submit_from = [this](const std::string& job, const std::string& id) {
+    control::PlanBatch batch = jobs(1);
+    batch.job = job;
+    const actors::ActorRef<actors::Protocol<control::PlanBatch>> to{
+        world.node("n1").find_any(control::batch_prefix + id)};
+    return world.follow(to.ask(batch, std::chrono::seconds{5}));
+  };
+  const auto submits = {submit_from("a/0", "b"), submit_from("b/0", "a")};
+  world.run_for(std::chrono::seconds{5});
+  for (const auto& each : submits) {
+    EXPECT_TRUE(each->result && each->result->ok());
+  }
+}
+
 }  // namespace
 }  // namespace troupe::node

@@ -46,6 +46,7 @@ base::Result<Crew> Crews::find(const FindCrew& wanted) {
   }
   entry.asked = system_.clock().now();
   entry.crew.uptime = entry.asked - started_;
+  entry.crew.refuses_jobs = system_.core().runs().intake() != actors::RunBook::Intake::all_jobs;
   if (!std::exchange(is_timer_set_, true)) {
     end_unasked();
   }

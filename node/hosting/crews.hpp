@@ -27,7 +27,8 @@ struct Crew {
   std::uint64_t revision = 0;  ///< of the last Resize; 0 if there was none
   bool takes_early_offers = false;
   std::optional<base::Duration> uptime{};  ///< of its node. Empty from a node of 0.3.0
-  TROUPE_MESSAGE(Crew, ref, workers, revision, takes_early_offers, uptime)
+  bool refuses_jobs = false;               ///< its node drains, and it takes only asks and tells
+  TROUPE_MESSAGE(Crew, ref, workers, revision, takes_early_offers, uptime, refuses_jobs)
 };
 /// From the pool's actor to the control service of each node that hosts the name. Starts the crew,
 /// unless it runs. The higher revision decides how many workers it has.

@@ -1,7 +1,6 @@
 #include "node/hosting/drainer.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "actors/cell/actor_cell.hpp"
@@ -10,6 +9,7 @@
 #include "actors/durable/outbox.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "base/log.hpp"
+#include "node/batch_protocol.hpp"
 #include "node/hosting/run_after.hpp"
 
 namespace troupe::node {
@@ -59,8 +59,7 @@ std::set<base::NodeId> nodes_with_jobs_of(actors::ActorCell& cell) {
 /// The stored kinds whose slots may still come to this node, from others that leave.
 std::set<std::string> stored_kinds_of_leavers(const Kinds& kinds,
                                               const std::vector<registry::Member>& members) {
-  auto hosted = kinds.all();
-  std::ranges::copy(kinds.stored_of_system(), std::back_inserter(hosted));
+  const auto hosted = kinds.all();
   std::set<std::string> names;
   for (const registry::Member& member : members) {
     for (const auto& kind : hosted) {
@@ -85,20 +84,21 @@ void Drainer::start(base::Duration time, std::function<void()> leave) {
   ends_at_ = base::later(began_at_, time);
   leave_ = std::move(leave);
   run_after(system_, time, [this] { cut_off_workers(); });
-  bool is_only_host = false;
   for (const auto& kind : kinds_.all()) {
     if (has_other_host(kind->name)) {
       working_on_.insert(kind->name);
     } else {
-      is_only_host = true;
+      is_only_host_ = true;
       may_crews_need_node_ |= kind->options.workers == 0;
     }
   }
-  if (!is_only_host) {
+  if (!is_only_host_ && !is_last_node()) {
     this->leave();
     run_round();
     return;
   }
+  // Batches go on offering jobs, and each one that began here would prolong the drain.
+  system_.core().runs().limit_intake(actors::RunBook::Intake::external_jobs);
   for (const auto& [name, activation] : catalog_.activations()) {
     const std::string& kind = catalog_.find_slot(*activation.slot)->kind;
     if (activation.actor && working_on_.contains(kind) && !only_passes_on(kind)) {
@@ -127,7 +127,9 @@ void Drainer::start(base::Duration time, std::function<void()> leave) {
 void Drainer::cut_off_workers() {
   const std::string why =
       "the drain of the node " + system_.node().name + " ran out of time, and stopped it";
-  for (const auto& [receiver, jobs] : system_.core().runs().stop_all(why)) {
+  is_overdue_ = true;
+  for (const auto& [receiver, jobs] :
+       system_.core().runs().stop_all(why, actors::RunBook::StopCause::drain)) {
     note_cut_off(crews_.has(receiver) ? receiver + std::string{actors::crew_suffix} : receiver,
                  {.handlers = jobs});
   }
@@ -140,19 +142,16 @@ void Drainer::cut_off_workers() {
 /// Lets the slots go, each when its actors have ended.
 void Drainer::leave() {
   const base::TimePoint now = system_.clock().now();
-  const bool has_open_slots = !std::exchange(working_on_, {}).empty() || !are_crews_ending_;
+  const std::function<void()> tell_cluster = std::exchange(leave_, nullptr);
+  working_on_.clear();
   earlier_.clear();
-  if (has_open_slots) {
-    pacer_.choose([this](const std::string& kind) { return only_passes_on(kind); });
-    shut_slots();
-  }
+  pacer_.choose([this](const std::string& kind) { return only_passes_on(kind); });
+  shut_slots();
   if (!std::exchange(are_crews_ending_, true)) {
     crews_.end_all();
   }
-  std::exchange(leave_, nullptr)();
-  if (has_open_slots) {
-    pacer_.start(now + (ends_at_ - now) / 2, [this] { shut_slots(); });
-  }
+  tell_cluster();
+  pacer_.start(now + (ends_at_ - now) / 2, [this] { shut_slots(); });
 }
 
 /// The windows begin anew, for the open handlers of the slots that were shut last.
@@ -171,7 +170,18 @@ bool Drainer::only_passes_on(const std::string& kind) const {
 }
 
 bool Drainer::stays_open(const std::string& kind) const {
-  return only_passes_on(kind) || working_on_.contains(kind);
+  // A slot of batches or schedules cannot move yet, and all pools of the cluster depend on it.
+  return only_passes_on(kind) || working_on_.contains(kind) ||
+         (leave_ && kind.starts_with("system/"));
+}
+
+bool Drainer::is_last_node() const {
+  return kinds_.find(control::batch_pattern) != nullptr && !has_other_host(control::batch_pattern);
+}
+
+bool Drainer::awaits_stopped_jobs() const {
+  const auto is_kept = [](const auto& entry) { return entry.second.is_kept_overdue; };
+  return is_overdue_ && !claims_.is_closed() && (leave_ || std::ranges::any_of(progress_, is_kept));
 }
 
 bool Drainer::has_other_host(const std::string& kind) const {
@@ -185,7 +195,7 @@ bool Drainer::must_await_jobs(const std::string& name, const std::set<base::Node
   if (nodes.empty()) {
     return false;
   }
-  if (system_.clock().now() < began_at_ + joint_stop_time) {
+  if (!is_overdue_ && system_.clock().now() < began_at_ + joint_stop_time) {
     return true;
   }
   if (has_other_host(catalog_.find_slot(*catalog_.activations().at(name).slot)->kind)) {
@@ -199,7 +209,7 @@ bool Drainer::must_await_jobs(const std::string& name, const std::set<base::Node
 
 /// At the end of the drain, the time of every stream is over. So none counts as a loss.
 base::Duration Drainer::waited_for_streams() const {
-  return is_overdue() ? base::Duration::max() : system_.clock().now() - began_at_;
+  return is_overdue_ ? base::Duration::max() : system_.clock().now() - began_at_;
 }
 
 // The handlers that were open at the start may need the kinds that only this node hosts. Later ones
@@ -284,7 +294,7 @@ Drainer::Round Drainer::plan_round() {
   for (const auto& [name, earlier] : earlier_) {
     round->open_actors.insert(earlier.actor.value);
   }
-  round->is_wide = leave_ && are_crews_ending_;
+  round->is_wide = leave_ && have_handlers_ended_;
   const base::Duration passed = system_.clock().now() - began_at_;
   for (base::Duration at = first_window; at <= std::min(passed, (ends_at_ - began_at_) / 2);
        at *= 2) {
@@ -294,7 +304,7 @@ Drainer::Round Drainer::plan_round() {
 }
 
 void Drainer::start_needed(const Round& round) {
-  if (is_overdue() || (round->open_actors.empty() && !leave_)) {
+  if (is_overdue_ || (round->open_actors.empty() && !leave_)) {
     return;
   }
   std::set<std::string> kept_slots;
@@ -359,12 +369,18 @@ void Drainer::on_inspected(const std::string& name, Progress progress,
     progress.children->inspect(children, waited_for_streams());
     progress.is_open = progress.is_open || !progress.children->is_done();
   }
-  progress.is_open = progress.is_open || must_await_jobs(name, progress.job_nodes);
-  if (progress.is_open && !is_overdue()) {
+  // Also when the time is over, or the next node would take a job that was stopped for lost.
+  const bool awaits_jobs = must_await_jobs(name, progress.job_nodes);
+  progress.is_open = (progress.is_open && !is_overdue_) || awaits_jobs;
+  progress.is_kept_overdue = awaits_jobs && is_overdue_;
+  if (progress.is_open) {
     progress_[name] = progress;
     return;
   }
-  note_cut_off(name, progress);
+  // A batch may have served until now. Its clients ask again, so they lose nothing.
+  if (!name.starts_with(control::batch_prefix)) {
+    note_cut_off(name, progress);
+  }
   progress_.erase(name);
   catalog_.hand_over(name);
 }
@@ -389,15 +405,42 @@ void Drainer::note_cut_off(const std::string& name, const Progress& progress) {
   }
 }
 
-/// Open handlers may need the crews, and the crews may need named actors.
+/// Open handlers and jobs may need the crews, and the crews may need named actors.
 void Drainer::leave_if_done() {
-  const bool has_no_handler = progress_.empty() && earlier_.empty();
-  if (leave_ && (has_no_handler || is_overdue()) && !std::exchange(are_crews_ending_, true)) {
+  have_handlers_ended_ |= (progress_.empty() && earlier_.empty()) || is_overdue_;
+  if (!leave_ || !have_handlers_ended_) {
+    return;
+  }
+  const bool is_last = is_last_node();
+  if (is_last && !finish_jobs()) {
+    return;
+  }
+  if (!std::exchange(are_crews_ending_, true)) {
     crews_.end_all();
   }
-  if (leave_ && are_crews_ending_ && (!may_crews_need_node_ || !crews_.is_busy() || is_overdue())) {
+  if ((!may_crews_need_node_ || !crews_.is_busy() || is_overdue_) &&
+      (!is_last || finish_results())) {
     leave();
   }
+}
+
+/// For the last node. Returns whether it has no more jobs to wait for.
+bool Drainer::finish_jobs() {
+  actors::RunBook& book = system_.core().runs();
+  const actors::RunBook::OpenRuns open = book.open_runs();
+  if (open.has_own) {
+    return false;  // it may wait for jobs that it gives to external workers
+  }
+  book.limit_intake(actors::RunBook::Intake::results);
+  // External jobs outlive a node, so they keep only one whose actors they may need.
+  return !open.has_external || !is_only_host_ || is_overdue_;
+}
+
+/// For the last node. A result that it took after the end of its batch would be lost (G19).
+bool Drainer::finish_results() {
+  actors::RunBook& book = system_.core().runs();
+  book.limit_intake(actors::RunBook::Intake::nothing);
+  return !book.open_runs().has_unconfirmed;
 }
 
 }  // namespace troupe::node

@@ -26,7 +26,8 @@ namespace troupe::node {
 /// Such a message also starts its actor again, if open handlers keep its slot on this node.
 ///
 /// If only this node hosts some kinds, it stays a full member while open handlers and jobs may need
-/// them. Meanwhile the kinds that other nodes host too work on as before.
+/// them. Meanwhile the kinds that other nodes host too work on as before, and so do batches and
+/// schedules. The last node stays until its jobs have ended, because they may submit and read.
 ///
 /// An actor with running jobs waits a moment for the news that other nodes leave too. If it has no
 /// node to move to, it waits for its jobs on the nodes that leave.
@@ -55,6 +56,8 @@ class Drainer {
   void close(const registry::StopHere& order) { pacer_.close(order); }
   /// The number of handlers that were cut off, by the names of their actors.
   [[nodiscard]] const std::map<std::string, std::uint32_t>& cut_off() const { return cut_off_; }
+  /// Whether the time is over, and a sender that cannot move still waits for the end of a job.
+  [[nodiscard]] bool awaits_stopped_jobs() const;
 
  private:
   /// Which messages may begin in one round. Shared with the actors.
@@ -70,6 +73,7 @@ class Drainer {
     std::uint32_t handlers = 0;
     std::shared_ptr<ChildWork> children{};  ///< null if it has had none
     std::set<base::NodeId> job_nodes{};     ///< where its jobs run
+    bool is_kept_overdue = false;
   };
   /// An actor that works on, and may still have a handler from before the drain.
   struct Earlier {
@@ -91,13 +95,15 @@ class Drainer {
   void cut_off_workers();
   void note_cut_off(const std::string& name, const Progress& progress);
   void leave_if_done();
+  [[nodiscard]] bool finish_jobs();
+  [[nodiscard]] bool finish_results();
+  [[nodiscard]] bool is_last_node() const;
   [[nodiscard]] bool only_passes_on(const std::string& kind) const;
   [[nodiscard]] bool stays_open(const std::string& kind) const;
   [[nodiscard]] bool has_other_host(const std::string& kind) const;
   [[nodiscard]] bool must_await_jobs(const std::string& name,
                                      const std::set<base::NodeId>& nodes) const;
   [[nodiscard]] base::Duration waited_for_streams() const;
-  [[nodiscard]] bool is_overdue() const { return system_.clock().now() >= ends_at_; }
 
   ClusterLoop& loop_;
   actors::ActorSystem& system_;
@@ -111,7 +117,10 @@ class Drainer {
   std::function<void()> leave_;  ///< until it is called
   base::TimePoint began_at_{};
   base::TimePoint ends_at_{};
+  bool is_overdue_ = false;  ///< set when the jobs are stopped, so that no actor ends before that
+  bool have_handlers_ended_ = false;
   bool are_crews_ending_ = false;
+  bool is_only_host_ = false;         ///< of some kind of the program
   bool may_crews_need_node_ = false;  ///< only this node hosts some kind that is no pool
   /// The kinds with another host, while they work on here.
   std::set<std::string> working_on_;

@@ -10,6 +10,7 @@
 #include "actors/state/work_entries.hpp"
 #include "base/log.hpp"
 #include "base/waiting_list.hpp"
+#include "node/external/job_queue.hpp"
 #include "node/hosting/name_pages.hpp"
 #include "node/hosting/pools.hpp"
 #include "node/hosting/run_after.hpp"
@@ -492,7 +493,7 @@ std::vector<Hosting::Movable> Hosting::movable_actors(std::size_t names_max) con
     const auto kind = parts_.kinds.find(slot.kind);
     Movable movable{name, slot.actors,
                     kind != nullptr && kind->type->state != nullptr && kind->options.workers == 0};
-    movable.is_pool = kind != nullptr && kind->options.workers > 0;
+    movable.is_pool = slot.kind == JobQueue::kind || (kind != nullptr && kind->options.workers > 0);
     for (auto at = slot.names.begin();
          at != slot.names.end() && movable.first_names.size() < names_max; ++at) {
       if (slot.actors == slot.names.size() || catalog_.actor_of(*at)) {

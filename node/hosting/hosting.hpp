@@ -114,6 +114,8 @@ class Hosting {
   }
   /// By name: the handlers that a drain has cut off, and one for a timer or watch that it has lost.
   [[nodiscard]] std::map<std::string, std::uint32_t> cut_off() const;
+  /// See Drainer::awaits_stopped_jobs().
+  [[nodiscard]] bool awaits_stopped_jobs() const { return drainer_.awaits_stopped_jobs(); }
   /// The node has left or ends. Nothing starts any more, and all waits for names end.
   void close();
   /// Other nodes have all slots now, and this one joins again.

@@ -46,7 +46,8 @@ void PoolOfCrews::apply_earlier_jobs() {
   for (const auto& [node, place] : places_) {
     if (place.crew != nullptr) {
       const auto known = earlier_jobs_at_.find(node);
-      place.crew->earlier_offers = known != earlier_jobs_at_.end() ? known->second : 0;
+      const std::uint32_t earlier = known != earlier_jobs_at_.end() ? known->second : 0;
+      place.crew->earlier_offers = place.refuses_jobs ? unknown_count : earlier;
     }
   }
 }
@@ -189,6 +190,7 @@ void PoolOfCrews::take(const base::NodeId& node, const actors::AskResult<Crew>& 
     }
     known->is_alive = true;
   }
+  place->second.refuses_jobs = crew.refuses_jobs;
   known->room = crew.workers * room_of_worker();
   known->takes_early_offers = crew.takes_early_offers;
   apply_earlier_jobs();

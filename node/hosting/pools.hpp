@@ -42,6 +42,7 @@ class PoolOfCrews final : public actors::detail::PoolActor {
  private:
   struct Place {
     std::shared_ptr<actors::detail::PoolWorker> crew;  ///< null until the node has answered
+    bool refuses_jobs = false;
     base::TimePoint ask_at;
   };
 

@@ -11,6 +11,7 @@
 #include "actors/rules/name_rule.hpp"
 #include "base/wire/record.hpp"
 #include "actors/patterns/topic.hpp"
+#include "actors/state/job_id.hpp"
 #include "actors/state/job_messages.hpp"
 #include "node/routing/name_directory.hpp"
 #include "node/routing/remote_sink.hpp"
@@ -474,8 +475,10 @@ std::size_t NameSink::close() {
                                 actors::message_type<actors::TroupeNameWatch>.id,
                                 actors::message_type<actors::JobOffer>.id,
                                 actors::message_type<actors::RunStep>.id};
+  // A client asks its batch again. One that waits for results always has a request under way.
+  const bool is_batch = name().starts_with(actors::batch_sender_prefix);
   const auto lost = std::ranges::count_if(ended, [&](const Parked& each) {
-    return std::ranges::find(not_lost, each.message->type_id) == not_lost.end();
+    return !(is_batch && each.message->reply()) && std::ranges::find(not_lost, each.message->type_id) == not_lost.end();
   });
   for (Parked& each : ended) {
     system().dead_letter(name(), std::move(each.message),
