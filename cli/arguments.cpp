@@ -659,7 +659,9 @@ class Parser {
     out.add_flag("--skip-damaged", store_.skips_damaged, "Export what is left of a damaged store");
     place(add_store("import", "Make a new store from an export", What::import_lines), "FILE",
           store_.file, "The export (standard input)");
-    add_store("check", "Read all of a store, and list its damage", What::check);
+    text_option(add_store("check", "Read all of a store, and list its damage", What::check),
+                "--release", store_.release, "Also list what this earlier release would get wrong")
+        ->type_name("VERSION");
   }
 
   void cluster_commands() {

@@ -76,6 +76,7 @@ struct StoreCommand {
   std::string data;
   std::string file = "-";
   bool skips_damaged = false;
+  std::optional<std::string> release{};
 };
 struct RecallCommand {
   std::string sender;

@@ -46,6 +46,7 @@ troupe_module(node
     work/stored_values.hpp work/stored_schedules.hpp
     batch/batch_fences.hpp batch/batch_gate.hpp batch/batch_standing.hpp batch/followers.hpp batch/job_feeder.hpp
     batch/ordered_results.hpp schedule/schedule_actor.hpp schedule/schedule_fields.hpp schedule/schedule_sweep.hpp
+    batch/stranded_batches.hpp
     memory_meter.hpp witness_protocol.hpp control/overload.hpp watch/worker_load.hpp
     hosting/evictor.hpp hosting/load_balancer.hpp hosting/relief_plan.hpp hosting/wake_pacer.hpp
     process/process_memory.hpp process/witness_link.hpp process/stop_signals.hpp
@@ -104,6 +105,7 @@ troupe_module(node
     work/stored_values.cpp work/stored_schedules.cpp
     batch/batch_gate.cpp batch/followers.cpp batch/job_feeder.cpp batch/ordered_results.cpp
     schedule/schedule_actor.cpp schedule/schedule_fields.cpp schedule/schedule_sweep.cpp
+    batch/stranded_batches.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
     config/config.test.cpp

@@ -11,6 +11,7 @@
 #include "base/log.hpp"
 #include "base/text/time_text.hpp"
 #include "node/batch/batch_actor.hpp"
+#include "node/batch/stranded_batches.hpp"
 #include "node/control/control_actor.hpp"
 #include "node/external/job_queue.hpp"
 #include "node/history/history_actor.hpp"
@@ -169,6 +170,23 @@ std::unique_ptr<ScheduleSweep> NodeCore::make_schedule_sweep() {
   return std::make_unique<ScheduleSweep>(clock_, ScheduleSweep::Host{list, wake});
 }
 
+std::unique_ptr<StrandedBatches> NodeCore::make_stranded_batches() {
+  const auto is_in_charge = [this] {
+    std::vector<registry::Member> able = cluster_->members();
+    std::erase_if(able, [](const registry::Member& member) {
+      return registry::release_of(member) < base::Release::v0_4 ||
+             !registry::does_host(member, control::batch_pattern);
+    });
+    return registry::leader_of(able) == id();
+  };
+  return std::make_unique<StrandedBatches>(
+      clock_, StrandedBatches::Host{
+                  [this] { return open_states().lock(); },
+                  [this](const std::string& name) { return names_.ref(name); },
+                  [this](std::function<void()> function) { loop_.post(std::move(function)); },
+                  is_in_charge});
+}
+
 void NodeCore::note_member(const registry::Member& member, const char* news, std::string why) {
   system_.core().observer().events().add(
       {.what = "node", .reason = member.id.name + " " + news, .text = std::move(why)});
@@ -187,6 +205,7 @@ base::Result<void> NodeCore::start() {
     (void)kinds_.host<HistoryActor>(actors::history_pattern, {});
     (void)kinds_.host<ScheduleActor>(control::schedule_pattern, {});
     schedule_sweep_ = make_schedule_sweep();
+    stranded_batches_ = make_stranded_batches();
     system_.core().set_keeps_history();
   }
   cluster_.emplace(self(), cluster_options_, base::Random{system_.core().seed() ^ 0x5EED});
@@ -655,6 +674,7 @@ void NodeCore::sample_rate() {
   names_.tidy();
   if (schedule_sweep_ && knows_names_ && left_.empty()) {
     schedule_sweep_->tick(view_version_);
+    stranded_batches_->tick(system_.core().release());
   }
   const bool is_store_away =
       (has_joined_ ? !knows_names_ || cluster_->acts_until() <= clock_.now()

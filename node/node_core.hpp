@@ -37,6 +37,7 @@
 namespace troupe::node {
 
 class ScheduleSweep;
+class StrandedBatches;
 
 class ControlActor;
 class NodeWatch;
@@ -165,6 +166,7 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] Hosting::Parts parts_of_hosting(MemoryMeter* memory);
   [[nodiscard]] std::unique_ptr<NodeWatch> make_watch();
   [[nodiscard]] std::unique_ptr<ScheduleSweep> make_schedule_sweep();
+  [[nodiscard]] std::unique_ptr<StrandedBatches> make_stranded_batches();
   /// Adds an event such as "n2 is down".
   void note_member(const registry::Member& member, const char* news, std::string why = {});
   void carry_out(const registry::Event& event);
@@ -237,6 +239,7 @@ class NodeCore final : public RouterListener {
   WorkerGauge workers_;
   std::unique_ptr<NodeWatch> watch_;
   std::unique_ptr<ScheduleSweep> schedule_sweep_;  ///< null unless this node hosts schedules
+  std::unique_ptr<StrandedBatches> stranded_batches_;  ///< the same
   Overload overload_;
   std::function<void(control::WitnessNote)> tell_witness_;
   std::deque<registry::Effects> effects_;

@@ -1,14 +1,18 @@
 #include "cli/store/store_command.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <span>
 #include <stdexcept>
 #include <utility>
 
 #include "cli/store/export_file.hpp"
 #include "cli/store/export_reader.hpp"
+#include "cli/store/release_check.hpp"
 #include "store/copy/folder_export.hpp"
 #include "store/copy/folder_import.hpp"
 #include "store/copy/postgres_export.hpp"
@@ -96,6 +100,16 @@ Problem unwritable(const base::Error& error) {
   return {ExitCode::input_file, "the export cannot be written", error.context, {}};
 }
 
+Problem problem_of_obstacle(const ReleaseCheck::Obstacle& obstacle, const std::string& release) {
+  constexpr std::size_t names_shown = 5;
+  const auto shown = std::span{obstacle.names}.first(std::min(names_shown, obstacle.names.size()));
+  const std::size_t others = obstacle.names.size() - shown.size();
+  return {ExitCode::negative,
+          fmt::format("{}: {}{}", obstacle.rule->what, fmt::join(shown, ", "),
+                      others == 0 ? "" : fmt::format(" and {} more; -o json lists all", others)),
+          release + " " + obstacle.rule->harm, obstacle.rule->step};
+}
+
 /// One run of `troupe store`.
 class StoreRun {
  public:
@@ -124,17 +138,21 @@ class StoreRun {
   Output& output_;
   ProgressBar progress_;
   std::uint64_t damages_ = 0;
+  std::optional<base::Release> release_;
+  std::vector<ReleaseCheck::Obstacle> obstacles_;
 };
 
 Checked<ExportCounts> StoreRun::read_store(std::function<void(const std::string&)> write) {
   ExportWriter writer{{place_.cluster, world_.clock.wall_now(), std::move(write),
                        [this](const std::string& damage) { on_damage(damage); }},
                       progress_};
+  ReleaseCheck release_check{release_.value_or(base::Release::unknown), writer};
+  auto& visitor = release_ ? static_cast<store::StoreVisitor&>(release_check) : writer;
   try {
     const auto read =
         place_.url.empty()
-            ? store::export_folder(place_.folder, writer.names(), writer)
-            : store::export_postgres({place_.url, place_.cluster}, writer.names(), writer);
+            ? store::export_folder(place_.folder, writer.names(), visitor)
+            : store::export_postgres({place_.url, place_.cluster}, writer.names(), visitor);
     progress_.clear();
     if (!read) {
       return problem_of_store("the store cannot be read", read.error());
@@ -143,6 +161,12 @@ Checked<ExportCounts> StoreRun::read_store(std::function<void(const std::string&
       return Problem{ExitCode::unknown, "no node has used this store",
                      "nodes without --store use the --data of the node that came first",
                      "'troupe status' shows where the store is"};
+    }
+    if (release_) {
+      const auto& records = writer.names().state().records();
+      const auto settings = records.find(registry::settings_record);
+      obstacles_ = release_check.finish(
+          registry::settings_in(settings == records.end() ? nullptr : &settings->second));
     }
     return writer.finish();
   } catch (const ExportEnded& ended) {
@@ -162,12 +186,25 @@ void StoreRun::on_damage(const std::string& damage) {
 }
 
 Done StoreRun::check() {
+  const std::string release = command_.release.value_or("");
+  release_ = ReleaseCheck::release_named(release);
+  if (command_.release && !release_) {
+    return Problem{ExitCode::usage, "wrong value for --release",
+                   "this command does not know a release '" + release + "'",
+                   "write 0.2.0 or 0.3.0; to go back further, restore a backup of that time"};
+  }
   const auto counts = read_store({});
   if (!counts) {
     return counts.error();
   }
+  for (const ReleaseCheck::Obstacle& obstacle : obstacles_) {
+    output_.problem(problem_of_obstacle(obstacle, release));
+  }
   report(damages_ == 0 ? "no damage in" : "could read", *counts);
-  return damages_ == 0 ? ExitCode::done : ExitCode::negative;
+  if (release_ && damages_ == 0 && obstacles_.empty()) {
+    output_.note("nothing in it keeps you from going back to " + release);
+  }
+  return damages_ == 0 && obstacles_.empty() ? ExitCode::done : ExitCode::negative;
 }
 
 Done StoreRun::export_lines() {
@@ -228,11 +265,20 @@ std::string StoreRun::summary(const char* verb, const ExportCounts& counts) cons
 }
 
 void StoreRun::report(const char* verb, const ExportCounts& counts) {
-  output_.done(summary(verb, counts), place_.cluster,
-               Value::Object{{"states", counts.states},
-                             {"entries", counts.entries},
-                             {"records", counts.records},
-                             {"damages", damages_}});
+  Value::Object result{{"states", counts.states},
+                       {"entries", counts.entries},
+                       {"records", counts.records},
+                       {"damages", damages_}};
+  if (release_) {
+    Value::List rows;
+    for (const auto& [rule, names] : obstacles_) {
+      rows.emplace_back(Value::Object{{"code", rule->code},
+                                      {"names", Value::List(names.begin(), names.end())},
+                                      {"step", rule->step}});
+    }
+    result.push_back({"obstacles", std::move(rows)});
+  }
+  output_.done(summary(verb, counts), place_.cluster, result);
 }
 
 }  // namespace

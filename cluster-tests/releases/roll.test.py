@@ -74,6 +74,11 @@ class Cluster:
 
         eventually(are_all_up, f"the nodes {self.versions}")
 
+    def warns_only_if_mixed(self):
+        rows = self.ask("system/control", "Status")["members"]
+        codes = {condition["code"] for row in rows for condition in row["conditions"]}
+        return ("old_member" in codes) == (len(set(self.versions.values())) > 1)
+
     def forget(self, name):
         del self.versions[name], self.builds[name]
         return self.nodes.pop(name)
@@ -346,6 +351,7 @@ class Promises:
                         bank.serves()
                     if name == "n2":  # one node of one build, two of the other
                         work.check_each_pair_of_builds()
+                    eventually(cluster.warns_only_if_mixed, "the condition old_member")
 
     def test_outlives_a_kill_of_each_of_one_old_and_two_new_nodes(self):
         builds = [OLD, NEW, NEW]

@@ -19,5 +19,6 @@ troupe_tests(durable-tests SOURCES durable_work.test.cpp steered_jobs.test.cpp b
   keyed_jobs.test.cpp
   # These lie beside their classes, which need a node.
   ../../node/batch/job_orders.test.cpp ../../node/batch/submitter.test.cpp
+  ../../node/batch/stranded_batches.test.cpp
   ../../node/work/batch_changes.test.cpp ../../node/work/survey.test.cpp
   LINKS cluster_harness)

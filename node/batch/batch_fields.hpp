@@ -77,7 +77,8 @@ struct BatchFields {
                    failure, created, expires, is_cut_short, is_accepted, depth, cancelled_inputs,
                    cancelled_retries)
 
-    [[nodiscard]] std::uint64_t open() const { return size - replied - failed; }
+    /// A node of 0.2.0 may have given one job two results.
+    [[nodiscard]] std::uint64_t open() const { return size - std::min(size, replied + failed); }
     [[nodiscard]] bool is_over() const { return is_closed && open() == 0; }
   };
   /// The first part, without its messages. A type of its own, because it has another codec.

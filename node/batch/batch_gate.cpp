@@ -131,8 +131,8 @@ std::string BatchGate::obstacle() const {
     return {};
   }
   if (const std::string* const id = first(AwaitedState::expired)) {
-    return fmt::format("the batch '{}' before it has expired without success: submit both anew",
-                       *id);
+    return fmt::format(
+        "the batch '{}' before it has expired with no known success: submit both anew", *id);
   }
   if (const std::string* const id = first(AwaitedState::failed)) {
     return fmt::format(

@@ -12,7 +12,7 @@ namespace troupe::node {
 /// How a batch stands, for those that wait for it.
 struct BatchStanding {
   /// Stored by value. `succeeded` lets followers begin. `expired` is what a follower of 0.3.0 has
-  /// concluded when it let a batch go that had not succeeded.
+  /// concluded when it let a batch go that had not succeeded, or what StrandedBatches has found.
   enum class State : std::uint8_t { working, failed, cancelled, succeeded, expired };
 
   State state = State::working;

@@ -14,10 +14,10 @@ namespace troupe::node {
 namespace {
 
 /// In the order of Conditions::Code.
-constexpr std::array<std::string_view, 14> condition_codes{
-    "hanging",       "leaving",       "joining",    "paused",          "store_failing",
-    "workers_stuck", "store_damaged", "store_slow", "pinned",          "jobs_stuck",
-    "overloaded",    "old_snapshot",  "quarantine", "process_shortage"};
+constexpr std::array<std::string_view, 15> condition_codes{
+    "hanging",       "leaving",       "joining",    "paused",           "store_failing",
+    "workers_stuck", "store_damaged", "store_slow", "pinned",           "jobs_stuck",
+    "overloaded",    "old_snapshot",  "quarantine", "process_shortage", "old_member"};
 
 std::string_view code_text(Conditions::Code code) {
   return condition_codes.at(static_cast<std::size_t>(code));
@@ -38,6 +38,7 @@ base::LogLevel level_of(Conditions::Code code) {
     case Conditions::Code::old_snapshot:
     case Conditions::Code::quarantine:
     case Conditions::Code::process_shortage:
+    case Conditions::Code::old_member:
     case Conditions::Code::pinned: return base::LogLevel::warn;
     default: return base::LogLevel::error;
   }
@@ -65,6 +66,7 @@ Conditions::Conditions(const Symptoms& symptoms, base::TimePoint now, const Cond
         {now, symptoms.shortage + ". Such jobs wait, and use no attempt; raise the node's limits "
                                   "(ulimit -n, ulimit -u, TasksMax), or give it fewer workers"});
   }
+  add_old_members(symptoms.old_members);
   add(Code::pinned, {now, symptoms.pins});
   // It stays ready: a balancer would only send the same requests by way of another node. But a
   // node that stays stuck at its bound should take on no clients. It stays live, because a restart
@@ -134,6 +136,20 @@ void Conditions::add_quarantine(const std::map<std::string, std::string>& sites_
     add(Code::quarantine, {now_, text + "only probes run there until one succeeds. The log of "
                                         "those workers has their errors"});
   }
+}
+
+void Conditions::add_old_members(const std::map<std::string, base::Release>& members) {
+  if (members.empty()) {
+    return;
+  }
+  const auto& [name, release] =
+      *std::ranges::min_element(members, {}, [](const auto& member) { return member.second; });
+  add(Code::old_member,
+      {now_, fmt::format(
+                 "{} runs an earlier release{}. Upgrade it, or see what it would get wrong "
+                 "with `troupe store check --release {}`",
+                 name, members.size() > 1 ? fmt::format(", like {} more", members.size() - 1) : "",
+                 release == base::Release::v0_3 ? "0.3.0" : "0.2.0")});
 }
 
 void Conditions::add_workers(const Symptoms& symptoms) {

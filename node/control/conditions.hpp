@@ -9,6 +9,7 @@
 
 #include "actors/patterns/watchdog.hpp"
 #include "base/clock.hpp"
+#include "base/cluster_release.hpp"
 #include "base/state_store.hpp"
 #include "node/control_protocol.hpp"
 
@@ -30,8 +31,9 @@ struct Symptoms {
   std::string overload{};        ///< see Overload::text()
   /// Since then it has been at its bound of memory, and no actor could sleep.
   base::TimePoint stuck_since = base::time_never;
-  std::map<std::string, std::string> quarantined{};  ///< see WorkBook::quarantined()
-  std::string shortage{};                            ///< see RunBook::shortage()
+  std::map<std::string, std::string> quarantined{};    ///< see WorkBook::quarantined()
+  std::string shortage{};                              ///< see RunBook::shortage()
+  std::map<std::string, base::Release> old_members{};  ///< by name
 };
 
 /// What keeps a node from doing all its work, at one moment. Commands, probes, metrics and the log
@@ -53,6 +55,7 @@ class Conditions {
     old_snapshot,
     quarantine,
     process_shortage,
+    old_member,
   };
   struct Condition {
     base::TimePoint since{};
@@ -89,6 +92,7 @@ class Conditions {
   void add_store(const base::StateStore::Health& store);
   void add_left_threads(std::size_t count);
   void add_quarantine(const std::map<std::string, std::string>& sites_by_pool);
+  void add_old_members(const std::map<std::string, base::Release>& members);
   void add_workers(const Symptoms& symptoms);
 
   base::TimePoint now_{};

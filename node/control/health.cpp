@@ -77,6 +77,14 @@ void NodeCore::note_conditions() {
                     .overload = overload_.text(),
                     .quarantined = system_.core().observer().work().quarantined(),
                     .shortage = system_.core().runs().shortage()};
+  if (system_.core().release().is_before(base::Release::v0_4)) {
+    for (const registry::Member& member : cluster_->members()) {
+      const base::Release release = registry::release_of(member).value_or(base::Release::v0_4);
+      if (release < base::Release::v0_4 && !registry::is_dead(member)) {
+        symptoms.old_members[member.id.name] = release;
+      }
+    }
+  }
   if (watchdog_ != nullptr) {
     symptoms.busy = watchdog_->busy();
     symptoms.workers = watchdog_->workers();
