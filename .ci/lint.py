@@ -23,9 +23,10 @@ BUILD = ROOT / "build/lint"
 # The version that ./bootstrap installs. Versions differ in their findings and their layout.
 LLVM_VERSION = 22
 NPM_TOOLS = ("eslint", "tsc")
+SLOW_STARTERS = (*NPM_TOOLS, "clang-format")
 TSC_FLAGS = "--noEmit --strict --allowJs --checkJs --target es2024 --module preserve".split()
 FINDING = re.compile(r"^(?=\S.*:\d+:\d+: (?:warning|error): )", re.MULTILINE)
-BATCH_SOURCES_MAX = 16
+BATCH_SOURCES_MAX = 64
 TEST_COPIES = BUILD / "test-copies"
 USING = re.compile(r"^\s*using [\w:]*::(\w+);", re.MULTILINE)
 COMMENT_OR_TEXT = re.compile(r'//.*|"(?:[^"\\\n]|\\.)*"')
@@ -109,9 +110,9 @@ def checks_of(name: str, included: set[str], reformat: bool) -> Iterator[Check]:
 
 
 def gathered(checks: list[Check]) -> list[Check]:
-    """Gives all files of each of NPM_TOOLS to one run, because these take seconds to start."""
-    runs = [check for check in checks if check.tool not in NPM_TOOLS]
-    for tool in NPM_TOOLS:
+    """Gives all files to one run of each tool whose start takes longer than a file."""
+    runs = [check for check in checks if check.tool not in SLOW_STARTERS]
+    for tool in SLOW_STARTERS:
         if same := [check for check in checks if check.tool == tool]:
             runs.append(same[0]._replace(other_files=tuple(check.file for check in same[1:])))
     return runs

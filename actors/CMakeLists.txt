@@ -198,6 +198,7 @@ endif()
 add_executable(actors-stress
   stress/evidence.cpp stress/main.cpp stress/member.cpp stress/world.cpp)
 target_link_libraries(actors-stress PRIVATE troupe::actors)
+set_target_properties(actors-stress PROPERTIES UNITY_BUILD "${TROUPE_UNITY}")
 troupe_warnings(actors-stress)
 if(NOT TROUPE_TESTS)
   set_target_properties(actors-stress PROPERTIES EXCLUDE_FROM_ALL ON)

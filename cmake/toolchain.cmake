@@ -33,7 +33,12 @@ if(TROUPE_SANITIZE)
     add_compile_options(-fno-sanitize=function)
     # The same checks in three quarters of the time of a build. See ASAN_OPTIONS in ./bootstrap.
     if(TROUPE_SANITIZE MATCHES "address,undefined")
-      add_compile_options(-fsanitize-trap=undefined)
+      add_compile_options(-fsanitize-trap=undefined
+        -fsanitize-ignorelist=${CMAKE_CURRENT_LIST_DIR}/sanitizer_ignores.txt)
+      if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
+        # These versions compile a check that their runtime leaves off.
+        add_compile_options(-fsanitize-address-use-after-return=never)
+      endif()
     endif()
     # As GCC says it to the sources.
     foreach(kind address thread)
