@@ -207,7 +207,8 @@ class CommandPools(ChildrenTest):
             self.assertEqual(self.replies_of(node, batch), ["done\n"], batch)
 
     def test_a_command_that_ignores_the_drain_of_the_only_node_is_not_lost(self):
-        flags = ["--store", "store", "--pool-option", "stubborn.grace=1s", "--drain-timeout", "200ms"]
+        flags = ["--store", "store", "--pool-option", "stubborn.grace=1s"]
+        flags += ["--drain-timeout", "200ms"]
         node = self.start(STUBBORN, flags=flags)
         node.command(
             "work", "submit", "stubborn", "Run", "{}", "--id", "b", "--attempts", "1"
