@@ -54,6 +54,35 @@ class Promises:
             self.client = self.connect(address, self.address)
         return spare
 
+    def test_gives_up_a_submit_after_its_patience(self):
+        # Without the option, none of these waits would end.
+        self.enterContext(patch.multiple(troupe.steps, PATIENCE_S=1e6, REQUEST_S=1e6))
+        address = self.address.replace("17420", "17427")
+        node = self.start_other_node(address)
+        client = self.connect(address, patience=3)
+
+        def jobs():
+            yield from [{"number": 1}] * 3
+            node._process.send_signal(signal.SIGSTOP)
+            yield from [{"number": 2}] * 3
+
+        self.enterContext(patch.object(troupe.submission, "PART_MESSAGES", 1))
+        with self.assertRaises((troupe.MayHaveRun, troupe.NotRun)):
+            self.done(client.submit("squares", "Square", jobs()))
+        node.kill()
+        with self.assertRaises(troupe.NotRun):
+            self.done(client.submit("squares", "Square", {}))
+        with self.assertRaisesRegex(ValueError, "above 0"):
+            self.make(address, patience=0)
+
+    def test_submits_to_a_pool_without_workers_on_request_and_still_checks_a_known_one(self):
+        with self.assertRaisesRegex(troupe.NotRun, "allow_unhosted=True"):
+            self.done(self.client.submit("later", "Render", {}))
+        batch = self.done(self.client.submit("later", "Render", {}, allow_unhosted=True))
+        self.assertEqual(self.done(batch.cancel()).size, 1)
+        with self.assertRaises(troupe.Mistyped):
+            self.done(self.client.submit("squares", "Sqare", {}, allow_unhosted=True))
+
     def test_names_a_mistyped_field_or_message_and_sends_nothing(self):
         for message, fields, text in (
             ("Increment", {"By": 500}, "no field 'By'; did you mean 'by'"),

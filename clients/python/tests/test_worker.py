@@ -139,6 +139,13 @@ class ContextTest(WithSender):
         self.order("late", timeout="20ms", attempts=1)
         self.assertEqual(self.end_of("late"), "timed_out")
 
+    def test_times_out_a_job_that_keeps_the_gil(self):
+        self.start(
+            "import ctypes\ncluster.work(name, Render=lambda m: ctypes.PyDLL(None).sleep(600))"
+        )
+        self.order("native", timeout="1s", attempts=1)
+        self.assertEqual(self.end_of("native"), "timed_out")
+
     def test_outlives_an_exception_without_a_text(self):
         class Mute(Exception):
             def __str__(self):
@@ -224,7 +231,7 @@ import asyncio, concurrent.futures, signal, time
 from troupe import async_worker, work_plan, worker
 work_plan.STOP_GRACE_S, work_plan.LEFT_MAX = 0, 2
 for module in (async_worker, worker):
-    module.SIGN_S, module.FULL_S, module.LEFT_MAX = 0.02, 0.05, 2
+    module.SIGN_S, module.LEFT_MAX = 0.02, 2
 signal.signal(signal.SIGTERM, print)
 def block(message):
     time.sleep(600)
@@ -245,6 +252,7 @@ async def ignore(message):
             f"{aside}(cluster.work, name, Render=block, concurrency=2).result()",
         ):
             self.name += "+"
+            call = call.replace("name,", "name, stuck_max=0.05,")
             processes.append((call, self.start(start + call, stderr=subprocess.PIPE)))
             for job in "abcd":
                 self.order(job, timeout="20ms", attempts=1)
@@ -532,6 +540,26 @@ class SigtermTest(WithSender):
             self.assertEqual((worker.returncode, self.end_of("first")), (0, "done"))
             self.await_why("1 message waits, and no worker")
 
+    def test_stops_its_jobs_after_a_time_which_uses_no_attempt_with_free_stops(self):
+        for handler in (
+            "def render(m, job): job.checkpoint(7); print('begun'); job.wait(600); return 'half'",
+            "def render(m, job): job.checkpoint(7); print('begun'); time.sleep(600)",
+            "async def render(m, job): job.checkpoint(7); print('begun'); await asyncio.sleep(600)",
+        ):
+            self.name += "x"
+            batch = self.cluster.submit(
+                self.name, "Render", {}, attempts=1, free_stops=True, allow_unhosted=True
+            )
+            worker = self.start(
+                f"import asyncio, time\ntroupe.work_plan.STOP_GRACE_S = 0.1\n{handler}\n"
+                "cluster.work(name, Render=render, stop_after=0.1)"
+            )
+            self.assertEqual(worker.stdout.readline(), "begun\n")
+            worker.terminate()
+            self.assertEqual(worker.wait(LONG_S), 0)
+            self.work(Render=lambda m, job: job.last_checkpoint)
+            self.assertEqual(batch.reply(0), 7)
+
     def test_ends_the_process_with_its_main_thread(self):
         start = "import asyncio, atexit, concurrent.futures, multiprocessing, os, sys, threading\n"
         start += "troupe.process_end.GRACE_S = 0.1; atexit.register(print, 'at exit')\n"
@@ -681,9 +709,22 @@ class PlanTest(unittest.TestCase):
             ({"running_jobs_max": 1.5}, "whole number"),
             ({"jobs_per_second": 0}, "above 0"),
             ({"silence_max": "1m"}, "number of seconds"),
+            ({"stuck_max": 0}, "above 0"),
+            ({"stop_after": -1}, "negative"),
+            ({"stop_after": True}, "number of seconds"),
+            ({"blame": "no"}, "True or False"),
         ):
             with self.assertRaisesRegex((TypeError, ValueError), text):
                 work_plan.WorkPlan("name", keywords, bool)
+
+    def test_announces_its_end_and_stops_no_job_unless_it_is_asked_to(self):
+        has_ended = threading.Event()
+        plan = work_plan.WorkPlan("name", {"blame": False}, has_ended.is_set)
+        self.assertNotIn("is_stopping", plan.request(1, {}))
+        has_ended.set()
+        request = plan.request(1, {})
+        self.assertEqual((request["is_stopping"], request["blame"]), (True, False))
+        self.assertFalse(plan.is_overdue())
 
     def test_names_the_requests_for_work_that_had_no_answer(self):
         requests = work_plan.Requests()

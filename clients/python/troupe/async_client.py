@@ -30,9 +30,9 @@ from troupe.schedules import ScheduleStatus
 from troupe.schemas import AS_IS, Conversion, Schemas
 from troupe.servers import Servers
 from troupe.states import StateScan, StoredState
-from troupe.steps import Ask, AsyncRunner
+from troupe.steps import Ask, AsyncRunner, at_most
 from troupe.submission import Submission
-from troupe.terms import flag, limits_of, plan_of, terms_of
+from troupe.terms import flag, limits_of, patience_of, plan_of, terms_of
 from troupe.topics import Subscription
 from troupe.work_plan import WorkPlan
 
@@ -78,10 +78,14 @@ class AsyncClient:
         keys: str | None = None,
         check: bool = True,
         use_environment: bool = False,
+        patience: float | timedelta | None = None,
     ) -> None:
-        self._attach(Servers(servers, cluster, keys, use_environment), check, caller_of_process())
+        known = Servers(servers, cluster, keys, use_environment)
+        self._attach(known, check, caller_of_process(), patience_of(patience))
 
-    def _attach(self, servers: Servers, check: bool, caller: Caller) -> None:
+    def _attach(
+        self, servers: Servers, check: bool, caller: Caller, patience: float | None = None
+    ) -> None:
         self._servers = servers
         self._caller = caller
         self._check = check
@@ -97,6 +101,7 @@ class AsyncClient:
             lambda: self._bulk_exchange_of_loop().next_server(),
             lambda: self._closings,
             caller,
+            patience,
         )
         # Requests that wait for a description, by the first part of the name. So one description
         # serves all names of a pattern, and other kinds do not wait for it.
@@ -106,7 +111,7 @@ class AsyncClient:
 
     async def __aenter__(self) -> AsyncClient:
         try:
-            await self._control("Health", None, ENTER_S)
+            await self._control("Health", None, at_most(ENTER_S, self._runner.patience))
         except NotRun as error:
             if error.outcome != "refused":  # as to a key with the role work: the node is there
                 raise
@@ -161,11 +166,13 @@ class AsyncClient:
         start_within: float | timedelta | None = None,
         running_max: int = 0,
         after: Any = None,
+        allow_unhosted: bool = False,
+        free_stops: bool = False,
     ) -> batches.AsyncBatch:
         """Like `Client.submit`. The jobs may also come from an asynchronous iterable."""
-        terms = terms_of(attempts, backoff, timeout, priority, key, retention)
+        terms = terms_of(attempts, backoff, timeout, priority, key, retention, free_stops)
         plan = plan_of(delay, start_at, start_within, running_max, after)
-        encoder = JobEncoder(pool, message, self._schemas if self._check else None)
+        encoder = JobEncoder(pool, message, self._schemas if self._check else None, allow_unhosted)
         submission = Submission(encoder, id, terms, plan, self._caller)
         with submission.naming_the_batch():
             await self._runner.run(submission.begin(wait_for_worker))
@@ -211,11 +218,13 @@ class AsyncClient:
         start_within: float | timedelta | None = None,
         running_max: int = 0,
         wait_for_worker: bool | float | timedelta = False,
+        allow_unhosted: bool = False,
+        free_stops: bool = False,
     ) -> ScheduleStatus:
         """See `Client.set_schedule`."""
-        options = terms_of(attempts, backoff, timeout, priority, key, retention)
+        options = terms_of(attempts, backoff, timeout, priority, key, retention, free_stops)
         options |= limits_of(start_within, running_max) | {"overlaps": flag(overlap, "overlap")}
-        encoder = JobEncoder(pool, message, self._schemas if self._check else None)
+        encoder = JobEncoder(pool, message, self._schemas if self._check else None, allow_unhosted)
         self._caller.check()
         setting = schedules.set_up(name, cron, zone, encoder, jobs, options, wait_for_worker)
         return await self._runner.run(setting)

@@ -21,7 +21,6 @@ from troupe.failure_texts import HandlerExit
 from troupe.servers import Servers
 from troupe.work_plan import (
     ANSWER_S,
-    FULL_S,
     HANDOVER_S,
     LEFT_MAX,
     PROMPT_S,
@@ -124,7 +123,7 @@ class AsyncWorker:
             await self._keep_places()
 
     async def _keep_places(self) -> None:
-        self._exchange = Exchange(self._servers)
+        self._exchange = Exchange(self._servers, self._plan.question)
         self._finishing: asyncio.Future[None] = self._exchange.loop.create_future()
         self._has_places = asyncio.Event()
         containing = handler_tasks.containing(self._exchange.loop)
@@ -153,7 +152,7 @@ class AsyncWorker:
     def _is_full(self) -> bool:
         places = self._requests if self._has_places.is_set() else [1]
         since = max(self._blocked_since.get(place, math.inf) for place in places)
-        return time.monotonic() > since + FULL_S and not self._finishing.done()
+        return time.monotonic() > since + self._plan.stuck_s and not self._finishing.done()
 
     def _end_left_tasks(self) -> None:
         """They ignore a cancel, so asyncio.run() would wait for them instead of raising."""
@@ -244,7 +243,7 @@ class AsyncWorker:
             while await alarm.wait(task):
                 if run.must_leave(self._plan.is_finishing()):
                     return await self._leave(place, run, task)
-                if run.stop_if_overdue():  # also while no node answers
+                if run.stop_if_overdue(self._plan.is_overdue()):  # also while no node answers
                     task.cancel()
                 # The next sign may find a node, and the next request for work raises a refusal.
                 with contextlib.suppress(TroupeError):

@@ -20,7 +20,7 @@ from troupe.schemas import AS_IS, Schemas
 from troupe.servers import Servers
 from troupe.states import StateScan, StoredState
 from troupe.submission import Submission
-from troupe.terms import flag, limits_of, plan_of, terms_of
+from troupe.terms import flag, limits_of, patience_of, plan_of, terms_of
 from troupe.work_plan import WorkPlan
 from troupe.worker import Worker
 
@@ -33,25 +33,35 @@ class Client:
     opened again by the next call, as is one from before fork(). A silent node is left for the next
     one. With `check`, a message that does not fit its actor raises Mistyped. With
     `use_environment`, TROUPE_SERVER, TROUPE_CLUSTER and TROUPE_KEYS stand in for missing arguments.
+    `patience` is how long `submit`, and the other calls without a timeout, wait in an outage: by
+    default about a minute. A wait for results has no limit.
 
     Thread-safe: calls that overlap get a connection each. Only one thread may loop over a batch.
     """
 
-    def __init__(self, *servers, cluster="", keys=None, check=True, use_environment=False):
+    def __init__(
+        self, *servers, cluster="", keys=None, check=True, use_environment=False, patience=None
+    ):
+        patience = patience_of(patience)
         known = Servers(servers, cluster, keys, use_environment)
         schemas = Schemas() if check else None
-        self._attach(known, schemas, ExchangePool(known), caller_of_process())
+        self._attach(known, schemas, ExchangePool(known), caller_of_process(), patience)
         with self._exchanges.lent() as exchange:
-            exchange.connect(float("inf"))
+            exchange.connect(deadline_after(patience) if patience else float("inf"))
 
     def _attach(
-        self, servers: Servers, schemas: Schemas | None, exchanges: ExchangePool, caller: Caller
+        self,
+        servers: Servers,
+        schemas: Schemas | None,
+        exchanges: ExchangePool,
+        caller: Caller,
+        patience: float | None = None,
     ) -> None:
         self._servers = servers
         self._schemas = schemas
         self._exchanges = exchanges
         self._caller = caller
-        self._runner = exchanges.runner(caller)
+        self._runner = exchanges.runner(caller, patience)
         self._is_work_finished = False
 
     def __enter__(self):
@@ -107,6 +117,8 @@ class Client:
         start_within: float | timedelta | None = None,
         running_max: int = 0,
         after: Any = None,
+        allow_unhosted: bool = False,
+        free_stops: bool = False,
     ) -> batches.Batch:
         """Gives a batch of jobs to a pool, and returns when all are stored.
 
@@ -116,19 +128,19 @@ class Client:
         Each dictionary or dataclass has the fields of one job. They are taken and sent in parts, and
         their jobs begin at once. With an `id` the call can be repeated, also after a break in the
         middle. A pool that has never had a worker raises NotRun, unless `wait_for_worker` is True
-        or a time to wait for one.
+        or a time to wait for one. With `allow_unhosted`, the jobs are stored and wait instead.
 
         The other options are those of `deliver`: `timeout` is for each attempt, and 0 means no
         limit, as it does for `attempts`. The batch stays for `retention` after its last job. Times
-        are seconds or timedeltas.
+        are seconds or timedeltas. With `free_stops`, a drain or a worker's SIGTERM uses no attempt.
 
         The batch starts after `delay` or at `start_at`, and once all jobs of `after` have replied:
         a batch, an id, or several of them. A job that has not begun `start_within` after that start
         ends as "not_started". At most `running_max` jobs of the batch run at a time (0: no limit).
         """
-        terms = terms_of(attempts, backoff, timeout, priority, key, retention)
+        terms = terms_of(attempts, backoff, timeout, priority, key, retention, free_stops)
         plan = plan_of(delay, start_at, start_within, running_max, after)
-        encoder = JobEncoder(pool, message, self._schemas)
+        encoder = JobEncoder(pool, message, self._schemas, allow_unhosted)
         submission = Submission(encoder, id, terms, plan, self._caller)
         # The parts that are under way stay on one connection.
         with self._exchanges.lent(), submission.naming_the_batch():
@@ -173,6 +185,8 @@ class Client:
         start_within: float | timedelta | None = None,
         running_max: int = 0,
         wait_for_worker: bool | float | timedelta = False,
+        allow_unhosted: bool = False,
+        free_stops: bool = False,
     ) -> ScheduleStatus:
         """Creates or changes a schedule, which submits the jobs as a batch at each occurrence.
 
@@ -181,9 +195,9 @@ class Client:
         An occurrence is skipped while an earlier one's batch is not over, unless `overlap` is set.
         The other options are those of `submit`. Its pool and its message cannot change.
         """
-        options = terms_of(attempts, backoff, timeout, priority, key, retention)
+        options = terms_of(attempts, backoff, timeout, priority, key, retention, free_stops)
         options |= limits_of(start_within, running_max) | {"overlaps": flag(overlap, "overlap")}
-        encoder = JobEncoder(pool, message, self._schemas)
+        encoder = JobEncoder(pool, message, self._schemas, allow_unhosted)
         self._caller.check()
         setting = schedules.set_up(name, cron, zone, encoder, jobs, options, wait_for_worker)
         return self._runner.run(setting)
@@ -261,13 +275,16 @@ class Client:
         - `running_jobs_max`, `jobs_per_second`: limits for the jobs of all workers of the name.
         - `silence_max`: the seconds without a sign of life after which this worker counts as lost.
         - `client_keys`: the key of `job.client`, given as `keys` is. By default, the worker's.
+        - `stop_after`: so long after SIGTERM or `finish_work`, running handlers are asked to stop.
+        - `stuck_max`: see below; 10 minutes by default.
+        - `blame=False`: turns the pool's rules for bad jobs and bad workers off.
 
         If the worker dies, its asker gets MayHaveRun at once, unless the message is idempotent: then
         the next worker handles it. A job of `deliver` is begun again as its sender has said, and goes
         on if a node leaves meanwhile.
 
         Raises Refused if the name belongs to an actor, and NotRun if the key may not work for it.
-        Raises TroupeError if handlers that ignore a stop have left it no place for 10 s.
+        Raises TroupeError if handlers that ignore a stop have left it no place for `stuck_max`.
         Other reasons for getting no work go to the logger "troupe".
         """
         from troupe.job_clients import JobClients  # which imports both clients

@@ -52,6 +52,8 @@ class Connection:
         self.is_welcome = False
         self.said_at = self._heard_at = time.monotonic()
         self._probed_at: float | None = None
+        self.read_bytes = 0
+        self._process = os.getpid()
         self._sequence = 0
         self._parts = protocol.Parts()
         self._hello = protocol.hello(
@@ -106,6 +108,7 @@ class Connection:
             events = int(self.socket.get(zmq.EVENTS))
             if events & READABLE:
                 frame = self.socket.recv()
+                self.read_bytes += len(frame)
                 self._heard_at, self._probed_at = time.monotonic(), None
                 if frame[0] != protocol.BATCH:
                     self._take_greeting(frame)
@@ -138,6 +141,9 @@ class Connection:
         self._heard_at = float("-inf")
 
     def close(self) -> None:
+        # The garbage collector ends a check that is under way, also in a child of fork().
+        if self._process != os.getpid() or self.socket.closed:
+            return
         is_heard = self.is_welcome and self.put(protocol.goodbye("closed"))
         self._end_monitor()
         self.socket.close(linger=LINGER_MS if is_heard else 0)

@@ -11,9 +11,11 @@ from troupe import protocol
 from troupe.connection import IDLE_S, Connection
 from troupe.conversions import Convert, unchanged
 from troupe.errors import MayHaveRun, NotConnected, NotRun, TroupeError
+from troupe.scout import HEALTH, Question, Scout
 from troupe.servers import DIAL_STEP_S, Servers
 
 TICK_S = 0.1  # between two looks at the deadlines and at the node's signs of life
+STAY_S = 2  # for which written asks keep other requests at a node that does not serve
 
 
 class Request(NamedTuple):
@@ -22,6 +24,10 @@ class Request(NamedTuple):
     deadline: float
     answer: asyncio.Future[Any]
     convert: Convert = unchanged  # the reply
+
+    def is_for_service(self) -> bool:
+        """Then its caller repeats it at the next node."""
+        return self.records.startswith(b"system/", protocol.TO_NAME_START.size)
 
     def fail(self, error: Exception) -> None:
         if not self.answer.done():
@@ -35,12 +41,15 @@ class Exchange:
     node is lost, written requests end as MayHaveRun, and waiting ones go to the next node.
     """
 
-    def __init__(self, servers: Servers) -> None:
+    def __init__(self, servers: Servers, question: Question = HEALTH) -> None:
+        self._question = question
+        self._scout: Scout | None = None
         self.loop = asyncio.get_running_loop()
         self._servers = servers
         self._connection: Connection | None = None
         self._dialing: asyncio.Task[None] | None = None
         self._tick: asyncio.TimerHandle | None = None
+        self._step: asyncio.TimerHandle | None = None  # of a check for which requests wait
         self._waiting: list[Request] = []
         self._written: dict[int, Request] = {}
 
@@ -62,23 +71,44 @@ class Exchange:
             await asyncio.wait([self._dialing])
 
     def _advance(self) -> None:
-        connection = self._connection
+        connection, scout = self._connection, self._scout
         if connection and not self._written and time.monotonic() > connection.said_at + IDLE_S:
             self._leave("the connection was idle")
-        elif connection:
+        elif connection and scout:
             if self._waiting or self._written:
                 connection.probe()
-            self._read(connection)
-            if self._waiting and connection.is_fresh():
+            self._read(connection, scout)
+            if (self._waiting or self._written) and scout.advance():
+                self._read(connection, scout)
+            is_held = scout.reason_to_leave or scout.holds_requests()
+            if self._waiting and connection.is_fresh() and not is_held:
                 self._write(connection)
-                self._read(connection)
+                self._read(connection, scout)
+            if scout.holds_requests() and not self._step:
+                self._step = self.loop.call_later(DIAL_STEP_S, self._take_step)
             if reason := self._servers.reason_to_leave(connection, bool(self._written)):
                 self._leave(reason)
+            elif scout.reason_to_leave and self._may_move(scout.found_at):
+                self._leave(scout.reason_to_leave)
         is_dialing = self._dialing and not self._dialing.done()
         if self._waiting and not self._connection and not is_dialing:
             self._dialing = self.loop.create_task(self._dial())
         if not self._tick and (self._waiting or self._written):
             self._tick = self.loop.call_later(TICK_S, self._expire)
+
+    def _take_step(self) -> None:
+        self._step = None
+        if self._waiting:
+            self._advance()
+
+    def _may_move(self, wanted_since: float) -> bool:
+        """The node may yet answer an ask. So that ends as MayHaveRun only if it holds up others."""
+        for_services = [request.is_for_service() for request in self._written.values()]
+        is_wanted = bool(self._waiting) or any(for_services)
+        return all(for_services) or (is_wanted and time.monotonic() > wanted_since + STAY_S)
+
+    def _open_bytes(self) -> int:
+        return sum(len(request.records) for request in self._written.values())
 
     def _write(self, connection: Connection) -> None:
         wanted = [request for request in self._waiting if not request.answer.done()]
@@ -86,13 +116,16 @@ class Exchange:
         self._written.update({request.number: request for request in wanted})
         connection.write([request.records for request in wanted])
 
-    def _read(self, connection: Connection) -> None:
+    def _read(self, connection: Connection, scout: Scout) -> None:
         for kind, content in connection.read():
             request = self._written.pop(protocol.answered_request(kind, content), None)
-            if request and not request.answer.done():
+            if request is None:
+                scout.note_record(kind, content)
+            elif not request.answer.done():
                 try:
                     request.answer.set_result(request.convert(protocol.read_answer(kind, content)))
                 except (TroupeError, ValueError) as error:
+                    scout.note_error(error)
                     request.fail(error)
 
     def _expire(self) -> None:
@@ -104,7 +137,10 @@ class Exchange:
         self._waiting = [request for request in self._waiting if not request.answer.done()]
         self._advance()
         for request in [one for one in self._written.values() if one.deadline <= now]:
-            self._written.pop(request.number).fail(MayHaveRun("no answer came in time"))
+            error = MayHaveRun("no answer came in time")
+            self._written.pop(request.number).fail(error)
+            if self._scout:
+                self._scout.note_error(error)
 
     async def _dial(self) -> None:
         try:
@@ -115,6 +151,7 @@ class Exchange:
             self._fail_waiting(NotConnected, str(error))
         else:
             self._connection = connection
+            self._scout = Scout(self._servers, connection, self._question, self._open_bytes)
             self.loop.add_reader(connection.socket.fileno(), self._advance)
             self.loop.call_soon(self._advance)
 
@@ -123,6 +160,9 @@ class Exchange:
             self.loop.remove_reader(self._connection.socket.fileno())
             self._connection.close()
             self._connection = None
+        if self._scout:
+            self._scout.close()
+            self._scout = None
         for request in self._written.values():
             request.fail(MayHaveRun(reason))
         self._written.clear()

@@ -12,7 +12,7 @@ from troupe.arguments import deadline_after
 from troupe.blocking_exchange import BlockingExchange
 from troupe.caller import Caller
 from troupe.servers import Servers
-from troupe.steps import REQUEST_S, Ask, Runner
+from troupe.steps import REQUEST_S, Ask, Runner, at_most
 
 IDLE_MAX = 32  # connections that stay open after a burst of calls, with three descriptors each
 
@@ -51,10 +51,10 @@ class ExchangePool:
             else:
                 exchange.close()
 
-    def runner(self, caller: Caller) -> Runner:
-        def ask(step: Ask) -> Any:
+    def runner(self, caller: Caller, patience: float | None = None) -> Runner:
+        def ask(step: Ask, timeout: float = REQUEST_S) -> Any:
             with self.lent() as exchange:
-                deadline = deadline_after(REQUEST_S)
+                deadline = deadline_after(timeout)
                 return exchange.request(protocol.REQUEST, *step, deadline, caller.gives_up())
 
         def next_server() -> int:
@@ -63,13 +63,13 @@ class ExchangePool:
 
         def start(step: Ask, timeout: float) -> int:
             with self.lent() as exchange:
-                return exchange.start(step, timeout)
+                return exchange.start(step, timeout, at_most(timeout, patience))
 
         def finish(number: int, timeout: float) -> Any:
             with self.lent() as exchange:
                 return exchange.finish(number, timeout, caller.gives_up())
 
-        return Runner(ask, next_server, start, finish, caller, self.lent)
+        return Runner(ask, next_server, start, finish, caller, self.lent, patience)
 
     def close(self) -> None:
         """The calls of other threads go on, and close their connections when they end."""

@@ -16,7 +16,7 @@ from troupe.arguments import check_message
 from troupe.errors import Mistyped, NotRun, Refused
 from troupe.schemas import AS_IS, Schemas, hint
 from troupe.steps import Ask, Pause, Steps, repeated
-from troupe.terms import duration
+from troupe.terms import duration, flag
 from troupe.wire_forms import is_dataclass_object, unwrapped
 
 VALUE_BYTES_MAX = 16 * 1024 * 1024 - 4096
@@ -30,11 +30,14 @@ def is_job(value: object) -> bool:
 class JobEncoder:
     """For the jobs of one batch or schedule. Take the steps of `begin` first."""
 
-    def __init__(self, pool: str, message: str, schemas: Schemas | None) -> None:
+    def __init__(
+        self, pool: str, message: str, schemas: Schemas | None, allow_unhosted: bool = False
+    ) -> None:
         check_message(pool, message, None)
         self.pool, self.message = pool, message
         self.conversion = AS_IS
         self._schemas = schemas
+        self._allows_unhosted = flag(allow_unhosted, "allow_unhosted")
         self._description: dict[str, Any] = {}
 
     def begin(self, wait_for_worker: bool | float | timedelta = False) -> Steps[None]:
@@ -45,6 +48,8 @@ class JobEncoder:
         )
         if self._schemas or patience:
             self._description = yield from self._describe(patience)
+        if not self._description:
+            self._schemas = None  # nobody knows the pool's messages yet
         if self._schemas is None:
             return
         rows = self._description["kind"]["messages"]
@@ -116,10 +121,13 @@ class JobEncoder:
             except Refused as refused:
                 is_absent = refused.code == "not_found"
                 if not is_absent or time.monotonic() >= began + patience:
+                    if is_absent and self._allows_unhosted:
+                        return {}
                     advice = (
                         f"no worker came within {patience:g} s"
                         if patience and is_absent
-                        else "start its workers before you submit, or pass wait_for_worker=True"
+                        else "start its workers before you submit, or pass wait_for_worker=True "
+                        "or allow_unhosted=True"
                     )
                     error = NotRun(f"{refused}; {advice}")
                     error.outcome = "no_such_actor" if is_absent else "refused"

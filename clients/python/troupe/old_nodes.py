@@ -6,11 +6,11 @@ from typing import Any
 
 from troupe import protocol
 from troupe.errors import NotRun, Refused
-from troupe.steps import PATIENCE_S, Ask, NextServer, Steps, repeated
+from troupe.steps import Ask, NextServer, Steps, repeated
 
 
 def asked_of_new_node(
-    ask: Ask, may_run_twice: bool = True, *, patience: float = PATIENCE_S, is_served: bool = True
+    ask: Ask, may_run_twice: bool = True, *, patience: float | None = None, is_served: bool = True
 ) -> Steps[Any]:
     """Like `repeated`, but passes over old nodes. Raises Refused if only those can answer."""
     old_nodes = 0
@@ -33,9 +33,16 @@ def asked_of_new_node(
                 raise Refused("version_mismatch", why) from error
 
 
-def is_old_node() -> Steps[bool]:
+def require_free_stops() -> Steps[None]:
+    """A node of 0.3.0 would ignore the option, and let deployments use up the jobs' attempts."""
+    if (yield from is_old_node(lacking="CancelMatchingWork")):
+        why = "free_stops needs nodes of 0.4.0 or later: upgrade all nodes first"
+        raise Refused("version_mismatch", why)
+
+
+def is_old_node(lacking: str = "SteerPool") -> Steps[bool]:
     try:
         service = yield from repeated(Ask(protocol.CONTROL, "Describe", {"name": protocol.CONTROL}))
     except NotRun:  # as for a key with the role work
         return False
-    return all(message["name"] != "SteerPool" for message in service["kind"]["messages"])
+    return all(message["name"] != lacking for message in service["kind"]["messages"])

@@ -10,7 +10,7 @@ from typing import Any
 from troupe import protocol, steps
 from troupe.job_encoder import BAD_JOB, JobEncoder
 from troupe.job_status import time_of, time_or_none
-from troupe.old_nodes import asked_of_new_node
+from troupe.old_nodes import asked_of_new_node, require_free_stops
 from troupe.steps import Ask, Steps
 
 PREFIX = "system/schedule/"
@@ -105,6 +105,8 @@ def set_up(
     if not isinstance(zone, str):
         raise TypeError(f"zone is a text such as 'Europe/Berlin', not {reprlib.repr(zone)}")
     yield from encoder.begin(wait_for_worker)
+    if options.get("free_stops"):
+        yield from require_free_stops()
     fields: dict[str, Any] = {"to": encoder.pool, "message": encoder.message}
     fields |= {"cron": cron, "zone": zone, "messages": encoded(encoder, jobs), "options": options}
     done = yield from asked_of_new_node(Ask(actor, "SetSchedule", fields), is_served=False)

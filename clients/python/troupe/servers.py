@@ -61,6 +61,19 @@ class Servers:
         other._keys = Keys(keys)
         return other
 
+    def only(self, addresses: Sequence[str]) -> Servers:
+        other = copy.copy(self)
+        other._addresses = list(addresses)
+        return other
+
+    def others(self, address: str) -> list[str]:
+        """Where another node may be. A lone host name may be that of a load balancer."""
+        others = [one for one in self._addresses if one != address]
+        return others or ([address] if is_host_name(address) else [])
+
+    def prefer(self, address: str) -> None:
+        self._addresses = sorted(self._addresses, key=address.__ne__)
+
     def has_keys(self) -> bool:
         return self._keys is not None
 
@@ -79,7 +92,7 @@ class Servers:
                     connection.read()
                     if connection.is_welcome and not connection.problem:
                         tried.remove(connection)
-                        self._addresses = sorted(self._addresses, key=connection.server.__ne__)
+                        self.prefer(connection.server)
                         if is_host_name(connection.server):
                             self._prefers_ipv6 = connection.uses_ipv6
                         yield connection

@@ -12,7 +12,7 @@ import math
 import time
 from collections.abc import Callable, Generator
 from enum import Enum, auto
-from typing import Any, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from troupe.caller import Caller, JobStopped
 from troupe.errors import MayHaveRun, NotRun, Refused, TroupeError
@@ -33,6 +33,13 @@ class Ask(NamedTuple):
     fields: dict[str, Any]
 
 
+class Within(NamedTuple):
+    """An Ask that has less than REQUEST_S."""
+
+    ask: Ask
+    seconds: float
+
+
 class Start(NamedTuple):
     """Sends a request. The reply is a handle for Finish."""
 
@@ -41,7 +48,7 @@ class Start(NamedTuple):
 
 
 class Finish(NamedTuple):
-    """Waits for the answer to a request of Start, for at most REQUEST_S."""
+    """Waits for the answer to a request of Start, for at most REQUEST_S or the patience."""
 
     handle: Any
 
@@ -54,8 +61,14 @@ class NextServer:
     """Leaves the present node. The reply is the number of servers."""
 
 
+class Patience:
+    """The reply is the client's option of that name, in seconds, or None."""
+
+
 T = TypeVar("T")
-Steps = Generator["Ask | Start | Finish | Pause | NextServer", Any, T]
+if TYPE_CHECKING:
+    Step = Ask | Within | Start | Finish | Pause | NextServer | Patience
+Steps = Generator["Step", Any, T]
 
 
 class Repetition(Enum):
@@ -85,16 +98,29 @@ def repetition_after(error: TroupeError, *, may_run_twice: bool, is_served: bool
 
 
 def repeated(
-    ask: Ask, patience: float = PATIENCE_S, may_run_twice: bool = True, is_served: bool = False
+    ask: Ask,
+    patience: float | None = None,
+    may_run_twice: bool = True,
+    is_served: bool = False,
+    waited: float = 0,
 ) -> Steps[Any]:
-    """Asks until a reply or a lasting error comes, or `patience` seconds have passed."""
+    """Asks until a reply or a lasting error comes, or `patience` seconds have passed.
+
+    By default that is the client's patience, of which the call has already used `waited`.
+    """
     began = doubted_since = time.monotonic()
+    end = math.inf  # only a patience that the program has chosen cuts a request short
+    if patience is None:
+        if (chosen := (yield Patience())) is not None:
+            end = began + chosen - waited
+        patience = PATIENCE_S if chosen is None else end - began
     log_at = began + QUIET_S if patience == math.inf else math.inf
     old_nodes = 0
     may_have_run = False
     while True:
         try:
-            return (yield ask)
+            left = max(end - time.monotonic(), RETRY_S)
+            return (yield ask if left >= REQUEST_S else Within(ask, left))
         except TroupeError as error:
             may_have_run = may_have_run or isinstance(error, MayHaveRun)
             repetition = repetition_after(error, may_run_twice=may_run_twice, is_served=is_served)
@@ -126,16 +152,21 @@ def repeated(
             raise
 
 
+def at_most(seconds: float, patience: float | None) -> float:
+    return seconds if patience is None else min(seconds, patience)
+
+
 class Runner(NamedTuple):
     """Takes steps for a blocking client."""
 
-    ask: Callable[[Ask], Any]
+    ask: Callable[..., Any]  # takes an Ask, and perhaps its seconds
     next_server: Callable[[], int]
     start: Callable[[Ask, float], int]
     finish: Callable[[int, float], Any]
     caller: Caller = Caller()
     # Keeps one connection for the thread: NextServer and Finish mean that of the step before them.
     hold: Callable[[], contextlib.AbstractContextManager[object]] = contextlib.nullcontext
+    patience: float | None = None
 
     def run(self, steps: Steps[T]) -> T:
         with self.hold():
@@ -155,14 +186,18 @@ class Runner(NamedTuple):
                 self.caller.add_advice(error)
                 reply = error
 
-    def _take(self, step: Ask | Start | Finish | Pause | NextServer) -> Any:
+    def _take(self, step: Step) -> Any:
+        if isinstance(step, Patience):
+            return self.patience
+        if isinstance(step, Within):
+            return self.ask(*step)
         if isinstance(step, Pause):
             self.caller.check()
             return time.sleep(step.seconds)
         if isinstance(step, Start):
             return self.start(*step)
         if isinstance(step, Finish):
-            return self.finish(step.handle, REQUEST_S)
+            return self.finish(step.handle, at_most(REQUEST_S, self.patience))
         return self.ask(step) if isinstance(step, Ask) else self.next_server()
 
 
@@ -173,6 +208,7 @@ class AsyncRunner(NamedTuple):
     next_server: Callable[[], int]
     count_closings: Callable[[], int]
     caller: Caller = Caller()
+    patience: float | None = None
 
     async def run(self, steps: Steps[T]) -> T:
         closings = self.count_closings()
@@ -191,7 +227,11 @@ class AsyncRunner(NamedTuple):
             if self.count_closings() != closings:
                 raise MayHaveRun("the client was closed")
 
-    async def _take(self, step: Ask | Start | Finish | Pause | NextServer) -> Any:
+    async def _take(self, step: Step) -> Any:
+        if isinstance(step, Patience):
+            return self.patience
+        if isinstance(step, Within):
+            return await self.ask(*step)
         if isinstance(step, Start):
             answer = self.ask(*step)
             # An error is no news if nobody waits for the answer any more.
@@ -199,7 +239,8 @@ class AsyncRunner(NamedTuple):
             await asyncio.sleep(0)  # it leaves now, although the caller may not await for long
             return answer
         if isinstance(step, Finish):
-            if not (await asyncio.wait([step.handle], timeout=REQUEST_S))[0]:
+            seconds = at_most(REQUEST_S, self.patience)
+            if not (await asyncio.wait([step.handle], timeout=seconds))[0]:
                 raise MayHaveRun("no answer came in time")
             return step.handle.result()
         if isinstance(step, Pause):

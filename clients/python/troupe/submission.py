@@ -15,7 +15,7 @@ from troupe.batches import actor_of
 from troupe.caller import Caller
 from troupe.errors import NotRun, Refused, TroupeError
 from troupe.job_encoder import BAD_JOB, JobEncoder
-from troupe.old_nodes import asked_of_new_node
+from troupe.old_nodes import asked_of_new_node, require_free_stops
 from troupe.steps import REQUEST_S, Ask, Finish, Start, Steps, repeated
 
 PART_MESSAGES = 10_000
@@ -66,6 +66,7 @@ class Submission:
         self._handles: deque[Any] = deque()  # of the open parts, as long as none has failed
         self._may_send_ahead = False
         self._status: dict[str, Any] = {}
+        self._waited = 0.0  # in vain, since the last reply
         self._added = 0
         self._sent = 0  # and stored
 
@@ -82,6 +83,8 @@ class Submission:
     def begin(self, wait_for_worker: bool | float | timedelta) -> Steps[None]:
         self._caller.check()
         yield from self._encoder.begin(wait_for_worker)
+        if self._fields.get("free_stops"):
+            yield from require_free_stops()
 
     def add(self, fields: object) -> bool:
         """Returns whether a part is full. For a bad message, `send_part` then raises."""
@@ -135,8 +138,11 @@ class Submission:
         self._part, self._part_bytes = [], 0
         if self._may_send_ahead:
             ask = Ask(self._actor, "SubmitBatch", {**self._fields, **own, **before})
-            with contextlib.suppress(TroupeError):
+            began = time.monotonic()
+            try:
                 self._handles.append((yield Start(ask, OPEN_PARTS_MAX * REQUEST_S)))
+            except TroupeError:
+                self._waited += time.monotonic() - began
         while self._must_wait():
             yield from self._await_part()
 
@@ -156,12 +162,15 @@ class Submission:
     def _await_part(self) -> Steps[None]:
         reply = None
         if self._handles:
+            began = time.monotonic()
             try:
                 reply = yield Finish(self._handles.popleft())
             except TroupeError:
                 self._handles.clear()
+                self._waited += time.monotonic() - began
         if reply is None:
             reply = yield from self._send_alone(self._open[0])
+        self._waited = 0
         if not self._status:
             self.was_over = was_over(reply)
         self._sent += len(self._open.popleft().fields["messages"])
@@ -183,7 +192,7 @@ class Submission:
                 ask = Ask(self._actor, "PlanBatch", whole)
                 return (yield from asked_of_new_node(ask, is_served=False))
             ask = Ask(self._actor, "SubmitBatch", fields)
-            return (yield from repeated(ask, is_served=not is_first))
+            return (yield from repeated(ask, is_served=not is_first, waited=self._waited))
         except TroupeError as error:
             if is_first and isinstance(error, (NotRun, Refused)):
                 self._may_exist = False

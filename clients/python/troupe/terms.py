@@ -42,6 +42,7 @@ def terms_of(
     priority: int,
     key: str,
     retention: float | timedelta,
+    free_stops: bool = False,
 ) -> dict[str, Any]:
     """The options as fields of `SubmitBatch`."""
     if not isinstance(key, str):
@@ -53,6 +54,7 @@ def terms_of(
         "priority": whole_number(priority, "priority", -128, 127),
         "key": key,
         "retention": duration(retention, "retention"),
+        **({"free_stops": True} if flag(free_stops, "free_stops") else {}),
     }
 
 
@@ -64,6 +66,15 @@ def span(value: float | timedelta, option: str) -> int:
     if (value.total_seconds() if isinstance(value, timedelta) else value) > SECONDS_MAX:
         raise ValueError(f"{option} is at most 10 years, in seconds or a timedelta, not {value!r}")
     return nanoseconds
+
+
+def patience_of(value: float | timedelta | None) -> float | None:
+    if isinstance(value, bool):
+        raise TypeError(f"patience is a number of seconds or a timedelta, not {value!r}")
+    seconds = None if value is None else duration(value, "patience") / 1e9
+    if seconds == 0:
+        raise ValueError("patience is above 0 seconds, or math.inf for no limit")
+    return seconds
 
 
 def start_time(value: object) -> int:

@@ -26,6 +26,8 @@ from troupe.failure_texts import describe, text_of
 from troupe.interruptions import is_interruption
 from troupe.jobs import JobContext, RetryAfter, no_client, seconds_of
 from troupe.missing_functions import NO_FUNCTION
+from troupe.scout import Question
+from troupe.terms import duration, flag
 
 STORED_JOB = 1 << 63  # in the number of a job of `deliver`
 NO_JOB = 1  # as `running`: the worker has no job, and wants none
@@ -37,7 +39,7 @@ ANSWER_S = 2  # for the answer to a sign
 REPORT_S = 30  # for the answer to a result, and for all tries of a worker that finishes
 STOP_GRACE_S = 2  # in which a handler has to return once it is asked to stop
 LEFT_MAX = 4  # handlers that have not, and still run
-FULL_S = 10  # in which a worker without a place waits for one of them, as after a batch's cancel
+STUCK_S = 600  # for which a worker without a place waits for one of them, unless it has stuck_max
 STALL_S = 10  # without a sign of life, from which on the log names the cause
 RETRY_S, RETRY_MAX_S = 0.1, 1
 QUIET_S = 3  # of trouble that is not logged, as while a name moves
@@ -84,7 +86,8 @@ class Handler:
         if not callable(function):
             raise TypeError(
                 f"'{message}' is no option of work(), and {function!r} is no handler; the options "
-                "are concurrency, running_jobs_max, jobs_per_second, silence_max and client_keys"
+                "are concurrency, running_jobs_max, jobs_per_second, silence_max, client_keys, "
+                "stuck_max, stop_after and blame"
             )
         self.message = message
         self.function = function
@@ -124,6 +127,7 @@ class Run:
         self._handler = handler
         self._began_at = self._signed_at = time.monotonic()
         self._stopped_at = math.inf
+        self._ends_with_worker = False
         self._place_wanted_at = math.inf  # by a stop that is no recall
 
     def call(self) -> Any:
@@ -178,6 +182,8 @@ class Run:
     def failure(self, reason: str, **more: Any) -> Fields:
         # Escapes what is no UTF-8, as in some names of files.
         reason = reason[:REASON_LETTERS_MAX].encode(errors="backslashreplace").decode()
+        if self._ends_with_worker:
+            reason, more = "its worker was shut down", {"is_interrupted": True}
         return self._end(reason=reason, **self.checkpoints.for_end(), **more)
 
     def _end(self, **fields: Any) -> Fields:
@@ -216,8 +222,11 @@ class Run:
             self._place_wanted_at = min(self._place_wanted_at, time.monotonic())
         return self._stop()
 
-    def stop_if_overdue(self) -> bool:
+    def stop_if_overdue(self, is_worker_overdue: bool = False) -> bool:
         """Returns whether it has stopped the handler now. The place is freed by a node's answer."""
+        if is_worker_overdue and self._stopped_at == math.inf:
+            self._ends_with_worker = True
+            return self._stop()
         limit_s: float = self._job.get("timeout_ms", 0) / 1000
         return 0 < limit_s < time.monotonic() - self._began_at and self._stop()
 
@@ -261,6 +270,13 @@ def count_of(value: object, option: str, most: int) -> int:
     return value
 
 
+def take_seconds(keywords: Fields, option: str, default: float) -> float:
+    value = take_option(keywords, option)
+    if isinstance(value, bool):
+        raise TypeError(f"{option} is a number of seconds or a timedelta, not {value!r}")
+    return default if value is None else duration(value, option) / 1e9
+
+
 def limits_of(keywords: Fields) -> Fields:
     """Takes the options that nodes enforce, and returns them as fields of `Work`."""
     fields: Fields = {}
@@ -289,8 +305,18 @@ class WorkPlan:
             1 if concurrency is None else count_of(concurrency, "concurrency", CONCURRENCY_MAX)
         )
         self.client_keys: str | None = take_option(keywords, "client_keys")
+        self.stuck_s = take_seconds(keywords, "stuck_max", STUCK_S)
+        if not self.stuck_s:
+            raise ValueError("stuck_max is above 0 seconds, or math.inf for no limit")
+        self._stop_after_s = take_seconds(keywords, "stop_after", math.inf)
+        self._finishing_since = math.inf
+        # A word of a place in use would end its job.
+        self.question = Question("Work", lambda: self.report(self.concurrency + 1, {}))
         self.lend_client: Callable[[JobContext], Any] = no_client
         self._fields: Fields = {"name": name, **limits_of(keywords)}
+        if (blame := take_option(keywords, "blame")) is not None:
+            self._fields["blame"] = flag(blame, "blame")
+        self._began_at = time.monotonic()
         self.handlers = {
             protocol.type_number(message): Handler(message, function)
             for message, function in keywords.items()
@@ -303,11 +329,18 @@ class WorkPlan:
     def is_finishing(self) -> bool:
         return termination.is_requested or self._is_finished()
 
+    def is_overdue(self) -> bool:
+        """Whether `stop_after` is over. It counts from the first call after the order to finish."""
+        if self.is_finishing():
+            self._finishing_since = min(self._finishing_since, time.monotonic())
+        return time.monotonic() >= self._finishing_since + self._stop_after_s
+
     def full_error(self, left: int) -> TroupeError:
-        """Ends a worker that has had no place for FULL_S, so that its supervisor restarts it."""
+        """Ends a worker that has had no place for `stuck_s`, so that it gets restarted."""
         return TroupeError(
             f"the worker of '{self.name}' can take no more jobs: {left} handlers were asked to "
-            "stop, and still run. Restart its process, and let its handlers look at stop_requested"
+            f"stop, and still run after {self.stuck_s:g} s. Restart its process, and let its "
+            "handlers look at stop_requested, or raise stuck_max"
         )
 
     def begin(self, job: Fields) -> Run:
@@ -319,8 +352,12 @@ class WorkPlan:
     def request(self, place: int, fields: Fields) -> Fields:
         """Asks for the next message, unless `fields` has `running`."""
         types = [] if is_large(fields) else self._types  # the largest reply leaves no room
-        left = {"left": list(left_runs)} if left_runs else {}
-        return {**self._fields, "place": place, "types": types, **left, **fields}
+        own: Fields = {"uptime": nanoseconds(time.monotonic() - self._began_at)}
+        if left_runs:
+            own["left"] = list(left_runs)
+        if self.is_finishing():  # if SIGKILL follows, the jobs count as stopped, and not as lost
+            own["is_stopping"] = True
+        return {**self._fields, "place": place, "types": types, **own, **fields}
 
     def report(self, place: int, result: Fields) -> Fields:
         """Tells a result, if there is one, and asks for nothing. It is answered at once."""

@@ -15,7 +15,6 @@ from troupe.interruptions import interruptible
 from troupe.servers import Servers
 from troupe.work_plan import (
     ANSWER_S,
-    FULL_S,
     HANDOVER_S,
     LEFT_MAX,
     PROMPT_S,
@@ -32,6 +31,7 @@ from troupe.work_plan import (
 )
 
 PLACE = 1  # each has a connection of its own
+INTERRUPT_S = 10  # between two interruptions of a handler that keeps `work` from raising
 
 
 class Place:
@@ -46,7 +46,7 @@ class Place:
     ) -> None:
         self.is_retiring = False
         self.is_left = False
-        self._exchange = BlockingExchange(servers.copy())
+        self._exchange = BlockingExchange(servers.copy(), plan.question)
         self._plan = plan
         self._on_left = on_left
         self._lock = threading.Lock()  # no sign follows the result of its run
@@ -137,7 +137,7 @@ class Place:
                 if self._run and self._run.must_leave(self._plan.is_finishing()):
                     self._leave(self._run)
                 elif run := self._run:
-                    run.stop_if_overdue()  # also while no node answers
+                    run.stop_if_overdue(self._plan.is_overdue())  # also while no node answers
                     request = self._plan.request(PLACE, run.sign())
                     run.take_answer(self._exchange.control("Work", request, ANSWER_S))
 
@@ -168,7 +168,7 @@ class Worker:
 
     A new thread replaces a place whose handler is left, unless LEFT_MAX handlers are. When the
     calling thread returns from such a handler, it takes a place back: handlers may rely on it.
-    If no place has remained for FULL_S, the calling thread is interrupted, and raises.
+    If no place has remained for `stuck_max`, the calling thread is interrupted, and raises.
     """
 
     def __init__(self, servers: Servers, plan: WorkPlan) -> None:
@@ -222,7 +222,7 @@ class Worker:
             raise Abandoned
 
     def _is_full(self) -> bool:
-        return not self._places and time.monotonic() >= self._full_since + FULL_S
+        return not self._places and time.monotonic() >= self._full_since + self._plan.stuck_s
 
     def _supervise(self) -> None:
         """Serves no place: nothing could interrupt this thread in a handler, to let it raise."""
@@ -242,12 +242,14 @@ class Worker:
             raise Abandoned
 
     def _watch_while_full(self) -> None:
+        pause = self._plan.stuck_s
         with self._changed:
             # Again and again, because a handler may catch the interruption and block once more.
             while not self._changed.wait_for(
-                lambda: self._places or self._own not in self._left, FULL_S
+                lambda: self._places or self._own not in self._left, pause
             ):
                 self._interrupt()
+                pause = min(pause, INTERRUPT_S)
 
     def _take_own_place(self) -> Place:
         with self._changed:
