@@ -14,6 +14,7 @@ troupe_module(node
     hosting/pools.hpp hosting/rebalancer.hpp hosting/run_after.hpp hosting/silent_peers.hpp
     hosting/supervision.hpp
     hosting/tree_supervisor.hpp hosting/waker.hpp hosting/waiting_lists.hpp
+    external/count_frames.hpp
     external/place_index.hpp external/unheard_runs.hpp external/worker_roster.hpp external/worker_runs.hpp
     external/worker_sites.hpp
     names/death_book.hpp names/store_identity.hpp

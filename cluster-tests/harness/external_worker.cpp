@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/cell/system_core.hpp"
+#include "node/external/count_frames.hpp"
 
 namespace troupe::harness {
 
@@ -58,12 +59,16 @@ struct ExternalWorker::Process {
 
 class ExternalWorker::Connection final : public actors::Actor {
  public:
-  using Protocol = actors::Protocol<NextStep>;
+  using Protocol = actors::Protocol<NextStep, node::CountFrames>;
 
   Connection(std::shared_ptr<Process> process, const actors::AnyRef& control)
       : process_(std::move(process)), control_(control) {}
 
   void on_start() override { on(NextStep{}); }
+  /// Its process never hangs, so it keeps asking its node for signs of life.
+  std::uint64_t on(const node::CountFrames& /*unused*/) {
+    return static_cast<std::uint64_t>(now().time_since_epoch() / sign_interval);
+  }
   void on(const NextStep& /*unused*/) {
     if (process_->is_dead) {
       return;

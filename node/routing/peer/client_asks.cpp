@@ -3,16 +3,22 @@
 #include <utility>
 
 #include "actors/actor_system.hpp"
+#include "node/external/count_frames.hpp"
 #include "node/routing/peer/peer_replies.hpp"
 
 namespace troupe::node {
 
 namespace {
 
-/// Stands for a client. It handles nothing.
+/// Stands for a client.
 class ClientActor final : public actors::Actor {
  public:
-  using Protocol = actors::Protocol<>;
+  using Protocol = actors::Protocol<CountFrames>;
+  explicit ClientActor(std::shared_ptr<transport::Link> link) : link_(std::move(link)) {}
+  std::uint64_t on(const CountFrames& /*unused*/) { return link_->progress().heard_frames; }
+
+ private:
+  std::shared_ptr<transport::Link> link_;
 };
 
 }  // namespace
@@ -53,7 +59,7 @@ void ClientAsks::end() {
 
 base::ActorId ClientAsks::actor() {
   if (!actor_) {
-    const auto spawned = system_.handle().spawn<ClientActor>({});
+    const auto spawned = system_.handle().spawn<ClientActor>({}, link_);
     actor_ = spawned.ok() ? actors::AnyRef{spawned.value()} : actors::AnyRef{};
   }
   return actor_.id();
