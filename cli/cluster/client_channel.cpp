@@ -24,7 +24,8 @@ clients::Request client_request_of(const Request& request) {
           .wants_receipt = request.wants_receipt,
           .timeout = request.timeout,
           .trace = request.trace,
-          .repeat = clients::Repeat::never};
+          .repeat = clients::Repeat::never,
+          .is_repeated_by_asker = request.is_repeated};
 }
 
 base::Result<Answer> answer_for(const Request& request, clients::Answer&& answer) {

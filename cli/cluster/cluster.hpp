@@ -24,6 +24,7 @@ struct Request {
   bool wants_receipt = false;  ///< ask for the outcome instead of a reply
   base::Duration timeout{};    ///< travels with the request as its deadline
   base::TraceContext trace{};
+  bool is_repeated = false;  ///< by the command, if its answer is lost
 };
 
 /// The body of a reply, the outcome of a send, or how it failed.

@@ -66,6 +66,7 @@ std::optional<Problem> BatchAsker::problem_of_id(const std::string& id) {
 Checked<base::Bytes> BatchAsker::request(Request request, bool is_idempotent) {
   const Settings& settings = context_.settings;
   request.timeout = timeout();
+  request.is_repeated = is_idempotent;
   base::TimePoint since = context_.clock.now();
   for (bool is_first = true;; is_first = false) {
     auto answer = context_.cluster.request(request);
@@ -99,6 +100,7 @@ std::vector<control::BatchSubmitted> BatchAsker::try_all(
   std::size_t bytes = 0;
   for (const control::SubmitBatch& part : parts) {
     Request next = request_for(part);
+    next.is_repeated = true;
     bytes += next.body.size();
     if (bytes > Cluster::together_bytes_max) {
       break;

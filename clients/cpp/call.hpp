@@ -34,6 +34,7 @@ struct Request {
   std::uint64_t connection = 0;  ///< not 0: it may only leave on this one; see Answer
   /// That of the job for which it is made. After a stop it does not leave, and no wait goes on.
   std::stop_token stop{};
+  bool is_repeated_by_asker = false;  ///< so the loss of its answer does no harm
 };
 
 template <base::Message M>

@@ -46,7 +46,7 @@ int open_wake_descriptor() {
 Connection::Connection(DialerOptions servers, base::Duration grace, const base::Clock& clock)
     : clock_(clock),
       wake_descriptor_(open_wake_descriptor()),
-      exchange_({servers.servers.size(), grace}),
+      exchange_({servers.servers.size(), grace, servers.servers.size() > 1}),
       dialer_(std::move(servers), clock) {}
 
 Connection::~Connection() {

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "actors/message/repeatable.hpp"
+#include "node/control_protocol.hpp"
 #include "node/routing/lost_ask.hpp"
 #include "transport/client.hpp"
 #include "transport/frame.hpp"
@@ -86,6 +87,34 @@ bool is_for_another_node(const Request& request, const Answer& answer) {
          (error.outcome == Outcome::stopped || error.outcome == Outcome::no_such_actor);
 }
 
+/// A node answers these also while it is out of its cluster, and their askers want to know that.
+bool asks_about_node(const SharedCall& call) {
+  const Request& request = call->request;
+  return request.target == node::control::actor_name &&
+         (request.type == base::fnv1a(node::control::Health::troupe_message_name()) ||
+          request.type == base::fnv1a(node::control::Status::troupe_message_name()) ||
+          request.type == base::fnv1a(node::control::NodeStats::troupe_message_name()));
+}
+
+base::Bytes health_question() {
+  base::Bytes frame;
+  base::append_record(
+      frame, base::RecordKind::to_name, base::as_bytes(std::string_view{node::control::actor_name}),
+      base::ToName{.type = base::fnv1a(node::control::Health::troupe_message_name())});
+  base::append_record(frame, base::RecordKind::request,
+                      base::to_wire_by_name(node::control::Health{}),
+                      base::Request{Exchange::check_number, 0});
+  return frame;
+}
+
+/// An error says nothing against the node: the client's key may lack the right to ask.
+bool says_that_it_serves(const Answer& answer) {
+  const auto health = base::from_wire<node::control::HealthReply>(answer.body);
+  return !health.ok() || std::ranges::none_of(health->conditions, [](const auto& condition) {
+    return condition.code == "joining" || condition.code == "paused";
+  });
+}
+
 std::optional<base::Duration> pause_after(const Call& call, const Answer& answer,
                                           base::TimePoint now) {
   if (call.request.repeat == Repeat::never || (!answer.error && !answer.receipt)) {
@@ -153,6 +182,9 @@ void Exchange::send(base::TimePoint now) {
   if (move_until_) {
     prepare_move(now);
   }
+  if (options_.checks_nodes && link_ && !(waiting_.empty() && sent_.empty())) {
+    check_node(now);
+  }
   if (!link_ || move_until_ || waiting_.empty()) {
     return;
   }
@@ -166,7 +198,32 @@ void Exchange::send(base::TimePoint now) {
   if (!std::exchange(is_waiting_sorted_, true)) {
     std::ranges::sort(waiting_, {}, [](const SharedCall& call) { return call->order; });
   }
-  while (!waiting_.empty() && link_->has_room() && write_frame(now)) {
+  if (check_.wants_move(now)) {
+    std::stable_partition(waiting_.begin(), waiting_.end(), asks_about_node);
+  }
+  while (has_next(now) && link_->has_room() && write_frame(now)) {
+  }
+}
+
+bool Exchange::has_next(base::TimePoint now) const {
+  return !waiting_.empty() && (!check_.holds_messages(now) || asks_about_node(waiting_.front()));
+}
+
+void Exchange::check_node(base::TimePoint now) {
+  if (link_->has_room() &&
+      check_.take_question(!std::ranges::all_of(waiting_, asks_about_node), now)) {
+    (void)link_->send(health_question(), now);  // receive() notices a break
+  }
+  // All nodes may be waiting for the store, and this one would answer afterwards. So a move must
+  // cost no request its answer.
+  const auto outlives_move = [](const auto& one) {
+    const Request& request = one.second->request;
+    return one.second->is_done || request.is_repeated_by_asker ||
+           (request.repeat == Repeat::always && request.connection == 0);
+  };
+  if (check_.wants_move(now) && std::ranges::all_of(sent_, outlives_move)) {
+    check_.note_move(now);
+    leave("the node at " + link_->node().address + " does not serve its cluster", now);
   }
 }
 
@@ -175,7 +232,7 @@ bool Exchange::write_frame(base::TimePoint now) {
   frame_.clear();
   const std::uint64_t first = last_number_ + 1;
   const Request* before = nullptr;
-  while (!waiting_.empty() &&
+  while (has_next(now) &&
          (frame_.empty() ||
           frame_.size() + waiting_.front()->request.body.size() <= frame_fill_bytes)) {
     SharedCall call = std::move(waiting_.front());
@@ -184,6 +241,9 @@ bool Exchange::write_frame(base::TimePoint now) {
     if (call->is_done || (request.connection != 0 && request.connection != connections_)) {
       end(std::move(call), not_sent({Errc::unavailable, "the connection broke"}));
       continue;
+    }
+    if (request.connection != 0) {
+      check_.note_stream(now);
     }
     if (before == nullptr || before->type != request.type || before->target != request.target) {
       base::append_record(frame_, base::RecordKind::to_name, base::as_bytes(request.target),
@@ -245,6 +305,8 @@ void Exchange::receive(base::TimePoint now) {
     } else if (base::RecordReader{*bytes}.next(record) && is_answer(record, number)) {
       if (auto sent = sent_.extract(number)) {
         take_answer(std::move(sent.mapped()), answer_in(record), now);
+      } else if (number == check_number) {
+        check_.note_answer(says_that_it_serves(answer_in(record)), now);
       }
     }
   }
@@ -355,6 +417,7 @@ void Exchange::take_link(base::Result<std::unique_ptr<transport::Client>> link,
   if (link.ok()) {
     link_ = std::move(*link);
     ++connections_;
+    check_.begin(link_->node().address, now);
     dial_error_.reset();
     return;
   }

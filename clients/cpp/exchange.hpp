@@ -12,6 +12,7 @@
 
 #include "base/wire/record.hpp"
 #include "clients/cpp/call.hpp"
+#include "clients/cpp/node_check.hpp"
 
 namespace troupe::transport {
 class Client;
@@ -23,6 +24,7 @@ struct ExchangeOptions {
   std::size_t servers = 1;
   /// The node reports at a request's deadline whether it has begun. That report may take this long.
   base::Duration grace = std::chrono::milliseconds{100};
+  bool checks_nodes = false;  ///< see NodeCheck
 };
 
 /// The rules of a client of docs/wire-protocol.md: which request leaves when, which one is
@@ -40,6 +42,8 @@ class Exchange {
   static constexpr base::Duration fresh_max = std::chrono::seconds{1};
   /// The sign may take this long.
   static constexpr base::Duration silence_max = std::chrono::milliseconds{1'500};
+  /// Of each question for a node's health. No call gets this number.
+  static constexpr std::uint64_t check_number = std::uint64_t{1} << 62U;
 
   explicit Exchange(ExchangeOptions options);
   ~Exchange();
@@ -68,6 +72,8 @@ class Exchange {
 
  private:
   bool write_frame(base::TimePoint now);
+  void check_node(base::TimePoint now);
+  [[nodiscard]] bool has_next(base::TimePoint now) const;
   void prepare_move(base::TimePoint now);
   void take_answer(SharedCall call, Answer&& answer, base::TimePoint now);
   void watch_silence(base::TimePoint now);
@@ -77,6 +83,7 @@ class Exchange {
   [[nodiscard]] bool can_repeat_all_sent() const;
 
   ExchangeOptions options_;
+  NodeCheck check_;
   std::unique_ptr<transport::Client> link_;
   std::uint64_t connections_ = 0;
   std::uint64_t last_order_ = 0;

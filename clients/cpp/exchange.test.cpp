@@ -13,6 +13,7 @@
 #include "clients/cpp/connection.hpp"
 #include "clients/cpp/dialer.hpp"
 #include "clients/cpp/patient_ask.hpp"
+#include "node/control_protocol.hpp"
 #include "transport/client.hpp"
 #include "transport/testing/recording_sink.hpp"
 #include "transport/zmq/zmq_transport.hpp"
@@ -77,6 +78,8 @@ class ScriptedLink final : public transport::Client {
 
 class ExchangeTest : public ::testing::Test {
  protected:
+  explicit ExchangeTest(bool checks_nodes = false)
+      : exchange{{.servers = 2, .checks_nodes = checks_nodes}} {}
   SharedCall add(Repeat repeat, const std::string& target = "hits") {
     auto call = std::make_shared<Call>();
     call->request = {.target = target, .type = 7, .body = {std::byte{0x80}}, .repeat = repeat};
@@ -136,7 +139,7 @@ class ExchangeTest : public ::testing::Test {
 
   Script script;
   base::TimePoint now{1h};
-  Exchange exchange{{.servers = 2}};
+  Exchange exchange;
   std::optional<base::Error> dial_error;
   int dials = 0;
   bool is_silent = false;
@@ -301,6 +304,43 @@ TEST_F(ExchangeTest, KeepsTheRequestsOfAStreamOnTheirConnection) {
   pinned->request.connection = 1;
   run();
   EXPECT_EQ(end_of(pinned), "not_run (node_lost): the connection broke");
+}
+
+class CheckingExchangeTest : public ExchangeTest {
+ protected:
+  CheckingExchangeTest() : ExchangeTest(true) {}
+  void tell_condition(const std::string& code) {
+    const node::control::HealthReply health{true, false, "", {{code, 0, ""}}};
+    answer(RecordKind::reply, Exchange::check_number, base::to_wire_by_name(health));
+  }
+};
+
+TEST_F(CheckingExchangeTest, SendsNoMessageToANodeThatIsOutOfItsCluster) {
+  const auto call = add(Repeat::never);
+  tell_condition("joining");
+  tell_condition("leaving");  // a node that drains serves
+  reply(1, 10);
+  EXPECT_EQ(end_of(call), "10");
+  EXPECT_EQ(dials, 2);
+}
+
+TEST_F(CheckingExchangeTest, LeavesAPausedNodeOnceThatCostsNoAnswer) {
+  const auto plain = add(Repeat::if_not_run);
+  const auto repeatable = add(Repeat::always);
+  fail(Exchange::check_number, {Kind::not_run, Outcome::refused, "not with this key"});
+  run(NodeCheck::interval);
+  tell_condition("paused");
+  const auto later = add(Repeat::never);
+  const auto status = add(Repeat::never, "system/control");
+  status->request.type = base::fnv1a("Status");
+  reply(3, 3);
+  EXPECT_EQ(dials, 1);
+  reply(1, 1);
+  tell_condition("store_slow");
+  reply(4, 4);
+  reply(5, 5);
+  EXPECT_EQ(end_of(plain) + end_of(status) + end_of(repeatable) + end_of(later), "1345");
+  EXPECT_EQ(dials, 2);
 }
 
 /// A node's transport that replies with each request's body. "mute" gets no answer, and it does not
