@@ -72,8 +72,9 @@ class Deployment(StoreTest):
         name = self.lives[machine] = f"{machine}-{life}"
         flags = ["--store", "state", "--listen", address_of(machine), "--seeds", servers_of(1)]
         flags += ["--pool", "commands=sh job.sh {n}", "--pool-option", "commands.workers=4"]
-        flags += ["--drain-timeout", f"{GRACE_SECONDS + 2}s"]
-        self.nodes[machine] = Node(self, f"n{machine}", *flags, MACHINE=name).ready()
+        flags += ["--pool-option", f"commands.env=MACHINE={name}"]
+        flags += ["--drain-timeout", f"{GRACE_SECONDS}s"]
+        self.nodes[machine] = Node(self, f"n{machine}", *flags).ready()
         stop_after = "inf" if meets_sigkill(machine) else str(GRACE_SECONDS)
         self.workers[machine] = start_worker(self, WORKER, servers_of(machine), name, stop_after)
 

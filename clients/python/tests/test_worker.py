@@ -560,6 +560,24 @@ class SigtermTest(WithSender):
             self.work(Render=lambda m, job: job.last_checkpoint)
             self.assertEqual(batch.reply(0), 7)
 
+    def test_has_its_job_count_as_stopped_although_sigkill_follows(self):
+        program = """
+import signal
+def render(message, job):
+    signal.raise_signal(signal.SIGTERM)
+    job.progress(1, 2)
+    job.wait(600)
+cluster.work(name, Render=render)
+"""
+        worker = self.start(program)
+        batch = self.cluster.submit(
+            self.name, "Render", {}, attempts=1, free_stops=True, wait_for_worker=True
+        )
+        eventually(lambda: batch.progress().progress_done)  # it came with the announcement
+        worker.kill()
+        self.work(Render=lambda message: "done")
+        self.assertEqual(batch.reply(0), "done")
+
     def test_ends_the_process_with_its_main_thread(self):
         start = "import asyncio, atexit, concurrent.futures, multiprocessing, os, sys, threading\n"
         start += "troupe.process_end.GRACE_S = 0.1; atexit.register(print, 'at exit')\n"
