@@ -70,7 +70,7 @@ class Failover(StoreTest):
         self.addCleanup(Path("done").touch)
         waiting = threads.submit(self.shell, "work", "wait", self.batches[0].id)
         self.lock_out("n2")
-        self.bad.says("condition (paused|joining) begins: .*(store|down)")
+        eventually(lambda: self.bad.command("health", "--ready").returncode, "n2 to be unready")
         for pool in POOLS:
             later = self.cluster.submit(pool, "Echo", {})
             eventually(lambda batch=later: batch.progress().replied, "a later job")
