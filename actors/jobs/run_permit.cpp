@@ -35,8 +35,8 @@ void explain_to_sender(RunBook& book, const AnyRef& sender, RunStep step) {
 void ask_to_begin(const Runner& runner, const JobOffer& offer, std::uint64_t run, OnPermit then) {
   runner.book->note_offer(run, offer, runner.owner);
   // A process that its sender has forgotten would be stopped beside the job's next run, and might
-  // clean up that run's files. Only prefetched jobs take that risk, because they are short.
-  const bool may_have_process = offer.forgives_losses && !offer.is_early;
+  // clean up that run's files.
+  const bool may_have_process = offer.forgives_losses;
   RunStep step{.run = run,
                .job = offer.job.key.serial(),
                .runner = runner.ref,

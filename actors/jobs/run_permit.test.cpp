@@ -48,14 +48,14 @@ TEST_F(RunPermitTest, ThatNoWorkerTakesHasNotBegunEvenBeforeItsSenderAnswers) {
   EXPECT_EQ(state_of(1), State::unknown) << "no sender would ever forget it";
 }
 
-TEST_F(RunPermitTest, OfAProcessWaitsForTheStoreUnlessItIsPrefetched) {
+TEST_F(RunPermitTest, OfAProcessWaitsForTheStore) {
   std::uint64_t run = 0;
   for (const bool has_process : {false, true}) {
     for (const bool is_early : {false, true}) {
       offer.forgives_losses = has_process;
       offer.is_early = is_early;
       ask_to_begin(runner, offer, ++run, [](Permit, const base::Bytes&) {});
-      EXPECT_EQ(requests().back().message->as<RunStep>().shows_attempt, has_process && !is_early);
+      EXPECT_EQ(requests().back().message->as<RunStep>().shows_attempt, has_process);
     }
   }
 }
