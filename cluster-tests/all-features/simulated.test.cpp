@@ -11,6 +11,7 @@
 #include "cluster-tests/harness/world.hpp"
 #include "node/node_core.hpp"
 #include "node/process/metrics.hpp"
+#include "node/work_protocol.hpp"
 
 namespace troupe::all_features {
 namespace {
@@ -42,6 +43,7 @@ class SimulatedMachines final : public Machines,
     for (const base::TimePoint end = world.now() + time; world.now() < end;) {
       tend_freelancers();
       watch_backlogs();
+      watch_idle_workers();
       world.run_for(std::min<base::Duration>(end - world.now(), std::chrono::milliseconds{250}));
     }
     for (const std::string& name : history_.phase() == Phase::load ? world.running() : Names{}) {
@@ -156,6 +158,8 @@ class SimulatedMachines final : public Machines,
  private:
   using Names = std::vector<std::string>;
   static constexpr std::uint64_t megabytes = 2'000;
+  /// They outlast the longest pause of a sender whose pool was away.
+  static constexpr int idle_looks_max = 8;
 
   void watch_backlogs() {
     const bool has_tiny_budget = world.seed() % 17 < 6;
@@ -168,6 +172,52 @@ class SimulatedMachines final : public Machines,
       met["senders that sleep"] += world.node(name).core().hosting().waiting_lists();
     }
     met["a tiny budget"] += has_tiny_budget ? 1 : 0;
+  }
+
+  /// Once the faults are over, no healthy worker idles while a job could begin.
+  void watch_idle_workers() {
+    using ListWork = node::control::ListWork;
+    if (history_.phase() != Phase::quiet || world.now() < looks_at_ || world.running().empty()) {
+      return;
+    }
+    looks_at_ = world.now() + std::chrono::seconds{2};
+    const auto before = std::exchange(idle_looks_, {});
+    if (jobs_ && jobs_->result && jobs_->result->ok() && world.has_converged()) {
+      for (const node::control::WorkRow& job : jobs_beside_idle_workers(jobs_->result->value())) {
+        const std::string run = job.id + " after " + std::to_string(job.attempts) + " attempts";
+        idle_looks_[run] = before.contains(run) ? before.at(run) + 1 : 1;
+        if (idle_looks_[run] == idle_looks_max) {
+          world.problem("broken: no healthy worker idles while a job could begin: " + run +
+                        " waits for " + job.receiver + ": " + job.failure);
+        }
+      }
+      ++met["a look for idle workers"];
+    }
+    const actors::ActorRef<actors::Protocol<ListWork>> control{
+        world.node(world.running().front()).control()};
+    jobs_ = world.follow(control.ask(ListWork{.filter = {.kind = "job"}, .limit = 500}));
+  }
+
+  /// Leaves out pools with a rate or keys, batches with a limit, and jobs that name a rule.
+  std::vector<node::control::WorkRow> jobs_beside_idle_workers(
+      const node::control::WorkPage& page) {
+    const auto nodes = std::ssize(world.running());
+    std::map<std::string, std::int64_t> free{
+        {"darkrooms", nodes},   {"labs", 2 * (nodes - 1)},
+        {"critics", 4 * nodes}, {"makers", 2 * nodes},
+        {"agents", 2 * nodes},  {agency, std::min<std::int64_t>(studio_jobs_max, 3)}};
+    for (const node::control::WorkRow& job : page.rows) {
+      free[job.receiver] -= job.state == "running" ? 1 : 0;
+    }
+    std::vector<node::control::WorkRow> due;
+    for (const node::control::WorkRow& job : page.rows) {
+      if (page.next.empty() && free[job.receiver] > 0 && job.next_ms <= 0 &&
+          (job.state == "waiting" || job.state == "failing") &&
+          !job.failure.starts_with("held back")) {
+        due.push_back(job);
+      }
+    }
+    return due;
   }
 
   /// One that has lost its connection takes another node. With the harsh faults, some are killed.
@@ -205,6 +255,9 @@ class SimulatedMachines final : public Machines,
   }
 
   History& history_;
+  base::TimePoint looks_at_{};
+  std::shared_ptr<harness::Asked<node::control::WorkPage>> jobs_;
+  std::map<std::string, int> idle_looks_;  ///< in a row, by job
   std::multimap<std::string, std::unique_ptr<harness::ExternalWorker>>
       freelancers_;  ///< by process
 };
