@@ -50,6 +50,8 @@ struct ExternalWorker::Process {
   std::uint64_t open_request = 0;  ///< for a job
   std::vector<std::uint64_t> unanswered{};
   bool is_deaf = false;
+  base::TimePoint started = base::time_never;
+  bool is_stopping = false;
 
   [[nodiscard]] bool is_connected() const {
     return connection && connection.sink()->exists() &&
@@ -111,6 +113,11 @@ class ExternalWorker::Connection final : public actors::Actor {
     for (const Process::Run& run : process_->left) {
       work.left.push_back(run.job.number);
     }
+    process_->started = std::min(process_->started, now() - base::Duration{1});
+    work.uptime = now() - process_->started;
+    work.is_stopping = process_->is_stopping;
+    work.blame = process_->request.blame;
+    work.own_process = process_->request.own_process;
     work.types = process_->request.types;
     work.silence_max = process_->request.silence_max;
     work.running_jobs_max = process_->request.running_jobs_max;
@@ -133,6 +140,12 @@ class ExternalWorker::Connection final : public actors::Actor {
   }
 
   void fetch() {
+    if (process_->is_stopping) {
+      if (process_->result) {
+        report();
+      }
+      return;
+    }
     Work work = process_->result ? *process_->result : Work{};
     work.request = random().next() | 1U;
     ask(std::move(work), work_time, [this](const Job& job) {
@@ -222,6 +235,21 @@ void ExternalWorker::connect(node::Node& node) {
 
 void ExternalWorker::lose_next_job() {
   process_->is_deaf = true;
+}
+
+void ExternalWorker::shut_down(base::TimePoint stops_at) {
+  process_->is_stopping = true;
+  if (Process::Run* const run = process_->run.get();
+      run != nullptr && run->plan.time > stops_at - run->began) {
+    run->plan.time = stops_at - run->began;
+    run->plan.result = {};
+    run->plan.result.reason = "its worker has shut down";
+    run->plan.result.is_interrupted = true;
+  }
+}
+
+bool ExternalWorker::is_idle() const {
+  return !process_->run && !process_->result;
 }
 
 void ExternalWorker::kill() {

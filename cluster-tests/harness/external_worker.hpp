@@ -35,6 +35,10 @@ class ExternalWorker {
   void connect(node::Node& node);
   /// Its connection ends while the next job is on its way.
   void lose_next_job();
+  /// As after SIGTERM: it takes no further job, and stops the one that it has at this time.
+  void shut_down(base::TimePoint stops_at);
+  /// Whether it has neither a job nor a result.
+  [[nodiscard]] bool is_idle() const;
   /// Its process ends, with all that it has. connect() starts another one.
   void kill();
 

@@ -202,6 +202,10 @@ node::NodeParts World::parts_of(const std::string& name, Life& life) {
                             },
                         .seed = random_.next()};
   parts.own_threads = false;
+  if (options_.skips_time) {
+    parts.cluster.names.lease = std::chrono::hours{1};
+    parts.cluster.names.takeover_after = std::chrono::minutes{66};
+  }
   parts.memory = life.megabytes > 0 ? &life : nullptr;
   for (const std::string& seed_name : options_.seeds) {
     parts.cluster.seeds.push_back("tcp://" + seed_name + ":7400");
@@ -369,6 +373,17 @@ void World::run_for(base::Duration time) {
   while (now() < end) {
     step(end);
   }
+}
+
+void World::skip(base::Duration time) {
+  TROUPE_CHECK(options_.skips_time && time <= std::chrono::minutes{30}, "no lease may run out");
+  const base::TimePoint end = now() + time;
+  // Requests that are on their way would expire.
+  while (now() < end &&
+         std::min(network_.next_event(), names_.next_event()) < now() + std::chrono::milliseconds{20}) {
+    step(now() + std::chrono::milliseconds{1});
+  }
+  clock_.set(std::max(now(), end));
 }
 
 bool World::run_until(const std::function<bool()>& condition, base::Duration limit) {

@@ -39,6 +39,8 @@ struct WorldOptions {
   std::vector<base::Duration> leases{};
   /// What the calendars show at the start.
   base::WallTime calendar{};
+  /// A lease lasts an hour, so that skip() ends no node. Only a proven death frees its names.
+  bool skips_time = false;
 };
 
 /// Options for one node.
@@ -116,6 +118,9 @@ class World {
   /// Runs everything that is due, then moves the clock to the next event, at most to `latest`.
   void step(base::TimePoint latest);
   void run_for(base::Duration time);
+  /// Moves the clock by up to 30 minutes. Each timer of that time then rings once, and late. Requires
+  /// WorldOptions::skips_time.
+  void skip(base::Duration time);
   /// Runs until the condition is true. Returns false after `limit`.
   bool run_until(const std::function<bool()>& condition, base::Duration limit);
   /// Starts the nodes of the seeds and runs until they form one cluster.

@@ -72,7 +72,8 @@ class BadJobs : public WorldTest, public ::testing::WithParamInterface<const cha
   BadJobs() : WorldTest({.demo = false, .shares_store = true}) {}
   void SetUp() override {
     world.prepare = [this](node::Node& node) {
-      node.host<Smith>("nodes", {.workers = 4}, std::ref(smithy_));
+      node.host<Smith>("nodes", {.workers = 4, .own_process = own_process_, .blame = blame_},
+                       std::ref(smithy_));
     };
     ASSERT_TRUE(world.start_all()) << world.differences();
     for (const char* site : {"n1", "n2", "n3"}) {
@@ -87,6 +88,8 @@ class BadJobs : public WorldTest, public ::testing::WithParamInterface<const cha
   void hire(const std::string& site) {
     node::control::Work request{.name = "external"};
     request.process = site + "#" + std::to_string(++lives_);
+    request.blame = blame_;
+    request.own_process = own_process_;
     const auto handler = [this, site](const node::control::Job& job,
                                       const actors::JobContext& context) {
       const Forge forge = base::from_wire<Forge>(job.body).value();
@@ -116,6 +119,7 @@ class BadJobs : public WorldTest, public ::testing::WithParamInterface<const cha
     node::control::SubmitBatch part{.to = GetParam(), .message = "Forge", .is_last = true};
     part.attempts = attempts;
     part.timeout = timeout;
+    part.free_stops = free_stops_;
     for (const Forge& job : jobs) {
       part.messages.push_back(base::to_wire_by_name(job));
     }
@@ -144,6 +148,33 @@ class BadJobs : public WorldTest, public ::testing::WithParamInterface<const cha
     }
     return status(id);
   }
+  std::string why() {
+    node::control::Why question;
+    question.name = GetParam();
+    return ask(node::control::actor_name, question).value_or({}).verdict;
+  }
+  /// The site announces its stop, and does not come back.
+  void shut_down(const std::string& site) {
+    for (const auto& worker : externals_[site]) {
+      worker->shut_down(world.now());
+    }
+    if (!is_external()) {
+      world.leave(site);
+    }
+    world.run_for(is_external() ? 5s : 30s);
+    externals_[site].clear();
+  }
+  /// All jobs of the batch go on at once after each of three deaths.
+  void expect_no_suspects() {
+    submit("b", std::vector(12, Forge{1h}), 4);
+    world.run_for(2s);
+    for (int death = 0; death < 3; ++death) {
+      smithy_.contexts.clear();
+      smithy_.doomed_sites = {"n2"};
+      EXPECT_EQ(await_end("b", is_external() ? 25s : 15s).running, 12U);
+      EXPECT_EQ(smithy_.contexts.size(), 4U);
+    }
+  }
   std::string quarantines() {
     std::string texts;
     for (const std::string& name : world.running()) {
@@ -158,6 +189,9 @@ class BadJobs : public WorldTest, public ::testing::WithParamInterface<const cha
   Smithy smithy_;
   std::map<std::string, std::vector<std::unique_ptr<ExternalWorker>>> externals_;
   std::size_t places_ = 4;  ///< of an external process
+  bool blame_ = true;
+  bool own_process_ = false;
+  bool free_stops_ = false;
   int lives_ = 0;
   int deaths_ = 0;
 };
@@ -204,8 +238,7 @@ TEST_P(BadJobs, OneThatEndsItsProcessFailsNoOther) {
   EXPECT_EQ(std::pair(ended.replied, ended.failed),
             std::pair(std::uint64_t{199}, std::uint64_t{1}));
   EXPECT_EQ(deaths_, 3);
-  EXPECT_LE(std::ranges::count(smithy_.contexts, 2U, &actors::JobContext::attempt), 4);
-  EXPECT_EQ(std::ranges::count(smithy_.contexts, 3U, &actors::JobContext::attempt), 1);
+  EXPECT_LE(smithy_.contexts.size(), jobs.size() + 3 * places_) << "a death costs only its runs";
 }
 
 TEST_P(BadJobs, OneThatEndsThreeProcessesPausesUntilARetry) {
@@ -223,6 +256,77 @@ TEST_P(BadJobs, TheLongJobsOfADeadSiteDoNotGoOnOneAfterTheOther) {
   smithy_.doomed_sites = {"n2"};
   EXPECT_EQ(await_end("b", 80s).running, 8U);
   EXPECT_GT(smithy_.contexts.size(), 8U);
+}
+
+TEST_P(BadJobs, LastAttemptsWaitForTheGoodSitesSaySoAndYieldToARetry) {
+  smithy_.bad_sites = {"n2"};
+  submit("b", std::vector(12, Forge{1h}), 2);
+  EXPECT_EQ(await_end("b", 10s).failed, 0U);
+  EXPECT_THAT(why(), HasSubstr("4 jobs are held back from free workers at which jobs fail"));
+  smithy_.bad_sites.clear();
+  std::uint64_t index = 0;
+  while (!ask("system/batch/b", node::control::ShowJob{.index = index})
+              .value()
+              .why.starts_with("held back")) {
+    ASSERT_LT(++index, 12U);
+  }
+  EXPECT_TRUE(ask("system/batch/b", node::control::SteerJob{.index = index}).value().is_changed);
+  EXPECT_EQ(await_end("b", 4s).running, 12U) << "that one job has cleared the site";
+  EXPECT_THAT(why(), ::testing::Not(HasSubstr("held back")));
+}
+
+TEST_P(BadJobs, SuspectsKeepNoOtherJobFromAWorkerAndYieldToARetry) {
+  submit("b", std::vector(12, Forge{1h}), 2);
+  world.run_for(2s);
+  smithy_.doomed_sites = {"n2"};
+  EXPECT_EQ(await_end("b", 22s).running, 9U);
+  EXPECT_THAT(why(), HasSubstr("3 jobs are held back after a lost worker"));
+  submit("other", std::vector(3, Forge{1s}), 1);
+  EXPECT_EQ(await_end("other", 2s).replied, 3U);
+  world.run_for(2s);
+  ASSERT_TRUE(ask("system/batch/b", node::control::RetryBatch{}).ok());
+  EXPECT_EQ(await_end("b", 1s).running, 12U);
+}
+
+TEST_P(BadJobs, StoppedOnesWaitForARestartedSiteUnlessStopsAreFree) {
+  submit("counted", {{1h}}, 2);
+  world.run_for(1s);
+  const std::string site = smithy_.runs.begin()->first;
+  free_stops_ = true;
+  submit("free", std::vector(7, Forge{1h}), 1);
+  world.run_for(1s);
+  shut_down(site);
+  EXPECT_EQ(status("free").running, 7U);
+  EXPECT_GT(smithy_.contexts.size(), 8U);
+  EXPECT_EQ(smithy_.contexts.back().attempt(), 1U);
+  EXPECT_THAT(status("counted").failure, HasSubstr("held back after a shutdown"));
+  ASSERT_TRUE(ask(node::control::actor_name, node::control::RetryWork{.all = true}).ok());
+  EXPECT_EQ(await_end("counted", 1s).running, 1U);
+}
+
+class BlamelessJobs : public BadJobs {
+ protected:
+  BlamelessJobs() { blame_ = false; }
+};
+INSTANTIATE_TEST_SUITE_P(At, BlamelessJobs, ::testing::Values("nodes", "external"));
+
+TEST_P(BlamelessJobs, GoToAnyFreeWorker) {
+  expect_no_suspects();
+  ASSERT_TRUE(ask("system/batch/b", node::control::CancelBatch{}).ok());
+  world.run_for(4s);
+  smithy_.bad_sites = {"n2"};
+  submit("c", std::vector(20, Forge{1h}), 2);
+  EXPECT_EQ(await_end("c", 4s).failed, 12U);
+}
+
+class IsolatedJobs : public BadJobs {
+ protected:
+  IsolatedJobs() { own_process_ = true; }
+};
+INSTANTIATE_TEST_SUITE_P(At, IsolatedJobs, ::testing::Values("nodes"));
+
+TEST_P(IsolatedJobs, AreNoSuspects) {
+  expect_no_suspects();
 }
 
 /// Each ExternalWorker knows only its own left handlers.
@@ -249,6 +353,9 @@ TEST_P(BadJobsOnNodes, WorkersThatCannotStartKeepNoJob) {
   world.run_for(1min);
   submit("b", std::vector(100, Forge{200ms}), 1);
   EXPECT_EQ(await_end("b", 10s).replied, 100U);
+  smithy_.bad_sites = {"n1", "n2", "n3"};
+  submit("c", std::vector(9, Forge{}), 2);
+  EXPECT_EQ(await_end("c", 30s).failed, 9U) << "nor does a last attempt wait for them";
 }
 
 TEST_P(BadJobsOnNodes, ADrainThatRunsOutOfTimeStopsThemAndSaysSo) {
