@@ -408,8 +408,10 @@ std::uint64_t failures_allowed(const Row& row, std::uint64_t good) {
   }
   if (row.attempts > 1) {
     // Suspects with one loss share a site after five minutes, if it has no other jobs.
+    const bool backlog_outlasts_suspects =
+        row.sites > 1 && row.length < lengths.size() && good >= 8 * row.sites * site_workers;
     const bool may_share = row.scene == Scene::killer && row.attempts == 2 && row.length > 1 &&
-                           good < 8 * row.sites * site_workers + (row.sites == 1 ? good : 0);
+                           !backlog_outlasts_suspects;
     return may_share ? site_workers - 1 : 0;
   }
   switch (row.scene) {
