@@ -9,11 +9,12 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
 import unittest
 from pathlib import Path
 
 from children import SLOW_TO_STOP, ChildrenTest
-from nodes import PROGRAMS, Node, eventually
+from nodes import PROGRAMS, WAIT_SECONDS, Node, eventually
 
 TEXTS = [
     "a  b",
@@ -205,6 +206,40 @@ class CommandPools(ChildrenTest):
         node = self.start(*pools, flags=flags)
         for batch in "parent", "next":
             self.assertEqual(self.replies_of(node, batch), ["done\n"], batch)
+
+    def test_the_last_node_serves_the_command_of_a_node_that_drains_too(self):
+        Path("job.sh").write_text(
+            "set -e; touch began; until test -e go; do sleep 0.05; done\n"
+            '"$1" work submit quick Run {} --id next -q >/dev/null; touch submitted\n'
+        )
+        flags = ["--store", "store", "--drain-timeout", "5m", "--pool", "quick=true"]
+        flags += ["--pool", f"parent=sh job.sh {PROGRAMS / 'troupe'}"]
+        first = self.start(flags=flags)
+        first.command("work", "submit", "parent", "Run", "{}", "--id", "b").check_returncode()
+        self.await_file("began")
+        last = Node(self, "n2", *flags, "--seeds", first.address()).ready()
+        first.process.terminate()
+        last.says(r"n1#\d+ is leaving")
+        eventually(lambda: "n2" in last.command("ls", "system/batch/b").stdout, "the batch to move")
+        last.command("work", "show", "b/0").check_returncode()
+        last.process.terminate()
+        last.says("leaving the cluster")
+        time.sleep(2)  # longer than it stays for a node without jobs
+        Path("go").touch()
+        self.await_file("submitted")
+        for node in first, last:
+            self.assertEqual(node.process.wait(WAIT_SECONDS), 0, node.log())
+
+    def test_a_command_that_fails_in_the_drain_of_the_only_node_is_no_loss(self):
+        pool = "bad=sh -c 'touch began; until test -e go; do sleep 0.05; done; exit 3'"
+        flags = ["--store", "store", "--drain-timeout", "5m"]
+        node = self.start(pool, flags=flags)
+        node.command("work", "submit", "bad", "Run", "{}", "--attempts", "1").check_returncode()
+        self.await_file("began")
+        node.process.terminate()
+        node.says("leaving the cluster")
+        Path("go").touch()
+        self.assertEqual(node.process.wait(WAIT_SECONDS), 0, node.log())
 
     def test_a_command_that_ignores_the_drain_of_the_only_node_is_not_lost(self):
         flags = ["--store", "store", "--pool-option", "stubborn.grace=1s"]

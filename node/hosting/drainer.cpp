@@ -25,6 +25,8 @@ constexpr base::Duration window_length = std::chrono::milliseconds{100};
 constexpr base::Duration last_handlers_time = std::chrono::seconds{5};
 /// Nodes that are stopped together know of each other after this time.
 constexpr base::Duration joint_stop_time = std::chrono::milliseconds{250};
+/// During so many surveys, about a second, the batches of a node that leaves arrive and start.
+constexpr int idle_surveys_max = 5;
 
 /// Stands in the ledger for the message of a handler that was cut off.
 struct OpenHandler {
@@ -56,6 +58,10 @@ std::set<base::NodeId> nodes_with_jobs_of(actors::ActorCell& cell) {
   return nodes;
 }
 
+bool is_live_leaver(const registry::Member& member) {
+  return member.leaving && registry::is_live(member);
+}
+
 /// The stored kinds whose slots may still come to this node, from others that leave.
 std::set<std::string> stored_kinds_of_leavers(const Kinds& kinds,
                                               const std::vector<registry::Member>& members) {
@@ -63,7 +69,7 @@ std::set<std::string> stored_kinds_of_leavers(const Kinds& kinds,
   std::set<std::string> names;
   for (const registry::Member& member : members) {
     for (const auto& kind : hosted) {
-      if (kind->type->state != nullptr && member.leaving && registry::is_live(member) &&
+      if (kind->type->state != nullptr && is_live_leaver(member) &&
           registry::does_host(member, kind->name)) {
         names.insert(kind->name);
       }
@@ -99,6 +105,7 @@ void Drainer::start(base::Duration time, std::function<void()> leave) {
   }
   // Batches go on offering jobs, and each one that began here would prolong the drain.
   system_.core().runs().limit_intake(actors::RunBook::Intake::external_jobs);
+  watch_jobs_of_leavers();
   for (const auto& [name, activation] : catalog_.activations()) {
     const std::string& kind = catalog_.find_slot(*activation.slot)->kind;
     if (activation.actor && working_on_.contains(kind) && !only_passes_on(kind)) {
@@ -242,6 +249,36 @@ void Drainer::ask_for_earlier_handlers(const std::string& name, base::ActorId ac
       }
     });
   });
+}
+
+/// Nodes that began to leave earlier may still run jobs, which submit and read through this one.
+/// Only those keep it: a leaver without jobs may itself be waiting for this node to leave.
+void Drainer::watch_jobs_of_leavers() {
+  if (!leave_ || claims_.is_closed()) {
+    return;
+  }
+  run_after(system_, joint_stop_time, [this] { watch_jobs_of_leavers(); });
+  if (survey_.use_count() > 1 || !is_last_node() ||
+      std::ranges::none_of(claims_.cluster().members(), is_live_leaver)) {
+    return;
+  }
+  ++idle_surveys_;
+  const auto note_nodes = [this](const std::set<base::NodeId>& nodes) {
+    for (const registry::Member& member : claims_.cluster().members()) {
+      if (is_live_leaver(member) && nodes.contains(member.id)) {
+        idle_surveys_ = 0;
+      }
+    }
+  };
+  for (const auto& [name, activation] : catalog_.activations()) {
+    if (activation.actor && name.starts_with(control::batch_prefix)) {
+      system_.run_in_turn(activation.actor, [this, note_nodes, survey = survey_] {
+        loop_.post([note_nodes, survey, nodes = nodes_with_jobs_of(*actors::ActorCell::current())] {
+          note_nodes(nodes);
+        });
+      });
+    }
+  }
 }
 
 void Drainer::run_round() {
@@ -430,6 +467,10 @@ bool Drainer::finish_jobs() {
   const actors::RunBook::OpenRuns open = book.open_runs();
   if (open.has_own) {
     return false;  // it may wait for jobs that it gives to external workers
+  }
+  if (!is_overdue_ && idle_surveys_ < idle_surveys_max &&
+      std::ranges::any_of(claims_.cluster().members(), is_live_leaver)) {
+    return false;
   }
   book.limit_intake(actors::RunBook::Intake::results);
   // External jobs outlive a node, so they keep only one whose actors they may need.

@@ -27,7 +27,8 @@ namespace troupe::node {
 ///
 /// If only this node hosts some kinds, it stays a full member while open handlers and jobs may need
 /// them. Meanwhile the kinds that other nodes host too work on as before, and so do batches and
-/// schedules. The last node stays until its jobs have ended, because they may submit and read.
+/// schedules. The last node stays until its jobs have ended, and those of its batches on nodes that
+/// leave, because they may submit and read.
 ///
 /// An actor with running jobs waits a moment for the news that other nodes leave too. If it has no
 /// node to move to, it waits for its jobs on the nodes that leave.
@@ -86,6 +87,7 @@ class Drainer {
   void leave();
   void watch_earlier_handlers();
   void ask_for_earlier_handlers(const std::string& name, base::ActorId actor, bool is_first);
+  void watch_jobs_of_leavers();
   void run_round();
   [[nodiscard]] Round plan_round();
   void start_needed(const Round& round);
@@ -122,6 +124,9 @@ class Drainer {
   bool are_crews_ending_ = false;
   bool is_only_host_ = false;         ///< of some kind of the program
   bool may_crews_need_node_ = false;  ///< only this node hosts some kind that is no pool
+  int idle_surveys_ = 0;              ///< begun since a job was seen on a node that leaves
+  /// Shared with each batch that has yet to tell where its jobs run.
+  std::shared_ptr<bool> survey_ = std::make_shared<bool>();
   /// The kinds with another host, while they work on here.
   std::set<std::string> working_on_;
   std::map<std::string, Earlier> earlier_;

@@ -11,6 +11,7 @@
 #include "actors/rules/name_rule.hpp"
 #include "base/wire/record.hpp"
 #include "actors/patterns/topic.hpp"
+#include "actors/state/failure_note.hpp"
 #include "actors/state/job_id.hpp"
 #include "actors/state/job_messages.hpp"
 #include "node/routing/name_directory.hpp"
@@ -466,19 +467,21 @@ std::size_t NameSink::close() {
     base::MutexLock lock{mutex()};
     ended = take_waiting();
   }
-  // What a topic tells its successor about subscribers is no message of the program. Deliveries and
-  // jobs are stored with their senders, which send them again.
+  // What a topic tells its successor about subscribers is no message of the program. Deliveries,
+  // jobs and notes of failures are stored with their senders, which send them again.
   constexpr std::array not_lost{actors::message_type<actors::TopicRelayHere>.id,
                                 actors::message_type<actors::TopicBefore>.id,
                                 actors::message_type<actors::StoredDelivery>.id,
                                 actors::message_type<actors::UrgentDelivery>.id,
                                 actors::message_type<actors::TroupeNameWatch>.id,
                                 actors::message_type<actors::JobOffer>.id,
+                                actors::message_type<actors::KeepFailureNotes>.id,
                                 actors::message_type<actors::RunStep>.id};
   // A client asks its batch again. One that waits for results always has a request under way.
   const bool is_batch = name().starts_with(actors::batch_sender_prefix);
   const auto lost = std::ranges::count_if(ended, [&](const Parked& each) {
-    return !(is_batch && each.message->reply()) && std::ranges::find(not_lost, each.message->type_id) == not_lost.end();
+    return !(is_batch && each.message->reply()) &&
+           std::ranges::find(not_lost, each.message->type_id) == not_lost.end();
   });
   for (Parked& each : ended) {
     system().dead_letter(name(), std::move(each.message),
