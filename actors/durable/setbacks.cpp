@@ -80,12 +80,12 @@ void log_attempt(OutboxEntry& entry, const RunReport& report, base::WallTime now
 
 FailedTry note_failed_run(OutboxEntry& entry, const RunReport& report) {
   JobSetbacks& setbacks = entry.setbacks;
-  setbacks.is_released = false;
+  // Also after a stop: the attempt that it has used must not make a suspect of a job.
+  setbacks.was_lost = setbacks.is_released = false;
   setbacks.was_interrupted = report.details.is_interrupted;
   if (setbacks.was_interrupted) {  // that speaks neither for nor against the job or its site
     return {entry.free_stops ? FailureKind::postponed : FailureKind::attempt, report.why};
   }
-  setbacks.was_lost = false;
   const ActorAddress runner = entry.runner.address();
   const bool is_node = runner.name.empty() && !runner.node.name.empty();
   if (const std::string site = is_node ? runner.node.text() : report.details.site; !site.empty()) {

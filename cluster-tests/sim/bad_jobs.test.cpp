@@ -304,6 +304,21 @@ TEST_P(BadJobs, StoppedOnesWaitForARestartedSiteUnlessStopsAreFree) {
   EXPECT_EQ(await_end("counted", 1s).running, 1U);
 }
 
+TEST_P(BadJobs, AStopMakesNoSuspectOfOneThatWasLostBefore) {
+  submit("b", std::vector(12, Forge{1h}), 3);
+  world.run_for(2s);
+  smithy_.doomed_sites = {"n2"};
+  EXPECT_EQ(await_end("b", 22s).running, 12U);
+  shut_down("n2");
+  if (is_external()) {
+    hire("n2");
+  } else {
+    world.start("n2");
+    world.run_for(2s);
+  }
+  EXPECT_EQ(await_end("b", 10s).running, 12U);
+}
+
 class BlamelessJobs : public BadJobs {
  protected:
   BlamelessJobs() { blame_ = false; }

@@ -25,9 +25,10 @@ using namespace std::chrono_literals;
 using base::Duration;
 using base::TimePoint;
 
-enum class Scene : std::uint8_t { death, roll, bad_site, outage, bad_inputs, killer };
+enum class Scene : std::uint8_t { death, roll, bad_site, outage, bad_inputs, killer, two_deaths };
 constexpr std::array scene_names{"ASiteDies",        "ARollingRestart", "OneSiteFailsEveryJob",
-                                 "AllFailForAWhile", "BadInputs",       "OneJobKillsItsProcess"};
+                                 "AllFailForAWhile", "BadInputs",       "OneJobKillsItsProcess",
+                                 "ASiteDiesTwice"};
 constexpr std::array<Duration, 4> lengths{10ms, 1s, 5min, 10h};
 constexpr std::array length_names{"10ms", "1s", "5m", "10h", "mix"};
 constexpr std::size_t site_workers = 8;
@@ -241,6 +242,9 @@ class Day {
     };
     if (row_.scene == Scene::death) {
       after(2 * tenth_ + 1ms, [this] { kill("n1", 1); });
+    } else if (row_.scene == Scene::two_deaths) {
+      after(2 * tenth_ + 1ms, [this] { kill("n1", 1); });
+      after(2 * tenth_ + 1min, [this] { kill("n1", 2); });
     } else if (row_.scene == Scene::roll) {
       for (int turn = 0; const auto& each : sites_) {
         after(2 * tenth_ + 40s * turn++, [this, name = each.first] { drain(name); });
@@ -406,6 +410,9 @@ std::uint64_t failures_allowed(const Row& row, std::uint64_t good) {
   if (row.scene == Scene::outage || (row.scene == Scene::bad_site && row.sites == 1)) {
     return good;  // no rule saves attempts that an outage outlasts
   }
+  if (row.scene == Scene::two_deaths && row.attempts < 3) {
+    return row.attempts == 1 ? 4 * site_workers : 1;  // one suspect runs there at the second death
+  }
   if (row.attempts > 1) {
     // Suspects with one loss share a site after five minutes, if it has no other jobs.
     const bool backlog_outlasts_suspects =
@@ -427,7 +434,7 @@ INSTANTIATE_TEST_SUITE_P(When, LongJobs, ::testing::Range<std::size_t>(0, scene_
 
 TEST_P(LongJobs, GoodOnesSucceedAndNoWorkerIdlesWithoutAReason) {
   // So the first two rows of all scenes together have each value of each column.
-  constexpr std::array<std::uint64_t, scene_names.size()> first_rows{12, 56, 16, 3, 9, 0};
+  constexpr std::array<std::uint64_t, scene_names.size()> first_rows{12, 56, 16, 3, 9, 0, 36};
   for (const std::uint64_t seed : seeds(2)) {
     const Row row = Row::of(static_cast<Scene>(GetParam()), seed + first_rows.at(GetParam()));
     const std::string text =
@@ -444,8 +451,8 @@ TEST_P(LongJobs, GoodOnesSucceedAndNoWorkerIdlesWithoutAReason) {
       EXPECT_LE(day.runs_max, 2U) << "one deployment costs one attempt";
     }
     // Suspects, and last retries after an outage, make workers idle once no other jobs are left.
-    const bool holds_jobs =
-        row.scene == Scene::killer || row.scene == Scene::death || row.scene == Scene::outage;
+    const bool holds_jobs = row.scene == Scene::killer || row.scene == Scene::death ||
+                            row.scene == Scene::two_deaths || row.scene == Scene::outage;
     if (!holds_jobs || (row.sites > 1 && day.good >= 8 * row.sites * site_workers)) {
       EXPECT_LT(row.length > 1 ? day.idle_percent : day.held_percent, 3);
     }
