@@ -123,7 +123,7 @@ void RunBook::add_details(std::uint64_t run, RunReport& report) const {
   RunDetails& details = report.details;
   details.site = handler.job.site;
   if (details.ran < base::Duration{}) {  // else the worker has told it
-    details.ran = std::max(clock_.now() - handler.began, base::Duration{});
+    details.ran = std::max(clock_.now() - details.since_end - handler.began, base::Duration{});
   }
   if (!has_ended(report)) {
     details.total = handler.state->total.load(std::memory_order_relaxed);
