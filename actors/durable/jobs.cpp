@@ -598,6 +598,11 @@ void Jobs::try_again(Job& job, const RunReport& report, bool is_lost) {
   } else {
     entries_.fail(*job.item, failure);
   }
+  // During a backoff, other jobs would fill the restarted site. This one would then go to a site
+  // whose turn is still to come, and lose a second attempt to one deployment.
+  if (report.details.is_interrupted && entry.content.attempts > 0) {
+    entries_.end_pause(*job.item);
+  }
   resume(job);
   if (job.activity == Activity::held && load_.paused > backoff_jobs_max_ &&
       !deadlines_.is_missed(entry)) {

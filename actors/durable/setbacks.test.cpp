@@ -76,6 +76,19 @@ TEST_F(SetbacksTest, AJobCountsItsLostWorkersAndPausesEverLongerAfterThree) {
   EXPECT_EQ(offer().losses, 0U) << "its last worker has survived it";
 }
 
+TEST_F(SetbacksTest, AStoppedJobWithLimitedAttemptsIsOfferedWithoutItsBackoff) {
+  deliver({.attempts = 2, .backoff = 1h}, true);
+  ASSERT_TRUE(begin_job());
+  RunReport stopped{RunReport::State::failed};
+  stopped.details.is_interrupted = true;
+  owner.take_request().on_reply(
+      Envelope::of(BlockKind::reply, message_type<RunReport>, std::move(stopped)));
+  owner.run_for({});
+  std::erase_if(owner.requests, [](const auto& request) { return request.to == "runner"; });
+  EXPECT_EQ(offer().attempt, 2U);
+  EXPECT_TRUE(offer().interrupted.has_value());
+}
+
 TEST(Setbacks, ThePauseAfterLossesOutgrowsAnyJob) {
   OutboxEntry entry;
   entry.setbacks.losses = 12;
