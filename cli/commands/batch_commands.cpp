@@ -67,6 +67,9 @@ Done retry_batch(BatchAsker& batch, const control::BatchStatus& before, bool is_
       fmt::format("{} {} of the batch {} that had failed or were cancelled",
                   is_dry_run ? "would retry" : "retried", jobs_text(retried), batch.id()),
       batch.id(), to_value(*after));
+  if (retried == 0 && without_reply > 0) {
+    context.output.note("without such jobs, a retry frees those that their pool holds back");
+  }
   note_missing_jobs(*after, context.output);
   return ExitCode::done;
 }

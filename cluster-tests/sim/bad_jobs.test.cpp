@@ -275,6 +275,16 @@ TEST_P(BadJobs, LastAttemptsWaitForTheGoodSitesSaySoAndYieldToARetry) {
   EXPECT_THAT(why(), ::testing::Not(HasSubstr("held back")));
 }
 
+TEST_P(BadJobs, ARetryOfTheFailedOnesSendsNoLastAttemptToABadSite) {
+  smithy_.bad_sites = {"n2"};
+  submit("b", std::vector(12, Forge{1h}), 2);
+  world.run_for(5s);
+  ASSERT_TRUE(ask("system/batch/b", node::control::SteerJob{.index = 0, .cancels = true}).ok());
+  ASSERT_EQ(await_end("b", 3s).failed, 1U);
+  ASSERT_TRUE(ask("system/batch/b", node::control::RetryBatch{}).ok());
+  EXPECT_EQ(await_end("b", 3s).failed, 0U);
+}
+
 TEST_P(BadJobs, SuspectsKeepNoOtherJobFromAWorkerAndYieldToARetry) {
   submit("b", std::vector(12, Forge{1h}), 2);
   world.run_for(2s);

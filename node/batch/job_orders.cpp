@@ -69,7 +69,10 @@ void JobOrders::retry_all() {
   // A retry also covers the cancelled jobs that have no result yet, in each place.
   batch_.retried_tags = outbox_.cancelled();
   feeder_.backoff().revoke_cancels();
-  outbox_.release_held();
+  // Who retries failed jobs does not mean to send the last attempts of others to a bad site.
+  if (batch_.status.failed == 0 && batch_.retried_tags.empty()) {
+    outbox_.release_held();
+  }
   batch_.status.cancelled_inputs = batch_.status.cancelled_retries = 0;
   if (batch_.trouble) {
     batch_.trouble->cancelled.clear();
