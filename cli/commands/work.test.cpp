@@ -633,6 +633,15 @@ TEST(Schedule, AndPlansSayThatANodeIsTooOld) {
   }
 }
 
+TEST(FreeStops, AreNotSentToANodeThatWouldIgnoreThem) {
+  HistorySession session;
+  session.cluster.status.members[1].version = "0.3.0";
+  for (const std::string verb : {"work submit", "schedule set a @daily"}) {
+    EXPECT_EQ(session.type(verb + " later Go {} --allow-unhosted --free-stops"), ExitCode::version);
+    EXPECT_TRUE(shows(session.err, "--free-stops needs nodes of 0.4.0")) << verb;
+  }
+}
+
 TEST(WorkIds, AreInEventsAndCompleted) {
   HistorySession session;
   session.answer<control::Events>({{{.what = "failure", .job = "night/7"}}});
