@@ -233,6 +233,25 @@ TEST_F(OpenRuns, OfTheLastNodeSubmitAndReadUntilTheyEnd) {
   EXPECT_EQ(replies("system/batch/late-own"), 1U);
 }
 
+TEST_F(OpenRuns, OfNodesThatAllStopAtOnceCanStillSubmit) {
+  has_oven = false;
+  start(3);
+  send("system/batch/long", {"watched", std::vector(6, Bake{9s}), 1});
+  world.run_for(1s);
+  for (const std::string& node : world.running()) {
+    drain(node);
+  }
+  world.run_for(4s);
+  for (int number = 0; number < 10; ++number) {
+    send("system/batch/part" + std::to_string(number), {"watched", {Bake{}}}, "long/0");
+  }
+  for (const char* node : {"n1", "n2", "n3"}) {
+    EXPECT_EQ(await_exit(node, 10s), 0U) << node;
+  }
+  start(1);
+  EXPECT_EQ(replies("system/batch/long"), 6U);
+}
+
 TEST_F(OpenRuns, OfExternalWorkersLoseNothingWithTheLastNode) {
   start(1);
   hire();

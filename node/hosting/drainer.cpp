@@ -90,6 +90,30 @@ void Drainer::start(base::Duration time, std::function<void()> leave) {
   ends_at_ = base::later(began_at_, time);
   leave_ = std::move(leave);
   run_after(system_, time, [this] { cut_off_workers(); });
+  const std::vector<registry::Member> members = claims_.cluster().members();
+  const auto rank = std::ranges::count_if(members, [this](const registry::Member& member) {
+    return registry::is_live(member) && !registry::is_older(member.id, system_.node());
+  });
+  const auto count = std::max<std::ptrdiff_t>(1, std::ranges::count_if(members, registry::is_live));
+  await_turn(began_at_ + rank * std::min(joint_stop_time, time / 10 / count));
+}
+
+/// Nodes that stop at once would each count on the others, and then no batch would serve their
+/// jobs. So those with jobs decide one after the other, and the oldest finds that it is the last.
+void Drainer::await_turn(base::TimePoint turn) {
+  actors::RunBook& book = system_.core().runs();
+  if (system_.clock().now() < turn && book.open_runs().has_own &&
+      has_other_host(control::batch_pattern)) {
+    book.limit_intake(actors::RunBook::Intake::external_jobs);
+    run_after(system_, round_interval, [this, turn] { await_turn(turn); });
+  } else {
+    begin();
+  }
+}
+
+void Drainer::begin() {
+  began_at_ = system_.clock().now();
+  const base::Duration time = std::max(ends_at_ - began_at_, base::Duration{});
   for (const auto& kind : kinds_.all()) {
     if (has_other_host(kind->name)) {
       working_on_.insert(kind->name);

@@ -94,6 +94,8 @@ class Drainer {
   void inspect(const std::string& name, const Round& round, bool is_new);
   void on_inspected(const std::string& name, Progress progress,
                     const std::vector<base::ActorId>& children);
+  void await_turn(base::TimePoint turn);
+  void begin();
   void cut_off_workers();
   void note_cut_off(const std::string& name, const Progress& progress);
   void leave_if_done();
