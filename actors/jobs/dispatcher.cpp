@@ -164,11 +164,12 @@ bool Dispatcher::admits(const Room& room, const JobOffer& offer, base::TimePoint
 template <class Self>
 auto Dispatcher::choose(Self& self, const Room& room, base::TimePoint now) {
   // Within one priority, the later ones win. An early offer came before those that still wait.
-  enum class Turn : std::uint8_t { last, passed, plain, deferred, early, first, suspect };
+  enum class Precedence : std::uint8_t { last, passed, plain, deferred, early, first, suspect };
   decltype(&self.offers_) best = nullptr;
-  std::pair<int, Turn> best_rank;
-  const auto consider = [&](auto& offers, Turn turn) {
-    if (const std::pair rank{offers.first_priority(), turn}; best == nullptr || rank >= best_rank) {
+  std::pair<int, Precedence> best_rank;
+  const auto consider = [&](auto& offers, Precedence precedence) {
+    if (const std::pair rank{offers.first_priority(), precedence};
+        best == nullptr || rank >= best_rank) {
       best = &offers;
       best_rank = rank;
     }
@@ -180,7 +181,7 @@ auto Dispatcher::choose(Self& self, const Room& room, base::TimePoint now) {
             !blame->quarantine().is_between_probes(room.site, offers.first().job.type_id, now));
   };
   if (is_open(self.offers_)) {
-    consider(self.offers_, Turn::plain);
+    consider(self.offers_, Precedence::plain);
   }
   if (room.is_early) {
     return best;
@@ -191,17 +192,17 @@ auto Dispatcher::choose(Self& self, const Room& room, base::TimePoint now) {
       continue;
     }
     if (blame != nullptr && blame->is_last_choice(room.site, offers.first())) {
-      consider(offers, Turn::last);
+      consider(offers, Precedence::last);
     } else if (offer_class.goes_first) {
-      consider(offers, offer_class.suspicion > 0 ? Turn::suspect : Turn::first);
+      consider(offers, offer_class.suspicion > 0 ? Precedence::suspect : Precedence::first);
     } else {
       // They take turns with the others, or a worker that has all handlers would serve only one
       // queue.
-      consider(offers, self.was_deferred_last_ ? Turn::passed : Turn::deferred);
+      consider(offers, self.was_deferred_last_ ? Precedence::passed : Precedence::deferred);
     }
   }
   if (is_open(self.early_) && has_handler_for(room, self.early_.first().job.type_id)) {
-    consider(self.early_, Turn::early);
+    consider(self.early_, Precedence::early);
   }
   return best;
 }
