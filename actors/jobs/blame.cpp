@@ -48,7 +48,8 @@ void Blame::set_listener(Quarantine::Listener listener) {
 }
 
 void Blame::add_site(const std::string& site, Site::Traits traits) {
-  if (sites_.try_emplace(site, std::move(traits), clock_.now()).second) {
+  if (!sites_.contains(site)) {
+    sites_.emplace(site, Site{std::move(traits), clock_.now()});
     quarantine_.note_added(site, clock_.now());
   }
 }

@@ -1,4 +1,4 @@
-"""`troupe store check --release` on work that a real node has stored, and the steps that it names."""
+"""`troupe store check --release` on the work of a real node, and the steps that it names."""
 
 import json
 import shlex

@@ -15,7 +15,7 @@ StrandedBatches::StrandedBatches(const base::Clock& clock, Host host)
     : clock_(clock), host_(std::move(host)), due_(clock.now() + delay) {}
 
 template <class Function>
-auto StrandedBatches::posted(Function function) const {
+auto StrandedBatches::posted(const Function& function) const {
   return [post = host_.post, function](auto result) {
     post([function, kept = std::move(result)] { function(kept); });
   };
@@ -67,32 +67,34 @@ void StrandedBatches::read_page() {
                    }));
 }
 
+void StrandedBatches::add_suspects(const std::string& name, const BatchFields& batch,
+                                   std::vector<Suspect>& found) {
+  // A schedule follows its batches too, and would skip each occurrence until it hears of the end.
+  const bool owes_news = batch.followers && (!batch.followers->standing.is_over ||
+                                             batch.followers->told < batch.followers->names.end);
+  if (!batch.status.expires || batch.awaits_start() || (batch.is_finished() && owes_news)) {
+    found.push_back({name});
+  }
+  if (!batch.awaits_start() || !batch.gate) {
+    return;
+  }
+  const BatchGate& gate = *batch.gate;
+  for (std::size_t at = 0; at < gate.states.size(); ++at) {
+    if (gate.states[at] != BatchStanding::State::succeeded &&
+        gate.states[at] != BatchStanding::State::expired) {
+      found.push_back({control::batch_prefix + gate.plan.after.at(at), name, gate.rounds.at(at)});
+    }
+  }
+}
+
 void StrandedBatches::sift(base::StateStore& store, const base::StateStore::Page& page) {
   after_ = page.next;
   has_pages_ = !after_.empty();
   std::vector<Suspect> found;
   for (const base::StateStore::Row& row : page.rows) {
     const auto read = base::from_wire<BatchFields>(row.fields);
-    if (!read.ok() || read->status.id.empty()) {
-      continue;
-    }
-    const BatchFields& batch = read.value();
-    if (!batch.status.expires || batch.awaits_start()) {
-      found.push_back({row.name});
-    }
-    for (std::size_t at = 0; batch.gate && at < batch.gate->states.size(); ++at) {
-      const BatchStanding::State state = batch.gate->states[at];
-      if (batch.awaits_start() && state != BatchStanding::State::succeeded &&
-          state != BatchStanding::State::expired) {
-        found.push_back({control::batch_prefix + batch.gate->plan.after.at(at), row.name,
-                         batch.gate->rounds.at(at)});
-      }
-    }
-    // A schedule follows its batches too, and would skip each occurrence until it hears of the end.
-    if (batch.followers && batch.is_finished() &&
-        (!batch.followers->standing.is_over ||
-         batch.followers->told < batch.followers->names.end)) {
-      found.push_back({row.name});
+    if (read.ok() && !read->status.id.empty()) {
+      add_suspects(row.name, read.value(), found);
     }
   }
   if (found.empty()) {

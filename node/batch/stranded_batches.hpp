@@ -16,6 +16,8 @@
 
 namespace troupe::node {
 
+struct BatchFields;
+
 /// Wakes the batches that a node of 0.2.0 has stranded. Such a node sees no work in a delayed
 /// batch, and stores it without a due time. It also ends and erases a stage without a word to those
 /// behind it.
@@ -52,6 +54,8 @@ class StrandedBatches {
     std::uint64_t round = 0;  ///< of the last news that the follower has
   };
 
+  static void add_suspects(const std::string& name, const BatchFields& batch,
+                           std::vector<Suspect>& found);
   void go_on();
   void read_page();
   void sift(base::StateStore& store, const base::StateStore::Page& page);
@@ -60,7 +64,7 @@ class StrandedBatches {
   void end_request(bool has_failed);
   /// Makes a callback for any thread of one for the cluster thread.
   template <class Function>
-  auto posted(Function function) const;
+  auto posted(const Function& function) const;
 
   const base::Clock& clock_;
   const Host host_;
