@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "actors/message/repeatable.hpp"
+#include "clients/cpp/node_check.hpp"
 #include "node/control_protocol.hpp"
 #include "node/routing/lost_ask.hpp"
 #include "transport/client.hpp"
@@ -134,7 +135,8 @@ std::optional<base::Duration> pause_after(const Call& call, const Answer& answer
 
 }  // namespace
 
-Exchange::Exchange(ExchangeOptions options) : options_(options) {}
+Exchange::Exchange(ExchangeOptions options)
+    : options_(options), check_(std::make_unique<NodeCheck>()) {}
 Exchange::~Exchange() = default;
 
 void Exchange::add(SharedCall call) {
@@ -198,7 +200,7 @@ void Exchange::send(base::TimePoint now) {
   if (!std::exchange(is_waiting_sorted_, true)) {
     std::ranges::sort(waiting_, {}, [](const SharedCall& call) { return call->order; });
   }
-  if (check_.wants_move(now)) {
+  if (check_->wants_move(now)) {
     std::stable_partition(waiting_.begin(), waiting_.end(), asks_about_node);
   }
   while (has_next(now) && link_->has_room() && write_frame(now)) {
@@ -206,12 +208,12 @@ void Exchange::send(base::TimePoint now) {
 }
 
 bool Exchange::has_next(base::TimePoint now) const {
-  return !waiting_.empty() && (!check_.holds_messages(now) || asks_about_node(waiting_.front()));
+  return !waiting_.empty() && (!check_->holds_messages(now) || asks_about_node(waiting_.front()));
 }
 
 void Exchange::check_node(base::TimePoint now) {
   if (link_->has_room() &&
-      check_.take_question(!std::ranges::all_of(waiting_, asks_about_node), now)) {
+      check_->take_question(!std::ranges::all_of(waiting_, asks_about_node), now)) {
     (void)link_->send(health_question(), now);  // receive() notices a break
   }
   // All nodes may be waiting for the store, and this one would answer afterwards. So a move must
@@ -221,8 +223,8 @@ void Exchange::check_node(base::TimePoint now) {
     return one.second->is_done || request.is_repeated_by_asker ||
            (request.repeat == Repeat::always && request.connection == 0);
   };
-  if (check_.wants_move(now) && std::ranges::all_of(sent_, outlives_move)) {
-    check_.note_move(now);
+  if (check_->wants_move(now) && std::ranges::all_of(sent_, outlives_move)) {
+    check_->note_move(now);
     leave("the node at " + link_->node().address + " does not serve its cluster", now);
   }
 }
@@ -243,7 +245,7 @@ bool Exchange::write_frame(base::TimePoint now) {
       continue;
     }
     if (request.connection != 0) {
-      check_.note_stream(now);
+      check_->note_stream(now);
     }
     if (before == nullptr || before->type != request.type || before->target != request.target) {
       base::append_record(frame_, base::RecordKind::to_name, base::as_bytes(request.target),
@@ -306,7 +308,7 @@ void Exchange::receive(base::TimePoint now) {
       if (auto sent = sent_.extract(number)) {
         take_answer(std::move(sent.mapped()), answer_in(record), now);
       } else if (number == check_number) {
-        check_.note_answer(says_that_it_serves(answer_in(record)), now);
+        check_->note_answer(says_that_it_serves(answer_in(record)), now);
       }
     }
   }
@@ -417,7 +419,7 @@ void Exchange::take_link(base::Result<std::unique_ptr<transport::Client>> link,
   if (link.ok()) {
     link_ = std::move(*link);
     ++connections_;
-    check_.begin(link_->node().address, now);
+    check_->begin(link_->node().address, now);
     dial_error_.reset();
     return;
   }

@@ -12,13 +12,14 @@
 
 #include "base/wire/record.hpp"
 #include "clients/cpp/call.hpp"
-#include "clients/cpp/node_check.hpp"
 
 namespace troupe::transport {
 class Client;
 }  // namespace troupe::transport
 
 namespace troupe::clients {
+
+class NodeCheck;
 
 struct ExchangeOptions {
   std::size_t servers = 1;
@@ -83,7 +84,7 @@ class Exchange {
   [[nodiscard]] bool can_repeat_all_sent() const;
 
   ExchangeOptions options_;
-  NodeCheck check_;
+  const std::unique_ptr<NodeCheck> check_;
   std::unique_ptr<transport::Client> link_;
   std::uint64_t connections_ = 0;
   std::uint64_t last_order_ = 0;

@@ -12,6 +12,7 @@
 
 #include "clients/cpp/connection.hpp"
 #include "clients/cpp/dialer.hpp"
+#include "clients/cpp/node_check.hpp"
 #include "clients/cpp/patient_ask.hpp"
 #include "node/control_protocol.hpp"
 #include "transport/client.hpp"
