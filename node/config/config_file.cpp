@@ -120,7 +120,9 @@ class FileReader {
   std::string read_pool_key(const std::string& pool, const std::string& key, const toml::node& node,
                             const std::string& at) {
     std::vector<std::string> texts;
-    if (!read_texts(node, texts)) {
+    if (key == "blame" && node.is_boolean()) {
+      texts.emplace_back(node.value_or(true) ? "true" : "false");
+    } else if (!read_texts(node, texts)) {
       return "its value is a string, a number, or an array of these";
     }
     const bool is_command = key == "command";
