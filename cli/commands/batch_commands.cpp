@@ -56,10 +56,10 @@ Done retry_batch(BatchAsker& batch, const control::BatchStatus& before, bool is_
                  Context& context) {
   // A job that has not ended may have been cancelled, alone or with its batch.
   const std::uint64_t without_reply = before.size - before.replied;
-  const bool has_effect = !is_dry_run && (without_reply > 0 || before.is_cancelled);
   const std::uint64_t retried = before.is_cancelled ? without_reply : before.failed;
-  const auto after = has_effect ? batch.ask(control::RetryBatch{before.to, before.message})
-                                : Checked<control::BatchStatus>{before};
+  // Also if all have replied: that clears the marks of single retries, which 0.2.0 does not know.
+  const auto after = is_dry_run ? Checked<control::BatchStatus>{before}
+                                : batch.ask(control::RetryBatch{before.to, before.message});
   if (!after.ok()) {
     return after.error();
   }
