@@ -8,10 +8,10 @@ troupe_module(base
     histogram.hpp number_map.hpp packed_entries.hpp trace_context.hpp traceparent.hpp version.hpp
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
     wire/former_fields.hpp wire/listed_fields.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
-    cluster_release.hpp expiry_list.hpp waiting_list.hpp wake_signal.hpp
+    cluster_release.hpp expiry_list.hpp queue_mark.hpp waiting_list.hpp wake_signal.hpp
   SOURCES
     backoff.cpp clock.cpp errors.cpp line_writer.cpp log.cpp mutex.cpp name_hash.cpp
-    packed_entries.cpp transit_budget.cpp wake_signal.cpp
+    packed_entries.cpp queue_mark.cpp state_store.cpp transit_budget.cpp wake_signal.cpp
     text/characters.cpp text/suggest.cpp text/time_text.cpp histogram.cpp trace_context.cpp
     wire/field_types.cpp
     wire/former_fields.cpp wire/schema.cpp wire/time_wire.cpp wire/wire_reader.cpp wire/wire_writer.cpp

@@ -16,6 +16,10 @@
 
 namespace troupe::base {
 
+struct MarkPage;
+struct MarkQuery;
+struct MarkSums;
+
 /// Where the state of actors outlives them. Each name has a holder with an epoch; a later holder
 /// has a higher one. store/ has the implementations.
 ///
@@ -206,6 +210,14 @@ class StateStore {
                                 Callback<std::vector<std::string>> done) {
     done(std::move(names));
   }
+
+  /// Adds up the marks of all states; see queue_mark.hpp. It reads in parts, and holds up no other
+  /// call. So a mark that changes meanwhile may count twice, or not at all.
+  virtual void sum_marks(const Callback<MarkSums>& done);
+  /// One page of the marks, in order. It holds up no save, and sees those that have their answers.
+  virtual void list_marks(const MarkQuery& query, const Callback<MarkPage>& done);
+  /// Without this, the two functions above find nothing.
+  [[nodiscard]] virtual bool reads_marks() const { return false; }
 
   /// Whether a save may have State::packed.
   [[nodiscard]] virtual bool keeps_packed() const { return false; }

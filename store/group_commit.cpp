@@ -5,6 +5,7 @@
 #include <optional>
 #include <string_view>
 
+#include "base/check.hpp"
 #include "base/log.hpp"
 
 namespace troupe::store {
@@ -293,6 +294,33 @@ void GroupCommit::look_up_dues() {
     return answer;
   };
   add(0, [&](Requests& next) { next.queries.push_back({"", std::move(run)}); });
+}
+
+void GroupCommit::sum_marks(const Callback<base::MarkSums>& done) {
+  (reader_ != nullptr ? reader_ : this)->count_marks({}, done);
+}
+
+/// One part in each turn, because jobs wait for the reader's other answers.
+void GroupCommit::count_marks(StateTable::MarkCount so_far, const Callback<base::MarkSums>& done) {
+  Callback<StateTable::MarkCount> go_on = [this, done](Result<StateTable::MarkCount> count) {
+    if (!count) {
+      done(count.error());
+    } else if (count->next.empty()) {
+      done(std::move(count->sums));
+    } else {
+      count_marks(std::move(count).value(), done);
+    }
+  };
+  ask_reader(std::move(go_on),
+             [so_far = std::move(so_far)](StateTable& table) { return table.count_marks(so_far); });
+}
+
+void GroupCommit::list_marks(const base::MarkQuery& query, const Callback<base::MarkPage>& done) {
+  TROUPE_CHECK(query.prefix.starts_with(base::QueueMark::key_prefix) && query.count_max > 0,
+               "a page of marks needs their prefix, and room");
+  (reader_ != nullptr ? reader_ : this)->ask_reader(done, [query](StateTable& table) {
+    return table.list_marks(query);
+  });
 }
 
 base::TimePoint GroupCommit::next_turn() const {

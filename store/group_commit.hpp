@@ -55,6 +55,9 @@ class GroupCommit final : public StateStore {
   void list_due(DueQuery query, Callback<std::vector<Due>> done) override;
   void keep_due_at_once(std::vector<std::string> names,
                         Callback<std::vector<std::string>> done) override;
+  void sum_marks(const Callback<base::MarkSums>& done) override;
+  void list_marks(const base::MarkQuery& query, const Callback<base::MarkPage>& done) override;
+  [[nodiscard]] bool reads_marks() const override { return table_->reads_marks(); }
   [[nodiscard]] bool keeps_packed() const override { return keeps_packed_; }
   [[nodiscard]] bool defers_entries() const override { return defers_entries_; }
   [[nodiscard]] StateStore::Health health() const override;
@@ -101,6 +104,7 @@ class GroupCommit final : public StateStore {
   void gather(EntryReads::Read read);
   void read_gathered();
   void look_up_dues();
+  void count_marks(StateTable::MarkCount so_far, const Callback<base::MarkSums>& done);
   bool tidy_table();
   base::Result<void> overlap(Requests& requests);
   base::Result<void> receive(Requests& requests);

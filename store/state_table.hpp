@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/queue_mark.hpp"
 #include "base/state_store.hpp"
 
 namespace troupe::store {
@@ -123,6 +124,20 @@ class StateTable {
     return names;
   }
 
+  /// The sums of the marks whose keys are below `next`.
+  struct MarkCount {
+    base::MarkSums sums{};
+    std::string next{base::QueueMark::key_prefix};  ///< empty: all are counted
+  };
+  /// Counts on, for some milliseconds.
+  virtual base::Result<MarkCount> count_marks(MarkCount so_far) {
+    so_far.next.clear();
+    return so_far;
+  }
+  virtual base::Result<base::MarkPage> list_marks(const base::MarkQuery&) {
+    return base::MarkPage{};
+  }
+
   /// A round trip without work. False if it fails, or if the next two functions gain nothing.
   virtual bool ping() { return false; }
   /// Waits for the answer. Call these in the order of their batches, and before any other function
@@ -139,6 +154,7 @@ class StateTable {
   /// Any thread may call this one.
   [[nodiscard]] virtual bool keeps_packed() const { return false; }
   [[nodiscard]] virtual bool defers_entries() const { return false; }
+  [[nodiscard]] virtual bool reads_marks() const { return false; }
   /// About so many bytes of values go into one commit.
   [[nodiscard]] virtual std::size_t ahead_bytes() const { return std::size_t{1} << 20U; }
   /// A second connection, on which another thread calls list(), list_page() and read_entries().

@@ -205,6 +205,29 @@ class SimulatedTable final : public StateTable {
     });
   }
 
+  Result<MarkCount> count_marks(MarkCount so_far) override {
+    return transact([&] {
+      for (const base::MarkRow& row : marks({})) {
+        so_far.sums.add(base::QueueMark::parse(row.key).value());
+      }
+      so_far.next.clear();
+      return Result<MarkCount>{std::move(so_far)};
+    });
+  }
+
+  Result<base::MarkPage> list_marks(const base::MarkQuery& query) override {
+    return transact([&] {
+      base::MarkPage page{marks(query)};
+      std::ranges::sort(page.rows);
+      if (page.rows.size() >= query.count_max) {
+        page.rows.resize(query.count_max);
+        page.next = page.rows.back();
+      }
+      return Result<base::MarkPage>{std::move(page)};
+    });
+  }
+
+  [[nodiscard]] bool reads_marks() const override { return true; }
   [[nodiscard]] std::string old_snapshot() const override { return database_.old_snapshot; }
   [[nodiscard]] bool keeps_packed() const override { return true; }
   [[nodiscard]] bool defers_entries() const override { return true; }
@@ -212,6 +235,20 @@ class SimulatedTable final : public StateTable {
   [[nodiscard]] std::size_t ahead_bytes() const override { return std::size_t{128} << 10U; }
 
  private:
+  [[nodiscard]] std::vector<base::MarkRow> marks(const base::MarkQuery& query) const {
+    std::vector<base::MarkRow> found;
+    for (const auto& [name, row] : database_.rows_) {
+      for (auto at = row.state.entries.lower_bound(query.prefix);
+           at != row.state.entries.end() && at->first.starts_with(query.prefix); ++at) {
+        base::MarkRow mark{at->first, name};
+        if (query.slots[base::slot_of_name(name)] && query.after < mark) {
+          found.push_back(std::move(mark));
+        }
+      }
+    }
+    return found;
+  }
+
   /// The batch is carried out, also if one before it has failed. A pipeline waits for the last
   /// eighth of a round trip.
   Finish answer_later(const Result<void>& result) {

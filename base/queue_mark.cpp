@@ -1,0 +1,88 @@
+#include "base/queue_mark.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <limits>
+
+#include "base/name_hash.hpp"
+
+namespace troupe::base {
+
+namespace {
+
+constexpr std::int64_t highest_priority = std::numeric_limits<int>::max();
+
+template <class Number>
+bool read_digits(std::string_view text, Number& number, int base = 16) {
+  const char* const end = std::to_address(text.end());
+  const auto [stop, error] = std::from_chars(std::to_address(text.begin()), end, number, base);
+  return error == std::errc{} && stop == end;
+}
+
+/// A wrong clock must not shift the parts behind a time.
+std::int64_t within_digits(std::int64_t time, std::size_t digits) {
+  return std::clamp<std::int64_t>(time, 0, (std::int64_t{1} << (4 * digits)) - 1);
+}
+
+}  // namespace
+
+std::string QueueMark::prefix_of(std::string_view pool) {
+  std::string prefix{key_prefix};
+  for (const char each : pool) {
+    if (each == '/' || each == '%') {
+      prefix += each == '/' ? "%2F" : "%25";
+    } else {
+      prefix += each;
+    }
+  }
+  return prefix + '/';
+}
+
+std::string QueueMark::prefix_of(std::string_view pool, MarkState state) {
+  return prefix_of(pool) + static_cast<char>(state) + '/';
+}
+
+std::string QueueMark::key(std::string_view sender) const {
+  return fmt::format("{}{:08x}{:014x}{:011x}{:03}{}", prefix_of(pool, state),
+                     highest_priority - priority, within_digits(turn_us, oldest_at - turn_at),
+                     within_digits(oldest_ms, slot_at - oldest_at), slot_of_name(sender), count);
+}
+
+std::optional<QueueMark> QueueMark::parse(std::string_view key) {
+  const std::size_t slash = key.find('/', key_prefix.size());
+  if (!key.starts_with(key_prefix) || slash == std::string_view::npos ||
+      key.size() <= slash + 3 + count_at || key[slash + 2] != '/') {
+    return std::nullopt;
+  }
+  QueueMark mark{.state = static_cast<MarkState>(key[slash + 1])};
+  for (std::size_t at = key_prefix.size(); at < slash; at += key[at] == '%' ? 3U : 1U) {
+    mark.pool += key.substr(at).starts_with("%2F") ? '/' : key[at];
+  }
+  const std::string_view parts = key.substr(slash + 3);
+  std::int64_t rank = 0;
+  if (!read_digits(parts.substr(0, turn_at), rank) ||
+      !read_digits(parts.substr(turn_at, oldest_at - turn_at), mark.turn_us) ||
+      !read_digits(parts.substr(oldest_at, slot_at - oldest_at), mark.oldest_ms) ||
+      !read_digits(parts.substr(count_at), mark.count, 10)) {
+    return std::nullopt;
+  }
+  mark.priority = static_cast<int>(highest_priority - rank);
+  return mark;
+}
+
+void MarkSum::add(const MarkSum& more) {
+  if (more.senders > 0) {
+    oldest_ms = senders == 0 ? more.oldest_ms : std::min(oldest_ms, more.oldest_ms);
+    jobs += more.jobs;
+    senders += more.senders;
+  }
+}
+
+void MarkSums::add(const QueueMark& mark) {
+  by_pool[{mark.pool, mark.state}].add(
+      {.jobs = mark.count, .senders = 1, .oldest_ms = mark.oldest_ms});
+}
+
+}  // namespace troupe::base
