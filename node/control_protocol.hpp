@@ -281,7 +281,7 @@ struct PoolRule {
   TROUPE_MESSAGE(PoolRule, pool, paused_since, running_jobs_max, jobs_per_second)
 };
 /// The jobs and deliveries for one pool, or for all names of a pattern. Each counts as one of
-/// waiting, running, failing and paused.
+/// waiting, running, failing, paused, scheduled, blocked and failed.
 struct ReceiverLoad {
   std::string receiver{};
   bool is_pool = false;  ///< it gets jobs
@@ -294,9 +294,18 @@ struct ReceiverLoad {
   std::vector<ReasonCount> outcomes{};
   std::uint64_t paused = 0;  ///< their batch is. Those of a paused pool count as waiting
   std::optional<PoolRule> rule{};
-  std::uint64_t scheduled = 0;  ///< jobs of deliver() whose delay is not over
+  std::uint64_t scheduled = 0;  ///< their delay is not over
+  std::uint64_t blocked = 0;    ///< they wait for other batches
+  std::uint64_t behind_failure = 0;  ///< of the blocked ones, those that need an operator
+  std::uint64_t failed = 0;  ///< for good, in a stored batch, and neither retried nor accepted
+  std::int64_t oldest_waiting_ms = 0;
+  std::uint64_t workers = 0;
+  std::uint64_t busy_workers = 0;  ///< with jobs
+  double typical_ms = -1;          ///< about the median of the last successful runs. -1: unknown
+  std::vector<std::string> quarantined{};  ///< nodes, or processes of workers that are no actors
   TROUPE_MESSAGE(ReceiverLoad, receiver, is_pool, waiting, running, failing, oldest_ms,
-                 failed_attempts, outcomes, paused, rule, scheduled)
+                 failed_attempts, outcomes, paused, rule, scheduled, blocked, behind_failure, failed,
+                 oldest_waiting_ms, workers, busy_workers, typical_ms, quarantined)
 };
 /// A job that a worker has begun, as the worker's node sees it.
 struct RunningJob {

@@ -15,16 +15,30 @@ namespace troupe::node::control {
 
 inline constexpr std::uint32_t work_rows_max = 10'000;
 
+/// Views mention the age of counts from then on.
+inline constexpr std::int64_t counts_old_ms = 5'000;
+
+/// Why counts may be too low.
+struct CountsGap {
+  std::string code{};  ///< upgrade, store, counting (the first sum is not done) or node
+  std::string text{};
+  bool operator==(const CountsGap&) const = default;
+  TROUPE_MESSAGE(CountsGap, code, text)
+};
 struct WorkLoadReply {
   std::vector<ReceiverLoad> receivers{};  ///< sorted
   std::vector<std::string> unanswered{};
-  TROUPE_MESSAGE(WorkLoadReply, receivers, unanswered)
+  std::int64_t age_ms = 0;  ///< the share of sleeping senders may lack the changes of this time
+  std::vector<CountsGap> partial{};
+  std::string missing_index{};  ///< not empty: why counting is costly, and the cure
+  TROUPE_MESSAGE(WorkLoadReply, receivers, unanswered, age_ms, partial, missing_index)
 };
-/// The jobs and deliveries of the senders that run, from counters. So it is cheap.
+/// All jobs, and the deliveries of the senders that run. It visits no sender, so it is cheap.
 struct WorkLoad {
   using Reply = WorkLoadReply;
-  bool here = false;  ///< between nodes: does not ask the others
-  TROUPE_MESSAGE(WorkLoad, here)
+  bool here = false;       ///< between nodes: only the senders and workers that run on this one
+  std::string receiver{};  ///< as in WorkFilter. A node of 0.3.0 ignores it
+  TROUPE_MESSAGE(WorkLoad, here, receiver)
 };
 
 struct RunningJobsReply {
@@ -124,8 +138,11 @@ struct WorkTotal {
   // See BatchStart. They count in none of the others.
   std::uint64_t scheduled = 0;
   std::uint64_t blocked = 0;
+  // See ReceiverLoad. Only if the filter has no more than a receiver and a kind.
+  std::uint64_t behind_failure = 0;
+  std::uint64_t failed = 0;
   TROUPE_MESSAGE(WorkTotal, receiver, kind, waiting, running, failing, overdue, oldest_ms, paused,
-                 scheduled, blocked)
+                 scheduled, blocked, behind_failure, failed)
 };
 /// The selected work whose last failures differ only in their numbers.
 struct FailureGroup {
@@ -154,8 +171,14 @@ struct WorkPage {
   std::vector<std::string> unknown{};
   std::vector<PoolRule> rules{};  ///< with `with_totals`: those of the selected receivers
   bool is_partial = false;        ///< see ListWork::sleeping_max
+  /// Not all senders were read, so the totals of jobs are those of WorkLoad.
+  bool has_true_totals = false;
+  // See WorkLoadReply.
+  std::int64_t age_ms = 0;
+  std::vector<CountsGap> partial{};
+  std::string missing_index{};
   TROUPE_MESSAGE(WorkPage, rows, next, total, receivers, failures, longest, unanswered, unknown,
-                 rules, is_partial)
+                 rules, is_partial, has_true_totals, age_ms, partial, missing_index)
 };
 /// A page of the work in the whole cluster. It may be short, or empty, although more follow. No
 /// actor wakes. Refused with invalid_argument.
@@ -168,7 +191,8 @@ struct ListWork {
   /// For the store. What has not come by then is unknown. 0: 3 s. At most 10 minutes
   std::uint32_t wait_ms = 0;
   /// Not 0: of the senders that sleep, only about so many are read, those first that are due first.
-  /// If there are more, rows and totals are partial. So an overview costs the same with millions.
+  /// If there are more, or many batches, the page is partial, but see WorkPage::has_true_totals. So
+  /// an overview costs the same with millions.
   std::uint32_t sleeping_max = 0;
   TROUPE_MESSAGE(ListWork, filter, after, limit, with_totals, wait_ms, sleeping_max)
 };
@@ -198,8 +222,10 @@ struct EndedFilter {
 struct EndedJobs {
   std::vector<JobStatus> jobs{};  ///< without their inputs, replies and output
   std::string next{};             ///< `after` for the next page; empty: this is the last one
-  /// With `with_totals`: the 50 largest groups, the largest first. They count the selected batches
-  /// as a whole, up to 200, and up to 1,000 other jobs. `state` does not narrow them.
+  /// With `with_totals`: the 50 largest groups, the largest first. They count a sample of the
+  /// selected batches, each as a whole, and up to 1,000 other jobs. `state` does not narrow them.
+  /// If the filter selects only by receiver, a group "not read" has the other failed jobs of a
+  /// pool.
   std::vector<JobFailures> failures{};
   std::vector<std::string> unknown{};
   std::vector<std::string>
@@ -210,8 +236,9 @@ struct EndedJobs {
 /// back as Undelivered. It may be short, or empty, although more follow. No actor wakes.
 ///
 /// If the filter wants_trouble(), batches with open jobs come first, and then the others and the
-/// jobs of deliver(), the latest first. Otherwise those jobs come first, and then all batches by
-/// id. Refused with invalid_argument, and with not_found if `filter.batch` does not exist.
+/// jobs of deliver(), the latest first. Failed batches that the history has dropped come last.
+/// With any other filter, the jobs of deliver() come first, and then all batches by id.
+/// Refused with invalid_argument, and with not_found if `filter.batch` does not exist.
 struct ListEndedJobs {
   using Reply = EndedJobs;
   EndedFilter filter{};
@@ -296,6 +323,59 @@ struct CancelMatchingWork {
   using Reply = WorkChanged;
   CancelWork cancel{};
   TROUPE_MESSAGE(CancelMatchingWork, cancel)
+};
+
+/// The counts include those of the steps before.
+struct FailedJobsSteered {
+  std::string next{};       ///< `after` for the next step; empty: this was the last one
+  std::uint64_t total = 0;  ///< the failed jobs of the pools at the first step
+  std::uint64_t seen = 0;   ///< of those
+  std::uint64_t matched = 0;
+  std::uint64_t changed = 0;
+  std::vector<std::string> unknown{};
+  TROUPE_MESSAGE(FailedJobsSteered, next, total, seen, matched, changed, unknown)
+};
+/// One step through the jobs that ReceiverLoad::failed counts, which gives the selected ones new
+/// attempts. It passes over those that have failed since the first step, so the steps end.
+///
+/// Refused with invalid_argument, with unavailable if the store does not answer, and with
+/// version_mismatch beside a node of 0.3.0.
+struct SteerFailedJobs {
+  using Reply = FailedJobsSteered;
+  std::string receiver{};  ///< as in WorkFilter, but not empty
+  // As in EndedFilter.
+  std::string failure{};
+  std::optional<base::WallTime> since{};
+  std::optional<base::WallTime> until{};
+  /// Sends AcceptBatch instead. That is for whole batches, so it takes none of those three.
+  bool accepts = false;
+  bool is_dry_run = false;
+  std::string after{};
+  TROUPE_MESSAGE(SteerFailedJobs, receiver, failure, since, until, accepts, is_dry_run, after)
+};
+
+struct BlockedBatch {
+  std::string id{};
+  std::string to{};
+  std::uint64_t jobs = 0;
+  std::string
+      cause{};        ///< the id of a batch before it that has failed, was cancelled or has expired
+  std::string why{};  ///< for a person
+  TROUPE_MESSAGE(BlockedBatch, id, to, jobs, cause, why)
+};
+struct BlockedBatches {
+  std::vector<BlockedBatch> batches{};  ///< may be few, or none, although more follow
+  std::string next{};                   ///< `after` for the next page; empty: this is the last one
+  std::vector<std::string> unknown{};
+  TROUPE_MESSAGE(BlockedBatches, batches, next, unknown)
+};
+/// The batches whose jobs ReceiverLoad::behind_failure counts. Refused as SteerFailedJobs is.
+struct ListBlockedBatches {
+  using Reply = BlockedBatches;
+  std::string receiver{};  ///< as in WorkFilter
+  std::string after{};
+  std::uint32_t limit = 0;  ///< 0, or more than 200: 200
+  TROUPE_MESSAGE(ListBlockedBatches, receiver, after, limit)
 };
 
 struct PoolSteered {
