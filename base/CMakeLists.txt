@@ -22,7 +22,7 @@ troupe_module(base
     number_map.test.cpp packed_entries.test.cpp text/suggest.test.cpp text/time_text.test.cpp
     wire/former_fields.test.cpp wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp
     wire/field_types.test.cpp wire/listed_fields.test.cpp wire/schema.test.cpp wire/time_wire.test.cpp
-    transit_budget.test.cpp wake_signal.test.cpp
+    queue_mark.test.cpp transit_budget.test.cpp wake_signal.test.cpp
   LINKS fmt::fmt Threads::Threads
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog $<BUILD_INTERFACE:troupe_json>
   TEST_LINKS troupe_msgpack)

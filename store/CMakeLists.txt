@@ -21,6 +21,7 @@ troupe_module(store
     commit_requests.cpp large_saves.cpp sqlite/value_rows.cpp sqlite/value_sweeper.cpp
     commit_pace.cpp commit_pipeline.cpp due_lookups.cpp entry_reads.cpp
     postgres/postgres_entry_pages.cpp postgres/postgres_discards.cpp
+    postgres/postgres_marks.cpp sqlite/folder_marks.cpp
   TESTS
     group_commit.test.cpp log_sync.test.cpp
     process_lock.test.cpp shared_log.test.cpp state_store.test.cpp
@@ -32,6 +33,7 @@ troupe_module(store
     testing/postgres_server.cpp testing/simulated_store.cpp testing/simulated_table.cpp
     large_saves.test.cpp sqlite/value_sweeper.test.cpp commit_pace.test.cpp
     commit_pipeline.test.cpp due_lookups.test.cpp entry_reads.test.cpp
+    postgres/postgres_marks.test.cpp sqlite/folder_marks.test.cpp
   LINKS troupe::base
   PRIVATE_LINKS troupe_postgres troupe_sqlite
   TEST_LINKS troupe_postgres troupe_sqlite)

@@ -3,7 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <cstdlib>
+#include <set>
 
 #include "base/name_hash.hpp"
 #include "base/packed_entries.hpp"
@@ -649,6 +651,53 @@ TEST_P(StateStoreSuite, KeepsLargeValuesForTheNextHolderAndNoneOfADeposedOne) {
   ASSERT_TRUE(a_->erase("big").ok());
   ASSERT_TRUE(b_->open("big", 3).ok() && b_->save("big", 3, state(1, "new")).ok());
   EXPECT_TRUE(testing::all_entries(*a_, "big").empty());
+}
+
+// They are more than a table reads at once.
+TEST_P(StateStoreSuite, SumsAndListsMarksAsAModelDoes) {
+  using base::MarkState;
+  using base::QueueMark;
+  EXPECT_TRUE(a_->sum_marks()->by_pool.empty());
+  const std::array pools{"mail", "mail/w", "grö\\ße"};
+  base::MarkSums sums;
+  std::set<base::MarkRow> all;
+  for (const auto& [sender, count] : std::map<std::string, unsigned>{
+           {"many", 20'100}, {"few", 9}, {"moved", 9}, {"erased", 9}}) {
+    State saved = state(1, "x");
+    saved.entries = {{"queue", saved.fields}, {"queue0", saved.fields}};
+    for (unsigned i = 0; i < count; ++i) {
+      const QueueMark mark{.pool = pools.at(i % 3),
+                           .state = i < 4 ? MarkState::failed : MarkState::waiting,
+                           .turn_us = (i * 1'000) + (100'000'000 / count),
+                           .oldest_ms = 30'000 - i,
+                           .count = 1 + (i % 11)};
+      saved.entries[mark.key(sender)] = saved.fields;
+      if (sender != "erased") {
+        sums.add(mark);
+        all.insert({mark.key(sender), sender});
+      }
+    }
+    ASSERT_TRUE(a_->open(sender, 1).ok() && a_->save(sender, 1, std::move(saved)).ok());
+  }
+  ASSERT_TRUE(b_->open("moved", 2).ok() && b_->erase("erased").ok());
+  EXPECT_EQ(b_->sum_marks()->by_pool, sums.by_pool);
+
+  for (base::MarkQuery query :
+       {base::MarkQuery{.prefix = QueueMark::prefix_of("mail", MarkState::failed), .count_max = 1},
+        base::MarkQuery{.slots = std::bitset<256>{}.set(base::slot_of_name("moved"))}}) {
+    std::vector<base::MarkRow> expected;
+    std::ranges::copy_if(all, std::back_inserter(expected), [&](const base::MarkRow& row) {
+      return row.key.starts_with(query.prefix) && query.slots[base::slot_of_name(row.sender)];
+    });
+    std::vector<base::MarkRow> listed;
+    for (std::optional next{query.after}; next;) {
+      query.after = *next;
+      const base::MarkPage page = a_->list_marks(query).value();
+      listed.insert(listed.end(), page.rows.begin(), page.rows.end());
+      next = page.next;
+    }
+    EXPECT_EQ(listed, expected) << query.prefix;
+  }
 }
 
 TEST_P(StateStoreSuite, ListsNamesThatWereNeverSavedOnlyOnRequest) {

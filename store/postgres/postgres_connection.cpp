@@ -318,6 +318,20 @@ PostgresRows PostgresConnection::run_script(const std::string& sql) {
   return receive(sql, is_alone ? request_silence_max : transaction_silence_max);
 }
 
+void PostgresConnection::send_alone(const std::string& sql) {
+  connect_if_needed();
+  require(PQsendQuery(connection_.get(), sql.c_str()));
+}
+
+bool PostgresConnection::has_ended_alone() {
+  require(PQflush(connection_.get()) >= 0 && PQconsumeInput(connection_.get()) != 0);
+  if (PQisBusy(connection_.get()) != 0) {
+    return false;
+  }
+  receive({}, request_silence_max);
+  return true;
+}
+
 void PostgresConnection::skip_failed_script() {
   was_blocked_ = false;
   receive({}, request_silence_max);  // the end of its answer

@@ -165,6 +165,10 @@ class PostgresConnection {
   void keep_plan(const char* sql) { kept_plans_.emplace(sql); }
   /// Carries out statements without parameters, and returns the rows of the last one as text.
   PostgresRows run_script(const std::string& sql);
+  /// Begins a statement that no transaction may hold, without the schema and the other settings. It
+  /// may take any time. Call nothing else until has_ended_alone(), which throws if it has failed.
+  void send_alone(const std::string& sql);
+  [[nodiscard]] bool has_ended_alone();
   /// Keeps the connection after the server has refused a script outside of begin(). Throws
   /// PostgresError if it is lost.
   void skip_failed_script();

@@ -10,6 +10,7 @@
 #include "store/format/format.hpp"
 #include "store/postgres/postgres_append_only.hpp"
 #include "store/postgres/postgres_functions.hpp"
+#include "store/postgres/postgres_marks.hpp"
 
 namespace troupe::store {
 
@@ -256,6 +257,9 @@ void complete(PostgresConnection& connection, const Columns& columns) {
     add_entry_checksums(connection);
   }
   connection.run_script(create_missing);
+  connection.run_script(
+      std::string{"CREATE INDEX IF NOT EXISTS troupe_entry_queue ON troupe_entry"} +
+      mark_index_columns);
   connection.run_script("DO $all$ BEGIN " + append_only_script(columns) + " END $all$");
   connection.run(
       "INSERT INTO troupe_store VALUES('format', $1::text), ('cluster', $2::text),"

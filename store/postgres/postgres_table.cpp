@@ -15,6 +15,7 @@
 #include "store/postgres/postgres_cursor.hpp"
 #include "store/postgres/postgres_discards.hpp"
 #include "store/postgres/postgres_entry_pages.hpp"
+#include "store/postgres/postgres_marks.hpp"
 #include "store/postgres/postgres_schema.hpp"
 
 namespace troupe::store {
@@ -176,6 +177,16 @@ class PostgresTable final : public StateTable {
     return connection_.guarded(
         [&]() -> Result<EntryPages> { return read_entry_pages(connection_, queries); });
   }
+  Result<MarkCount> count_marks(MarkCount so_far) override {
+    return connection_.guarded([&]() -> Result<MarkCount> {
+      marks_.count(so_far);
+      return std::move(so_far);
+    });
+  }
+  Result<base::MarkPage> list_marks(const base::MarkQuery& query) override {
+    return connection_.guarded([&]() -> Result<base::MarkPage> { return marks_.list(query); });
+  }
+  [[nodiscard]] bool reads_marks() const override { return true; }
   [[nodiscard]] bool keeps_packed() const override { return true; }
   [[nodiscard]] bool defers_entries() const override { return true; }
   [[nodiscard]] std::size_t ahead_bytes() const override { return 3 * request_ahead_bytes; }
@@ -221,6 +232,7 @@ class PostgresTable final : public StateTable {
   const std::string discard_save_and_add_ = discarding_before_save(save_and_add_rows);
   const std::string discard_and_erase_ = discarding_before_erasure(replace_row);
   PostgresConnection connection_;
+  PostgresMarks marks_{connection_};
   const std::shared_ptr<PostgresWriter> writer_;
   std::uint64_t request_ = 0;
   std::uint64_t epochs_end_ = 0;  ///< above all that were opened
@@ -510,6 +522,7 @@ bool PostgresTable::delete_discarded() {
 /// Removes the values that have waited for their save for an hour, and the discarded entries,
 /// whoever wrote them.
 bool PostgresTable::tidy() {
+  marks_.tidy();
   if (!writer_) {
     return delete_discarded();
   }

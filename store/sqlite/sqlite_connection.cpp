@@ -66,6 +66,10 @@ std::uint64_t SqliteRows::number(int column) const {
 }
 
 std::string SqliteRows::text(int column) const {
+  return std::string{view(column)};
+}
+
+std::string_view SqliteRows::view(int column) const {
   const auto* const data = static_cast<const char*>(sqlite3_column_blob(statement_, column));
   return {data, data + sqlite3_column_bytes(statement_, column)};
 }

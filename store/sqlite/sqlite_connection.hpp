@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 
 #include "base/bytes.hpp"
@@ -46,6 +47,8 @@ class SqliteRows {
   bool next();
   [[nodiscard]] std::uint64_t number(int column) const;
   [[nodiscard]] std::string text(int column) const;
+  /// Until the next row.
+  [[nodiscard]] std::string_view view(int column) const;
   [[nodiscard]] base::Bytes bytes(int column) const;
   /// NULL stands for WallTime::max(), here and in a parameter.
   [[nodiscard]] base::WallTime time(int column) const;

@@ -14,6 +14,7 @@
 #include "store/local_folder.hpp"
 #include "store/process_lock.hpp"
 #include "store/sqlite/file_list.hpp"
+#include "store/sqlite/folder_marks.hpp"
 #include "store/sqlite/sqlite_upgrade.hpp"
 #include "store/sqlite/state_folder.hpp"
 #include "store/sqlite/state_sweeper.hpp"
@@ -60,6 +61,15 @@ class SqliteTable final : public StateTable {
                     [this](const std::string& name) { return !is_due_at_once(name); });
     });
   }
+  Result<MarkCount> count_marks(MarkCount so_far) override {
+    return viewed<MarkCount>(std::move(so_far),
+                             [this](auto& count) { FolderMarks{folder_}.count(count.value()); });
+  }
+  Result<base::MarkPage> list_marks(const base::MarkQuery& query) override {
+    return viewed<base::MarkPage>(base::MarkPage{},
+                                  [&](auto& page) { page = FolderMarks{folder_}.list(query); });
+  }
+  [[nodiscard]] bool reads_marks() const override { return true; }
   std::unique_ptr<StateTable> make_reader() override {
     return lock_ ? std::make_unique<SqliteTable>(path_, "", std::nullopt) : nullptr;
   }
@@ -557,8 +567,8 @@ bool SqliteTable::tidy() {
   bool has_more = false;
   const auto done = attempt([&] { has_more = lock_ && sweeper_.step(); });
   if (!done && std::exchange(tidy_problem_, done.error().context) != done.error().context) {
-    base::log(base::LogLevel::warn, "store", "older copies of states cannot be removed: {}",
-              tidy_problem_);
+    base::log(base::LogLevel::warn, "store",
+              "older copies of states cannot be removed, or an index built: {}", tidy_problem_);
   }
   may_sweep_ = done.ok();
   return has_more;

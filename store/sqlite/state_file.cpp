@@ -64,6 +64,26 @@ void StateFile::create_tables() {
   connection_.run("INSERT INTO progress VALUES(0, 0)");
   static_assert(store_format == 2);
   connection_.run("PRAGMA user_version=2");
+  create_mark_index();
+}
+
+// The bytes spell "queue/". With a range as the condition, SQLite would compile each statement
+// that has `key>=?` anew for each value.
+void StateFile::create_mark_index() {
+  connection_.run(
+      "CREATE INDEX IF NOT EXISTS entry_queue ON entry(key, name)"
+      " WHERE substr(key, 1, 6)=x'71756575652f'");
+}
+
+bool StateFile::has_mark_index() {
+  return connection_.query("SELECT 1 FROM sqlite_master WHERE name='entry_queue'").next();
+}
+
+SqliteRows StateFile::marks_after(const base::MarkRow& after) {
+  return connection_.query(
+      "SELECT key, name FROM entry WHERE substr(key, 1, 6)=x'71756575652f'"
+      " AND (key, name)>(?1, ?2) ORDER BY key, name",
+      base::as_bytes(after.key), after.sender);
 }
 
 bool StateFile::transact(const std::function<void()>& work) {

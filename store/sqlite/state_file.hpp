@@ -38,6 +38,8 @@ class StateFile {
   explicit StateFile(std::string path, Pages pages = Pages::checked);
 
   void create_tables();
+  /// A file of 0.3.0 lacks it. It reads all entries.
+  void create_mark_index();
   void begin();
   /// These two return whether anything was written.
   bool commit();
@@ -98,6 +100,9 @@ class StateFile {
   /// Goes on until `visit` returns false, whatever `count_max` says.
   void visit_due(const StateStore::DueQuery& query,
                  const std::function<bool(StateStore::Due)>& visit);
+  [[nodiscard]] bool has_mark_index();
+  /// Key and sender, in this order. `after` must outlive the rows.
+  [[nodiscard]] SqliteRows marks_after(const base::MarkRow& after);
 
   [[nodiscard]] SlotClaims& claims() { return claims_; }
   [[nodiscard]] ValueRows& values() { return values_; }

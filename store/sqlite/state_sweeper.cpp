@@ -15,6 +15,9 @@ namespace {
 constexpr std::size_t names_in_a_step = 512;
 constexpr ValueSweeper::Limits values_in_a_step{.rows_seen = 1'024,
                                                 .bytes_removed = std::size_t{1} << 20U};
+/// A step comes about each second. An attempt that fails has read all entries of a file.
+constexpr std::uint32_t steps_between_indexing = 10;
+constexpr std::uint32_t steps_after_failed_indexing = 600;
 
 }  // namespace
 
@@ -37,7 +40,23 @@ bool StateSweeper::step() {
     return true;
   }
   empty_logs();  // first, so that a damaged page of values does not hinder it
+  if (steps_until_indexing_-- == 0) {
+    steps_until_indexing_ = steps_after_failed_indexing;
+    add_mark_indexes();
+    steps_until_indexing_ = steps_between_indexing;
+  }
   return sweep_values();
+}
+
+void StateSweeper::add_mark_indexes() {
+  for (StateFile* const file : folder_.files()) {
+    if (!file->has_mark_index()) {
+      if_writable(*file, [&] {
+        file->make_durable();
+        file->transact([&] { file->create_mark_index(); });
+      });
+    }
+  }
 }
 
 /// Returns whether it has removed any.

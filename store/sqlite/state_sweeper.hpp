@@ -12,7 +12,7 @@
 namespace troupe::store {
 
 /// Removes older copies of states, and then the tombstones that have hidden them. It writes the
-/// file of this process, and the files that have no process.
+/// file of this process, and the files that have no process. It also gives them the index of marks.
 ///
 /// A file that outdates a row of another one notes the name as untidy, in the same commit. The note
 /// stays until the other rows are gone, so a kill only delays the work.
@@ -30,6 +30,7 @@ class StateSweeper {
  private:
   bool sweep(const std::set<std::string>& names);
   void sweep_row(StateFile& file, const std::string& name);
+  void add_mark_indexes();
   bool sweep_values();
   void empty_logs();
   void if_writable(const StateFile& file, const std::function<void()>& work) const;
@@ -39,6 +40,7 @@ class StateSweeper {
   const std::string own_file_;
   std::map<std::string, std::string> next_names_;    ///< by file: where step() goes on
   std::map<std::string, std::uint64_t> emptied_at_;  ///< by file: its removals at that time
+  std::uint32_t steps_until_indexing_ = 0;
 };
 
 }  // namespace troupe::store

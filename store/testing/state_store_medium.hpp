@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/queue_mark.hpp"
 #include "base/state_store.hpp"
 
 namespace troupe::store::testing {
@@ -49,6 +50,12 @@ class StoreProcess {
   }
   base::Result<void> set_fields(const std::string& name, const base::Bytes& fields) {
     return wait<void>([&](auto done) { store().set_fields(name, fields, done); });
+  }
+  base::Result<base::MarkSums> sum_marks() {
+    return wait<base::MarkSums>([&](auto done) { store().sum_marks(done); });
+  }
+  base::Result<base::MarkPage> list_marks(const base::MarkQuery& query) {
+    return wait<base::MarkPage>([&](auto done) { store().list_marks(query, done); });
   }
 
  private:

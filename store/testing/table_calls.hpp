@@ -13,6 +13,17 @@ inline State state_with_entry() {
   return {.version = 1, .fields = {std::byte{'6'}}, .entries = {{"key", {std::byte{'1'}}}}};
 }
 
+/// Of a sender with one job.
+inline State state_with_mark(const std::string& sender) {
+  const std::string key = base::QueueMark{.pool = "mail", .count = 1}.key(sender);
+  return {.version = 1, .fields = {std::byte{'m'}}, .entries = {{key, {std::byte{1}}}}};
+}
+
+/// Of such senders.
+inline std::uint64_t marked_jobs(StateTable& table) {
+  return table.count_marks({}).value().sums.by_pool[{"mail", base::MarkState::waiting}].jobs;
+}
+
 /// Has the values "~value/0" and so on, each with other bytes.
 inline State state_with_values(std::uint64_t version, std::size_t count, std::size_t bytes) {
   State state{.version = version, .fields = {std::byte{'v'}}};
