@@ -41,14 +41,14 @@ inBrowser("After a restart of all nodes, the dashboard", {
   },
 
   async "shows a failed batch by text and by node, and pauses it and its pool"(page) {
-    await page.goto("/#work");
+    await page.goto("/#work?view=all");
     await card(page, "Batches").getByRole("link", { name: "night" }).click();
     await shows(card(page, "Failures of ended jobs"), /only n2.*cannot open the font/);
     await shows(card(page, "Failures by node"), /n2.*100%/);
     await shows(card(page, "Failed jobs"), "night/");
     await review(page, "batch");
     await ask("system/control", "SteerPool", { pool: "render", running_jobs_max: 3 });
-    await page.goto("/#work");
+    await page.goto("/#work?receiver=render");
     await order(page, card(page, "Work for render"), "Pause pool", "Pause the pool render?", "Paused the pool");
     await shows(card(page, "Work for render"), /paused.*at most 3 running/);
     await page.goto("/#batch?id=night");
@@ -89,7 +89,7 @@ inBrowser("After a restart of all nodes, the dashboard", {
       const json = { rows: [], receivers: [], failures: [], rules: [], unknown: [], next: "", is_partial: true };
       await route.fulfill({ json: { ...json, batches: [], omitted: ["some are left out"] } });
     });
-    await page.goto("/#work");
+    await page.goto("/#work?view=all");
     await shows(card(page, "Batches"), "some are left out");
     await shows(card(page, "Schedules"), "others may have failed");
     await shows(card(page, "List"), "Read all");

@@ -24,10 +24,13 @@ inBrowser("With batches that start later, the dashboard", {
     await submit("film-7/join", [GOOD], { after: ["film-7/parts", "cart-7"] });
     await submit("cart-7/thanks", [GOOD], { after: ["cart-7"] });
     await page.goto("/#work");
+    await shows(card(page, "Needs attention"), /stuck\s*1 job blocked behind a failure.*film-7\/parts.*1 job failed for good.*64 bits/);
+    await review(page, "overview");
+    await card(page, "Pools").getByRole("link", { name: "squares" }).click();
     const batches = card(page, "Batches");
     await shows(batches.locator("tbody tr").first(), /film-7\/join\s*blocked.*Waits for film-7\/parts \(failed\), cart-7/);
     await shows(rowOf(batches, "scheduled"), /cart-7.*Starts at .*in \d+ min/);
-    await shows(card(page, "Work for squares"), "2 scheduled, 2 blocked");
+    await shows(card(page, "Work for squares"), /Scheduled2Blocked2Paused0Failed1.*1 succeeded, 1 failed/);
     await shows(card(page, "List"), "2 scheduled, 2 blocked");
     await batches.getByRole("link", { name: "film-7/join" }).click();
     await shows(card(page, "Waits for"), /film-7\/parts\s*failed.*Retry or accept it/);
@@ -43,7 +46,7 @@ inBrowser("With batches that start later, the dashboard", {
   async "runs a schedule, and leads from its failed run to the batch"(page) {
     await setSchedule("reports", "0 3 1 1 *", [GOOD]);
     await setSchedule("invoices", "0 6 L 2 *", [BAD]);
-    await page.goto("/#work");
+    await page.goto("/#work?view=all");
     for (const [name, outcome] of [["reports", "succeeded"], ["invoices", "failed"]]) {
       const row = rowOf(card(page, SCHEDULES), name);
       await order(page, row, "Run now", `Run the schedule ${name}?`, "Started the schedule");
@@ -51,6 +54,8 @@ inBrowser("With batches that start later, the dashboard", {
     }
     await card(page, "Batches").evaluate((one) => one.scrollIntoView());
     await review(page, "plans");
+    await page.goto("/#work");
+    await shows(card(page, "Needs attention"), /schedule invoices\s*failed.*64 bits/);
     await page.goto("/");
     const troubled = card(page, "Schedules whose last run went wrong");
     await shows(troubled, /invoices\s*failed.*64 bits/);
@@ -74,5 +79,20 @@ inBrowser("With batches that start later, the dashboard", {
     assert.equal(await page.locator("main :is(img, b)").count(), 0);
     await page.goto("/#schedule?name=none");
     await shows(page.locator("main"), "no such schedule");
+  },
+
+  async "retries all failed jobs of a pool in steps, or those with a text, and accepts them"(page) {
+    const failed = (jobs) => shows(card(page, "Work for squares"), new RegExp(`Waiting0Running0.*Failed${jobs}Busy`));
+    for (let part = 0; part < 3; ++part) await submit(`outage-${part}`, Array(400).fill(BAD), {});
+    await page.goto("/#work?receiver=squares");
+    await failed("1,202");
+    await order(page, page, "Retry all failed", "Retry 1,202 failed jobs of squares?", "Retried 1,202 jobs");
+    await failed("1,202");
+    await page.goto("/#work?state=failed&failure=64+bits&since=1h");
+    await order(page, card(page, "Failed jobs"), "Retry all that fit", "1,202 failed jobs of all pools?", "Retried 1,202 jobs");
+    await page.goto("/#work?receiver=squares");
+    await failed("1,202");
+    await order(page, page, "Accept all failed", "Accept 1,202 failed jobs", "Accepted 1,202 jobs");
+    await failed("0");
   },
 });

@@ -65,7 +65,7 @@ inBrowser("With stuck jobs, the dashboard", {
   },
 
   async "pages, filters, shows one job, and has the command for each filter"(page) {
-    await page.goto("/#work");
+    await page.goto("/#work?view=all");
     await shows(card(page, "List"), `50 of ${FAILING}`);
     await page.getByRole("link", { name: "Next page" }).click();
     await page.getByRole("link", { name: "First page" }).waitFor();
@@ -92,7 +92,7 @@ inBrowser("With stuck jobs, the dashboard", {
   async "retries a group of failures after it has said how many, and which other groups"(page) {
     await alter(page, "ListWork", ({ failures }) =>
       failures.length > 0 && failures.push({ ...failures[0], text: `${failures[0].text} in tray #`, example: "tray 2" }));
-    await page.goto("/#work");
+    await page.goto("/#work?view=all");
     await press(card(page, "Failures").locator("tbody tr").first(), "Retry");
     await shows(dialog(page), /Retry \d+ jobs?\?.*includes other groups.*tray 2/);
     await press(dialog(page), /^Retry/);
@@ -104,10 +104,13 @@ inBrowser("With stuck jobs, the dashboard", {
     const age = (job) => Object.assign(job, { quiet_ms: 300_000, done: 12, total: 48 });
     await alter(page, "RunningJobs", (reply) => reply.jobs.forEach(age));
     await page.goto("/#work");
+    await shows(card(page, "Needs attention"), /no output or progress for 5 min.* on n1/);
+    await shows(card(page, "Needs attention"), /will be tried again.*no paper/);
+    await card(page, "Pools").getByRole("link", { name: "printer" }).click();
     const row = card(page, "Running jobs").locator("tr").filter({ hasText: "hop/hangs" });
     await shows(row, /n1.*12 of 48 no progress for 5 min/);
     assert.equal(await row.locator("progress").evaluate((bar) => bar.position), 0.25);
-    await shows(card(page, "Work for printer"), "reported no progress for 5 min");
+    await shows(card(page, "Work for printer"), "no output or progress for 5 min");
     await page.locator("#pause").click();
     await review(page, "work");
     await page.goto("/#actor?name=printer");
@@ -147,7 +150,7 @@ inBrowser("With stuck jobs, the dashboard", {
       for (const group of reply.failures) group.example = MARKUP;
     });
     await alter(page, "CancelWork", (reply) => reply.examples.forEach(marked));
-    await page.goto("/#work");
+    await page.goto("/#work?view=all");
     await shows(card(page, "Failures"), MARKUP);
     assert.equal(await page.locator("main :is(img, b)").count(), 0);
     await filterBy(page, "Sender prefix", `hop/${MARKUP}`);
@@ -160,7 +163,7 @@ inBrowser("With stuck jobs, the dashboard", {
   },
 
   async "cancels a group of failures, and leaves the job that hangs"(page) {
-    await page.goto("/#work");
+    await page.goto("/#work?receiver=printer");
     await press(card(page, "Failures"), "Cancel");
     await press(dialog(page), `Cancel ${FAILING - 2} jobs`);
     await shows(dialog(page), `Cancelled ${FAILING - 2} jobs`);
@@ -179,15 +182,25 @@ inBrowser("With stuck jobs, the dashboard", {
     await shows(card(page, "Backlog"), /printer\s*unknown.*No figures from n9/);
     await page.keyboard.press("5");
     await shows(page.locator("#screen .banner"), "No figures from n9");
+    await shows(card(page, "Needs attention"), "as far as is known");
+    await card(page, "Pools").getByRole("link", { name: "printer" }).click();
     for (const title of ["Failures", "Running jobs", "List"]) await shows(card(page, title), "Unknown");
-    assert.deepEqual(await card(page, "Work for printer").locator("dd").allTextContents(), Array(4).fill("unknown"));
+    assert.deepEqual(await card(page, "Work for printer").locator("dd.figure").allTextContents(), Array(4).fill("unknown"));
     assert.equal(await page.locator("#screen .badge.good").count(), 0);
+  },
+
+  async "says that counts are partial, old or costly"(page) {
+    const partial = [{ code: "upgrade", text: "the upgrade goes on" }];
+    await alter(page, "WorkLoad", (reply) => Object.assign(reply, { partial, age_ms: 40_000, missing_index: "no index" }));
+    await page.goto("/#work");
+    await shows(page.locator("#screen .banner"), "The upgrade goes on");
+    await shows(card(page, "Pools"), /counted 40 s ago.*no index.*printer\s*unknown/);
   },
 
   async "goes on refreshing while the list takes long, and asks for it once"(page) {
     let requests = 0;
     await page.route(/ListWork/, (route) => (requests += Number(route.request().postDataJSON().with_totals === true)));
-    await page.goto("/#work");
+    await page.goto("/#work?receiver=printer");
     await card(page, "Work for printer").waitFor();
     await refreshed(page);
     await shows(card(page, "List"), "Asking the senders");
@@ -196,7 +209,7 @@ inBrowser("With stuck jobs, the dashboard", {
 
   async "shows the progress of a batch, and cancels and retries it"(page) {
     submit(MARKUP, `${'{"waits": false}\n'.repeat(3)}{"waits": true}\n`, "--attempts", "1");
-    await page.goto("/#work");
+    await page.goto("/#work?view=all");
     const row = card(page, "Batches").locator("tbody tr").filter({ hasText: MARKUP });
     await shows(row, /working\s*3 of 4\s*3.*no paper/);
     assert.equal(await row.locator("progress").evaluate((bar) => bar.position), 0.75);
@@ -226,7 +239,7 @@ inBrowser("With stuck jobs, the dashboard", {
 
   async "shows the batches as unknown if the node refuses to list them"(page) {
     await page.route(/ListBatches/, (route) => route.fulfill({ status: 404 }));
-    await page.goto("/#work");
+    await page.goto("/#work?view=all");
     await shows(card(page, "Batches"), "Unknown");
   },
 });

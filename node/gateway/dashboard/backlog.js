@@ -8,22 +8,23 @@ import { pauseText } from "./work_pools.js";
 export const QUIET_MS = 60_000;
 /** Younger work has not had the time to begin. */
 const STALLED_MS = 10_000;
+const OLD_BACKLOG_MS = 300_000;
 const RUNNING_JOBS_MAX = 500;
 const HISTORY_MS = 600_000;
 const STEP_MS = 5000;
 const GAP_MS = 15_000;
 const RATE_MS = 30_000;
 /** The worst first. */
-const STATES = ["stalled", "failing", "no progress", "paused", "unknown", "working", "idle"];
+const STATES = ["stalled", "stuck", "failed", "quarantine", "failing", "no progress", "backlog", "paused", "unknown", "working", "idle"];
 
 /**
  * @typedef {Record<"unixMs" | "waiting" | "running" | "failing" | "ended" | "failed", number>} Sample
  *   `ended` and `failed` are counters. All figures are -1 while they are unknown.
- * @typedef {{state: string, text: string, filter: Record<string, string>}} Cause
- *   `filter` has the options of the screen Work that show the work in question.
+ * @typedef {{state: string, text: string, filter: Record<string, string>, job?: RunningJob}} Cause
+ *   `filter` has the options of the screen Work that show the work in question. `job` is an example.
  * @typedef {object} Backlog
  * @property {ReceiverLoad} load
- * @property {boolean} isPartial a node did not answer, so the figures are lower bounds
+ * @property {boolean} isPartial the figures are lower bounds
  * @property {Sample[]} history
  * @property {number} endedPerSecond -1 if unknown
  * @property {Cause[]} causes the worst first
@@ -66,15 +67,17 @@ function perSecond(history, counter) {
  * @returns {Cause | false}
  */
 function quietJobs(load, jobs, endedPerSecond) {
-  const quiet = jobs.filter((job) => job.quiet_ms >= QUIET_MS);
+  // Many long jobs report nothing, and end well.
+  const quiet = jobs.filter((job) => job.quiet_ms >= Math.max(QUIET_MS, 2 * load.typical_ms));
   const all = Math.max(load.running, jobs.length);
   const time = duration(Math.min(...quiet.map((job) => job.quiet_ms)));
   const share = `${jobs.length < all ? "At least " : ""}${count(quiet.length)} of ${count(all)}`;
   const holdUpOthers = load.waiting > 0 && 2 * quiet.length >= jobs.length && endedPerSecond <= 0;
   return quiet.length > 0 && {
     state: holdUpOthers ? "stalled" : "no progress",
-    text: `${share} running jobs reported no progress for ${time}`,
+    text: `${share} running jobs gave no output or progress for ${time}`,
     filter: { state: "quiet" },
+    job: quiet[0],
   };
 }
 
@@ -88,14 +91,32 @@ function unstoppedJobs(jobs) {
 }
 
 /** @param {ReceiverLoad} load @param {number} endedPerSecond @returns {Cause | false} */
-function standstill({ is_pool: isPool, waiting, running, oldest_ms: oldest }, endedPerSecond) {
+function standstill({ is_pool: isPool, waiting, running, workers, oldest_ms: oldest }, endedPerSecond) {
   if (waiting === 0 || running > 0 || endedPerSecond > 0) return false;
   return oldest >= (isPool ? STALLED_MS : QUIET_MS) && {
     state: "stalled",
-    text: isPool ? `No job runs, with ${count(waiting)} waiting` : `A delivery has waited for ${duration(oldest)}`,
+    text: isPool
+      ? `No job runs, with ${count(waiting)} waiting${workers === 0 ? " and no worker" : ""}`
+      : `A delivery has waited for ${duration(oldest)}`,
     filter: { state: "waiting" },
   };
 }
+
+/** @param {ReceiverLoad} load @returns {Cause | false} */
+function oldBacklog({ is_pool: isPool, waiting, oldest_waiting_ms: oldest, busy_workers: busy, workers }) {
+  return isPool && waiting > 0 && oldest >= OLD_BACKLOG_MS && {
+    state: "backlog",
+    text: `${count(waiting)} waiting, the oldest for ${duration(oldest)}, with ${count(busy)} of ${plural(workers, "worker")} busy`,
+    filter: {},
+  };
+}
+
+/** Those that stay until somebody acts. @param {ReceiverLoad} load @returns {(Cause | false)[]} */
+const lastingFaults = ({ failed, behind_failure: held, quarantined }) => [
+  failed > 0 && { state: "failed", text: `${plural(failed, "job")} failed for good`, filter: { state: "failed" } },
+  held > 0 && { state: "stuck", text: `${plural(held, "job")} blocked behind a failure`, filter: {} },
+  quarantined.length > 0 && { state: "quarantine", text: `Jobs fail on ${quarantined.join(", ")}, so only probes run there`, filter: { state: "troubled" } },
+];
 
 /** @param {ReceiverLoad} load @param {number} failedPerSecond @returns {Cause | false} */
 function failures({ is_pool: isPool, failing }, failedPerSecond) {
@@ -112,7 +133,7 @@ function pauses({ rule, paused }) {
 }
 
 /** @param {{state: string}} a @param {{state: string}} b */
-const worseFirst = (a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state);
+export const worseFirst = (a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state);
 
 /**
  * Adds the figures to the receiver's history, and judges them.
@@ -125,7 +146,8 @@ export function backlogOf(load, jobs, isPartial) {
   const causes = [
     quietJobs(load, jobs?.filter((job) => !job.is_stopping) ?? [], endedPerSecond),
     unstoppedJobs(jobs ?? []),
-    !isPartial && !load.rule?.paused_since && standstill(load, endedPerSecond),
+    !load.rule?.paused_since && ((!isPartial && standstill(load, endedPerSecond)) || oldBacklog(load)),
+    ...lastingFaults(load),
     pauses(load),
     failures(load, perSecond(history, "failed")),
   ].filter((cause) => cause !== false).sort(worseFirst);
@@ -159,11 +181,12 @@ export async function loadBacklogs(receiver = "") {
     control("WorkLoad"), orFailure(control("RunningJobs", { receiver, limit: RUNNING_JOBS_MAX })),
   ]);
   const unanswered = [...loads.unanswered, ...(running instanceof Failure ? [] : running.unanswered)];
+  const unknown = gapsOf({ unanswered, unknown: loads.partial.filter(({ code }) => code !== "node").map(({ text }) => text) });
   const jobs = running instanceof Failure ? undefined : Map.groupBy(running.jobs, (job) => job.receiver);
   const backlogs = loads.receivers.filter((load) => isReceiver(load.receiver, receiver))
-    .map((load) => backlogOf(load, jobs && (jobs.get(load.receiver) ?? []), unanswered.length > 0));
+    .map((load) => backlogOf(load, jobs && (jobs.get(load.receiver) ?? []), unknown.length > 0));
   // By the number of digits, so that receivers of a similar size do not keep changing places.
   const size = (/** @type {Backlog} */ { load }) => String(load.waiting + load.failing).length;
   backlogs.sort((a, b) => worseFirst(a, b) || size(b) - size(a));
-  return { backlogs, running, unknown: gapsOf({ unanswered }) };
+  return { backlogs, running, unknown, loads };
 }

@@ -58,9 +58,10 @@ function showStatus({ cluster, node, members, unanswered }, events) {
   const all = members.flatMap(({ name, conditions }) => conditions.map((one) => ({ name, ...one })));
   const banners = [...Map.groupBy(all, (one) => one.code)].map(([code, same]) => {
     const oldest = same.reduce((a, b) => (b.since_ms > a.since_ms ? b : a));
-    const names = same.map((one) => one.name).join(", ");
+    // The node that reports a quarantine is not the one at fault.
+    const where = code === "quarantine" ? "" : ` on ${same.map((one) => one.name).join(", ")}`;
     return banner(toneOf(code), h("strong", {}, words(code)),
-      ` on ${names} for ${duration(oldest.since_ms)}: ${oldest.text}`);
+      `${where} for ${duration(oldest.since_ms)}: ${oldest.text}`);
   });
   const losses = lost.map(([name, time]) =>
     banner("warn", h("strong", {}, name), ` went down at ${clock(time)}, and has not come back.`));

@@ -29,6 +29,7 @@ export const badge = (state, tone = toneOf(state)) => h("span", { class: `badge 
 const WORK_TONES = {
   running: "accent", paused: "warn", succeeded: "good", cancelled: "quiet",
   failed: "bad", refused: "bad", timed_out: "bad", lost: "bad", scheduled: "quiet", blocked: "quiet",
+  "stage failed": "bad",
 };
 
 /** @param {string} state of a job or pool, or the outcome of an attempt */
@@ -76,6 +77,11 @@ export const kindLink = (kind) => kind && h("a", { class: "name", href: address(
 
 /** @param {string} text @param {string} href @param {boolean} isCurrent */
 export const tab = (text, href, isCurrent) => h("a", { href, "aria-current": isCurrent && "true" }, text);
+
+/** The parts of Work. @param {string} current */
+export const workTabs = (current) => h("nav", { "aria-label": "Parts of Work" },
+  Object.entries({ Pools: address("work"), "Jobs and batches": address("work", { view: "all" }), Schedules: address("schedules") })
+    .map(([text, href]) => tab(text, href, text === current)));
 
 /** @param {string} title @param {Child | Child[]} content @param {Child} [aside] */
 export function card(title, content, aside) {

@@ -35,7 +35,8 @@ export interface PoolRule {
 export interface ReceiverLoad {
   receiver: string; is_pool: boolean; waiting: number; running: number; failing: number;
   oldest_ms: number; failed_attempts: number; outcomes: { reason: string; count: number }[];
-  paused: number; rule: PoolRule | null;
+  paused: number; rule: PoolRule | null; scheduled: number; blocked: number; behind_failure: number; failed: number;
+  oldest_waiting_ms: number; workers: number; busy_workers: number; typical_ms: number; quarantined: string[];
 }
 interface LastRun { last_outcome: string; last_why: string; last_ago_ms: number }
 interface WorkFacts {
@@ -123,11 +124,15 @@ export interface Replies {
   List: { names: NameRow[]; next: string };
   Why: WhyReply;
   Describe: { kind: KindRow };
-  WorkLoad: { receivers: ReceiverLoad[]; unanswered: string[] };
+  WorkLoad: {
+    receivers: ReceiverLoad[]; unanswered: string[]; age_ms: number; partial: { code: string; text: string }[]; missing_index: string;
+  };
+  ListBlockedBatches: { batches: { id: string; to: string; cause: string; why: string }[] };
+  SteerFailedJobs: { next: string; total: number; seen: number; matched: number; changed: number; unknown: string[] };
   RunningJobs: { jobs: RunningJob[]; total: number; unanswered: string[] };
   ListWork: Gaps & {
     rows: WorkRow[]; next: string; total: number; receivers: WorkTotal[];
-    failures: FailureGroup[]; longest: WorkRow[]; rules: PoolRule[]; is_partial: boolean;
+    failures: FailureGroup[]; longest: WorkRow[]; rules: PoolRule[]; is_partial: boolean; has_true_totals: boolean;
   };
   ListEndedJobs: { jobs: JobStatus[]; next: string; failures: JobFailures[]; unknown: string[]; omitted: string[] };
   ListBatches: { batches: BatchStatus[]; next: string; omitted: string[] };

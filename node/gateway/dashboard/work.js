@@ -1,17 +1,19 @@
-// The screen of jobs, deliveries and reminders.
+// The screen of the jobs, deliveries and reminders that fit a filter, such as those of one pool.
 import { gapsOf, loadBacklogs, QUIET_MS } from "./backlog.js";
-import { atLeast, backlogCard, backlogTable, incomplete, laterText } from "./backlog_parts.js";
+import { atLeast, backlogCard, backlogTable, countNotes, incomplete, laterText } from "./backlog_parts.js";
 import { clientScheduleCard, clientScheduleListing } from "./client_schedules.js";
 import { h } from "./dom.js";
+import { failedJobsButton } from "./failed_jobs.js";
 import { clock, count } from "./format.js";
 import { Failure } from "./gateway.js";
 import { jobScreen } from "./job.js";
 import { list as askList, Listing, SLEEPING_MAX } from "./listing.js";
-import { address, batchLink, buttons, card, note } from "./parts.js";
+import { address, batchLink, buttons, card, note, workTabs } from "./parts.js";
 import { actionButtons, selectionButtons } from "./work_actions.js";
 import { batchCard, loadBatches } from "./work_batches.js";
 import { canRetry, endedFailureTable, endedGaps, endedListing, endedTable } from "./work_ended.js";
 import { commandOf, ENDS, filterForm, filterOf } from "./work_filter.js";
+import { overviewScreen } from "./work_overview.js";
 import { ruleBanners } from "./work_pools.js";
 import { scheduleCard, scheduleListing } from "./work_schedules.js";
 import { failureTable, runningTable, workTable } from "./work_tables.js";
@@ -19,7 +21,6 @@ import { failureTable, runningTable, workTable } from "./work_tables.js";
 /** @import { Child } from "./dom.js" */
 /** @import { Replies, WorkFilter } from "./protocol.js" */
 
-const CHARTS_MAX = 12;
 const RUNNING_ROWS_MAX = 10;
 const ENDED_ROWS_MAX = 10;
 const ROWS_MAX = 50;
@@ -35,19 +36,10 @@ const pageLinks = (options, after, next) => (next || after) && h("nav", { class:
   after && h("a", { href: address("work", options) }, "First page"),
   next && h("a", { href: address("work", { ...options, after: next }) }, "Next page"));
 
-/** @param {Backlog[]} backlogs @param {List | undefined} list @param {boolean} isOneReceiver */
-function receivers(backlogs, list, isOneReceiver) {
-  const charted = backlogs.filter(({ load }) => load.is_pool || isOneReceiver).slice(0, CHARTS_MAX);
-  const others = backlogs.filter((one) => !charted.includes(one) && (one.load.is_pool || one.state !== "idle"));
-  const groups = Map.groupBy(list?.failures ?? [], (group) => group.receiver);
-  /** @param {Backlog} backlog */
-  const later = ({ load }) => list &&
-    laterText(list.receivers.filter((row) => row.receiver === load.receiver), list.is_partial || gapsOf(list).length > 0);
-  return {
-    charts: charted.length > 0 && h("div", { class: "backlogs", "data-key": "pools" },
-      charted.map((one) => backlogCard(one, groups.get(one.load.receiver), later(one)))),
-    others: others.length > 0 && card("Other receivers", backlogTable(others)),
-  };
+/** One receiver has its chart, and those of a prefix a table. @param {Backlog[]} backlogs @param {List | undefined} list */
+function receivers(backlogs, list) {
+  if (backlogs.length !== 1) return backlogs.length > 0 && card("Receivers", backlogTable(backlogs));
+  return backlogCard(backlogs[0], list?.failures.filter((group) => group.receiver === backlogs[0].load.receiver));
 }
 
 /** @param {Replies["RunningJobs"] | Failure} reply @param {string} receiver a filter */
@@ -83,7 +75,8 @@ function listCard(list, options, after) {
   const filter = filterOf(options);
   const isPartial = gapsOf(list).length > 0;
   const isFiltered = Object.keys(filter).length > 0;
-  const later = laterText(list.receivers, isPartial || list.is_partial);
+  const isLowerBound = isPartial || (list.is_partial && !list.has_true_totals);
+  const later = laterText(list.receivers, isLowerBound);
   const noRows = later ? `Only jobs that begin later: ${later}. Their batches say when.` : "No job, delivery or reminder fits.";
   const none = list.next || after ? "This page is empty." : noRows;
   return card("List", [
@@ -92,7 +85,7 @@ function listCard(list, options, after) {
       h("a", { href: address("work", { ...options, read: "all" }) }, "Read all")),
     pageLinks(options, after, list.next),
   ], list.rows.length > 0 && buttons(
-    list.total > 0 && h("span", { class: "quiet" }, `${count(list.rows.length)} of ${atLeast(list.total, isPartial || list.is_partial)}`,
+    list.total > 0 && h("span", { class: "quiet" }, `${count(list.rows.length)} of ${atLeast(list.total, isLowerBound)}`,
       later && ` (${later})`),
     selectionButtons(),
     isFiltered && canChangeAll(filter) && list.total > 0 && actionButtons("all that fit", { ...kindOf(list), ...filter })));
@@ -112,6 +105,9 @@ function endedJobs(options, after) {
   };
   const listing = endedListing(filter, newer, { after, limit: isPaged ? ROWS_MAX : ENDED_ROWS_MAX, with_totals: !after });
   const title = { failed: "Failed jobs", ended: "Ended jobs" }[state] ?? "Ended jobs that have had failures";
+  // The nodes select all failed jobs by these three only, and the button must not reach further than the list.
+  const retryAll = () => state === "failed" && !(batch || sender || key || message || node) &&
+    failedJobsButton("Retry all that fit", { receiver: receiver ?? "*", failure, newer_ms: newer });
   const cards = () => {
     const reply = listing.value;
     if (!reply) return [card(title, note(listing.absence("Reading the store …")))];
@@ -122,7 +118,7 @@ function endedJobs(options, after) {
       (hasNews || isPaged) && card(title, [
         endedTable(reply.jobs, hasNews || after ? "This page is empty." : "No ended job fits."), endedGaps(reply),
         isPaged ? pageLinks(options, after, reply.next) : reply.next && note(all),
-      ], reply.jobs.some(canRetry) && buttons(selectionButtons(["r"]))),
+      ], reply.jobs.some(canRetry) && buttons(selectionButtons(["r"]), retryAll())),
     ];
   };
   return { listing, cards };
@@ -140,7 +136,7 @@ function endedScreen(options, after) {
     async load() {
       await listing.refresh();
       if (listing.reply instanceof Failure && [0, 401].includes(listing.reply.status)) throw listing.reply;
-      return [...filterParts(options), ...cards()];
+      return [workTabs("Jobs and batches"), ...filterParts(options), ...cards()];
     },
   };
 }
@@ -148,6 +144,7 @@ function endedScreen(options, after) {
 /** @param {Record<string, string>} options @returns {import("./parts.js").Screen} */
 export function workScreen({ id = "", after = "", ...options }) {
   if (id) return jobScreen({ id });
+  if (!after && Object.keys(options).length === 0) return overviewScreen();
   if (ENDS.includes(options.state)) return endedScreen(options, after);
   const filter = filterOf(options);
   const { receiver = "", ...narrower } = filter;
@@ -172,15 +169,17 @@ export function workScreen({ id = "", after = "", ...options }) {
       if (reply instanceof Failure && (reply.status === 401 || reply.status === 0) && !now) throw reply;
       const pending = listing.absence("Asking the senders …");
       const time = h("span", { class: "quiet" }, `as of ${clock(repliedAt)}`);
-      const cards = now && receivers(now.backlogs, list, receiver !== "" && now.backlogs.length === 1);
+      const pool = now && receiver && receivers(now.backlogs, list);
       const [endedFailures, endedList] = ended ? ended.cards() : [];
       // Beside the failures of ended jobs, "nothing has failed" would only mislead.
       const showsFailures = !after && !(endedFailures && list && list.failures.length + gapsOf(list).length === 0);
       return [
-        ...filterParts(options),
+        workTabs(pool ? "Pools" : "Jobs and batches"),
         incomplete([...new Set([...(now ? now.unknown : []), ...(list ? gapsOf(list) : [])])]),
-        ...ruleBanners(now ? [] : list?.rules ?? []),
-        cards && cards.charts,
+        pool,
+        now && countNotes(now.loads),
+        ...filterParts(options),
+        ...ruleBanners(pool ? [] : list?.rules ?? []),
         showsFailures && (list ? failureCard(list, options, time) : card("Failures", note(pending))),
         endedFailures,
         batches.reply && batchCard(batches.reply, now ? now.backlogs.map((one) => one.load) : []),
@@ -188,7 +187,6 @@ export function workScreen({ id = "", after = "", ...options }) {
         scheduleCard(schedules),
         endedList,
         now && runningCard(now.running, receiver),
-        cards && cards.others,
         list ? listCard(list, options, after) : card("List", note(pending)),
       ];
     },

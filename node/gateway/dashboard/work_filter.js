@@ -70,7 +70,7 @@ class FilterForm extends HTMLElement {
     CHOICES.map(([name, label, choices]) => h("label", {}, label, h("select", { name },
       h("option", { value: "" }, "any"),
       [...choices].map(([value, choice]) => h("option", { value }, choice.label))))),
-    h("div", { class: "buttons" }, h("button", {}, "Filter"), h("a", { href: address("work") }, "Clear")));
+    h("div", { class: "buttons" }, h("button", {}, "Filter"), h("a", { href: address("work", { view: "all" }) }, "Clear")));
 
   connectedCallback() {
     if (this.firstChild) return;
@@ -78,7 +78,8 @@ class FilterForm extends HTMLElement {
     this.append(h("details", { open: matchMedia("(width > 900px)").matches && "" }, h("summary", {}, "Filter"), this.#form));
     this.#form.addEventListener("submit", (event) => {
       event.preventDefault();
-      location.assign(address("work", Object.fromEntries(this.#fields().map((one) => [one.name, one.value]))));
+      const given = this.#fields().filter((one) => one.value).map((one) => [one.name, one.value]);
+      location.assign(address("work", given.length > 0 ? Object.fromEntries(given) : { view: "all" }));
     });
     this.#form.addEventListener("change", ({ target }) => {
       if (target instanceof HTMLSelectElement) this.#form.requestSubmit();

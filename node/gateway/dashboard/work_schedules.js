@@ -4,7 +4,7 @@ import { clientScheduleCard, clientScheduleListing } from "./client_schedules.js
 import { h } from "./dom.js";
 import { count, duration } from "./format.js";
 import { list, Listing, SLEEPING_MAX } from "./listing.js";
-import { address, card, jobLink, note, table, workBadge } from "./parts.js";
+import { address, card, jobLink, note, table, workBadge, workTabs } from "./parts.js";
 import { actionButtons } from "./work_actions.js";
 /** @import { WorkRow } from "./protocol.js" */
 
@@ -106,7 +106,7 @@ export function schedulesScreen() {
     command: "troupe work ls --kind reminder",
     async load() {
       await Promise.all([listing.refresh(), ofClients.refresh()]);
-      return [clientScheduleCard(ofClients, { showsAll: true }), scheduleCard(listing, { rowsMax: SEARCH_ROWS_MAX }) ||
+      return [workTabs("Schedules"), clientScheduleCard(ofClients, { showsAll: true }), scheduleCard(listing, { rowsMax: SEARCH_ROWS_MAX }) ||
         card("Schedules", note(listing.value ? "No actor has a schedule." : "Reading all reminders …"))];
     },
   };
