@@ -67,6 +67,7 @@ nav:
       - Security: security.md
       - New versions: new-versions.md
       - Backup and restore: backup.md
+      - A full disk: full-disk.md
       - troubleshooting.md
       - Metrics, events and traces: watching.md
       - Dashboard: dashboard.md
