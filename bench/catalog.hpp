@@ -32,6 +32,7 @@ inline constexpr auto catalog = std::to_array<CatalogEntry>({
     {"history", "app/history.py", "[--help]",
      "views among many finished batches, and the bytes of a job's history"},
     {"plans", "app/plans.py", "[--help]", "chains, delayed batches, and checkpoints in a drain"},
+    {"queue", "app/one_queue.py", "[--help]", "counts of a million single jobs, and their cost"},
     {"backup", "app/backup.py", "STORE [STATES]", "time and memory of export and import"},
     {"in-turn", "app/in_turn.py", "OTHER [JOBS [ROUNDS]]",
      "processor time of short jobs, against another build"},
