@@ -111,11 +111,16 @@ def checks_of(name: str, included: set[str], reformat: bool) -> Iterator[Check]:
 
 def gathered(checks: list[Check]) -> list[Check]:
     """Gives all files to one run of each tool whose start takes longer than a file."""
-    runs = [check for check in checks if check.tool not in SLOW_STARTERS]
-    for tool in SLOW_STARTERS:
-        if same := [check for check in checks if check.tool == tool]:
-            runs.append(same[0]._replace(other_files=tuple(check.file for check in same[1:])))
-    return runs
+    groups: dict[tuple[str, str], list[Check]] = {}
+    for check in checks:
+        place = "" if check.tool in SLOW_STARTERS else check.file
+        if check.tool == "mypy" and place.endswith(".py"):
+            place = str(Path(place).parent)  # other folders have modules of the same names
+        groups.setdefault((check.tool, place), []).append(check)
+    return [
+        first._replace(other_files=tuple(check.file for check in others))
+        for first, *others in groups.values()
+    ]
 
 
 def is_program(text: str) -> bool:
@@ -187,7 +192,7 @@ def findings_of(check: Check, program: str, selected: list[str]) -> list[str]:
             return [text for single in singles for text in findings_of(single, program, selected)]
     elif check.tool == "mypy":  # without a cache, most of its time goes into the standard library
         cache = BUILD / "mypy" / threading.current_thread().name
-        result = run(program, *check.flags, f"--cache-dir={cache}", check.file)
+        result = run(program, *check.flags, f"--cache-dir={cache}", check.file, *check.other_files)
     else:
         result = run(program, *check.flags, check.file, *check.other_files)
     if result.returncode != 0:

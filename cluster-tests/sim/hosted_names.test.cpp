@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cluster-tests/harness/fixture.hpp"
+#include "cluster-tests/harness/seeds.hpp"
 #include "node/control/control_actor.hpp"
 #include "registry/slots.hpp"
 
@@ -331,8 +332,9 @@ class SleepingNames : public WorldTest {
 };
 
 TEST_F(SleepingNames, TakeFewBytes) {
-  constexpr int early = 11'000;  // then the memory of actors that have ended is reused
-  constexpr int all = 17'000;
+  // From then on, the memory of actors that have ended is reused. A sanitizer hides the heap's size.
+  constexpr int early = 11'000 / sanitizer_share;
+  constexpr int all = 17'000 / sanitizer_share;
   const auto wake = [&](int from, int to) {
     for (int i = from; i < to; ++i) {
       const std::string key = std::to_string(100'000 + i);
@@ -357,8 +359,8 @@ TEST_F(SleepingNames, TakeFewBytes) {
 
 /// What a node knows of a lost one stays, because references may point to it.
 TEST_F(SleepingNames, LeaveFewBytesWhenTheirSenderOrHolderIsLost) {
-  constexpr std::size_t names = 3'000;
-  constexpr std::size_t losses = 3;
+  constexpr std::size_t names = 3'000 / sanitizer_share;
+  constexpr std::size_t losses = 3 / sanitizer_share;
   const auto lose = [&](const std::string& node) {
     for (const std::string other : {"n1", "n2", "n3"}) {
       (void)world.node(other).core().router().ref(world.node(node).id(), {});
