@@ -670,7 +670,7 @@ TEST_P(StateStoreSuite, SumsAndListsMarksAsAModelDoes) {
                            .state = i < 4 ? MarkState::failed : MarkState::waiting,
                            .turn_us = (i * 1'000) + (100'000'000 / count),
                            .oldest_ms = 30'000 - i,
-                           .count = 1 + (i % 11)};
+                           .count = i % 12};
       saved.entries[mark.key(sender)] = saved.fields;
       if (sender != "erased") {
         sums.add(mark);

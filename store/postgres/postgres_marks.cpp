@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <sstream>
 #include <utility>
 
 #include "base/log.hpp"
@@ -24,14 +25,26 @@ constexpr const char* describe_mark_index =
 constexpr const char* find_end_of_marks_part =
     "SELECT key FROM troupe_entry WHERE substr(key, 1, 6)='queue/' AND key>$1::bytea"
     " ORDER BY key OFFSET 20000 LIMIT 1";
-// It casts nothing, so a key that somebody has edited in an export cannot fail it.
-constexpr const char* sum_mark_rows =
-    "SELECT substr(key, 1, prefix), min(encode(substr(key, prefix+23, 11), 'escape') COLLATE "
-    "\"C\"),"
-    " substr(key, prefix+37), count(*)"
-    " FROM (SELECT key, position('/' IN substr(key, 7))+8 AS prefix FROM troupe_entry"
-    " WHERE substr(key, 1, 6)='queue/' AND key>=$1::bytea AND key<$2::bytea OFFSET 0) marks"
-    " GROUP BY 1, 3";
+// These two give for each prefix the oldest time, the number of marks, and their counts other than
+// 1. They cast nothing, so a key that somebody has edited in an export cannot fail them. The first
+// one hops from prefix to prefix, because GROUP BY would sort all rows.
+constexpr const char* sum_indexed_mark_rows =
+    "WITH RECURSIVE groups(prefix, behind) AS (SELECT NULL::bytea, $1::bytea UNION ALL"
+    " SELECT head, head||'~' FROM groups, LATERAL"
+    " (SELECT substr(key, 1, position('/' IN substr(key, 7))+8) AS head FROM troupe_entry"
+    " WHERE substr(key, 1, 6)='queue/' AND key>=behind AND key<$2::bytea ORDER BY key LIMIT 1) next"
+    " WHERE head||'~'>behind)"
+    " SELECT prefix, sums.* FROM (SELECT *, length(prefix)+23 AS oldest_at,"
+    " length(prefix)+37 AS count_at FROM groups WHERE prefix IS NOT NULL OFFSET 0) g, LATERAL"
+    " (SELECT min(encode(substr(key, oldest_at, 11), 'escape') COLLATE \"C\"), count(*),"
+    " string_agg(nullif(substr(key, count_at), '1'), ' ') FROM troupe_entry"
+    " WHERE substr(key, 1, 6)='queue/' AND key>=greatest(prefix, $1) AND key<least(behind, $2)) "
+    "sums";
+constexpr const char* sum_unindexed_mark_rows =
+    "SELECT substr(key, 1, size), min(encode(substr(key, size+23, 11), 'escape') COLLATE \"C\"),"
+    " count(*), string_agg(nullif(substr(key, size+37), '1'), ' ')"
+    " FROM (SELECT key, position('/' IN substr(key, 7))+8 AS size FROM troupe_entry"
+    " WHERE substr(key, 1, 6)='queue/' OFFSET 0) marks GROUP BY 1";
 // $4 has the wanted slots, with blanks between them. The last row that a page may look at comes
 // whatever its slot is, so that a node with few slots does not walk the whole index at once.
 constexpr const char* list_mark_rows =
@@ -67,6 +80,23 @@ MarkIndex look_at_mark_index(PostgresConnection& connection) {
           .is_being_built = row.number(0, 3) != 0};
 }
 
+void add_mark_sums(const PostgresRows& rows, base::MarkSums& sums) {
+  for (int i = 0; i < rows.size(); ++i) {
+    const auto oldest = QueueMark::parse(rows.text(i, 0) + std::string(QueueMark::oldest_at, '0') +
+                                         rows.text(i, 1) + "0001");
+    if (!oldest) {
+      continue;
+    }
+    const std::uint64_t marks = rows.number(i, 2);
+    base::MarkSum sum{.jobs = marks, .senders = marks, .oldest_ms = oldest->oldest_ms};
+    std::istringstream other_counts{rows.text(i, 3)};
+    for (std::uint64_t count = 0; other_counts >> count;) {
+      sum.jobs = sum.jobs - 1 + count;
+    }
+    sums.by_pool[{oldest->pool, oldest->state}].add(sum);
+  }
+}
+
 }  // namespace
 
 void PostgresMarks::count(StateTable::MarkCount& so_far) {
@@ -74,22 +104,14 @@ void PostgresMarks::count(StateTable::MarkCount& so_far) {
   if (from == QueueMark::key_prefix) {
     so_far.sums.missing_index = why_no_index();
   }
-  // Without the index, each part would read the whole table.
-  if (so_far.sums.missing_index.empty()) {
-    const PostgresRows end = connection_.run(find_end_of_marks_part, std::array{from});
-    so_far.next = end.size() == 0 ? "" : end.text(0, 0);
+  if (!so_far.sums.missing_index.empty()) {  // each part would read the whole table
+    add_mark_sums(connection_.run(sum_unindexed_mark_rows), so_far.sums);
+    return;
   }
+  const PostgresRows end = connection_.run(find_end_of_marks_part, std::array{from});
+  so_far.next = end.size() == 0 ? "" : end.text(0, 0);
   const std::string to = so_far.next.empty() ? std::string{QueueMark::behind_keys} : so_far.next;
-  const PostgresRows rows = connection_.run(sum_mark_rows, std::array{from, to});
-  for (int i = 0; i < rows.size(); ++i) {
-    const std::string key = rows.text(i, 0) + std::string(QueueMark::oldest_at, '0') +
-                            rows.text(i, 1) + "000" + rows.text(i, 2);
-    if (const auto mark = QueueMark::parse(key)) {
-      const std::uint64_t senders = rows.number(i, 3);
-      so_far.sums.by_pool[{mark->pool, mark->state}].add(
-          {.jobs = senders * mark->count, .senders = senders, .oldest_ms = mark->oldest_ms});
-    }
-  }
+  add_mark_sums(connection_.run(sum_indexed_mark_rows, std::array{from, to}), so_far.sums);
 }
 
 base::MarkPage PostgresMarks::list(const base::MarkQuery& query) {
