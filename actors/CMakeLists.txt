@@ -42,7 +42,8 @@ troupe_module(actors
     scheduler/run_slot.hpp scheduler/scheduler.hpp scheduler/step_scheduler.hpp
     scheduler/thread_number.hpp scheduler/timer_thread.hpp scheduler/timers.hpp
     scheduler/worker.hpp scheduler/worker_pool.hpp
-    cell/job_run.hpp jobs/run_book.hpp cell/runtime_requests.hpp jobs/offer_queue.hpp
+    cell/job_run.hpp jobs/run_book.hpp jobs/run_outputs.hpp
+    request/work_caller.hpp cell/runtime_requests.hpp jobs/offer_queue.hpp
     cell/absent_receivers.hpp jobs/job_limits.hpp state/job_context.hpp
     state/field_values.hpp state/job_messages.hpp state/map_entries.hpp state/old_state.hpp
     state/replied.hpp state/stored_map.hpp state/stored_value.hpp state/unknown_fields.hpp
@@ -88,7 +89,7 @@ troupe_module(actors
     scheduler/atomics.cpp scheduler/driving.cpp scheduler/own_thread.cpp scheduler/step_scheduler.cpp
     scheduler/thread_number.cpp scheduler/timer_thread.cpp scheduler/timers.cpp
     scheduler/worker_pool.cpp
-    cell/job_run.cpp jobs/run_book.cpp cell/runtime_requests.cpp jobs/offer_queue.cpp
+    cell/job_run.cpp jobs/run_book.cpp jobs/run_outputs.cpp cell/runtime_requests.cpp jobs/offer_queue.cpp
     cell/absent_receivers.cpp state/job_context.cpp
     state/actor_state.cpp state/field_values.cpp state/map_entries.cpp state/unknown_fields.cpp
     reporting.cpp cell/observer.cpp cell/timed_handler.cpp message/kind_table.cpp

@@ -13,6 +13,7 @@
 #include "actors/cell/stored_actor.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/reply_right.hpp"
+#include "actors/request/work_caller.hpp"
 
 namespace troupe::actors {
 
@@ -108,6 +109,8 @@ base::ActorId AnyRef::request(Envelope&& message, base::Duration timeout) const 
     caller = &asker->system() == &system ? asker->caller() : Caller{};
     caller.since = now;
     asker->continue_trace(message);
+  } else {
+    caller = caller_for(message->type_id);
   }
   const base::ActorId request = system.requests().open(deadline, caller);
   if (request) {

@@ -526,7 +526,7 @@ class Parser {
     text("--older-than", work_.older_than, "TIME", "Only what was added so long ago: 10m, 2h");
     text("--running-for", work_.runs_for, "TIME", "Only jobs whose attempt runs so long");
     text("--quiet-for", work_.quiet_for, "TIME",
-         "Only jobs that run, and have made no progress for so long");
+         "Only jobs that run, and have had no progress or output for so long");
   }
 
   void work_list_options(CLI::App& list) {
@@ -576,6 +576,14 @@ class Parser {
     batch_commands(work);
     work_list_options(add_to(work, "ls", "Sum up and list open work, or ended jobs; no actor wakes",
                              work_, What::list));
+
+    auto& logs = add_to(work, "logs", "Print the end of what a job's process prints", work_,
+                        What::logs);
+    place(logs, "ID", work_.ids, "The id of a job, such as BATCH/INDEX")
+        ->required()
+        ->expected(1)
+        ->allow_extra_args(false);
+    logs.add_flag("-f,--follow", work_.follows, "Go on through all attempts, until the job ends");
 
     auto& show = add_to(work, "show", "Show a job with its attempts, other work, or a batch", work_,
                         What::show);

@@ -84,7 +84,7 @@ struct RecallCommand {
 };
 /// For `troupe work ls`, `show`, `retry`, `cancel` and `run`. See control::WorkFilter.
 struct WorkCommand {
-  enum class What { list, show, retry, cancel, run, accept };
+  enum class What { list, show, retry, cancel, run, accept, logs };
   What what = What::list;
   std::vector<std::string> ids{};
   std::string kind{};
@@ -105,6 +105,7 @@ struct WorkCommand {
   std::string after{};
   bool all = false;
   bool is_dry_run = false;
+  bool follows = false;  ///< for `logs`
   std::string batch{};  ///< its id, instead of a filter
   std::string prefix{};  ///< for `cancel`: of the ids of batches, instead of a filter
   // Only for `ls`. See control::EndedFilter.

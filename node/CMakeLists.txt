@@ -55,6 +55,8 @@ troupe_module(node
     child/command_worker.hpp child/descriptor.hpp child/environment.hpp child/group_keeper.hpp
     child/launch.hpp child/process_tree.hpp child/output_end.hpp child/own_program.hpp
     child/process_worker.hpp child/worker_channel.hpp child/worker_loop.hpp
+    child/worker_numbers.hpp schedule/schedule_checker.hpp schedule/schedule_watch.hpp
+    work/job_output.hpp work/output_cursor.hpp work/output_text.hpp
     process/job_access.hpp
   SOURCES
     cluster_loop.cpp cluster_thread.cpp demo_actors.cpp leaving.cpp node.cpp node_core.cpp
@@ -99,6 +101,8 @@ troupe_module(node
     child/command_worker.cpp child/environment.cpp child/group_keeper.cpp child/launch.cpp
     child/process_tree.cpp child/output_end.cpp child/own_program.cpp child/process_worker.cpp
     child/worker_channel.cpp child/worker_loop.cpp process/job_access.cpp
+    schedule/schedule_checker.cpp schedule/schedule_watch.cpp
+    work/job_output.cpp work/output_cursor.cpp work/output_text.cpp
     batch/batch_fields.cpp batch/batch_reading.cpp batch/end_recorder.cpp batch/failure_tally.cpp
     batch/job_ends.cpp batch/job_listing.cpp batch/job_lookup.cpp batch/job_status.cpp
     batch/result_readers.cpp history/history_actor.cpp hosting/rule_keeper.cpp

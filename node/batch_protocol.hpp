@@ -495,11 +495,45 @@ struct RemoveSchedule {
   TROUPE_MESSAGE(RemoveSchedule, to, message)
 };
 
+/// A batch that a job of a run has submitted below its own id.
+struct RunStage {
+  std::string id{};
+  std::string to{};
+  /// failed (one of its jobs has), stuck (it is blocked behind a batch that needs a person),
+  /// working, paused, blocked, scheduled, cancelled, accepted or succeeded
+  std::string state{};
+  std::uint64_t size = 0;
+  std::uint64_t replied = 0;
+  std::uint64_t failed = 0;
+  std::string why{};
+  TROUPE_MESSAGE(RunStage, id, to, state, size, replied, failed, why)
+};
+struct RunStages {
+  std::string batch{};  ///< of the run
+  std::uint64_t count = 0;
+  std::uint64_t open = 0;          ///< those that are not over
+  std::uint64_t failed = 0;        ///< those that have failed or are stuck
+  bool is_partial = false;         ///< it may have more than were read
+  std::vector<RunStage> stages{};  ///< up to 20, in the order of the states above
+  TROUPE_MESSAGE(RunStages, batch, count, open, failed, is_partial, stages)
+};
+/// Whether a schedule needs a person.
+struct ScheduleCheck {
+  std::string name{};
+  /// Empty if it needs none, or is paused. Else late (its time has passed without a run), skipped
+  /// (behind a run that is still not over), or of its last run: failed, refused or stage_failed.
+  std::string trouble{};
+  std::string why{};
+  std::string batch{};            ///< that is at fault, if one is
+  std::vector<RunStages> runs{};  ///< the checked ones that have stages, the latest first
+  TROUPE_MESSAGE(ScheduleCheck, name, trouble, why, batch, runs)
+};
 struct ScheduleList {
   std::vector<ScheduleStatus> schedules{};  ///< by name; may be few, or none, although more follow
   std::string next{};                       ///< as in BatchList
   std::vector<std::string> unknown{};       ///< those that cannot be read, as sentences
-  TROUPE_MESSAGE(ScheduleList, schedules, next, unknown)
+  std::vector<ScheduleCheck> checks{};      ///< one for each, with `checked_runs`
+  TROUPE_MESSAGE(ScheduleList, schedules, next, unknown, checks)
 };
 /// For "system/control": the schedules as they are stored. None wakes.
 struct ListSchedules {
@@ -507,7 +541,10 @@ struct ListSchedules {
   std::string prefix{};  ///< of their names
   std::string after{};
   std::uint32_t limit = 0;  ///< 0, or more than 200: 200
-  TROUPE_MESSAGE(ListSchedules, prefix, after, limit)
+  /// Not 0: also reads the stages of so many of the last runs that are over, and of later ones. A
+  /// node of 0.3.0 ignores it.
+  std::uint32_t checked_runs = 0;
+  TROUPE_MESSAGE(ListSchedules, prefix, after, limit, checked_runs)
 };
 
 }  // namespace troupe::node::control

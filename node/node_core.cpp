@@ -19,6 +19,7 @@
 #include "node/names/store_identity.hpp"
 #include "node/schedule/schedule_actor.hpp"
 #include "node/schedule/schedule_sweep.hpp"
+#include "node/schedule/schedule_watch.hpp"
 #include "transport/address.hpp"
 
 namespace troupe::node {
@@ -154,15 +155,26 @@ std::unique_ptr<NodeWatch> NodeCore::make_watch() {
       system_, loop_, topics_, workers_, [this] { return store_health().commits; }, peers});
 }
 
+void NodeCore::list_states(base::StateStore::PageQuery query,
+                           base::StateStore::Callback<base::StateStore::Page> take) {
+  if (const auto store = open_states().lock()) {
+    store->list_page(std::move(query), [this, then = std::move(take)](auto page) {
+      loop_.post([then, read = std::move(page)]() mutable { then(std::move(read)); });
+    });
+  } else {
+    take(base::Error{base::Errc::unavailable, "the store is not open"});
+  }
+}
+
+std::shared_ptr<ScheduleWatch> NodeCore::make_schedule_watch() {
+  return std::make_shared<ScheduleWatch>(clock_, [this](base::StateStore::PageQuery query) {
+    list_states(std::move(query), [this](const auto& page) { schedule_watch_->take(page); });
+  });
+}
+
 std::unique_ptr<ScheduleSweep> NodeCore::make_schedule_sweep() {
   const auto list = [this](base::StateStore::PageQuery query) {
-    if (const auto store = open_states().lock()) {
-      store->list_page(std::move(query), [this](ScheduleSweep::Page page) {
-        loop_.post([this, read = std::move(page)] { schedule_sweep_->take(read); });
-      });
-    } else {
-      schedule_sweep_->take(base::Error{base::Errc::unavailable, "the store is not open"});
-    }
+    list_states(std::move(query), [this](const auto& page) { schedule_sweep_->take(page); });
   };
   const auto wake = [this](const std::string& name) {
     (void)actors::ActorRef<ScheduleActor>{names_.ref(name)}.tell(LookAtSchedule{});
@@ -673,6 +685,7 @@ void NodeCore::sample_rate() {
   watch_->begin_second();
   names_.tidy();
   if (schedule_sweep_ && knows_names_ && left_.empty()) {
+    schedule_watch_->tick(cluster_->members().size());
     schedule_sweep_->tick(view_version_);
     stranded_batches_->tick(system_.core().release());
   }

@@ -37,6 +37,7 @@
 namespace troupe::node {
 
 class ScheduleSweep;
+class ScheduleWatch;
 class StrandedBatches;
 
 class ControlActor;
@@ -166,6 +167,10 @@ class NodeCore final : public RouterListener {
   [[nodiscard]] Hosting::Parts parts_of_hosting(MemoryMeter* memory);
   [[nodiscard]] std::unique_ptr<NodeWatch> make_watch();
   [[nodiscard]] std::unique_ptr<ScheduleSweep> make_schedule_sweep();
+  [[nodiscard]] std::shared_ptr<ScheduleWatch> make_schedule_watch();
+  /// Calls `take` on the cluster thread.
+  void list_states(base::StateStore::PageQuery query,
+                   base::StateStore::Callback<base::StateStore::Page> take);
   [[nodiscard]] std::unique_ptr<StrandedBatches> make_stranded_batches();
   /// Adds an event such as "n2 is down".
   void note_member(const registry::Member& member, const char* news, std::string why = {});
@@ -214,6 +219,7 @@ class NodeCore final : public RouterListener {
   ClusterLoop loop_;
   Kinds kinds_;
   actors::ActorSystem system_;
+  const actors::RunBook& runs_ = system_.core().runs();
   NameDirectory names_;
   Router router_;
   Crews crews_;
@@ -239,6 +245,8 @@ class NodeCore final : public RouterListener {
   WorkerGauge workers_;
   std::unique_ptr<NodeWatch> watch_;
   std::unique_ptr<ScheduleSweep> schedule_sweep_;  ///< null unless this node hosts schedules
+  /// The HTTP thread reads it too.
+  const std::shared_ptr<ScheduleWatch> schedule_watch_ = make_schedule_watch();
   std::unique_ptr<StrandedBatches> stranded_batches_;  ///< the same
   Overload overload_;
   std::function<void(control::WitnessNote)> tell_witness_;

@@ -94,6 +94,8 @@ ProgramResult run_program(const std::vector<std::string>& command, const actors:
   }
   ChildProcess& child = **started;
   const ChildProcess::Obedience obedience{child, job};
+  const actors::JobContext shown_job = job_of_caller(job);
+  child.show_as(shown_job);
   (void)child.wait();
   const ChildProcess::End& end = child.end();
   if (end.is_shortage()) {

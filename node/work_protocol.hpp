@@ -272,6 +272,37 @@ struct ShowWork {
   TROUPE_MESSAGE(ShowWork, id)
 };
 
+/// What the processes of one attempt have printed, on both streams.
+struct OutputPart {
+  std::uint32_t attempt = 0;
+  std::string node{};
+  bool is_first = false;            ///< of its attempt, for this reader
+  std::string text{};               ///< UTF-8, with no control characters but line ends and tabs
+  std::uint64_t skipped_bytes = 0;  ///< before the text, if their number is known
+  std::string gap{};                ///< for a person: what is missing. Empty: nothing
+  TROUPE_MESSAGE(OutputPart, attempt, node, is_first, text, skipped_bytes, gap)
+};
+struct JobOutput {
+  std::vector<OutputPart> parts{};  ///< the oldest first
+  std::string next{};               ///< `after` for the next request, to any node
+  std::string state{};              ///< as in JobStatus, or "ended" if no trace of the job is left
+  bool is_over = false;             ///< the job has ended, and these are the last parts
+  std::string note{};               ///< for a person: why there is no output now
+  std::vector<std::string> unanswered{};
+  TROUPE_MESSAGE(JobOutput, parts, next, state, is_over, note, unanswered)
+};
+/// The end of a job's output, from the memory of the nodes that run it. Refused as ShowWork is.
+struct ReadOutput {
+  using Reply = JobOutput;
+  static constexpr bool idempotent = true;
+  // A key with patterns names the pool and the message, and can then read the job of a batch.
+  std::string to{};
+  std::string message{};
+  std::string id{};
+  std::string after{};
+  TROUPE_MESSAGE(ReadOutput, to, message, id, after)
+};
+
 struct WorkChanged {
   std::uint64_t matched = 0;
   std::uint64_t changed = 0;

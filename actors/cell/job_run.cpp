@@ -14,6 +14,7 @@
 #include "actors/jobs/run_book.hpp"
 #include "actors/names.hpp"
 #include "actors/request/coded_reason.hpp"
+#include "actors/request/work_caller.hpp"
 
 namespace troupe::actors {
 
@@ -122,7 +123,7 @@ class ActorRun : public std::enable_shared_from_this<ActorRun> {
         run->stop(keeps_place);
       }
     });
-    request_ = job_ ? system.requests().open(base::time_never) : base::ActorId{};
+    request_ = job_ ? system.requests().open(base::time_never, work_caller) : base::ActorId{};
     if (!request_) {
       end({RunReport::State::not_begun, job_ ? "too many asks are open" : "it was cancelled"});
       return;

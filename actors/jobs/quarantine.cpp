@@ -102,6 +102,11 @@ Quarantine::Strikes& Quarantine::strike(const std::string& site, const SiteRun& 
   // One job that fails again and again puts no site into quarantine.
   if (own.count == 0 || (own.count < strikes_max && !run.has_failed_here)) {
     ++own.count;
+  }
+  // Not with each failure, because a pool whose jobs all fail would visit all its sites each time.
+  if (const base::TimePoint until = now + own.probe_pause + shown_time;
+      own.count >= strikes_max && until >= own.shown_until + probe_pause_min) {
+    own.shown_until = until;
     update_text();
   }
   return own;
@@ -146,21 +151,29 @@ void Quarantine::clear() {
 
 void Quarantine::update_text() {
   std::string text;
+  BadSites bad;
   std::size_t count = 0;
   for (const auto& [name, strikes] : strikes_) {
-    if (strikes.count >= strikes_max && ++count <= named_sites_max) {
+    if (strikes.count < strikes_max) {
+      continue;
+    }
+    base::TimePoint& until = bad[std::string{name_of_site(name)}];
+    until = std::max(until, strikes.shown_until);
+    if (++count <= named_sites_max) {
       text.append(count == 1 ? "" : ", ").append(name_of_site(name));
     }
   }
   if (count == sites_.size()) {
     text.clear();
+    bad.clear();
   } else if (count > named_sites_max) {
     text += " and " + std::to_string(count - named_sites_max) + " more";
   }
-  if (text != text_) {
-    text_ = std::move(text);
+  text_ = std::move(text);
+  if (bad != told_) {
+    told_ = std::move(bad);
     if (listener_) {
-      listener_(text_);
+      listener_(told_);
     }
   }
 }

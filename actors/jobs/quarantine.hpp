@@ -28,6 +28,9 @@ class Quarantine {
   static constexpr base::Duration probe_pause_min = std::chrono::seconds{1};
   /// Unless the pool has an older run. Each probe costs an attempt, and long jobs are few.
   static constexpr base::Duration probe_pause_max = std::chrono::seconds{30};
+  /// An idle pool has no probe that could show a repair. So operators see a site only for so long
+  /// after its next probe was due. It keeps its strikes, and one more failure shows it again.
+  static constexpr base::Duration shown_time = std::chrono::minutes{3};
 
   /// From the best to the worst.
   enum class Standing : std::uint8_t {
@@ -36,8 +39,10 @@ class Quarantine {
     struck,
     failing,  ///< it has `strikes_max`
   };
-  /// Gets text() whenever that changes.
-  using Listener = std::function<void(const std::string& text)>;
+  /// The names of the sites that get only probes, and until when operators should see each.
+  using BadSites = std::map<std::string, base::TimePoint>;
+  /// Gets them whenever they change.
+  using Listener = std::function<void(const BadSites& sites)>;
 
   explicit Quarantine(const Sites& sites) : sites_(sites) {}
   Quarantine(const Quarantine&) = delete;
@@ -81,6 +86,7 @@ class Quarantine {
     bool takes_last_retry = false;  ///< as its next probe
     /// Until then, better sites may not have reached this dispatcher yet.
     base::TimePoint awaits_others_until = base::TimePoint::min();
+    base::TimePoint shown_until{};
   };
 
   [[nodiscard]] bool has_better(std::string_view site, std::uint32_t type) const;
@@ -95,6 +101,7 @@ class Quarantine {
   std::set<std::string> accused_;  ///< absent sites, which get a strike if they come
   base::Duration probe_pause_bound_ = probe_pause_max;
   std::string text_;
+  BadSites told_;
   Listener listener_;
 };
 

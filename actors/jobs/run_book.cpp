@@ -63,7 +63,7 @@ bool may_come_back(const AskError& error, bool has_name) {
 }  // namespace
 
 /// Handlers share it, and one that ignores its stop token may outlive the book.
-class RunBook::Host final : public detail::JobHost {
+class RunBook::Host final : public ProcessHost {
  public:
   explicit Host(RunBook& book) : book_(&book) {}
 
@@ -71,6 +71,18 @@ class RunBook::Host final : public detail::JobHost {
     const base::MutexLock lock{mutex_};
     if (book_ != nullptr) {
       book_->tell_checkpoint(job.run);
+    }
+  }
+  void on_output(const detail::JobState& job, std::string_view part) override {
+    const base::MutexLock lock{mutex_};
+    if (book_ != nullptr) {
+      book_->note_output(job.run, part);
+    }
+  }
+  void on_processor_use(const detail::JobState& job) override {
+    const base::MutexLock lock{mutex_};
+    if (book_ != nullptr) {
+      book_->note_processor_use(job.run);
     }
   }
   [[nodiscard]] std::shared_ptr<detail::ClusterAccess> access() const override {
@@ -335,6 +347,7 @@ bool RunBook::end_handler(std::uint64_t run) {
   if (ended.mapped().timer != 0) {
     (void)timers_.cancel(ended.mapped().timer);
   }
+  outputs_.end(run);
   left_threads_ -= ended.mapped().is_left ? 1 : 0;
   return ended.mapped().job.is_stopped;
 }
@@ -532,6 +545,7 @@ void RunBook::sample_progress() {
   {
     const base::TimePoint now = clock_.now();
     const base::MutexLock lock{mutex_};
+    outputs_.drop_old();
     for (auto& [run, handler] : handlers_) {
       const std::uint64_t done = handler.state->done.load(std::memory_order_relaxed);
       const std::uint64_t total = handler.state->total.load(std::memory_order_relaxed);
@@ -570,8 +584,49 @@ std::vector<RunningJob> RunBook::running() const {
       job.quiet = std::max(now - handler.progressed_at, base::Duration{});
     }
     job.done = std::min(done, job.total);
+    if (handler.computed_at < now && handler.state->process_stop_time.load() != base::Duration{}) {
+      job.idle = std::min(job.quiet, now - handler.computed_at);
+    }
   }
   return jobs;
+}
+
+void RunBook::open_output(const Handler& handler) {
+  outputs_.open(handler.job.run, {handler.state->id, handler.state->attempt, handler.job.receiver,
+                                  handler.job.type_id, handler.began});
+}
+
+/// Output is a sign of life for operators only. It never extends a time limit (G20).
+void RunBook::note_output(std::uint64_t run, std::string_view part) {
+  const base::MutexLock lock{mutex_};
+  if (const auto known = handlers_.find(run); known != handlers_.end()) {
+    known->second.progressed_at = clock_.now();
+    open_output(known->second);
+    outputs_.add(run, part);
+  }
+}
+
+void RunBook::note_processor_use(std::uint64_t run) {
+  const base::MutexLock lock{mutex_};
+  if (const auto known = handlers_.find(run); known != handlers_.end()) {
+    known->second.computed_at = clock_.now();
+  }
+}
+
+std::vector<RunOutput> RunBook::read_output(std::string_view job, OutputPlace from) {
+  const base::MutexLock lock{mutex_};
+  bool has_process = false;
+  for (const auto& [run, handler] : handlers_) {
+    if (handler.state->id == job && !handler.job.is_stopped) {
+      open_output(handler);
+      has_process = handler.state->process_stop_time.load() != base::Duration{};
+    }
+  }
+  std::vector<RunOutput> runs = outputs_.read(job, from);
+  if (!runs.empty()) {
+    runs.back().has_process = has_process;
+  }
+  return runs;
 }
 
 void RunBook::await(std::uint64_t run, ReplyRight asker, std::uint64_t reply_bytes_max,

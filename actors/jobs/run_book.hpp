@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/jobs/pool_rules.hpp"
+#include "actors/jobs/run_outputs.hpp"
 #include "actors/message/block_allocator.hpp"
 #include "actors/message/block_function.hpp"
 #include "actors/reply_right.hpp"
@@ -39,9 +40,11 @@ struct RunningJob {
   /// It was cancelled or has timed out, and its handler has not returned.
   bool is_stopped = false;
   DeliverySerial serial{};
-  base::Duration quiet{};  ///< at least so long its progress has not changed
+  base::Duration quiet{};  ///< at least so long it has had neither progress nor output
   std::string id{};        ///< see job_id()
   std::string site{};      ///< see RunDetails
+  /// So long it has been quiet while its processes used no processor either. 0 if it has none.
+  base::Duration idle{};
 };
 
 /// What runs need of their actor system.
@@ -173,6 +176,8 @@ class RunBook {
   /// some of their senders at once, which all learn it within `await_time`.
   void sample_progress();
   [[nodiscard]] std::vector<RunningJob> running() const;
+  /// See RunOutputs::read(). It also has a run that is at work and has printed nothing.
+  [[nodiscard]] std::vector<RunOutput> read_output(std::string_view job, OutputPlace from);
   /// The runs of note_offer() that have not ended, and are at least so old. They may not have
   /// begun.
   [[nodiscard]] std::size_t count_open(const std::string& receiver, base::Duration age) const;
@@ -235,7 +240,8 @@ class RunBook {
     base::TimePoint paused_at = base::time_never;
     Timers::Id timer = 0;
     bool is_left = false;
-    base::TimePoint progressed_at = began;  ///< to `job.done`
+    base::TimePoint progressed_at = began;           ///< to `job.done`, or by output
+    base::TimePoint computed_at = base::time_never;  ///< its processes
   };
   /// A run that was told to stop, and has not stopped yet. To its sender it still runs.
   struct Stopping {
@@ -254,6 +260,9 @@ class RunBook {
   void add_details(std::uint64_t run, RunReport& report) const TROUPE_REQUIRES(mutex_);
   [[nodiscard]] bool has_new_checkpoint(std::uint64_t run) const TROUPE_REQUIRES(mutex_);
   void tell_checkpoint(std::uint64_t run);
+  void open_output(const Handler& handler) TROUPE_REQUIRES(mutex_);
+  void note_output(std::uint64_t run, std::string_view part);
+  void note_processor_use(std::uint64_t run);
   void set_timer(Handler& handler) TROUPE_REQUIRES(mutex_);
   /// Returns whether the handler had been stopped.
   bool end_handler(std::uint64_t run) TROUPE_REQUIRES(mutex_);
@@ -276,6 +285,7 @@ class RunBook {
   BlockMap<std::uint64_t, Run> runs_ TROUPE_GUARDED_BY(mutex_);
   BlockMap<std::uint64_t, Handler> handlers_ TROUPE_GUARDED_BY(mutex_);
   std::map<std::uint64_t, Stopping> stopping_ TROUPE_GUARDED_BY(mutex_);
+  RunOutputs outputs_ TROUPE_GUARDED_BY(mutex_){clock_};
   std::string shortage_ TROUPE_GUARDED_BY(mutex_);
   base::TimePoint shortage_ends_at_ TROUPE_GUARDED_BY(mutex_){};
   std::size_t left_threads_ TROUPE_GUARDED_BY(mutex_) = 0;

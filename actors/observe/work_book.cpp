@@ -141,18 +141,27 @@ void WorkBook::add_pool(std::string_view name) {
   account.figures.gets_jobs = true;
 }
 
-void WorkBook::set_quarantined(const std::string& pool, const std::string& sites) {
+void WorkBook::set_quarantined(const std::string& pool,
+                               std::map<std::string, base::TimePoint> sites) {
   const base::MutexLock lock{mutex_};
   if (sites.empty()) {
     quarantined_.erase(pool);
   } else {
-    quarantined_[pool] = sites;
+    quarantined_[pool] = std::move(sites);
   }
 }
 
-std::map<std::string, std::string> WorkBook::quarantined() const {
+std::map<std::string, std::vector<std::string>> WorkBook::quarantined(base::TimePoint now) const {
   const base::MutexLock lock{mutex_};
-  return quarantined_;
+  std::map<std::string, std::vector<std::string>> shown;
+  for (const auto& [pool, sites] : quarantined_) {
+    for (const auto& [site, until] : sites) {
+      if (now < until) {
+        shown[pool].push_back(site);
+      }
+    }
+  }
+  return shown;
 }
 
 void WorkBook::note_awaiting(const std::string& pool, const std::string& job, base::TimePoint now) {

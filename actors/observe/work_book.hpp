@@ -119,10 +119,11 @@ class WorkBook {
   /// Lists a pool before its first job.
   void add_pool(std::string_view name);
 
-  /// For a pool whose actor runs on this node; see Quarantine::text(). Empty: there are none.
-  void set_quarantined(const std::string& pool, const std::string& sites);
+  /// For a pool whose actor runs on this node; see Quarantine::BadSites.
+  void set_quarantined(const std::string& pool, std::map<std::string, base::TimePoint> sites);
   /// By pool.
-  [[nodiscard]] std::map<std::string, std::string> quarantined() const;
+  [[nodiscard]] std::map<std::string, std::vector<std::string>> quarantined(
+      base::TimePoint now) const;
 
   /// A job waits for the results of jobs that get no worker of this pool. It counts for some
   /// seconds, because its client asks again each second.
@@ -141,7 +142,8 @@ class WorkBook {
   std::array<std::atomic<Account*>, kinds_max> by_kind_{};
   mutable base::Mutex mutex_;
   std::map<std::string, std::unique_ptr<Account>> accounts_ TROUPE_GUARDED_BY(mutex_);
-  std::map<std::string, std::string> quarantined_ TROUPE_GUARDED_BY(mutex_);
+  std::map<std::string, std::map<std::string, base::TimePoint>> quarantined_
+      TROUPE_GUARDED_BY(mutex_);
   /// Until when each counts, by pool and job.
   std::map<std::pair<std::string, std::string>, base::TimePoint> awaiting_
       TROUPE_GUARDED_BY(mutex_);

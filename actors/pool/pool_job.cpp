@@ -6,6 +6,7 @@
 #include "actors/actor_system.hpp"
 #include "actors/cell/job_run.hpp"
 #include "actors/pool/pool_actor.hpp"
+#include "actors/request/work_caller.hpp"
 
 namespace troupe::actors::detail {
 
@@ -216,7 +217,7 @@ base::Outcome begin_job(const std::shared_ptr<PoolDesk>& desk,
   PendingRequests& requests = desk->system->requests();
   const bool is_kept = job->is_idempotent || job->worker->is_pool;
   Envelope message = is_kept ? copy_of(*job->message) : make_answerable(std::move(job->message));
-  const base::ActorId request = requests.open(base::time_never);
+  const base::ActorId request = requests.open(base::time_never, work_caller);
   base::Outcome outcome = base::Outcome::mailbox_full;  // too many asks are open
   if (request) {
     job->open.store(++job->requests);

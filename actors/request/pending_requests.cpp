@@ -6,6 +6,7 @@
 
 #include "actors/request/coded_reason.hpp"
 #include "actors/request/reply_slot.hpp"
+#include "actors/request/work_caller.hpp"
 #include "actors/scheduler/worker_pool.hpp"
 
 namespace troupe::actors {
@@ -327,7 +328,7 @@ base::Outcome PendingRequests::deliver(Envelope&& reply) {
     if (slot->forwarded.load(std::memory_order_relaxed) == request.value) {
       reply = passed_on(std::move(reply));
     }
-    if (on_failure_) {
+    if (on_failure_ && slot->link.caller().request != work_caller.request) {
       on_failure_(slot->link.caller().actor, reply);
     }
   }

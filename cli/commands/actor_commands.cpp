@@ -6,6 +6,7 @@
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/pending_text.hpp"
+#include "cli/commands/schedule_text.hpp"
 #include "cli/commands/start_text.hpp"
 #include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
@@ -244,6 +245,17 @@ Done run_command(const WhereCommand& command, Context& context) {
 
 Done run_command(const WhyCommand& command, Context& context) {
   const auto why = ask_control(context.asking(), control::Why{.name = command.name});
+  if (!why.ok() && why.error().code == ExitCode::unknown) {
+    if (const auto schedule = why_of_schedule(command.name, context)) {
+      Report report;
+      report.headline = fmt::format("{} is {}: {}", name_text(command.name), schedule->state,
+                                    schedule->verdict);
+      report.names = {command.name};
+      report.value = to_value(*schedule);
+      context.output.report(report);
+      return ExitCode::done;
+    }
+  }
   if (!why.ok()) {
     return why.error();
   }

@@ -78,6 +78,7 @@ template Checked<control::WorkChanged> ask_control(const Asking&,
 template Checked<control::BatchList> ask_control(const Asking&, const control::ListBatches&);
 template Checked<control::EndedJobs> ask_control(const Asking&, const control::ListEndedJobs&);
 template Checked<control::WorkDetails> ask_control(const Asking&, const control::OutlineWork&);
+template Checked<control::JobOutput> ask_control(const Asking&, const control::ReadOutput&);
 template Checked<control::RunningJobsReply> ask_control(const Asking&, const control::RunningJobs&);
 template Checked<control::PoolSteered> ask_control(const Asking&, const control::SteerPool&);
 template Checked<control::ScheduleList> ask_control(const Asking&, const control::ListSchedules&);
@@ -108,6 +109,8 @@ template Value to_value(const control::BatchStatus&);
 template Value to_value(const control::EndedJobs&);
 template Value to_value(const control::JobStatus&);
 template Value to_value(const control::JobAttempt&);
+template Value to_value(const control::JobOutput&);
+template Value to_value(const control::ScheduleCheck&);
 template Value to_value(const control::PoolRule&);
 template Value to_value(const control::PoolSteered&);
 template Value to_value(const control::ScheduleStatus&);

@@ -129,9 +129,17 @@ void add_reasons_of_open_runs(std::vector<control::ScheduleStatus>& schedules,
   }
 }
 
+Value::Object checked_schedule_fields(const control::ScheduleStatus& status,
+                                      const control::ScheduleCheck& check) {
+  Value::Object fields = *to_value(status).object();
+  fields.push_back({"check", check.name.empty() ? Value{} : to_value(check)});
+  return fields;
+}
+
 Done list_schedules(const std::string& prefix, Context& context) {
   const WorkAsking work{context};
   control::ListSchedules request{.prefix = prefix};
+  request.checked_runs = context.output.options().format == Format::name ? 0 : 1;
   control::ScheduleList all;
   do {
     auto page = ask_control(work.asking, request);
@@ -139,6 +147,7 @@ Done list_schedules(const std::string& prefix, Context& context) {
       return page.error();
     }
     std::ranges::move(page->schedules, std::back_inserter(all.schedules));
+    std::ranges::move(page->checks, std::back_inserter(all.checks));
     append_new(all.unknown, page->unknown);
     request.after = page->next;
   } while (!request.after.empty());
@@ -146,11 +155,11 @@ Done list_schedules(const std::string& prefix, Context& context) {
   if (output.options().format != Format::name) {
     add_reasons_of_open_runs(all.schedules, context);
   }
-  Report report = schedules_report(all.schedules, context.clock.wall_now());
+  Report report = schedules_report(all, context.clock.wall_now());
   Value::List values;
   for (const control::ScheduleStatus& schedule : all.schedules) {
     report.names.push_back(schedule.name);
-    values.push_back(to_value(schedule));
+    values.emplace_back(checked_schedule_fields(schedule, check_in(all, schedule.name)));
   }
   report.value = std::move(values);
   if (all.schedules.empty() && output.options().has_tables()) {
@@ -175,16 +184,30 @@ Done show_schedule(BatchAsker& schedule, const control::ScheduleStatus& status, 
     messages.push_back(decode_reply(message).value_or({}));
   }
   Output& output = context.output;
-  Report report = schedule_details_report(status, messages, context.clock.wall_now());
-  Value::Object fields = *to_value(status).object();
+  const auto all_runs = static_cast<std::uint32_t>(status.runs.size() + 1);
+  const auto list = ask_control(
+      WorkAsking{context}.asking,
+      control::ListSchedules{.prefix = status.name, .limit = 1, .checked_runs = all_runs});
+  const control::ScheduleCheck check = check_in(list.value_or({}), status.name);
+  Report report = schedule_details_report(status, check, messages, context.clock.wall_now());
+  Value::Object fields = checked_schedule_fields(status, check);
   fields.push_back({"messages", read.ok() ? Value{std::move(messages)} : Value{}});
   report.value = std::move(fields);
   output.report(report);
   if (output.options().has_tables() && !status.runs.empty()) {
     output.text("\n");
-    output.report(schedule_batches_report(status));
+    output.report(schedule_batches_report(status, check));
+    for (const control::RunStages& run : check.runs) {
+      if (&run == &check.runs.front() || run.failed > 0) {
+        output.text("\n");
+        output.report(run_stages_report(run));
+      }
+    }
   }
   output.flush();
+  if (!list.ok()) {
+    output.note("the stages of its runs are unknown: " + list.error().what);
+  }
   if (!read.ok()) {
     output.note("the messages are hidden: they need a key that may submit them");
   }

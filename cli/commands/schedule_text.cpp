@@ -44,6 +44,31 @@ std::string last_schedule_run_text(const control::ScheduleStatus& schedule, base
                        base::abridged(run.why, schedule_why_bytes_max));
 }
 
+/// Whether the outcome of the last run does not tell this trouble.
+bool is_hidden_trouble(const control::ScheduleCheck& check) {
+  return check.trouble == "stage_failed" || check.trouble == "late";
+}
+
+std::string schedule_news_text(const control::ScheduleStatus& schedule,
+                               const control::ScheduleCheck& check, base::WallTime now) {
+  return is_hidden_trouble(check) ? check.why : last_schedule_run_text(schedule, now);
+}
+
+std::string stage_counts_text(const control::RunStages& run) {
+  return fmt::format("stages: {}{}, failed or stuck: {}, not over: {}",
+                     run.is_partial ? "at least " : "", run.count, run.failed, run.open);
+}
+
+/// As a table shows it.
+control::ScheduleRun with_stages(control::ScheduleRun run, const control::ScheduleCheck& check) {
+  const auto stages = std::ranges::find(check.runs, run.batch, &control::RunStages::batch);
+  if (stages != check.runs.end() && run.outcome == "succeeded") {
+    run.outcome = stages->failed > 0 ? "stage_failed" : run.outcome;
+    run.why = stage_counts_text(*stages);
+  }
+  return run;
+}
+
 /// Empty for 0, which means no limit.
 std::string schedule_limit_text(base::Duration time) {
   constexpr base::Duration zero{};
@@ -62,14 +87,22 @@ std::string schedule_limit_text(base::Duration time) {
 
 }  // namespace
 
-Report schedules_report(const std::vector<control::ScheduleStatus>& schedules, base::WallTime now) {
+control::ScheduleCheck check_in(const control::ScheduleList& list, const std::string& name) {
+  const auto at = std::ranges::lower_bound(list.checks, name, {}, &control::ScheduleCheck::name);
+  return at != list.checks.end() && at->name == name ? *at : control::ScheduleCheck{};
+}
+
+Report schedules_report(const control::ScheduleList& list, base::WallTime now) {
   Report report;
   report.columns = {{"SCHEDULE"}, {"CRON"},       {"ZONE"}, {"POOL"},
                     {"MESSAGE"},  {"JOBS", true}, {"NEXT"}, {"AT", false, true},
                     {"LAST RUN"}, {"AGO", true},  {"WHY"}};
-  for (const control::ScheduleStatus& schedule : schedules) {
+  for (const control::ScheduleStatus& schedule : list.schedules) {
     const bool has_run = !schedule.runs.empty();
-    const control::ScheduleRun run = has_run ? schedule.runs.front() : control::ScheduleRun{};
+    const control::ScheduleCheck check = check_in(list, schedule.name);
+    control::ScheduleRun run =
+        has_run ? with_stages(schedule.runs.front(), check) : control::ScheduleRun{};
+    run.why = is_hidden_trouble(check) ? check.why : run.why;
     const std::string next =
         schedule.next_time ? "in " + time_until_text(now, *schedule.next_time) : "";
     report.rows.push_back({name_text(schedule.name), schedule.cron, schedule.zone,
@@ -82,10 +115,11 @@ Report schedules_report(const std::vector<control::ScheduleStatus>& schedules, b
   return report;
 }
 
-Report schedule_details_report(const control::ScheduleStatus& schedule, const Value::List& messages,
+Report schedule_details_report(const control::ScheduleStatus& schedule,
+                               const control::ScheduleCheck& check, const Value::List& messages,
                                base::WallTime now) {
   const control::ScheduleOptions& options = schedule.options;
-  const std::string last_run = last_schedule_run_text(schedule, now);
+  const std::string last_run = schedule_news_text(schedule, check, now);
   Report report;
   report.headline = fmt::format("the schedule {} is {}; {}", name_text(schedule.name),
                                 schedule.is_paused ? "paused" : "active",
@@ -124,11 +158,30 @@ Report schedule_details_report(const control::ScheduleStatus& schedule, const Va
   return report;
 }
 
-Report schedule_batches_report(const control::ScheduleStatus& schedule) {
+Report run_stages_report(const control::RunStages& run) {
+  Report report;
+  report.headline = "The run " + name_text(run.batch) + " has " + stage_counts_text(run);
+  report.columns = {{"STAGE"},         {"POOL"},         {"STATE"}, {"JOBS", true},
+                    {"REPLIED", true}, {"FAILED", true}, {"WHY"}};
+  for (const control::RunStage& stage : run.stages) {
+    report.rows.push_back({name_text(stage.id.substr(run.batch.size() + 1)), name_text(stage.to),
+                           stage.state, std::to_string(stage.size), std::to_string(stage.replied),
+                           std::to_string(stage.failed), stage.why});
+  }
+  if (!run.stages.empty() && run.stages.front().state == "failed") {
+    report.remarks = {"to run the failed jobs again: troupe work retry --batch=" +
+                      shell_word(run.stages.front().id)};
+  }
+  return report;
+}
+
+Report schedule_batches_report(const control::ScheduleStatus& schedule,
+                               const control::ScheduleCheck& check) {
   Report report;
   report.headline = "Last runs:";
   report.columns = {{"DUE"}, {"BY"}, {"OUTCOME"}, {"ENDED"}, {"BATCH"}, {"WHY"}};
-  for (const control::ScheduleRun& run : schedule.runs) {
+  for (const control::ScheduleRun& stored : schedule.runs) {
+    const control::ScheduleRun run = with_stages(stored, check);
     report.rows.push_back({moment_text(run.due), run.is_run_by_operator ? "request" : "cron",
                            run.outcome, run.batch.empty() ? "" : moment_text(run.ended),
                            name_text(run.batch), run.why});
@@ -156,12 +209,14 @@ std::vector<std::string> troubled_schedule_lines(const control::WorkFilter& filt
                                                  const Context& context) {
   const WorkAsking work{context};
   std::vector<std::string> lines;
-  control::ListSchedules request;
+  control::ListSchedules request{.checked_runs = 1};
   for (std::size_t pages = 0; pages < schedule_pages_in_overview; ++pages) {
     // A node of 0.2.0 has no schedules, and its list is complete without them.
     const auto page = ask_control(work.asking, request).value_or({});
     for (const control::ScheduleStatus& schedule : page.schedules) {
-      if (!has_troubled_run(schedule) ||
+      const control::ScheduleCheck check = check_in(page, schedule.name);
+      // A node of 0.3.0 checks nothing.
+      if ((page.checks.empty() ? !has_troubled_run(schedule) : check.trouble.empty()) ||
           !has_receiver_and_message(filter, schedule.to, schedule.message)) {
         continue;
       }
@@ -171,7 +226,7 @@ std::vector<std::string> troubled_schedule_lines(const control::WorkFilter& filt
       }
       lines.push_back(fmt::format("the schedule {}: {}; see troupe schedule show {}",
                                   name_text(schedule.name),
-                                  last_schedule_run_text(schedule, context.clock.wall_now()),
+                                  schedule_news_text(schedule, check, context.clock.wall_now()),
                                   shell_operand(schedule.name)));
     }
     request.after = page.next;
@@ -181,6 +236,26 @@ std::vector<std::string> troubled_schedule_lines(const control::WorkFilter& filt
   }
   lines.emplace_back("only the first schedules were checked; 'troupe schedule ls' shows all");
   return lines;
+}
+
+std::optional<control::WhyReply> why_of_schedule(const std::string& name, const Context& context) {
+  const auto found = ask_control(
+      context.asking(), control::ListSchedules{.prefix = name, .limit = 1, .checked_runs = 1});
+  if (!found.ok() || found->schedules.empty() || found->schedules.front().name != name) {
+    return std::nullopt;
+  }
+  const control::ScheduleStatus& schedule = found->schedules.front();
+  const control::ScheduleCheck check = check_in(*found, name);
+  const base::WallTime now = context.clock.wall_now();
+  const std::string news = schedule_news_text(schedule, check, now);
+  control::WhyReply why;
+  why.where.name = name;
+  why.state = check.trouble.empty() ? "idle" : "failing";
+  why.state = schedule.is_paused ? "paused" : why.state;
+  why.verdict = fmt::format("it is a schedule; {}; {}; see troupe schedule show {}",
+                            news.empty() ? "it has not run yet" : news,
+                            schedule_next_text(schedule, now), shell_operand(name));
+  return why;
 }
 
 bool has_schedule(const std::string& name, const Context& context) {

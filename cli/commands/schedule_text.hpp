@@ -9,12 +9,14 @@
 
 namespace troupe::cli {
 
-[[nodiscard]] Report schedules_report(const std::vector<control::ScheduleStatus>& schedules,
-                                      base::WallTime now);
+[[nodiscard]] Report schedules_report(const control::ScheduleList& list, base::WallTime now);
 /// `messages` has their JSON. It is empty if they are hidden.
 [[nodiscard]] Report schedule_details_report(const control::ScheduleStatus& schedule,
+                                             const control::ScheduleCheck& check,
                                              const Value::List& messages, base::WallTime now);
-[[nodiscard]] Report schedule_batches_report(const control::ScheduleStatus& schedule);
+[[nodiscard]] Report schedule_batches_report(const control::ScheduleStatus& schedule,
+                                             const control::ScheduleCheck& check);
+[[nodiscard]] Report run_stages_report(const control::RunStages& run);
 /// "it runs next at 2026-12-30T03:00:00Z, in 2h10m", or that it is paused.
 [[nodiscard]] std::string schedule_next_text(const control::ScheduleStatus& schedule,
                                              base::WallTime now);
@@ -25,5 +27,11 @@ namespace troupe::cli {
 [[nodiscard]] std::vector<std::string> troubled_schedule_lines(const control::WorkFilter& filter,
                                                                const Context& context);
 [[nodiscard]] bool has_schedule(const std::string& name, const Context& context);
+/// Empty if there is no such schedule.
+[[nodiscard]] std::optional<control::WhyReply> why_of_schedule(const std::string& name,
+                                                               const Context& context);
+/// It has no name if the list has none for this schedule, as that of a node of 0.3.0.
+[[nodiscard]] control::ScheduleCheck check_in(const control::ScheduleList& list,
+                                              const std::string& name);
 
 }  // namespace troupe::cli

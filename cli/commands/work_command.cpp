@@ -11,6 +11,9 @@ namespace {
 
 Done run_work_command(const WorkCommand& command, Context& context) {
   using What = WorkCommand::What;
+  if (command.what == What::logs) {
+    return print_job_output(command, context);
+  }
   auto filter = work_filter_of(command, context.clock.wall_now());
   if (!filter.ok()) {
     return filter.error();

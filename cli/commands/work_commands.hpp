@@ -20,6 +20,8 @@ inline constexpr std::uint64_t work_rows_in_table = 20;
 [[nodiscard]] Value ended_jobs_value(const control::EndedJobs& page);
 /// `show ID`.
 [[nodiscard]] Done show_work(const std::string& id, Context& context);
+/// `logs ID`.
+[[nodiscard]] Done print_job_output(const WorkCommand& command, Context& context);
 /// `cancel --prefix`.
 [[nodiscard]] Done cancel_by_prefix(const WorkCommand& command, Context& context);
 /// `retry`, `cancel` and `run` without --batch.

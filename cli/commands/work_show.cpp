@@ -1,7 +1,9 @@
 #include <algorithm>
 #include <iterator>
+#include <sstream>
 #include <utility>
 
+#include "base/text/characters.hpp"
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/batch_jobs.hpp"
 #include "cli/commands/history_text.hpp"
@@ -61,7 +63,41 @@ void add_awaited_batches(const control::WorkRow& row, const Context& context, Re
   }
 }
 
-Value work_details_value(const control::WorkDetails& details) {
+/// The last lines of the attempt that runs.
+std::string present_output(const control::WorkRow& row, const Asking& asking) {
+  constexpr int lines_max = 10;
+  if (row.state != "running" || row.job.empty()) {
+    return {};
+  }
+  const auto read = ask_control(
+      asking, is_batch_job_id(row.job) ? control::ReadOutput{row.receiver, row.message, row.job}
+                                       : control::ReadOutput{.id = row.job});
+  if (!read.ok() || read->parts.empty() || read->parts.back().attempt != row.attempts) {
+    return {};
+  }
+  const std::string& text = read->parts.back().text;
+  std::size_t start = text.size();
+  for (int lines = 0; lines < lines_max && start > 1; ++lines) {
+    start = text.rfind('\n', start - 2) + 1;
+  }
+  return text.substr(start > 1 ? start : 0);
+}
+
+void add_present_output(const std::string& id, const std::string& text, Report& report) {
+  if (text.empty()) {
+    return;
+  }
+  report.remarks.emplace_back();
+  report.remarks.push_back("The end of its output; for more: troupe work logs --follow " +
+                           shell_operand(id));
+  std::istringstream lines{text};
+  for (std::string line; std::getline(lines, line);) {
+    std::ranges::replace(line, '\t', ' ');
+    report.remarks.push_back("  | " + base::abridged(line));  // so that none can pass for ours
+  }
+}
+
+Value work_details_value(const control::WorkDetails& details, const std::string& printed) {
   Value::Object fields = fields_of(details.row);
   fields.push_back({"body", parse_json(details.body).value_or({})});
   fields.push_back({"reply", parse_json(details.reply).value_or({})});
@@ -69,6 +105,7 @@ Value work_details_value(const control::WorkDetails& details) {
   Value::List runs;
   std::ranges::transform(details.runs, std::back_inserter(runs), to_value<control::JobAttempt>);
   fields.push_back({"runs", std::move(runs)});
+  fields.push_back({"output", printed});
   return fields;
 }
 
@@ -89,11 +126,13 @@ Done show_work(const std::string& id, Context& context) {
   Output& output = context.output;
   Report report = work_details_report(*details, context.clock.wall_now());
   add_awaited_batches(details->row, context, report);
-  report.value = work_details_value(*details);
+  const std::string printed = contents.ok() ? present_output(details->row, asking) : "";
+  report.value = work_details_value(*details, printed);
   output.report(report);
   const std::optional<control::JobStatus>& job = details->job;
-  const Report history =
+  Report history =
       job ? attempts_report(*job, context.clock.wall_now()) : schedule_runs_report(details->runs);
+  add_present_output(details->row.job, printed, history);
   if (output.options().has_tables() && !history.rows.empty()) {
     output.text("\n");
     output.report(history);

@@ -202,7 +202,8 @@ TEST_P(BadJobs, ABadSiteFailsNoBatchIsNamedAndComesBack) {
   smithy_.bad_sites = {"n2"};
   submit("first", std::vector(300, Forge{200ms}), 3);
   EXPECT_EQ(await_end("first", 20s).replied, 300U);
-  EXPECT_THAT(quarantines(), HasSubstr("jobs of '" + std::string{GetParam()} + "' fail at n2, "));
+  EXPECT_THAT(quarantines(),
+              HasSubstr("n2 is at fault: jobs of '" + std::string{GetParam()} + "'"));
 
   smithy_.runs.clear();
   submit("second", std::vector(100, Forge{200ms}), 2);

@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "actors/cell/observer.hpp"
+#include "actors/jobs/run_outputs.hpp"
 #include "base/text/time_text.hpp"
 #include "node/child/group_keeper.hpp"
 #include "node/child/process_tree.hpp"
@@ -43,6 +44,11 @@ constexpr base::Duration memory_interval_max = std::chrono::milliseconds{250};
 /// A look at gigabytes of shared pages is slow, so the next one waits so many times as long.
 constexpr int memory_rest_factor = 4;
 constexpr base::Duration memory_rest_max = std::chrono::seconds{2};
+/// Most jobs end before the first look at their processor time.
+constexpr base::Duration first_processor_look = std::chrono::seconds{1};
+constexpr base::Duration processor_look_interval = std::chrono::seconds{10};
+/// A program that only polls for something uses less in an interval.
+constexpr base::Duration computing_time_min = processor_look_interval / 100;
 constexpr std::size_t read_bytes = std::size_t{64} << 10U;
 /// They empty the largest pipe. A process that has left the group may write for ever.
 constexpr int last_reads_max = 16;
@@ -141,6 +147,7 @@ ChildProcess::Obedience::Obedience(ChildProcess& child, const actors::JobContext
       on_job_(job.stop_token(), Stop{&child}),
       on_node_(node, Stop{&child}) {
   child.job_ = job_;
+  child.show_as(job);
   if (job_ != nullptr) {
     job_->process_stop_time = child.grace_ + dying_time;
   }
@@ -148,6 +155,7 @@ ChildProcess::Obedience::Obedience(ChildProcess& child, const actors::JobContext
 
 ChildProcess::Obedience::~Obedience() {
   child_.job_ = nullptr;
+  child_.show_as({});
   if (job_ != nullptr) {
     job_->process_stop_time = base::Duration{};
   }
@@ -224,9 +232,11 @@ ChildProcess::Event ChildProcess::wait(base::TimePoint until, int descriptor, sh
   const base::TimePoint first_memory_look = std::min(now, began) + memory_interval_min;
   while (!has_ended_) {
     keep_limits(now, first_memory_look);
+    look_at_processor(now);
     const bool is_running = stage_ == Stage::running;
-    const base::TimePoint wake_at = std::min(
-        {until, kill_at_, std::max(memory_look_at_, first_memory_look), next_end_look(now)});
+    const base::TimePoint wake_at =
+        std::min({until, kill_at_, processor_look_at_, std::max(memory_look_at_, first_memory_look),
+                  next_end_look(now)});
     std::array<pollfd, 5> polled{{{streams_[0].number(), POLLIN, 0},
                                   {streams_[1].number(), POLLIN, 0},
                                   {descriptor, events, 0},
@@ -308,6 +318,27 @@ void ChildProcess::keep_limits(base::TimePoint now, base::TimePoint memory_due) 
     }
     find_other_groups();
     kill_group();
+  }
+}
+
+void ChildProcess::show_as(const actors::JobContext& job) {
+  shown_job_ = actors::detail::state_of_job(job);
+  processor_time_.reset();
+  processor_look_at_ =
+      shown_job_ != nullptr ? clock_.now() + first_processor_look : base::time_never;
+}
+
+/// Tells a program that computes in silence from one that hangs.
+void ChildProcess::look_at_processor(base::TimePoint now) {
+  if (now < processor_look_at_) {
+    return;
+  }
+  processor_look_at_ = now + processor_look_interval;
+  const base::Duration used = processor_time_of(processes());
+  const std::optional<base::Duration> before = std::exchange(processor_time_, used);
+  if (auto* const host = actors::ProcessHost::of(shown_job_);
+      host != nullptr && (!before || used - *before >= computing_time_min)) {
+    host->on_processor_use(*shown_job_);
   }
 }
 
@@ -399,6 +430,9 @@ void ChildProcess::read_output(Stream stream) {
   output_end_.add(part);
   if (job_ != nullptr) {
     job_->add_output(part);
+  }
+  if (auto* const host = actors::ProcessHost::of(shown_job_)) {
+    host->on_output(*shown_job_, part);
   }
   if (on_output_) {
     on_output_(stream, part);

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -127,6 +128,9 @@ class ChildProcess {
   /// Whether the child has passed its bound of memory. Looks only if it may have since the last
   /// look. wait() does that by itself, and kills the group then.
   [[nodiscard]] bool has_too_much_memory();
+  /// The job's host hears of the child's output and its use of the processor. The job must outlive
+  /// each wait(). An Obedience does this too.
+  void show_as(const actors::JobContext& job);
   void forget_output() { output_end_.clear(); }
 
   [[nodiscard]] pid_t id() const { return id_; }
@@ -142,6 +146,7 @@ class ChildProcess {
   ChildProcess(Options& options, const base::Clock& clock);
   [[nodiscard]] base::Result<void> begin(Launch what, std::string_view input);
   void keep_limits(base::TimePoint now, base::TimePoint memory_due);
+  void look_at_processor(base::TimePoint now);
   void plan_memory_look(std::uint64_t used, base::Duration cost);
   [[nodiscard]] base::TimePoint next_end_look(base::TimePoint now) const;
   [[nodiscard]] std::vector<pid_t> processes() const;
@@ -164,6 +169,9 @@ class ChildProcess {
   const std::function<void(Stream, std::string_view)> on_output_;
   OutputEnd output_end_;
   actors::detail::JobState* job_ = nullptr;  ///< see Obedience
+  const actors::detail::JobState* shown_job_ = nullptr;
+  base::TimePoint processor_look_at_ = base::time_never;
+  std::optional<base::Duration> processor_time_;  ///< at the last look
   GroupPlace* place_ = nullptr;
   pid_t id_ = 0;
   std::vector<pid_t> other_groups_;  ///< of its descendants, when it was stopped

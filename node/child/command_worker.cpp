@@ -178,7 +178,8 @@ base::Result<void> CommandWorker::host(
   return kinds.add(std::move(kind));
 }
 
-std::vector<std::string> CommandWorker::environment_for(const actors::JobContext& job) const {
+std::vector<std::string> CommandWorker::environment_for(const actors::JobContext& job,
+                                                        std::size_t worker) const {
   std::vector<std::string> all = setup_->environment;
   // The pool's own `env` wins, so a command can be led to another cluster.
   const auto add = [&](const std::string& start, const std::string& value) {
@@ -188,6 +189,8 @@ std::vector<std::string> CommandWorker::environment_for(const actors::JobContext
     }
   };
   add("TROUPE_JOB_ID=", job.id());
+  add("TROUPE_JOB_ATTEMPT=", std::to_string(job.attempt()));
+  add("TROUPE_WORKER_NUMBER=", std::to_string(worker));
   if (setup_->access) {
     add("TROUPE_SERVER=", setup_->access->server);
     add("TROUPE_CLUSTER=", setup_->access->cluster);
@@ -232,10 +235,12 @@ void CommandWorker::run(const actors::MessageBlock& message) {
   // Also in a simulation, a process takes real time.
   const base::SteadyClock clock;
   const std::string input = base::json::to_json(fields) + "\n";
+  // It outlives the child, so a command that is being stopped keeps its device.
+  const WorkerNumbers::Lease worker{*setup_->numbers};
   const auto child =
       ChildProcess::start({.launch = {.program = std::move(program).value(),
                                       .arguments = std::move(arguments).value(),
-                                      .environment = environment_for(job),
+                                      .environment = environment_for(job, worker.number()),
                                       .folder = pool.folder},
                            .input = input,
                            .grace = pool.grace,

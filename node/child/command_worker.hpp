@@ -10,6 +10,7 @@
 #include "actors/actor.hpp"
 #include "node/child/child_process.hpp"
 #include "node/child/command_template.hpp"
+#include "node/child/worker_numbers.hpp"
 #include "node/config/config.hpp"
 #include "node/hosting/kinds.hpp"
 
@@ -36,6 +37,7 @@ class CommandWorker final : public actors::Actor {
     std::vector<std::string> environment;
     std::stop_token node_stop;
     std::shared_ptr<const actors::detail::ClusterAccess> access;  ///< null in a simulation
+    std::unique_ptr<WorkerNumbers> numbers = std::make_unique<WorkerNumbers>();
   };
 
   /// Fails with invalid_argument, already_exists, or not_found if the program, its folder or its
@@ -57,7 +59,8 @@ class CommandWorker final : public actors::Actor {
   };
 
   [[nodiscard]] static const actors::ActorType& type();
-  [[nodiscard]] std::vector<std::string> environment_for(const actors::JobContext& job) const;
+  [[nodiscard]] std::vector<std::string> environment_for(const actors::JobContext& job,
+                                                         std::size_t worker) const;
   void run(const actors::MessageBlock& message);
   void answer(const ChildProcess& child, Printed printed);
   void fail(const std::string& why);

@@ -49,11 +49,14 @@ struct ProcessStat {
   pid_t parent = 0;
   bool awaits_exec = false;
   long threads = 0;
+  long ticks = 0;  ///< utime, stime, cutime and cstime
 };
 
 ProcessStat process_stat_in(const std::filesystem::path& folder) {
   constexpr long forked_without_exec = 0x40;  // PF_FORKNOEXEC
   constexpr int flags_field = 9;
+  constexpr int first_time_field = 14;
+  constexpr int last_time_field = 17;
   constexpr int threads_field = 20;
   std::string line;
   std::getline(std::ifstream{folder / "stat"}, line, '\0');
@@ -63,6 +66,7 @@ ProcessStat process_stat_in(const std::filesystem::path& folder) {
   long value = 0;
   for (int field = 5; field <= threads_field && fields >> value; ++field) {
     about.awaits_exec |= field == flags_field && (value & forked_without_exec) != 0;
+    about.ticks += field >= first_time_field && field <= last_time_field ? value : 0;
   }
   about.threads = value;
   return about;
@@ -167,6 +171,14 @@ bool is_zombie(pid_t process) {
   // The state is that of the first thread, which may have left the work to the others.
   const ProcessStat about = process_stat_in(folder_of_process(process));
   return about.state == 'Z' && about.threads <= 1;
+}
+
+std::chrono::milliseconds processor_time_of(const std::vector<pid_t>& processes) {
+  std::int64_t ticks = 0;
+  for (const pid_t process : processes) {
+    ticks += process_stat_in(folder_of_process(process)).ticks;
+  }
+  return std::chrono::milliseconds{ticks * 1'000 / ::sysconf(_SC_CLK_TCK)};
 }
 
 std::uint64_t memory_of_processes(std::vector<pid_t> processes, std::uint64_t bound_bytes) {

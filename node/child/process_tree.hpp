@@ -2,6 +2,7 @@
 
 #include <sys/types.h>
 
+#include <chrono>
 #include <cstdint>
 #include <vector>
 
@@ -18,6 +19,9 @@ namespace troupe::node {
 [[nodiscard]] std::vector<pid_t> processes_that_print_to(const std::vector<int>& pipes);
 /// Whether the process has ended, and only waits for its parent to notice.
 [[nodiscard]] bool is_zombie(pid_t process);
+
+/// With that of the children for which they have waited.
+[[nodiscard]] std::chrono::milliseconds processor_time_of(const std::vector<pid_t>& processes);
 
 /// The bytes that the processes have in memory or in swap, without the pages of files. A result
 /// above `bound_bytes` counts each shared page once. A lower one may count it for each process,

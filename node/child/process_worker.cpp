@@ -288,8 +288,14 @@ std::optional<WorkerNews> ProcessWorker::exchange(const actors::MessageBlock& me
       state->set_checkpoint(std::move(news->reply));
       continue;
     }
+    if (news->what == WorkerNews::What::output) {
+      if (auto* const host = actors::ProcessHost::of(state)) {
+        host->on_output(*state, news->output);
+      }
+      continue;
+    }
     job.progress(news->done, news->total);
-    if (state != nullptr && news->what == WorkerNews::What::failure) {
+    if (state != nullptr && news->what != WorkerNews::What::progress) {
       (void)process_->child->wait(now());  // what it has printed last may be unread
       state->add_output(news->output);
     }

@@ -47,7 +47,7 @@ struct CountedMetric {
 
 struct WorkerNews {
   /// A `failure` before `ready` says why the actor cannot start.
-  enum class What : std::uint8_t { ready, progress, reply, failure, checkpoint };
+  enum class What : std::uint8_t { ready, progress, reply, failure, checkpoint, output };
 
   What what = What::ready;
   base::Bytes reply{};  ///< or the checkpoint
@@ -55,7 +55,7 @@ struct WorkerNews {
   std::uint64_t done = 0;
   std::uint64_t total = 0;
   std::vector<CountedMetric> metrics{};
-  std::string output{};    ///< of the programs that a failed job has run
+  std::string output{};    ///< of the programs that a job runs, or a failed one has run
   std::string warning{};   ///< see JobState::set_warning()
   std::string shortage{};  ///< see RunBook::shortage()
   TROUPE_MESSAGE(WorkerNews, what, reply, error, done, total, metrics, output, warning, shortage)

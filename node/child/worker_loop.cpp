@@ -131,7 +131,7 @@ bool replies_with_stream(const control::KindRow& kind, std::uint32_t type_id) {
 }  // namespace
 
 /// Stands in for the node, towards the handlers of jobs.
-class WorkerLoop::Host final : public actors::detail::JobHost {
+class WorkerLoop::Host final : public actors::ProcessHost {
  public:
   /// All requests come from the same node, so the first one says how to reach it.
   Host(WorkerLoop& loop, const WorkerRequest& first) : loop_(loop) {
@@ -141,6 +141,11 @@ class WorkerLoop::Host final : public actors::detail::JobHost {
   }
 
   void on_checkpoint(const actors::detail::JobState& job) override { loop_.send_checkpoint(job); }
+  void on_output(const actors::detail::JobState& job, std::string_view part) override {
+    loop_.send_output(job, part);
+  }
+  /// The node sees that itself, because the programs are descendants of this process.
+  void on_processor_use(const actors::detail::JobState& /*job*/) override {}
   [[nodiscard]] std::shared_ptr<actors::detail::ClusterAccess> access() const override {
     return access_;
   }
@@ -374,6 +379,17 @@ void WorkerLoop::send_checkpoint(const actors::detail::JobState& job) {
   // A thread that an earlier job has left behind must not write to the present one.
   if (job_.get() == &job) {
     send({.what = WorkerNews::What::checkpoint, .reply = job.checkpoint().value});
+  }
+}
+
+/// Of a program that the handler runs, whose pipes the node does not see.
+void WorkerLoop::send_output(const actors::detail::JobState& job, std::string_view part) {
+  if (serving_process == 0) {
+    return;
+  }
+  const base::MutexLock lock{job_mutex_};
+  if (job_.get() == &job) {
+    send({.what = WorkerNews::What::output, .output = std::string{part}});
   }
 }
 

@@ -45,6 +45,7 @@ class WorkerLoop final : private actors::Scheduler {
   void report();
   [[nodiscard]] std::vector<CountedMetric> new_metrics();
   void watch_progress();
+  void send_output(const actors::detail::JobState& job, std::string_view part);
   void send_checkpoint(const actors::detail::JobState& job);
   void await_stop_signal();
   void send(const WorkerNews& news) TROUPE_REQUIRES(job_mutex_);

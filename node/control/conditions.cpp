@@ -1,9 +1,11 @@
 #include "node/control/conditions.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
+#include <span>
 #include <utility>
 
 #include "actors/jobs/run_book.hpp"
@@ -127,14 +129,23 @@ void Conditions::add_left_threads(std::size_t count) {
   }
 }
 
-void Conditions::add_quarantine(const std::map<std::string, std::string>& sites_by_pool) {
+/// This node only hands out the jobs, so the text begins with the one that is at fault.
+void Conditions::add_quarantine(
+    const std::map<std::string, std::vector<std::string>>& sites_by_pool) {
+  constexpr std::size_t named_max = 8;
   std::string text;
   for (const auto& [pool, sites] : sites_by_pool) {
-    text += fmt::format("jobs of '{}' fail at {}, and succeed elsewhere; ", pool, sites);
+    const std::span named{sites.data(), std::min(sites.size(), named_max)};
+    const std::size_t more = sites.size() - named.size();
+    text += fmt::format("{}{} {} at fault: jobs of '{}' fail there, and succeed elsewhere; ",
+                        fmt::join(named, ", "), more > 0 ? fmt::format(" and {} more", more) : "",
+                        sites.size() == 1 ? "is" : "are", pool);
   }
   if (!text.empty()) {
-    add(Code::quarantine, {now_, text + "only probes run there until one succeeds. The log of "
-                                        "those workers has their errors"});
+    add(Code::quarantine,
+        {now_, fmt::format("{}only probes run there until one succeeds. `troupe work ls --ended "
+                           "--failing --node {}` shows the errors",
+                           text, sites_by_pool.begin()->second.front())});
   }
 }
 

@@ -31,7 +31,8 @@ struct Symptoms {
   std::string overload{};        ///< see Overload::text()
   /// Since then it has been at its bound of memory, and no actor could sleep.
   base::TimePoint stuck_since = base::time_never;
-  std::map<std::string, std::string> quarantined{};    ///< see WorkBook::quarantined()
+  /// See WorkBook::quarantined().
+  std::map<std::string, std::vector<std::string>> quarantined{};
   std::string shortage{};                              ///< see RunBook::shortage()
   std::map<std::string, base::Release> old_members{};  ///< by name
 };
@@ -91,7 +92,7 @@ class Conditions {
   void add(Code code, Condition condition);
   void add_store(const base::StateStore::Health& store);
   void add_left_threads(std::size_t count);
-  void add_quarantine(const std::map<std::string, std::string>& sites_by_pool);
+  void add_quarantine(const std::map<std::string, std::vector<std::string>>& sites_by_pool);
   void add_old_members(const std::map<std::string, base::Release>& members);
   void add_workers(const Symptoms& symptoms);
 

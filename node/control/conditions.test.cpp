@@ -20,7 +20,7 @@ TEST(Conditions, FollowFromTheSymptoms) {
       {{.shortage = "no pipe"}, "live ready process_shortage"},
       {{.old_members = {{"n2", base::Release::v0_3}}}, "live ready old_member"},
       {{.left_threads = 31}, "live ready jobs_stuck"},
-      {{.quarantined = {{"renderers", "n2"}}}, "live ready quarantine"},
+      {{.quarantined = {{"renderers", {"n2"}}}}, "live ready quarantine"},
       {{.left_threads = 32}, " hanging jobs_stuck"},
       {{.is_leaving = true, .pause = "away"}, "live leaving paused"},
       {{.store = {.oldest_since = judged_at - 900ms}}, "live ready"},

@@ -50,7 +50,7 @@ class ControlActor final : public actors::Actor {
                        control::ShowWork, control::RetryWork, control::CancelWork, ScanWork,
                        control::CancelMatchingWork,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
-                       CountJobs, CountStashed,
+                       CountJobs, CountStashed, control::ReadOutput, ReadRunOutputs,
                        control::ListBatches, control::ReportDeath, control::ListEndedJobs,
                        control::OutlineWork, control::SteerPool, AwaitRules, control::ListSchedules, FenceBatches,
                        AskNames, PassMessages, HoldMessages, EndActivation, NameMessage, SyncNames>;

@@ -9,10 +9,31 @@
 #include "base/transit_budget.hpp"
 #include "base/version.hpp"
 #include "node/node_core.hpp"
+#include "node/schedule/schedule_watch.hpp"
 
 // What a node tells of itself: its health, its figures, and why its named actors pause.
 
 namespace troupe::node {
+
+namespace {
+
+std::map<std::string, SilenceFigures> silences_of(const std::vector<actors::RunningJob>& jobs) {
+  std::map<std::string, SilenceFigures> longest;
+  for (const actors::RunningJob& job : jobs) {
+    if (job.is_stopped) {
+      continue;  // the condition jobs_stuck is about those
+    }
+    std::string pool = actors::WorkBook::group_of(job.receiver, true);
+    if (longest.size() >= actors::WorkBook::strangers_max && !longest.contains(pool)) {
+      pool = actors::kind_name(actors::other_kind);
+    }
+    SilenceFigures& of_pool = longest[pool];
+    of_pool = {std::max(of_pool.quiet, job.quiet), std::max(of_pool.idle, job.idle)};
+  }
+  return longest;
+}
+
+}  // namespace
 
 Conditions NodeCore::conditions() const {
   base::StateStore::Health store = store_health();
@@ -75,7 +96,7 @@ void NodeCore::note_conditions() {
                     .heartbeat = ending_ ? base::time_never : clock_.now(),
                     .left_threads = system_.core().runs().left_threads(),
                     .overload = overload_.text(),
-                    .quarantined = system_.core().observer().work().quarantined(),
+                    .quarantined = system_.core().observer().work().quarantined(clock_.now()),
                     .shortage = system_.core().runs().shortage()};
   if (system_.core().release().is_before(base::Release::v0_4)) {
     for (const registry::Member& member : cluster_->members()) {
@@ -172,6 +193,9 @@ MetricsSnapshot NodeCore::metrics_snapshot() const {
   snapshot.deliveries_waiting = system_.core().ledger().waiting_deliveries();
   snapshot.own = system_.core().observer().own_metrics().all();
   snapshot.spans_dropped = system_.core().observer().spans().unexported();
+  snapshot.silences = silences_of(runs_.running());
+  snapshot.quarantined = system_.core().observer().work().quarantined(now);
+  snapshot.schedules = schedule_watch_->troubled();
   snapshot.process = process_usage();
   const base::TransitBudget& budget = system_.core().budget();
   snapshot.transit_limit = budget.limit();

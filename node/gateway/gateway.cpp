@@ -169,6 +169,7 @@ void Gateway::handle(const std::shared_ptr<HttpExchange>& http) {
     case What::resume_batch:
     case What::accept_batch:
     case What::show_job:
+    case What::read_output:
     case What::retry_job:
     case What::cancel_job:
     case What::pause_pool:

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/gateway/job_json.hpp"
+#include "node/gateway/message_body.hpp"
 
 namespace troupe::node::gateway {
 
@@ -22,7 +23,8 @@ Checked<control::SteerPool> order_in_body(Route::What what, std::string_view bod
 }  // namespace
 
 void JobRoutes::handle(const Request& request) {
-  if (request.route.what == Route::What::show_job) {
+  if (request.route.what == Route::What::show_job ||
+      request.route.what == Route::What::read_output) {
     find_batch(request);
     return;
   }
@@ -62,6 +64,8 @@ void JobRoutes::use(const Request& request, const control::BatchStatus& batch) {
   };
   if (route.what == Route::What::show_job) {
     show(request, {batch.to, batch.message, route.index});
+  } else if (route.what == Route::What::read_output) {
+    read_output(request, batch);
   } else if (route.what == Route::What::retry_job || route.what == Route::What::cancel_job) {
     const bool cancels = route.what == Route::What::cancel_job;
     // A second retry could give new attempts to a job that has failed again meanwhile.
@@ -78,6 +82,18 @@ void JobRoutes::use(const Request& request, const control::BatchStatus& batch) {
         control::PauseBatch{batch.to, batch.message, route.what == Route::What::resume_batch},
         give_status);
   }
+}
+
+void JobRoutes::read_output(const Request& request, const control::BatchStatus& batch) {
+  const Route& route = request.route;
+  Call call = call_for(request, true);
+  call.name = control::actor_name;
+  calls_.ask(std::move(call),
+             control::ReadOutput{batch.to, batch.message,
+                                 route.name + '/' + std::to_string(route.index), route.after},
+             [this, request](const Checked<control::JobOutput>& read) {
+               answer(request, read.ok() ? reply_json(base::to_wire_by_name(*read)) : read.error());
+             });
 }
 
 /// A reply may be as large as a page of results, so it waits for room in the same way.

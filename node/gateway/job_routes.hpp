@@ -21,6 +21,7 @@ class JobRoutes {
  private:
   void find_batch(const Request& request);
   void use(const Request& request, const control::BatchStatus& batch);
+  void read_output(const Request& request, const control::BatchStatus& batch);
   void show(const Request& request, const control::ShowJob& question);
   void steer_pool(const Request& request, control::SteerPool order);
   void answer(const Request& request, Checked<std::string> json,

@@ -271,6 +271,15 @@ constexpr std::string_view job_parts = R"({
     "responses": {"200": {"description": "The job", "content": {"application/json": {
                     "schema": {"$ref": "#/components/schemas/troupe.JobStatus"}}}},
                   "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/batches/{id}/jobs/{index}/output": {"get": {
+    "operationId": "readJobOutput", "summary": "The end of what a job's process prints", "tags": ["batches"],
+    "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/index"},
+                   {"name": "after", "in": "query", "schema": {"type": "string"},
+                    "description": "The `next` of the last answer"},
+                   {"$ref": "#/components/parameters/timeout"}],
+    "responses": {"200": {"description": "What is new", "content": {"application/json": {
+                    "schema": {"$ref": "#/components/schemas/troupe.JobOutput"}}}},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
   "/v1/batches/{id}/jobs/{index}/retry": {"post": {
     "operationId": "retryJob", "summary": "Give a job new attempts, or end its backoff", "tags": ["batches"],
     "parameters": [{"$ref": "#/components/parameters/batch"}, {"$ref": "#/components/parameters/index"},
@@ -347,6 +356,19 @@ constexpr std::string_view job_parts = R"({
       "ended": {"type": "string", "format": "date-time"}, "why": {"type": "string"},
       "output": {"type": "string", "description": "The end of what its process has printed"},
       "is_before_retry": {"type": "boolean"}}},
+  "troupe.JobOutput": {"type": "object",
+    "required": ["parts", "next", "state", "is_over", "note", "unanswered"],
+    "properties": {
+      "parts": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.OutputPart"}},
+      "next": {"type": "string"}, "state": {"type": "string"}, "is_over": {"type": "boolean"},
+      "note": {"type": "string", "description": "Why there is no output now"},
+      "unanswered": {"type": "array", "items": {"type": "string"}}}},
+  "troupe.OutputPart": {"type": "object",
+    "required": ["attempt", "node", "is_first", "text", "skipped_bytes", "gap"],
+    "properties": {
+      "attempt": {"type": "integer"}, "node": {"type": "string"}, "is_first": {"type": "boolean"},
+      "text": {"type": "string"}, "skipped_bytes": {"type": "integer"},
+      "gap": {"type": "string", "description": "What is missing. Empty if nothing is"}}},
   "troupe.JobStatus": {"type": "object",
     "required": ["id", "state", "pool", "message", "key", "attempt", "attempts_max", "node", "began", "ended",
                  "next_time", "progress_done", "progress_total", "is_cancelled", "reason", "why", "code",
@@ -479,8 +501,25 @@ constexpr std::string_view schedule_parts = R"({
       "created": {"type": "string", "format": "date-time"},
       "runs": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.ScheduleRun"},
                "description": "The latest first"},
+      "check": {"anyOf": [{"$ref": "#/components/schemas/troupe.ScheduleCheck"}, {"type": "null"}],
+                "description": "Only showSchedule and listSchedules have it"},
       "messages": {"type": ["array", "null"], "items": {"type": ["object", "null"], "additionalProperties": true},
                    "description": "Only showSchedule has it. Null if the key may not submit them"}}},
+  "troupe.ScheduleCheck": {"type": "object", "required": ["name", "trouble", "why", "batch", "runs"],
+    "properties": {
+      "name": {"type": "string"}, "why": {"type": "string"}, "batch": {"type": "string"},
+      "trouble": {"type": "string", "examples": ["", "late", "skipped", "failed", "refused", "stage_failed"]},
+      "runs": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.RunStages"}}}},
+  "troupe.RunStages": {"type": "object", "required": ["batch", "count", "open", "failed", "is_partial", "stages"],
+    "properties": {
+      "batch": {"type": "string"}, "count": {"type": "integer"}, "open": {"type": "integer"},
+      "failed": {"type": "integer"}, "is_partial": {"type": "boolean"},
+      "stages": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.RunStage"}}}},
+  "troupe.RunStage": {"type": "object", "required": ["id", "to", "state", "size", "replied", "failed", "why"],
+    "properties": {
+      "id": {"type": "string"}, "to": {"type": "string", "description": "Its pool"}, "state": {"type": "string"},
+      "size": {"type": "integer"}, "replied": {"type": "integer"}, "failed": {"type": "integer"},
+      "why": {"type": "string"}}},
   "troupe.ScheduleRun": {"type": "object",
     "required": ["due", "outcome", "batch", "why", "ended", "is_run_by_operator"],
     "properties": {

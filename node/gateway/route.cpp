@@ -41,7 +41,7 @@ struct BatchRouteForm {
   Route::What what;
   std::string_view parameters;  ///< each is followed by a blank
 };
-constexpr std::array<BatchRouteForm, 15> batch_route_forms{
+constexpr std::array<BatchRouteForm, 16> batch_route_forms{
     {{"POST", "", Route::What::submit_batch, "timeout= "},
      {"GET", "", Route::What::list_batches, "prefix= after= limit= timeout= "},
      {"GET", "/ID", Route::What::show_batch, "timeout= "},
@@ -55,6 +55,7 @@ constexpr std::array<BatchRouteForm, 15> batch_route_forms{
      {"POST", "/ID/resume", Route::What::resume_batch, "timeout= "},
      {"POST", "/ID/accept", Route::What::accept_batch, "timeout= "},
      {"GET", "/ID/jobs/INDEX", Route::What::show_job, "timeout= "},
+     {"GET", "/ID/jobs/INDEX/output", Route::What::read_output, "after= timeout= "},
      {"POST", "/ID/jobs/INDEX/retry", Route::What::retry_job, "timeout= "},
      {"POST", "/ID/jobs/INDEX/cancel", Route::What::cancel_job, "timeout= "}}};
 

@@ -33,6 +33,7 @@ struct Route {
     resume_batch,
     accept_batch,
     show_job,
+    read_output,
     retry_job,
     cancel_job,
     pause_pool,

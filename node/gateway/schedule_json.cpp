@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/json/json.hpp"
+#include "base/json/json_payload.hpp"
 #include "base/text/time_text.hpp"
 #include "base/wire/record.hpp"
 #include "node/gateway/batch_json.hpp"
@@ -78,6 +79,15 @@ Value::Object schedule_fields(const control::ScheduleStatus& status) {
           {"skipped", status.skipped},
           {"created", base::exact_text(status.created)},
           {"runs", std::move(runs)}};
+}
+
+Value::Object checked_fields(const control::ScheduleStatus& status,
+                             const control::ScheduleCheck* check) {
+  Value::Object fields = schedule_fields(status);
+  fields.push_back({"check", check != nullptr
+                                 ? json::decode_value(base::to_wire_by_name(*check)).value()
+                                 : Value{}});
+  return fields;
 }
 
 }  // namespace
@@ -154,8 +164,9 @@ Checked<control::SetSchedule> encode_schedule(const control::KindRow& pool,
 }
 
 std::string schedule_json(const control::ScheduleStatus& status,
-                          const control::ScheduleMessages* messages) {
-  std::string text = json::to_json(schedule_fields(status));
+                          const control::ScheduleMessages* messages,
+                          const control::ScheduleCheck* check) {
+  std::string text = json::to_json(checked_fields(status, check));
   text.pop_back();
   if (messages == nullptr) {
     return text + R"(,"messages":null})";
@@ -175,8 +186,9 @@ std::string schedule_json(const control::ScheduleChanged& changed) {
 
 std::string schedule_json(const control::ScheduleList& list) {
   Value::List schedules;
-  for (const control::ScheduleStatus& status : list.schedules) {
-    schedules.emplace_back(schedule_fields(status));
+  for (std::size_t at = 0; at < list.schedules.size(); ++at) {
+    schedules.emplace_back(
+        checked_fields(list.schedules[at], at < list.checks.size() ? &list.checks[at] : nullptr));
   }
   return json::to_json(
       Value::Object{{"schedules", std::move(schedules)},

@@ -24,9 +24,10 @@ struct PostedSchedule {
                                                             const PostedSchedule& schedule);
 
 // Each of these is one line.
-/// `messages` is null for a key that may not read them.
+/// `messages` is null for a key that may not read them. `check` is null if that has failed.
 [[nodiscard]] std::string schedule_json(const control::ScheduleStatus& status,
-                                        const control::ScheduleMessages* messages);
+                                        const control::ScheduleMessages* messages,
+                                        const control::ScheduleCheck* check);
 [[nodiscard]] std::string schedule_json(const control::ScheduleChanged& changed);
 [[nodiscard]] std::string schedule_json(const control::ScheduleList& list);
 

@@ -19,7 +19,7 @@ void ScheduleRoutes::handle(const Request& request) {
     describe_pool(request);
   } else if (route.what == Route::What::list_schedules) {
     relay(request, {.name = control::actor_name, .deadline = calls_.now() + route.timeout},
-          control::ListSchedules{route.prefix, route.after, route.limit});
+          control::ListSchedules{route.prefix, route.after, route.limit, 1});
   } else if (route.what == Route::What::show_schedule) {
     find(request);
   } else {
@@ -99,22 +99,34 @@ void ScheduleRoutes::find(const Request& request) {
                if (!status.ok()) {
                  answer(request, status.error());
                } else if (request.route.what == Route::What::show_schedule) {
-                 show(request, *status);
+                 check_runs(request, *status);
                } else {
                  steer(request, *status);
                }
              });
 }
 
-void ScheduleRoutes::show(const Request& request, const control::ScheduleStatus& status) {
+void ScheduleRoutes::check_runs(const Request& request, const control::ScheduleStatus& status) {
+  const auto runs = static_cast<std::uint32_t>(status.runs.size() + 1);
+  calls_.ask({.name = control::actor_name, .deadline = calls_.now() + request.route.timeout},
+             control::ListSchedules{.prefix = status.name, .limit = 1, .checked_runs = runs},
+             [this, request, status](const Checked<control::ScheduleList>& list) {
+               const bool is_found =
+                   list.ok() && !list->checks.empty() && list->checks.front().name == status.name;
+               show(request, status, is_found ? std::optional{list->checks.front()} : std::nullopt);
+             });
+}
+
+void ScheduleRoutes::show(const Request& request, const control::ScheduleStatus& status,
+                          const std::optional<control::ScheduleCheck>& check) {
   if (const auto allowed = request.check(status.to, status.message); !allowed.ok()) {
     // As for a batch, the status ignores the patterns of a key, and the contents do not.
-    answer(request, allowed.error().status == 403
-                        ? Checked<std::string>{schedule_json(status, nullptr)}
-                        : allowed.error());
+    answer(request, allowed.error().status == 403 ? Checked<std::string>{schedule_json(
+                                                        status, nullptr, check ? &*check : nullptr)}
+                                                  : allowed.error());
     return;
   }
-  const auto take = [this, request, status](Checked<control::ScheduleMessages> read) {
+  const auto take = [this, request, status, check](Checked<control::ScheduleMessages> read) {
     if (!read.ok()) {
       answer(request, read.error());
       return;
@@ -125,7 +137,9 @@ void ScheduleRoutes::show(const Request& request, const control::ScheduleStatus&
     }
     converter_.run(
         bytes, request.http,
-        [status, messages = std::move(*read)] { return schedule_json(status, &messages); },
+        [status, check, messages = std::move(*read)] {
+          return schedule_json(status, &messages, check ? &*check : nullptr);
+        },
         [this, request](std::string json) { answer(request, std::move(json)); });
   };
   calls_.ask(call_to(request, request.route.name, true),

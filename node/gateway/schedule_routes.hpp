@@ -22,7 +22,9 @@ class ScheduleRoutes {
   void describe_pool(const Request& request);
   void set(const Request& request, const Schemas::Schema& pool);
   void find(const Request& request);
-  void show(const Request& request, const control::ScheduleStatus& status);
+  void check_runs(const Request& request, const control::ScheduleStatus& status);
+  void show(const Request& request, const control::ScheduleStatus& status,
+            const std::optional<control::ScheduleCheck>& check);
   void steer(const Request& request, const control::ScheduleStatus& status);
   /// The reply is the answer.
   template <class Message>

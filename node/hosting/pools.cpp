@@ -30,7 +30,7 @@ std::uint64_t sum_of(const std::map<base::NodeId, std::uint32_t>& counts) {
 
 void PoolOfCrews::on_start() {
   blame().set_listener(
-      [&book = system().core().observer().work(), pool = name()](const std::string& sites) {
+      [&book = system().core().observer().work(), pool = name()](const auto& sites) {
         book.set_quarantined(pool, sites);
       });
   // The crews have gone on with their jobs. Until a node has answered, it may run all that are allowed.

@@ -260,6 +260,34 @@ void add_work(Families& to, const MetricsSnapshot& from) {
   }
 }
 
+/// These series exist only while there is something to tell.
+void add_troubles(Families& to, const MetricsSnapshot& from) {
+  const auto by_receiver = [&](base::Duration SilenceFigures::*time) {
+    for (const auto& [pool, figures] : from.silences) {
+      to.value(std::chrono::duration<double>(figures.*time).count(),
+               {{"receiver", base::escaped(pool)}});
+    }
+  };
+  to.gauge("troupe_work_quiet_seconds", "Longest time without progress or output of a job here.");
+  by_receiver(&SilenceFigures::quiet);
+  to.gauge("troupe_work_idle_seconds", "The same while its child processes did not compute.");
+  by_receiver(&SilenceFigures::idle);
+  to.gauge("troupe_pool_quarantined", "1 for a node or worker that fails the jobs of a pool.");
+  constexpr std::size_t sites_max = 100;
+  std::size_t count = 0;
+  for (const auto& [pool, sites] : from.quarantined) {
+    for (auto site = sites.begin(); site != sites.end() && count++ < sites_max; ++site) {
+      to.value(1.0, {{"receiver", base::escaped(pool)}, {"site", base::escaped(*site)}});
+    }
+  }
+  to.gauge("troupe_schedule_trouble", "1 for a schedule of a client that needs a person.");
+  for (const TroubledSchedule& schedule : from.schedules) {
+    to.value(1.0, {{"schedule", base::escaped(schedule.name)},
+                   {"receiver", base::escaped(actors::WorkBook::group_of(schedule.receiver, true))},
+                   {"trouble", schedule.trouble}});
+  }
+}
+
 void add_process(Families& to, const MetricsSnapshot& from) {
   to.gauge("troupe_process_resident_memory_bytes", "Memory of the process that is in RAM.");
   to.value(from.process.resident_bytes);
@@ -335,6 +363,7 @@ std::string metrics_text(const MetricsSnapshot& snapshot) {
   add_capacity(families, snapshot.capacity);
   add_transit(families, snapshot);
   add_work(families, snapshot);
+  add_troubles(families, snapshot);
   add_transport(families, snapshot.transport);
   return families.text();
 }

@@ -39,6 +39,19 @@ struct TransitFigures {
   std::uint64_t waiting = 0;
 };
 
+/// The longest times among the jobs that a node runs for one pool; see actors::RunningJob.
+struct SilenceFigures {
+  base::Duration quiet{};
+  base::Duration idle{};
+};
+
+/// See control::ScheduleCheck.
+struct TroubledSchedule {
+  std::string name{};
+  std::string receiver{};
+  std::string trouble{};
+};
+
 /// The figures of a node at one moment.
 struct MetricsSnapshot {
   std::string version;
@@ -66,6 +79,9 @@ struct MetricsSnapshot {
   std::vector<actors::WorkFigures> work{};
   base::WallTime time{};
   CapacityFigures capacity{};
+  std::map<std::string, SilenceFigures> silences{};               ///< by receiver
+  std::map<std::string, std::vector<std::string>> quarantined{};  ///< sites, by receiver
+  std::vector<TroubledSchedule> schedules{};
   std::uint64_t transit_limit = 0;
   std::map<std::string, TransitFigures> transit{};  ///< by use
   actors::PoolRules::All rules{};

@@ -102,6 +102,7 @@ std::optional<std::string> refusal_by_patterns(const transport::PeerInfo& client
                                                : has_pattern_for(client, name, type)) ||
       (name == control::actor_name &&
        (has_pattern_for_topic<control::Listen>(client, type, body) ||
+        (is_one_of<control::ReadOutput>(type) && has_pattern_for_batch(client, type, body)) ||
         has_pattern_for_topic<control::Publish>(client, type, body)))) {
     return std::nullopt;
   }
@@ -142,7 +143,7 @@ const std::vector<Permission>& control_permissions() {
     add<WorkLoad, RunningJobs, ListWork, ListBatches>(all, Role::observe);
     add<ListEndedJobs, OutlineWork, ListSchedules>(all, Role::observe);
     add<ShowWork, RetryWork, CancelWork, CancelMatchingWork, SteerPool>(all, Role::operate);
-    add<States, ReadState, ReadStream, Listen, Publish>(all, Role::operate);
+    add<ReadOutput, States, ReadState, ReadStream, Listen, Publish>(all, Role::operate);
     add<Spawn, Work, Start, Stop, EraseState, Recall, Drain, Cordon, Rebalance>(all, Role::admin);
     add<SetState, ReportDeath>(all, Role::admin);
     return all;

@@ -9,6 +9,7 @@
 #include "actors/cell/name_watch.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/message/readable_types.hpp"
+#include "actors/request/work_caller.hpp"
 #include "actors/state/job_messages.hpp"
 #include "base/log.hpp"
 #include "base/wire/record.hpp"
@@ -272,7 +273,7 @@ std::uint64_t RemoteSink::open_request(actors::MessageBlock& message) {
     const base::TimePoint deadline = message.deadline != base::time_never
                                          ? message.deadline
                                          : system().clock().now() + relay_timeout;
-    request = system().requests().open(deadline);
+    request = system().requests().open(deadline, actors::caller_for(message.type_id));
     if (!request) {
       return 0;
     }
@@ -400,7 +401,8 @@ void RemoteSink::repeat(OpenAsks::Ask&& ask, const std::string& reason) {
   }
   const actors::CallLink* first = requests.link_of(ask.request);
   const base::ActorId again = requests.open(
-      ask.message->deadline, {first != nullptr ? first->caller().actor : base::ActorId{}, {}});
+      ask.message->deadline, {first != nullptr ? first->caller().actor : base::ActorId{},
+                              actors::caller_for(ask.message->type_id).request});
   if (!again) {
     fail(ask, reason);
     return;

@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/schedule/schedule_checker.hpp"
 #include "node/schedule/schedule_fields.hpp"
 #include "node/work/store_answers.hpp"
+#include "node/work/stored_values.hpp"
 
 namespace troupe::node {
 
@@ -14,6 +16,19 @@ namespace {
 
 constexpr std::uint32_t schedules_a_page = 200;
 constexpr std::size_t listed_runs = 5;
+
+/// Returns false if the store has failed or is late.
+actors::Task<bool> serve_checker(const StoredValues& values, ScheduleChecker& checker) {
+  for (auto query = checker.wanted(); query; query = checker.wanted()) {
+    auto reading = values.page(*query);
+    const auto page = co_await std::move(reading);
+    if (!page.ok()) {
+      co_return false;
+    }
+    checker.take(*page);
+  }
+  co_return true;
+}
 
 }  // namespace
 
@@ -34,6 +49,7 @@ actors::Task<base::Result<control::ScheduleList>> list_stored_schedules(
     co_return page ? page->error() : late_store();
   }
   control::ScheduleList list{.next = page->value().next};
+  const StoredValues values{system, store, deadline};
   for (const base::StateStore::Row& row : page->value().rows) {
     // One that was removed has no fields, while its last batch is on its way.
     if (row.damage.empty() && row.fields.empty()) {
@@ -44,6 +60,17 @@ actors::Task<base::Result<control::ScheduleList>> list_stored_schedules(
       list.unknown.push_back(fmt::format("the state of '{}' cannot be read: {}", row.name,
                                          row.damage.empty() ? fields.error().context : row.damage));
     } else if (!fields->course.name.empty()) {
+      if (request.checked_runs > 0) {
+        ScheduleChecker checker{fields->status(), request.checked_runs};
+        auto serving = serve_checker(values, checker);
+        const bool is_read = co_await std::move(serving);
+        // The page ends early, so that this schedule gets the whole time of the next request.
+        if (!is_read && !list.schedules.empty()) {
+          list.next = control::schedule_prefix + list.schedules.back().name;
+          break;
+        }
+        list.checks.push_back(checker.result(system.clock().wall_now()));
+      }
       list.schedules.push_back(fields->status(listed_runs));
     }
   }

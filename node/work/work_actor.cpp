@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "actors/jobs/run_book.hpp"
 #include "actors/state/attempt_log.hpp"
 #include "base/json/json.hpp"
 #include "base/json/json_payload.hpp"
@@ -14,6 +15,7 @@
 #include "node/batch/job_status.hpp"
 #include "node/work/batch_changes.hpp"
 #include "node/work/ended_jobs.hpp"
+#include "node/work/job_output.hpp"
 #include "node/work/job_views.hpp"
 #include "node/work/named_jobs.hpp"
 #include "node/work/stored_schedules.hpp"
@@ -105,6 +107,36 @@ actors::Task<control::WorkDetails> WorkActor::on(control::OutlineWork request) {
     hide_contents(*details.job);
   }
   co_return details;
+}
+
+actors::Task<control::JobOutput> WorkActor::on(control::ReadOutput request) {
+  control::JobStatus job;
+  std::optional<actors::Refusal> absence;
+  try {
+    auto showing = show(request.id);
+    control::WorkDetails details = co_await std::move(showing);
+    if (!details.job) {
+      refuse_work(base::Errc::invalid_argument,
+                  "only a job has output, and this is a " + details.row.kind);
+    }
+    job = std::move(*details.job);
+  } catch (const actors::Refusal& refusal) {
+    // A job of deliver() that succeeds is forgotten at once, but its runner has its last words.
+    if (refusal.error().code != base::Errc::not_found || !request.to.empty()) {
+      throw;
+    }
+    absence = refusal;
+  }
+  auto gathering = gather_output(desk_->view().peers, std::move(job), request);
+  control::JobOutput output = co_await std::move(gathering);
+  if (absence && request.after.empty() && output.parts.empty()) {
+    throw actors::Refusal{*absence};
+  }
+  co_return output;
+}
+
+ReadRunOutputs::Reply WorkActor::on(const ReadRunOutputs& request) {
+  return system().core().runs().read_output(request.job, request.from);
 }
 
 actors::Task<control::EndedJobs> WorkActor::on(control::ListEndedJobs request) {

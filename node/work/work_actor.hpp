@@ -10,6 +10,7 @@
 #include "actors/actor.hpp"
 #include "node/batch/batch_fences.hpp"
 #include "node/work/awake_senders.hpp"
+#include "node/work/output_cursor.hpp"
 #include "node/work/stored_batches.hpp"
 #include "node/work/survey.hpp"
 #include "node/work/work_desk.hpp"
@@ -24,9 +25,10 @@ namespace troupe::node {
 class WorkActor final : public actors::Actor {
  public:
   using Protocol =
-      actors::Protocol<control::ListWork, control::ShowWork, control::RetryWork,
-                       control::CancelWork, control::ListBatches, ScanWork, control::ListEndedJobs,
-                       control::OutlineWork, control::ListSchedules, control::CancelMatchingWork>;
+      actors::Protocol<control::ListWork, control::ReadOutput, ReadRunOutputs, control::ShowWork,
+                       control::RetryWork, control::CancelWork, control::ListBatches, ScanWork,
+                       control::ListEndedJobs, control::OutlineWork, control::ListSchedules,
+                       control::CancelMatchingWork>;
   static constexpr bool reentrant = true;
 
   explicit WorkActor(std::shared_ptr<const WorkDesk> desk) : desk_(std::move(desk)) {}
@@ -34,6 +36,8 @@ class WorkActor final : public actors::Actor {
   actors::Task<control::WorkPage> on(control::ListWork request);
   actors::Task<control::WorkDetails> on(control::ShowWork request);
   actors::Task<control::WorkDetails> on(control::OutlineWork request);
+  actors::Task<control::JobOutput> on(control::ReadOutput request);
+  ReadRunOutputs::Reply on(const ReadRunOutputs& request);
   actors::Task<control::EndedJobs> on(control::ListEndedJobs request);
   actors::Task<control::WorkChanged> on(control::RetryWork request);
   actors::Task<control::WorkChanged> on(control::CancelWork request);

@@ -14,7 +14,12 @@ class SitesTest : public ::testing::Test {
  protected:
   SitesTest() {
     clock.advance(std::chrono::hours{24});
-    blame.set_listener([this](const std::string& text) { told = text; });
+    blame.set_listener([this](const Quarantine::BadSites& bad) {
+      told.clear();
+      for (const auto& [site, until] : bad) {
+        told += (told.empty() ? "" : ", ") + site;
+      }
+    });
     for (const char* site : {"a", "b", "c"}) {
       add(site);
     }

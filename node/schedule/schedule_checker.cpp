@@ -1,0 +1,147 @@
+#include "node/schedule/schedule_checker.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include "base/text/characters.hpp"
+#include "base/text/time_text.hpp"
+#include "node/batch/batch_fields.hpp"
+
+namespace troupe::node {
+
+namespace {
+
+/// The most urgent first.
+constexpr std::array<std::string_view, 9> stage_states{"failed",    "stuck",    "working",
+                                                       "paused",    "blocked",  "scheduled",
+                                                       "cancelled", "accepted", "succeeded"};
+
+std::string state_of_stage(const control::BatchStatus& batch) {
+  if (batch.is_cancelled) {
+    return "cancelled";
+  }
+  if (batch.failed > 0) {
+    return batch.is_accepted ? "accepted" : "failed";
+  }
+  if (batch.start && batch.start->state != "started") {
+    const std::vector<control::AwaitedBatch>& awaited = batch.start->awaited;
+    return !awaited.empty() && awaited.front().state != "working" ? "stuck" : batch.start->state;
+  }
+  if (batch.is_over()) {
+    return "succeeded";
+  }
+  return batch.is_paused ? "paused" : "working";
+}
+
+void add_stage(control::RunStages& run, const control::BatchStatus& batch) {
+  control::RunStage stage{batch.id,   batch.to,      state_of_stage(batch),
+                          batch.size, batch.replied, batch.failed};
+  stage.why = stage.state == "succeeded" ? "" : base::abridged(batch.failure);
+  ++run.count;
+  run.open += batch.is_over() ? 0 : 1;
+  run.failed += stage.state == "failed" || stage.state == "stuck" ? 1 : 0;
+  const auto rank = [](const control::RunStage& of) {
+    return std::ranges::find(stage_states, of.state) - stage_states.begin();
+  };
+  const auto place = std::ranges::upper_bound(run.stages, rank(stage), {}, rank);
+  run.stages.insert(place, std::move(stage));
+  run.stages.resize(std::min(run.stages.size(), ScheduleChecker::stages_shown_max));
+}
+
+}  // namespace
+
+ScheduleChecker::ScheduleChecker(control::ScheduleStatus schedule, std::size_t checked_runs)
+    : schedule_(std::move(schedule)) {
+  for (const control::ScheduleRun& run : schedule_.runs) {
+    if (checked_runs > 0 && !run.batch.empty()) {
+      runs_.push_back({run, {.batch = run.batch, .is_partial = true}});
+      checked_runs -= run.outcome == "working" ? 0 : 1;
+    }
+  }
+}
+
+std::optional<base::StateStore::PageQuery> ScheduleChecker::wanted() const {
+  constexpr std::size_t page_rows = 200;  // heartbeats may wait while a page is decoded
+  if (next_run_ == runs_.size()) {
+    return std::nullopt;
+  }
+  // Without a slash, so that the run's own batch comes too.
+  return base::StateStore::PageQuery{control::batch_prefix + runs_[next_run_].shown.batch, after_,
+                                     page_rows, true};
+}
+
+void ScheduleChecker::take(const base::StateStore::Page& page) {
+  Run& run = runs_.at(next_run_);
+  for (const base::StateStore::Row& row : page.rows) {
+    const std::string id = row.name.substr(std::string_view{control::batch_prefix}.size());
+    const auto batch = base::from_wire<BatchFields>(row.fields);
+    const bool is_erased =
+        row.damage.empty() && (row.fields.empty() || (batch.ok() && batch->status.id.empty()));
+    if (id == run.shown.batch) {
+      run.is_accepted = batch.ok() && batch->status.is_accepted;
+    } else if (!is_erased && id.starts_with(run.shown.batch + '/')) {
+      add_stage(run.stages,
+                batch.ok() ? batch->stored_status()
+                           : control::BatchStatus{
+                                 .id = id, .failed = 1, .failure = "its state cannot be read"});
+    }
+  }
+  after_ = page.next;
+  if (after_.empty() || run.stages.count >= stages_read_max) {
+    run.stages.is_partial = !std::exchange(after_, {}).empty();
+    ++next_run_;
+  }
+}
+
+control::ScheduleCheck ScheduleChecker::verdict(base::WallTime now) const {
+  if (!schedule_.next_time) {
+    return {};
+  }
+  if (*schedule_.next_time + late_after <= now) {
+    return {.trouble = "late",
+            .why = fmt::format(
+                "it was due at {}, and has not run; `troupe events {}{}` may say why",
+                base::exact_text(*schedule_.next_time), control::schedule_prefix, schedule_.name)};
+  }
+  // A skip needs nobody once the run before it is over.
+  if (const auto open =
+          std::ranges::find(schedule_.runs, "working", &control::ScheduleRun::outcome);
+      schedule_.skipped > 0 && open != schedule_.runs.end()) {
+    return {.trouble = "skipped", .why = schedule_.runs.front().why, .batch = open->batch};
+  }
+  for (const Run& run : runs_) {
+    const control::ScheduleRun& shown = run.shown;
+    if (shown.outcome == "refused" || (shown.outcome == "failed" && !run.is_accepted)) {
+      return {.trouble = shown.outcome, .why = shown.why, .batch = shown.batch};
+    }
+    if (run.stages.failed > 0) {
+      const control::RunStage& stage = run.stages.stages.front();
+      return {.trouble = "stage_failed",
+              .why = fmt::format("the stage {} {}: {}", stage.id.substr(shown.batch.size() + 1),
+                                 stage.state == "failed" ? "has failed" : "is stuck", stage.why),
+              .batch = stage.id};
+    }
+    // A run that has only begun proves no repair, so the one before it still counts.
+    if (shown.outcome != "working") {
+      break;
+    }
+  }
+  return {};
+}
+
+control::ScheduleCheck ScheduleChecker::result(base::WallTime now) const {
+  control::ScheduleCheck check = verdict(now);
+  check.name = schedule_.name;
+  for (const Run& run : runs_) {
+    if (run.stages.count > 0 || run.stages.is_partial) {
+      check.runs.push_back(run.stages);
+    }
+  }
+  return check;
+}
+
+}  // namespace troupe::node
