@@ -375,6 +375,12 @@ bool Cluster::is_ready() const {
 const std::string& Cluster::awaited() const {
   return parts_->membership.awaited();
 }
+std::uint64_t Cluster::revision() const {
+  return parts_->names.revision();
+}
+std::uint64_t Cluster::unmarked_at() const {
+  return parts_->names.unmarked_at();
+}
 bool Cluster::has_table() const {
   return parts_->names.has_table();
 }

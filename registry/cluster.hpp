@@ -171,6 +171,10 @@ class Cluster {
   [[nodiscard]] std::vector<Record> names() const;
   /// The same without a copy. Valid until the next input.
   [[nodiscard]] const std::map<std::string, Record, std::less<>>& records() const;
+  /// Of the store, as far as this node has read it.
+  [[nodiscard]] std::uint64_t revision() const;
+  /// See StoreAnswer::unmarked_at.
+  [[nodiscard]] std::uint64_t unmarked_at() const;
   /// A hash of the table. Equal tables have equal hashes.
   [[nodiscard]] std::uint64_t names_digest() const;
 

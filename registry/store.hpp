@@ -76,8 +76,10 @@ struct StoreRequest {
   /// It changes nothing and renews no lease, so the log does not get it. A member of release 0.1
   /// that passes it on skips this field, and renews.
   bool only_reads = false;
+  /// Its sender keeps the marks of states up to date, as nodes do from 0.4.0 on.
+  bool keeps_marks = false;
   TROUPE_MESSAGE(StoreRequest, number, seen, boot, puts, endings, silent, deaths, pardons,
-                 epoch_min, lease, lease_wanted, only_reads)
+                 epoch_min, lease, lease_wanted, only_reads, keeps_marks)
 };
 
 /// A life that has not ended.
@@ -108,8 +110,11 @@ struct StoreAnswer {
   std::vector<Record> changed;  ///< the names that changed since `seen`, the oldest change first
   /// All, the oldest first. Only in the first answer, and if they have changed since `seen`.
   std::optional<std::vector<base::ProcessDeath>> deaths{};
+  /// The last revision at which a life without StoreRequest::keeps_marks may have acted. 0: none
+  /// ever has. Empty from a node of 0.3.0.
+  std::optional<std::uint64_t> unmarked_at{};
   TROUPE_MESSAGE(StoreAnswer, life, number, ended, boot, revision, more, written, lives, changed,
-                 deaths)
+                 deaths, unmarked_at)
 };
 
 }  // namespace troupe::registry

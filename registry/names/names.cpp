@@ -105,7 +105,8 @@ void Names::send(Now now, Outbox& out) {
                           .silent = lives_.silent(),
                           .epoch_min = epoch_min_,
                           .lease = lives_.lease(),
-                          .lease_wanted = options_.lease};
+                          .lease_wanted = options_.lease,
+                          .keeps_marks = true};
   sent_at_ = now;
   request_->puts.reserve(std::min(open_.size(), store_bytes_max / sizeof(Record)));
   std::size_t bytes = 0;
@@ -142,6 +143,7 @@ void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
   request_.reset();
   answered_ = answer.more ? answered_ : request.number;
   round_trip_ = now - sent_at_;
+  unmarked_at_ = answer.unmarked_at.value_or(unmarked_at_);
   const bool has_one_ended = lives_.on_answer(answer.lives, now);
   // The store has not seen a read, so it grants no lease (G10).
   if (!request.only_reads) {

@@ -93,6 +93,8 @@ class Names {
   [[nodiscard]] const Lives& lives() const { return lives_; }
   /// Of the store's last answer.
   [[nodiscard]] std::uint64_t boot() const { return boot_; }
+  [[nodiscard]] std::uint64_t revision() const { return revision_; }
+  [[nodiscard]] std::uint64_t unmarked_at() const { return unmarked_at_; }
   /// Whether this node has a copy of all names.
   [[nodiscard]] bool has_table() const { return answered_ != 0; }
   /// Whether this answer shows that an earlier process had this node's incarnation.
@@ -214,6 +216,7 @@ class Names {
   Now moves_at_;  ///< when names may move, unless the members that stay change before
   std::uint64_t revision_ = 0;
   std::uint64_t boot_ = 0;      ///< of the store
+  std::uint64_t unmarked_at_ = 0;
   std::uint64_t number_ = 0;    ///< of the last request
   std::uint64_t answered_ = 0;  ///< after this request the copy was complete
   std::uint64_t epoch_min_ = 0;

@@ -68,6 +68,7 @@ void StoreState::apply(const base::NodeId& life, const StoreRequest& request) {
     own.written.push_back(whole && put(life, request.seen, std::move(*whole)));
   }
   change_deaths(request);
+  unmarked_at_ = request.keeps_marks ? unmarked_at_ : revision_;
   forget_released();
 }
 
@@ -209,6 +210,7 @@ StoreAnswer StoreState::answer(const base::NodeId& life, const StoreRequest& req
   answer.number = request.number;
   answer.boot = boot_;
   answer.revision = revision_;
+  answer.unmarked_at = unmarked_at_;
   if (own->second.request == request.number) {
     answer.written = own->second.written;
   }
@@ -239,7 +241,8 @@ base::Bytes StoreState::snapshot() const {
                  .names = {},
                  .all_ended = all_ended_,
                  .deaths = deaths_,
-                 .deaths_at = deaths_at_};
+                 .deaths_at = deaths_at_,
+                 .unmarked_at = unmarked_at_};
   for (const auto& [id, entry] : lives_) {
     state.lives.push_back(entry);
   }
@@ -264,6 +267,7 @@ bool StoreState::restore(base::ByteView snapshot) {
   all_ended_ = state.all_ended;
   deaths_ = std::move(state.deaths);
   deaths_at_ = state.deaths_at;
+  unmarked_at_ = state.unmarked_at.value_or(revision_);  // else an earlier release has written it
   for (Entry& entry : state.lives) {
     const base::NodeId id = entry.life.id;
     lives_.emplace(id, std::move(entry));

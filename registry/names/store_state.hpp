@@ -83,7 +83,9 @@ class StoreState {
     std::uint64_t all_ended = 0;
     std::vector<base::ProcessDeath> deaths{};
     std::uint64_t deaths_at = 0;
-    TROUPE_MESSAGE(Snapshot, revision, boot, ended, lives, names, all_ended, deaths, deaths_at)
+    std::optional<std::uint64_t> unmarked_at{};
+    TROUPE_MESSAGE(Snapshot, revision, boot, ended, lives, names, all_ended, deaths, deaths_at,
+                   unmarked_at)
   };
 
   /// The last incarnation of a node that has ended, or 0.
@@ -105,6 +107,7 @@ class StoreState {
   std::map<std::uint64_t, std::string> released_;   ///< released names, by revision
   std::vector<base::ProcessDeath> deaths_;
   std::uint64_t deaths_at_ = 0;  ///< the revision of their last change
+  std::uint64_t unmarked_at_ = 0;  ///< see StoreAnswer
   std::uint64_t revision_ = 0;
   std::uint64_t boot_ = 0;  ///< the revision at the last reboot()
 };
