@@ -24,6 +24,8 @@ constexpr std::size_t booked_offers_step = std::size_t{16} << 10U;
 /// So much a queue may have although other queues have filled the budget.
 constexpr std::size_t own_offers_bytes = std::size_t{512} << 10U;
 
+constexpr const char* full_queue_text = "too many jobs wait at the receiver";
+
 void give_early_run_up(const Envelope& offer) {
   if (const std::shared_ptr<EarlyRun> run = std::move(offer->as<JobOffer>().early_run)) {
     run->give_up();
@@ -93,6 +95,61 @@ bool OfferQueue::has_room(const JobOffer& offer, std::size_t bytes) const {
   return wanted <= most || (is_booked && (is_empty() || offer.terms.priority > first_priority()));
 }
 
+/// A queue that is full of newcomers must not keep the oldest senders out. Returns whether the last
+/// senders have made room.
+bool OfferQueue::displace_for(const JobOffer& offer, std::size_t bytes) {
+  const std::size_t before = bytes_;
+  while (offer.has_waited && before - bytes_ < bytes) {
+    const auto known = levels_.find(offer.terms.priority);
+    if (known == levels_.end() || known->second.lanes.contains(offer.job.key.text) ||
+        known->second.turns.rbegin()->first.first <= offer.turn_us) {
+      return false;
+    }
+    Level& level = known->second;
+    const auto last = std::prev(level.turns.end());
+    const Offer refused = std::move(last->second.offers.back());
+    last->second.offers.pop_back();
+    if (last->second.offers.empty()) {
+      level.lanes.erase(last->second.sender);
+      level.turns.erase(last);
+    }
+    if (level.turns.empty()) {
+      levels_.erase(known);
+    }
+    --size_;
+    bytes_ -= refused.bytes;
+    book();
+    refuse_offer(refused.message, base::Outcome::mailbox_full, full_queue_text);
+  }
+  return offer.has_waited;
+}
+
+OfferQueue::Turns::iterator OfferQueue::lane_for(Level& level, const JobOffer& offer) {
+  if (const auto known = level.lanes.find(offer.job.key.text); known != level.lanes.end()) {
+    return known->second;
+  }
+  const std::int64_t time = offer.has_waited || level.turns.empty()
+                                ? offer.turn_us
+                                : std::max(offer.turn_us, level.turns.rbegin()->first.first);
+  const auto added = level.turns.emplace_hint(level.turns.end(), Turn{time, ++last_turn_},
+                                              Lane{offer.job.key.text});
+  level.lanes.emplace(added->second.sender, added);
+  return added;
+}
+
+void OfferQueue::move_lane(Level& level, Turns::iterator lane, Turn turn) {
+  if (level.turns.size() > 1) {
+    auto node = level.turns.extract(lane);
+    node.key() = turn;
+    const auto moved = level.turns.insert(level.turns.end(), std::move(node));
+    level.lanes.at(moved->second.sender) = moved;
+  }
+}
+
+const OfferQueue::Offer& OfferQueue::front() const {
+  return levels_.begin()->second.turns.begin()->second.offers.front();
+}
+
 void OfferQueue::book() {
   TROUPE_CHECK(is_empty() == levels_.empty() && is_empty() == (bytes_ == 0),
                "the counts of a queue follow its offers");
@@ -108,23 +165,18 @@ void OfferQueue::book() {
 void OfferQueue::push(Envelope offer, base::TimePoint now, bool is_first) {
   auto& content = offer->as<JobOffer>();
   const std::size_t bytes = offer_bytes + content.job.body.size() + content.terms.key.size();
-  const std::string& sender = content.job.key.text;
   // Without a free worker, nothing else would drop the offers that senders have renewed.
   if (now >= sweep_at_) {
     sweep_at_ = now + expired_offers_interval;
     drop_expired(now);
   }
-  if (!has_room(content, bytes)) {
-    refuse_offer(offer, base::Outcome::mailbox_full, "too many jobs wait at the receiver");
+  if (!has_room(content, bytes) && !displace_for(content, bytes)) {
+    refuse_offer(offer, base::Outcome::mailbox_full, full_queue_text);
     return;
   }
   Level& level = levels_[content.terms.priority];
-  auto lane = level.lanes.find(sender);
-  if (lane == level.lanes.end()) {
-    const auto added = level.turns.insert(level.turns.end(), Lane{sender});
-    lane = level.lanes.emplace(added->sender, added).first;
-  }
-  BlockList<Offer>& offers = lane->second->offers;
+  const auto lane = lane_for(level, content);
+  BlockList<Offer>& offers = lane->second.offers;
   const DeliverySerial serial = content.job.key.serial();
   const auto serial_of = [](const Offer& each) {
     return each.message->as<JobOffer>().job.key.serial();
@@ -153,28 +205,28 @@ void OfferQueue::push(Envelope offer, base::TimePoint now, bool is_first) {
   if (is_first) {  // offers come back in any order
     const auto is_earlier = [&](const Offer& other) { return serial_of(other) < serial; };
     offers.splice(std::ranges::find_if_not(offers, is_earlier), offers, kept);
-    level.turns.splice(level.turns.begin(), level.turns, lane->second);
+    move_lane(level, lane, {level.turns.begin()->first.first, -++last_turn_});
   }
 }
 
 const JobOffer& OfferQueue::first() const {
-  return levels_.begin()->second.turns.front().offers.front().message->as<JobOffer>();
+  return front().message->as<JobOffer>();
 }
 
 base::TimePoint OfferQueue::first_since() const {
-  return levels_.begin()->second.turns.front().offers.front().since;
+  return front().since;
 }
 
 Envelope OfferQueue::take_first() {
   Level& level = levels_.begin()->second;
-  Lane& lane = level.turns.front();
+  Lane& lane = level.turns.begin()->second;
   Offer first = std::move(lane.offers.front());
   lane.offers.pop_front();
   if (!lane.offers.empty()) {
-    level.turns.splice(level.turns.end(), level.turns, level.turns.begin());
+    move_lane(level, level.turns.begin(), {level.turns.rbegin()->first.first, ++last_turn_});
   } else if (level.turns.size() > 1) {
     level.lanes.erase(lane.sender);
-    level.turns.pop_front();
+    level.turns.erase(level.turns.begin());
   } else {
     levels_.erase(levels_.begin());
   }
@@ -185,8 +237,7 @@ Envelope OfferQueue::take_first() {
 }
 
 bool OfferQueue::drop_first_if_expired(base::TimePoint now) {
-  const bool has_expired =
-      has_offer_expired(levels_.begin()->second.turns.front().offers.front().message, now);
+  const bool has_expired = has_offer_expired(front().message, now);
   if (has_expired) {
     (void)take_first();
   }
@@ -221,8 +272,8 @@ void OfferQueue::withdraw(const RequestKey& job) {
     Level& level = at->second;
     if (const auto known = level.lanes.find(job.text); known != level.lanes.end()) {
       const auto lane = known->second;
-      lane->offers.remove_if(is_gone);
-      if (lane->offers.empty()) {
+      lane->second.offers.remove_if(is_gone);
+      if (lane->second.offers.empty()) {
         level.lanes.erase(known);
         level.turns.erase(lane);
       }
@@ -234,7 +285,7 @@ void OfferQueue::withdraw(const RequestKey& job) {
 
 void OfferQueue::visit(const std::function<void(JobOffer&, base::TimePoint)>& function) const {
   for (const auto& [priority, level] : levels_) {
-    for (const Lane& lane : level.turns) {
+    for (const auto& [turn, lane] : level.turns) {
       for (const Offer& offer : lane.offers) {
         function(offer.message->as<JobOffer>(), offer.since);
       }
@@ -244,7 +295,7 @@ void OfferQueue::visit(const std::function<void(JobOffer&, base::TimePoint)>& fu
 
 bool OfferQueue::has_one_since(base::TimePoint time) const {
   for (const auto& [priority, level] : levels_) {
-    for (const Lane& lane : level.turns) {
+    for (const auto& [turn, lane] : level.turns) {
       if (std::ranges::any_of(lane.offers,
                               [time](const Offer& one) { return one.since <= time; })) {
         return true;
@@ -265,10 +316,12 @@ void OfferQueue::drop_expired(base::TimePoint now) {
   };
   for (auto at = levels_.begin(); at != levels_.end();) {
     Level& level = at->second;
-    level.turns.remove_if([&](Lane& lane) {
+    for (auto turn = level.turns.begin(); turn != level.turns.end();) {
+      Lane& lane = turn->second;
       lane.offers.remove_if(is_gone);
-      return lane.offers.empty() && level.lanes.erase(lane.sender) != 0;
-    });
+      const bool is_over = lane.offers.empty() && level.lanes.erase(lane.sender) != 0;
+      turn = is_over ? level.turns.erase(turn) : std::next(turn);
+    }
     at = level.turns.empty() ? levels_.erase(at) : std::next(at);
   }
   book();

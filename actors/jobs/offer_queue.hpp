@@ -1,11 +1,13 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "actors/message/block_allocator.hpp"
@@ -30,6 +32,9 @@ void refuse_offer(const Envelope& offer, base::Outcome outcome, std::string why)
 
 /// The offers of jobs that wait for a worker. Higher priorities come first. Within one priority the
 /// senders take turns, and each keeps its order. Waiting costs no processor time.
+///
+/// A new sender goes to the back, whatever its calendar says. Only one that has waited before is
+/// placed by its JobOffer::turn_us.
 ///
 /// Not thread-safe. Owns each JobOffer, and answers those that it refuses or drops, also when it is
 /// destroyed. Their senders offer them again.
@@ -82,15 +87,22 @@ class OfferQueue {
     std::string sender;
     BlockList<Offer> offers{};
   };
+  /// A time, and a number that orders equal ones.
+  using Turn = std::pair<std::int64_t, std::int64_t>;
+  using Turns = BlockMap<Turn, Lane>;
   struct Level {
-    BlockList<Lane> turns;
+    Turns turns;
     /// The texts are those of the lanes.
-    BlockHashMap<std::string_view, BlockList<Lane>::iterator> lanes;
+    BlockHashMap<std::string_view, Turns::iterator> lanes;
   };
 
   struct Booked;
 
   [[nodiscard]] bool has_room(const JobOffer& offer, std::size_t bytes) const;
+  [[nodiscard]] bool displace_for(const JobOffer& offer, std::size_t bytes);
+  [[nodiscard]] Turns::iterator lane_for(Level& level, const JobOffer& offer);
+  static void move_lane(Level& level, Turns::iterator lane, Turn turn);
+  [[nodiscard]] const Offer& front() const;
   void book();
   void drop_expired(base::TimePoint now);
 
@@ -98,6 +110,7 @@ class OfferQueue {
   base::TransitBudget* budget_ = nullptr;
   std::unique_ptr<Booked> booked_;
   BlockMap<int, Level, std::greater<>> levels_;
+  std::int64_t last_turn_ = 0;
   std::size_t size_ = 0;
   std::size_t bytes_ = 0;
   base::TimePoint sweep_at_{};

@@ -54,8 +54,11 @@ struct JobOffer {
   /// From a pool to its workers: they have processes of their own, or the pool blames nobody.
   bool forgives_losses = false;
   JobHold told_hold = JobHold::none;  ///< what its pool has last explained to its sender
+  std::int64_t turn_us = 0;           ///< of its sender; see base::QueueMark
+  /// It has waited before, in the store or at a pool. So it passes the senders with later turns.
+  bool has_waited = false;
   TROUPE_MESSAGE(JobOffer, job, sender, terms, attempt, receiver, is_early, withdraws, message,
-                 failed_at, losses, interrupted, is_released, forgives_losses)
+                 failed_at, losses, interrupted, is_released, forgives_losses, turn_us, has_waited)
   using TroupeHasLocalFields = void;  ///< `early_run`, `told_hold`
 
   [[nodiscard]] bool is_last_attempt() const {
