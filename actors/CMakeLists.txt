@@ -58,7 +58,7 @@ troupe_module(actors
     durable/work_table.hpp durable/work_tables.hpp
     jobs/run_permit.hpp durable/body_reader.hpp durable/deferred_values.hpp state/large_body.hpp
     cell/load_shedder.hpp jobs/dispatcher.hpp cell/tagged_outbox.hpp
-    durable/booking_queue.hpp durable/sender_wait.hpp
+    durable/booking_queue.hpp durable/sender_wait.hpp durable/queue_marks.hpp durable/queue_news.hpp
     durable/job_load.hpp durable/job_offers.hpp durable/run_notes.hpp durable/start_deadlines.hpp
     durable/setbacks.hpp jobs/busy_keys.hpp jobs/blame.hpp jobs/site.hpp jobs/quarantine.hpp
     durable/failure_notes.hpp jobs/pool_rules.hpp state/attempt_log.hpp state/failure_note.hpp
@@ -104,7 +104,7 @@ troupe_module(actors
     calendar/time_zone.cpp calendar/zone_rule.cpp
     jobs/run_permit.cpp durable/body_reader.cpp durable/deferred_values.cpp state/large_body.cpp
     cell/load_shedder.cpp request/coded_reason.cpp state/work_phase.cpp jobs/dispatcher.cpp
-    durable/booking_queue.cpp durable/sender_wait.cpp
+    durable/booking_queue.cpp durable/sender_wait.cpp durable/queue_marks.cpp
     durable/job_offers.cpp durable/run_notes.cpp durable/start_deadlines.cpp
     durable/setbacks.cpp jobs/busy_keys.cpp jobs/blame.cpp jobs/site.cpp jobs/quarantine.cpp
     cell/tagged_outbox.cpp

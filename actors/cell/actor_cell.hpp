@@ -30,6 +30,7 @@ class NoticeQueue;
 class StoredActor;
 class TimedHandler;
 class TurnClock;
+struct QueuePlace;
 
 /// Runs an actor: its turns, its start, its restarts and its end.
 ///
@@ -146,6 +147,8 @@ class ActorCell final : public Inbox {
   /// Lets the actor sleep before its time, if it may and has done no work after `idle_since`.
   /// Otherwise it returns when the actor was last needed.
   [[nodiscard]] std::optional<base::TimePoint> sleep_early(base::TimePoint idle_since);
+  /// Empty unless it could sleep now, and a job of it waits for a worker.
+  [[nodiscard]] std::optional<QueuePlace> place_in_queue();
   /// From now on the actor does not end because it is idle.
   void stay_awake();
   /// The actor is at work as long as somebody holds this. A drain waits for it, unless its asker

@@ -137,6 +137,10 @@ base::ClusterRelease CellOwner::release() const {
   return cell_.system().release();
 }
 
+const QueueNews* CellOwner::queue_news() const {
+  return cell_.system().queue_news();
+}
+
 void CellOwner::wake_from_list(std::uint32_t list, std::uint32_t count) {
   cell_.system().wake_from_list(list, count);
 }

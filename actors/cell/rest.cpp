@@ -5,6 +5,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/cell_parts.hpp"
+#include "actors/durable/queue_news.hpp"
 #include "actors/cell/system_core.hpp"
 
 // When an actor ends because it loses nothing by that: it has no work, or moves to another node.
@@ -139,6 +140,14 @@ bool ActorCell::is_kept_awake() {
 bool ActorCell::only_waits() {
   return type().state != nullptr && !has_children() && parts_->tie(false, true) == Tie::none &&
          parts_->stored->keeper().only_waits();
+}
+
+std::optional<QueuePlace> ActorCell::place_in_queue() {
+  if (!parts_ || !parts_->stored || parts_->idle_timer == 0 || is_busy()) {
+    return std::nullopt;
+  }
+  std::optional<QueuePlace> place = parts_->stored->keeper().place_in_queue();
+  return place && only_waits() ? std::move(place) : std::nullopt;
 }
 
 void ActorCell::fall_asleep() {

@@ -33,6 +33,7 @@ class LoadShedder;
 class Names;
 class Observer;
 class RunBook;
+struct QueueNews;
 
 /// The part of an actor system that cells and sinks share: time, ledger, open asks and cells. Users
 /// see it through ActorSystem, which owns it.
@@ -105,6 +106,9 @@ class SystemCore {
   /// Whether the cluster keeps the failed jobs of each pool; see FailureNote.
   [[nodiscard]] bool keeps_history() const { return keeps_history_.load(std::memory_order_relaxed); }
   void set_keeps_history() { keeps_history_.store(true, std::memory_order_relaxed); }
+  /// Before the first message. Null outside of a node.
+  void set_queue_news(std::shared_ptr<const QueueNews> news) { queue_news_ = std::move(news); }
+  [[nodiscard]] const QueueNews* queue_news() const { return queue_news_.get(); }
   using WakeFromList = std::function<void(std::uint32_t list, std::uint32_t count)>;
   /// Before the first message.
   void set_wake_from_list(WakeFromList function) { wake_from_list_ = std::move(function); }
@@ -203,6 +207,7 @@ class SystemCore {
   std::atomic<base::ClusterRelease> release_{};
   std::atomic<bool> keeps_history_{false};
   WakeFromList wake_from_list_;
+  std::shared_ptr<const QueueNews> queue_news_;
 };
 
 }  // namespace troupe::actors

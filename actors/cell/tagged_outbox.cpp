@@ -9,6 +9,7 @@
 #include "actors/durable/deferred_values.hpp"
 #include "actors/durable/failure_notes.hpp"
 #include "actors/durable/outbox.hpp"
+#include "actors/durable/queue_marks.hpp"
 #include "actors/durable/setbacks.hpp"
 #include "actors/state/work_phase.hpp"
 #include "base/check.hpp"
@@ -57,6 +58,13 @@ bool TaggedOutbox::cancel(const OpenJob& job) {
 void TaggedOutbox::set_paused(bool is_paused) {
   if (outbox().is_paused() != is_paused) {
     outbox().set_paused(is_paused);
+  }
+}
+
+void TaggedOutbox::set_stored_jobs(const std::string& receiver, const StoredJobs& jobs) {
+  WorkTables& tables = cell_.parts().stored->keeper().tables();
+  if (jobs != StoredJobs{} || tables.find<QueueMarks>() != nullptr) {
+    tables.get<QueueMarks>().set_stored_jobs(receiver, jobs);
   }
 }
 

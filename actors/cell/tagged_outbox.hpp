@@ -20,6 +20,7 @@ class DeferredValues;
 class Outbox;
 struct FailureNote;
 struct JobLoad;
+struct StoredJobs;
 
 /// All that a TaggingSender uses of its actor's stored work: an outbox of encoded jobs, and the
 /// values in which it keeps its other jobs.
@@ -69,6 +70,8 @@ class TaggedOutbox {
   bool cancel(const OpenJob& job);
   /// While it is set, no job begins. on_start() has to tell this again.
   void set_paused(bool is_paused);
+  /// See QueueMarks::set_stored_jobs(). on_start() has to tell this again.
+  void set_stored_jobs(const std::string& receiver, const StoredJobs& jobs);
   /// Goes to the history of its pool, if the cluster keeps one.
   void note(FailureNote note);
   /// No more jobs are offered or run at a time. 0: no limit. on_start() has to tell this again.

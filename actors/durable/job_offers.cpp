@@ -142,7 +142,9 @@ void JobOffers::send(Job& job, OnReply on_reply) {
                           .failed_at = entry.setbacks.failed_at,
                           .losses = entry.setbacks.was_lost ? entry.setbacks.losses : 0,
                           .interrupted = interrupted_run_of(entry),
-                          .is_released = entry.setbacks.is_released},
+                          .is_released = entry.setbacks.is_released,
+                          .turn_us = place_of(job).turn_us,
+                          .has_waited = entry.may_have_arrived},
                  owner_.id());
   if (entry.trace) {
     add_trace(request, entry.trace, owner_.clock());
@@ -150,10 +152,33 @@ void JobOffers::send(Job& job, OnReply on_reply) {
   owner_.request(entry.to, std::move(request), offer_timeout(job.offered_at), std::move(on_reply));
 }
 
+// Turns.
+
+QueuePlace JobOffers::place_of(const Job& job) {
+  const OutboxEntry& entry = job.item->entry;
+  const std::chrono::microseconds ready = std::chrono::milliseconds{ready_ms_of(entry)};
+  return {{}, entry.terms.priority, std::max<std::int64_t>(ready.count(), job.queue->served_us)};
+}
+
+/// Or a large batch would go to the front each time that it wakes.
+void JobOffers::take_place(const base::QueueMark& mark) {
+  for (auto& [to, queue] : queues_) {
+    if (to == mark.pool || WorkBook::group_of(to, true) == mark.pool) {
+      queue.served_us = mark.turn_us;
+    }
+  }
+}
+
+bool JobOffers::has_offers() const {
+  return std::ranges::any_of(queues_,
+                             [](const auto& each) { return !each.second.offered.empty(); });
+}
+
 // Answers.
 
 void JobOffers::note_begun(const Job& job) {
   Queue& queue = *job.queue;
+  queue.served_us = owner_.clock().wall_now().time_since_epoch() / std::chrono::microseconds{1};
   if (job.activity == Activity::offered) {
     fit_window(queue, owner_.clock().now() - job.offered_at);
   }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/durable/outbox_entries.hpp"
+#include "actors/durable/queue_news.hpp"
 #include "actors/state/job_messages.hpp"
 
 namespace troupe::actors {
@@ -73,6 +74,13 @@ class JobOffers {
   /// For a job that ends. One that its pool may hold back leaves no offer behind.
   void withdraw_ended(const Job& job);
 
+  /// The sender has slept with this mark, and keeps its turn.
+  void take_place(const base::QueueMark& mark);
+  /// Without its pool.
+  [[nodiscard]] static QueuePlace place_of(const Job& job);
+  /// Whether an offer waits for a worker.
+  [[nodiscard]] bool has_offers() const;
+
   /// False if offer_due() has nothing to do.
   [[nodiscard]] bool has_changed() const { return !changed_queues_.empty(); }
   /// How the job ends because its offer has failed in this way. Empty if it waits on.
@@ -95,6 +103,7 @@ class JobOffers {
     BlockSet<std::pair<int, Key>> waiting;                 ///< by the negated priority
     BlockMap<int, std::size_t, std::greater<>> offered;    ///< how many, by priority
     std::size_t count = 0;
+    std::int64_t served_us = 0;    ///< when its last job has begun, since 1970
     std::size_t extra_offers = 0;  ///< so many may pass a full window
     std::uint32_t failures = 0;    ///< of offers, in a row
     std::string failure;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/ask.hpp"
+#include "actors/durable/queue_marks.hpp"
 #include "actors/durable/sender_wait.hpp"
 #include "actors/durable/setbacks.hpp"
 #include "actors/request/coded_reason.hpp"
@@ -393,6 +394,11 @@ void Jobs::permit(const RunStep& step, ReplyRight worker) {
 
 void Jobs::count_run(Job& job, const RunStep& step) {
   OutboxEntry& entry = job.item->entry;
+  if (const QueueNews* const news = load_.begun == 0 ? context_.owner.queue_news() : nullptr;
+      news != nullptr && news->has_sleepers.load(std::memory_order_relaxed)) {
+    served_place_ = std::make_unique<QueuePlace>(JobOffers::place_of(job));
+    served_place_->pool = WorkBook::group_of(job.receiver(), true);
+  }
   offers_.note_begun(job);
   ++load_.begun;
   job.misses = 0;
@@ -701,6 +707,46 @@ bool Jobs::describe_wait(SenderWait& wait) const {
     }
   }
   return true;
+}
+
+bool Jobs::wants_worker(const Job& job) const {
+  return !entries_.is_paused() &&
+         (job.waits() || (job.activity == Activity::held && waits_for_receiver(job.item->entry)));
+}
+
+void Jobs::add_to(QueueMarks& marks) const {
+  const std::string* receiver = nullptr;
+  QueuePlace place;
+  for (const auto& [key, job] : jobs_) {
+    if (std::exchange(receiver, &job.receiver()) != &job.receiver()) {
+      place.pool = WorkBook::group_of(*receiver, true);
+    }
+    const OutboxEntry& entry = job.item->entry;
+    const WorkState state = job.item->ticket.state();
+    marks.add(place.pool,
+              {state, 1, state == WorkState::waiting ? ready_ms_of(entry) : entry.added_ms});
+    if (wants_worker(job)) {
+      place.priority = entry.terms.priority;
+      place.turn_us = JobOffers::place_of(job).turn_us;
+      marks.add(place);
+    }
+  }
+}
+
+std::optional<QueuePlace> Jobs::best_place() const {
+  const Job* best = nullptr;
+  for (const auto& [key, job] : jobs_) {
+    if (wants_worker(job) &&
+        (best == nullptr || JobOffers::place_of(job).rank() < JobOffers::place_of(*best).rank())) {
+      best = &job;
+    }
+  }
+  if (best == nullptr) {
+    return std::nullopt;
+  }
+  QueuePlace place = JobOffers::place_of(*best);
+  place.pool = WorkBook::group_of(best->receiver(), true);
+  return place;
 }
 
 void Jobs::withdraw() {

@@ -21,6 +21,8 @@
 
 namespace troupe::actors {
 
+class QueueMarks;
+
 /// Carries the entries of an outbox to receivers without state. It offers each job, lets one worker
 /// begin it, counts that, and waits for the end of the run.
 ///
@@ -69,6 +71,14 @@ class Jobs {
   [[nodiscard]] bool describe_wait(SenderWait& wait) const;
   void withdraw();
   void stop();
+
+  void add_to(QueueMarks& marks) const;
+  /// Empty if no job waits for a worker.
+  [[nodiscard]] std::optional<QueuePlace> best_place() const;
+  void take_place(const base::QueueMark& mark) { offers_.take_place(mark); }
+  /// That of the first job that has begun, if other senders of the node slept then. Else null.
+  [[nodiscard]] const QueuePlace* served_place() const { return served_place_.get(); }
+  [[nodiscard]] bool has_offers() const { return offers_.has_offers(); }
 
   /// Without the figures that only the outbox knows.
   [[nodiscard]] const JobLoad& load() const { return load_; }
@@ -121,6 +131,7 @@ class Jobs {
   void cancel_timer(Job& job);
   void note_use(Job& job);
   [[nodiscard]] bool can_wait_for_store(const OutboxItem& item) const;
+  [[nodiscard]] bool wants_worker(const Job& job) const;
   void resume(Job& job);
   void on_deadline(Job& job);
   void finish_soon(Job& job, DeliveryEnd end);
@@ -149,6 +160,7 @@ class Jobs {
   BookingQueue results_;
   std::list<WaitingWorker> waiting_workers_;  ///< until results are stored
   JobLoad load_;
+  std::unique_ptr<QueuePlace> served_place_;
   std::size_t backoff_jobs_max_ = std::numeric_limits<std::size_t>::max();
   std::size_t unstored_ends_ = 0;  ///< a large reply counts as several
   std::size_t reply_bytes_ = 0;    ///< of the job whose notice is being handled

@@ -332,7 +332,7 @@ void Outbox::go_on(bool has_room) {
     room_mark_.reset();
     context_.owner.port().post(InTurn::while_running, [this] { context_.owner.tell_room(); });
   }
-  if (list_ != base::WaitingList::only_time) {
+  if (!has_passed_turn_) {
     pass_turn_on();
   }
 }
@@ -348,20 +348,38 @@ JobLoad Outbox::load_of_jobs() const {
 
 // Sleep.
 
+void Outbox::take_place(const base::QueueMark& mark) {
+  had_place_ = true;
+  jobs().take_place(mark);
+}
+
 /// A sender that leaves its list is replaced, and one that did not have to wait brings a further
 /// one. So the senders that are awake follow what the receiver takes.
 void Outbox::pass_turn_on() {
-  if (!deliveries_.has_reached_receiver() && !(jobs_ && jobs_->load().begun > 0)) {
+  const bool is_listed = list_ != base::WaitingList::only_time;
+  const std::uint64_t begun = jobs_ ? jobs_->load().begun : 0;
+  // Only the list leads to senders that an earlier release has put to sleep.
+  const QueuePlace* const place =
+      begun > 0 && (had_place_ || !is_listed) ? jobs_->served_place() : nullptr;
+  if (place == nullptr && (!is_listed || (begun == 0 && !deliveries_.has_reached_receiver()))) {
     return;
   }
-  const bool is_prompt = !std::exchange(has_gone_on_, true) &&
+  // Its first job has gone to the front. Only the next one shows whether the pool has room.
+  if (place != nullptr && begun == 1 && jobs_->has_offers()) {
+    return;
+  }
+  const bool is_prompt = !std::exchange(has_gone_on_, true) && is_listed &&
                          context_.owner.clock().coarse_now() < woken_at_ + prompt_time;
   const bool is_over = size() == running_jobs();
-  if (is_prompt || is_over) {
-    context_.owner.wake_from_list(list_, is_prompt && is_over ? 2 : 1);
+  const std::uint32_t count = (is_prompt ? 1U : 0U) + (is_over ? 1U : 0U);
+  if (count > 0 && place != nullptr) {
+    context_.owner.queue_news()->on_served({*place, count, list_});
+  } else if (count > 0) {
+    context_.owner.wake_from_list(list_, count);
   }
   if (is_over) {
     list_ = base::WaitingList::only_time;
+    has_passed_turn_ = true;
   }
 }
 
@@ -406,6 +424,9 @@ void Outbox::stop() {
 }
 
 void Outbox::end() {
+  for (auto& [key, item] : entries_.items()) {
+    item.ticket = {};  // its mark counts from now on
+  }
   if (context_.committer.store() != nullptr || std::exchange(has_ended_, true)) {
     return;  // the next holder of the name sends them
   }

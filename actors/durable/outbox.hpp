@@ -94,6 +94,15 @@ class Outbox final : public WorkTable {
   }
   void call_at(std::optional<std::size_t> fresh_jobs) { room_mark_ = fresh_jobs; }
 
+  // See Jobs.
+  [[nodiscard]] bool has_jobs() const { return jobs_ && jobs_->size() > 0; }
+  /// Requires has_jobs().
+  void add_jobs_to(QueueMarks& marks) const { jobs_->add_to(marks); }
+  [[nodiscard]] std::optional<QueuePlace> best_place() const {
+    return jobs_ ? jobs_->best_place() : std::nullopt;
+  }
+  void take_place(const base::QueueMark& mark);
+
   void describe(WaitingWork& work) const;
   [[nodiscard]] std::size_t size() const { return entries_.items().size(); }
   /// Of the messages in memory.
@@ -140,6 +149,8 @@ class Outbox final : public WorkTable {
   std::uint32_t list_ = 0;
   base::TimePoint woken_at_{};
   bool has_gone_on_ = false;  ///< since then
+  bool had_place_ = false;    ///< while it slept
+  bool has_passed_turn_ = false;
   bool has_ended_ = false;
 };
 

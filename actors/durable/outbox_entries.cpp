@@ -129,7 +129,8 @@ void OutboxEntries::count(OutboxItem& item) {
   if (state == WorkState::running && item.ticket.state() != state) {
     item.running_since = owner_.clock().coarse_now();
   }
-  item.ticket.set(is_paused_ && state != WorkState::running ? WorkState::paused : state);
+  item.ticket.set(is_paused_ && state != WorkState::running ? WorkState::paused : state,
+                  ready_ms_of(entry));
 }
 
 void OutboxEntries::set_paused(bool is_paused) {

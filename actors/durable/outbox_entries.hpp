@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -53,6 +54,12 @@ template <class Ref>
   // A job may wait long for its turn after a retry. A delivery fails again at once, or has ended.
   const bool is_retried = entry.is_job && phase_of(entry) == WorkPhase::retried;
   return failure_count(entry) > 0 && !is_retried ? WorkState::failing : WorkState::waiting;
+}
+
+/// From then on it could begin. Since 1970.
+[[nodiscard]] inline std::int64_t ready_ms_of(const OutboxEntry& entry) {
+  return std::max<std::int64_t>(
+      entry.added_ms, entry.retry.not_before.time_since_epoch() / std::chrono::milliseconds{1});
 }
 
 /// What its sender is told of an entry that was recalled or cancelled.

@@ -48,6 +48,9 @@ void RunNotes::end_run(OutboxItem& item, RunReport& report, const base::Clock& c
     report.details.site = details_->site;
   }
   set_details(nullptr, load);
+  if (report.state == RunReport::State::replied) {
+    item.ticket.note_run(report.details.ran);
+  }
   // Nothing is kept of a job of deliver() that has replied.
   if (report.state == RunReport::State::replied && item.entry.terms.tag == 0) {
     return;

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "actors/ask.hpp"
+#include "actors/durable/outbox.hpp"
+#include "actors/durable/queue_marks.hpp"
 #include "actors/durable/reminders.hpp"
 #include "actors/durable/sender_wait.hpp"
 #include "actors/request/pending_requests.hpp"
@@ -35,6 +37,11 @@ constexpr base::Duration lazy_alarm_delay_max = std::chrono::minutes{6};
 constexpr base::Duration list_leaving_delay = std::chrono::seconds{1};
 
 constexpr WorkNeeds no_needs;
+
+bool has_outdated_marks(const WorkTables* tables) {
+  const QueueMarks* const marks = tables != nullptr ? tables->find<QueueMarks>() : nullptr;
+  return marks != nullptr && marks->is_outdated();
+}
 
 AskError ended_because(const std::string& why) {
   return {AskError::Kind::may_have_run, base::Outcome::stopped, why};
@@ -139,10 +146,25 @@ std::optional<base::WallTime> StateKeeper::due_on_list() const {
 /// So a list has only senders that sleep, and the node need not pass over those that are awake.
 void StateKeeper::leave_list_soon() {
   owner_.set_timer(list_leaving_delay, InTurn::always, [this] {
-    if (!has_finished_ && base::WaitingList::holds(saved_due_)) {
+    if (!has_finished_ &&
+        (base::WaitingList::holds(saved_due_) || has_outdated_marks(used_tables()))) {
       save_entries();
     }
   });
+}
+
+std::optional<QueuePlace> StateKeeper::place_in_queue() const {
+  const Outbox* const outbox = work_ ? work_->tables.find<Outbox>() : nullptr;
+  return outbox != nullptr ? outbox->best_place() : std::nullopt;
+}
+
+/// Also for a move: the next node may lack the memory to start the actor, or there may be none.
+void StateKeeper::leave_marks() {
+  const Outbox* const outbox = work_->tables.find<Outbox>();
+  if (outbox != nullptr && outbox->has_jobs() && state_.store != nullptr &&
+      state_.store->reads_marks()) {
+    outbox->add_jobs_to(work_->tables.get<QueueMarks>());
+  }
 }
 
 /// Waking too early does no harm. So renewing a reminder need not change the store's index.
@@ -212,7 +234,7 @@ bool StateKeeper::load(base::Result<base::StateStore::State>& opened) {
   state_.load(opened->version);
   values_.load(std::move(opened->fields));
   saved_due_ = base::ExpiryList::time_of(opened->due);
-  if (base::WaitingList::holds(saved_due_)) {
+  if (base::WaitingList::holds(saved_due_) || has_outdated_marks(used_tables())) {
     leave_list_soon();
   }
   let_output_out();  // the stored orders
@@ -246,6 +268,7 @@ void StateKeeper::finish(bool may_forget, bool sleeps) {
       if (work_->due_on_list) {
         work_->tables.for_each([](WorkTable& table) { table.withdraw(); });
       }
+      leave_marks();
       work_->tables.for_each([](WorkTable& table) { table.stop(); });
     }
     if (state_.is_loaded() && !state_.is_lost) {

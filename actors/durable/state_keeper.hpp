@@ -17,6 +17,8 @@
 
 namespace troupe::actors {
 
+struct QueuePlace;
+
 /// Loads and saves the state of an actor with TROUPE_STATE, and holds back what the actor sends
 /// until its state is stored. One save has the fields and the entries of all tables.
 ///
@@ -100,6 +102,8 @@ class StateKeeper final : public Committer {
   [[nodiscard]] Status status() const;
   /// Whether work waits, and all of it can wait in the store while the actor sleeps.
   [[nodiscard]] bool only_waits() const { return due_on_list().has_value(); }
+  /// The best one, if a job waits for a worker.
+  [[nodiscard]] std::optional<QueuePlace> place_in_queue() const;
   /// Grows with each save.
   [[nodiscard]] std::uint64_t version() const { return state_.version(); }
   [[nodiscard]] base::StateStore* store() const override { return state_.store; }
@@ -135,6 +139,7 @@ class StateKeeper final : public Committer {
   [[nodiscard]] base::WallTime due_to_save() const;
   [[nodiscard]] std::optional<base::WallTime> due_on_list() const;
   void leave_list_soon();
+  void leave_marks();
   void plan();
   void on_alarm();
   [[nodiscard]] bool takes_erasure(const Step& step);

@@ -26,6 +26,7 @@ namespace troupe::actors {
 enum class AttemptEnd : std::uint8_t;
 
 class WorkBook;
+struct QueueNews;
 
 /// In which turns of an actor a function runs. None runs after the actor's end.
 enum class InTurn : std::uint8_t {
@@ -116,6 +117,8 @@ class WorkOwner {
   [[nodiscard]] virtual base::ClusterRelease release() const = 0;
   /// The work of this actor goes on, so that of others on its list can.
   virtual void wake_from_list(std::uint32_t list, std::uint32_t count) = 0;
+  /// Null outside of a node.
+  [[nodiscard]] virtual const QueueNews* queue_news() const = 0;
 
   // The handlers of notices. Their exceptions pass through.
   [[nodiscard]] virtual bool has_replied_handler(std::uint32_t type_id) const = 0;

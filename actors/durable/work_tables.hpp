@@ -70,7 +70,7 @@ class WorkTables {
 
   OpenRequests requests_;
   const WorkContext context_;
-  std::array<std::unique_ptr<WorkTable>, 6> tables_;
+  std::array<std::unique_ptr<WorkTable>, 7> tables_;
   base::PackedEntries packed_;
   WorkNeeds needs_;
   bool is_touched_ = true;

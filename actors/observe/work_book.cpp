@@ -1,6 +1,8 @@
 #include "actors/observe/work_book.hpp"
 
 #include <algorithm>
+#include <functional>
+#include <limits>
 
 namespace troupe::actors {
 
@@ -15,15 +17,73 @@ constexpr std::size_t index_of(auto value) {
 }  // namespace
 
 struct WorkBook::Account {
-  /// The entries that were added in one second.
-  struct Second {
+  /// The tickets that have their times in one second.
+  struct Times {
     std::uint64_t count = 0;
     std::int64_t first_ms = 0;
   };
+  /// Most jobs are ready when they are added. So they need only one entry of the map.
+  struct Second {
+    Times added;
+    Times ready;
+  };
+  enum class Change : std::uint8_t { add, remove };
+
+  void count_time(Times Second::* which, std::int64_t ms, Change change) TROUPE_REQUIRES(mutex) {
+    const auto at = seconds.try_emplace(seconds.end(), ms / ms_a_second);
+    Times& times = at->second.*which;
+    if (change == Change::add) {
+      times.first_ms = times.count++ == 0 ? ms : std::min(times.first_ms, ms);
+    } else if (--times.count == 0 && at->second.added.count + at->second.ready.count == 0) {
+      seconds.erase(at);
+    }
+  }
+
+  void count_age(const Ticket& ticket, Change change) TROUPE_REQUIRES(mutex) {
+    if (ticket.counts_ == Counts::deliveries || ticket.counts_ == Counts::jobs) {
+      count_time(&Second::added, ticket.added_ms_, change);
+    }
+  }
+
+  void count_state(const Ticket& ticket, Change change) TROUPE_REQUIRES(mutex) {
+    std::uint64_t& sum = sums[index_of(ticket.state_)][index_of(ticket.counts_)];
+    sum = change == Change::add ? sum + ticket.count_ : sum - ticket.count_;
+    if (ticket.counts_ == Counts::jobs && ticket.state_ == WorkState::waiting) {
+      count_time(&Second::ready, ticket.ready_ms_, change);
+    }
+  }
+
+  [[nodiscard]] std::int64_t first_ms(Times Second::* which) const TROUPE_REQUIRES(mutex) {
+    const auto at = std::ranges::find_if(
+        seconds, [which](const auto& each) { return (each.second.*which).count > 0; });
+    return at == seconds.end() ? 0 : (at->second.*which).first_ms;
+  }
+
+  [[nodiscard]] WorkFigures add_up() const TROUPE_REQUIRES(mutex) {
+    WorkFigures all = figures;
+    for (std::size_t state = 0; state < work_state_count; ++state) {
+      const auto [deliveries, jobs, unstarted, marked] = sums[state];
+      all.by_state[state] = deliveries + jobs - std::min(jobs, marked);
+      all.jobs[state] = jobs + unstarted - std::min(jobs + unstarted, marked);
+    }
+    all.oldest_added_ms = first_ms(&Second::added);
+    if (sums[index_of(WorkState::waiting)][index_of(Counts::jobs)] > 0) {
+      all.waiting_since_ms = first_ms(&Second::ready);
+    }
+    auto sorted = last_runs;
+    const std::size_t known = std::min(runs, sorted.size());
+    std::ranges::sort(sorted, std::greater{});
+    all.typical_run = sorted[known / 2];
+    return all;
+  }
 
   base::Mutex mutex;
-  WorkFigures figures TROUPE_GUARDED_BY(mutex);
+  WorkFigures figures TROUPE_GUARDED_BY(mutex);  ///< without what add_up() sets
+  /// By state, and then by Counts.
+  std::array<std::array<std::uint64_t, 4>, work_state_count> sums TROUPE_GUARDED_BY(mutex){};
   std::map<std::int64_t, Second> seconds TROUPE_GUARDED_BY(mutex);
+  std::array<base::Duration, 32> last_runs TROUPE_GUARDED_BY(mutex){};
+  std::size_t runs TROUPE_GUARDED_BY(mutex) = 0;
 };
 
 // Tickets.
@@ -37,14 +97,25 @@ void WorkBook::Ticket::swap(Ticket& other) noexcept {
   std::swap(added_ms_, other.added_ms_);
   std::swap(count_, other.count_);
   std::swap(state_, other.state_);
-  std::swap(is_job_, other.is_job_);
+  std::swap(ready_ms_, other.ready_ms_);
+  std::swap(counts_, other.counts_);
 }
 
-void WorkBook::Ticket::set(WorkState state) {
-  if (account_ != nullptr && state != state_) {
+void WorkBook::Ticket::set(WorkState state, std::int64_t ready_ms) {
+  ready_ms = std::max(ready_ms, added_ms_);
+  if (account_ != nullptr && (state != state_ || ready_ms != ready_ms_)) {
     const base::MutexLock lock{account_->mutex};
-    account_->figures.by_state[index_of(std::exchange(state_, state))] -= count_;
-    account_->figures.by_state[index_of(state)] += count_;
+    account_->count_state(*this, Account::Change::remove);
+    state_ = state;
+    ready_ms_ = ready_ms;
+    account_->count_state(*this, Account::Change::add);
+  }
+}
+
+void WorkBook::Ticket::note_run(base::Duration time) const {
+  if (account_ != nullptr && time >= base::Duration{}) {
+    const base::MutexLock lock{account_->mutex};
+    account_->last_runs[account_->runs++ % account_->last_runs.size()] = time;
   }
 }
 
@@ -65,12 +136,10 @@ void WorkBook::Ticket::leave(const WorkOutcome* outcome) {
     return;
   }
   const base::MutexLock lock{account->mutex};
-  account->figures.by_state[index_of(state_)] -= count_;
+  account->count_state(*this, Account::Change::remove);
+  account->count_age(*this, Account::Change::remove);
   if (outcome != nullptr) {
     ++account->figures.by_outcome[index_of(*outcome)];
-  }
-  if (const auto at = account->seconds.find(added_ms_ / ms_a_second); --at->second.count == 0) {
-    account->seconds.erase(at);
   }
 }
 
@@ -116,22 +185,35 @@ WorkBook::Account& WorkBook::account_of(std::string_view receiver, bool is_job) 
 }
 
 WorkBook::Ticket WorkBook::open(std::string_view receiver, bool is_job, std::int64_t added_ms,
-                                std::uint32_t count) {
-  Account& account = account_of(receiver, is_job);
-  const base::MutexLock lock{account.mutex};
-  Account::Second& second =
-      account.seconds
-          .try_emplace(account.seconds.end(), added_ms / ms_a_second, Account::Second{0, added_ms})
-          ->second;
-  ++second.count;
-  second.first_ms = std::min(second.first_ms, added_ms);
-  account.figures.by_state[index_of(WorkState::waiting)] += count;
-  account.figures.gets_jobs |= is_job;
+                                std::uint64_t count) {
+  return issue(receiver, is_job ? Counts::jobs : Counts::deliveries, WorkState::waiting, added_ms,
+               count);
+}
+
+WorkBook::Ticket WorkBook::open_unstarted(std::string_view pool, WorkState state,
+                                          std::uint64_t count) {
+  return issue(pool, Counts::unstarted_jobs, state, 0, count);
+}
+
+WorkBook::Ticket WorkBook::open_marked(std::string_view pool, WorkState state,
+                                       std::uint64_t count) {
+  return issue(pool, Counts::marked_jobs, state, 0, count);
+}
+
+WorkBook::Ticket WorkBook::issue(std::string_view receiver, Counts counts, WorkState state,
+                                 std::int64_t added_ms, std::uint64_t count) {
+  Account& account = account_of(receiver, counts != Counts::deliveries);
   Ticket ticket;
   ticket.account_ = &account;
-  ticket.added_ms_ = added_ms;
-  ticket.count_ = count;
-  ticket.is_job_ = is_job;
+  ticket.added_ms_ = ticket.ready_ms_ = added_ms;
+  ticket.count_ = static_cast<std::uint32_t>(
+      std::min<std::uint64_t>(count, std::numeric_limits<std::uint32_t>::max()));
+  ticket.state_ = state;
+  ticket.counts_ = counts;
+  const base::MutexLock lock{account.mutex};
+  account.count_age(ticket, Account::Change::add);
+  account.count_state(ticket, Account::Change::add);
+  account.figures.gets_jobs |= ticket.is_job();
   return ticket;
 }
 
@@ -194,10 +276,7 @@ std::vector<WorkFigures> WorkBook::figures() const {
   const base::MutexLock lock{mutex_};
   for (const auto& [name, account] : accounts_) {
     const base::MutexLock own_lock{account->mutex};
-    WorkFigures& figures = all.emplace_back(account->figures);
-    figures.receiver = name;
-    figures.oldest_added_ms =
-        account->seconds.empty() ? 0 : account->seconds.begin()->second.first_ms;
+    all.emplace_back(account->add_up()).receiver = name;
   }
   return all;
 }

@@ -18,11 +18,21 @@
 namespace troupe::actors {
 
 /// `failing`: it has failed, and waits for its next attempt. `paused`: its batch is.
-/// `scheduled`: its delay is not over.
-enum class WorkState : std::uint8_t { waiting, running, failing, paused, scheduled };
+/// `scheduled`: its delay is not over. `blocked`: its batch waits for an earlier stage.
+/// `behind_failure`: the same, but that takes an operator.
+enum class WorkState : std::uint8_t {
+  waiting,
+  running,
+  failing,
+  paused,
+  scheduled,
+  blocked,
+  behind_failure,
+};
+inline constexpr std::size_t work_state_count = 7;
 [[nodiscard]] constexpr std::string_view to_string(WorkState state) {
-  constexpr std::array<std::string_view, 5> names{"waiting", "running", "failing", "paused",
-                                                  "scheduled"};
+  constexpr std::array<std::string_view, work_state_count> names{
+      "waiting", "running", "failing", "paused", "scheduled", "blocked", "behind_failure"};
   return names.at(static_cast<std::size_t>(state));
 }
 /// Replied, and then each Undelivered::Reason.
@@ -41,16 +51,29 @@ inline constexpr std::array<std::string_view, 9> work_outcome_names{
     "replied",   "refused",     "attempts_used", "timed_out",  "cancelled",
     "too_large", "no_receiver", "reply_dropped", "not_started"};
 
-/// The jobs and deliveries of one node for one receiver.
+/// The jobs and deliveries of one node for one receiver. A job counts either here or in a
+/// base::QueueMark.
 struct WorkFigures {
   std::string receiver{};
   bool gets_jobs = false;
-  std::array<std::uint64_t, 5> by_state{};
+  /// Jobs and deliveries, without the batches that wait for their start.
+  std::array<std::uint64_t, work_state_count> by_state{};
   /// Since 1970; 0 without work. It may be that of one that was added in the same second.
   std::int64_t oldest_added_ms = 0;
   std::uint64_t failed_attempts = 0;
   std::array<std::uint64_t, work_outcome_names.size()> by_outcome{};
+  /// Only jobs, and also those of batches that wait for their start.
+  std::array<std::uint64_t, work_state_count> jobs{};
+  /// Since when the oldest job in WorkState::waiting could begin. As exact as `oldest_added_ms`.
+  std::int64_t waiting_since_ms = 0;
+  base::Duration typical_run{};  ///< the median of the last runs that have replied
 
+  [[nodiscard]] std::uint64_t jobs_in(WorkState state) const {
+    return jobs.at(static_cast<std::size_t>(state));
+  }
+  [[nodiscard]] std::int64_t waiting_ms(std::int64_t now_ms) const {
+    return waiting_since_ms != 0 && waiting_since_ms < now_ms ? now_ms - waiting_since_ms : 0;
+  }
   [[nodiscard]] std::uint64_t count(WorkState state) const {
     return by_state.at(static_cast<std::size_t>(state));
   }
@@ -66,6 +89,7 @@ struct WorkFigures {
 /// receivers that are no kinds, further ones count as "other".
 class WorkBook {
   struct Account;
+  enum class Counts : std::uint8_t { deliveries, jobs, unstarted_jobs, marked_jobs };
 
  public:
   static constexpr std::size_t strangers_max = 128;
@@ -82,14 +106,16 @@ class WorkBook {
     }
     ~Ticket();
 
-    void set(WorkState state);
+    /// `ready_ms`: since when it could begin, if that is later than its addition.
+    void set(WorkState state, std::int64_t ready_ms = 0);
+    void note_run(base::Duration time) const;
     void note_failed_attempt() const;
     /// The entry has ended for good. Without this, it has only left this node.
     void end(WorkOutcome outcome);
 
     explicit operator bool() const { return account_ != nullptr; }
     [[nodiscard]] WorkState state() const { return state_; }
-    [[nodiscard]] bool is_job() const { return is_job_; }
+    [[nodiscard]] bool is_job() const { return counts_ != Counts::deliveries; }
 
    private:
     friend class WorkBook;
@@ -98,9 +124,10 @@ class WorkBook {
 
     Account* account_ = nullptr;
     std::int64_t added_ms_ = 0;
+    std::int64_t ready_ms_ = 0;
     std::uint32_t count_ = 1;
     WorkState state_ = WorkState::waiting;
-    bool is_job_ = false;
+    Counts counts_ = Counts::deliveries;
   };
 
   WorkBook();
@@ -115,7 +142,17 @@ class WorkBook {
   /// The entry waits. `receiver` is empty if it has no name in the cluster.
   /// One ticket may stand for `count` of them.
   [[nodiscard]] Ticket open(std::string_view receiver, bool is_job, std::int64_t added_ms,
-                            std::uint32_t count = 1);
+                            std::uint64_t count = 1);
+  /// The jobs of a batch that waits for its start. They have no age.
+  [[nodiscard]] Ticket open_unstarted(std::string_view pool, WorkState state, std::uint64_t count);
+  /// A sender has woken, and its mark still counts so many of its jobs. The figures leave them out.
+  [[nodiscard]] Ticket open_marked(std::string_view pool, WorkState state, std::uint64_t count);
+  /// Whether marks may be missing or out of date, because an earlier release has used the store.
+  [[nodiscard]] bool are_marks_partial() const { return are_marks_partial_.load(); }
+  void set_marks_partial(bool are_partial) { are_marks_partial_.store(are_partial); }
+  /// Rises when a sender of this node has stored a change of its marks.
+  [[nodiscard]] std::uint64_t mark_changes() const { return mark_changes_.load(); }
+  void note_mark_change() { ++mark_changes_; }
   /// Lists a pool before its first job.
   void add_pool(std::string_view name);
 
@@ -137,7 +174,11 @@ class WorkBook {
 
  private:
   [[nodiscard]] Account& account_of(std::string_view receiver, bool is_job);
+  [[nodiscard]] Ticket issue(std::string_view receiver, Counts counts, WorkState state,
+                             std::int64_t added_ms, std::uint64_t count);
 
+  std::atomic<bool> are_marks_partial_{false};
+  std::atomic<std::uint64_t> mark_changes_{0};
   /// Most receivers are found here, without a lock.
   std::array<std::atomic<Account*>, kinds_max> by_kind_{};
   mutable base::Mutex mutex_;

@@ -8,6 +8,7 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/cell/observer.hpp"
+#include "actors/durable/queue_marks.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/state/failure_note.hpp"
 #include "base/check.hpp"
@@ -120,6 +121,7 @@ void BatchActor::look_for_obstacle() {
 
 void BatchActor::on_start() {
   if (status_.id.empty()) {
+    outbox().set_stored_jobs({}, {});  // 0.3.0 may have erased it, and left a mark
     tell_cell();
     outbox().skip_comparison();
     return;
@@ -188,7 +190,7 @@ control::BatchSubmitted BatchActor::submit(const control::SubmitBatch& part,
   }
   if (gate_ && !status_.is_cancelled) {
     for (const BatchNews& news : before) {
-      is_cancelled = gate_->note(news, false, wall_now()) || is_cancelled;
+      is_cancelled = fields_.note_news(news, false, wall_now()) || is_cancelled;
       status_.depth = std::max(status_.depth, news.standing.depth + 1);
     }
     gate_->open_if_due(wall_now());
@@ -292,7 +294,7 @@ BatchNewsTaken BatchActor::on(const BatchNews& m) {
                                           status_.depth >= BatchFields::keeping_depth_max)) {
     return {};
   }
-  if (gate_->note(m, fields_.is_finished(), wall_now())) {
+  if (fields_.note_news(m, fields_.is_finished(), wall_now())) {
     orders_.cancel_all();
   }
   go_on();

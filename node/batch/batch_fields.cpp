@@ -74,6 +74,58 @@ bool BatchFields::cancels_paged_job(std::uint64_t index,
          (failure ? *failure < status.cancelled_retries : index < status.cancelled_inputs);
 }
 
+std::uint64_t BatchFields::failed_jobs() const {
+  if (status.is_accepted || status.is_cancelled) {
+    return 0;
+  }
+  if (!trouble || trouble->tally.groups.empty()) {
+    return status.failure.empty() ? 0 : status.failed;  // 0.2.0 has no tally
+  }
+  std::uint64_t count = 0;
+  for (const control::JobFailures& group : trouble->tally.groups) {
+    count += group.jobs;
+  }
+  return std::min(count, status.failed);
+}
+
+std::pair<base::WallTime, base::WallTime> BatchFields::failure_times() const {
+  const base::WallTime first =
+      status.first_failed == base::WallTime{} ? status.created : status.first_failed;
+  base::WallTime last = std::max(first, status.last_failed);
+  if (trouble) {
+    for (const control::JobFailures& group : trouble->tally.groups) {
+      last = group.jobs > 0 ? std::max(last, group.last) : last;
+    }
+  }
+  return {first, last};
+}
+
+bool BatchFields::is_behind_failure() const {
+  if (!gate || !awaits_start()) {
+    return false;
+  }
+  for (std::size_t at = 0; at < gate->states.size(); ++at) {
+    if (gate->states[at] == BatchStanding::State::working
+            ? status.stuck_stages.contains(gate->plan.after.at(at))
+            : gate->states[at] != BatchStanding::State::succeeded) {
+      return true;
+    }
+  }
+  return false;
+}
+
+bool BatchFields::note_news(const BatchNews& news, bool is_over, base::WallTime now) {
+  if (!gate) {
+    return false;
+  }
+  if (gate->takes(news) && news.standing.is_behind_failure) {
+    status.stuck_stages.insert(news.id);
+  } else if (gate->takes(news)) {
+    status.stuck_stages.erase(news.id);
+  }
+  return gate->note(news, is_over, now);
+}
+
 bool BatchFields::needs_earlier_stages() const {
   return !has_succeeded(*this) ||
          (status.depth < keeping_depth_max && followers && followers->told < followers->names.end);
@@ -83,7 +135,8 @@ BatchStanding BatchFields::standing_at(base::WallTime now) const {
   BatchStanding present{.is_over = is_finished(),
                         .is_expiring = status.expires && *status.expires <= now,
                         .is_accepted = status.is_accepted,
-                        .depth = status.depth};
+                        .depth = status.depth,
+                        .is_behind_failure = is_behind_failure()};
   if (has_succeeded(*this)) {
     present.state = BatchStanding::State::succeeded;
     // Its followers may read the stages before it too, so it passes their question on (G23).

@@ -73,9 +73,15 @@ struct BatchFields {
     // A cancel by a filter. These jobs end when their pages are read.
     std::uint64_t cancelled_inputs = 0;   ///< those before this index
     std::uint64_t cancelled_retries = 0;  ///< those before this position among the failures
+    // Of the jobs that count in failed_jobs(). 0.3.0 sets neither.
+    base::WallTime first_failed{};
+    base::WallTime last_failed{};
+    base::WallTime retried{};  ///< since then the failed jobs in its pages wait
+    /// The stages before it that have told of BatchStanding::is_behind_failure.
+    std::set<std::string> stuck_stages{};
     TROUPE_MESSAGE(Status, id, to, message, size, replied, failed, running, is_closed, is_cancelled,
                    failure, created, expires, is_cut_short, is_accepted, depth, cancelled_inputs,
-                   cancelled_retries)
+                   cancelled_retries, first_failed, last_failed, retried, stuck_stages)
 
     /// A node of 0.2.0 may have given one job two results.
     [[nodiscard]] std::uint64_t open() const { return size - std::min(size, replied + failed); }
@@ -146,6 +152,14 @@ struct BatchFields {
   /// For an input, or a job that awaits its retry at this position among the failures.
   [[nodiscard]] bool cancels_paged_job(std::uint64_t index,
                                        std::optional<std::uint64_t> failure) const;
+  /// Those that have failed for good, and about which nobody has decided. No cancelled one counts.
+  [[nodiscard]] std::uint64_t failed_jobs() const;
+  /// None of these has failed before the first time, or after the second.
+  [[nodiscard]] std::pair<base::WallTime, base::WallTime> failure_times() const;
+  /// Whether it cannot start until an operator acts on an earlier stage.
+  [[nodiscard]] bool is_behind_failure() const;
+  /// See BatchGate::note().
+  [[nodiscard]] bool note_news(const BatchNews& news, bool is_over, base::WallTime now);
   /// Whether a job of this batch or of one behind it may still run, also after a retry.
   [[nodiscard]] bool needs_earlier_stages() const;
   /// Without its rounds.

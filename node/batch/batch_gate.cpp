@@ -36,6 +36,12 @@ bool BatchGate::follows(const std::string& id) const {
   return std::ranges::binary_search(plan.after, id);
 }
 
+bool BatchGate::takes(const BatchNews& news) const {
+  const auto at = std::ranges::lower_bound(plan.after, news.id) - plan.after.begin();
+  return !is_open && follows(news.id) &&
+         news.standing.round >= rounds.at(static_cast<std::size_t>(at));
+}
+
 bool BatchGate::note(const BatchNews& news, bool is_over, base::WallTime now) {
   if (!follows(news.id)) {
     return false;
@@ -45,7 +51,7 @@ bool BatchGate::note(const BatchNews& news, bool is_over, base::WallTime now) {
       static_cast<std::size_t>(std::ranges::lower_bound(plan.after, news.id) - plan.after.begin());
   keeps_others = keeps_others || standing.is_expiring;
   // News may overtake each other, and old ones must not open the gate or keep it shut.
-  if (is_open || standing.round < rounds.at(at)) {
+  if (!takes(news)) {
     return false;
   }
   // Each cancel counts once, or this batch could not be retried before that one.

@@ -38,6 +38,8 @@ struct BatchGate {
   void open_if_due(base::WallTime now);
 
   [[nodiscard]] bool follows(const std::string& id) const;
+  /// Whether it waits for that batch, and has had no later news of it.
+  [[nodiscard]] bool takes(const BatchNews& news) const;
   [[nodiscard]] bool is_blocked() const;
   [[nodiscard]] bool has_time() const { return plan.start_at || plan.delay != base::Duration{}; }
   /// From then on its jobs may begin. Requires that it is not blocked.

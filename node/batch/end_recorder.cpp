@@ -40,6 +40,13 @@ void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_
                 base::ByteView message, const actors::DeliveryEnd& end, base::WallTime now) {
   constexpr std::chrono::milliseconds ms{1};
   const actors::AttemptLog log = actors::AttemptLog::in(end.attempts);
+  if (!end.is_reply && end.reason != actors::Undelivered::Reason::cancelled) {
+    BatchFields::Status& status = batch.status;
+    status.first_failed = status.failure.empty() && batch.failed_jobs() == 0
+                              ? now
+                              : std::min(status.first_failed, now);
+    status.last_failed = std::max(status.last_failed, now);
+  }
   control::BatchResult result = result_of_end(batch, index, end);
   if (end.is_reply && !log.kept.empty() && log.kept.back().end == actors::AttemptEnd::succeeded) {
     result.why = log.kept.back().why;  // a warning, as of processes that were killed

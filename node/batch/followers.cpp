@@ -18,7 +18,8 @@ constexpr std::size_t followers_page_bytes = std::size_t{4} << 10U;
 void Followers::note(Stored& stored, const BatchStanding& present) {
   BatchStanding& known = stored.standing;
   if (known.state == present.state && known.is_over == present.is_over &&
-      known.is_expiring == present.is_expiring) {
+      known.is_expiring == present.is_expiring &&
+      known.is_behind_failure == present.is_behind_failure) {
     return;
   }
   const bool is_new_cancel =
@@ -29,7 +30,8 @@ void Followers::note(Stored& stored, const BatchStanding& present) {
            .round = known.round + 1,
            .cancelled_in = is_new_cancel ? known.round + 1 : known.cancelled_in,
            .failure = present.failure,
-           .is_accepted = present.is_accepted};
+           .is_accepted = present.is_accepted,
+           .is_behind_failure = present.is_behind_failure};
   stored.told = 0;
   next_.reset();
   has_ended_pass_ = false;

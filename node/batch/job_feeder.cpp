@@ -7,6 +7,7 @@
 
 #include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
+#include "actors/durable/queue_marks.hpp"
 #include "actors/state/large_body.hpp"
 #include "node/batch/end_recorder.hpp"
 
@@ -107,25 +108,39 @@ void JobFeeder::give_anew(const FailedJob& job, base::ByteView body) {
   give(job.index, body, &start);
 }
 
-void JobFeeder::count_stored_jobs() {
-  const auto count = [this](StoredCount& shown, std::uint64_t jobs, actors::WorkState state) {
-    state = batch_.is_paused() ? actors::WorkState::paused : state;
-    if (std::exchange(shown.jobs, jobs) == jobs) {
-      shown.ticket.set(state);
-      return;
-    }
-    constexpr std::uint64_t count_max = std::numeric_limits<std::uint32_t>::max();
-    shown.ticket = jobs == 0 ? actors::WorkBook::Ticket{}
-                             : system_.observer().work().open(
-                                   batch_.status.to, true, ms_since_1970(batch_.waits_since()),
-                                   static_cast<std::uint32_t>(std::min(jobs, count_max)));
-    shown.ticket.set(state);
-  };
+actors::StoredJobs JobFeeder::stored_jobs() const {
+  using actors::WorkState;
+  const BatchFields::Status& status = batch_.status;
+  actors::StoredJobs jobs{.is_unstarted = batch_.is_held(), .failed = batch_.failed_jobs()};
+  if (jobs.failed > 0) {
+    const auto [first, last] = batch_.failure_times();
+    jobs.first_failed_ms = ms_since_1970(first);
+    jobs.last_failed_us = last.time_since_epoch() / std::chrono::microseconds{1};
+  }
   const std::uint64_t open = batch_.waiting_inputs() + batch_.waiting_retries() + backoff_.size();
+  if (open == 0) {
+    return jobs;
+  }
   const std::uint64_t failing = batch_.pauses.tally.failing();
-  // Alerts and the autoscaler must not take jobs that may not begin for a backlog.
-  count(paged_count_, batch_.is_held() ? 0 : open - failing, actors::WorkState::waiting);
-  count(backoff_count_, failing, actors::WorkState::failing);
+  jobs.added_ms = ms_since_1970(batch_.waits_since());
+  jobs.paged = {WorkState::waiting, open - failing, jobs.added_ms};
+  jobs.in_backoff = {WorkState::failing, failing, jobs.added_ms};
+  if (batch_.is_behind_failure()) {
+    jobs.paged.state = WorkState::behind_failure;
+  } else if (batch_.gate && batch_.is_held()) {
+    jobs.paged.state = batch_.gate->is_blocked() ? WorkState::blocked : WorkState::scheduled;
+  } else if (batch_.is_paused()) {
+    jobs.paged.state = jobs.in_backoff.state = WorkState::paused;
+  } else if (batch_.waiting_inputs() == 0) {
+    // The retry of last week's batch is no old backlog, nor are jobs that have asked for a pause.
+    const base::WallTime ready = open > backoff_.size() ? status.retried : backoff_.next_time();
+    jobs.paged.oldest_ms = std::max(jobs.added_ms, ms_since_1970(ready));
+  }
+  return jobs;
+}
+
+void JobFeeder::count_stored_jobs() {
+  outbox_.set_stored_jobs(batch_.status.to, stored_jobs());
   // The outbox may be empty when the node dies (G19). And views find only batches with work.
   values().set_has_work(batch_.paged_jobs() + backoff_.size() > 0 || batch_.awaits_start());
 }

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "actors/cell/tagged_outbox.hpp"
-#include "actors/observe/work_book.hpp"
 #include "node/batch/batch_fields.hpp"
 #include "node/batch/batch_window.hpp"
 
@@ -47,12 +46,6 @@ class JobFeeder {
   [[nodiscard]] base::WallTime next_time() const;
 
  private:
-  /// Shows jobs outside of the outbox in the node's metrics.
-  struct StoredCount {
-    actors::WorkBook::Ticket ticket;
-    std::uint64_t jobs = 0;
-  };
-
   [[nodiscard]] actors::DeferredValues& values() const { return outbox_.values(); }
   [[nodiscard]] base::WallTime wall_now() const;
   void note_load(const actors::JobLoad& load);
@@ -62,6 +55,7 @@ class JobFeeder {
   [[nodiscard]] bool ends_next_retries() const;
   void give(std::uint64_t index, base::ByteView body, const actors::JobPause* pause = nullptr);
   void count_stored_jobs();
+  [[nodiscard]] actors::StoredJobs stored_jobs() const;
   void feed_unpaged_inputs();
   void read_pages(std::size_t jobs, bool is_retry);
   void feed_from(PagedLog& log, std::uint64_t until, const std::vector<PagedLog::Page>& pages);
@@ -75,8 +69,6 @@ class JobFeeder {
   const Links links_;
   BatchWindow window_;
   BackoffJobs backoff_{batch_.pauses, batch_.inputs.name};
-  StoredCount paged_count_;
-  StoredCount backoff_count_;
   std::size_t jobs_a_page_ = PagedLog::page_records_max;  ///< at the last read
   /// The store may answer after a restart has replaced this object.
   const std::shared_ptr<void> life_ = std::make_shared<int>();

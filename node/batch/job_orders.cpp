@@ -64,6 +64,9 @@ void JobOrders::cancel_all() {
 void JobOrders::retry_all() {
   require_retryable();
   batch_.failures.flush(outbox_.values());
+  if (batch_.waiting_retries() == 0) {
+    batch_.status.retried = system_.clock().wall_now();
+  }
   batch_.retried_failures = batch_.failures.end;
   batch_.retried_results = batch_.results.end;
   // A retry also covers the cancelled jobs that have no result yet, in each place.

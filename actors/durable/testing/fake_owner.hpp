@@ -212,6 +212,7 @@ class FakeOwner final : public WorkOwner, public Committer, private RefResolver 
     return base::ClusterRelease{oldest_release};
   }
   base::Release oldest_release = base::Release::v0_4;
+  [[nodiscard]] const QueueNews* queue_news() const override { return nullptr; }
   void wake_from_list(std::uint32_t /*list*/, std::uint32_t count) override { woken += count; }
   void tell_paused(const OutboxEntry& entry, base::ByteView body) override {
     tell("Paused: " + entry.retry.reason + ", " + std::to_string(body.size()) + " bytes");
