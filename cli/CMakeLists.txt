@@ -32,6 +32,7 @@ troupe_module(cli INTERNAL
     commands/ended_list.cpp commands/history_text.cpp commands/pool_command.cpp
     commands/pool_rules.cpp commands/work_advice.cpp commands/work_change.cpp
     commands/work_list.cpp commands/work_request.cpp commands/work_show.cpp commands/work_logs.cpp
+    commands/pool_failures.cpp
     commands/job_input.cpp commands/results_command.cpp commands/schedule_command.cpp
     commands/schedule_text.cpp commands/start_text.cpp commands/batch_wait_notes.cpp
     witness/run_command.cpp witness/witness.cpp

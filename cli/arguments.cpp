@@ -551,6 +551,8 @@ class Parser {
         ->excludes(failed)
         ->excludes(succeeded);
     succeeded->excludes(failed);
+    list.add_flag("--behind-failure", work_.is_behind_failure,
+                  "List the batches that are blocked behind a failure, with the batch at fault");
     text_option(list, "--node", work_.node, "Only jobs that run, have run or have failed there")
         ->type_name("NODE");
     text_option(list, "--since", work_.since,
@@ -595,6 +597,15 @@ class Parser {
     auto& retry = add_to(work, "retry", "End the backoff of failing work, or run failed jobs again",
                          work_, What::retry);
     work_change_options(retry, "Instead, run the failed jobs of this batch again");
+    const auto select_failed = [this] { work_.end_state = "failed"; };
+    CLI::Option* failed = retry.add_flag_callback(
+        "--failed", select_failed, "Instead, run all failed jobs of the pool of --receiver again");
+    text_option(retry, "--since", work_.since, "Only jobs that have failed since: 12h, 2026-12-28")
+        ->needs(failed)
+        ->type_name("TIME");
+    text_option(retry, "--until", work_.until, "The same, up to this time")
+        ->needs(failed)
+        ->type_name("TIME");
 
     auto& cancel = add_to(
         work, "cancel",
@@ -613,8 +624,13 @@ class Parser {
     auto& accept = add_to(work, "accept", "Let the batches behind one begin despite its failed jobs",
                           work_, What::accept);
     text_option(accept, "--batch", work_.batch, "The batch in which jobs have failed")
-        ->required()
         ->type_name("BATCH");
+    failed = accept.add_flag_callback("--failed", select_failed,
+                                      "Instead, dismiss all failed jobs of the pool of --receiver");
+    text_option(accept, "--receiver,--to", work_.receiver, "The pool, or a prefix and *")
+        ->needs(failed)
+        ->type_name("RECEIVER");
+    accept.add_flag("--dry-run", work_.is_dry_run, "Only show what would change")->needs(failed);
 
     auto& run =
         add_to(work, "run", "Run an actor's reminder or schedule now. A schedule keeps its time",

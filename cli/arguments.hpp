@@ -108,13 +108,14 @@ struct WorkCommand {
   bool follows = false;  ///< for `logs`
   std::string batch{};  ///< its id, instead of a filter
   std::string prefix{};  ///< for `cancel`: of the ids of batches, instead of a filter
-  // Only for `ls`. See control::EndedFilter.
+  // For `ls`, and for a change with --failed. See control::EndedFilter.
   bool is_ended = false;
   std::string end_state{};  ///< not empty: only the jobs that have ended so
   std::string node{};
   std::string since{};
   std::string until{};
   bool only_matching = false;  ///< for `cancel`
+  bool is_behind_failure = false;  ///< for `ls`
 };
 /// For `troupe work pause`, `resume` and `limit`. See control::SteerPool.
 struct PoolCommand {

@@ -39,6 +39,8 @@ troupe_module(node
     batch/spare_memory.hpp batch/batch_phase.hpp batch/job_phase.hpp batch/job_orders.hpp batch/submitter.hpp
     work/batch_changes.hpp work/survey.hpp work/work_desk.hpp
     work/work_id.hpp work/work_scan.hpp work/work_selection.hpp
+    work/queue_counts.hpp work/mark_walk.hpp work/blocked_batches.hpp work/failed_jobs_step.hpp
+    batch/failure_sifter.hpp control/pool_workers.hpp
     work/store_answers.hpp work/stored_batches.hpp
     batch/batch_fields.hpp batch/batch_reading.hpp batch/end_recorder.hpp batch/failure_tally.hpp
     batch/job_ends.hpp batch/job_listing.hpp batch/job_lookup.hpp batch/job_status.hpp
@@ -107,6 +109,8 @@ troupe_module(node
     batch/job_ends.cpp batch/job_listing.cpp batch/job_lookup.cpp batch/job_status.cpp
     batch/result_readers.cpp history/history_actor.cpp hosting/rule_keeper.cpp
     work/ended_jobs.cpp work/job_views.cpp work/named_jobs.cpp work/stored_histories.cpp
+    work/queue_counts.cpp work/mark_walk.cpp work/blocked_batches.cpp work/failed_jobs_step.cpp
+    batch/failure_sifter.cpp control/pool_workers.cpp
     work/stored_values.cpp work/stored_schedules.cpp
     batch/batch_gate.cpp batch/followers.cpp batch/job_feeder.cpp batch/ordered_results.cpp
     schedule/schedule_actor.cpp schedule/schedule_fields.cpp schedule/schedule_sweep.cpp

@@ -13,6 +13,7 @@
 #include "node/batch/batch_actor.hpp"
 #include "node/batch/stranded_batches.hpp"
 #include "node/control/control_actor.hpp"
+#include "node/control/pool_workers.hpp"
 #include "node/external/job_queue.hpp"
 #include "node/history/history_actor.hpp"
 #include "node/names/death_note.hpp"
@@ -52,6 +53,15 @@ std::vector<std::uint64_t> types_for_hello() {
   types.insert(types.begin(), transport::exact_values_type);
   types.resize(std::min(types.size(), types_max));
   return types;
+}
+
+/// The one member that does the chores for all batches.
+std::optional<base::NodeId> leader_of_batches(std::vector<registry::Member> members) {
+  std::erase_if(members, [](const registry::Member& member) {
+    return registry::release_of(member) < base::Release::v0_4 ||
+           !registry::does_host(member, control::batch_pattern);
+  });
+  return registry::leader_of(members);
 }
 
 }  // namespace
@@ -151,8 +161,13 @@ std::unique_ptr<NodeWatch> NodeCore::make_watch() {
     }
     return all;
   };
+  const auto counter = [this]() -> std::optional<NodeWatch::Peer> {
+    const std::optional<base::NodeId> node = leader_of_batches(cluster_->members());
+    return node ? std::optional{NodeWatch::Peer{*node, control_of(*node)}} : std::nullopt;
+  };
   return std::make_unique<NodeWatch>(NodeWatch::Parts{
-      system_, loop_, topics_, workers_, [this] { return store_health().commits; }, peers});
+      system_, loop_, topics_, workers_, [this] { return store_health().commits; }, peers,
+      [this] { return open_states().lock(); }, counter, [this] { return count_pool_workers(*this); }});
 }
 
 void NodeCore::list_states(base::StateStore::PageQuery query,
@@ -183,14 +198,7 @@ std::unique_ptr<ScheduleSweep> NodeCore::make_schedule_sweep() {
 }
 
 std::unique_ptr<StrandedBatches> NodeCore::make_stranded_batches() {
-  const auto is_in_charge = [this] {
-    std::vector<registry::Member> able = cluster_->members();
-    std::erase_if(able, [](const registry::Member& member) {
-      return registry::release_of(member) < base::Release::v0_4 ||
-             !registry::does_host(member, control::batch_pattern);
-    });
-    return registry::leader_of(able) == id();
-  };
+  const auto is_in_charge = [this] { return leader_of_batches(cluster_->members()) == id(); };
   return std::make_unique<StrandedBatches>(
       clock_, StrandedBatches::Host{
                   [this] { return open_states().lock(); },
@@ -683,6 +691,8 @@ void NodeCore::sample_rate() {
     }
   }
   watch_->begin_second();
+  watch_->follow_marks(knows_names_ && !has_left_ && cluster_->acts_until() > clock_.now(),
+                       view_version_);
   names_.tidy();
   if (schedule_sweep_ && knows_names_ && left_.empty()) {
     schedule_watch_->tick(cluster_->members().size());

@@ -64,16 +64,18 @@ Report why_report(const control::WhyReply& why) {
                            link.verdict));
   }
   if (const auto& work = why.work) {
-    add("jobs",
-        fmt::format("{}{} waiting, {} running, {} failing{}{}",
-                    why.unknown.empty() ? "" : "at least ", work->waiting, work->running,
-                    work->failing,
-                    work->paused == 0 ? "" : fmt::format(", {} paused", work->paused),
-                    work->scheduled == 0 ? "" : fmt::format(", {} scheduled", work->scheduled)));
+    add("jobs", (why.unknown.empty() ? "" : "at least ") + job_counts_text(*work));
+    if (work->workers > 0) {
+      add("job workers", fmt::format("{} of {} busy", work->busy_workers, work->workers));
+    }
     if (work->waiting + work->running + work->failing + work->paused > 0) {
       add("oldest", uptime_text(work->oldest_ms));
       report.remarks = {"'troupe work ls --receiver " + name_text(where.name) +
                         "' lists the jobs, and groups their failures"};
+    }
+    if (work->failed > 0) {
+      report.remarks.push_back("'troupe work ls --failed --receiver " + name_text(where.name) +
+                               "' lists the failed jobs");
     }
   }
   for (const auto& job : why.running_jobs) {

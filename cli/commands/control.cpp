@@ -69,6 +69,10 @@ template Checked<control::ListenReply> ask_control(const Asking&, const control:
 template Checked<control::SpansReply> ask_control(const Asking&, const control::Spans&);
 template Checked<control::Published> ask_control(const Asking&, const control::Publish&);
 template Checked<control::WorkLoadReply> ask_control(const Asking&, const control::WorkLoad&);
+template Checked<control::FailedJobsSteered> ask_control(const Asking&,
+                                                         const control::SteerFailedJobs&);
+template Checked<control::BlockedBatches> ask_control(const Asking&,
+                                                      const control::ListBlockedBatches&);
 template Checked<control::WorkPage> ask_control(const Asking&, const control::ListWork&);
 template Checked<control::WorkDetails> ask_control(const Asking&, const control::ShowWork&);
 template Checked<control::WorkChanged> ask_control(const Asking&, const control::RetryWork&);
@@ -103,6 +107,8 @@ template Value to_value(const control::StateSet&);
 template Value to_value(const control::DeliveryRow&);
 template Value to_value(const control::LedgerReply&);
 template Value to_value(const control::HealthReply&);
+template Value to_value(const control::FailedJobsSteered&);
+template Value to_value(const control::BlockedBatch&);
 template Value to_value(const control::WorkPage&);
 template Value to_value(const control::WorkChanged&);
 template Value to_value(const control::BatchStatus&);

@@ -9,6 +9,7 @@
 #include "cli/commands/work_commands.hpp"
 #include "cli/commands/work_request.hpp"
 #include "cli/commands/work_text.hpp"
+#include "cli/store/progress_bar.hpp"
 
 // `troupe work ls` for the jobs that have ended.
 
@@ -17,6 +18,19 @@ namespace troupe::cli {
 namespace {
 
 constexpr std::uint64_t ended_jobs_a_page = 1'000;
+
+/// 0 if no count tells that.
+std::uint64_t expected_ended_jobs(const control::EndedFilter& filter, const Context& context) {
+  std::uint64_t jobs = 0;
+  if (filter == control::EndedFilter{.receiver = filter.receiver, .state = "failed"}) {
+    const auto load =
+        ask_control(context.asking(), control::WorkLoad{.receiver = filter.receiver}).value_or({});
+    for (const control::ReceiverLoad& row : load.receivers) {
+      jobs += row.failed;
+    }
+  }
+  return jobs;
+}
 
 /// The totals of the first page, with the jobs of all. A format with a line for each job gets them
 /// at once instead.
@@ -31,9 +45,20 @@ Checked<control::EndedJobs> read_ended_pages(control::ListEndedJobs request, std
   request.with_totals = !has_lines && request.after.empty() && (state.empty() || state == "failed");
   control::EndedJobs all;
   std::uint64_t count = 0;
+  ProgressBar bar{output.terminal(), context.clock};
+  bool has_bar = false;
   do {
     request.limit = static_cast<std::uint32_t>(std::min(limit - count, ended_jobs_a_page));
+    if (!all.next.empty()) {
+      if (!std::exchange(has_bar, true) && output.terminal() != nullptr) {
+        bar.expect(std::min(limit, expected_ended_jobs(request.filter, context)));
+      }
+      bar.show(count, "jobs");
+    }
     auto page = ask_control(work.asking, request);
+    if (has_bar) {
+      bar.clear();
+    }
     if (!page.ok()) {
       return page.error();
     }

@@ -102,6 +102,18 @@ Report job_failures_report(std::vector<control::JobFailures> groups, base::WallT
           fmt::format("and {} more; -o wide shows them", groups.size() - report.rows.size())};
       break;
     }
+    if (group.last == base::WallTime{}) {  // the jobs that were only counted
+      report.rows.push_back({std::to_string(group.jobs),
+                             "?",
+                             name_text(group.to),
+                             group.message,
+                             {},
+                             {},
+                             {},
+                             group.text,
+                             group.example});
+      continue;
+    }
     report.rows.push_back({std::to_string(group.jobs), std::to_string(group.attempts),
                            name_text(group.to), group.message, failure_nodes_text(group.nodes),
                            time_between_text(group.last, now) + " ago", name_text(group.job),

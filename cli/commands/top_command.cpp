@@ -90,7 +90,14 @@ class WaitingWork {
         report.remarks.push_back(fmt::format("{} has {} scheduled for later",
                                              name_text(row.receiver), jobs_text(row.scheduled)));
       }
+      // Beside a silent node, these are only the senders of one node.
+      if (row.is_pool && status.unanswered.empty() &&
+          row.waiting + row.failing + row.behind_failure + row.failed > 0) {
+        report.remarks.push_back("jobs of " + name_text(row.receiver) + ": " +
+                                 job_counts_text(row));
+      }
     }
+    append_new(report.remarks, counts_remarks(load_.age_ms, load_.partial, load_.missing_index));
   }
 
  private:

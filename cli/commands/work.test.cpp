@@ -108,6 +108,38 @@ TEST(WorkList, IsAnOverviewOnlyAsATableWithoutAFilter) {
   EXPECT_FALSE(is_overview);
 }
 
+TEST(WorkList, SaysWhatIsWrongWithItsCounts) {
+  HistorySession session;
+  session.answer<control::ListWork>({.receivers = {{.receiver = "mail", .failed = 1'500}},
+                                     .age_ms = 12'000,
+                                     .partial = {{"upgrade", "n2 is old"}},
+                                     .missing_index = "create the index"});
+  EXPECT_EQ(session.type("work ls"), ExitCode::done);
+  EXPECT_TRUE(shows(session.out, "1500"));
+  for (const char* part : {"12s ago", "partial: n2 is old", "create the index"}) {
+    EXPECT_TRUE(shows(session.err, part));
+  }
+}
+
+TEST(WorkRetry, TakesAllStepsThroughFailedJobsAndIgnoresNoFilter) {
+  HistorySession session;
+  session.on<control::SteerFailedJobs>([](const control::SteerFailedJobs& order) {
+    EXPECT_TRUE(order.receiver == "mail" && order.failure == "down" && order.since);
+    return order.after.empty() ? control::FailedJobsSteered{"more", 9, 4, 3, 3}
+                               : control::FailedJobsSteered{"", 9, 9, 7, 7};
+  });
+  EXPECT_EQ(session.type("work retry --failed --to mail --failure down --since 1h"),
+            ExitCode::done);
+  EXPECT_TRUE(shows(session.out + session.err, "retried 7 of 9 failed jobs"));
+  for (const char* line :
+       {"work retry --failed", "work retry --failed --to mail --key a",
+        "work retry --failed --to mail a/1", "work retry --all --since 1h", "work accept",
+        "work accept --batch a --dry-run", "work accept --failed --to mail --batch a",
+        "work ls --behind-failure --key a"}) {
+    EXPECT_EQ(session.type(line), ExitCode::usage) << line;
+  }
+}
+
 TEST(WorkList, TakesABatchByItsWholeIdAndElseAsAPrefix) {
   HistorySession session;
   session.keep_batches({{"film-1", "pool"}, {"film-10", "pool"}});

@@ -209,8 +209,11 @@ void note_failed_batches(const control::WorkFilter& filter, const Context& conte
   // A whole batch would be more than was asked for.
   if (!batches.empty() && !(filter.key.empty() && filter.failure.empty())) {
     context.output.note(
-        "a filter selects no job that has failed for good; 'troupe work ls --failed -o name' "
-        "with this filter lists their ids, which 'troupe work retry' takes");
+        filter.key.empty()
+            ? "a filter selects no job that has failed for good; for those, add --failed and "
+              "--receiver"
+            : "a filter selects no job that has failed for good; 'troupe work ls --failed -o name' "
+              "with this filter lists their ids, which 'troupe work retry' takes");
     return;
   }
   for (std::size_t at = 0; at < std::min(batches.size(), advised_batches_max); ++at) {
@@ -220,7 +223,7 @@ void note_failed_batches(const control::WorkFilter& filter, const Context& conte
         jobs_text(batches[at].failed), shell_word(batches[at].id)));
   }
   if (batches.size() > advised_batches_max) {
-    context.output.note("more batches have such jobs; 'troupe work ls' shows them");
+    context.output.note("more batches have such jobs; --failed --receiver POOL retries all");
   }
 }
 

@@ -18,10 +18,22 @@ Done run_work_command(const WorkCommand& command, Context& context) {
   if (!filter.ok()) {
     return filter.error();
   }
+  if (command.is_behind_failure) {
+    return list_blocked_batches(command, *filter, context);
+  }
   if (command.what == What::list) {
     return command.is_ended || !command.end_state.empty()
                ? list_ended_jobs(command, context)
                : list_open_work(command, std::move(*filter), context);
+  }
+  if (!command.end_state.empty()) {
+    return steer_failed_jobs(command, context);
+  }
+  if (command.what == What::accept && command.batch.empty()) {
+    return Problem{ExitCode::usage,
+                   "troupe work accept needs --batch, or --failed",
+                   {},
+                   "'troupe work ls --behind-failure' shows the batches that hold up others"};
   }
   if (!command.prefix.empty() && (*filter != control::WorkFilter{} || command.all)) {
     return Problem{ExitCode::usage, "--prefix takes no ids or filters", "it means whole batches",
@@ -39,7 +51,7 @@ Done run_work_command(const WorkCommand& command, Context& context) {
                    "for some of its jobs, give ids such as BATCH/7; 'troupe work ls --batch ID "
                    "-o name' lists them, with your filters, and with --failed the failed ones"};
   }
-  if (!command.batch.empty() || command.what == What::accept) {
+  if (!command.batch.empty()) {
     return steer_batch(command, context);
   }
   if (command.what != What::show) {

@@ -22,6 +22,11 @@ inline constexpr std::uint64_t work_rows_in_table = 20;
 [[nodiscard]] Done show_work(const std::string& id, Context& context);
 /// `logs ID`.
 [[nodiscard]] Done print_job_output(const WorkCommand& command, Context& context);
+/// `ls --behind-failure`.
+[[nodiscard]] Done list_blocked_batches(const WorkCommand& command,
+                                        const control::WorkFilter& filter, Context& context);
+/// `retry --failed` and `accept --failed`.
+[[nodiscard]] Done steer_failed_jobs(const WorkCommand& command, Context& context);
 /// `cancel --prefix`.
 [[nodiscard]] Done cancel_by_prefix(const WorkCommand& command, Context& context);
 /// `retry`, `cancel` and `run` without --batch.

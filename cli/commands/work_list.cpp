@@ -290,7 +290,7 @@ void print_work_tables(const control::WorkPage& page, const WorkSurroundings& ar
   if (around.failed) {
     add_failed_tables(*around.failed, context, tables);
   }
-  if (page.total > 0 || !page.rows.empty()) {
+  if (page.total > 0 || !page.rows.empty() || !page.receivers.empty()) {
     add_open_tables(page, context, tables);
   }
   for (const Report& table : tables) {
@@ -326,6 +326,20 @@ Checked<std::string> cursor_behind(const std::string& after, const Context& cont
                  "it may have ended", "use the --after that the page before has printed"};
 }
 
+/// Whether the filter selects just the jobs of one pool, and more of them than an overview reads.
+bool selects_large_pool(const control::WorkFilter& filter, const Context& context) {
+  if (filter.receiver.empty() || filter != control::WorkFilter{.receiver = filter.receiver}) {
+    return false;
+  }
+  const auto load = ask_control(context.asking(), control::WorkLoad{.receiver = filter.receiver});
+  return load.ok() && load->partial.empty() &&
+         std::ranges::any_of(load->receivers, [&](const control::ReceiverLoad& row) {
+           return row.is_pool && row.receiver == filter.receiver &&
+                  row.waiting + row.failing + row.paused + row.scheduled + row.blocked >
+                      sleeping_in_overview;
+         });
+}
+
 Checked<control::ListWork> list_request_of(const WorkCommand& command, control::WorkFilter filter,
                                            const Context& context) {
   if (!command.node.empty() || !command.since.empty()) {
@@ -343,7 +357,8 @@ Checked<control::ListWork> list_request_of(const WorkCommand& command, control::
     return after.error();
   }
   const bool is_overview = context.output.options().has_tables() && command.limit == 0 &&
-                           after->empty() && filter == control::WorkFilter{};
+                           after->empty() &&
+                           (filter == control::WorkFilter{} || selects_large_pool(filter, context));
   return control::ListWork{.filter = std::move(filter),
                            .after = std::move(*after),
                            .sleeping_max = is_overview ? sleeping_in_overview : 0};
@@ -390,12 +405,17 @@ Done list_open_work(const WorkCommand& command, control::WorkFilter filter, Cont
     output.report({.value = page_value(*page, around)});
   }
   output.flush();
+  for (const std::string& remark :
+       counts_remarks(page->age_ms, page->partial, page->missing_index)) {
+    output.note(remark);
+  }
   // A next page would pass over the senders that a partial one has not read.
   if (page->is_partial) {
-    output.note(fmt::format(
-        "the rows and sums are partial: of the senders that sleep, they have the {} that are due "
-        "first. For all of them, add a filter, or --limit {}",
-        sleeping_in_overview, work_rows_in_table));
+    output.note(fmt::format("{} come from a sample of the senders. For all of them, add --limit {}",
+                            page->has_true_totals
+                                ? "the sums count all jobs; rows, last failures and other sums"
+                                : "the rows and sums are partial: they",
+                            work_rows_in_table));
   } else if (!page->next.empty()) {
     output.note("for the next page, add --after " + page->next);
   }

@@ -283,7 +283,8 @@ Report work_totals_report(const std::vector<control::WorkTotal>& totals) {
                     {"OLDEST", true},
                     {"PAUSED", true, lacks(&control::WorkTotal::paused)},
                     {"SCHEDULED", true, lacks(&control::WorkTotal::scheduled)},
-                    {"BLOCKED", true, lacks(&control::WorkTotal::blocked)}};
+                    {"BLOCKED", true, lacks(&control::WorkTotal::blocked)},
+                    {"FAILED", true, lacks(&control::WorkTotal::failed)}};
   for (const control::WorkTotal& total : totals) {
     const bool is_early =
         total.oldest_ms == 0 &&
@@ -293,9 +294,43 @@ Report work_totals_report(const std::vector<control::WorkTotal>& totals) {
                            std::to_string(total.overdue),
                            is_early ? "" : uptime_text(total.oldest_ms),
                            std::to_string(total.paused), std::to_string(total.scheduled),
-                           std::to_string(total.blocked)});
+                           std::to_string(total.blocked), std::to_string(total.failed)});
+    if (total.behind_failure > 0) {
+      report.remarks.push_back(fmt::format(
+          "behind a failure: {} of {}; 'troupe work ls --behind-failure' names the cause",
+          jobs_text(total.behind_failure), name_text(total.receiver)));
+    }
   }
   return report;
+}
+
+std::string job_counts_text(const control::ReceiverLoad& load) {
+  std::string text =
+      fmt::format("{} waiting, {} running, {} failing", load.waiting, load.running, load.failing);
+  for (const auto& [count, word] : {std::pair{load.paused, "paused"},
+                                    {load.scheduled, "scheduled"},
+                                    {load.blocked, "blocked"},
+                                    {load.behind_failure, "of these behind a failure"},
+                                    {load.failed, "failed"}}) {
+    text += count == 0 ? "" : fmt::format(", {} {}", count, word);
+  }
+  return text;
+}
+
+std::vector<std::string> counts_remarks(std::int64_t age_ms,
+                                        const std::vector<control::CountsGap>& partial,
+                                        const std::string& missing_index) {
+  std::vector<std::string> remarks;
+  if (age_ms >= control::counts_old_ms) {
+    remarks.push_back("the jobs of sleeping senders were counted " + uptime_text(age_ms) + " ago");
+  }
+  for (const control::CountsGap& gap : partial) {
+    remarks.push_back("the counts of jobs are partial: " + gap.text);
+  }
+  if (!missing_index.empty()) {
+    remarks.push_back(missing_index);
+  }
+  return remarks;
 }
 
 Report work_failures_report(const std::vector<control::FailureGroup>& groups) {

@@ -11,6 +11,12 @@
 namespace troupe::cli {
 
 [[nodiscard]] Report work_totals_report(const std::vector<control::WorkTotal>& totals);
+/// "3 waiting, 1 running, 0 failing", and each further state that has jobs.
+[[nodiscard]] std::string job_counts_text(const control::ReceiverLoad& load);
+/// What is wrong with the counts of a control::WorkLoadReply, as sentences.
+[[nodiscard]] std::vector<std::string> counts_remarks(
+    std::int64_t age_ms, const std::vector<control::CountsGap>& partial,
+    const std::string& missing_index);
 [[nodiscard]] Report work_failures_report(const std::vector<control::FailureGroup>& groups);
 /// Has the columns of runs only if one of the rows runs.
 [[nodiscard]] Report work_rows_report(const std::vector<control::WorkRow>& rows);

@@ -254,6 +254,43 @@ class BatchesTest(StoreTest):
         ]:
             self.assertEqual(door.fetch(f"{path}/{target}", body).status, status, target)
 
+    def test_a_pool_tells_its_counts_and_has_its_failed_jobs_steered(self):
+        door = self.door("--pool", "render=sh -c 'exit $0' {code}")
+        self.start_worker(door)
+        self.submit(door, self.waiting("never"))
+        batch = {"pool": "render", "message": "Run", "id": "a", "attempts": 1}
+        path = self.submit(door, batch | {"messages": [{"code": 73}, {"code": 74}]})
+        read_all(door, path)
+
+        def pool(name):
+            return door.fetch(f"/v1/pools/{name}{PATIENT}").value
+
+        eventually(lambda: pool("render")["failed"] == 2, "the failed jobs")
+        eventually(lambda: pool("python")["busy_workers"] == 1, "the busy worker")
+        failed = door.fetch(f"/v1/failed-jobs{PATIENT}&pool=render&failure=74").value
+        self.assertEqual([job["id"] for job in failed["jobs"]], ["a/1"])
+        schemas = door.fetch("/openapi.json").value["components"]["schemas"]
+        values = {"PoolCounts": pool("render"), "PoolList": door.fetch("/v1/pools").value}
+        for name, value in (values | {"FailedJobs": failed}).items():
+            self.assertEqual(set(value), set(schemas[f"troupe.{name}"]["properties"]))
+        for target, body, status in [
+            ("pools/rendr", None, 404),
+            ("pools", {}, 405),
+            ("failed-jobs?since=noon", None, 400),
+            ("pools/render/retry", {"error": "73"}, 400),
+            ("pools/render/retry", {"after": "x"}, 400),
+            ("pools/render/accept", {"failure": "73"}, 400),
+        ]:
+            self.assertEqual(door.fetch(f"/v1/{target}", body).status, status, target)
+        some = {"failure": "73", "since": "2020-01-01T00:00:00Z"}
+        for verb, body, changed in [("retry", some, 1), ("accept", {}, 2)]:
+            target = f"/v1/pools/render/{verb}{PATIENT}"
+            while (step := door.fetch(target, body).value)["next"]:
+                body["after"] = step["next"]
+            self.assertEqual((step["total"], step["changed"]), (2, changed))
+            read_all(door, path)
+        eventually(lambda: pool("render")["failed"] == 0, "the accepted jobs")
+
     def test_jobs_wait_while_their_pool_or_batch_is_paused(self):
         door = self.door()
 
@@ -510,6 +547,10 @@ class BatchesTest(StoreTest):
             *((f"work {verb} --batch c", f"batches/c/{verb}", {}) for verb in orders),
             *((f"work {verb} b/0", f"batches/b/jobs/0/{verb}", {}) for verb in orders[2:]),
             *((f"work {verb} p", f"pools/p/{verb}", {}) for verb in orders[:2]),
+            ("work ls --behind-failure", "pools", None),
+            ("work ls --failed", "failed-jobs", None),
+            ("work retry --failed --to p", "pools/p/retry", {}),
+            ("work accept --failed --to p", "pools/p/accept", {}),
             ("work limit p --reset", "pools/p/limit", {"running_jobs_max": 9}),
             ("work cancel --prefix b", "batches/cancel", {"prefix": "b"}),
             (f"schedule set s @yearly {words}", "schedules", jobs | nightly | {"overlap": True}),

@@ -345,6 +345,11 @@ void BatchActor::on(const control::ShowJob& m, actors::ReplyTo<control::JobStatu
   orders_.show(m.index, std::move(reply));
 }
 
+void BatchActor::on(const SiftFailures& m, actors::ReplyTo<FailuresSifted> reply) {
+  require({}, {});
+  orders_.sift(m, std::move(reply));
+}
+
 void BatchActor::on(const IsRunCancelled& m, actors::ReplyTo<bool> reply) {
   orders_.tell_if_cancelled(m.index, std::move(reply));
 }

@@ -46,7 +46,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
                        control::CancelBatch, control::RetryBatch, LookAtBatch, WakeBatchReaders,
                        SteerPausedJobs, control::PauseBatch, control::ShowJob, control::SteerJob,
                        control::PlanBatch, control::ReadBatchInOrder, FollowBatch, SubmitOccurrence,
-                       BatchNews, control::AcceptBatch, IsRunCancelled>;
+                       BatchNews, control::AcceptBatch, IsRunCancelled, SiftFailures>;
   static constexpr bool restores_on_start = true;
 
   explicit BatchActor(std::shared_ptr<const BatchFences> fences);
@@ -70,6 +70,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   control::BatchStatus on(const control::AcceptBatch& m);
   void on(const control::ShowJob& m, actors::ReplyTo<control::JobStatus> reply);
   void on(const control::SteerJob& m, actors::ReplyTo<control::JobSteered> reply);
+  void on(const SiftFailures& m, actors::ReplyTo<FailuresSifted> reply);
   void on(const IsRunCancelled& m, actors::ReplyTo<bool> reply);
   void on(const LookAtBatch& /*unused*/);
   void on(const WakeBatchReaders& /*unused*/);

@@ -6,6 +6,7 @@
 #include "actors/state/attempt_log.hpp"
 #include "actors/state/job_id.hpp"
 #include "base/text/characters.hpp"
+#include "node/batch/job_phase.hpp"
 #include "node/batch/job_story.hpp"
 
 namespace troupe::node {
@@ -109,6 +110,16 @@ base::Bytes record_retry(const BatchFields& batch, actors::DeferredValues& value
   actors::AttemptLog log = actors::AttemptLog::in(job.attempts);
   log.note_retry();
   return log.bytes();
+}
+
+void uncount_failure(BatchFields& batch, const control::JobStatus& job) {
+  if (phase_of(job) == JobPhase::failed) {
+    const bool has_attempt = !job.attempts.empty() && !job.attempts.back().is_before_retry;
+    batch.use_trouble().tally.note_retry(has_attempt ? job.attempts.back().why : job.why);
+  }
+  if (--batch.status.failed == 0) {
+    batch.status.failure.clear();
+  }
 }
 
 }  // namespace troupe::node

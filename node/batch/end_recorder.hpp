@@ -17,5 +17,7 @@ void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_
 /// with which it goes on.
 [[nodiscard]] base::Bytes record_retry(const BatchFields& batch, actors::DeferredValues& values,
                                        const FailedJob& job);
+/// Takes one job that has failed or was cancelled out of the batch's counts, for its retry.
+void uncount_failure(BatchFields& batch, const control::JobStatus& job);
 
 }  // namespace troupe::node

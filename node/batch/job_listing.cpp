@@ -103,7 +103,9 @@ void JobListing::take_ends() {
     const JobEnd end = std::move(unseen_.back());
     unseen_.pop_back();
     control::JobStatus job = status_of(batch(), end);
-    if (filter_.since && job.ended && *job.ended + end_disorder_max < *filter_.since) {
+    // A FailureSifter moves old failures behind later ends.
+    if (end.outcome == JobOutcome::succeeded && filter_.since && job.ended &&
+        *job.ended + end_disorder_max < *filter_.since) {
       next_.reset();
       return;
     }

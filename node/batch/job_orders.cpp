@@ -5,6 +5,7 @@
 #include "actors/actor_system.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "node/batch/batch_phase.hpp"
+#include "node/batch/end_recorder.hpp"
 #include "node/batch/job_status.hpp"
 
 namespace troupe::node {
@@ -84,6 +85,34 @@ void JobOrders::retry_all() {
   batch_.status.failed = 0;
   batch_.status.failure.clear();
   revive_batch(batch_);
+}
+
+void JobOrders::sift(const SiftFailures& order, actors::ReplyTo<FailuresSifted> reply) {
+  // A cancel or an accept between two steps is the later decision.
+  if (batch_.failed_jobs() == 0 ||
+      batch_.retried_failures >= std::min(order.until, batch_.failures.end)) {
+    reply.send({.is_done = true});
+    return;
+  }
+  if (batch_.failures.begin < batch_.retried_failures) {
+    reply.refuse("a retry of the whole batch has not reached all its jobs yet",
+                 base::Errc::unavailable);
+    return;
+  }
+  batch_.failures.flush(outbox_.values());
+  const auto held = std::make_shared<actors::ReplyTo<FailuresSifted>>(std::move(reply));
+  const auto sifter = std::make_shared<FailureSifter>(batch_, order);
+  BatchReading::serve(sifter, outbox_.values(), life_, [this, held, sifter] {
+    try {
+      require_retryable();
+      const FailuresSifted sifted =
+          sifter->apply(batch_, outbox_.values(), feeder_.backoff(), system_.clock().wall_now());
+      on_change_();
+      held->send(sifted);
+    } catch (const actors::Refusal& refusal) {
+      held->fail(refusal.error());
+    }
+  });
 }
 
 void JobOrders::accept_failures() {
@@ -267,15 +296,8 @@ void JobOrders::renew_ended(const Found& found) {
     throw actors::Refusal{"the store lacks the message of this job", base::Errc::malformed};
   }
   check_room_for_mark(batch_.trouble ? batch_.trouble->retried.size() : 0, "retry the whole batch");
-  BatchTrouble& trouble = batch_.use_trouble();
-  trouble.retried[*found.failure] = found.position;
-  if (const control::JobStatus& job = found.job; phase_of(job) == JobPhase::failed) {
-    const bool has_attempt = !job.attempts.empty() && !job.attempts.back().is_before_retry;
-    trouble.tally.note_retry(has_attempt ? job.attempts.back().why : job.why);
-  }
-  if (--batch_.status.failed == 0) {
-    batch_.status.failure.clear();
-  }
+  batch_.use_trouble().retried[*found.failure] = found.position;
+  uncount_failure(batch_, found.job);
   revive_batch(batch_);
   feeder_.give_anew(found.record, found.record.body);
 }

@@ -10,6 +10,7 @@
 #include "actors/cell/tagged_outbox.hpp"
 #include "base/cluster_release.hpp"
 #include "node/batch/batch_fields.hpp"
+#include "node/batch/failure_sifter.hpp"
 #include "node/batch/job_feeder.hpp"
 #include "node/batch/job_lookup.hpp"
 #include "node/batch/job_phase.hpp"
@@ -44,6 +45,7 @@ class JobOrders {
   void steer_stored(const SteerPausedJobs& order);
   /// These may read the store before they reply.
   void steer(const control::SteerJob& order, actors::ReplyTo<control::JobSteered> reply);
+  void sift(const SiftFailures& order, actors::ReplyTo<FailuresSifted> reply);
   void show(std::uint64_t index, actors::ReplyTo<control::JobStatus> reply);
   void tell_if_cancelled(std::uint64_t index, actors::ReplyTo<bool> reply);
 

@@ -653,6 +653,10 @@ actors::ActorRef<WorkActor> ControlActor::work_service() {
   return work_service_;
 }
 
+void ControlActor::on(const MarksChanged& /*unused*/) {
+  core_->watch().queue_counts().note_change();
+}
+
 void ControlActor::on(const FenceBatches& message) {
   core_->batch_fences()->set(message, now());
 }

@@ -48,7 +48,8 @@ class ControlActor final : public actors::Actor {
                        control::Listen, control::Publish,
                        control::WorkLoad, control::RunningJobs, control::ListWork,
                        control::ShowWork, control::RetryWork, control::CancelWork, ScanWork,
-                       control::CancelMatchingWork,
+                       control::CancelMatchingWork, control::SteerFailedJobs,
+                       control::ListBlockedBatches, SumMarks, MarksChanged,
                        control::Tree, control::Start, control::Work, WorkElsewhere, FindCrew,
                        CountJobs, CountStashed, control::ReadOutput, ReadRunOutputs,
                        control::ListBatches, control::ReportDeath, control::ListEndedJobs,
@@ -92,6 +93,7 @@ class ControlActor final : public actors::Actor {
   actors::Task<Stashed> on(const CountStashed& message);
   JobCount on(const CountJobs& message) { return count_jobs(system(), message); }
   void on(const AskNames& message, actors::ReplyTo<registry::StoreAnswer> reply);
+  void on(const MarksChanged& /*unused*/);
   void on(const FenceBatches& message);
   void on(const SyncNames& message, actors::ReplyTo<std::uint64_t> reply);
   void on(const control::Listen& message, actors::ReplyTo<control::ListenReply> reply);

@@ -33,6 +33,35 @@ std::map<std::string, SilenceFigures> silences_of(const std::vector<actors::Runn
   return longest;
 }
 
+void add_work_figures(MetricsSnapshot& snapshot, const QueueCounts& counts, actors::WorkBook& book,
+                      base::WallTime now) {
+  const bool is_in_charge = counts.is_in_charge();
+  const control::WorkLoadReply load =
+      is_in_charge ? counts.read().load(now) : control::WorkLoadReply{};
+  // So the book bounds the number of series, and each stays when its jobs have ended.
+  for (const control::ReceiverLoad& row : load.receivers) {
+    book.add_pool(row.receiver);
+  }
+  snapshot.work = book.figures();
+  snapshot.marks = {is_in_charge, !load.partial.empty(), !load.missing_index.empty(), load.age_ms};
+  for (const control::ReceiverLoad& row : load.receivers) {
+    std::string receiver = actors::WorkBook::group_of(row.receiver, true);
+    if (!std::ranges::binary_search(snapshot.work, receiver, {}, &actors::WorkFigures::receiver)) {
+      receiver = actors::kind_name(actors::other_kind);
+    }
+    MarkedJobs& sum = snapshot.marks.by_receiver[receiver];
+    sum = {sum.waiting + row.waiting,
+           sum.failing + row.failing,
+           sum.paused + row.paused,
+           sum.scheduled + row.scheduled,
+           sum.blocked + row.blocked,
+           sum.behind_failure + row.behind_failure,
+           sum.failed + row.failed,
+           std::max(sum.oldest_ms, row.oldest_ms),
+           std::max(sum.oldest_waiting_ms, row.oldest_waiting_ms)};
+  }
+}
+
 }  // namespace
 
 Conditions NodeCore::conditions() const {
@@ -186,7 +215,8 @@ MetricsSnapshot NodeCore::metrics_snapshot() const {
       system_.core().observer().work().add_pool(kind->name);
     }
   }
-  snapshot.work = system_.core().observer().work().figures();
+  add_work_figures(snapshot, watch_->queue_counts(), system_.core().observer().work(),
+                   clock_.wall_now());
   snapshot.rules = hosting_.rules().all();
   snapshot.time = clock_.wall_now();
   snapshot.kinds.try_emplace(actors::other_kind);

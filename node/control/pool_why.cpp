@@ -27,7 +27,8 @@ constexpr base::Duration pool_turn_wait_max = std::chrono::milliseconds{200};
 constexpr base::Duration pool_figures_time = std::chrono::seconds{3};
 constexpr std::uint32_t pool_store_wait_ms = 500;
 
-using PoolQuestions = actors::Protocol<control::WorkLoad, control::RunningJobs, control::ListWork>;
+using PoolQuestions = actors::Protocol<control::WorkLoad, control::RunningJobs, control::ListWork,
+                                       control::ListBlockedBatches>;
 
 struct PoolView {
   std::size_t messages = 0;
@@ -70,6 +71,8 @@ control::ReceiverLoad load_of(const control::WorkPage& page, const std::string& 
     load.waiting += total.waiting;
     load.running += total.running;
     load.failing += total.failing;
+    load.scheduled += total.scheduled;
+    load.blocked += total.blocked;
     load.oldest_ms = std::max(load.oldest_ms, total.oldest_ms);
   }
   return load;
@@ -106,6 +109,21 @@ void conclude_deadlock(control::WhyReply& reply, const control::RunningJobsReply
       "submit the rest of the work with `after` instead of waiting, or give those jobs to another "
       "pool; {}",
       runs.jobs.front().job, reply.verdict);
+}
+
+void qualify_counts(control::WhyReply& reply, const control::WorkLoadReply& load) {
+  if (load.age_ms >= control::counts_old_ms) {
+    reply.verdict +=
+        fmt::format("; the jobs of sleeping senders were counted {} s ago", load.age_ms / 1'000);
+  }
+  for (const control::CountsGap& gap : load.partial) {
+    if (gap.code != "node") {  // that one is in `unknown`
+      reply.verdict += "; the counts are partial: " + gap.text;
+    }
+  }
+  if (!load.missing_index.empty()) {
+    reply.verdict += "; " + load.missing_index;
+  }
 }
 
 void conclude_from_rule(control::WhyReply& reply, const control::PoolRule& rule) {
@@ -147,6 +165,12 @@ void detail::conclude_pool(control::WhyReply& reply) {
   }
   if (work.scheduled > 0) {
     reply.verdict += fmt::format("; scheduled jobs: {}", work.scheduled);
+  }
+  if (work.blocked > 0) {
+    reply.verdict += fmt::format("; blocked jobs: {}", work.blocked);
+  }
+  if (work.failed > 0) {
+    reply.verdict += fmt::format("; jobs that have failed for good: {}", work.failed);
   }
   if (work.rule) {
     conclude_from_rule(reply, *work.rule);
@@ -208,7 +232,9 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
       silent.insert(page->unanswered.begin(), page->unanswered.end());
     }
   }
-  if (!is_surely_pool && !(work && work->is_pool && (open_jobs(*work) > 0 || work->rule))) {
+  if (!is_surely_pool &&
+      !(work && work->is_pool &&
+        (open_jobs(*work) + work->scheduled + work->blocked + work->failed > 0 || work->rule))) {
     co_return reply;
   }
   if (!work || !runs.ok()) {
@@ -226,6 +252,19 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
   }
   reply.work = std::move(work);
   detail::conclude_pool(reply);
+  if (reply.work && reply.work->behind_failure > 0) {
+    const control::ListBlockedBatches first{.receiver = name, .limit = 1};
+    auto asking = control.ask(first, std::chrono::milliseconds{pool_store_wait_ms});
+    const auto blocked = co_await std::move(asking);
+    if (blocked.ok() && !blocked->batches.empty()) {
+      const control::BlockedBatch& batch = blocked->batches.front();
+      reply.verdict += fmt::format("; the batch '{}' is blocked behind '{}': {}", batch.id,
+                                   batch.cause, batch.why);
+    }
+  }
+  if (load.ok()) {
+    qualify_counts(reply, *load);
+  }
   if (runs.ok() && silent.empty()) {
     conclude_deadlock(reply, *runs);
   }

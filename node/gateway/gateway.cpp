@@ -173,6 +173,11 @@ void Gateway::handle(const std::shared_ptr<HttpExchange>& http) {
     case What::retry_job:
     case What::cancel_job:
     case What::pause_pool:
+    case What::list_pools:
+    case What::show_pool:
+    case What::list_failed_jobs:
+    case What::retry_pool:
+    case What::accept_pool:
     case What::resume_pool:
     case What::limit_pool: jobs_.handle(batch_request(request)); break;
     case What::set_schedule:
@@ -228,6 +233,11 @@ Checked<void> Gateway::check_key(std::string_view authorization, const Route& ro
       case What::openapi: return refusal_of(control::Types{});
       case What::list_batches: return refusal_of(control::ListBatches{});
       case What::cancel_batches: return refusal_of(control::CancelWork{});
+      case What::list_pools:
+      case What::show_pool: return refusal_of(control::WorkLoad{});
+      case What::list_failed_jobs: return refusal_of(control::ListEndedJobs{});
+      case What::retry_pool:
+      case What::accept_pool: return refusal_of(control::SteerFailedJobs{route.name});
       case What::list_schedules: return refusal_of(control::ListSchedules{});
       default: break;
     }

@@ -1,9 +1,11 @@
 #include "node/gateway/job_routes.hpp"
 
+#include <type_traits>
 #include <utility>
 
 #include "node/gateway/job_json.hpp"
 #include "node/gateway/message_body.hpp"
+#include "node/gateway/pool_json.hpp"
 
 namespace troupe::node::gateway {
 
@@ -26,6 +28,9 @@ void JobRoutes::handle(const Request& request) {
   if (request.route.what == Route::What::show_job ||
       request.route.what == Route::What::read_output) {
     find_batch(request);
+    return;
+  }
+  if (serve_pools(request)) {
     return;
   }
   const std::string_view body = request.http->body();
@@ -125,14 +130,59 @@ void JobRoutes::show(const Request& request, const control::ShowJob& question) {
   });
 }
 
+template <class Message, class ToJson>
+void JobRoutes::ask_control(const Request& request, Message message, ToJson to_json) {
+  // A repeated first step would also retry the jobs that have failed again meanwhile.
+  Call call = call_for(request, !std::is_same_v<Message, control::SteerFailedJobs>);
+  call.name = control::actor_name;
+  calls_.ask(std::move(call), std::move(message),
+             [this, request, to_json](const Checked<typename Message::Reply>& reply) {
+               answer(request, reply.ok() ? Checked<std::string>{to_json(*reply)} : reply.error());
+             });
+}
+
 void JobRoutes::steer_pool(const Request& request, control::SteerPool order) {
   order.pool = request.route.name;
-  Call call = call_for(request, true);
-  call.name = control::actor_name;
-  calls_.ask(std::move(call), std::move(order),
-             [this, request](const Checked<control::PoolSteered>& done) {
-               answer(request, done.ok() ? Checked<std::string>{job_json(*done)} : done.error());
-             });
+  ask_control(request, std::move(order), [](const auto& done) { return job_json(done); });
+}
+
+bool JobRoutes::serve_pools(const Request& request) {
+  const Route& route = request.route;
+  const std::string_view body = request.http->body();
+  switch (route.what) {
+    case Route::What::list_pools: ask_control(request, control::WorkLoad{}, pools_json); break;
+    case Route::What::show_pool:
+      ask_control(request, control::WorkLoad{.receiver = route.name},
+                  [name = route.name](const auto& load) { return pool_json(load, name); });
+      break;
+    case Route::What::list_failed_jobs:
+      ask_control(request,
+                  control::ListEndedJobs{.filter = {.receiver = route.name,
+                                                    .state = "failed",
+                                                    .failure = route.failure,
+                                                    .since = route.since,
+                                                    .until = route.until},
+                                         .after = route.after,
+                                         .limit = route.limit},
+                  failed_jobs_json);
+      break;
+    case Route::What::retry_pool:
+    case Route::What::accept_pool:
+      converter_.run(
+          body.size(), request.http, [body] { return parse_failed_jobs_step(body); },
+          [this, request](Checked<control::SteerFailedJobs> step) {
+            if (!step.ok()) {
+              answer(request, step.error());
+              return;
+            }
+            step->receiver = request.route.name;
+            step->accepts = request.route.what == Route::What::accept_pool;
+            ask_control(request, std::move(*step), failed_jobs_step_json);
+          });
+      break;
+    default: return false;
+  }
+  return true;
 }
 
 void JobRoutes::answer(const Request& request, Checked<std::string> json,

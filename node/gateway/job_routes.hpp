@@ -7,8 +7,8 @@
 
 namespace troupe::node::gateway {
 
-/// Answers the routes for one job of a batch, and those that pause a batch or steer a pool. Owned
-/// by the HTTP thread.
+/// Answers the routes for one job of a batch, and those that pause a batch, or show or steer pools.
+/// Owned by the HTTP thread.
 class JobRoutes {
  public:
   using Request = BatchRoutes::Request;
@@ -24,6 +24,10 @@ class JobRoutes {
   void read_output(const Request& request, const control::BatchStatus& batch);
   void show(const Request& request, const control::ShowJob& question);
   void steer_pool(const Request& request, control::SteerPool order);
+  /// Returns false if the route is none of those that pool_json.hpp answers.
+  [[nodiscard]] bool serve_pools(const Request& request);
+  template <class Message, class ToJson>
+  void ask_control(const Request& request, Message message, ToJson to_json);
   void answer(const Request& request, Checked<std::string> json,
               AnswerRoom::Booking booking = nullptr);
   [[nodiscard]] Call call_for(const Request& request, bool may_repeat) const;

@@ -404,6 +404,90 @@ constexpr std::string_view job_parts = R"({
       "last": {"type": "string", "format": "date-time"}}}}
 })";
 
+/// The routes of pool_json.hpp.
+constexpr std::string_view pool_parts = R"({
+"paths": {
+  "/v1/pools": {"get": {
+    "operationId": "listPools", "summary": "The counts of all pools", "tags": ["pools"],
+    "parameters": [{"$ref": "#/components/parameters/timeout"}],
+    "responses": {"200": {"description": "By name", "content": {"application/json": {
+                    "schema": {"$ref": "#/components/schemas/troupe.PoolList"}}}},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/pools/{pool}": {"get": {
+    "operationId": "showPool", "summary": "The counts of one pool", "tags": ["pools"],
+    "parameters": [{"$ref": "#/components/parameters/pool"}, {"$ref": "#/components/parameters/timeout"}],
+    "responses": {"200": {"description": "With age_ms, partial and missing_index", "content": {
+                    "application/json": {"schema": {"$ref": "#/components/schemas/troupe.PoolCounts"}}}},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/pools/{pool}/retry": {"post": {
+    "operationId": "retryPool", "summary": "One step of a retry of all failed jobs", "tags": ["pools"],
+    "parameters": [{"$ref": "#/components/parameters/pool"}, {"$ref": "#/components/parameters/timeout"}],
+    "requestBody": {"required": true, "content": {"application/json": {"schema": {
+      "type": "object", "additionalProperties": false, "properties": {
+        "failure": {"type": "string", "description": "A part of the text of a failed attempt"},
+        "since": {"type": "string", "format": "date-time"}, "until": {"type": "string", "format": "date-time"},
+        "dry_run": {"type": "boolean"}, "after": {"type": "string"}}}}}},
+    "responses": {"200": {"$ref": "#/components/responses/FailedJobsStep"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/pools/{pool}/accept": {"post": {
+    "operationId": "acceptPool", "summary": "One step of accepting all batches with failed jobs", "tags": ["pools"],
+    "parameters": [{"$ref": "#/components/parameters/pool"}, {"$ref": "#/components/parameters/timeout"}],
+    "requestBody": {"required": true, "content": {"application/json": {"schema": {
+      "type": "object", "additionalProperties": false, "properties": {
+        "dry_run": {"type": "boolean"}, "after": {"type": "string"}}}}}},
+    "responses": {"200": {"$ref": "#/components/responses/FailedJobsStep"},
+                  "default": {"$ref": "#/components/responses/Problem"}}}},
+  "/v1/failed-jobs": {"get": {
+    "operationId": "listFailedJobs", "summary": "A page of the jobs that have failed for good", "tags": ["pools"],
+    "parameters": [{"name": "pool", "in": "query", "schema": {"type": "string"}},
+                   {"name": "failure", "in": "query", "schema": {"type": "string"}},
+                   {"name": "since", "in": "query", "schema": {"type": "string", "format": "date-time"}},
+                   {"name": "until", "in": "query", "schema": {"type": "string", "format": "date-time"}},
+                   {"name": "after", "in": "query", "schema": {"type": "string"}},
+                   {"$ref": "#/components/parameters/limit"}, {"$ref": "#/components/parameters/timeout"}],
+    "responses": {"200": {"description": "Without their inputs and output", "content": {"application/json": {
+                    "schema": {"$ref": "#/components/schemas/troupe.FailedJobs"}}}},
+                  "default": {"$ref": "#/components/responses/Problem"}}}}},
+"responses": {
+  "FailedJobsStep": {"description": "The counts include the steps before", "content": {"application/json": {"schema": {
+    "type": "object", "required": ["next", "total", "seen", "matched", "changed", "unknown"], "properties": {
+      "next": {"type": "string", "description": "`after` for the next step. Empty after the last one"},
+      "total": {"type": "integer"}, "seen": {"type": "integer"},
+      "matched": {"type": "integer"}, "changed": {"type": "integer"},
+      "unknown": {"type": "array", "items": {"type": "string"}}}}}}}},
+"schemas": {
+  "troupe.CountsGaps": {"type": "array", "description": "Why the counts may be too low", "items": {
+    "type": "object", "required": ["code", "text"], "properties": {
+      "code": {"type": "string", "examples": ["upgrade", "store", "counting", "node"]}, "text": {"type": "string"}}}},
+  "troupe.PoolCounts": {"type": "object",
+    "required": ["pool", "waiting", "running", "failing", "paused", "scheduled", "blocked", "behind_failure",
+                 "failed", "oldest_ms", "oldest_waiting_ms", "workers", "busy_workers", "typical_ms", "ended",
+                 "is_paused", "quarantined"],
+    "properties": {
+      "pool": {"type": "string"}, "waiting": {"type": "integer"}, "running": {"type": "integer"},
+      "failing": {"type": "integer", "description": "In backoff"},
+      "paused": {"type": "integer", "description": "Their batch is. Those of a paused pool count as waiting"},
+      "scheduled": {"type": "integer"}, "blocked": {"type": "integer"},
+      "behind_failure": {"type": "integer", "description": "They count as blocked too"},
+      "failed": {"type": "integer"}, "oldest_ms": {"type": "integer"}, "oldest_waiting_ms": {"type": "integer"},
+      "workers": {"type": "integer"}, "busy_workers": {"type": "integer"}, "typical_ms": {"type": ["number", "null"]},
+      "ended": {"type": "object", "additionalProperties": {"type": "integer"},
+                "description": "By outcome, since the start of each node"},
+      "is_paused": {"type": "boolean"}, "quarantined": {"type": "array", "items": {"type": "string"}},
+      "age_ms": {"type": "integer"}, "missing_index": {"type": "string"},
+      "partial": {"$ref": "#/components/schemas/troupe.CountsGaps"}}},
+  "troupe.PoolList": {"type": "object", "required": ["pools", "age_ms", "partial", "missing_index"],
+    "properties": {
+      "pools": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.PoolCounts"}},
+      "age_ms": {"type": "integer"}, "missing_index": {"type": "string"},
+      "partial": {"$ref": "#/components/schemas/troupe.CountsGaps"}}},
+  "troupe.FailedJobs": {"type": "object", "required": ["jobs", "next", "unknown", "omitted"],
+    "properties": {
+      "jobs": {"type": "array", "items": {"$ref": "#/components/schemas/troupe.JobStatus"}},
+      "next": {"type": "string"}, "unknown": {"type": "array", "items": {"type": "string"}},
+      "omitted": {"type": "array", "items": {"type": "string"}}}}}
+})";
+
 /// The routes of schedule_routes.hpp.
 constexpr std::string_view schedule_parts = R"({
 "paths": {
@@ -667,7 +751,7 @@ void add_batches(const std::vector<control::KindRow>& kinds, const JsonSchemas& 
   components.push_back({"schemas", std::move(schemas)});
 
   static const List fixed{json::parse_json(batch_parts).value(),
-                          json::parse_json(job_parts).value(),
+                          json::parse_json(job_parts).value(), json::parse_json(pool_parts).value(),
                           json::parse_json(schedule_parts).value()};
   const auto extend = [](Object& fields, const std::string& name) {
     for (const Value& parts : fixed) {

@@ -69,10 +69,17 @@ constexpr std::array<BatchRouteForm, 7> schedule_route_forms{
      {"POST", "/ID/remove", Route::What::remove_schedule, "timeout= "}}};
 
 constexpr std::string_view pools_path = "/v1/pools/";
-constexpr std::array<std::pair<std::string_view, Route::What>, 3> pool_route_forms{
+constexpr std::array<std::pair<std::string_view, Route::What>, 5> pool_route_forms{
     {{"/pause", Route::What::pause_pool},
      {"/resume", Route::What::resume_pool},
-     {"/limit", Route::What::limit_pool}}};
+     {"/limit", Route::What::limit_pool},
+     {"/retry", Route::What::retry_pool},
+     {"/accept", Route::What::accept_pool}}};
+/// These have their whole paths.
+constexpr std::array<BatchRouteForm, 2> pool_list_forms{
+    {{"GET", "/v1/pools", Route::What::list_pools, "timeout= "},
+     {"GET", "/v1/failed-jobs", Route::What::list_failed_jobs,
+      "pool= failure= since= until= after= limit= timeout= "}}};
 
 /// `allowed` has the methods that the path takes.
 Problem missing_route(const std::string& allowed) {
@@ -157,6 +164,15 @@ std::string_view set_parameter(Route& route, std::string_view name, const std::s
   if (name == "prefix" || name == "after") {
     (name == "prefix" ? route.prefix : route.after) = value;
     return "";
+  }
+  if (name == "pool" || name == "failure") {
+    (name == "pool" ? route.name : route.failure) = value;
+    return "";
+  }
+  if (name == "since" || name == "until") {
+    const auto time = base::parse_time(value);
+    (name == "since" ? route.since : route.until) = time;
+    return time ? "" : "a time such as 2026-12-28T22:00:00Z";
   }
   if (name == "job") {
     route.job = value;
@@ -249,6 +265,9 @@ Checked<Route> pool_route(std::string_view method, std::string_view rest, std::s
     rest.remove_suffix(end.size());
     return with_query({.what = what, .name = std::string{rest}}, query);
   }
+  if (method == "GET" && !rest.empty()) {
+    return with_query({.what = Route::What::show_pool, .name = std::string{rest}}, query);
+  }
   return missing_route("");
 }
 
@@ -286,6 +305,17 @@ Checked<Route> parse_route(std::string_view method, std::string_view target) {
     return route_among(schedule_route_forms, method, encoded.substr(schedules_path.size()), query);
   }
   const std::string_view path = *decoded;
+  if (const auto* form = std::ranges::find(pool_list_forms, path, &BatchRouteForm::path);
+      form != pool_list_forms.end()) {
+    return method == "GET" ? with_parameters({.what = form->what}, *form, query)
+                           : missing_route("GET, HEAD");
+  }
+  // So a pool whose name ends in "/pause" can be shown too, with that slash as %2F.
+  if (method == "GET" && encoded.starts_with(pools_path) && encoded.size() > pools_path.size() &&
+      encoded.find('/', pools_path.size()) == std::string_view::npos) {
+    return with_query({.what = Route::What::show_pool, .name = decoded->substr(pools_path.size())},
+                      query);
+  }
   if (path.starts_with(pools_path)) {
     return pool_route(method, path.substr(pools_path.size()), query);
   }

@@ -39,6 +39,11 @@ struct Route {
     pause_pool,
     resume_pool,
     limit_pool,
+    list_pools,
+    show_pool,
+    list_failed_jobs,
+    retry_pool,
+    accept_pool,
     set_schedule,
     list_schedules,
     show_schedule,
@@ -57,6 +62,10 @@ struct Route {
   bool waits = false;
   std::string prefix{};
   std::string after{};
+  // As in control::EndedFilter.
+  std::string failure{};
+  std::optional<base::WallTime> since{};
+  std::optional<base::WallTime> until{};
   std::uint64_t index = 0;  ///< of a job
   std::string job{};        ///< the id of the job that reads
 

@@ -6,6 +6,7 @@
 #include "actors/cell/actor_cell.hpp"
 #include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
+#include "actors/observe/work_book.hpp"
 #include "actors/pool/pool_actor.hpp"
 
 namespace troupe::node {
@@ -51,6 +52,19 @@ base::Result<Crew> Crews::find(const FindCrew& wanted) {
     end_unasked();
   }
   return entry.crew;
+}
+
+std::map<std::string, std::uint64_t> Crews::workers() const {
+  std::map<std::string, std::uint64_t> all;
+  for (const auto& [pool, entry] : crews_) {
+    all[actors::WorkBook::group_of(pool, true)] += entry.crew.workers;
+  }
+  for (const auto& kind : kinds_.all()) {
+    if (kind->options.workers > 0) {
+      all.try_emplace(kind->name, kind->name.ends_with('*') ? 0 : kind->options.workers);
+    }
+  }
+  return all;
 }
 
 base::Result<Crews::Entry> Crews::start(const FindCrew& wanted) {

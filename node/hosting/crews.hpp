@@ -74,6 +74,8 @@ class Crews {
   [[nodiscard]] base::ActorId actor_of(const std::string& pool) const {
     return has(pool) ? crews_.at(pool).crew.ref.id() : base::ActorId{};
   }
+  /// By actors::WorkBook::group_of(). Also for a hosted pool whose crew has not started.
+  [[nodiscard]] std::map<std::string, std::uint64_t> workers() const;
   /// Whether a crew still runs.
   [[nodiscard]] bool is_busy() const;
 

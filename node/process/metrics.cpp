@@ -211,6 +211,17 @@ void add_kinds(Families& to, const actors::FiguresByKind& kinds) {
   }
 }
 
+void add_counts_quality(Families& to, const MarkFigures& from) {
+  to.gauge("troupe_work_counts_node", "1 on the node that counts sleeping and failed jobs.");
+  to.value(std::uint64_t{from.is_in_charge ? 1U : 0U});
+  to.gauge("troupe_work_counts_age_seconds", "Those counts may lack the changes of this time.");
+  to.value(static_cast<double>(from.age_ms) / 1e3);
+  to.gauge("troupe_work_counts_partial", "1 while an upgrade or the store keeps them incomplete.");
+  to.value(std::uint64_t{from.is_partial ? 1U : 0U});
+  to.gauge("troupe_work_counts_index_missing", "1 if the store lacks the index for them.");
+  to.value(std::uint64_t{from.lacks_index ? 1U : 0U});
+}
+
 void add_work(Families& to, const MetricsSnapshot& from) {
   using actors::WorkFigures;
   using actors::WorkState;
@@ -219,17 +230,35 @@ void add_work(Families& to, const MetricsSnapshot& from) {
       to.value(std::invoke(figure_of, figures), {{"receiver", base::escaped(figures.receiver)}});
     }
   };
-  const auto in_state = [&](WorkState state) {
-    by_receiver([state](const WorkFigures& of) { return of.count(state); });
+  const auto marked = [&](const WorkFigures& of) {
+    const auto at = from.marks.by_receiver.find(of.receiver);
+    return at == from.marks.by_receiver.end() ? MarkedJobs{} : at->second;
   };
-  to.gauge("troupe_work_waiting", "Jobs and deliveries of this node's senders that wait.");
-  in_state(WorkState::waiting);
+  const auto by_pool = [&](auto figure_of) {
+    for (const WorkFigures& figures : from.work) {
+      if (figures.gets_jobs) {
+        to.value(figure_of(figures), {{"receiver", base::escaped(figures.receiver)}});
+      }
+    }
+  };
+  to.gauge("troupe_work_waiting", "Jobs and deliveries that wait. Sum it over all nodes.");
+  by_receiver([&](auto& of) { return of.count(WorkState::waiting) + marked(of).waiting; });
   to.gauge("troupe_work_running", "Jobs of this node's senders that a worker has begun.");
-  in_state(WorkState::running);
+  by_receiver([](auto& of) { return of.count(WorkState::running); });
   to.gauge("troupe_work_failing", "Jobs and deliveries that have failed, and will be tried again.");
-  in_state(WorkState::failing);
-  to.gauge("troupe_work_paused", "Jobs of this node's paused batches that do not run.");
-  in_state(WorkState::paused);
+  by_receiver([&](auto& of) { return of.count(WorkState::failing) + marked(of).failing; });
+  to.gauge("troupe_work_paused", "Jobs of paused batches that do not run.");
+  by_receiver([&](auto& of) { return of.count(WorkState::paused) + marked(of).paused; });
+  to.gauge("troupe_work_scheduled", "Jobs whose delay is not over.");
+  by_pool([&](auto& of) { return of.jobs_in(WorkState::scheduled) + marked(of).scheduled; });
+  to.gauge("troupe_work_blocked", "Jobs that wait for other batches.");
+  by_pool([&](auto& of) {
+    return of.jobs_in(WorkState::blocked) + of.jobs_in(WorkState::behind_failure) + marked(of).blocked;
+  });
+  to.gauge("troupe_work_behind_failure", "Blocked jobs that cannot begin until an operator acts.");
+  by_pool([&](auto& of) { return of.jobs_in(WorkState::behind_failure) + marked(of).behind_failure; });
+  to.gauge("troupe_work_failed", "Stored jobs that have failed for good, and are not accepted.");
+  by_pool([&](auto& of) { return marked(of).failed; });
   to.gauge("troupe_pool_paused", "1 for each pool or pattern that an operator has paused.");
   actors::PoolRules rules;
   rules.set(from.rules);
@@ -247,7 +276,14 @@ void add_work(Families& to, const MetricsSnapshot& from) {
   }
   to.gauge("troupe_work_oldest_seconds", "Age of the oldest job or delivery; 0 without one.");
   const std::int64_t now_ms = from.time.time_since_epoch() / std::chrono::milliseconds{1};
-  by_receiver([&](const WorkFigures& of) { return static_cast<double>(of.oldest_ms(now_ms)) / 1e3; });
+  by_receiver([&](auto& of) {
+    return static_cast<double>(std::max(of.oldest_ms(now_ms), marked(of).oldest_ms)) / 1e3;
+  });
+  to.gauge("troupe_work_oldest_waiting_seconds", "Longest wait of a job that could begin.");
+  by_pool([&](auto& of) {
+    return static_cast<double>(std::max(of.waiting_ms(now_ms), marked(of).oldest_waiting_ms)) / 1e3;
+  });
+  add_counts_quality(to, from.marks);
   to.counter("troupe_work_failed_attempts_total", "Attempts of jobs and deliveries that failed.");
   by_receiver(&WorkFigures::failed_attempts);
   to.counter("troupe_work_ended_total", "Jobs and deliveries that have ended, by their outcome.");

@@ -33,6 +33,27 @@ struct CapacityFigures {
   std::uint64_t waiting_lists = 0;
 };
 
+/// The jobs of one pool that count in base::QueueMark; see control::ReceiverLoad.
+struct MarkedJobs {
+  std::uint64_t waiting = 0;
+  std::uint64_t failing = 0;
+  std::uint64_t paused = 0;
+  std::uint64_t scheduled = 0;
+  std::uint64_t blocked = 0;
+  std::uint64_t behind_failure = 0;
+  std::uint64_t failed = 0;
+  std::int64_t oldest_ms = 0;
+  std::int64_t oldest_waiting_ms = 0;
+};
+/// Empty on all nodes but one; see QueueCounts.
+struct MarkFigures {
+  bool is_in_charge = false;
+  bool is_partial = false;
+  bool lacks_index = false;
+  std::int64_t age_ms = 0;
+  std::map<std::string, MarkedJobs> by_receiver{};  ///< each is in MetricsSnapshot::work too
+};
+
 /// Of one use of the base::TransitBudget.
 struct TransitFigures {
   std::uint64_t used_bytes = 0;
@@ -85,6 +106,7 @@ struct MetricsSnapshot {
   std::uint64_t transit_limit = 0;
   std::map<std::string, TransitFigures> transit{};  ///< by use
   actors::PoolRules::All rules{};
+  MarkFigures marks{};
 };
 
 /// Writes the figures in Prometheus' text format. Uses base units, and counters end in `_total`. No

@@ -140,6 +140,8 @@ const std::vector<Permission>& control_permissions() {
     add<Status, NodeStats, Health, List, control::Tree>(all, Role::observe);
     add<Types, Describe, Why, Ledger>(all, Role::observe);
     add<Top, Events, History, Spans>(all, Role::observe);
+    add<ListBlockedBatches>(all, Role::observe);
+    add<SteerFailedJobs>(all, Role::operate);
     add<WorkLoad, RunningJobs, ListWork, ListBatches>(all, Role::observe);
     add<ListEndedJobs, OutlineWork, ListSchedules>(all, Role::observe);
     add<ShowWork, RetryWork, CancelWork, CancelMatchingWork, SteerPool>(all, Role::operate);

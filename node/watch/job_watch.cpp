@@ -16,6 +16,21 @@ namespace troupe::node {
 
 namespace {
 
+double replies_of(const control::ReceiverLoad& load) {
+  const auto at = std::ranges::find(load.outcomes, actors::work_outcome_names.front(),
+                                    &control::ReasonCount::reason);
+  return at == load.outcomes.end() ? 1 : static_cast<double>(at->count);
+}
+
+/// Adds the row if it is missing.
+control::ReceiverLoad& row_of_pool(control::WorkLoadReply& reply, const std::string& pool) {
+  const auto at =
+      std::ranges::lower_bound(reply.receivers, pool, {}, &control::ReceiverLoad::receiver);
+  return at != reply.receivers.end() && at->receiver == pool
+             ? *at
+             : *reply.receivers.insert(at, {.receiver = pool, .is_pool = true});
+}
+
 void add_receiver_load(control::ReceiverLoad& sum, const control::ReceiverLoad& row) {
   sum.receiver = row.receiver;
   sum.is_pool |= row.is_pool;
@@ -24,6 +39,18 @@ void add_receiver_load(control::ReceiverLoad& sum, const control::ReceiverLoad& 
   sum.failing += row.failing;
   sum.paused += row.paused;
   sum.scheduled += row.scheduled;
+  sum.blocked += row.blocked;
+  sum.behind_failure += row.behind_failure;
+  sum.failed += row.failed;
+  sum.workers += row.workers;
+  sum.busy_workers += row.busy_workers;
+  sum.oldest_waiting_ms = std::max(sum.oldest_waiting_ms, row.oldest_waiting_ms);
+  sum.quarantined.insert(sum.quarantined.end(), row.quarantined.begin(), row.quarantined.end());
+  if (row.typical_ms >= 0) {
+    const double share =
+        sum.typical_ms < 0 ? 1 : replies_of(row) / (replies_of(row) + replies_of(sum));
+    sum.typical_ms = share * row.typical_ms + (1 - share) * sum.typical_ms;
+  }
   if (row.rule) {
     sum.rule = row.rule;
   }
@@ -42,7 +69,8 @@ void add_receiver_load(control::ReceiverLoad& sum, const control::ReceiverLoad& 
 
 }  // namespace
 
-control::WorkLoadReply own_work_load(actors::ActorSystem& system) {
+control::WorkLoadReply own_work_load(actors::ActorSystem& system,
+                                     const std::map<std::string, std::uint64_t>& workers) {
   using actors::WorkState;
   const auto now_ms = system.clock().wall_now().time_since_epoch() / std::chrono::milliseconds{1};
   control::WorkLoadReply reply;
@@ -55,7 +83,14 @@ control::WorkLoadReply own_work_load(actors::ActorSystem& system) {
                               figures.oldest_ms(now_ms),
                               figures.failed_attempts};
     row.paused = figures.count(WorkState::paused);
-    row.scheduled = figures.count(WorkState::scheduled);
+    row.scheduled =
+        std::max(figures.count(WorkState::scheduled), figures.jobs_in(WorkState::scheduled));
+    row.behind_failure = figures.jobs_in(WorkState::behind_failure);
+    row.blocked = figures.jobs_in(WorkState::blocked) + row.behind_failure;
+    row.oldest_waiting_ms = figures.waiting_ms(now_ms);
+    if (figures.typical_run > base::Duration{}) {
+      row.typical_ms = std::chrono::duration<double, std::milli>{figures.typical_run}.count();
+    }
     for (std::size_t i = 0; i < figures.by_outcome.size(); ++i) {
       if (const std::uint64_t count = figures.by_outcome.at(i); count > 0) {
         row.outcomes.push_back({std::string{actors::work_outcome_names.at(i)}, count});
@@ -63,19 +98,59 @@ control::WorkLoadReply own_work_load(actors::ActorSystem& system) {
     }
     reply.receivers.push_back(std::move(row));
   }
+  for (const auto& [pool, count] : workers) {
+    row_of_pool(reply, pool).workers = count;
+  }
+  for (const actors::RunningJob& job : system.core().runs().running()) {
+    if (const std::string pool = actors::WorkBook::group_of(job.receiver, true);
+        workers.contains(pool)) {
+      control::ReceiverLoad& row = row_of_pool(reply, pool);
+      // A handler that ignores its stop has lost its place.
+      row.busy_workers = std::min(row.busy_workers + 1, row.workers);
+    }
+  }
+  for (const auto& [pool, sites] :
+       system.core().observer().work().quarantined(system.clock().now())) {
+    auto& all = row_of_pool(reply, actors::WorkBook::group_of(pool, true)).quarantined;
+    all.insert(all.end(), sites.begin(), sites.end());
+  }
   // A pool with a rule has a row also without jobs, so that nobody forgets the rule.
   const actors::PoolRules& rules = system.core().runs().rules();
   for (const auto& [pool, rule] : rules.all()) {
-    const auto at =
-        std::ranges::lower_bound(reply.receivers, pool, {}, &control::ReceiverLoad::receiver);
-    if (at == reply.receivers.end() || at->receiver != pool) {
-      reply.receivers.insert(at, {.receiver = pool, .is_pool = true});
-    }
+    (void)row_of_pool(reply, pool);
   }
   for (control::ReceiverLoad& row : reply.receivers) {
     row.rule = rule_of(rules, row.receiver);
   }
   return reply;
+}
+
+control::WorkLoadReply whole_work_load(actors::ActorSystem& system,
+                                       const control::WorkLoadReply& awake,
+                                       const control::WorkLoadReply& marked,
+                                       const std::string& receiver) {
+  control::WorkLoadReply whole{merge_work_loads({awake, marked}).receivers, awake.unanswered,
+                               marked.age_ms, marked.partial, marked.missing_index};
+  whole.partial.insert(whole.partial.end(), awake.partial.begin(), awake.partial.end());
+  std::erase_if(whole.receivers, [&](const control::ReceiverLoad& row) {
+    return !is_wanted_receiver(receiver, row.receiver, row.is_pool);
+  });
+  for (control::ReceiverLoad& row : whole.receivers) {
+    if (!row.rule) {  // all its senders may sleep, under the rule of a pattern
+      row.rule = rule_of(system.core().runs().rules(), row.receiver);
+    }
+  }
+  return whole;
+}
+
+std::uint64_t open_jobs(const control::WorkLoadReply& load) {
+  std::uint64_t all = 0;
+  for (const control::ReceiverLoad& row : load.receivers) {
+    if (row.is_pool) {
+      all += row.waiting + row.running + row.failing + row.paused + row.scheduled + row.blocked;
+    }
+  }
+  return all;
 }
 
 control::RunningJobsReply own_running_jobs(actors::ActorSystem& system,

@@ -44,7 +44,26 @@ NodeWatch::NodeWatch(Parts parts)
       hidden_{actors::kind_id("ControlActor"), actors::kind_id("WorkActor"),
               actors::actor_type<WatchActor>().kind},
       sampler_(parts_.system, parts_.workers),
-      topic_clients_(parts_.system, parts_.topics) {}
+      topic_clients_(parts_.system, parts_.topics),
+      queue_counts_(std::make_shared<QueueCounts>(
+          parts_.system.clock(), QueueCounts::Host{parts_.store, [this] {
+                                                     return observer_.work().are_marks_partial();
+                                                   }})) {}
+
+void NodeWatch::follow_marks(bool acts, std::uint64_t view_version) {
+  const std::optional<Peer> in_charge = counter();
+  const bool is_here = in_charge && in_charge->node == parts_.system.node();
+  const std::uint64_t changes = observer_.work().mark_changes();
+  const bool has_changed = std::exchange(told_mark_changes_, changes) != changes;
+  // A node that has gone could not tell of its last changes.
+  if (std::exchange(counted_view_, view_version) != view_version || has_changed) {
+    queue_counts_->note_change();
+  }
+  if (has_changed && in_charge && !is_here) {
+    (void)actors::ActorRef<actors::Protocol<MarksChanged>>{in_charge->control}.tell(MarksChanged{});
+  }
+  queue_counts_->tick(acts && is_here && parts_.store() != nullptr);
+}
 
 void NodeWatch::begin_second() {
   parts_.system.core().ledger().begin_second();

@@ -1,12 +1,17 @@
 #pragma once
 
 #include <functional>
+#include <map>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "actors/coroutine/task.hpp"
 #include "node/watch/busy_sampler.hpp"
 #include "node/watch/load_book.hpp"
 #include "node/watch/topic_clients.hpp"
+#include "node/work/queue_counts.hpp"
 
 namespace troupe::node {
 
@@ -30,12 +35,24 @@ class NodeWatch {
     std::function<base::Histogram()> commits;
     /// With this node.
     std::function<std::vector<Peer>()> peers;
+    /// Null while it is not open.
+    std::function<std::shared_ptr<base::StateStore>()> store;
+    /// The member that is in charge of the QueueCounts. Empty if none has a store with marks.
+    std::function<std::optional<Peer>()> counter;
+    /// Of this node, by pool.
+    std::function<actors::Task<std::map<std::string, std::uint64_t>>()> count_workers;
   };
 
   explicit NodeWatch(Parts parts);
 
   /// Takes a reading, and writes the events to the log.
   void begin_second();
+  /// Call it each second. A node acts while its lease holds.
+  void follow_marks(bool acts, std::uint64_t view_version);
+  /// Any thread may use these counts.
+  [[nodiscard]] QueueCounts& queue_counts() const { return *queue_counts_; }
+  [[nodiscard]] std::optional<Peer> counter() const { return parts_.counter(); }
+  [[nodiscard]] auto count_workers() const { return parts_.count_workers(); }
   /// The WatchActor, which starts when it is first needed. Empty if the node is ending.
   [[nodiscard]] actors::AnyRef service();
   [[nodiscard]] const WorkerLoad& worker_load() const { return sampler_.worker_load(); }
@@ -61,6 +78,9 @@ class NodeWatch {
   BusySampler sampler_;
   LoadBook book_;
   TopicClients topic_clients_;
+  const std::shared_ptr<QueueCounts> queue_counts_;
+  std::uint64_t told_mark_changes_ = 0;
+  std::uint64_t counted_view_ = 0;
   actors::AnyRef service_;
 };
 

@@ -14,6 +14,9 @@ namespace troupe::node {
 namespace {
 
 constexpr base::Duration node_answer_time = std::chrono::milliseconds{800};
+constexpr base::Duration fresh_sum_wait_max = std::chrono::milliseconds{500};
+constexpr base::Duration fresh_sum_look_interval = std::chrono::milliseconds{1};
+constexpr int work_load_rounds_max = 2;
 constexpr base::Duration walk_interval = std::chrono::seconds{1};
 constexpr base::Duration events_interval = std::chrono::milliseconds{500};
 constexpr std::uint32_t top_actors_default = 20;
@@ -154,16 +157,68 @@ actors::Task<control::SpansReply> WatchActor::on(control::Spans request) {
   co_return reply;
 }
 
-actors::Task<control::WorkLoadReply> WatchActor::on(control::WorkLoad request) {
-  if (request.here) {
-    co_return own_work_load(system());
+actors::Task<control::WorkLoadReply> WatchActor::on(SumMarks /*unused*/) {
+  QueueCounts& counts = watch_.queue_counts();
+  const base::TimePoint until = now() + fresh_sum_wait_max;
+  for (const std::uint64_t sum = counts.next_sum(); counts.pursue(sum) && now() < until;) {
+    co_await delay(fresh_sum_look_interval);
   }
+  co_return counts.read().load(wall_now());
+}
+
+actors::Task<control::WorkLoadReply> WatchActor::count_awake_work() {
   std::vector<std::string> unanswered;
-  auto asking = ask_nodes(request, unanswered);
+  auto asking = ask_nodes(control::WorkLoad{}, unanswered);
   const auto parts = co_await std::move(asking);
   control::WorkLoadReply reply = merge_work_loads(parts);
+  for (const std::string& node : unanswered) {
+    reply.partial.push_back({"node", node + " did not answer"});
+  }
   reply.unanswered = std::move(unanswered);
   co_return reply;
+}
+
+/// One answer counts, so no mark counts twice while the members disagree about who is in charge.
+actors::Task<control::WorkLoadReply> WatchActor::count_marked_jobs(
+    std::vector<std::string> unanswered) {
+  const std::optional<NodeWatch::Peer> counter = watch_.counter();
+  if (counter && counter->node != system().node() &&
+      std::ranges::count(unanswered, counter->node.name) == 0) {
+    auto asking = actors::ActorRef<Protocol>{counter->control}.ask(SumMarks{}, node_answer_time);
+    auto told = co_await std::move(asking);
+    if (told.ok()) {
+      co_return std::move(told).value();
+    }
+  }
+  auto summing = on(SumMarks{});
+  co_return co_await std::move(summing);
+}
+
+actors::Task<control::WorkLoadReply> WatchActor::on(control::WorkLoad request) {
+  if (request.here) {
+    auto counting_workers = watch_.count_workers();
+    const auto workers = co_await std::move(counting_workers);
+    co_return own_work_load(system(), workers);
+  }
+  auto counting = count_awake_work();
+  control::WorkLoadReply awake = co_await std::move(counting);
+  control::WorkLoadReply marked;
+  const base::TimePoint until = now() + fresh_sum_wait_max / 2;
+  // A sender that falls asleep between the two counts is in both, and one that wakes is in neither.
+  for (int round = 0; round < work_load_rounds_max && watch_.counter(); ++round) {
+    auto summing = count_marked_jobs(awake.unanswered);
+    marked = co_await std::move(summing);
+    if (!awake.unanswered.empty() || now() >= until) {
+      break;
+    }
+    auto checking = count_awake_work();
+    control::WorkLoadReply again = co_await std::move(checking);
+    std::swap(awake, again);
+    if (open_jobs(awake) == open_jobs(again)) {
+      break;
+    }
+  }
+  co_return whole_work_load(system(), awake, marked, request.receiver);
 }
 
 actors::Task<control::RunningJobsReply> WatchActor::on(control::RunningJobs request) {

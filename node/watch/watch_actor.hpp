@@ -15,7 +15,7 @@ namespace troupe::node {
 class WatchActor final : public actors::Actor {
  public:
   using Protocol = actors::Protocol<control::Top, control::Events, control::History, control::Spans,
-                                    control::WorkLoad, control::RunningJobs, NameMessage>;
+                                    control::WorkLoad, SumMarks, control::RunningJobs, NameMessage>;
   static constexpr bool reentrant = true;
 
   explicit WatchActor(NodeWatch* watch) : watch_(*watch) {}
@@ -25,6 +25,7 @@ class WatchActor final : public actors::Actor {
   actors::Task<control::HistoryReply> on(control::History request);
   actors::Task<control::SpansReply> on(control::Spans request);
   actors::Task<control::WorkLoadReply> on(control::WorkLoad request);
+  actors::Task<control::WorkLoadReply> on(SumMarks /*unused*/);
   actors::Task<control::RunningJobsReply> on(control::RunningJobs request);
   actors::Task<std::string> on(NameMessage request);
 
@@ -34,6 +35,8 @@ class WatchActor final : public actors::Actor {
   actors::Task<std::vector<typename Request::Reply>> ask_nodes(
       Request request, std::vector<std::string>& unanswered);
   actors::Task<control::EventsReply> collect_events(control::Events request);
+  actors::Task<control::WorkLoadReply> count_awake_work();
+  actors::Task<control::WorkLoadReply> count_marked_jobs(std::vector<std::string> unanswered);
 
   NodeWatch& watch_;
   std::vector<control::ActorLoad> queues_;

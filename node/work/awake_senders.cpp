@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -337,6 +338,22 @@ std::uint64_t SenderVisit::change(actors::WorkTables& tables) const {
 std::shared_ptr<const AwakeSenders::List> AwakeSenders::list(actors::ActorSystem& system,
                                                              const WorkSelection& selection) {
   const ScanWork& request = selection.request();
+  is_sample_ = false;
+  if (request.sleeping_max != 0 && request.after.empty() &&
+      request.filter == control::WorkFilter{}) {
+    std::set<std::string_view> running;
+    for (std::size_t at = 0; at < std::min(request.runs.size(), overview_batch_senders_max); ++at) {
+      running.insert(request.runs[at].sender);
+    }
+    std::size_t batches = 0;
+    List sample = list_senders(system, [&](const std::string& name) {
+      return !is_batch_name(name) || running.contains(name) ||
+             ++batches <= overview_batch_senders_max;
+    });
+    is_sample_ = batches > overview_batch_senders_max;
+    kept_.reset();
+    return std::make_shared<const List>(std::move(sample));
+  }
   if (request.verb != WorkVerb::list || !request.filter.ids.empty() || !request.senders.empty()) {
     return std::make_shared<const List>(list_senders(
         system, [&](const std::string& name) { return selection.wants_sender(name); }));
@@ -358,6 +375,7 @@ actors::Task<ScanResult> scan_awake_senders(actors::ActorSystem& system, AwakeSe
   const base::Clock& clock = system.clock();
   const base::TimePoint deadline = clock.now() + std::chrono::milliseconds{request.wait_ms};
   const auto scan = std::make_shared<SenderScan>(system, awake, std::move(request));
+  const bool is_sample = awake.is_sample();
   std::size_t begun = 0;
   std::size_t ended = 0;
   base::TimePoint advanced_at = clock.now();
@@ -373,7 +391,9 @@ actors::Task<ScanResult> scan_awake_senders(actors::ActorSystem& system, AwakeSe
                          [visit = std::make_shared<SenderVisit>(scan, begun)] { visit->run(); });
     }
     if (begun == ended || clock.now() >= std::min(deadline, advanced_at + visit_patience)) {
-      co_return scan->finish(system.node().name, has_store);
+      ScanResult result = scan->finish(system.node().name, has_store);
+      result.page.is_partial = is_sample;
+      co_return result;
     }
     actors::detail::Pause pause{visit_check_interval};
     co_await pause;

@@ -25,10 +25,13 @@ class AwakeSenders {
   /// Sorted by name. It may begin with senders that are before the page.
   [[nodiscard]] std::shared_ptr<const List> list(actors::ActorSystem& system,
                                                  const WorkSelection& selection);
+  /// Whether the last list has left batches out.
+  [[nodiscard]] bool is_sample() const { return is_sample_; }
 
  private:
   control::WorkFilter filter_;
   std::weak_ptr<const List> kept_;
+  bool is_sample_ = false;
   std::uint64_t timer_ = 0;  ///< owns the list, so that it does not stay for ever
 };
 

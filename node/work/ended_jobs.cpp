@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "actors/durable/retry.hpp"
+#include "actors/observe/work_book.hpp"
 #include "actors/state/attempt_log.hpp"
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
@@ -23,7 +24,11 @@ namespace {
 constexpr std::uint32_t ended_jobs_default = 100;
 constexpr std::uint32_t ended_jobs_max = 1'000;
 constexpr std::size_t notes_a_read_min = 100;
-constexpr std::size_t counted_batches_max = 200;
+/// Of the open ones, of those in the histories, and of the failed ones of each pool.
+constexpr std::size_t sampled_batches_max = 200;
+constexpr std::size_t failed_marks_a_read = 200;
+/// Stands before the cursor; see EndedJobsPage::skips_open_.
+constexpr char skips_open_sign = 's';
 constexpr std::size_t counted_notes_max = 1'000;
 constexpr FailureTally::Bounds counted_bounds{.groups = 200, .nodes = 20};
 constexpr std::size_t ended_groups_shown = 50;
@@ -44,7 +49,7 @@ std::string EndedJobsPage::Cursor::text() const {
 
 std::optional<EndedJobsPage::Cursor> EndedJobsPage::Cursor::parse(const std::string& text) {
   const std::size_t colon = text.find(':');
-  if (colon == std::string::npos || text.find_first_of("ahl") != 0) {
+  if (colon == std::string::npos || text.find_first_of("ahlm") != 0) {
     return std::nullopt;
   }
   Cursor cursor{static_cast<Source>(text.front()), text.substr(colon + 1)};
@@ -71,12 +76,12 @@ EndedJobsPage::EndedJobsPage(const StoredValues& store, const StoredBatches& bat
         base::Errc::invalid_argument};
   }
   const bool begins_with_open = filter_.wants_trouble() || !filter_.batch.empty();
+  skips_open_ = request_.after.starts_with(skips_open_sign);
   const std::optional<Cursor> cursor =
       request_.after.empty() ? Cursor{begins_with_open ? Source::open_batches : Source::histories}
-                             : Cursor::parse(request_.after);
+                             : Cursor::parse(request_.after.substr(skips_open_ ? 1 : 0));
   if (!cursor) {
-    throw actors::Refusal{"`after` is empty for the first page, and else `next` of the page before",
-                          base::Errc::invalid_argument};
+    refuse_cursor();
   }
   cursor_ = *cursor;
 }
@@ -131,6 +136,7 @@ actors::Task<control::EndedJobs> EndedJobsPage::read() {
   while (listed.ok() && cursor_.source != Source::none && !is_full()) {
     auto reading = cursor_.source == Source::open_batches ? read_open_batches()
                    : cursor_.source == Source::histories  ? read_histories()
+                   : cursor_.source == Source::marks      ? read_marks()
                                                           : read_all_batches();
     listed = co_await std::move(reading);
   }
@@ -145,6 +151,9 @@ actors::Task<control::EndedJobs> EndedJobsPage::read() {
   if (!listed.ok() && (listed.error().code != base::Errc::timed_out || page_.next == start)) {
     page_.unknown.push_back("the store has not told all ended jobs: " + listed.error().context);
     page_.next.clear();
+  }
+  if (skips_open_ && !page_.next.empty()) {
+    page_.next.insert(0, 1, skips_open_sign);
   }
   co_return std::move(page_);
 }
@@ -163,13 +172,16 @@ EndedJobsPage::Step EndedJobsPage::read_open_batches() {
     }
     co_return listed;
   }
-  auto listing = batches_.busy_ids({});
-  const auto ids = co_await std::move(listing);
+  const bool may_skip = filter_.state == "failed" && cursor_.key.empty() && store_.has_all_marks();
+  auto listing = batches_.busy_ids({}, may_skip, may_skip ? sampled_batches_max : 0);
+  auto ids = co_await std::move(listing);
   if (!ids.ok()) {
     co_return ids.error();
   }
+  std::ranges::sort(*ids);
+  skips_open_ = may_skip && ids->size() >= sampled_batches_max;
   for (const std::string& id : *ids) {
-    if (id < cursor_.key || (id == cursor_.key && !cursor_.within)) {
+    if (skips_open_ || id < cursor_.key || (id == cursor_.key && !cursor_.within)) {
       continue;
     }
     auto reading = read_batch(id, id, false);
@@ -194,9 +206,10 @@ EndedJobsPage::Step EndedJobsPage::read_histories() {
   if (!page.ok()) {
     co_return page.error();
   }
-  const base::WallTime dropped{std::chrono::milliseconds{page->dropped_ms}};
-  if (page->dropped_ms != 0 && filter_.since.value_or(dropped) <= dropped &&
-      page_.omitted.empty()) {
+  const std::int64_t dropped_ms =
+      filter_.state == "failed" && store_.has_all_marks() ? page->dropped_job_ms : page->dropped_ms;
+  const base::WallTime dropped{std::chrono::milliseconds{dropped_ms}};
+  if (dropped_ms != 0 && filter_.since.value_or(dropped) <= dropped && page_.omitted.empty()) {
     page_.omitted.push_back(fmt::format(
         "a pool lists its last {} failed jobs and as many batches, so some up to {} are missing",
         actors::FailureNote::shelf_notes_max, base::exact_text(dropped)));
@@ -223,9 +236,92 @@ EndedJobsPage::Step EndedJobsPage::read_histories() {
       co_return base::Result<void>{};
     }
   }
-  if (!has_more) {
+  if (!has_more && filter_.wants_trouble() &&
+      (filter_.state.empty() || filter_.state == "failed")) {
+    cursor_ = {Source::marks};
+  } else if (!has_more) {
     cursor_ = {filter_.wants_trouble() ? Source::none : Source::all_batches};
   }
+  co_return base::Result<void>{};
+}
+
+EndedJobsPage::Step EndedJobsPage::read_noted_ids(std::string pool) {
+  const StoredHistories histories{store_};
+  const StoredHistories::Query query{
+      pool, {actors::FailureNote::Shelf::failed_batches}, {}, actors::FailureNote::shelf_notes_max};
+  auto reading = histories.read(query);
+  const auto page = co_await std::move(reading);
+  if (!page.ok()) {
+    co_return page.error();
+  }
+  noted_pool_ = std::move(pool);
+  noted_ids_.clear();
+  for (const StoredHistories::Note& note : page->notes) {
+    noted_ids_.insert(note.content.id);
+  }
+  co_return base::Result<void>{};
+}
+
+/// The failed batches that the two sources before have not had.
+EndedJobsPage::Step EndedJobsPage::read_marks() {
+  auto position = cursor_in<MarkWalk::Position>(cursor_.key);
+  if (cursor_.within) {
+    const MarkWalk::Found begun{{position.key, position.sender}, {}};
+    auto reading = read_batch(cursor_.key, begun.batch(), false);
+    co_return co_await std::move(reading);
+  }
+  const MarkWalk walk{store_, filter_.receiver, base::MarkState::failed};
+  auto walking = walk.read(position, failed_marks_a_read);
+  const auto marks = co_await std::move(walking);
+  if (!marks.ok()) {
+    co_return marks.error();
+  }
+  if (marks->empty()) {
+    cursor_ = {};
+    co_return base::Result<void>{};
+  }
+  if (const std::string& pool = marks->front().mark.pool; pool != noted_pool_) {
+    auto noting = read_noted_ids(pool);
+    if (auto noted = co_await std::move(noting); !noted.ok()) {
+      co_return noted;
+    }
+  }
+  std::vector<std::string> ids;
+  for (const MarkWalk::Found& found : *marks) {
+    if (may_have_failed_within(found.mark, filter_) &&
+        (skips_open_ || !noted_ids_.contains(found.batch()))) {
+      ids.push_back(found.batch());
+    }
+  }
+  auto reading = batches_.fields(std::move(ids));
+  auto batches = co_await std::move(reading);
+  if (!batches.ok()) {
+    co_return batches.error();
+  }
+  for (const MarkWalk::Found& found : *marks) {
+    const std::string id = found.batch();
+    const auto at = batches->find(id);
+    if (at != batches->end() && !at->second.ok()) {
+      page_.unknown.push_back("the batch '" + id +
+                              "' cannot be read: " + at->second.error().context);
+    }
+    const bool is_read = at != batches->end() && at->second.ok();
+    const bool is_open = is_read && at->second->status.open() > 0;
+    position.pass(found, is_open);
+    if (is_read && (is_open ? skips_open_ : !noted_ids_.contains(id)) &&
+        listed_.insert(id).second) {
+      auto listing =
+          list_batch(cursor_text(base::to_wire(position)), std::move(at->second).value());
+      auto listed = co_await std::move(listing);
+      if (!listed.ok() || is_full()) {
+        co_return listed;
+      }
+    }
+  }
+  if (marks->back().is_last) {
+    position.pass_pool(noted_pool_);
+  }
+  cursor_ = {Source::marks, cursor_text(base::to_wire(position))};
   co_return base::Result<void>{};
 }
 
@@ -309,10 +405,10 @@ EndedJobsPage::Step EndedJobsPage::list_batch(std::string key, BatchFields batch
 
 EndedJobsPage::Step EndedJobsPage::count_failures() {
   if (!filter_.batch.empty()) {
-    auto counting = count_batch(filter_.batch);
+    auto counting = count_batches({filter_.batch});
     co_return co_await std::move(counting);
   }
-  auto listing = batches_.busy_ids({});
+  auto listing = batches_.busy_ids({}, false, sampled_batches_max + 1);
   auto ids = co_await std::move(listing);
   const StoredHistories histories{store_};
   const StoredHistories::Query query{filter_.receiver, shelves(true), {}, counted_notes_max};
@@ -322,8 +418,9 @@ EndedJobsPage::Step EndedJobsPage::count_failures() {
     co_return ids.ok() ? page.error() : ids.error();
   }
   // Thousands of batches that only wait must not keep those with failures out.
-  bool is_cut = page->has_more || ids->size() > counted_batches_max / 2;
-  ids->resize(std::min(ids->size(), counted_batches_max / 2));
+  bool is_cut = page->has_more || ids->size() > sampled_batches_max;
+  ids->resize(std::min(ids->size(), sampled_batches_max));
+  const std::size_t ids_max = ids->size() + sampled_batches_max;
   for (const StoredHistories::Note& each : page->notes) {
     const actors::FailureNote& note = each.content;
     if (is_too_old(note) || !is_wanted_receiver(filter_.receiver, note.receiver, true)) {
@@ -343,34 +440,74 @@ EndedJobsPage::Step EndedJobsPage::count_failures() {
       std::ranges::for_each(own.groups, std::bind_front(&EndedJobsPage::count, this));
     }
   }
-  is_cut = is_cut || ids->size() > counted_batches_max;
-  ids->resize(std::min(ids->size(), counted_batches_max));
-  for (const std::string& id : *ids) {
-    auto counting = count_batch(id);
-    if (auto counted = co_await std::move(counting); !counted.ok()) {
-      co_return counted;
+  is_cut = is_cut || ids->size() > ids_max;
+  ids->resize(std::min(ids->size(), ids_max));
+  const MarkWalk walk{store_, filter_.receiver, base::MarkState::failed};
+  auto sampling = walk.sample({sampled_batches_max, counted_notes_max});
+  const auto marks = co_await std::move(sampling);
+  if (!marks.ok()) {
+    co_return marks.error();
+  }
+  for (const MarkWalk::Found& found : *marks) {
+    ids->push_back(found.batch());
+    if (found.is_last) {
+      whole_pools_.insert(found.mark.pool);
     }
   }
-  if (is_cut) {
-    page_.omitted.emplace_back("the failures are counted for the latest batches and jobs only");
+  sampled_marks_ = marks->size();
+  if (is_cut || sampled_marks_ >= sampled_batches_max) {
+    page_.omitted.emplace_back(
+        "the failures are grouped for a sample of the batches and jobs only");
+  }
+  auto counting = count_batches(std::move(ids).value());
+  co_return co_await std::move(counting);
+}
+
+EndedJobsPage::Step EndedJobsPage::count_batches(std::vector<std::string> ids) {
+  std::set<std::string> known;
+  std::erase_if(ids, [&known](const std::string& id) { return !known.insert(id).second; });
+  auto reading = batches_.fields(ids);
+  const auto batches = co_await std::move(reading);
+  if (!batches.ok()) {
+    co_return batches.error();
+  }
+  for (const std::string& id : ids) {  // the latest one is the example
+    const auto at = batches->find(id);
+    if (at != batches->end() && at->second.ok() && is_wanted(*at->second)) {
+      const BatchFields& batch = *at->second;
+      counted_[actors::WorkBook::group_of(batch.status.to, true)] += batch.failed_jobs();
+      std::ranges::for_each(batch.failure_groups(), std::bind_front(&EndedJobsPage::count, this));
+    }
   }
   co_return base::Result<void>{};
 }
 
-EndedJobsPage::Step EndedJobsPage::count_batch(std::string id) {
-  if (!counted_.insert(id).second) {
-    co_return base::Result<void>{};
+bool EndedJobsPage::has_unread_jobs() const {
+  return sampled_marks_ >= sampled_batches_max &&
+         filter_ == control::EndedFilter{.receiver = filter_.receiver, .state = filter_.state};
+}
+
+void EndedJobsPage::add_unread_jobs(std::vector<control::JobFailures>& groups,
+                                    const control::WorkLoadReply& load) {
+  for (const control::ReceiverLoad& pool : load.receivers) {
+    const std::uint64_t counted = counted_[pool.receiver];
+    if (pool.failed <= counted || whole_pools_.contains(pool.receiver)) {
+      continue;
+    }
+    std::set<std::string> messages;
+    for (const control::JobFailures& group : groups) {
+      if (actors::WorkBook::group_of(group.to, true) == pool.receiver) {
+        messages.insert(group.message);
+      }
+    }
+    control::JobFailures rest{.to = pool.receiver,
+                              .message = messages.size() == 1 ? *messages.begin() : "",
+                              .text = "not read",
+                              .jobs = pool.failed - counted};
+    const auto smaller =
+        std::ranges::find_if(groups, [&](auto& group) { return group.jobs < rest.jobs; });
+    groups.insert(smaller, std::move(rest));
   }
-  auto reading = store_.batch(id);
-  const auto batch = co_await std::move(reading);
-  if (batch.ok() && is_wanted(*batch)) {
-    std::ranges::for_each(batch->failure_groups(), std::bind_front(&EndedJobsPage::count, this));
-  }
-  if (batch.ok() || batch.error().code == base::Errc::not_found ||
-      batch.error().code == base::Errc::malformed) {
-    co_return base::Result<void>{};
-  }
-  co_return batch.error();
 }
 
 void EndedJobsPage::count(control::JobFailures group) {

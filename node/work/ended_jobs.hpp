@@ -2,11 +2,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "node/work/mark_walk.hpp"
 #include "node/work/stored_batches.hpp"
 #include "node/work/stored_histories.hpp"
 #include "node/work_protocol.hpp"
@@ -14,7 +16,8 @@
 namespace troupe::node {
 
 /// Answers one ListEndedJobs from the store. It reads only batches that may have a selected job:
-/// for failures, those with open jobs and those that the history of their pool names.
+/// for failures, those with open jobs, those that the history of their pool names, and then all
+/// others that have a failed mark.
 ///
 /// Belongs to one coroutine. At the deadline, the page ends where it is.
 class EndedJobsPage {
@@ -25,10 +28,20 @@ class EndedJobsPage {
 
   /// Throws Refusal if the request names a batch that does not exist.
   [[nodiscard]] actors::Task<control::EndedJobs> read();
+  /// After read(): whether the totals lack failed jobs that control::WorkLoad counts.
+  [[nodiscard]] bool has_unread_jobs() const;
+  void add_unread_jobs(std::vector<control::JobFailures>& groups,
+                       const control::WorkLoadReply& load);
 
  private:
   /// In the order in which a list goes through them.
-  enum class Source : char { open_batches = 'a', histories = 'h', all_batches = 'l', none = 'z' };
+  enum class Source : char {
+    open_batches = 'a',
+    histories = 'h',
+    marks = 'm',
+    all_batches = 'l',
+    none = 'z'
+  };
   /// Where a page begins.
   struct Cursor {
     Source source = Source::none;
@@ -47,13 +60,15 @@ class EndedJobsPage {
 
   [[nodiscard]] Step read_open_batches();
   [[nodiscard]] Step read_histories();
+  [[nodiscard]] Step read_marks();
+  [[nodiscard]] Step read_noted_ids(std::string pool);
   [[nodiscard]] Step read_all_batches();
   [[nodiscard]] Step read_batch(std::string key, std::string id, bool is_noted);
   [[nodiscard]] Step list_batch(std::string key, BatchFields batch);
   void take_job(const actors::FailureNote& note);
 
   [[nodiscard]] Step count_failures();
-  [[nodiscard]] Step count_batch(std::string id);
+  [[nodiscard]] Step count_batches(std::vector<std::string> ids);
   void count(control::JobFailures group);
 
   const StoredValues& store_;
@@ -65,7 +80,13 @@ class EndedJobsPage {
   Cursor cursor_;
   control::EndedJobs page_;
   std::set<std::string> listed_;  ///< batches
-  std::set<std::string> counted_;
+  /// Too many batches are open to read them all, so their marks lead to their failures.
+  bool skips_open_ = false;
+  std::string noted_pool_;
+  std::set<std::string> noted_ids_;  ///< the batches that its history names
+  std::size_t sampled_marks_ = 0;
+  std::map<std::string, std::uint64_t> counted_;  ///< failed jobs, by pool
+  std::set<std::string> whole_pools_;             ///< all their failed batches are counted
   FailureTally tally_;
 };
 

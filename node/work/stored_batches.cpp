@@ -10,6 +10,7 @@
 #include "base/waiting_list.hpp"
 #include "node/batch/batch_phase.hpp"
 #include "node/batch/job_status.hpp"
+#include "node/work/mark_walk.hpp"
 #include "node/work/store_answers.hpp"
 #include "node/work/stored_histories.hpp"
 
@@ -80,7 +81,7 @@ std::optional<StoredBatches::Selected> selected_batch(const BatchFields& batch,
       return selection.wants_backoff_jobs() && selection.test(row) == WorkSelection::Match::yes;
     };
     may_have_backoff = is_selected(selection.request().filter.failure + ' ') || may_have_backoff;
-    if (is_selected(kind.text.empty() ? "other failures" : kind.text)) {
+    if (is_selected(kind.text.empty() && kind.is_failing ? "other failures" : kind.text)) {
       selected.in_backoff.emplace_back(row, kind.count);
     }
   }
@@ -117,10 +118,10 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::list(
 }
 
 actors::Task<base::Result<std::vector<std::string>>> StoredBatches::busy_ids(
-    std::string prefix, bool with_unstarted) const {
+    std::string prefix, bool with_unstarted, std::size_t count_max) const {
   const StoredSenders senders{system_, store_, deadline_};
-  auto listing =
-      senders.list(busy_batches_due(system_.clock().wall_now()), control::batch_prefix + prefix);
+  auto listing = senders.list(busy_batches_due(system_.clock().wall_now()),
+                              control::batch_prefix + prefix, count_max);
   auto listed = co_await std::move(listing);
   if (!listed.ok()) {
     co_return listed.error();
@@ -161,16 +162,27 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::overview(std::stri
                                       .count = overview_failed_max};
   auto reading = histories.read(latest);
   const auto failed = co_await std::move(reading);
-  auto finding = busy_ids(prefix, true);
+  auto finding = busy_ids(prefix, true, overview_open_max + 1);
   auto ids = co_await std::move(finding);
   if (!failed.ok() || !ids.ok()) {
     co_return failed.ok() ? ids.error() : failed.error();
   }
   control::BatchList shown{.omitted = {"batches that have ended without a failure are left out"}};
   if (ids->size() > overview_open_max) {
-    shown.omitted.push_back(
-        fmt::format("so are {} further batches with open jobs", ids->size() - overview_open_max));
+    shown.omitted.emplace_back("so are further batches with open jobs");
     ids->resize(overview_open_max);
+    // A backlog must not hide the batches that need a person.
+    const MarkWalk walk{values, {}, base::MarkState::behind_failure};
+    auto sampling = walk.sample({overview_failed_max, overview_batches_max});
+    const auto stuck = co_await std::move(sampling);
+    if (!stuck.ok()) {
+      co_return stuck.error();
+    }
+    for (const MarkWalk::Found& found : *stuck) {
+      if (found.batch().starts_with(prefix)) {
+        ids->push_back(found.batch());
+      }
+    }
   }
   if (failed->has_more) {
     shown.omitted.push_back(
@@ -196,6 +208,22 @@ actors::Task<base::Result<control::BatchList>> StoredBatches::overview(std::stri
   }
   std::ranges::sort(shown.batches, {}, &control::BatchStatus::id);
   co_return shown;
+}
+
+actors::Task<base::Result<StoredBatches::FieldsById>> StoredBatches::fields(
+    std::vector<std::string> ids) const {
+  FieldsById all;
+  const TakeRow add = [&all](const base::StateStore::Row& row) {
+    if (auto batch = batch_in(row); !batch.ok() || !batch->status.id.empty()) {
+      all.emplace(row.name.substr(std::string_view{control::batch_prefix}.size()),
+                  std::move(batch));
+    }
+  };
+  auto reading = read_each(std::move(ids), add);
+  if (const auto read = co_await std::move(reading); !read.ok()) {
+    co_return read.error();
+  }
+  co_return all;
 }
 
 /// In any order. It passes over a batch that has expired meanwhile.

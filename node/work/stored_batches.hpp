@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -65,9 +66,12 @@ class StoredBatches {
   /// See control::ListBatches::is_overview.
   [[nodiscard]] actors::Task<base::Result<control::BatchList>> overview(std::string prefix) const;
   /// The ids with this prefix of the batches that may have open jobs: sorted. Those that sleep
-  /// until their start follow only `with_unstarted`.
+  /// until their start follow only `with_unstarted`. See StoredSenders::list() for `count_max`.
   [[nodiscard]] actors::Task<base::Result<std::vector<std::string>>> busy_ids(
-      std::string prefix, bool with_unstarted = false) const;
+      std::string prefix, bool with_unstarted = false, std::size_t count_max = 0) const;
+  /// Reads many at a time. It leaves out a batch that has expired.
+  using FieldsById = std::map<std::string, base::Result<BatchFields>>;
+  [[nodiscard]] actors::Task<base::Result<FieldsById>> fields(std::vector<std::string> ids) const;
 
   // The batches whose stored jobs the request selects. The arguments outlive the coroutines.
 

@@ -63,6 +63,9 @@ actors::Task<base::Result<StoredHistories::Page>> StoredHistories::read(Query qu
         continue;
       }
       page.dropped_ms = std::max(page.dropped_ms, fields.shelves[number].dropped_ms);
+      if (shelf < actors::FailureNote::Shelf::failed_batches) {
+        page.dropped_job_ms = std::max(page.dropped_job_ms, fields.shelves[number].dropped_ms);
+      }
       const std::string folder = HistoryActor::folder_of(shelf);
       // The parts of a value follow its key with a slash, which sorts before "0".
       const BatchReading::Query wanted{

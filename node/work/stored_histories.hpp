@@ -29,6 +29,7 @@ class StoredHistories {
     bool has_more = false;
     /// The end of the latest note that a history has dropped for its bound. 0: there is none.
     std::int64_t dropped_ms = 0;
+    std::int64_t dropped_job_ms = 0;  ///< the same without the notes of batches
   };
 
   /// `store` outlives it.

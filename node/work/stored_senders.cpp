@@ -111,7 +111,7 @@ base::Result<void> SenderReading::add_reminder(const base::Bytes& bytes) {
 actors::Task<base::Result<std::vector<StoredSenders::Sender>>> StoredSenders::list(
     base::WallTime until, std::string prefix, std::size_t count_max) const {
   const StoreAnswers<base::Result<std::vector<Store::Due>>> answers{system_, deadline_};
-  const bool is_bounded = count_max != 0 && prefix.empty();
+  const bool is_bounded = count_max != 0;
   Store::DueQuery query{.until = std::min(until, base::ExpiryList::first_due - base::Duration{1}),
                         .count_max = is_bounded ? std::min(count_max, names_a_page) : names_a_page};
   query.slots.set();
@@ -133,6 +133,7 @@ actors::Task<base::Result<std::vector<StoredSenders::Sender>>> StoredSenders::li
     has_more = page->value().size() == query.count_max;
     if (has_more) {
       query.after = page->value().back();
+      query.count_max = std::min(2 * query.count_max, names_a_page);  // few may have the prefix
     } else if (query.until < until && until > base::ExpiryList::last_due) {
       has_more = true;
       query.until = until;

@@ -2,6 +2,7 @@
 
 #include <stdexcept>
 
+#include "actors/cell/observer.hpp"
 #include "node/work/store_answers.hpp"
 
 namespace troupe::node {
@@ -39,6 +40,18 @@ actors::Task<base::Result<StoredValues::Store::EntryPage>> StoredValues::entries
       [query = std::move(query)](Store& store, Store::Callback<Store::EntryPage> done) {
         store.read_entries(query, std::move(done));
       });
+}
+
+actors::Task<base::Result<base::MarkPage>> StoredValues::marks(base::MarkQuery query) const {
+  return ask<base::MarkPage>(
+      [query = std::move(query)](Store& store, const Store::Callback<base::MarkPage>& done) {
+        store.list_marks(query, done);
+      });
+}
+
+bool StoredValues::has_all_marks() const {
+  const auto store = store_.lock();
+  return store && store->reads_marks() && !system_.core().observer().work().are_marks_partial();
 }
 
 actors::Task<base::Result<StoredValues::Values>> StoredValues::values(

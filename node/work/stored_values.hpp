@@ -7,6 +7,7 @@
 
 #include "actors/actor_system.hpp"
 #include "actors/coroutine/task.hpp"
+#include "base/queue_mark.hpp"
 #include "node/batch/batch_reading.hpp"
 
 namespace troupe::node {
@@ -28,6 +29,9 @@ class StoredValues {
 
   [[nodiscard]] actors::Task<base::Result<Store::Page>> page(Store::PageQuery query) const;
   [[nodiscard]] actors::Task<base::Result<Store::EntryPage>> entries(Store::EntryQuery query) const;
+  [[nodiscard]] actors::Task<base::Result<base::MarkPage>> marks(base::MarkQuery query) const;
+  /// Whether each job that should have a mark has one.
+  [[nodiscard]] bool has_all_marks() const;
   /// As DeferredValues::read() does. A state that is gone has none.
   [[nodiscard]] actors::Task<base::Result<Values>> values(std::string name,
                                                           BatchReading::Query query) const;

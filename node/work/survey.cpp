@@ -3,11 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <iterator>
+#include <optional>
+#include <tuple>
 #include <utility>
 
 #include "actors/jobs/run_book.hpp"
+#include "actors/observe/work_book.hpp"
 #include "node/batch/job_phase.hpp"
+#include "node/work/mark_walk.hpp"
 #include "node/work/stored_batches.hpp"
 
 namespace troupe::node {
@@ -20,6 +25,18 @@ constexpr base::Duration listed_senders_kept = std::chrono::seconds{30};
 constexpr base::Duration paged_jobs_wait_min = milliseconds{250};
 constexpr base::Duration waking_interval = milliseconds{50};
 constexpr std::size_t woken_at_once_max = 1'000;
+constexpr std::size_t sampled_sleepers_of_pool = 50;
+constexpr std::array sampled_mark_states{base::MarkState::waiting, base::MarkState::backoff};
+
+/// Whether control::WorkLoad counts the same jobs as the totals of this request.
+bool has_counted_totals(const ScanWork& request) {
+  const std::string& receiver = request.filter.receiver;
+  const control::WorkFilter wide{.kind = request.filter.kind.empty() ? "" : "job",
+                                 .receiver = receiver};
+  // It does not tell the pools of a pattern apart.
+  return request.with_totals && request.after.empty() && request.filter == wide &&
+         (receiver.empty() || actors::WorkBook::group_of(receiver, true) == receiver);
+}
 
 }  // namespace
 
@@ -38,6 +55,7 @@ void Survey::add(ScanResult part) {
     visited_.insert(hash);
   }
   std::ranges::move(part.page.unknown, std::back_inserter(unknown_));
+  is_partial_ = is_partial_ || part.page.is_partial;
   findings_.add(std::move(part));
 }
 
@@ -46,6 +64,11 @@ actors::Task<ScanResult> Survey::run(actors::ActorSystem& system, WorkDesk::View
   const control::RunningJobs question{request.filter.receiver, control::work_rows_max};
   auto asking = actors::ActorRef<actors::Protocol<control::RunningJobs>>{view.own_control}.ask(
       question, scan_answer_time);
+  std::optional<actors::Ask<control::WorkLoadReply>> counting;
+  if (has_counted_totals(request)) {
+    counting.emplace(actors::ActorRef<actors::Protocol<control::WorkLoad>>{view.own_control}.ask(
+        control::WorkLoad{.receiver = request.filter.receiver}, scan_answer_time));
+  }
   auto told = co_await std::move(asking);
   control::RunningJobsReply running = told.value_or({});
   request.runs = std::move(running.jobs);
@@ -57,7 +80,17 @@ actors::Task<ScanResult> Survey::run(actors::ActorSystem& system, WorkDesk::View
   Survey whole{system, std::move(view), listed, std::move(request)};
   whole.unanswered_ = std::move(running.unanswered);
   auto visiting = whole.visit_all();
-  co_return co_await std::move(visiting);
+  ScanResult result = co_await std::move(visiting);
+  if (counting) {
+    const auto load = co_await std::move(*counting);
+    if (load.ok()) {
+      whole.add_counts(result.page, *load);
+    } else {
+      result.page.partial.push_back({"node", "the nodes have not told their counts in time"});
+    }
+  }
+  whole.add_pauses(result.page);
+  co_return result;
 }
 
 actors::Task<ScanResult> Survey::visit_all() {
@@ -90,7 +123,6 @@ actors::Task<ScanResult> Survey::visit_all() {
   result.page.unanswered = std::move(unanswered_);
   result.page.unknown = std::move(unknown_);
   result.page.is_partial = is_partial_;
-  add_pauses(result.page);
   co_return result;
 }
 
@@ -138,6 +170,7 @@ actors::Task<Survey::Senders> Survey::list_other_senders(const StoredSenders& st
     if (!listed.ok()) {
       unknown_.push_back("the store has not told the work of sleeping or busy senders: " +
                          listed.error().context);
+      is_late_ = true;
       co_return Senders{};
     }
     all = std::make_shared<const Senders>(std::move(listed).value());
@@ -147,8 +180,13 @@ actors::Task<Survey::Senders> Survey::list_other_senders(const StoredSenders& st
                  system_.timers().add(now() + listed_senders_kept, [all] {})};
     }
   }
+  is_partial_ = is_partial_ || (request.sleeping_max != 0 && all->size() >= request.sleeping_max);
+  if (is_partial_ && has_counted_totals(request)) {
+    auto sampling = sample_batches(*all);
+    Senders sample = co_await std::move(sampling);
+    all = std::make_shared<const Senders>(std::move(sample));
+  }
   stored_ = all;
-  is_partial_ = request.sleeping_max != 0 && all->size() >= request.sleeping_max;
   Senders others;
   auto at = std::ranges::partition_point(
       *all, [&](const auto& sender) { return selection.is_before_page(sender.name); });
@@ -161,6 +199,30 @@ actors::Task<Survey::Senders> Survey::list_other_senders(const StoredSenders& st
     }
   }
   co_return others;
+}
+
+/// Keeps only some of the batches, and adds sleepers of each pool, so that a large one hides none.
+actors::Task<Survey::Senders> Survey::sample_batches(Senders all) {
+  const StoredValues values{system_, view_.store, deadline_};
+  if (!values.has_all_marks()) {
+    co_return all;
+  }
+  std::size_t batches = 0;
+  std::erase_if(all, [&](const StoredSenders::Sender& sender) {
+    return is_batch_name(sender.name) && ++batches > overview_batch_senders_max;
+  });
+  for (const base::MarkState state : sampled_mark_states) {
+    const MarkWalk walk{values, selection_.request().filter.receiver, state};
+    auto sampling = walk.sample({sampled_sleepers_of_pool, overview_batch_senders_max});
+    const auto marks = co_await std::move(sampling);
+    for (std::size_t at = 0; marks.ok() && at < marks->size(); ++at) {
+      all.push_back({marks->at(at).row.sender, true});
+    }
+  }
+  std::ranges::sort(all, {}, &StoredSenders::Sender::name);
+  const auto is_same = [](const auto& a, const auto& b) { return a.name == b.name; };
+  all.erase(std::unique(all.begin(), all.end(), is_same), all.end());
+  co_return all;
 }
 
 actors::Task<> Survey::read_other_senders() {
@@ -190,6 +252,7 @@ actors::Task<> Survey::read_other_senders() {
   if (!outcome.is_late) {
     co_return;
   }
+  is_late_ = true;
   const bool goes_on = is_list() && outcome.ended > 0;
   if (goes_on) {
     findings_.end_at({.sender = others[outcome.ended - 1].name, .part = WorkId::Part::end});
@@ -211,6 +274,7 @@ actors::Task<> Survey::count_paged_jobs() {
   auto selecting = store.select(*stored_, selection_.busy_batches_due(), selection_);
   const StoredBatches::Selection selected = co_await std::move(selecting);
   selected.add_gaps(unknown_);
+  is_late_ = is_late_ || selected.failure.has_value();
   for (const StoredBatches::Selected& batch : selected.batches) {
     if (batch.paged > 0) {
       findings_.count_stored(batch.row, batch.paged);
@@ -244,6 +308,43 @@ actors::Task<> Survey::change_other_senders() {
         "senders that are busy or did not start, so their work may be unchanged: {}, such as '{}'",
         left.size(), left.front()));
   }
+}
+
+void Survey::add_counts(control::WorkPage& page, const control::WorkLoadReply& load) const {
+  // A survey that has read all senders is exact, also beside a silent or an old node.
+  const bool is_sample = is_partial_ || is_late_;
+  page.has_true_totals = is_sample && load.partial.empty();
+  page.age_ms = load.age_ms;
+  page.partial = load.partial;
+  page.missing_index = load.missing_index;
+  const auto open_of = [](const control::WorkTotal& of) {
+    return static_cast<std::int64_t>(of.waiting + of.running + of.failing + of.scheduled +
+                                     of.blocked);
+  };
+  for (const control::ReceiverLoad& pool : load.receivers) {
+    const auto at = std::ranges::find_if(page.receivers, [&](const control::WorkTotal& total) {
+      return total.receiver == pool.receiver && total.kind == "job";
+    });
+    control::WorkTotal total =
+        at != page.receivers.end() ? *at : control::WorkTotal{pool.receiver, "job"};
+    const control::WorkTotal counted{pool.receiver,  "job",        pool.waiting + pool.paused,
+                                     pool.running,   pool.failing, total.overdue,
+                                     pool.oldest_ms, pool.paused,  pool.scheduled,
+                                     pool.blocked};
+    // Of two lower bounds, the higher one is nearer to the truth.
+    if (pool.is_pool && is_sample && (page.has_true_totals || open_of(counted) > open_of(total))) {
+      page.total += open_of(counted) - open_of(total);
+      total = counted;
+    }
+    total.behind_failure = std::min(pool.behind_failure, total.blocked);
+    total.failed = pool.failed;
+    if (at != page.receivers.end()) {
+      *at = std::move(total);
+    } else if (open_of(total) > 0 || total.failed > 0) {
+      page.receivers.push_back(std::move(total));
+    }
+  }
+  std::ranges::sort(page.receivers, {}, [](auto& of) { return std::tie(of.receiver, of.kind); });
 }
 
 /// At last, because filters and totals take a job of a paused pool for what it is besides.

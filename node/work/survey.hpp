@@ -41,10 +41,12 @@ class Survey {
     return visited_.contains(sender_hash(name));
   }
   void add(ScanResult part);
+  void add_counts(control::WorkPage& page, const control::WorkLoadReply& load) const;
   void add_pauses(control::WorkPage& page) const;
   actors::Task<ScanResult> visit_all();
   actors::Task<> ask_nodes(ScanWork request);
   actors::Task<Senders> list_other_senders(const StoredSenders& store);
+  actors::Task<Senders> sample_batches(Senders all);
   actors::Task<> read_other_senders();
   actors::Task<> count_paged_jobs();
   actors::Task<> change_other_senders();
@@ -61,6 +63,7 @@ class Survey {
   std::vector<std::string> unanswered_;
   std::vector<std::string> unknown_;
   bool is_partial_ = false;
+  bool is_late_ = false;
 };
 
 }  // namespace troupe::node

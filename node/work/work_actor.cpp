@@ -14,7 +14,9 @@
 #include "node/batch/job_orders.hpp"
 #include "node/batch/job_status.hpp"
 #include "node/work/batch_changes.hpp"
+#include "node/work/blocked_batches.hpp"
 #include "node/work/ended_jobs.hpp"
+#include "node/work/failed_jobs_step.hpp"
 #include "node/work/job_output.hpp"
 #include "node/work/job_views.hpp"
 #include "node/work/named_jobs.hpp"
@@ -148,12 +150,39 @@ actors::Task<control::EndedJobs> WorkActor::on(control::ListEndedJobs request) {
       now() + milliseconds{bounded_wait_ms(request.wait_ms, store_wait_default_ms)};
   const StoredValues values{system(), view.store, deadline};
   const StoredBatches batches{system(), view.store, deadline};
+  const control::WorkLoad question{.receiver = request.filter.receiver};
   EndedJobsPage page{values, batches, wall_now(), std::move(request)};
   if (!view.has_store) {
     co_return control::EndedJobs{};
   }
   auto reading = page.read();
-  co_return co_await std::move(reading);
+  control::EndedJobs ended = co_await std::move(reading);
+  if (page.has_unread_jobs()) {
+    auto asking = actors::ActorRef<actors::Protocol<control::WorkLoad>>{view.own_control}.ask(
+        question, scan_answer_time);
+    const auto load = co_await std::move(asking);
+    page.add_unread_jobs(ended.failures, load.value_or({}));
+  }
+  co_return ended;
+}
+
+actors::Task<control::FailedJobsSteered> WorkActor::on(control::SteerFailedJobs request) {
+  FailedJobsStep step{system(), view_with_marks(), std::move(request)};
+  auto running = step.run();
+  co_return co_await std::move(running);
+}
+
+actors::Task<control::BlockedBatches> WorkActor::on(control::ListBlockedBatches request) {
+  if (!view_with_marks().has_store) {
+    co_return control::BlockedBatches{};
+  }
+  const StoredValues values = stored_values(store_wait_default_ms);
+  auto listing = list_blocked_batches(values, std::move(request));
+  auto page = co_await std::move(listing);
+  if (!page.ok()) {
+    refuse_work(base::Errc::unavailable, untold_batches(page.error()));
+  }
+  co_return std::move(page).value();
 }
 
 actors::Task<control::WorkChanged> WorkActor::on(control::RetryWork request) {
@@ -282,6 +311,18 @@ actors::Task<control::WorkChanged> WorkActor::change(ScanWork request, bool allo
 }
 
 // Their steps.
+
+WorkDesk::View WorkActor::view_with_marks() const {
+  if (!system().core().release().is_at_least(base::Release::v0_4)) {
+    refuse_work(base::Errc::version_mismatch,
+                "a node of 0.3.0 keeps no index of such jobs: upgrade all nodes first");
+  }
+  WorkDesk::View view = desk_->view();
+  if (!view.store_failure.empty()) {
+    refuse_work(base::Errc::unavailable, "the store cannot be opened: " + view.store_failure);
+  }
+  return view;
+}
 
 StoredValues WorkActor::stored_values(std::uint32_t wait_ms) const {
   return {system(), desk_->view().store, now() + milliseconds{wait_ms}};

@@ -28,7 +28,8 @@ class WorkActor final : public actors::Actor {
       actors::Protocol<control::ListWork, control::ReadOutput, ReadRunOutputs, control::ShowWork,
                        control::RetryWork, control::CancelWork, control::ListBatches, ScanWork,
                        control::ListEndedJobs, control::OutlineWork, control::ListSchedules,
-                       control::CancelMatchingWork>;
+                       control::CancelMatchingWork, control::SteerFailedJobs,
+                       control::ListBlockedBatches>;
   static constexpr bool reentrant = true;
 
   explicit WorkActor(std::shared_ptr<const WorkDesk> desk) : desk_(std::move(desk)) {}
@@ -42,11 +43,15 @@ class WorkActor final : public actors::Actor {
   actors::Task<control::WorkChanged> on(control::RetryWork request);
   actors::Task<control::WorkChanged> on(control::CancelWork request);
   actors::Task<control::WorkChanged> on(control::CancelMatchingWork request);
+  actors::Task<control::FailedJobsSteered> on(control::SteerFailedJobs request);
+  actors::Task<control::BlockedBatches> on(control::ListBlockedBatches request);
   actors::Task<control::BatchList> on(control::ListBatches request);
   actors::Task<control::ScheduleList> on(control::ListSchedules request);
   actors::Task<ScanResult> on(ScanWork request);
 
  private:
+  /// Throws Refusal unless marks can lead to the batches.
+  [[nodiscard]] WorkDesk::View view_with_marks() const;
   [[nodiscard]] StoredValues stored_values(std::uint32_t wait_ms) const;
   actors::Task<control::WorkDetails> show(std::string id);
   actors::Task<std::optional<control::WorkDetails>> show_open(std::string id,

@@ -11,6 +11,10 @@
 
 namespace troupe::node {
 
+/// An overview reads so many batches on each node, and as many in the store. The totals of their
+/// jobs then come from control::WorkLoad.
+inline constexpr std::size_t overview_batch_senders_max = 500;
+
 enum class WorkVerb : std::uint8_t { list, retry, cancel, run };
 
 /// See control::WorkChanged.

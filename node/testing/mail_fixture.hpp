@@ -1,0 +1,87 @@
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cluster-tests/harness/world.hpp"
+#include "node/work_protocol.hpp"
+
+namespace troupe::node::testing {
+
+struct SendMail {
+  using Reply = int;
+  static constexpr bool idempotent = true;
+  std::string error{};  ///< until the server is up. "hang": it takes an hour
+  TROUPE_MESSAGE(SendMail, error)
+};
+
+struct MailServer {
+  bool is_up = false;
+  std::map<std::string, int> runs;  ///< by the id of the job
+};
+
+class Mailer : public actors::Actor {
+ public:
+  using Protocol = actors::Protocol<SendMail>;
+  explicit Mailer(MailServer& server) : server_(server) {}
+  actors::Task<int> on(SendMail m, actors::JobContext job) {
+    ++server_.runs[job.id()];
+    const base::Duration time = std::chrono::milliseconds{m.error == "hang" ? 3'600'000 : 2};
+    co_await delay(time);
+    if (!server_.is_up && !m.error.empty()) {
+      throw actors::Refusal{m.error, base::Errc::limit_exceeded};
+    }
+    co_return 1;
+  }
+
+ private:
+  MailServer& server_;
+};
+
+/// Simulated nodes with the pools "mail" and "mail/*", whose jobs fail as they are told.
+class MailFixture : public ::testing::Test {
+ protected:
+  explicit MailFixture(std::vector<std::string> nodes = {"n1"})
+      : world{1,
+              {.seeds = std::move(nodes),
+               .demo = false,
+               .shares_store = true,
+               .calendar = base::WallTime{std::chrono::years{57}}}} {}
+  void SetUp() override {
+    world.prepare = [this](Node& node) {
+      node.host<Mailer>("mail", {.workers = 4}, std::ref(server));
+      node.host<Mailer>("mail/*", {.workers = 1}, std::ref(server));
+    };
+    ASSERT_TRUE(world.start_all());
+  }
+
+  template <class M>
+  auto ask(const M& message, const std::string& batch = {}) {
+    const actors::ActorRef<actors::Protocol<M>> to{world.node(asked).find_any(
+        batch.empty() ? control::actor_name : control::batch_prefix + batch)};
+    return world.finish(to.ask(message, std::chrono::seconds{30}));
+  }
+  void submit(const std::string& id, const std::vector<std::string>& errors,
+              const control::BatchPlan& plan = {}, const std::string& pool = "mail") {
+    control::PlanBatch batch{pool, "SendMail", plan};
+    for (const std::string& error : errors) {
+      batch.part.messages.push_back(base::to_wire_by_name(SendMail{error}));
+    }
+    ASSERT_TRUE(ask(batch, id).ok());
+  }
+  void settle() { world.run_for(std::chrono::seconds{4}); }
+  control::ReceiverLoad load(const std::string& pool = "mail") {
+    return ask(control::WorkLoad{.receiver = pool}).value().receivers.at(0);
+  }
+
+  MailServer server;
+  harness::World world;
+  std::string asked = "n1";
+};
+
+}  // namespace troupe::node::testing

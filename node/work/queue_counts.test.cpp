@@ -1,0 +1,196 @@
+#include "node/work/queue_counts.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <tuple>
+
+#include "node/testing/mail_fixture.hpp"
+
+namespace troupe::node {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// It only sums, and answers when the test says so.
+struct SummingStore final : base::StateStore {
+  void open(std::string, std::uint64_t, Callback<State>) override {}
+  void save(std::string, std::uint64_t, State, Callback<void>) override {}
+  void read(std::string, Callback<State>) override {}
+  void erase(std::string, Callback<void>) override {}
+  void list(std::string, Callback<std::vector<Row>>) override {}
+  [[nodiscard]] Health health() const override { return {}; }
+  void sum_marks(const Callback<base::MarkSums>& done) override { answer = done; }
+
+  Callback<base::MarkSums> answer;
+};
+
+class QueueCountsTest : public ::testing::Test {
+ protected:
+  bool answer(std::uint64_t marks, base::Duration took) {
+    if (!store->answer) {
+      return false;
+    }
+    clock.advance(took);
+    base::MarkSums sums;
+    sums.by_pool[{"mail", base::MarkState::waiting}] = {marks, marks};
+    std::exchange(store->answer, {})(sums);
+    return true;
+  }
+  /// Of an hour.
+  double busy_share(std::uint64_t marks, base::Duration took, bool is_busy) {
+    base::Duration busy{};
+    for (const base::TimePoint end = clock.now() + 1h; clock.now() < end; clock.advance(200ms)) {
+      counts->tick(true);
+      if (is_busy) {
+        counts->note_change();
+        (void)counts->pursue(counts->next_sum());
+      }
+      busy += answer(marks, took) ? took : 0s;
+    }
+    return busy / std::chrono::duration<double>{1h};
+  }
+
+  base::ManualClock clock;
+  bool is_upgrading = false;
+  const std::shared_ptr<SummingStore> store = std::make_shared<SummingStore>();
+  const std::shared_ptr<QueueCounts> counts = std::make_shared<QueueCounts>(
+      clock, QueueCounts::Host{[this] { return store; }, [this] { return is_upgrading; }});
+};
+
+TEST_F(QueueCountsTest, TakesThreePercentUnderViewsAndLittleWhileIdle) {
+  EXPECT_NEAR(busy_share(1'000'000, 400ms, true), 0.03, 0.002);
+  EXPECT_NEAR(busy_share(40'000, 20ms, true), 0.03, 0.002);
+  EXPECT_NEAR(busy_share(0, 500ms, true), 0.03, 0.002);  // dead rows
+  EXPECT_LT(busy_share(1'000'000, 400ms, false), 0.006);
+  EXPECT_EQ(counts->read().age, 0s);
+  EXPECT_LT(busy_share(0, 1ms, false), 0.0001);
+}
+
+TEST_F(QueueCountsTest, AViewWaitsOnlyForACheapSumThatBeganAfterIt) {
+  counts->tick(true);
+  EXPECT_EQ(counts->read().partial.at(0).code, "counting");
+  const std::uint64_t sum = counts->next_sum();
+  ASSERT_TRUE(answer(1, 1ms));
+  EXPECT_TRUE(counts->pursue(sum));
+  ASSERT_TRUE(answer(1'000'000, 400ms));
+  counts->note_change();
+  clock.advance(7s);
+  EXPECT_FALSE(counts->pursue(counts->next_sum()));
+  EXPECT_EQ(counts->read().age, 7s);
+}
+
+TEST_F(QueueCountsTest, NamesAStalledStoreAndGoesOnAtOnceAfterIt) {
+  counts->tick(true);
+  clock.advance(1min);
+  EXPECT_EQ(counts->read().partial.at(0).code, "store");
+  ASSERT_TRUE(answer(5, 0s));
+  EXPECT_TRUE(counts->pursue(counts->next_sum()));
+  std::exchange(store->answer, {})(base::Error{base::Errc::unavailable, "it is away"});
+  const control::WorkLoadReply load = counts->read().load({});
+  EXPECT_EQ(std::tuple(load.receivers.at(0).waiting, load.partial.at(0).code),
+            std::tuple(5U, "store"));
+}
+
+TEST_F(QueueCountsTest, ASumFromBeforeTheEndOfAnUpgradeStaysPartial) {
+  is_upgrading = true;
+  counts->tick(true);
+  is_upgrading = false;
+  ASSERT_TRUE(answer(1, 1s));
+  EXPECT_EQ(counts->read().partial.at(0).code, "upgrade");
+  counts->tick(true);
+  ASSERT_TRUE(answer(2, 1ms));
+  EXPECT_TRUE(counts->read().partial.empty());
+}
+
+class CountedPool : public testing::MailFixture {
+ protected:
+  CountedPool() : MailFixture({"n1", "n2", "n3"}) {}
+
+  /// Its sum over all nodes. A frozen one shows what it would answer first.
+  int gauge(const std::string& name) {
+    const std::string series = "\ntroupe_work_" + name + R"({receiver="mail"} )";
+    int sum = 0;
+    for (const std::string& node : world.running()) {
+      const std::string text = world.node(node).metrics();
+      sum += std::stoi(text.substr(text.find(series) + series.size()));
+    }
+    return sum;
+  }
+};
+
+TEST_F(CountedPool, AllViewsAgreeAndNameTheStageAtFault) {
+  submit("parts", {"", "no font", "no font"});
+  submit("join", {""}, {.after = {"parts"}});
+  submit("report", {"", ""}, {.after = {"join"}});
+  submit("later", {"", "", "", ""}, {.delay = 1h});
+  submit("then", {""}, {.after = {"later"}});
+  submit("long", {"hang"});
+  settle();
+  const auto expected = std::tuple(1, 4, 4, 3, 2);
+  const auto figures = [](const auto& of) {
+    return std::tuple<int, int, int, int, int>(of.running, of.scheduled, of.blocked,
+                                               of.behind_failure, of.failed);
+  };
+  asked = "n3";
+  const control::WhyReply why = ask(control::Why{.name = "mail"}).value();
+  EXPECT_EQ(figures(why.work.value_or(control::ReceiverLoad{})), expected);
+  EXPECT_THAT(why.verdict, ::testing::HasSubstr("is blocked behind 'parts'"));
+  for (const std::uint32_t sample : {0U, 1U}) {
+    const auto page = ask(control::ListWork{.with_totals = true, .sleeping_max = sample}).value();
+    EXPECT_EQ(figures(page.receivers.at(0)), expected);
+    EXPECT_EQ(std::tuple(page.total, page.has_true_totals), std::tuple(9, sample > 0));
+  }
+  EXPECT_EQ(std::tuple(gauge("running"), gauge("scheduled"), gauge("blocked"),
+                       gauge("behind_failure"), gauge("failed")),
+            expected);
+  EXPECT_EQ(std::tuple(load().busy_workers, load().workers), std::tuple(1U, 12U));
+  EXPECT_GT(load().typical_ms, 0);
+
+  std::map<std::string, std::string> causes;
+  control::ListBlockedBatches request{.limit = 1};
+  do {
+    const control::BlockedBatches page = ask(request).value();
+    causes[page.batches.at(0).id] += page.batches.at(0).cause;
+    request.after = page.next;
+  } while (!request.after.empty());
+  EXPECT_EQ(causes, (decltype(causes){{"join", "parts"}, {"report", "parts"}}));
+}
+
+TEST_F(CountedPool, IsExactAtOnceWhileSendersSleepAndWake) {
+  for (std::uint64_t jobs = 1; jobs <= 8; ++jobs) {
+    submit(std::to_string(jobs), {""}, {.delay = 1h});
+    EXPECT_EQ(load().scheduled, jobs);
+    world.run_for(400ms);
+  }
+  for (std::uint64_t jobs = 8; jobs > 0; --jobs) {
+    ASSERT_TRUE(ask(control::ShowBatch{}, "1").ok());
+    ASSERT_TRUE(ask(control::CancelBatch{}, std::to_string(jobs)).ok());
+    EXPECT_EQ(load().scheduled, jobs - 1);
+  }
+}
+
+TEST_F(CountedPool, MarksCountOnceWhileTheNodeInChargeFreezesOrLeaves) {
+  submit("failed", {"no font"});
+  settle();
+  const auto watch = [this](int seconds) {
+    for (int second = 0; second < seconds; ++second) {
+      EXPECT_LE(gauge("failed"), 1);
+      world.run_for(1s);
+    }
+    EXPECT_EQ(std::tuple(gauge("failed"), load().failed), std::tuple(1, 1U));
+  };
+  asked = "n3";
+  world.freeze("n1");
+  const control::WorkLoadReply silent = ask(control::WorkLoad{}).value();
+  EXPECT_EQ(std::tuple(silent.receivers.at(0).failed, silent.partial.at(0).code),
+            std::tuple(1U, "node"));
+  watch(20);
+  world.thaw("n1");
+  watch(8);
+  world.leave("n2");
+  watch(8);
+}
+
+}  // namespace
+}  // namespace troupe::node
