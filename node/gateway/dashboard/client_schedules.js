@@ -7,17 +7,18 @@ import { clock, command, count, duration, plural } from "./format.js";
 import { ask, control, Failure, orFailure } from "./gateway.js";
 import { Listing, noteChange } from "./listing.js";
 import { actorLink, address, banner, batchLink, buttons, card, facts, note, table, workBadge, workTone } from "./parts.js";
-/** @import { ScheduleRun, ScheduleStatus } from "./protocol.js" */
+/** @import { RunStages, ScheduleCheck, ScheduleRun, ScheduleStatus } from "./protocol.js" */
 
 const PREFIX = "system/schedule/";
 const TIMEOUT_S = 30;
 const ROWS_MAX = 10;
+const RUNS_MAX = 20;
 const SEARCH_ROWS_MAX = 200;
 /** Of 200 schedules each, which an overview reads. */
 const PAGES_MAX = 5;
 const STATUS_PAUSE_MIN_MS = 1500;
 /** So that colour is not the only sign. @type {Record<string, string>} */
-const MARKS = { succeeded: "✓", working: "…", skipped: "–", cancelled: "–", failed: "✗", refused: "✗" };
+const MARKS = { succeeded: "✓", working: "…", skipped: "–", cancelled: "–", failed: "✗", refused: "✗", stage_failed: "✗" };
 
 /** By the verb on its button. @type {Record<string, {message: string, fields?: object, past: string, effect: string}>} */
 const ACTIONS = {
@@ -32,13 +33,22 @@ const ACTIONS = {
   },
 };
 
-/** @typedef {{rows: ScheduleStatus[], all: number, troubled: number, isPartial: boolean, unknown: string[]}} Found */
+/** @typedef {ScheduleStatus & {trouble: string, why: string, check: ScheduleCheck}} Schedule */
+/** @typedef {{rows: Schedule[], all: number, troubled: number, isPartial: boolean, unknown: string[]}} Found */
 
-/** @param {ScheduleStatus} schedule */
-const isTroubled = ({ is_paused: isPaused, runs }) =>
-  !isPaused && ["failed", "refused", "skipped"].includes(runs[0]?.outcome);
-/** @param {ScheduleStatus} schedule */
-const stateOf = ({ is_paused: isPaused, runs }) => (isPaused ? "paused" : runs[0]?.outcome ?? "waiting");
+/** A run with a failed stage has not succeeded. @param {ScheduleStatus} status @param {ScheduleCheck} check @returns {Schedule} */
+function withCheck(status, check) {
+  const runs = status.runs.map((run) => {
+    const failed = check.runs.find((one) => one.batch === run.batch && one.failed > 0);
+    return failed && run.outcome === "succeeded" ? { ...run, outcome: "stage_failed", why: failed.stages[0].why } : run;
+  });
+  return { ...status, runs, trouble: check.trouble, why: check.why, check };
+}
+
+/** @param {Schedule} schedule */
+const isTroubled = ({ trouble }) => trouble !== "";
+/** @param {Schedule} schedule */
+const stateOf = ({ is_paused: isPaused, trouble, runs }) => (isPaused ? "paused" : trouble || (runs[0]?.outcome ?? "waiting"));
 /** @param {ScheduleStatus} schedule */
 const nextMs = ({ next_time: next }) => (next ? Date.parse(next) : Number.MAX_SAFE_INTEGER);
 
@@ -57,8 +67,8 @@ async function loadSchedules(receiver, readsAll) {
   const found = { rows: [], all: 0, troubled: 0, isPartial: false, unknown: [] };
   let [after, pages] = ["", 0];
   do {
-    const page = await control("ListSchedules", { after }, TIMEOUT_S);
-    const rows = page.schedules.filter(({ to }) => isReceiver(to, receiver));
+    const page = await control("ListSchedules", { after, checked_runs: 1 }, TIMEOUT_S);
+    const rows = page.schedules.map((one, at) => withCheck(one, page.checks[at])).filter(({ to }) => isReceiver(to, receiver));
     found.all += rows.length;
     found.troubled += rows.filter(isTroubled).length;
     found.rows = [...found.rows, ...rows]
@@ -82,8 +92,8 @@ function runMark({ due, outcome, batch }) {
   return hasBatch ? h("a", { ...look, href: address("batch", { id: batch }) }, mark) : h("span", { ...look, role: "img" }, mark);
 }
 
-/** @param {ScheduleStatus} schedule */
-const causeOf = ({ runs: [last] }) => (last && last.outcome !== "succeeded" ? last.why : "");
+/** @param {Schedule} schedule */
+const causeOf = ({ why, runs: [last] }) => why || (last && last.outcome !== "succeeded" ? last.why : "");
 
 /** @param {ScheduleStatus} schedule */
 function scheduleButtons({ name, to, message, is_paused: isPaused }) {
@@ -129,17 +139,32 @@ const askSchedule = (name, message, fields = {}) =>
 
 /**
  * The store tells any key the last five runs. Only the schedule itself tells all.
- * @param {string} name @returns {Promise<ScheduleStatus | null>}
+ * @param {string} name @returns {Promise<Schedule | null>}
  */
 async function loadSchedule(name) {
-  const { schedules } = await control("ListSchedules", { prefix: name, limit: 1 }, TIMEOUT_S);
+  const { schedules, checks } = await control("ListSchedules", { prefix: name, limit: 1, checked_runs: RUNS_MAX }, TIMEOUT_S);
   const stored = schedules.find((one) => one.name === name);
   if (!stored) return null;
   const live = await askSchedule(name, "ShowSchedule");
-  return live instanceof Failure ? stored : live;
+  return withCheck(live instanceof Failure ? stored : live, checks[0]);
 }
 
-/** @param {ScheduleStatus} schedule */
+/** @param {RunStages} run */
+function stagesCard({ batch, stages, count: all, is_partial: isPartial }) {
+  return card(`Stages of ${batch}`, [
+    table(stages, (stage) => stage.id, [
+      ["Stage", ({ id }) => h("a", { class: "name", href: address("batch", { id }) }, id.slice(batch.length + 1))],
+      ["State", (stage) => workBadge(stage.state)],
+      ["Cause", (stage) => stage.why, "text"],
+      ["Pool", (stage) => actorLink(stage.to)],
+      ["Replied", (stage) => `${count(stage.replied)} of ${count(stage.size)}`, "number"],
+      ["Failed", (stage) => count(stage.failed), "number"],
+    ], "The store has not told them in time."),
+    all > stages.length && note(`${stages.length} of ${isPartial ? "at least " : ""}${count(all)}, the failed ones first.`),
+  ]);
+}
+
+/** @param {Schedule} schedule */
 function nowCard(schedule) {
   const { cron, zone, next_time: next, to, message, size, options, skipped } = schedule;
   return card("Now", h("div", { class: "padded stack" },
@@ -168,13 +193,14 @@ export function scheduleScreen({ name = "" }) {
       if (schedule instanceof Failure) throw schedule;
       if (schedule === undefined) return [note("Looking for it …")];
       if (!schedule) return [banner("quiet", "There is no such schedule. It may have been removed.")];
-      return [nowCard(schedule), card("Last runs", table(schedule.runs, (run) => `${run.due} ${run.batch}`, [
+      const stages = schedule.check.runs.filter((run, at) => at === 0 || run.failed > 0).map(stagesCard);
+      return [nowCard(schedule), ...stages.slice(0, 1), card("Last runs", table(schedule.runs, (run) => `${run.due} ${run.batch}`, [
         ["Due", (run) => clock(Date.parse(run.due)) + (run.is_run_by_operator ? ", by an operator" : "")],
         ["Outcome", (run) => workBadge(run.outcome)],
         ["Cause", (run) => run.why, "text"],
         ["Batch", (run) => run.batch && run.outcome !== "refused" && batchLink(run.batch)],
         ["Ended", (run) => run.ended && clock(Date.parse(run.ended)), "number"],
-      ], "It has not run yet."))];
+      ], "It has not run yet.")), ...stages.slice(1)];
     },
   };
 }

@@ -2,7 +2,7 @@
 import { timeLine } from "./attempts.js";
 import { h } from "./dom.js";
 import { clock, command, count, duration, indented, plural, words } from "./format.js";
-import { control, Failure } from "./gateway.js";
+import { control, Failure, orFailure } from "./gateway.js";
 import { Listing } from "./listing.js";
 import { actorLink, address, banner, batchLink, buttons, card, facts, note, workBadge, workTone } from "./parts.js";
 import { actionButtons } from "./work_actions.js";
@@ -13,6 +13,8 @@ import { progress, stateOf } from "./work_tables.js";
 
 const TIMEOUT_S = 30;
 const PAUSE_MIN_MS = 1500;
+const OUTPUT_LINES_MAX = 20;
+const OUTPUT_LENGTH_MAX = 4000;
 const HIDDEN = "Messages, replies and output are hidden: they need a key with the role operate and without patterns.";
 
 /** @param {JobStatus | null} job */
@@ -93,12 +95,50 @@ function contentCards({ job, body, reply }) {
   ];
 }
 
+/** The last lines of a job's latest attempt. Each read fetches only what is new. */
+class OutputEnd {
+  #after = "";
+  #text = "";
+  #note = "";
+
+  /** @param {string} id */
+  async read(id) {
+    const reply = await orFailure(control("ReadOutput", { id, after: this.#after }, TIMEOUT_S));
+    if (reply instanceof Failure) {
+      this.#note = reply.message;
+      return;
+    }
+    for (const { is_first: isFirst, gap, text } of reply.parts) {
+      const all = (isFirst ? "" : this.#text + (gap && `\n[${gap}]\n`)) + text;
+      this.#text = all.slice(-OUTPUT_LENGTH_MAX).split("\n").slice(-OUTPUT_LINES_MAX - 1).join("\n");
+    }
+    this.#after = reply.next;
+    this.#note = reply.unanswered.length > 0 ? `no answer from ${reply.unanswered.join(", ")}` : reply.note;
+  }
+
+  /** @param {string} id */
+  card(id) {
+    return (this.#text || this.#note) && card("The end of its output", [
+      this.#text && h("pre", { class: "padded" }, this.#text),
+      this.#note ? note(`Nothing new: ${this.#note}.`) : note("For more: ", h("code", {}, command("work", "logs", id))),
+    ]);
+  }
+}
+
+/** The attempts have the output of a failure. @param {JobStatus | null} job */
+const showsOutput = (job) => ["running", "succeeded"].includes(job?.state ?? "");
+
 /** @param {Record<string, string>} options @returns {import("./parts.js").Screen} */
 export function jobScreen({ id = "" }) {
   let isOutline = false;
+  const output = new OutputEnd();
   const listing = new Listing(async () => {
     try {
-      if (!isOutline) return await control("ShowWork", { id }, TIMEOUT_S);
+      if (!isOutline) {
+        const details = await control("ShowWork", { id }, TIMEOUT_S);
+        if (showsOutput(details.job)) await output.read(id);
+        return details;
+      }
     } catch (error) {
       if (!(error instanceof Failure && error.status === 403)) throw error;
       isOutline = true;
@@ -115,7 +155,8 @@ export function jobScreen({ id = "" }) {
       if (details instanceof Failure && details.code === "not_found") return [banner("quiet", details.message)];
       if (details instanceof Failure) throw details;
       const contents = isOutline ? [card("Message", note(HIDDEN))] : contentCards(details);
-      return [nowCard(details), h("div", { class: "columns" }, historyCard(details), h("div", { class: "stack" }, contents))];
+      return [nowCard(details), showsOutput(details.job) && output.card(id),
+        h("div", { class: "columns" }, historyCard(details), h("div", { class: "stack" }, contents))];
     },
   };
 }

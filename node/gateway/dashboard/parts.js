@@ -27,7 +27,7 @@ export const badge = (state, tone = toneOf(state)) => h("span", { class: `badge 
 
 /** Work gives some words another weight than actors do. @type {Record<string, string>} */
 const WORK_TONES = {
-  running: "accent", paused: "warn", succeeded: "good", cancelled: "quiet",
+  stage_failed: "bad", late: "bad", running: "accent", paused: "warn", succeeded: "good", cancelled: "quiet",
   failed: "bad", refused: "bad", timed_out: "bad", lost: "bad", scheduled: "quiet", blocked: "quiet",
   "stage failed": "bad",
 };

@@ -91,6 +91,10 @@ export interface BatchStart {
 export interface ScheduleRun {
   due: string; outcome: string; batch: string; why: string; ended: string | null; is_run_by_operator: boolean;
 }
+export interface RunStage { id: string; to: string; state: string; size: number; replied: number; failed: number; why: string }
+export interface RunStages { batch: string; count: number; open: number; failed: number; is_partial: boolean; stages: RunStage[] }
+export interface ScheduleCheck { name: string; trouble: string; why: string; batch: string; runs: RunStages[] }
+export interface OutputPart { attempt: number; node: string; is_first: boolean; text: string; gap: string }
 export interface ScheduleStatus {
   name: string; to: string; message: string; cron: string; zone: string; options: { overlaps: boolean };
   size: number; is_paused: boolean; next_time: string | null; runs: ScheduleRun[]; skipped: number;
@@ -136,7 +140,8 @@ export interface Replies {
   };
   ListEndedJobs: { jobs: JobStatus[]; next: string; failures: JobFailures[]; unknown: string[]; omitted: string[] };
   ListBatches: { batches: BatchStatus[]; next: string; omitted: string[] };
-  ListSchedules: { schedules: ScheduleStatus[]; next: string; unknown: string[] };
+  ListSchedules: { schedules: ScheduleStatus[]; next: string; unknown: string[]; checks: ScheduleCheck[] };
+  ReadOutput: { parts: OutputPart[]; next: string; note: string; unanswered: string[] };
   ShowWork: WorkDetails;
   OutlineWork: WorkDetails;
   SteerPool: { after: PoolRule; unanswered: string[] };
