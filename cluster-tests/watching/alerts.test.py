@@ -10,11 +10,11 @@ import urllib.parse
 from pathlib import Path
 
 from nodes import StoreTest, eventually
+from prometheus import RULES, start_prometheus
 from servers import Server
-from shop import SLOW_COMMITS, Shop, fetch, free_address
+from shop import SLOW_COMMITS, Shop, fetch
 
 HERE = Path(__file__).resolve().parent
-RULES = HERE.parents[1] / "node/watch/alerts.yml"
 ADAPTER = HERE.parents[1] / "deploy/helm/prometheus-adapter.yaml"
 
 
@@ -23,27 +23,12 @@ class Alerts(StoreTest):
         subprocess.run(["promtool", "check", "rules", RULES], check=True)
         subprocess.run(["promtool", "test", "rules", HERE / "alerts.test.yml"], check=True)
 
-    def start_prometheus(self, targets):
-        # alerts.test.yml checks how long an alert is pending.
-        Path("rules.yml").write_text(re.sub(r"for: \w+", "for: 0s", RULES.read_text()))
-        config = {
-            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
-            "rule_files": ["rules.yml"],
-            "scrape_configs": [{"job_name": "troupe", "static_configs": [{"targets": targets}]}],
-        }
-        Path("config.yml").write_text(json.dumps(config))
-        address = free_address()
-        line = ["prometheus", "--config.file=config.yml", "--storage.tsdb.path=data"]
-        line += [f"--web.listen-address={address}", "--log.level=error"]
-        process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *line])
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return address
-
     def test_each_incident_raises_an_alert(self):
         server = Server(self)
         shop = Shop(self, "--store", server.url(), count=1)
-        prometheus = self.start_prometheus(shop.http)
+        # alerts.test.yml checks how long an alert is pending.
+        rules = re.sub(r"for: \w+", "for: 0s", RULES.read_text())
+        prometheus = start_prometheus(self, rules, shop.http)
 
         def fires(name, **labels):
             try:
@@ -66,6 +51,8 @@ class Alerts(StoreTest):
         eventually(lambda: fires("TroupeCrashLoop", kind="cart/*"), "a crash loop")
         self.assertFalse(fires("TroupeDeadLetters", kind="other"))
         eventually(lambda: jobs_for_the_autoscaler() == ["3"], "jobs that wait or run")
+        shop.run("work", "pause", "printer")
+        eventually(lambda: jobs_for_the_autoscaler() == ["1"], "only the job that runs")
         shop.cause("lost")
         server.sql(SLOW_COMMITS)
         eventually(lambda: fires("TroupeDeadLetters", kind="other"), "dead letters")
@@ -75,7 +62,7 @@ class Alerts(StoreTest):
         metrics = fetch(shop.http[0], "/metrics")
         subprocess.run(["promtool", "check", "metrics"], input=metrics, text=True, check=True)
         for name in re.findall(r"troupe_\w+", RULES.read_text()):
-            self.assertIn("\n" + name, metrics)
+            self.assertIn(f"# TYPE {name} ", metrics)
 
 
 if __name__ == "__main__":

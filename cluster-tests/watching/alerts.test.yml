@@ -1,5 +1,5 @@
 rule_files: [../../node/watch/alerts.yml]
-evaluation_interval: 15s
+evaluation_interval: 30s
 tests:
   - name: what passes quickly raises no alert
     interval: 15s
@@ -103,8 +103,7 @@ tests:
             exp_annotations:
               summary: Work for old is unfinished after 2h 0m 0s
               description: >-
-                'troupe work ls --older-than 30m' lists it. Cancel jobs that hang, and give them a timeout.
-                If they only wait, add workers.
+                'troupe work ls --receiver old' shows what waits, runs and fails. If it only waits, add workers.
   - name: a pause is no stall, but one that lasts is named
     interval: 1m
     input_series:
@@ -144,3 +143,79 @@ tests:
       - expr: ALERTS
         eval_time: 200m
         exp_samples: []
+  - name: long, delayed and paused work is healthy
+    interval: 1m
+    input_series:
+      # It computes in silence.
+      - { series: 'troupe_work_oldest_seconds{receiver="long"}', values: 7200+60x50 }
+      - { series: 'troupe_work_quiet_seconds{receiver="long"}', values: 7200+60x50 }
+      - { series: 'troupe_work_idle_seconds{receiver="long"}', values: 9x50 }
+      - { series: 'troupe_work_oldest_waiting_seconds{receiver="long"}', values: 0x50 }
+      - { series: 'troupe_work_failing{receiver="long"}', values: 0x9 1 0x40 }
+      - { series: 'troupe_pool_paused{receiver="long"}', values: 0x50 }
+      - { series: 'troupe_work_scheduled{receiver="long"}', values: 5x50 }
+      - { series: 'troupe_work_blocked{receiver="long"}', values: 5x50 }
+      - { series: 'troupe_pool_paused{receiver="held"}', values: 1x50 }
+      - { series: 'troupe_work_oldest_waiting_seconds{receiver="held"}', values: 0+60x50 }
+      - { series: 'troupe_schedule_trouble{schedule="s",receiver="held",trouble="skipped"}', values: 1x50 }
+      # One command in a hundred fails, and its retry succeeds.
+      - { series: 'troupe_failures_total{kind="busy"}', values: 0+10x50 }
+      - { series: 'troupe_pool_paused{receiver="busy"}', values: 0x50 }
+      - { series: 'troupe_work_failed_attempts_total{receiver="busy"}', values: 0+10x50 }
+      - { series: 'troupe_work_ended_total{receiver="busy",outcome="replied"}', values: 0+1000x50 }
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[50m])
+        eval_time: 50m
+        exp_samples: []
+  - name: each incident names what is at fault, and ends with the repair
+    interval: 1m
+    input_series:
+      - { series: 'troupe_pool_quarantined{receiver="gpu",site="n2",instance="a"}', values: 1x40 stale }
+      - { series: 'troupe_condition{code="quarantine",instance="a"}', values: 1x40 0x9 }
+      - { series: 'troupe_condition{code="process_shortage",instance="b"}', values: 1x40 0x9 }
+      - { series: 'troupe_pool_paused{receiver="mail"}', values: 0x50 }
+      - { series: 'troupe_work_failed{receiver="mail"}', values: 0+1x40 0x9 }
+      - { series: 'troupe_work_ended_total{receiver="mail",outcome="attempts_used"}', values: 0+1x40 40x9 }
+      - { series: 'troupe_pool_paused{receiver="of-actors"}', values: 0x50 }
+      - { series: 'troupe_work_ended_total{receiver="of-actors",outcome="timed_out"}', values: 0x26 1x23 }
+      - { series: 'troupe_work_behind_failure{receiver="report"}', values: 1x40 0x9 }
+      - { series: 'troupe_work_idle_seconds{receiver="encode"}', values: 0+60x40 stale }
+      - { series: 'troupe_work_quiet_seconds{receiver="spin"}', values: 21000+60x40 stale }
+      - { series: 'troupe_work_oldest_waiting_seconds{receiver="slow"}', values: 0+60x40 0x9 }
+      - { series: 'troupe_pool_paused{receiver="poisoned"}', values: 0x50 }
+      - { series: 'troupe_work_oldest_seconds{receiver="poisoned"}', values: 0+60x40 0x9 }
+      - { series: 'troupe_work_failing{receiver="poisoned"}', values: 1x40 0x9 }
+      - { series: 'troupe_schedule_trouble{schedule="s",receiver="p",trouble="skipped",instance="a"}', values: 1x40 stale }
+      - { series: 'troupe_schedule_trouble{schedule="s",receiver="p",trouble="skipped",instance="b"}', values: 1x40 stale }
+      - { series: 'troupe_schedule_runs_total{kind="system/schedule/*",outcome="refused"}', values: 0+1x40 40x9 }
+    promql_expr_test:
+      - expr: count by (alertname, receiver, site, schedule, instance) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - { labels: '{alertname="TroupeWorkersInQuarantine",receiver="gpu",site="n2"}', value: 1 }
+          - { labels: '{alertname="TroupeProcessShortage",instance="b"}', value: 1 }
+          - { labels: '{alertname="TroupeJobsFailed",receiver="mail"}', value: 1 }
+          - { labels: '{alertname="TroupeJobsFailed",receiver="of-actors"}', value: 1 }
+          - { labels: '{alertname="TroupeStageBlocked",receiver="report"}', value: 1 }
+          - { labels: '{alertname="TroupeJobHangs",receiver="encode"}', value: 1 }
+          - { labels: '{alertname="TroupeJobHangs",receiver="spin"}', value: 1 }
+          - { labels: '{alertname="TroupeWorkOld",receiver="slow"}', value: 1 }
+          - { labels: '{alertname="TroupeWorkOld",receiver="poisoned"}', value: 1 }
+          - { labels: '{alertname="TroupeScheduleFailing",schedule="s",receiver="p"}', value: 1 }
+      - expr: count by (alertname, receiver, site, schedule, instance) (ALERTS{alertstate="firing"})
+        eval_time: 42m
+        exp_samples: []
+  - name: an upgrade that is left unfinished names the old node
+    interval: 5m
+    input_series:
+      - { series: 'troupe_condition{code="old_member",instance="new"}', values: 1x13 }
+      - { series: 'troupe_ready{instance="new"}', values: 1x13 }
+      - { series: 'troupe_ready{instance="old"}', values: 1x13 }
+    promql_expr_test:
+      - expr: count by (alertname, receiver, site, schedule, instance) (ALERTS{alertstate="firing"})
+        eval_time: 55m
+        exp_samples: []
+      - expr: count by (alertname, receiver, site, schedule, instance) (ALERTS{alertstate="firing"})
+        eval_time: 61m
+        exp_samples:
+          - { labels: '{alertname="TroupeOldMember",instance="old"}', value: 1 }

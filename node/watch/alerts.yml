@@ -45,7 +45,15 @@ groups:
           summary: "{{ $labels.instance }} is overloaded by its {{ $labels.cause }}"
           description: "'troupe status' says how, and 'troupe top' names the busiest actors."
       - alert: TroupeCrashLoop
-        expr: sum without (instance) (increase(troupe_failures_total[2m])) > 5
+        # A failed job counts as a crash too, but has alerts of its own.
+        expr: >-
+          sum without (instance) (increase(troupe_failures_total[2m])) > 5
+          unless on (cluster, namespace, job, kind) (
+            sum by (cluster, namespace, job, kind) (increase(troupe_failures_total[2m]))
+            <= 2 * sum by (cluster, namespace, job, kind) (label_replace(
+              increase(troupe_work_failed_attempts_total[2m]) and troupe_pool_paused,
+              "kind", "$1", "receiver", "(.*)"))
+          )
         for: 3m
         labels: { severity: warning }
         annotations:
@@ -82,28 +90,96 @@ groups:
             Each keeps a thread, and /livez fails when these reach their limit. 'troupe status' says
             how many there are, and 'troupe why' of their pool names them. Restart the node, and make
             the handler check JobContext::stop_requested().
-      - alert: TroupeWorkersInQuarantine
-        expr: troupe_condition{code="quarantine"} == 1
+      - alert: TroupeProcessShortage
+        expr: troupe_condition{code="process_shortage"} == 1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "A node or a worker fails jobs that succeed elsewhere"
-          description: >-
-            It gets only probes until one succeeds. 'troupe status' names it and its pool, and its
-            log has the errors.
-      # The node of a sender counts its work, so these rules add up the nodes of a cluster. They name
-      # the labels to keep, because Kubernetes gives each pod several of its own.
-      - alert: TroupeWorkOld
+          summary: "{{ $labels.instance }} cannot start the processes of its jobs"
+          description: "'troupe status' names the pool, and the limit of the system that is reached."
+      # The rules below join the nodes of a cluster. They name the labels to keep, because Kubernetes
+      # gives each pod several of its own.
+      - alert: TroupeOldMember
+        # The new nodes have the condition. An old one is known by lacking its series.
         expr: >-
-          max by (cluster, namespace, job, receiver) (troupe_work_oldest_seconds) > 1800
+          (troupe_ready unless ignoring (code) troupe_condition{code="old_member"})
+          and on (cluster, namespace, job) troupe_condition{code="old_member"} == 1
+          or on (cluster, namespace, job) max by (cluster, namespace, job) (troupe_condition{code="old_member"} == 1)
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ or $labels.instance "A node" }} still runs an earlier release'
+          description: "'troupe status' names it. Until it is upgraded, the counts of jobs are partial."
+      - alert: TroupeWorkersInQuarantine
+        # A node of 0.3.0 has only the condition.
+        expr: >-
+          max by (cluster, namespace, job, receiver, site) (troupe_pool_quarantined)
+          or on (cluster, namespace, job) max by (cluster, namespace, job) (troupe_condition{code="quarantine"} == 1)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ or $labels.site "A node" }} fails jobs of {{ or $labels.receiver "a pool" }} that succeed elsewhere
+          description: >-
+            {{ if $labels.site }}'troupe work ls --ended --failing --receiver {{ $labels.receiver }} --node {{ $labels.site }}'
+            shows the errors.{{ else }}'troupe status' names it.{{ end }} It gets only probes until one succeeds.
+      - alert: TroupeJobsFailed
+        # A batch keeps its failed jobs. Those of an actor have gone back to it, so only a counter has them.
+        expr: >-
+          sum by (cluster, namespace, job, receiver) (troupe_work_failed) > 0
+          or (
+            sum by (cluster, namespace, job, receiver) (
+              increase(troupe_work_ended_total{outcome=~"attempts_used|timed_out"}[15m])
+              and ignoring (outcome) troupe_pool_paused
+            ) > 0
+            unless on (cluster, namespace, job, receiver) max_over_time(troupe_work_failed[20m]) > 0
+          )
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Jobs of {{ $labels.receiver }} have failed for good: {{ printf "%.0f" $value }}'
+          description: >-
+            'troupe work ls --failed --receiver {{ $labels.receiver }}' shows the errors. With the same
+            options, 'troupe work retry' runs them again, and 'troupe work accept' gives them up.
+      - alert: TroupeStageBlocked
+        expr: sum by (cluster, namespace, job, receiver) (troupe_work_behind_failure) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Jobs for {{ $labels.receiver }} are blocked behind a batch that has failed"
+          description: >-
+            'troupe work ls --behind-failure --receiver {{ $labels.receiver }}' names that batch. Retry or
+            accept it.
+      - alert: TroupeJobHangs
+        # A long job may be silent. So that counts early only if its processes do not compute either.
+        expr: >-
+          max by (cluster, namespace, job, receiver) (
+            troupe_work_idle_seconds > 30 * 60 or troupe_work_quiet_seconds > 6 * 60 * 60
+          )
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "A job of {{ $labels.receiver }} has given no sign of life for {{ $value | humanizeDuration }}"
+          description: >-
+            'troupe work ls --receiver {{ $labels.receiver }} --quiet-for 30m' names it and its node, and
+            'troupe work logs' with its id shows its last words. Cancel it, and give such jobs a timeout.
+      - alert: TroupeWorkOld
+        # A job that only runs for long is no backlog. So the age of all work counts only where jobs
+        # keep failing, and for deliveries, whose receivers lack the series troupe_pool_paused.
+        expr: >-
+          max by (cluster, namespace, job, receiver) (
+            troupe_work_oldest_waiting_seconds > 30 * 60
+            or (troupe_work_oldest_seconds > 30 * 60 and avg_over_time(troupe_work_failing[5m]) > 0.5)
+            or (troupe_work_oldest_seconds > 30 * 60 unless on (cluster, namespace, job, receiver) troupe_pool_paused)
+          )
           unless on (cluster, namespace, job, receiver) troupe_pool_paused == 1
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "Work for {{ $labels.receiver }} is unfinished after {{ $value | humanizeDuration }}"
           description: >-
-            'troupe work ls --older-than 30m' lists it. Cancel jobs that hang, and give them a timeout.
-            If they only wait, add workers.
+            'troupe work ls --receiver {{ $labels.receiver }}' shows what waits, runs and fails. If it only
+            waits, add workers.
       - alert: TroupeWorkFailing
         # More than ten attempts, and more than one for each ten replies.
         expr: >-
@@ -116,7 +192,7 @@ groups:
         annotations:
           summary: "Work for {{ $labels.receiver }} keeps failing"
           description: >-
-            'troupe work ls --failing' shows the errors. When the cause is mended,
+            'troupe work ls --receiver {{ $labels.receiver }}' shows the errors. When the cause is mended,
             'troupe work retry --failing' ends the pauses.
       - alert: TroupeWorkStalled
         # Quick jobs and deliveries are seldom seen running, so an end or a failure counts as a run.
@@ -133,7 +209,7 @@ groups:
         annotations:
           summary: "Work waits for {{ $labels.receiver }}, and none of it runs"
           description: >-
-            'troupe why' with this name says whether any node has a worker for it. If none has,
+            'troupe why {{ $labels.receiver }}' says whether any node has a worker for it. If none has,
             start one, or cancel the work with 'troupe work cancel --receiver' and the name.
       - alert: TroupeWorkPaused
         # A pause silences the alerts about old and stalled work, so one that is forgotten has its own.
@@ -146,12 +222,24 @@ groups:
           description: >-
             'troupe work ls' shows the paused pool or batch, and 'troupe work resume' lets it go on.
       - alert: TroupeScheduleFailing
-        # A counter appears with its first run, which increase() alone would miss.
+        # For the schedules of clients. A pause of their pool explains a skip.
+        expr: >-
+          max by (cluster, namespace, job, schedule, receiver) (
+            troupe_schedule_trouble{trouble!="skipped"}
+            or (troupe_schedule_trouble unless on (cluster, namespace, job, receiver) troupe_pool_paused == 1)
+          )
+        for: 0s
+        labels: { severity: warning, owner: client }
+        annotations:
+          summary: "The schedule {{ $labels.schedule }} fails, or does not run"
+          description: "'troupe schedule show {{ $labels.schedule }}' shows its runs, their stages and the cause."
+      - alert: TroupeScheduleFailing
+        # For those inside actors. A counter appears with its first run, which increase() alone would miss.
         expr: >-
           sum by (cluster, namespace, job, kind, outcome) (
-            increase(troupe_schedule_runs_total{outcome!="succeeded"}[1h]) > 0
+            increase(troupe_schedule_runs_total{outcome!="succeeded",kind!="system/schedule/*"}[1h]) > 0
             or (
-              troupe_schedule_runs_total{outcome!="succeeded"} > 0
+              troupe_schedule_runs_total{outcome!="succeeded",kind!="system/schedule/*"} > 0
               unless last_over_time(troupe_schedule_runs_total[1h] offset 1h)
             )
           )
