@@ -43,7 +43,7 @@ troupe_module(actors
     scheduler/thread_number.hpp scheduler/timer_thread.hpp scheduler/timers.hpp
     scheduler/worker.hpp scheduler/worker_pool.hpp
     cell/job_run.hpp jobs/run_book.hpp jobs/run_outputs.hpp
-    request/work_caller.hpp cell/runtime_requests.hpp jobs/offer_queue.hpp
+    request/work_caller.hpp state/work_requests.hpp cell/runtime_requests.hpp jobs/offer_queue.hpp
     cell/absent_receivers.hpp jobs/job_limits.hpp state/job_context.hpp
     state/field_values.hpp state/job_messages.hpp state/map_entries.hpp state/old_state.hpp
     state/replied.hpp state/stored_map.hpp state/stored_value.hpp state/unknown_fields.hpp
@@ -156,7 +156,7 @@ if(TROUPE_TESTS)
       durable/outbox_entries.test.cpp durable/reminders.test.cpp durable/retry.test.cpp
       durable/senders.test.cpp durable/work_tables.test.cpp calendar/cron_schedule.test.cpp
       cell/absent_receivers.test.cpp jobs/offer_queue.test.cpp jobs/run_book.test.cpp
-      jobs/job_limits.test.cpp state/job_context.test.cpp
+      jobs/job_limits.test.cpp jobs/run_outputs.test.cpp state/job_context.test.cpp
       durable/body_reader.test.cpp durable/deferred_values.test.cpp state/large_body.test.cpp
       request/coded_reason.test.cpp state/work_phase.test.cpp jobs/dispatcher.test.cpp
       jobs/run_permit.test.cpp state/job_messages.test.cpp

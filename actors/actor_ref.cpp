@@ -13,7 +13,7 @@
 #include "actors/cell/stored_actor.hpp"
 #include "actors/cell/system_core.hpp"
 #include "actors/reply_right.hpp"
-#include "actors/request/work_caller.hpp"
+#include "actors/state/work_requests.hpp"
 
 namespace troupe::actors {
 

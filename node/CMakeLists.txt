@@ -135,6 +135,7 @@ troupe_module(node
     batch/batch_window.test.cpp batch/pause_tally.test.cpp batch/backoff_jobs.test.cpp
     batch/batch_fences.test.cpp batch/batch_gate.test.cpp batch/followers.test.cpp schedule/schedule_fields.test.cpp
     schedule/schedule_sweep.test.cpp
+    schedule/schedule_checker.test.cpp schedule/schedule_watch.test.cpp work/output_cursor.test.cpp
     batch/batch_reading.test.cpp batch/failure_tally.test.cpp batch/spare_memory.test.cpp
     batch/batch_phase.test.cpp batch/job_phase.test.cpp work/work_selection.test.cpp
     control/overload.test.cpp hosting/relief_plan.test.cpp watch/worker_load.test.cpp

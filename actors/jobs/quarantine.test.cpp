@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "actors/jobs/testing/sites_test.hpp"
+#include "actors/observe/work_book.hpp"
 
 namespace troupe::actors {
 namespace {
@@ -39,6 +40,18 @@ TEST_F(QuarantineTest, ABadSiteGetsEverRarerProbesUntilOneSucceeds) {
   succeed("a");
   EXPECT_EQ(takers(job(3)), "abc");
   EXPECT_EQ(told, "");
+}
+
+TEST_F(QuarantineTest, AnIdlePoolStopsNamingASiteButStaysWaryOfIt) {
+  const auto book = std::make_shared<WorkBook>();
+  blame.set_listener([book](const auto& sites) { book->set_quarantined("pool", sites); });
+  fail("a", 3);
+  EXPECT_EQ(book->quarantined(clock.now())["pool"], std::vector<std::string>{"a"});
+  pass(Quarantine::shown_time);
+  EXPECT_TRUE(book->quarantined(clock.now()).empty());
+  EXPECT_EQ(takers(job(3)), "bc");
+  fail("a");
+  EXPECT_EQ(book->quarantined(clock.now()).size(), 1U);
 }
 
 TEST_F(QuarantineTest, ProbesAreRarerWhileJobsAreLong) {

@@ -41,6 +41,21 @@ TEST_F(RunBookTest, DropsTheResultOfARunWhoseTimeIsOver) {
   EXPECT_EQ(stops, "f");
 }
 
+TEST_F(RunBookTest, OutputIsASignOfLifeButExtendsNoTimeLimit) {
+  const JobContext job = begin(1, 4s);
+  detail::JobState& state = *detail::state_of_job(job);
+  state.process_stop_time = 1s;
+  advance(1s);
+  ProcessHost::of(&state)->on_output(state, "frame=1");
+  advance(1s);
+  ProcessHost::of(&state)->on_processor_use(state);
+  advance(1s);
+  EXPECT_EQ(book.running().at(0).quiet, 2s);
+  EXPECT_EQ(book.running().at(0).idle, 1s);
+  advance(1s);
+  EXPECT_TRUE(job.stop_requested());
+}
+
 TEST_F(RunBookTest, TellsNothingOfAStoppedRunUntilItsLastProcessHasEnded) {
   std::uint64_t run = 0;
   for (const State end : {State::timed_out, State::cancelled, State::failed}) {

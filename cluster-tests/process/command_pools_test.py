@@ -126,9 +126,15 @@ class CommandPools(ChildrenTest):
         server = node.address().removeprefix("tcp://")
         self.assertEqual(
             variables("plain"),
-            ["TROUPE_CLUSTER=films", "TROUPE_JOB_ID=plain/0", f"TROUPE_SERVER={server}"],
+            [
+                "TROUPE_CLUSTER=films",
+                "TROUPE_JOB_ATTEMPT=1",
+                "TROUPE_JOB_ID=plain/0",
+                f"TROUPE_SERVER={server}",
+                "TROUPE_WORKER_NUMBER=0",
+            ],
         )
-        self.assertEqual(variables("own")[2:], ["TROUPE_SERVER=other"])
+        self.assertEqual(variables("own")[3:-1], ["TROUPE_SERVER=other"])
         self.assertIn("n1", self.run_one(node, "keyed", "--keys", "keys")["reply"])
         self.assertIn("--keys", self.run_one(node, "keyless", "--keys", "keys")["why"])
         missing = Node(self, "n2", "--pool", "a=env", "--pool-option", "a.keys=none.key")

@@ -225,7 +225,9 @@ MetricsSnapshot NodeCore::metrics_snapshot() const {
   snapshot.spans_dropped = system_.core().observer().spans().unexported();
   snapshot.silences = silences_of(runs_.running());
   snapshot.quarantined = system_.core().observer().work().quarantined(now);
-  snapshot.schedules = schedule_watch_->troubled();
+  for (const ScheduleWatch::Finding& found : schedule_watch_->troubled()) {
+    snapshot.schedules.push_back({found.schedule, found.pool, found.trouble});
+  }
   snapshot.process = process_usage();
   const base::TransitBudget& budget = system_.core().budget();
   snapshot.transit_limit = budget.limit();

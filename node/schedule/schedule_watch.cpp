@@ -7,7 +7,7 @@
 
 namespace troupe::node {
 
-std::vector<TroubledSchedule> ScheduleWatch::troubled() {
+std::vector<ScheduleWatch::Finding> ScheduleWatch::troubled() {
   const base::MutexLock lock{mutex_};
   wanted_until_ = clock_.now() + wanted_for;
   return troubled_;

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "base/mutex.hpp"
-#include "node/process/metrics.hpp"
 #include "node/schedule/schedule_checker.hpp"
 
 namespace troupe::node {
@@ -21,6 +20,11 @@ class ScheduleWatch {
   using Page = base::Result<base::StateStore::Page>;
   /// Answers with take().
   using List = std::function<void(base::StateStore::PageQuery)>;
+  struct Finding {
+    std::string schedule;
+    std::string pool;
+    std::string trouble;  ///< see control::ScheduleCheck
+  };
 
   static constexpr std::size_t troubled_max = 100;  ///< each is a time series
   static constexpr base::Duration rest_min = std::chrono::seconds{5};
@@ -35,7 +39,7 @@ class ScheduleWatch {
   void tick(std::size_t members);
   void take(const Page& page);
   /// Thread-safe. What the last round has found.
-  [[nodiscard]] std::vector<TroubledSchedule> troubled();
+  [[nodiscard]] std::vector<Finding> troubled();
 
  private:
   void read_schedules();
@@ -50,10 +54,10 @@ class ScheduleWatch {
   std::size_t rows_ = 0;  ///< read in this round
   std::string after_;
   std::deque<ScheduleChecker> checkers_;  ///< of the last page of schedules
-  std::vector<TroubledSchedule> found_;
+  std::vector<Finding> found_;
   base::Mutex mutex_;
   base::TimePoint wanted_until_ TROUPE_GUARDED_BY(mutex_){};
-  std::vector<TroubledSchedule> troubled_ TROUPE_GUARDED_BY(mutex_);
+  std::vector<Finding> troubled_ TROUPE_GUARDED_BY(mutex_);
 };
 
 }  // namespace troupe::node
