@@ -8,9 +8,11 @@
 #include "actors/cell/observer.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/patterns/topic_relay.hpp"
+#include "actors/cell/runtime_requests.hpp"
 #include "base/log.hpp"
 #include "base/text/time_text.hpp"
 #include "node/batch/batch_actor.hpp"
+#include "node/batch/mark_repair.hpp"
 #include "node/batch/stranded_batches.hpp"
 #include "node/control/control_actor.hpp"
 #include "node/control/pool_workers.hpp"
@@ -197,14 +199,51 @@ std::unique_ptr<ScheduleSweep> NodeCore::make_schedule_sweep() {
   return std::make_unique<ScheduleSweep>(clock_, ScheduleSweep::Host{list, wake});
 }
 
+bool NodeCore::leads_batches() const {
+  return leader_of_batches(cluster_->members()) == id();
+}
+
+std::unique_ptr<MarkRepair> NodeCore::make_mark_repair() {
+  // Each sender answers an inquiry after a save, whatever its protocol is.
+  const auto refresh = [this](const std::string& name, std::function<void(bool)> done) {
+    actors::send_request(names_.ref(name),
+                         actors::request_of(actors::RunStep{actors::RunStep::Verb::inquire}),
+                         std::chrono::seconds{10},
+                         [done = std::move(done)](actors::Envelope&& reply) {
+                           done(reply->kind == actors::BlockKind::reply);
+                         });
+  };
+  return std::make_unique<MarkRepair>(
+      clock_, MarkRepair::Host{
+                  [this] { return open_states().lock(); }, refresh,
+                  [this](std::function<void()> function) { loop_.post(std::move(function)); },
+                  [this] { return leads_batches(); },
+                  [this](base::Bytes progress) {
+                    hosting_.set({{MarkRepair::setting, std::move(progress)}});
+                  }});
+}
+
+void NodeCore::follow_marks() {
+  MarkRepair::View view{.has_old_member = system_.core().release().is_before(base::Release::v0_4),
+                        .revision = cluster_->revision(),
+                        .unmarked_at = cluster_->unmarked_at()};
+  if (view.unmarked_at != 0) {
+    view.progress =
+        registry::settings_in(cluster_->find(registry::settings_record))[MarkRepair::setting];
+  }
+  system_.core().observer().work().set_marks_partial(MarkRepair::is_needed(view));
+  if (mark_repair_) {
+    mark_repair_->tick(view);
+  }
+}
+
 std::unique_ptr<StrandedBatches> NodeCore::make_stranded_batches() {
-  const auto is_in_charge = [this] { return leader_of_batches(cluster_->members()) == id(); };
   return std::make_unique<StrandedBatches>(
       clock_, StrandedBatches::Host{
                   [this] { return open_states().lock(); },
                   [this](const std::string& name) { return names_.ref(name); },
                   [this](std::function<void()> function) { loop_.post(std::move(function)); },
-                  is_in_charge});
+                  [this] { return leads_batches(); }});
 }
 
 void NodeCore::note_member(const registry::Member& member, const char* news, std::string why) {
@@ -226,6 +265,7 @@ base::Result<void> NodeCore::start() {
     (void)kinds_.host<ScheduleActor>(control::schedule_pattern, {});
     schedule_sweep_ = make_schedule_sweep();
     stranded_batches_ = make_stranded_batches();
+    mark_repair_ = make_mark_repair();
     system_.core().set_keeps_history();
   }
   cluster_.emplace(self(), cluster_options_, base::Random{system_.core().seed() ^ 0x5EED});
@@ -464,6 +504,7 @@ void NodeCore::become_ready() {
   note_conditions();
   tell_witness();
   hosting_.on_ready();
+  follow_marks();
   if (const auto hook = std::exchange(ready_hook_, nullptr)) {
     hook();
   }
@@ -698,6 +739,9 @@ void NodeCore::sample_rate() {
     schedule_watch_->tick(cluster_->members().size());
     schedule_sweep_->tick(view_version_);
     stranded_batches_->tick(system_.core().release());
+  }
+  if (knows_names_ && left_.empty()) {
+    follow_marks();
   }
   const bool is_store_away =
       (has_joined_ ? !knows_names_ || cluster_->acts_until() <= clock_.now()

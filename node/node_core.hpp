@@ -38,6 +38,7 @@ namespace troupe::node {
 
 class ScheduleSweep;
 class ScheduleWatch;
+class MarkRepair;
 class StrandedBatches;
 
 class ControlActor;
@@ -172,6 +173,9 @@ class NodeCore final : public RouterListener {
   void list_states(base::StateStore::PageQuery query,
                    base::StateStore::Callback<base::StateStore::Page> take);
   [[nodiscard]] std::unique_ptr<StrandedBatches> make_stranded_batches();
+  [[nodiscard]] std::unique_ptr<MarkRepair> make_mark_repair();
+  [[nodiscard]] bool leads_batches() const;
+  void follow_marks();
   /// Adds an event such as "n2 is down".
   void note_member(const registry::Member& member, const char* news, std::string why = {});
   void carry_out(const registry::Event& event);
@@ -248,6 +252,7 @@ class NodeCore final : public RouterListener {
   /// The HTTP thread reads it too.
   const std::shared_ptr<ScheduleWatch> schedule_watch_ = make_schedule_watch();
   std::unique_ptr<StrandedBatches> stranded_batches_;  ///< the same
+  std::unique_ptr<MarkRepair> mark_repair_;  ///< the same
   Overload overload_;
   std::function<void(control::WitnessNote)> tell_witness_;
   std::deque<registry::Effects> effects_;

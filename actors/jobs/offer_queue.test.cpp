@@ -20,6 +20,8 @@ class OfferQueueTest : public ::testing::Test {
                                          .terms = {.priority = priority, .key = key}});
     offer->as<JobOffer>().job.key.number = std::stoul(key.substr(1));
     offer->as<JobOffer>().is_early = is_first;
+    offer->as<JobOffer>().turn_us = turn_us;
+    offer->as<JobOffer>().has_waited = has_waited;
     offer->set_reply({&senders, {1}});
     offer->deadline = now + 1h;
     queue.push(std::move(offer), now, is_first);
@@ -36,6 +38,8 @@ class OfferQueueTest : public ::testing::Test {
 
   testing::FakeSink senders{"senders"};
   base::TimePoint now{1s};
+  std::int64_t turn_us = 0;
+  bool has_waited = false;
 };
 
 TEST_F(OfferQueueTest, GivesHigherPrioritiesFirstAndLetsSendersTakeTurns) {
@@ -48,6 +52,28 @@ TEST_F(OfferQueueTest, GivesHigherPrioritiesFirstAndLetsSendersTakeTurns) {
   EXPECT_EQ(queue.first_priority(), 9);
   EXPECT_EQ(pop_all(queue), "a9 a1 b1 c1 a2 b2 a3 c0 ");
   EXPECT_TRUE(queue.is_empty());
+}
+
+TEST_F(OfferQueueTest, PlacesOnlySendersThatHaveWaitedByTheirTurns) {
+  OfferQueue queue;
+  turn_us = 50;
+  push(queue, "a1");
+  turn_us = 10;  // by a calendar that is behind
+  push(queue, "b1");
+  has_waited = true;
+  push(queue, "c1");
+  push(queue, "c2");
+  EXPECT_EQ(pop_all(queue), "c1 a1 b1 c2 ");
+}
+
+TEST_F(OfferQueueTest, RefusesTheYoungestWhenItIsFull) {
+  OfferQueue queue{1'100};
+  has_waited = true;
+  for (const std::string key : {"a5", "b7", "c9", "d1"}) {
+    turn_us = key[1] - '0';
+    push(queue, key);
+  }
+  EXPECT_EQ(pop_all(queue), "d1 a5 ");
 }
 
 TEST_F(OfferQueueTest, PutsOffersThatComeBackIntoTheirSendersOrder) {

@@ -157,7 +157,9 @@ std::vector<ReleaseCheck::Obstacle> ReleaseCheck::finish(const registry::Setting
   }
   std::set<std::string> pools;
   for (const auto& [key, value] : settings) {
-    pools.insert(key.substr(key.find('/') + 1));
+    if (const std::size_t slash = key.find('/'); slash != std::string::npos) {
+      pools.insert(key.substr(slash + 1));
+    }
   }
   for (const std::string& pool : pools) {
     name_ = pool;

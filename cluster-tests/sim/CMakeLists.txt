@@ -16,7 +16,7 @@ troupe_tests(lifecycle-tests
   LINKS cluster_harness)
 troupe_tests(durable-tests SOURCES durable_work.test.cpp steered_jobs.test.cpp batches.test.cpp
   backlog.test.cpp bad_jobs.test.cpp history.test.cpp planned_work.test.cpp batch_model.test.cpp
-  keyed_jobs.test.cpp long_jobs.test.cpp
+  keyed_jobs.test.cpp long_jobs.test.cpp one_queue.test.cpp
   # These lie beside their classes, which need a node.
   ../../node/batch/job_orders.test.cpp ../../node/batch/submitter.test.cpp
   ../../node/batch/stranded_batches.test.cpp

@@ -26,7 +26,12 @@ constexpr std::size_t untidy_entries_min = 1'024;
 /// Each actor changes only its own entry, on its own thread.
 struct Evictor::Round {
   static constexpr base::TimePoint asleep = base::time_never;
-  std::vector<Entry> entries;
+  struct Asked {
+    base::ActorId actor{};
+    base::TimePoint time{};
+    std::optional<actors::QueuePlace> place{};
+  };
+  std::vector<Asked> entries;
 };
 
 void Evictor::start() {
@@ -45,12 +50,17 @@ void Evictor::add(base::ActorId actor) {
     return;
   }
   if (heap_.size() >= 2 * tidied_size_ + untidy_entries_min) {
-    std::erase_if(heap_,
-                  [this](const Entry& one) { return system_.cell_of(one.second) == nullptr; });
-    std::ranges::make_heap(heap_, std::greater{});
-    tidied_size_ = heap_.size();
+    tidy();
   }
   push({system_.clock().coarse_now(), actor});
+}
+
+void Evictor::tidy() {
+  const auto has_ended = [this](base::ActorId actor) { return system_.cell_of(actor) == nullptr; };
+  std::erase_if(heap_, [&](const Entry& one) { return has_ended(one.second); });
+  std::ranges::make_heap(heap_, std::greater{});
+  tidied_size_ = heap_.size();
+  senders_.remove_if(has_ended);
 }
 
 void Evictor::push(Entry entry) {
@@ -115,43 +125,136 @@ void Evictor::begin_round() {
   const std::size_t count =
       std::clamp<std::size_t>(static_cast<std::size_t>(excess * static_cast<double>(heap_.size())),
                               1, evictions_a_round_max);
-  const std::shared_ptr<Round> round{
-      new Round, [this, &loop = loop_](Round* ended) {
-        loop.post([this, all = std::shared_ptr<Round>{ended}] { end_round(*all); });
-      }};
+  const std::shared_ptr<Round> round = make_round(&Evictor::end_round);
   while (!heap_.empty() && round->entries.size() < count) {
     std::ranges::pop_heap(heap_, std::greater{});
     if (system_.cell_of(heap_.back().second) != nullptr) {
-      round->entries.push_back(heap_.back());
+      round->entries.push_back({heap_.back().second});
     }
     heap_.pop_back();
   }
   const base::TimePoint now = system_.clock().coarse_now();
   // Who was needed later than one that stays awake is not among the longest idle.
   const base::TimePoint idle_since = heap_.empty() ? now : heap_.front().first;
-  for (Entry& entry : round->entries) {
-    entry.first = now;  // unless it answers
-    (void)system_.call(system_.ref_of(entry.second), [round, &entry, idle_since] {
-      entry.first = actors::ActorCell::current()->sleep_early(idle_since).value_or(Round::asleep);
+  for (Round::Asked& asked : round->entries) {
+    asked.time = now;  // unless it answers
+    (void)system_.call(system_.ref_of(asked.actor), [round, &asked, idle_since] {
+      actors::ActorCell& cell = *actors::ActorCell::current();
+      asked.place = cell.place_in_queue();
+      if (!asked.place) {
+        asked.time = cell.sleep_early(idle_since).value_or(Round::asleep);
+      }
     });
   }
   next_round_at_ = system_.clock().now() + eviction_round_max;
 }
 
+/// `end` is called when all actors have answered or ended.
+std::shared_ptr<Evictor::Round> Evictor::make_round(void (Evictor::*end)(const Round&)) {
+  return {new Round, [this, end, &loop = loop_](Round* ended) {
+            loop.post([this, end, all = std::shared_ptr<Round>{ended}] { (this->*end)(*all); });
+          }};
+}
+
 void Evictor::end_round(const Round& round) {
   const base::TimePoint now = system_.clock().now();
   bool is_worth_another = false;
-  for (const Entry& entry : round.entries) {
-    if (entry.first == Round::asleep) {
+  // An actor whose handler hangs has not told its place. The memory cannot wait for further ones.
+  const bool is_late = !std::exchange(owed_, {}).empty();
+  for (const Round::Asked& asked : round.entries) {
+    if (asked.time == Round::asleep) {
       ++evictions_;
       relieved_at_ = now;
     } else {
-      push(entry);
+      push({asked.time, asked.actor});
+    }
+    if (asked.place) {
+      senders_.add(asked.actor, *asked.place);
+      ++owed_[asked.place->pool];
     }
     // One that is kept awake tells the present time.
-    is_worth_another |= entry.first == Round::asleep || entry.first + memory_look_interval < now;
+    is_worth_another |= asked.time == Round::asleep || asked.time + memory_look_interval < now;
   }
-  if (is_worth_another && !is_stopped_) {
+  if (owed_.empty() && is_worth_another) {
+    look_again();
+  } else if (!owed_.empty() && is_late) {
+    evict_last_senders({});
+  } else if (!owed_.empty()) {
+    ask_for_places();
+  }
+}
+
+void Evictor::ask_for_places() {
+  const base::TimePoint now = system_.clock().now();
+  tidy();
+  for (const auto& [time, actor] : heap_) {
+    if (!senders_.has(actor)) {
+      senders_.add_unplaced(actor, time, time);
+    }
+  }
+  const std::shared_ptr<Round> round = make_round(&Evictor::evict_last_senders);
+  for (const QueuedSenders::Unplaced& each : senders_.take_unplaced(now)) {
+    round->entries.push_back({each.actor, each.since});
+  }
+  for (Round::Asked& asked : round->entries) {
+    (void)system_.call(system_.ref_of(asked.actor), [round, &asked] {
+      asked.place = actors::ActorCell::current()->place_in_queue();
+    });
+  }
+}
+
+void Evictor::evict_last_senders(const Round& survey) {
+  const base::TimePoint now = system_.clock().now();
+  for (const Round::Asked& asked : survey.entries) {
+    if (asked.place) {
+      senders_.add(asked.actor, *asked.place);
+    } else {
+      senders_.add_unplaced(asked.actor, asked.time, now);
+    }
+  }
+  const std::shared_ptr<Round> round = make_round(&Evictor::end_senders_round);
+  for (const auto& [pool, count] : std::exchange(owed_, {})) {
+    for (const base::ActorId actor : senders_.take_last(pool, count, now)) {
+      round->entries.push_back({actor, now});
+    }
+  }
+  for (Round::Asked& asked : round->entries) {
+    (void)system_.call(system_.ref_of(asked.actor), [round, &asked] {
+      asked.time =
+          actors::ActorCell::current()->sleep_early(base::time_never).value_or(Round::asleep);
+    });
+  }
+}
+
+void Evictor::end_senders_round(const Round& round) {
+  std::vector<base::ActorId> asleep;
+  for (const Round::Asked& asked : round.entries) {
+    if (asked.time == Round::asleep) {
+      ++evictions_;
+      relieved_at_ = system_.clock().now();
+      asleep.push_back(asked.actor);
+    }
+  }
+  std::ranges::sort(asleep);
+  std::erase_if(heap_,
+                [&](const Entry& one) { return std::ranges::binary_search(asleep, one.second); });
+  std::ranges::make_heap(heap_, std::greater{});
+  // Their memory is free only when their last saves are done. Further rounds would meanwhile take
+  // the senders at the front of the queue.
+  await_ends(std::move(asleep));
+}
+
+void Evictor::await_ends(std::vector<base::ActorId> ending) {
+  std::erase_if(ending, [this](base::ActorId actor) { return system_.cell_of(actor) == nullptr; });
+  if (ending.empty() || is_stopped_ || system_.clock().now() >= next_round_at_) {
+    look_again();
+  } else {
+    run_after(system_, eviction_pause, [this, left = std::move(ending)] { await_ends(left); });
+  }
+}
+
+void Evictor::look_again() {
+  if (const base::TimePoint now = system_.clock().now(); !is_stopped_) {
     next_round_at_ = now + eviction_pause;
     run_after(system_, std::max(eviction_pause, rests_until_ - now), [this] { look(); });
   }

@@ -2,19 +2,23 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "actors/actor_system.hpp"
 #include "node/cluster_loop.hpp"
 #include "node/hosting/catalog.hpp"
+#include "node/hosting/queued_senders.hpp"
 #include "node/memory_meter.hpp"
 
 namespace troupe::node {
 
 /// Keeps the process below its bound of memory: from 90 % of it on, the longest idle actors sleep
-/// until 80 % are left.
+/// until 80 % are left. If such an actor waits for a pool, the last sender in that pool's queue
+/// sleeps in its place. So the oldest jobs stay on offer.
 ///
 /// The memory that is in use while no actor of a pattern runs is the program's own. A default bound
 /// rises so far that actors have half of what the program leaves of its limit.
@@ -54,7 +58,14 @@ class Evictor {
   void measure();
   [[nodiscard]] std::uint64_t mark(std::uint64_t tenths) const;
   void begin_round();
+  [[nodiscard]] std::shared_ptr<Round> make_round(void (Evictor::*end)(const Round&));
   void end_round(const Round& round);
+  void ask_for_places();
+  void evict_last_senders(const Round& survey);
+  void end_senders_round(const Round& round);
+  void await_ends(std::vector<base::ActorId> ending);
+  void look_again();
+  void tidy();
   void push(Entry entry);
 
   ClusterLoop& loop_;
@@ -62,6 +73,8 @@ class Evictor {
   const Catalog& catalog_;
   MemoryMeter* const meter_;
   std::vector<Entry> heap_;  ///< the oldest first; some of them have ended
+  QueuedSenders senders_;
+  std::map<std::string, std::size_t> owed_;  ///< so many senders of each pool are to sleep
   std::size_t tidied_size_ = 0;
   std::uint64_t used_ = 0;
   std::uint64_t own_ = 0;       ///< the program's part of used_, if that raises the bound

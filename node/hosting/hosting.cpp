@@ -46,10 +46,7 @@ Hosting::Hosting(Parts parts)
                parts_.crews) {
   parts_.names.set_starter(locator_);
   catalog_.set_on_listed([this](base::WaitingList place) { waker_.lists().add(place); });
-  parts_.system.core().set_wake_from_list(
-      [this, &loop = parts_.loop](std::uint32_t list, std::uint32_t count) {
-        loop.post([this, list, count] { waker_.lists().wake_next(list, count); });
-      });
+  waker_.listen_to_senders();
 }
 
 // Requests of programs and of the command line.

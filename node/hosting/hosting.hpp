@@ -151,6 +151,10 @@ class Hosting {
   [[nodiscard]] const std::string& pins() const { return rebalancer_.pins(); }
   [[nodiscard]] std::uint64_t moves_by_load() const { return rebalancer_.moves_by_load(); }
   [[nodiscard]] const Evictor& evictor() const { return evictor_; }
+  /// See registry::Cluster::set(). The caller sees in the settings whether it has worked.
+  void set(registry::Settings change) {
+    claims_.set(std::move(change), [](const base::Result<control::NameRow>& /*unused*/) {});
+  }
   /// See WaitingLists::size().
   [[nodiscard]] std::size_t waiting_lists() const { return waker_.lists().size(); }
   /// See WakePacer::refusal().

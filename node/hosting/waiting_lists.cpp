@@ -156,6 +156,9 @@ void WaitingLists::search() {
     if (is_last || number == WaitingList::number_max) {
       search_.reset();
       std::erase_if(lists_, [](const auto& entry) { return !entry.second.is_found; });
+      if (lists_.upper_bound(WaitingList::only_time) != lists_.find(WaitingList::unstarted)) {
+        host_.on_discovered(fills_room);
+      }
     } else {
       search_ = {before_list(number + 1), fills_room};
     }
@@ -205,7 +208,7 @@ void WaitingLists::wake_in_turn(std::uint32_t number, const List& list) {
         return;
       }
       same.after = due;
-      if (host_.wake(due.name)) {
+      if ((same.turns > 0 || !host_.counts_asleep(due.name)) && host_.wake(due.name)) {
         has_woken = same.has_woken = true;
         same.turns -= same.turns > 0 ? 1 : 0;
       }

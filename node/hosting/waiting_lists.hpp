@@ -38,6 +38,10 @@ class WaitingLists {
     [[nodiscard]] virtual bool is_backed_up() const = 0;
     /// Whether much memory is free.
     [[nodiscard]] virtual bool has_room() const = 0;
+    /// Whether the metrics count all work of this sender while it sleeps.
+    [[nodiscard]] virtual bool counts_asleep(const std::string& /*name*/) const { return false; }
+    /// discover() has found senders that wait for a receiver.
+    virtual void on_discovered(bool /*has_new_slots*/) {}
 
    protected:
     ~Host() = default;
@@ -51,7 +55,7 @@ class WaitingLists {
   WaitingLists(Host& host, const base::Clock& clock) : host_(host), clock_(clock) {}
 
   /// Finds the lists in the store. `has_new_slots`: their senders wake while there is room, so that
-  /// the node's metrics count their work.
+  /// the node's metrics count their deliveries, which have no marks.
   void discover(bool has_new_slots);
   /// A sender has fallen asleep on this node.
   void add(base::WaitingList place);

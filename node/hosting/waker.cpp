@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <iterator>
 
+#include "actors/cell/observer.hpp"
 #include "base/expiry_list.hpp"
 #include "base/name_hash.hpp"
+#include "node/batch_protocol.hpp"
 #include "node/hosting/run_after.hpp"
 #include "registry/slots.hpp"
 
@@ -25,6 +27,24 @@ constexpr base::Duration whole_query_interval = std::chrono::minutes{5};
 constexpr base::WallTime unsaved_due = base::StateStore::unsaved_due;
 
 }  // namespace
+
+void Waker::listen_to_senders() {
+  system_.core().set_wake_from_list(
+      [this, &loop = loop_](std::uint32_t number, std::uint32_t count) {
+        loop.post([this, number, count] { wake_from_list(number, count); });
+      });
+  const auto posted = [this](auto take) {
+    return [this, &loop = loop_, take](auto news) {
+      loop.post([this, take, kept = std::move(news)]() mutable {
+        std::invoke(take, queues_, std::move(kept));
+      });
+    };
+  };
+  news_->on_asleep = posted(&SleeperQueues::on_asleep);
+  news_->on_awake = posted(&SleeperQueues::on_awake);
+  news_->on_served = posted(&SleeperQueues::on_served);
+  system_.core().set_queue_news(news_);
+}
 
 void Waker::start() {
   reads_senders_next_ = true;
@@ -270,6 +290,30 @@ void Waker::list(Query query, std::function<void(const WaitingLists::Page&)> don
                   [&loop = loop_, done = std::move(done)](const WaitingLists::Page& page) {
                     loop.post([done, page] { done(page); });
                   });
+}
+
+void Waker::list_marks(base::MarkQuery query,
+                       std::function<void(const SleeperQueues::Page&)> done) {
+  base::StateStore* const store = is_active() ? states_().value_or(nullptr) : nullptr;
+  if (store == nullptr) {
+    loop_.post([done = std::move(done)] { done(base::MarkPage{}); });
+    return;
+  }
+  query.slots = own_;
+  store->list_marks(query, [&loop = loop_, done = std::move(done)](SleeperQueues::Page page) {
+    loop.post([done, kept = std::move(page)] { done(kept); });
+  });
+}
+
+bool Waker::adopts(const std::string& name) {
+  const registry::Record* const record = claims_.record_of(name);
+  return record == nullptr ? wake(name) : record->holder == system_.node();
+}
+
+/// A batch has only jobs. Other actors may have deliveries.
+bool Waker::counts_asleep(const std::string& name) const {
+  return name.starts_with(control::batch_prefix) &&
+         !system_.core().observer().work().are_marks_partial();
 }
 
 void Waker::call_after(base::Duration delay, std::function<void()> function) {

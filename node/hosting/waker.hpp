@@ -2,6 +2,7 @@
 
 #include <bitset>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 
 #include "base/state_store.hpp"
 #include "node/hosting/locator.hpp"
+#include "node/hosting/sleeper_queues.hpp"
 #include "node/hosting/waiting_lists.hpp"
 #include "node/hosting/wake_pacer.hpp"
 
@@ -22,7 +24,7 @@ namespace troupe::node {
 ///
 /// A sender whose jobs wait is always due. The more of these are awake, the less often they are
 /// read again: 30,000 every four minutes. A new slot is read whole. WaitingLists has the senders
-/// that have fallen asleep.
+/// that have fallen asleep, and SleeperQueues their order.
 ///
 /// Beside an old snapshot, a database walks through all due times that have passed since. So a
 /// query then goes on from a mark, and begins at the start only every five minutes, or after a
@@ -30,7 +32,7 @@ namespace troupe::node {
 ///
 /// Now and then it also wakes the names whose actors have ended without any save. They get no
 /// object, and remove their rows.
-class Waker final : private WaitingLists::Host {
+class Waker final : private WaitingLists::Host, private SleeperQueues::Host {
  public:
   static constexpr base::Duration interval = std::chrono::seconds{5};
   /// So many actors start at once. The query for the next ones queues behind their loads.
@@ -46,8 +48,11 @@ class Waker final : private WaitingLists::Host {
         locator_(locator),
         pacer_(pacer),
         states_(std::move(states)),
-        lists_(*this, system.clock()) {}
+        lists_(*this, system.clock()),
+        queues_(*this, system.clock()) {}
 
+  /// Before the first actor starts.
+  void listen_to_senders();
   /// The node knows the names of its cluster.
   void start();
   void stop() { is_stopped_ = true; }
@@ -67,6 +72,15 @@ class Waker final : private WaitingLists::Host {
   void call_after(base::Duration delay, std::function<void()> function) override;
   [[nodiscard]] bool is_backed_up() const override { return pacer_.is_behind_by(page_size); }
   [[nodiscard]] bool has_room() const override { return pacer_.has_much_room(); }
+  [[nodiscard]] bool counts_asleep(const std::string& name) const override;
+  void on_discovered(bool has_new_slots) override { queues_.discover(has_new_slots); }
+  void list_marks(base::MarkQuery query,
+                  std::function<void(const SleeperQueues::Page&)> done) override;
+  [[nodiscard]] bool adopts(const std::string& name) override;
+  void wake_from_list(std::uint32_t number, std::uint32_t count) override {
+    lists_.wake_next(number, count);
+  }
+  void set_has_sleepers(bool has_sleepers) override { news_->has_sleepers = has_sleepers; }
 
   void tick();
   void want_all();
@@ -87,6 +101,9 @@ class Waker final : private WaitingLists::Host {
   const WakePacer& pacer_;
   const OpenStates states_;
   WaitingLists lists_;
+  SleeperQueues queues_;
+  /// Shared with the actor system, which ends later.
+  const std::shared_ptr<actors::QueueNews> news_ = std::make_shared<actors::QueueNews>();
   decltype(Query::slots) own_;                    ///< those that this node holds or could claim
   decltype(Query::slots) wanted_;                 ///< for the next query
   std::map<std::string, std::uint64_t> epochs_;   ///< with which each slot of a pattern last came

@@ -47,6 +47,18 @@ class Sender {
   StoreRequest last_;
 };
 
+TEST(StoreState, RemembersTheLastRequestOfANodeWithoutMarks) {
+  const StoreRequest first{.number = 1, .keeps_marks = true};
+  StoreState state;
+  state.apply(n1, first);
+  EXPECT_EQ(state.answer(n1, first).unmarked_at, 0U);
+  const std::uint64_t revision = Sender{state, n2}.send().revision;
+  state.apply(n1, {.number = 2, .puts = {{held("a", n1)}}, .keeps_marks = true});
+  StoreState copy;
+  ASSERT_TRUE(copy.restore(state.snapshot()));
+  EXPECT_EQ(copy.answer(n1, first).unmarked_at, revision);
+}
+
 TEST(StoreState, CutsAllLivesOffOnceIfSeveralReportOneLoss) {
   StoreState state;
   Sender old{state, n1};
