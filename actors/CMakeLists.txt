@@ -43,7 +43,7 @@ troupe_module(actors
     scheduler/thread_number.hpp scheduler/timer_thread.hpp scheduler/timers.hpp
     scheduler/worker.hpp scheduler/worker_pool.hpp
     cell/job_run.hpp jobs/run_book.hpp jobs/run_outputs.hpp
-    request/work_caller.hpp state/work_requests.hpp cell/runtime_requests.hpp jobs/offer_queue.hpp
+    request/work_caller.hpp jobs/work_requests.hpp cell/runtime_requests.hpp jobs/offer_queue.hpp
     cell/absent_receivers.hpp jobs/job_limits.hpp state/job_context.hpp
     state/field_values.hpp state/job_messages.hpp state/map_entries.hpp state/old_state.hpp
     state/replied.hpp state/stored_map.hpp state/stored_value.hpp state/unknown_fields.hpp

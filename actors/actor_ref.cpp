@@ -12,8 +12,8 @@
 #include "actors/cell/observer.hpp"
 #include "actors/cell/stored_actor.hpp"
 #include "actors/cell/system_core.hpp"
+#include "actors/jobs/work_requests.hpp"
 #include "actors/reply_right.hpp"
-#include "actors/state/work_requests.hpp"
 
 namespace troupe::actors {
 

@@ -88,7 +88,11 @@ Done print_job_output(const WorkCommand& command, Context& context) {
   control::ReadOutput request{.id = command.ids.front()};
   auto read = ask_for_first_output(request, asking);
   if (!read.ok()) {
-    return with_old_nodes(read.error(), "troupe work logs", context, base::Release::v0_4);
+    Problem problem = read.error();
+    if (problem.code == ExitCode::unknown) {
+      problem.todo = "'troupe work ls --running' shows the jobs that run";
+    }
+    return with_old_nodes(std::move(problem), "troupe work logs", context, base::Release::v0_4);
   }
   JobOutputPrinter printer{context.output};
   for (base::Duration pause = output_pause_min; context.output.is_open();

@@ -10,11 +10,11 @@ from shop import free_address
 RULES = Path(__file__).resolve().parents[2] / "node/watch/alerts.yml"
 
 
-def start_prometheus(test: StoreTest, rules: str, targets: list[str], interval: str = "1s") -> str:
+def start_prometheus(test: StoreTest, rules: str, targets: list[str]) -> str:
     """Returns its address. It ends with the test."""
     Path("rules.yml").write_text(rules)
     config = {
-        "global": {"scrape_interval": interval, "evaluation_interval": interval},
+        "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
         "rule_files": ["rules.yml"],
         "scrape_configs": [{"job_name": "troupe", "static_configs": [{"targets": targets}]}],
     }
