@@ -57,8 +57,8 @@ class WorkIncidents:
         return done.stdout
 
     def submit(self, pool: str, jobs: int = 1, **options: object) -> None:
-        batch = {"pool": pool, "message": "Run", "messages": [{}] * jobs, **options}
-        answer = fetch(self.http[0], "/v1/batches?timeout=60s", batch)
+        batch: dict[str, object] = {"pool": pool, "message": "Run", "messages": [{}] * jobs}
+        answer = fetch(self.http[0], "/v1/batches?timeout=60s", batch | options)
         assert "detail" not in json.loads(answer), answer
 
     def stage(self) -> None:
