@@ -102,7 +102,7 @@ Report job_failures_report(std::vector<control::JobFailures> groups, base::WallT
           fmt::format("and {} more; -o wide shows them", groups.size() - report.rows.size())};
       break;
     }
-    if (group.last == base::WallTime{}) {  // the jobs that were only counted
+    if (group.job.empty() && group.attempts == 0) {  // the jobs that were only counted
       report.rows.push_back({std::to_string(group.jobs),
                              "?",
                              name_text(group.to),

@@ -259,7 +259,7 @@ class BatchesTest(StoreTest):
         self.start_worker(door)
         self.submit(door, self.waiting("never"))
         batch = {"pool": "render", "message": "Run", "id": "a", "attempts": 1}
-        path = self.submit(door, batch | {"messages": [{"code": 73}, {"code": 74}]})
+        path = self.submit(door, batch | {"messages": [{"code": "73"}, {"code": "74"}]})
         read_all(door, path)
 
         def pool(name):
