@@ -13,8 +13,6 @@ namespace troupe::node {
 
 namespace {
 
-constexpr std::size_t last_failure_bytes_max = 300;
-
 /// Counts it too.
 control::BatchResult result_of_end(BatchFields& batch, std::uint64_t index,
                                    const actors::DeliveryEnd& end) {

@@ -9,6 +9,8 @@
 
 namespace troupe::node {
 
+inline constexpr std::size_t last_failure_bytes_max = 300;
+
 /// Adds the job's result, its JobEnd, and for a job that has had a failure its JobStory. A job
 /// without a reply keeps its message.
 void record_end(BatchFields& batch, actors::DeferredValues& values, std::uint64_t index,

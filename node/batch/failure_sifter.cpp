@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "base/text/characters.hpp"
 #include "node/batch/end_recorder.hpp"
 #include "node/batch/job_listing.hpp"
 #include "node/batch/job_status.hpp"
@@ -119,6 +120,9 @@ void FailureSifter::move_to_end(BatchFields& present, actors::DeferredValues& va
     story.failure = end.failure;
     values.remove(JobStory::key_of_end(present.life(), end.index, before), JobStory::bytes_max);
     values.put(JobStory::key_of_end(present.life(), end.index, end.position), base::to_wire(story));
+  }
+  if (end.outcome == JobOutcome::failed) {  // the last failure may be among the retried ones
+    present.status.failure = base::abridged(result.why, last_failure_bytes_max);
   }
   present.results.append(values, base::to_wire(result));
   present.ends.append(values, present.life(), end);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/cell/cell_parts.hpp"
+#include "actors/cell/observer.hpp"
 #include "actors/coroutine/pause.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
@@ -57,6 +58,22 @@ std::span<const AwakeSender> senders_from_page(const AwakeSenders::List& all,
   const auto first = std::ranges::partition_point(
       all, [&](const AwakeSender& sender) { return selection.is_before_page(sender.name); });
   return std::span{all}.subspan(static_cast<std::size_t>(first - all.begin()));
+}
+
+/// A name does not tell its pool. So a sample would miss the few batches of a small one.
+bool samples_awake_batches(actors::ActorSystem& system, const ScanWork& request) {
+  const std::string& receiver = request.filter.receiver;
+  if (request.sleeping_max == 0 || !request.after.empty() ||
+      request.filter != control::WorkFilter{.receiver = receiver}) {
+    return false;
+  }
+  const auto is_large = [&](const actors::WorkFigures& of) {
+    return of.receiver == receiver &&
+           of.jobs_in(actors::WorkState::waiting) + of.jobs_in(actors::WorkState::failing) >
+               overview_batch_senders_max;
+  };
+  return receiver.empty() ||
+         std::ranges::any_of(system.core().observer().work().figures(), is_large);
 }
 
 /// A page is often full after as many senders as it has rows. So only few visits go beyond these,
@@ -339,8 +356,7 @@ std::shared_ptr<const AwakeSenders::List> AwakeSenders::list(actors::ActorSystem
                                                              const WorkSelection& selection) {
   const ScanWork& request = selection.request();
   is_sample_ = false;
-  if (request.sleeping_max != 0 && request.after.empty() &&
-      request.filter == control::WorkFilter{}) {
+  if (samples_awake_batches(system, request)) {
     std::set<std::string_view> running;
     for (std::size_t at = 0; at < std::min(request.runs.size(), overview_batch_senders_max); ++at) {
       running.insert(request.runs[at].sender);

@@ -157,6 +157,21 @@ TEST_F(CountedPool, AllViewsAgreeAndNameTheStageAtFault) {
   EXPECT_EQ(causes, (decltype(causes){{"join", "parts"}, {"report", "parts"}}));
 }
 
+using CrowdedPool = testing::MailFixture;
+
+TEST_F(CrowdedPool, AnOverviewSamplesTheRowsAndCountsAllJobs) {
+  for (int job = 0; job < 520; ++job) {
+    submit(std::to_string(job), {"hang"});
+  }
+  for (const char* pool : {"", "mail"}) {
+    const control::ListWork request{
+        .filter = {.receiver = pool}, .with_totals = true, .sleeping_max = 2'000};
+    const control::WorkPage page = ask(request).value();
+    EXPECT_EQ(std::tuple(page.is_partial, page.has_true_totals, page.total, page.longest.size()),
+              std::tuple(true, true, 520, 4U));
+  }
+}
+
 TEST_F(CountedPool, IsExactAtOnceWhileSendersSleepAndWake) {
   for (std::uint64_t jobs = 1; jobs <= 8; ++jobs) {
     submit(std::to_string(jobs), {""}, {.delay = 1h});
