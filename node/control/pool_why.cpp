@@ -211,7 +211,8 @@ actors::Task<control::WhyReply> add_pool_jobs(actors::AnyRef service,
                                               control::WhyReply reply, bool is_surely_pool) {
   const actors::ActorRef<PoolQuestions> control{service};
   const std::string name = reply.where.name;
-  auto asking_load = control.ask(control::WorkLoad{}, pool_figures_time);
+  const control::WorkLoad all_pools;
+  auto asking_load = control.ask(all_pools, pool_figures_time);
   const control::RunningJobs running{name, running_jobs_judged};
   auto asking_runs = control.ask(running, pool_figures_time);
   const auto load = co_await std::move(asking_load);

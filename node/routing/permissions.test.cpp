@@ -40,7 +40,8 @@ TEST(Permissions, CoverEveryMessageOfTheControlService) {
         message == "PassMessages" || message == "HoldMessages" || message == "EndActivation" ||
         message == "NameMessage" || message == "SyncNames" || message == "ScanWork" ||
         message == "CountJobs" || message == "AwaitRules" || message == "FenceBatches" ||
-        message == "CountStashed";
+        message == "CountStashed" || message == "SumMarks" || message == "MarksChanged" ||
+        message == "ReadRunOutputs";
     EXPECT_EQ(table.contains(message), !is_between_nodes) << message;
   }
 }
