@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <thread>
-
 #include "store/postgres/postgres_table.hpp"
 #include "store/testing/postgres_server.hpp"
 #include "store/testing/table_calls.hpp"
@@ -32,7 +30,7 @@ class PostgresMarksWithoutIndex : public ::testing::Test {
   void tidy_until(const std::function<bool()>& is_done) {
     while (!is_done()) {
       table_->tidy();
-      std::this_thread::sleep_for(std::chrono::milliseconds{2});
+      sql("SELECT pg_sleep(0.002)");
     }
   }
 

@@ -16,6 +16,7 @@ import { scheduleCause, scheduleListing, scheduleState } from "./work_schedules.
 
 const ROWS_MAX = 12;
 const BLOCKED_BATCHES_MAX = 100;
+const LATELY_MS = 3_600_000;
 
 /** @typedef {{key: string, state: string, subject: Child, cause: Child[], action?: Child}} Row */
 
@@ -26,6 +27,7 @@ export class Attention {
   #details = {
     failing: new Listing(() => list("ListWork", { limit: 1, with_totals: true, sleeping_max: SLEEPING_MAX })),
     failed: endedListing({ state: "failed" }, 0, { limit: 1, with_totals: true }),
+    quarantine: endedListing({ has_failures: true }, LATELY_MS, { limit: 1, with_totals: true }),
     stuck: new Listing(() => control("ListBlockedBatches", { limit: BLOCKED_BATCHES_MAX })),
   };
 
@@ -70,11 +72,11 @@ export class Attention {
 
   /** The most frequent error, the batch at fault, or the job that hangs. @param {string} pool @param {Cause} cause @returns {Child[]} */
   #detail(pool, { state, job }) {
-    const { failing, failed, stuck } = this.#details;
+    const { failing, stuck } = this.#details;
     if (job) return [jobLink(job.job || job.id, job.job || job.message), ` on ${job.worker || job.node}`];
     const batch = state === "stuck" && stuck.value?.batches.find(({ to }) => to === pool);
     if (batch) return ["at fault: ", batchLink(batch.cause), batch.why && `: ${batch.why}`];
-    const group = (state === "failed" && failed.value?.failures.find((one) => one.to === pool && one.job)) ||
+    const group = ((state === "failed" || state === "quarantine") && this.#details[state].value?.failures.find((one) => one.to === pool && one.job)) ||
       (state === "failing" && failing.value?.failures.find((one) => one.receiver === pool));
     return group ? [group.example] : [];
   }
