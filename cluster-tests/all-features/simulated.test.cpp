@@ -5,6 +5,7 @@
 
 #include "base/transit_budget.hpp"
 #include "cluster-tests/all-features/application.hpp"
+#include "cluster-tests/all-features/census.hpp"
 #include "cluster-tests/all-features/films.hpp"
 #include "cluster-tests/all-features/scenario.hpp"
 #include "cluster-tests/harness/seeds.hpp"
@@ -44,6 +45,12 @@ class SimulatedMachines final : public Machines,
       tend_freelancers();
       watch_backlogs();
       watch_idle_workers();
+      if (history_.phase() == Phase::quiet) {
+        census.submit();
+        census.compare();
+      } else if (history_.phase() == Phase::load && !history_.is_in_long_outage) {
+        census.submit();
+      }
       world.run_for(std::min<base::Duration>(end - world.now(), std::chrono::milliseconds{250}));
     }
     for (const std::string& name : history_.phase() == Phase::load ? world.running() : Names{}) {
@@ -153,6 +160,7 @@ class SimulatedMachines final : public Machines,
   }
 
   harness::World world;
+  Census census{world};
   std::map<std::string, std::uint64_t> met;  ///< above 0 if a node has had to do this
 
  private:
@@ -285,6 +293,7 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
     SimulatedMachines machines{seed, history};
     std::vector<std::string> problems = Scenario{seed, machines, history}.run(0);
     machines.world.check_ledgers();
+    machines.census.finish();
     for (const Event& event : history.events()) {
       machines.met["jobs of external workers"] +=
           event.what == "shot" && event.actor == agency ? 1 : 0;

@@ -4,6 +4,7 @@ OLD_NODE is roll_node.cpp, built with that release. OLD_PYTHON holds its Python 
 """
 
 import contextlib
+import functools
 import itertools
 import json
 import os
@@ -31,6 +32,7 @@ ADDRESSES = {f"n{number}": f"tcp://{HOST}:{17500 + number}" for number in (1, 2,
 ACCOUNTS = [str(number) for number in range(60)]
 CENTS = 1_000_000
 CLIENTS = 6
+SLEEPERS = int(os.environ.get("TROUPE_TEST_SLEEPERS", "20"))  # thousands exceed the memory
 TRANSFERS_A_STEP = 20  # of each client
 
 
@@ -78,6 +80,13 @@ class Cluster:
         rows = self.ask("system/control", "Status")["members"]
         codes = {condition["code"] for row in rows for condition in row["conditions"]}
         return ("old_member" in codes) == (len(set(self.versions.values())) > 1)
+
+    def is_partial_only_if_mixed(self):
+        with troupe.Client(ADDRESSES[self.node_of(NEW)]) as client:
+            gaps = client.ask("system/control", "WorkLoad", {}, WAIT_SECONDS)["partial"]
+        return any(gap["code"] == "upgrade" for gap in gaps) == (
+            len(set(self.versions.values())) > 1
+        )
 
     def forget(self, name):
         del self.versions[name], self.builds[name]
@@ -352,6 +361,8 @@ class Promises:
                     if name == "n2":  # one node of one build, two of the other
                         work.check_each_pair_of_builds()
                     eventually(cluster.warns_only_if_mixed, "the condition old_member")
+                    if build == NEW:
+                        eventually(cluster.is_partial_only_if_mixed, "the end of the marks' pass")
 
     def test_outlives_a_kill_of_each_of_one_old_and_two_new_nodes(self):
         builds = [OLD, NEW, NEW]
@@ -363,6 +374,45 @@ class Promises:
                 bank.serves()
                 cluster.start(name, build)
                 bank.serves()
+
+    def test_counts_the_sleepers_of_each_time_with_the_old_release(self):
+        flags, jobs = ["--store", self.store(), "--memory", "48M"], [{}] * 2
+        truth = dict.fromkeys(["waiting", "scheduled", "blocked", "behind_failure", "failed"], 0)
+
+        def is_counted(client):
+            load = client.ask("system/control", "WorkLoad", {"receiver": "nobody"}, WAIT_SECONDS)
+            found = [{state: pool[state] for state in truth} for pool in load["receivers"]]
+            return not load["partial"] and found == [truth]
+
+        for turn in range(2):
+            old = Node(self, "n1", *flags, OLD, program=NODES[OLD]).ready()
+            with troupe.Client(old.address()) as client:
+                submit = functools.partial(client.submit, "nobody", "Run", allow_unhosted=True)
+                if turn:  # their marks stay behind
+                    client.batch("delayed0").cancel()
+                    client.batch("failed0").retry()
+                submit(jobs, id=f"delayed{turn}", delay=3600)
+                submit(jobs, id=f"failed{turn}", start_within=0.01)
+                submit(jobs, id=f"second{turn}", after=[f"failed{turn}"])
+                submit(jobs, id=f"third{turn}", after=[f"second{turn}"])
+                for _ in range(SLEEPERS):
+                    submit({})
+                time.sleep(2)  # a batch that waits for its start sleeps after a second
+            old.stop()
+            truth["waiting"] += SLEEPERS + 2 * turn
+            truth.update(scheduled=2, blocked=4 + 4 * turn, behind_failure=4, failed=2)
+            new = Node(self, "n1", *flags, NEW, program=NODES[NEW]).ready()
+            with troupe.Client(new.address()) as client:
+                eventually(lambda: is_counted(client), f"the counts {truth}")
+            shown = new.command("state", "get", f"system/batch/failed{turn}")
+            self.assertEqual((shown.returncode, "queue/" in shown.stdout), (0, False), shown)
+            new.stop()
+        for verb, store in ("export", flags[1]), ("import", "copy"):
+            line = [PROGRAMS / "troupe", "store", verb, "all.jsonl", "--store", store]
+            subprocess.run(line, check=True, stdout=subprocess.DEVNULL)
+        copy = Node(self, "n1", "--store", "copy", NEW, program=NODES[NEW]).ready()
+        with troupe.Client(copy.address()) as client:
+            eventually(lambda: is_counted(client), f"the counts {truth} after an import")
 
 
 class OnAFolder(Promises, StoreTest):
