@@ -43,6 +43,12 @@ bool has_outdated_marks(const WorkTables* tables) {
   return marks != nullptr && marks->is_outdated();
 }
 
+/// A batch whose start has failed has not told of its paged jobs. A save that only its marks need
+/// must not take its due time away (G19).
+bool would_hide_work(base::WallTime saved_due, base::WallTime due) {
+  return base::may_have_outbox(saved_due) && !base::may_have_outbox(due);
+}
+
 AskError ended_because(const std::string& why) {
   return {AskError::Kind::may_have_run, base::Outcome::stopped, why};
 }
@@ -147,7 +153,8 @@ std::optional<base::WallTime> StateKeeper::due_on_list() const {
 void StateKeeper::leave_list_soon() {
   owner_.set_timer(list_leaving_delay, InTurn::always, [this] {
     if (!has_finished_ &&
-        (base::WaitingList::holds(saved_due_) || has_outdated_marks(used_tables()))) {
+        (base::WaitingList::holds(saved_due_) ||
+         (has_outdated_marks(used_tables()) && !would_hide_work(saved_due_, due())))) {
       save_entries();
     }
   });
@@ -269,7 +276,14 @@ void StateKeeper::finish(bool may_forget, bool sleeps) {
         work_->tables.for_each([](WorkTable& table) { table.withdraw(); });
       }
       leave_marks();
-      work_->tables.for_each([](WorkTable& table) { table.stop(); });
+      const WorkTable* const kept = !sleeps && would_hide_work(saved_due_, due())
+                                        ? work_->tables.find<QueueMarks>()
+                                        : nullptr;
+      work_->tables.for_each([kept](WorkTable& table) {
+        if (&table != kept) {
+          table.stop();
+        }
+      });
     }
     if (state_.is_loaded() && !state_.is_lost) {
       is_gone_ = (may_forget || has_erased_) && is_blank();
