@@ -82,15 +82,18 @@ inBrowser("With batches that start later, the dashboard", {
   },
 
   async "retries all failed jobs of a pool in steps, or those with a text, and accepts them"(page) {
-    const failed = (jobs) => shows(card(page, "Work for squares"), new RegExp(`Waiting0Running0.*Failed${jobs}Busy`));
+    async function failed(jobs) {
+      await page.goto("/#work?receiver=squares");
+      await page.reload();
+      await shows(card(page, "Work for squares"), new RegExp(`Waiting0Running0.*Failed${jobs}Busy`));
+    }
     for (let part = 0; part < 3; ++part) await submit(`outage-${part}`, Array(400).fill(BAD), {});
-    await page.goto("/#work?receiver=squares");
     await failed("1,202");
     await order(page, page, "Retry all failed", "Retry 1,202 failed jobs of squares?", "Retried 1,202 jobs");
     await failed("1,202");
     await page.goto("/#work?state=failed&failure=64+bits&since=1h");
+    await card(page, "Work for squares").waitFor({ state: "hidden" });
     await order(page, card(page, "Failed jobs"), "Retry all that fit", "1,202 failed jobs of all pools?", "Retried 1,202 jobs");
-    await page.goto("/#work?receiver=squares");
     await failed("1,202");
     await order(page, page, "Accept all failed", "Accept 1,202 failed jobs", "Accepted 1,202 jobs");
     await failed("0");

@@ -49,16 +49,16 @@ export function endedFailureTable(groups, options) {
   const optionsOf = ({ to, message, text }) =>
     ({ ...options, receiver: options.batch ? "" : to, message, failure: text.replace(/\.\.\.$|^other failures$/, "") });
   return table(groups, (group) => JSON.stringify([group.to, group.message, group.text]), [
-    ["Attempts", (group) => h("strong", { class: "bad" }, count(group.attempts)), "number"],
+    ["Attempts", (group) => group.attempts > 0 && h("strong", { class: "bad" }, count(group.attempts)), "number"],
     ["On", (group) => nodeList(group.nodes, optionsOf(group))],
-    ["Failure", (group) => [
+    ["Failure", (group) => (group.attempts === 0 && !group.job ? "Further jobs, whose failures were not read" : [
       h("a", { class: "plain", href: address("work", optionsOf(group)) }, group.example),
       group.text !== group.example && h("span", { class: "quiet" }, " (texts differ)"),
-    ], "text"],
+    ]), "text"],
     ["Failed jobs", (group) => trouble(group.jobs), "number"],
     ["Example", (group) => jobLink(group.job)],
     ["Pool", (group) => h("span", { class: "name" }, group.to)],
-    ["Last", (group) => clock(Date.parse(group.last)), "number"],
+    ["Last", (group) => Date.parse(group.last) > 0 && clock(Date.parse(group.last)), "number"],
   ], "No attempt of an ended job has failed.");
 }
 
