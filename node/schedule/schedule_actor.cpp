@@ -332,6 +332,7 @@ void ScheduleActor::note(const std::string& batch, const BatchStanding& standing
     return;
   }
   run->round = standing.round;
+  run->is_accepted = standing.is_accepted;
   if (std::string outcome = outcome_of_run(standing); outcome == "working") {
     run->shown.outcome = std::move(outcome);
     run->shown.why = base::abridged(standing.failure, run_why_bytes_max);

@@ -10,6 +10,7 @@
 #include "base/text/characters.hpp"
 #include "base/text/time_text.hpp"
 #include "node/batch/batch_fields.hpp"
+#include "node/schedule/schedule_fields.hpp"
 
 namespace troupe::node {
 
@@ -20,7 +21,7 @@ constexpr std::array<std::string_view, 9> stage_states{"failed",    "stuck",    
                                                        "paused",    "blocked",  "scheduled",
                                                        "cancelled", "accepted", "succeeded"};
 
-std::string state_of_stage(const control::BatchStatus& batch) {
+std::string state_of_stage(const control::BatchStatus& batch, bool is_behind_failure) {
   if (batch.is_cancelled) {
     return "cancelled";
   }
@@ -28,8 +29,7 @@ std::string state_of_stage(const control::BatchStatus& batch) {
     return batch.is_accepted ? "accepted" : "failed";
   }
   if (batch.start && batch.start->state != "started") {
-    const std::vector<control::AwaitedBatch>& awaited = batch.start->awaited;
-    return !awaited.empty() && awaited.front().state != "working" ? "stuck" : batch.start->state;
+    return is_behind_failure ? "stuck" : batch.start->state;
   }
   if (batch.is_over()) {
     return "succeeded";
@@ -37,10 +37,13 @@ std::string state_of_stage(const control::BatchStatus& batch) {
   return batch.is_paused ? "paused" : "working";
 }
 
-void add_stage(control::RunStages& run, const control::BatchStatus& batch) {
-  control::RunStage stage{batch.id,   batch.to,      state_of_stage(batch),
+void add_stage(control::RunStages& run, const control::BatchStatus& batch, bool is_behind_failure) {
+  control::RunStage stage{batch.id,   batch.to,      state_of_stage(batch, is_behind_failure),
                           batch.size, batch.replied, batch.failed};
   stage.why = stage.state == "succeeded" ? "" : base::abridged(batch.failure);
+  if (is_behind_failure && stage.why.empty()) {
+    stage.why = "it waits for a batch that is blocked behind a failure";
+  }
   ++run.count;
   run.open += batch.is_over() ? 0 : 1;
   run.failed += stage.state == "failed" || stage.state == "stuck" ? 1 : 0;
@@ -54,12 +57,11 @@ void add_stage(control::RunStages& run, const control::BatchStatus& batch) {
 
 }  // namespace
 
-ScheduleChecker::ScheduleChecker(control::ScheduleStatus schedule, std::size_t checked_runs)
-    : schedule_(std::move(schedule)) {
-  for (const control::ScheduleRun& run : schedule_.runs) {
-    if (checked_runs > 0 && !run.batch.empty()) {
-      runs_.push_back({run, {.batch = run.batch, .is_partial = true}});
-      checked_runs -= run.outcome == "working" ? 0 : 1;
+ScheduleChecker::ScheduleChecker(const ScheduleFields& schedule, std::size_t checked_runs)
+    : schedule_(schedule.status()), decided_runs_wanted_(checked_runs) {
+  for (const ScheduleFields::Run& run : schedule.course.runs) {
+    if (!run.shown.batch.empty()) {
+      runs_.push_back({run.shown, {.batch = run.shown.batch, .is_partial = true}, run.is_accepted});
     }
   }
 }
@@ -82,18 +84,24 @@ void ScheduleChecker::take(const base::StateStore::Page& page) {
     const bool is_erased =
         row.damage.empty() && (row.fields.empty() || (batch.ok() && batch->status.id.empty()));
     if (id == run.shown.batch) {
-      run.is_accepted = batch.ok() && batch->status.is_accepted;
+      // A schedule on a node of 0.3.0 has not noted that.
+      run.is_accepted = run.is_accepted || (batch.ok() && batch->status.is_accepted);
     } else if (!is_erased && id.starts_with(run.shown.batch + '/')) {
-      add_stage(run.stages,
-                batch.ok() ? batch->stored_status()
-                           : control::BatchStatus{
-                                 .id = id, .failed = 1, .failure = "its state cannot be read"});
+      add_stage(
+          run.stages,
+          batch.ok()
+              ? batch->stored_status()
+              : control::BatchStatus{.id = id, .failed = 1, .failure = "its state cannot be read"},
+          batch.ok() && batch->is_behind_failure());
     }
   }
   after_ = page.next;
   if (after_.empty() || run.stages.count >= stages_read_max) {
     run.stages.is_partial = !std::exchange(after_, {}).empty();
     ++next_run_;
+    if (run.is_decided() && --decided_runs_wanted_ == 0) {
+      runs_.erase(runs_.begin() + static_cast<std::ptrdiff_t>(next_run_), runs_.end());
+    }
   }
 }
 
@@ -113,22 +121,26 @@ control::ScheduleCheck ScheduleChecker::verdict(base::WallTime now) const {
       schedule_.skipped > 0 && open != schedule_.runs.end()) {
     return {.trouble = "skipped", .why = schedule_.runs.front().why, .batch = open->batch};
   }
+  bool has_later_outcome = false;
   for (const Run& run : runs_) {
     const control::ScheduleRun& shown = run.shown;
-    if (shown.outcome == "refused" || (shown.outcome == "failed" && !run.is_accepted)) {
+    if (!has_later_outcome &&
+        (shown.outcome == "refused" || (shown.outcome == "failed" && !run.is_accepted))) {
       return {.trouble = shown.outcome, .why = shown.why, .batch = shown.batch};
     }
     if (run.stages.failed > 0) {
       const control::RunStage& stage = run.stages.stages.front();
       return {.trouble = "stage_failed",
-              .why = fmt::format("the stage {} {}: {}", stage.id.substr(shown.batch.size() + 1),
+              .why = fmt::format("the stage {}{} {}: {}", stage.id.substr(shown.batch.size() + 1),
+                                 &run == &runs_.front() ? "" : " of an earlier run",
                                  stage.state == "failed" ? "has failed" : "is stuck", stage.why),
               .batch = stage.id};
     }
     // A run that has only begun proves no repair, so the one before it still counts.
-    if (shown.outcome != "working") {
+    if (run.is_decided()) {
       break;
     }
+    has_later_outcome = has_later_outcome || shown.outcome != "working";
   }
   return {};
 }

@@ -10,6 +10,8 @@
 
 namespace troupe::node {
 
+struct ScheduleFields;
+
 /// Finds the stages of a schedule's last runs, and judges whether it needs a person. A run does not
 /// know its stages, so they are found in the store by their ids. Its owner makes the reads.
 ///
@@ -21,8 +23,8 @@ class ScheduleChecker {
   /// Longer than a schedule waits for its open run, or for the lease of a dead node.
   static constexpr base::Duration late_after = std::chrono::minutes{2};
 
-  /// See control::ListSchedules::checked_runs.
-  ScheduleChecker(control::ScheduleStatus schedule, std::size_t checked_runs);
+  /// See control::ListSchedules::checked_runs. It is not 0.
+  ScheduleChecker(const ScheduleFields& schedule, std::size_t checked_runs);
 
   /// Empty once it has read all.
   [[nodiscard]] std::optional<base::StateStore::PageQuery> wanted() const;
@@ -37,12 +39,18 @@ class ScheduleChecker {
     control::ScheduleRun shown;
     control::RunStages stages;
     bool is_accepted = false;
+
+    /// Its own batch may end as soon as it has submitted the stages, which proves little.
+    [[nodiscard]] bool is_decided() const {
+      return shown.outcome != "working" && (stages.open == 0 || stages.failed > 0);
+    }
   };
 
   [[nodiscard]] control::ScheduleCheck verdict(base::WallTime now) const;
 
   control::ScheduleStatus schedule_;
   std::vector<Run> runs_;  ///< the latest first
+  std::size_t decided_runs_wanted_;
   std::size_t next_run_ = 0;
   std::string after_;
 };

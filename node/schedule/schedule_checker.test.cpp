@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "node/batch/batch_fields.hpp"
+#include "node/schedule/schedule_fields.hpp"
 
 namespace troupe::node {
 namespace {
@@ -18,6 +19,17 @@ base::StateStore::Row stored_stage(const std::string& id, bool has_failed,
   return {.name = control::batch_prefix + id, .fields = base::to_wire(batch)};
 }
 
+base::StateStore::Row blocked_stage(const std::string& id, bool is_behind_failure) {
+  BatchFields batch;
+  batch.status.id = id;
+  batch.status.size = 1;
+  batch.gate = BatchGate::of({.after = {"other"}}, {});
+  if (is_behind_failure) {
+    batch.status.stuck_stages.insert("other");
+  }
+  return {.name = control::batch_prefix + id, .fields = base::to_wire(batch)};
+}
+
 TEST(ScheduleChecker, JudgesByTheLastRunThatIsOverAndByItsStages) {
   struct Case {
     std::vector<std::string> outcomes;  ///< of the runs r0, r1, …
@@ -29,6 +41,14 @@ TEST(ScheduleChecker, JudgesByTheLastRunThatIsOverAndByItsStages) {
       {{"succeeded", "failed"}, {stored_stage("r1/0/a", true)}, ""},
       {{"working", "failed"}, {}, "failed"},
       {{"failed"}, {stored_stage("r0", true, true)}, ""},
+      {{"succeeded", "succeeded"},
+       {blocked_stage("r0/0/a", false), stored_stage("r1/0/a", true)},
+       "stage_failed"},
+      {{"succeeded", "succeeded"},
+       {stored_stage("r0/0/a", false), stored_stage("r1/0/a", true)},
+       ""},
+      {{"succeeded", "failed"}, {blocked_stage("r0/0/a", false)}, ""},
+      {{"succeeded"}, {blocked_stage("r0/0/a", true)}, "stage_failed"},
       {{"refused"}, {}, "refused"},
       {{"skipped", "working"}, {}, "skipped"},
       {{"skipped", "succeeded"}, {}, ""},
@@ -37,25 +57,42 @@ TEST(ScheduleChecker, JudgesByTheLastRunThatIsOverAndByItsStages) {
       {{"succeeded"}, {{.name = "system/batch/r0/0/erased"}}, ""}};
   const base::WallTime now{};
   for (const Case& one : cases) {
-    control::ScheduleStatus schedule{.next_time = now};
+    ScheduleFields schedule{.course = {.next = now}};
+    ScheduleFields::Course& course = schedule.course;
     for (const std::string& outcome : one.outcomes) {
-      const std::string batch = 'r' + std::to_string(schedule.runs.size());
-      schedule.skipped += outcome == "skipped" ? 1 : 0;
-      schedule.runs.push_back({.outcome = outcome, .batch = outcome == "skipped" ? "" : batch});
+      const std::string batch = 'r' + std::to_string(course.runs.size());
+      course.skipped += outcome == "skipped" ? 1 : 0;
+      course.runs.push_back({{.outcome = outcome, .batch = outcome == "skipped" ? "" : batch}});
     }
-    ScheduleChecker checker{schedule, 20};
-    while (checker.wanted()) {
-      checker.take({one.rows});
+    for (const std::size_t checked_runs : {1U, 20U}) {
+      ScheduleChecker checker{schedule, checked_runs};
+      while (checker.wanted()) {
+        checker.take({one.rows});
+      }
+      EXPECT_EQ(checker.result(now).trouble, one.trouble) << &one - cases.data();
+      EXPECT_EQ(checker.result(now + ScheduleChecker::late_after).trouble, "late");
     }
-    EXPECT_EQ(checker.result(now).trouble, one.trouble) << &one - cases.data();
-    EXPECT_EQ(checker.result(now + ScheduleChecker::late_after).trouble, "late");
-    schedule.next_time.reset();
+    course.next.reset();
     EXPECT_EQ(ScheduleChecker(schedule, 1).result(now).trouble, "") << "it is paused";
   }
 }
 
+TEST(ScheduleChecker, LeavesARunAcceptedAfterItsBatchHasExpired) {
+  for (const bool is_accepted : {false, true}) {
+    ScheduleFields schedule{.course = {.next = base::WallTime{}}};
+    schedule.course.runs.assign(
+        2, {.shown = {.outcome = "failed", .batch = "r"}, .is_accepted = is_accepted});
+    ScheduleChecker checker{schedule, 1};
+    checker.take({});
+    EXPECT_FALSE(checker.wanted()) << "the earlier run does not matter";
+    EXPECT_EQ(checker.result({}).trouble, is_accepted ? "" : "failed");
+  }
+}
+
 TEST(ScheduleChecker, ShowsAFailedStageBeforeManyOthers) {
-  ScheduleChecker checker{{.runs = {{.outcome = "succeeded", .batch = "r"}}}, 1};
+  ScheduleFields schedule;
+  schedule.add({.outcome = "succeeded", .batch = "r"});
+  ScheduleChecker checker{schedule, 1};
   checker.take({std::vector(50, stored_stage("r/0/a", false)), "more"});
   EXPECT_TRUE(checker.result({}).runs.at(0).is_partial);
   checker.take({{stored_stage("r/0/z", true)}});

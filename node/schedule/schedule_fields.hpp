@@ -29,8 +29,9 @@ struct ScheduleFields {
   };
   struct Run {
     control::ScheduleRun shown{};
-    std::uint64_t round = 0;  ///< of its BatchStanding. 0 while its submit is on its way
-    TROUPE_MESSAGE(Run, shown, round)
+    std::uint64_t round = 0;   ///< of its BatchStanding. 0 while its submit is on its way
+    bool is_accepted = false;  ///< its batch knows that too, but expires
+    TROUPE_MESSAGE(Run, shown, round, is_accepted)
 
     [[nodiscard]] bool is_open() const { return shown.outcome == "working"; }
   };

@@ -46,7 +46,7 @@ void ScheduleWatch::take(const Page& page) {
     for (const base::StateStore::Row& row : page->rows) {
       if (const auto fields = base::from_wire<ScheduleFields>(row.fields);
           fields.ok() && fields->course.next) {
-        checkers_.emplace_back(fields->status(), 1);
+        checkers_.emplace_back(*fields, 1);
       }
     }
   } else {

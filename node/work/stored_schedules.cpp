@@ -61,7 +61,7 @@ actors::Task<base::Result<control::ScheduleList>> list_stored_schedules(
                                          row.damage.empty() ? fields.error().context : row.damage));
     } else if (!fields->course.name.empty()) {
       if (request.checked_runs > 0) {
-        ScheduleChecker checker{fields->status(), request.checked_runs};
+        ScheduleChecker checker{*fields, request.checked_runs};
         auto serving = serve_checker(values, checker);
         const bool is_read = co_await std::move(serving);
         // The page ends early, so that this schedule gets the whole time of the next request.
