@@ -84,7 +84,9 @@ struct News {
 struct Nudge {
   static constexpr auto kind = MessageKind::nudge;
   std::uint64_t revision = 0;
-  TROUPE_MESSAGE(Nudge, revision)
+  /// Only the asker and the first holder of a slot get it, and a message waits for them.
+  bool is_for_parties = false;
+  TROUPE_MESSAGE(Nudge, revision, is_for_parties)
 };
 
 /// After a Nudge, the sender has not found the receiver's life in the store. If the receiver still

@@ -11,7 +11,8 @@ namespace {
 /// Up to so many members hear of each change at once.
 constexpr std::size_t nudged_members_max = 8;
 constexpr base::Duration second_look_delay = std::chrono::milliseconds{100};
-/// All members of a larger cluster together read at most once in this time because of nudges.
+/// All members of a larger cluster together read at most once in this time because of nudges
+/// that go to all.
 constexpr base::Duration nudged_read_interval = std::chrono::milliseconds{2};
 /// Each move costs all members something. So those beyond nudged_members_max begin theirs in turn.
 constexpr base::Duration turn_to_move = std::chrono::seconds{2};
@@ -46,9 +47,10 @@ void Names::on(const Nudge& nudge, Now now) {
     return;
   }
   // Slots move between many nodes at once. A read for each move would crowd out the renewals.
+  // But the first start of a slot costs two reads, however many members there are.
   const std::size_t members = lives_.members().size();
   const Now earliest = sent_at_ + nudged_read_interval * static_cast<std::int64_t>(members);
-  if (members <= nudged_members_max || earliest <= now) {
+  if (members <= nudged_members_max || nudge.is_for_parties || earliest <= now) {
     is_due_ = true;
   } else {
     read_at_ = std::min(read_at_, earliest);
@@ -190,7 +192,7 @@ void Names::on_store(const StoreAnswer& answer, Now now, Outbox& out) {
     read_at_ = std::min(read_at_, now + second_look_delay);
   }
   if (wrote || request.number == 1 || (has_one_ended && !request.endings.empty())) {
-    const base::Bytes nudge = encode_message(Nudge{revision_});
+    const base::Bytes nudge = encode_message(Nudge{revision_, parties.has_value()});
     for (const auto& [id, member] : lives_.members()) {
       if (id != self_ && (!parties || parties->contains(id))) {
         out.put(id, nudge);
