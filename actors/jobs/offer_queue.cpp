@@ -44,6 +44,11 @@ bool has_come_back(const JobOffer& offer) {
   return offer.is_early && !offer.early_run;
 }
 
+/// Whether the sender has started anew between these offers, or has renewed the first one.
+bool is_superseded(const JobOffer& offer, const JobOffer& later) {
+  return offer.sender.id() != later.sender.id() || offer.job.key.serial() == later.job.key.serial();
+}
+
 }  // namespace
 
 JobOffer* decode_offer(Envelope& offer, const void* context) {
@@ -223,7 +228,11 @@ Envelope OfferQueue::take_first() {
   Offer first = std::move(lane.offers.front());
   lane.offers.pop_front();
   if (!lane.offers.empty()) {
-    move_lane(level, level.turns.begin(), {level.turns.rbegin()->first.first, ++last_turn_});
+    // Each offer that a sender has left behind in a move would cost it a round of the whole
+    // backlog.
+    if (!is_superseded(first.message->as<JobOffer>(), lane.offers.back().message->as<JobOffer>())) {
+      move_lane(level, level.turns.begin(), {level.turns.rbegin()->first.first, ++last_turn_});
+    }
   } else if (level.turns.size() > 1) {
     level.lanes.erase(lane.sender);
     level.turns.erase(level.turns.begin());

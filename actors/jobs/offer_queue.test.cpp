@@ -16,7 +16,7 @@ class OfferQueueTest : public ::testing::Test {
   /// The first letter of the key is the sender.
   void push(OfferQueue& queue, const std::string& key, int priority = 0, bool is_first = false) {
     Envelope offer = request_of(JobOffer{.job = {.key = {key.substr(0, 1)}},
-                                         .sender = {},
+                                         .sender = holder,
                                          .terms = {.priority = priority, .key = key}});
     offer->as<JobOffer>().job.key.number = std::stoul(key.substr(1));
     offer->as<JobOffer>().is_early = is_first;
@@ -37,6 +37,7 @@ class OfferQueueTest : public ::testing::Test {
   }
 
   testing::FakeSink senders{"senders"};
+  AnyRef holder;
   base::TimePoint now{1s};
   std::int64_t turn_us = 0;
   bool has_waited = false;
@@ -64,6 +65,17 @@ TEST_F(OfferQueueTest, PlacesOnlySendersThatHaveWaitedByTheirTurns) {
   push(queue, "c1");
   push(queue, "c2");
   EXPECT_EQ(pop_all(queue), "c1 a1 b1 c2 ");
+}
+
+TEST_F(OfferQueueTest, SpendsNoTurnOnOffersThatWereLeftBehindOrRenewed) {
+  OfferQueue queue;
+  for (const char* key : {"a1 left", "a2 left", "b1 old", "c1", "b1"}) {
+    push(queue, key);
+  }
+  holder = AnyRef{senders, {2}};
+  push(queue, "a1");
+  push(queue, "a2");
+  EXPECT_EQ(pop_all(queue), "a1 left a2 left a1 b1 old b1 c1 a2 ");
 }
 
 TEST_F(OfferQueueTest, RefusesTheYoungestWhenItIsFull) {
