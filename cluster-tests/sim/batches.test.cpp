@@ -148,8 +148,8 @@ class Batches : public WorldTest {
 
 TEST_F(Batches, WaitForTheirPoolAndEndAfterARestartWithNobodyAsking) {
   ASSERT_EQ(ask(tiles("late", many)).value().status.size, std::uint64_t{many});
-  EXPECT_EQ(ask(control::WorkLoad{}, control::actor_name).value().receivers.at(0).waiting,
-            std::uint64_t{many});
+  const auto load = ask(control::WorkLoad{.receiver = "late"}, control::actor_name).value();
+  EXPECT_EQ(load.receivers.at(0).waiting, std::uint64_t{many});
   restart_all();
   world.start("n4");
   ASSERT_TRUE(world.run_until([this] { return studio_.runs.size() == many; }, 1min));
