@@ -79,9 +79,10 @@ struct BatchFields {
     base::WallTime retried{};  ///< since then the failed jobs in its pages wait
     /// The stages before it that have told of BatchStanding::is_behind_failure.
     std::set<std::string> stuck_stages{};
+    base::WallTime paged{};  ///< no job among its inputs was submitted earlier
     TROUPE_MESSAGE(Status, id, to, message, size, replied, failed, running, is_closed, is_cancelled,
                    failure, created, expires, is_cut_short, is_accepted, depth, cancelled_inputs,
-                   cancelled_retries, first_failed, last_failed, retried, stuck_stages)
+                   cancelled_retries, first_failed, last_failed, retried, stuck_stages, paged)
 
     /// A node of 0.2.0 may have given one job two results.
     [[nodiscard]] std::uint64_t open() const { return size - std::min(size, replied + failed); }

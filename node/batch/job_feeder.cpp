@@ -25,6 +25,10 @@ std::int64_t ms_since_1970(base::WallTime time) {
   return time.time_since_epoch() / std::chrono::milliseconds{1};
 }
 
+std::int64_t inputs_ready_ms(const BatchFields& batch) {
+  return ms_since_1970(std::max(batch.waits_since(), batch.status.paged));
+}
+
 }  // namespace
 
 JobFeeder::JobFeeder(BatchFields& batch, actors::SystemCore& system, actors::TaggedOutbox outbox,
@@ -75,6 +79,10 @@ void JobFeeder::add(const std::vector<base::Bytes>& messages, std::size_t first)
         has_room(messages[at].size() > actors::LargeBody::inline_bytes_max)) {
       give(index, messages[at]);
     } else {
+      // A new part of a batch that has been open for days is no old backlog.
+      if (index > 0 && batch_.input_jobs() == 0) {
+        batch_.status.paged = wall_now();
+      }
       inputs.append(values(), base::to_wire(PagedJob{index, messages[at]}));
     }
   }
@@ -101,9 +109,9 @@ void JobFeeder::give(std::uint64_t index, base::ByteView body, const actors::Job
 }
 
 /// It has no deadline: whoever retries a job wants it to run.
-void JobFeeder::give_anew(const FailedJob& job, base::ByteView body) {
+void JobFeeder::give_anew(const FailedJob& job, base::ByteView body, base::WallTime retried) {
   const actors::JobPause start{
-      .added_ms = ms_since_1970(wall_now()),
+      .added_ms = ms_since_1970(retried == base::WallTime{} ? wall_now() : retried),
       .setbacks = {.attempts = record_retry(batch_, values(), job), .checkpoint = job.checkpoint}};
   give(job.index, body, &start);
 }
@@ -135,6 +143,11 @@ actors::StoredJobs JobFeeder::stored_jobs() const {
     // The retry of last week's batch is no old backlog, nor are jobs that have asked for a pause.
     const base::WallTime ready = open > backoff_.size() ? status.retried : backoff_.next_time();
     jobs.paged.oldest_ms = std::max(jobs.added_ms, ms_since_1970(ready));
+  } else {
+    const std::int64_t ready = inputs_ready_ms(batch_);
+    jobs.paged.oldest_ms = batch_.waiting_retries() == 0
+                               ? ready
+                               : std::clamp(ms_since_1970(status.retried), jobs.added_ms, ready);
   }
   return jobs;
 }
@@ -272,9 +285,11 @@ bool JobFeeder::take_paged_job(const PagedLog& log, const FailedJob& job) {
     // The exception is for marks that 0.2.0 has left behind, or this page would be read for ever.
     return false;
   } else if (is_retry) {
-    give_anew(job, job.body);
+    give_anew(job, job.body, batch_.status.retried);
   } else {
-    give(job.index, job.body);
+    // Its time in a page counts, or a backlog would look new once its last page is read.
+    const actors::JobPause wait{.added_ms = inputs_ready_ms(batch_), .start_by = batch_.deadline()};
+    give(job.index, job.body, &wait);
   }
   return true;
 }

@@ -35,8 +35,9 @@ class JobFeeder {
 
   /// Takes the messages of a part, from `first` on.
   void add(const std::vector<base::Bytes>& messages, std::size_t first);
-  /// Gives a job new attempts, with the history and the checkpoint of the earlier ones.
-  void give_anew(const FailedJob& job, base::ByteView body);
+  /// Gives a job new attempts, with the history and the checkpoint of the earlier ones. It waits
+  /// since `retried`, or else from now on.
+  void give_anew(const FailedJob& job, base::ByteView body, base::WallTime retried = {});
   /// Reads the next jobs from the store, if they can go on.
   void feed();
 
