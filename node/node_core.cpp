@@ -519,6 +519,10 @@ void NodeCore::carry_out(const registry::Event& event) {
         actors::kind_id(kind);  // for the dead letters to its names
       }
       core.publish_view();
+      // It may bring a pool's first workers, which the oldest jobs of all nodes are to get.
+      for (const std::string& kind : e.member.hosts) {
+        core.system_.core().absent_receivers().note_found(kind, true);
+      }
       core.publish(actors::NodeUp{public_member(e.member)});
     }
     void operator()(const registry::MemberSuspect& e) const {

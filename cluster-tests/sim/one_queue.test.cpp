@@ -84,6 +84,8 @@ class OneQueue : public WorldTest {
         node.host<Courier>("couriers", {.workers = 2}, std::ref(depot_));
         node.host<Courier>("keyed", {.workers = 2, .routing = actors::Routing::by_key},
                            std::ref(depot_));
+      } else if (node.id().name == "n3") {
+        node.host<Courier>("late", {.workers = 1}, std::ref(depot_));
       } else {
         node.host<Customer>("customer/*", {});
       }
@@ -292,6 +294,32 @@ TEST_F(OneQueue, OnlyJobsThatCouldBeginHaveAnAgeAndThoseThatRunAtOnceLeaveNoMark
   EXPECT_EQ(book("n1").mark_changes() + book("n2").mark_changes(), 0U);
 }
 
+TEST_F(OneQueue, JobsHaveTheAgeOfTheirPartInAPageAndAfterIt) {
+  start();
+  const auto age_in_seconds = [&] {
+    std::int64_t age = 0;
+    for (const std::string& name : world.running()) {
+      for (const actors::WorkFigures& figures : book(name).figures()) {
+        age = std::max(age, figures.waiting_ms(world.wall_now().time_since_epoch() / 1ms));
+      }
+    }
+    return age / 1'000;
+  };
+  for (const std::string& name : world.running()) {
+    world.node(name).system().core().budget().set_limit(20'000);  // so that most are paged
+  }
+  submit("stream", 1, {}, {}, {.is_last = false, .label = "first"});
+  world.run_for(3s);
+  set_paused(true);
+  const std::vector<base::Bytes> jobs(50, base::to_wire_by_name(Parcel{}));
+  order("system/batch/stream", control::SubmitBatch{pool_, "Parcel", jobs, "@first"});
+  world.run_for(4s);
+  EXPECT_EQ(age_in_seconds(), 4);
+  set_paused(false);
+  ASSERT_TRUE(world.run_until([&] { return depot_.begun.size() >= 48; }, 10s));
+  EXPECT_GE(age_in_seconds(), 4);
+}
+
 TEST_F(OneQueue, TheOldestJobsBeginFirstAlsoAfterAKill) {
   start();
   set_paused(true);
@@ -320,10 +348,18 @@ TEST_F(OneQueue, TheOldestJobsBeginFirstAtAWorkerThatIsNoActor) {
         depot_.begun.push_back(base::from_wire<Parcel>(job.body)->number);
         return ExternalWorker::Plan{20ms, {.reply = base::Bytes{std::byte{0xC0}}}};
       }};
-  set_paused(true);
   worker.connect(world.node("n1"));
-  world.run_for(4s);  // until the senders have found it
   EXPECT_LE(serve_backlog(120), 7) << fmt::format("{}", depot_.begun);
+}
+
+TEST_F(OneQueue, JobsBeginAsSoonAsTheFirstNodeOfTheirPoolHasJoined) {
+  pool_ = "late";
+  start();
+  submit_singles(0, 10);
+  world.run_for(7s);
+  node::Node& host = world.start("n3");
+  ASSERT_TRUE(world.run_until([&] { return host.is_ready(); }, 10s));
+  EXPECT_TRUE(world.run_until([&] { return depot_.begun.size() == 10; }, 1s));
 }
 
 TEST_F(OneQueue, SleepersPassALargeBatchAndTheBacklogOfABusyKey) {

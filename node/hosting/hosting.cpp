@@ -394,6 +394,11 @@ void Hosting::on_record(const registry::Record& record) {
     catalog_.on_settled(record);
     waker_.on_settled(record);
   }
+  // A pool's first worker has come. Until their next tries, the senders of each node would leave it
+  // idle, or to younger jobs.
+  if (record.state == NameState::bound && record.kind == JobQueue::kind) {
+    parts_.system.core().absent_receivers().note_found(record.name, true);
+  }
   rebalancer_.on_changed(record);
 }
 
