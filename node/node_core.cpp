@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "actors/cell/observer.hpp"
+#include "actors/cell/runtime_requests.hpp"
 #include "actors/message/readable_types.hpp"
 #include "actors/patterns/topic_relay.hpp"
-#include "actors/cell/runtime_requests.hpp"
 #include "base/log.hpp"
 #include "base/text/time_text.hpp"
 #include "node/batch/batch_actor.hpp"

@@ -20,7 +20,7 @@ inline constexpr std::int64_t counts_old_ms = 5'000;
 
 /// Why counts may be too low.
 struct CountsGap {
-  std::string code{};  ///< upgrade, store, counting (the first sum is not done) or node
+  std::string code{};  ///< upgrade, store, counting (the first sum is not done), node or takeover
   std::string text{};
   bool operator==(const CountsGap&) const = default;
   TROUPE_MESSAGE(CountsGap, code, text)

@@ -195,6 +195,9 @@ void OutboxEntries::remove(OutboxItem& item, std::optional<WorkOutcome> outcome)
   if (item.entry.is_job &&
       (outcome == WorkOutcome::attempts_used || outcome == WorkOutcome::timed_out)) {
     item.ticket.note_failed_attempt();
+    if (!owner_.label().starts_with(batch_sender_prefix)) {
+      item.ticket.note_given_up();
+    }
   }
   if (outcome) {
     item.ticket.end(*outcome);

@@ -119,6 +119,13 @@ void WorkBook::Ticket::note_run(base::Duration time) const {
   }
 }
 
+void WorkBook::Ticket::note_given_up() const {
+  if (account_ != nullptr) {
+    const base::MutexLock lock{account_->mutex};
+    ++account_->figures.given_up;
+  }
+}
+
 void WorkBook::Ticket::note_failed_attempt() const {
   if (account_ != nullptr) {
     const base::MutexLock lock{account_->mutex};

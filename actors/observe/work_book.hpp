@@ -67,6 +67,8 @@ struct WorkFigures {
   /// Since when the oldest job in WorkState::waiting could begin. As exact as `oldest_added_ms`.
   std::int64_t waiting_since_ms = 0;
   base::Duration typical_run{};  ///< the median of the last runs that have replied
+  /// Jobs of deliver() that have used up their attempts or their time. No batch keeps them.
+  std::uint64_t given_up = 0;
 
   [[nodiscard]] std::uint64_t jobs_in(WorkState state) const {
     return jobs.at(static_cast<std::size_t>(state));
@@ -110,6 +112,7 @@ class WorkBook {
     void set(WorkState state, std::int64_t ready_ms = 0);
     void note_run(base::Duration time) const;
     void note_failed_attempt() const;
+    void note_given_up() const;
     /// The entry has ended for good. Without this, it has only left this node.
     void end(WorkOutcome outcome);
 
@@ -150,6 +153,10 @@ class WorkBook {
   /// Whether marks may be missing or out of date, because an earlier release has used the store.
   [[nodiscard]] bool are_marks_partial() const { return are_marks_partial_.load(); }
   void set_marks_partial(bool are_partial) { are_marks_partial_.store(are_partial); }
+  /// Whether senders that were awake on a lost node still wait for their start on this one. Their
+  /// jobs are in no book, and have no marks.
+  [[nodiscard]] bool lacks_senders() const { return lacks_senders_.load(); }
+  void set_lacks_senders(bool lacks) { lacks_senders_.store(lacks); }
   /// Rises when a sender of this node has stored a change of its marks.
   [[nodiscard]] std::uint64_t mark_changes() const { return mark_changes_.load(); }
   void note_mark_change() { ++mark_changes_; }
@@ -178,6 +185,7 @@ class WorkBook {
                              std::int64_t added_ms, std::uint64_t count);
 
   std::atomic<bool> are_marks_partial_{false};
+  std::atomic<bool> lacks_senders_{false};
   std::atomic<std::uint64_t> mark_changes_{0};
   /// Most receivers are found here, without a lock.
   std::array<std::atomic<Account*>, kinds_max> by_kind_{};

@@ -225,6 +225,24 @@ class OneQueue : public WorldTest {
   std::string pool_ = "couriers";
 };
 
+TEST_F(OneQueue, CallsItsCountsPartialWhileItStartsTheSendersOfADeadNode) {
+  start(1'000);
+  pool_ = "late";
+  submit_singles(0, 20);
+  world.run_for(2s);
+  EXPECT_FALSE(book("n1").lacks_senders());
+  world.crash("n2");
+  ASSERT_TRUE(world.run_until([&] { return book("n1").lacks_senders(); }, 30s));
+  const auto load = [&] {
+    const actors::ActorRef<actors::Protocol<control::WorkLoad>> to{
+        world.node("n1").find_any(control::actor_name)};
+    return world.finish(to.ask(control::WorkLoad{.receiver = pool_}, 20s)).value();
+  };
+  EXPECT_EQ(std::ranges::count(load().partial, "takeover", &control::CountsGap::code), 1);
+  ASSERT_TRUE(world.run_until([&] { return !book("n1").lacks_senders(); }, 30s));
+  EXPECT_EQ(load().receivers.at(0).waiting, 20U);
+}
+
 TEST_F(OneQueue, CountsEachJobOnceWhetherItsSenderIsAwakeSleepsOrHasNoNode) {
   start(1'000);
   const Counts truth = submit_jobs_in_each_state();

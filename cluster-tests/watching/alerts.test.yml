@@ -176,8 +176,9 @@ tests:
       - { series: 'troupe_pool_paused{receiver="mail"}', values: 0x50 }
       - { series: 'troupe_work_failed{receiver="mail"}', values: 0+1x40 0x9 }
       - { series: 'troupe_work_ended_total{receiver="mail",outcome="attempts_used"}', values: 0+1x40 40x9 }
-      - { series: 'troupe_pool_paused{receiver="of-actors"}', values: 0x50 }
-      - { series: 'troupe_work_ended_total{receiver="of-actors",outcome="timed_out"}', values: 0x26 1x23 }
+      - { series: 'troupe_pool_paused{receiver="retried-at-once"}', values: 0x50 }
+      - { series: 'troupe_work_ended_total{receiver="retried-at-once",outcome="timed_out"}', values: 0x26 1x23 }
+      - { series: 'troupe_work_given_up_total{receiver="of-actors"}', values: 0x26 1x23 }
       - { series: 'troupe_work_behind_failure{receiver="report"}', values: 1x40 0x9 }
       - { series: 'troupe_work_idle_seconds{receiver="encode"}', values: 0+60x40 stale }
       - { series: 'troupe_work_quiet_seconds{receiver="spin"}', values: 21000+60x40 stale }

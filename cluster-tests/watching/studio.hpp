@@ -40,7 +40,8 @@ struct Shoot {
   std::string how{};
   std::int64_t count = 1;
   std::string to = "renderers";
-  TROUPE_MESSAGE(Shoot, how, count, to)
+  std::uint32_t attempts = 0;
+  TROUPE_MESSAGE(Shoot, how, count, to, attempts)
 };
 /// To film/*: a reminder Review with this key. It throws if the key is "bad".
 struct Plan {
@@ -69,7 +70,7 @@ struct Film : Actor {
   void on(const Shoot& m) {
     for (std::int64_t frame = 0; frame < m.count; ++frame) {
       deliver(find<Renderer>(m.to), Render{m.how, frame},
-              {.backoff = std::chrono::hours{1}, .key = m.how});
+              {.attempts = m.attempts, .backoff = std::chrono::hours{1}, .key = m.how});
     }
   }
   void on(const Plan& m) { remind(m.after, Review{m.key}, m.key); }

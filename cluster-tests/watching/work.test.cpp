@@ -114,6 +114,13 @@ TEST_F(WatchingWork, CancelsAndRetriesOnlyWhatIsSelected) {
   EXPECT_EQ(metric(R"(troupe_work_failed_attempts_total{receiver="renderers"})"), 10);
 }
 
+TEST_F(WatchingWork, CountsTheJobsThatAnActorHasGivenUp) {
+  give("film/1", Shoot{.how = "fail", .count = 2, .attempts = 1});
+  give("film/2", Shoot{"fail"});
+  world.run_for(2s);
+  EXPECT_EQ(metric(R"(troupe_work_given_up_total{receiver="renderers"})"), 2);
+}
+
 TEST_F(WatchingWork, APoolWhoseWorkersHangIsStalledAndARetriedJobWaitsForThem) {
   give("film/1", Shoot{"fail"});
   world.run_for(1s);

@@ -43,7 +43,8 @@ void add_work_figures(MetricsSnapshot& snapshot, const QueueCounts& counts, acto
     book.add_pool(row.receiver);
   }
   snapshot.work = book.figures();
-  snapshot.marks = {is_in_charge, !load.partial.empty(), !load.missing_index.empty(), load.age_ms};
+  snapshot.marks = {is_in_charge, !load.partial.empty() || book.lacks_senders(),
+                    !load.missing_index.empty(), load.age_ms};
   for (const control::ReceiverLoad& row : load.receivers) {
     std::string receiver = actors::WorkBook::group_of(row.receiver, true);
     if (!std::ranges::binary_search(snapshot.work, receiver, {}, &actors::WorkFigures::receiver)) {

@@ -148,7 +148,8 @@ actors::Task<control::PoolSteered> ControlActor::on(control::SteerPool message) 
   const auto load = co_await std::move(asking_load);
   const auto has_jobs = [&pool](const control::ReceiverLoad& row) {
     return is_wanted_receiver(pool, row.receiver, true) &&
-           row.waiting + row.running + row.failing + row.paused + row.scheduled + row.blocked + row.failed + row.outcomes.size() > 0;
+           row.waiting + row.running + row.failing + row.paused + row.scheduled + row.blocked +
+                   row.failed + row.outcomes.size() > 0;
   };
   result.is_known = kind != nullptr || !core_->hosting().host_of(pool).empty() ||
                     core_->cluster().find(pool) != nullptr || !load.ok() ||

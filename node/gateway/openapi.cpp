@@ -458,7 +458,7 @@ constexpr std::string_view pool_parts = R"({
 "schemas": {
   "troupe.CountsGaps": {"type": "array", "description": "Why the counts may be too low", "items": {
     "type": "object", "required": ["code", "text"], "properties": {
-      "code": {"type": "string", "examples": ["upgrade", "store", "counting", "node"]}, "text": {"type": "string"}}}},
+      "code": {"type": "string", "examples": ["upgrade", "store", "counting", "node", "takeover"]}, "text": {"type": "string"}}}},
   "troupe.PoolCounts": {"type": "object",
     "required": ["pool", "waiting", "running", "failing", "paused", "scheduled", "blocked", "behind_failure",
                  "failed", "oldest_ms", "oldest_waiting_ms", "workers", "busy_workers", "typical_ms", "ended",

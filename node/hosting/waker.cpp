@@ -19,6 +19,7 @@ constexpr base::Duration query_delay = std::chrono::milliseconds{20};
 constexpr base::Duration failed_query_delay = std::chrono::milliseconds{500};
 /// Reading one again takes about 30 microseconds. So they cost less than half a percent of a core.
 constexpr base::Duration rest_for_each_sender = std::chrono::milliseconds{8};
+constexpr base::Duration inherited_look_interval = std::chrono::milliseconds{500};
 constexpr std::uint64_t ticks_a_clearing = 36;
 /// The node learns at once of the lists on which its own senders sleep.
 constexpr std::uint64_t ticks_a_list_search = 6;
@@ -127,6 +128,7 @@ void Waker::query_after(base::Duration delay) {
       const base::WallTime wall_now = system_.clock().wall_now();
       const base::WallTime mark = std::min(mark_, wall_now);
       const bool is_new = std::exchange(reads_senders_next_, false);
+      reads_new_slots_ = is_new;
       if (is_new) {
         lists_.discover(true);
       }
@@ -231,7 +233,9 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
     if (due.time == base::StateStore::due_at_once && catalog_.activations().contains(due.name)) {
       senders_read_at_ += rest_for_each_sender;
     } else if (due.time <= now || due.time == unsaved_due) {
-      wake(due.name);
+      if (wake(due.name) && due.time == base::StateStore::due_at_once && reads_new_slots_) {
+        note_inherited(due.name);
+      }
     } else if (planned_.insert(due).second) {
       run_after(system_, due.time - now, [this, due] {
         planned_.erase(due);
@@ -252,6 +256,27 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
     is_querying_ = false;
     query_after(query_delay);
   }
+}
+
+void Waker::note_inherited(const std::string& sender) {
+  if (std::exchange(last_inherited_, sender).empty()) {
+    system_.core().observer().work().set_lacks_senders(true);
+    await_inherited();
+  }
+}
+
+/// Senders start in their order. An actor that runs may still load, so a whole period follows.
+void Waker::await_inherited() {
+  const bool has_begun = !(is_querying_ && reads_new_slots_) &&
+                         (is_running(last_inherited_) || !pacer_.is_backed_up());
+  call_after(inherited_look_interval, [this, has_begun, sender = last_inherited_] {
+    if (has_begun && sender == last_inherited_) {
+      last_inherited_.clear();
+      system_.core().observer().work().set_lacks_senders(false);
+    } else {
+      await_inherited();
+    }
+  });
 }
 
 bool Waker::wake(const std::string& name) {

@@ -87,6 +87,8 @@ class Waker final : private WaitingLists::Host, private SleeperQueues::Host {
   void query_after(base::Duration delay);
   void ask(const Query& query);
   void on_page(Query query, const base::Result<std::vector<Due>>& page);
+  void note_inherited(const std::string& sender);
+  void await_inherited();
   [[nodiscard]] bool is_stored(const std::string& kind) const;
   [[nodiscard]] bool is_running(const std::string& name) const;
   [[nodiscard]] bool is_active() const;
@@ -114,6 +116,8 @@ class Waker final : private WaitingLists::Host, private SleeperQueues::Host {
   base::TimePoint whole_query_at_;
   base::WallTime mark_;          ///< the actors of all states that were due before it are awake
   std::uint64_t back_offs_ = 0;  ///< of the Catalog, at the last query of all slots
+  std::string last_inherited_;   ///< the sender whose start makes the counts whole; or empty
+  bool reads_new_slots_ = false;
   bool wants_all_ = false;
   bool reads_senders_next_ = false;
   bool reads_expiries_ = false;  ///< after the present query; see base::ExpiryList

@@ -286,6 +286,8 @@ void add_work(Families& to, const MetricsSnapshot& from) {
   add_counts_quality(to, from.marks);
   to.counter("troupe_work_failed_attempts_total", "Attempts of jobs and deliveries that failed.");
   by_receiver(&WorkFigures::failed_attempts);
+  to.counter("troupe_work_given_up_total", "Jobs of deliver() without attempts or time left.");
+  by_receiver(&WorkFigures::given_up);
   to.counter("troupe_work_ended_total", "Jobs and deliveries that have ended, by their outcome.");
   for (const WorkFigures& figures : from.work) {
     for (std::size_t i = 0; i < figures.by_outcome.size(); ++i) {

@@ -127,13 +127,7 @@ groups:
         # A batch keeps its failed jobs. Those of an actor have gone back to it, so only a counter has them.
         expr: >-
           sum by (cluster, namespace, job, receiver) (troupe_work_failed) > 0
-          or (
-            sum by (cluster, namespace, job, receiver) (
-              increase(troupe_work_ended_total{outcome=~"attempts_used|timed_out"}[15m])
-              and ignoring (outcome) troupe_pool_paused
-            ) > 0
-            unless on (cluster, namespace, job, receiver) max_over_time(troupe_work_failed[20m]) > 0
-          )
+          or sum by (cluster, namespace, job, receiver) (increase(troupe_work_given_up_total[15m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:

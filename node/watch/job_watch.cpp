@@ -114,6 +114,10 @@ control::WorkLoadReply own_work_load(actors::ActorSystem& system,
     auto& all = row_of_pool(reply, actors::WorkBook::group_of(pool, true)).quarantined;
     all.insert(all.end(), sites.begin(), sites.end());
   }
+  if (system.core().observer().work().lacks_senders()) {
+    reply.partial.push_back(
+        {"takeover", system.node().name + " is still starting the senders that it has taken over"});
+  }
   // A pool with a rule has a row also without jobs, so that nobody forgets the rule.
   const actors::PoolRules& rules = system.core().runs().rules();
   for (const auto& [pool, rule] : rules.all()) {

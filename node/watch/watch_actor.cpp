@@ -171,6 +171,9 @@ actors::Task<control::WorkLoadReply> WatchActor::count_awake_work() {
   auto asking = ask_nodes(control::WorkLoad{}, unanswered);
   const auto parts = co_await std::move(asking);
   control::WorkLoadReply reply = merge_work_loads(parts);
+  for (const control::WorkLoadReply& part : parts) {
+    reply.partial.insert(reply.partial.end(), part.partial.begin(), part.partial.end());
+  }
   for (const std::string& node : unanswered) {
     reply.partial.push_back({"node", node + " did not answer"});
   }
