@@ -135,10 +135,11 @@ void JobRoutes::ask_control(const Request& request, Message message, ToJson to_j
   // A repeated first step would also retry the jobs that have failed again meanwhile.
   Call call = call_for(request, !std::is_same_v<Message, control::SteerFailedJobs>);
   call.name = control::actor_name;
-  calls_.ask(std::move(call), std::move(message),
-             [this, request, to_json](const Checked<typename Message::Reply>& reply) {
-               answer(request, reply.ok() ? Checked<std::string>{to_json(*reply)} : reply.error());
-             });
+  calls_.ask(
+      std::move(call), std::move(message),
+      [this, request, convert = std::move(to_json)](const Checked<typename Message::Reply>& reply) {
+        answer(request, reply.ok() ? Checked<std::string>{convert(*reply)} : reply.error());
+      });
 }
 
 void JobRoutes::steer_pool(const Request& request, control::SteerPool order) {
