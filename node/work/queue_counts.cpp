@@ -25,10 +25,12 @@ constexpr base::Duration charge_lapse = std::chrono::seconds{3};
 /// By then the node before has had its next tick, and has given up.
 constexpr base::Duration charge_handover = std::chrono::milliseconds{1'500};
 
-/// One stall of the store must not stop the counting for 33 times as long. So a time counts only as
-/// far as the marks explain it, or if the sum before was slow too, as among dead rows.
+/// A stall of the store must not stop the counting for 33 times as long. So a time counts only as
+/// far as the marks explain it. If sums stay slow, as among dead rows, their cost rises by degrees,
+/// and the pause is about a quarter of the time for which that has lasted.
 base::Duration cost_of_sum(const base::MarkSums& sums, base::Duration took,
-                           base::Duration took_before) {
+                           base::Duration took_before, base::Duration cost_before) {
+  constexpr base::Duration rise_min = std::chrono::milliseconds{10};
   constexpr base::Duration mark_cost_max = std::chrono::nanoseconds{1'500};
   constexpr base::Duration slow = std::chrono::milliseconds{200};
   constexpr base::Duration unexplained_max = std::chrono::milliseconds{1'500};
@@ -39,7 +41,8 @@ base::Duration cost_of_sum(const base::MarkSums& sums, base::Duration took,
   if (!sums.missing_index.empty()) {  // it reads all entries
     explained = std::max({explained, took_before, unexplained_max});
   } else if (took_before >= slow) {
-    explained = std::max(explained, std::min(took_before, unexplained_max));
+    const base::Duration risen = cost_before + std::max(cost_before / 4, rise_min);
+    explained = std::max(explained, std::min({took_before, risen, unexplained_max}));
   }
   return std::min(took, explained);
 }
@@ -162,7 +165,7 @@ void QueueCounts::end_sum(base::Result<base::MarkSums> sums) {
   failure_ = sums.ok() ? "" : sums.error().context;
   if (sums.ok()) {
     const base::Duration took = now - sum.began;
-    cost_ = cost_of_sum(*sums, took, std::exchange(took_, took));
+    cost_ = cost_of_sum(*sums, took, std::exchange(took_, took), cost_);
     sums_ = std::move(sums).value();
     summed_at_ = sum.began;
     was_partial_ = sum.is_partial;

@@ -92,6 +92,15 @@ TEST_F(QueueCountsTest, NamesAStalledStoreAndGoesOnAtOnceAfterIt) {
             std::tuple(5U, "store"));
 }
 
+TEST_F(QueueCountsTest, GoesOnSoonAfterASlowSpellOfTheStore) {
+  for (int sum = 0; sum < 8; ++sum) {
+    counts->note_change();
+    (void)counts->pursue(counts->next_sum());
+    ASSERT_TRUE(answer(5, 2s)) << sum;
+    clock.advance(1s);
+  }
+}
+
 TEST_F(QueueCountsTest, ASumFromBeforeTheEndOfAnUpgradeStaysPartial) {
   is_upgrading = true;
   counts->tick(true);
