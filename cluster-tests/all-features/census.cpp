@@ -119,8 +119,9 @@ Census::Pools Census::count_store() {
       const auto entry = base::from_wire<actors::ForeignOutboxEntry>(bytes).value();
       if (entry.is_job && entry.to) {
         const bool is_paused = paused.contains(sender.name) && !actors::is_at_worker(entry);
-        ++pools[actors::WorkBook::group_of(entry.to->name, true)]
-               [is_paused ? "paused" : std::string{to_string(actors::work_state_of(entry))}];
+        const std::string state{
+            actors::is_scheduled(entry) ? "delayed" : to_string(actors::work_state_of(entry))};
+        ++pools[actors::WorkBook::group_of(entry.to->name, true)][is_paused ? "paused" : state];
       }
     }
   }
@@ -159,8 +160,12 @@ void Census::judge(const node::control::WorkLoadReply& shown, const Pools& prese
   }
   for (const auto& entry : seen) {
     const std::string& pool = entry.first;
-    const auto counts_in = [&pool](const Pools& pools) {
+    const auto counts_in = [&](const Pools& pools) {
       Counts counts = pools.contains(pool) ? pools.at(pool) : Counts{};
+      // The end of an actor's delay is not saved, and calendars may have jumped since its start.
+      for (Counts told = entry.second; counts["delayed"] > 0; --counts["delayed"]) {
+        ++counts[counts["scheduled"] < told["scheduled"] ? "scheduled" : "waiting"];
+      }
       std::erase_if(counts, [](const auto& count) { return count.second == 0; });
       return counts;
     };
