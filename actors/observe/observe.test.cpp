@@ -25,13 +25,13 @@ TEST(WorkBook, CountsAnEntryWhileItsTicketLives) {
   {
     WorkBook::Ticket second = book.open("painters", true, 9'100);
     first.set(WorkState::running);
-    EXPECT_EQ(book.figures().at(0).by_state, (std::array<std::uint64_t, 5>{1, 1, 0, 0, 0}));
+    EXPECT_EQ(book.figures().at(0).by_state, (std::array<std::uint64_t, work_state_count>{1, 1}));
     EXPECT_EQ(book.figures().at(0).oldest_ms(10'000), 4'500);
     first.end(WorkOutcome::timed_out);
     EXPECT_EQ(book.figures().at(0).oldest_ms(10'000), 900);
   }
   const WorkFigures figures = book.figures().at(0);
-  EXPECT_EQ(figures.by_state, (std::array<std::uint64_t, 5>{}));
+  EXPECT_EQ(figures.by_state, (std::array<std::uint64_t, work_state_count>{}));
   EXPECT_EQ(figures.oldest_ms(10'000), 0);
   EXPECT_EQ(figures.by_outcome, (decltype(figures.by_outcome){0, 0, 0, 1}));
 }
