@@ -8,7 +8,7 @@ inBrowser("The dashboard", {
   async "shows an empty cluster, with a key for each screen"(page) {
     await page.goto("/");
     await shows(card(page, "Nodes"), /n1\s*up/);
-    const screens = [["2", "Kinds"], ["3", "Events"], ["4", "Names"], ["5", "Failures"], ["1", "Nodes"]];
+    const screens = [["2", "Kinds"], ["3", "Events"], ["4", "Names"], ["5", "Pools"], ["1", "Nodes"]];
     for (const [key, title] of screens) {
       await page.keyboard.press(key);
       await card(page, title).waitFor();

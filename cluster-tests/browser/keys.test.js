@@ -19,6 +19,8 @@ inBrowser("With keys, the dashboard", {
     await page.getByRole("button", { name: "Ask" }).click();
     await shows(page.locator("output"), /not run.*operate/);
     await page.goto("/#work");
+    await shows(card(page, "Needs attention"), "1 job failed for good");
+    await page.getByRole("link", { name: "Jobs and batches" }).click();
     await shows(card(page, "List"), "No job, delivery or reminder fits.");
     await card(page, "Batches").getByRole("link", { name: "big" }).click();
     await card(page, "Failed jobs").getByRole("link", { name: "big/0" }).click();
