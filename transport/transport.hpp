@@ -172,6 +172,9 @@ struct TransportCounters {
   std::uint64_t frames_stale = 0;      ///< of another session, or of a refused connection
   std::uint64_t frames_malformed = 0;
   std::uint64_t connections_refused = 0;
+  std::uint64_t spins = 0;         ///< waits for the sockets that began with a spin
+  std::uint64_t spins_missed = 0;  ///< of these: no event came, so the worker slept after all
+  base::Duration spin_time{};
 };
 
 /// This node, for its hello.

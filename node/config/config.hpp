@@ -98,6 +98,9 @@ struct Config {
     bool waits_for_group = false;
   };
   std::map<std::string, CommandPool> pools{};
+  /// Whether an idle worker may spin for the next message of another node, while such messages
+  /// follow each other closely. That shortens remote asks and costs processor time.
+  bool spin = true;
 
   /// The program that reads its command line: `trouped`, or one with its own flags.
   enum class Program { trouped, users };
