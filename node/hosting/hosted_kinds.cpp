@@ -1,6 +1,8 @@
 #include "node/hosting/hosted_kinds.hpp"
 
 #include <algorithm>
+#include <atomic>
+#include <list>
 
 #include "actors/state/failure_note.hpp"
 #include "base/wire/record.hpp"
@@ -26,7 +28,9 @@ bool is_actor_name(const std::string& name) {
 void HostedKinds::add(const std::vector<registry::Member>& members) {
   base::MutexLock lock{mutex_};
   for (const registry::Member& member : members) {
-    kinds_.insert(member.hosts.begin(), member.hosts.end());
+    for (const std::string& kind : member.hosts) {
+      insert(kinds_, kind);
+    }
   }
   members_ = members;
 }
@@ -54,7 +58,7 @@ std::vector<base::NodeId> HostedKinds::members_with(const std::string& kind) con
 }
 
 bool HostedKinds::contains(const std::string& kind) const {
-  base::MutexLock lock{mutex_};
+  base::MutexLock lock{own_stripe()};
   return kinds_.contains(kind);
 }
 
@@ -65,14 +69,31 @@ std::string HostedKinds::host_of(const std::string& name) const {
        !name.starts_with(control::schedule_prefix))) {
     return {};
   }
-  base::MutexLock lock{mutex_};
+  base::MutexLock lock{own_stripe()};
   std::string host = registry::host_of(name, kinds_);
   return host.empty() ? registry::host_of(name, stored_) : host;
 }
 
 void HostedKinds::add_stored(const std::string& kind) {
   base::MutexLock lock{mutex_};
-  stored_.insert(kind);
+  insert(stored_, kind);
+}
+
+base::Mutex& HostedKinds::own_stripe() const {
+  static std::atomic<std::size_t> threads{0};
+  static thread_local const std::size_t number = threads++;
+  return stripes_[number % stripes_.size()].mutex;
+}
+
+void HostedKinds::insert(Names& names, const std::string& kind) {
+  if (names.contains(kind)) {
+    return;
+  }
+  std::list<base::MutexLock> locks;
+  for (Stripe& stripe : stripes_) {
+    locks.emplace_back(stripe.mutex);
+  }
+  names.insert(kind);
 }
 
 }  // namespace troupe::node

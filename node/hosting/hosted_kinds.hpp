@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <functional>
 #include <set>
 #include <string>
@@ -27,6 +28,7 @@ class HostedKinds {
   void add_stored(const std::string& kind);
   [[nodiscard]] bool contains(const std::string& kind) const;
   /// The kind that hosts the name: its own, or the longest pattern. Empty if there is none.
+  /// Callers on different threads do not wait for each other, up to 32 of them.
   [[nodiscard]] std::string host_of(const std::string& name) const;
   /// The nodes that host the kind now and are not leaving, as of the last add().
   [[nodiscard]] std::vector<base::NodeId> hosts_of(const std::string& kind) const;
@@ -34,9 +36,22 @@ class HostedKinds {
   [[nodiscard]] std::vector<base::NodeId> members_with(const std::string& kind) const;
 
  private:
+  using Names = std::set<std::string, std::less<>>;
+  /// The padding keeps two mutexes out of one cache line.
+  struct Stripe {
+    base::Mutex mutex;
+    std::array<char, 64> padding{};
+  };
+
+  [[nodiscard]] base::Mutex& own_stripe() const;
+  void insert(Names& names, const std::string& kind) TROUPE_REQUIRES(mutex_);
+
+  /// Each Actor::key() reads the two sets, and they rarely grow. So a reader locks only the stripe
+  /// of its thread, and a writer locks `mutex_` and then all stripes.
+  mutable std::array<Stripe, 32> stripes_;
+  Names kinds_;
+  Names stored_;
   mutable base::Mutex mutex_;
-  std::set<std::string, std::less<>> kinds_ TROUPE_GUARDED_BY(mutex_);
-  std::set<std::string, std::less<>> stored_ TROUPE_GUARDED_BY(mutex_);
   std::vector<registry::Member> members_ TROUPE_GUARDED_BY(mutex_);
 };
 
