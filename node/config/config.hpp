@@ -101,6 +101,9 @@ struct Config {
   /// Whether an idle worker may spin for the next message of another node, while such messages
   /// follow each other closely. That shortens remote asks and costs processor time.
   bool spin = true;
+  /// The threads that serve `http`, at most 64. 0: one for each two cores, from 1 to 16. Fewer
+  /// `workers` than cores count as fewer cores.
+  std::uint32_t http_threads = 0;
 
   /// The program that reads its command line: `trouped`, or one with its own flags.
   enum class Program { trouped, users };
