@@ -8,10 +8,10 @@ troupe_module(base
     histogram.hpp number_map.hpp packed_entries.hpp trace_context.hpp traceparent.hpp version.hpp
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
     wire/former_fields.hpp wire/listed_fields.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
-    cluster_release.hpp expiry_list.hpp queue_mark.hpp waiting_list.hpp wake_signal.hpp
+    cluster_release.hpp expiry_list.hpp queue_mark.hpp thread_name.hpp waiting_list.hpp wake_signal.hpp
   SOURCES
     backoff.cpp clock.cpp errors.cpp line_writer.cpp log.cpp mutex.cpp name_hash.cpp
-    packed_entries.cpp queue_mark.cpp state_store.cpp transit_budget.cpp wake_signal.cpp
+    packed_entries.cpp queue_mark.cpp state_store.cpp thread_name.cpp transit_budget.cpp wake_signal.cpp
     text/characters.cpp text/suggest.cpp text/time_text.cpp histogram.cpp trace_context.cpp
     wire/field_types.cpp
     wire/former_fields.cpp wire/schema.cpp wire/time_wire.cpp wire/wire_reader.cpp wire/wire_writer.cpp
@@ -22,7 +22,7 @@ troupe_module(base
     number_map.test.cpp packed_entries.test.cpp text/suggest.test.cpp text/time_text.test.cpp
     wire/former_fields.test.cpp wire/message.test.cpp wire/record.test.cpp wire/wire.test.cpp
     wire/field_types.test.cpp wire/listed_fields.test.cpp wire/schema.test.cpp wire/time_wire.test.cpp
-    queue_mark.test.cpp transit_budget.test.cpp wake_signal.test.cpp
+    queue_mark.test.cpp thread_name.test.cpp transit_budget.test.cpp wake_signal.test.cpp
   LINKS fmt::fmt Threads::Threads
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_msgpack> spdlog::spdlog $<BUILD_INTERFACE:troupe_json>
   TEST_LINKS troupe_msgpack)

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "base/thread_name.hpp"
 
 namespace troupe::node {
 
@@ -40,6 +41,7 @@ void ClusterThread::wake() {
 }
 
 void ClusterThread::run() {
+  base::name_this_thread("cluster");
   for (;;) {
     signal_.take();  // the step below handles all earlier calls
     if (is_stopping_) {

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/thread_name.hpp"
+
 namespace troupe::store {
 
 namespace {
@@ -14,18 +16,22 @@ constexpr std::size_t busy_batch_min = 8;
 std::unique_ptr<CommitThread> start_reader(StateTable& table, const base::Clock& clock,
                                            base::Random random) {
   auto reader = table.make_reader();
-  return reader ? std::make_unique<CommitThread>(std::move(reader), clock, random) : nullptr;
+  return reader ? std::make_unique<CommitThread>(std::move(reader), clock, random, "store-reader")
+                : nullptr;
 }
 
 }  // namespace
 
 CommitThread::CommitThread(std::unique_ptr<StateTable> table, const base::Clock& clock,
-                           base::Random random)
+                           base::Random random, const char* name)
     : reader_(start_reader(*table, clock, random)),
       commits_(
           std::move(table), clock, random, [this] { signal_.raise(); },
           reader_ ? &reader_->commits_ : nullptr),
-      thread_([this, &clock] { run(clock); }) {}
+      thread_([this, &clock, name] {
+        base::name_this_thread(name);
+        run(clock);
+      }) {}
 
 CommitThread::~CommitThread() {
   is_stopping_ = true;

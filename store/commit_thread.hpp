@@ -15,7 +15,8 @@ namespace troupe::store {
 /// if the table has a reader.
 class CommitThread {
  public:
-  CommitThread(std::unique_ptr<StateTable> table, const base::Clock& clock, base::Random random);
+  CommitThread(std::unique_ptr<StateTable> table, const base::Clock& clock, base::Random random,
+               const char* name = "store-commit");
   ~CommitThread();
   CommitThread(const CommitThread&) = delete;
   CommitThread& operator=(const CommitThread&) = delete;

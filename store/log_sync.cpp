@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/log.hpp"
+#include "base/thread_name.hpp"
 
 namespace troupe::store {
 
@@ -57,6 +58,7 @@ base::Result<void> LogSync::sync_and_mark(LogFile& file, ProgressMark::Point las
 }
 
 void LogSync::run() {
+  base::name_this_thread("log-sync");
   for (bool is_last = false; !is_last;) {
     ProgressMark::Point last;
     std::shared_ptr<LogFile> file;

@@ -11,6 +11,7 @@
 #include <array>
 #include <cerrno>
 
+#include "base/thread_name.hpp"
 #include "transport/address.hpp"
 
 namespace troupe::transport {
@@ -119,6 +120,7 @@ std::vector<Resolver::Answer> Resolver::take_answers() {
 }
 
 void Resolver::run() {
+  base::name_this_thread("resolver");
   for (;;) {
     std::pair<std::uint64_t, std::string> next;
     {

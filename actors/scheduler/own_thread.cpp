@@ -4,6 +4,7 @@
 #include <system_error>
 
 #include "actors/scheduler/thread_guard.hpp"
+#include "base/thread_name.hpp"
 
 namespace troupe::actors {
 
@@ -58,6 +59,7 @@ void OwnThread::join() {
 }
 
 void OwnThread::work() {
+  base::name_this_thread("own-thread");
   guard_this_thread();
   for (;;) {
     Runnable* next = nullptr;

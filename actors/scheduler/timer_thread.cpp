@@ -4,6 +4,7 @@
 #include <condition_variable>
 
 #include "base/mutex.hpp"
+#include "base/thread_name.hpp"
 
 namespace troupe::actors {
 
@@ -44,6 +45,7 @@ TimerThread::~TimerThread() {
 }
 
 void TimerThread::run() {
+  base::name_this_thread("timer");
   for (;;) {
     timers_.run_due(clock_.now());
     const base::TimePoint due = timers_.next_due();

@@ -8,6 +8,7 @@
 #include "actors/scheduler/usable_cores.hpp"
 #include "actors/scheduler/worker.hpp"
 #include "base/check.hpp"
+#include "base/thread_name.hpp"
 
 // Invariants
 //   1. A runnable that waits is in exactly one place: the run_next or the queue of one worker, or
@@ -81,6 +82,7 @@ void WorkerPool::start() {
   }
   for (const auto& worker : all_) {
     worker->thread = std::thread([this, me = worker.get()] {
+      base::name_this_thread("worker-" + std::to_string(me->index));
       guard_this_thread();
       this_pool = this;
       this_worker = me;

@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/thread_name.hpp"
 #include "cli/commands/batch_commands.hpp"
 #include "cli/commands/history_text.hpp"
 #include "cli/commands/pool_rules.hpp"
@@ -96,7 +97,10 @@ class WorkPageTaker {
     base::WireReader in{*body};
     count += enter_work_rows(in);
     printer_ = {};  // waits for the page before
-    printer_ = std::jthread{[this, page = std::move(*body)] { print_json_rows(page, output_); }};
+    printer_ = std::jthread{[this, page = std::move(*body)] {
+      base::name_this_thread("printer");
+      print_json_rows(page, output_);
+    }};
     return control::WorkPage{
         .next = end->next, .unanswered = end->unanswered, .unknown = end->unknown};
   }

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "base/thread_name.hpp"
+
 namespace troupe::clients {
 
 void CallbackThreads::post(std::vector<std::function<void()>> callbacks) {
@@ -28,6 +30,7 @@ void CallbackThreads::start_thread() {
 }
 
 void CallbackThreads::run() {
+  base::name_this_thread("troupe-callback");
   base::MutexLock lock{mutex_};
   while (!is_closed_ || !queue_.empty()) {
     if (queue_.empty()) {

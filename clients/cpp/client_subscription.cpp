@@ -6,6 +6,7 @@
 
 #include "base/log.hpp"
 #include "base/mutex.hpp"
+#include "base/thread_name.hpp"
 
 namespace troupe {
 
@@ -36,8 +37,10 @@ struct ClientSubscription::State {
 
 ClientSubscription::ClientSubscription(std::function<void(const std::stop_token&)> run)
     : state_(std::make_shared<State>()),
-      thread_(std::make_unique<clients::ClientThread>(
-          [state = state_, run = std::move(run)] { state->run(run); })) {}
+      thread_(std::make_unique<clients::ClientThread>([state = state_, run = std::move(run)] {
+        base::name_this_thread("troupe-listener");
+        state->run(run);
+      })) {}
 
 ClientSubscription& ClientSubscription::operator=(ClientSubscription&& other) noexcept {
   if (this != &other) {

@@ -10,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/thread_name.hpp"
 #include "clients/cpp/signal_mask.hpp"
 #include "transport/client.hpp"
 
@@ -323,6 +324,7 @@ void Connection::finish_ended() {
 }
 
 void Connection::run() {
+  base::name_this_thread("troupe-client");
   const base::MutexLock lock{mutex_};
   std::uint64_t seen = turns_;
   while (!is_closed_ || is_driven_) {

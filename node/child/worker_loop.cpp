@@ -20,6 +20,7 @@
 #include "actors/cell/observer.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "base/json/json_payload.hpp"
+#include "base/thread_name.hpp"
 #include "base/traceparent.hpp"
 #include "node/child/own_program.hpp"
 
@@ -394,6 +395,7 @@ void WorkerLoop::send_output(const actors::detail::JobState& job, std::string_vi
 }
 
 void WorkerLoop::await_stop_signal() {
+  base::name_this_thread("stop-signal");
   (void)TEMP_FAILURE_RETRY(::sem_wait(&stop_signal_arrival));
   std::shared_ptr<actors::detail::JobState> job;
   {

@@ -8,6 +8,7 @@
 
 #include "base/clock.hpp"
 #include "base/log.hpp"
+#include "base/thread_name.hpp"
 #include "base/wire/ids_wire.hpp"
 #include "node/names/death_note.hpp"
 #include "registry/names/log_entry.hpp"
@@ -92,6 +93,7 @@ std::string SharedNames::problem() const {
 }
 
 void SharedNames::run() {
+  base::name_this_thread("names");
   for (;;) {
     std::vector<Request> requests;
     std::vector<Synced> syncs;

@@ -11,6 +11,7 @@
 
 #include "actors/cell/actor_cell.hpp"
 #include "base/log.hpp"
+#include "base/thread_name.hpp"
 #include "node/control_protocol.hpp"
 #include "node/process/fatal_signals.hpp"
 
@@ -151,6 +152,7 @@ void DeathWatch::wait_until_done() const {
 // Outside of the signal handler.
 
 void DeathWatch::run() {
+  base::name_this_thread("death-watch");
   sigset_t all{};
   ::sigfillset(&all);
   ::pthread_sigmask(SIG_BLOCK, &all, nullptr);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/thread_name.hpp"
 #include "store/postgres/postgres_schema.hpp"
 
 namespace troupe::store {
@@ -25,6 +26,7 @@ PostgresFinder::~PostgresFinder() {
 }
 
 void PostgresFinder::run() {
+  base::name_this_thread("store-finder");
   for (;;) {
     const auto identity = connection_->guarded([this]() -> base::Result<PostgresIdentity> {
       try {

@@ -14,6 +14,7 @@
 
 #include "base/check.hpp"
 #include "base/log.hpp"
+#include "base/thread_name.hpp"
 #include "transport/zmq/epoll.hpp"
 #include "transport/zmq/zmq_calls.hpp"
 #include "transport/zmq/zmq_duty.hpp"
@@ -209,7 +210,7 @@ void ZmqTransport::run() {
   sigset_t all{};
   ::sigfillset(&all);
   ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
-  ::pthread_setname_np(::pthread_self(), "transport");
+  base::name_this_thread("transport");
   constexpr base::Duration longest = std::chrono::seconds{60};
   while (!stopping_) {
     (void)attend(longest);
