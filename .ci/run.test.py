@@ -19,6 +19,7 @@ step="${1:-build}"
 [[ "${2:-}" != --show-only ]] || step+=" $2"
 [[ "$step" != --preset && "$step" != build/dev ]] || { echo "$*" >>configured; exit; }
 echo "$step" >>calls
+echo "$TROUPE_CI_CACHED" >>cached
 echo "output of $step" >&2
 [[ "${2:-}" != --output-junit ]] || {
   echo "<testsuite>"
@@ -37,7 +38,7 @@ TOOLS = {
 
 
 class Run(unittest.TestCase):
-    def run_ci(self, failing="", busy=""):
+    def run_ci(self, failing="", busy="", ci=""):
         # After a failure, the idle jobs may still write while they are ended.
         folder = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
         root = self.root = Path(self.enterContext(folder))
@@ -47,10 +48,10 @@ class Run(unittest.TestCase):
             (root / name).write_text(text)
             (root / name).chmod(0o755)
         (root / ".ci").mkdir()
-        for name in ["run", "times.py"]:
+        for name in ["cached", "run", "times.py"]:
             shutil.copy(Path(__file__).parent / name, root / ".ci")
         env = {**os.environ, "PATH": f"{root}/tools:{os.environ['PATH']}"}
-        env.update(FAILING=failing, BUSY=busy, PYTHON=sys.executable)
+        env.update(FAILING=failing, BUSY=busy, PYTHON=sys.executable, CI=ci, TROUPE_CI_CACHED="")
         done = subprocess.run([root / ".ci/run"], env=env, capture_output=True, check=False)
         output = (done.stdout + done.stderr).decode()
         return done.returncode, output, (root / "calls").read_text().splitlines()
@@ -61,6 +62,14 @@ class Run(unittest.TestCase):
         self.assertCountEqual(calls, ["packages", *STEPS])
         for suite, build in zip(SUITES, BUILDS, strict=True):
             self.assertLess(calls.index(build), calls.index(suite))
+
+    def test_shares_the_compiler_cache_only_in_a_checkout_of_ci(self):
+        for ci, cached in [("", ""), ("true", "1")]:
+            code, _, calls = self.run_ci(ci=ci)
+            self.assertEqual(code, 0)
+            self.assertCountEqual(calls, ["packages", *STEPS])
+            self.assertEqual(set((self.root / "cached").read_text().splitlines()), {cached})
+        self.assertNotEqual(self.run_ci("test", ci="true")[0], 0)
 
     def test_fails_with_the_output_of_any_step_that_fails(self):
         for step in STEPS:

@@ -2,6 +2,15 @@
 # That saves about three seconds for each source. The libraries get one only under a sanitizer, so
 # that a missing include there stays an error in the plain build.
 
+# Only with the settings of .ci/cached does ccache see all changes behind a precompiled header.
+function(troupe_cache_with_header target)
+  if(NOT DEFINED ENV{TROUPE_CI_CACHED})
+    set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "")
+  elseif(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-pch-timestamp")
+  endif()
+endfunction()
+
 # troupe_precompiled(NAME HEADER…): the target precompiled-NAME, whose header others can reuse. A
 # compiler takes a header only for code of the same kind: that of a library, or of a program.
 function(troupe_precompiled name)
@@ -15,7 +24,7 @@ function(troupe_precompiled name)
   target_precompile_headers(${target} PRIVATE ${ARGN})
   target_include_directories(${target} PRIVATE ${PROJECT_BINARY_DIR}/include ${PROJECT_SOURCE_DIR})
   target_link_libraries(${target} PRIVATE fmt::fmt)
-  set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "")
+  troupe_cache_with_header(${target})
   troupe_warnings(${target})
   if(TROUPE_SANITIZE)
     target_compile_options(${target} PRIVATE -O0)  # as in troupe_tests()
@@ -58,8 +67,7 @@ function(troupe_reuse_headers folder)
     troupe_header_for(name ${target} ${folder})
     if(name)
       target_precompile_headers(${target} REUSE_FROM precompiled-${name})
-      # ccache cannot see all changes behind a precompiled header.
-      set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "")
+      troupe_cache_with_header(${target})
     endif()
   endforeach()
   get_property(folders DIRECTORY ${folder} PROPERTY SUBDIRECTORIES)

@@ -121,15 +121,15 @@ function(troupe_leave_out_one_thread_tests variable)
   set(${variable} ${kept} PARENT_SCOPE)
 endfunction()
 
-# Removes the test files from a list of sources to which a second compiler adds nothing. These stay:
-# those with coroutines or with templates that users compile, such as messages and Result, and those
-# that a sanitizer skips or shortens. If no test stays, neither do the helpers.
+# troupe_leave_tests_to_asan(VARIABLE [PATTERN…]): removes the test files from a list of sources to
+# which a second compiler adds nothing. These stay: those that a sanitizer skips or shortens, those
+# that have a pattern, and those of Result and the wire. If no test stays, neither do the helpers.
 function(troupe_leave_tests_to_asan variable)
+  string(JOIN "|" pattern "__SANITIZE_|_sanitizer\\)|sanitizer_share" ${ARGN})
   set(kept)
   foreach(source ${${variable}})
     cmake_path(ABSOLUTE_PATH source NORMALIZE OUTPUT_VARIABLE path)
-    file(STRINGS ${path} reasons REGEX
-      "co_(await|return|yield)|TROUPE_(MESSAGE|STATE)|__SANITIZE_|_sanitizer\\)|sanitizer_share")
+    file(STRINGS ${path} reasons REGEX "${pattern}")
     cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
     if(reasons OR path MATCHES "^base/(either\\.|errors\\.|wire/)" OR NOT path MATCHES "\\.test\\.cpp$")
       list(APPEND kept ${source})
@@ -149,6 +149,10 @@ function(troupe_tests name)
     troupe_leave_out_one_thread_tests(ARG_SOURCES)
   elseif(TROUPE_LEAVE_TESTS_TO_ASAN
       AND name MATCHES "^(base|transport|registry|store|cli|work|hosting|node)-tests$")
+    # Users compile coroutines and messages with GCC too.
+    troupe_leave_tests_to_asan(ARG_SOURCES "co_(await|return|yield)" "TROUPE_(MESSAGE|STATE)")
+  elseif(TROUPE_LEAVE_TESTS_TO_ASAN AND name MATCHES "^(sim|lifecycle|durable)-tests$")
+    # These test protocols. GCC keeps the random runs, the places, and the test of all features.
     troupe_leave_tests_to_asan(ARG_SOURCES)
   endif()
   if(NOT ARG_SOURCES)
