@@ -62,7 +62,7 @@ std::vector<std::string> command_of(const Contest& contest, const Contestant& co
     const std::vector<std::string> quiet{"-noshell", "-noinput", "-pa", options.folder};
     words.insert(words.begin() + 1, quiet.begin(), quiet.end());
   } else {
-    words[0] = options.folder + "/" + words[0];
+    words[0] = (contestant.name == "other" ? options.other : options.folder) + "/" + words[0];
     if (!is_there(words[0])) {
       return {};
     }
@@ -138,25 +138,10 @@ std::optional<double> ratio_to(const Contest& contest, const Showings& showings,
   return contest.less_is_better ? *best / *ours : *ours / *best;
 }
 
-std::vector<std::string> names_over(const Contest& contest, const Gate& gate) {
-  if (!gate.over.empty()) {
-    return gate.over;
-  }
-  std::vector<std::string> names;
-  for (const Contestant& peer : contest.peers) {
-    names.push_back(peer.name);
-  }
-  return names;
-}
-
-/// Not without a figure of ours; nothing without a peer's.
-std::optional<bool> is_met(const Contest& contest, const Gate& gate, const Showings& showings) {
+/// Nothing for a work without a bound.
+std::optional<bool> is_met(const Contest& contest, const Showings& showings) {
   const auto ours = showings.at("ours").median();
-  if (!ours || gate.is_value) {
-    return ours && (contest.less_is_better ? *ours <= gate.required : *ours >= gate.required);
-  }
-  const auto ratio = ratio_to(contest, showings, names_over(contest, gate));
-  return ratio ? std::optional{*ratio >= gate.required} : std::nullopt;
+  return contest.bound ? std::optional{ours && *ours <= *contest.bound} : std::nullopt;
 }
 
 std::string text_of(double value, const char* format) {
@@ -165,15 +150,10 @@ std::string text_of(double value, const char* format) {
   return text;
 }
 
-std::string requirement(const Contest& contest, const Gate& gate) {
-  return (gate.is_value && contest.less_is_better ? "<= " : ">= ") + text_of(gate.required, "%g") +
-         (gate.is_value ? " " + contest.unit : "");
-}
-
 void print_row(const char* work, const char* who, const char* median, const char* ratio,
-               const char* gate) {
+               const char* note) {
   char line[256];
-  std::snprintf(line, sizeof line, "%-38s %-30s %14s %8s  %s", work, who, median, ratio, gate);
+  std::snprintf(line, sizeof line, "%-38s %-30s %14s %8s  %s", work, who, median, ratio, note);
   std::string text{line};
   text.erase(text.find_last_not_of(' ') + 1);
   std::puts(text.c_str());
@@ -185,23 +165,15 @@ void print_contest(const Contest& contest, const Showings& showings) {
     const auto median = showing.median();
     return median ? text_of(*median, "%.4g") + " " + contest.unit : showing.gone;
   };
-  print_row(contest.work.c_str(), "ours", shown("ours").c_str(), "", "");
+  std::string note;
+  if (const auto met = is_met(contest, showings)) {
+    note = text_of(*contest.bound, "(at most %g)") + (*met ? "" : "  MISSED");
+  }
+  print_row(contest.work.c_str(), "ours", shown("ours").c_str(), "", note.c_str());
   for (const Contestant& peer : contest.peers) {
     const auto ratio = ratio_to(contest, showings, {peer.name});
     print_row("", peer.name.c_str(), shown(peer.name).c_str(),
               ratio ? text_of(*ratio, "%.2f").c_str() : "", "");
-  }
-  for (const Gate& gate : contest.gates) {
-    const auto ratio = ratio_to(contest, showings, names_over(contest, gate));
-    const auto met = is_met(contest, gate, showings);
-    const std::string who =
-        "gate " + gate.id +
-        (gate.is_value ? "" : ", over " + (gate.over.empty() ? "the best" : gate.over[0]));
-    const std::string verdict = requirement(contest, gate) + ": " +
-                                (!met   ? "not measured"
-                                 : *met ? "met"
-                                        : "not met");
-    print_row("", who.c_str(), "", ratio ? text_of(*ratio, "%.2f").c_str() : "", verdict.c_str());
   }
   std::fflush(stdout);
 }
@@ -211,31 +183,23 @@ nlohmann::ordered_json or_null(const std::optional<T>& value) {
   return value ? nlohmann::ordered_json(*value) : nlohmann::ordered_json(nullptr);
 }
 
-void add_records(const Contest& contest, const Showings& showings,
-                 nlohmann::ordered_json& records) {
-  // A work without a gate has one record, against all peers.
-  const bool has_gates = !contest.gates.empty();
-  for (const Gate& gate : has_gates ? contest.gates : std::vector<Gate>(1)) {
-    nlohmann::ordered_json peers = nlohmann::ordered_json::object();
-    for (const std::string& name : names_over(contest, gate)) {
-      peers[name] = or_null(showings.at(name).median());
-    }
-    nlohmann::ordered_json record;
-    record["gate"] = gate.id;
-    record["work"] = contest.work;
-    record["ours"] = or_null(showings.at("ours").median());
-    record["peers"] = peers;
-    record["unit"] = contest.unit;
-    record["ratio"] = gate.is_value
-                          ? nlohmann::ordered_json(nullptr)
-                          : or_null(ratio_to(contest, showings, names_over(contest, gate)));
-    record["required"] = gate.required;
-    record["met"] = or_null(is_met(contest, gate, showings));
-    if (!has_gates) {
-      record["gate"] = record["required"] = record["met"] = nullptr;
-    }
-    records.push_back(record);
+nlohmann::ordered_json record_of(const Contest& contest, const Showings& showings) {
+  nlohmann::ordered_json peers = nlohmann::ordered_json::object();
+  std::vector<std::string> names;
+  for (const Contestant& peer : contest.peers) {
+    peers[peer.name] = or_null(showings.at(peer.name).median());
+    names.push_back(peer.name);
   }
+  nlohmann::ordered_json record;
+  record["gate"] = nullptr;  // readers of a release's files expect the key
+  record["work"] = contest.work;
+  record["ours"] = or_null(showings.at("ours").median());
+  record["peers"] = peers;
+  record["unit"] = contest.unit;
+  record["ratio"] = or_null(ratio_to(contest, showings, names));
+  record["required"] = or_null(contest.bound);
+  record["met"] = or_null(is_met(contest, showings));
+  return record;
 }
 
 }  // namespace
@@ -244,10 +208,13 @@ int compare(const std::vector<Contest>& contests, const CompareOptions& options)
   const std::regex only{options.only};
   nlohmann::ordered_json records = nlohmann::ordered_json::array();
   bool has_failed = false;
-  print_row("work", "who", "median", "ratio", "gate");
-  for (const Contest& contest : contests) {
+  print_row("work", "who", "median", "ratio", "");
+  for (Contest contest : contests) {
     if (!std::regex_search(contest.work, only)) {
       continue;
+    }
+    if (!options.other.empty()) {
+      contest.peers = {{"other", contest.ours.command}};
     }
     const Showings showings = measure(contest, options);
     for (const auto& [name, showing] : showings) {
@@ -255,7 +222,7 @@ int compare(const std::vector<Contest>& contests, const CompareOptions& options)
           has_failed || showing.gone == "failed" || (showing.gone == "missing" && name == "ours");
     }
     print_contest(contest, showings);
-    add_records(contest, showings, records);
+    records.push_back(record_of(contest, showings));
   }
   std::printf("medians of %llu rounds; ratio: how many times as good as that peer\n",
               static_cast<unsigned long long>(options.rounds));

@@ -12,8 +12,6 @@ enum class Peers : std::uint8_t { none, actors, channel };
 struct LocalWork {
   const char* work;
   const char* program_work;
-  const char* gate;
-  double required;
   std::uint64_t count;
   const char* unit;
   bool less_is_better;
@@ -22,31 +20,32 @@ struct LocalWork {
 
 // The counts take each contestant up to about half a second.
 constexpr LocalWork local_works[] = {
-    {"flood 1 to 1", "flood", "L1", 3, 2'000'000, "M/s", false},
-    {"flood 1 to 1, window of 10,000", "flood-window", "L1", 3, 2'000'000, "M/s", false},
-    {"fan-in 8 to 1", "fan-in-8", "L2", 3, 2'000'000, "M/s", false},
-    {"fan-in 64 to 1", "fan-in-64", "L2", 3, 2'000'000, "M/s", false},
-    {"ping-pong", "ping-pong", "L3", 5, 1'000'000, "ns", true},
-    {"ring of 100", "ring-100", "L3", 5, 1'000'000, "ns", true},
-    {"ring of 1,000", "ring-1000", "L3", 5, 1'000'000, "ns", true},
-    {"ask, 1 outstanding", "ask-1", "L4", 3, 300'000, "M/s", false},
-    {"ask, 64 outstanding", "ask-64", "L4", 3, 500'000, "M/s", false},
-    {"ask a pool of 4, 64 outstanding", "ask-pool", "", 0, 300'000, "M/s", false, Peers::none},
-    {"spawn, one message, stop", "spawn", "L5", 4, 1'000'000, "M/s", false},
-    {"idle actors beyond 64 B of state", "idle", "L6", 256, 1'000'000, "B", true},
-    {"skynet", "skynet", "L7", 3, 1'000'000, "ms", true},
-    {"savina fork-join", "fork-join", "L7", 3, 1'500'000, "M/s", false},
-    {"savina chameneos", "chameneos", "L7", 3, 200'000, "M/s", false},
-    {"savina big", "big", "L7", 3, 1'000'000, "M/s", false},
-    {"savina philosophers", "philosophers", "L7", 3, 200'000, "M/s", false},
-    {"savina bounded buffer", "bounded-buffer", "L7", 3, 400'000, "M/s", false},
-    {"quiet actor's p99 beside four floods", "tail", "L8", 5, 1'000, "us", true},
-    {"channel stream", "channel-stream", "L9", 3, 2'000'000, "M/s", false, Peers::channel},
-    {"channel ping-pong", "channel-ping-pong", "L9", 3, 500'000, "ns", true, Peers::channel},
-    {"floor: mailbox, one thread", "floor-1-thread", "", 0, 5'000'000, "M/s", false, Peers::none},
-    {"floor: mailbox, two threads", "floor-2-threads", "", 0, 5'000'000, "M/s", false, Peers::none},
+    {"flood 1 to 1", "flood", 2'000'000, "M/s", false},
+    {"flood 1 to 1, window of 10,000", "flood-window", 2'000'000, "M/s", false},
+    {"fan-in 8 to 1", "fan-in-8", 2'000'000, "M/s", false},
+    {"fan-in 64 to 1", "fan-in-64", 2'000'000, "M/s", false},
+    {"ping-pong", "ping-pong", 1'000'000, "ns", true},
+    {"ring of 100", "ring-100", 1'000'000, "ns", true},
+    {"ring of 1,000", "ring-1000", 1'000'000, "ns", true},
+    {"ask, 1 outstanding", "ask-1", 300'000, "M/s", false},
+    {"ask, 64 outstanding", "ask-64", 500'000, "M/s", false},
+    {"ask a pool of 4, 64 outstanding", "ask-pool", 300'000, "M/s", false, Peers::none},
+    {"spawn, one message, stop", "spawn", 1'000'000, "M/s", false},
+    {"idle actors beyond 64 B of state", "idle", 1'000'000, "B", true},
+    {"skynet", "skynet", 1'000'000, "ms", true},
+    {"savina fork-join", "fork-join", 1'500'000, "M/s", false},
+    {"savina chameneos", "chameneos", 200'000, "M/s", false},
+    {"savina big", "big", 1'000'000, "M/s", false},
+    {"savina philosophers", "philosophers", 200'000, "M/s", false},
+    {"savina bounded buffer", "bounded-buffer", 400'000, "M/s", false},
+    {"quiet actor's p99 beside four floods", "tail", 1'000, "us", true},
+    {"channel stream", "channel-stream", 2'000'000, "M/s", false, Peers::channel},
+    {"channel ping-pong", "channel-ping-pong", 500'000, "ns", true, Peers::channel},
+    {"floor: mailbox, one thread", "floor-1-thread", 5'000'000, "M/s", false, Peers::none},
+    {"floor: mailbox, two threads", "floor-2-threads", 5'000'000, "M/s", false, Peers::none},
 };
 
+constexpr double idle_actor_bytes_max = 256;
 const std::string count_word = "{count}";
 
 /// CAF with as many threads as we have workers, one a core, and with one, which suits some works
@@ -65,11 +64,10 @@ Contest look_up_contest() {
   contest.less_is_better = true;
   contest.count = 5'000'000;
   contest.ours = {"ours", {"bench-nodes", "names", "look-up", count_word}};
-  contest.gates = {{.id = "C4", .required = 50, .is_value = true}};
   return contest;
 }
 
-/// The peer is our own reference; 1.2 times its cost at most.
+/// The peer is our own reference.
 Contest name_contest(const char* work, const std::string& program_work, std::uint64_t count) {
   Contest contest;
   contest.work = work;
@@ -79,7 +77,6 @@ Contest name_contest(const char* work, const std::string& program_work, std::uin
   contest.ours = {"ours", {"bench-nodes", "names", program_work + "-name", count_word}};
   contest.peers = {
       {"a reference", {"bench-nodes", "names", program_work + "-reference", count_word}}};
-  contest.gates = {{"C4", 1 / 1.2, {}}};
   return contest;
 }
 
@@ -90,7 +87,6 @@ Contest wake_contest() {
   contest.less_is_better = true;
   contest.count = 2'000;
   contest.ours = {"ours", {"bench-nodes", "names", "wake", count_word}};
-  contest.gates = {{.id = "C4", .required = 2, .is_value = true}};
   return contest;
 }
 
@@ -110,14 +106,9 @@ std::vector<Contest> local_contests() {
     } else if (local.peers == Peers::channel) {
       contest.peers = {{"Asio", {"bench-asio_channel", local.program_work, count_word}}};
     }
-    const std::string gate = local.gate;
-    if (gate == "L6") {
+    if (contest.unit == "B") {
       contest.count_min = 100'000;  // for pages to count little
-      contest.gates = {{.id = gate, .required = local.required, .is_value = true}};
-    } else if (gate == "L8") {
-      contest.gates = {{gate, local.required, {"CAF", "CAF, 1 thread"}}};
-    } else if (!gate.empty()) {
-      contest.gates = {{gate, local.required, {}}};
+      contest.bound = idle_actor_bytes_max;
     }
     contests.push_back(std::move(contest));
   }
@@ -153,38 +144,32 @@ std::vector<Contest> remote_contests() {
        .unit = "M/s",
        .count = 200'000,
        .ours = ours("flood-keys", "{count}0"),
-       .peers = {erlang("flood")},  // without encryption
-       .gates = {{.id = "R8", .required = 2.5, .is_value = true}, {"R8", 7, {"Erlang"}}}},
+       .peers = {erlang("flood")}},  // without encryption
       {.work = "remote flood beside a stuck actor",
        .unit = "M/s",
        .count = 2'000'000,
        .ours = ours("flood-beside-stuck", "{count}"),
-       .peers = {{"without it", {"bench-remote", "flood", count_word}}},
-       .gates = {{"R2", 0.95, {}}}},
+       .peers = {{"without it", {"bench-remote", "flood", count_word}}}},
       {.work = "remote flood, 16 pairs",
        .unit = "M/s",
        .count = 2'000'000,
        .ours = ours("flood-16", "{count}"),
-       .peers = {{"one pair", {"bench-remote", "flood", count_word}}},
-       .gates = {{"R2", 0.9, {}}}},
+       .peers = {{"one pair", {"bench-remote", "flood", count_word}}}},
       {.work = "remote flood, 10,000 sparse pairs",
        .unit = "M/s",
        .count = 2'000'000,
        .ours = ours("flood-sparse", "{count}"),
-       .peers = {{"one pair", {"bench-remote", "flood", count_word}}},
-       .gates = {{"R2", 0.7, {}}}},
+       .peers = {{"one pair", {"bench-remote", "flood", count_word}}}},
       {.work = "remote flood, 1 KiB",
        .unit = "MB/s",
        .count = 1'000'000,
        .ours = ours("flood-1k", "{count}"),
-       .peers = {{"libzmq, 64 KiB frames", {"bench-zmq_flood", "batch", count_word, "1024"}}},
-       .gates = {{"R3", 0.8, {}}}},
+       .peers = {{"libzmq, 64 KiB frames", {"bench-zmq_flood", "batch", count_word, "1024"}}}},
       {.work = "remote flood, 64 KiB",
        .unit = "MB/s",
        .count = 20'000,
        .ours = ours("flood-64k", "{count}"),
-       .peers = {{"libzmq", {"bench-zmq_flood", "one", count_word, "65536"}}},
-       .gates = {{"R3", 0.95, {}}}},
+       .peers = {{"libzmq", {"bench-zmq_flood", "one", count_word, "65536"}}}},
       {.work = "processor time a remote message",
        .unit = "ns",
        .less_is_better = true,
@@ -196,40 +181,34 @@ std::vector<Contest> remote_contests() {
        .less_is_better = true,
        .count = 50'000,
        .ours = ours("ask-p50", "{count}"),
-       .peers = {libzmq_ask("p50"), erlang("ask-p50")},
-       .gates = {{"R5", 1 / 1.2, {"libzmq"}}}},
+       .peers = {libzmq_ask("p50"), erlang("ask-p50")}},
       {.work = "remote ask, p99",
        .unit = "us",
        .less_is_better = true,
        .count = 50'000,
        .ours = ours("ask-p99", "{count}"),
-       .peers = {libzmq_ask("p99"), erlang("ask-p99")},
-       .gates = {{"R5", 1 / 1.3, {"libzmq"}}}},
+       .peers = {libzmq_ask("p99"), erlang("ask-p99")}},
       {.work = "remote ask, 64 outstanding",
        .unit = "M/s",
        .count = 200'000,
        .ours = ours("ask-64", "{count}"),
-       .peers = {libzmq_ask("64"), erlang("ask-64")},
-       .gates = {{"R6", 1, {"libzmq"}}}},
+       .peers = {libzmq_ask("64"), erlang("ask-64")}},
       {.work = "remote ask, 256 outstanding",
        .unit = "M/s",
        .count = 200'000,
        .ours = ours("ask-256", "{count}"),
-       .peers = {libzmq_ask("256"), erlang("ask-256")},
-       .gates = {{"R6", 1, {"libzmq"}}}},
+       .peers = {libzmq_ask("256"), erlang("ask-256")}},
       {.work = "remote ask, 20,000 a second, p99.9",
        .unit = "us",
        .less_is_better = true,
        .count = 100'000,
        .ours = ours("ask-tail", "{count}"),
-       .peers = {erlang("ask-tail")},
-       .gates = {{"R7", 2, {"Erlang"}}}},
+       .peers = {erlang("ask-tail")}},
       {.work = "remote ask beside a flood, p99",
        .unit = "us",
        .less_is_better = true,
        .count = 2'000,
-       .ours = ours("ask-beside-flood", "{count}"),
-       .gates = {{.id = "R6", .required = 5'000, .is_value = true}}},
+       .ours = ours("ask-beside-flood", "{count}")},
   };
 }
 

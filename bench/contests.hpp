@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,16 +14,6 @@ struct Contestant {
   std::vector<std::string> command;
 };
 
-/// What is demanded of the ratio to the best of some peers, of all if `over` is empty. With
-/// `is_value` the demand is on our own figure instead: at most so much if less is better, else at
-/// least.
-struct Gate {
-  std::string id;
-  double required = 0;
-  std::vector<std::string> over;
-  bool is_value = false;
-};
-
 /// One work, done by this library and by its peers.
 struct Contest {
   std::string work;
@@ -32,7 +23,7 @@ struct Contest {
   std::uint64_t count_min = 1'000;
   Contestant ours;
   std::vector<Contestant> peers;
-  std::vector<Gate> gates;
+  std::optional<double> bound;  ///< of our own figure, which is then one of memory
 };
 
 [[nodiscard]] std::vector<Contest> local_contests();

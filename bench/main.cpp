@@ -28,9 +28,10 @@ using troupe::bench::Work;
 int usage(std::FILE* out) {
   std::fprintf(out,
                "usage: troupe-bench local|remote|all [--json FILE] [--rounds N] [--only REGEX]\n"
-               "                    [--scale F]\n"
-               "         measures this library and its peers in turn, and prints medians, ratios\n"
-               "         and gates; only the works whose name has REGEX, F times as much of each\n"
+               "                    [--scale F] [--other FOLDER]\n"
+               "         measures this library and its peers in turn, and prints medians and\n"
+               "         ratios; only the works whose name has REGEX, F times as much of each;\n"
+               "         the build in FOLDER takes the place of the peers\n"
                "       troupe-bench one WORK COUNT [WORKERS]\n"
                "         measures one work of this library:");
   int listed = 0;
@@ -104,6 +105,8 @@ std::optional<CompareOptions> read_options(const std::vector<std::string_view>& 
       options.rounds = std::strtoull(value, nullptr, 10);
     } else if (words[i] == "--only") {
       options.only = value;
+    } else if (words[i] == "--other") {
+      options.other = value;
     } else if (words[i] == "--scale") {
       options.scale = std::strtod(value, nullptr);
     } else {

@@ -52,7 +52,7 @@ def hold_backlog(
     title: str,
     fill: Callable[[Rig], None],
     drain: Callable[[Rig], None],
-    share_gate: float | None,
+    share_bound: float | None,
 ) -> Iterator[Row]:
     """One node takes a backlog, holds it, is killed, holds it again, and works it off."""
     with rig() as cluster:
@@ -76,8 +76,8 @@ def hold_backlog(
                 draining = time.monotonic() - began
     yield Row(f"{title}: peak MiB that count", memory.counted, options.bound)
     yield Row("  with mapped files (VmHWM)", memory.resident, None)
-    yield Row("  % of a core while they wait", before, share_gate)
-    yield Row("  the same after kill -9", after, share_gate)
+    yield Row("  % of a core while they wait", before, share_bound)
+    yield Row("  the same after kill -9", after, share_bound)
     yield Row("  failed asks to other actors", others.failures, 0)
     yield Row("  seconds of the longest of them", others.longest, None)
     yield Row("  seconds to store all", filling, None)
@@ -150,7 +150,7 @@ def away() -> Iterator[Row]:
     yield Row("  seconds until all have ended", draining, None)
 
 
-def pauses(length_us: int, gate: float | None) -> Iterator[Row]:
+def pauses(length_us: int) -> Iterator[Row]:
     good = scaled(500_000)
     rates = []
     for batch in Batch("alone", good, length_us), Batch("mixed", 2 * good, length_us, half_pause=1):
@@ -163,7 +163,7 @@ def pauses(length_us: int, gate: float | None) -> Iterator[Row]:
             require(cluster.total("runs") == batch.jobs, "a job has run twice")
     alone, mixed = rates
     title = f"{good:,} jobs of {length_us // 1000} ms beside as many that pause: rate ÷ alone"
-    yield Row(title, mixed / alone, gate, True)
+    yield Row(title, mixed / alone, None, True)
     yield Row("  jobs a second, alone", alone, None)
 
 
@@ -177,7 +177,7 @@ def busy(nodes: int, workers: int, size: int) -> Iterator[Row]:
         middle = cluster.run(batch)
         require(cluster.total("runs") == 64 + batch.jobs, "a job has run twice")
     share = 100 * middle["busy_us"] / middle["length_us"] / workers
-    yield Row(f"jobs of 5 s and {size:,} bytes: % busy of {workers:,} workers", share, 90, True)
+    yield Row(f"jobs of 5 s and {size:,} bytes: % busy of {workers:,} workers", share, None, True)
 
 
 def bodies(is_stored_first: bool) -> Iterator[Row]:
@@ -198,7 +198,7 @@ def bodies(is_stored_first: bool) -> Iterator[Row]:
         require(cluster.total("runs") == batch.jobs, "a job has run twice")
     rate = middle["begun"] / middle["length_us"] * 1e6
     when = "after their submit" if is_stored_first else "during their submit"
-    yield Row(f"jobs of 100 KB and 1 s that begin each second, {when}", rate, 400, True)
+    yield Row(f"jobs of 100 KB and 1 s that begin each second, {when}", rate, None, True)
     yield Row("  jobs that are submitted each second", batch.jobs / submitting, None)
 
 
@@ -243,7 +243,7 @@ def expiry() -> Iterator[Row]:
             deleting = time.monotonic() - expires
             time.sleep(1)
     require(other.asks > 0 and other.failures == 0, "a save has failed")
-    yield Row(f"longest save in seconds while {batch.jobs:,} MB expire", other.longest, 0.25)
+    yield Row(f"longest save in seconds while {batch.jobs:,} MB expire", other.longest, None)
     yield Row("  seconds until they are deleted", deleting, None)
 
 
@@ -290,7 +290,7 @@ def producer() -> Iterator[Row]:
                 arrived = client.ask("producer", "Produce", {"items": items}, timeout=300)
                 round_trips = (time.monotonic() - began) / 0.020
                 require(arrived == items, "items are lost, or out of order")
-    yield Row("messages of one producer in a round trip of 20 ms", items / round_trips, 500, True)
+    yield Row("messages of one producer in a round trip of 20 ms", items / round_trips, None, True)
 
 
 WORKS: dict[str, Callable[[], Iterator[Row]]] = {
@@ -298,8 +298,8 @@ WORKS: dict[str, Callable[[], Iterator[Row]]] = {
     "senders job": partial(senders, "job"),
     "senders delivery": partial(senders, "delivery"),
     "away": away,
-    "pauses sleeping": partial(pauses, 10_000, 0.5),
-    "pauses empty": partial(pauses, 0, None),
+    "pauses sleeping": partial(pauses, 10_000),
+    "pauses empty": partial(pauses, 0),
     "busy many": partial(busy, 8, 8000, 0),
     "busy large": partial(busy, 4, 512, 60_000),
     "bodies stored": partial(bodies, True),

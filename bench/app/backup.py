@@ -1,7 +1,7 @@
 """troupe-bench backup STORE [STATES]: time and memory of `troupe store import` and `export`.
 
 It measures STATES (a million) and a tenth of them, and leaves the clusters bench-backup-* in the
-store. Gates: at most 100 MB, and at most 12 times the time of the tenth.
+store. Bounds: at most 100 MB, and at most 12 times the time of the tenth.
 """
 
 import itertools

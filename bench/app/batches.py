@@ -101,7 +101,7 @@ def main(ray: str, count: str = "20000") -> None:
         for _ in range(ROUNDS)
     ]
     rates = [statistics.median(column) for column in zip(*rounds, strict=True)]
-    names = [f"Ray (workers: {best})", "C++ (gate: 10)", "Python (gate: 3)", "Python, blocking"]
+    names = [f"Ray (workers: {best})", "C++", "Python", "Python, blocking"]
     for name, rate in zip(names, rates, strict=True):
         print(f"{name:18}{rate:8.0f} tasks/s {rate / rates[0]:6.1f} times", flush=True)
     if "--skip-later" not in sys.argv:

@@ -106,7 +106,7 @@ async def compare(nodes: list[Node], server: str, http: str, count: int, window:
         }
         rounds = [[await ways.rate(way) for way in named.values()] for _ in range(ROUNDS)]
     rates = [statistics.median(column) for column in zip(*rounds, strict=True)]
-    print(f"{'(gate: 0.5)':16}  asks/s  of same  of other")
+    print(f"{'':16}  asks/s  of same  of other")
     for name, rate in zip(named, rates, strict=True):
         print(f"{name:16}{rate:8.0f}{rate / rates[0]:9.2f}{rate / rates[1]:10.2f}")
 

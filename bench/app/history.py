@@ -100,7 +100,7 @@ def compare_views(many: int) -> None:
             ratio = among_many / among_few
             print(
                 f"{view:30}{among_many * 1e3:6.1f} ms ÷ {among_few * 1e3:.1f} ms = {ratio:.2f}"
-                f" (gate: {RATIO_MAX})" + ("  MISSED" if ratio > RATIO_MAX else "")
+                f" (at most {RATIO_MAX})" + ("  MISSED" if ratio > RATIO_MAX else "")
             )
 
 
@@ -136,7 +136,7 @@ def compare_bytes(other: str, jobs: int) -> None:
         )
         print(
             f"a job {title:14}{own:6.1f} B - {without:.1f} B = {own - without:.1f} B"
-            f" (gate: {BYTES_MAX})" + ("  MISSED" if own - without > BYTES_MAX else "")
+            f" (at most {BYTES_MAX})" + ("  MISSED" if own - without > BYTES_MAX else "")
         )
 
 

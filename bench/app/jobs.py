@@ -67,7 +67,7 @@ def main(count: str = "5000") -> None:
         for _ in range(ROUNDS)
     ]
     rates = [statistics.median(column) for column in zip(*rounds, strict=True)]
-    names = ["Celery", "C++ (gate: 10)", "  with .attempts", "Python (gate: 3)", "  with .attempts"]
+    names = ["Celery", "C++", "  with .attempts", "Python", "  with .attempts"]
     for name, rate in zip(names, rates, strict=True):
         print(f"{name:18}{rate:8.0f} jobs/s {rate / rates[0]:6.1f} times", flush=True)
     if "--skip-later" not in sys.argv:

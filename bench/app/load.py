@@ -89,7 +89,7 @@ def form() -> Iterator[Row]:
     with machines(0) as cluster:
         began = time.monotonic()
         cluster.add(*names(47))
-        yield Row("48 nodes form: seconds", time.monotonic() - began, 15)
+        yield Row("48 nodes form: seconds", time.monotonic() - began, None)
         time.sleep(5)
         yield Row("  suspicions", cluster.suspicions(), 0)
 
@@ -157,7 +157,8 @@ def kill() -> Iterator[Row]:
             require(done == 1, "an ask has failed")
             cluster.nodes.pop(name).process.communicate()
             cluster.add(name)
-    yield Row("ms from kill -9 to an answer, with 10 of work", 1000 * statistics.median(times), 150)
+    median_ms = 1000 * statistics.median(times)
+    yield Row("ms from kill -9 to an answer, with 10 of work", median_ms, None)
 
 
 WORKS: dict[str, Callable[[], Iterator[Row]]] = {

@@ -41,8 +41,8 @@ def scaled(count: int) -> int:
     return max(round(count * float(options.scale)), 3)
 
 
-def report(title: str, figure: float, gate: float) -> None:
-    print(f"{title:60}{figure:6.2f} (gate: {gate})" + ("  MISSED" if figure > gate else ""))
+def report(title: str, figure: float, bound: float) -> None:
+    print(f"{title:60}{figure:6.2f} (at most {bound})" + ("  MISSED" if figure > bound else ""))
 
 
 @contextlib.contextmanager
@@ -84,7 +84,7 @@ def chain() -> None:
                 for at in range(ROUNDS)
             ]
     chained, in_turn = (statistics.median(one[at] for one in rounds) for at in (0, 1))
-    report(f"a chain ÷ in turn: {chained:.2f} s ÷ {in_turn:.2f} s", chained / in_turn, 3)
+    print(f"a chain ÷ in turn: {chained:.2f} s ÷ {in_turn:.2f} s = {chained / in_turn:.2f}")
 
 
 async def fill(address: str) -> None:

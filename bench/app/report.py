@@ -7,15 +7,15 @@ import sys
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 
-from chart import against_gate
+from chart import against_bound
 from works import Row
 
 Works = Mapping[str, Callable[[], Iterator[Row]]]
 
 
 def show(row: Row) -> None:
-    verdict = "" if row.gate is None or row.margin() >= 1 else "  MISSED"
-    print(f"{row.title:53} {against_gate(row)}{verdict}")
+    verdict = "" if row.bound is None or row.margin() >= 1 else "  MISSED"
+    print(f"{row.title:53} {against_bound(row)}{verdict}")
     for figure in row.figures:
         cpu = f"{figure.cpu_us():10.2f} µs of processor time" if figure.cpu else ""
         if figure.later_cpu:
@@ -34,14 +34,15 @@ def report(
 ) -> int:
     description = sys.modules["__main__"].__doc__
     parser = argparse.ArgumentParser(f"troupe-bench {command}", None, description, parents=flags)
-    parser.add_argument("--only", default="|".join(works), help="some of %(default)s")
+    names = [name.partition(" (")[0] for name in works]
+    parser.add_argument("--only", default="|".join(names), help="some of %(default)s")
     parser.add_argument("--rounds", type=int, choices=range(1, 100), metavar="N", default=rounds)
     parser.add_argument("--chart", type=Path, help="an SVG file to write")
     options = parser.parse_args()
     wanted = set(re.findall(r"\w+", options.only.upper()))
-    chosen = [name for name in works if wanted.intersection(name.upper().split())]
+    chosen = [name for name in works if wanted.intersection(re.findall(r"\w+", name.upper()))]
     if not chosen:
-        parser.error("--only fits none of " + " ".join(works))
+        parser.error("--only fits none of " + " ".join(names))
     rows = []
     code = 0
     for name in chosen:

@@ -98,7 +98,7 @@ def soak(store: str, minutes: int, rate: int) -> list[Third]:
 
 
 def change(what: str, second: float, last: float) -> float:
-    print(f"{what}: {second:.1f}, then {last:.1f}: {last / second - 1:+.1%} (gate: 10 %)")
+    print(f"{what}: {second:.1f}, then {last:.1f}: {last / second - 1:+.1%} (at most 10 %)")
     return last / second - 1
 
 

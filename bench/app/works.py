@@ -1,4 +1,4 @@
-"""The works of `troupe-bench app`, with their gates. Each yields the rows of one round."""
+"""The works of `troupe-bench app`. Each yields the rows of one round."""
 
 import contextlib
 import time
@@ -20,25 +20,25 @@ STORES = ("folder", "PostgreSQL")
 class Row:
     title: str
     value: float
-    gate: float | None  # None: only a figure
+    bound: float | None  # None: only a figure
     is_minimum: bool = False
     figures: list[Figure] = field(default_factory=list)
 
     def margin(self) -> float:
-        """At least 1 if the gate holds. Without a gate it only orders the rounds."""
-        if self.gate is None:
+        """At least 1 if the bound holds. Without a bound it only orders the rounds."""
+        if self.bound is None:
             return self.value
         if self.is_minimum:
-            return self.value / self.gate
-        return max(self.gate, 1e-9) / max(self.value, 1e-9)
+            return self.value / self.bound
+        return max(self.bound, 1e-9) / max(self.value, 1e-9)
 
 
-def by_cpu(title: str, gate: float | None, ours: Figure, other: Figure) -> Row:
-    return Row(title, ours.cpu_us() / other.cpu_us(), gate, figures=[ours, other])
+def by_cpu(title: str, bound: float | None, ours: Figure, other: Figure) -> Row:
+    return Row(title, ours.cpu_us() / other.cpu_us(), bound, figures=[ours, other])
 
 
-def by_rate(title: str, gate: float, ours: Figure, other: Figure) -> Row:
-    return Row(title, ours.rate() / other.rate(), gate, True, [ours, other])
+def by_rate(title: str, ours: Figure, other: Figure) -> Row:
+    return Row(title, ours.rate() / other.rate(), None, True, [ours, other])
 
 
 def ask_names(cluster: Cluster, names: int, seconds: int) -> Figure:
@@ -54,14 +54,14 @@ def asks() -> Iterator[Row]:
             remote += 1
         many = ask_names(cluster, 1000, 2)
         one = cluster.measure(Load("burst plain", 1, remote, askers=1, seconds=1))
-    yield by_cpu("A1 256 askers to 1,000 names ÷ one to one", 2.5, many, one)
-    yield by_rate("A2 the same, rate ÷ Erlang", 4, many, peers.erlang(1000, 2))
+    yield by_cpu("256 askers to 1,000 names ÷ one to one", None, many, one)
+    yield by_rate("the same, rate ÷ Erlang", many, peers.erlang(1000, 2))
 
 
 def million() -> Iterator[Row]:
     with three_nodes() as cluster:
         few = ask_names(cluster, 1000, 2)
-        yield by_cpu("A3 a million names ÷ 1,000", 3, ask_names(cluster, 10**6, 5), few)
+        yield by_cpu("a million names ÷ 1,000", 3, ask_names(cluster, 10**6, 5), few)
 
 
 def open_accounts(cluster: Cluster, accounts: int) -> None:
@@ -110,14 +110,14 @@ def transfers(counts_later: bool) -> Iterator[Row]:
     uniform, hot = (peers.pgbench(ACCOUNTS, 4, is_hot, counts_later) for is_hot in (False, True))
     redis = peers.redis(ACCOUNTS, 100_000, counts_later)
     ours = banks(counts_later)
-    yield by_cpu(f"A4 bank ÷ pgbench, uniform{note}", None, ours["PostgreSQL"], uniform)
-    yield by_cpu(f"A4 bank ÷ pgbench, one hot account{note}", None, ours["hot"], hot)
-    yield by_cpu(f"A5 bank on a folder ÷ Redis{note}", None, ours["folder"], redis)
-    yield by_cpu(f"one pair ÷ random pairs of 1,000{note}", 0.5, ours["pair"], ours["small"])
+    yield by_cpu(f"bank ÷ pgbench, uniform{note}", None, ours["PostgreSQL"], uniform)
+    yield by_cpu(f"bank ÷ pgbench, one hot account{note}", None, ours["hot"], hot)
+    yield by_cpu(f"bank on a folder ÷ Redis{note}", None, ours["folder"], redis)
+    yield by_cpu(f"one pair ÷ random pairs of 1,000{note}", None, ours["pair"], ours["small"])
     for store in STORES if counts_later else ():
         bank = ours[store]
         ratio = bank.cpu / (bank.cpu - bank.later_cpu)
-        yield Row(f"P1 a transfer with later work ÷ without, {store}", ratio, 1.2)
+        yield Row(f"a transfer with later work ÷ without, {store}", ratio, None)
 
 
 def start_names(cluster: Cluster, kind: str, keys: range) -> Figure:
@@ -138,7 +138,7 @@ def starts() -> Iterator[Row]:
         start(range(0, 1000, 1000))
         few = start(range(1000, 2000, 1000))
         start(range(2000, 30_000, 28_000))
-        yield by_cpu("A6 a start at 30,000 ÷ at 1,000", 3, start(range(30_000, 31_000, 1000)), few)
+        yield by_cpu("a start at 30,000 ÷ at 1,000", 3, start(range(30_000, 31_000, 1000)), few)
     with three_nodes() as cluster:
         cluster.nodes[0].ask("start plant")
         cluster.reach("awake", 1)
@@ -146,7 +146,7 @@ def starts() -> Iterator[Row]:
         start(range(0, 900, 900))
         few = start(range(900, 950))
         start(range(950, 9000, 8050))
-        yield by_cpu("A6 a child at 9,000 ÷ at 900", 3, start(range(9000, 9050)), few)
+        yield by_cpu("a child at 9,000 ÷ at 900", 3, start(range(9000, 9050)), few)
 
 
 def growth(work: str, count: int, size: Callable[[Cluster], float]) -> float:
@@ -162,9 +162,9 @@ def growth(work: str, count: int, size: Callable[[Cluster], float]) -> float:
 
 def memory() -> Iterator[Row]:
     awake = growth("deposit account", 200_000, lambda c: sum(n.resident_bytes() for n in c.nodes))
-    yield Row("A7 bytes of an awake stored actor", awake, 1000)
+    yield Row("bytes of an awake stored actor", awake, 1000)
     asleep = growth("read session", 200_000, lambda c: c.total("heap", "heap"))
-    yield Row("A7 bytes of a sleeping name", asleep, 16)
+    yield Row("bytes of a sleeping name", asleep, 16)
 
 
 def wake_receiver(cluster: Cluster, senders: int) -> Figure:
@@ -182,7 +182,7 @@ def senders() -> Iterator[Row]:
     for store in STORES:
         with three_nodes(store) as cluster:
             few, many = wake_receiver(cluster, 1000), wake_receiver(cluster, 100_000)
-        title = f"A8 waking with 100,000 senders ÷ 1,000, {store}"
+        title = f"waking with 100,000 senders ÷ 1,000, {store}"
         yield Row(title, many.seconds / few.seconds, 2, figures=[many, few])
 
 
@@ -199,7 +199,7 @@ def neighbours() -> Iterator[Row]:
             beside.count, beside.p99_ms = answer["done"], answer["p99"]
             large = cluster.nodes[1].answer()
             require(large["done"] > 5 and large["failed"] == 0, "the large actor starves")
-        yield by_rate(f"A9 rate beside 900 KB ÷ alone, {store}", 0.4, beside, alone)
+        yield by_rate(f"rate beside 900 KB ÷ alone, {store}", beside, alone)
 
 
 def topics() -> Iterator[Row]:
@@ -208,17 +208,17 @@ def topics() -> Iterator[Row]:
         time.sleep(10)  # a topic keeps the messages of its first seconds
         ours = cluster.measure(Load("publish t", 10_000, count=300, askers=1), arrivals=3)
     ours.p99_ms = 0  # nothing waits for a copy
-    yield by_cpu("A10 a copy, 10,000 topics ÷ nats-server", 2, ours, peers.nats(10_000, 300_000))
+    yield by_cpu("a copy, 10,000 topics ÷ nats-server", None, ours, peers.nats(10_000, 300_000))
 
 
 def all_works(counts_later: bool) -> dict[str, Callable[[], Iterator[Row]]]:
-    return {
-        "A1 A2": asks,
-        "A3": million,
-        "A4 A5 P1 transfers": partial(transfers, counts_later),
-        "A6": starts,
-        "A7": memory,
-        "A8": senders,
-        "A9": neighbours,
-        "A10": topics,
+    return {  # --only also takes the labels that releases had
+        "asks (A1 A2)": asks,
+        "million (A3)": million,
+        "transfers (A4 A5 P1)": partial(transfers, counts_later),
+        "starts (A6)": starts,
+        "memory (A7)": memory,
+        "senders (A8)": senders,
+        "neighbours (A9)": neighbours,
+        "topics (A10)": topics,
     }

@@ -68,7 +68,7 @@ class Works {
       const Stopwatch watch;
       const double worked = run(count_, {10}, attempts);
       print_figure(attempts == 0 ? "busy" : "busy-with-attempts",
-                   100 * worked / (nodes * workers) / watch.seconds(), "% of the time (gate: 95)");
+                   100 * worked / (nodes * workers) / watch.seconds(), "% of the time");
     }
   }
 
@@ -82,7 +82,7 @@ class Works {
     const double tenth = seconds_of(count_ / 10);
     const double all = seconds_of(count_);
     print_figure("rate", static_cast<double>(count_) / all, "1/s");
-    print_figure("ten-times-the-jobs", all / tenth, "times as long (gate: 12)");
+    print_figure("ten-times-the-jobs", all / tenth, "times as long (at most 12)");
     print_peaks();
   }
 
@@ -134,8 +134,8 @@ class Works {
       most = std::max(
           most, cluster_.find<Hand>("meter" + std::to_string(i)).ask(GetPeak{}).get().value());
     }
-    print_figure("largest-node", most, "MB at its peak so far (gate: 200)");
-    print_figure("client", peak_megabytes(), "MB at its peak so far (gate: 200)");
+    print_figure("largest-node", most, "MB at its peak so far (at most 200)");
+    print_figure("client", peak_megabytes(), "MB at its peak so far (at most 200)");
   }
 
   Client cluster_;

@@ -170,7 +170,7 @@ double heap_bytes() {
 }
 
 /// Prints the median ratio of processor time. The first round only warms up.
-void compare(const char* work, const char* gate, const std::function<void(bool is_second)>& run) {
+void compare(const char* work, const char* unit, const std::function<void(bool is_second)>& run) {
   std::vector<double> ratios;
   for (int round = 0; round <= rounds; ++round) {
     const std::clock_t before = std::clock();
@@ -180,7 +180,7 @@ void compare(const char* work, const char* gate, const std::function<void(bool i
     ratios.push_back(static_cast<double>(std::clock() - between) /
                      static_cast<double>(between - before));
   }
-  print_figure(work, median({ratios.begin() + 1, ratios.end()}), gate);
+  print_figure(work, median({ratios.begin() + 1, ratios.end()}), unit);
 }
 
 class Works {
@@ -203,7 +203,7 @@ class Works {
   }
 
   void renew() {
-    compare("renew", "times a plain save (gate: 1.3)", [this](bool reminds) {
+    compare("renew", "times a plain save", [this](bool reminds) {
       ask_each(count_, open_max, [&](int i) {
         return touch("awake", i % 10'000 + (reminds ? 10'000 : 0), {reminds});
       });
@@ -211,7 +211,7 @@ class Works {
   }
 
   void map() {
-    compare("map", "times a change among 3 (gate: 2)", [this](bool is_large) {
+    compare("map", "times a change among 3 (at most 2)", [this](bool is_large) {
       for (int i = 0; i < count_; ++i) {
         const int items = is_large ? 30'000 : 3;
         require(touch("document", items, {.items = items}).get().ok(), "an ask has failed");
@@ -226,7 +226,7 @@ class Works {
       return heap_bytes();
     };
     const double without = heap_after(false);
-    print_figure("sleeping", (heap_after(true) - without) / count_, "B a reminder (gate: 16)");
+    print_figure("sleeping", (heap_after(true) - without) / count_, "B a reminder (at most 16)");
   }
 
   void late() {
@@ -236,7 +236,7 @@ class Works {
     wait_until([this] { return tally_.count == count_; });
     std::ranges::sort(tally_.late_ms);
     require(tally_.late_ms.front() > 0, "a reminder was early, or did not come");
-    print_figure("late", tally_.late_ms[tally_.late_ms.size() * 99 / 100], "ms at p99 (gate: 100)");
+    print_figure("late", tally_.late_ms[tally_.late_ms.size() * 99 / 100], "ms at p99");
   }
 
   /// The time of a request with a new id to a sleeping actor, and the heap of its ids.
@@ -261,14 +261,14 @@ class Works {
     print_figure("wake-few", median(wakes[few]), "ms");
     print_figure("wake-many", median(wakes[count_]), "ms");
     print_figure("wake", median(wakes[count_]) / median(wakes[few]),
-                 "times that with 1,000 (gate: 2)");
+                 "times that with 1,000 (at most 2)");
     wait_for_sleep();
     const double asleep = heap_bytes();
     // Old ids from all parts of the index, so that all of that is in memory.
     for (int id = count_; id > count_ / 50; id -= std::max(count_ / 1'000, 1)) {
       require(pay(count_, id).get().value() == id, "an id was forgotten");
     }
-    print_figure("heap", (heap_bytes() - asleep) / count_, "B an id (gate: 16)");
+    print_figure("heap", (heap_bytes() - asleep) / count_, "B an id (at most 16)");
   }
 
   void jobs() {

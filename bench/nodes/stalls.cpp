@@ -26,7 +26,7 @@ namespace stalls {
 using namespace std::chrono_literals;
 
 constexpr std::size_t window = 1'000;
-constexpr double gate = 5;
+constexpr double stall_ratio_max = 5;
 constexpr double quiet_seconds = 10;
 
 struct Bump {
@@ -77,15 +77,15 @@ void compare(const ForkedCluster& cluster, int count) {
     const double longest = longest_ask_ms(node, count, [&] { return command.has_ended(); });
     const double seconds = watch.seconds();
     require(command.printed_lines() == lines, "the output of troupe is not complete");
-    is_met = is_met && longest <= gate * without;
-    std::printf("%s %.1f ms, ratio %.2f (gate %.0f), in %.1f s\n", phase, longest,
-                longest / without, gate, seconds);
+    is_met = is_met && longest <= stall_ratio_max * without;
+    std::printf("%s %.1f ms, ratio %.2f (at most %.0f), in %.1f s\n", phase, longest,
+                longest / without, stall_ratio_max, seconds);
     std::fflush(stdout);
   };
   during("ls", {"ls", "saver/"}, count);
   during("state-ls", {"state", "ls", "saver/"}, count);
   during("drain", {"node", "drain", "n2"}, 1);
-  require(is_met, "a ratio is above the gate");
+  require(is_met, "a ratio is above its bound");
 }
 
 }  // namespace stalls

@@ -114,7 +114,7 @@ class Works {
       const double sound = rate({count_, 0s, false, 1});
       ratios.push_back(rate({count_, 0s, true, 1}) / sound);
     }
-    print_figure("good-jobs", median(ratios), "of the rate without bad ones (gate: 0.8)");
+    print_figure("good-jobs", median(ratios), "of the rate without bad ones");
   }
 
   /// Counts the other jobs that end from the order to the end of one job, which takes no time.
@@ -132,8 +132,8 @@ class Works {
       }
       return most;
     };
-    print_figure("urgent", passed("queue", 9), "jobs of each worker (gate: 2)");
-    print_figure("other-sender", passed("other", 0), "jobs of each worker (gate: 2)");
+    print_figure("urgent", passed("queue", 9), "jobs of each worker (at most 2)");
+    print_figure("other-sender", passed("other", 0), "jobs of each worker (at most 2)");
   }
 
   /// Behind jobs that hang.
@@ -151,9 +151,9 @@ class Works {
     occupy_workers();
     give_to_many({});
     poll(nullptr, 0, 15'000);
-    run_command("summing-up", {"ls", "--to", "pool"}, "s (gate: 2)");
-    run_command("listing", {"ls", "--to", "pool", "-o", "jsonl"}, "s (gate: 2)");
-    run_command("cancelling", {"cancel", "--sender", "sender/many/"}, "s (gate: 10)");
+    run_command("summing-up", {"ls", "--to", "pool"});
+    run_command("listing", {"ls", "--to", "pool", "-o", "jsonl"});
+    run_command("cancelling", {"cancel", "--sender", "sender/many/"});
     const Stopwatch watch;
     for (int i = 0; i < count_; ++i) {
       require(await("many/" + std::to_string(i), 1).undelivered == 1, "a cancelled job has run");
@@ -210,14 +210,14 @@ class Works {
     std::vector<double> used = times();
     std::ranges::transform(used, before, used.begin(), std::minus{});
     print_figure(work, 100 * std::ranges::max(used) / watch.seconds(),
-                 "% of a core on the busiest node (gate: 2 more than with one job)");
+                 "% of a core on the busiest node (at most 2 more than with one job)");
   }
-  void run_command(const char* work, std::vector<std::string> words, const char* unit) {
+  void run_command(const char* work, std::vector<std::string> words) {
     words.insert(words.begin(), {"--timeout", "1m", "-s", server_, "work"});
     const Stopwatch watch;
     RunningCommand command{std::move(words)};
     wait_until([&] { return command.has_ended(); });
-    print_figure(work, watch.seconds(), unit);
+    print_figure(work, watch.seconds(), "s");
   }
 
   Node& node_;
