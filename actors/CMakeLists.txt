@@ -42,6 +42,8 @@ troupe_module(actors
     scheduler/run_slot.hpp scheduler/scheduler.hpp scheduler/step_scheduler.hpp
     scheduler/thread_number.hpp scheduler/timer_thread.hpp scheduler/timers.hpp
     scheduler/worker.hpp scheduler/worker_pool.hpp
+    scheduler/handler_timer.hpp scheduler/handler_times.hpp scheduler/help_call.hpp
+    scheduler/sharing.hpp
     cell/job_run.hpp jobs/run_book.hpp jobs/run_outputs.hpp
     request/work_caller.hpp jobs/work_requests.hpp cell/runtime_requests.hpp jobs/offer_queue.hpp
     cell/absent_receivers.hpp jobs/job_limits.hpp state/job_context.hpp
@@ -88,7 +90,7 @@ troupe_module(actors
     rules/after_exit.cpp rules/name_rule.cpp rules/supervision.cpp
     scheduler/atomics.cpp scheduler/driving.cpp scheduler/own_thread.cpp scheduler/step_scheduler.cpp
     scheduler/thread_number.cpp scheduler/timer_thread.cpp scheduler/timers.cpp
-    scheduler/worker_pool.cpp
+    scheduler/handler_timer.cpp scheduler/sharing.cpp scheduler/worker_pool.cpp
     cell/job_run.cpp jobs/run_book.cpp jobs/run_outputs.cpp cell/runtime_requests.cpp jobs/offer_queue.cpp
     cell/absent_receivers.cpp state/job_context.cpp
     state/actor_state.cpp state/field_values.cpp state/map_entries.cpp state/unknown_fields.cpp
@@ -132,7 +134,8 @@ troupe_module(actors
     scheduler/own_thread.test.cpp scheduler/run_queue.test.cpp scheduler/run_ring.test.cpp
     scheduler/run_slot.test.cpp scheduler/step_scheduler.test.cpp
     scheduler/driving.test.cpp scheduler/thread_number.test.cpp scheduler/timers.test.cpp
-    scheduler/worker_pool.test.cpp
+    cell/slow_handlers.test.cpp
+    scheduler/handler_timer.test.cpp scheduler/sharing.test.cpp scheduler/worker_pool.test.cpp
     state/deliver.test.cpp state/once.test.cpp state/stored_actor.test.cpp
     state/accepted_work.test.cpp state/stored_coroutines.test.cpp
     testing/hosted_name.test.cpp testing/testing.test.cpp cell/stored_actor.test.cpp
@@ -184,7 +187,7 @@ if(TROUPE_TESTS AND NOT TROUPE_SANITIZE STREQUAL "thread")
       mailbox/mailbox.model.test.cpp
       request/index_stack.model.test.cpp request/reply_slot.model.test.cpp
       scheduler/run_queue.model.test.cpp scheduler/run_ring.model.test.cpp
-      scheduler/run_slot.model.test.cpp
+      scheduler/help_call.model.test.cpp scheduler/run_slot.model.test.cpp
       testing/model/explorer.test.cpp
     LINKS troupe::actors troupe::model_checker troupe::test_kit
     LONG *Model.*)

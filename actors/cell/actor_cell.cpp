@@ -13,6 +13,7 @@
 #include "actors/jobs/dispatcher.hpp"
 #include "actors/jobs/run_book.hpp"
 #include "actors/request/coded_reason.hpp"
+#include "actors/scheduler/handler_timer.hpp"
 #include "actors/send.hpp"
 #include "base/log.hpp"
 
@@ -313,9 +314,13 @@ void ActorCell::wait_for_room(const std::shared_ptr<WaitingSend>& sender) {
   asker_ = &asker;
   Handled handled = Handled::done;
   try {
-    handled = block.type_id == message_type<StoredDelivery>.id && remembers()
-                  ? parts_->stored->take_delivery(block)
-                  : type().dispatch(*actor_, *this, block);
+    if (block.type_id == message_type<StoredDelivery>.id && remembers()) {
+      handled = parts_->stored->take_delivery(block);
+    } else {
+      const ActorType& own = type();
+      const HandlerTimer::Scope timer{{own.kind, HandlerKey::Phase::message, block.type_id}};
+      handled = own.dispatch(*actor_, *this, block);
+    }
   } catch (...) {
     note_exception();
     blame(content_type(*message));
@@ -484,7 +489,10 @@ void ActorCell::handle_put_aside() {
   // The last message of an actor that has ended may be among the unstashed ones (G8).
   if (!is_urgent && parts_->notices && parts_->notices->has_next() &&
       !(is_stashed && parts_->notices->is_next_an_end())) {
-    guarded(parts_->notices->take_next());
+    guarded([this, notice = parts_->notices->take_next()] {
+      const HandlerTimer::Scope timer{{type().kind, HandlerKey::Phase::callback}};
+      notice();
+    });
     after_user_code();
     return;
   }
@@ -732,9 +740,15 @@ void ActorCell::resume(std::uint64_t token) {
     return;
   }
   parts_->is_resuming = parts_->stored != nullptr;
-  if (!parts_->suspended || !parts_->suspended->resume(token)) {
-    parts_->is_resuming = false;
-    return;
+  {
+    // Of several coroutines, it is not known which one runs.
+    const MessageType* const message = parts_->tasks.size() == 1 ? parts_->tasks[0].message : nullptr;
+    const HandlerTimer::Scope timer{
+        {type().kind, HandlerKey::Phase::resume, message != nullptr ? message->id : 0}};
+    if (!parts_->suspended || !parts_->suspended->resume(token)) {
+      parts_->is_resuming = false;
+      return;
+    }
   }
   collect_finished_tasks();
   after_user_code();

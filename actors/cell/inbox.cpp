@@ -13,6 +13,7 @@
 #include "actors/cell/system_events.hpp"
 #include "actors/mailbox/intake.hpp"
 #include "actors/reply_right.hpp"
+#include "actors/scheduler/handler_timer.hpp"
 #include "actors/state/job_messages.hpp"
 
 namespace troupe::actors {
@@ -183,6 +184,7 @@ void Inbox::give_places(std::uint32_t places) {
   system().count_sent();
   const Mailbox::Push pushed = mailbox_.push(block);
   if (pushed == Mailbox::Push::queued) {
+    HandlerTimer::note_send();  // the scheduler notes those that wake the actor
     return base::Outcome::accepted;
   }
   if (pushed == Mailbox::Push::full) [[unlikely]] {
@@ -225,6 +227,7 @@ base::Outcome Inbox::push_reserved(Envelope&& envelope, Reservation& reservation
   }
   envelope->is_large = places > 1;
   system().count_sent();
+  HandlerTimer::note_send();
   if (mailbox_.push_reserved(envelope.release(), reserved) == Mailbox::Push::wake) {
     schedule();
   }
@@ -316,6 +319,7 @@ base::Outcome Inbox::push_by_policy(Envelope&& envelope, std::optional<std::uint
     reserved = 0;
   }
   system().count_sent();
+  HandlerTimer::note_send();
   const bool is_taken =
       reserved ? lane.push_reserved(block, *reserved, dropped) : lane.push(block, dropped);
   for (MessageBlock* unlucky : dropped) {

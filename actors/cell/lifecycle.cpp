@@ -7,6 +7,7 @@
 #include "actors/cell/system_core.hpp"
 #include "actors/cell/system_events.hpp"
 #include "actors/jobs/dispatcher.hpp"
+#include "actors/scheduler/handler_timer.hpp"
 #include "base/log.hpp"
 
 namespace troupe::actors {
@@ -139,7 +140,10 @@ void ActorCell::handle_control(Envelope control) {
     case Control::call:
       if (state_ == State::running) {
         const base::TimePoint worked_at = parts_ ? parts_->worked_at : base::TimePoint{};
-        guarded([&] { control->as<Call>().function(); });
+        guarded([&] {
+          const HandlerTimer::Scope timer{{type().kind, HandlerKey::Phase::callback}};
+          control->as<Call>().function();
+        });
         after_user_code();
         if (parts_) {
           parts_->worked_at = worked_at;  // only messages keep an actor awake
@@ -254,6 +258,7 @@ void ActorCell::create_actor() {
   }
   guarded([&] {
     system().suspects().check_start(*this);
+    const HandlerTimer::Scope timer{{type().kind, HandlerKey::Phase::start}};
     const HandlerScope scope;
     try {
       actor_ = maker_->make();

@@ -9,6 +9,7 @@
 #include "actors/durable/deduplicator.hpp"
 #include "actors/durable/outbox.hpp"
 #include "actors/durable/reminders.hpp"
+#include "actors/scheduler/handler_timer.hpp"
 #include "base/waiting_list.hpp"
 
 namespace troupe::actors {
@@ -141,6 +142,7 @@ Handled StoredActor::take_delivery(MessageBlock& message) {
 void StoredActor::run_delivery(const StoredDelivery& delivery) {
   ActorCell& own = cell();
   const Envelope content = stored_message(delivery.type_id, delivery.shape, delivery.body);
+  const HandlerTimer::Scope timer{{own.type().kind, HandlerKey::Phase::message, delivery.type_id}};
   const Handled handled = own.type().dispatch(*own.actor_, own, *content);
   if (handled == Handled::done || handled == Handled::suspended) {
     return;

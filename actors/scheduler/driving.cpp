@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/scheduler/sharing.hpp"
 #include "actors/scheduler/worker.hpp"
 #include "actors/scheduler/worker_pool.hpp"
 
@@ -27,6 +28,7 @@ Runnable* WorkerPool::drive(Worker& me) {
   auto waited = base::Driver::Waited::handled;
   me.is_woken = false;
   driving_ = &me;
+  sharing_->set_driver_attended(true);
   me.is_driving.store(true, std::memory_order_relaxed);
   update_hints();
   while (runnable == nullptr && waited != base::Driver::Waited::refused && !me.is_woken &&
@@ -48,6 +50,8 @@ Runnable* WorkerPool::drive(Worker& me) {
     }
   }
   driving_ = nullptr;
+  // A driver that refuses has a thread of its own that waits.
+  sharing_->set_driver_attended(waited == base::Driver::Waited::refused);
   me.is_driving.store(false, std::memory_order_relaxed);
   update_hints();
   const bool has_to_park = waited == base::Driver::Waited::refused && runnable == nullptr &&

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <thread>
 
+#include "actors/scheduler/handler_timer.hpp"
 #include "actors/scheduler/run_queue.hpp"
 #include "actors/scheduler/run_slot.hpp"
 #include "actors/scheduler/scheduler.hpp"
@@ -25,6 +26,12 @@ struct WorkerPool::Worker {
   static constexpr std::uint32_t turns_a_measure = 256;
 
   explicit Worker(std::uint32_t its_index) : index(its_index) {}
+
+  /// Whether others may take any runnable of its queue.
+  [[nodiscard]] bool has_offer() const {
+    const std::uint64_t until = offers_until_turn.load();
+    return turns.load(std::memory_order_relaxed) < until;
+  }
 
   const std::uint32_t index;
   RunQueue queue;
@@ -48,6 +55,16 @@ struct WorkerPool::Worker {
   base::TimePoint stole_at = base::time_never;
   std::uint64_t stole_at_turn = 0;
 
+  /// Lives on the thread's stack. Null in a pool of one worker, which has nobody to share with.
+  HandlerTimer* timer = nullptr;
+  /// The running handler is expected to go on for long after it has sent something.
+  bool sends_at_once = false;
+  /// Its last search has ended with offered work.
+  bool has_taken_offer = false;
+  /// The end of its offer, and how long each offered runnable would wait. Written by the owner alone.
+  std::atomic<std::uint64_t> offers_until_turn{0};
+  std::atomic<base::Duration> offered_wait{base::Duration{}};
+
   /// Whether the driver wants to be polled soon.
   bool is_poll_due = false;
   /// How many turns pass between two polls of the driver, and how many are left.
@@ -61,6 +78,8 @@ struct WorkerPool::Worker {
 
   /// Guarded by the pool's mutex. Set when the worker is woken to search.
   bool is_woken = false;
+  /// Guarded by the pool's mutex. It is woken for offered work, beside the searcher.
+  bool is_called = false;
   std::condition_variable_any wake;
   std::thread thread;
 

@@ -1,9 +1,11 @@
 #include "actors/scheduler/worker_pool.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <thread>
 #include <utility>
 
+#include "actors/scheduler/sharing.hpp"
 #include "actors/scheduler/thread_guard.hpp"
 #include "actors/scheduler/usable_cores.hpp"
 #include "actors/scheduler/worker.hpp"
@@ -20,13 +22,15 @@
 //   3. A worker's own queue and run_next are never forgotten. The worker parks only while both are
 //      empty, and no other thread adds to them. Waking others for this work is an optimisation: the
 //      hints that decide on it (can_wake_, is_patrolled_) may be out of date.
-//   4. At most one worker is searching or being woken (searcher_).
+//   4. At most one worker is searching or being woken (searcher_). Workers that are called beside
+//      it only look at the offers, once.
 //   5. parked_ has the workers that wait in park(), without the one that is patrolling
 //      (patroller_). The first one patrols next, at intervals while the pool is busy; is_patrolled_
 //      says whether it does. A thread that changes the first worker, sets is_patrolled_, or ends a
 //      patrol, notifies that worker.
 //      The worker that waits for the driver (driving_) patrols while parked_ is empty.
 //   6. After run() has returned idle, the runnable is neither read nor written.
+//   7. A call for help is treated like work in the shared queue (invariant 2); see help_call.hpp.
 
 namespace troupe::actors {
 
@@ -63,7 +67,8 @@ constinit thread_local void* this_worker = nullptr;
 
 }  // namespace
 
-WorkerPool::WorkerPool(WorkerPoolOptions options) : options_(fit_to_machine(options)) {
+WorkerPool::WorkerPool(WorkerPoolOptions options)
+    : options_(fit_to_machine(options)), sharing_(std::make_unique<Sharing>(*this)) {
   for (std::uint32_t i = 0; i < options_.workers; ++i) {
     all_.push_back(std::make_unique<Worker>(i));
     all_.back()->backlog_needed.store(options_.backlog_min, std::memory_order_relaxed);
@@ -135,7 +140,10 @@ double WorkerPool::load() const {
 void WorkerPool::schedule(Runnable& runnable) {
   if (this_pool == this) {
     Worker& me = *static_cast<Worker*>(this_worker);
-    if (me.run_next.is_empty()) {
+    HandlerTimer::note_send();
+    if (me.sends_at_once) [[unlikely]] {
+      sharing_->offer_at_once(me, runnable);
+    } else if (me.run_next.is_empty()) {
       me.run_next.put(runnable);
       if (!is_patrolled_.load(std::memory_order_relaxed)) [[unlikely]] {
         resume_patrols();
@@ -158,6 +166,11 @@ void WorkerPool::schedule(Runnable& runnable) {
 }
 
 void WorkerPool::work(Worker& me) {
+  std::optional<HandlerTimer> timer;
+  if (workers() > 1) {
+    me.timer = &timer.emplace(sharing_->times(), clock_,
+                              [this, &me](HandlerTime time) { sharing_->announce(me, time); });
+  }
   for (;;) {
     Runnable* runnable = next_local(me);
     if (runnable == nullptr && me.is_poll_due) {
@@ -168,6 +181,9 @@ void WorkerPool::work(Worker& me) {
       runnable = wait_for_work(me);
       if (runnable == nullptr) {
         return;
+      }
+      if (timer) {
+        timer->refresh();
       }
     }
     me.turns.store(me.turns.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
@@ -296,6 +312,7 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
   {
     base::MutexLock lock(mutex_);
     while (!is_stopping_.load(std::memory_order_relaxed)) {
+      const bool is_called = std::exchange(me.is_called, false);
       runnable = take_shared(me, RunQueue::Ring::capacity / 2);
       if (runnable != nullptr) {
         break;
@@ -311,9 +328,17 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
         if (runnable != nullptr) {
           break;
         }
-        if (shared_.first != nullptr) {
+        if (shared_.first != nullptr || sharing_->call().is_raised()) {
           continue;
         }
+      } else if (is_called) {
+        lock.unlock();
+        runnable = sharing_->take_offered(me);
+        lock.lock();
+        if (runnable != nullptr) {
+          break;
+        }
+        continue;
       }
       end_search(me);
       runnable = driver_ != nullptr && driving_ == nullptr ? drive(me) : park(me);
@@ -323,7 +348,7 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
     }
     end_search(me);
     if (runnable != nullptr &&
-        (shared_.first != nullptr ||
+        (shared_.first != nullptr || sharing_->call().is_raised() ||
          (may_steal_from(me) &&
           me.queue.size() >= me.backlog_needed.load(std::memory_order_relaxed)))) {
       to_wake = choose_to_wake();
@@ -331,6 +356,9 @@ Runnable* WorkerPool::wait_for_work(Worker& me) {
   }
   if (to_wake != nullptr) {
     wake(*to_wake);
+  }
+  if (std::exchange(me.has_taken_offer, false)) {
+    sharing_->pass_on();
   }
   // With a driver, this worker leaves things to do after its turn. If that is long, a patrol does
   // them.
@@ -378,6 +406,12 @@ Runnable* WorkerPool::search(Worker& me) {
         is_stopping_.load(std::memory_order_relaxed)) {
       return nullptr;
     }
+    // A worker that is awake anyway also takes offers that would not pay for a wake-up.
+    if (sharing_->call().answer() || spin == 0) {
+      if (Runnable* runnable = sharing_->take_offered(me)) {
+        return runnable;
+      }
+    }
     for (std::uint32_t i = 1; i < workers(); ++i) {
       Worker& victim = *all_[(me.index + i) % workers()];
       if (!may_steal_from(victim)) {
@@ -412,7 +446,8 @@ Runnable* WorkerPool::park(Worker& me) {
     }
     unpark(me);
     Runnable* runnable = patrol_if_busy(me);
-    if (runnable != nullptr || shared_.first != nullptr || is_driver_neglected()) {
+    if (runnable != nullptr || shared_.first != nullptr || sharing_->call().is_raised() ||
+        is_driver_neglected()) {
       if (!parked_.empty()) {
         parked_.front()->wake.notify_one();
       }

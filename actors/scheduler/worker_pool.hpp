@@ -44,8 +44,9 @@ struct WorkerPoolOptions {
 /// runnables. A runnable may be destroyed as soon as its run() has returned `idle`.
 ///
 /// A runnable that is scheduled during a turn stays on that worker: the first one runs next, the
-/// others follow in order. Other workers steal from a worker with long turns, or with much work for
-/// a long time. The queues need no bound, because each runnable is in them at most once.
+/// others follow in order. A worker offers them to the others before a handler that is known to be
+/// slow; see sharing.hpp. Others also steal from a worker with long turns, or with much work for a
+/// long time. The queues need no bound, because each runnable is in them at most once.
 class WorkerPool final : public Scheduler {
  public:
   static constexpr std::uint32_t no_worker = std::numeric_limits<std::uint32_t>::max();
@@ -83,6 +84,7 @@ class WorkerPool final : public Scheduler {
  private:
   static inline constinit thread_local std::uint32_t this_index = no_worker;
   struct Worker;
+  class Sharing;
 
   void work(Worker& me);
   Runnable* next_local(Worker& me);
@@ -121,6 +123,7 @@ class WorkerPool final : public Scheduler {
   const base::SteadyClock clock_;
   base::Driver* driver_ = nullptr;
   std::vector<std::unique_ptr<Worker>> all_;
+  const std::unique_ptr<Sharing> sharing_;
 
   mutable base::Mutex mutex_;
   RunnableList shared_ TROUPE_GUARDED_BY(mutex_);

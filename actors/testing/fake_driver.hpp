@@ -18,11 +18,15 @@ class FakeDriver final : public base::Driver {
     events_.push_back(std::move(event));
     changed_.notify_one();
   }
-  /// As a send in a worker's turn: it wakes nobody.
+  /// As a send in a worker's turn: it wakes nobody if the worker polls soon.
   void leave(std::function<void()> event) {
     const base::MutexLock lock{mutex_};
     events_.push_back(std::move(event));
-    *is_poll_due = true;
+    if (is_poll_due != nullptr) {
+      *is_poll_due = true;
+    } else {
+      changed_.notify_one();
+    }
   }
   Waited wait(base::Duration longest) override {
     bool in_time = false;

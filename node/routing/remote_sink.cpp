@@ -10,6 +10,7 @@
 #include "actors/cell/observer.hpp"
 #include "actors/jobs/work_requests.hpp"
 #include "actors/message/readable_types.hpp"
+#include "actors/scheduler/handler_timer.hpp"
 #include "actors/state/job_messages.hpp"
 #include "base/log.hpp"
 #include "base/wire/record.hpp"
@@ -179,6 +180,7 @@ bool RemoteSink::deliver_value(const actors::MessageType& type, const void* valu
     return false;
   }
   system().count_passed_on();
+  actors::HandlerTimer::note_send();
   return true;
 }
 
@@ -232,6 +234,7 @@ Outcome RemoteSink::send_message(Envelope&& envelope, transport::Link& link,
       *envelope, options, envelope->target ? std::string_view{} : name, link, known_types_, problem);
   if (outcome == Outcome::accepted) {
     system().count_passed_on();
+    actors::HandlerTimer::note_send();
     Envelope sent = std::move(envelope);
     if (asker && !name.empty() && !sent->wants_receipt) {
       if (sent->type != nullptr && sent->type->has_once) {

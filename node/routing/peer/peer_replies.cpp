@@ -6,6 +6,7 @@
 
 #include "actors/cell/dispatch.hpp"
 #include "actors/request/pending_requests.hpp"
+#include "actors/scheduler/handler_timer.hpp"
 #include "base/log.hpp"
 #include "node/routing/envelope_codec.hpp"
 #include "node/routing/peer/rounded_values.hpp"
@@ -69,6 +70,7 @@ void round_reply(base::Bytes& record) {
 Outcome PeerReplies::send(const actors::MessageBlock& reply, transport::Link& link) {
   thread_local base::Bytes record;
   encode_reply(reply, record);
+  actors::HandlerTimer::note_send();
   const Outcome outcome = send(record, &reply, link);
   if (record.capacity() > reply_bytes_kept) {
     record = base::Bytes{};  // or each thread would keep room for its largest reply
@@ -110,6 +112,7 @@ void PeerReplies::send_to_client(const actors::MessageBlock& reply, transport::L
       may_have_exact_values(record)) {
     round_reply(record);
   }
+  actors::HandlerTimer::note_send();
   // Small replies have room of their own. So they arrive while others read nothing.
   const Outcome outcome = record.size() <= small_bytes ? link.send_notice(record)
                                                        : link.send(transport::Lane::data, record);
