@@ -160,7 +160,8 @@ struct Node::Real {
                                                  .advertise = config.advertise,
                                                  .cluster_key = keys.cluster(),
                                                  .seed = seed,
-                                                 .cores = actors::usable_cores()},
+                                                 .cores = actors::usable_cores(),
+ .may_spin = config.spin && actors::has_cores_to_spin(actors::usable_cores())},
                                                 clock)),
         store({config.store, config.data, config.cluster, seed}, clock),
         memory(make_memory_meter(config.memory, MemoryLimits::of_this_process(), clock)) {

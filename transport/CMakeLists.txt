@@ -12,6 +12,7 @@ troupe_module(transport
     lane/session.cpp
     keys/key_folder.cpp keys/keys.cpp
     memory/memory_network.cpp memory/memory_transport.cpp
+    zmq/spinner.cpp
     zmq/zmq_client.cpp zmq/zmq_dealer.cpp zmq/zmq_duty.cpp zmq/zmq_gate.cpp zmq/zmq_keys.cpp
     zmq/zmq_listener.cpp zmq/zmq_outbounds.cpp zmq/zmq_strangers.cpp zmq/zmq_transport.cpp
   TESTS
@@ -24,7 +25,7 @@ troupe_module(transport
     testing/tcp_relay.cpp
     zmq/zmq_calls.test.cpp zmq/zmq_client.test.cpp zmq/zmq_dealer.test.cpp zmq/zmq_keys.test.cpp
     zmq/zmq_strange_frames.test.cpp zmq/zmq_strangers.test.cpp
-    zmq/zmq_transport.test.cpp
+    zmq/spinner.test.cpp zmq/zmq_transport.test.cpp
   LINKS troupe::base
   PRIVATE_LINKS $<BUILD_INTERFACE:troupe_zmq> troupe_libzmq
   TEST_LINKS troupe_zmq)

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <limits>
 #include <thread>
 
 namespace troupe::actors {
@@ -38,6 +39,11 @@ std::uint32_t within_cpu_quota(std::uint32_t cores, const std::string& root) {
     }
   }
   return cores;
+}
+
+bool has_cores_to_spin(std::uint32_t cores, const std::string& root) {
+  constexpr std::uint32_t unlimited = std::numeric_limits<std::uint32_t>::max();
+  return cores > 1 && within_cpu_quota(unlimited, root) == unlimited;
 }
 
 std::uint32_t usable_cores() {

@@ -421,5 +421,25 @@ TEST(WorkerPool, FollowsTheLowestCpuQuota) {
   std::filesystem::remove_all(root);
 }
 
+TEST(WorkerPool, HasNoCoresToSpinUnderAnyQuotaOrOnOneCore) {
+  std::string root = ::testing::TempDir() + "spin-XXXXXX";
+  ASSERT_NE(::mkdtemp(root.data()), nullptr);
+  const auto spins_with = [&](const std::string& file, const char* text) {
+    std::filesystem::create_directories(std::filesystem::path{root + file}.parent_path());
+    std::ofstream{root + file} << text;
+    return has_cores_to_spin(2, root);
+  };
+  EXPECT_TRUE(spins_with("/proc/self/cgroup", "3:cpu:/pod/app\n0::/pod/app\n"));
+  EXPECT_FALSE(has_cores_to_spin(1, root));
+  for (const std::string group : {"", "/pod", "/pod/app"}) {
+    EXPECT_FALSE(spins_with("/sys/fs/cgroup" + group + "/cpu.max", "800000 100000\n"));
+    EXPECT_TRUE(spins_with("/sys/fs/cgroup" + group + "/cpu.max", "max 100000\n"));
+    EXPECT_TRUE(spins_with("/sys/fs/cgroup/cpu" + group + "/cpu.cfs_period_us", "100000\n"));
+    EXPECT_FALSE(spins_with("/sys/fs/cgroup/cpu" + group + "/cpu.cfs_quota_us", "800000\n"));
+    EXPECT_TRUE(spins_with("/sys/fs/cgroup/cpu" + group + "/cpu.cfs_quota_us", "-1\n"));
+  }
+  std::filesystem::remove_all(root);
+}
+
 }  // namespace
 }  // namespace troupe::actors

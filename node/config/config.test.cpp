@@ -149,6 +149,8 @@ TEST(Config, TakesMemoryAsPeopleWriteIt) {
   EXPECT_EQ(good({}, {{"TROUPE_MEMORY", "off"}}).memory, ~std::uint64_t{0});
   EXPECT_EQ(good({"--weight", "3"}).weight, 3U);
   EXPECT_FALSE(good({"--rebalance", "slots"}).rebalance_by_load);
+  EXPECT_TRUE(good({"--spin", "auto"}).spin);
+  EXPECT_FALSE(good({"--spin", "off"}).spin);
 }
 
 TEST(Config, TakesEverythingFromTheEnvironment) {
@@ -290,6 +292,7 @@ TEST(Config, RefusesBadFlagsAsUsage) {
            Case{{"--memory", "80%"}, "such as 512M"},
            Case{{"--memory", "nan"}, "such as 512M"},
            Case{{"--weight", "0"}, "from 1 to 100"},
+           Case{{"--spin", "on"}, "auto or off"},
            Case{{"--rebalance", "never"}, "load or slots"},
            Case{{"--drain-timeout", "soon"}, "such as 500ms"},
            Case{{"--drain-timeout", "61m"}, "up to an hour"},

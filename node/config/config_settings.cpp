@@ -71,6 +71,7 @@ constexpr Word<base::LogLevel> log_levels[] = {{"debug", base::LogLevel::debug},
 constexpr Word<base::LogFormat> log_formats[] = {{"text", base::LogFormat::text},
                                                  {"json", base::LogFormat::json}};
 constexpr Word<bool> rebalancings[] = {{"load", true}, {"slots", false}};
+constexpr Word<bool> spin_modes[] = {{"auto", true}, {"off", false}};
 constexpr Word<bool> booleans[] = {{"true", true},   {"1", true},  {"yes", true},
                                    {"false", false}, {"0", false}, {"no", false}};
 
@@ -157,6 +158,7 @@ Taken take(std::string_view key, const std::string& value, Config& config) {
   if (key == "lease") return take_lease(config.lease, value);
   if (key == "memory") return take_memory(config.memory, value);
   if (key == "rebalance") return take_word(rebalancings, config.rebalance_by_load, value);
+  if (key == "spin") return take_word(spin_modes, config.spin, value);
   if (key == "pool") return refused_if(take_pool(value, config));
   if (key == "pool-option") return refused_if(take_pool_option(value, config));
   if (key == "weight") {
@@ -283,6 +285,9 @@ const std::vector<Setting>& settings() {
       {"rebalance", Kind::text, "BY", "load or slots", "slots",
        "load: an overloaded node also gives busy slots away; slots: only their number counts "
        "[load]"},
+      {"spin", Kind::text, "MODE", "auto or off", "off",
+       "auto: an idle worker spins briefly while remote asks follow each other closely, but not "
+       "under a CPU quota; off: never [auto]"},
       {"seed", Kind::number, "N", "a whole number of at most 64 bits (0: a new one each start)",
        "42", "seed of all random numbers, 0 for a new one each start [0]"},
   };

@@ -374,11 +374,15 @@ void add_transport(Families& to, const transport::TransportCounters& from) {
        &Counters::frames_malformed},
       {"connections_refused", "Connections refused: another cluster, version or secret.",
        &Counters::connections_refused},
+      {"spins", "Waits for the sockets that began with a spin.", &Counters::spins},
+      {"spins_missed", "Spins after which the worker had to sleep.", &Counters::spins_missed},
   };
   for (const Row& row : rows) {
     to.counter("troupe_transport_" + std::string{row.name} + "_total", std::string{row.help});
     to.value(from.*row.figure);
   }
+  to.counter("troupe_transport_spin_seconds_total", "Time that idle workers have spun.");
+  to.value(std::chrono::duration<double>{from.spin_time}.count());
 }
 
 }  // namespace

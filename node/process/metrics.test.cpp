@@ -65,6 +65,9 @@ MetricsSnapshot snapshot() {
   s.transport.frames_sent = 11;
   s.transport.bytes_received = 1234;
   s.transport.frames_duplicate = 3;
+  s.transport.spins = 9;
+  s.transport.spins_missed = 4;
+  s.transport.spin_time = std::chrono::seconds{2};
   return s;
 }
 
@@ -92,6 +95,9 @@ TEST(Metrics, ContainTheSnapshot) {
       {"troupe_transport_frames_sent_total", 11},
       {"troupe_transport_received_bytes_total", 1234},
       {"troupe_transport_frames_duplicate_total", 3},
+      {"troupe_transport_spins_total", 9},
+      {"troupe_transport_spins_missed_total", 4},
+      {"troupe_transport_spin_seconds_total", 2},
   };
   for (const auto& [name, value] : expected) {
     const auto found = scrape.samples.find(name);

@@ -27,6 +27,8 @@ struct NodeOptions {
   std::string advertise;
   EngineOptions engine;
   int workers = 0;  ///< threads that look after the sockets, as those of a node do
+  bool may_spin = false;
+  const base::Clock* clock = nullptr;  ///< null: that of the machine
 };
 
 /// A transport over ZeroMQ, and a sink that notes what it hears.
@@ -35,8 +37,9 @@ struct Node {
       : transport(make_zmq_transport({.listen = options.listen,
                                       .advertise = options.advertise,
                                       .seed = options.incarnation,
-                                      .engine = options.engine},
-                                     clock)) {
+                                      .engine = options.engine,
+ .may_spin = options.may_spin},
+ options.clock != nullptr ? *options.clock : clock)) {
     const auto started =
         transport->start({.cluster = options.cluster, .id = {name, options.incarnation}}, sink);
     EXPECT_TRUE(started.ok()) << (started.ok() ? "" : started.error().text());

@@ -16,6 +16,7 @@
 #include "base/log.hpp"
 #include "base/thread_name.hpp"
 #include "transport/zmq/epoll.hpp"
+#include "transport/zmq/spinner.hpp"
 #include "transport/zmq/zmq_calls.hpp"
 #include "transport/zmq/zmq_duty.hpp"
 #include "transport/zmq/zmq_listener.hpp"
@@ -64,7 +65,11 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
     set_address(own_address().followed());
     doorbell_->post(RejoinCommand{incarnation, address()});
   }
-  [[nodiscard]] TransportCounters counters() const override { return engine_.counters(); }
+  [[nodiscard]] TransportCounters counters() const override {
+    TransportCounters all = engine_.counters();
+    spinner_.add_to(all);
+    return all;
+  }
   void stop(std::uint32_t linger_ms) override;
 
   base::Driver* driver() override { return this; }
@@ -106,7 +111,7 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
 
   base::Result<void> open_sockets();
   void run();
-  bool attend(base::Duration longest) TROUPE_EXCLUDES(mutex_);
+  bool attend(base::Duration longest, bool may_spin = false) TROUPE_EXCLUDES(mutex_);
   void note(std::uint64_t number);
   void look_after(base::TimePoint now);
   [[nodiscard]] bool has_more() const {
@@ -124,6 +129,7 @@ class ZmqTransport final : public Transport, public base::Driver, private Carrie
   const std::shared_ptr<ZmqDuty> duty_ = std::make_shared<ZmqDuty>();
   const std::shared_ptr<Doorbell> doorbell_;
   Engine engine_;
+  Spinner spinner_{clock_};
   mutable base::Mutex address_mutex_;
   OwnAddress address_ TROUPE_GUARDED_BY(address_mutex_);
   std::thread thread_;
@@ -228,7 +234,7 @@ base::Driver::Waited ZmqTransport::wait(base::Duration longest) {
   if (stopping_ || !duty_->begin()) {
     return Waited::refused;
   }
-  const bool has_handled = attend(longest);
+  const bool has_handled = attend(longest, options_.may_spin);
   duty_->end();
   if (doorbell_->has_commands()) {
     poll();  // they came while this thread still held the mutex
@@ -268,19 +274,35 @@ void ZmqTransport::wake_if_late() {
 }
 
 /// Waits for events and handles them. Returns false if there were none.
-bool ZmqTransport::attend(base::Duration longest) {
+bool ZmqTransport::attend(base::Duration longest, bool may_spin) {
   int timeout_ms = 0;
   {
     const base::MutexLock lock{mutex_};
     timeout_ms = patience(clock_.now(), longest);
   }
   Epoll::Events room;
-  const std::span<const epoll_event> events = epoll_.wait(room, timeout_ms);
+  std::span<const epoll_event> events;
+  const bool asks_spinner = may_spin && timeout_ms != 0;
+  if (asks_spinner) {
+    const auto yield_and_look = [&] {
+      std::this_thread::yield();  // ZeroMQ's threads may need this core to bring the event
+      events = epoll_.wait(room, 0);
+      return !events.empty();
+    };
+    spinner_.spin(std::cref(yield_and_look));
+  }
+  if (events.empty()) {
+    events = epoll_.wait(room, timeout_ms);
+  }
   const base::MutexLock lock{mutex_};
   for (const epoll_event& event : events) {
     note(event.data.u64);
   }
-  look_after(clock_.now());
+  const base::TimePoint now = clock_.now();
+  look_after(now);
+  if (asks_spinner) {
+    spinner_.note_wait(now, engine_.counters());
+  }
   return !events.empty() || timeout_ms == 0;
 }
 

@@ -24,6 +24,8 @@ struct ZmqTransportOptions {
   EngineOptions engine;
   /// The cores that the process may use. ZeroMQ gets a thread for each four, from 1 to 8.
   std::uint32_t cores = 1;
+  /// Whether a worker that waits for the sockets may spin first; see spinner.hpp.
+  bool may_spin = false;
 };
 
 /// A Transport over ZeroMQ. It has one ROUTER socket to listen, two DEALER sockets for each peer,

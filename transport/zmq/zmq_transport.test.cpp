@@ -102,6 +102,30 @@ TEST(ZmqTransport, CarriesRecordsInOrderOnBothLanesAndBothWays) {
   carry_both_ways(2);
 }
 
+/// Moves when it is read. So every wait is short, however busy the machine is.
+struct CreepingClock final : base::Clock {
+  [[nodiscard]] base::TimePoint now() const override {
+    return base::TimePoint{base::Duration{nanoseconds += 20}};
+  }
+  mutable std::atomic<std::int64_t> nanoseconds{0};
+};
+
+TEST(ZmqTransport, SpinsBetweenCloseExchangesOnlyIfItMay) {
+  const CreepingClock clock;
+  Node a{"a", {.workers = 1, .may_spin = true, .clock = &clock}};
+  Node b{"b", {.workers = 1, .clock = &clock}};
+  meet(a, "a#1", b, "b#1");
+  for (std::uint64_t count = 1; a.transport->counters().spins < 5; ++count) {
+    ASSERT_LT(count, 2'000U);
+    const auto has_arrived = [count](auto& state) { return state.records_received == count; };
+    ASSERT_EQ(a.sink.link("b")->send(Lane::data, text_record("ping")), base::Outcome::accepted);
+    ASSERT_TRUE(b.sink.wait(has_arrived));
+    ASSERT_EQ(b.sink.link("a")->send(Lane::data, text_record("pong")), base::Outcome::accepted);
+    ASSERT_TRUE(a.sink.wait(has_arrived));
+  }
+  EXPECT_EQ(b.transport->counters().spins, 0U);
+}
+
 TEST(ZmqTransport, CarriesALargeRecordAndRefusesOneThatIsTooLarge) {
   Node a{"a"};
   Node b{"b"};
