@@ -15,7 +15,7 @@ endif()
 set_target_properties(troupe-bench PROPERTIES UNITY_BUILD ${is_batched} UNITY_BUILD_BATCH_SIZE 0)
 if(TARGET troupe_node)
   add_executable(bench-remote remote/main.cpp remote/two_nodes.cpp remote/flood.cpp remote/ask.cpp
-    remote/tail.cpp)
+    remote/tail.cpp remote/cores.cpp)
   target_link_libraries(bench-remote PRIVATE troupe::troupe)
   troupe_warnings(bench-remote)
   set_target_properties(bench-remote PROPERTIES UNITY_BUILD ${is_batched})

@@ -21,6 +21,7 @@ inline constexpr auto catalog = std::to_array<CatalogEntry>({
     {"load", "app/load.py", "[--help]", "too much work, many nodes, and a killed one"},
     {"backlog", "app/backlog.py", "[--help]", "waiting work, large pools and values, slow links"},
     {"peers", "peers/durable/main.py", "[--help]", "beside workerd, Restate, DBOS and BullMQ"},
+    {"cores", "app/cores.py", "[--help]", "handlers that take time, and one remote ask"},
     {"door", "app/door.py", "[ASKS [WINDOW]] [--skip-later]",
      "stored asks by HTTP, asyncio and --each-line"},
     {"celery", "app/jobs.py", "[JOBS] [--skip-later]",

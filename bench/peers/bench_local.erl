@@ -20,9 +20,35 @@ main([Work, CountText]) ->
         "idle" -> idle(Work, Count);
         "skynet" -> skynet(Work, Count);
         "tail" -> tail(Work, Count);
+        "fan-out-" ++ Micros -> fan_out(list_to_integer(Micros), Count);
         _ -> bench_savina:main(Work, Count)
     end,
     halt(0).
+
+%% Fan-out: each round asks eight receivers at once.
+
+fan_out(Micros, Rounds) ->
+    Receivers = [spawn(fun computer/0) || _ <- lists:seq(1, 8)],
+    Round = fun() ->
+        [Receiver ! {self(), Micros} || Receiver <- Receivers],
+        [receive Micros -> ok end || _ <- Receivers]
+    end,
+    Times = lists:sort([time(Round) || _ <- lists:seq(1, Rounds)]),
+    io:format("fan-out ~f us~n", [lists:nth(Rounds div 2 + 1, Times)]).
+
+computer() ->
+    receive {From, Micros} ->
+        Microsecond = erlang:convert_time_unit(1, microsecond, perf_counter),
+        compute(Micros * Microsecond, os:perf_counter(), 5 * Microsecond),
+        From ! Micros
+    end,
+    computer().
+
+%% Erlang preempts a process. A gap between two looks at the clock was the time of another one.
+compute(Left, _Before, _Gap) when Left =< 0 -> ok;
+compute(Left, Before, Gap) ->
+    Now = os:perf_counter(),
+    compute(if Now - Before < Gap -> Left - (Now - Before); true -> Left end, Now, Gap).
 
 %% Flood and fan-in.
 

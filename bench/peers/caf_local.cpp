@@ -4,9 +4,56 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "bench/fan_out.hpp"
 #include "bench/peers/caf_works.hpp"
 
 namespace {
+
+/// In each round it sends to eight receivers, and waits for their replies.
+class FanOut : public caf::event_based_actor {
+ public:
+  FanOut(caf::actor_config& config, std::uint64_t microseconds, std::uint64_t rounds,
+         std::promise<double>* median)
+      : event_based_actor(config), microseconds_(microseconds), rounds_(rounds), median_(median) {}
+
+  caf::behavior make_behavior() override {
+    for (caf::actor& receiver : receivers_) {
+      receiver = spawn([]() -> caf::behavior {
+        return {[](std::uint64_t time) { return troupe::bench::compute_for(time), time; }};
+      });
+    }
+    begin_round();
+    return {[this](std::uint64_t) {
+      if (++replies_ % receivers_.size() == 0) {
+        times_.push_back(watch_.seconds() * 1e6);
+        times_.size() < rounds_ ? begin_round() : median_->set_value(troupe::bench::median_of(times_));
+      }
+    }};
+  }
+
+ private:
+  void begin_round() {
+    watch_ = {};
+    for (const caf::actor& receiver : receivers_) {
+      send(receiver, microseconds_);
+    }
+  }
+
+  std::uint64_t microseconds_;
+  std::uint64_t rounds_;
+  std::promise<double>* median_;
+  std::vector<caf::actor> receivers_{8};
+  std::uint64_t replies_ = 0;
+  troupe::bench::Stopwatch watch_;
+  std::vector<double> times_;
+};
+
+template <std::uint64_t microseconds>
+void fan_out(caf::actor_system& system, std::uint64_t rounds) {
+  std::promise<double> median;
+  const auto asker = system.spawn<FanOut>(microseconds, rounds, &median);
+  troupe::bench::print_figure("fan-out", median.get_future().get(), "us");
+}
 
 struct Work {
   std::string_view name;
@@ -32,6 +79,10 @@ constexpr Work works[] = {
     {"philosophers", &troupe::bench::philosophers_dine},
     {"bounded-buffer", &troupe::bench::bounded_buffer},
     {"tail", &troupe::bench::tail},
+    {"fan-out-10", &fan_out<10>},
+    {"fan-out-100", &fan_out<100>},
+    {"fan-out-1000", &fan_out<1000>},
+    {"fan-out-10000", &fan_out<10000>},
 };
 
 }  // namespace

@@ -12,6 +12,9 @@ int main(int argc, char** argv) {
   if (name == "receive") {
     return troupe::bench::receive(argc > 2 ? argv[2] : "");
   }
+  if (name == "fan-out") {
+    return troupe::bench::fan_out({argv + 2, argv + argc});
+  }
   const std::uint64_t count = argc == 3 ? std::strtoull(argv[2], nullptr, 10) : 0;
   for (const troupe::bench::RemoteWork& work : troupe::bench::remote_works) {
     if (work.name == name && count != 0) {

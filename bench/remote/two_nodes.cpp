@@ -79,7 +79,7 @@ std::vector<actors::AnyRef> Host::on(const Make& m) {
     made.push_back(m.what == "sink"
                        ? actors::AnyRef{spawn<Sink>({.mailbox_messages_max = 40'000}).value()}
                    : m.what == "stuck" ? actors::AnyRef{spawn<Stuck>({}).value()}
-                                       : actors::AnyRef{spawn<Answerer>({}).value()});
+                                       : actors::AnyRef{spawn<Answerer>({.own_thread = m.what == "own-thread"}).value()});
   }
   return made;
 }

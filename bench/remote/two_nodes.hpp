@@ -13,7 +13,7 @@ namespace troupe::bench {
 /// Asks the other node for actors. The answer has a reference for each.
 struct Make {
   using Reply = std::vector<actors::AnyRef>;
-  std::string what;  ///< "sink", "answerer" or "stuck"
+  std::string what;  ///< "sink", "answerer", "own-thread" (an answerer) or "stuck"
   std::uint64_t count = 0;
   TROUPE_MESSAGE(Make, what, count)
 };
@@ -74,9 +74,17 @@ struct Question {
   std::uint64_t number = 0;
   TROUPE_MESSAGE(Question, number)
 };
+/// Keeps its receiver's thread. Handlers that sleep let two cores stand for many.
+struct Effort {
+  using Reply = std::uint64_t;
+  std::uint64_t microseconds = 0;
+  bool sleeps = false;
+  TROUPE_MESSAGE(Effort, microseconds, sleeps)
+};
 class Answerer : public Actor {
  public:
-  using Protocol = troupe::Protocol<Question>;
+  using Protocol = troupe::Protocol<Question, Effort>;
+  std::uint64_t on(const Effort& m);
   std::uint64_t on(const Question& m) { return value_of(m.number); }
 };
 

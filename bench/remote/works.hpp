@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace troupe::bench {
 
@@ -29,6 +31,11 @@ void remote_ask_256(std::uint64_t count);
 void remote_ask_beside_flood(std::uint64_t count);
 // tail.cpp
 void remote_ask_tail(std::uint64_t count);
+// cores.cpp
+void remote_ask_beside_handler(std::uint64_t count);
+void remote_ask_beside_own_thread(std::uint64_t count);
+/// On one node. Takes the words after `fan-out`, and returns the exit code.
+int fan_out(const std::vector<std::string>& words);
 
 inline constexpr RemoteWork remote_works[] = {
     {"flood", &remote_flood},
@@ -45,6 +52,8 @@ inline constexpr RemoteWork remote_works[] = {
     {"ask-256", &remote_ask_256},
     {"ask-beside-flood", &remote_ask_beside_flood},
     {"ask-tail", &remote_ask_tail},
+    {"ask-beside-handler", &remote_ask_beside_handler},
+    {"ask-beside-own-thread", &remote_ask_beside_own_thread},
 };
 
 }  // namespace troupe::bench
