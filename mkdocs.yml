@@ -83,6 +83,7 @@ nav:
       - Store format: store-format.md
       - Benchmarks: benchmarks.md
       - Scaling: scaling.md
+      - Scheduling: scheduling.md
       - glossary.md
   - Project:
       - Changelog: source/CHANGELOG.md
