@@ -72,9 +72,10 @@ class BatchesTest(StoreTest):
         idle = door.open(self.submit(door, self.waiting("never")) + "/events")
         self.assertEqual(next_event(idle)[0], "status")
 
-        def answers(figure):
-            pattern = rf'troupe_transit_{figure}{{use="answers"}} (\S+)'
-            return float(re.search(pattern, door.fetch("/metrics").text)[1])
+        def answers(*figures):
+            text = door.fetch("/metrics").text
+            pattern = r'troupe_transit_%s{use="answers"} (\S+)'
+            return sum(float(re.search(pattern % figure, text)[1]) for figure in figures)
 
         eventually(lambda: answers("used_bytes") == 0, "that a reader who waits holds nothing")
         stalled = [door.connect() for _ in range(8)]
@@ -85,7 +86,7 @@ class BatchesTest(StoreTest):
         self.assertLess(answers("used_bytes"), 50e6)
         for reader in stalled:
             reader.close()
-        eventually(lambda: answers("used_bytes") + answers("waiting") == 0, "an empty budget")
+        eventually(lambda: answers("used_bytes", "waiting") == 0, "an empty budget", pause=0.5)
 
     def test_results_come_in_pages_and_as_events_as_openapi_says(self):
         door = self.door()

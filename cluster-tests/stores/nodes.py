@@ -17,13 +17,13 @@ WAIT_SECONDS = 60
 T = TypeVar("T")
 
 
-def eventually(look: Callable[[], T | None], what: str) -> T:
+def eventually(look: Callable[[], T | None], what: str, pause: float = 0.02) -> T:
     """Returns the first true result of `look`."""
     end = time.monotonic() + WAIT_SECONDS
     while not (found := look()):
         if time.monotonic() > end:
             raise AssertionError(f"waited in vain for {what}")
-        time.sleep(0.02)
+        time.sleep(pause)
     return found
 
 
