@@ -144,7 +144,8 @@ troupe_module(node
     process/process_memory.test.cpp process/witness_link.test.cpp process/stop_signals.test.cpp
     process/heap.test.cpp
     gateway/access.test.cpp gateway/event_text.test.cpp gateway/openapi.test.cpp
-    gateway/answer_room.test.cpp gateway/converter.test.cpp
+    gateway/answer_room.test.cpp gateway/converter.test.cpp gateway/shared_asks.test.cpp
+    process/connection_table.test.cpp hosting/hosted_kinds.test.cpp
     gateway/route.test.cpp watch/otlp_settings.test.cpp watch/otlp_verdict.test.cpp
     program.test.cpp config/pool_settings.test.cpp child/child_process.test.cpp
     child/command_template.test.cpp child/worker_channel.test.cpp process/job_access.test.cpp
@@ -154,7 +155,8 @@ troupe_module(node
     $<BUILD_INTERFACE:troupe_cli11> ${CMAKE_DL_LIBS})
 include(gateway/sources.cmake)
 target_sources(troupe_node PRIVATE watch/otlp_settings.cpp watch/otlp_verdict.cpp)
-set(boost_sources process/http.cpp process/http_client.cpp)
+set(boost_sources process/http.cpp process/http_client.cpp process/http_connection.cpp
+  process/http_responder.cpp process/http_thread.cpp)
 if(TROUPE_UNITY)
   # A batch of their own: Boost is read once, and stays apart from the other Asio.
   list(TRANSFORM boost_sources REPLACE "(.+)" "#include \"node/\\1\"\n")
@@ -162,7 +164,7 @@ if(TROUPE_UNITY)
   set(boost_sources ${CMAKE_CURRENT_BINARY_DIR}/boost_batch.cpp)
   file(CONFIGURE OUTPUT ${boost_sources} CONTENT "${boost_batch}")
 endif()
-target_sources(troupe_node PRIVATE ${boost_sources})
+target_sources(troupe_node PRIVATE ${boost_sources} process/connection_table.cpp)
 set_source_files_properties(${boost_sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(TROUPE_SANITIZE MATCHES thread AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # Asio's fences: GCC warns that it cannot follow them.

@@ -26,7 +26,7 @@
 #include "node/config/pool_settings.hpp"
 #include "node/config/shared_flags.hpp"
 #include "node/demo_actors.hpp"
-#include "node/gateway/gateway.hpp"
+#include "node/gateway/http_port.hpp"
 #include "node/names/cluster_store.hpp"
 #include "node/node_core.hpp"
 #include "node/process/build_id.hpp"
@@ -134,8 +134,8 @@ void link_to_witness(NodeCore& core, const NodeKeys& keys, const DeathWatch& dea
   });
 }
 
-std::unique_ptr<gateway::Gateway> make_gateway(NodeCore& core, const NodeKeys& keys) {
-  return std::make_unique<gateway::Gateway>(gateway::Gateway::Parts{
+std::unique_ptr<gateway::HttpPort> make_gateway(NodeCore& core, const NodeKeys& keys) {
+  return std::make_unique<gateway::HttpPort>(gateway::Gateway::Parts{
       .config = core.config(),
       .system = core.system().core(),
       .names = core.names(),
@@ -185,7 +185,7 @@ struct Node::Real {
   std::unique_ptr<ClusterThread> thread;
   /// Runs on the cluster thread, with a timer.
   std::unique_ptr<actors::Watchdog> watchdog;
-  std::unique_ptr<gateway::Gateway> http;
+  std::unique_ptr<gateway::HttpPort> http;
   std::unique_ptr<DeathWatch> death_watch;
   /// start() has succeeded.
   std::atomic<bool> is_running{false};

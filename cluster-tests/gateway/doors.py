@@ -42,7 +42,7 @@ def keys(*words: str) -> str:
 
 
 class Door(Node):
-    """A node that is ready. Keyword arguments of its requests are headers."""
+    """A ready node with three HTTP threads. Keyword arguments of its requests are headers."""
 
     def __init__(
         self,
@@ -54,7 +54,9 @@ class Door(Node):
         parent: Sequence[str] = (),
     ) -> None:
         own = ["--store", "s", "--http", f"{ip}:0"]
-        super().__init__(test, name, *own, *flags, program=program, parent=parent)
+        super().__init__(
+            test, name, *own, *flags, program=program, parent=parent, TROUPE_HTTP_THREADS="3"
+        )
         self._test = test
         self.port = int(self.ready().says(r"serving http://[0-9.]+:(\d+)/")[1])
 

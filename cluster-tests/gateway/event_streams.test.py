@@ -61,7 +61,7 @@ class EventStreamsTest(StoreTest):
         stream = door.open("/v1/topics/room", Last_Event_ID="1")
         idle = [door.connect() for _ in range(min(4096, FILES_MAX // 4))]
         self.assertEqual(door.fetch("/livez").status, 200)
-        idle[0].setblocking(False)
+        idle[0].settimeout(8)  # its own thread closes it; after 10 s it would do so in any case
         self.assertEqual(idle[0].recv(1), b"")
         self.assertEqual(door.fetch("/v1/topics/room/Note", {"txet": ""}).status, 400)
         door.fetch("/v1/topics/room/Note" + PATIENT, {"text": "a\n\nb"})

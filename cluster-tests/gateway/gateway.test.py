@@ -141,6 +141,30 @@ class GatewayTest(StoreTest):
         eventually(lambda: 'status="504"' in door.fetch("/metrics").text, "the end of its ask")
         door.kill()
 
+    def test_all_threads_share_the_limits_and_leave_room_for_probes(self):
+        door = Door(self, "n1", parent=["prlimit", "--nofile=256"])
+        statuses = [door.open("/v1/topics/room").status for _ in range(33)]
+        self.assertEqual(statuses, [200] * 32 + [429])
+        silent = [door.connect() for _ in range(300)]
+        self.assertEqual(door.fetch("/livez").status, 200)
+        for connection in silent[:-32]:
+            self.assertEqual(connection.recv(1), b"")
+
+    def test_each_thread_but_the_first_has_a_name_of_its_own(self):
+        door = Door(self, "n1")
+        door.ask("desk/a/Note", {"text": "x" * 40_000})
+        wanted = {"http-0", "http-1", "http-2", "json", "worker-0", "cluster", "transport", "names"}
+        wanted |= {"store-commit", "store-reader", "log-sync", "death-watch", "desk"}
+        process = Path(f"/proc/{door.process.pid}")
+
+        def names():
+            return [path.read_text().strip() for path in process.glob("task/*/comm")]
+
+        eventually(lambda: wanted <= set(names()), f"all names among {names()}")
+        self.assertEqual((process / "comm").read_text(), "desk\n")
+        if "TROUPE_SANITIZED" not in os.environ:  # a sanitizer starts a thread too
+            eventually(lambda: len(names()) == len(set(names())), f"no name twice in {names()}")
+
     def test_no_child_would_inherit_a_socket(self):
         door = Door(self, "n1")
         door.open("/v1/topics/room")

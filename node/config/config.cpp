@@ -169,6 +169,8 @@ base::Result<void> Config::complete() {
       check("lease", base::exact_text(lease), detail::why_not_lease(lease)),
       check("weight", std::to_string(weight),
             weight >= 1 && weight <= registry::weight_max ? "" : "a weight is from 1 to 100"),
+      check("http-threads", std::to_string(http_threads),
+            http_threads <= detail::http_threads_max ? "" : "these are too many threads"),
       check("http", http, http.empty() ? "" : detail::why_not_http(http))};
   for (const auto& seed_address : seeds) {
     checks.push_back(check("seeds", seed_address, detail::why_not_seed(seed_address)));

@@ -291,6 +291,7 @@ TEST(Config, RefusesBadFlagsAsUsage) {
            Case{{"--memory", "512"}, "at least 32M"},
            Case{{"--memory", "80%"}, "such as 512M"},
            Case{{"--memory", "nan"}, "such as 512M"},
+           Case{{"--http-threads", "65"}, "from 0 to 64"},
            Case{{"--weight", "0"}, "from 1 to 100"},
            Case{{"--spin", "on"}, "auto or off"},
            Case{{"--rebalance", "never"}, "load or slots"},

@@ -149,6 +149,7 @@ Taken take(std::string_view key, const std::string& value, Config& config) {
   if (key == "http") return take_checked(why_not_http(value), config.http, value);
   if (key == "gateway") return take_word(booleans, config.gateway, value);
   if (key == "http-pages") return take_checked({}, config.http_pages, value);
+  if (key == "http-threads") return take_number(config.http_threads, value, http_threads_max);
   if (key == "log-level") return take_word(log_levels, config.log_level, value);
   if (key == "log-format") return take_word(log_formats, config.log_format, value);
   if (key == "load") return take_checked({}, config.plugins.emplace_back(), value);
@@ -253,6 +254,8 @@ const std::vector<Setting>& settings() {
        "serve the gateway and the dashboard of --http to other machines"},
       {"http-pages", Kind::text, "DIR", "a folder", "/srv/pages",
        "folder of your own web pages, which the gateway serves below /pages/ [none]"},
+      {"http-threads", Kind::number, "N", "a whole number from 0 to 64 (0: one for two cores)", "4",
+       "threads that serve --http, 0 for one for each two cores, up to 16 [0]"},
       {"otlp", Kind::text, "URL", "http://HOST:PORT", "http://127.0.0.1:4318",
        "send traces to this collector of OpenTelemetry [off]"},
       {"trace-ratio", Kind::ratio, "SHARE", "a number from 0 to 1", "0.01",

@@ -93,6 +93,8 @@ inline constexpr std::size_t file_bytes_max = 1U << 20U;
 /// "512M", "1.5 GiB", "2gb", or bytes. The units are powers of 1024, as for Docker and systemd.
 [[nodiscard]] std::optional<std::uint64_t> parse_size(const std::string& text);
 
+inline constexpr std::uint32_t http_threads_max = 64;
+
 /// Why a value is not allowed, or empty if it is. These checks depend on no other setting.
 [[nodiscard]] std::string why_not_name(const std::string& name);
 [[nodiscard]] std::string why_not_listen(const std::string& address);

@@ -12,7 +12,7 @@
 
 namespace troupe::node::gateway {
 
-/// Finds out who sends a request, by the node's list of keys. Owned by the HTTP thread.
+/// Finds out who sends a request, by the node's list of keys. Owned by one HTTP thread.
 class Access {
  public:
   /// The keys that may connect now. Null if the node has no keys.

@@ -2,9 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
-
-#include "base/mutex.hpp"
 
 namespace troupe::node::gateway {
 
@@ -14,34 +11,12 @@ constexpr auto answers_use = base::TransitBudget::Use::answers;
 
 }  // namespace
 
-/// Brings bookings from any thread to the HTTP thread.
-class AnswerRoom::Door {
- public:
-  explicit Door(AnswerRoom& room) : room_(&room) {}
-
-  void pass(Booking booking) {
-    const base::MutexLock lock{mutex_};
-    if (room_ != nullptr) {  // with the lock, so that the server cannot end meanwhile
-      room_->run_after_({}, [room = room_, booking = std::move(booking)]() mutable {
-        room->grant(std::move(booking));
-      });
-    }
-  }
-  void close() {
-    const base::MutexLock lock{mutex_};
-    room_ = nullptr;
-  }
-
- private:
-  base::Mutex mutex_;
-  AnswerRoom* room_ TROUPE_GUARDED_BY(mutex_);
-};
-
-AnswerRoom::AnswerRoom(base::TransitBudget& budget, RunAfter run_after)
-    : budget_(budget), run_after_(std::move(run_after)), door_(std::make_shared<Door>(*this)) {}
+AnswerRoom::AnswerRoom(base::TransitBudget& budget, std::shared_ptr<AnswerQueue> queue,
+                       RunAfter run_after)
+    : budget_(budget), run_after_(std::move(run_after)), queue_(std::move(queue)) {}
 
 AnswerRoom::~AnswerRoom() {
-  door_->close();
+  queue_->close();
 }
 
 /// A small budget reads one page at a time, and has a third left for those that are being written.
@@ -50,26 +25,9 @@ std::size_t AnswerRoom::page_bytes() const {
 }
 
 void AnswerRoom::book(const std::string& source, Granted granted) {
-  std::deque<Granted>& queue = waiting_[source];
-  if (queue.empty()) {
-    turns_.push_back(source);
-  }
-  queue.push_back(std::move(granted));
+  queue_->add(source, run_after_, std::move(granted));
   budget_.book(answers_use, page_bytes(), 0,
-               [door = door_](Booking booking) { door->pass(std::move(booking)); });
-}
-
-void AnswerRoom::grant(Booking booking) {
-  const auto queue = waiting_.find(turns_.front());
-  turns_.pop_front();
-  const Granted granted = std::move(queue->second.front());
-  queue->second.pop_front();
-  if (queue->second.empty()) {
-    waiting_.erase(queue);
-  } else {
-    turns_.push_back(queue->first);
-  }
-  granted(std::move(booking));
+               [queue = queue_](Booking booking) { queue->grant(std::move(booking)); });
 }
 
 void AnswerRoom::hold(const std::shared_ptr<HttpExchange>& client, std::size_t bytes,
@@ -98,19 +56,32 @@ void AnswerRoom::look() {
   if (!held_.empty()) {
     run_after_(interval, [this] { look(); });
   }
-  std::vector<std::shared_ptr<HttpExchange>> slow;
+  slow_.clear();
   for (Held& one : held_) {
-    auto client = one.client.lock();
-    const std::size_t unsent = client->unsent_bytes();
+    const std::size_t unsent = one.client.lock()->unsent_bytes();
     const std::size_t before = std::exchange(one.unsent_bytes, unsent);
     if (before - std::min(before, unsent) < unsent / intervals_left_max) {
-      slow.push_back(std::move(client));
+      slow_.push_back(one);
     }
   }
-  // The largest first, so that few clients lose their connection.
-  std::ranges::sort(slow, std::greater{}, &HttpExchange::unsent_bytes);
-  for (const auto& client : slow) {
-    if (is_short()) {
+  std::ranges::sort(slow_, {}, &Held::unsent_bytes);
+  hang_up_while_short();
+}
+
+/// The largest answer of all threads goes first, so that few clients lose their connection.
+void AnswerRoom::hang_up_while_short() {
+  for (;; slow_.pop_back()) {
+    AnswerRoom* const room =
+        queue_->note_slow_answer(*this, slow_.empty() ? 0 : slow_.back().unsent_bytes);
+    if (room == nullptr || !is_short()) {
+      return;
+    }
+    if (room != this) {
+      room->run_after_({}, [room] { room->hang_up_while_short(); });
+      return;
+    }
+    // Since the last look, the client may have taken its answer and sent another request.
+    if (const auto client = slow_.back().client.lock(); client && !slow_.back().booking.expired()) {
       client->hang_up();
     }
   }

@@ -2,15 +2,14 @@
 
 #include <chrono>
 #include <cstddef>
-#include <deque>
-#include <functional>
 #include <list>
-#include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/clock.hpp"
 #include "base/transit_budget.hpp"
+#include "node/gateway/answer_queue.hpp"
 #include "node/process/http_exchange.hpp"
 
 namespace troupe::node::gateway {
@@ -19,11 +18,11 @@ namespace troupe::node::gateway {
 /// are written. While the budget is short, it ends the connections of clients that take their
 /// answers too slowly.
 ///
-/// Owned by the HTTP thread. The budget outlives it.
+/// Owned by one HTTP thread. The budget outlives it. The rooms of one queue end together.
 class AnswerRoom {
  public:
-  using Booking = std::shared_ptr<base::TransitBudget::Booking>;
-  using Granted = std::function<void(Booking)>;
+  using Booking = AnswerQueue::Booking;
+  using Granted = AnswerQueue::Granted;
   /// Nobody knows the size of a page before it is read, and one result may be this large.
   static constexpr std::size_t page_bytes_max = std::size_t{16} << 20U;
   /// A smaller answer that has not been booked does not count.
@@ -33,7 +32,7 @@ class AnswerRoom {
   static constexpr base::Duration interval = std::chrono::milliseconds{500};
   static constexpr std::size_t intervals_left_max = 20;
 
-  AnswerRoom(base::TransitBudget& budget, RunAfter run_after);
+  AnswerRoom(base::TransitBudget& budget, std::shared_ptr<AnswerQueue> queue, RunAfter run_after);
   ~AnswerRoom();
   AnswerRoom(const AnswerRoom&) = delete;
   AnswerRoom& operator=(const AnswerRoom&) = delete;
@@ -46,7 +45,6 @@ class AnswerRoom {
   void hold(const std::shared_ptr<HttpExchange>& client, std::size_t bytes, Booking booking);
 
  private:
-  class Door;
   struct Held {
     std::weak_ptr<HttpExchange> client;
     std::weak_ptr<base::TransitBudget::Booking> booking;  ///< the client has it
@@ -55,15 +53,14 @@ class AnswerRoom {
 
   [[nodiscard]] std::size_t page_bytes() const;
   [[nodiscard]] bool is_short() const;
-  void grant(Booking booking);
   void look();
+  void hang_up_while_short();
 
   base::TransitBudget& budget_;
   const RunAfter run_after_;
-  const std::shared_ptr<Door> door_;                    ///< shared with the bookings that wait
-  std::map<std::string, std::deque<Granted>> waiting_;  ///< by source
-  std::deque<std::string> turns_;                       ///< of those sources
-  std::list<Held> held_;                                ///< look() is planned unless it is empty
+  const std::shared_ptr<AnswerQueue> queue_;
+  std::vector<Held> slow_;  ///< at the last look, the largest last
+  std::list<Held> held_;    ///< look() is planned unless it is empty
 };
 
 }  // namespace troupe::node::gateway

@@ -20,9 +20,10 @@ class AnswerRoomTest : public ::testing::Test {
   /// A client that gets an answer of this size as soon as it has room.
   std::shared_ptr<FakeExchange> request(const std::string& source, std::size_t bytes) {
     auto client = std::make_shared<FakeExchange>("GET", "/", HttpHeaders{});
-    room_.book(source, [this, source, bytes, client](AnswerRoom::Booking booking) {
+    AnswerRoom& room = is_on_other_thread_ ? other_room_ : room_;
+    room.book(source, [this, &room, source, bytes, client](AnswerRoom::Booking booking) {
       served_ += source;
-      room_.hold(client, bytes, std::move(booking));
+      room.hold(client, bytes, std::move(booking));
       client->unsent = bytes;
     });
     run_posted();
@@ -46,15 +47,20 @@ class AnswerRoomTest : public ::testing::Test {
   base::TransitBudget budget_;
   std::vector<std::function<void()>> posted_;
   std::vector<std::function<void()>> timers_;
-  AnswerRoom room_{budget_, [this](base::Duration delay, std::function<void()> work) {
-                     (delay == base::Duration{} ? posted_ : timers_).push_back(std::move(work));
-                   }};
+  RunAfter run_after_{[this](base::Duration delay, std::function<void()> work) {
+    (delay == base::Duration{} ? posted_ : timers_).push_back(std::move(work));
+  }};
+  std::shared_ptr<AnswerQueue> queue_ = std::make_shared<AnswerQueue>();
+  AnswerRoom room_{budget_, queue_, run_after_};
+  AnswerRoom other_room_{budget_, queue_, run_after_};
+  bool is_on_other_thread_ = false;
   std::string served_;
 };
 
 TEST_F(AnswerRoomTest, AnswersCountUntilTheyAreSentAndSourcesTakeTurns) {
   std::vector<std::shared_ptr<FakeExchange>> clients;
   for (const char* source : {"a", "a", "a", "a", "b"}) {
+    is_on_other_thread_ = clients.size() >= 3;
     clients.push_back(request(source, 13 * mib));
   }
   EXPECT_EQ(served_, "a");
@@ -82,6 +88,19 @@ TEST_F(AnswerRoomTest, HangsUpOnSlowClientsOnlyAsFarAsOthersNeedTheirRoom) {
   EXPECT_EQ(served_, "aaaab");
   EXPECT_FALSE(stalled->is_open());
   EXPECT_TRUE(small->is_open() && fast->is_open() && fresh->is_open());
+}
+
+TEST_F(AnswerRoomTest, HangsUpOnTheLargestSlowAnswerOfAllThreads) {
+  const auto small = request("a", mib);
+  is_on_other_thread_ = true;
+  const auto large = request("a", 13 * mib);
+  pass_interval();
+  pass_interval();
+  const auto waiting = request("b", 1);
+  pass_interval();
+  EXPECT_EQ(served_, "aab");
+  EXPECT_TRUE(small->is_open());
+  EXPECT_FALSE(large->is_open());
 }
 
 TEST_F(AnswerRoomTest, CountsLargeAnswersThatWereNotBooked) {

@@ -57,8 +57,6 @@ void BatchReads::look_for_first(const std::shared_ptr<Reader>& reader) {
   request.limit = 1;
   const std::tuple key{reader->call.name, reader->is_in_order,
                        std::string{base::as_text(base::to_wire(request))}};
-  auto& readers = looking_[key];
-  readers.push_back(reader);
   Call call = reader->call;
   if (reader->timeout < shared_look_timeout) {
     run_after_(reader->timeout, [weak = std::weak_ptr{reader}] {
@@ -70,19 +68,29 @@ void BatchReads::look_for_first(const std::shared_ptr<Reader>& reader) {
     });
     call.deadline = calls_.now() + shared_look_timeout;
   }
-  if (readers.size() > 1) {
+  const auto look = looks_.join(key, {this, reader});
+  if (look == nullptr) {
     return;
   }
   call.client = nullptr;  // the others still want it if this one goes
+  call.is_answered = {look, &look->is_answered};
   ask(std::move(call), request, reader->is_in_order,
-      [this, key](const Checked<control::BatchResults>& first) {
-        const auto all = std::move(looking_.extract(key).mapped());
-        for (const auto& each : all) {
-          if (each->got) {
-            take_first(std::move(*each), first);
-          }
+      [this, key, look](Checked<control::BatchResults> answer) {
+        const auto first =
+            std::make_shared<const Checked<control::BatchResults>>(std::move(answer));
+        for (auto& [owner, waiter] : looks_.finish(key, *look)) {
+          owner->pass_first(std::move(waiter), first);
         }
       });
+}
+
+void BatchReads::pass_first(std::shared_ptr<Reader> reader,
+                            std::shared_ptr<const Checked<control::BatchResults>> first) {
+  run_after_({}, [this, reader = std::move(reader), first = std::move(first)] {
+    if (reader->got) {
+      take_first(std::move(*reader), *first);
+    }
+  });
 }
 
 void BatchReads::take_first(Reader reader, const Checked<control::BatchResults>& first) {

@@ -2,8 +2,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <list>
-#include <map>
 #include <memory>
 #include <string>
 #include <tuple>
@@ -11,14 +9,18 @@
 #include "node/batch_protocol.hpp"
 #include "node/gateway/answer_room.hpp"
 #include "node/gateway/calls.hpp"
+#include "node/gateway/shared_asks.hpp"
 
 namespace troupe::node::gateway {
 
 /// Reads pages of results for HTTP clients, each within a booking. A reader that may find no result
-/// books nothing yet: all such readers at one position share a request for the first one.
+/// books nothing yet: all such readers at one position share a request for the first one, also
+/// those on other threads.
 ///
-/// Owned by the HTTP thread.
+/// Owned by one HTTP thread.
 class BatchReads {
+  struct Reader;
+
  public:
   struct Page {
     control::BatchResults results{};
@@ -26,9 +28,12 @@ class BatchReads {
     AnswerRoom::Booking booking{};  ///< null for a small page
   };
   using Got = std::function<void(Checked<Page>)>;
+  /// By the name of the batch, the order, and the encoded request that the readers share.
+  using Looks = SharedAsks<std::tuple<std::string, bool, std::string>,
+                           std::pair<BatchReads*, std::shared_ptr<Reader>>>;
 
-  BatchReads(Calls& calls, AnswerRoom& room, RunAfter run_after)
-      : calls_(calls), room_(room), run_after_(std::move(run_after)) {}
+  BatchReads(Calls& calls, AnswerRoom& room, Looks& looks, RunAfter run_after)
+      : calls_(calls), room_(room), looks_(looks), run_after_(std::move(run_after)) {}
 
   /// `ended`: the batch is known to have so many results. The wait for room does not count for the
   /// call's deadline.
@@ -49,14 +54,16 @@ class BatchReads {
   void ask(Call call, control::ReadBatch request, bool is_in_order,
            std::function<void(Checked<control::BatchResults>)> answered);
   void look_for_first(const std::shared_ptr<Reader>& reader);
+  /// Thread-safe. `first` is shared among all readers that have waited for it.
+  void pass_first(std::shared_ptr<Reader> reader,
+                  std::shared_ptr<const Checked<control::BatchResults>> first);
   void take_first(Reader reader, const Checked<control::BatchResults>& first);
   void read_page(Reader reader);
 
   Calls& calls_;
   AnswerRoom& room_;
+  Looks& looks_;
   const RunAfter run_after_;
-  /// By the name of the batch, the order, and the encoded request that they share.
-  std::map<std::tuple<std::string, bool, std::string>, std::list<std::shared_ptr<Reader>>> looking_;
 };
 
 }  // namespace troupe::node::gateway

@@ -281,7 +281,7 @@ void BatchRoutes::follow(const Request& request, const control::BatchStatus& sta
   // A reader may come back to any node, and one of 0.2.0 would refuse a cursor.
   const bool has_cursors = calls_.release().is_at_least(base::Release::v0_3);
   auto check = [check = request.check, status] { return check(status.to, status.message); };
-  std::make_shared<Feed>(server_, room_,
+  std::make_shared<Feed>(run_after_, room_,
                          batch_source(calls_, reads_, converter_, status, *position, has_cursors),
                          Feed::Pace::wait)
       ->add({request.http, std::move(check), request.answered});

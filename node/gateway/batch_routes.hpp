@@ -14,7 +14,7 @@
 
 namespace troupe::node::gateway {
 
-/// Answers the routes /v1/batches. Owned by the HTTP thread.
+/// Answers the routes /v1/batches. Owned by one HTTP thread.
 class BatchRoutes {
  public:
   /// One whose key has the role for its route.
@@ -28,7 +28,7 @@ class BatchRoutes {
   };
 
   struct Parts {
-    HttpServer& server;
+    RunAfter run_after;
     Calls& calls;
     Schemas& schemas;
     AnswerRoom& room;
@@ -36,9 +36,10 @@ class BatchRoutes {
     Converter& converter;
   };
 
-  /// `random` chooses the ids of batches that have none, so its seed differs for each process.
+  /// `random` chooses the ids of batches that have none, so its seed differs for each process and
+  /// thread.
   BatchRoutes(Parts parts, base::Random random)
-      : server_(parts.server),
+      : run_after_(std::move(parts.run_after)),
         calls_(parts.calls),
         schemas_(parts.schemas),
         room_(parts.room),
@@ -77,7 +78,7 @@ class BatchRoutes {
   void relay(const Request& request, Call call, const Message& message);
   [[nodiscard]] Call call_to(const Request& request, const std::string& id, bool may_repeat) const;
 
-  HttpServer& server_;
+  const RunAfter run_after_;
   Calls& calls_;
   Schemas& schemas_;
   AnswerRoom& room_;

@@ -64,7 +64,7 @@ class Calls::Inbox {
     answers_.emplace_back(number, std::move(answer));
     if (answers_.size() == 1) {
       // With the lock, so that the server cannot end meanwhile.
-      calls_->server_.run_after({}, [this, calls = calls_] {
+      calls_->run_after_({}, [this, calls = calls_] {
         for (auto& one : take()) {
           calls->finish(one.first, std::move(one.second));
         }
@@ -90,8 +90,11 @@ class Calls::Inbox {
   Answers answers_ TROUPE_GUARDED_BY(mutex_);
 };
 
-Calls::Calls(actors::SystemCore& system, NameDirectory& names, HttpServer& server)
-    : system_(system), names_(names), server_(server), inbox_(std::make_shared<Inbox>(*this)) {}
+Calls::Calls(actors::SystemCore& system, NameDirectory& names, RunAfter run_after)
+    : system_(system),
+      names_(names),
+      run_after_(std::move(run_after)),
+      inbox_(std::make_shared<Inbox>(*this)) {}
 
 Calls::~Calls() {
   inbox_->close();
@@ -136,16 +139,19 @@ void Calls::send(std::uint64_t number) {
     inbox_->add(number, not_accepted(Outcome::mailbox_full));
     return;
   }
-  requests.call_when_ready(
-      request, [inbox = inbox_, number, type = open.reply_type](actors::Envelope&& reply) {
-        if (type != nullptr && reply->type == type && reply->kind == actors::BlockKind::reply) {
-          inbox->add(number, Content{.value = std::move(reply)});
-        } else if (auto body = answer_of(reply); body.ok()) {
-          inbox->add(number, Content{.body = std::move(*body)});
-        } else {
-          inbox->add(number, body.error());
-        }
-      });
+  requests.call_when_ready(request, [inbox = inbox_, number, type = open.reply_type,
+                                     is_answered = call.is_answered](actors::Envelope&& reply) {
+    if (is_answered != nullptr) {
+      *is_answered = true;
+    }
+    if (type != nullptr && reply->type == type && reply->kind == actors::BlockKind::reply) {
+      inbox->add(number, Content{.value = std::move(reply)});
+    } else if (auto body = answer_of(reply); body.ok()) {
+      inbox->add(number, Content{.body = std::move(*body)});
+    } else {
+      inbox->add(number, body.error());
+    }
+  });
   auto message =
       open.make ? open.make()
                 : actors::Envelope::encoded(actors::BlockKind::message, call.type, 0, call.body);
@@ -191,7 +197,7 @@ void Calls::finish(std::uint64_t number, Answer answer) {
   if (const auto pause = pause_before_repeat({.error = error,
                                               .may_run_twice = open.call.may_repeat,
                                               .time_left = open.call.deadline - now()})) {
-    server_.run_after(*pause, [this, number] { send(number); });
+    run_after_(*pause, [this, number] { send(number); });
     return;
   }
   if (open.may_have_run && error.kind == AskError::Kind::not_run) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -15,7 +16,7 @@
 #include "base/ids.hpp"
 #include "node/control_protocol.hpp"
 #include "node/gateway/problem.hpp"
-#include "node/process/http.hpp"
+#include "node/process/http_exchange.hpp"
 
 namespace troupe::actors {
 class SystemCore;
@@ -36,6 +37,8 @@ struct Call {
   bool may_repeat = false;     ///< also if nobody knows whether it was handled
   std::string traceparent{};
   std::shared_ptr<HttpExchange> client{};  ///< if the server drops it, the call ends
+  /// Set as soon as an answer is there, before the HTTP thread comes to it. May be null.
+  std::shared_ptr<std::atomic<bool>> is_answered{};
 };
 
 /// Whether a batch or a schedule has this name. The body of a message to it names its pool.
@@ -44,12 +47,12 @@ struct Call {
 /// Asks actors, as a client's connection does, and brings their answers to the HTTP thread. Repeats
 /// a call whose node was lost, if that is safe. A node that leaves waits for the open ones.
 ///
-/// Owned by the HTTP thread. No callback runs inside start(), or after the server has stopped.
+/// Owned by one HTTP thread. No callback runs inside start(), or after the server has stopped.
 class Calls {
  public:
   using Answered = std::function<void(Checked<base::Bytes>)>;
 
-  Calls(actors::SystemCore& system, NameDirectory& names, HttpServer& server);
+  Calls(actors::SystemCore& system, NameDirectory& names, RunAfter run_after);
   ~Calls();
   Calls(const Calls&) = delete;
   Calls& operator=(const Calls&) = delete;
@@ -115,7 +118,7 @@ class Calls {
 
   actors::SystemCore& system_;
   NameDirectory& names_;
-  HttpServer& server_;
+  const RunAfter run_after_;
   std::shared_ptr<Inbox> inbox_;  ///< shared with the open requests
   actors::BlockHashMap<std::uint64_t, Open> open_;
   std::uint64_t last_number_ = 0;

@@ -1,33 +1,30 @@
 #pragma once
 
-#include <condition_variable>
 #include <cstddef>
 #include <exception>
 #include <functional>
 #include <list>
 #include <memory>
 #include <optional>
-#include <thread>
 #include <type_traits>
 #include <utility>
 
-#include "base/mutex.hpp"
+#include "node/gateway/json_thread.hpp"
 #include "node/process/http_exchange.hpp"
 
 namespace troupe::node::gateway {
 
-/// Parses and writes large JSON on a thread of its own, so that the HTTP thread stays free for
-/// probes and small requests. It does one piece of work at a time, because parsed JSON is large.
+/// Parses and writes large JSON on the JsonThread, so that the HTTP thread stays free for
+/// probes and small requests.
 ///
-/// Owned by the HTTP thread. It starts its thread for the first large piece. Destroy it after the
-/// server has stopped; it then joins the thread.
+/// Owned by one HTTP thread. Destroy it after the server has stopped, and after the JsonThread.
 class Converter {
  public:
   /// Up to here, work takes about a millisecond, and is done at once.
   static constexpr std::size_t small_bytes_max = 32'768;
 
-  explicit Converter(RunAfter run_after) : run_after_(std::move(run_after)) {}
-  ~Converter();
+  Converter(JsonThread& thread, RunAfter run_after)
+      : thread_(thread), run_after_(std::move(run_after)) {}
   Converter(const Converter&) = delete;
   Converter& operator=(const Converter&) = delete;
 
@@ -56,23 +53,18 @@ class Converter {
     std::function<void()> work;
     std::function<void()> then;
     std::exception_ptr failure{};
+    JsonThread::Turn turn = JsonThread::Turn::last;
   };
 
   void add(Piece piece);
   void begin_next();
   void finish();
-  void serve();
 
+  JsonThread& thread_;
   const RunAfter run_after_;
   std::list<Piece> waiting_;
-  std::unique_ptr<Piece> begun_;  ///< until its `then` has returned
+  std::list<Piece> begun_;  ///< at most one, until its `then` has returned
   bool is_in_then_ = false;
-
-  base::Mutex mutex_;
-  std::condition_variable_any changed_;
-  Piece* to_do_ TROUPE_GUARDED_BY(mutex_) = nullptr;
-  bool is_stopping_ TROUPE_GUARDED_BY(mutex_) = false;
-  std::thread thread_;
 };
 
 }  // namespace troupe::node::gateway

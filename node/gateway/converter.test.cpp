@@ -14,6 +14,8 @@ class ConverterTest : public ::testing::Test {
  protected:
   static constexpr std::size_t large = Converter::small_bytes_max + 1;
 
+  ~ConverterTest() override { thread_.reset(); }
+
   void convert(std::size_t bytes, const char* text,
                const std::shared_ptr<HttpExchange>& client = {}) {
     converter_.run(
@@ -36,11 +38,14 @@ class ConverterTest : public ::testing::Test {
   std::condition_variable_any changed_;
   std::function<void()> posted_;
   std::string done_;
-  Converter converter_{[this](base::Duration, std::function<void()> work) {
+  RunAfter post_{[this](base::Duration, std::function<void()> work) {
     const base::MutexLock lock{mutex_};
     posted_ = std::move(work);
     changed_.notify_one();
   }};
+  std::unique_ptr<JsonThread> thread_ = std::make_unique<JsonThread>();
+  Converter converter_{*thread_, post_};
+  Converter of_other_thread_{*thread_, post_};
 };
 
 TEST_F(ConverterTest, SmallWorkPassesLargeWorkWhoseNextStepPassesTheRest) {
@@ -59,6 +64,18 @@ TEST_F(ConverterTest, SmallWorkPassesLargeWorkWhoseNextStepPassesTheRest) {
     finish_one();
   }
   EXPECT_EQ(done_, "small next later ");
+}
+
+TEST_F(ConverterTest, AnotherThreadsWorkBeginsOnlyWhenTheResultsBeforeAreUsed) {
+  converter_.run(large, nullptr, [] { return 0; }, [this](int) { convert(large, "next "); });
+  convert(large, "later ");
+  of_other_thread_.run(
+      large, nullptr, [this] { return done_; },
+      [this](const std::string& seen) { done_ += "after " + seen; });
+  for (int i = 0; i < 4; ++i) {
+    finish_one();
+  }
+  EXPECT_EQ(done_, "next after next later ");
 }
 
 TEST_F(ConverterTest, GoesOnAfterAnExceptionAndSkipsClientsThatWereDropped) {

@@ -23,7 +23,7 @@ struct EventBatch {
   AnswerRoom::Booking booking{};  ///< if they were booked before they were read
 };
 
-/// Turns the replies to a repeated control message into events. Owned by the HTTP thread.
+/// Turns the replies to a repeated control message into events. Owned by one HTTP thread.
 class EventSource {
  public:
   using Got = std::function<void(Checked<EventBatch>)>;

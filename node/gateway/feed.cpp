@@ -38,8 +38,8 @@ void begin_answer(const Feed::Reader& reader) {
 
 }  // namespace
 
-Feed::Feed(HttpServer& server, AnswerRoom& room, std::unique_ptr<EventSource> source, Pace pace)
-    : server_(server), room_(room), source_(std::move(source)), pace_(pace) {}
+Feed::Feed(RunAfter run_after, AnswerRoom& room, std::unique_ptr<EventSource> source, Pace pace)
+    : run_after_(std::move(run_after)), room_(room), source_(std::move(source)), pace_(pace) {}
 
 void Feed::add(Reader reader) {
   readers_.push_back(std::move(reader));
@@ -50,8 +50,8 @@ void Feed::add(Reader reader) {
   }
 }
 
-void Feed::run_after(base::Duration delay, void (Feed::*step)()) {
-  server_.run_after(delay, [self = shared_from_this(), step] { (*self.*step)(); });
+void Feed::plan(base::Duration delay, void (Feed::*step)()) {
+  run_after_(delay, [self = shared_from_this(), step] { (*self.*step)(); });
 }
 
 void Feed::pull() {
@@ -62,7 +62,7 @@ void Feed::pull() {
     state_ = State::over;
     source_->close();
   } else if (pace_ == Pace::wait && !std::ranges::all_of(readers_, has_room)) {
-    run_after(room_poll, &Feed::pull);
+    plan(room_poll, &Feed::pull);
   } else {
     source_->next([self = shared_from_this()](auto batch) { self->take(std::move(batch)); });
   }
@@ -81,7 +81,7 @@ void Feed::take(Checked<EventBatch> batch) {
     }
     write_slice();
   } else if (state_ == State::open) {
-    run_after(check_interval, &Feed::pull);
+    plan(check_interval, &Feed::pull);
   } else {
     state_ = State::over;
     for (const Reader& reader : std::exchange(readers_, {})) {
@@ -95,7 +95,7 @@ void Feed::write_slice() {
   std::size_t written = 0;
   for (Reader& reader : readers_) {
     if (written == readers_a_slice) {
-      run_after({}, &Feed::write_slice);
+      plan({}, &Feed::write_slice);
       return;
     }
     if (!std::exchange(reader.awaits_batch, false)) {
@@ -121,7 +121,7 @@ void Feed::write_slice() {
   if (batch_.is_last) {
     state_ = State::over;
   } else {
-    run_after(batch_.pause, &Feed::pull);
+    plan(batch_.pause, &Feed::pull);
   }
 }
 
@@ -138,7 +138,7 @@ void Feed::check_readers() {
     return !allowed.ok() || !reader.http->is_open();
   });
   std::ranges::for_each(readers_, tell_missed);
-  run_after(check_interval, &Feed::check_readers);
+  plan(check_interval, &Feed::check_readers);
 }
 
 }  // namespace troupe::node::gateway

@@ -11,7 +11,7 @@ namespace troupe::node::gateway {
 
 /// Writes the events of one source to all its readers, until the last of them has gone.
 ///
-/// Owned by the HTTP thread, and shared among its own callbacks. A reader with more than
+/// Owned by one HTTP thread, and shared among its own callbacks. A reader with more than
 /// `unsent_bytes_max` gets no events, and later the event `missed` with their number.
 class Feed : public std::enable_shared_from_this<Feed> {
  public:
@@ -29,7 +29,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
   /// What happens if a reader is slow. A feed that waits has one reader.
   enum class Pace { skip, wait };
 
-  Feed(HttpServer& server, AnswerRoom& room, std::unique_ptr<EventSource> source, Pace pace);
+  Feed(RunAfter run_after, AnswerRoom& room, std::unique_ptr<EventSource> source, Pace pace);
 
   /// Answers the reader's request as soon as the source has. Precondition: not is_over().
   void add(Reader reader);
@@ -43,9 +43,9 @@ class Feed : public std::enable_shared_from_this<Feed> {
   void take(Checked<EventBatch> batch);
   void write_slice();
   void check_readers();
-  void run_after(base::Duration delay, void (Feed::*step)());
+  void plan(base::Duration delay, void (Feed::*step)());
 
-  HttpServer& server_;
+  const RunAfter run_after_;
   AnswerRoom& room_;
   std::unique_ptr<EventSource> source_;
   Pace pace_;

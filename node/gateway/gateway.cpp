@@ -5,7 +5,6 @@
 
 #include "actors/cell/observer.hpp"
 #include "actors/cell/system_core.hpp"
-#include "base/log.hpp"
 #include "base/text/suggest.hpp"
 #include "node/gateway/event_text.hpp"
 #include "node/gateway/openapi.hpp"
@@ -74,31 +73,20 @@ Problem unknown_or(const Problem& refusal, const control::KindRow& service, cons
               (hint.empty() ? "/openapi.json lists them" : hint)};
 }
 
-/// Differs between nodes, and between the lives of one.
-base::Random random_of_life(const Gateway::Parts& parts) {
-  const auto now = parts.system.clock().wall_now().time_since_epoch();
-  return base::Random{base::Random{base::fnv1a(parts.config.name)}.next() ^
-                      static_cast<std::uint64_t>(now.count())};
-}
-
 }  // namespace
 
-Gateway::Gateway(Parts parts)
+Gateway::Gateway(Parts parts, Shared& shared, RunAfter run_after, base::Random random)
     : parts_(std::move(parts)),
-      server_(parts_.config.http, callbacks()),
+      run_after_(std::move(run_after)),
       access_(parts_.allowed),
-      calls_(parts_.system, parts_.names, server_),
-      schemas_(calls_, parts_.kind_of),
-      room_(parts_.system.budget(), on_http_thread()),
-      reads_(calls_, room_, on_http_thread()),
-      converter_(on_http_thread()),
-      batches_({server_, calls_, schemas_, room_, reads_, converter_}, random_of_life(parts_)),
+      calls_(parts_.system, parts_.names, run_after_),
+      schemas_(calls_, shared.schemas, parts_.kind_of),
+      room_(parts_.system.budget(), shared.answers, run_after_),
+      reads_(calls_, room_, shared.looks, run_after_),
+      converter_(shared.json, run_after_),
+      batches_({run_after_, calls_, schemas_, room_, reads_, converter_}, random),
       jobs_(calls_, room_, converter_),
       schedules_(calls_, schemas_, room_, converter_) {}
-
-Gateway::~Gateway() {
-  server_.stop();
-}
 
 HttpServer::Callbacks Gateway::callbacks() {
   const Config& config = parts_.config;
@@ -117,20 +105,6 @@ HttpServer::Callbacks Gateway::callbacks() {
   all.last_event = error_event({503, "unavailable", "ask another node: it has left the cluster"});
   all.is_public = config.gateway && (!config.keys.empty() || config.insecure);
   return all;
-}
-
-RunAfter Gateway::on_http_thread() {
-  return [this](base::Duration delay, std::function<void()> work) {
-    server_.run_after(delay, std::move(work));
-  };
-}
-
-base::Result<void> Gateway::start() {
-  auto started = server_.start();
-  if (started.ok()) {
-    base::log(base::LogLevel::info, "http", "serving http://{}/", server_.address());
-  }
-  return started;
 }
 
 void Gateway::handle(const std::shared_ptr<HttpExchange>& http) {
@@ -373,7 +347,7 @@ void Gateway::call(Request request, MessageBody body) {
     } else if (!has_reply) {
       answer(request, HttpResponse{.status = 204});
     } else if (is_stream) {
-      std::make_shared<Feed>(server_, room_, stream_source(calls_, converter_, *reply),
+      std::make_shared<Feed>(run_after_, room_, stream_source(calls_, converter_, *reply),
                              Feed::Pace::wait)
           ->add(reader_of(request));
     } else {
@@ -459,7 +433,7 @@ void Gateway::follow(const Request& request) {
   if (feed == nullptr || feed->is_over()) {
     std::erase_if(feeds_, [](const auto& entry) { return entry.second.expired(); });
     feed = std::make_shared<Feed>(
-        server_, room_, topic.empty() ? problem_source(calls_) : topic_source(calls_, topic),
+        run_after_, room_, topic.empty() ? problem_source(calls_) : topic_source(calls_, topic),
         Feed::Pace::skip);
     feeds_[topic] = feed;
   }

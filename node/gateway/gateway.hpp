@@ -19,10 +19,9 @@
 
 namespace troupe::node::gateway {
 
-/// The HTTP port of a node: turns requests into messages, and replies into JSON.
+/// Turns the requests of one HTTP thread into messages, and replies into JSON.
 ///
-/// Create, start and destroy it on one thread. All else runs on the thread of its server. The parts
-/// outlive it.
+/// Owned by that thread. The parts outlive it, and their functions are thread-safe.
 class Gateway {
  public:
   struct Parts {
@@ -36,13 +35,19 @@ class Gateway {
     HttpServer::Callbacks probes;
   };
 
-  explicit Gateway(Parts parts);
-  ~Gateway();
+  /// What the gateways of one node have in common.
+  struct Shared {
+    std::shared_ptr<AnswerQueue> answers = std::make_shared<AnswerQueue>();
+    Schemas::Cache schemas;
+    BatchReads::Looks looks;
+    JsonThread json;
+  };
+
+  Gateway(Parts parts, Shared& shared, RunAfter run_after, base::Random random);
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
 
-  /// See HttpServer.
-  base::Result<void> start();
+  [[nodiscard]] HttpServer::Callbacks callbacks();
 
  private:
   struct Request {
@@ -53,8 +58,6 @@ class Gateway {
     AnswerRoom::Booking booking{};  ///< for a reply that is known to be large
   };
 
-  [[nodiscard]] HttpServer::Callbacks callbacks();
-  [[nodiscard]] RunAfter on_http_thread();
   void handle(const std::shared_ptr<HttpExchange>& http);
   [[nodiscard]] Checked<void> admit(Request& request);
   [[nodiscard]] Checked<void> check_key(std::string_view authorization, const Route& route);
@@ -82,7 +85,7 @@ class Gateway {
   void count(const Schemas::Schema& schema, int status);
 
   Parts parts_;
-  HttpServer server_;  // outlives those that hold its connections
+  const RunAfter run_after_;
   Access access_;
   Calls calls_;
   Schemas schemas_;

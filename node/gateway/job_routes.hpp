@@ -8,7 +8,7 @@
 namespace troupe::node::gateway {
 
 /// Answers the routes for one job of a batch, and those that pause a batch, or show or steer pools.
-/// Owned by the HTTP thread.
+/// Owned by one HTTP thread.
 class JobRoutes {
  public:
   using Request = BatchRoutes::Request;

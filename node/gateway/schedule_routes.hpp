@@ -7,7 +7,7 @@
 
 namespace troupe::node::gateway {
 
-/// Answers the routes /v1/schedules. Owned by the HTTP thread.
+/// Answers the routes /v1/schedules. Owned by one HTTP thread.
 class ScheduleRoutes {
  public:
   /// A schedule needs the rights of its submit, so Request::check() decides as for a batch.

@@ -14,22 +14,35 @@ constexpr std::size_t schemas_max = 1024;
 
 }  // namespace
 
+Schemas::Cache::Entry Schemas::Cache::find(const std::string& key) const {
+  const base::MutexLock lock{mutex_};
+  const auto found = entries_.find(key);
+  return found == entries_.end() ? Entry{} : found->second;
+}
+
+void Schemas::Cache::put(const std::string& key, Entry entry) {
+  const base::MutexLock lock{mutex_};
+  if (entries_.size() >= schemas_max) {
+    entries_.clear();
+  }
+  entries_[key] = std::move(entry);
+}
+
 std::string Schemas::key_of(const std::string& name) const {
   std::string kind = kind_of_(name);
   return kind.empty() ? name : kind;
 }
 
 Schemas::Schema Schemas::recall(const std::string& name) {
-  const auto entry = known_.find(key_of(name));
-  const base::Duration age =
-      entry == known_.end() ? schema_kept : calls_.now() - entry->second.time;
+  Cache::Entry entry = known_.find(key_of(name));
+  const base::Duration age = entry.schema == nullptr ? schema_kept : calls_.now() - entry.time;
   if (age >= schema_kept) {
     return nullptr;
   }
   if (age >= schema_fresh) {
     describe(name, nullptr);
   }
-  return entry->second.schema;
+  return std::move(entry.schema);
 }
 
 void Schemas::describe(const std::string& name, Found found) {
@@ -48,11 +61,8 @@ void Schemas::describe(const std::string& name, Found found) {
       result = Problem{503, "unavailable", "no node that hosts " + key + " answers"};
     } else if (reply.ok()) {
       result = std::make_shared<const control::KindRow>(reply->kind);
-      if (known_.size() >= schemas_max) {
-        known_.clear();
-      }
       if (key == name || key == reply->kind.kind) {
-        known_[key] = {*result, calls_.now()};
+        known_.put(key, {*result, calls_.now()});
       }
     } else {
       // The message itself was not sent, however this request has ended.

@@ -1,7 +1,8 @@
 # The gateway is a part of the library troupe::node. Its headers are not installed.
 set(gateway_sources access calls event_source feed gateway message_body openapi pages problem route
   schemas batch_json batch_routes event_text identifiers json_schemas answer_room batch_reads
-  converter job_json job_routes event_cursor schedule_json schedule_routes pool_json)
+  converter job_json job_routes event_cursor schedule_json schedule_routes pool_json
+  answer_queue http_port json_thread)
 list(TRANSFORM gateway_sources REPLACE "(.+)" "gateway/\\1.cpp")
 
 include(${CMAKE_CURRENT_LIST_DIR}/dashboard/files.cmake)

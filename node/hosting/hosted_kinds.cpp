@@ -1,9 +1,9 @@
 #include "node/hosting/hosted_kinds.hpp"
 
 #include <algorithm>
-#include <atomic>
 #include <list>
 
+#include "actors/scheduler/thread_number.hpp"
 #include "actors/state/failure_note.hpp"
 #include "base/wire/record.hpp"
 #include "node/batch_protocol.hpp"
@@ -80,9 +80,7 @@ void HostedKinds::add_stored(const std::string& kind) {
 }
 
 base::Mutex& HostedKinds::own_stripe() const {
-  static std::atomic<std::size_t> threads{0};
-  static thread_local const std::size_t number = threads++;
-  return stripes_[number % stripes_.size()].mutex;
+  return stripes_[actors::thread_number() % stripes_.size()].mutex;
 }
 
 void HostedKinds::insert(Names& names, const std::string& kind) {

@@ -5,9 +5,11 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/clock.hpp"
 #include "base/errors.hpp"
+#include "base/random.hpp"
 #include "node/control_protocol.hpp"
 #include "node/process/http_exchange.hpp"
 
@@ -16,8 +18,10 @@ namespace troupe::node {
 /// Serves /livez and /readyz (200, or 503 with the reason) and /metrics (Prometheus' text format),
 /// and passes other requests on.
 ///
-/// Call start() and stop() from one thread. The callbacks run on the server's own thread, which
-/// start() creates and stop() joins. Has at most `connections_max` connections, or a quarter of the
+/// Call start() and stop() from one thread. start() creates the server's threads, and stop() joins
+/// them. Each has its own callbacks, and a share of the connections.
+///
+/// All threads together have at most `connections_max` connections, or a quarter of the
 /// files that the process may open; one more closes the longest idle one. Closes slow ones after
 /// `request_time_max`, and a second for each MiB. When it is full, it first drops the requests of
 /// clients that have closed their side. On loopback it answers only requests with a loopback Host,
@@ -37,35 +41,40 @@ class HttpServer {
     std::function<HttpResponse(const HttpExchange&, int status, const base::Error&)> refusal{};
     /// `request` also gets those of other machines, and those with any Host.
     bool is_public = false;
-    /// Replaces `body_bytes_max` for a request whose headers have come, and whose body may be larger.
+    /// Replaces `body_bytes_max` for a request whose headers have come, and whose body may be
+    /// larger.
     std::function<std::size_t(const HttpExchange&)> body_limit{};
     /// The last text of each stream of events that is open when the server stops.
     std::string last_event{};
   };
 
+  /// One for each two cores, because HTTP is about half of the work for a stored ask. Beyond 16,
+  /// other threads of the node set the limit.
+  [[nodiscard]] static std::size_t threads_for(std::size_t cores);
+
   /// `address` is HOST:PORT with a numeric host or "localhost". Port 0 takes a free port.
-  HttpServer(std::string address, Callbacks callbacks);
+  HttpServer(std::string address, base::Random random);
   ~HttpServer();
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
 
-  /// Fails with address_in_use, invalid_argument (not an address of this machine) or
-  /// limit_exceeded.
-  base::Result<void> start();
+  /// Starts a thread for each element. Fails with address_in_use, invalid_argument (not an address
+  /// of this machine) or limit_exceeded.
+  base::Result<void> start(std::vector<Callbacks> threads);
   /// Gives open requests a second for their answers. May be called again, and without start().
   void stop();
   /// HOST:PORT with the real port. Valid after start().
   [[nodiscard]] const std::string& address() const { return address_; }
 
-  /// Runs `work` on the server's thread, unless that ends first. Thread-safe after start().
-  void run_after(base::Duration delay, std::function<void()> work);
+  /// The function may be called once the threads run.
+  [[nodiscard]] RunAfter on_thread(std::size_t number);
 
  private:
   class Server;
-  class Connection;
 
   std::string address_;
-  Callbacks callbacks_;
+  base::Random random_;
+  std::vector<Callbacks> callbacks_;
   std::unique_ptr<Server> server_;
 };
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <latch>
 #include <thread>
 
 #include "node/node.hpp"
@@ -54,7 +55,7 @@ class HttpServerTest : public ::testing::Test {
  protected:
   HttpServerTest() { start(); }
   void start() {
-    const auto started = server.start();
+    const auto started = server.start({callbacks, callbacks, callbacks});
     ASSERT_TRUE(started.ok()) << started.error().text();
   }
   std::string get(const std::string& path, const std::string& host = "127.0.0.1") {
@@ -67,13 +68,14 @@ class HttpServerTest : public ::testing::Test {
   }
 
   std::atomic<bool> is_ready{true};
-  HttpServer server{"127.0.0.1:0",
-                    {.health =
-                         [this] {
-                           return control::HealthReply{
-                               .live = true, .ready = is_ready, .reason = "joining the cluster"};
-                         },
-                     .metrics = [] { return std::string{"troupe_actors 3\n"}; }}};
+  HttpServer::Callbacks callbacks{
+      .health =
+          [this] {
+            return control::HealthReply{
+                .live = true, .ready = is_ready, .reason = "joining the cluster"};
+          },
+      .metrics = [] { return std::string{"troupe_actors 3\n"}; }};
+  HttpServer server{"127.0.0.1:0", base::Random{1}};
 };
 
 TEST_F(HttpServerTest, ReportsThatTheNodeIsReady) {
@@ -143,8 +145,8 @@ TEST_F(HttpServerTest, KeepsTheRulesOfHttp) {
 }
 
 TEST_F(HttpServerTest, ReportsAnAddressInUse) {
-  HttpServer second{server.address(), {}};
-  const auto started = second.start();
+  HttpServer second{server.address(), base::Random{1}};
+  const auto started = second.start({callbacks});
   ASSERT_FALSE(started.ok());
   EXPECT_EQ(started.error().code, base::Errc::address_in_use);
   EXPECT_NE(started.error().context.find(server.address()), std::string::npos);
@@ -160,6 +162,34 @@ TEST_F(HttpServerTest, CanBeStoppedTwiceAndWithOpenConnections) {
   EXPECT_FALSE(Connection{address}.is_open());
 }
 
+TEST_F(HttpServerTest, ServesConnectionsAtTheSameTime) {
+  std::latch all_have_come{3};
+  callbacks.metrics = [&] {
+    all_have_come.arrive_and_wait();
+    return std::string{"met"};
+  };
+  HttpServer own{"127.0.0.1:0", base::Random{1}};
+  ASSERT_TRUE(own.start({callbacks, callbacks, callbacks}).ok());
+  Connection connections[]{Connection{own.address()}, Connection{own.address()},
+                           Connection{own.address()}};
+  // Once this later one is answered, the three are accepted.
+  EXPECT_EQ(body_of(Connection{own.address()}.talk("GET http://localhost/livez HTTP/1.1\r\n\r\n")),
+            "ok\n");
+  std::vector<std::jthread> clients;
+  for (Connection& connection : connections) {
+    clients.emplace_back([&connection] {
+      EXPECT_EQ(body_of(connection.talk("GET http://localhost/metrics HTTP/1.1\r\n\r\n")), "met");
+    });
+  }
+}
+
+TEST(HttpServerThreads, FollowTheCores) {
+  const std::pair<std::size_t, std::size_t> rows[]{{1, 1}, {3, 1}, {4, 2}, {16, 8}, {192, 16}};
+  for (const auto& [cores, threads] : rows) {
+    EXPECT_EQ(HttpServer::threads_for(cores), threads) << cores;
+  }
+}
+
 /// For the sanitizers, under which the scripts of cluster-tests/gateway do not run.
 TEST_F(HttpServerTest, OfANodeEndsWithOpenRequestsAndStreams) {
   server.stop();  // for its port
@@ -167,7 +197,8 @@ TEST_F(HttpServerTest, OfANodeEndsWithOpenRequestsAndStreams) {
                    .listen = "tcp://127.0.0.1:0",
                    .workers = 2,
                    .http = server.address(),
-                   .demo = true}};
+                   .demo = true,
+                   .http_threads = 3}};
   ASSERT_TRUE(node.wait_until_ready(std::chrono::seconds{60}).ok());
   const auto post = [this](const std::string& path) {
     const std::string url = "http://" + server.address() + "/v1/" + path + "?timeout=60s";
@@ -192,8 +223,8 @@ TEST_F(HttpServerTest, OfANodeEndsWithOpenRequestsAndStreams) {
 TEST(HttpServerAddress, MustBeOneOfThisMachine) {
   for (const char* address : {"", "9100", "127.0.0.1", "127.0.0.1:", "127.0.0.1:70000",
                               "example.org:80", "192.0.2.1:80"}) {
-    HttpServer server{address, {}};
-    const auto started = server.start();
+    HttpServer server{address, base::Random{1}};
+    const auto started = server.start({HttpServer::Callbacks{}});
     ASSERT_FALSE(started.ok()) << address;
     EXPECT_EQ(started.error().code, base::Errc::invalid_argument) << started.error().text();
   }

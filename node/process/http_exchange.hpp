@@ -15,7 +15,7 @@ namespace troupe::node {
 /// Names and values, without line ends.
 using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
 
-/// See HttpServer::run_after().
+/// Runs work on one HTTP thread after a delay, unless that thread ends first. Thread-safe.
 using RunAfter = std::function<void(base::Duration, std::function<void()>)>;
 
 inline constexpr std::string_view event_stream_type = "text/event-stream; charset=utf-8";
@@ -30,8 +30,8 @@ struct HttpResponse {
 
 /// One HTTP request and the right to answer it: by respond(), or by begin_events().
 ///
-/// Owned by the server's thread. The views end with the answer. After the client has gone, answers
-/// are dropped.
+/// Owned by the thread of its connection. The views end with the answer. After the client has gone,
+/// answers are dropped.
 class HttpExchange {
  public:
   virtual ~HttpExchange() = default;

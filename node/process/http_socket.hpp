@@ -16,7 +16,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/beast/core/string.hpp>
 
-// What the HTTP server and the HTTP client share. Only their sources include it, because Boost
+// What the HTTP server and the HTTP client share. Only their own files include it, because Boost
 // takes long to compile.
 
 namespace troupe::node::http_socket {
