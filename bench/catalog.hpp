@@ -24,6 +24,7 @@ inline constexpr auto catalog = std::to_array<CatalogEntry>({
     {"cores", "app/cores.py", "[--help]", "handlers that take time, and one remote ask"},
     {"door", "app/door.py", "[ASKS [WINDOW]] [--skip-later]",
      "stored asks by HTTP, asyncio and --each-line"},
+    {"threads", "app/threads.py", "[--help]", "each thread's time for a request, and its ceiling"},
     {"celery", "app/jobs.py", "[JOBS] [--skip-later]",
      "stored jobs in C++ and Python, against Celery"},
     {"ray", "app/batches.py", "RAY [TASKS] [--skip-later]",
