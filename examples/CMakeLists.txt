@@ -60,4 +60,7 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/plugin.cpp)
     LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/examples)
   target_link_libraries(example-plugin PRIVATE troupe::troupe)
   troupe_warnings(example-plugin)
+  # A program without Troupe has little room for the thread-local variables of a library with it.
+  example_test(plugin-in-python ${Python3_EXECUTABLE} -c
+    "__import__('ctypes').CDLL('$<TARGET_FILE:example-plugin>')")
 endif()

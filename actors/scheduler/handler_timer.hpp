@@ -29,8 +29,9 @@ class HandlerTimer {
   class Scope {
    public:
     [[gnu::always_inline]] explicit Scope(HandlerKey key) {
-      if (runs_to_skip_[key.index()]-- == 0) [[unlikely]] {
-        is_timed_ = current_ != nullptr && current_->begin(key);
+      HandlerTimer* const timer = current_;
+      if (timer != nullptr && timer->runs_to_skip_[key.index()]-- == 0) [[unlikely]] {
+        is_timed_ = timer->begin(key);
       }
     }
     [[gnu::always_inline]] ~Scope() {
@@ -68,7 +69,6 @@ class HandlerTimer {
   void note_first_send();
 
   static inline constinit thread_local HandlerTimer* current_ = nullptr;
-  static inline constinit thread_local std::array<std::uint8_t, HandlerKey::count> runs_to_skip_{};
   /// The sends after the first one. -1 only while a timed handler has sent nothing.
   static inline constinit thread_local std::int64_t later_sends_ = 0;
 
@@ -76,6 +76,8 @@ class HandlerTimer {
   const base::Clock& clock_;
   const Announce announce_;
   base::TimePoint refreshes_at_{};
+  /// Not thread_local: dlopen() refuses a library with Troupe inside that has 2 KB of those.
+  std::array<std::uint8_t, HandlerKey::count> runs_to_skip_{};
 
   // Of the handler that is timed.
   bool is_timing_ = false;
