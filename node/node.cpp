@@ -154,14 +154,16 @@ struct Node::Real {
   Real(const Config& config, std::uint64_t own_incarnation)
       : incarnation(own_incarnation),
         seed(config.seed != 0 ? config.seed : seed_of_life(config.name, incarnation)),
-        workers({.workers = config.workers}),
+        may_spin(config.spin && actors::has_cores_to_spin(actors::usable_cores())),
+        workers({.workers = config.workers,
+                 .spins_max = may_spin ? actors::WorkerPoolOptions{}.spins_max : 0}),
         keys(config.keys, config.name),
         transport(transport::make_zmq_transport({.listen = config.listen,
                                                  .advertise = config.advertise,
                                                  .cluster_key = keys.cluster(),
                                                  .seed = seed,
                                                  .cores = actors::usable_cores(),
- .may_spin = config.spin && actors::has_cores_to_spin(actors::usable_cores())},
+ .may_spin = may_spin},
                                                 clock)),
         store({config.store, config.data, config.cluster, seed}, clock),
         memory(make_memory_meter(config.memory, MemoryLimits::of_this_process(), clock)) {
@@ -171,6 +173,7 @@ struct Node::Real {
   base::SteadyClock clock;
   std::uint64_t incarnation;
   std::uint64_t seed;
+  bool may_spin;
   actors::WorkerPool workers;
   NodeKeys keys;
   std::unique_ptr<transport::Transport> transport;

@@ -16,6 +16,8 @@ constexpr std::uint64_t turns_an_offer = 16;
 /// wakes one more for each four that are wanted. Each costs the caller a system call.
 constexpr std::uint32_t wanted_a_helper = 4;
 constexpr std::uint32_t helpers_max = 4;
+/// About the processor time of a sleep and a wake-up, which the wait saves if a call comes.
+constexpr base::Duration call_patience = std::chrono::microseconds{25};
 
 }  // namespace
 
@@ -31,12 +33,14 @@ void WorkerPool::Sharing::announce(Worker& me, HandlerTime time) {
     return;
   }
   if (time.is_long()) {
+    me.expects_call = false;  // beside this handler, a wake-up matters little
     empty_run_slot(me);
   }
   std::uint32_t wanted = needs_driver_relief(me, time) ? 1 : 0;
   if (me.queue.size() != 0) {
     offer(me, time.whole);
     wanted += workers_wanted_by(me);
+    me.expects_call |= wanted != 0 && !time.is_long();
   }
   call_for_help(wanted);
 }
@@ -89,6 +93,17 @@ std::uint32_t WorkerPool::Sharing::workers_wanted_by(const Worker& worker) {
   const base::Duration wait =
       std::min(worker.offered_wait.load(std::memory_order_relaxed), HandlerTime::long_min);
   return static_cast<std::uint32_t>(worker.queue.size() * wait / HandlerTime::long_min);
+}
+
+void WorkerPool::Sharing::await_call(Worker& me) {
+  if (!std::exchange(me.expects_call, false) || pool_.options_.spins_max == 0) {
+    return;
+  }
+  const base::TimePoint end = pool_.clock_.now() + call_patience;
+  while (!call_.is_raised() && pool_.shared_size_.load(std::memory_order_relaxed) == 0 &&
+         pool_.clock_.now() < end) {
+    base::pause_briefly();
+  }
 }
 
 Runnable* WorkerPool::Sharing::take_offered(Worker& me) {

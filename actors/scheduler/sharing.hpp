@@ -27,6 +27,8 @@ class WorkerPool::Sharing {
   void offer_at_once(Worker& me, Runnable& runnable);
 
   // For workers that look for work.
+  /// After its part of a fan-out, waits a moment for the next one.
+  void await_call(Worker& me);
   /// Steals from an offer into the empty queue. If it returns a runnable, pass_on() must follow.
   [[nodiscard]] Runnable* take_offered(Worker& me);
   /// Calls further workers for the offers that are left.

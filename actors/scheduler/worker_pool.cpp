@@ -399,6 +399,7 @@ void WorkerPool::judge_theft(Worker& me) {
 
 // Returns null if it found nothing, or if the shared queue has work.
 Runnable* WorkerPool::search(Worker& me) {
+  sharing_->await_call(me);
   // The driver's events need the core more.
   const std::uint32_t spins_max = driver_ != nullptr ? 0 : options_.spins_max;
   for (std::uint32_t spin = 0; spin <= spins_max; ++spin) {
@@ -407,8 +408,9 @@ Runnable* WorkerPool::search(Worker& me) {
       return nullptr;
     }
     // A worker that is awake anyway also takes offers that would not pay for a wake-up.
-    if (sharing_->call().answer() || spin == 0) {
+    if (const bool is_called = sharing_->call().answer(); is_called || spin == 0) {
       if (Runnable* runnable = sharing_->take_offered(me)) {
+        me.expects_call = is_called;
         return runnable;
       }
     }
