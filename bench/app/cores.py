@@ -71,7 +71,8 @@ def quiet_nodes(folder: Path, rate: int) -> float:
             time.sleep(max(0, began + number / rate - time.monotonic()))
             client.ask(names[number % len(names)], "Get")
         time.sleep(max(0, began + QUIET_SECONDS - time.monotonic()))
-        return (cpu_of(nodes) - used) / (time.monotonic() - began) * 1e6
+        share = (cpu_of(nodes) - used) / (time.monotonic() - began)
+    return share * 1e6
 
 
 def rows(folder: Path, other: Path | None) -> Iterator[Row]:
