@@ -9,6 +9,7 @@ troupe_module(base
     wire/field_types.hpp wire/ids_wire.hpp wire/message.hpp wire/record.hpp wire/schema.hpp
     wire/former_fields.hpp wire/listed_fields.hpp wire/time_wire.hpp wire/wire.hpp transit_budget.hpp
     cluster_release.hpp expiry_list.hpp queue_mark.hpp thread_name.hpp waiting_list.hpp wake_signal.hpp
+    expiry_store.hpp
   SOURCES
     backoff.cpp clock.cpp errors.cpp line_writer.cpp log.cpp mutex.cpp name_hash.cpp
     packed_entries.cpp queue_mark.cpp state_store.cpp thread_name.cpp transit_budget.cpp wake_signal.cpp

@@ -22,6 +22,7 @@ troupe_module(store
     commit_pace.cpp commit_pipeline.cpp due_lookups.cpp entry_reads.cpp
     postgres/postgres_entry_pages.cpp postgres/postgres_discards.cpp
     postgres/postgres_marks.cpp sqlite/folder_marks.cpp
+    postgres/postgres_expiry.cpp sqlite/folder_expiry.cpp
   TESTS
     group_commit.test.cpp log_sync.test.cpp
     process_lock.test.cpp shared_log.test.cpp state_store.test.cpp

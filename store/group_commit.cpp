@@ -274,6 +274,33 @@ void GroupCommit::list_due(DueQuery query, Callback<std::vector<Due>> done) {
   });
 }
 
+void GroupCommit::list_expired(DueQuery query, Callback<std::vector<base::ExpiredState>> done) {
+  ask("", std::move(done), [this, query = std::move(query)](StateTable& table) {
+    auto page = table.list_expired(query);
+    if (!page && page.error().code == Errc::malformed) {
+      note_damage("", page.error().context);
+    }
+    return page;
+  });
+}
+
+/// A query without a name is never held back or repeated, and runs before the opens of its commit.
+/// So an actor that starts after this call finds its state either gone or safe.
+void GroupCommit::remove_unchanged(std::vector<base::StateRemoval> removals,
+                                   Callback<std::size_t> done) {
+  std::ranges::sort(removals, {}, [](const base::StateRemoval& each) -> const std::string& {
+    return each.due.name;
+  });
+  ask("", std::move(done), [this, removals = std::move(removals)](StateTable& table) {
+    const base::TimePoint began = clock_.now();
+    auto removed = table.remove_unchanged(removals);
+    if (removed) {
+      note_commit(began);
+    }
+    return removed;
+  });
+}
+
 void GroupCommit::keep_due_at_once(std::vector<std::string> names,
                                    Callback<std::vector<std::string>> done) {
   if (reader_ != nullptr) {

@@ -31,7 +31,7 @@ namespace troupe::store {
 /// names; see LargeSaves. Small batches for a distant database overlap; see CommitPipeline.
 ///
 /// It has no thread. CommitThread, or a simulation, calls commit() and answer() in turn.
-class GroupCommit final : public StateStore {
+class GroupCommit final : public StateStore, public base::ExpiryStore {
  public:
   /// So long saves that can wait gather, unless another request comes. A commit takes as much
   /// processor time as a short job.
@@ -55,6 +55,9 @@ class GroupCommit final : public StateStore {
   void list_due(DueQuery query, Callback<std::vector<Due>> done) override;
   void keep_due_at_once(std::vector<std::string> names,
                         Callback<std::vector<std::string>> done) override;
+  void list_expired(DueQuery query, Callback<std::vector<base::ExpiredState>> done) override;
+  void remove_unchanged(std::vector<base::StateRemoval> removals,
+                        Callback<std::size_t> done) override;
   void sum_marks(const Callback<base::MarkSums>& done) override;
   void list_marks(const base::MarkQuery& query, const Callback<base::MarkPage>& done) override;
   [[nodiscard]] bool reads_marks() const override { return table_->reads_marks(); }

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <set>
 
+#include "base/expiry_list.hpp"
 #include "base/name_hash.hpp"
 #include "base/packed_entries.hpp"
 #include "base/waiting_list.hpp"
@@ -144,6 +145,91 @@ State state(std::uint64_t version, std::string_view text) {
 std::string text(const base::Result<State>& state) {
   return state ? std::to_string(state->version) + ":" + std::string{base::as_text(state->fields)}
                : std::string{base::to_string(state.error().code)};
+}
+
+constexpr base::WallTime expired_due = base::ExpiryList::first_due + base::Duration{5};
+
+void store_expired(StoreProcess& process, const std::string& name, State saved = state(1, "over"),
+                   std::uint64_t epoch = 1) {
+  saved.due = expired_due;
+  ASSERT_TRUE(process.open(name, epoch).ok());
+  ASSERT_TRUE(process.save(name, epoch, std::move(saved)).ok());
+}
+
+TEST_P(StateStoreSuite, ShowsTheFieldsOfAnExpiredStateOnlyIfNothingElseCounts) {
+  using base::ExpiredState;
+  State packed = state(1, "p");
+  base::PackedEntries packer;
+  StateStore::Entries answer{{"once/1", {std::byte{1}}}};
+  packer.pack(answer);
+  packed.packed = packer.bytes();
+  store_expired(*a_, "answer", packed);
+  store_expired(*a_, "bare", state(3, "b"));
+  store_expired(*a_, "entry", testing::state_with_entry());
+  store_expired(*a_, "few", testing::state_with_values(1, ExpiredState::entries_max, 9));
+  store_expired(*a_, "large", state(1, std::string(ExpiredState::field_bytes_max + 1, '.')));
+  store_expired(*a_, "many", testing::state_with_values(1, ExpiredState::entries_max + 1, 9));
+  store_expired(*a_, "mark", testing::state_with_mark("mark"));
+  store_expired(*a_, "set");
+  ASSERT_TRUE(a_->set_fields("set", {std::byte{'s'}}).ok());
+  StateStore::DueQuery query{base::MarkQuery{}.slots, expired_due};
+  const auto page = b_->list_expired(query).value();
+  std::string shown;
+  for (const ExpiredState& each : page) {
+    shown += each.due.name + "=" + std::string{base::as_text(each.fields)} + (each.has_marks ? "! " : " ");
+  }
+  EXPECT_EQ(shown, "answer= bare=b entry= few=v large= many= mark=m! set= ");
+  query.after = page.at(0).due;
+  query.count_max = 1;
+  EXPECT_EQ(b_->list_expired(query).value().back().version, 3U);
+  query.until -= base::Duration{1};
+  EXPECT_TRUE(b_->list_expired(query).value().empty());
+}
+
+TEST_P(StateStoreSuite, RemovesUnchangedStatesWithAllTheirEntriesAndCopies) {
+  store_expired(*b_, "own", testing::state_with_values(1, 3, 5'000), 2);
+  store_expired(*a_, "inherited", testing::state_with_mark("inherited"));
+  store_expired(*a_, "moved", testing::state_with_values(1, 1, 9));
+  ASSERT_TRUE(b_->open("moved", 2).ok());
+  std::vector<base::StateRemoval> all;
+  for (const char* name : {"own", "inherited", "moved", "unknown"}) {
+    all.push_back({{expired_due, name}, 1, 2});
+  }
+  EXPECT_EQ(b_->remove_unchanged(all).value(), 3U);
+  EXPECT_EQ(b_->remove_unchanged(all).value(), 0U);
+  EXPECT_TRUE(a_->list_expired({base::MarkQuery{}.slots, expired_due}).value().empty());
+  EXPECT_TRUE(a_->list_marks({}).value().rows.empty());
+  EXPECT_EQ(a_->save("inherited", 1, state(2, "late")).error().code, Errc::refused);
+  for (const base::StateRemoval& each : all) {
+    EXPECT_EQ(text(a_->read(each.due.name)), "not_found");
+    EXPECT_EQ(text(b_->open(each.due.name, 2)), "0:");
+    ASSERT_TRUE(b_->save(each.due.name, 2, state(1, "anew")).ok());
+    EXPECT_TRUE(testing::all_entries(*a_, each.due.name).empty()) << each.due.name;
+  }
+  EXPECT_EQ(b_->remove_unchanged(all).value(), 0U) << "a new state may have the same version";
+}
+
+TEST_P(StateStoreSuite, RemovesNoStateThatWasChangedOrHasALaterHolder) {
+  std::vector<base::StateRemoval> all;
+  for (const char* name : {"saved", "taken", "set"}) {
+    store_expired(*a_, name);
+    all.push_back({{expired_due, name}, 1, 1});
+  }
+  store_expired(*a_, "saved", state(2, "retried"));
+  ASSERT_TRUE(b_->open("taken", 2).ok());
+  ASSERT_TRUE(b_->set_fields("set", {std::byte{'s'}}).ok());
+  EXPECT_EQ(a_->remove_unchanged(all).value(), 0U);
+  EXPECT_EQ(a_->list("").value().size(), 3U);
+  EXPECT_TRUE(b_->save("taken", 2, state(2, "goes on")).ok());
+}
+
+TEST_P(StateStoreSuite, OpensANameOnlyAfterItsRemoval) {
+  store_expired(*a_, "reused");
+  ASSERT_TRUE(a_->open("busy", 1).ok());
+  a_->store().save("busy", 1, state(1, "beside it"), [](const auto&) {});
+  a_->expiry().remove_unchanged({{{expired_due, "reused"}, 1, 1}}, [](const auto&) {});
+  EXPECT_EQ(text(a_->open("reused", 1)), "0:");
+  EXPECT_TRUE(a_->save("reused", 1, state(1, "anew")).ok());
 }
 
 TEST_P(StateStoreSuite, RefusesWhatAnOldHolderWritesLate) {

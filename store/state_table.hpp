@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/expiry_store.hpp"
 #include "base/queue_mark.hpp"
 #include "base/state_store.hpp"
 
@@ -122,6 +123,24 @@ class StateTable {
   /// In any order.
   virtual base::Result<std::vector<std::string>> keep_due_at_once(std::vector<std::string> names) {
     return names;
+  }
+
+  /// See base::ExpiryStore. A table without these two leaves each state to its actor.
+  using ExpiredStates = std::vector<base::ExpiredState>;
+  virtual base::Result<ExpiredStates> list_expired(const StateStore::DueQuery& query) {
+    auto page = list_due(query);
+    if (!page) {
+      return page.error();
+    }
+    ExpiredStates all;
+    for (StateStore::Due& due : page.value()) {
+      all.push_back({std::move(due)});
+    }
+    return all;
+  }
+  /// The removals are sorted by name.
+  virtual base::Result<std::size_t> remove_unchanged(std::span<const base::StateRemoval>) {
+    return std::size_t{0};
   }
 
   /// The sums of the marks whose keys are below `next`.

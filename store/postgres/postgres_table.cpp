@@ -15,6 +15,7 @@
 #include "store/postgres/postgres_cursor.hpp"
 #include "store/postgres/postgres_discards.hpp"
 #include "store/postgres/postgres_entry_pages.hpp"
+#include "store/postgres/postgres_expiry.hpp"
 #include "store/postgres/postgres_marks.hpp"
 #include "store/postgres/postgres_schema.hpp"
 
@@ -145,6 +146,7 @@ class PostgresTable final : public StateTable {
     connection_.keep_plan(write_rows_ahead);
     connection_.keep_plan(discard_and_save_.c_str());
     connection_.keep_plan(read_entry_pages_sql);
+    connection_.keep_plan(remove_unchanged_rows);
   }
 
   Result<void> open(std::span<Open> batch) override { return begin_open(batch)(); }
@@ -177,6 +179,11 @@ class PostgresTable final : public StateTable {
     return connection_.guarded(
         [&]() -> Result<EntryPages> { return read_entry_pages(connection_, queries); });
   }
+  Result<ExpiredStates> list_expired(const StateStore::DueQuery& query) override {
+    return connection_.guarded(
+        [&]() -> Result<ExpiredStates> { return list_expired_rows(connection_, query); });
+  }
+  Result<std::size_t> remove_unchanged(std::span<const base::StateRemoval> removals) override;
   Result<MarkCount> count_marks(MarkCount so_far) override {
     return connection_.guarded([&]() -> Result<MarkCount> {
       marks_.count(so_far);
@@ -666,6 +673,14 @@ Result<void> PostgresTable::replace(const std::string& name, const base::Bytes* 
       return Error{Errc::refused, "the state of '" + name + "' has changed at this moment"};
     }
     return {};
+  });
+}
+
+Result<std::size_t> PostgresTable::remove_unchanged(std::span<const base::StateRemoval> removals) {
+  return connection_.guarded([&]() -> Result<std::size_t> {
+    const Position from = position();
+    return write(from, remove_unchanged_rows, removal_parameters(removals, epoch_min_))
+        .number(0, 0);
   });
 }
 

@@ -14,6 +14,7 @@
 #include "store/local_folder.hpp"
 #include "store/process_lock.hpp"
 #include "store/sqlite/file_list.hpp"
+#include "store/sqlite/folder_expiry.hpp"
 #include "store/sqlite/folder_marks.hpp"
 #include "store/sqlite/sqlite_upgrade.hpp"
 #include "store/sqlite/state_folder.hpp"
@@ -61,6 +62,8 @@ class SqliteTable final : public StateTable {
                     [this](const std::string& name) { return !is_due_at_once(name); });
     });
   }
+  Result<ExpiredStates> list_expired(const StateStore::DueQuery& query) override;
+  Result<std::size_t> remove_unchanged(std::span<const base::StateRemoval> removals) override;
   Result<MarkCount> count_marks(MarkCount so_far) override {
     return viewed<MarkCount>(std::move(so_far),
                              [this](auto& count) { FolderMarks{folder_}.count(count.value()); });
@@ -538,6 +541,24 @@ Result<std::vector<StateStore::Due>> SqliteTable::list_due(const StateStore::Due
     std::ranges::for_each(folder_.files(), add_from);
     all->assign(page.begin(), page.end());
   });
+}
+
+Result<StateTable::ExpiredStates> SqliteTable::list_expired(const StateStore::DueQuery& query) {
+  auto page = StateTable::list_expired(query);
+  if (!page || page->empty()) {
+    return page;
+  }
+  return viewed<ExpiredStates>(std::move(page), [this](Result<ExpiredStates>& all) {
+    for (base::ExpiredState& each : all.value()) {
+      read_expired_state(folder_, each);
+    }
+  });
+}
+
+Result<std::size_t> SqliteTable::remove_unchanged(std::span<const base::StateRemoval> removals) {
+  std::size_t count = 0;
+  const auto done = attempt([&] { count = remove_unchanged_states(folder_, own(), removals); });
+  return done ? Result<std::size_t>{count} : done.error();
 }
 
 /// Whether another file has a newer row. A damaged state stays due, so that its start reports it.

@@ -205,6 +205,42 @@ class SimulatedTable final : public StateTable {
     });
   }
 
+  Result<ExpiredStates> list_expired(const StateStore::DueQuery& query) override {
+    auto page = StateTable::list_expired(query);
+    if (!page) {
+      return page;
+    }
+    for (base::ExpiredState& each : page.value()) {
+      const auto& row = database_.rows_.at(each.due.name);
+      bool is_plain = !row.is_erased && row.state.packed.empty() &&
+                      row.state.fields.size() <= base::ExpiredState::field_bytes_max &&
+                      row.state.entries.size() <= base::ExpiredState::entries_max;
+      for (const auto& [key, value] : row.state.entries) {
+        const bool is_mark = key.starts_with(base::QueueMark::key_prefix);
+        each.has_marks = each.has_marks || is_mark;
+        is_plain = is_plain && (is_mark || key.starts_with(StateStore::value_prefix));
+      }
+      each.version = row.state.version;
+      each.fields = is_plain ? row.state.fields : base::Bytes{};
+    }
+    return page;
+  }
+
+  Result<std::size_t> remove_unchanged(std::span<const base::StateRemoval> removals) override {
+    return transact([&] {
+      std::size_t count = 0;
+      for (const base::StateRemoval& each : removals) {
+        const auto at = database_.rows_.find(each.due.name);
+        if (has_state(at) && !at->second.is_erased && at->second.epoch <= each.epoch &&
+            at->second.state.version == each.version && at->second.state.due == each.due.time) {
+          database_.rows_.erase(at);
+          ++count;
+        }
+      }
+      return Result<std::size_t>{count};
+    });
+  }
+
   Result<MarkCount> count_marks(MarkCount so_far) override {
     return transact([&] {
       for (const base::MarkRow& row : marks({})) {

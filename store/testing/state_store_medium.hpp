@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/expiry_store.hpp"
 #include "base/queue_mark.hpp"
 #include "base/state_store.hpp"
 
@@ -56,6 +57,13 @@ class StoreProcess {
   }
   base::Result<base::MarkPage> list_marks(const base::MarkQuery& query) {
     return wait<base::MarkPage>([&](auto done) { store().list_marks(query, done); });
+  }
+  base::ExpiryStore& expiry() { return dynamic_cast<base::ExpiryStore&>(store()); }
+  base::Result<std::vector<base::ExpiredState>> list_expired(const StateStore::DueQuery& query) {
+    return wait<std::vector<base::ExpiredState>>([&](auto done) { expiry().list_expired(query, done); });
+  }
+  base::Result<std::size_t> remove_unchanged(const std::vector<base::StateRemoval>& removals) {
+    return wait<std::size_t>([&](auto done) { expiry().remove_unchanged(removals, done); });
   }
 
  private:
