@@ -50,7 +50,7 @@ troupe_module(node
     work/stored_values.hpp work/stored_schedules.hpp
     batch/batch_fences.hpp batch/batch_gate.hpp batch/batch_standing.hpp batch/followers.hpp batch/job_feeder.hpp
     batch/ordered_results.hpp schedule/schedule_actor.hpp schedule/schedule_fields.hpp schedule/schedule_sweep.hpp
-    batch/stranded_batches.hpp batch/mark_repair.hpp
+    batch/stranded_batches.hpp batch/mark_repair.hpp batch/batch_expiry.hpp hosting/expirer.hpp
     memory_meter.hpp witness_protocol.hpp control/overload.hpp watch/worker_load.hpp
     hosting/evictor.hpp hosting/load_balancer.hpp hosting/relief_plan.hpp hosting/wake_pacer.hpp
     process/process_memory.hpp process/witness_link.hpp process/stop_signals.hpp
@@ -115,7 +115,7 @@ troupe_module(node
     work/stored_values.cpp work/stored_schedules.cpp
     batch/batch_gate.cpp batch/followers.cpp batch/job_feeder.cpp batch/ordered_results.cpp
     schedule/schedule_actor.cpp schedule/schedule_fields.cpp schedule/schedule_sweep.cpp
-    batch/stranded_batches.cpp batch/mark_repair.cpp
+    batch/stranded_batches.cpp batch/mark_repair.cpp batch/batch_expiry.cpp hosting/expirer.cpp
     hosting/queued_senders.cpp hosting/sleeper_queues.cpp
   TESTS
     cluster_thread.test.cpp demo_actors.test.cpp node.test.cpp
@@ -208,6 +208,7 @@ if(TARGET node-tests)
       hosting/drainer.test.cpp hosting/handover.test.cpp hosting/silent_peers.test.cpp hosting/hosting.test.cpp
       hosting/locator.test.cpp hosting/orders.test.cpp hosting/tree_supervisor.test.cpp
       hosting/waiting_lists.test.cpp hosting/queued_senders.test.cpp hosting/sleeper_queues.test.cpp
+      hosting/expirer.test.cpp
       hosting/waker.test.cpp external/worker_roster.test.cpp external/worker_runs.test.cpp
       external/place_index.test.cpp external/unheard_runs.test.cpp external/worker_sites.test.cpp
       hosting/evictor.test.cpp hosting/wake_pacer.test.cpp

@@ -12,6 +12,7 @@
 #include "base/log.hpp"
 #include "base/text/time_text.hpp"
 #include "node/batch/batch_actor.hpp"
+#include "node/batch/batch_expiry.hpp"
 #include "node/batch/mark_repair.hpp"
 #include "node/batch/stranded_batches.hpp"
 #include "node/control/control_actor.hpp"
@@ -150,7 +151,8 @@ Hosting::Parts NodeCore::parts_of_hosting(MemoryMeter* memory) {
           [this] { return states(); },
           [this] { loop_.post([this] { join_again_when_stopped(); }); },
           memory,
-          config_.rebalance_by_load ? gauges : LoadBalancer::Gauges{}};
+          config_.rebalance_by_load ? gauges : LoadBalancer::Gauges{},
+          may_delete_batch};
 }
 
 std::unique_ptr<NodeWatch> NodeCore::make_watch() {

@@ -49,6 +49,15 @@ bool would_hide_work(base::WallTime saved_due, base::WallTime due) {
   return base::may_have_outbox(saved_due) && !base::may_have_outbox(due);
 }
 
+/// Returns the place on the ExpiryList for a state that belongs there, and else `due` itself.
+base::WallTime listed_if_expiry(base::WallTime due, const WorkNeeds& needs,
+                                const WorkOwner& owner) {
+  // A node of 0.2.0 would not wake it for ninety years.
+  const bool is_listed = needs.only_expires && due > base::WaitingList::last_due &&
+                         due != never_due && owner.release().is_at_least(base::Release::v0_3);
+  return is_listed ? base::ExpiryList::due(due) : due;
+}
+
 AskError ended_because(const std::string& why) {
   return {AskError::Kind::may_have_run, base::Outcome::stopped, why};
 }
@@ -95,6 +104,9 @@ bool StateKeeper::holds_mailbox() const {
 StateKeeper::Status StateKeeper::status() const {
   const WorkNeeds all = needs();
   const base::WallTime next = due();
+  const base::WallTime listed = listed_if_expiry(next, all, owner_);
+  // An expiry costs less if the actor sleeps, however soon it comes.
+  const base::Duration shortly = listed == next ? due_shortly : base::Duration{};
   return {.is_loaded = state_.is_loaded(),
           .is_outdated = is_outdated_,
           .is_stored = state_.is_stored() && !has_backlog() &&
@@ -102,9 +114,9 @@ StateKeeper::Status StateKeeper::status() const {
           .is_empty = !has_fields_ && !all.has_entries,
           .is_pinned = all.pins_actor || has_backlog(),
           .stays_awake =
-              next != never_due && !is_blank() && next <= owner_.clock().wall_now() + due_shortly,
+              next != never_due && !is_blank() && next <= owner_.clock().wall_now() + shortly,
           .has_erased_nothing = wants_erasure_ && values_.bytes().empty(),
-          .due = next,
+          .due = listed,
           .saved_due = saved_due_};
 }
 
@@ -468,12 +480,8 @@ void StateKeeper::save() {
     state_.note_stored(version);
     return;
   }
-  state.due = saved_due_ = due_to_save();
-  // A node of 0.2.0 would not wake it for ninety years.
-  if (needs().only_expires && state.due > base::WaitingList::last_due && state.due != never_due &&
-      owner_.release().is_at_least(base::Release::v0_3)) {
-    state.due = base::ExpiryList::due(state.due);
-  }
+  saved_due_ = due_to_save();
+  state.due = listed_if_expiry(saved_due_, needs(), owner_);
   state_.store->save(std::string{owner_.label()}, owner_.epoch(), std::move(state),
                      [this, port = owner_.port(), version](const base::Result<void>& result) {
                        if (result.ok()) {  // small enough to need no memory of its own

@@ -19,7 +19,7 @@ troupe_tests(durable-tests SOURCES durable_work.test.cpp steered_jobs.test.cpp b
   keyed_jobs.test.cpp long_jobs.test.cpp one_queue.test.cpp
   # These lie beside their classes, which need a node.
   ../../node/batch/job_orders.test.cpp ../../node/batch/submitter.test.cpp
-  ../../node/batch/stranded_batches.test.cpp
+  ../../node/batch/stranded_batches.test.cpp ../../node/batch/batch_expiry.test.cpp
   ../../node/work/queue_counts.test.cpp ../../node/work/failed_jobs_step.test.cpp
   ../../node/work/batch_changes.test.cpp ../../node/work/survey.test.cpp
   LINKS cluster_harness)

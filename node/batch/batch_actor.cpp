@@ -13,6 +13,7 @@
 #include "actors/state/failure_note.hpp"
 #include "base/check.hpp"
 #include "base/text/characters.hpp"
+#include "node/batch/batch_expiry.hpp"
 #include "node/batch/batch_phase.hpp"
 #include "node/batch/end_recorder.hpp"
 #include "node/batch/spare_memory.hpp"
@@ -132,6 +133,9 @@ void BatchActor::on_start() {
   // So a look at a batch that is over costs no save.
   reminded_at_ = behind_.are_told() ? status_.expires : std::nullopt;
   go_on();
+  // The node deletes batches some seconds late. A request must not find this one meanwhile: a
+  // submit with its id would pass for a repeat, and never run. The next actor gets the request.
+  erase_if_expired();
 }
 
 void BatchActor::create(const control::SubmitBatch& part, const control::BatchPlan& plan) {
@@ -380,9 +384,11 @@ void BatchActor::on(const LookAtBatch& /*unused*/) {
   reminded_at_.reset();
   behind_.hurry();
   go_on();
-  // It stays for the batches behind it, whose jobs may read its results.
-  if (status_.expires && *status_.expires <= wall_now() && behind_.are_told() &&
-      (!followers_ || followers_->standing.is_expiring)) {
+  erase_if_expired();
+}
+
+void BatchActor::erase_if_expired() {
+  if (has_batch_expired(fields_, wall_now())) {
     release_earlier_stages();
     erase_state();
   }

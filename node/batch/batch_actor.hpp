@@ -101,6 +101,7 @@ class BatchActor final : public actors::Actor, public actors::TaggingSender {
   void set_reminder();
   void go_on();
   void release_earlier_stages();
+  void erase_if_expired();
   void note_rest();
   void tell_cell();
 

@@ -103,12 +103,16 @@ CapacityFigures NodeCore::note_capacity() {
                         .load = own.load,
                         .overloaded_seconds = own.overloaded_seconds,
                         .memory_refusal = hosting_.memory_refusal()};
+  const Expirer::Figures expiry = hosting_.expiry();
   CapacityFigures figures{.load = own.load,
                           .memory_bound = hosting_.evictor().bound(),
                           .memory_used = hosting_.evictor().used(),
                           .evictions = hosting_.evictor().evictions(),
                           .moves_by_load = hosting_.moves_by_load(),
-                          .waiting_lists = hosting_.waiting_lists()};
+                          .waiting_lists = hosting_.waiting_lists(),
+                          .expiry_deletions = expiry.deleted,
+                          .expiry_wakes = expiry.woken,
+                          .expiry_lag_seconds = std::chrono::duration<double>{expiry.lag}.count()};
   for (std::size_t cause = 0; cause < signs.shed.size(); ++cause) {
     signs.shed.at(cause) = shedder.shed(static_cast<actors::LoadShedder::Cause>(cause));
     figures.shed[Overload::cause_names.at(cause)] = signs.shed.at(cause);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/cell/cell_parts.hpp"
+#include "base/expiry_list.hpp"
 #include "base/log.hpp"
 #include "node/batch_protocol.hpp"
 #include "node/hosting/run_after.hpp"
@@ -462,9 +463,9 @@ void Catalog::after_end(const std::string& slot, const std::string& name,
                    : exit.reason == ExitReason::stopped ? End::Cause::stopped
                                                         : End::Cause::failed,
           .failed_starts = count_failed_starts(name, exit.has_failed_start && !was_ordered)};
-  if (base::WaitingList::holds(exit.due)) {
+  if (base::WaitingList::holds(exit.due) || base::ExpiryList::holds(exit.due)) {
     if (on_listed_) {
-      on_listed_(base::WaitingList::at(exit.due));
+      on_listed_(exit.due);
     }
   } else if (const base::WallTime now = system_.clock().wall_now(); exit.due <= now + due_soon) {
     end.due_in = std::max(exit.due, now) - now;

@@ -102,8 +102,9 @@ class Catalog {
     return gate_ != nullptr && !gate_->has_much_room();
   }
 
-  /// The function learns of each actor that falls asleep on a waiting list.
-  void set_on_listed(std::function<void(base::WaitingList)> function) {
+  /// The function learns of each actor that falls asleep on a waiting list or the ExpiryList, by
+  /// its due time.
+  void set_on_listed(std::function<void(base::WallTime)> function) {
     on_listed_ = std::move(function);
   }
 
@@ -223,7 +224,7 @@ class Catalog {
   Supervision& supervision_;
   const std::function<void()> on_closed_;
   Gate* gate_ = nullptr;
-  std::function<void(base::WaitingList)> on_listed_;
+  std::function<void(base::WallTime)> on_listed_;
   const Activator::OnExit on_exit_ = std::bind_front(&Catalog::on_exit, this);
   std::function<bool(const std::string&)> stays_open_;  ///< empty unless the node drains
   std::map<std::string, Slot> slots_;

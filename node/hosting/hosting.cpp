@@ -38,14 +38,14 @@ Hosting::Hosting(Parts parts)
       evictor_(parts_.loop, parts_.system, catalog_, parts_.memory),
       pacer_(parts_.loop, parts_.system, parts_.names, catalog_, evictor_, parts_.states),
       waker_(parts_.loop, parts_.system, parts_.kinds, claims_, catalog_, locator_, pacer_,
-             parts_.states),
+             parts_.states, parts_.may_delete),
       rebalancer_(parts_.loop, parts_.system, claims_, catalog_, locator_, trees_),
       balancer_(parts_.loop, parts_.system, parts_.router, claims_, catalog_, rebalancer_,
                 parts_.gauges),
       drainer_(parts_.loop, parts_.system, parts_.kinds, hosted_, parts_.names, claims_, catalog_,
                parts_.crews) {
   parts_.names.set_starter(locator_);
-  catalog_.set_on_listed([this](base::WaitingList place) { waker_.lists().add(place); });
+  catalog_.set_on_listed([this](base::WallTime due) { waker_.on_listed(due); });
   waker_.listen_to_senders();
 }
 

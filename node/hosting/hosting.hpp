@@ -51,6 +51,7 @@ class Hosting {
     std::function<void()> on_slot_closed;
     MemoryMeter* memory = nullptr;
     LoadBalancer::Gauges gauges{};
+    Expirer::MayDelete may_delete{};
   };
   using Done = Claims::Done;
 
@@ -156,6 +157,7 @@ class Hosting {
     claims_.set(std::move(change), [](const base::Result<control::NameRow>& /*unused*/) {});
   }
   /// See WaitingLists::size().
+  [[nodiscard]] Expirer::Figures expiry() const { return waker_.expiry(); }
   [[nodiscard]] std::size_t waiting_lists() const { return waker_.lists().size(); }
   /// See WakePacer::refusal().
   [[nodiscard]] std::string memory_refusal() const { return pacer_.refusal(); }

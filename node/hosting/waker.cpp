@@ -154,7 +154,7 @@ void Waker::query_after(base::Duration delay) {
 }
 
 bool Waker::has_old_snapshot() const {
-  const base::StateStore* const store = is_active() ? states_().value_or(nullptr) : nullptr;
+  const base::StateStore* const store = open_store();
   return store != nullptr && !store->health().old_snapshot.empty();
 }
 
@@ -168,7 +168,7 @@ void Waker::ask(const Query& query) {
     run_after(system_, query_delay, [this, query] { ask(query); });  // the last page still waits
     return;
   }
-  base::StateStore* const store = is_active() ? states_().value_or(nullptr) : nullptr;
+  base::StateStore* const store = open_store();
   if (store == nullptr) {
     mark_ = {};  // it must not pass what no query has seen (G19)
     is_querying_ = is_querying_ && query.until == unsaved_due;  // until the next tick
@@ -189,7 +189,7 @@ void Waker::ask(const Query& query) {
   Query early = query;
   early.until = base::WaitingList::first_due - base::Duration{1};
   const auto read_the_rest = [this, query, post](const Page& first) {
-    base::StateStore* const same = is_active() ? states_().value_or(nullptr) : nullptr;
+    base::StateStore* const same = open_store();
     if (!first.ok() || first->size() == page_size) {
       on_page(query, first);
     } else if (same == nullptr) {
@@ -217,9 +217,7 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
     return;
   }
   const base::WallTime now = system_.clock().wall_now();
-  const bool is_of_expiries = base::ExpiryList::holds(query.until);
-  for (const Due& stored : page.value()) {
-    const Due due{base::ExpiryList::time_of(stored.time), stored.name};
+  for (const Due& due : page.value()) {
     if (base::WaitingList::holds(due.time)) {
       continue;
     }
@@ -227,7 +225,7 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
       continue;  // its object would start
     }
     // Its start may fail, or has failed.
-    if (due.time <= now && !is_of_expiries && !is_running(due.name)) {
+    if (due.time <= now && !is_running(due.name)) {
       mark_ = std::min(mark_, due.time);
     }
     if (due.time == base::StateStore::due_at_once && catalog_.activations().contains(due.name)) {
@@ -247,12 +245,10 @@ void Waker::on_page(Query query, const base::Result<std::vector<Due>>& page) {
     const bool is_on_list = base::WaitingList::holds(page->back().time);
     query.after = is_on_list ? Due{base::WaitingList::last_due + base::Duration{1}} : page->back();
     run_after(system_, query_delay, [this, query] { ask(query); });
-  } else if (query.until != unsaved_due && std::exchange(reads_expiries_, false)) {
-    ask({.slots = query.slots,
-         .until = base::ExpiryList::due(query.until),
-         .after = {base::ExpiryList::first_due},
-         .count_max = page_size});
   } else if (query.until != unsaved_due) {
+    if (std::exchange(reads_expiries_, false)) {
+      expirer_.sweep();
+    }
     is_querying_ = false;
     query_after(query_delay);
   }
@@ -304,7 +300,7 @@ bool Waker::wake(const std::string& name) {
 }
 
 void Waker::list(Query query, std::function<void(const WaitingLists::Page&)> done) {
-  base::StateStore* const store = is_active() ? states_().value_or(nullptr) : nullptr;
+  base::StateStore* const store = open_store();
   if (store == nullptr) {
     // Without a table of names, the next start() searches again.
     loop_.post([done = std::move(done)] { done(std::vector<Due>{}); });
@@ -319,7 +315,7 @@ void Waker::list(Query query, std::function<void(const WaitingLists::Page&)> don
 
 void Waker::list_marks(base::MarkQuery query,
                        std::function<void(const SleeperQueues::Page&)> done) {
-  base::StateStore* const store = is_active() ? states_().value_or(nullptr) : nullptr;
+  base::StateStore* const store = open_store();
   if (store == nullptr) {
     loop_.post([done = std::move(done)] { done(base::MarkPage{}); });
     return;
@@ -339,6 +335,40 @@ bool Waker::adopts(const std::string& name) {
 bool Waker::counts_asleep(const std::string& name) const {
   return name.starts_with(control::batch_prefix) &&
          !system_.core().observer().work().are_marks_partial();
+}
+
+void Waker::on_listed(base::WallTime due) {
+  if (base::WaitingList::holds(due)) {
+    lists_.add(base::WaitingList::at(due));
+  } else {
+    expirer_.expect(base::ExpiryList::time_of(due));
+  }
+}
+
+base::StateStore* Waker::open_store() const {
+  return is_active() ? states_().value_or(nullptr) : nullptr;
+}
+
+std::bitset<256> Waker::batch_slots() const {
+  std::bitset<256> slots;
+  const std::string pattern = control::batch_pattern;
+  if (is_active() && is_stored(pattern)) {
+    for (std::size_t number = 0; number < slots.size(); ++number) {
+      const registry::Record* record = claims_.cluster().find(registry::slot_name(pattern, number));
+      slots[number] = record == nullptr || record->holder == system_.node();
+    }
+  }
+  return slots;
+}
+
+std::uint64_t Waker::epoch_of_sleeper(const std::string& name) const {
+  const bool sleeps =
+      name.starts_with(control::batch_prefix) && !catalog_.activations().contains(name);
+  return sleeps ? catalog_.epoch_of(claims_.place_of(name).slot) : 0;
+}
+
+void Waker::on_marks_removed() {
+  system_.core().observer().work().note_mark_change();
 }
 
 void Waker::call_after(base::Duration delay, std::function<void()> function) {

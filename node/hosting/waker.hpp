@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/state_store.hpp"
+#include "node/hosting/expirer.hpp"
 #include "node/hosting/locator.hpp"
 #include "node/hosting/sleeper_queues.hpp"
 #include "node/hosting/waiting_lists.hpp"
@@ -24,7 +25,7 @@ namespace troupe::node {
 ///
 /// A sender whose jobs wait is always due. The more of these are awake, the less often they are
 /// read again: 30,000 every four minutes. A new slot is read whole. WaitingLists has the senders
-/// that have fallen asleep, and SleeperQueues their order.
+/// that have fallen asleep, and SleeperQueues their order. Expirer has the finished batches.
 ///
 /// Beside an old snapshot, a database walks through all due times that have passed since. So a
 /// query then goes on from a mark, and begins at the start only every five minutes, or after a
@@ -32,14 +33,15 @@ namespace troupe::node {
 ///
 /// Now and then it also wakes the names whose actors have ended without any save. They get no
 /// object, and remove their rows.
-class Waker final : private WaitingLists::Host, private SleeperQueues::Host {
+class Waker final : private WaitingLists::Host, private SleeperQueues::Host, private Expirer::Host {
  public:
   static constexpr base::Duration interval = std::chrono::seconds{5};
   /// So many actors start at once. The query for the next ones queues behind their loads.
   static constexpr std::size_t page_size = 500;
 
   Waker(ClusterLoop& loop, actors::ActorSystem& system, const Kinds& kinds, const Claims& claims,
-        const Catalog& catalog, Locator& locator, const WakePacer& pacer, OpenStates states)
+        const Catalog& catalog, Locator& locator, const WakePacer& pacer, OpenStates states,
+        Expirer::MayDelete may_delete)
       : loop_(loop),
         system_(system),
         kinds_(kinds),
@@ -49,7 +51,10 @@ class Waker final : private WaitingLists::Host, private SleeperQueues::Host {
         pacer_(pacer),
         states_(std::move(states)),
         lists_(*this, system.clock()),
-        queues_(*this, system.clock()) {}
+        queues_(*this, system.clock()),
+        expirer_(
+            *this, system.clock(), [&loop](auto work) { loop.post(std::move(work)); },
+            std::move(may_delete)) {}
 
   /// Before the first actor starts.
   void listen_to_senders();
@@ -61,7 +66,9 @@ class Waker final : private WaitingLists::Host, private SleeperQueues::Host {
   /// Starts the actor of a stored name, if this node holds its slot or nobody does. Returns
   /// whether it does.
   bool wake(const std::string& name) override;
-  [[nodiscard]] WaitingLists& lists() { return lists_; }
+  /// See Catalog::set_on_listed().
+  void on_listed(base::WallTime due);
+  [[nodiscard]] Expirer::Figures expiry() const { return expirer_.figures(); }
   [[nodiscard]] const WaitingLists& lists() const { return lists_; }
 
  private:
@@ -81,6 +88,10 @@ class Waker final : private WaitingLists::Host, private SleeperQueues::Host {
     lists_.wake_next(number, count);
   }
   void set_has_sleepers(bool has_sleepers) override { news_->has_sleepers = has_sleepers; }
+  [[nodiscard]] base::StateStore* open_store() const override;
+  [[nodiscard]] std::bitset<256> batch_slots() const override;
+  [[nodiscard]] std::uint64_t epoch_of_sleeper(const std::string& name) const override;
+  void on_marks_removed() override;
 
   void tick();
   void want_all();
@@ -104,6 +115,7 @@ class Waker final : private WaitingLists::Host, private SleeperQueues::Host {
   const OpenStates states_;
   WaitingLists lists_;
   SleeperQueues queues_;
+  Expirer expirer_;
   /// Shared with the actor system, which ends later.
   const std::shared_ptr<actors::QueueNews> news_ = std::make_shared<actors::QueueNews>();
   decltype(Query::slots) own_;                    ///< those that this node holds or could claim
@@ -120,7 +132,7 @@ class Waker final : private WaitingLists::Host, private SleeperQueues::Host {
   bool reads_new_slots_ = false;
   bool wants_all_ = false;
   bool reads_senders_next_ = false;
-  bool reads_expiries_ = false;  ///< after the present query; see base::ExpiryList
+  bool reads_expiries_ = false;  ///< after the present query
   std::uint64_t ticks_ = 0;
   std::uint64_t ticks_at_start_ = 0;
   bool is_querying_ = false;

@@ -126,6 +126,12 @@ void add_capacity(Families& to, const CapacityFigures& from) {
   to.value(from.waiting_lists);
   to.counter("troupe_moves_by_load_total", "Slots that this node gave away for their load.");
   to.value(from.moves_by_load);
+  to.counter("troupe_expiry_deletions_total", "Expired batches that were deleted in their sleep.");
+  to.value(from.expiry_deletions);
+  to.counter("troupe_expiry_wakes_total", "Batches that had to be woken for their expiry.");
+  to.value(from.expiry_wakes);
+  to.gauge("troupe_expiry_lag_seconds", "How far the deleting of expired batches is behind.");
+  to.value(from.expiry_lag_seconds);
 }
 
 void add_transit(Families& to, const MetricsSnapshot& from) {

@@ -31,6 +31,10 @@ struct CapacityFigures {
   std::uint64_t evictions = 0;
   std::uint64_t moves_by_load = 0;
   std::uint64_t waiting_lists = 0;
+  // See Expirer::Figures.
+  std::uint64_t expiry_deletions = 0;
+  std::uint64_t expiry_wakes = 0;
+  double expiry_lag_seconds = 0;
 };
 
 /// The jobs of one pool that count in base::QueueMark; see control::ReceiverLoad.

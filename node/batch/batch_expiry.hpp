@@ -1,0 +1,13 @@
+#pragma once
+
+#include "node/batch/batch_fields.hpp"
+
+namespace troupe::node {
+
+/// Whether its retention is over, and each follower has said that it needs the batch no longer.
+[[nodiscard]] bool has_batch_expired(const BatchFields& batch, base::WallTime now);
+
+/// Whether the actor of these stored fields would do nothing but erase them.
+[[nodiscard]] bool may_delete_batch(base::ByteView fields, base::WallTime now);
+
+}  // namespace troupe::node
