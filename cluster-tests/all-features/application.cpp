@@ -8,6 +8,7 @@
 #include "cluster-tests/all-features/chimes.hpp"
 #include "cluster-tests/all-features/crawls.hpp"
 #include "cluster-tests/all-features/films.hpp"
+#include "cluster-tests/all-features/leaflets.hpp"
 #include "cluster-tests/all-features/mills.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
@@ -181,6 +182,7 @@ void host_application(node::Node& node, History& history) {
   host_films(node, history, account);
   host_mishaps(node, history, account);
   host_crawls(node, history);
+  host_leaflets(node, history);
   host_mills(node, history, account);
   host_tabs(node, history, account);
   host_visits(node, history, account);

@@ -47,6 +47,7 @@ class Audit {
     check_films();
     check_lost_freelancers();
     check_albums();
+    check_leaflets();
     check_stories();
     check_pauses();
     check_canvases();
@@ -86,6 +87,15 @@ class Audit {
       expect(!options_.is_gentle || crate->id > last, "a drain over slow links keeps the order",
              *crate);
       last = crate->id;
+    }
+  }
+
+  void check_leaflets() {
+    for (const Event* job : all("leaflet_due")) {
+      expect(count("leaflet_printed", job->id) > 0, "no job expires before it has run", *job);
+    }
+    for (const Event* job : all("leaflet_early")) {
+      expect(options_.had_wrong_calendar, "no batch expires early, also after a retry", *job);
     }
   }
 

@@ -10,6 +10,7 @@
 #include "cluster-tests/all-features/chimes.hpp"
 #include "cluster-tests/all-features/crawls.hpp"
 #include "cluster-tests/all-features/films.hpp"
+#include "cluster-tests/all-features/leaflets.hpp"
 #include "cluster-tests/all-features/lookout.hpp"
 #include "cluster-tests/all-features/mishaps.hpp"
 #include "cluster-tests/all-features/orders.hpp"
@@ -413,6 +414,7 @@ void spawn_client(node::Node& node, History& history, ClientOptions options) {
   spawn_collector(node, history, options);
   spawn_producer(node, history, options);
   spawn_crawler(node, history, options);
+  spawn_leafleter(node, history, options);
   spawn_usher(node, history);
   spawn_lookout(node, history);
 }

@@ -178,6 +178,7 @@ class SimulatedMachines final : public Machines,
         budget.set_limit(Scenario::has_bursts(world.seed()) ? 400'000 : 20'000);
       }
       met["senders that sleep"] += world.node(name).core().hosting().waiting_lists();
+      met["batches that expire asleep"] += world.node(name).core().hosting().expiry().deleted;
     }
     met["a tiny budget"] += has_tiny_budget ? 1 : 0;
   }
@@ -313,12 +314,12 @@ TEST(AllFeatures, KeepTheirPromisesInTheSimulation) {
     machines.world.states().failing = machines.world.states().losing_answers = 0;
     reach_all_dates(machines.world, history);
     for (const Event& event : history.events()) {
-      const std::string order = "order/" + std::to_string(event.id);
-      const auto is_gone = [&, &states = machines.world.states()] {
-        return !states.has_row(order);
-      };
-      if (event.what == "filed" && !machines.world.run_until(is_gone, std::chrono::minutes{4})) {
-        problems.push_back("broken: nothing is left of an erased state: " + order);
+      const bool is_batch = event.what == "leaflet";
+      const std::string name = is_batch ? event.actor : "order/" + std::to_string(event.id);
+      const auto is_gone = [&, &states = machines.world.states()] { return !states.has_row(name); };
+      if ((is_batch || event.what == "filed") &&
+          !machines.world.run_until(is_gone, std::chrono::minutes{4})) {
+        problems.push_back("broken: nothing is left of an erased state: " + name);
       }
     }
     problems.insert(problems.end(), machines.world.problems().begin(),
