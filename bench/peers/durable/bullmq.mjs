@@ -1,17 +1,30 @@
 // BullMQ keeps the results of its jobs by default. It reports a job when the result is stored.
+// With DATABASE it uses its backend for PostgreSQL, with a connection for each concurrent job.
 import process from "node:process";
-import { Queue, Worker } from "bullmq";
+import { createPostgresBackend, Queue, runMigrations, Worker } from "bullmq";
+import pg from "pg";
 import { handled, serve } from "./front.mjs";
 
 /** @typedef {{name: string, data: {n: number}}} Job */
 
-const connection = { host: "127.0.0.1", port: Number(process.env.REDIS_PORT) };
-const queue = new Queue("jobs", { connection });
+const connectionString = process.env.DATABASE;
+const concurrency = connectionString ? 16 : 100;
+const backend = connectionString ? createPostgresBackend : undefined;
+const connection = connectionString
+  ? { connectionString, max: concurrency }
+  : { host: "127.0.0.1", port: Number(process.env.REDIS_PORT) };
+if (connectionString) {
+  const client = new pg.Client(connectionString);
+  await client.connect();
+  await runMigrations(client);
+  await client.end();
+}
+const queue = new Queue("jobs", { connection }, backend);
 /** @type {Map<string, () => void>} by the name of a submitter's jobs */
 const listeners = new Map();
 
 const square = async (/** @type {Job} */ job) => job.data.n ** 2;
-new Worker("jobs", square, { connection, concurrency: 100 })
+new Worker("jobs", square, { connection, concurrency }, backend)
   .on("completed", (/** @type {Job} */ job, /** @type {number} */ result) => {
     handled.jobs += Number(result === 49);
     listeners.get(job.name)?.();
@@ -43,4 +56,6 @@ serve({
   "batches/Submit": (_, m) =>
     Promise.all(Array.from({ length: m.submitters }, (__, i) => submitBatches(`square${i}`, m))),
   "results/Count": () => queue.getCompletedCount(),
+  // In its favour 10,000 at once, and not some with each job, as by `removeOnComplete`.
+  "results/Delete": async () => (await queue.clean(0, 0)).length,
 });

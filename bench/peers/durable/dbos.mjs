@@ -62,6 +62,12 @@ serve({
   },
   "account/Transfer": (key, m, headers) =>
     DBOS.withNextWorkflowID(headers["idempotency-key"], () => transfer(key, m.to)),
+  "results/Delete": async () => {
+    const { rows } = await pool.query(`SELECT array_agg(workflow_uuid) AS ids
+      FROM dbos.workflow_status WHERE name='square'`);
+    await DBOS.deleteWorkflows(rows[0].ids);
+    return rows[0].ids.length;
+  },
   "job/Submit": async (workflowID, m) =>
     void (await DBOS.startWorkflow(square, { queueName: "jobs", workflowID })(m.n)),
 });

@@ -9,7 +9,7 @@ export const handled = { deposits: 0, jobs: 0 };
 
 /** @param {Record<string, Route>} routes by "KIND/MESSAGE" */
 export function serve(routes) {
-  routes["handled/Get"] = () => [handled.deposits, handled.jobs];
+  routes["handled/Get"] ??= () => [handled.deposits, handled.jobs];
   /** @type {(request: any, response: any) => void} */
   const answer = (request, response) => {
     let body = "";

@@ -1,6 +1,6 @@
--- wrk ... -s load.lua URL -- LOAD PREFIX KEYS TAG
+-- wrk ... -s load.lua URL -- LOAD PREFIX KEYS TAG RETENTION
 -- Prints a line of JSON. The loads in `visits` ask each key once, and then end the process.
-local load, prefix, keys, tag
+local load, prefix, keys, tag, retention
 local sent, answered, sums = -1, 0, { 0, 0 }
 local additions = {} -- made beforehand, so that wrk takes little from the servers
 
@@ -22,7 +22,7 @@ local loads = {
   ["restate-job"] = function() return post("/jobs/Square/send", '{"n":7}', new_id_header()) end,
   ["batch-job"] = function()
     return post("/v1/batches", '{"id":"' .. new_id() .. '","pool":"workers","message":"Square",'
-      .. '"attempts":3,"messages":[{"n":7}]}')
+      .. '"attempts":3,"retention":"' .. retention .. 's","messages":[{"n":7}]}')
   end,
 }
 local visits = {
@@ -53,7 +53,7 @@ end
 
 function init(args)
   load, prefix, tag = args[1], args[2]:gsub("^/$", ""), args[4]
-  keys = tonumber(args[3])
+  keys, retention = tonumber(args[3]), args[5]
   math.randomseed(tonumber(tag))
   if load == "add" then
     for i = 1, keys do additions[i] = visits.fill(i - 1) end

@@ -1,4 +1,4 @@
-"""Measures Troupe beside workerd, Restate, DBOS and BullMQ, which take turns, and prints medians.
+"""Measures Troupe beside durable runtimes and job queues, which take turns, and prints medians.
 
 The first run installs the peers into build/peers, or into the folder that PEERS_CACHE names.
 """
@@ -20,8 +20,8 @@ sys.path.append(str(Path(__file__).resolve().parents[2] / "app"))
 
 import store_costs
 from installation import PACKAGES, enter_own_network, install_peers, require_programs
-from results import Results, draw, print_gates, print_table
-from systems import SYSTEMS, BullMq, OnFolder, OnPostgres, Troupe
+from results import Results, draw, print_ratios, print_table
+from systems import QUEUES, SYSTEMS, BullMq, OnFolder, OnPostgres, Troupe
 from turn import Measured, Turn, Values
 
 Choice = set[tuple[str, str]]  # works with their systems
@@ -30,27 +30,35 @@ FAILURES = (OSError, RuntimeError, subprocess.SubprocessError, http.client.HTTPE
 TABLE = {(work, kind.name) for kind in SYSTEMS for work in kind.works}
 ROWS: dict[str, Choice] = {
     **{work: {pair for pair in TABLE if pair[0] == work} for work in OnFolder.works},
-    "p1": {("later", "folder"), ("later", "postgresql")},
-    "p2": {("round-trips", "postgresql")},
-    "p3": {("pages", "postgresql")},
+    "queues": {("jobs", kind.name) for kind in (OnPostgres, *QUEUES)},
+    "later": {("later", "folder"), ("later", "postgresql")},
+    "round-trips": {("round-trips", "postgresql")},
+    "pages": {("pages", "postgresql")},
+}
+# --only also takes the names of earlier releases.
+ALL_ROWS: dict[str, Choice] = {
+    **ROWS,
+    "p1": ROWS["later"],
+    "p2": ROWS["round-trips"],
+    "p3": ROWS["pages"],
     "p4": {("jobs", "folder"), ("jobs", "postgresql"), ("jobs", "bullmq")},
-    "p5": {("batches", "folder"), ("batches", "postgresql"), ("batches", "bullmq")},
+    "p5": ROWS["batches"],
     "p6": {("restart", "folder"), ("restart", "postgresql")},
 }
-# A machine's speed drifts, so BullMQ runs between the two that P4 and P5 divide by it.
-TURNS = list(dict.fromkeys([OnFolder, BullMq, *SYSTEMS]))
-SLOW_ROWS = {"p1", "p3"}
+# A machine's speed drifts, so the systems of a ratio run one after the other.
+TURNS = list(dict.fromkeys([OnFolder, BullMq, OnPostgres, *QUEUES, *SYSTEMS]))
+SLOW_ROWS = {"later", "pages"}
 TROUPES = {kind.name for kind in SYSTEMS if issubclass(kind, Troupe)}
 GROUPS = {**{kind.name: {kind.name} for kind in SYSTEMS}, "troupe": TROUPES}
 
 
 def choose(text: str) -> Choice:
     words = set(re.findall(r"[\w-]+", text.lower()))
-    if unknown := words - ROWS.keys() - GROUPS.keys():
+    if unknown := words - ALL_ROWS.keys() - GROUPS.keys():
         raise argparse.ArgumentTypeError(f"'{min(unknown)}' is no row and no system; see --help")
-    rows = words & ROWS.keys() or ROWS.keys() - SLOW_ROWS
+    rows = words & ALL_ROWS.keys() or ROWS.keys() - SLOW_ROWS
     systems = {name for word in words & GROUPS.keys() or GROUPS for name in GROUPS[word]}
-    if chosen := {pair for row in rows for pair in ROWS[row] if pair[1] in systems}:
+    if chosen := {pair for row in rows for pair in ALL_ROWS[row] if pair[1] in systems}:
         return chosen
     raise argparse.ArgumentTypeError("none of these systems has one of these rows")
 
@@ -75,14 +83,14 @@ def read_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser("troupe-bench peers", description=__doc__)
     add = parser.add_argument
     names = f"rows ({' '.join(ROWS)}) and systems ({' '.join(GROUPS)})"
-    slow = "p1 and p3 take minutes, and run only if named"
+    slow = "`later` and `pages` take minutes, and run only if named"
     add("--only", type=choose, default="", metavar="WORDS", help=f"{names}; {slow}")
     for flag, least, default, meaning in (
         ("--rounds", 0, 3, "0 only shows what --include has"),
         ("--seconds", 1, 3, "of each measurement"),
         ("--warm-up", 1, 3, "seconds before each measurement of a peer; Troupe gets one"),
-        ("--transfer-seconds", 1, 10, "of the transfers of p1"),
-        ("--commits", 1, 100_000, "beside the snapshot of p3"),
+        ("--transfer-seconds", 1, 10, "of the transfers of `later`"),
+        ("--commits", 1, 100_000, "beside the snapshot of `pages`"),
     ):
         add(flag, type=at_least(least), default=default, metavar="N", help=f"{meaning} [{default}]")
     add("--json", type=Path, metavar="FILE", help="write the values of all rounds")
@@ -125,13 +133,13 @@ def steps(options: argparse.Namespace, number: int) -> Iterator[tuple[str, Calla
             warm_up = options.warm_up if kind.has_compiler else 1
             turn = Turn(kind(), options.seconds, warm_up, checks_syncs=number == 1)
             yield kind.title, partial(take_turn, turn, works)
-    if ROWS["p2"] <= options.only:
-        yield "P2", lambda: [("round-trips", "postgresql", store_costs.round_trips())]
-    if ROWS["p3"] <= options.only:
-        yield "P3", lambda: [("pages", "postgresql", store_costs.pages(options.commits))]
+    if ROWS["round-trips"] <= options.only:
+        yield "round trips", lambda: [("round-trips", "postgresql", store_costs.round_trips())]
+    if ROWS["pages"] <= options.only:
+        yield "pages", lambda: [("pages", "postgresql", store_costs.pages(options.commits))]
     stores = [kind for kind in (OnFolder, OnPostgres) if ("later", kind.name) in options.only]
     if stores and number == options.rounds:  # all rounds share one wait
-        yield "P1 of all rounds", partial(wait_for_later_work, stores)
+        yield "later work of all rounds", partial(wait_for_later_work, stores)
 
 
 def main() -> int:
@@ -156,7 +164,7 @@ def main() -> int:
         for work, systems in earlier.items():
             results.rounds[work] = systems | results.rounds.get(work, {})
     print_table(results)
-    print_gates(results)
+    print_ratios(results)
     if options.json:
         text = json.dumps({"versions": PACKAGES, "rounds": results.rounds}, indent=1)
         options.json.write_text(text + "\n", encoding="utf-8")

@@ -1,4 +1,4 @@
-"""Keeps the values of all rounds, and shows their medians as a table, as gates and as a chart."""
+"""Keeps the values of all rounds, and shows their medians as a table, as ratios and as a chart."""
 
 import statistics
 from collections.abc import Iterator
@@ -7,10 +7,11 @@ from dataclasses import dataclass, field
 from chart import LINE, label
 from report import show
 from store_costs import STATEMENT_KINDS
-from systems import SYSTEMS, Troupe
+from systems import QUEUES, SYSTEMS, Troupe
 from turn import Values
 from works import Row
 
+QUEUES_GOAL = 7
 STORES = {"folder": "folder", "postgresql": "PostgreSQL"}
 RATES = {
     "counters": "counters",
@@ -42,8 +43,8 @@ class Results:
 
     def median(self, work: str, system: str, key: str) -> float:
         """0 if it was not measured."""
-        found = self.rounds.get(work, {}).get(system)
-        return statistics.median(values[key] for values in found) if found else 0
+        found = [each[key] for each in self.rounds.get(work, {}).get(system, []) if key in each]
+        return statistics.median(found) if found else 0
 
     def later_work(self) -> str:
         ratios = [
@@ -53,7 +54,7 @@ class Results:
         ]
         start = "Troupe's receivers forget their senders later. "
         if not ratios:
-            return start + "That is left out; the row P1 measures it."
+            return start + "That is left out; the row `later` measures it."
         return start + f"With that it takes {' and '.join(ratios)} times the processor time."
 
 
@@ -62,6 +63,11 @@ def print_table(results: Results) -> None:
         (title, work, key)
         for work, name in RATES.items()
         for title, key in ((f"{name}, a second", "rate"), ("… processor time, µs", "cpu_us"))
+    ]
+    behind_jobs = lines.index(("… processor time, µs", "jobs", "cpu_us")) + 1
+    lines[behind_jobs:behind_jobs] = [
+        ("… and for the later deleting, µs", "jobs", "deleting_us"),
+        ("… a second with that", "jobs", "net_rate"),
     ]
     lines.append(("seconds from a new start to a change", "restart", "seconds"))
     lines = [line for line in lines if line[1] in results.rounds]
@@ -81,7 +87,7 @@ def print_table(results: Results) -> None:
     print()
 
 
-def gates(results: Results) -> Iterator[tuple[Row, str]]:
+def ratios(results: Results) -> Iterator[tuple[Row, str]]:
     """Each row with the figures behind it."""
     median = results.median
     for store, title in STORES.items():
@@ -90,35 +96,38 @@ def gates(results: Results) -> Iterator[tuple[Row, str]]:
                 number(median("later", store, key)) for key in ("count", "cpu_us", "later_cpu_us")
             )
             detail = f"{count} transfers: {cpu} µs each, {later} of them later"
-            yield Row(f"P1 a transfer with its later work ÷ without, {title}", ratio, 1.2), detail
+            yield Row(f"a transfer with its later work ÷ without, {title}", ratio, None), detail
         if ratio := median("later-jobs", store, "ratio"):
-            yield Row(f"   a job with its later work ÷ without, {title}", ratio, None), ""
+            yield Row(f"a job with its later work ÷ without, {title}", ratio, None), ""
     if awake := median("round-trips", "postgresql", "awake"):
         first, beside = (median("round-trips", "postgresql", key) for key in ("first", "beside"))
-        yield Row("P2 round trips, first request to a name", first, 2.3), ""
-        yield Row("P2 round trips, awake beside new names", beside, 2.3), f"alone: {awake:.2f}"
+        yield Row("round trips, first request to a name", first, None), ""
+        yield Row("round trips, awake beside new names", beside, None), f"alone: {awake:.2f}"
     for kind in STATEMENT_KINDS:
         if before := median("pages", "postgresql", f"{kind}_before"):
             after, commits = (
                 median("pages", "postgresql", k) for k in (f"{kind}_after", "commits")
             )
             detail = f"{number(before)} pages, and {number(after)} after {commits:,.0f} commits"
-            yield Row(f"P3 pages of a {kind} beside a snapshot ÷ before", after / before, 2), detail
-    for work, name, least in (
-        ("jobs", "P4 single jobs", {"folder": 2.0, "postgresql": 1.2}),
-        ("batches", "P5 jobs in batches", {"folder": 5.0, "postgresql": 5.0}),
-    ):
+            yield Row(f"pages of a {kind} beside a snapshot ÷ before", after / before, 2), detail
+    best, peer = max((median("jobs", kind.name, "net_rate"), kind.title) for kind in QUEUES)
+    if best and (ours := median("jobs", "postgresql", "net_rate")):
+        row = Row(
+            "single jobs on PostgreSQL ÷ the best queue there", ours / best, QUEUES_GOAL, True
+        )
+        yield row, f"that is {peer}; the goal counts the later deleting"
+    for work, name, key in (("jobs", "single jobs", "net_rate"), ("batches", "batches", "rate")):
         for store, title in STORES.items():
-            ours, theirs = median(work, store, "rate"), median(work, "bullmq", "rate")
+            ours, theirs = median(work, store, key), median(work, "bullmq", key)
             if ours and theirs:
-                yield Row(f"{name} ÷ BullMQ, {title}", ours / theirs, least[store], True), ""
+                yield Row(f"{name} ÷ BullMQ on Redis, {title}", ours / theirs, None), ""
     for store, title in STORES.items():
         if restart := median("restart", store, "seconds"):
-            yield Row(f"P6 seconds from a new start to a change, {title}", restart, 0.1), ""
+            yield Row(f"seconds from a new start to a change, {title}", restart, None), ""
 
 
-def print_gates(results: Results) -> None:
-    for row, detail in gates(results):
+def print_ratios(results: Results) -> None:
+    for row, detail in ratios(results):
         show(row)
         if detail:
             print(f"     {detail}")

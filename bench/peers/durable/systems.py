@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Self
@@ -31,6 +32,7 @@ from processes import (
 CONNECTIONS = 64
 BATCH_SIZE = 1000
 SUBMITTERS = 4
+DAY_SECONDS = 86_400
 
 
 def exchange(link: http.client.HTTPConnection, path: str, body: object = None) -> Any:
@@ -64,6 +66,7 @@ class System:
     job_load = "job"
     has_compiler = True  # which works while the program runs, and needs a warm-up
     has_awake_objects = False  # then each is woken before the clock runs
+    deletes_results = True
 
     def __init__(self) -> None:
         self.port = free_port()
@@ -73,6 +76,7 @@ class System:
         self.database = ""
         self.folder = Path()
         self.tag = 0  # the ids of the last load begin with it
+        self.retention = DAY_SECONDS  # of the next jobs, if the system needs it in advance
 
     def __enter__(self) -> Self:
         self.folder = Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
@@ -124,6 +128,20 @@ class System:
         self.database = self.stack.enter_context(postgres(*settings))
         self.database_pids = [postgres_pid(self.database)]
 
+    def vacuum(self) -> None:
+        if self.database:
+            vacuum(self.database)
+
+    def vacuum_used_tables(self) -> None:
+        """The statistics of a nearly empty table would mislead the server's planner."""
+        if self.database:
+            used = (
+                "SELECT string_agg(oid::regclass::text, ',') FROM pg_class WHERE relkind='r'"
+                " AND (relnamespace='pg_catalog'::regnamespace OR pg_relation_size(oid)>100000)"
+            )
+            sql(self.database, f"VACUUM {sql(self.database, used)}")
+            sql(self.database, "CHECKPOINT")
+
     def start_lasting(self, port: int, *words: object) -> int:
         """A server that kill() spares. Returns its process id."""
         process = self.stack.enter_context(self.spawn(*words))
@@ -158,7 +176,7 @@ class System:
     def wrk_line(self, load: str, seconds: int, connections: int = CONNECTIONS) -> list[str]:
         self.tag = random.randrange(10**8, 10**9)
         flags = f"-t1 -c{connections} -d{seconds} --timeout 60 http://127.0.0.1:{self.port}"
-        arguments = [load, self.prefix, str(self.keys), str(self.tag)]
+        arguments = [load, self.prefix, str(self.keys), str(self.tag), str(self.retention)]
         return ["wrk", "-s", str(HERE / "load.lua"), *flags.split(), "--", *arguments]
 
     def wrk(self, load: str, seconds: int = 120, connections: int = CONNECTIONS) -> Any:
@@ -183,6 +201,10 @@ class System:
     def check_results(self, load: str) -> None:
         """Of the jobs of the last load. The handlers have checked those that they count."""
 
+    def delete_results(self, began: float, ended: float) -> None:
+        """Of the single jobs, which ran between these times. Returns when all are gone."""
+        require(self.ask("/results/0/Delete") == self.handled()[1], "results were not deleted")
+
     def submit_batches(self, seconds: int) -> int:
         """Returns the number of jobs, when all are done."""
         raise NotImplementedError
@@ -204,10 +226,6 @@ class Troupe(System):
 
     def prepare(self) -> None:
         self.store = str(self.folder / "store")
-
-    def vacuum(self) -> None:
-        if self.database:
-            vacuum(self.database)
 
     def start(self) -> None:
         common = ["--store", self.store, "--log-level", "warn"]
@@ -250,6 +268,15 @@ class Troupe(System):
         for batch in random.sample(batches, min(len(batches), 200)):
             results = request(self.port, f"/v1/batches/{batch['id']}/results")["results"]
             require([result.get("reply") for result in results] == [49], "a result is wrong")
+
+    def delete_results(self, began: float, ended: float) -> None:
+        def are_gone() -> bool:
+            page = request(self.port, "/v1/batches")
+            return not page["batches"] and not page["next"]
+
+        require(time.monotonic() < began + self.retention, "results have expired too soon to count")
+        time.sleep(ended + self.retention + 1 - time.monotonic())
+        wait_for(are_gone, "the expiry", 1)
 
     def submit_batches(self, seconds: int) -> int:
         sizes = (SUBMITTERS, BATCH_SIZE, seconds)
@@ -309,6 +336,7 @@ class Workerd(System):
 class Restate(System):
     name, title = "restate", "Restate"
     job_load = "restate-job"
+    deletes_results = False  # it does so each hour; more often would slow its other works
 
     def __init__(self) -> None:
         super().__init__()
@@ -360,7 +388,7 @@ class Dbos(System):
 
 
 class BullMq(System):
-    name, title = "bullmq", "BullMQ"
+    name, title = "bullmq", "BullMQ, Redis"
     works = ("jobs", "batches")
 
     def __init__(self) -> None:
@@ -384,4 +412,47 @@ class BullMq(System):
         return sum(self.ask("/batches/0/Submit", **sizes))
 
 
-SYSTEMS = (OnFolder, OnPostgres, ThreeNodes, Distant, Workerd, Restate, Dbos, BullMq)
+class PostgresQueue(System):
+    works = ("jobs",)
+    script = ""
+
+    def prepare(self) -> None:
+        super().prepare()
+        self.start_postgres()
+
+    def start(self) -> None:
+        self.start_script(self.script, self.port, DATABASE=self.database)
+
+    def count(self, rows: str) -> int:
+        return int(sql(self.database, f"SELECT count(*) FROM {rows}"))
+
+
+class BullMqOnPostgres(PostgresQueue):
+    name, title, script = "bullmq-postgresql", "BullMQ, PostgreSQL", "bullmq.mjs"
+
+    def check_results(self, load: str) -> None:
+        require(self.ask("/results/0/Count") == self.handled()[1], "results are wrong or lost")
+
+
+class PgBoss(PostgresQueue):
+    name, title, script = "pg-boss", "pg-boss", "pg-boss.mjs"
+
+    def check_results(self, load: str) -> None:
+        jobs = "pgboss.job WHERE name='jobs' AND"
+        wait_for(lambda: self.count(f"{jobs} state<'completed'") == 0, "the last results", 0.2)
+        right = self.count(f"{jobs} output->>'value'='49'")
+        require(right == self.handled()[1], "results are wrong or lost")
+
+
+class Graphile(PostgresQueue):
+    name, title, script = "graphile", "Graphile Worker", "graphile.mjs"
+
+    def check_results(self, load: str) -> None:
+        wait_for(lambda: self.count("graphile_worker.jobs") == 0, "the end of all jobs", 0.2)
+
+    def delete_results(self, began: float, ended: float) -> None:
+        """It has kept none."""
+
+
+QUEUES = (BullMqOnPostgres, PgBoss, Graphile)
+SYSTEMS = (OnFolder, OnPostgres, ThreeNodes, Distant, Workerd, Restate, Dbos, BullMq, *QUEUES)

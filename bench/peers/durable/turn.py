@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from processes import Figure, require, running, timed, wait_for
-from systems import CONNECTIONS, System
+from systems import CONNECTIONS, DAY_SECONDS, System
 
 Values = dict[str, float]
 Measured = list[tuple[str, str, Values]]  # each with its work and its system
@@ -105,9 +105,9 @@ class Turn:
         steps = {
             "counters": self.counters,
             "transfers": self.transfers,
-            "jobs": lambda: self.jobs(self.system.job_load),
+            "jobs": self.single_jobs,
             "batches": self.batches,
-            "actor-jobs": lambda: self.jobs("job"),
+            "actor-jobs": self.actor_jobs,
             "restart": lambda: {"seconds": restart(self.system)},
         }
         with self.system:
@@ -142,10 +142,31 @@ class Turn:
         require(paid == got, f"{paid} cents were paid, and {got} have arrived")
         return values
 
-    def jobs(self, load: str) -> Values:
-        values = self.warm_and_measure(load, Tally())
-        self.system.check_results(load)
+    def single_jobs(self) -> Values:
+        """Their results are deleted afterwards. That lowers the rate as it adds processor time."""
+        system, load, tally = self.system, self.system.job_load, Tally()
+        system.vacuum_used_tables()
+        system.retention = self.warm_up_seconds + self.seconds * 3 // 2 + 4  # outlasts the checks
+        began = time.monotonic()
+        values = self.warm_and_measure(load, tally)
+        ended = time.monotonic()
+        system.check_results(load)
+        if system.deletes_results:
+            with timed(system.cpu) as deleting:
+                system.delete_results(began, ended)
+                system.vacuum()
+            with timed(system.cpu) as empty_vacuum:
+                system.vacuum()
+            later = max(0, deleting.cpu - empty_vacuum.cpu) / tally.least * 1e6
+            values["deleting_us"] = later
+            values["net_rate"] = values["rate"] * values["cpu_us"] / (values["cpu_us"] + later)
+        system.retention = DAY_SECONDS
         self.check_syncs_once(load, Tally())
+        return values
+
+    def actor_jobs(self) -> Values:
+        values = self.warm_and_measure("job", Tally())
+        self.check_syncs_once("job", Tally())
         return values
 
     def batches(self) -> Values:
