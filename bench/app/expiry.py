@@ -29,10 +29,10 @@ options = flags.parse_known_args()[0]
 def submit_jobs(node: QueueNode, is_saturated: bool, retention: int) -> int:
     """Returns their number, when all have their results."""
     before, count = node.metric('work_ended_total.*"replied"'), 0
-    step = 2000 if is_saturated else 1
+    step = 500 if is_saturated else 1
     began = time.monotonic()
     while time.monotonic() < began + options.seconds:
-        node.submit(step, {**EMPTY, "retention": f"{retention}s"})
+        node.submit(step, EMPTY | {"retention": f"{retention}s"})
         count += step
         if not is_saturated:
             time.sleep(max(0, began + count / CALM_JOBS_A_SECOND - time.monotonic()))
@@ -57,7 +57,7 @@ def tidy(node: QueueNode) -> None:
 def expiry(store: str, is_saturated: bool) -> Iterator[Row]:
     retention = options.seconds + 3
     with QueueNode(store, "1G", options.program) as node:
-        node.submit(2000, {**EMPTY, "retention": "1s"})  # so that the slots have their holder
+        node.submit(1000, EMPTY | {"retention": "1s"})  # so that the slots have their holder
         await_deletion(node, 3)
         tidy(node)
         with timed(node.cpu) as life:
