@@ -16,10 +16,10 @@ troupe_tests(lifecycle-tests
   LINKS cluster_harness)
 troupe_tests(durable-tests SOURCES durable_work.test.cpp steered_jobs.test.cpp batches.test.cpp
   backlog.test.cpp bad_jobs.test.cpp history.test.cpp planned_work.test.cpp batch_model.test.cpp
-  keyed_jobs.test.cpp long_jobs.test.cpp one_queue.test.cpp
+  keyed_jobs.test.cpp long_jobs.test.cpp one_queue.test.cpp expiry.test.cpp
   # These lie beside their classes, which need a node.
   ../../node/batch/job_orders.test.cpp ../../node/batch/submitter.test.cpp
-  ../../node/batch/stranded_batches.test.cpp ../../node/batch/batch_expiry.test.cpp
+  ../../node/batch/stranded_batches.test.cpp
   ../../node/work/queue_counts.test.cpp ../../node/work/failed_jobs_step.test.cpp
   ../../node/work/batch_changes.test.cpp ../../node/work/survey.test.cpp
   LINKS cluster_harness)

@@ -89,7 +89,7 @@ TEST_F(ExpirerTest, ShowsItsLagWhileTheStoreFailsAndThenCatchesUp) {
   for (int i = 0; i < 12; ++i) {
     sweep();
   }
-  EXPECT_EQ(expirer_.figures().lag, 12s);
+  EXPECT_EQ(expirer_.figures().lag / 1ms, 12'000);
   database_.is_away = false;
   judge_ = [] { return true; };
   sweep();

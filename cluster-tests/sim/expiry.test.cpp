@@ -1,8 +1,9 @@
-#include "node/batch/batch_expiry.hpp"
+// The expiry of batches, on three nodes.
 
 #include <gtest/gtest.h>
 
 #include "cluster-tests/harness/fixture.hpp"
+#include "node/batch/batch_expiry.hpp"
 #include "node/node_core.hpp"
 
 namespace troupe::harness::batch_expiry {
@@ -58,7 +59,8 @@ class BatchExpiry : public WorldTest {
   /// Returns when it expires.
   base::WallTime run(const std::string& id, const control::PlanBatch& batch) {
     EXPECT_TRUE(ask(id, batch).ok());
-    return ask(id, control::ReadBatch{.waits = true}).value().status.expires.value();
+    world.run_for(500ms);  // a reader that waits would keep the batch awake for a second
+    return ask(id, control::ShowBatch{}).value().expires.value();
   }
   bool is_stored(const std::string& id) {
     return world.states().has_row(control::batch_prefix + id);
