@@ -21,7 +21,7 @@ CALM_JOBS_A_SECOND = 50
 IDLE_SECONDS = 5
 
 flags = argparse.ArgumentParser("troupe-bench expiry", add_help=False)
-flags.add_argument("--seconds", type=int, default=4, metavar="N", help="of submitting")
+flags.add_argument("--seconds", type=int, default=3, metavar="N", help="of submitting")
 flags.add_argument("--program", default="trouped", metavar="FILE", help="the node to measure")
 options = flags.parse_known_args()[0]
 
@@ -55,7 +55,7 @@ def tidy(node: QueueNode) -> None:
 
 
 def expiry(store: str, is_saturated: bool) -> Iterator[Row]:
-    retention = options.seconds + 3
+    retention = options.seconds + 6
     with QueueNode(store, "1G", options.program) as node:
         node.submit(1000, EMPTY | {"retention": "1s"})  # so that the slots have their holder
         await_deletion(node, 3)
