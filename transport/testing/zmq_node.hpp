@@ -38,8 +38,8 @@ struct Node {
                                       .advertise = options.advertise,
                                       .seed = options.incarnation,
                                       .engine = options.engine,
- .may_spin = options.may_spin},
- options.clock != nullptr ? *options.clock : clock)) {
+                                      .may_spin = options.may_spin},
+                                     options.clock != nullptr ? *options.clock : clock)) {
     const auto started =
         transport->start({.cluster = options.cluster, .id = {name, options.incarnation}}, sink);
     EXPECT_TRUE(started.ok()) << (started.ok() ? "" : started.error().text());
