@@ -7,7 +7,10 @@
 #include <boost/beast/core/buffers_to_string.hpp>
 #include <boost/beast/http/chunk_encode.hpp>
 #include <limits>
+#include <tuple>
 #include <utility>
+
+#include "base/check.hpp"
 
 namespace troupe::node {
 
@@ -51,8 +54,8 @@ void take_host_from_target(http::request_header<>& request) {
 
 void HttpConnection::start() {
   ErrorCode ignored;
-  socket_.set_option(tcp::no_delay{true}, ignored);
-  socket_.non_blocking(true, ignored);
+  std::ignore = socket_.set_option(tcp::no_delay{true}, ignored);
+  std::ignore = socket_.non_blocking(true, ignored);
   begin_request(HttpServer::request_time_max);
   // At once, so that a probe has its answer before a flood of connections can evict it.
   take_input();
@@ -65,7 +68,7 @@ void HttpConnection::close() {
   const auto self = shared_from_this();
   state_ = State::closed;
   ErrorCode ignored;
-  socket_.close(ignored);
+  std::ignore = socket_.close(ignored);
   queued_.clear();
   kept_.clear();
   kept_for_writing_.clear();
@@ -93,23 +96,23 @@ void HttpConnection::pass_second() {
 }
 
 std::string_view HttpConnection::method() const {
-  return view_of(parser_->get().method_string());
+  return view_of(parser().get().method_string());
 }
 
 std::string_view HttpConnection::target() const {
-  return view_of(parser_->get().target());
+  return view_of(parser().get().target());
 }
 
 std::string_view HttpConnection::header(std::string_view name) const {
-  return view_of(parser_->get()[beast_view(name)]);
+  return view_of(parser().get()[beast_view(name)]);
 }
 
 bool HttpConnection::has_header(std::string_view name) const {
-  return parser_->get().count(beast_view(name)) > 0;
+  return parser().get().count(beast_view(name)) > 0;
 }
 
 std::string_view HttpConnection::body() const {
-  return parser_->get().body();
+  return parser().get().body();
 }
 
 std::size_t HttpConnection::unsent_bytes() const {
@@ -138,8 +141,8 @@ void HttpConnection::respond(const HttpResponse& response) {
   if (state_ != State::reading && state_ != State::waiting) {
     return;
   }
-  closes_ = response.closes || context_.is_stopping || !parser_->is_done() ||
-            !parser_->keep_alive() || is_old_http();
+  closes_ = response.closes || context_.is_stopping || !parser().is_done() ||
+            !parser().keep_alive() || is_old_http();
   std::string text = context_.responder.head_of(response, closes_);
   if (response.status != 204) {
     HttpResponder::add_header(text, "Content-Length", std::to_string(response.body.size()));
@@ -173,7 +176,7 @@ void HttpConnection::begin_events(std::string first) {
   }
   enter(State::streaming, heartbeat_interval, Activity::busy);
   ErrorCode ignored;  // the system would keep megabytes for each client that does not read
-  socket_.set_option(net::socket_base::send_buffer_size{65'536}, ignored);
+  std::ignore = socket_.set_option(net::socket_base::send_buffer_size{65'536}, ignored);
   write_events(std::make_shared<const std::string>(std::move(first)));
   write();
   read();
@@ -199,12 +202,22 @@ void HttpConnection::end_events() {
   }
 }
 
+HttpConnection::Parser& HttpConnection::parser() {
+  TROUPE_CHECK(parser_.has_value(), "a connection is used before start()");
+  return *parser_;
+}
+
+const HttpConnection::Parser& HttpConnection::parser() const {
+  TROUPE_CHECK(parser_.has_value(), "a connection is used before start()");
+  return *parser_;
+}
+
 bool HttpConnection::is_old_http() const {
-  return parser_->get().version() < 11;
+  return parser().get().version() < 11;
 }
 
 bool HttpConnection::is_head() const {
-  return parser_->get().method() == http::verb::head;
+  return parser().get().method() == http::verb::head;
 }
 
 void HttpConnection::enter(State state, std::chrono::seconds time, Activity activity) {
@@ -219,15 +232,15 @@ void HttpConnection::enter(State state, std::chrono::seconds time, Activity acti
 void HttpConnection::begin_request(std::chrono::seconds time) {
   enter(State::reading, time, Activity::idle);
   parser_.emplace();
-  parser_->header_limit(header_bytes_max);
-  parser_->body_limit(std::numeric_limits<std::uint64_t>::max());  // until admit_head()
+  parser().header_limit(header_bytes_max);
+  parser().body_limit(std::numeric_limits<std::uint64_t>::max());  // until admit_head()
 }
 
 std::size_t HttpConnection::choose_body_limit() const {
   if (!context_.responder.passes_requests_on()) {
     return 0;
   }
-  const auto length = parser_->content_length();
+  const auto length = parser().content_length();
   const bool may_be_larger = !length || *length > HttpServer::body_bytes_max;
   return may_be_larger && context_.responder.callbacks().body_limit
              ? context_.responder.callbacks().body_limit(*this)
@@ -249,7 +262,7 @@ void HttpConnection::read() {
 
 void HttpConnection::take_input() {
   ErrorCode error;
-  const bool is_in_body = state_ == State::reading && parser_->is_header_done();
+  const bool is_in_body = state_ == State::reading && parser().is_header_done();
   const std::size_t bytes =
       socket_.read_some(input_.prepare(is_in_body ? body_read_bytes : head_read_bytes), error);
   has_input_ended_ = error && error != net::error::would_block;
@@ -285,14 +298,14 @@ void HttpConnection::skip_empty_lines() {
 }
 
 void HttpConnection::parse() {
-  if (!parser_->got_some()) {
+  if (!parser().got_some()) {
     skip_empty_lines();
     time_left_ = input_.size() > 0 ? HttpServer::request_time_max : time_left_;
   }
   ErrorCode error;
-  while (!error && input_.size() > 0 && !parser_->is_done()) {
-    const bool had_header = parser_->is_header_done();
-    input_.consume(parser_->put(input_.data(), error));
+  while (!error && input_.size() > 0 && !parser().is_done()) {
+    const bool had_header = parser().is_header_done();
+    input_.consume(parser().put(input_.data(), error));
     if (!error && !(had_header ? book_body() : admit_head())) {
       return;
     }
@@ -305,7 +318,7 @@ void HttpConnection::parse() {
            fmt::format("the URL and the headers have at most {} bytes", header_bytes_max));
   } else if (error && error != http::error::need_more) {
     refuse(400, Errc::malformed, "this is not HTTP/1.1: " + error.message());
-  } else if (!parser_->is_done()) {
+  } else if (!parser().is_done()) {
     read();
   } else if (const auto own = context_.responder.own_answer(*this)) {
     respond(*own);
@@ -331,23 +344,23 @@ void HttpConnection::pass_request_on() {
 }
 
 bool HttpConnection::admit_head() {
-  if (!parser_->is_header_done()) {
+  if (!parser().is_header_done()) {
     return true;
   }
   // A proxy could understand these in another way than Beast does (RFC 9112, 3.2 and 6.3).
-  if (parser_->get().count(http::field::host) > 1 ||
-      (has_header("Transfer-Encoding") && !parser_->chunked())) {
+  if (parser().get().count(http::field::host) > 1 ||
+      (has_header("Transfer-Encoding") && !parser().chunked())) {
     refuse(400, Errc::malformed, "a request has one Host, and no Transfer-Encoding but chunked");
     return false;
   }
-  take_host_from_target(parser_->get());
-  return parser_->is_done() || admit_body();
+  take_host_from_target(parser().get());
+  return parser().is_done() || admit_body();
 }
 
 bool HttpConnection::admit_body() {
   body_limit_ = choose_body_limit();
-  parser_->body_limit(body_limit_);
-  const std::size_t announced = parser_->content_length().value_or(0);
+  parser().body_limit(body_limit_);
+  const std::size_t announced = parser().content_length().value_or(0);
   if (announced > body_limit_) {
     refuse_large_body();
     return false;
@@ -356,10 +369,10 @@ bool HttpConnection::admit_body() {
   if (!find_room(announced, false)) {
     return false;
   }
-  time_left_ = time_to_send(parser_->chunked() ? body_limit_ : announced);
+  time_left_ = time_to_send(parser().chunked() ? body_limit_ : announced);
   // A client of HTTP/1.0 would take it for the answer (RFC 9110, 10.1.1).
   if (input_.size() == 0 && !is_old_http() &&
-      iequals(parser_->get()[http::field::expect], "100-continue")) {
+      iequals(parser().get()[http::field::expect], "100-continue")) {
     enqueue("HTTP/1.1 100 Continue\r\n\r\n");
     write();
   }
@@ -436,7 +449,7 @@ void HttpConnection::on_answered() {
     return;
   }
   ErrorCode ignored;
-  socket_.shutdown(tcp::socket::shutdown_send, ignored);
+  std::ignore = socket_.shutdown(tcp::socket::shutdown_send, ignored);
   parser_.emplace();
   enter(State::lingering, HttpServer::request_time_max, Activity::idle);
   read();

@@ -68,9 +68,12 @@ class HttpConnection final : public HttpExchange,
       }
     };
   };
+  using Parser = boost::beast::http::request_parser<GrowingBody>;
   /// While `lingering`, the client's bytes are dropped. To close at once would destroy the answer.
   enum class State { reading, waiting, answering, streaming, lingering, closed };
 
+  [[nodiscard]] Parser& parser();
+  [[nodiscard]] const Parser& parser() const;
   [[nodiscard]] bool is_old_http() const;
   [[nodiscard]] bool is_head() const;
   void enter(State state, std::chrono::seconds time, Activity activity);
@@ -111,7 +114,7 @@ class HttpConnection final : public HttpExchange,
   State state_ = State::reading;
   std::chrono::seconds time_left_{};
   boost::beast::flat_buffer input_;
-  std::optional<boost::beast::http::request_parser<GrowingBody>> parser_;
+  std::optional<Parser> parser_;
   std::size_t body_limit_ = 0;
   std::vector<std::shared_ptr<const std::string>> queued_;
   std::vector<std::shared_ptr<const std::string>> writing_;
